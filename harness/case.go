@@ -45,7 +45,7 @@ func (c Case) end() time.Duration { return nemesis.End(c.Duration.Duration, c.Br
 
 // injections generates the injections of the case's faults.
 func (c Case) injections(s System) []nemesis.Injection {
-	return s.topology().DrawBranched(c.Faults, c.Seed, c.Duration.Duration, c.Branches)
+	return s.topology().GenerateInjections(c.Faults, c.Seed, c.Duration.Duration, c.Branches)
 }
 
 // Result is the result of a run.

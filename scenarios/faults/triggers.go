@@ -108,7 +108,7 @@ func snapshotTriggers() []nemesis.Trigger {
 		beforeDiskOp("snapshot-remove", "is about to remove an old snapshot", "remove", "*.snap"),
 		logLine("snapshot-sent", "is the leader and starts to send a snapshot",
 			`^INFO installing snapshot on .*peer=`+byID),
-		logLine("snapshot-received", "has received a snapshot from the leader or a client, without restoring it",
+		logLine("snapshot-received", "has received a snapshot from the leader, without restoring it",
 			`^INFO copied to local snapshot`),
 		logLine("snapshot-installed", "has restored the leader's snapshot", `^INFO Installed remote snapshot`),
 		logLine("restored", "has restored a snapshot from its disk at startup", `^INFO restored from snapshot`),

@@ -48,7 +48,7 @@ func NewPlan(s Scenario, seed uint64) Plan {
 		skew, rate := nemesis.Clock(seed, name, s.Clocks.Skew.Duration, s.Clocks.Rates)
 		p.Servers = append(p.Servers, ServerPlan{Name: name, Skew: skew, Rate: rate})
 	}
-	p.Strikes = s.FaultTopology().DrawBranched(s.Faults, seed, s.Duration.Duration, s.Branches)
+	p.Strikes = s.FaultTopology().GenerateInjections(s.Faults, seed, s.Duration.Duration, s.Branches)
 	return p
 }
 

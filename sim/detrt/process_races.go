@@ -18,7 +18,7 @@ var processRaces = []overlay.Patch{{
 	New:  runtimeRace,
 }, {
 	Name: "race-processes-off",
-	Why:  "the same functions in builds without -race",
+	Why:  "builds without -race call some of those functions too, and need stubs",
 	File: "runtime/tribune_race0.go",
 	New: `//go:build !race
 

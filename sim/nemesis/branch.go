@@ -107,9 +107,10 @@ func CheckBranches(branches []Branch, duration time.Duration) error {
 	return nil
 }
 
-// DrawBranched is like Draw for a case with branches. The result keeps all injections of Draw, even those that a
+// GenerateInjections is like Draw for a case with branches. The result keeps all injections of Draw, even those that a
 // branch cancels, since omitting one could change the run before the branch: a goroutine waits for each timed one.
-func (c Topology) DrawBranched(faults []Fault, seed uint64, duration time.Duration, branches []Branch) []Injection {
+func (c Topology) GenerateInjections(faults []Fault, seed uint64, duration time.Duration,
+	branches []Branch) []Injection {
 	all := c.Draw(faults, seed, duration)
 	for i, reseed := range Reseeds(seed, branches) {
 		b := branches[i]

@@ -8,7 +8,7 @@ import (
 	"tribune/sim/shrink"
 )
 
-// Unbranched returns faults that repeat the injections of a case with branches (Topology.DrawBranched) in a case
+// Unbranched returns faults that repeat the injections of a case with branches (Topology.GenerateInjections) in a case
 // without any. The fault phase ends at end. The run is only similar: its random streams are not reseeded, and
 // no branch cancels a triggered fault.
 func Unbranched(injections []Injection, end time.Duration) []Fault {

@@ -32,19 +32,19 @@ func TestBranchKeepsEarlierInjectionsAndNumberOfLaterOnes(t *testing.T) {
 		faults := nemesis.Random(rand.New(rand.NewPCG(seed, 1)), end, mix)
 		var branches []nemesis.Branch
 		for range rapid.IntRange(1, 4).Draw(t, "branches") {
-			before := c.DrawBranched(faults, seed, end, branches)
+			before := c.GenerateInjections(faults, seed, end, branches)
 			at := time.Duration(rapid.Int64Range(1, int64(end)).Draw(t, "at"))
 			branches = nemesis.Reseeded(branches, at, 1)
 			if err := nemesis.CheckBranches(branches, end); err != nil {
 				t.Fatalf("CheckBranches(%v) = %v, want nil", branches, err)
 			}
-			after := c.DrawBranched(faults, seed, end, branches)
+			after := c.GenerateInjections(faults, seed, end, branches)
 			if got, want := scheduledIn(after, 0, at), scheduledIn(before, 0, at); len(got)+len(want) > 0 &&
 				!reflect.DeepEqual(got, want) {
-				t.Fatalf("DrawBranched(): injections before the branch at %v = %v, want %v", at, got, want)
+				t.Fatalf("GenerateInjections(): injections before the branch at %v = %v, want %v", at, got, want)
 			}
 			if got, want := len(scheduledIn(after, at, 2*end)), len(scheduledIn(before, at, 2*end)); got != want {
-				t.Fatalf("DrawBranched(): %d injections after the branch at %v, want %d", got, at, want)
+				t.Fatalf("GenerateInjections(): %d injections after the branch at %v, want %d", got, at, want)
 			}
 		}
 	})
@@ -54,13 +54,13 @@ func TestBranchChoosesNewTargetsAndTimes(t *testing.T) {
 	faults := []nemesis.Fault{{Kind: "kill", Target: "random", At: seconds(10), Jitter: seconds(4)}}
 	targets, times := map[string]bool{}, map[time.Duration]bool{}
 	for seed := range uint64(50) {
-		all := topology().DrawBranched(faults, 1, time.Minute, []nemesis.Branch{{At: seconds(5), Seed: seed}})
+		all := topology().GenerateInjections(faults, 1, time.Minute, []nemesis.Branch{{At: seconds(5), Seed: seed}})
 		for _, s := range scheduledIn(all, 10*time.Second, 14*time.Second) {
 			targets[s.Hits[0]], times[s.Begin] = true, true
 		}
 	}
 	if len(targets) != len(topology().Servers) || len(times) != 50 {
-		t.Errorf("DrawBranched() with 50 seeds chose the targets %v and %d distinct times, want all servers and 50",
+		t.Errorf("GenerateInjections() with 50 seeds chose the targets %v and %d distinct times, want all servers and 50",
 			targets, len(times))
 	}
 }
@@ -71,7 +71,7 @@ func TestUnbranched(t *testing.T) {
 	branches := []nemesis.Branch{{At: seconds(7), For: seconds(5), Replace: true, Faults: []nemesis.Fault{
 		{Kind: "pause", Target: node, At: seconds(1), Every: seconds(10)},
 	}}}
-	got := nemesis.Unbranched(topology().DrawBranched(faults, 1, time.Minute, branches),
+	got := nemesis.Unbranched(topology().GenerateInjections(faults, 1, time.Minute, branches),
 		nemesis.End(time.Minute, branches))
 	want := []nemesis.Fault{
 		{Kind: "kill", Target: node, At: seconds(2)},

@@ -149,8 +149,8 @@ func TestStreamSendsSinglePacketsUnderPerPacketRules(t *testing.T) {
 		large bool // segments exceed one packet while the rule applies
 	}{
 		{simnet.Lose("loss", nil, netmodel.Bernoulli(0.1)), false},
-		{simnet.Duplicate("double", nil, 0.1, second), false},
-		{simnet.Reorder("late", nil, 0.1, second), false},
+		{simnet.Duplicate("duplicate", nil, 0.1, second), false},
+		{simnet.Reorder("reorder", nil, 0.1, second), false},
 		{simnet.Lose("loss of others", simnet.Of(simnet.UDP, nil), netmodel.Bernoulli(0.1)), true},
 		{simnet.Slow("slow", nil, netmodel.Constant(second)), true},
 	} {

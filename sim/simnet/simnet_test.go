@@ -122,7 +122,7 @@ func TestStreamSurvivesLossReorderingAndDuplication(t *testing.T) {
 		world(t, seed, netmodel.WAN(), func(t *testing.T, n *simnet.Network, hosts map[string]*simnet.Stack) {
 			n.Add(simnet.Lose("loss", nil, netmodel.Bernoulli(0.2)))
 			n.Add(simnet.Duplicate("twice", nil, 0.2, 50*time.Millisecond))
-			n.Add(simnet.Reorder("late", nil, 0.3, 200*time.Millisecond))
+			n.Add(simnet.Reorder("reorder", nil, 0.3, 200*time.Millisecond))
 			sent := testBytes(1 << 20)
 			got, err := transfer(t, hosts, sent)
 			if err != nil || !bytes.Equal(got, sent) {
@@ -425,7 +425,7 @@ func TestRulesDoNotAffectOtherLinks(t *testing.T) {
 			simnet.Block("cut", onlyA),
 			simnet.Lose("more loss", onlyA, netmodel.Bernoulli(0.5)),
 			simnet.Slow("slow", onlyA, netmodel.LogNormal(time.Second, 0.5)),
-			simnet.Duplicate("double", onlyA, 0.5, time.Second),
+			simnet.Duplicate("duplicate", onlyA, 0.5, time.Second),
 		} {
 			got := arrivals(t, seed, slices.Concat([]simnet.Rule{r}, globalRules))
 			if !slices.Equal(got["c"], want["c"]) {

@@ -10,7 +10,8 @@ import (
 
 func (c *Console) kinds(_ context.Context, args []string) error {
 	f := flags("kinds", "", "Lists the kinds of faults that a scenario file can have, with the keys that each\n"+
-		"takes besides those common to all kinds. Keys in brackets are optional.")
+		"takes besides those common to all kinds. Keys in brackets are optional.\n"+
+		"A partition with groups, or of a single link, needs no shape.")
 	rest, err := parse(f, args)
 	if err != nil {
 		return err
