@@ -31,6 +31,14 @@ func (c Topology) AllPoints() []Trigger { return c.AllTriggers() }
 // Deprecated: Use [Topology.SelectableTriggers].
 func (c Topology) NotablePoints() []string { return c.SelectableTriggers() }
 
+// Deprecated: Use [Topology.SelectableTriggers].
+func (c Topology) NotableTriggers() []string { return c.SelectableTriggers() }
+
+// Deprecated: Use [Topology.GenerateInjections].
+func (c Topology) DrawBranched(faults []Fault, seed uint64, duration time.Duration, branches []Branch) []Injection {
+	return c.GenerateInjections(faults, seed, duration, branches)
+}
+
 // Deprecated: Use [Topology.CheckTriggers].
 func (c Topology) CheckPoints() error { return c.CheckTriggers() }
 
