@@ -8,3 +8,6 @@ type Reign = RoleInterval
 
 // Deprecated: Use [Injection].
 type Strike = Injection
+
+// Deprecated: Use [LikelihoodPoint].
+type Chance = LikelihoodPoint

@@ -413,6 +413,19 @@ func TestAgingResult(t *testing.T) {
 	})
 }
 
+func TestResultIsCachedPerVersionOfPermissions(t *testing.T) {
+	type options = api.CacheOptions
+	withFixture(t, func(fx fixture) {
+		read := func(o options) result {
+			return fx.services(func(r *api.CatalogRequest) { r.Cache = o; r.Cache.Use = true })
+		}
+		fx.want(read(options{Permissions: 1}), result{name: "10"})
+		fx.catalog.set(11, nil)
+		fx.want(read(options{Rights: 1}), result{name: "10", hit: true})
+		fx.want(read(options{Permissions: 2}), result{name: "11"})
+	})
+}
+
 func TestBlockingReadOfAgingResult(t *testing.T) {
 	withFixture(t, func(fx fixture) {
 		fx.services()

@@ -39,3 +39,6 @@ func (m *Monitor) Weigh(r *verdict.Result) { m.MeasureMemory(r) }
 
 // Deprecated: Use [CheckInterval].
 const CheckEvery = CheckInterval
+
+// Deprecated: Use [Monitor.FederatedAt].
+func (m *Monitor) Separated() time.Duration { return m.FederatedAt() }

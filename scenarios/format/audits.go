@@ -29,9 +29,10 @@ func (c *checker) audits() {
 			c.fail(key, "%s: %s requires %s", key, a.Name, a.Needs.Text)
 		}
 	}
-	for i, name := range s.Workload.Audits {
+	given := s.AuditNames()
+	for i, name := range given {
 		c.oneOf(key, name, names)
-		if slices.Index(s.Workload.Audits, name) < i {
+		if slices.Index(given, name) < i {
 			c.fail(key, "%s: %s is given twice", key, name)
 		}
 	}

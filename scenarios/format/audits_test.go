@@ -2,6 +2,7 @@ package format_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -17,6 +18,10 @@ func TestInvalidAudits(t *testing.T) {
 		"workload: {audits: [event-filters]}":            "event-filters requires client agents",
 		"workload: {audits: [connections], listers: 1}":  "cannot also have groups of clients",
 
+		"workload: {audits: [agent-rights]}": "agent-permissions requires client agents",
+
+		"topology: {agents: 1}\nworkload: {audits: [agent-rights, agent-permissions]}": "is given twice",
+
 		valid + "duration: 5s":                                            "x.yaml:2: duration: 5s is too short for the audits",
 		valid + "faults: [{kind: kill, target: s1}]":                      "cannot also have faults other than",
 		valid + "faults: [{kind: clock-jump, target: s1, by: -2h}]":       "cannot also have faults other than",
@@ -27,6 +32,17 @@ func TestInvalidAudits(t *testing.T) {
 		if _, err := format.Parse("x.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Parse(%q) = %v, want an error with %q", text, err, want)
 		}
+	}
+}
+
+func TestOlderAuditName(t *testing.T) {
+	const text = "topology: {agents: 1}\nworkload: {audits: [agent-rights]}"
+	s, err := format.Parse("x.yaml", []byte(text))
+	if err != nil {
+		t.Fatalf("Parse(%q) = %v, want no error", text, err)
+	}
+	if got, want := s.AuditNames(), []string{"agent-permissions"}; !slices.Equal(got, want) || !s.HasACLs() {
+		t.Errorf("Parse(%q) has the audits %q and HasACLs() = %t, want %q and true", text, got, s.HasACLs(), want)
 	}
 }
 

@@ -152,7 +152,7 @@ func (s Subject) Run(ctx context.Context, c spec.Scenario) (explore.Outcome, err
 	}
 	return explore.Outcome{Features: nemesis.Reached(r.Passages, r.Faults), Failure: formatSignature(signature),
 		Fingerprint: r.Fingerprint, Seen: r.Figures.Turns.Windows,
-		Moments: append(nemesis.Moments(r.Passages, r.Faults), r.Blocks...), Cutoff: c.End()}, nil
+		Moments: append(nemesis.Moments(r.Passages, r.Faults), r.Blocks...), Cutoff: c.End(), Horizon: c.End()}, nil
 }
 
 func (s Subject) run(ctx context.Context, c spec.Scenario) (r verdict.Result, err error) {

@@ -10,4 +10,22 @@ const (
 )
 
 // HasAudit reports whether the scenario runs the named audit.
-func (s Scenario) HasAudit(name string) bool { return slices.Contains(s.Workload.Audits, name) }
+func (s Scenario) HasAudit(name string) bool {
+	return slices.Contains(s.AuditNames(), currentAuditName(name))
+}
+
+// AuditNames returns Workload.Audits, with older names replaced by the current ones.
+func (s Scenario) AuditNames() []string {
+	var names []string
+	for _, name := range s.Workload.Audits {
+		names = append(names, currentAuditName(name))
+	}
+	return names
+}
+
+func currentAuditName(name string) string {
+	if name == AuditAgentRights {
+		return AuditAgentPermissions
+	}
+	return name
+}

@@ -13,3 +13,6 @@ func (s Scenario) Cast() nemesis.Topology { return s.FaultTopology() }
 
 // Deprecated: Use [MaxAgents].
 const MostAgents = MaxAgents
+
+// Deprecated: Use [AuditAgentPermissions], which selects the same audit.
+const AuditAgentRights = "agent-rights"

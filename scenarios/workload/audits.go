@@ -29,7 +29,11 @@ type Audit struct {
 	Checks      string // the behaviour that it verifies, for descriptions
 	Needs       Requirement
 	MaxDuration time.Duration // upper bound on its duration
-	run         func(*auditor)
+	// Takes is an older name of MaxDuration, and has the same value.
+	//
+	// Deprecated: Use MaxDuration.
+	Takes time.Duration
+	run   func(*auditor)
 }
 
 // A Requirement is a condition on a scenario. Every scenario meets the zero value.
@@ -52,11 +56,15 @@ var (
 
 // Audits lists the audits.
 func Audits() []Audit {
-	return []Audit{
+	all := []Audit{
 		registrationsAudit, antiEntropyAudit, agentPermissionsAudit, eventFiltersAudit, forceLeaveAudit, membersAudit,
 		absentNodesAudit, sessionsAudit, tombstonesAudit, externalServicesAudit, compactionAudit, graceAudit,
 		restoredLocksAudit, translationAudit, connectionsAudit,
 	}
+	for i := range all {
+		all[i].Takes = all[i].MaxDuration
+	}
+	return all
 }
 
 // audits is the workload that runs the audits of a scenario, one after the other.
@@ -79,7 +87,7 @@ func newAudits(s *shared) Workload {
 
 func describeAudits(s spec.Scenario) string {
 	var lines []string
-	for _, name := range s.Workload.Audits {
+	for _, name := range s.AuditNames() {
 		lines = append(lines, fmt.Sprintf("The audit %s requires that %s.", name, findAudit(name).Checks))
 	}
 	return strings.ReplaceAll(strings.Join(lines, "\n"), "`", "")
@@ -100,7 +108,7 @@ func (w *audits) Start() []*sim.Node {
 	w.node.Boot()
 	w.World.Go(func() {
 		time.Sleep(AuditStart)
-		for _, w.running = range w.Plan.Scenario.Workload.Audits {
+		for _, w.running = range w.Plan.Scenario.AuditNames() {
 			a := &auditor{shared: w.shared, node: w.node, rng: w.World.Stream("audit " + w.running)}
 			findAudit(w.running).run(a)
 			w.recordResult(a.err)

@@ -68,3 +68,8 @@ func Plainer(faults []Fault) []shrink.Candidate[[]Fault] { return Simpler(faults
 
 // Deprecated: Use [FaultRecord.Description].
 func (s FaultRecord) Words() string { return s.Description() }
+
+// Deprecated: Use [Reseeded].
+func Rerolled(branches []Branch, at time.Duration, seed uint64) []Branch {
+	return Reseeded(branches, at, seed)
+}

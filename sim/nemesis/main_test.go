@@ -124,8 +124,11 @@ type cluster struct {
 func topology() nemesis.Topology {
 	return nemesis.Topology{
 		Servers: []string{"n1", "n2", "n3"},
-		Roles:   []nemesis.Role{{Name: "first", Words: "the first live node"}, {Name: "rest", ComplementOf: "first"}},
-		Kinds:   []nemesis.Kind{{Name: "broken", Instant: true, Words: "the code of the fault panics"}},
+		Roles: []nemesis.Role{
+			{Name: "first", Words: "the first live node"}, {Name: "rest", ComplementOf: "first"},
+			{Name: "not-first", Unless: "first"},
+		},
+		Kinds: []nemesis.Kind{{Name: "broken", Instant: true, Words: "the code of the fault panics"}},
 		Points: []nemesis.Trigger{{
 			Name: "greets", About: "greets another",
 			Event: nemesis.EventMatch{Kind: trace.Log, Text: `^DEBUG hello (?P<peer>\S+)`, Debug: true},

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"slices"
 
 	"tribune/sim"
@@ -26,11 +27,15 @@ type Role struct {
 	// ComplementOf names another role, such as "leader", and makes this a shared role, such as "follower": while
 	// some node is the leader, every other running server is a follower. A fault targets one of them at random.
 	ComplementOf string
+	// Unless is an older name of ComplementOf. It applies if ComplementOf is empty.
+	//
+	// Deprecated: Use ComplementOf.
+	Unless string
 }
 
 // Follower returns the role of the servers that do not have the role "leader".
 func Follower() Role {
-	return Role{Name: "follower", Words: "a current follower", ComplementOf: "leader"}
+	return Role{Name: "follower", Words: "a current follower", ComplementOf: "leader", Unless: "leader"}
 }
 
 // Cluster is the program under test, as far as faults involve it. Unless stated otherwise, its
@@ -66,7 +71,9 @@ func (c Topology) role(name string) (Role, bool) {
 	if i < 0 {
 		return Role{}, false
 	}
-	return c.Roles[i], true
+	r := c.Roles[i]
+	r.ComplementOf = cmp.Or(r.ComplementOf, r.Unless)
+	return r, true
 }
 
 func (c Topology) kind(name string) (Kind, bool) {

@@ -4,4 +4,8 @@ package simnet
 type Judge = Decide
 
 // Deprecated: Use [Endpoint.SetResetOnClose].
-func (e *Endpoint) Abrupt(on bool) { e.SetResetOnClose(on) }
+func (e *Endpoint) Abrupt(on bool) {
+	o := e.options
+	o.ResetOnClose, o.Abrupt = false, on
+	e.SetOptions(o)
+}

@@ -1,0 +1,4 @@
+package mutants
+
+// Deprecated: Use [GeneratedResult].
+type Generated = GeneratedResult

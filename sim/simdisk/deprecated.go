@@ -1,0 +1,4 @@
+package simdisk
+
+// Deprecated: Use [View.CollectIfLowOnSpace].
+func (v View) CollectIfShort() { v.CollectIfLowOnSpace() }
