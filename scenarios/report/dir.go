@@ -43,12 +43,12 @@ func Folder(name string) string {
 // NoReport returns the error for a directory that is not a report, since it lacks a file. The error names the
 // reports in its subdirectories.
 func NoReport(dir, name string) error {
-	reports, _ := filepath.Glob(filepath.Join(dir, "*", OrderFile)) // an error only omits the hint
+	reports, _ := fs.Glob(os.DirFS(filepath.Clean(dir)), "*/"+OrderFile) // an error only omits the hint
 	if len(reports) == 0 {
 		return fmt.Errorf("%s is not the directory of a report: it has no %s", dir, name)
 	}
 	for i := range reports {
-		reports[i] = filepath.Dir(reports[i])
+		reports[i] = filepath.Join(dir, filepath.Dir(reports[i]))
 	}
 	return fmt.Errorf("%s is not the directory of a report; use one of the reports in it: %s",
 		dir, strings.Join(reports, " "))

@@ -39,3 +39,17 @@ func TestReportOfAnotherVersionIsRefused(t *testing.T) {
 		t.Errorf("Read() = %v, want ErrOtherVersion naming %s", err, name)
 	}
 }
+
+func TestNoReportNamesReportsInDirectoryWithBrackets(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "runs[1]")
+	want := filepath.Join(dir, "partition-1")
+	if err := os.MkdirAll(want, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(want, report.OrderFile), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if err := report.NoReport(dir, report.TraceFile); !strings.HasSuffix(err.Error(), ": "+want) {
+		t.Errorf("NoReport(%q) = %v, want an error that names %s", dir, err, want)
+	}
+}

@@ -76,8 +76,7 @@ func sweep(cache string) {
 		size     int64
 	}
 	var dirs []cacheEntry
-	names, _ := filepath.Glob(filepath.Join(cache, "*", "*")) // the pattern is well formed
-	for _, name := range names {
+	for _, name := range glob(cache, "*/*") {
 		if lastUsed, size := usage(name); time.Since(lastUsed) > minRetention {
 			dirs = append(dirs, cacheEntry{name, lastUsed, size})
 		}
@@ -89,6 +88,16 @@ func sweep(cache string) {
 			_ = os.RemoveAll(f.name) // a failure only costs space
 		}
 	}
+}
+
+// glob returns the paths in dir that match a well-formed pattern. Unlike filepath.Glob, it takes dir literally, even
+// if it contains brackets.
+func glob(dir, pattern string) []string {
+	names, _ := fs.Glob(os.DirFS(dir), pattern)
+	for i, name := range names {
+		names[i] = filepath.Join(dir, name)
+	}
+	return names
 }
 
 // usage returns the time of a directory's last use, and its size in bytes.
@@ -127,14 +136,11 @@ func storeBinary(dir, output string) (stored string, isNew bool, err error) {
 	if err != nil {
 		return "", false, err
 	}
-	old, err := filepath.Glob(filepath.Join(dir, "*", filepath.Base(output)))
-	if err != nil {
-		return "", false, err
-	}
 	stored = filepath.Join(dir, hash[:16], filepath.Base(output))
-	for _, name := range old {
+	for _, version := range glob(dir, "*") {
+		name := filepath.Join(version, filepath.Base(output))
 		if info, err := os.Stat(name); err == nil && name != stored && time.Since(info.ModTime()) > minRetention {
-			_ = os.RemoveAll(filepath.Dir(name)) // a failure only costs space
+			_ = os.RemoveAll(version) // a failure only costs space
 		}
 	}
 	now := time.Now() // mark an existing one as used

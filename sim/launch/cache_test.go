@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -9,9 +10,19 @@ import (
 	"time"
 )
 
+// bracketDir returns a new directory whose path does not match itself as a glob pattern.
+func bracketDir(t *testing.T) string {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "cache[1]")
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
 // Callers keep the path of a binary, and may run it long after its build.
 func TestStoreBinaryRemovesOnlyUnusedBinaries(t *testing.T) {
-	dir := t.TempDir()
+	dir := bracketDir(t)
 	store := func(content string) (stored string) {
 		t.Helper()
 		output := filepath.Join(dir, "program")
@@ -45,7 +56,7 @@ func TestStoreBinaryRemovesOnlyUnusedBinaries(t *testing.T) {
 
 // Each set of patches and each clone of the repository gets new cache directories, which may never be used again.
 func TestSweepRemovesLeastRecentlyUsed(t *testing.T) {
-	cache := t.TempDir()
+	cache := bracketDir(t)
 	addEntry := func(name string, age time.Duration) {
 		t.Helper()
 		dir := filepath.Join(cache, filepath.FromSlash(name))
@@ -72,7 +83,7 @@ func TestSweepRemovesLeastRecentlyUsed(t *testing.T) {
 	addEntry("bin/last-month", 30*24*time.Hour)
 	remaining := func() (names []string) {
 		t.Helper()
-		all, err := filepath.Glob(filepath.Join(cache, "*", "*"))
+		all, err := fs.Glob(os.DirFS(cache), "*/*")
 		if err != nil {
 			t.Fatal(err)
 		}
