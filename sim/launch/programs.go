@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"go/parser"
 	"go/token"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -110,17 +109,12 @@ func (t *tool) export(program string) ([]overlay.Patch, error) {
 	if name != "main" {
 		return nil, fmt.Errorf("%s is not a program, but package %s", program, name)
 	}
-	files, err := fs.Glob(os.DirFS(dir), "*.go") // dir may contain brackets
-	if err != nil {
-		return nil, err
-	}
 	// The patch's name includes dir, so that each version of the module gets a separate patched copy.
 	patches := []overlay.Patch{{
 		Name: "program in " + dir, Why: "no other package can call func main", File: program + "/tribune_main.go",
 		New: entrySource,
 	}}
-	for _, file := range files {
-		file = filepath.Join(dir, file)
+	for _, file := range glob(dir, "*.go") {
 		b, err := os.ReadFile(file)
 		if err != nil {
 			return nil, err
