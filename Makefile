@@ -4,7 +4,7 @@
 all: bin/tribune bin/simctl
 
 bin/tribune: FORCE
-	go build -trimpath -o $@ ./cmd/tribune
+	go build -trimpath -buildvcs=auto -o $@ ./cmd/tribune
 
 # simctl needs the patched runtime, and normally rebuilds itself with it on first use.
 # `simctl build` does that ahead of time.

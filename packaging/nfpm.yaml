@@ -3,7 +3,7 @@ name: tribune
 arch: ${ARCH}
 platform: linux
 version: ${VERSION}
-release: "1"
+release: ${RELEASE}
 section: net
 priority: optional
 maintainer: The Tribune project <tribune@localhost>

@@ -54,7 +54,7 @@ import (
 )
 
 // Version is the version of this program.
-const Version = "0.1.0"
+const Version = "0.2.0"
 
 // Agent is a running agent.
 type Agent struct {

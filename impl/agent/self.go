@@ -9,6 +9,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/config"
+	"tribune/impl/internal/revision"
 	"tribune/impl/metrics"
 )
 
@@ -50,11 +51,12 @@ func (a httpAgent) registrationStats() map[string]string {
 
 // Identity implements httpapi.Agent.
 func (a httpAgent) Identity() api.AgentConfig {
-	c := a.config
+	c, commit := a.config, revision.Current()
 	return api.AgentConfig{
 		Datacenter: c.Datacenter, PrimaryDatacenter: cmp.Or(c.Primary, c.Datacenter),
 		NodeName: c.NodeName, NodeID: c.NodeID,
 		Server: c.Server, Version: api.ConsulVersion, TribuneVersion: Version, SessionTTLMin: c.SessionTTLMin,
+		Revision: commit.ID, BuildDate: commit.Date,
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"tribune/impl/access"
+	"tribune/impl/internal/revision"
 	"tribune/impl/internal/ui"
 	"tribune/impl/logging"
 )
@@ -18,7 +19,7 @@ func (a *Agent) withUI(api http.Handler) http.Handler {
 	pages := ui.New(ui.Config{
 		API: api, Logger: logging.Component(a.log, "ui"),
 		Path: c.UI.Path(), Dashboard: c.UI.Dashboard, MaxValueSize: c.KVMaxValueSize,
-		Datacenter: c.Datacenter, Node: c.NodeName, Version: Version, ACL: c.ACL.Enabled,
+		Datacenter: c.Datacenter, Node: c.NodeName, Version: Version, Revision: revision.Current().ID, ACL: c.ACL.Enabled,
 	})
 	a.log.Info("serving the web UI", "path", c.UI.Path())
 	// Signing in is a POST but not a write, so allow_write_http_from applies only to the UI's API calls.

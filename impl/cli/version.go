@@ -10,6 +10,7 @@ import (
 
 	"tribune/impl/agent"
 	"tribune/impl/api"
+	"tribune/impl/internal/revision"
 )
 
 // consulName is the name by which scripts and tools invoke Consul. Under that name the program
@@ -45,9 +46,9 @@ func versionCommand() command {
 	return command{
 		usage:    "[options]",
 		synopsis: "Prints the version",
-		about: "Prints the version of this program and the Consul version it is compatible\n" +
-			"with. Called as consul, the program prints Consul's version first. JSON output\n" +
-			"has only the first of the two versions.",
+		about: "Prints the version of this program, the Consul version it is compatible with,\n" +
+			"and the commit, if the build recorded it. Called as consul, the program prints\n" +
+			"Consul's version first. JSON output has only the first of the two versions.",
 		local: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			format := f.String("format", "pretty", "`FORMAT` of the output: pretty or json")
@@ -58,19 +59,24 @@ func versionCommand() command {
 
 func (c *call) version(format string) error {
 	first, second := c.versionLines()
+	commit := revision.Current()
 	switch format {
 	case "pretty":
+		built := ""
+		if commit.ID != "" {
+			built = fmt.Sprintf("Revision %s\nBuild Date %s\n", commit.ID, commit.Date)
+		}
 		_, err := fmt.Fprintf(c.Stdout,
-			"%s\n%s\nProtocol 2 spoken by default, understands 2 to 3 (agent will automatically use protocol >2 when "+
+			"%s\n%s\n%sProtocol 2 spoken by default, understands 2 to 3 (agent will automatically use protocol >2 when "+
 				"speaking to compatible agents)\nGo %s\n",
-			first, second, runtime.Version())
+			first, second, built, runtime.Version())
 		return err
 	case "json":
 		_, number, _ := strings.Cut(first, " v")
 		v := struct {
 			Version, Revision, Prerelease, BuildDate string
 			RPC                                      struct{ Default, Min, Max int }
-		}{Version: number}
+		}{Version: number, Revision: commit.ID, BuildDate: commit.Date}
 		v.RPC.Default = 2
 		v.RPC.Min = 2
 		v.RPC.Max = 3

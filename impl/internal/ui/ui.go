@@ -39,6 +39,7 @@ type Config struct {
 	Datacenter   string // the agent's own datacenter
 	Node         string
 	Version      string
+	Revision     string // the commit; empty if it is unknown
 	ACL          bool   // access control is enabled
 	MaxValueSize int    // size limit of a KV value, in bytes
 	Dashboard    string // URL of a service's dashboard, with {{Service.Name}} and {{Datacenter}}
