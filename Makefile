@@ -18,7 +18,7 @@ dist:
 # Rewrites the generated pages in docs.
 docs:
 	go test ./impl/httpapi ./packaging/manual -run Reference -update
-	go run ./cmd/simctl mutants -list -rates scenarios/mutants/rates.json >docs/mutants.md
+	go test ./scenarios/mutants -run PageIsCurrent -update
 
 test:
 	go test ./...
@@ -93,11 +93,11 @@ libraries:
 	TRIBUNE_LIBRARIES=1 go test -count 1 -timeout 30m -run LibraryPatches -v ./scenarios
 
 mutants:
-	go run ./cmd/simctl mutants
+	go run ./cmd/simctl mutants run
 
 # Measures the mutants' detection rates, and compares them with the recorded ones.
 rates:
-	go run ./cmd/simctl mutants -rate 10 -rates scenarios/mutants/rates.json
+	go run ./cmd/simctl mutants rate -rates scenarios/mutants/rates.json
 
 prove:
 	go run ./cmd/simctl prove -seeds 1..50 scenarios/storm.yaml

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Population returns the import paths of the packages from which `simctl mutants -generate` samples: those that hold or
+// Population returns the import paths of the packages from which `simctl mutants generate` samples: those that hold or
 // change the replicated state, and those through which agents coordinate.
 func Population() []string {
 	var paths []string

@@ -23,7 +23,7 @@
 //   - ui.go: the web UI.
 //
 // generated.go lists the packages in which mutants are generated, and scores those mutants. rates.go has the detection
-// rates of hand-written mutants. table.go writes docs/mutants.md.
+// rates of hand-written mutants. table.go prints both.
 package mutants
 
 import (

@@ -1,6 +1,7 @@
 package mutants_test
 
 import (
+	"flag"
 	"os"
 	"os/exec"
 	"path"
@@ -89,19 +90,26 @@ func addToBuild(builds [][]overlay.Patch, patches []overlay.Patch) [][]overlay.P
 	return append(builds, slices.Clone(patches))
 }
 
-// TestPageIsCurrent checks docs/mutants.md.
+var update = flag.Bool("update", false, "rewrite the scores in docs/mutants.md")
+
 func TestPageIsCurrent(t *testing.T) {
-	b, err := os.ReadFile(filepath.Join("..", "..", "docs", "mutants.md"))
+	file := filepath.Join("..", "..", "docs", "mutants.md")
+	page, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	measured, err := mutants.ReadRates("rates.json")
+	measured, err := mutants.Released()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if string(b) != mutants.Table(measured) {
-		t.Error("docs/mutants.md is out of date; run: go run ./cmd/simctl mutants -list " +
-			"-rates scenarios/mutants/rates.json >docs/mutants.md")
+	method, _, _ := strings.Cut(string(page), "## Scores\n")
+	want := method + mutants.Scores(measured)
+	if *update {
+		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	} else if string(page) != want {
+		t.Errorf("docs/mutants.md is out of date; run make docs. It should end with:\n%s", mutants.Scores(measured))
 	}
 }
 

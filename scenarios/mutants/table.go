@@ -1,50 +1,50 @@
 package mutants
 
 import (
-	_ "embed"
 	"fmt"
 	"strings"
 	"time"
 )
 
-// Table returns docs/mutants.md: all mutants and their measurements, as Markdown.
+// Table returns all mutants and their measurements, as Markdown.
 func Table(measured Rates) string {
 	var b strings.Builder
-	b.WriteString("# Mutants\n\n" +
-		"A mutant is the agent with a deliberate bug. Mutants measure how well the simulator's [checks](checks.md)\n" +
-		"detect bugs. A *generated* mutant is a mechanical change to the code. A *written* mutant is a specific bug,\n" +
-		"with a scenario that should catch it. The [glossary](glossary.md) defines the other terms.\n" +
-		"`simctl mutants -list -rates scenarios/mutants/rates.json >docs/mutants.md` writes this page.\n\n")
-	writeGenerated(&b, measured.Generated)
-	b.WriteString("\n## Written mutants\n\n" +
-		"`simctl mutants NAME` builds a mutant and runs its scenario with consecutive seeds, until a check fails or\n" +
-		"the mutant's limit of seeds is reached. The same seeds must pass without the mutant. A mutant with an\n" +
-		"*origin* reproduces a real bug of Consul, etcd or a library; the origin links to the issue or pull request.\n\n")
-	all := All()
+	b.WriteString("# Mutants\n\n\"Seeds\" is the number of runs, from seed 1 on, until a check fails; \"time\" is their total " +
+		"virtual time.\nAn origin is the real bug that a mutant reproduces.\n\n")
+	b.WriteString(Rows(measured, All()))
+	b.WriteString("\n## Missed\n\n")
+	b.WriteString(Rows(measured, Escaped()))
+	writeDetectionRates(&b, measured)
+	b.WriteString("\n" + Scores(measured))
+	return b.String()
+}
+
+// Scores returns the last section of docs/mutants.md: the totals of the measurements, as Markdown.
+func Scores(measured Rates) string {
+	var b strings.Builder
+	caught, missed := All(), Escaped()
 	withOrigin := 0
-	for _, m := range append(All(), Escaped()...) {
+	for _, m := range append(All(), missed...) {
 		if m.Origin != "" {
 			withOrigin++
 		}
 	}
-	fmt.Fprintf(&b,
-		"There are %d mutants, %d of them with an origin. The scenarios catch %d and miss %d. \"Seeds\" is the\n"+
-			"number of runs, from seed 1 on, until a check fails; \"time\" is their total virtual time.\n\n",
-		len(all)+len(Escaped()), withOrigin, len(all), len(Escaped()))
-	b.WriteString(Rows(measured, all))
+	fmt.Fprintf(&b, "## Scores\n\nThere are %d written mutants, of which %d reproduce a real bug of Consul, etcd or a library. "+
+		"The scenarios catch %d and miss %d.\n", len(caught)+len(missed), withOrigin, len(caught), len(missed))
 	var times []time.Duration
-	for _, m := range all {
+	for _, m := range caught {
 		first, _ := measured.FirstOf(m.Name)
 		if d, err := time.ParseDuration(first.Virtual); err == nil {
 			times = append(times, d)
 		}
 	}
-	if median, ok := Median(times, len(all)); ok {
-		fmt.Fprintf(&b, "\nThe median virtual time to the first catch is %v.\n", median)
+	if median, ok := Median(times, len(caught)); ok {
+		fmt.Fprintf(&b, "The median virtual time to the first catch is %v.\n", median)
 	}
-	b.WriteString("\n## Missed\n\nThese mutants were not caught with the scenario and seeds shown.\n\n")
-	b.WriteString(Rows(measured, Escaped()))
-	writeDetectionRates(&b, measured)
+	if s := measured.Generated; s != nil {
+		fmt.Fprintf(&b, "\n    %s\n\nOn %s, this sampled %d of %d generated mutants; %d runs were available to test them.\n\n%s",
+			s.Command, s.Machine, len(s.Mutants), s.Population, s.Runs, s.Summary(Equivalent()))
+	}
 	return b.String()
 }
 
@@ -81,24 +81,6 @@ func Rows(measured Rates, list []Mutant) string {
 	return strings.Join(tables, "\n")
 }
 
-//go:embed generated.md.txt
-var generatedMethod string
-
-// writeGenerated writes the section on generated mutants. The score may be nil.
-func writeGenerated(b *strings.Builder, score *Score) {
-	b.WriteString("## Generated mutants\n\n" +
-		"`simctl mutants -generate` takes a random sample of mechanical changes to the agent, and tests each with\n" +
-		"scenarios and *storms* (scenarios whose seed chooses the cluster, workload and faults). It runs no unit tests.\n" +
-		"It prints the diff of each *survivor* (a mutant that was not caught) and the mutation score.\n\n")
-	if score != nil {
-		fmt.Fprintf(b, "    %s\n\nOn %s, this sampled %d of %d mutants; %d runs were available to test them.\n\n%s\n",
-			score.Command, score.Machine, len(score.Mutants), score.Population, score.Runs, score.Summary(Equivalent()))
-	}
-	codeSpans := func(names string) string { return "`" + strings.Join(strings.Fields(names), "` `") + "`" }
-	b.WriteString(strings.NewReplacer("REPLICATED", codeSpans(statePackages),
-		"COORDINATING", codeSpans(coordinationPackages)).Replace(generatedMethod))
-}
-
 // writeDetectionRates writes the section on detection rates.
 func writeDetectionRates(b *strings.Builder, measured Rates) {
 	if len(measured.Rates) == 0 {
@@ -112,7 +94,7 @@ func writeDetectionRates(b *strings.Builder, measured Rates) {
 		"- **most often by**: the check that failed in the most runs.\n" +
 		"- **plain** (`-plain`): the first random storm (`scenarios/storm.yaml`) that catches the mutant, and the total\n" +
 		"  virtual time up to its end. \"Not in N\" means that none of N storms (`-bound`) did.\n" +
-		"- **guided** (`-guided`): the same with the [guided search](search.md#exploring) of `simctl explore`. Its\n" +
+		"- **guided** (`-guided`): the same with the guided search of `simctl explore`. Its\n" +
 		"  initial corpus comes from `-bound` runs without a mutant.\n\n" +
 		"Storms are not tailored to a mutant, and cannot find bugs in features that they do not use. An empty cell under\n" +
 		"plain or guided was not measured.\n\n" +

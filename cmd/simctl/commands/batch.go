@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/impl/text"
 	"tribune/page"
 	"tribune/scenarios/draw"
@@ -126,7 +127,7 @@ func reconcileRerun(first, rerun report.Summary, o runOptions, err error) (keep 
 	}
 	if rerun.Fingerprint != first.Fingerprint || (rerun.Error == "") != (first.Error == "") {
 		o.verbose = false // prove has no -v
-		prove := strings.Join(append([]string{"simctl prove" + mutantOption(o.mutant)}, o.flags()...), " ")
+		prove := strings.Join(append([]string{"simctl prove" + cmdline.MutantOption(o.mutant)}, o.flags()...), " ")
 		text := fmt.Sprintf("fingerprint %s, which failed with %s, became %s; a bug in the simulator: %s "+
 			"-seeds %d..%d %s names the first event that differs",
 			first.Fingerprint, firstFailure(first), rerun.Fingerprint, prove, first.Seed, first.Seed, first.File)

@@ -4,17 +4,18 @@ import (
 	"context"
 	"fmt"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/sim/launch"
 	"tribune/sim/progress"
 )
 
 func (c *Console) build(_ context.Context, args []string) error {
-	f := flags("build", "[-o FILE]", "Builds simctl itself with the deterministic runtime, ahead of time.")
+	f := cmdline.Flags("build", "[-o FILE]", "Builds simctl itself with the deterministic runtime, ahead of time.")
 	output := f.String("o", "simctl", "`FILE` to write; its directory is created if needed")
-	if rest, err := parse(f, args); err != nil {
+	if rest, err := cmdline.Parse(f, args); err != nil {
 		return err
 	} else if len(rest) > 0 {
-		return fmt.Errorf("%w: unexpected argument %q", errInput, rest[0])
+		return fmt.Errorf("%w: unexpected argument %q", cmdline.ErrInput, rest[0])
 	}
 	line := progress.New(c.Err)
 	_, err := launch.Build(launch.Options{Package: "tribune/cmd/simctl", Output: *output, Progress: line})

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"tribune/cmd/internal/campaignflags"
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/scenarios/spec"
 	"tribune/sim/launch"
 	"tribune/sim/progress"
@@ -28,7 +29,7 @@ const campaignProgram = "simctl-campaign"
 // executor, which runs the cases: either a test binary, or simctl campaign itself. In an executor, runCampaign serves
 // cases instead of replacing the process.
 func (c *Console) runCampaign(ctx context.Context, args []string) error {
-	f := flags("campaign", "[options] FILE|TEST",
+	f := cmdline.Flags("campaign", "[options] FILE|TEST",
 		`Explores a scenario in a search that can be stopped and continued, and that
 other machines can join. Failures are grouped by their cause and shrunk. The
 queue, the corpus and the findings are in NATS JetStream: by default in an
@@ -37,32 +38,32 @@ continues the campaign. See docs/campaigns.md.`)
 	var o campaignflags.Options
 	o.Define(f)
 	var mutant string
-	mutantVar(f, &mutant)
+	cmdline.MutantVar(f, &mutant)
 	test := f.String("test", "", "`FILE`: a test binary that uses package harness; run the search of its test TEST")
-	rest, err := parse(f, args)
+	rest, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err
 	}
 	if err := o.Check(f); err != nil {
-		return fmt.Errorf("%w: %w", errInput, err)
+		return fmt.Errorf("%w: %w", cmdline.ErrInput, err)
 	}
 	var executor []string
 	switch {
 	case len(rest) == 0 && o.Results && o.Name != "":
 	case *test != "" && mutant != "":
-		return fmt.Errorf("%w: give -test or -mutant, not both", errInput)
+		return fmt.Errorf("%w: give -test or -mutant, not both", cmdline.ErrInput)
 	case *test != "" && len(rest) == 1:
 		executor, err = testCommand(*test, rest[0])
 	case *test != "":
-		return fmt.Errorf("%w: give the name of one test, such as TestFind", errInput)
+		return fmt.Errorf("%w: give the name of one test, such as TestFind", cmdline.ErrInput)
 	case len(rest) != 1:
-		return fmt.Errorf("%w: give one scenario file, such as scenarios/storm.yaml", errInput)
+		return fmt.Errorf("%w: give one scenario file, such as scenarios/storm.yaml", cmdline.ErrInput)
 	default:
 		var all []*spec.Scenario
-		if all, err = load(slices.Clone(rest), 0); err != nil {
+		if all, err = cmdline.Load(slices.Clone(rest), 0); err != nil {
 			return err
 		}
-		ensureRuntime()
+		cmdline.EnsureRuntime()
 		if worker.Requested() {
 			return serveCampaign(ctx, *all[0], mutant)
 		}
@@ -82,7 +83,7 @@ continues the campaign. See docs/campaigns.md.`)
 // scenarioCommand returns the command that runs the cases of a scenario. For a mutant the command is the mutant's
 // binary, so that the campaign records the identity of that build.
 func scenarioCommand(file, mutant string) ([]string, error) {
-	binary, err := buildMutant(mutant)
+	binary, err := cmdline.BuildMutant(mutant)
 	if err == nil && binary == "" {
 		binary, err = os.Executable()
 	}
@@ -95,7 +96,7 @@ func testCommand(binary, test string) ([]string, error) {
 		binary = "./" + binary // not a program in PATH
 	}
 	if _, err := exec.LookPath(binary); err != nil {
-		return nil, fmt.Errorf("%w: -test: %w; go test PACKAGE -harness.build FILE writes a test binary", errInput,
+		return nil, fmt.Errorf("%w: -test: %w; go test PACKAGE -harness.build FILE writes a test binary", cmdline.ErrInput,
 			errors.Unwrap(err))
 	}
 	levels := strings.Split(test, "/")
@@ -126,7 +127,7 @@ func (c *Console) findCampaignProgram(ctx context.Context) (string, error) {
 	}
 	return "",
 		fmt.Errorf("%w: %s is neither in simctl's directory nor in PATH, and its sources are missing; "+
-			"install Tribune's package, or run go install -C cmd/%[2]s in a clone", errInput, campaignProgram)
+			"install Tribune's package, or run go install -C cmd/%[2]s in a clone", cmdline.ErrInput, campaignProgram)
 }
 
 // buildCampaignProgram builds the program as a tool of its module, which the go command keeps in its cache.
@@ -152,7 +153,7 @@ func (c *Console) buildCampaignProgram(ctx context.Context, dir string) (string,
 				return "", ctx.Err()
 			}
 			if err != nil {
-				return "", fmt.Errorf("%w: build %s: %w\n%s", errInput, dir, err, &stderr)
+				return "", fmt.Errorf("%w: build %s: %w\n%s", cmdline.ErrInput, dir, err, &stderr)
 			}
 			return strings.TrimSpace(stdout.String()), nil
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/scenarios/format"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
@@ -32,9 +33,9 @@ func serveCampaign(ctx context.Context, scenario spec.Scenario, mutant string) e
 		Shrink:  shrinkCampaignCase,
 		Command: func(s spec.Scenario, diverged bool) string {
 			if diverged {
-				return fmt.Sprintf("simctl prove -seeds %d..%[1]d%s", s.Seed, mutantOption(mutant))
+				return fmt.Sprintf("simctl prove -seeds %d..%[1]d%s", s.Seed, cmdline.MutantOption(mutant))
 			}
-			return "simctl run" + mutantOption(mutant)
+			return "simctl run" + cmdline.MutantOption(mutant)
 		},
 	}.Serve(ctx)
 }

@@ -1,11 +1,9 @@
-// Package commands implements the commands of simctl, mostly one per file. input.go and files.go find scenarios and
-// check the options that several commands share.
+// Package commands implements the commands of simctl, mostly one per file.
 package commands
 
 import (
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"maps"
@@ -15,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 
+	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/cmd/simctl/internal/mutantcmd"
 	"tribune/evaluate"
 	"tribune/impl/text"
 	"tribune/scenarios/runner"
@@ -25,15 +25,9 @@ import (
 const (
 	exitOK          = 0   // the command succeeded, and no check failed
 	exitFailed      = 1   // a check failed, or another error occurred
-	exitInput       = 2   // bad input, ensureRuntime failed, or simctl-campaign could not be found or built
+	exitInput       = 2   // bad input, cmdline.EnsureRuntime failed, or simctl-campaign could not be found or built
 	exitInterrupted = 130 // interrupted, as in shells
 )
-
-// errInput marks an error whose exit status is exitInput, usually one in the user's input.
-var errInput = errors.New("bad input")
-
-// errFailed means that a command failed and has already printed why.
-var errFailed = errors.New("a check failed")
 
 // Console is the input and output of a command.
 type Console struct {
@@ -69,13 +63,17 @@ func commands() []command {
 		{"campaign", "[options] FILE|TEST", "run a resumable search that other machines can join",
 			(*Console).runCampaign},
 		{"shrink", "[options] FILE", "shrink a failing scenario while it still fails", (*Console).shrink},
-		{"mutants", "[options] [NAME...]", "build agents with deliberate bugs and check that scenarios catch them",
+		{"mutants", mutantcmd.Usage, "build agents with deliberate bugs and check that scenarios catch them",
 			(*Console).mutants},
 		{"evaluate", "[options] [STUDY...]", "measure what papers claim about gossip, coordinates and elections",
 			withoutConsole(runEvaluate)},
 		{"new", "[-o FILE] [DIR]", "write a first test for a program of your own", withoutConsole(newCommand)},
 		{"build", "[-o FILE]", "build simctl itself with the deterministic runtime", (*Console).build},
 	}
+}
+
+func (c *Console) mutants(ctx context.Context, args []string) error {
+	return mutantcmd.Run(ctx, c.Out, c.Err, args)
 }
 
 // withoutConsole adapts a command that writes directly to standard output.
@@ -94,8 +92,8 @@ func Children() map[string]launch.Main {
 // status. A command may replace this process with simctl-campaign, or with a build that has the
 // deterministic runtime.
 func Run(c Console, args []string) (status int) {
-	if len(args) == 2 && args[0] == "help" {
-		args = []string{args[1], "-h"}
+	if len(args) >= 2 && args[0] == "help" {
+		args = append(slices.Clone(args[1:]), "-h")
 	}
 	if len(args) == 0 || slices.Contains([]string{"-h", "-help", "--help", "help"}, args[0]) {
 		c.usage()
@@ -123,28 +121,28 @@ func (c *Console) printError(format string, args ...any) {
 	_, _ = fmt.Fprintf(c.Err, format+"\n", args...)
 }
 
-// status returns the exit status for the result of a command. It prints the help text or the error, except errFailed.
+// status returns the exit status for the result of a command. It prints the help text or the error, except cmdline.ErrFailed.
 func (c *Console) status(ctx context.Context, name string, err error) int {
-	var helpText help
+	var helpText cmdline.Help
 	switch {
 	case errors.As(err, &helpText):
 		c.print(string(helpText))
 		return exitOK
 	case err == nil:
 		return exitOK
-	case errors.Is(err, errFailed):
+	case errors.Is(err, cmdline.ErrFailed):
 		return exitFailed
 	}
 	for _, e := range unjoin(err) {
 		if ctx.Err() == nil || !errors.Is(e, ctx.Err()) { // the interruption itself is reported below
-			c.printError("simctl %s: %s", name, strings.TrimPrefix(e.Error(), errInput.Error()+": "))
+			c.printError("simctl %s: %s", name, strings.TrimPrefix(e.Error(), cmdline.ErrInput.Error()+": "))
 		}
 	}
 	switch {
 	case ctx.Err() != nil:
 		c.printError("interrupted")
 		return exitInterrupted
-	case errors.Is(err, errInput):
+	case errors.Is(err, cmdline.ErrInput):
 		return exitInput
 	}
 	return exitFailed
@@ -192,48 +190,3 @@ switch to the deterministic runtime, or find or build simctl-campaign,
 130 interrupted.
 `)
 }
-
-// help is the help text of a command. As an error it means that the user requested it.
-type help string
-
-// Error implements error.
-func (h help) Error() string { return string(h) }
-
-// flags returns the flag set of a command. -h prints the usage, the text and the list of flags.
-func flags(name, usage, text string) *flag.FlagSet {
-	f := flag.NewFlagSet(name, flag.ContinueOnError)
-	f.SetOutput(io.Discard) // the flag package prints the usage after every error
-	f.Usage = func() {
-		_, _ = fmt.Fprintf(f.Output(), "Usage: simctl %s %s\n\n%s\n\nOptions:\n", name, usage, text)
-		f.PrintDefaults()
-	}
-	f.BoolFunc("h", "print this help", func(string) error { return flag.ErrHelp })
-	return f
-}
-
-// parse parses a command's options, which may come before, between and after its arguments, and returns the arguments.
-// For -h it returns an error of type help.
-func parse(f *flag.FlagSet, args []string) ([]string, error) {
-	var rest []string
-	for {
-		if err := text.ParseFlags(f, args); err != nil {
-			if !strings.HasSuffix(err.Error(), flag.ErrHelp.Error()) { // the flag package adds a prefix
-				return nil, fmt.Errorf("%w: %w", errInput, err)
-			}
-			var usage strings.Builder
-			f.SetOutput(&usage)
-			f.Usage()
-			f.SetOutput(io.Discard)
-			return nil, help(usage.String())
-		}
-		if f.NArg() == 0 {
-			return rest, nil
-		}
-		rest = append(rest, f.Arg(0))
-		args = f.Args()[1:]
-	}
-}
-
-// ensureRuntime replaces this process with one with the deterministic runtime, unless it already has that runtime.
-// That may need a build, so commands validate their input first. If it fails or is interrupted, the process exits.
-func ensureRuntime() { launch.Ensure("tribune/cmd/simctl", false) }

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/sim/trace"
 )
 
@@ -158,7 +159,7 @@ func mustRun(t *testing.T, args []string) string {
 }
 
 func TestErrorMessages(t *testing.T) {
-	const noMutant = `there is no mutant "blind-cass"; simctl mutants -list lists them; did you mean "blind-cas"?`
+	const noMutant = `there is no mutant "blind-cass"; simctl mutants list lists them; did you mean "blind-cas"?`
 	const noUnit = "give a duration with a unit, such as 12.5s or 10m"
 	const suggestPartition = `, and no scenario of that name; did you mean "partition.yaml"?`
 	t.Chdir("../../..")
@@ -167,7 +168,7 @@ func TestErrorMessages(t *testing.T) {
 		want string
 	}{
 		{[]string{"mutants", "blind-cass"}, noMutant},
-		{[]string{"mutants", "frob"}, `there is no mutant "frob"; simctl mutants -list lists them`},
+		{[]string{"mutants", "frob"}, `there is no mutant "frob"; simctl mutants list lists them`},
 		{[]string{"run", "-mutant", "blind-cass", "scenarios/storm.yaml"}, noMutant},
 		{[]string{"prove", "-mutant", "blind-cass", "scenarios/storm.yaml"}, noMutant},
 		{[]string{"explore", "-for", "10", "scenarios/storm.yaml"}, `invalid value "10" for flag -for: ` + noUnit},
@@ -314,10 +315,10 @@ func TestLateFaultsWarnOrFail(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all, err := load([]string{file}, duration)
+		all, err := cmdline.Load([]string{file}, duration)
 		if c.wantErr != "" {
-			if !errors.Is(err, errInput) || !strings.Contains(err.Error(), c.wantErr) {
-				t.Errorf("load() with duration %s = %v, want errInput with %q", c.duration, err, c.wantErr)
+			if !errors.Is(err, cmdline.ErrInput) || !strings.Contains(err.Error(), c.wantErr) {
+				t.Errorf("Load() with duration %s = %v, want cmdline.ErrInput with %q", c.duration, err, c.wantErr)
 			}
 			continue
 		}

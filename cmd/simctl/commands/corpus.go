@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/scenarios/format"
 	"tribune/scenarios/spec"
 )
@@ -36,7 +37,7 @@ func openCorpus(name string) (c *corpus, removed bool, err error) {
 	switch last := all[completeLen:]; {
 	case err != nil || len(last) == 0:
 	case !beginsLikeEntry(all) || !beginsLikeEntry(last):
-		err = fmt.Errorf("%w: the file has text that is not a corpus entry; give a corpus or a new file", errInput)
+		err = fmt.Errorf("%w: the file has text that is not a corpus entry; give a corpus or a new file", cmdline.ErrInput)
 	case json.Valid(last):
 		_, err = f.WriteString("\n")
 	default:
@@ -65,11 +66,11 @@ func (c *corpus) read(scenario string, add func(s spec.Scenario, reached []strin
 		position := fmt.Sprintf("%s, case %d", c.file.Name(), n)
 		var entry corpusEntry
 		if err := decoder.Decode(&entry); err != nil {
-			return fmt.Errorf("%w: %s: %w", errInput, position, err)
+			return fmt.Errorf("%w: %s: %w", cmdline.ErrInput, position, err)
 		}
 		s, err := format.Parse(position, []byte(entry.Case))
 		if err != nil {
-			return fmt.Errorf("%w: %w", errInput, err)
+			return fmt.Errorf("%w: %w", cmdline.ErrInput, err)
 		}
 		if cmp.Or(entry.Of, s.Name) == scenario {
 			add(*s, entry.Reached)

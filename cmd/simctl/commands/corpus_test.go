@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"tribune/cmd/simctl/internal/cmdline"
 )
 
 func TestOpenCorpusRemovesOnlyAnIncompleteEntry(t *testing.T) {
@@ -17,9 +19,9 @@ func TestOpenCorpusRemovesOnlyAnIncompleteEntry(t *testing.T) {
 		{entry + "\n" + entry[:4], entry + "\n", nil},
 		{entry[:12], "", nil},
 		{entry, entry + "\n", nil},
-		{"my notes", "my notes", errInput},
-		{"my notes\n{", "my notes\n{", errInput},
-		{entry + "\nmy notes", entry + "\nmy notes", errInput},
+		{"my notes", "my notes", cmdline.ErrInput},
+		{"my notes\n{", "my notes\n{", cmdline.ErrInput},
+		{entry + "\nmy notes", entry + "\nmy notes", cmdline.ErrInput},
 	} {
 		name := filepath.Join(t.TempDir(), "corpus")
 		if err := os.WriteFile(name, []byte(c.content), 0o600); err != nil {

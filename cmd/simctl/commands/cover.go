@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/impl/text"
 	"tribune/scenarios/report"
 	"tribune/sim/coverage"
@@ -16,23 +17,20 @@ import (
 	"tribune/sim/progress"
 )
 
-// agentPackages is the pattern of the packages that -cover measures.
-const agentPackages = "tribune/impl/..."
-
 // checkCover checks the option -cover.
 func (o runOptions) checkCover() error {
 	if o.cover != "" && o.mutant != "" {
-		return fmt.Errorf("%w: give -cover or -mutant, not both: a mutant's lines differ from the sources", errInput)
+		return fmt.Errorf("%w: give -cover or -mutant, not both: a mutant's lines differ from the sources", cmdline.ErrInput)
 	}
-	return checkOutputFile("-cover", o.cover)
+	return cmdline.CheckOutputFile("-cover", o.cover)
 }
 
 // buildProgram returns the program that executes the runs, or "" for this program.
 func (o runOptions) buildProgram() (binary string, err error) {
 	if o.cover == "" {
-		return buildMutant(o.mutant)
+		return cmdline.BuildMutant(o.mutant)
 	}
-	return launch.Build(launch.Options{Package: simctlPackage, Cover: []string{agentPackages},
+	return launch.Build(launch.Options{Package: cmdline.Package, Cover: []string{cmdline.AgentPackages},
 		Progress: progress.New(o.Err)})
 }
 
@@ -59,7 +57,7 @@ func (o runOptions) withCoverage(run runFunc) runFunc {
 }
 
 func (o runOptions) writeCover(ctx context.Context, collector *coverage.Collector) error {
-	profile, err := collector.Profile(ctx, agentPackages)
+	profile, err := collector.Profile(ctx, cmdline.AgentPackages)
 	if err != nil {
 		return err
 	}

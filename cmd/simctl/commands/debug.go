@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/scenarios/debug"
 	"tribune/scenarios/draw"
 	"tribune/scenarios/report"
@@ -26,7 +27,7 @@ type debugOptions struct {
 
 func (c *Console) debug(ctx context.Context, args []string) error {
 	var o debugOptions
-	f := flags("debug", "[options] FILE|REPORT",
+	f := cmdline.Flags("debug", "[options] FILE|REPORT",
 		`Steps through a run event by event, forwards and backwards, and inspects its
 state at any moment: a server's raft log, replicated state, goroutines and
 files. FILE is a scenario, which is run first; REPORT is the directory of a
@@ -37,19 +38,19 @@ or else from the standard input; the command "help" lists them.
 	f.Uint64Var(&o.seed, "seed", 0, "`N`: the seed of a scenario's run (default: the file's, or 1)")
 	durationVar(f, &o.duration)
 	f.BoolVar(&o.verbose, "v", false, "record debug logs in the trace (changes the fingerprint)")
-	mutantVar(f, &o.mutant)
+	cmdline.MutantVar(f, &o.mutant)
 	f.StringVar(&o.do, "do", "", "`COMMANDS`: run these, separated by semicolons, and exit")
 	f.StringVar(&o.until, "until", "", "`PREDICATE`: start at the first matching event")
-	rest, err := parse(f, args)
+	rest, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err
 	}
 	if len(rest) != 1 {
-		return fmt.Errorf("%w: give one scenario file or the directory of a report", errInput)
+		return fmt.Errorf("%w: give one scenario file or the directory of a report", cmdline.ErrInput)
 	}
 	if o.until != "" {
 		if _, err := trace.ParsePredicate(o.until); err != nil {
-			return fmt.Errorf("%w: -until: %w", errInput, err)
+			return fmt.Errorf("%w: -until: %w", cmdline.ErrInput, err)
 		}
 	}
 	recorded, err := c.openOrRecord(ctx, o, rest[0])
@@ -59,12 +60,12 @@ or else from the standard input; the command "help" lists them.
 	s := debug.New(recorded, c.Out)
 	if o.until != "" {
 		if err := s.Until(o.until); err != nil {
-			return fmt.Errorf("%w: -until: %w", errInput, err)
+			return fmt.Errorf("%w: -until: %w", cmdline.ErrInput, err)
 		}
 	}
 	err = s.Serve(ctx, o.do, c.In)
 	if errors.Is(err, debugger.ErrCommand) {
-		err = fmt.Errorf("%w: %w", errInput, err)
+		err = fmt.Errorf("%w: %w", cmdline.ErrInput, err)
 	}
 	return err
 }
@@ -76,28 +77,28 @@ func (c *Console) openOrRecord(ctx context.Context, o debugOptions, name string)
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
 		if o.seed != 0 || o.duration != 0 || o.verbose {
 			return none, fmt.Errorf("%w: -seed, -duration and -v are for scenarios; a report is replayed as recorded",
-				errInput)
+				cmdline.ErrInput)
 		}
 		r, err := debug.Open(name)
 		if err != nil {
-			return none, fmt.Errorf("%w: %w", errInput, err)
+			return none, fmt.Errorf("%w: %w", cmdline.ErrInput, err)
 		}
-		ensureRuntime()
+		cmdline.EnsureRuntime()
 		r.Binary, err = c.rebuild(r.Made, o.mutant)
 		c.printRecorded(r)
 		return r, err
 	}
-	all, err := load([]string{name}, o.duration)
+	all, err := cmdline.Load([]string{name}, o.duration)
 	if err != nil {
 		return none, err
 	}
-	ensureRuntime()
+	cmdline.EnsureRuntime()
 	c.warn([]string{name}, all)
-	binary, err := buildMutant(o.mutant)
+	binary, err := cmdline.BuildMutant(o.mutant)
 	if err != nil {
 		return none, err
 	}
-	order := runner.Order{Scenario: *all[0], Seed: seedOf(*all[0], o.seed), Verbose: o.verbose}
+	order := runner.Order{Scenario: *all[0], Seed: cmdline.SeedOf(*all[0], o.seed), Verbose: o.verbose}
 	disp := c.newDisplay(draw.Plan(order.Scenario, order.Seed), "")
 	r, err := debug.Record(ctx, binary, order, runner.Listener{Progress: disp.progress})
 	disp.line.Clear()

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/impl/text"
 	"tribune/scenarios/draw"
 	"tribune/scenarios/report"
@@ -183,7 +184,7 @@ func (o runOptions) finish(ctx context.Context, e *execution, position string) (
 		o.suggestLikelihood()
 	}
 	name := strings.TrimSuffix(filepath.Base(run.File), filepath.Ext(run.File))
-	dir := filepath.Join(cmp.Or(o.report, reportDir), fmt.Sprintf("%s-%d", name, seed))
+	dir := filepath.Join(cmp.Or(o.report, cmdline.ReportDir), fmt.Sprintf("%s-%d", name, seed))
 	if werr := writeReport(dir, o.binary, run, e.trace); werr != nil {
 		summary := report.Summarize(run, "", err)
 		summary.Unreported = werr.Error()

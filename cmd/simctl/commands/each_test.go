@@ -83,17 +83,3 @@ func TestParallelRunsPrintInOrder(t *testing.T) {
 		t.Errorf("simctl run -parallel 3 printed\n%q\nwant 9 lines, the same as with -parallel 1:\n%q", got, want)
 	}
 }
-
-func TestInvocation(t *testing.T) {
-	t.Chdir("../../..")
-	for _, c := range []struct{ arg0, want string }{
-		{"bin/simctl", "bin/simctl"},
-		{"/it's here/simctl", `'/it'\''s here/simctl'`},
-		{"/tmp/go-build123/b001/exe/simctl", "go run ./cmd/simctl"},
-		{"/cache/ab/" + strings.Repeat("ab", 32) + "-d/simctl", "go run ./cmd/simctl"},
-	} {
-		if got := invocation(c.arg0); got != c.want {
-			t.Errorf("invocation(%q) = %s, want %s", c.arg0, got, c.want)
-		}
-	}
-}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/evaluate"
 	"tribune/evaluate/paper"
 	"tribune/impl/text"
@@ -17,7 +18,7 @@ func runEvaluate(ctx context.Context, args []string) error {
 	for _, s := range evaluate.Studies() {
 		names = append(names, s.Name)
 	}
-	f := flags("evaluate", "[options] [STUDY...]", "Measures what papers state about gossip, failure detection, "+
+	f := cmdline.Flags("evaluate", "[options] [STUDY...]", "Measures what papers state about gossip, failure detection, "+
 		"network coordinates and\n"+
 		"elections, and prints each claim beside the measured value. Studies: "+strings.Join(names, ", ")+
 		"\nor all, which is the default.")
@@ -29,14 +30,14 @@ func runEvaluate(ctx context.Context, args []string) error {
 		"use the finished runs in the directory of -report, and run only the missing ones")
 	seeds := f.String("seeds", "",
 		"`A..B`: the seeds of each case (default: from 1 to a number that depends on the case)")
-	parallelVar(f, &o.Parallel)
-	selected, err := parse(f, args)
+	cmdline.ParallelVar(f, &o.Parallel)
+	selected, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err
 	}
 	studies, err := evaluate.Named(selected)
 	if err != nil {
-		return fmt.Errorf("%w: %w; choose from %s and all", errInput, err, strings.Join(names, ", "))
+		return fmt.Errorf("%w: %w; choose from %s and all", cmdline.ErrInput, err, strings.Join(names, ", "))
 	}
 	if *seeds != "" {
 		if o.Seeds, err = seedRange(*seeds); err != nil {
@@ -44,13 +45,13 @@ func runEvaluate(ctx context.Context, args []string) error {
 		}
 	}
 	if *dir != "" {
-		if err := checkWritableDir("-report", *dir); err != nil {
+		if err := cmdline.CheckWritableDir("-report", *dir); err != nil {
 			return err
 		}
 	} else if *resume {
-		return fmt.Errorf("%w: -continue needs the -report of the earlier runs", errInput)
+		return fmt.Errorf("%w: -continue needs the -report of the earlier runs", cmdline.ErrInput)
 	}
-	ensureRuntime()
+	cmdline.EnsureRuntime()
 	sections, err := measure(ctx, studies, o, *dir, *resume)
 	if err != nil {
 		return err
@@ -67,7 +68,7 @@ func runEvaluate(ctx context.Context, args []string) error {
 	}
 	if n := report.Differing(); n > 0 {
 		fmt.Printf("the measurements differ from %s\n", text.Count(n, "claim"))
-		return errFailed
+		return cmdline.ErrFailed
 	}
 	return nil
 }

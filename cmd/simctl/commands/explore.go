@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/impl/text"
 	"tribune/scenarios/draw"
 	"tribune/scenarios/format"
@@ -33,48 +34,48 @@ type exploreOptions struct {
 	dir         string
 	states      bool
 	mutant      string
-	guide       guideOptions
+	guide       cmdline.Guide
 }
 
 func (c *Console) explore(ctx context.Context, args []string) error {
 	var o exploreOptions
-	f := flags("explore", "[options] FILE...",
+	f := cmdline.Flags("explore", "[options] FILE...",
 		`Looks for runs that fail: generates faults, topologies and workloads from each file, and
 varies those that reached states no run had reached before. The file's explore key sets
 the bounds (docs/scenario-reference.md). Each failure is one line with the command that
 repeats it.`)
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: numbers of the cases (default: from 1, with no upper limit)")
 	timeVar(f, &o.limit, "for", "`TIME`, such as 10m: real time for each file")
-	parallelVar(f, &o.parallel)
+	cmdline.ParallelVar(f, &o.parallel)
 	f.BoolVar(&o.unguided, "unguided", false, "generate every case from scratch")
-	o.guide.define(f)
+	o.guide.Define(f)
 	f.BoolVar(&o.keepGoing, "keep-going", false, "continue after a failure")
 	f.Uint64Var(&o.repeatEvery, "again", 50, "run the first case and one in `N` twice, to check determinism; 0: never")
 	f.StringVar(&o.corpus, "corpus", "", "`FILE`: start from the scenario's cases in this corpus, and save "+
 		"new ones there")
 	f.StringVar(&o.dir, "report", "runs/explore", "`DIR`: write failing scenarios there")
-	mutantVar(f, &o.mutant)
+	cmdline.MutantVar(f, &o.mutant)
 	f.BoolVar(&o.states, "states", false, "list the states that were reached, at the end")
-	files, err := parse(f, args)
+	files, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err
 	}
 	switch {
 	case len(files) == 0:
-		return fmt.Errorf("%w: give at least one scenario file, such as scenarios/storm.yaml", errInput)
-	case o.unguided && o.guide.anySet():
+		return fmt.Errorf("%w: give at least one scenario file, such as scenarios/storm.yaml", cmdline.ErrInput)
+	case o.unguided && o.guide.AnySet():
 		return fmt.Errorf("%w: -branch, -coverage and -shipped guide a search, so they cannot be combined with "+
-			"-unguided", errInput)
+			"-unguided", cmdline.ErrInput)
 	case len(files) > 1 && o.seeds == "" && o.limit == 0:
-		return fmt.Errorf("%w: the first of %d files would be explored forever; give -for or -seeds", errInput,
+		return fmt.Errorf("%w: the first of %d files would be explored forever; give -for or -seeds", cmdline.ErrInput,
 			len(files))
 	}
-	for _, err := range []error{checkOutputFile("-corpus", o.corpus), checkWritableDir("-report", o.dir)} {
+	for _, err := range []error{cmdline.CheckOutputFile("-corpus", o.corpus), cmdline.CheckWritableDir("-report", o.dir)} {
 		if err != nil {
 			return err
 		}
 	}
-	all, err := load(files, 0)
+	all, err := cmdline.Load(files, 0)
 	if err != nil {
 		return err
 	}
@@ -82,10 +83,10 @@ repeats it.`)
 	if err != nil {
 		return err
 	}
-	ensureRuntime()
+	cmdline.EnsureRuntime()
 	var failed bool
 	for _, s := range all {
-		subject, err := o.guide.subject(*s, o.mutant, first, c.Err)
+		subject, err := o.guide.Subject(*s, o.mutant, first, c.Err)
 		if err != nil {
 			return err
 		}
@@ -103,7 +104,7 @@ repeats it.`)
 		}
 	}
 	if failed {
-		return errFailed
+		return cmdline.ErrFailed
 	}
 	return ctx.Err()
 }
@@ -169,7 +170,7 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 	}
 	x.explorer = explore.New(x.subject, explore.Options{
 		First: first, Last: last, Parallel: o.parallel, Unguided: o.unguided, Again: o.repeatEvery,
-		KeepGoing: o.keepGoing, Branch: o.guide.branch,
+		KeepGoing: o.keepGoing, Branch: o.guide.Branch,
 	}, x.record)
 	if o.corpus != "" {
 		if err := x.loadCorpus(); err != nil {
@@ -210,11 +211,11 @@ func (x *exploration) loadCorpus() error {
 		x.printf("%s: removed the last case, which was truncated\n", file)
 	}
 	err = c.read(x.scenario.Name, func(s spec.Scenario, reached []string) {
-		if s.Name != x.scenario.Name && !x.options.guide.shipped {
+		if s.Name != x.scenario.Name && !x.options.guide.Shipped {
 			return // the case derives from a shipped scenario, whose bounds are only loaded with -shipped
 		}
 		x.explorer.Add(s, reached)
-		if x.options.guide.branch || x.options.guide.coverage { // the corpus stores neither branch points nor coverage
+		if x.options.guide.Branch || x.options.guide.Coverage { // the corpus stores neither branch points nor coverage
 			x.explorer.Seed(s)
 		}
 	})
@@ -264,7 +265,7 @@ func (x *exploration) fail(r explore.Run[spec.Scenario], cause, command string) 
 	}
 	x.failures++
 	x.line.Clear()
-	x.printf("FAILED case %d: %s: simctl %s%s %s\n", r.Number, cause, command, mutantOption(x.options.mutant), file)
+	x.printf("FAILED case %d: %s: simctl %s%s %s\n", r.Number, cause, command, cmdline.MutantOption(x.options.mutant), file)
 	return file
 }
 
@@ -291,7 +292,7 @@ func writeUnique(dir, name string, text []byte) (file string, err error) {
 
 // locateDivergence runs the nondeterministic case two more times, with traces, to find the first event that differs.
 func (x *exploration) locateDivergence(ctx context.Context) error {
-	binary, err := buildMutant(x.options.mutant) // a build without coverage counters
+	binary, err := cmdline.BuildMutant(x.options.mutant) // a build without coverage counters
 	if err != nil {
 		return err
 	}
@@ -347,6 +348,6 @@ func (x *exploration) summary() {
 	slices.Sort(causes)
 	for _, cause := range causes {
 		x.printf("  %s: %s\n", text.Count(len(x.filesByCause[cause]), "time"), cause)
-		x.printf("    to shrink it: simctl shrink%s %s\n", mutantOption(x.options.mutant), x.filesByCause[cause][0])
+		x.printf("    to shrink it: simctl shrink%s %s\n", cmdline.MutantOption(x.options.mutant), x.filesByCause[cause][0])
 	}
 }

@@ -5,19 +5,20 @@ import (
 	"fmt"
 	"strings"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/scenarios/spec"
 )
 
 func (c *Console) kinds(_ context.Context, args []string) error {
-	f := flags("kinds", "", "Lists the kinds of faults that a scenario file can have, with the keys that each\n"+
+	f := cmdline.Flags("kinds", "", "Lists the kinds of faults that a scenario file can have, with the keys that each\n"+
 		"takes besides those common to all kinds. Keys in brackets are optional.\n"+
 		"A partition with groups, or of a single link, needs no shape.")
-	rest, err := parse(f, args)
+	rest, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err
 	}
 	if len(rest) > 0 {
-		return fmt.Errorf("%w: this command takes no arguments", errInput)
+		return fmt.Errorf("%w: this command takes no arguments", cmdline.ErrInput)
 	}
 	for _, k := range spec.Kinds() {
 		var keys []string

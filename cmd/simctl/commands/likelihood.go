@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/scenarios/report"
 	"tribune/scenarios/search"
 	"tribune/sim/likelihood"
@@ -18,10 +19,10 @@ const maxFutures = 10_000
 func (o runOptions) checkLikelihood() error {
 	switch {
 	case o.futures < 0 || o.futures > maxFutures:
-		return fmt.Errorf("%w: -likelihood %d: give a number of futures from 1 to %d, such as %d", errInput, o.futures,
+		return fmt.Errorf("%w: -likelihood %d: give a number of futures from 1 to %d, such as %d", cmdline.ErrInput, o.futures,
 			maxFutures, likelihood.DefaultFutures)
 	case o.futures > 0 && (o.verbose || o.cover != ""):
-		return fmt.Errorf("%w: -likelihood cannot be combined with -v or -cover", errInput)
+		return fmt.Errorf("%w: -likelihood cannot be combined with -v or -cover", cmdline.ErrInput)
 	}
 	return nil
 }

@@ -8,32 +8,33 @@ import (
 	"path/filepath"
 	"strings"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/scenarios/draw"
 	"tribune/scenarios/explain"
 	"tribune/scenarios/spec"
 )
 
 func (c *Console) list(_ context.Context, args []string) error {
-	f := flags("list", "[DIR...]", "Lists the scenarios that can be run by name, each in one sentence: those in\n"+
+	f := cmdline.Flags("list", "[DIR...]", "Lists the scenarios that can be run by name, each in one sentence: those in\n"+
 		"./scenarios and those that come with simctl. With DIR: the scenario files there.")
-	dirs, err := parse(f, args)
+	dirs, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err
 	}
 	var files []string
 	if len(dirs) == 0 {
-		files = namedScenarios()
+		files = cmdline.NamedScenarios()
 	}
 	for _, dir := range dirs {
-		found, err := fs.Glob(os.DirFS(dir), "*"+scenarioExt)
+		found, err := fs.Glob(os.DirFS(dir), "*"+cmdline.ScenarioExt)
 		if err != nil || len(found) == 0 {
-			return fmt.Errorf("%w: no scenario files (*%s) in %s", errInput, scenarioExt, dir)
+			return fmt.Errorf("%w: no scenario files (*%s) in %s", cmdline.ErrInput, cmdline.ScenarioExt, dir)
 		}
 		for _, name := range found {
 			files = append(files, filepath.Join(dir, name))
 		}
 	}
-	all, err := load(files, 0)
+	all, err := cmdline.Load(files, 0)
 	if err != nil {
 		return err
 	}
@@ -46,15 +47,15 @@ func (c *Console) list(_ context.Context, args []string) error {
 }
 
 func (c *Console) triggers(_ context.Context, args []string) error {
-	f := flags("triggers", "", "Lists the triggers that a fault of a scenario file can wait for with `on`.\n"+
+	f := cmdline.Flags("triggers", "", "Lists the triggers that a fault of a scenario file can wait for with `on`.\n"+
 		"*: the fault needs the key `file` (a file name pattern) or `line` (a regexp).\n"+
 		">: the fault's target may be `peer`, the node at the other end.")
-	rest, err := parse(f, args)
+	rest, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err
 	}
 	if len(rest) > 0 {
-		return fmt.Errorf("%w: this command takes no arguments", errInput)
+		return fmt.Errorf("%w: this command takes no arguments", cmdline.ErrInput)
 	}
 	for _, t := range spec.Triggers() {
 		mark := " "
@@ -84,12 +85,12 @@ func firstSentence(text string) string {
 }
 
 func (c *Console) explain(_ context.Context, args []string) error {
-	f := flags("explain", "[options] FILE", "Prints the plan of a run in words, without running it.")
+	f := cmdline.Flags("explain", "[options] FILE", "Prints the plan of a run in words, without running it.")
 	seed := f.Uint64("seed", 0, "`N`: the seed from which the plan is generated (default: the file's, or 1)")
 	var o runOptions
 	durationVar(f, &o.duration)
 	scheduleVar(f, &o)
-	files, err := parse(f, args)
+	files, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err
 	}
@@ -98,10 +99,10 @@ func (c *Console) explain(_ context.Context, args []string) error {
 		return err
 	}
 	if len(all) == 0 {
-		return fmt.Errorf("%w: give a scenario file", errInput)
+		return fmt.Errorf("%w: give a scenario file", cmdline.ErrInput)
 	}
 	for _, s := range all {
-		if _, err := fmt.Fprintln(c.Out, explain.Plan(draw.Plan(*s, seedOf(*s, *seed)))); err != nil {
+		if _, err := fmt.Fprintln(c.Out, explain.Plan(draw.Plan(*s, cmdline.SeedOf(*s, *seed)))); err != nil {
 			return err
 		}
 	}

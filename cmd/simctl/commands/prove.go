@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/impl/text"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
@@ -35,7 +36,7 @@ func perturbations() []perturbation {
 }
 
 func (c *Console) prove(ctx context.Context, args []string) error {
-	f := flags("prove", "[options] FILE", `Runs the same seeds undisturbed, under CPU load, with a larger environment,
+	f := cmdline.Flags("prove", "[options] FILE", `Runs the same seeds undisturbed, under CPU load, with a larger environment,
 with a real-time ticker, with heap ballast, with more garbage collections, and
 as on a CPU without AES instructions. The fingerprints must be equal; if not,
 the first event that differs is named.`)
@@ -43,8 +44,8 @@ the first event that differs is named.`)
 	f.StringVar(&o.seeds, "seeds", "1..50", "`A..B`: the seeds")
 	durationVar(f, &o.duration)
 	scheduleVar(f, &o)
-	mutantVar(f, &o.mutant)
-	files, err := parse(f, args)
+	cmdline.MutantVar(f, &o.mutant)
+	files, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err
 	}
@@ -57,11 +58,11 @@ the first event that differs is named.`)
 		return err
 	}
 	if len(all) == 0 {
-		return fmt.Errorf("%w: give a scenario file, such as scenarios/storm.yaml", errInput)
+		return fmt.Errorf("%w: give a scenario file, such as scenarios/storm.yaml", cmdline.ErrInput)
 	}
-	ensureRuntime()
+	cmdline.EnsureRuntime()
 	c.warn(files, all)
-	if o.binary, err = buildMutant(o.mutant); err != nil {
+	if o.binary, err = cmdline.BuildMutant(o.mutant); err != nil {
 		return err
 	}
 	diverged := 0
@@ -86,7 +87,7 @@ the first event that differs is named.`)
 	c.printf("%d of %d seeds gave the same run in all %d environments; %s in total\n", n-diverged, n,
 		len(perturbations()), text.Count(len(seen), "distinct run"))
 	if diverged > 0 {
-		return errFailed
+		return cmdline.ErrFailed
 	}
 	return nil
 }

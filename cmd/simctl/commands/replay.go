@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/scenarios/draw"
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
@@ -18,31 +19,31 @@ import (
 )
 
 func (c *Console) replay(ctx context.Context, args []string) error {
-	f := flags("replay", "[options] REPORT",
+	f := cmdline.Flags("replay", "[options] REPORT",
 		`Replays the run of a report, with the mutant that its agents had, and compares
 the fingerprints. If they differ, it names the first event that differs. Then
 either the program has changed, and a warning is printed, or the simulator has a
 bug. A run that crashed must crash again, in the same way.`)
 	verbose := f.Bool("v", false, "print debug logs, if the run was recorded with -v")
 	var mutant string
-	mutantVar(f, &mutant)
-	rest, err := parse(f, args)
+	cmdline.MutantVar(f, &mutant)
+	rest, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err
 	}
 	if len(rest) != 1 {
-		return fmt.Errorf("%w: give the directory of a report", errInput)
+		return fmt.Errorf("%w: give the directory of a report", cmdline.ErrInput)
 	}
 	dir := report.Folder(rest[0])
 	runInfo, recorded, err := report.Read(dir)
 	if err != nil {
-		return fmt.Errorf("%w: %w", errInput, err)
+		return fmt.Errorf("%w: %w", cmdline.ErrInput, err)
 	}
 	if *verbose && !runInfo.Verbose {
 		return fmt.Errorf("%w: the run was recorded without -v, which changes the fingerprint; "+
-			"simctl trace -kind log %s prints what was logged", errInput, dir)
+			"simctl trace -kind log %s prints what was logged", cmdline.ErrInput, dir)
 	}
-	ensureRuntime()
+	cmdline.EnsureRuntime()
 	binary, err := c.rebuild(runInfo, mutant)
 	if err != nil {
 		return err
@@ -81,13 +82,13 @@ bug. A run that crashed must crash again, in the same way.`)
 	if err := c.printDifference(old, newTrace); err != nil {
 		return err
 	}
-	return errFailed
+	return cmdline.ErrFailed
 }
 
 // rebuild returns the program for repeating a reported run, with the mutant from the command line or else
 // from the report. It prints a warning if the report was made by a different build.
 func (c *Console) rebuild(runInfo report.Made, mutant string) (binary string, err error) {
-	if binary, err = buildMutant(cmp.Or(mutant, runInfo.Mutant)); err != nil {
+	if binary, err = cmdline.BuildMutant(cmp.Or(mutant, runInfo.Mutant)); err != nil {
 		return "", err
 	}
 	program, err := launch.Identity(binary)
@@ -110,19 +111,19 @@ func unlinkedTempFile() (*os.File, error) {
 func (c *Console) compareCrashes(dir string, err error) error {
 	text, rerr := os.ReadFile(filepath.Join(dir, report.DeathFile))
 	if rerr != nil {
-		return fmt.Errorf("%w: %w", errInput, rerr)
+		return fmt.Errorf("%w: %w", cmdline.ErrInput, rerr)
 	}
 	recorded, _, _ := strings.Cut(string(text), "\n")
 	var crash *runner.ExitError
 	switch {
 	case err == nil:
 		c.printf("the replay completed; the recorded run crashed: %s\n", recorded)
-		return errFailed
+		return cmdline.ErrFailed
 	case !errors.As(err, &crash):
 		return err
 	case crash.Cause() != recorded:
 		c.printf("the replay crashed differently: %s\nthe recorded run crashed: %s\n", crash.Cause(), recorded)
-		return errFailed
+		return cmdline.ErrFailed
 	}
 	c.printf("the run crashed again: %s\n", recorded)
 	return nil

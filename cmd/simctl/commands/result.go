@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/impl/text"
 	"tribune/page"
 	"tribune/scenarios/report"
@@ -164,11 +164,11 @@ func (o runOptions) printSummary(all []report.Summary) {
 		o.printf("To see the report: xdg-open %s\n", text.ShellQuote(filepath.Join(run.Report, report.PageFile)))
 		return
 	}
-	args := append([]string{"run", "-report", reportDir, "-seed", fmt.Sprint(run.Seed)}, o.flags()...)
+	args := append([]string{"run", "-report", cmdline.ReportDir, "-seed", fmt.Sprint(run.Seed)}, o.flags()...)
 	if o.mutant != "" {
 		args = append(args, "-mutant", o.mutant)
 	}
-	o.printf("For a report: %s %s %s\n", invocation(os.Args[0]), strings.Join(args, " "), text.ShellQuote(run.File))
+	o.printf("For a report: %s %s %s\n", cmdline.Invocation(os.Args[0]), strings.Join(args, " "), text.ShellQuote(run.File))
 }
 
 // countWarnings counts the warnings of runs.
@@ -178,18 +178,3 @@ func countWarnings(all []report.Summary) (n int) {
 	}
 	return n
 }
-
-// invocation returns the shell command that starts this program. If go run built the binary, which is then
-// temporary, it returns the go run command.
-func invocation(arg0 string) string {
-	if !goRunBinary.MatchString(arg0) {
-		return text.ShellQuote(arg0)
-	}
-	if _, err := os.Stat("cmd/simctl"); err == nil {
-		return "go run ./cmd/simctl"
-	}
-	return "go run tribune/cmd/simctl"
-}
-
-// goRunBinary matches a binary in the go command's work directory or in its cache.
-var goRunBinary = regexp.MustCompile(`/(go-build\d+/b\d+/exe|[0-9a-f]{64}-d)/[^/]+$`)

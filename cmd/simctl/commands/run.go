@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/impl/text"
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
@@ -41,7 +42,7 @@ type runOptions struct {
 
 func (c *Console) run(ctx context.Context, args []string) error {
 	o := runOptions{Console: c}
-	f := flags("run", "[options] FILE...",
+	f := cmdline.Flags("run", "[options] FILE...",
 		`Runs each scenario file in a simulated world, prints a verdict for each check,
 and writes a report when a check fails or when -report is given without -brief.`)
 	f.Uint64Var(&o.seed, "seed", 0, "`N`: the random seed; the same seed gives the same run "+
@@ -54,7 +55,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	f.StringVar(&o.junit, "junit", "", "`FILE`: write verdicts there as JUnit XML")
 	f.StringVar(&o.json, "json", "", "`FILE`: write verdicts there as JSON Lines, one object per run")
 	f.StringVar(&o.cover, "cover", "", "`FILE`: write the agent's coverage in all runs there, for go tool cover")
-	mutantVar(f, &o.mutant)
+	cmdline.MutantVar(f, &o.mutant)
 	f.IntVar(&o.futures, "likelihood", 0,
 		"`N`: plot how likely a failure was over time, from N futures at each of up to 16 moments")
 	f.BoolVar(&o.verbose, "v", false, "print debug logs (changes the fingerprint)")
@@ -62,16 +63,16 @@ and writes a report when a check fails or when -report is given without -brief.`
 		"standard error")
 	f.BoolVar(&o.details, "details", false,
 		"print the measurements of every check, outages and scheduling, without wrapping")
-	parallelVar(f, &o.parallel)
-	files, err := parse(f, args)
+	cmdline.ParallelVar(f, &o.parallel)
+	files, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err
 	}
 	if len(files) == 0 {
-		return fmt.Errorf("%w: give at least one scenario file, such as scenarios/partition.yaml", errInput)
+		return fmt.Errorf("%w: give at least one scenario file, such as scenarios/partition.yaml", cmdline.ErrInput)
 	}
-	for _, err := range []error{checkOutputFile("-junit", o.junit), checkOutputFile("-json", o.json), o.checkCover(),
-		o.checkLikelihood(), checkWritableDir("-report", cmp.Or(o.report, reportDir))} {
+	for _, err := range []error{cmdline.CheckOutputFile("-junit", o.junit), cmdline.CheckOutputFile("-json", o.json), o.checkCover(),
+		o.checkLikelihood(), cmdline.CheckWritableDir("-report", cmp.Or(o.report, cmdline.ReportDir))} {
 		if err != nil {
 			return err
 		}
@@ -79,7 +80,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	var seeds []uint64
 	switch {
 	case o.seeds != "" && o.seed != 0:
-		return fmt.Errorf("%w: give -seed or -seeds, not both", errInput)
+		return fmt.Errorf("%w: give -seed or -seeds, not both", cmdline.ErrInput)
 	case o.seeds != "":
 		if seeds, err = seedRange(o.seeds); err != nil {
 			return err
@@ -89,7 +90,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	if err != nil {
 		return err
 	}
-	ensureRuntime()
+	cmdline.EnsureRuntime()
 	c.warn(files, all)
 	if o.binary, err = o.buildProgram(); err != nil {
 		return err
@@ -103,17 +104,17 @@ and writes a report when a check fails or when -report is given without -brief.`
 		return err
 	}
 	if slices.ContainsFunc(summaries, func(s report.Summary) bool { return !s.OK }) {
-		return errFailed
+		return cmdline.ErrFailed
 	}
 	return nil
 }
 
-// jobs returns the requested runs: each scenario with each of seeds or, if seeds is empty, with the seed of seedOf.
+// jobs returns the requested runs: each scenario with each of seeds or, if seeds is empty, with the seed of cmdline.SeedOf.
 func (o runOptions) jobs(all []*spec.Scenario, files []string, seeds []uint64) (jobs []job) {
 	for i, s := range all {
 		scenarioSeeds := seeds
 		if len(scenarioSeeds) == 0 {
-			scenarioSeeds = []uint64{seedOf(*s, o.seed)}
+			scenarioSeeds = []uint64{cmdline.SeedOf(*s, o.seed)}
 		}
 		for _, seed := range scenarioSeeds {
 			jobs = append(jobs, job{*s, files[i], seed})
@@ -145,7 +146,7 @@ func scheduleVar(f *flag.FlagSet, o *runOptions) {
 
 // load reads scenarios like the function load, and applies the options -schedule and -plain.
 func (o runOptions) load(files []string) ([]*spec.Scenario, error) {
-	all, err := load(files, o.duration)
+	all, err := cmdline.Load(files, o.duration)
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +158,7 @@ func (o runOptions) load(files []string) ([]*spec.Scenario, error) {
 	}
 	schedule, err := spec.ParseSchedule(o.schedule)
 	if err != nil {
-		return nil, fmt.Errorf("%w: -%w", errInput, err)
+		return nil, fmt.Errorf("%w: -%w", cmdline.ErrInput, err)
 	}
 	for _, s := range all {
 		s.Schedule = schedule
@@ -183,9 +184,6 @@ func (o runOptions) flags() []string {
 	}
 	return all
 }
-
-// reportDir is the default directory for reports.
-const reportDir = "runs"
 
 // write writes the files of -junit and -json, if they are requested.
 func (o runOptions) write(summaries []report.Summary) error {

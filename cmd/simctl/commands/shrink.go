@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/impl/text"
 	"tribune/scenarios/format"
 	"tribune/scenarios/search"
@@ -16,7 +17,7 @@ import (
 )
 
 func (c *Console) shrink(ctx context.Context, args []string) error {
-	f := flags("shrink", "[options] FILE",
+	f := cmdline.Flags("shrink", "[options] FILE",
 		`Shrinks a failing scenario as long as it still fails in the same way: fewer
 faults, nodes and operations, a shorter duration, and rounder numbers. The
 result is a scenario file that describes the failure.`)
@@ -24,28 +25,28 @@ result is a scenario file that describes the failure.`)
 	limit := 10 * time.Minute
 	timeVar(f, &limit, "for", "`TIME`, such as 90s: real-time limit; the smallest scenario so far is then written")
 	var parallel int
-	parallelVar(f, &parallel)
+	cmdline.ParallelVar(f, &parallel)
 	var mutant string
-	mutantVar(f, &mutant)
+	cmdline.MutantVar(f, &mutant)
 	out := f.String("o", "", "`FILE` to write (default: NAME-small.yaml for NAME.yaml; the default must not exist)")
-	files, err := parse(f, args)
+	files, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err
 	}
 	if len(files) != 1 {
-		return fmt.Errorf("%w: give one scenario file", errInput)
+		return fmt.Errorf("%w: give one scenario file", cmdline.ErrInput)
 	}
-	all, err := load(files, 0)
+	all, err := cmdline.Load(files, 0)
 	if err != nil {
 		return err
 	}
 	s := *all[0]
-	s.Seed = seedOf(s, *seed)
+	s.Seed = cmdline.SeedOf(s, *seed)
 	if err := resolveShrunkFile(out, files[0]); err != nil {
 		return err
 	}
-	ensureRuntime()
-	binary, err := buildMutant(mutant)
+	cmdline.EnsureRuntime()
+	binary, err := cmdline.BuildMutant(mutant)
 	if err != nil {
 		return err
 	}
@@ -57,7 +58,7 @@ result is a scenario file that describes the failure.`)
 	smallest, r, err := o.Shrink(limited, s)
 	tracker.line.Clear()
 	if errors.Is(err, search.ErrPasses) {
-		return fmt.Errorf("%w: %s, seed %d: %w", errInput, files[0], s.Seed, err)
+		return fmt.Errorf("%w: %s, seed %d: %w", cmdline.ErrInput, files[0], s.Seed, err)
 	}
 	stopped := errors.Is(err, search.ErrStopped)
 	if ctx.Err() != nil && err != nil && !stopped {
@@ -72,7 +73,7 @@ result is a scenario file that describes the failure.`)
 	}
 	c.printf("%s, %s, %s, %v, after %s\n\n%s\n  simctl run%s %s\n", text.Count(len(smallest.AllFaults()), "fault"),
 		text.Count(smallest.Topology.Servers, "server"), text.Count(smallest.Topology.Clients, "client"),
-		smallest.End(), text.Count(tracker.done, "candidate"), summary, mutantOption(mutant), *out)
+		smallest.End(), text.Count(tracker.done, "candidate"), summary, cmdline.MutantOption(mutant), *out)
 	if stopped {
 		reason := "Shrinking ended early"
 		switch {
@@ -81,7 +82,7 @@ result is a scenario file that describes the failure.`)
 		case err == search.ErrStopped: // not wrapped with the error of a run
 			reason = "Shrinking ran out of time"
 		}
-		c.printf("\n%s: %v. To continue: simctl shrink%s -for TIME %s\n", reason, err, mutantOption(mutant), *out)
+		c.printf("\n%s: %v. To continue: simctl shrink%s -for TIME %s\n", reason, err, cmdline.MutantOption(mutant), *out)
 	}
 	return ctx.Err()
 }
@@ -127,8 +128,8 @@ func resolveShrunkFile(out *string, file string) error {
 		ext := filepath.Ext(file)
 		*out = strings.TrimSuffix(file, ext) + "-small" + ext
 		if _, err := os.Stat(*out); err == nil {
-			return fmt.Errorf("%w: %s already exists; -o %s overwrites it", errInput, *out, *out)
+			return fmt.Errorf("%w: %s already exists; -o %s overwrites it", cmdline.ErrInput, *out, *out)
 		}
 	}
-	return checkCreatable("-o", *out)
+	return cmdline.CheckCreatable("-o", *out)
 }

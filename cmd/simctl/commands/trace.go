@@ -13,12 +13,13 @@ import (
 	"slices"
 	"strings"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/scenarios/report"
 	"tribune/sim/trace"
 )
 
 func (c *Console) trace(ctx context.Context, args []string) error {
-	f := flags("trace", "[options] FILE", "Prints the trace of a run: FILE is one of the files of a report, or "+
+	f := cmdline.Flags("trace", "[options] FILE", "Prints the trace of a run: FILE is one of the files of a report, or "+
 		"its directory.\n\n"+trace.Legend+"\nWith -json: "+trace.JSONLegend)
 	var filter trace.Filter
 	nodes := f.String("node", "", "`NAME,...`: only events that involve these nodes; - selects events without a node")
@@ -27,18 +28,18 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 	timeVar(f, &filter.To, "to", "`TIME`: only events before this virtual time")
 	asJSON := f.Bool("json", false, "print JSON Lines, for programs")
 	where := f.String("where", "", "`PREDICATE`: only matching events; simctl debug -h explains the language")
-	rest, err := parse(f, args)
+	rest, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err
 	}
 	if len(rest) != 1 {
-		return fmt.Errorf("%w: give one trace file or report directory", errInput)
+		return fmt.Errorf("%w: give one trace file or report directory", cmdline.ErrInput)
 	}
 	match := func(_ uint64, e trace.Event) bool { return filter.Match(e) }
 	if *where != "" {
 		predicate, err := trace.ParsePredicate(*where)
 		if err != nil {
-			return fmt.Errorf("%w: -where: %w", errInput, err)
+			return fmt.Errorf("%w: -where: %w", cmdline.ErrInput, err)
 		}
 		match = func(n uint64, e trace.Event) bool { return filter.Match(e) && predicate(n, e) }
 	}
@@ -48,14 +49,14 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 		}
 		k, err := trace.ParseKind(name)
 		if err != nil {
-			return fmt.Errorf("%w: %w", errInput, err)
+			return fmt.Errorf("%w: %w", cmdline.ErrInput, err)
 		}
 		filter.Kinds = append(filter.Kinds, k)
 	}
 	filter.Nodes = strings.FieldsFunc(*nodes, func(c rune) bool { return c == ',' || c == ' ' })
 	in, err := openTrace(rest[0])
 	if err != nil {
-		return fmt.Errorf("%w: %w", errInput, err)
+		return fmt.Errorf("%w: %w", cmdline.ErrInput, err)
 	}
 	defer func() { _ = in.Close() }() // only read
 	text := func(e trace.Event) ([]byte, error) { return []byte(trace.Format(e)), nil }
@@ -71,13 +72,13 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil:
-		return fmt.Errorf("%w: %s: %w", errInput, rest[0], err)
+		return fmt.Errorf("%w: %s: %w", cmdline.ErrInput, rest[0], err)
 	}
 	for _, name := range filter.Nodes {
 		if name != "-" && !seen[name] { // "-" selects the events that belong to no node
 			delete(seen, "") // events of the world have no node
 			known := slices.Sorted(maps.Keys(seen))
-			return fmt.Errorf("%w: -node: there is no node %q; there are %s", errInput, name, strings.Join(known, ", "))
+			return fmt.Errorf("%w: -node: there is no node %q; there are %s", cmdline.ErrInput, name, strings.Join(known, ", "))
 		}
 	}
 	return nil

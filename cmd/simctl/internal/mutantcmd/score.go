@@ -1,4 +1,4 @@
-package commands
+package mutantcmd
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/cmd/simctl/internal/scoring"
 	"tribune/impl/text"
@@ -17,9 +18,9 @@ import (
 	"tribune/sim/progress"
 )
 
-// scorePrinter prints the progress and the results of mutants -generate.
+// scorePrinter prints the progress and the results of mutants generate.
 type scorePrinter struct {
-	*Console
+	*console
 	line       *progress.Line
 	equivalent map[string]string // by mutant name, the reason why it is equivalent to the original code
 	wanted     []mutate.Mutant
@@ -38,8 +39,8 @@ type scorePrinter struct {
 }
 
 // newScorePrinter prints the heading, and sets m.Ran to update the progress line.
-func newScorePrinter(c *Console, m *scoring.Measurement, runs int, wanted []mutate.Mutant) *scorePrinter {
-	p := &scorePrinter{Console: c, line: progress.New(c.Err), equivalent: mutants.Equivalent(), wanted: wanted,
+func newScorePrinter(c *console, m *scoring.Measurement, runs int, wanted []mutate.Mutant) *scorePrinter {
+	p := &scorePrinter{console: c, line: progress.New(c.err), equivalent: mutants.Equivalent(), wanted: wanted,
 		maxRuns: m.MaxRuns, unit: "runs without a mutant", total: runs}
 	for _, m := range wanted {
 		p.nameWidth = max(p.nameWidth, len(m.Name))
@@ -133,7 +134,7 @@ func describeResult(r scoring.Result) string {
 }
 
 func replayCommand(r scoring.Run, mutant string) string {
-	return fmt.Sprintf("%s run%s -seed %d %s", invocation(os.Args[0]), mutantOption(mutant), r.Order.Seed,
+	return fmt.Sprintf("%s run%s -seed %d %s", cmdline.Invocation(os.Args[0]), cmdline.MutantOption(mutant), r.Order.Seed,
 		text.ShellQuote(r.File))
 }
 

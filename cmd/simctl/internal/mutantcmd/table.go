@@ -1,9 +1,8 @@
-package commands
+package mutantcmd
 
 import (
 	"cmp"
 	"fmt"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -16,8 +15,8 @@ import (
 
 // suiteTable prints a table with one row for each mutant, and a progress line below it.
 type suiteTable struct {
-	*Console
-	options  mutantsOptions
+	*console
+	options  suiteOptions
 	baseline mutants.Rates
 	count    int // number of mutants
 	started  time.Time
@@ -30,16 +29,16 @@ type suiteTable struct {
 	line    *progress.Line
 }
 
-func newSuiteTable(c *Console, o mutantsOptions, baseline mutants.Rates, count int) *suiteTable {
-	return &suiteTable{Console: c, options: o, baseline: baseline, count: count, started: time.Now(),
-		line: progress.New(c.Err)}
+func newSuiteTable(c *console, o suiteOptions, baseline mutants.Rates, count int) *suiteTable {
+	return &suiteTable{console: c, options: o, baseline: baseline, count: count, started: time.Now(),
+		line: progress.New(c.err)}
 }
 
 // formatRow formats a row, padding each cell to the width of its column.
 func (t *suiteTable) formatRow(mutant, area string, rest ...string) string {
 	row := fmt.Sprintf("%-28s  %-16s", mutant, area)
 	widths := []int{13, 6, 13} // caught by, seeds, virtual time
-	if t.options.rate > 0 {
+	if t.options.seeds > 0 {
 		widths = []int{13, 9, 5, 12, 13, 12} // caught by, caught, rate, interval, virtual time, before
 	}
 	for i, c := range rest {
@@ -54,7 +53,7 @@ func (t *suiteTable) formatRow(mutant, area string, rest ...string) string {
 
 func (t *suiteTable) printHeader() {
 	names := []string{"caught by", "seeds", "virtual time"}
-	if t.options.rate > 0 {
+	if t.options.seeds > 0 {
 		names = []string{"caught by", "caught", "rate", "95 %", "virtual time", "before"}
 	}
 	if t.options.plain {
@@ -77,7 +76,7 @@ func (t *suiteTable) printRow(result mutantResult) {
 		caughtBy = "NOT CAUGHT"
 	}
 	rest := []string{caughtBy, fmt.Sprint(r.Seeds), r.ToCatch}
-	if t.options.rate == 0 {
+	if t.options.seeds == 0 {
 		rest[2] = totalVirtual(result.trials).Round(time.Second).String()
 	} else {
 		rest = []string{caughtBy, fmt.Sprintf("%d of %d", r.Caught, r.Seeds), fmt.Sprintf("%.2f", r.Rate),
@@ -170,7 +169,7 @@ func (t *suiteTable) summary(all []mutantResult) bool {
 		}
 		caught++
 		timeToCatch := totalVirtual(result.trials)
-		if t.options.rate > 0 {
+		if t.options.seeds > 0 {
 			timeToCatch, _ = mutants.TimeToCatch(result.trials)
 		}
 		timesToCatch = append(timesToCatch, timeToCatch)
@@ -195,9 +194,4 @@ func (t *suiteTable) summary(all []mutantResult) bool {
 		t.printf("  not caught: %s (%s): %s\n", m.Name, m.Area, reason)
 	}
 	return ok
-}
-
-// machine describes this machine, for readers of the measurements.
-func machine() string {
-	return fmt.Sprintf("%d cores, %s/%s, %s", runtime.NumCPU(), runtime.GOOS, runtime.GOARCH, runtime.Version())
 }

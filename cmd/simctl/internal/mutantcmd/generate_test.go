@@ -1,4 +1,4 @@
-package commands
+package mutantcmd
 
 import (
 	"context"
@@ -12,44 +12,11 @@ import (
 	"testing"
 	"time"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/cmd/simctl/internal/scoring"
 	"tribune/scenarios/mutants"
-	"tribune/scenarios/spec"
 )
-
-func TestGenerateRejectsBadInput(t *testing.T) {
-	const name = "kv.None-drop-012345"
-	for args, want := range map[string]string{
-		"-sample 5":                       "-sample needs -generate",
-		name:                              "add -generate",
-		"-generate blind-cas":             `no generated mutant "blind-cas"`,
-		"-generate -rate 3":               "-rate does not apply",
-		"-generate -seed 2 " + name:       "-seed is for a sample",
-		"-generate -starts 3":             "-starts does not apply",
-		"-generate -sample 0":             "at least 1",
-		"-generate -storms -1":            "between 0 and",
-		"-generate -update":               "give -update and -rates",
-		"-generate -only lcks":            `no scenario "lcks"`,
-		"-generate -only storm -storms 0": "nothing to run",
-		"-generate -scenarios none":       "-scenarios",
-		"-generate -results run.go/x":     "-results",
-	} {
-		_, stderr, status := simctl(strings.Fields("mutants " + args)...)
-		if status != exitInput || !strings.Contains(stderr, want) {
-			t.Errorf("simctl mutants %s: status %d, %q; want %d, %q", args, status, stderr, exitInput, want)
-		}
-	}
-	for _, name := range []string{name, "nowhere.None-drop-012345"} {
-		if _, err := buildMutant(name); !errors.Is(err, errInput) {
-			t.Errorf("buildMutant(%q) = %v, want errInput", name, err)
-		}
-		_, err := guideOptions{coverage: true}.subject(spec.Scenario{}, name, 1, io.Discard)
-		if !errors.Is(err, errInput) || !strings.Contains(err.Error(), "no generated mutant") {
-			t.Errorf("subject(%q) with -coverage = %v, want errInput with %q", name, err, "no generated mutant")
-		}
-	}
-}
 
 // evenCatcher is a fake scoring.Executor that catches the even-numbered mutants. Storms fail in its baseline.
 type evenCatcher struct{ mutants int }
@@ -71,22 +38,22 @@ func TestScoreIsPrintedAndRecorded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := mutantsOptions{dir: scenarioDir, bound: 5, update: true, rates: filepath.Join(t.TempDir(), "rates.json"),
-		generateOptions: generateOptions{sample: 3, seed: 7, storms: 2, only: "locks,storm"}}
+	o := generateOptions{common: common{dir: cmdline.ScenarioDir, bound: 5}, sample: 3, seed: 7, storms: 2,
+		only: "locks,storm", rates: record{file: filepath.Join(t.TempDir(), "rates.json"), update: true}}
 	runs, err := o.generatedRuns()
 	if err != nil {
 		t.Fatal(err)
 	}
-	journal, err := scoring.OpenJournal(t.TempDir(), os.DirFS("../../.."), nil)
+	journal, err := scoring.OpenJournal(t.TempDir(), os.DirFS("../../../.."), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = journal.Close() }()
 	var out strings.Builder
 	m := &scoring.Measurement{All: all, Executor: evenCatcher{len(all)}, Journal: journal, MaxRuns: o.bound, Parallel: 2}
-	err = (&Console{Out: &out, Err: io.Discard}).score(t.Context(), o, m, runs, all[:3], true)
-	if !errors.Is(err, errFailed) {
-		t.Errorf("score() = %v, want errFailed for the storms that fail without a mutant", err)
+	err = (&console{&out, io.Discard}).score(t.Context(), o, m, runs, all[:3], true)
+	if !errors.Is(err, cmdline.ErrFailed) {
+		t.Errorf("score() = %v, want cmdline.ErrFailed for the storms that fail without a mutant", err)
 	}
 	for _, want := range []string{
 		" run -seed 2 storm.yaml\n",
@@ -102,9 +69,9 @@ func TestScoreIsPrintedAndRecorded(t *testing.T) {
 			t.Errorf("score() printed\n%s\nwant it to contain %q", out.String(), want)
 		}
 	}
-	rates, err := mutants.ReadRates(o.rates)
+	rates, err := mutants.ReadRates(o.rates.file)
 	page := mutants.Table(rates)
-	for _, want := range []string{"-generate -sample 3 -seed 7 -storms 2 -bound 5 -only ", "Raw score: 2 of 3"} {
+	for _, want := range []string{"generate -sample 3 -seed 7 -storms 2 -bound 5 -only ", "Raw score: 2 of 3"} {
 		if err != nil || !strings.Contains(page, want) {
 			t.Errorf("Table(ReadRates()) =\n%s\nerror %v; want it to contain %q", page, err, want)
 		}
@@ -113,7 +80,7 @@ func TestScoreIsPrintedAndRecorded(t *testing.T) {
 
 func TestGenerateOmitsCanaryByDefault(t *testing.T) {
 	for only, want := range map[string]bool{"": false, "canary": true} {
-		o := mutantsOptions{dir: scenarioDir, generateOptions: generateOptions{only: only}}
+		o := generateOptions{common: common{dir: cmdline.ScenarioDir}, only: only}
 		runs, err := o.generatedRuns()
 		got := slices.ContainsFunc(runs, func(r scoring.Run) bool { return r.Order.Scenario.Name == "canary" })
 		if err != nil || got != want {

@@ -1,15 +1,17 @@
-package commands
+package mutantcmd
 
 import (
 	"cmp"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/impl/text"
 	"tribune/scenarios/mutants"
 	"tribune/scenarios/spec"
@@ -17,44 +19,64 @@ import (
 	"tribune/sim/progress"
 )
 
-// startSpacing separates the case numbers of the independent searches of -starts: search i, from 0, begins at case
-// i*startSpacing+1. It is therefore also the maximum of -bound with -starts.
+const aboutCompare = `Measures the processor time that an unguided and a guided search need to find
+each written mutant, or each NAME.`
+
+// startSpacing separates the case numbers of the independent searches: search i, from 0, begins at case
+// i*startSpacing+1. It is therefore also the maximum of -bound.
 const startSpacing = 1_000_000
 
-// checkStarts checks -starts and the options that depend on it.
-func (o mutantsOptions) checkStarts() error {
+type compareOptions struct {
+	common
+	plain, guided bool
+	starts        int
+	storm         string
+	guide         cmdline.Guide
+}
+
+func (o *compareOptions) define(f *flag.FlagSet) {
+	o.common.define(f, "`N` cases at most in each search")
+	f.BoolVar(&o.plain, "plain", false, "measure the search that generates every case from scratch")
+	f.BoolVar(&o.guided, "guided", false, "measure the guided search")
+	f.IntVar(&o.starts, "starts", 3, "`N` independent searches of each kind")
+	f.StringVar(&o.storm, "from", "", "`FILE`: the scenario to search (default: "+stormFile+")")
+	o.guide.Define(f)
+}
+
+func (o compareOptions) check() error {
 	switch {
-	case o.starts == 0 && (o.guide.anySet() || o.storm != ""):
-		return fmt.Errorf("%w: -branch, -coverage, -shipped and -from require -starts", errInput)
-	case o.starts == 0:
-		return nil
-	case o.starts < 0 || o.bound > startSpacing:
-		return fmt.Errorf("%w: -starts must be at least 1, and -bound at most %d", errInput, startSpacing)
+	case o.starts < 1 || o.bound > startSpacing:
+		return fmt.Errorf("%w: -starts must be at least 1, and -bound at most %d", cmdline.ErrInput, startSpacing)
 	case !o.plain && !o.guided:
-		return fmt.Errorf("%w: -starts measures searches; give -plain, -guided or both", errInput)
-	case o.guide.anySet() && !o.guided:
-		return fmt.Errorf("%w: -branch, -coverage and -shipped require -guided", errInput)
-	case o.rate > 0 || o.update || o.list:
-		return fmt.Errorf("%w: -starts cannot be combined with -rate, -update or -list", errInput)
+		return fmt.Errorf("%w: give -plain, -guided or both", cmdline.ErrInput)
+	case o.guide.AnySet() && !o.guided:
+		return fmt.Errorf("%w: -branch, -coverage and -shipped require -guided", cmdline.ErrInput)
 	}
-	return nil
+	return o.common.check()
 }
 
 // comparison measures the processor time that searches need to find mutants. It runs one search at a time.
 type comparison struct {
-	*Console
-	options  mutantsOptions
+	*console
+	options  compareOptions
 	scenario spec.Scenario
 	line     *progress.Line
 }
 
-func (c *Console) compareSearches(ctx context.Context, o mutantsOptions, wanted []mutants.Mutant) error {
-	all, err := load([]string{cmp.Or(o.storm, filepath.Join(o.dir, stormFile))}, 0)
+func (o *compareOptions) run(ctx context.Context, c *console, names []string) error {
+	if err := o.check(); err != nil {
+		return err
+	}
+	wanted, err := written(names)
 	if err != nil {
 		return err
 	}
-	ensureRuntime()
-	x := comparison{c, o, *all[0], progress.New(c.Err)}
+	all, err := cmdline.Load([]string{cmp.Or(o.storm, filepath.Join(o.dir, stormFile))}, 0)
+	if err != nil {
+		return err
+	}
+	cmdline.EnsureRuntime()
+	x := comparison{c, *o, *all[0], progress.New(c.err)}
 	for _, m := range wanted {
 		c.printf("%s: processor time until found, in at most %s of %s\n", m.Name, text.Count(o.bound, "case"),
 			x.scenario.Name)
@@ -110,11 +132,11 @@ func summarizeCosts(plain, guided explore.Costs) string {
 // search runs one search, with an empty corpus, and returns its cost, which excludes the time for building.
 func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, guided bool,
 	label string) (explore.Cost, error) {
-	var guide guideOptions
+	var guide cmdline.Guide
 	if guided {
 		guide = x.options.guide
 	}
-	subject, err := guide.subject(x.scenario, m.Name, first, x.Err)
+	subject, err := guide.Subject(x.scenario, m.Name, first, x.err)
 	if err != nil {
 		return explore.Cost{}, err
 	}
@@ -124,7 +146,7 @@ func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, 
 	bound, begin := x.options.bound, time.Now()
 	return explore.Measure(func() (cases int, found bool, err error) {
 		options := explore.Options{First: first, Last: first + uint64(bound) - 1, Parallel: x.options.parallel,
-			Unguided: !guided, Branch: guide.branch}
+			Unguided: !guided, Branch: guide.Branch}
 		e := explore.New(newStormSubject(subject, func(time.Duration) {}), options, func(r explore.Run[stormCase]) {
 			cases++
 			found = r.Outcome.Failure != ""

@@ -1,4 +1,4 @@
-package commands
+package mutantcmd
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/scenarios/mutants"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
@@ -18,7 +19,7 @@ import (
 
 // mutantSuite runs scenarios with the wanted mutants.
 type mutantSuite struct {
-	options  mutantsOptions
+	options  suiteOptions
 	baseline mutants.Rates // the earlier measurements
 	wanted   []mutants.Mutant
 	files    map[string]spec.Scenario
@@ -41,7 +42,7 @@ type controlKey struct {
 // mutantResult is the result of one mutant.
 type mutantResult struct {
 	mutant      mutants.Mutant
-	trials      []mutants.Trial // in the order of their seeds; without -rate, up to the first that catches the mutant
+	trials      []mutants.Trial // in the order of their seeds; for run, up to the first that catches the mutant
 	falseAlarms []uint64        // seeds that fail without the bug
 	rate        mutants.Rate
 	halved      bool // the detection rate fell significantly, to half the baseline's or less
@@ -53,7 +54,7 @@ func (r mutantResult) ok() bool {
 	return r.err == nil && len(r.falseAlarms) == 0 && !r.halved && (r.rate.Caught > 0 || r.mutant.Escapes != "")
 }
 
-func newMutantSuite(c *Console, o mutantsOptions, baseline mutants.Rates, wanted []mutants.Mutant,
+func newMutantSuite(c *console, o suiteOptions, baseline mutants.Rates, wanted []mutants.Mutant,
 	files map[string]spec.Scenario) *mutantSuite {
 	s := &mutantSuite{options: o, baseline: baseline, measured: baseline, wanted: wanted, files: files,
 		controls: map[controlKey]func() (mutants.Trial, error){}}
@@ -92,7 +93,7 @@ func (s *mutantSuite) run(ctx context.Context) error {
 		return err
 	}
 	if !s.table.summary(all) {
-		return errFailed
+		return cmdline.ErrFailed
 	}
 	return nil
 }
@@ -100,16 +101,16 @@ func (s *mutantSuite) run(ctx context.Context) error {
 // save writes the measurements of a mutant to the file of -rates, if -update is given and the mutant had neither an
 // error nor a false alarm. It is called after each mutant, since the suite takes long and may be interrupted.
 func (s *mutantSuite) save(r mutantResult) error {
-	if !s.options.update || r.err != nil || len(r.falseAlarms) > 0 {
+	if !s.options.rates.update || r.err != nil || len(r.falseAlarms) > 0 {
 		return nil
 	}
-	if s.options.rate > 0 {
+	if s.options.seeds > 0 {
 		s.measured = s.measured.With(r.rate)
 		s.measured.Command = s.options.command()
 		s.measured.Machine = machine()
 	}
 	s.measured = s.measured.WithFirst(r.mutant, r.trials)
-	return s.measured.WriteFile(s.options.rates)
+	return s.measured.WriteFile(s.options.rates.file)
 }
 
 // testMutant builds a mutant, and runs its scenario and the storms that the options ask for.
@@ -120,12 +121,12 @@ func (s *mutantSuite) testMutant(ctx context.Context, m mutants.Mutant) mutantRe
 	}
 	s.table.begin(m.Name)
 	defer s.table.end(m.Name)
-	binary, err := buildMutant(m.Name)
+	binary, err := cmdline.BuildMutant(m.Name)
 	if err != nil {
 		r.err = err
 		return r
 	}
-	last := cmp.Or(s.options.rate, m.MaxSeeds)
+	last := cmp.Or(s.options.seeds, m.MaxSeeds)
 	r.err = s.runSeeds(ctx, &r, binary, last)
 	r.rate = mutants.NewRate(m, r.trials)
 	if s.options.plain && r.err == nil {
@@ -137,13 +138,13 @@ func (s *mutantSuite) testMutant(ctx context.Context, m mutants.Mutant) mutantRe
 			r.rate.Guided, r.err = s.storms.search(ctx, binary, corpus)
 		}
 	}
-	if baseline, known := s.baseline.Of(m.Name); known && !s.options.update && s.options.rate > 0 {
+	if baseline, known := s.baseline.Of(m.Name); known && !s.options.rates.update && s.options.seeds > 0 {
 		r.halved = mutants.Halved(baseline, r.rate)
 	}
 	return r
 }
 
-// runSeeds runs a mutant's scenario with seeds 1 to last; without -rate, it stops at the first catch. Parallel
+// runSeeds runs a mutant's scenario with seeds 1 to last; for run, it stops at the first catch. Parallel
 // runs are evaluated in the order of their seeds, so parallelism does not change the result.
 func (s *mutantSuite) runSeeds(ctx context.Context, r *mutantResult, binary string, last int) error {
 	for first := 1; first <= last; first += s.parallel {
@@ -172,7 +173,7 @@ func (s *mutantSuite) runSeeds(ctx context.Context, r *mutantResult, binary stri
 				t.Checks = nil
 			}
 			r.trials = append(r.trials, t)
-			if len(t.Checks) > 0 && s.options.rate == 0 {
+			if len(t.Checks) > 0 && s.options.seeds == 0 {
 				return nil
 			}
 		}

@@ -1,0 +1,36 @@
+package cmdline
+
+import (
+	"errors"
+	"io"
+	"strings"
+	"testing"
+
+	"tribune/scenarios/spec"
+)
+
+func TestInvocation(t *testing.T) {
+	t.Chdir("../../../..")
+	for _, c := range []struct{ arg0, want string }{
+		{"bin/simctl", "bin/simctl"},
+		{"/it's here/simctl", `'/it'\''s here/simctl'`},
+		{"/tmp/go-build123/b001/exe/simctl", "go run ./cmd/simctl"},
+		{"/cache/ab/" + strings.Repeat("ab", 32) + "-d/simctl", "go run ./cmd/simctl"},
+	} {
+		if got := Invocation(c.arg0); got != c.want {
+			t.Errorf("Invocation(%q) = %s, want %s", c.arg0, got, c.want)
+		}
+	}
+}
+
+func TestUnknownGeneratedMutant(t *testing.T) {
+	for _, name := range []string{"kv.None-drop-012345", "nowhere.None-drop-012345"} {
+		if _, err := BuildMutant(name); !errors.Is(err, ErrInput) {
+			t.Errorf("BuildMutant(%q) = %v, want ErrInput", name, err)
+		}
+		_, err := Guide{Coverage: true}.Subject(spec.Scenario{}, name, 1, io.Discard)
+		if !errors.Is(err, ErrInput) || !strings.Contains(err.Error(), "no generated mutant") {
+			t.Errorf("Subject(%q) with -coverage = %v, want ErrInput with %q", name, err, "no generated mutant")
+		}
+	}
+}

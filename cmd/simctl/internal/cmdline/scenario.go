@@ -1,0 +1,136 @@
+package cmdline
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/scenarios"
+	"tribune/scenarios/format"
+	"tribune/scenarios/spec"
+	"tribune/sim/casefile"
+	"tribune/sim/nemesis"
+)
+
+const (
+	ScenarioDir = "scenarios" // the directory in which scenarios are found by name
+	ScenarioExt = ".yaml"
+)
+
+// readScenario finds a scenario by path or by bare name, such as "storm", and returns its file name
+// and contents. An existing file takes precedence over a shipped scenario.
+func readScenario(name string) (file string, text []byte, err error) {
+	dir, base := filepath.Split(name)
+	byName := dir == "" || filepath.Clean(dir) == ScenarioDir
+	paths := []string{name}
+	if byName {
+		if filepath.Ext(base) == "" {
+			base += ScenarioExt
+		}
+		paths = append(paths, filepath.Join(dir, base), filepath.Join(ScenarioDir, base))
+	}
+	for _, file := range paths {
+		if text, err := os.ReadFile(file); !missing(file, err) {
+			return file, text, err
+		}
+	}
+	if byName {
+		if text, err := fs.ReadFile(scenarios.Shipped(), base); err == nil {
+			return base, text, nil
+		}
+	}
+	if info, err := os.Stat(name); err == nil && info.IsDir() {
+		return "", nil, fmt.Errorf("%s is a directory, not a scenario; simctl replay replays a report",
+			name)
+	}
+	var names []string
+	for _, known := range NamedScenarios() {
+		names = append(names, filepath.Base(known))
+	}
+	wanted := strings.TrimSuffix(filepath.Base(name), filepath.Ext(name)) + ScenarioExt
+	return "", nil, fmt.Errorf("there is no file %s, and no scenario of that name%s", name,
+		casefile.DidYouMean(wanted, names))
+}
+
+// missing reports whether reading a file failed because it does not exist, or is a directory.
+func missing(file string, err error) bool {
+	if err == nil {
+		return false
+	}
+	info, serr := os.Stat(file)
+	return errors.Is(err, fs.ErrNotExist) || serr == nil && info.IsDir()
+}
+
+// NamedScenarios lists the scenario files in ScenarioDir, and the shipped scenarios that no file there overrides.
+func NamedScenarios() []string {
+	files, _ := filepath.Glob(filepath.Join(ScenarioDir, "*"+ScenarioExt)) // the pattern is well formed
+	shipped, _ := fs.Glob(scenarios.Shipped(), "*"+ScenarioExt)
+	for _, name := range shipped {
+		if !slices.Contains(files, filepath.Join(ScenarioDir, name)) {
+			files = append(files, name)
+		}
+	}
+	return files
+}
+
+// Load reads scenarios, and replaces each name in files by the name of its file. A positive duration overrides the
+// length of the fault phase. It is then an error if a file lists faults and all are LateFaults: the run would prove
+// nothing.
+func Load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
+	var all []*spec.Scenario
+	for i, name := range files {
+		file, text, err := readScenario(name)
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrInput, err)
+		}
+		files[i] = file
+		s, err := format.Parse(file, text)
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrInput, err)
+		}
+		if duration > 0 {
+			s.Duration.Duration = duration
+			if err := nemesis.CheckBranches(s.Branches, duration); err != nil {
+				return nil, fmt.Errorf("%w: %s: with -duration %v: %w", ErrInput, file, duration, err)
+			}
+			if late := LateFaults(*s); len(late) > 0 && len(late) == len(nemesis.AllFaults(s.Faults, s.Branches)) {
+				return nil, fmt.Errorf("%w: %s: within %v none of its faults fires: %s; give a longer -duration",
+					ErrInput, file, duration, DescribeFaults(late))
+			}
+		}
+		all = append(all, s)
+	}
+	return all, nil
+}
+
+// LateFaults lists the faults that cannot fire, because they are due at or after the end of the fault phase. It lists
+// none for a storm, which generates faults to fit the phase. It ignores branches, which may add faults or shorten
+// the phase.
+func LateFaults(s spec.Scenario) []spec.Fault {
+	if s.Storm {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(s.Faults), func(f spec.Fault) bool {
+		return f.At.Duration+f.After.Duration < s.Duration.Duration
+	})
+}
+
+// DescribeFaults lists faults with their kind and time.
+func DescribeFaults(faults []spec.Fault) string {
+	var all []string
+	for _, f := range faults {
+		all = append(all, fmt.Sprintf("%s at %v", f.Kind, f.At.Duration+f.After.Duration))
+	}
+	return strings.Join(all, ", ")
+}
+
+// SeedOf returns the seed from the command line, from the file, or 1, in this order.
+func SeedOf(s spec.Scenario, flagSeed uint64) uint64 {
+	return cmp.Or(flagSeed, s.Seed, 1)
+}

@@ -1,0 +1,246 @@
+package mutantcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/cmd/simctl/internal/mutate"
+	"tribune/cmd/simctl/internal/scoring"
+	"tribune/impl/text"
+	"tribune/scenarios/mutants"
+	"tribune/scenarios/runner"
+	"tribune/scenarios/search"
+	"tribune/sim/casefile"
+	"tribune/sim/launch"
+	"tribune/sim/progress"
+)
+
+const aboutGenerate = `Tests a random sample of mechanical changes to the agent, or each NAME, with the
+runs of scenarios and storms that it can affect. Prints the survivors, and a
+sample's score.`
+
+type generateOptions struct {
+	common
+	rates   record
+	list    bool
+	sample  int
+	seed    uint64
+	storms  int
+	only    string
+	results string
+	flags   *flag.FlagSet
+}
+
+// maxStorms limits -storms, since every run keeps in memory how often it reached each mutant.
+const maxStorms = 10_000
+
+func (o *generateOptions) define(f *flag.FlagSet) {
+	o.flags = f
+	o.common.define(f, "`N` runs at most for each mutant")
+	o.rates.define(f, "of measurements", "the score")
+	f.BoolVar(&o.list, "list", false, "only print the mutants' diffs")
+	f.IntVar(&o.sample, "sample", 200, "`N` mutants in the sample")
+	f.Uint64Var(&o.seed, "seed", 1, "`N`: the random seed of the sample")
+	f.IntVar(&o.storms, "storms", 40, "`N` runs of each storm scenario, from seed 1 on")
+	f.StringVar(&o.only, "only", "", "`NAME,...`: the only scenarios, such as locks,storm")
+	f.StringVar(&o.results, "results", filepath.Join(cmdline.ReportDir, "mutants"),
+		"`DIR` in which each run is saved, so that the same command continues after an interruption")
+}
+
+func (o generateOptions) check(names []string) (err error) {
+	o.flags.Visit(func(given *flag.Flag) {
+		if len(names) > 0 && slices.Contains([]string{"sample", "seed", "update"}, given.Name) {
+			err = fmt.Errorf("%w: -%s is for a sample; give it or names, not both", cmdline.ErrInput, given.Name)
+		}
+	})
+	for _, name := range names {
+		if _, generated := mutate.PackageOf(name); !generated && err == nil {
+			err = fmt.Errorf("%w: there is no generated mutant %q; simctl mutants generate -list lists some",
+				cmdline.ErrInput, name)
+		}
+	}
+	switch {
+	case err != nil:
+		return err
+	case o.sample < 1:
+		return fmt.Errorf("%w: -sample must be at least 1", cmdline.ErrInput)
+	case o.storms < 0 || o.storms > maxStorms:
+		return fmt.Errorf("%w: -storms must be between 0 and %d", cmdline.ErrInput, maxStorms)
+	case o.rates.update && o.list:
+		return fmt.Errorf("%w: -list measures nothing for -update to write", cmdline.ErrInput)
+	}
+	return cmp.Or(o.common.check(), o.rates.checkUpdated())
+}
+
+// generatedRuns returns the runs that generated mutants are tested with: -storms runs for each storm scenario, and one
+// run with the default seed for each other scenario. The canary scenario is omitted unless -only names it.
+func (o generateOptions) generatedRuns() ([]scoring.Run, error) {
+	files := cmdline.NamedScenarios()
+	if o.dir != cmdline.ScenarioDir {
+		entries, err := os.ReadDir(o.dir)
+		if err != nil {
+			return nil, fmt.Errorf("%w: -scenarios: %w", cmdline.ErrInput, err)
+		}
+		files = nil
+		for _, e := range entries {
+			if filepath.Ext(e.Name()) == cmdline.ScenarioExt {
+				files = append(files, filepath.Join(o.dir, e.Name()))
+			}
+		}
+	}
+	nameOf := func(file string) string { return strings.TrimSuffix(filepath.Base(file), cmdline.ScenarioExt) }
+	if o.only == "" {
+		files = slices.DeleteFunc(files, func(file string) bool { return nameOf(file) == search.Canary })
+	} else {
+		var known, wanted []string
+		for _, file := range files {
+			known = append(known, nameOf(file))
+		}
+		for name := range strings.SplitSeq(o.only, ",") {
+			if name = strings.TrimSuffix(name, cmdline.ScenarioExt); !slices.Contains(known, name) {
+				return nil, fmt.Errorf("%w: -only: there is no scenario %q%s", cmdline.ErrInput, name,
+					casefile.DidYouMean(name, known))
+			}
+			wanted = append(wanted, name)
+		}
+		files = slices.DeleteFunc(files, func(file string) bool { return !slices.Contains(wanted, nameOf(file)) })
+	}
+	all, err := cmdline.Load(files, 0)
+	if err != nil {
+		return nil, err
+	}
+	var runs []scoring.Run
+	for i, s := range all {
+		first, count := cmdline.SeedOf(*s, 0), 1
+		if s.Storm {
+			first, count = 1, o.storms
+		}
+		for n := range uint64(count) {
+			runs = append(runs, scoring.Run{File: files[i], Order: runner.Order{Scenario: *s, Seed: first + n}})
+		}
+	}
+	if len(runs) == 0 {
+		return nil, fmt.Errorf("%w: there is nothing to run in %s with these options", cmdline.ErrInput, o.dir)
+	}
+	return runs, nil
+}
+
+func (o *generateOptions) run(ctx context.Context, c *console, names []string) error {
+	if err := o.check(names); err != nil {
+		return err
+	}
+	runs, err := o.generatedRuns()
+	if err != nil {
+		return err
+	}
+	if _, err := o.rates.load(); err != nil {
+		return err
+	}
+	if !o.list {
+		if err := cmdline.CheckWritableDir("-results", o.results); err != nil {
+			return err
+		}
+		cmdline.EnsureRuntime()
+	}
+	sources, err := launch.ModuleDir(cmdline.Package)
+	if err != nil {
+		return err
+	}
+	c.printError("finding the mutants; the first time, this compiles the agent")
+	all, err := mutate.Load(ctx, sources, mutants.Population()...)
+	if err != nil {
+		return cmp.Or(ctx.Err(), err)
+	}
+	wanted := mutate.Sample(all, o.sample, o.seed)
+	if len(names) > 0 {
+		if wanted, err = cmdline.GeneratedByName(all, names); err != nil {
+			return err
+		}
+	}
+	if o.list {
+		for _, m := range wanted {
+			c.printf("%s\n%s\n", m.Name, diffOf(m))
+		}
+		return nil
+	}
+	journal, err := scoring.OpenJournal(o.results, os.DirFS(sources), mutants.Population())
+	if err != nil {
+		return fmt.Errorf("-results: %w", err)
+	}
+	build := sync.OnceValues(func() (string, error) {
+		return launch.Build(launch.Options{Package: cmdline.Package, Patches: mutate.Schemata(all),
+			Progress: progress.New(c.err)})
+	})
+	m := &scoring.Measurement{All: all, Journal: journal, MaxRuns: o.bound, Parallel: o.parallel,
+		Executor: scoring.Processes{Binary: build, Mutants: len(all)}}
+	err = c.score(ctx, *o, m, runs, wanted, len(names) == 0)
+	if ctx.Err() != nil {
+		c.printError("The runs so far are in %s; the same command continues.", journal.Name())
+	}
+	return errors.Join(err, journal.Close())
+}
+
+// score runs the measurement, prints it and, with -update, records it. The score is printed only if isSample is
+// set, that is, if wanted is a random sample rather than a list of named mutants.
+func (c *console) score(ctx context.Context, o generateOptions, m *scoring.Measurement, runs []scoring.Run,
+	wanted []mutate.Mutant, isSample bool) error {
+	out := newScorePrinter(c, m, len(runs), wanted)
+	defer out.line.Clear()
+	if err := m.Baseline(ctx, runs, out.recordBaseline); err != nil {
+		return err
+	}
+	if out.failed == len(runs) {
+		return cmdline.ErrFailed
+	}
+	out.beginMutants()
+	results, err := m.Test(ctx, wanted, out.printResult)
+	if err != nil {
+		return err
+	}
+	out.printSurvivors(results)
+	score := mutants.Score{Command: o.generateCommand(), Machine: machine(), Population: len(m.All),
+		Runs: len(runs) - out.failed}
+	for _, r := range results {
+		score.Mutants = append(score.Mutants,
+			mutants.GeneratedResult{Name: r.Mutant.Name, Operator: string(r.Mutant.Operator), Outcome: r.Outcome})
+	}
+	if isSample {
+		out.printSummary(score, results)
+	}
+	if o.rates.update {
+		rates, err := o.rates.load() // reload: the file may have changed during the measurement
+		if err != nil {
+			return err
+		}
+		rates.Generated = &score
+		if err := rates.WriteFile(o.rates.file); err != nil {
+			return err
+		}
+	}
+	if out.failed > 0 {
+		return cmdline.ErrFailed
+	}
+	return nil
+}
+
+// generateCommand returns the command line that repeats the measurement.
+func (o generateOptions) generateCommand() string {
+	line := fmt.Sprintf("simctl mutants generate -sample %d -seed %d -storms %d -bound %d", o.sample, o.seed, o.storms,
+		o.bound)
+	if o.dir != cmdline.ScenarioDir {
+		line += " -scenarios " + text.ShellQuote(o.dir)
+	}
+	if o.only != "" {
+		line += " -only " + text.ShellQuote(o.only)
+	}
+	return line
+}

@@ -1,0 +1,117 @@
+package mutantcmd
+
+import (
+	"errors"
+	"io"
+	"strings"
+	"testing"
+
+	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/scenarios/mutants"
+)
+
+// mustRun returns the output of a command line that must succeed.
+func mustRun(t *testing.T, line string) string {
+	t.Helper()
+	var out strings.Builder
+	if err := Run(t.Context(), &out, io.Discard, strings.Fields(line)); err != nil {
+		t.Fatalf("simctl mutants %s: %v", line, err)
+	}
+	return out.String()
+}
+
+func TestBadInput(t *testing.T) {
+	const generated = "kv.None-drop-012345"
+	for line, want := range map[string]string{
+		generated:                             "use simctl mutants generate",
+		"list -rates none.json":               "none.json",
+		"list -parallel 2":                    "-parallel",
+		"run -bound 0":                        "at least 1",
+		"run -rates x":                        "requires -update",
+		"run -update -rates none/rates.json":  "no such directory",
+		"rate -seeds 0":                       "at least 1",
+		"rate -rates none.json":               "none.json",
+		"rate -update":                        "name it with -rates",
+		"generate blind-cas":                  `no generated mutant "blind-cas"`,
+		"generate -seed 2 " + generated:       "-seed is for a sample",
+		"generate -sample 0":                  "at least 1",
+		"generate -storms -1":                 "between 0 and",
+		"generate -update":                    "name it with -rates",
+		"generate -list -update -rates x":     "measures nothing",
+		"generate -only lcks":                 `no scenario "lcks"`,
+		"generate -only storm -storms 0":      "nothing to run",
+		"generate -scenarios none":            "-scenarios",
+		"generate -results run.go/x":          "-results",
+		"compare blind-cas":                   "give -plain, -guided or both",
+		"compare -starts -1 -plain blind-cas": "-starts must be at least 1",
+		"compare -plain -shipped blind-cas":   "require -guided",
+		"-sample 5":                           "-sample does not apply to simctl mutants run",
+		"-guided -branch blind-cas":           "-branch does not apply",
+		"-generate -rate 3":                   "-rate does not apply",
+		"-generate -starts 3":                 "-starts does not apply",
+		"-starts 3 -plain -rate 2 blind-cas":  "-rate does not apply",
+		"-starts 3 -plain -list":              "-list does not apply",
+	} {
+		err := Run(t.Context(), io.Discard, io.Discard, strings.Fields(line))
+		if !errors.Is(err, cmdline.ErrInput) || !strings.Contains(err.Error(), want) {
+			t.Errorf("simctl mutants %s: error %v, want ErrInput with %q", line, err, want)
+		}
+	}
+}
+
+func TestFlagsWithoutAVerb(t *testing.T) {
+	for line, want := range map[string]string{
+		"":                                    "run",
+		"a -plain b -parallel 1":              "run -plain=true -parallel=1 a b",
+		"-rate 0 -starts 0 -generate=false":   "run",
+		"-list -rates r.json -rate 3 -guided": "list -rates=r.json",
+		"-rate 10 -rates r.json -update a":    "rate -rates=r.json -update=true -seeds=10 a",
+		"-generate -list -sample 3 -seed 2":   "generate -sample=3 -seed=2 -list=true",
+		"-guided -branch -starts 3 -from s a": "compare -guided=true -branch=true -from=s -starts=3 a",
+	} {
+		args, err := withVerb(strings.Fields(line))
+		if got := strings.Join(args, " "); got != want || err != nil {
+			t.Errorf("withVerb(%q) = %q, %v; want %q", line, got, err, want)
+		}
+	}
+}
+
+func TestWrittenSelectsMutantsByName(t *testing.T) {
+	if all, err := written(nil); err != nil || len(all) != len(mutants.All()) {
+		t.Errorf("written(nil) = %d mutants, %v; want %d", len(all), err, len(mutants.All()))
+	}
+	escaped := mutants.Escaped()[0].Name
+	named, err := written([]string{escaped, "blind-cas"})
+	if err != nil || len(named) != 2 || named[0].Name != "blind-cas" || named[1].Name != escaped {
+		t.Errorf("written() = %+v, %v; want blind-cas and %s", named, err, escaped)
+	}
+}
+
+func TestFirstUpdateNeedsNoFile(t *testing.T) {
+	if rates, err := (record{file: "none.json", update: true}).load(); err != nil || len(rates.Rates) > 0 {
+		t.Errorf("load() of a missing file with -update = %+v, %v; want no rates and no error", rates.Rates, err)
+	}
+}
+
+func TestListOfNamedMutants(t *testing.T) {
+	escaped := mutants.Escaped()[0].Name
+	for _, c := range []struct {
+		names []string
+		lines int
+	}{
+		{[]string{"blind-cas"}, 3},
+		{[]string{"lost-fsync", "blind-cas"}, 4},
+		{[]string{escaped}, 3},
+		{[]string{escaped, "blind-cas"}, 7},
+	} {
+		text := mustRun(t, "list "+strings.Join(c.names, " "))
+		if strings.Count(text, "\n") != c.lines {
+			t.Errorf("simctl mutants list %q printed:\n%s\nwant %d lines", c.names, text, c.lines)
+		}
+		for _, name := range c.names {
+			if !strings.Contains(text, "\n| `"+name+"` |") {
+				t.Errorf("simctl mutants list %q printed:\n%s\nwant a row for %s", c.names, text, name)
+			}
+		}
+	}
+}
