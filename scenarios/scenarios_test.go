@@ -1,21 +1,18 @@
 package scenarios_test
 
 import (
-	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 
 	"tribune/evaluate"
 	"tribune/linearizability"
 	"tribune/scenarios"
-	"tribune/scenarios/draw"
+	"tribune/scenarios/internal/suite"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
-	"tribune/sim/exercise"
 	"tribune/sim/launch"
 )
 
@@ -63,61 +60,13 @@ func skipUnlessLong(t *testing.T) {
 	}
 }
 
-func TestEachScenario(t *testing.T) {
-	for file, s := range passingScenarios(t) {
-		testSeed(t, file, s, 0)
-	}
-}
-
 func TestLongAdditionalSeeds(t *testing.T) {
 	skipUnlessLong(t)
-	for file, s := range passingScenarios(t) {
+	for _, s := range suite.Scenarios(t) {
 		for i := 1; i < s.Seeds; i++ {
-			testSeed(t, file, s, i)
+			suite.TestSeed(t, s, i)
 		}
 	}
-}
-
-// passingScenarios returns the scenarios that must pass, by file name.
-func passingScenarios(t *testing.T) map[string]spec.Scenario {
-	files, err := filepath.Glob("*.yaml")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("Glob(*.yaml) = %v, %v; want the scenario files", files, err)
-	}
-	all := map[string]spec.Scenario{}
-	for _, file := range files {
-		all[file] = load(t, file)
-	}
-	delete(all, "canary.yaml") // see TestStaleReadsAreNotLinearizable
-	return all
-}
-
-// testSeed runs a scenario's i'th seed as a parallel subtest.
-func testSeed(t *testing.T, file string, s spec.Scenario, i int) {
-	seed := max(s.Seed, 1) + uint64(i)
-	s.Plain = i%2 == 1 // the checks must also pass when clients use package net
-	t.Run(fmt.Sprintf("%s/seed=%d", s.Name, seed), func(t *testing.T) {
-		t.Parallel()
-		r := run(t, s, seed, launch.Perturb{})
-		for _, v := range r.Verdicts {
-			if !v.OK {
-				t.Errorf("%s is %s, want %s: %s", v.Check, v.Got, v.Expected, v.Text)
-			}
-		}
-		if r.Figures.Unreplayed != "" && draw.Plan(s, seed).Scenario.Agent.SnapshotThreshold == 0 {
-			t.Errorf("Unreplayed = %q, want empty with the default snapshot threshold", r.Figures.Unreplayed)
-		}
-		// Additional seeds are for variety, and need not fire each trigger.
-		if warnings := r.Exercised.Texts(exercise.Warning); len(warnings) > 0 && i == 0 && !s.Storm {
-			t.Errorf("warnings of the check exercised = %q, want none", warnings)
-		}
-		if r.Ops.OK < 20 {
-			t.Errorf("%d operations succeeded, want at least 20", r.Ops.OK)
-		}
-		if t.Failed() {
-			t.Logf("to reproduce: go run ./cmd/simctl run -plain=%t -seed %d scenarios/%s", s.Plain, seed, file)
-		}
-	})
 }
 
 func TestStaleReadsAreNotLinearizable(t *testing.T) {

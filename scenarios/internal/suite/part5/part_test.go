@@ -1,0 +1,11 @@
+package part5
+
+import (
+	"testing"
+
+	"tribune/scenarios/internal/suite"
+)
+
+func TestMain(m *testing.M) { suite.Main(m) }
+
+func TestEachScenario(t *testing.T) { suite.TestPart(t, 5) }
