@@ -141,11 +141,6 @@ func (r *Result) add(name string, c searchResult, verdict porcupine.CheckResult)
 	}
 }
 
-// Picture is the former name of [Result.Visualization].
-//
-// Deprecated: Use [Result.Visualization].
-func (r Result) Picture() string { return r.Visualization() }
-
 // Visualization returns porcupine's visualization of the first key in Keys as an HTML page, or ""
 // if there is no such key or it cannot be drawn.
 func (r Result) Visualization() string {

@@ -75,11 +75,6 @@ func (c Claim) Verdict() Verdict {
 	return Differs
 }
 
-// Here is the former name of [Claim.Measured].
-//
-// Deprecated: Use [Claim.Measured].
-func (c Claim) Here() string { return c.Measured() }
-
 // Measured formats the measured value: the mean and, for two or more values, its confidence interval. It returns
 // "never" if there are no values.
 func (c Claim) Measured() string {

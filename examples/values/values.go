@@ -17,9 +17,6 @@ type Store interface {
 // ErrWrongNode reports that this node did not apply the request, which must be sent to another node.
 var ErrWrongNode = errors.New("wrong node: send the request to another one")
 
-// Deprecated: Use [ErrWrongNode], which is the same value.
-var ErrElsewhere = ErrWrongNode
-
 // Serve serves a store on port 8080.
 func Serve(s Store) error {
 	http.HandleFunc("GET /{key}", func(w http.ResponseWriter, r *http.Request) {

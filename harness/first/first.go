@@ -127,11 +127,6 @@ func declaringFile(files []source, name string, test bool) string {
 	return ""
 }
 
-// Look calls Analyze.
-//
-// Deprecated: Use [Analyze].
-func Look(dir string) (Program, error) { return Analyze(dir) }
-
 // Analyze parses the command in a directory and returns what its source reveals.
 func Analyze(dir string) (Program, error) {
 	p := Program{Dir: dir}

@@ -92,11 +92,6 @@ func (m *Machine) watch() {
 	}
 }
 
-// Rest is an older name of [Lab.Quiesce].
-//
-// Deprecated: Use [Lab.Quiesce].
-func (l *Lab) Rest() { l.Quiesce() }
-
 // Quiesce waits until the world is idle: it sleeps for 10 ms, and then until all other goroutines are blocked.
 func (l *Lab) Quiesce() {
 	time.Sleep(10 * time.Millisecond)
@@ -119,11 +114,6 @@ func (m *Machine) Cut() {
 		return p.From != p.To && (p.From == name || p.To == name)
 	}))
 }
-
-// Mend ends a Cut.
-//
-// Deprecated: Use [Machine.Heal].
-func (m *Machine) Mend() { m.Heal() }
 
 // Heal ends a Cut.
 func (m *Machine) Heal() {

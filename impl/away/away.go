@@ -66,6 +66,3 @@ func Record(ctx context.Context, dir string, log *slog.Logger) {
 		}
 	}
 }
-
-// Deprecated: Use [Record].
-func Keep(ctx context.Context, dir string, log *slog.Logger) { Record(ctx, dir, log) }

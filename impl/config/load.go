@@ -174,11 +174,6 @@ func (c *Config) complete() {
 	}
 }
 
-// Again is the former name of Reload.
-//
-// Deprecated: Use [Config.Reload].
-func (c *Config) Again() (*Config, error) { return c.Reload() }
-
 // Reload returns a new configuration, loaded from the same arguments and the current files. A
 // configuration that did not come from Load is returned unchanged.
 func (c *Config) Reload() (*Config, error) {
@@ -214,11 +209,6 @@ func (s setting) isReloadable() bool {
 		return s.key == r || strings.HasSuffix(r, ".") && strings.HasPrefix(s.key, r)
 	})
 }
-
-// Fixed is the former name of NeedsRestart.
-//
-// Deprecated: Use [Config.NeedsRestart].
-func (c *Config) Fixed(other *Config) []string { return c.NeedsRestart(other) }
 
 // NeedsRestart lists the keys whose values differ in other and that a running agent cannot
 // change. It ignores the temporary data directory of a Dev agent.

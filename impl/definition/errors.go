@@ -25,11 +25,6 @@ type FieldError struct {
 func (e *FieldError) Error() string { return e.Err.Error() }
 func (e *FieldError) Unwrap() error { return e.Err }
 
-// Mistake is the former name of FieldError.
-//
-// Deprecated: Use [FieldError].
-type Mistake = FieldError
-
 // prependPath returns err as a FieldError with key prepended to its path, and prefix, if not empty, prepended
 // to its message.
 func prependPath(err error, key, prefix string) *FieldError {

@@ -43,11 +43,6 @@ func checkUTF8(b []byte) ([]byte, error) {
 	return b, nil
 }
 
-// IsMarked is the former name of HasBOM.
-//
-// Deprecated: Use [HasBOM].
-func IsMarked(b []byte) bool { return HasBOM(b) }
-
 // HasBOM reports whether b begins with a UTF-8 or UTF-16 byte order mark.
 func HasBOM(b []byte) bool {
 	for _, mark := range []string{"\xEF\xBB\xBF", "\xFF\xFE", "\xFE\xFF"} {

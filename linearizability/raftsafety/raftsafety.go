@@ -100,11 +100,6 @@ func New(reporter Reporter) *Monitor {
 	}
 }
 
-// See is the former name of [Monitor.Observe].
-//
-// Deprecated: Use [Monitor.Observe].
-func (m *Monitor) See(all []Observation) (elected []Observation) { return m.Observe(all) }
-
 // Observe checks an observation of all servers at one moment. It returns the servers that are observed as leader of
 // their term for the first time.
 func (m *Monitor) Observe(all []Observation) (elected []Observation) {

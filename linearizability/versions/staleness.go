@@ -65,18 +65,6 @@ func (k *keyHistory) age(read linearizability.Op) (time.Duration, linearizabilit
 	return read.Call - c.ackedAt, c.write
 }
 
-// Beyond is the former name of [TooOld].
-//
-// Deprecated: Use [TooOld].
-func Beyond(history []linearizability.Op, lag time.Duration) []string { return TooOld(history, lag) }
-
-// Behind is the former name of [OlderThan].
-//
-// Deprecated: Use [OlderThan].
-func Behind(history []linearizability.Op, mode string, limit time.Duration) []string {
-	return OlderThan(history, mode, limit)
-}
-
 // TooOld reports reads that were too old. A consistent read must be fresh. A stale read may be as old as
 // the age that the server reported (X-Consul-LastContact), capped by
 // max_stale if that is set, plus lag. Default reads have no limit.

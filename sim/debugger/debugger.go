@@ -34,9 +34,6 @@ import (
 // MaxHits is the maximum number of hits to record per trigger and node in a run that is to be debugged.
 const MaxHits = 1 << 16
 
-// Deprecated: Use [MaxHits].
-const Passages = MaxHits
-
 // Run is a recorded run.
 type Run struct {
 	Events   []trace.Event // the whole trace; must not be empty

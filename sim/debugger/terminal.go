@@ -21,9 +21,6 @@ var ErrCommand = errors.New("a command failed")
 // ErrDiverged reports that a replay diverged from the recorded run.
 var ErrDiverged = errors.New("the program did not repeat the recorded run")
 
-// Deprecated: Use [ErrDiverged], which is the same value.
-var ErrAnother = ErrDiverged
-
 // Serve runs commands, which are separated by semicolons. If commands is empty, it reads them from in:
 // interactively if in and the session's output are both terminals, and otherwise one per line.
 func (s *Session) Serve(ctx context.Context, commands string, in io.Reader) error {

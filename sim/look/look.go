@@ -20,9 +20,6 @@ type Stop struct {
 	After time.Duration // virtual time since that event
 }
 
-// Deprecated: Use [Snapshot].
-type Seen = Snapshot
-
 // Snapshot is the state of a run at one moment.
 type Snapshot struct {
 	At          time.Duration // virtual time since the start of the run, without any node's clock skew

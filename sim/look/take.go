@@ -7,9 +7,6 @@ import (
 	"tribune/sim"
 )
 
-// Deprecated: Use [Query].
-type Question = Query
-
 // Query requests one part of the state of a node's program.
 type Query struct {
 	Part string // the name of the part, which is its key in Node.State

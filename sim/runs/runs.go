@@ -25,9 +25,6 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Deprecated: Use [Spec].
-type Order = Spec
-
 // Spec is the specification of a run.
 type Spec struct {
 	Name string // name of the system or scenario, for error messages
@@ -66,9 +63,6 @@ type Facts struct {
 	Turns       sim.Turns
 	Stderr      string // standard error of the run's process, with the stacks of nodes that panicked
 }
-
-// Deprecated: Use [ExitError].
-type Death = ExitError
 
 // ExitError is the error of a run whose process failed or ended without a result, for example after a panic, for
 // lack of memory, because its virtual time did not advance, or by a signal.

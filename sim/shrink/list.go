@@ -91,9 +91,6 @@ type Part[C any] struct {
 	Of   func(*C) any // a pointer to the part
 }
 
-// Deprecated: Use [List.Defaults].
-func (l *List[C]) Usual(defaults C, parts []Part[C]) { l.Defaults(defaults, parts) }
-
 // Defaults resets parts to their defaults: it adds a case for each part that differs from its default.
 func (l *List[C]) Defaults(defaults C, parts []Part[C]) {
 	for _, part := range parts {

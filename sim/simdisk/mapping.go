@@ -2,7 +2,6 @@ package simdisk
 
 import (
 	"bytes"
-	"io/fs"
 	"slices"
 )
 
@@ -107,41 +106,5 @@ func (n *inode) publish(b []byte, off int64) {
 func (n *inode) publishSize(from int64) {
 	if n.mapping != nil && n.size != from {
 		n.mapping.Resize(from, n.size)
-	}
-}
-
-// Store writes to a file as if through mmap: into the page cache, at once, and not beyond the file's
-// end. Observers do not see it.
-//
-// Deprecated: Use File.Map, which reports a lack of space.
-func Store(f fs.File, b []byte, off int64) {
-	x, ok := f.(*File)
-	if !ok {
-		return
-	}
-	x.disk.mu.Lock()
-	defer x.disk.mu.Unlock()
-	if off < x.node.size {
-		_, _ = x.disk.write(x.node, b[:min(int64(len(b)), x.node.size-off)], off) // on a full disk the data is lost
-	}
-}
-
-// Load calls visit for each written page in a range of a file, with offsets relative to the range.
-// It takes no time, and observers do not see it.
-//
-// Deprecated: Use File.Map.
-func Load(f fs.File, from, size int64, visit func(off int64, content []byte)) {
-	x, ok := f.(*File)
-	if !ok {
-		return
-	}
-	x.disk.mu.Lock()
-	defer x.disk.mu.Unlock()
-	for _, number := range sortedKeys(x.node.pages) {
-		begin := max(number*pageSize, from)
-		end := min((number+1)*pageSize, from+size, x.node.size)
-		if begin < end {
-			visit(begin-from, x.node.pages[number][begin-number*pageSize:end-number*pageSize])
-		}
 	}
 }

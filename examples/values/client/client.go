@@ -73,14 +73,6 @@ func Generate(c *harness.Client) linearizability.Op {
 	return linearizability.Op{Kind: linearizability.Put, Key: key, Value: fmt.Sprintf("%s-%d", c.Name, c.Operations)}
 }
 
-// Deprecated: Use [Independent].
-func Alone(nodes []string, main func(node string) sim.Main) harness.System {
-	return Independent(nodes, main)
-}
-
-// Deprecated: Use [Generate].
-func Draw(c *harness.Client) linearizability.Op { return Generate(c) }
-
 func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	method := http.MethodGet
 	if o.Kind == linearizability.Put {

@@ -1,0 +1,4 @@
+package values
+
+// Deprecated: Use [ErrWrongNode], which is the same value.
+var ErrElsewhere = ErrWrongNode

@@ -1,0 +1,6 @@
+package first
+
+// Look calls Analyze.
+//
+// Deprecated: Use [Analyze].
+func Look(dir string) (Program, error) { return Analyze(dir) }

@@ -1,0 +1,6 @@
+package linearizability
+
+// Picture is the former name of [Result.Visualization].
+//
+// Deprecated: Use [Result.Visualization].
+func (r Result) Picture() string { return r.Visualization() }

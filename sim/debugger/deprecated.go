@@ -1,0 +1,7 @@
+package debugger
+
+// Deprecated: Use [MaxHits].
+const Passages = MaxHits
+
+// Deprecated: Use [ErrDiverged], which is the same value.
+var ErrAnother = ErrDiverged

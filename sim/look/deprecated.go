@@ -1,0 +1,7 @@
+package look
+
+// Deprecated: Use [Snapshot].
+type Seen = Snapshot
+
+// Deprecated: Use [Query].
+type Question = Query
