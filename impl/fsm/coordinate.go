@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"fmt"
-
 	"tribune/impl/api"
 	"tribune/impl/catalog"
 	"tribune/impl/coordinate"
@@ -11,11 +9,7 @@ import (
 
 // applyCoordinates stores the coordinates of nodes that are in the catalog. It ignores nodes that
 // were deregistered meanwhile.
-func applyCoordinates(f *FSM, tx *store.Txn, index uint64, body []byte) any {
-	var r api.CoordinateBatch
-	if err := f.decode(body, &r); err != nil {
-		return fmt.Errorf("decode coordinates: %w", err)
-	}
+func applyCoordinates(tx *store.Txn, index uint64, r api.CoordinateBatch) error {
 	for _, c := range r.Updates {
 		node, err := catalog.Find(tx, c.Node)
 		if err != nil {

@@ -12,39 +12,8 @@ import (
 
 // String returns the command's name.
 func (t Type) String() string {
-	switch t &^ IgnoreUnknown {
-	case RegisterType:
-		return "register"
-	case DeregisterType:
-		return "deregister"
-	case KVSType:
-		return "kv"
-	case SessionType:
-		return "session"
-	case QueryType:
-		return "query"
-	case TombstoneType:
-		return "tombstone"
-	case CoordinateType:
-		return "coordinates"
-	case TxnType:
-		return "txn"
-	case CriticalTimeType:
-		return "critical time"
-	case AuthorityType:
-		return "root certificate"
-	case AutopilotType:
-		return "autopilot"
-	case ACLType:
-		return "acl"
-	case ACLBootstrapType:
-		return "acl bootstrap"
-	case ACLBatchType:
-		return "acl batch"
-	case GuardedType:
-		return "guarded"
-	case RestoreType:
-		return "restore"
+	if c, known := commands()[t&^IgnoreUnknown]; known {
+		return c.name
 	}
 	return fmt.Sprintf("type %d", byte(t))
 }
@@ -56,65 +25,54 @@ func Describe(command []byte) string {
 		return "empty"
 	}
 	t := Type(command[0])
-	details, err := describe(t&^IgnoreUnknown, codec.NewDecoderBytes(command[1:], newHandle()))
-	if err != nil {
-		return fmt.Sprintf("%v, which cannot be decoded: %v", t, err)
+	c, known := commands()[t&^IgnoreUnknown]
+	if !known {
+		return t.String()
 	}
-	return strings.TrimSpace(t.String() + " " + details)
+	details, err := c.describe(codec.NewDecoderBytes(command[1:], newHandle()))
+	if err != nil {
+		return fmt.Sprintf("%s, which cannot be decoded: %v", c.name, err)
+	}
+	return join(c.name, details)
 }
 
-func describe(t Type, d *codec.Decoder) (string, error) {
-	switch t {
-	case RegisterType:
-		var r api.RegisterRequest
-		err := d.Decode(&r)
-		return describeRegistration(r), err
-	case DeregisterType:
-		var r api.DeregisterRequest
-		err := d.Decode(&r)
-		return join(r.Node, labeled("service", r.ServiceID), labeled("check", r.CheckID)), err
-	case KVSType:
-		var r api.KVApplyRequest
-		err := d.Decode(&r)
-		return describeKV(r), err
-	case SessionType:
-		var r api.SessionApplyRequest
-		err := d.Decode(&r)
-		return join(string(r.Op), r.Session.ID, labeled("of", r.Session.Node), labeled("ttl", r.Session.TTL)), err
-	case QueryType:
-		var r api.QueryApplyRequest
-		err := d.Decode(&r)
-		return join(string(r.Op), r.Query.ID, r.Query.Name), err
-	case TombstoneType:
-		var r ReapRequest
-		err := d.Decode(&r)
-		return fmt.Sprintf("up to %d", r.UpTo), err
-	case CoordinateType:
-		var r api.CoordinateBatch
-		err := d.Decode(&r)
-		return fmt.Sprintf("(updates: %d)", len(r.Updates)), err
-	case AuthorityType:
-		var r api.CAInstallRequest
-		err := d.Decode(&r)
-		return labeled("of cluster", r.Root.Domain), err
-	case TxnType:
-		var r api.TxnRequest
-		err := d.Decode(&r)
-		return fmt.Sprintf("(operations: %d)", len(r.Ops)), err
-	case ACLType:
-		var r api.ACLApplyRequest
-		err := d.Decode(&r)
-		return describeACL(r), err
-	case GuardedType:
-		var g Guarded
-		err := d.Decode(&g)
-		return join(Describe(g.Command), labeled("by", g.Accessor)), err
-	case RestoreType:
-		var c restore.Command
-		err := d.Decode(&c)
-		return join(string(c.Op), c.ID), err
+func describeDeregistration(r api.DeregisterRequest) string {
+	return join(r.Node, labeled("service", r.ServiceID), labeled("check", r.CheckID))
+}
+
+func describeSession(r api.SessionApplyRequest) string {
+	return join(string(r.Op), r.Session.ID, labeled("of", r.Session.Node), labeled("ttl", r.Session.TTL))
+}
+
+func describeQuery(r api.QueryApplyRequest) string {
+	return join(string(r.Op), r.Query.ID, r.Query.Name)
+}
+
+func describeReap(r ReapRequest) string { return fmt.Sprintf("up to %d", r.UpTo) }
+
+func describeCoordinates(r api.CoordinateBatch) string {
+	return fmt.Sprintf("(updates: %d)", len(r.Updates))
+}
+
+func describeRoot(r api.CAInstallRequest) string { return labeled("of cluster", r.Root.Domain) }
+
+func describeTxn(r api.TxnRequest) string { return fmt.Sprintf("(operations: %d)", len(r.Ops)) }
+
+func describeGuarded(g Guarded) string { return join(Describe(g.Command), labeled("by", g.Accessor)) }
+
+func describeRestore(c restore.Command) string { return join(string(c.Op), c.ID) }
+
+// describeACL names the object of an ACL command, without its secret.
+func describeACL(r api.ACLApplyRequest) string {
+	switch {
+	case r.ACLToken != nil:
+		return join(string(r.Op), "token", r.ACLToken.AccessorID)
+	case r.Policy != nil:
+		return join(string(r.Op), "policy", r.Policy.ID, r.Policy.Name)
+	case r.Role != nil:
+		return join(string(r.Op), "role", r.Role.ID, r.Role.Name)
 	}
-	return "", nil
+	return string(r.Op)
 }
 
 func describeRegistration(r api.RegisterRequest) string {

@@ -13,6 +13,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fsm"
+	"tribune/impl/internal/aclstate"
 	"tribune/impl/kv"
 	"tribune/impl/query"
 )
@@ -31,6 +32,32 @@ func kvLog(t interface{ Fatal(...any) }, f *fsm.FSM, index uint64, r api.KVApply
 		t.Fatal(err)
 	}
 	return &raft.Log{Index: index, Type: raft.LogCommand, Data: b}
+}
+
+// machine applies commands at consecutive indexes.
+type machine struct {
+	*fsm.FSM
+	t     *testing.T
+	index uint64
+}
+
+func newMachine(t *testing.T) *machine { return &machine{FSM: newFSM(t), t: t} }
+
+func (m *machine) apply(kind fsm.Type, request any) any {
+	m.t.Helper()
+	b, err := m.Encode(kind, request)
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	m.index++
+	return m.Apply(&raft.Log{Index: m.index, Type: raft.LogCommand, Data: b})
+}
+
+func (m *machine) must(kind fsm.Type, request any) {
+	m.t.Helper()
+	if err, refused := m.apply(kind, request).(error); refused {
+		m.t.Fatalf("Apply(%v %+v) = %v, want no error", kind, request, err)
+	}
 }
 
 // sink is a raft.SnapshotSink in memory.
@@ -243,17 +270,30 @@ func TestCriticalTimeKeepsItsWireName(t *testing.T) {
 }
 
 func TestUnknownCommandType(t *testing.T) {
-	f := newFSM(t)
-	if got := f.Apply(&raft.Log{Index: 1, Type: raft.LogCommand,
-		Data: []byte{byte(100 | fsm.IgnoreUnknown)}}); got != nil {
-		t.Errorf("Apply() of an unknown command that may be ignored = %v, want nil", got)
-	}
-	defer func() {
-		if recover() == nil {
-			t.Error("Apply() of an unknown command returned, want a panic")
+	guard := func(accessor string) func(fsm.Type) (fsm.Type, any) {
+		return func(kind fsm.Type) (fsm.Type, any) {
+			return fsm.GuardedType, fsm.Guarded{Accessor: accessor, CreateIndex: 1, Command: []byte{byte(kind)}}
 		}
-	}()
-	f.Apply(&raft.Log{Index: 2, Type: raft.LogCommand, Data: []byte{100}})
+	}
+	for name, wrap := range map[string]func(fsm.Type) (fsm.Type, any){
+		"without a token":      func(kind fsm.Type) (fsm.Type, any) { return kind, nil },
+		"with a token":         guard("t"),
+		"with a deleted token": guard("deleted"),
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMachine(t)
+			m.must(fsm.ACLBatchType, aclstate.Batch{Tokens: []api.ACLToken{{AccessorID: "t", SecretID: "s"}}})
+			if got := m.apply(wrap(100 | fsm.IgnoreUnknown)); got != nil {
+				t.Errorf("Apply() of an unknown command that may be ignored = %v, want nil", got)
+			}
+			defer func() {
+				if got, _ := recover().(string); !strings.Contains(got, "unknown type 100") {
+					t.Errorf("Apply() of an unknown command panicked with %q, want a panic that names the type", got)
+				}
+			}()
+			m.apply(wrap(100))
+		})
+	}
 }
 
 func TestReapTombstones(t *testing.T) {

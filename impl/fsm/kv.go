@@ -10,11 +10,7 @@ import (
 
 // applyKVS applies a write of a key. A lock needs a session that exists; package kv checks which
 // session holds the lock.
-func applyKVS(f *FSM, tx *store.Txn, index uint64, body []byte) any {
-	var r api.KVApplyRequest
-	if err := f.decode(body, &r); err != nil {
-		return fmt.Errorf("decode a KV command: %w", err)
-	}
+func (f *FSM) applyKVS(tx *store.Txn, index uint64, r api.KVApplyRequest) any {
 	if r.Op == api.KVLock {
 		if err := checkSession(tx, r.Entry.Session); err != nil {
 			return applyFailed(err)
@@ -33,13 +29,9 @@ func applyKVS(f *FSM, tx *store.Txn, index uint64, body []byte) any {
 // applyFailed returns Consul's error for a refused write of a key or a prepared query.
 func applyFailed(err error) error { return fmt.Errorf("raft apply failed: %w", err) }
 
-func reapTombstones(f *FSM, tx *store.Txn, _ uint64, body []byte) any {
-	var r ReapRequest
-	if err := f.decode(body, &r); err != nil {
-		return fmt.Errorf("decode a tombstone command: %w", err)
-	}
-	if err := kv.Reap(tx, r.UpTo); err != nil {
-		return err
-	}
-	return nil
+// ReapRequest removes the tombstones and lock-delay records at or below an index.
+type ReapRequest struct {
+	UpTo uint64
 }
+
+func reapTombstones(tx *store.Txn, _ uint64, r ReapRequest) error { return kv.Reap(tx, r.UpTo) }

@@ -2,18 +2,13 @@ package fsm
 
 import (
 	"errors"
-	"fmt"
 
 	"tribune/impl/api"
 	"tribune/impl/query"
 	"tribune/impl/store"
 )
 
-func applyQuery(f *FSM, tx *store.Txn, index uint64, body []byte) any {
-	var r api.QueryApplyRequest
-	if err := f.decode(body, &r); err != nil {
-		return fmt.Errorf("decode a query command: %w", err)
-	}
+func applyQuery(tx *store.Txn, index uint64, r api.QueryApplyRequest) error {
 	var err error
 	if r.Op != api.QueryDelete {
 		err = checkSession(tx, r.Query.Session)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"tribune/impl/internal/acl"
 	"tribune/impl/internal/restore"
 	"tribune/impl/kv"
 	"tribune/impl/store"
@@ -29,15 +30,15 @@ func WriteUpload(w io.Writer, s *State) error {
 	return zw.Close()
 }
 
+func authorizeRestore(_ *store.Txn, a *acl.Authorizer, _ restore.Command) error {
+	return a.Check(acl.ACL, acl.Write, "")
+}
+
 // applyRestore applies a restore command. No write transaction may be open, since OpCommit replaces the
 // store's tables.
-func (f *FSM) applyRestore(raftIndex uint64, body []byte) error {
-	var c restore.Command
-	if err := f.decode(body, &c); err != nil {
-		return fmt.Errorf("decode a restore command: %w", err)
-	}
+func (f *FSM) applyRestore(_ *store.Txn, index uint64, c restore.Command) any {
 	if c.Op == restore.OpCommit {
-		return f.commitRestore(raftIndex, c)
+		return f.commitRestore(index-f.offset.Load(), c)
 	}
 	tx := f.store.Write()
 	defer tx.Abort()

@@ -11,11 +11,7 @@ import (
 	"tribune/impl/store"
 )
 
-func applySession(f *FSM, tx *store.Txn, index uint64, body []byte) any {
-	var r api.SessionApplyRequest
-	if err := f.decode(body, &r); err != nil {
-		return fmt.Errorf("decode a session command: %w", err)
-	}
+func (f *FSM) applySession(tx *store.Txn, index uint64, r api.SessionApplyRequest) any {
 	var err error
 	switch r.Op {
 	case api.SessionCreate:

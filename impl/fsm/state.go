@@ -1,8 +1,7 @@
 package fsm
 
 import (
-	"errors"
-	"slices"
+	"github.com/hashicorp/go-memdb"
 
 	"tribune/impl/api"
 	"tribune/impl/authority"
@@ -10,6 +9,7 @@ import (
 	"tribune/impl/catalog"
 	"tribune/impl/coordinate"
 	"tribune/impl/internal/aclstate"
+	"tribune/impl/internal/feature"
 	"tribune/impl/internal/restore"
 	"tribune/impl/internal/since"
 	"tribune/impl/kv"
@@ -45,70 +45,92 @@ func (s *State) format() int {
 	return 1
 }
 
+// FeatureInUse returns the newest feature that has left data in the state of tx. Every server of the raft group
+// must have it.
+func FeatureInUse(tx *store.Txn) (feature.Feature, error) {
+	if aclstate.Active(tx) {
+		return feature.ACL, nil
+	}
+	if status, err := restore.Read(tx); err != nil || status.IsZero() {
+		return feature.None, err
+	}
+	return feature.Restore, nil
+}
+
+// parts lists the tables of each package with the field of s that holds their content, in the order of import.
+func (s *State) parts() []part {
+	return []part{
+		tables(catalog.Tables, &s.Catalog, catalog.Export, catalog.Import),
+		tables(coordinate.Tables, &s.Coordinates, coordinate.Export, coordinate.Import),
+		tables(session.Tables, &s.Sessions, session.Export, session.Import),
+		tables(query.Tables, &s.Queries, query.Export, query.Import),
+		tables(kv.Tables, &s.KV, kv.Export, kv.Import),
+		tables(since.Tables, &s.Since, nil, since.Import), // see State.Since
+		tables(authority.Tables, &s.Authority, authority.Export, authority.Import),
+		tables(autopilot.Tables, &s.Autopilot, exportAutopilot, autopilot.Import),
+		tables(aclstate.Tables, &s.ACL, aclstate.Export, aclstate.Import),
+		tables(restore.Tables, &s.Restore, restore.Read, restore.Write),
+	}
+}
+
+// part is a row of State.parts, with the type of its field erased.
+type part struct {
+	schema         func() []*memdb.TableSchema
+	export, insert func(*store.Txn) error
+}
+
+// tables returns a row of State.parts. If export is nil, Export leaves the field empty.
+func tables[Dump any](
+	schema func() []*memdb.TableSchema,
+	field *Dump,
+	export func(*store.Txn) (Dump, error),
+	insert func(*store.Txn, Dump) error,
+) part {
+	return part{
+		schema: schema,
+		export: func(tx *store.Txn) (err error) {
+			if export != nil {
+				*field, err = export(tx)
+			}
+			return err
+		},
+		insert: func(tx *store.Txn) error { return insert(tx, *field) },
+	}
+}
+
+func exportAutopilot(tx *store.Txn) (api.AutopilotConfig, error) {
+	config, _, err := autopilot.Read(tx)
+	return config, err
+}
+
 // newStore returns a store with all tables, empty.
 func newStore() (*store.Store, error) {
-	return store.New(slices.Concat(
-		aclstate.Tables(),
-		authority.Tables(),
-		autopilot.Tables(),
-		catalog.Tables(),
-		coordinate.Tables(),
-		kv.Tables(),
-		query.Tables(),
-		restore.Tables(),
-		session.Tables(),
-		since.Tables(),
-	)...)
+	var schema []*memdb.TableSchema
+	for _, p := range new(State).parts() {
+		schema = append(schema, p.schema()...)
+	}
+	return store.New(schema...)
 }
 
 // Export returns the state that a transaction sees.
 func Export(tx *store.Txn) (*State, error) {
 	var s State
-	var err error
-	if s.Catalog, err = catalog.Export(tx); err != nil {
-		return nil, err
-	}
-	if s.Coordinates, err = coordinate.Export(tx); err != nil {
-		return nil, err
-	}
-	if s.Sessions, err = session.Export(tx); err != nil {
-		return nil, err
-	}
-	if s.Queries, err = query.Export(tx); err != nil {
-		return nil, err
-	}
-	if s.KV, err = kv.Export(tx); err != nil {
-		return nil, err
-	}
-	if s.Authority, err = authority.Export(tx); err != nil {
-		return nil, err
-	}
-	if s.Autopilot, _, err = autopilot.Read(tx); err != nil {
-		return nil, err
-	}
-	if s.ACL, err = aclstate.Export(tx); err != nil {
-		return nil, err
-	}
-	if s.Restore, err = restore.Read(tx); err != nil {
-		return nil, err
+	for _, p := range s.parts() {
+		if err := p.export(tx); err != nil {
+			return nil, err
+		}
 	}
 	return &s, nil
 }
 
 // insert fills empty tables with the state.
 func (s *State) insert(tx *store.Txn) error {
-	return errors.Join(
-		catalog.Import(tx, s.Catalog),
-		coordinate.Import(tx, s.Coordinates),
-		session.Import(tx, s.Sessions),
-		query.Import(tx, s.Queries),
-		kv.Import(tx, s.KV),
-		since.Import(tx, s.Since),
-		authority.Import(tx, s.Authority),
-		autopilot.Import(tx, s.Autopilot),
-		aclstate.Import(tx, s.ACL),
-		restore.Write(tx, s.Restore),
-	)
+	for _, p := range s.parts() {
+		if err := p.insert(tx); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Load returns a new store with the state. It fails if a server could not restore the state.

@@ -10,11 +10,7 @@ import (
 )
 
 // applyTxn applies a transaction in its own store transaction, which is aborted if an operation fails.
-func (f *FSM) applyTxn(index uint64, body []byte) any {
-	var r api.TxnRequest
-	if err := f.decode(body, &r); err != nil {
-		return fmt.Errorf("decode a transaction: %w", err)
-	}
+func (f *FSM) applyTxn(_ *store.Txn, index uint64, r api.TxnRequest) any {
 	tx := f.store.Write()
 	defer tx.Abort()
 	resp := f.applyOps(tx, index, r.Ops, r.AsOf)

@@ -37,7 +37,7 @@ type Server interface {
 	// Members lists the members of the gossip pool.
 	Members() []api.Member
 	// Servers lists the servers of this datacenter among them, including this one. It omits new servers that
-	// must not join the raft group because they lack the required ACL support, and live duplicates of an ID.
+	// must not join the raft group because they lack a feature or ignore ACLs, and live duplicates of an ID.
 	Servers() []gossip.Server
 
 	// Group lists the raft group.

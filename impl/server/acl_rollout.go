@@ -7,34 +7,32 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/impl/consensus"
 	"tribune/impl/gossip"
 	"tribune/impl/internal/acl"
 	"tribune/impl/internal/aclstate"
 )
 
-// ACLs are enabled one server at a time. Until the last server has restarted, some servers ignore ACLs,
-// and may even run a release that would panic on an ACL command. So the leader commits the first ACL
-// command only when all servers enforce ACLs. A restore of a snapshot can bring in tokens without this check.
+// ACLs are enabled one server at a time. Until the last server has restarted, some servers ignore ACLs.
+// So the leader commits the first ACL command only when all servers enforce them. A restore of a snapshot can bring in
+// tokens without this check.
 
-// The gossip tags by which a server announces its ACL support.
-const (
-	tagEnforcesACLs = "acls"   // "1" or "0", as in Consul
-	tagSupportsACLs = "ft_acl" // "1" if the server can apply ACL commands
-)
+// tagEnforcesACLs is the gossip tag that says whether a server enforces ACLs: "1" or "0", as in Consul.
+const tagEnforcesACLs = "acls"
 
 func (c ACLConfig) addTags(tags map[string]string) {
-	tags[tagSupportsACLs], tags[tagEnforcesACLs] = "1", "0"
+	tags[tagEnforcesACLs] = "0"
 	if c.Enabled {
 		tags[tagEnforcesACLs] = "1"
 	}
 }
 
-// serversWith returns the addresses of this datacenter's servers whose gossip tag is "1".
-func (s *Server) serversWith(tag string) map[string]bool {
+func enforcesACLs(tags map[string]string) bool { return tags[tagEnforcesACLs] == "1" }
+
+// serversWith returns the addresses of this datacenter's servers whose gossip tags satisfy has.
+func (s *Server) serversWith(has func(tags map[string]string) bool) map[string]bool {
 	addresses := map[string]bool{}
 	for _, m := range s.pool.Members() {
-		if server, ok := gossip.ServerOf(m, s.config.Datacenter); ok && m.Tags[tag] == "1" {
+		if server, ok := gossip.ServerOf(m, s.config.Datacenter); ok && has(m.Tags) {
 			addresses[server.Address] = true
 		}
 	}
@@ -49,7 +47,7 @@ func (s *Server) trackNonEnforcing() {
 	known, nonEnforcing := *s.acl.nonEnforcing.Load(), map[string]string{}
 	for _, m := range s.pool.Members() {
 		server, ok := gossip.ServerOf(m, s.config.Datacenter)
-		if !ok || m.Status != gossip.StatusAlive || m.Tags[tagEnforcesACLs] == "1" {
+		if !ok || m.Status != gossip.StatusAlive || enforcesACLs(m.Tags) {
 			continue
 		}
 		nonEnforcing[server.Address] = m.Name
@@ -93,30 +91,11 @@ func (s *Server) checkGroupEnforces() error {
 	if err := cmp.Or(err, s.checkACLsAvailable()); err != nil {
 		return err
 	}
-	enforcing := s.serversWith(tagEnforcesACLs)
+	enforcing := s.serversWith(enforcesACLs)
 	for _, m := range group {
 		if m.ID != s.Raft().ID() && !enforcing[m.Address] {
 			return errNonEnforcing(m.Address)
 		}
 	}
 	return nil
-}
-
-// eligibleServers is like servers, but once the state has ACL data it omits new servers that could not decode
-// the data, or would ignore the ACLs that this one enforces. They must not be added to the raft group.
-func (s *Server) eligibleServers() []gossip.Server {
-	servers := s.servers()
-	if !aclstate.Active(s.fsm.Store().Read()) {
-		return servers
-	}
-	required := tagSupportsACLs
-	if s.config.ACL.Enabled {
-		required = tagEnforcesACLs
-	}
-	eligible := s.serversWith(required)
-	group, _ := s.Raft().Servers() // after an error the group cannot be changed anyway
-	return slices.DeleteFunc(servers, func(server gossip.Server) bool {
-		return !eligible[server.Address] &&
-			!slices.ContainsFunc(group, func(m consensus.Server) bool { return m.ID == server.ID })
-	})
 }

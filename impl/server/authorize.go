@@ -184,12 +184,5 @@ func (s *Server) commitAs(ctx context.Context, c *call, t fsm.Type, req any) (ui
 	if c.stored == nil {
 		return s.commit(ctx, t, req) // there is no token in the replicated state to check
 	}
-	command, err := s.fsm.Encode(t, req)
-	if err != nil {
-		return 0, nil, err
-	}
-	return s.commit(ctx, fsm.GuardedType, fsm.Guarded{
-		Accessor: c.stored.AccessorID, CreateIndex: c.stored.CreateIndex,
-		Datacenter: s.acl.env.Datacenter, DefaultAllow: s.acl.env.DefaultAllow, Command: command,
-	})
+	return s.commitGuarded(ctx, c.stored, t, req)
 }

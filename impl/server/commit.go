@@ -10,6 +10,7 @@ import (
 	"tribune/impl/consensus"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
+	"tribune/impl/internal/aclstate"
 )
 
 // enqueueTimeout bounds a command's wait for a slot in raft's queue.
@@ -18,7 +19,22 @@ const enqueueTimeout = 30 * time.Second
 // commit replicates and applies a command. It returns the index that clients see and the state machine's response.
 // If that response is an error, it is returned as the error: the command was committed, but rejected when applied.
 func (s *Server) commit(ctx context.Context, t fsm.Type, request any) (uint64, any, error) {
+	return s.commitGuarded(ctx, nil, t, request)
+}
+
+// commitGuarded is like commit, but if token is not nil, the state machine checks its permissions. Every command
+// enters the log here, and only if all servers can apply it.
+func (s *Server) commitGuarded(ctx context.Context, token *aclstate.Token, t fsm.Type, request any) (uint64, any, error) {
+	if err := s.requireFeature(s.fsm.Needs(t)); err != nil {
+		return 0, nil, err
+	}
 	command, err := s.fsm.Encode(t, request)
+	if err == nil && token != nil {
+		command, err = s.fsm.Encode(fsm.GuardedType, fsm.Guarded{
+			Accessor: token.AccessorID, CreateIndex: token.CreateIndex,
+			Datacenter: s.acl.env.Datacenter, DefaultAllow: s.acl.env.DefaultAllow, Command: command,
+		})
+	}
 	if err != nil {
 		return 0, nil, err
 	}

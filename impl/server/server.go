@@ -12,6 +12,7 @@
 //     handler on this server.
 //   - authorize.go resolves tokens, and permissions.go, with package authz, defines the permissions that requests need.
 //     acl*.go manage tokens and policies, their replication and their roll-out.
+//   - commit.go appends commands to the log; features.go decides which ones all servers can apply.
 //   - read.go implements reads: the three consistency modes and blocking queries;
 //     confirm.go confirms the leadership for consistent reads.
 //   - addresses.go tracks the addresses of the other servers.
@@ -36,6 +37,7 @@ import (
 	"tribune/impl/consensus"
 	"tribune/impl/fsm"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/feature"
 	"tribune/impl/internal/request"
 	"tribune/impl/internal/tlsconfig"
 	"tribune/impl/leader"
@@ -248,7 +250,7 @@ func (s *Server) open(ctx context.Context) error {
 // tags returns the server's tags in gossip.
 func (c Config) tags(raftID string) map[string]string {
 	tags := gossip.Tags(c.Datacenter, c.NodeID, c.Build, c.LAN.Advertise, strconv.Itoa(int(c.RPC.Advertise.Port())))
-	tags[tagRestore] = "1"
+	feature.Announce(tags)
 	tags["raft_vsn"] = "3"
 	c.ACL.addTags(tags)
 	if raftID != c.NodeID {

@@ -17,7 +17,6 @@ import (
 	"tribune/impl/event"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/gossip"
 	"tribune/impl/internal/aclstate"
 	"tribune/impl/internal/archive"
 	"tribune/impl/internal/request"
@@ -26,9 +25,6 @@ import (
 	"tribune/impl/rpc"
 	"tribune/impl/store"
 )
-
-// tagRestore is the gossip tag of servers that can apply restore commands.
-const tagRestore = "ft_restore"
 
 // restoreChunkSize is the maximum size of the data in a log entry of a restore. Raft sends up to 64 entries in
 // one message, which must reach a follower within its timeout.
@@ -82,11 +78,6 @@ func (s *Server) snapshotSave(ctx context.Context, c *call, _ api.QueryOptions) 
 
 // snapshotRestore returns a stream that checks an archive and then replaces the state with the archive's.
 func (s *Server) snapshotRestore(_ context.Context, c *call, r request.Restore) (rpc.Stream, error) {
-	for _, m := range s.pool.Members() {
-		if _, ok := gossip.ServerOf(m, s.config.Datacenter); ok && m.Status != gossip.StatusLeft && m.Tags[tagRestore] == "" {
-			return rpc.Stream{}, fmt.Errorf("server %s runs a release without snapshots: upgrade or remove it first", m.Name)
-		}
-	}
 	return rpc.Stream{Run: func(ctx context.Context, in io.Reader, _ io.Writer) error {
 		snap, err := snapshot.Load(archive.Stream(in))
 		if err != nil {

@@ -1,0 +1,85 @@
+package server
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"tribune/impl/api"
+	"tribune/impl/consensus"
+	"tribune/impl/fsm"
+	"tribune/impl/gossip"
+	"tribune/impl/internal/aclstate"
+	"tribune/impl/internal/feature"
+)
+
+// requireFeature returns an error unless all servers have a feature. That goes without asking if the state already
+// uses it, since no server that lacks it is added afterwards.
+func (s *Server) requireFeature(f feature.Feature) error {
+	if f == feature.None {
+		return nil
+	}
+	if inUse, err := fsm.FeatureInUse(s.fsm.Store().Read()); err != nil || f <= inUse {
+		return err
+	}
+	group, err := s.Raft().Servers()
+	if err != nil {
+		return err
+	}
+	group = slices.DeleteFunc(group, func(m consensus.Server) bool { return m.ID == s.Raft().ID() })
+	if names := serversLacking(f, s.config.Datacenter, s.pool.Members(), group); len(names) > 0 {
+		return fmt.Errorf("not all servers are known to support %v: upgrade %s, or remove it from the cluster", f,
+			strings.Join(names, ", "))
+	}
+	return nil
+}
+
+// serversLacking returns the sorted names of a datacenter's servers, live or failed, that do not announce a feature.
+// It includes, by their addresses, the members of the raft group that gossip does not list.
+func serversLacking(f feature.Feature, datacenter string, members []api.Member, group []consensus.Server) []string {
+	byAddress := map[string]api.Member{} // a live server supersedes a former one at its address
+	for _, m := range members {
+		server, ok := gossip.ServerOf(m, datacenter)
+		if ok && m.Status != gossip.StatusLeft && byAddress[server.Address].Status != gossip.StatusAlive {
+			byAddress[server.Address] = m
+		}
+	}
+	var names []string
+	for _, m := range byAddress {
+		if !f.AnnouncedIn(m.Tags) {
+			names = append(names, m.Name)
+		}
+	}
+	for _, m := range group {
+		if _, listed := byAddress[m.Address]; !listed {
+			names = append(names, m.Address)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// eligibleServers is like servers, but omits new servers that could not load the state, or would ignore the ACLs
+// that this one enforces. They must not be added to the raft group.
+func (s *Server) eligibleServers() []gossip.Server {
+	tx := s.fsm.Store().Read()
+	inUse, err := fsm.FeatureInUse(tx)
+	if err != nil {
+		s.log.Error("could not tell which features the state uses", "error", err)
+		inUse = feature.Newest
+	}
+	enforced := s.config.ACL.Enabled && aclstate.Active(tx)
+	servers := s.servers() // first, so that none of them is new to serversWith
+	capable, enforcing := s.serversWith(inUse.AnnouncedIn), s.serversWith(enforcesACLs)
+	group, _ := s.Raft().Servers() // after an error the group cannot be changed anyway
+	return slices.DeleteFunc(servers, func(server gossip.Server) bool {
+		if slices.ContainsFunc(group, func(m consensus.Server) bool { return m.ID == server.ID }) {
+			return false
+		}
+		if !capable[server.Address] && server.Status == gossip.StatusAlive {
+			s.log.Error("not adding a server to the raft group: its release is too old for this cluster's data; upgrade it",
+				"server", server.Name, "lacks", inUse)
+		}
+		return !capable[server.Address] || enforced && !enforcing[server.Address]
+	})
+}
