@@ -36,7 +36,8 @@ const (
 	ACLBatchType     Type = 72 // aclstate.Batch; returns nil or error
 	GuardedType      Type = 73 // Guarded, a command with its ACL token; returns its response or an error
 
-	RestoreType Type = 80 // restore.Command; returns nil or error
+	RestoreType    Type = 80 // restore.Command; returns nil or error
+	WriteRulesType Type = 81 // struct{}; enables the write rules of release 0.2.0 for all later commands
 )
 
 // IgnoreUnknown, set as a flag in a type, lets servers skip the command if they do not know the type.
@@ -61,6 +62,7 @@ func commands() map[Type]command {
 		ACLBatchType:     row("acl batch", feature.ACL, simple(aclstate.ApplyBatch), nil, nil),
 		GuardedType:      row("guarded", feature.ACL, nil, nil, describeGuarded), // FSM.apply unwraps it
 		RestoreType:      row("restore", feature.Restore, (*FSM).applyRestore, authorizeRestore, describeRestore).alone(),
+		WriteRulesType:   enabling("write rules", feature.WriteRules),
 	}
 }
 
@@ -123,6 +125,12 @@ func row[Request any](
 		return describe(r), nil
 	}
 	return c
+}
+
+// enabling returns the row of the command that enables a feature.
+func enabling(name string, f feature.Feature) command {
+	enable := func(tx *store.Txn, _ uint64, _ struct{}) error { return feature.Enable(tx, f) }
+	return row(name, f, simple(enable), nil, nil)
 }
 
 // alone returns c as a command that opens a store transaction of its own, because it can fail half-way or replace the

@@ -221,7 +221,7 @@ func TestDamagedSnapshot(t *testing.T) {
 	f.Apply(kvLog(t, f, 1, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a", Value: []byte("1")}}))
 	want := digest(t, f)
 	for _, text := range []string{
-		"", "tribune", "tribune state 3\n\x80", "tribune state 1\n", "tribune state 1\n\xc1\xc1",
+		"", "tribune", "tribune state 4\n\x80", "tribune state 1\n", "tribune state 1\n\xc1\xc1",
 		"tribune state 1\n\x81\xa2KV\x81\xa7Entries\x91\xc0", // {KV: {Entries: [nil]}}
 	} {
 		if err := f.Restore(io.NopCloser(strings.NewReader(text))); err == nil {

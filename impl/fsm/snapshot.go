@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
 
+	"tribune/impl/internal/feature"
 	"tribune/impl/internal/since"
 	"tribune/impl/store"
 )
@@ -18,7 +19,7 @@ import (
 // of State.
 const (
 	snapshotHeader = "tribune state %d\n"
-	newestFormat   = 2
+	newestFormat   = 3
 )
 
 type snapshot struct {
@@ -76,6 +77,9 @@ func decodeState(from io.Reader, handle *codec.MsgpackHandle) (*State, error) {
 	var s State
 	if err := codec.NewDecoder(r, handle).Decode(&s); err != nil {
 		return nil, fmt.Errorf("decode the content: %w", err)
+	}
+	if s.Feature > feature.Newest {
+		return nil, fmt.Errorf("the state uses feature %d of a newer release: this server must be upgraded", s.Feature)
 	}
 	return &s, nil
 }

@@ -30,16 +30,20 @@ type State struct {
 	Autopilot   api.AutopilotConfig // empty without an operator's configuration, and in older snapshots
 	Restore     restore.Status
 	ACL         aclstate.Dump
+	Feature     feature.Feature `codec:",omitempty"` // the newest enabled one
 
 	// Since holds the times at which checks got their status, sessions were created and locks were acquired. It
 	// is set only in raft's snapshots: Export leaves it empty, because it may differ between servers.
 	Since []since.Stamp `codec:",omitempty"`
 }
 
-// format returns 2 if the state has restore or ACL data, so that releases that know only format 1 refuse it, and
-// otherwise 1. Those releases ignore the fields that they do not know, such as Autopilot.
+// format returns the lowest format whose releases would not misread the state: 3 with an enabled feature, 2 with
+// restore or ACL data, and otherwise 1. Releases ignore the fields that they do not know, such as Autopilot.
 func (s *State) format() int {
-	if !s.Restore.IsZero() || !s.ACL.Empty() {
+	switch {
+	case s.Feature != feature.None:
+		return 3
+	case !s.Restore.IsZero() || !s.ACL.Empty():
 		return 2
 	}
 	return 1
@@ -48,6 +52,9 @@ func (s *State) format() int {
 // FeatureInUse returns the newest feature that has left data in the state of tx. Every server of the raft group
 // must have it.
 func FeatureInUse(tx *store.Txn) (feature.Feature, error) {
+	if enabled, err := feature.Read(tx); err != nil || enabled != feature.None {
+		return enabled, err
+	}
 	if aclstate.Active(tx) {
 		return feature.ACL, nil
 	}
@@ -60,6 +67,7 @@ func FeatureInUse(tx *store.Txn) (feature.Feature, error) {
 // parts lists the tables of each package with the field of s that holds their content, in the order of import.
 func (s *State) parts() []part {
 	return []part{
+		tables(noTables, &s.Feature, feature.Read, feature.Enable),
 		tables(catalog.Tables, &s.Catalog, catalog.Export, catalog.Import),
 		tables(coordinate.Tables, &s.Coordinates, coordinate.Export, coordinate.Import),
 		tables(session.Tables, &s.Sessions, session.Export, session.Import),
@@ -97,6 +105,8 @@ func tables[Dump any](
 		insert: func(tx *store.Txn) error { return insert(tx, *field) },
 	}
 }
+
+func noTables() []*memdb.TableSchema { return nil }
 
 func exportAutopilot(tx *store.Txn) (api.AutopilotConfig, error) {
 	config, _, err := autopilot.Read(tx)

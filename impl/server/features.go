@@ -1,9 +1,11 @@
 package server
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"tribune/impl/api"
 	"tribune/impl/consensus"
@@ -12,6 +14,40 @@ import (
 	"tribune/impl/internal/aclstate"
 	"tribune/impl/internal/feature"
 )
+
+const upgradeRetryInterval = time.Second
+
+// completeUpgrade enables the write rules of this release as soon as all servers have them, unless ctx ends first.
+func (s *Server) completeUpgrade(ctx context.Context) {
+	lastLogged := ""
+	for {
+		err := s.enableWriteRules(ctx)
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		if err.Error() != lastLogged {
+			lastLogged = err.Error()
+			s.log.Warn("the upgrade is not complete, so writes follow the rules of the previous release", "error", err)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(upgradeRetryInterval):
+		}
+	}
+}
+
+func (s *Server) enableWriteRules(ctx context.Context) error {
+	if feature.WriteRules.Enabled(s.fsm.Store().Read()) {
+		return nil
+	}
+	if _, _, err := s.commit(ctx, fsm.WriteRulesType, struct{}{}); err != nil {
+		return err
+	}
+	s.log.Info("enabled a feature that all servers support; earlier releases can no longer serve this cluster",
+		"feature", feature.WriteRules)
+	return nil
+}
 
 // requireFeature returns an error unless all servers have a feature. That goes without asking if the state already
 // uses it, since no server that lacks it is added afterwards.

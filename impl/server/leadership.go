@@ -117,6 +117,7 @@ func (s *Server) watchLeadership() {
 				<-previous
 				if s.establish(ctx) {
 					var wg sync.WaitGroup
+					wg.Go(func() { s.completeUpgrade(ctx) })
 					wg.Go(func() { s.leadACLs(ctx) })
 					s.duties.Run(ctx)
 					wg.Wait()
@@ -140,7 +141,8 @@ func (s *Server) establish(ctx context.Context) bool {
 		err := s.withStallWatch(func() error { return s.Raft().Barrier(barrierCtx) })
 		cancel()
 		if st := s.Raft().Status(); err == nil && st.Leader && st.Term == term {
-			_ = s.activateACLs(ctx) // so that the first request finds its token; maintainACLs retries and logs
+			_ = s.enableWriteRules(ctx) // so that a new cluster has them from its first request; completeUpgrade retries
+			_ = s.activateACLs(ctx)     // so that the first request finds its token; maintainACLs retries and logs
 			s.duties.Begin()
 			return s.leadership.begin(ctx, term)
 		}

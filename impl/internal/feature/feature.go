@@ -1,8 +1,12 @@
 // Package feature names the additions to the raft log that servers of earlier releases cannot apply.
 //
 // A server announces its features in gossip, and the leader commits a command only if all servers have the feature
-// that the command needs.
+// that the command needs. A feature that changes what existing commands do is enabled by a command of its own. So the
+// entries before that one replay as they always did, and a server of an earlier release stops there instead of
+// applying the later ones differently.
 package feature
+
+import "tribune/impl/store"
 
 // A Feature is an ability of the state machine. Features are ordered: a release that has one has all lower ones.
 // The numbers are part of the format of snapshots.
@@ -13,8 +17,10 @@ const (
 	None    Feature = 0 // what every release can apply
 	Restore Feature = 1
 	ACL     Feature = 2
+	// WriteRules are the rules of release 0.2.0 for existing commands. Code that follows them asks Enabled first.
+	WriteRules Feature = 3
 
-	Newest = ACL
+	Newest = WriteRules
 )
 
 // info returns the gossip tag of a feature, and its description in messages.
@@ -24,6 +30,8 @@ func (f Feature) info() (tag, description string) {
 		return "ft_restore", "snapshots"
 	case ACL:
 		return "ft_acl", "ACLs"
+	case WriteRules:
+		return "ft_rules", "the write rules of release 0.2.0"
 	}
 	return "", "unknown features"
 }
@@ -46,4 +54,23 @@ func Announce(tags map[string]string) {
 func (f Feature) AnnouncedIn(tags map[string]string) bool {
 	tag, _ := f.info()
 	return f == None || tags[tag] == "1"
+}
+
+// indexName is the name under which the store's table of indexes holds the newest enabled feature. Like an index,
+// it only rises.
+const indexName = "feature"
+
+// Enable records in the replicated state that a feature, and every lower one, is enabled.
+func Enable(tx *store.Txn, f Feature) error { return tx.SetIndex(indexName, uint64(f)) }
+
+// Read returns the newest enabled feature.
+func Read(tx *store.Txn) (Feature, error) {
+	n, err := tx.Index(indexName)
+	return Feature(n), err
+}
+
+// Enabled reports whether the feature is enabled in the state of tx.
+func (f Feature) Enabled(tx *store.Txn) bool {
+	newest, _ := Read(tx) // every store has the table of indexes
+	return f <= newest
 }
