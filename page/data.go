@@ -3,8 +3,8 @@ package page
 // Version is the version of the format of Data. It increases when the meaning of a field changes.
 const Version = 1
 
-// Data is the page's data, a block of JSON in the element with the ID "data". docs/report.md
-// describes it for other programs. Times and durations are nanoseconds of virtual time, unless stated
+// Data is the page's data, a block of JSON in the element with the ID "data", which other
+// programs may read. Times and durations are nanoseconds of virtual time, unless stated
 // otherwise; times count from the start of the simulation. Nodes, texts and operations are referred to by
 // their indices in Nodes, Texts and Ops.
 type Data struct {
