@@ -16,12 +16,14 @@ type groupSyncer struct {
 }
 
 func newGroupSyncer(d *Duties) *groupSyncer {
-	return &groupSyncer{Duties: d, serverHistory: newServerHistory()}
+	h := newServerHistory()
+	h.reconnect = d.Reconnect
+	return &groupSyncer{Duties: d, serverHistory: h}
 }
 
 // sync makes the changes that are possible now. It returns false, so that it soon runs again, if more may
-// follow: after an error or a planned change, while the group has a non-voter, and while two or more voters
-// have failed.
+// follow: after an error or a planned change, while the group has a non-voter or a server that gossip has not
+// listed, and while two or more voters have failed.
 func (g *groupSyncer) sync(ctx context.Context) (done bool) {
 	members, err := g.Server.Group()
 	if err != nil {
@@ -47,7 +49,7 @@ func (g *groupSyncer) sync(ctx context.Context) (done bool) {
 		}
 	}
 	allVoters := g.promote(ctx, time.Duration(settings.ServerStabilizationTime))
-	return allVoters && len(plan) == 0 && len(g.failed) < 2
+	return allVoters && len(plan) == 0 && len(g.missing) == 0 && len(g.failed) < 2
 }
 
 func (g *groupSyncer) apply(c change) error {

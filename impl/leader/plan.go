@@ -1,6 +1,8 @@
 package leader
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -12,9 +14,11 @@ import (
 // serverHistory is what the leader records about the servers between syncs. It includes former servers,
 // since gossip keeps no trace of removed members.
 type serverHistory struct {
-	known    map[string]gossip.Server // by ID
-	failed   map[string]time.Time     // when each failed voter was first seen as failed, by ID
-	caughtUp map[string]time.Time     // since when each non-voter has been caught up, by ID
+	reconnect time.Duration            // time after which gossip removes a failed member; 0: never
+	known     map[string]gossip.Server // by ID
+	missing   map[string]time.Time     // since when each server of the group that is not known has been missed, by ID
+	failed    map[string]time.Time     // when each failed voter was first seen as failed, by ID
+	caughtUp  map[string]time.Time     // since when each non-voter has been caught up, by ID
 }
 
 func newServerHistory() serverHistory {
@@ -60,7 +64,8 @@ type change struct {
 // A failed voter stays, since it may return. It is removed when another server has replaced it, that is, when the
 // group has more voters than both expect and minVoters. It is also removed together with a second one if the
 // others can then tolerate one more failure (see removableDead). A failed non-voter is removed at once.
-// If want is zero, no server is removed for having failed. The leader (self) is never removed.
+// If want is zero, no server is removed for having failed. The leader (self) is never removed. For servers that gossip
+// has not listed during this term, see presumed.
 //
 // Except to free an address (see additions), no voter is removed if the rest would have no live majority: raft
 // could not commit that change, and the leader would lose its leadership.
@@ -74,6 +79,10 @@ func (h *serverHistory) plan(group []consensus.Server, seen []gossip.Server, sel
 			byID[s.ID] = s
 		}
 		isAlive[s.ID] = isAlive[s.ID] || s.Status == gossip.StatusAlive
+	}
+	maps.Copy(h.known, byID)
+	for _, s := range h.presumed(group, now) {
+		byID[s.ID] = s
 	}
 	plan := additions(group, seen, byID, self)
 	group = slices.DeleteFunc(slices.Clone(group), func(m consensus.Server) bool {
@@ -115,10 +124,32 @@ func (h *serverHistory) plan(group []consensus.Server, seen []gossip.Server, sel
 			voters--
 		}
 	}
-	for id, s := range byID {
-		h.known[id] = s
-	}
 	return plan
+}
+
+// presumed returns the servers of the group that gossip has not listed for so long that they must be down. Gossip
+// does not tell a server about members that failed before its start. Such a server counts as failed after
+// deadAfterAbsence, and as having left when gossip would have removed it. presumed also updates h.missing.
+func (h *serverHistory) presumed(group []consensus.Server, now time.Time) []gossip.Server {
+	var down []gossip.Server
+	previous := h.missing
+	h.missing = map[string]time.Time{}
+	for _, m := range group {
+		if _, known := h.known[m.ID]; known {
+			continue
+		}
+		h.missing[m.ID] = cmp.Or(previous[m.ID], now)
+		absent := now.Sub(h.missing[m.ID])
+		if absent < deadAfterAbsence {
+			continue
+		}
+		s := gossip.Server{Name: "(unknown)", ID: m.ID, Address: m.Address, Status: gossip.StatusFailed}
+		if h.reconnect > 0 && absent >= h.reconnect {
+			s.Status = gossip.StatusLeft
+		}
+		down = append(down, s)
+	}
+	return down
 }
 
 // removableDead returns two voters that failed at least deadAfter ago, if the intended size is at least five

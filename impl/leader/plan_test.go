@@ -129,6 +129,39 @@ func TestDeadServersAreRemovedInPairs(t *testing.T) {
 	}
 }
 
+func TestServersThatGossipNeverListed(t *testing.T) {
+	const reconnect = time.Hour
+	for _, c := range []struct {
+		name, group, seen string
+		expect            int
+		after             time.Duration
+		want              string
+	}{
+		{"replaced, but it may still appear", "a b c d", "a c d", 3, deadAfterAbsence - time.Second, ""},
+		{"replaced", "a b c d", "a c d", 3, deadAfterAbsence, "-b"},
+		{"not replaced", "a b c", "a c", 3, reconnect - time.Second, ""},
+		{"a non-voter", "a b c d?", "a b c", 3, deadAfterAbsence, "-d"},
+		{"two of five", "a b c d e", "a d e", 5, deadAfterAbsence + deadAfter, "-b -c"},
+		{"one of five, and another has failed", "a b c d e", "a c:failed d e", 5, deadAfterAbsence + deadAfter, "-b -c"},
+		{"cleanup is off", "a b c d", "a c d", 0, reconnect - time.Second, ""},
+		{"gossip would have removed it", "a b c", "a c", 0, reconnect, "-b"},
+		{"gossip lists no majority", "a b c d e", "a b", 3, reconnect, ""},
+	} {
+		h := newServerHistory()
+		h.reconnect = reconnect
+		start, got := time.Now(), ""
+		for elapsed := time.Duration(0); elapsed <= c.after; elapsed += time.Second {
+			if got != "" {
+				t.Fatalf("%s: plan() before %v = %q, want no changes", c.name, elapsed, got)
+			}
+			got = formatPlan(h.plan(parseGroup(c.group), parseGossip(c.seen), "a", size{expect: c.expect}, start.Add(elapsed)))
+		}
+		if got != c.want {
+			t.Errorf("%s: plan() after %v = %q, want %q", c.name, c.after, got, c.want)
+		}
+	}
+}
+
 func TestRemovalsTogetherKeepMinQuorum(t *testing.T) {
 	h := newServerHistory()
 	group := parseGroup("a b c d e f g")
