@@ -117,20 +117,19 @@ func (sm *serverMetrics) registerGauges(s *Server) {
 		func() float64 { return float64(countAlive(s, false)) })
 	for _, g := range []struct {
 		name, help string
-		count      func(*store.Txn) (int, error)
+		tally      func(*store.Store) (*store.Tally, error)
 	}{
-		{"state.nodes", "nodes in the catalog", catalog.CountNodes},
-		{"state.services", "distinct service names in the catalog", catalog.CountServices},
-		{"state.service_instances", "instances of services in the catalog", catalog.CountInstances},
-		{"state.kv_entries", "entries of the KV store", kv.Count},
+		{"state.nodes", "nodes in the catalog", catalog.TallyNodes},
+		{"state.services", "distinct service names in the catalog", catalog.TallyServices},
+		{"state.service_instances", "instances of services in the catalog", catalog.TallyInstances},
+		{"state.kv_entries", "entries of the KV store", kv.Tally},
 	} {
-		r.Gauge(g.name, g.help, labels, func() float64 {
-			n, err := g.count(s.fsm.Store().Read())
-			if err != nil {
-				s.log.Warn("could not compute a gauge", "metric", g.name, "error", err)
-			}
-			return float64(n)
-		})
+		tally, err := g.tally(s.fsm.Store())
+		if err != nil {
+			s.log.Warn("could not set up a gauge", "metric", g.name, "error", err)
+			continue
+		}
+		r.Gauge(g.name, g.help, labels, func() float64 { return float64(tally.Count()) })
 	}
 }
 

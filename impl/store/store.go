@@ -37,6 +37,7 @@ type Store struct {
 	schema  *memdb.DBSchema
 	state   atomic.Pointer[state]
 	watched atomic.Int64
+	tallies tallies
 }
 
 // state is replaced by Restore in one step.
@@ -80,7 +81,7 @@ func (s *Store) Read() *Txn { return &Txn{tx: s.state.Load().db.Txn(false), read
 func (s *Store) Write() *Txn {
 	tx := s.state.Load().db.Txn(true)
 	tx.TrackChanges()
-	return &Txn{tx: tx}
+	return &Txn{tx: tx, tallies: &s.tallies}
 }
 
 // Abandoned returns a channel that closes when Restore replaces the state: rows of the old state
@@ -100,7 +101,12 @@ func (s *Store) Restore(fill func(*Txn) error) error {
 		return err
 	}
 	tx.Commit()
+	s.tallies.mu.Lock()
+	defer s.tallies.mu.Unlock()
 	old := s.state.Swap(&state{db, make(chan struct{})})
+	for _, t := range s.tallies.list {
+		t.recount(s.Read())
+	}
 	close(old.abandon)
 	return nil
 }
@@ -119,17 +125,28 @@ func (s *Store) Watched() int { return int(s.watched.Load()) }
 // Txn is a transaction: a consistent view of the state that includes the transaction's own changes.
 type Txn struct {
 	tx       *memdb.Txn
-	readOnly bool // the transaction sees only committed data
+	readOnly bool     // the transaction sees only committed data
+	tallies  *tallies // nil unless the transaction is from Store.Write
 }
 
 // Commit makes all changes visible at once and wakes their watchers.
-func (t *Txn) Commit() { t.tx.Commit() }
+func (t *Txn) Commit() {
+	if t.tallies == nil {
+		t.tx.Commit()
+		return
+	}
+	t.tallies.commit(t.tx)
+	t.tallies = nil
+}
 
 // Changes lists the rows that a transaction from Store.Write has changed so far, each once.
 func (t *Txn) Changes() memdb.Changes { return t.tx.Changes() }
 
 // Abort discards the changes. It has no effect after Commit.
-func (t *Txn) Abort() { t.tx.Abort() }
+func (t *Txn) Abort() {
+	t.tx.Abort()
+	t.tallies = nil
+}
 
 // First returns the first row found by an index of a table, nil if there is none, and a channel
 // that closes when that changes.
