@@ -51,28 +51,22 @@ func (a *Agent) announceElections(s *server.Server) {
 	}
 }
 
-// registerAutopilotMetrics registers the gauges that show whether voters have failed.
+// registerAutopilotMetrics registers the gauges that show whether voters have failed. Every server reports its own
+// view, so that an alert on any of them is meaningful.
 func (a *Agent) registerAutopilotMetrics(s *server.Server) {
-	onLeader := func(read func(alive, total int) int) func() float64 {
-		return func() float64 {
-			if !s.Raft().IsLeader() {
-				return 0
-			}
-			return float64(read(countVoters(s)))
-		}
-	}
-	a.metrics.Gauge("autopilot.healthy", "1 on the leader if all voters of the raft group are alive, else 0", nil,
-		onLeader(func(alive, total int) int {
-			if alive < total {
+	a.metrics.Gauge("autopilot.healthy", "1 if there is a leader and all voters of the raft group are alive, else 0", nil,
+		func() float64 {
+			alive, total := countVoters(s)
+			if leader, _ := s.Raft().Leader(); leader == "" || alive < total {
 				return 0
 			}
 			return 1
-		}))
-	a.metrics.Gauge("autopilot.failure_tolerance",
-		"on the leader, voters that may fail before the raft group loses its majority; on followers 0", nil,
-		onLeader(func(alive, total int) int {
-			return max(alive-(total/2+1), 0)
-		}))
+		})
+	a.metrics.Gauge("autopilot.failure_tolerance", "voters that may fail before the raft group loses its majority", nil,
+		func() float64 {
+			alive, total := countVoters(s)
+			return float64(max(alive-(total/2+1), 0))
+		})
 }
 
 // countVoters returns the number of voters of the raft group that are alive according to gossip, and
@@ -82,10 +76,10 @@ func countVoters(s *server.Server) (alive, total int) {
 	if err != nil {
 		return 0, 1 // a group that cannot be read is not healthy
 	}
-	status := map[string]int{}
+	isAlive := map[string]bool{}
 	for _, m := range s.Members() {
 		if srv, ok := gossip.ServerOf(m, m.Tags["dc"]); ok { // not Tags["id"]: a server that lost its log has a new raft ID
-			status[srv.ID] = m.Status
+			isAlive[srv.ID] = isAlive[srv.ID] || m.Status == gossip.StatusAlive // a renamed server is listed twice
 		}
 	}
 	for _, member := range group {
@@ -93,7 +87,7 @@ func countVoters(s *server.Server) (alive, total int) {
 			continue
 		}
 		total++
-		if status[member.ID] == gossip.StatusAlive {
+		if isAlive[member.ID] {
 			alive++
 		}
 	}

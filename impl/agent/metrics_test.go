@@ -97,7 +97,10 @@ func TestMetricsWithOfficialClient(t *testing.T) {
 	inWorld(t, func(w world) {
 		m := w.machine(1)
 		a := m.start()
+		m.waitReady(a)
+		time.Sleep(time.Until(time.Now().Truncate(10 * time.Second).Add(10 * time.Second))) // the next interval
 		m.exercise(a)
+		time.Sleep(10 * time.Second)
 		info, err := m.client(a).Agent().Metrics()
 		if err != nil {
 			w.Fatal(err)

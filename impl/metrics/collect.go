@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	gometrics "github.com/hashicorp/go-metrics"
 	sink "github.com/hashicorp/go-metrics/prometheus"
@@ -23,9 +22,6 @@ type process struct {
 	dogstatsd *dogStatsd
 }
 
-// libraryInterval is the interval over which Summary reports the metrics of libraries, as Consul does for all metrics.
-const libraryInterval = 10 * time.Second
-
 // CollectProcess adds the metrics of the Go runtime (go_*), of the process (process_*), and
 // of raft, serf and memberlist. These belong to the whole process, so only a process with a single
 // agent may call it.
@@ -36,8 +32,8 @@ func (r *Registry) CollectProcess(push Push) error {
 	if err != nil {
 		return err
 	}
-	p := &process{registry: prometheus.NewRegistry(), libraries: gometrics.NewInmemSink(libraryInterval,
-		2*libraryInterval), host: push.HostName, dogstatsd: dogstatsd}
+	p := &process{registry: prometheus.NewRegistry(), libraries: gometrics.NewInmemSink(interval, 2*interval),
+		host: push.HostName, dogstatsd: dogstatsd}
 	for _, c := range []prometheus.Collector{collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})} {
 		if err := p.registry.Register(c); err != nil {

@@ -12,7 +12,7 @@
 // process itself; it requires a process with a single agent.
 //
 //   - metrics.go registers metrics; process.go registers those of the Go runtime.
-//   - show.go writes them for Prometheus and as JSON.
+//   - show.go writes them for Prometheus and as JSON; interval.go aggregates their values for JSON.
 //   - collect.go collects the metrics of the whole process.
 //   - push.go and dogstatsd.go send metrics to statsd, statsite and DogStatsD.
 //   - sinks.go filters and routes the metrics of libraries.
@@ -70,11 +70,15 @@ type Registry struct {
 
 	mu          sync.Mutex
 	definitions map[string]Definition // keyed by Prometheus name
+	recent      map[string]*recent    // see recentOf
 }
 
 // New returns a registry without any metrics.
 func New() *Registry {
-	return &Registry{registry: prometheus.NewRegistry(), start: time.Now(), definitions: map[string]Definition{}}
+	return &Registry{
+		registry: prometheus.NewRegistry(), start: time.Now(),
+		definitions: map[string]Definition{}, recent: map[string]*recent{},
+	}
 }
 
 // Definitions lists the agent's own metrics, sorted by name.
@@ -104,17 +108,19 @@ func (r *Registry) Counter(name, help string, labels Labels) Counter {
 	d := r.define(KindCounter, name, help, labels, nil)
 	c := prometheus.NewCounter(prometheus.CounterOpts{Name: d.Prometheus(), Help: help, ConstLabels: labels})
 	r.registry.MustRegister(c)
-	return counter{c, r.sender(name, labels)}
+	return counter{c, r.sender(name, labels), r.recentOf(d.Prometheus(), labels)}
 }
 
 type counter struct {
 	prometheus.Counter
 	sender
+	recent *recent
 }
 
 // Inc implements Counter.
 func (c counter) Inc() {
 	c.Counter.Inc()
+	c.recent.add(1)
 	c.count()
 }
 
@@ -135,11 +141,14 @@ func bucketBounds() []float64 {
 type Times struct {
 	observer prometheus.Observer
 	sender   sender
+	recent   *recent
 }
 
 // Took records a duration.
 func (t Times) Took(d time.Duration) {
-	t.observer.Observe(float64(d) / float64(time.Millisecond))
+	ms := float64(d) / float64(time.Millisecond)
+	t.observer.Observe(ms)
+	t.recent.add(ms)
 	t.sender.observe(d)
 }
 
@@ -154,8 +163,18 @@ func (r *Registry) TimesBy(name, help string, labels ...string) func(values ...s
 	v := prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: d.Prometheus(), Help: help,
 		Buckets: bucketBounds()}, labels)
 	r.registry.MustRegister(v)
+	var series sync.Map // Times by prometheus.Observer
 	return func(values ...string) Times {
-		return Times{v.WithLabelValues(values...),
-			sender{registry: r, name: name, labelNames: labels, labelValues: values}}
+		observer := v.WithLabelValues(values...)
+		if t, ok := series.Load(observer); ok {
+			return t.(Times)
+		}
+		named := Labels{}
+		for i, label := range labels {
+			named[label] = values[i]
+		}
+		t := Times{observer, sender{r, name, labels, slices.Clone(values)}, r.recentOf(d.Prometheus(), named)}
+		series.Store(observer, t)
+		return t
 	}
 }

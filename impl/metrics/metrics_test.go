@@ -43,7 +43,7 @@ func TestSummaryAndWriteText(t *testing.T) {
 		}
 		hour := float64(time.Hour / time.Millisecond)
 		want := metrics.Summary{
-			Timestamp: "2000-01-01 00:00:10 +0000 UTC",
+			Timestamp: "2000-01-01 00:00:00 +0000 UTC",
 			Gauges:    []metrics.Gauge{{"consul.z.level", 8, map[string]string{"datacenter": "dc1"}}},
 			Points:    []struct{}{},
 			Counters: []metrics.Sample{
@@ -52,10 +52,10 @@ func TestSummaryAndWriteText(t *testing.T) {
 					Labels: map[string]string{"network": "wan"}},
 			},
 			Samples: []metrics.Sample{
-				{Name: "consul.api.http", Count: 1, Rate: hour / 10, Sum: hour, Min: 600000, Max: 600000, Mean: hour,
-					Stddev: hour - 600000, Labels: map[string]string{"method": "GET"}},
-				{Name: "consul.api.http", Count: 2, Rate: 1, Sum: 10, Min: 2.5, Max: 10, Mean: 5,
-					Stddev: math.Sqrt((1.25*1.25 + 2.5*2.5) / 2), Labels: map[string]string{"method": "PUT"}},
+				{Name: "consul.api.http", Count: 1, Rate: hour / 10, Sum: hour, Min: hour, Max: hour, Mean: hour,
+					Labels: map[string]string{"method": "GET"}},
+				{Name: "consul.api.http", Count: 2, Rate: 1, Sum: 10, Min: 3, Max: 7, Mean: 5,
+					Stddev: math.Sqrt(8), Labels: map[string]string{"method": "PUT"}},
 			},
 		}
 		if d := cmp.Diff(want, s); d != "" {
@@ -72,6 +72,39 @@ func TestSummaryAndWriteText(t *testing.T) {
 			if got := mustText(t, r); !strings.Contains(got, line) {
 				t.Errorf("WriteText() =\n%s\nwant it to contain\n%s", got, line)
 			}
+		}
+	})
+}
+
+func TestSummaryCoversOneInterval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := metrics.New()
+		events, times := r.Counter("events", "events", nil), r.Times("times", "durations")
+		start := time.Now()
+		for _, step := range []struct {
+			at     time.Duration
+			events int
+			want   int64
+		}{
+			{1 * time.Second, 2, 2}, // no interval is complete yet
+			{9 * time.Second, 1, 3},
+			{11 * time.Second, 5, 3},
+			{25 * time.Second, 1, 5},
+			{45 * time.Second, 7, 0},
+			{50 * time.Second, 0, 7},
+			{time.Minute, 0, 0},
+		} {
+			time.Sleep(time.Until(start.Add(step.at)))
+			for range step.events {
+				events.Inc()
+				times.Took(time.Millisecond)
+			}
+			if s := mustSummary(t, r); s.Counters[0].Count != step.want || s.Samples[0].Count != step.want {
+				t.Errorf("Summary() after %v = %+v, want counts of %d", step.at, s, step.want)
+			}
+		}
+		if got, want := mustText(t, r), "consul_events 16\n"; !strings.Contains(got, want) {
+			t.Errorf("WriteText() = %q, want the total, %q", got, want)
 		}
 	})
 }

@@ -5,11 +5,8 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math"
 	"slices"
-	"time"
 
-	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 )
 
@@ -31,9 +28,8 @@ func (r *Registry) WriteText(w io.Writer) error {
 	return nil
 }
 
-// Summary holds metrics in Consul's JSON format (Consul API: Agent, View Metrics). The agent's
-// own counters and durations are cumulative since its start; the metrics of libraries cover the last complete
-// ten-second interval (or the current one if there is none), as all metrics do in Consul.
+// Summary holds metrics in Consul's JSON format (Consul API: Agent, View Metrics). Counters and
+// samples cover the last complete ten-second interval, or the current one if there is none. It begins at Timestamp.
 type Summary struct {
 	Timestamp string
 	Gauges    []Gauge
@@ -49,9 +45,7 @@ type Gauge struct {
 	Labels map[string]string
 }
 
-// Sample summarizes a counter, or observed values such as message sizes or durations in milliseconds. For the
-// agent's own durations, Min, Max and Stddev are estimated from the histogram's buckets: Min and Max are the bounds
-// of the outermost buckets in use.
+// Sample summarizes a counter, or observed values such as message sizes or durations in milliseconds.
 type Sample struct {
 	Name   string
 	Count  int64
@@ -75,16 +69,15 @@ func (r *Registry) Summary() (Summary, error) {
 
 // agentSummary returns the agent's own metrics, without those of libraries.
 func (r *Registry) agentSummary() (Summary, error) {
-	now := time.Now()
+	start := r.reportedInterval()
 	s := Summary{
-		Timestamp: now.UTC().Truncate(time.Second).String(),
+		Timestamp: start.UTC().String(),
 		Gauges:    []Gauge{}, Points: []struct{}{}, Counters: []Sample{}, Samples: []Sample{},
 	}
 	families, err := r.registry.Gather()
 	if err != nil {
 		return s, fmt.Errorf("gathering the metrics: %w", err)
 	}
-	seconds := max(now.Sub(r.start).Seconds(), 1)
 	for _, f := range families {
 		r.mu.Lock()
 		name := r.definitions[f.GetName()].Name
@@ -94,57 +87,20 @@ func (r *Registry) agentSummary() (Summary, error) {
 			for _, l := range m.GetLabel() {
 				labels[l.GetName()] = l.GetValue()
 			}
-			switch {
-			case m.Gauge != nil:
+			if m.Gauge != nil {
 				s.Gauges = append(s.Gauges, Gauge{name, m.Gauge.GetValue(), labels})
-			case m.Counter != nil:
-				s.Counters = append(s.Counters, counterSample(m.Counter.GetValue()).withName(name, labels, seconds))
-			case m.Histogram != nil:
-				s.Samples = append(s.Samples, histogramSample(m.Histogram).withName(name, labels, seconds))
+				continue
+			}
+			sample := r.recentOf(f.GetName(), labels).sample(start)
+			sample.Name, sample.Labels = name, labels
+			if m.Counter != nil {
+				s.Counters = append(s.Counters, sample)
+			} else {
+				s.Samples = append(s.Samples, sample)
 			}
 		}
 	}
 	return s, nil
-}
-
-// withName returns s with a name, labels, and its rate over the given number of seconds.
-func (s Sample) withName(name string, labels map[string]string, seconds float64) Sample {
-	s.Name, s.Labels, s.Rate = name, labels, s.Sum/seconds
-	return s
-}
-
-// counterSample summarizes a counter as if each event had the value 1.
-func counterSample(n float64) Sample {
-	s := Sample{Count: int64(n), Sum: n}
-	if n > 0 {
-		s.Min, s.Max, s.Mean = 1, 1, 1
-	}
-	return s
-}
-
-func histogramSample(h *dto.Histogram) Sample {
-	s := Sample{Count: int64(h.GetSampleCount()), Sum: h.GetSampleSum()}
-	if s.Count == 0 {
-		return s
-	}
-	s.Mean = s.Sum / float64(s.Count)
-	s.Min = math.Inf(1)
-	var countBelow, lower, squaredDeviations float64
-	add := func(cumulative, upper float64) {
-		if n := cumulative - countBelow; n > 0 {
-			s.Min = min(s.Min, lower)
-			s.Max = upper
-			middle := (lower + upper) / 2
-			squaredDeviations += n * (middle - s.Mean) * (middle - s.Mean)
-		}
-		countBelow, lower = cumulative, upper
-	}
-	for _, b := range h.GetBucket() {
-		add(float64(b.GetCumulativeCount()), b.GetUpperBound())
-	}
-	add(float64(s.Count), lower) // values beyond the last bound count as that bound
-	s.Stddev = math.Sqrt(squaredDeviations / float64(s.Count))
-	return s
 }
 
 // Dump writes the Summary as text, one metric per line, much as Consul does on SIGUSR1.
