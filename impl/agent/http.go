@@ -166,13 +166,7 @@ func (a httpAgent) Members() []api.Member {
 	return members
 }
 
-// ForceLeave implements httpapi.Agent. It ignores a live member, which would announce through gossip
-// that it is still alive.
+// ForceLeave implements httpapi.Agent.
 func (a httpAgent) ForceLeave(name string, prune bool) error {
-	for _, m := range a.Members() {
-		if m.Name == name && m.Status == gossip.StatusAlive {
-			return nil
-		}
-	}
 	return a.backend.ForceLeave(name, prune)
 }

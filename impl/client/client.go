@@ -191,7 +191,7 @@ func (k *Client) Join(ctx context.Context, addresses []string) (int, error) {
 	return k.pool.Join(ctx, addresses)
 }
 
-// ForceLeave moves a failed member to "left"; with prune it removes the member.
+// ForceLeave removes a member that is down; see gossip.Pool.Remove.
 func (k *Client) ForceLeave(name string, prune bool) error { return k.pool.Remove(name, prune) }
 
 // Fire sends a user event to all agents of the LAN pool.

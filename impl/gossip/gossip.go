@@ -5,7 +5,7 @@
 // current state, so notifications can be coalesced.
 //
 // The pool reconnects automatically after an outage of all agents, and after agents have restarted in
-// separate groups; see rejoin.go.
+// separate groups; see rejoin.go. remove.go removes members at an operator's request.
 package gossip
 
 import (
@@ -52,7 +52,10 @@ type Config struct {
 	// Events, if set, receives the events fired by agents of the pool, including this one. Gossip
 	// does not block: an event is dropped if the channel is full.
 	Events chan<- api.RawEvent
-	Logger *slog.Logger
+	// ServerRemoved, if set, is called on a server when Remove, at any agent, has removed another server. It must
+	// not block.
+	ServerRemoved func(name string, prune bool)
+	Logger        *slog.Logger
 	Settings
 	// Metrics receives the pool's metrics; may be nil.
 	Metrics *metrics.Registry
@@ -122,6 +125,7 @@ type Pool struct {
 	self           string        // this agent's gossip address
 	log            *slog.Logger
 	peers          peers
+	removals       removals
 	events         chan serf.Event
 	userEvents     chan<- api.RawEvent
 	counters       map[serf.EventType]metrics.Counter // events by type
@@ -152,7 +156,8 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 		codec:     pack.New(&codec.MsgpackHandle{}),
 		reconnect: cmp.Or(c.Reconnect, DefaultReconnect), self: c.Advertise.String(),
 		log: c.Logger, peers: peers{file: c.PeersFile},
-		events: make(chan serf.Event, eventBuffer), userEvents: c.Events, counters: counters(c),
+		removals: removals{queue: make(chan removal, eventBuffer), done: c.ServerRemoved, unlisted: map[string]removal{}},
+		events:   make(chan serf.Event, eventBuffer), userEvents: c.Events, counters: counters(c),
 		changed: make(chan struct{}, 1), serversChanged: make(chan struct{}, 1), wake: make(chan struct{}, 1),
 	}
 	p.admission = &admission{codec: p.codec, self: c.Name, admit: c.Admit, moves: newMoves(c.Tags[tagID], p.self)}
@@ -175,6 +180,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	ctx, p.stop = context.WithCancel(context.Background())
 	p.maintainer.Go(func() { p.maintain(ctx, missing) })
 	p.maintainer.Go(func() { p.announceMove(ctx, c.Tags[tagRole] == roleServer) })
+	p.maintainer.Go(func() { p.completeRemovals(ctx) })
 	p.maintainer.Go(func() { p.watchAckRatio(ctx, sc.MemberlistConfig.ProbeInterval) })
 	return p, nil
 }
@@ -256,6 +262,7 @@ func (p *Pool) watch() {
 				continue
 			case *serf.Query:
 				p.keys.enqueue(e)
+				p.receiveRemoval(e)
 				continue
 			case serf.MemberEvent:
 				p.forget(e)
@@ -465,34 +472,6 @@ func (p *Pool) Leave() error {
 	p.maintainer.Wait()
 	err := p.serf.Leave()
 	return errors.Join(err, p.peers.forget())
-}
-
-// Remove moves a failed member to "left"; with prune it removes the member. A live member refutes
-// the leave and stays. Remove ignores prune for a member listed as alive, because memberlist reports a join only
-// for a member that it considered dead, so serf would not list it again. It is an error if the name is unknown,
-// or if it belongs to a live member and nobody but that member and this agent is alive.
-func (p *Pool) Remove(name string, prune bool) error {
-	status, othersAlive := 0, 0
-	for _, m := range p.serf.Members() {
-		switch {
-		case m.Name == name:
-			status = int(m.Status)
-		case m.Status == serf.StatusAlive && m.Name != p.serf.LocalMember().Name:
-			othersAlive++
-		}
-	}
-	switch {
-	case status == 0:
-		return fmt.Errorf("agent: No node found with name '%s'", name)
-	case status == StatusAlive && othersAlive == 0:
-		// serf would not notify the member, so it could not refute, and would be shown as leaving
-		// forever.
-		return fmt.Errorf("agent: node '%s' is alive as far as this agent knows; it can be removed when it has failed",
-			name)
-	case prune && status != StatusAlive:
-		return p.serf.RemoveFailedNodePrune(name)
-	}
-	return p.serf.RemoveFailedNode(name)
 }
 
 // Coordinate returns the agent's network coordinate, estimated from its probes.

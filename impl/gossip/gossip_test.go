@@ -319,31 +319,54 @@ func TestForceLeave(t *testing.T) {
 			if err := w.pool(1).Remove(r.name, r.prune); err != nil {
 				w.Errorf("Remove(%s, %t) = %v, want nil", r.name, r.prune, err)
 			}
-			time.Sleep(5 * time.Second) // let a live member refute its removal before the next one
 		}
 		time.Sleep(10 * time.Second)
 		for i := 1; i <= 3; i++ {
-			w.wantView(i, alive(1, 2, 3)+" node04:left") // node02 and node03 have refuted their removal
+			w.wantView(i, alive(1, 2, 3)+" node04:left") // node02 and node03 are alive
 		}
 	})
 }
 
-func TestForceLeaveErrors(t *testing.T) {
+func TestForceLeaveOfUnknownMember(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.start(1)
-		w.start(2)
-		w.join(2, 1)
-		time.Sleep(5 * time.Second)
-		for member, want := range map[string]string{
-			"unknown": "agent: No node found with name 'unknown'",
-			name(2):   "agent: node 'node02' is alive as far as this agent knows; it can be removed when it has failed",
-		} {
-			if err := w.pool(1).Remove(member, false); err == nil || err.Error() != want {
-				w.Errorf("Remove(%s) = %v, want %s", member, err, want)
-			}
+		const want = "agent: No node found with name 'unknown'"
+		if err := w.start(1).Remove("unknown", false); err == nil || err.Error() != want {
+			w.Errorf("Remove(unknown) = %v, want %s", err, want)
 		}
-		w.wantView(1, alive(1, 2))
 	})
+}
+
+func TestForceLeaveBeforeFailureIsDetected(t *testing.T) {
+	for _, c := range []struct {
+		name           string
+		agents         int
+		prune, returns bool
+		want           string
+	}{
+		{"of three", 3, false, false, "node01:alive node02:left node03:alive"},
+		{"of three, pruned", 3, true, false, alive(1, 3)},
+		{"of two", 2, false, false, "node01:alive node02:left"},
+		{"it restarts at once", 3, true, true, alive(1, 2, 3)},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				w.startJoined(c.agents)
+				time.Sleep(5 * time.Second)
+				w.close(2)
+				if err := w.pool(1).Remove(name(2), c.prune); err != nil {
+					w.Errorf("Remove(%s, %t) = %v, want nil", name(2), c.prune, err)
+				}
+				if c.returns {
+					w.start(2)
+				}
+				time.Sleep(time.Minute)
+				w.wantView(1, c.want)
+				if c.agents > 2 {
+					w.wantView(3, c.want)
+				}
+			})
+		})
+	}
 }
 
 func TestAdmit(t *testing.T) {

@@ -34,7 +34,7 @@ type Server interface {
 	// Replaces reports whether all known servers support api.RegisterRequest.Replace.
 	Replaces() bool
 
-	// Members lists the members of the gossip pool.
+	// Members lists the members of the gossip pool, and those of gossip.Pool.Unlisted.
 	Members() []api.Member
 	// Servers lists the servers of this datacenter among them, including this one. It omits new servers that
 	// must not join the raft group because they lack a feature or ignore ACLs, and live duplicates of an ID.

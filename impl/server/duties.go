@@ -42,10 +42,20 @@ func (d dutyServer) Commit(ctx context.Context, t fsm.Type, request any) error {
 func (d dutyServer) Replaces() bool { return d.server.supportsReplace() }
 
 // Members implements leader.Server.
-func (d dutyServer) Members() []api.Member { return d.server.pool.Members() }
+func (d dutyServer) Members() []api.Member {
+	return append(d.server.pool.Members(), d.server.pool.Unlisted()...)
+}
 
 // Servers implements leader.Server.
-func (d dutyServer) Servers() []gossip.Server { return d.server.eligibleServers() }
+func (d dutyServer) Servers() []gossip.Server {
+	var removed []gossip.Server // first, so that a listed server with the same ID takes precedence
+	for _, m := range d.server.pool.Unlisted() {
+		if s, ok := gossip.ServerOf(m, d.server.config.Datacenter); ok {
+			removed = append(removed, s)
+		}
+	}
+	return append(removed, d.server.eligibleServers()...)
+}
 
 // Group implements leader.Server.
 func (d dutyServer) Group() ([]consensus.Server, error) { return d.server.Raft().Servers() }

@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"tribune/impl/api"
 	"tribune/impl/consensus"
+	"tribune/impl/internal/wan"
 )
 
 // Members lists the members of the LAN pool, sorted by name.
@@ -23,8 +25,26 @@ func (s *Server) Join(ctx context.Context, addresses []string) (int, error) {
 	return s.pool.Join(ctx, addresses)
 }
 
-// ForceLeave moves a failed member to "left"; with prune it removes the member.
-func (s *Server) ForceLeave(name string, prune bool) error { return s.pool.Remove(name, prune) }
+// ForceLeave removes a member that is down; see gossip.Pool.Remove. A server is removed from the WAN pool too, even
+// if only that pool lists it, and may be given by its name there.
+func (s *Server) ForceLeave(name string, prune bool) error {
+	wanName := wan.MemberName(strings.TrimSuffix(name, "."+s.config.Datacenter), s.config.Datacenter)
+	if !lists(s.Members(), name) && lists(s.MembersWAN(), wanName) {
+		return s.ForceLeaveWAN(wanName, prune)
+	}
+	return s.pool.Remove(name, prune)
+}
+
+func lists(members []api.Member, name string) bool {
+	return slices.ContainsFunc(members, func(m api.Member) bool { return m.Name == name })
+}
+
+// removeFromWAN follows the removal of a server from the LAN pool.
+func (s *Server) removeFromWAN(name string, prune bool) {
+	if s.wan.err == nil {
+		s.wan.pool.RemoveLater(wan.MemberName(name, s.config.Datacenter), prune)
+	}
+}
 
 // Fire sends an event to all agents of the LAN pool; see gossip.Pool.Fire.
 func (s *Server) Fire(name string, payload []byte) error { return s.pool.Fire(name, payload) }

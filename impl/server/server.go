@@ -239,7 +239,7 @@ func (s *Server) open(ctx context.Context) error {
 	s.pool, err = gossip.Start(ctx, gossip.Config{
 		Name: c.NodeName, Bind: c.LAN.Bind, Advertise: c.LAN.Advertise, Tags: tags,
 		Admit: gossip.Only(c.Datacenter), Events: c.Events, Logger: s.log, Metrics: s.config.Metrics, Settings: c.Gossip,
-		PeersFile: path.Join(c.DataDir, "serf", "lan-peers.json"),
+		PeersFile: path.Join(c.DataDir, "serf", "lan-peers.json"), ServerRemoved: s.removeFromWAN,
 	})
 	if err == nil && s.wan.err == nil {
 		s.startRouter()

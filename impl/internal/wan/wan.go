@@ -226,8 +226,8 @@ func (r *Router) Coordinates() []api.DatacenterCoordinates {
 	return all
 }
 
-// ForceLeave moves a failed member to "left"; with prune it removes the member. The name of a
-// datacenter stands for all its servers. Live members are skipped, since they would refute the leave.
+// ForceLeave removes a member that is down; see gossip.Pool.Remove. The name of a datacenter stands for all its
+// servers.
 func (r *Router) ForceLeave(name string, prune bool) error {
 	members := slices.DeleteFunc(r.config.Pool.Members(), func(m api.Member) bool {
 		return m.Name != name && datacenterOf(m) != name
@@ -237,9 +237,7 @@ func (r *Router) ForceLeave(name string, prune bool) error {
 	}
 	var errs []error
 	for _, m := range members {
-		if m.Status != gossip.StatusAlive {
-			errs = append(errs, r.config.Pool.Remove(m.Name, prune))
-		}
+		errs = append(errs, r.config.Pool.Remove(m.Name, prune))
 	}
 	r.update()
 	return errors.Join(errs...)
