@@ -64,26 +64,26 @@ func NewInventory(s *fsm.State) (*Inventory, error) {
 	}
 	b.begin("sessions")
 	for _, session := range s.Sessions.Sessions {
-		b.add(session.ID, session, sessionVolatility[session.ID])
+		b.addNested(session.ID, session, sessionVolatility[session.ID])
 	}
 	b.begin("prepared queries")
 	for _, q := range s.Queries.Queries {
-		b.add(q.ID, q, sessionVolatility[q.Session])
+		b.addNested(q.ID, q, sessionVolatility[q.Session])
 	}
 	b.begin("nodes")
 	for _, n := range s.Catalog.Nodes {
 		// A restore can change a node's datacenter, and early releases of Consul do not save a node's indexes.
 		n.Datacenter, n.RaftIndex = "", api.RaftIndex{}
-		b.add(n.Node, n, nodeVolatility[n.Node])
+		b.addNested(n.Node, n, nodeVolatility[n.Node])
 	}
 	b.begin("services")
 	for _, service := range s.Catalog.Services {
-		b.add(url.PathEscape(service.Node)+"/"+service.ID, service, nodeVolatility[service.Node])
+		b.addNested(url.PathEscape(service.Node)+"/"+service.ID, service, nodeVolatility[service.Node])
 	}
 	b.begin("checks")
 	for _, c := range s.Catalog.Checks {
 		c.CriticalTime = api.CriticalTime{}
-		b.add(url.PathEscape(c.Node)+"/"+c.CheckID, c, nodeVolatility[c.Node])
+		b.addNested(url.PathEscape(c.Node)+"/"+c.CheckID, c, nodeVolatility[c.Node])
 	}
 	b.begin("ACL tokens")
 	for _, t := range s.ACL.Tokens {
@@ -92,17 +92,17 @@ func NewInventory(s *fsm.State) (*Inventory, error) {
 			v = expiring
 		}
 		t.Hash = nil // a restore fills in missing hashes
-		b.add(t.AccessorID, t, v)
+		b.addNested(t.AccessorID, t, v)
 	}
 	b.begin("ACL policies")
 	for _, p := range s.ACL.Policies {
 		p.Hash = nil
-		b.add(p.Name, p, stable)
+		b.addNested(p.Name, p, stable)
 	}
 	b.begin("ACL roles")
 	for _, r := range s.ACL.Roles {
 		r.Hash = nil
-		b.add(r.Name, r, stable)
+		b.addNested(r.Name, r, stable)
 	}
 	return &b.Inventory, b.err
 }
@@ -121,6 +121,18 @@ func (b *inventoryBuilder) add(name string, value any, v volatility) {
 	encoded, err := b.codec.Encode(value)
 	b.err = cmp.Or(b.err, err)
 	b.sections[len(b.sections)-1].items[name] = item{sha256.Sum256(encoded), v}
+}
+
+// addNested is add for a value with lists or maps. Empty ones count as absent: Consul stores either, and a restore
+// does not keep the difference.
+func (b *inventoryBuilder) addNested(name string, value any, v volatility) {
+	var tree any
+	encoded, err := b.codec.Encode(value)
+	if err == nil {
+		err = b.codec.Decode(encoded, &tree)
+	}
+	b.err = cmp.Or(b.err, err)
+	b.add(name, emptyToNil(tree), v)
 }
 
 // Counts yields every kind of item with the number of its items.

@@ -23,6 +23,29 @@ func isEmpty(tree any) bool {
 	return reflect.ValueOf(tree).IsZero()
 }
 
+// emptyToNil replaces every string, list and map of length 0 by nil.
+func emptyToNil(tree any) any {
+	length := 1
+	switch tree := tree.(type) {
+	case string:
+		length = len(tree)
+	case []any:
+		length = len(tree)
+		for i, v := range tree {
+			tree[i] = emptyToNil(v)
+		}
+	case map[string]any:
+		length = len(tree)
+		for k, v := range tree {
+			tree[k] = emptyToNil(v)
+		}
+	}
+	if length == 0 {
+		return nil
+	}
+	return tree
+}
+
 // mapLeaves replaces every scalar by the result of f, which also gets the nearest key above it.
 func mapLeaves(key string, tree any, f func(key string, leaf any) any) any {
 	switch tree := tree.(type) {
