@@ -203,13 +203,14 @@ func (a *Agent) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	takeover := takesOverFromConsul(c.DataDir) // before gossip writes to the directory
 	events := make(chan api.RawEvent, event.QueueSize)
 	if err := a.startBackend(ctx, address, newID, events); err != nil {
 		return err
 	}
 	a.warnIfUnprotected()
 	a.startAutoEncrypt()
-	if err := a.startLocal(address); err != nil {
+	if err := a.startLocal(address, takeover); err != nil {
 		return err
 	}
 	if err := a.startDNS(ctx); err != nil {

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -27,6 +28,14 @@ func rejectConsulData(dir string, server bool) error {
 		"would start an empty cluster. Nothing was changed. "+
 		"Use another data_dir and migrate the data as described in docs/coming-from-consul.md",
 		dir, strings.Join(found, ", "))
+}
+
+// takesOverFromConsul reports whether a Consul agent has used the data directory, and no Tribune agent has joined a
+// cluster with it yet.
+func takesOverFromConsul(dir string) bool {
+	const consul, tribune = "serf/local.snapshot", "serf/lan-peers.json"
+	found, _ := existingFiles(dir, consul, tribune) // an unreadable directory fails the start elsewhere
+	return slices.Equal(found, []string{consul})
 }
 
 // existingFiles returns the given files that exist in a directory.

@@ -29,15 +29,15 @@ func (a *Agent) catalogNode(address netip.Addr) api.Node {
 	}
 }
 
-// startLocal loads the agent's registrations and starts anti-entropy.
-func (a *Agent) startLocal(address netip.Addr) error {
+// startLocal loads the agent's registrations and starts anti-entropy. For takeover, see local.Config.
+func (a *Agent) startLocal(address netip.Addr, takeover bool) error {
 	c := a.config
 	var tokens *agenttoken.Store
 	if c.ACL.Enabled {
 		tokens = a.tokens
 	}
 	a.local = local.New(local.Config{
-		Node: a.catalogNode(address), Dir: c.DataDir, Catalog: a.backend,
+		Node: a.catalogNode(address), Dir: c.DataDir, Catalog: a.backend, Takeover: takeover,
 		Members: a.backend.Size, Token: a.tokens.Source(agenttoken.Default), Tokens: tokens,
 		Logger: a.log, OutputDelay: c.Probing.OutputInterval, DiscardOutput: c.Probing.DiscardOutput,
 	})

@@ -25,8 +25,9 @@ const aboutSource = "SOURCE is the URL of a Consul agent, such as http://consul:
 // migrationSource is the data that a migrate command starts from.
 type migrationSource struct {
 	*snapshot.Snapshot
-	consul       *capi.Client // nil unless the source is a running cluster
-	laterEntries uint64       // number of log entries after the snapshot, if the source is a data directory
+	consul       *capi.Client       // nil unless the source is a running cluster
+	laterEntries uint64             // number of log entries after the snapshot, if the source is a data directory
+	gossip       migrate.Encryption // known only for a data directory
 }
 
 // withSource defines the flags that name a source, and adapts a command that takes one.
@@ -72,6 +73,7 @@ func (c *call) readSource(from, tokenFile string) (s migrationSource, err error)
 	defer c.startProgress("Reading the snapshot", 0).stop()
 	if info, statErr := file.Stat(); statErr == nil && info.IsDir() {
 		s.Snapshot, s.laterEntries, err = migrate.ReadDataDir(from)
+		s.gossip = migrate.EncryptionOfDataDir(from)
 	} else {
 		s.Snapshot, err = snapshot.Read(archive.File(file))
 	}
@@ -98,7 +100,16 @@ func migrateCheckCommand() command {
 				if _, err := s.State.Load(); err != nil {
 					return fmt.Errorf("the data cannot be loaded: %w", err)
 				}
-				return c.describeSource(s)
+				if err := c.describeSource(s); err != nil {
+					return err
+				}
+				if s.consul != nil {
+					s.gossip = migrate.EncryptionOfAgent(s.consul)
+				}
+				for _, warning := range migrate.Warnings(s.State, s.gossip) {
+					fmt.Fprintln(c.Stdout, "Warning:", warning)
+				}
+				return nil
 			})
 		},
 	}

@@ -66,6 +66,9 @@ type Config struct {
 	// The first output of a failing check is not delayed.
 	OutputDelay   time.Duration
 	DiscardOutput bool // keep no output of checks, until SetDiscardOutput
+	// Takeover is set if this agent replaces one of Consul. Periodic checks then keep their status in the catalog
+	// until their first result, instead of starting as critical, which would end the sessions bound to them.
+	Takeover bool
 }
 
 // State is this agent's own services, checks and node.

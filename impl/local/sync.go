@@ -40,6 +40,7 @@ type syncer struct {
 	done    chan struct{} // closed when run has ended
 
 	nodeLogged bool // the node has been logged as synced
+	tookOver   bool // see Config.Takeover
 }
 
 // flush is State.Flush.
