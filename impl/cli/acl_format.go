@@ -56,7 +56,7 @@ type aclText struct {
 	width  int // width of the label column
 }
 
-func (t aclText) linef(format string, args ...any) { fmt.Fprintf(t.b, t.indent+format+"\n", args...) }
+func (t aclText) linef(format string, args ...any) { printf(t.b, t.indent+format+"\n", args...) }
 
 func (t aclText) field(label string, value any) { t.linef("%-*s%v", t.width, label+":", value) }
 
@@ -151,7 +151,7 @@ func (t aclText) expandedToken(token *capi.ACLTokenExpanded) {
 
 func (t aclText) lines(text string) {
 	for line := range strings.SplitSeq(strings.TrimSpace(text), "\n") {
-		t.linef("%s", line)
+		fmt.Fprintln(t.b, t.indent+escapeControls(strings.TrimSuffix(line, "\r")))
 	}
 }
 
@@ -161,7 +161,7 @@ func (t aclText) policy(p *capi.ACLPolicy) {
 	t.field("Description", p.Description)
 	t.field("Datacenters", strings.Join(p.Datacenters, ", "))
 	t.metadata(p.Hash, p.CreateIndex, p.ModifyIndex)
-	t.b.WriteString("Rules:\n" + p.Rules)
+	t.b.WriteString("Rules:\n" + escapeControls(p.Rules))
 }
 
 func (t aclText) policyList(all []*capi.ACLPolicyListEntry) {

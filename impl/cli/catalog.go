@@ -52,7 +52,7 @@ func catalogDatacentersCommand() command {
 					return fmt.Errorf("listing datacenters: %w", err)
 				}
 				for _, name := range list {
-					fmt.Fprintln(c.Stdout, name)
+					fmt.Fprintln(c.Stdout, printable(name))
 				}
 				return nil
 			}
@@ -134,11 +134,11 @@ func (c *call) printNodes(nodes []*capi.Node, detailed bool) error {
 	}
 	for _, n := range nodes {
 		if detailed {
-			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", n.Node, n.ID, n.Address, n.Datacenter,
+			printf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", n.Node, n.ID, n.Address, n.Datacenter,
 				formatPairs(n.TaggedAddresses), formatPairs(n.Meta))
 			continue
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", n.Node, n.ID[:min(len(n.ID), 8)], n.Address, n.Datacenter)
+		printf(w, "%s\t%s\t%s\t%s\n", n.Node, n.ID[:min(len(n.ID), 8)], n.Address, n.Datacenter)
 	}
 	return w.Flush()
 }
@@ -193,11 +193,11 @@ func (c *call) printServices(services map[string][]string, tags bool) error {
 	w := tabwriter.NewWriter(c.Stdout, 0, 2, 6, ' ', 0)
 	for _, name := range slices.Sorted(maps.Keys(services)) {
 		if !tags {
-			fmt.Fprintln(w, name)
+			fmt.Fprintln(w, printable(name))
 			continue
 		}
 		list := slices.Compact(slices.Sorted(slices.Values(services[name])))
-		fmt.Fprintf(w, "%s\t%s\n", name, strings.Join(list, ","))
+		printf(w, "%s\t%s\n", name, strings.Join(list, ","))
 	}
 	return w.Flush()
 }

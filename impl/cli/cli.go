@@ -220,6 +220,7 @@ func (c *adapter) prepare() (*flag.FlagSet, *call, func([]string) error) {
 	f := flag.NewFlagSet(c.name, flag.ContinueOnError)
 	f.SetOutput(io.Discard)
 	invocation := &call{Env: c.env}
+	invocation.Stdout, invocation.Stderr = forTerminal(c.env.Stdout), forTerminal(c.env.Stderr)
 	if !c.cmd.local {
 		f.BoolVar(&invocation.stale, "stale", false, "let any server respond, possibly with stale data")
 		values := clientFlags(f)
@@ -301,7 +302,7 @@ func (c *adapter) finish(err error) int {
 	if s, ok := err.(status); ok {
 		return int(s)
 	}
-	msg := err.Error()
+	msg := escapeControls(err.Error())
 	if !c.cmd.local { // Consul capitalizes these messages
 		msg = capitalize(msg)
 	}

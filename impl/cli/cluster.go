@@ -75,7 +75,7 @@ func (c *call) members(o capi.MembersOpts, detailed bool, pattern string) error 
 				tags = append(tags, k+"="+v)
 			}
 			sort.Strings(tags)
-			fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", m.Name, address, memberStatus(m.Status), strings.Join(tags, ","))
+			printf(w, "%s\t%s\t%s\t%s\n", m.Name, address, memberStatus(m.Status), strings.Join(tags, ","))
 			continue
 		}
 		kind := "client"
@@ -83,7 +83,7 @@ func (c *call) members(o capi.MembersOpts, detailed bool, pattern string) error 
 			kind = "server"
 		}
 		build, _, _ := strings.Cut(m.Tags["build"], ":")
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\tdefault\t%s\n", m.Name, address, memberStatus(m.Status), kind,
+		printf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\tdefault\t%s\n", m.Name, address, memberStatus(m.Status), kind,
 			build, m.Tags["vsn"], m.Tags["dc"], segmentOf(m))
 	}
 	return w.Flush()
@@ -142,7 +142,7 @@ func (c *call) join(addresses []string, wan bool) error {
 	joined := 0
 	for _, a := range addresses {
 		if err := join(a); err != nil {
-			fmt.Fprintf(c.Stderr, "Error joining address '%s': %v\n", a, err)
+			fmt.Fprintf(c.Stderr, "Error joining address '%s': %s\n", a, escapeControls(err.Error()))
 			continue
 		}
 		joined++
@@ -179,8 +179,10 @@ func forceLeaveCommand() command {
 	return command{
 		usage:    "[options] NODE",
 		synopsis: "Forces a member of the cluster to enter the \"left\" state",
-		about: "Moves a failed member to the state \"left\", so that agents stop reconnecting\n" +
-			"to it. A member that is alive stays in the cluster.",
+		about: "Moves a member that is down to the state \"left\", so that agents stop\n" +
+			"reconnecting to it and the leader removes it from the catalog and the raft\n" +
+			"group. One that has only just stopped follows within seconds. A member that\n" +
+			"is alive stays in the cluster.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			prune := f.Bool("prune", false, "remove the member from the member list")
 			wan := f.Bool("wan", false, "NODE is a member of the WAN pool, or a datacenter (all its servers)")
@@ -207,10 +209,28 @@ func infoCommand() command {
 		usage:    "[options]",
 		synopsis: "Provides debugging information for operators",
 		about:    "Prints statistics about the agent, its gossip pool and, on a server, raft.",
-		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
-			return func([]string) error { return c.info() }
+		flags: func(f *flag.FlagSet, c *call) func([]string) error {
+			ping := f.Bool("ping", false, "only check that the agent responds; needs no token, server or leader")
+			return func([]string) error {
+				if *ping {
+					return c.ping()
+				}
+				return c.info()
+			}
 		},
 	}
+}
+
+func (c *call) ping() error {
+	client, err := c.client()
+	if err != nil {
+		return err
+	}
+	if _, err := client.Agent().Version(); err != nil {
+		return fmt.Errorf("querying agent: %w", err)
+	}
+	_, err = fmt.Fprintln(c.Stdout, "The agent responds.")
+	return err
 }
 
 func (c *call) info() error {
@@ -240,7 +260,7 @@ func (c *call) info() error {
 		}
 		sort.Strings(keys)
 		for _, k := range keys {
-			fmt.Fprintf(c.Stdout, "\t%s = %v\n", k, values[k])
+			printf(c.Stdout, "\t%s = %v\n", k, values[k])
 		}
 	}
 	return nil

@@ -230,12 +230,12 @@ func (r *results) printKey(key string) error {
 		}
 		r.exits++
 		r.failed = r.failed || code != 0
-		fmt.Fprintf(r.call.Stdout, "==> %s: finished with exit code %d\n", node, code)
+		printf(r.call.Stdout, "==> %s: finished with exit code %d\n", node, code)
 	case len(pair.Value) == 0:
 		r.call.verbosef(r.options.verbose, "    %s: heartbeat received", node)
 	default:
 		for line := range strings.SplitSeq(string(pair.Value), "\n") {
-			fmt.Fprintf(r.call.Stdout, "    %s: %s\n", node, line)
+			fmt.Fprintf(r.call.Stdout, "    %s: %s\n", printable(node), line)
 		}
 	}
 	return nil

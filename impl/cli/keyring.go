@@ -102,16 +102,16 @@ func (k *keyringCall) print(operator *capi.Operator) error {
 		return err
 	}
 	for _, pool := range pools {
-		fmt.Fprintf(k.Stdout, "\n%s:\n", keyring.PoolName(pool.Datacenter, pool.WAN))
+		printf(k.Stdout, "\n%s:\n", keyring.PoolName(pool.Datacenter, pool.WAN))
 		for _, member := range slices.Sorted(maps.Keys(pool.Messages)) {
-			fmt.Fprintf(k.Stdout, "  ===> %s: %s\n", member, pool.Messages[member])
+			printf(k.Stdout, "  ===> %s: %s\n", member, pool.Messages[member])
 		}
 		keys := pool.Keys
 		if k.listPrimary {
 			keys = pool.PrimaryKeys
 		}
 		for _, key := range slices.Sorted(maps.Keys(keys)) {
-			fmt.Fprintf(k.Stdout, "  %s [%d/%d]\n", key, keys[key], pool.NumNodes)
+			printf(k.Stdout, "  %s [%d/%d]\n", key, keys[key], pool.NumNodes)
 		}
 	}
 	return nil

@@ -67,7 +67,7 @@ func (c *call) kvGet(key string, o getOptions, q *capi.QueryOptions) error {
 			return fmt.Errorf("querying agent: %w", err)
 		}
 		for _, k := range keys {
-			fmt.Fprintln(c.Stdout, k)
+			fmt.Fprintln(c.Stdout, c.keyName(k))
 		}
 		return nil
 	case o.recurse:
@@ -76,6 +76,7 @@ func (c *call) kvGet(key string, o getOptions, q *capi.QueryOptions) error {
 			return fmt.Errorf("querying agent: %w", err)
 		}
 		for i, p := range pairs {
+			p.Key = c.keyName(p.Key)
 			switch {
 			case !o.detailed && o.keys:
 				fmt.Fprintln(c.Stdout, p.Key)

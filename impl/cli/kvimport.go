@@ -148,7 +148,7 @@ func (im importer) write(batch []importEntry) error {
 	var report bytes.Buffer
 	for _, e := range batch {
 		ops = append(ops, &capi.TxnOp{KV: &capi.KVTxnOp{Verb: capi.KVSet, Key: e.Key, Flags: e.Flags, Value: e.Value}})
-		fmt.Fprintf(&report, "Imported: %s\n", e.Key)
+		fmt.Fprintf(&report, "Imported: %s\n", printable(e.Key))
 	}
 	first := batch[0]
 	ok, resp, _, err := im.client.Txn().Txn(ops, nil)

@@ -202,7 +202,7 @@ func (c *call) runChild(stopCtx, forceCtx context.Context, lost <-chan struct{},
 	childCtx, stopChild := context.WithCancel(context.Background())
 	defer stopChild()
 	cmd := system.Command{
-		Args: child, Env: []string{"CONSUL_LOCK_HELD=true"}, Stdout: c.Stdout, Stderr: c.Stderr,
+		Args: child, Env: []string{"CONSUL_LOCK_HELD=true"}, Stdout: forChild(c.Stdout), Stderr: forChild(c.Stderr),
 		Grace: lockGrace, Hurry: forceCtx.Done(), Terminal: true,
 	}
 	if o.passStdin {
@@ -241,7 +241,7 @@ func (c *call) runChild(stopCtx, forceCtx context.Context, lost <-chan struct{},
 // verbosef prints a line in verbose mode.
 func (c *call) verbosef(verbose bool, format string, args ...any) {
 	if verbose {
-		fmt.Fprintf(c.Stdout, format+"\n", args...)
+		printf(c.Stdout, format+"\n", args...)
 	}
 }
 

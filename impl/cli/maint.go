@@ -91,9 +91,9 @@ func (c *call) printMaintenance() error {
 	for _, id := range slices.Sorted(maps.Keys(checks)) {
 		check := checks[id]
 		if id == nodeMaintenance {
-			fmt.Fprintf(c.Stdout, "Node:\n  Name:   %s\n  Reason: %s\n\n", check.Node, check.Notes)
+			printf(c.Stdout, "Node:\n  Name:   %s\n  Reason: %s\n\n", check.Node, check.Notes)
 		} else if strings.HasPrefix(id, serviceMaintenance) {
-			fmt.Fprintf(c.Stdout, "Service:\n  ID:     %s\n  Reason: %s\n\n", check.ServiceID, check.Notes)
+			printf(c.Stdout, "Service:\n  ID:     %s\n  Reason: %s\n\n", check.ServiceID, check.Notes)
 		}
 	}
 	return nil

@@ -86,7 +86,7 @@ func printPeers(out io.Writer, servers []*capi.RaftServer) error {
 		case leaderIndex >= s.LastIndex:
 			lag = fmt.Sprintf("%d commits", leaderIndex-s.LastIndex)
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%t\t%s\t%d\t%s\n", s.Node, s.ID, s.Address, state, s.Voter,
+		printf(w, "%s\t%s\t%s\t%s\t%t\t%s\t%d\t%s\n", s.Node, s.ID, s.Address, state, s.Voter,
 			s.ProtocolVersion, s.LastIndex, lag)
 	}
 	return w.Flush()
@@ -276,23 +276,23 @@ func autopilotStateCommand() command {
 
 func printState(out io.Writer, s *capi.AutopilotState) error {
 	w := newTable(out, 2)
-	fmt.Fprintf(w, "Healthy:\t%t\nFailure Tolerance:\t%d\nOptimistic Failure Tolerance:\t%d\nLeader:\t%s\n",
+	printf(w, "Healthy:\t%t\nFailure Tolerance:\t%d\nOptimistic Failure Tolerance:\t%d\nLeader:\t%s\n",
 		s.Healthy, s.FailureTolerance, s.OptimisticFailureTolerance, s.Leader)
 	fmt.Fprintln(w, "Voters:")
 	for _, id := range s.Voters {
-		fmt.Fprintf(w, "   %s\n", id)
+		printf(w, "   %s\n", id)
 	}
 	fmt.Fprintln(w, "Servers:")
 	for _, id := range slices.Sorted(maps.Keys(s.Servers)) {
 		server := s.Servers[id]
-		fmt.Fprintf(w, "   %s\n", id)
+		printf(w, "   %s\n", id)
 		for _, line := range [][2]any{
 			{"Name", server.Name}, {"Address", server.Address}, {"Version", server.Version}, {"Status", server.Status},
 			{"Node Type", server.NodeType}, {"Node Status", server.NodeStatus},
 			{"Healthy", server.Healthy}, {"Last Contact", server.LastContact}, {"Last Term", server.LastTerm},
 			{"Last Index", server.LastIndex},
 		} {
-			fmt.Fprintf(w, "      %v:\t%v\n", line[0], line[1])
+			printf(w, "      %v:\t%v\n", line[0], line[1])
 		}
 		fmt.Fprintln(w, "      Meta")
 		for _, key := range slices.Sorted(maps.Keys(server.Meta)) {
@@ -349,7 +349,7 @@ func printUsage(out io.Writer, usage map[string]capi.ServiceUsage, billable, mes
 	if billable {
 		fmt.Fprintf(w, "Billable Service Instances Total: %d\n", instances)
 		for _, dc := range names {
-			fmt.Fprintf(w, "%s Billable Service Instances: %d\n", dc, usage[dc].BillableServiceInstances)
+			printf(w, "%s Billable Service Instances: %d\n", dc, usage[dc].BillableServiceInstances)
 		}
 		fmt.Fprint(w, "\nBillable Services\nServices\tService instances\n")
 		for _, dc := range names {
@@ -357,7 +357,7 @@ func printUsage(out io.Writer, usage map[string]capi.ServiceUsage, billable, mes
 		}
 		fmt.Fprint(w, "\n\nNodes\nDatacenter\tCount\n")
 		for _, dc := range names {
-			fmt.Fprintf(w, "%s\t%d\n", dc, usage[dc].Nodes)
+			printf(w, "%s\t%d\n", dc, usage[dc].Nodes)
 		}
 		fmt.Fprintf(w, "\nTotal\t%d\n", nodes)
 	}
@@ -368,7 +368,7 @@ func printUsage(out io.Writer, usage map[string]capi.ServiceUsage, billable, mes
 		fmt.Fprint(w, "Connect Services\nType\tService instances\n")
 		for _, dc := range names {
 			for _, kind := range slices.Sorted(maps.Keys(usage[dc].ConnectServiceInstances)) {
-				fmt.Fprintf(w, "%s\t%d\n", kind, usage[dc].ConnectServiceInstances[kind])
+				printf(w, "%s\t%d\n", kind, usage[dc].ConnectServiceInstances[kind])
 			}
 		}
 	}

@@ -83,7 +83,7 @@ func printPlan(out io.Writer, survivors []recovery.Survivor, plan recovery.Plan)
 		if s.Incomplete {
 			log = "entries missing"
 		}
-		fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%s\n", s.Dir, s.ID, s.LastTerm, s.LastIndex, s.SnapshotIndex, log)
+		printf(w, "%s\t%s\t%d\t%d\t%d\t%s\n", s.Dir, s.ID, s.LastTerm, s.LastIndex, s.SnapshotIndex, log)
 	}
 	fmt.Fprintf(w, "\nStart from %s.\n", plan.From.Dir)
 	if plan.Lossless() {
@@ -93,7 +93,7 @@ func printPlan(out io.Writer, survivors []recovery.Survivor, plan recovery.Plan)
 		fmt.Fprintf(w, "Its log ends at index %d. Acknowledged writes that it lacks may be lost.\n"+
 			"They would be on these voters (%d of %d):\n", plan.From.LastIndex, len(plan.Missing), plan.Voters)
 		for _, m := range plan.Missing {
-			fmt.Fprintf(w, "  %s at %s\n", m.ID, m.Address)
+			printf(w, "  %s at %s\n", m.ID, m.Address)
 		}
 		fmt.Fprintln(w, "If any of them still has its data, run this command there too. Start from the server\n"+
 			"with the highest last term and, among those, the highest last index.")

@@ -45,7 +45,7 @@ func backupCommands() map[string]command {
 // failf prints an error without the prefix "Error! ", as some of Consul's commands do, and returns
 // exit status 1.
 func (c *call) failf(format string, args ...any) error {
-	fmt.Fprintf(c.Stderr, format+"\n", args...)
+	fmt.Fprintln(c.Stderr, escapeControls(fmt.Sprintf(format, args...)))
 	return status(1)
 }
 

@@ -10,10 +10,6 @@ import (
 	"io"
 	"maps"
 	"os"
-	"strconv"
-	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"tribune/impl/internal/archive"
 	"tribune/impl/internal/snapshot"
@@ -135,14 +131,6 @@ func printSizes(w io.Writer, title string, list []snapshot.Usage) {
 		fmt.Fprintf(w, " %s\t%d\t%s\n", printable(u.Name), u.Count, byteSize(int64(u.Sum)))
 	}
 	fmt.Fprintf(w, rule+" Total\t\t%s\n", byteSize(int64(totalSize(list))))
-}
-
-// printable quotes text that would otherwise break a table or control the terminal.
-func printable(s string) string {
-	if !utf8.ValidString(s) || strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) {
-		return strconv.Quote(s)
-	}
-	return s
 }
 
 func printCounts(out io.Writer, items *snapshot.Inventory) {

@@ -27,7 +27,7 @@ func (c *call) joinWAN(address string) error {
 		return fmt.Errorf("decode the response: %w", err)
 	}
 	for _, w := range resp.Warnings {
-		fmt.Fprintf(c.Stderr, "Warning: %s\n", w)
+		printf(c.Stderr, "Warning: %s\n", w)
 	}
 	return nil
 }

@@ -109,8 +109,8 @@ func (c *call) watch(settings map[string]any, handler []string) error {
 			if w == nil {
 				return c.printChange(change)
 			}
-			err := w.Handle(ctx, change, system.Command{Stdout: c.Stdout, Stderr: c.Stderr, Hurry: forceCtx.Done(),
-				Terminal: true})
+			err := w.Handle(ctx, change, system.Command{Stdout: forChild(c.Stdout), Stderr: forChild(c.Stderr),
+				Hurry: forceCtx.Done(), Terminal: true})
 			if err != nil && ctx.Err() == nil {
 				return fmt.Errorf("executing handler: %w", err)
 			}
