@@ -81,11 +81,11 @@ spec:
             - {name: http, containerPort: 8500}
             - {name: dns, containerPort: 8600}
             - {name: dns-udp, containerPort: 8600, protocol: UDP}
-          readinessProbe: # this read needs a leader
+          readinessProbe: # this read needs a leader, so that a rolling update waits for one
             httpGet: {path: /v1/catalog/services, port: http}
             timeoutSeconds: 5
           livenessProbe:
-            httpGet: {path: /v1/agent/self, port: http}
+            httpGet: {path: /v1/agent/version, port: http}
             initialDelaySeconds: 30
             timeoutSeconds: 10
             failureThreshold: 6
@@ -160,11 +160,11 @@ spec:
             - {name: http, containerPort: 8500}
             - {name: dns, containerPort: 8600}
             - {name: dns-udp, containerPort: 8600, protocol: UDP}
-          readinessProbe:
-            httpGet: {path: /v1/catalog/services, port: http}
+          readinessProbe: # needs no leader, since DNS and stale reads work without one
+            httpGet: {path: /v1/agent/version, port: http}
             timeoutSeconds: 5
           livenessProbe:
-            httpGet: {path: /v1/agent/self, port: http}
+            httpGet: {path: /v1/agent/version, port: http}
             initialDelaySeconds: 30
             timeoutSeconds: 10
             failureThreshold: 6

@@ -85,7 +85,7 @@ spec:
             - {name: https, containerPort: 8501}
             - {name: dns, containerPort: 8600}
             - {name: dns-udp, containerPort: 8600, protocol: UDP}
-          readinessProbe: # this read needs a leader
+          readinessProbe: # this read needs a leader, so that a rolling update waits for one
             exec: {command: [tribune, catalog, services]}
             timeoutSeconds: 5
           livenessProbe:
@@ -172,8 +172,8 @@ spec:
             - {name: https, containerPort: 8501}
             - {name: dns, containerPort: 8600}
             - {name: dns-udp, containerPort: 8600, protocol: UDP}
-          readinessProbe:
-            exec: {command: [tribune, catalog, services]}
+          readinessProbe: # needs no leader, since DNS and stale reads work without one
+            exec: {command: [tribune, info, -ping]}
             timeoutSeconds: 5
           livenessProbe:
             tcpSocket: {port: dns} # not HTTPS, because the kubelet has no client certificate
