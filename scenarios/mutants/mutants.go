@@ -11,6 +11,7 @@
 //   - sessions.go: sessions and locks.
 //   - agents.go: anti-entropy, and forwarded requests.
 //   - gossip.go: membership and its effects on the catalog, coordinates and events.
+//   - removal.go: the removal of members that are down.
 //   - log.go: the log and snapshots on disk.
 //   - raft.go: elections, replication, the raft group.
 //   - wan.go: requests between datacenters.
@@ -127,9 +128,9 @@ func All() []Mutant {
 
 // Escaped returns the mutants that their scenarios do not catch within a reasonable time.
 func Escaped() []Mutant {
-	return []Mutant{
+	return slices.Concat([]Mutant{
 		oldLeaveIntent(),
 		snapshotAheadOfItsIndex(),
 		snapshotOfADeposedLeader(),
-	}
+	}, removalMutants())
 }
