@@ -50,13 +50,19 @@ func Recovery(node string) *Authorizer {
 
 // Compile returns the authorizer for the token, roles and policies of id.
 func Compile(env Environment, id api.ACLIdentity) (*Authorizer, error) {
+	return CompileWith(env, id, func(p *api.ACLPolicy) (*Rules, error) { return Parse(p.Rules) })
+}
+
+// CompileWith is like Compile, but calls parse for the rules of each element of id.Policies.
+func CompileWith(env Environment, id api.ACLIdentity, parse func(*api.ACLPolicy) (*Rules, error)) (*Authorizer, error) {
 	a := New(env, id.Token.AccessorID)
 	a.Add(id.Token.ModifyIndex, ImplicitGrants(id.Token.ACLGrants)...)
 	for _, r := range id.Roles {
 		a.Add(r.ModifyIndex, ImplicitGrants(r.ACLGrants)...)
 	}
-	for _, p := range id.Policies {
-		rules, err := Parse(p.Rules)
+	for i := range id.Policies {
+		p := &id.Policies[i]
+		rules, err := parse(p)
 		if err != nil {
 			return nil, fmt.Errorf("policy %q: %w", p.Name, err)
 		}

@@ -94,6 +94,8 @@ type Cache struct {
 	stop   context.CancelFunc
 	wg     sync.WaitGroup
 
+	policies *policyCache
+
 	mu      sync.Mutex
 	entries *simplelru.LRU // secret to *entry
 	flights map[string]*flight
@@ -101,7 +103,7 @@ type Cache struct {
 
 // New returns an empty cache. The caller must close it.
 func New(config Config) *Cache {
-	c := &Cache{config: config, flights: map[string]*flight{}}
+	c := &Cache{config: config, policies: newPolicyCache(), flights: map[string]*flight{}}
 	c.entries, _ = simplelru.NewLRU(capacity, nil) // fails only if the capacity is not positive
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	return c
@@ -193,7 +195,7 @@ func (c *Cache) fetch(secret string, f *flight) {
 	var permissions *acl.Authorizer
 	id, err := c.config.Fetch(ctx, secret)
 	if err == nil {
-		permissions, err = acl.Compile(c.config.Env, id)
+		permissions, err = acl.CompileWith(c.config.Env, id, c.policies.parse)
 	}
 
 	c.mu.Lock()

@@ -1,0 +1,46 @@
+package aclcache
+
+import (
+	"sync"
+
+	"github.com/hashicorp/golang-lru/simplelru"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/acl"
+)
+
+// policyCapacity is the number of policies whose rules are kept for further tokens. An evicted policy stays in use
+// by the tokens that have it.
+const policyCapacity = 4096
+
+// policyCache lets the tokens that have a policy share one copy of its rules, parsed once. It is safe for
+// concurrent use.
+type policyCache struct {
+	mu     sync.Mutex
+	latest *simplelru.LRU // policy ID to parsedPolicy
+}
+
+type parsedPolicy struct {
+	text  string
+	rules func() (*acl.Rules, error) // parses text at the first call, without the cache's lock
+}
+
+func newPolicyCache() *policyCache {
+	latest, _ := simplelru.NewLRU(policyCapacity, nil) // fails only if the capacity is not positive
+	return &policyCache{latest: latest}
+}
+
+// parse returns the rules of p, and makes p.Rules refer to the shared copy of its text. It compares texts, since
+// indexes can repeat after a restore.
+func (c *policyCache) parse(p *api.ACLPolicy) (*acl.Rules, error) {
+	c.mu.Lock()
+	found, _ := c.latest.Get(p.ID)
+	parsed, ok := found.(parsedPolicy)
+	if text := p.Rules; !ok || parsed.text != text {
+		parsed = parsedPolicy{text, sync.OnceValues(func() (*acl.Rules, error) { return acl.Parse(text) })}
+		c.latest.Add(p.ID, parsed)
+	}
+	c.mu.Unlock()
+	p.Rules = parsed.text
+	return parsed.rules()
+}
