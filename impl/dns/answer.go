@@ -1,7 +1,9 @@
 package dns
 
 import (
+	"cmp"
 	"encoding/hex"
+	"iter"
 	"maps"
 	"net/netip"
 	"slices"
@@ -36,78 +38,74 @@ type location struct {
 // answer returns the records for instances, preserving their order.
 func (r *request) answer(instances []api.CheckServiceNode, ttl time.Duration) reply {
 	if r.q.Qtype == dns.TypeSRV {
-		return reply{entries: r.srvRecords(instances, ttl)}
+		return reply{entries: r.collect(r.srvRecords(instances, ttl))}
 	}
-	return reply{entries: r.addressRecords(instances, ttl)}
+	return reply{entries: r.collect(r.addressRecords(instances, ttl))}
 }
 
-// srvRecords returns SRV records for instances. The additional records hold the addresses of the targets
+// srvRecords yields SRV records for instances. The additional records hold the addresses of the targets
 // and, with NodeMetaTXT, the metadata of the nodes.
-func (r *request) srvRecords(instances []api.CheckServiceNode, ttl time.Duration) []entry {
+func (r *request) srvRecords(instances []api.CheckServiceNode, ttl time.Duration) iter.Seq[entry] {
 	type target struct {
 		name string
 		port int
 	}
-	listed := make(map[target]bool, len(instances))
-	seen := make(map[string]bool, len(instances)) // targets whose addresses have been looked up
-	metaAdded := map[string]bool{}                // nodes whose metadata has been added
-	entries := make([]entry, 0, len(instances))
-	for _, n := range instances {
-		loc := r.namedLocation(n)
-		t := target{loc.name, n.Service.Port}
-		if loc.name == "" || listed[t] {
-			continue
-		}
-		listed[t] = true
-		e := entry{answer: []dns.RR{&dns.SRV{
-			Hdr: header(r.q.Name, dns.TypeSRV, ttl), Priority: 1, Weight: weight(n), Port: uint16(n.Service.Port),
-			Target: loc.name,
-		}}}
-		if !seen[loc.name] {
-			seen[loc.name] = true
-			if loc.ip.IsValid() {
-				e.extra = append(e.extra, addressRecord(loc.name, dns.TypeANY, loc.ip, ttl))
-			} else {
-				e.extra = append(e.extra, r.resolve(loc.name, ttl)...)
+	return func(yield func(entry) bool) {
+		listed := map[target]bool{}
+		seen := map[string]bool{}      // targets whose addresses have been looked up
+		metaAdded := map[string]bool{} // nodes whose metadata has been added
+		for _, n := range instances {
+			loc := r.namedLocation(n)
+			t := target{loc.name, n.Service.Port}
+			if loc.name == "" || listed[t] {
+				continue
+			}
+			listed[t] = true
+			e := entry{answer: []dns.RR{&dns.SRV{
+				Hdr: header(r.q.Name, dns.TypeSRV, ttl), Priority: 1, Weight: weight(n), Port: uint16(n.Service.Port),
+				Target: loc.name,
+			}}}
+			if !seen[loc.name] {
+				seen[loc.name] = true
+				if loc.ip.IsValid() {
+					e.extra = append(e.extra, addressRecord(loc.name, dns.TypeANY, loc.ip, ttl))
+				} else {
+					e.extra = append(e.extra, r.resolve(loc.name, ttl)...)
+				}
+			}
+			if r.NodeMetaTXT && len(n.Node.Meta) > 0 && !metaAdded[n.Node.Node] {
+				metaAdded[n.Node.Node] = true
+				if name, ok := r.dnsName(n.Node.Node, "node"); ok {
+					e.extra = append(e.extra, metadataRecords(name, n.Node.Meta, ttl)...)
+				}
+			}
+			if !yield(e) {
+				return
 			}
 		}
-		if r.NodeMetaTXT && len(n.Node.Meta) > 0 && !metaAdded[n.Node.Node] {
-			metaAdded[n.Node.Node] = true
-			if name, ok := r.dnsName(n.Node.Node, "node"); ok {
-				e.extra = append(e.extra, metadataRecords(name, n.Node.Meta, ttl)...)
-			}
-		}
-		entries = append(entries, e)
 	}
-	return entries
 }
 
-// addressRecords returns address records for instances, or a CNAME record for the first host name if no
-// instance has an IP address. A name with a CNAME record must have no other records, so even an address
-// of the family that was not requested prevents the CNAME record.
-func (r *request) addressRecords(instances []api.CheckServiceNode, ttl time.Duration) []entry {
-	listed := make(map[netip.Addr]bool, len(instances))
-	var hostName string
-	var hasIP bool // an instance has an IP address of either family
-	entries := make([]entry, 0, len(instances))
-	for _, n := range instances {
-		loc, _ := r.location(n, r.q.Qtype)
-		hasIP = hasIP || r.hasIPAddress(n, dns.TypeA) || r.hasIPAddress(n, dns.TypeAAAA)
-		if loc.name != "" && !loc.ip.IsValid() && hostName == "" {
-			hostName = loc.name
+// addressRecords yields address records for instances or, if none has an address of the requested family, a
+// CNAME record for the first host name. An answer with a CNAME record must have no other records of that name.
+func (r *request) addressRecords(instances []api.CheckServiceNode, ttl time.Duration) iter.Seq[entry] {
+	return func(yield func(entry) bool) {
+		listed := map[netip.Addr]bool{}
+		var hostName string
+		for _, n := range instances {
+			loc, _ := r.location(n)
+			hostName = cmp.Or(hostName, loc.name)
+			if rr := addressRecord(r.q.Name, r.q.Qtype, loc.ip, ttl); rr != nil && !listed[loc.ip] {
+				listed[loc.ip] = true
+				if !yield(entry{answer: []dns.RR{rr}}) || len(listed) == r.ARecordLimit {
+					return
+				}
+			}
 		}
-		if rr := addressRecord(r.q.Name, r.q.Qtype, loc.ip, ttl); rr != nil && !listed[loc.ip] {
-			listed[loc.ip] = true
-			entries = append(entries, entry{answer: []dns.RR{rr}})
-		}
-		if r.ARecordLimit > 0 && len(entries) == r.ARecordLimit {
-			break
+		if len(listed) == 0 && hostName != "" {
+			yield(r.alias(hostName, ttl))
 		}
 	}
-	if !hasIP && hostName != "" {
-		entries = []entry{r.alias(hostName, ttl)}
-	}
-	return entries
 }
 
 // alias returns a CNAME record from the queried name to name, followed by the records that resolve finds for name.
@@ -118,28 +116,23 @@ func (r *request) alias(name string, ttl time.Duration) entry {
 
 // namedLocation returns the location of an instance for an SRV record, whose target must be a name.
 func (r *request) namedLocation(n api.CheckServiceNode) location {
-	loc, isNodeAddr := r.location(n, dns.TypeSRV)
+	loc, isPrimary := r.location(n)
 	if !loc.ip.IsValid() {
 		return loc
 	}
-	if name, ok := r.dnsName(n.Node.Node, "node"); ok && isNodeAddr {
+	if name, ok := r.dnsName(n.Node.Node, "node"); ok && isPrimary {
 		return location{name, loc.ip}
 	}
 	return location{r.addressName(loc.ip), loc.ip}
 }
 
-// hasIPAddress reports whether an instance's location for the type of a question is an IP address, of either family.
-func (r *request) hasIPAddress(n api.CheckServiceNode, qtype uint16) bool {
-	loc, _ := r.location(n, qtype)
-	return loc.ip.IsValid()
-}
-
 // location returns an instance's service address, or else that of its node: an IP address without a name, a
-// host name, or neither. The type of the question selects between IPv4 and IPv6.
-func (r *request) location(n api.CheckServiceNode, qtype uint16) (loc location, isNodeAddr bool) {
-	serviceAddr := r.selectAddress(qtype, n.Service.Address,
+// host name, or neither. The type of the question selects between IPv4 and IPv6. isPrimary is true for the
+// IP address in the Address field of the node.
+func (r *request) location(n api.CheckServiceNode) (loc location, isPrimary bool) {
+	serviceAddr := r.selectAddress(n.Service.Address,
 		func(name string) string { return n.Service.TaggedAddresses[name].Address })
-	nodeAddr := r.nodeAddress(qtype, n.Node)
+	nodeAddr := r.nodeAddress(n.Node)
 	nodeIP, isIP := parseIP(nodeAddr)
 	if ip, ok := parseIP(serviceAddr); ok {
 		return location{ip: ip}, false
@@ -149,9 +142,9 @@ func (r *request) location(n api.CheckServiceNode, qtype uint16) (loc location, 
 		return hostLocation(serviceAddr), false
 	}
 	if !isIP {
-		return hostLocation(nodeAddr), true
+		return hostLocation(nodeAddr), false
 	}
-	return location{ip: nodeIP}, true
+	return location{ip: nodeIP}, nodeAddr == n.Node.Address
 }
 
 // hostLocation returns a location at a host name, or none for an invalid host name.
@@ -162,9 +155,9 @@ func hostLocation(host string) location {
 	return location{name: dns.Fqdn(host)}
 }
 
-// nodeAddress selects the address of a node that suits the type of a question.
-func (r *request) nodeAddress(qtype uint16, n *api.Node) string {
-	return r.selectAddress(qtype, n.Address, func(name string) string { return n.TaggedAddresses[name] })
+// nodeAddress selects the address of a node that suits the type of the question.
+func (r *request) nodeAddress(n *api.Node) string {
+	return r.selectAddress(n.Address, func(name string) string { return n.TaggedAddresses[name] })
 }
 
 func parseIP(text string) (netip.Addr, bool) {
@@ -195,19 +188,18 @@ func (r *request) dnsName(name, kind string) (string, bool) {
 // answerNode answers with the records of a node.
 func (r *request) answerNode(n api.Node) reply {
 	var rep reply
+	address := r.nodeAddress(&n)
+	if ip, ok := parseIP(address); ok {
+		if rr := addressRecord(r.q.Name, r.q.Qtype, ip, r.NodeTTL); rr != nil {
+			rep.entries = []entry{{answer: []dns.RR{rr}}}
+		}
+	} else if host := hostLocation(address); host.name != "" {
+		switch r.q.Qtype {
+		case dns.TypeA, dns.TypeAAAA, dns.TypeANY, dns.TypeCNAME:
+			rep.entries = []entry{r.alias(host.name, r.NodeTTL)}
+		}
+	}
 	meta := metadataRecords(r.q.Name, n.Meta, r.NodeTTL)
-	ipFor := func(qtype uint16) netip.Addr {
-		ip, _ := parseIP(r.nodeAddress(qtype, &n))
-		return ip
-	}
-	ip := ipFor(r.q.Qtype)
-	if host := hostLocation(n.Address); host.name != "" &&
-		!ipFor(dns.TypeA).IsValid() && !ipFor(dns.TypeAAAA).IsValid() {
-		return reply{entries: []entry{r.alias(host.name, r.NodeTTL)}}
-	}
-	if rr := addressRecord(r.q.Name, r.q.Qtype, ip, r.NodeTTL); rr != nil {
-		rep.entries = append(rep.entries, entry{answer: []dns.RR{rr}})
-	}
 	switch {
 	case r.q.Qtype == dns.TypeTXT || r.q.Qtype == dns.TypeANY:
 		for _, rr := range meta {
@@ -235,10 +227,19 @@ func addressRecord(name string, qtype uint16, ip netip.Addr, ttl time.Duration) 
 	return nil
 }
 
-// weight returns an instance's SRV weight (RFC 2782).
+// weight returns an instance's SRV weight (RFC 2782). As in Consul, it is 1 if a check has a status of the
+// user's own, and otherwise 0 if a check is critical, which a prepared query may ignore.
 func weight(n api.CheckServiceNode) uint16 {
-	w := n.Service.Weights.Passing
-	if statusOf(n) == api.HealthWarning {
+	for i := range n.Checks {
+		if s := n.Checks[i].Status; s != api.HealthPassing && s != api.HealthWarning && s != api.HealthCritical {
+			return 1
+		}
+	}
+	w := 0
+	switch statusOf(n) {
+	case api.HealthPassing:
+		w = n.Service.Weights.Passing
+	case api.HealthWarning:
 		w = n.Service.Weights.Warning
 	}
 	return uint16(min(max(w, 0), 1<<16-1))

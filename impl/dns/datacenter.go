@@ -1,6 +1,7 @@
 package dns
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -31,27 +32,24 @@ func (r *request) emptyNonTerminal() (reply, error) {
 	return reply{}, err
 }
 
-// selectAddress selects the address that suits the type of a question, from the primary address of a node or a
-// service and its tagged ones.
-func (r *request) selectAddress(qtype uint16, primary string, tagged func(name string) string) string {
-	lan, wan := "lan_ipv4", "wan_ipv4"
-	switch qtype {
-	case dns.TypeA:
-	case dns.TypeAAAA:
-		lan, wan = "lan_ipv6", "wan_ipv6"
-	default:
-		return primary
-	}
-	address := tagged(lan)
+// selectAddress selects the address that suits the type of the question, from the primary address of a node or a
+// service and its tagged ones. Unless the question is for IPv4, IPv6 comes first, as in Consul.
+func (r *request) selectAddress(primary string, tagged func(name string) string) string {
 	if r.config.Translated && r.remote() {
 		// The primary address is the WAN address already; only the other family needs a tagged address.
-		if ip, ok := parseIP(primary); !ok || ip.Is4() == (qtype == dns.TypeA) {
+		switch ip, ok := parseIP(primary); {
+		case !ok || ip.Is4() == (r.q.Qtype == dns.TypeA):
 			return primary
+		case ip.Is4():
+			return cmp.Or(tagged("wan_ipv6"), primary)
 		}
-		address = tagged(wan)
+		return cmp.Or(tagged("wan_ipv4"), primary)
 	}
-	if address == "" {
-		return primary
+	switch r.q.Qtype {
+	case dns.TypeA:
+		return cmp.Or(tagged("lan_ipv4"), primary)
+	case dns.TypeAAAA:
+		return cmp.Or(tagged("lan_ipv6"), primary)
 	}
-	return address
+	return cmp.Or(tagged("lan_ipv6"), tagged("lan_ipv4"), primary)
 }

@@ -20,7 +20,7 @@ var (
 	n1 = api.Node{Node: "n1", Address: "10.0.0.1", Meta: map[string]string{"rack": "a=7", "rfc1035-note": "as `it` is"}}
 	n2 = api.Node{Node: "N2", Address: "10.0.0.2", TaggedAddresses: map[string]string{"lan_ipv6": "fd00::2"}}
 	n3 = api.Node{Node: "n3", Address: "fd00::3"}
-	n4 = api.Node{Node: "host.example.com", Address: "elsewhere.example.com"}
+	n4 = api.Node{Node: "host.example.com", Address: "elsewhere.example.com", Meta: map[string]string{"rack": "b"}}
 	n5 = api.Node{Node: "not a host name", Address: "10.0.0.5"}
 	n6 = api.Node{Node: "n6", Address: "elsewhere.example.com", TaggedAddresses: map[string]string{"lan_ipv4": "10.0.0.6"}}
 )
@@ -55,6 +55,8 @@ func sampleCatalog() *fakeCatalog {
 			Address: "loop2.service.consul"}, api.HealthPassing),
 		instance(n1, api.NodeService{ID: "self", Service: "self", Port: 443, Weights: weights,
 			Address: "self.service.consul"}, api.HealthPassing),
+		instance(n2, api.NodeService{ID: "dual", Service: "dual", Port: 1, Weights: weights}, api.HealthPassing),
+		instance(n6, api.NodeService{ID: "custom", Service: "custom", Port: 2, Weights: weights}, "unknown"),
 		// The name of this node cannot be an SRV target.
 		instance(n5, api.NodeService{ID: "odd", Service: "odd", Port: 7, Weights: weights}, api.HealthPassing),
 		instance(n1, api.NodeService{ID: "consul", Service: "consul", Port: 8300, Weights: weights}, api.HealthPassing),
@@ -150,15 +152,34 @@ func TestServiceAddressIsHostName(t *testing.T) {
 	})
 }
 
-func TestNameWithIPAddressHasNoCNAME(t *testing.T) {
+func TestCNAMEOnlyWithoutAddressOfTheFamily(t *testing.T) {
 	checkResponses(t, []testCase{
 		{"mixed.service.consul", miekg.TypeA, response{ok, "mixed.service.consul. 0 A 10.1.0.7", "", ""}},
-		{"mixed.service.consul", miekg.TypeAAAA, response{ok, "", soa, ""}},
-		{"mixed.service.consul", miekg.TypeTXT, response{ok, "", soa, ""}},
+		{"mixed.service.consul", miekg.TypeANY, response{ok, "mixed.service.consul. 0 A 10.1.0.7", "", ""}},
+		{"mixed.service.consul", miekg.TypeAAAA, response{ok, "mixed.service.consul. 0 CNAME far.example.com.", "", ""}},
 		{"tagged.service.consul", miekg.TypeA, response{ok, "tagged.service.consul. 0 A 10.1.0.8", "", ""}},
-		{"tagged.service.consul", miekg.TypeAAAA, response{ok, "", soa, ""}},
+		{"tagged.service.consul", miekg.TypeAAAA, response{ok, "tagged.service.consul. 0 CNAME far.example.com.", "", ""}},
 		{"n6.node.consul", miekg.TypeA, response{ok, "n6.node.consul. 7 A 10.0.0.6", "", ""}},
-		{"n6.node.consul", miekg.TypeAAAA, response{ok, "", soa, ""}},
+		{"n6.node.consul", miekg.TypeAAAA, response{ok, "n6.node.consul. 7 CNAME elsewhere.example.com.", "", ""}},
+	})
+}
+
+func TestTaggedAddressesComeFirst(t *testing.T) {
+	const v6 = "fd000000000000000000000000000002.addr.dc1.consul."
+	checkResponses(t, []testCase{
+		{"dual.service.consul", miekg.TypeA, response{ok, "dual.service.consul. 0 A 10.0.0.2", "", ""}},
+		{"dual.service.consul", miekg.TypeANY, response{ok, "dual.service.consul. 0 AAAA fd00::2", "", ""}},
+		{"dual.service.consul", miekg.TypeSRV, response{ok, "dual.service.consul. 0 SRV 1 3 1 " + v6, "", v6 + " 0 AAAA fd00::2"}},
+		{"tagged.service.consul", miekg.TypeANY, response{ok, "tagged.service.consul. 0 A 10.1.0.8", "", ""}},
+		{"n2.node.consul", miekg.TypeANY, response{ok, "n2.node.consul. 7 AAAA fd00::2", "", ""}},
+	})
+}
+
+func TestOnlyCriticalStatusRemovesInstance(t *testing.T) {
+	checkResponses(t, []testCase{
+		{"custom.service.consul", miekg.TypeA, response{ok, "custom.service.consul. 0 A 10.0.0.6", "", ""}},
+		{"custom.service.consul", miekg.TypeSRV, response{ok, "custom.service.consul. 0 SRV 1 1 2 0a000006.addr.dc1.consul.",
+			"", "0a000006.addr.dc1.consul. 0 A 10.0.0.6"}},
 	})
 }
 
@@ -173,11 +194,14 @@ func TestNodeAndAddressNames(t *testing.T) {
 		{"n2.node.consul", miekg.TypeAAAA, response{ok, "n2.node.consul. 7 AAAA fd00::2", "", ""}},
 		{"n3.node.consul", miekg.TypeA, response{ok, "", soa, ""}},
 		{"host.example.com.node.consul", miekg.TypeA,
-			response{ok, "host.example.com.node.consul. 7 CNAME elsewhere.example.com.", "", ""}},
+			response{ok, "host.example.com.node.consul. 7 CNAME elsewhere.example.com.", "",
+				`host.example.com.node.consul. 7 TXT "rack=b"`}},
+		{"host.example.com.node.consul", miekg.TypeTXT, response{ok, `host.example.com.node.consul. 7 TXT "rack=b"`, "", ""}},
 		{"n9.node.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
 		{"n1.node.dc2.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
 		{"0a000001.addr.consul", miekg.TypeA, response{ok, "0a000001.addr.consul. 7 A 10.0.0.1", "", ""}},
 		{"0A000001.addr.dc1.consul", miekg.TypeA, response{ok, "0A000001.addr.dc1.consul. 7 A 10.0.0.1", "", ""}},
+		{"0a000001.addr.x.y.z.consul", miekg.TypeA, response{ok, "0a000001.addr.x.y.z.consul. 7 A 10.0.0.1", "", ""}},
 		{"0a000001.addr.consul", miekg.TypeAAAA, response{ok, "", soa, ""}},
 		{"fd000000000000000000000000000003.addr.consul", miekg.TypeAAAA,
 			response{ok, "fd000000000000000000000000000003.addr.consul. 7 AAAA fd00::3", "", ""}},
@@ -224,15 +248,16 @@ func TestApexAndEmptyNonTerminals(t *testing.T) {
 
 func TestReverseAndOutOfZoneNames(t *testing.T) {
 	checkResponses(t, []testCase{
-		{"1.0.0.10.in-addr.arpa", miekg.TypePTR, response{ok, "1.0.0.10.in-addr.arpa. 7 PTR n1.node.dc1.consul.", "", ""}},
+		{"1.0.0.10.in-addr.arpa", miekg.TypePTR, response{ok, "1.0.0.10.in-addr.arpa. 0 PTR n1.node.dc1.consul.", "", ""}},
 		{"2.0.1.10.in-addr.arpa", miekg.TypePTR,
-			response{ok, "2.0.1.10.in-addr.arpa. 7 PTR Web.service.dc1.consul.", "", ""}},
+			response{ok, "2.0.1.10.in-addr.arpa. 0 PTR Web.service.dc1.consul.", "", ""}},
 		{"3.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa", miekg.TypePTR, response{ok,
-			"3.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa. 7 PTR n3.node.dc1.consul.", "", ""}},
+			"3.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.d.f.ip6.arpa. 0 PTR n3.node.dc1.consul.", "", ""}},
 		{"9.0.0.10.in-addr.arpa", miekg.TypePTR, response{nxdomain, "", soa, ""}},
 		{"fd00::3.in-addr.arpa", miekg.TypePTR, response{"REFUSED", "", "", ""}},
 		{"0.0.10.in-addr.arpa", miekg.TypePTR, response{"REFUSED", "", "", ""}},
-		{"1.0.0.10.in-addr.arpa", miekg.TypeA, response{"REFUSED", "", "", ""}},
+		{"1.0.0.10.in-addr.arpa", miekg.TypeA, response{ok, "1.0.0.10.in-addr.arpa. 0 PTR n1.node.dc1.consul.", "", ""}},
+		{"9.0.0.10.in-addr.arpa", miekg.TypeA, response{nxdomain, "", soa, ""}},
 		{"example.com", miekg.TypeA, response{"REFUSED", "", "", ""}},
 		{"consul", miekg.TypeAXFR, response{"NOTIMP", "", "", ""}},
 	})

@@ -1,6 +1,7 @@
 package dns
 
 import (
+	"iter"
 	"math"
 	"sort"
 
@@ -21,6 +22,43 @@ func (r *request) limit() int {
 	return dns.MinMsgSize
 }
 
+// maxEntries returns the maximum number of entries in a response.
+func (r *request) maxEntries() int {
+	if r.UDPAnswerLimit > 0 && r.limit() == dns.MinMsgSize {
+		return r.UDPAnswerLimit
+	}
+	return math.MaxInt
+}
+
+// collect returns the entries of seq up to the first that cannot be sent, from which fit can tell that the
+// response is incomplete. So the records of a large service are not built only to be left out.
+func (r *request) collect(seq iter.Seq[entry]) []entry {
+	room, count := r.limit(), r.maxEntries()
+	if len(r.chain) > 0 {
+		count = math.MaxInt // the target of a CNAME record: all its records become one entry
+	}
+	var entries []entry
+	for e := range seq {
+		entries = append(entries, e)
+		if room -= minSize(e.answer) + minSize(e.extra); room < 0 || len(entries) > count {
+			break
+		}
+	}
+	return entries
+}
+
+// minSize returns a lower bound on the size of records in a message, in which their owner names and the
+// targets of CNAME records may be compressed.
+func minSize(records []dns.RR) int {
+	size := 0
+	for _, rr := range records {
+		if h := rr.Header(); h.Rrtype != dns.TypeCNAME {
+			size += dns.Len(rr) - len(h.Name)
+		}
+	}
+	return size
+}
+
 // fit turns a reply into a message within the client's limit.
 func (r *request) fit(rep reply) *dns.Msg {
 	m := new(dns.Msg)
@@ -28,10 +66,7 @@ func (r *request) fit(rep reply) *dns.Msg {
 	m.Compress = !r.DisableCompression
 	m.Authoritative = rep.authoritative
 	m.RecursionAvailable = len(r.recursors) > 0
-	entries := rep.entries
-	if r.UDPAnswerLimit > 0 && r.limit() == dns.MinMsgSize {
-		entries = entries[:min(len(entries), r.UDPAnswerLimit)]
-	}
+	entries := rep.entries[:min(len(rep.entries), r.maxEntries())]
 	complete := pack(m, entries, rep.authority, r.opt(rep.perSubnet), r.limit())
 	m.Truncated = r.EnableTruncate && !r.tcp && (!complete || len(entries) < len(rep.entries))
 	return m

@@ -324,3 +324,26 @@ func TestAtMostThreeNameServers(t *testing.T) {
 		}
 	})
 }
+
+func TestRecordsThatAreNotSentAreNotBuilt(t *testing.T) {
+	const instances = 4000
+	catalog := &fakeCatalog{}
+	for i := range instances {
+		n := api.Node{Node: fmt.Sprint("n", i), Address: fmt.Sprintf("10.1.%d.%d", i/250, i%250), Meta: n1.Meta}
+		catalog.instances = append(catalog.instances, instance(n, api.NodeService{Service: "web"}, api.HealthPassing))
+	}
+	inWorld(t, catalog, nil, func(w *world) {
+		for _, qtype := range []uint16{miekg.TypeA, miekg.TypeSRV} {
+			for _, size := range []uint16{512, 1232} {
+				var m *miekg.Msg
+				n := testing.AllocsPerRun(1, func() {
+					m, _ = w.exchange(query("web.service.consul", qtype).SetEdns0(size, false), false)
+				})
+				if n >= instances || len(m.Answer) < 3 {
+					t.Errorf("%s query for %d bytes: %d answers with %v allocations, want at least 3 with fewer than %d",
+						miekg.TypeToString[qtype], size, len(m.Answer), n, instances)
+				}
+			}
+		}
+	})
+}

@@ -92,7 +92,7 @@ func (r *request) respond() *dns.Msg {
 	if r.domain != "" {
 		return r.fit(r.find())
 	}
-	if ip, ok := parseReverseName(r.name); ok && (r.q.Qtype == dns.TypePTR || r.q.Qtype == dns.TypeANY) {
+	if ip, ok := parseReverseName(r.name); ok {
 		if found := r.reverse(ip); found.rcode == dns.RcodeSuccess || len(r.recursors) == 0 {
 			return r.fit(found)
 		}
@@ -174,14 +174,8 @@ func (r *request) find() reply {
 // errorReply returns the reply for a failed lookup, by the kind of its error.
 func (r *request) errorReply(err error) reply {
 	// The error for an unknown datacenter is matched by text: its kind is fault.Internal, since HTTP must return 500.
-	if strings.HasSuffix(err.Error(), fault.TextNoPath) {
+	if fault.Of(err) == fault.NotFound || strings.HasSuffix(err.Error(), fault.TextNoPath) {
 		return reply{rcode: dns.RcodeNameError}
-	}
-	switch fault.Of(err) {
-	case fault.NotFound:
-		return reply{rcode: dns.RcodeNameError}
-	case fault.Denied:
-		return reply{rcode: dns.RcodeRefused}
 	}
 	r.config.Logger.Warn("DNS lookup failed", "name", r.q.Name, "type", dns.TypeToString[r.q.Qtype], "error", err)
 	return reply{rcode: dns.RcodeServerFailure}

@@ -48,7 +48,7 @@ func (p parser) parse(name, domain string) question {
 		case label == "node":
 			return p.parseLabels(node, labels[:i], labels[i+1:])
 		case label == "addr":
-			return p.parseLabels(address, labels[:i], labels[i+1:])
+			return p.parsePrefix(address, labels[:i]) // an address is the same in every datacenter
 		case label == "query":
 			return p.parseLabels(preparedQuery, labels[:i], labels[i+1:])
 		case label == "connect", label == "virtual", label == "ingress":

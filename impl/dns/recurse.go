@@ -46,7 +46,10 @@ func (r *request) resolve(name string, ttl time.Duration) []dns.RR {
 	case dns.TypeA, dns.TypeAAAA:
 		types = []uint16{r.q.Qtype}
 	case dns.TypeSRV, dns.TypeANY:
-		types = []uint16{dns.TypeA, dns.TypeAAAA}
+		types = []uint16{dns.TypeA, dns.TypeAAAA} // recursors need not answer ANY in full (RFC 8482)
+		if r.domainOf(dns.CanonicalName(name)) != "" {
+			types = []uint16{dns.TypeANY}
+		}
 	}
 	var found []dns.RR
 	for _, t := range types {

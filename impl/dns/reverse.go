@@ -69,7 +69,7 @@ func (r *request) reverse(a netip.Addr) reply {
 	if name == "" {
 		return reply{rcode: dns.RcodeNameError, authoritative: true, authority: []dns.RR{r.soa()}}
 	}
-	ptr := &dns.PTR{Hdr: header(r.q.Name, dns.TypePTR, r.NodeTTL), Ptr: name}
+	ptr := &dns.PTR{Hdr: header(r.q.Name, dns.TypePTR, 0), Ptr: name} // as in Consul, node_ttl does not apply
 	return reply{authoritative: true, entries: []entry{{answer: []dns.RR{ptr}}}}
 }
 

@@ -297,7 +297,7 @@ func TestRcodesOfErrors(t *testing.T) {
 		{fault.NoLeader, miekg.RcodeServerFailure},
 		{fault.Internal, miekg.RcodeServerFailure},
 		{fault.NotFound, miekg.RcodeNameError},
-		{fault.Denied, miekg.RcodeRefused},
+		{fault.Denied, miekg.RcodeServerFailure},
 	} {
 		catalog := sampleCatalog()
 		catalog.err = fault.New(c.kind, "injected error")

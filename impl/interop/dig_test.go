@@ -167,9 +167,9 @@ func TestDigResolvesNames(t *testing.T) {
 			[]string{"_any-web._tcp.query.consul. 9 IN SRV 1 1 8081 web1.node.dc1.consul."},
 			[]string{"web1.node.dc1.consul. 9 IN A 10.1.0.1", `web1.node.dc1.consul. 9 IN TXT "rack=r1"`}},
 		{"consul NS", []string{"consul. 5 IN NS s1.node.dc1.consul."}, []string{"s1.node.dc1.consul. 5 IN A 127.0.0.1"}},
-		{"-x 10.1.0.2", []string{"2.0.1.10.in-addr.arpa. 5 IN PTR web2.node.dc1.consul."}, nil},
-		{"-x 10.9.0.1", []string{"1.0.9.10.in-addr.arpa. 5 IN PTR db.service.dc1.consul."}, nil},
-		{"-x 2001:db8::6", []string{"6.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa. 5 IN " +
+		{"-x 10.1.0.2", []string{"2.0.1.10.in-addr.arpa. 0 IN PTR web2.node.dc1.consul."}, nil},
+		{"-x 10.9.0.1", []string{"1.0.9.10.in-addr.arpa. 0 IN PTR db.service.dc1.consul."}, nil},
+		{"-x 2001:db8::6", []string{"6.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa. 0 IN " +
 			"PTR six.node.dc1.consul."}, nil},
 	} {
 		d := dig(t, c.client.dns, strings.Fields(q.args)...)
@@ -259,7 +259,7 @@ func digRecursor(t *testing.T, c cluster) {
 		{"www.example.com", "NXDOMAIN", nil},
 		{"cdn.service.consul", "NOERROR", []string{"cdn.example.org. 7 IN A 192.0.2.99",
 			"cdn.service.consul. 7 IN CNAME cdn.example.org."}},
-		{"-x 10.1.0.1", "NOERROR", []string{"1.0.1.10.in-addr.arpa. 5 IN PTR web1.node.dc1.consul."}},
+		{"-x 10.1.0.1", "NOERROR", []string{"1.0.1.10.in-addr.arpa. 0 IN PTR web1.node.dc1.consul."}},
 	} {
 		d := dig(t, c.server.dns, strings.Fields(q.args)...)
 		if d.status != q.status || !strings.Contains(d.flags, "ra") || !slices.Equal(d.answer, q.answer) {

@@ -5,15 +5,16 @@ package health
 import "tribune/impl/api"
 
 // Severity orders statuses: 0 is passing, 1 warning, and 2 critical. The catalog accepts any text as
-// a status; an unknown one counts as critical.
+// a status; an unknown one counts as a warning: as in Consul, it is not passing, but only "critical" takes an
+// instance out of DNS.
 func Severity(status string) int {
 	switch status {
 	case api.HealthPassing:
 		return 0
-	case api.HealthWarning:
-		return 1
+	case api.HealthCritical:
+		return 2
 	}
-	return 2
+	return 1
 }
 
 // Worse returns the worse of two statuses, as passing, warning or critical.
@@ -28,4 +29,14 @@ func Worst(checks []*api.HealthCheck) string {
 		status = Worse(status, c.Status)
 	}
 	return status
+}
+
+// AllPassing reports whether all checks are passing.
+func AllPassing(checks []api.HealthCheck) bool {
+	for i := range checks { // by index, to avoid copying each check
+		if checks[i].Status != api.HealthPassing {
+			return false
+		}
+	}
+	return true
 }

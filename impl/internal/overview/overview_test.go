@@ -70,9 +70,9 @@ func TestServicesAgreeWithHealth(t *testing.T) {
 				switch {
 				case !visible(i.Node.Node):
 					continue
-				case has("critical") || has("invalid"):
+				case has("critical"):
 					counts.Critical++
-				case has("warning"):
+				case has("warning") || has("invalid"):
 					counts.Warning++
 				default:
 					counts.Passing++
