@@ -150,6 +150,9 @@ func (c *compiler) match(subject operand) predicate {
 		op, value = contains, c.operand()
 	case c.accept("matches"):
 		op, value = c.matches, c.operand()
+		if !negated { // as in Consul, a missing key satisfies both `matches ".*"` and every "not matches"
+			op = missingIsZero(op)
+		}
 	case negated:
 		c.expected(`"in", "contains" or "matches"`)
 	case c.accept("=="):
@@ -180,4 +183,17 @@ func (c *compiler) match(subject operand) predicate {
 	}
 	accepts := func(v reflect.Value) bool { return cond(v) != negated }
 	return func(vars *variables) bool { return sel.test(vars, accepts) }
+}
+
+// missingIsZero returns an operator like op whose conditions take a missing value for the zero value of its type.
+func missingIsZero(op operator) operator {
+	return func(t reflect.Type, literal string) (condition, error) {
+		cond, err := op(t, literal)
+		return func(v reflect.Value) bool {
+			if !v.IsValid() {
+				v = reflect.Zero(t)
+			}
+			return cond(v)
+		}, err
+	}
 }
