@@ -392,7 +392,7 @@ func TestInvalidRegistrationStatus(t *testing.T) {
 				"Scripts are disabled on this agent"},
 			{"service/register", `{"Name": "a", "Kind": "connect-proxy"}`, 400,
 				"Proxy.DestinationServiceName must be non-empty"},
-			{"service/deregister/", ``, 400, "Missing service ID"},
+			{"service/deregister/", ``, 404, `Unknown service ID ""`},
 			{"service/deregister/none", ``, 404, `Unknown service ID "none"`},
 			{"service/maintenance/none", ``, 400, "Missing value for enable"},
 			{"service/maintenance/none?enable=perhaps", ``, 400, "Invalid value for enable"},

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/config"
 	"tribune/impl/dns"
 	"tribune/impl/gossip"
 	"tribune/impl/internal/agenttoken"
@@ -24,12 +25,20 @@ func (a *Agent) startDNS(ctx context.Context) (err error) {
 		return nil
 	}
 	a.dns, err = dns.Start(ctx, dns.Config{
-		Bind: withPort(cmp.Or(c.Addresses.DNS, c.ClientAddr), c.Ports.DNS), Logger: a.log,
+		Bind: dnsAddresses(c), Logger: a.log,
 		Datacenter: c.Datacenter, Domain: c.Domain, AltDomain: c.AltDomain, Catalog: a.dnsBackend(), Execute: a.executeQuery,
 		Isolated: a.isolated, Settings: c.DNS, Metrics: a.metrics,
 		Datacenters: a.federation().Datacenters, Translated: c.WAN.Translate,
 	})
 	return err
+}
+
+// dnsAddresses returns each "IP:PORT" on which DNS is served.
+func dnsAddresses(c *config.Config) []string {
+	if c.Ports.DNS < 0 {
+		return nil
+	}
+	return withPort(cmp.Or(c.Addresses.DNS, c.ClientAddr), c.Ports.DNS)
 }
 
 // dnsBackend returns a backend that uses the agent's DNS token, since DNS queries carry none.

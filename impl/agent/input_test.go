@@ -38,7 +38,7 @@ func badRequests() []badRequest {
 		"/v1/catalog/node/a /v1/catalog/node-services/a /v1/health/node/a /v1/health/checks/a /v1/health/state/any " +
 		"/v1/health/service/a /v1/session/list /v1/session/info/a /v1/session/node/a /v1/coordinate/nodes " +
 		"/v1/coordinate/node/a /v1/coordinate/datacenters /v1/query /v1/query/q /v1/query/q/execute " +
-		"/v1/query/q/explain /v1/status/leader /v1/status/peers /v1/kv/a /v1/event/list /v1/agent/service/web " +
+		"/v1/query/q/explain /v1/status/leader /v1/status/peers /v1/kv/a /v1/event/list " +
 		"/v1/connect/ca/roots /v1/agent/connect/ca/roots /v1/agent/connect/ca/leaf/web") {
 		for query, text := range map[string]string{
 			"wait=soon": "Invalid wait time", "index=-1": "Invalid index",
@@ -87,14 +87,16 @@ func missingNameAndOverviewRequests() []badRequest {
 		{"DELETE /v1/kv/", "", 400, "Missing key name"},
 		{"PUT /v1/agent/join/", "", 400, "Missing address to join"},
 		{"PUT /v1/agent/force-leave/", "", 400, "Missing node name"},
-		{"GET /v1/agent/service/", "", 400, "Missing service ID"},
-		{"PUT /v1/agent/service/deregister/", "", 400, "Missing service ID"},
+		{"GET /v1/agent/service/web?wait=soon", "", 400, "Invalid wait time"},
+		{"GET /v1/agent/service/web?index=-1", "", 400, "Invalid index"},
+		{"GET /v1/agent/service/", "", 404, "unknown service ID"},
+		{"PUT /v1/agent/service/deregister/", "", 404, `Unknown service ID ""`},
 		{"PUT /v1/agent/service/maintenance/?enable=true", "", 400, "Missing service ID"},
-		{"PUT /v1/agent/check/deregister/", "", 400, "Missing check ID"},
-		{"PUT /v1/agent/check/pass/", "", 400, "Missing check ID"},
-		{"PUT /v1/agent/check/warn/", "", 400, "Missing check ID"},
-		{"PUT /v1/agent/check/fail/", "", 400, "Missing check ID"},
-		{"PUT /v1/agent/check/update/", "{}", 400, "Missing check ID"},
+		{"PUT /v1/agent/check/deregister/", "", 404, `Unknown check ID ""`},
+		{"PUT /v1/agent/check/pass/", "", 404, `Unknown check ID ""`},
+		{"PUT /v1/agent/check/warn/", "", 404, `Unknown check ID ""`},
+		{"PUT /v1/agent/check/fail/", "", 404, `Unknown check ID ""`},
+		{"PUT /v1/agent/check/update/", `{"Status": "passing"}`, 404, `Unknown check ID ""`},
 		{"GET /v1/agent/health/service/id/", "", 400, "Missing serviceID"},
 		{"GET /v1/agent/health/service/name/", "", 400, "Missing service Name"},
 	}

@@ -78,7 +78,8 @@ func debugConfig(c *config.Config, advertise string) map[string]any {
 		"NodeID": c.NodeID, "NodeMeta": c.NodeMeta, "NodeName": c.NodeName, "Version": api.ConsulVersion,
 		"LogLevel": c.LogLevel, "Logging": map[string]any{"LogLevel": c.LogLevel, "LogJSON": c.LogJSON},
 		"HTTPPort": c.Ports.HTTP, "DNSPort": c.Ports.DNS, "ServerPort": c.Ports.Server, "SerfPortLAN": c.Ports.SerfLAN,
-		"HTTPSPort": cmp.Or(c.Ports.HTTPS, -1),
+		"HTTPSPort": cmp.Or(c.Ports.HTTPS, -1), "DNSAddrs": dnsURLs(c),
+		"ConnectEnabled": false, "GRPCPort": -1, "GRPCTLSPort": -1, // no service mesh; Nomad warns if these are missing
 		"DNSDomain": c.Domain, "DNSAltDomain": c.AltDomain, "DNSRecursors": c.DNS.Recursors,
 		"DNSAllowStale": c.DNS.AllowStale, "DNSMaxStale": c.DNS.MaxStale.String(),
 		"DNSNodeTTL": c.DNS.NodeTTL.String(), "DNSOnlyPassing": c.DNS.OnlyPassing,
@@ -104,4 +105,15 @@ func debugConfig(c *config.Config, advertise string) map[string]any {
 			"PrometheusOpts": map[string]any{"Expiration": metricsRetention.String()},
 		},
 	}
+}
+
+// dnsURLs returns the addresses of the DNS server, as in "udp://IP:PORT".
+func dnsURLs(c *config.Config) []string {
+	urls := []string{}
+	for _, network := range []string{"tcp", "udp"} {
+		for _, address := range dnsAddresses(c) {
+			urls = append(urls, network+"://"+address)
+		}
+	}
+	return urls
 }

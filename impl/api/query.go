@@ -33,9 +33,9 @@ type ServiceQuery struct {
 	NodeMeta       map[string]string
 	ServiceMeta    map[string]string
 	Connect        bool   // asks for instances in the service mesh; matches none
-	SamenessGroup  string `codec:",omitempty"` // this and the next two fields are stored but have no effect
-	Peer           string `codec:",omitempty"`
-	IncludeAll     bool   `codec:",omitempty"`
+	SamenessGroup  string `codec:",omitempty"` // stored, but has no effect
+	Peer           string `codec:",omitempty"` // asks for instances imported from a peer; matches none
+	IncludeAll     bool   `codec:",omitempty"` // stored, but has no effect
 }
 
 // QueryFailover lists the datacenters that are tried if the result is empty. Targets that name a

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/health"
 	"tribune/impl/store"
 )
 
@@ -48,6 +49,12 @@ func includes(m, subset map[string]string) bool {
 
 // Services returns the tags of each service with instances on nodes that match meta, keyed by service name.
 func Services(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64, map[string][]string, error) {
+	return ServicesWhere(tx, ws, meta, func(_, _ string) bool { return true })
+}
+
+// ServicesWhere is like Services, but counts only the instances for whose node and service names keep is true.
+func ServicesWhere(tx *store.Txn, ws store.WatchSet, meta map[string]string,
+	keep func(node, service string) bool) (uint64, map[string][]string, error) {
 	names := []string{services}
 	if len(meta) > 0 {
 		names = append(names, nodes)
@@ -61,17 +68,16 @@ func Services(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64,
 		return 0, nil, err
 	}
 	byName := map[string][]string{}
+	var n *api.Node
 	for _, s := range rows {
-		if len(meta) > 0 {
-			n, err := first[api.Node](tx, nodes, "id", s.Node)
-			if err != nil {
+		if n == nil || n.Node != s.Node { // the rows are sorted by node
+			if n, err = first[api.Node](tx, nodes, "id", s.Node); err != nil {
 				return 0, nil, err
 			}
-			if !includes(n.Meta, meta) {
-				continue
-			}
 		}
-		byName[s.Service] = append(byName[s.Service], s.Tags...)
+		if includes(n.Meta, meta) && keep(n.Node, s.Service) {
+			byName[s.Service] = append(byName[s.Service], s.Tags...)
+		}
 	}
 	return index, dedupeTags(byName), nil
 }
@@ -364,18 +370,8 @@ func Health(tx *store.Txn, ws store.WatchSet, name string, tags []string, meta m
 		return 0, nil, err
 	}
 	return index, slices.DeleteFunc(slices.Clone(instances), func(i api.CheckServiceNode) bool {
-		return !hasTags(i.Service.Tags, tags) || !includes(i.Node.Meta, meta) || passing && !allPassing(i.Checks)
+		return !hasTags(i.Service.Tags, tags) || !includes(i.Node.Meta, meta) || passing && !health.AllPassing(i.Checks)
 	}), nil
-}
-
-// allPassing reports whether all checks are passing.
-func allPassing(checks []api.HealthCheck) bool {
-	for i := range checks {
-		if checks[i].Status != api.HealthPassing {
-			return false
-		}
-	}
-	return true
 }
 
 // healthOf lists all instances of a service as in Health. Read transactions may share the result until

@@ -27,7 +27,7 @@ func ValidateService(d api.ServiceDefinition) error {
 		return fault.New(fault.Invalid, "Missing service name")
 	case api.AnyAddress(d.Address):
 		return fault.New(fault.Invalid, "Invalid service address")
-	case d.Port < 0 || d.Port > 65535:
+	case d.Port < -1 || d.Port > 65535: // -1 is a common way to say "no port"
 		return fault.New(fault.Invalid, "Invalid service port %d", d.Port)
 	}
 	if w := d.Weights; w != nil {

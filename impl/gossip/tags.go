@@ -93,11 +93,15 @@ func refuseConsul(m *serf.Member) error {
 		m.Name, net.JoinHostPort(m.Addr.String(), strconv.Itoa(int(m.Port))))
 }
 
-// ForConsul returns a member with its tags in the form that Consul's tools expect.
+// ForConsul returns a member with its tags in the form that Consul's tools expect. That of the build is
+// VERSION:REVISION, and Nomad needs the colon. Gossip carries only the version, which agents compare and store.
 func ForConsul(m api.Member) api.Member {
+	m.Tags = maps.Clone(m.Tags)
 	if strings.HasPrefix(m.Tags[tagSegment], segmentPrefix) {
-		m.Tags = maps.Clone(m.Tags)
 		m.Tags[tagSegment] = ""
+	}
+	if build := m.Tags["build"]; build != "" && !strings.Contains(build, ":") {
+		m.Tags["build"] = build + ":"
 	}
 	return m
 }

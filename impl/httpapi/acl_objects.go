@@ -85,6 +85,8 @@ func decodeObject(r *http.Request, kind string, body any, bodyID *string, id str
 		return "", fault.New(fault.Invalid, "Cannot specify the ID when creating a new %s", strings.ToLower(kind))
 	case id == "":
 		return api.ACLCreate, nil
+	case *bodyID != "" && *bodyID != id && kind == "Token":
+		return "", fault.New(fault.Invalid, "Token Accessor ID in URL and payload do not match")
 	case *bodyID != "" && *bodyID != id:
 		return "", fault.New(fault.Invalid, "%s ID in URL and payload do not match", kind)
 	}

@@ -172,6 +172,7 @@ func (s catalogAPI) catalogService(w http.ResponseWriter, r *http.Request) (any,
 	}
 	request.Service = name
 	resp, err := s.Catalog.ServiceNodes(r.Context(), request)
+	resp = ofPeer(r, resp)
 	var proxy api.ServiceProxy
 	var connect api.ServiceConnect
 	for i := range resp.Items {
@@ -242,7 +243,7 @@ func (s catalogAPI) catalogNodeServices(w http.ResponseWriter, r *http.Request) 
 	if err != nil {
 		return nil, err
 	}
-	if resp.Node != nil {
+	if r.URL.Query().Get("filter") != "" { // as in Consul, a list that was empty from the start is null without a filter
 		resp.Services = nonNil(resp.Services)
 	}
 	return nodeServiceList{resp.Node, resp.Services}, nil
@@ -297,7 +298,16 @@ func (s catalogAPI) healthService(w http.ResponseWriter, r *http.Request) (any, 
 	}
 	request.Service = name
 	resp, err := s.Catalog.HealthOfService(r.Context(), request)
-	return listResponse(w, resp, err)
+	return listResponse(w, ofPeer(r, resp), err)
+}
+
+// ofPeer empties a list of instances if the request asks for those that are imported from a peer: there is no
+// cluster peering. The read still checks the token, and gives a blocking query an index to wait on.
+func ofPeer[Instance any](r *http.Request, resp api.List[Instance]) api.List[Instance] {
+	if r.URL.Query().Get("peer") != "" {
+		resp.Items, resp.ResultsFilteredByACLs = nil, false
+	}
+	return resp
 }
 
 // instancesJSON encodes a list of instances.

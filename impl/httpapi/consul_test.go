@@ -187,6 +187,10 @@ func TestAllowHeader(t *testing.T) {
 		"/v1/agent/join/x": "OPTIONS,PUT", "/v1/agent/leave": "OPTIONS,PUT", "/v1/agent/force-leave/x": "OPTIONS,PUT",
 	} {
 		for method, status := range map[string]int{"PATCH": 405, "OPTIONS": 200} {
+			want := want
+			if status == 405 && strings.HasPrefix(target, "/v1/query/") {
+				want = strings.TrimPrefix(want, "OPTIONS,")
+			}
 			r := do(&fake{}, method, target, "")
 			if got := r.Header.Get("Allow"); got != want || r.StatusCode != status {
 				t.Errorf("%s %s = %d with Allow %q, want %d with %q", method, target, r.StatusCode, got, status, want)
@@ -200,8 +204,8 @@ func TestMethodsOfPreparedQueries(t *testing.T) {
 		for _, target := range []string{"/v1/query/q/execute", "/v1/query/q/explain"} {
 			w := sendJSON(method+" "+target, `{"Name": "q", "Service": {"Service": "s"}}`)
 			if want := "method " + method + " not allowed"; w.Code != 405 || w.Body.String() != want ||
-				w.Header().Get("Allow") != "OPTIONS,GET" {
-				t.Errorf("%s %s = %d %s, Allow %q; want 405 %s, Allow OPTIONS,GET",
+				w.Header().Get("Allow") != "GET" {
+				t.Errorf("%s %s = %d %s, Allow %q; want 405 %s, Allow GET",
 					method, target, w.Code, w.Body, w.Header().Get("Allow"), want)
 			}
 		}

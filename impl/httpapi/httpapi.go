@@ -227,7 +227,11 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if !slices.Contains(e.methods, r.Method) {
-		h.Set("Allow", strings.Join(append([]string{http.MethodOptions}, e.methods...), ","))
+		allow := append([]string{http.MethodOptions}, e.methods...)
+		if e.path == queryPath && r.Method != http.MethodOptions {
+			allow = e.methods // as in Consul
+		}
+		h.Set("Allow", strings.Join(allow, ","))
 		if r.Method == http.MethodOptions {
 			_, _ = respondEmpty(w, nil) // it cannot fail
 			return

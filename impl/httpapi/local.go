@@ -132,10 +132,7 @@ func boolParameter(q url.Values, name string) (bool, error) {
 }
 
 func (s localAPI) deregisterService(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := pathSuffix(r, "/v1/agent/service/deregister/", "service ID")
-	if err != nil {
-		return nil, err
-	}
+	id := strings.TrimPrefix(r.URL.Path, "/v1/agent/service/deregister/")
 	if err := authorizeRegistration(s.acls, r, RegistrationPermissions.MayChangeService, id); err != nil {
 		return nil, err
 	}
@@ -196,10 +193,7 @@ func (s localAPI) registerCheck(w http.ResponseWriter, r *http.Request) (any, er
 }
 
 func (s localAPI) deregisterCheck(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := pathSuffix(r, "/v1/agent/check/deregister/", "check ID")
-	if err != nil {
-		return nil, err
-	}
+	id := strings.TrimPrefix(r.URL.Path, "/v1/agent/check/deregister/")
 	if err := authorizeRegistration(s.acls, r, RegistrationPermissions.MayChangeCheck, id); err != nil {
 		return nil, err
 	}
@@ -208,10 +202,7 @@ func (s localAPI) deregisterCheck(w http.ResponseWriter, r *http.Request) (any, 
 
 func (s localAPI) setStatus(prefix, status string) handler {
 	return func(w http.ResponseWriter, r *http.Request) (any, error) {
-		id, err := pathSuffix(r, prefix, "check ID")
-		if err != nil {
-			return nil, err
-		}
+		id := strings.TrimPrefix(r.URL.Path, prefix)
 		if err := authorizeRegistration(s.acls, r, RegistrationPermissions.MayChangeCheck, id); err != nil {
 			return nil, err
 		}
@@ -220,10 +211,7 @@ func (s localAPI) setStatus(prefix, status string) handler {
 }
 
 func (s localAPI) updateCheck(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := pathSuffix(r, "/v1/agent/check/update/", "check ID")
-	if err != nil {
-		return nil, err
-	}
+	id := strings.TrimPrefix(r.URL.Path, "/v1/agent/check/update/")
 	var body struct{ Status, Output string }
 	if err := decode(r, &body); err != nil {
 		return nil, err
@@ -270,12 +258,9 @@ func (s localAPI) checks(w http.ResponseWriter, r *http.Request) (any, error) {
 // service returns one service. With ?hash, it blocks until the hash of the service differs or the wait time
 // ends (Consul API: Hash-based Blocking Queries).
 func (s localAPI) service(w http.ResponseWriter, r *http.Request) (any, error) {
-	id, err := pathSuffix(r, "/v1/agent/service/", "service ID")
-	if err != nil {
-		return nil, err
-	}
-	o, err := options(r)
-	if err != nil {
+	id := strings.TrimPrefix(r.URL.Path, "/v1/agent/service/")
+	var o api.QueryOptions
+	if err := parseBlocking(r.URL.Query(), &o); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), s.queryTimes.Wait(o.MaxQueryTime))

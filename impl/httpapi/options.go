@@ -36,18 +36,24 @@ func options(r *http.Request) (api.QueryOptions, error) {
 	if o.Cache.Use = q.Has("cached"); o.Cache.Use && o.RequireConsistent {
 		return o, fault.New(fault.Invalid, "Cannot specify ?cached with ?consistent, conflicting semantics.")
 	}
+	err = parseBlocking(q, &o)
+	return o, err
+}
+
+// parseBlocking reads the parameters of a blocking query into o.
+func parseBlocking(q url.Values, o *api.QueryOptions) (err error) {
 	if v := q.Get("wait"); v != "" {
 		if o.MaxQueryTime, err = time.ParseDuration(v); err != nil {
-			return o, fault.New(fault.Invalid, "Invalid wait time")
+			return fault.New(fault.Invalid, "Invalid wait time")
 		}
 		o.MaxQueryTime = max(o.MaxQueryTime, 0)
 	}
 	if v := q.Get("index"); v != "" {
 		if o.MinQueryIndex, err = strconv.ParseUint(v, 10, 64); err != nil {
-			return o, fault.New(fault.Invalid, "Invalid index")
+			return fault.New(fault.Invalid, "Invalid index")
 		}
 	}
-	return o, nil
+	return nil
 }
 
 // datacenter returns the datacenter that a request names, or "" if it names none.

@@ -46,7 +46,7 @@ func TestReloadAppliesOnlyDifferences(t *testing.T) {
 		if got, want := a.summary(), "api[] db[] web1[new=critical up=passing] node[disk=critical]"; got != want {
 			t.Errorf("summary() = %q, want %q", got, want)
 		}
-		bad := local.Definitions{Services: []api.ServiceDefinition{{Name: "x"}, {Name: "y", Port: -1}}}
+		bad := local.Definitions{Services: []api.ServiceDefinition{{Name: "x"}, {Name: "y", Port: -2}}}
 		if err := a.Reload(bad); err == nil || !strings.Contains(err.Error(), `service "y"`) {
 			t.Errorf("Reload() = %v, want an error that names service y", err)
 		}

@@ -95,7 +95,7 @@ func TestReplaceExistingChecks(t *testing.T) {
 		for _, c := range a.Checks() {
 			ids = append(ids, c.CheckID)
 		}
-		if got, want := strings.Join(ids, " "), "_service_maintenance:web1 one"; got != want {
+		if got, want := strings.Join(ids, " "), "one"; got != want {
 			t.Errorf("check IDs = %q, want %q", got, want)
 		}
 	})
@@ -149,7 +149,7 @@ func TestInvalidDefinitionsAreRefused(t *testing.T) {
 				fault.Invalid, "reserved"},
 			{a.AddService(web(http("a"), api.CheckDefinition{HTTP: "invalid"}), false), fault.Invalid,
 				"Invalid check: invalid URL"},
-			{a.AddService(web(api.CheckDefinition{Status: "good"}), false), fault.Invalid, "Bad check status"},
+			{a.AddService(web(api.CheckDefinition{Status: "good"}), false), fault.Invalid, "Status for checks must"},
 			{a.AddCheck(api.CheckDefinition{HTTP: "x"}), fault.Invalid, "Missing check name"},
 			{a.AddCheck(api.CheckDefinition{Name: "x", HTTP: "x", ServiceID: "none"}), fault.NotFound,
 				`ServiceID "none" does not exist`},

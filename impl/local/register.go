@@ -16,7 +16,7 @@ import (
 )
 
 // AddService registers a service with its checks, or updates it. Existing checks keep their status.
-// With replace, the service's checks that the definition does not name are removed, except for maintenance checks.
+// With replace, the service's checks that the definition does not name are removed, which also ends its maintenance.
 // An invalid definition returns an error of kind fault.Invalid and changes nothing.
 func (s *State) AddService(d api.ServiceDefinition, replace bool) error {
 	s.changeMu.Lock()
@@ -59,7 +59,7 @@ func (s *State) addService(d api.ServiceDefinition, replace, fromConfig bool) er
 	}
 	if replace {
 		for _, c := range s.activeChecks(d.ID) {
-			if !named[c.CheckID] && !strings.HasPrefix(c.CheckID, api.ServiceMaintenance) {
+			if !named[c.CheckID] {
 				errs = append(errs, s.removeCheck(c.CheckID))
 			}
 		}
@@ -129,6 +129,9 @@ func embeddedChecks(d api.ServiceDefinition) []api.CheckDefinition {
 func checksOf(p Prober, d api.ServiceDefinition, fromConfig bool) ([]api.CheckDefinition, error) {
 	all := embeddedChecks(d)
 	for _, c := range all {
+		if !validStatus(c.Status) { // Consul has another message than for a check that is registered alone
+			return nil, fault.New(fault.Invalid, "Status for checks must 'passing', 'warning', 'critical'")
+		}
 		if err := validateCheck(p, c, fromConfig); err != nil {
 			return nil, err
 		}
@@ -323,10 +326,13 @@ func Type(d api.CheckDefinition) string {
 	return ""
 }
 
+// validStatus reports whether a check may start with a status; the empty one means the default.
+func validStatus(status string) bool {
+	return slices.Contains([]string{"", api.HealthPassing, api.HealthWarning, api.HealthCritical}, status)
+}
+
 func validateCheck(p Prober, c api.CheckDefinition, fromConfig bool) error {
-	switch c.Status {
-	case "", api.HealthPassing, api.HealthWarning, api.HealthCritical:
-	default:
+	if !validStatus(c.Status) {
 		return fault.New(fault.Invalid, "Bad check status")
 	}
 	if err := p.Validate(c, fromConfig); err != nil {

@@ -8,11 +8,14 @@ import (
 )
 
 // Choose returns the instances of a service that match a query. A query for instances in the
-// service mesh matches none, since there is no service mesh.
+// service mesh or of a peer matches none, since there is neither a service mesh nor cluster peering.
 func Choose(q api.ServiceQuery, all []api.CheckServiceNode) []api.CheckServiceNode {
+	if q.Connect || q.Peer != "" {
+		return nil
+	}
 	var found []api.CheckServiceNode
 	for _, i := range all {
-		if !q.Connect && eligible(q, i.Checks) && containsAll(i.Node.Meta, q.NodeMeta) &&
+		if eligible(q, i.Checks) && containsAll(i.Node.Meta, q.NodeMeta) &&
 			containsAll(i.Service.Meta, q.ServiceMeta) && matchesTags(i.Service.Tags, q.Tags) {
 			found = append(found, i)
 		}

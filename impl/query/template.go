@@ -59,7 +59,7 @@ func render(q api.PreparedQuery, re *regexp.Regexp, name string) (api.PreparedQu
 		s.Failover.Targets[i] = api.QueryFailoverTarget{Peer: expand(t.Peer), Datacenter: expand(t.Datacenter)}
 	}
 	if q.Template.RemoveEmptyTags {
-		s.Tags = slices.DeleteFunc(s.Tags, func(tag string) bool { return tag == "" })
+		s.Tags = slices.DeleteFunc(append([]string{}, s.Tags...), func(tag string) bool { return tag == "" }) // never nil
 	}
 	return q, firstErr
 }

@@ -16,6 +16,7 @@ import (
 	"tribune/impl/fsm"
 	"tribune/impl/internal/acl"
 	"tribune/impl/internal/authz"
+	"tribune/impl/internal/health"
 	"tribune/impl/store"
 )
 
@@ -151,8 +152,8 @@ func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (a
 	err = s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
 			if r.Filter == "" && r.Address == "" {
-				index, resp.Services, err = catalog.Services(tx, ws, r.NodeMeta)
-				resp.Services = authz.FilterServiceNames(c.permissions, &resp.QueryMeta, resp.Services)
+				visible := authz.InstanceFilter(c.permissions, &resp.QueryMeta)
+				index, resp.Services, err = catalog.ServicesWhere(tx, ws, r.NodeMeta, visible)
 				return index, len(resp.Services) > 0, err
 			}
 			var all []api.CatalogService
@@ -162,7 +163,6 @@ func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (a
 				index, all, err = catalog.AllInstances(tx, ws, r.NodeMeta)
 			}
 			if err == nil {
-				// A filter on node fields could reveal them, so the token must be able to read the node too.
 				all, err = keep(authz.Filter(c.permissions, &resp.QueryMeta, all, authz.InstanceVisible))
 			}
 			resp.Services = catalog.TagsByName(all)
@@ -241,7 +241,13 @@ func (s *Server) healthOfService(ctx context.Context, c *call,
 	r api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
 	resp, err := list(ctx, s, c, r, authz.HealthVisible,
 		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.CheckServiceNode, error) {
-			index, found, err := catalog.Health(tx, ws, r.Service, r.Tags, r.NodeMeta, r.Passing)
+			index, found, err := catalog.Health(tx, ws, r.Service, r.Tags, r.NodeMeta, false)
+			if r.Passing {
+				// Hidden instances stay for list to remove, so that ResultsFilteredByACLs does not tell their health.
+				found = slices.DeleteFunc(found, func(n api.CheckServiceNode) bool {
+					return !health.AllPassing(n.Checks) && authz.HealthVisible(c.permissions, &n)
+				})
+			}
 			if err != nil || !r.Effective {
 				return index, found, err
 			}

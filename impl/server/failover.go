@@ -14,7 +14,7 @@ func (s *Server) failOver(ctx context.Context, r request.FailoverRequest, result
 	order := wan.FailoverOrder(r.Service.Failover, s.otherDatacenters())
 	i, instances := wan.Failover(ctx, order, func(ctx context.Context, datacenter string) []api.CheckServiceNode {
 		remote := r
-		remote.Datacenter = datacenter
+		remote.Datacenter, remote.Service.Peer = datacenter, ""
 		resp, err := request.QueryFailover().Do(ctx, s, remote)
 		if err != nil {
 			s.log.Debug("a failover request to another datacenter failed", "datacenter", datacenter, "error", err)

@@ -53,7 +53,7 @@ func (s *Server) queryRead(ctx context.Context, c *call, r api.QueryRequest) (ap
 			switch {
 			case err != nil:
 			case r.ID == "":
-				resp.Items = authz.Filter(c.permissions, &resp.QueryMeta, resp.Items, authz.QueryVisible)
+				resp.Items = authz.FilterQueries(c.permissions, &resp.QueryMeta, resp.Items)
 			case len(resp.Items) == 0:
 				err = errNoQuery()
 			default:
@@ -81,7 +81,7 @@ func (s *Server) queryExplain(ctx context.Context, c *call,
 			if err == nil {
 				resp.Query = *q
 				authz.Redact(c.permissions, &resp.Query.Token)
-				err = authz.CheckQueryRead(c.permissions, q)
+				err = authz.CheckQueryExplain(c.permissions, q)
 			}
 			return 0, true, err
 		})
@@ -133,7 +133,7 @@ func matchingInstances(tx *store.Txn, permissions *acl.Authorizer, meta *api.Que
 	if err != nil {
 		return nil, err
 	}
-	nodes := query.Choose(r.Service, authz.Filter(permissions, meta, all, authz.HealthVisible))
+	nodes := authz.Filter(permissions, meta, query.Choose(r.Service, all), authz.HealthVisible)
 	rand.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	if err := sortNear(tx, from, nodes); err != nil {
 		return nil, err

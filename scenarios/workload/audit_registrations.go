@@ -104,7 +104,7 @@ func (r *registry) addService() {
 		Port: oneOf(a, 1, 2), Tags: oneOf(a, nil, []string{"a"}), Meta: oneOf(a, nil, map[string]string{"k": "v"}),
 		Weights: oneOf(a, nil, &api.AgentWeights{Passing: 3, Warning: 2}),
 	}
-	keep := map[string]bool{api.ServiceMaintPrefix + d.ID: true}
+	keep := map[string]bool{}
 	for i, n := 0, r.rng.IntN(3); i < n; i++ {
 		c := &api.AgentServiceCheck{TTL: endlessTTL, Status: oneOf(a, "", r.status()), Notes: oneOf(a, "", "note")}
 		id := "service:" + d.ID

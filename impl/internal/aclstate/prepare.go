@@ -84,7 +84,7 @@ func prepareID(id *string, field string) (err error) {
 		return err
 	}
 	if _, err := uuid.ParseUUID(*id); err != nil {
-		return invalid("Invalid %s is not a valid UUID", field)
+		return invalid("Invalid %s - not a valid UUID", field)
 	}
 	if strings.HasPrefix(*id, acl.ReservedPrefix) {
 		return invalid("Invalid %s - UUIDs with the prefix %q are reserved", field, acl.ReservedPrefix)

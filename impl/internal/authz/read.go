@@ -1,7 +1,6 @@
 package authz
 
 import (
-	"maps"
 	"slices"
 
 	"tribune/impl/api"
@@ -32,18 +31,16 @@ func Filter[Item any](a *acl.Authorizer, meta *api.QueryMeta, items []Item,
 	return kept
 }
 
-// FilterServiceNames is like Filter, for a map from service names to tags.
-func FilterServiceNames(a *acl.Authorizer, meta *api.QueryMeta, services map[string][]string) map[string][]string {
-	hidden := func(name string, _ []string) bool { return !a.Allows(acl.Service, acl.Read, name) }
-	for name := range services {
-		if hidden(name, nil) {
+// InstanceFilter returns a function that reports whether a token may see an instance of a service on a node. If
+// not, the function calls MarkFiltered.
+func InstanceFilter(a *acl.Authorizer, meta *api.QueryMeta) func(node, service string) bool {
+	return func(node, service string) bool {
+		visible := a.Allows(acl.Node, acl.Read, node) && a.Allows(acl.Service, acl.Read, service)
+		if !visible {
 			MarkFiltered(a, meta)
-			kept := maps.Clone(services)
-			maps.DeleteFunc(kept, hidden)
-			return kept
 		}
+		return visible
 	}
-	return services
 }
 
 // MarkFiltered sets meta.ResultsFilteredByACLs, except for anonymous callers, who could otherwise probe
@@ -77,7 +74,8 @@ func HealthVisible(a *acl.Authorizer, n *api.CheckServiceNode) bool {
 
 // CheckVisible reports whether a token may see a check of the catalog.
 func CheckVisible(a *acl.Authorizer, c *api.HealthCheck) bool {
-	return a.Allows(acl.Node, acl.Read, c.Node) && (c.ServiceID == "" || a.Allows(acl.Service, acl.Read, c.ServiceName))
+	namesService := c.ServiceID != "" || c.ServiceName != ""
+	return a.Allows(acl.Node, acl.Read, c.Node) && (!namesService || a.Allows(acl.Service, acl.Read, c.ServiceName))
 }
 
 // CheckOwnerVisible reports whether a token may see the service of a check or, if it has none, its
@@ -99,18 +97,32 @@ func CoordinateVisible(a *acl.Authorizer, c *api.NodeCoordinate) bool {
 	return a.Allows(acl.Node, acl.Read, c.Node)
 }
 
-// QueryVisible reports whether a token may see a prepared query in a list. A query that is
-// neither named nor a template is protected only by its ID, so it is treated as a secret.
-func QueryVisible(a *acl.Authorizer, q *api.PreparedQuery) bool {
-	return SecretsVisible(a) || !protectedOnlyByID(q) && a.Allows(acl.Query, acl.Read, q.Name)
+// FilterQueries is like Filter, for a list of prepared queries, which it may modify. A query that is neither named
+// nor a template is protected only by its ID, so it is treated as a secret: not even meta tells that it exists.
+func FilterQueries(a *acl.Authorizer, meta *api.QueryMeta, queries []api.PreparedQuery) []api.PreparedQuery {
+	if SecretsVisible(a) {
+		return queries
+	}
+	queries = slices.DeleteFunc(queries, func(q api.PreparedQuery) bool { return protectedOnlyByID(&q) })
+	return Filter(a, meta, queries, func(a *acl.Authorizer, q *api.PreparedQuery) bool {
+		return a.Allows(acl.Query, acl.Read, q.Name)
+	})
 }
 
-// CheckQueryRead checks the permission to see a prepared query whose ID or name the caller knows.
+// CheckQueryRead checks the permission to see a prepared query whose ID the caller knows.
 func CheckQueryRead(a *acl.Authorizer, q *api.PreparedQuery) error {
 	if SecretsVisible(a) {
 		return nil
 	}
 	return onQuery(a, acl.Read, q)
+}
+
+// CheckQueryExplain checks the permission to explain a prepared query, which is that to see it in a list.
+func CheckQueryExplain(a *acl.Authorizer, q *api.PreparedQuery) error {
+	if protectedOnlyByID(q) {
+		return a.Check(acl.ACL, acl.Write, "")
+	}
+	return CheckQueryRead(a, q)
 }
 
 // TxnResultVisible reports whether a token may see a result of a transaction.
