@@ -192,7 +192,7 @@ func (n *Node) Signal(s syscall.Signal) {
 	}
 }
 
-// closeLeaked closes the descriptors of files and connections that were garbage collected.
+// closeLeaked closes the descriptors that code outside the nodes has tried to close.
 func (w *World) closeLeaked() {
 	for _, fd := range detrt.Leaked() {
 		if p := w.owner(int(fd)); p != nil {

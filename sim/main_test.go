@@ -97,6 +97,7 @@ func testCases() map[string]testCase {
 		"failed syncs": failedSyncs, "mmap on a full disk": mmapOnFullDisk, "mmap across a crash": mmapAcrossCrash,
 		"raw clocks": rawClocks, "half open": halfOpen, "unbound read": unboundRead,
 		"shared port": sharedPort, "misc flags": miscFlags,
+		"finalizers": finalizers, "recovered panics": recoveredPanics,
 		"invalid mmap access": invalidMmapAccess,
 		"random activity":     randomActivity(false), "extra random numbers": randomActivity(true),
 	}
@@ -105,7 +106,8 @@ func testCases() map[string]testCase {
 func TestMain(m *testing.M) {
 	mains := map[string]launch.Main{"recorded": recordRun, "stopped": stopRun, "unsupported": runUnsupported,
 		"linux": onLinux, "world": inTheWorld, "calls on linux": callsOnLinux, "calls in the world": callsInTheWorld,
-		"probe": runProbe}
+		"probe": runProbe, "out of memory": childMain(outOfMemory),
+		"garbage": childMain(muchGarbage(1)), "little garbage": childMain(muchGarbage(0))}
 	for name, s := range testCases() {
 		mains[name] = childMain(s)
 	}

@@ -107,9 +107,9 @@ func (w *World) Settle() {
 	synctest.Wait()
 }
 
-// gcInterval is the number of events of the event queue between two garbage collections. Real time and heap size
-// cannot be the trigger, because they differ between runs. With a larger interval the heap grows, and the
-// resulting page faults cost more time than the skipped collections would.
+// gcInterval is the number of events of the event queue between two garbage collections. They run finalizers and
+// empty pools, so real time and heap size, which differ between runs, cannot be the trigger (but see detrt.Collect).
+// With a larger interval the heap grows, and the page faults cost more time than the skipped collections would.
 const gcInterval = 10_000
 
 // In a world of more than largeWorld nodes, a collection takes longer, but each event produces no more
@@ -184,6 +184,7 @@ type World struct {
 	nodesByNumber  []*Node // in the order in which they were added
 	violations     []Violation
 	violated       map[string]bool
+	recoveries     []Recovery
 	sinceGC        atomic.Uint64 // events since the last garbage collection, see also startWeight and Live
 	deliveredBytes atomic.Uint64 // bytes that the network has delivered
 	bytesAtLastGC  uint64        // deliveredBytes at the last garbage collection

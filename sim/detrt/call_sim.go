@@ -12,6 +12,9 @@ import (
 //go:linkname simNodeKernel runtime.simNodeKernel
 func simNodeKernel(node unsafe.Pointer, f func(trap uintptr, a [6]uintptr, p [6]unsafe.Pointer) (r, errno uintptr))
 
+//go:linkname simNodeOnRecover runtime.simNodeOnRecover
+func simNodeOnRecover(node unsafe.Pointer, f func(value any))
+
 //go:linkname simTakeLeaked runtime.simTakeLeaked
 func simTakeLeaked() []uintptr
 
@@ -30,8 +33,13 @@ func (n *Node) SetKernel(k Kernel) {
 	})
 }
 
-// Leaked returns the simulated descriptors that finalizers have tried to close since the last call, sorted.
-// The caller must close them. Finalizers run in Collect.
+// OnRecover sets a function that is called when a goroutine of a node with a kernel has recovered a panic, and takes
+// its stack trace in the same deferred call. That is how servers log a bug in a handler; code that panics only to
+// unwind its stack, as parsers do, takes none. f runs on that goroutine, above the frames of the panic.
+func (n *Node) OnRecover(f func(value any)) { simNodeOnRecover(n.tag, f) }
+
+// Leaked returns the simulated descriptors that code outside the nodes has tried to close since the last call,
+// sorted. The caller must close them.
 func Leaked() []uintptr {
 	all := simTakeLeaked()
 	slices.Sort(all)

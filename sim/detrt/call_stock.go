@@ -7,6 +7,9 @@ import "syscall"
 // SetKernel does nothing without the overlay.
 func (n *Node) SetKernel(Kernel) {}
 
+// OnRecover does nothing without the overlay.
+func (n *Node) OnRecover(func(value any)) {}
+
 // Leaked is always empty without the overlay.
 func Leaked() []uintptr { return nil }
 

@@ -44,7 +44,7 @@ var limits = []overlay.Patch{{
 	Old: `func GC() {
 `,
 	New: `func GC() {
-	if simOn && getg().simNode != nil {
+	if simOn && getg().simNode != nil && !sim.collecting {
 		return
 	}
 `,

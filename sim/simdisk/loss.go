@@ -14,6 +14,9 @@ type Loss struct {
 	Size int64  // bytes affected, to rank losses; 0 for an undone removal
 }
 
+// InDirectory reports whether the loss is a change of a directory, and not of a file's content.
+func (l Loss) InDirectory() bool { return strings.HasSuffix(l.What, dirNotSynced) }
+
 // Losses are the effects of a power failure on a disk, the largest first.
 type Losses []Loss
 
