@@ -22,6 +22,7 @@
 //   - backup.go: snapshots, restores and recoveries.
 //   - leaks.go: resources that are never released.
 //   - ui.go: the web UI.
+//   - answers.go: the ACL filters of reads, and DNS answers.
 //
 // generated.go lists the packages in which mutants are generated, and scores those mutants. rates.go has the detection
 // rates of hand-written mutants. table.go prints both.
@@ -132,5 +133,5 @@ func Escaped() []Mutant {
 		oldLeaveIntent(),
 		snapshotAheadOfItsIndex(),
 		snapshotOfADeposedLeader(),
-	}, removalMutants())
+	}, removalMutants(), answerMutants())
 }
