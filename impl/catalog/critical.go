@@ -1,18 +1,16 @@
 package catalog
 
 import (
-	"strings"
-
 	"tribune/impl/api"
 	"tribune/impl/store"
 )
 
 // criticalTime returns the CriticalTime field for the check c, which replaces old (possibly nil) at an index.
-func criticalTime(index uint64, old *api.HealthCheck, c api.HealthCheck) api.CriticalTime {
+func criticalTime(tx *store.Txn, index uint64, old *api.HealthCheck, c api.HealthCheck) api.CriticalTime {
 	switch {
 	case c.Status != api.HealthCritical || c.Definition.DeregisterCriticalServiceAfter <= 0:
 		return api.CriticalTime{}
-	case old != nil && old.CriticalTime.Since != 0 && strings.EqualFold(old.ServiceID, c.ServiceID):
+	case old != nil && old.CriticalTime.Since != 0 && keepsName(tx, old.ServiceID, c.ServiceID):
 		return old.CriticalTime
 	}
 	return api.CriticalTime{Since: index}

@@ -8,6 +8,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/internal/health"
+	"tribune/impl/internal/names"
 	"tribune/impl/store"
 )
 
@@ -237,7 +238,7 @@ func NodeByNameOrID(tx *store.Txn, ws store.WatchSet, nameOrID string) (uint64, 
 	}
 	index, n, found, err := Node(tx, ws, name)
 	mayBeID := len(nameOrID) >= minIDPrefix && strings.Trim(nameOrID, "0123456789abcdefABCDEF-") == ""
-	if err != nil || !mayBeID || n != nil && strings.EqualFold(n.Node, nameOrID) {
+	if err != nil || !mayBeID || n != nil && names.Equal(n.Node, nameOrID) {
 		return index, n, found, err
 	}
 	nodesIndex, err := tx.Watch(ws, nodes)
@@ -416,7 +417,7 @@ func CountServices(tx *store.Txn) (int, error) {
 	rows, err := all[instance](tx, services, "name")
 	n := 0
 	for i, s := range rows {
-		if i == 0 || !strings.EqualFold(s.Service, rows[i-1].Service) {
+		if i == 0 || !names.Equal(s.Service, rows[i-1].Service) {
 			n++
 		}
 	}

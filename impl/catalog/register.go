@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -10,6 +9,7 @@ import (
 	"strings"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/names"
 	"tribune/impl/store"
 )
 
@@ -96,31 +96,41 @@ func validate(tx *store.Txn, r api.RegisterRequest) error {
 		}
 	}
 	for _, c := range checksOf(r) {
-		if !sameName(c.Node, r.Node) {
+		if !sameName(tx, c.Node, r.Node) {
 			return refusal(fmt.Sprintf("check node %q does not match node %q", c.Node, r.Node))
 		}
-		if c.ServiceID == "" || r.Service != nil && sameName(r.Service.ID, c.ServiceID) {
+		if c.ServiceID == "" || r.Service != nil && sameName(tx, r.Service.ID, c.ServiceID) {
 			continue
 		}
 		if s, err := first[instance](tx, services, "id", r.Node, c.ServiceID); err != nil {
 			return err
-		} else if s == nil || r.Replace && hasOtherID(holder, r.ID) || renamed != nil && s.removedWith(renamed) {
+		} else if s == nil || r.Replace && hasOtherID(holder, r.ID) || renamed != nil && s.removedWith(tx, renamed) {
 			return errNoService // it is missing, or ensureNode is about to remove it
 		}
 	}
 	return nil
 }
 
-// sameName reports whether two names are equal ignoring case and have the same index key. strings.EqualFold
-// alone also matches letters whose lower-case forms differ, such as s and ſ.
-func sameName(a, b string) bool {
-	return strings.EqualFold(a, b) && bytes.Equal(encodeKey([]string{a}), encodeKey([]string{b}))
+// sameName reports whether a and b are spellings of one name. Release 0.1.0 also requires that they match
+// by strings.EqualFold.
+func sameName(tx *store.Txn, a, b string) bool {
+	return names.Equal(a, b) && (!tx.Legacy() || strings.EqualFold(a, b))
 }
 
-// removedWith reports whether removing node n also removes the instance. It compares keys, as
-// removeNode does: with a zero byte in a name, the keys of different nodes can overlap.
-func (i *instance) removedWith(n *api.Node) bool {
-	return bytes.HasPrefix(encodeKey([]string{i.Node, i.ID}), encodeKey([]string{n.Node}))
+// keepsName reports whether an entry's new name is a spelling of its old one. Release 0.1.0 decides that
+// by strings.EqualFold.
+func keepsName(tx *store.Txn, old, name string) bool {
+	if tx.Legacy() {
+		return strings.EqualFold(old, name)
+	}
+	return names.Equal(old, name)
+}
+
+// removedWith reports whether removing node n also removes the instance. In release 0.1.0 the keys of different
+// nodes overlap if a name has a zero byte.
+func (i *instance) removedWith(tx *store.Txn, n *api.Node) bool {
+	return names.Equal(i.Node, n.Node) ||
+		tx.Legacy() && strings.HasPrefix(names.Fold(i.Node+"\x00"+i.ID+"\x00"), names.Fold(n.Node+"\x00"))
 }
 
 // conflictingNodes returns holder, the node that has the registration's name, and renamed, the node that has
@@ -301,7 +311,7 @@ func ensureService(tx *store.Txn, index uint64, node string, s api.NodeService) 
 	if err := syncServiceChecks(tx, index, &row); err != nil {
 		return err
 	}
-	if !strings.EqualFold(old.Service, s.Service) {
+	if !keepsName(tx, old.Service, s.Service) {
 		return bumpForRemoval(tx, index, old.Service)
 	}
 	return nil
@@ -362,7 +372,7 @@ func ensureCheck(tx *store.Txn, index uint64, c api.HealthCheck) error {
 	if err != nil {
 		return err
 	}
-	c.CriticalTime = criticalTime(index, old, c)
+	c.CriticalTime = criticalTime(tx, index, old, c)
 	if old != nil {
 		c.CreateIndex = old.CreateIndex
 		if sameCheck(*old, c) {

@@ -12,12 +12,11 @@
 package catalog
 
 import (
-	"bytes"
-	"strings"
-
 	"github.com/hashicorp/go-memdb"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/names"
+	"tribune/impl/store"
 )
 
 const (
@@ -29,7 +28,7 @@ const (
 )
 
 // indexName returns the name of the index of one node or one service.
-func indexName(table, name string) string { return table + "." + strings.ToLower(name) }
+func indexName(table, name string) string { return table + "." + names.Fold(name) }
 
 // instance is a row of the table of services. Rows never change once inserted.
 type instance struct {
@@ -46,7 +45,7 @@ func Tables() []*memdb.TableSchema {
 				return optionalKey(canonicalIP(row.(*api.Node).Address))
 			}),
 			"uuid": {Name: "uuid", AllowMissing: true,
-				Indexer: prefixKey{func(row any) []string { return optionalKey(row.(*api.Node).ID) }}},
+				Indexer: store.ByName(func(n *api.Node) string { return n.ID })},
 		}},
 		{Name: services, Indexes: map[string]*memdb.IndexSchema{
 			"id": unique(func(row any) []string { i := row.(*instance); return []string{i.Node, i.ID} }),
@@ -75,53 +74,10 @@ func optionalKey(part string) []string {
 	return []string{part}
 }
 
-func unique(k key) *memdb.IndexSchema {
+func unique(k store.Key) *memdb.IndexSchema {
 	return &memdb.IndexSchema{Name: "id", Unique: true, Indexer: k}
 }
 
-func nonUnique(name string, k key) *memdb.IndexSchema {
+func nonUnique(name string, k store.Key) *memdb.IndexSchema {
 	return &memdb.IndexSchema{Name: name, AllowMissing: true, Indexer: k}
-}
-
-// key returns the parts of a row's key. Each part is stored in lower case and terminated by a zero byte,
-// so that a prefix search matches whole leading parts. A row with no parts is left out of the index.
-type key func(row any) []string
-
-// FromObject implements memdb.SingleIndexer.
-func (k key) FromObject(row any) (bool, []byte, error) {
-	parts := k(row)
-	return len(parts) > 0, encodeKey(parts), nil
-}
-
-// FromArgs implements memdb.Indexer.
-func (k key) FromArgs(args ...any) ([]byte, error) {
-	parts := make([]string, 0, 2) // no key has more than two parts
-	for _, a := range args {
-		parts = append(parts, a.(string))
-	}
-	return encodeKey(parts), nil
-}
-
-// PrefixFromArgs implements memdb.PrefixIndexer. A prefix consists of whole parts.
-func (k key) PrefixFromArgs(args ...any) ([]byte, error) { return k.FromArgs(args...) }
-
-// prefixKey is a key whose last part may be a prefix in prefix searches.
-type prefixKey struct{ key }
-
-// PrefixFromArgs implements memdb.PrefixIndexer.
-func (k prefixKey) PrefixFromArgs(args ...any) ([]byte, error) {
-	full, err := k.FromArgs(args...)
-	return bytes.TrimSuffix(full, []byte{0}), err
-}
-
-func encodeKey(parts []string) []byte {
-	size := len(parts)
-	for _, p := range parts {
-		size += len(p)
-	}
-	b := make([]byte, 0, size)
-	for _, p := range parts {
-		b = append(append(b, strings.ToLower(p)...), 0)
-	}
-	return b
 }

@@ -11,13 +11,13 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/go-memdb"
 	"github.com/hashicorp/serf/coordinate"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/names"
 	"tribune/impl/store"
 )
 
@@ -27,21 +27,15 @@ const (
 )
 
 // indexName returns the name under which the store keeps one node's blocking-query index.
-func indexName(node string) string { return coordinates + "." + strings.ToLower(node) }
+func indexName(node string) string { return coordinates + "." + names.Fold(node) }
 
-// row is a row of the table. Rows never change once inserted.
-type row struct {
-	Key string
-	api.NodeCoordinate
-}
-
-// keyPrefix returns the common prefix of a node's keys.
-func keyPrefix(node string) string { return node + "\x00" }
-
-// Tables returns the schema of this package's table.
+// Tables returns the schema of this package's table. Rows never change once inserted.
 func Tables() []*memdb.TableSchema {
 	return []*memdb.TableSchema{{Name: coordinates, Indexes: map[string]*memdb.IndexSchema{
-		"id": {Name: "id", Unique: true, Indexer: &memdb.StringFieldIndex{Field: "Key", Lowercase: true}},
+		"id": {Name: "id", Unique: true, Indexer: store.Key(func(row any) []string {
+			c := row.(*api.NodeCoordinate)
+			return []string{c.Node, c.Segment}
+		})},
 	}}}
 }
 
@@ -81,7 +75,7 @@ func Distance(a, b []api.NodeCoordinate) time.Duration {
 
 // Put stores the coordinate of a node.
 func Put(tx *store.Txn, index uint64, c api.NodeCoordinate) error {
-	if err := tx.Insert(coordinates, &row{keyPrefix(c.Node) + c.Segment, c}); err != nil {
+	if err := tx.Insert(coordinates, &c); err != nil {
 		return fmt.Errorf("coordinate: store the coordinate of %q: %w", c.Node, err)
 	}
 	if err := tx.SetIndex(indexName(c.Node), index); err != nil {
@@ -92,12 +86,12 @@ func Put(tx *store.Txn, index uint64, c api.NodeCoordinate) error {
 
 // Forget removes the coordinates of a node.
 func Forget(tx *store.Txn, index uint64, node string) error {
-	found, err := list(tx, keyPrefix(node))
+	found, err := list(tx, node)
 	if err != nil || len(found) == 0 {
 		return err
 	}
 	for _, c := range found {
-		if err := tx.Delete(coordinates, &row{keyPrefix(c.Node) + c.Segment, c}); err != nil {
+		if err := tx.Delete(coordinates, &c); err != nil {
 			return fmt.Errorf("coordinate: remove the coordinate of %q: %w", node, err)
 		}
 	}
@@ -110,14 +104,15 @@ func Forget(tx *store.Txn, index uint64, node string) error {
 	return tx.SetIndex(coordinates, index)
 }
 
-func list(tx *store.Txn, prefix string) ([]api.NodeCoordinate, error) {
-	rows, err := tx.Get(coordinates, "id_prefix", prefix)
+// list returns the coordinates of all nodes, or only of the one with the given name.
+func list(tx *store.Txn, node ...any) ([]api.NodeCoordinate, error) {
+	rows, err := tx.Get(coordinates, "id_prefix", node...)
 	if err != nil {
 		return nil, fmt.Errorf("coordinate: %w", err)
 	}
 	var found []api.NodeCoordinate
 	for r := rows.Next(); r != nil; r = rows.Next() {
-		found = append(found, r.(*row).NodeCoordinate)
+		found = append(found, *r.(*api.NodeCoordinate))
 	}
 	return found, nil
 }
@@ -129,7 +124,7 @@ func Nodes(tx *store.Txn, ws store.WatchSet) (uint64, []api.NodeCoordinate, erro
 	if err != nil {
 		return 0, nil, err
 	}
-	found, err := list(tx, "")
+	found, err := list(tx)
 	return index, found, err
 }
 
@@ -147,7 +142,7 @@ func Node(tx *store.Txn, ws store.WatchSet, node string) (uint64, []api.NodeCoor
 }
 
 // Find lists the coordinates of a node, one for each network segment.
-func Find(tx *store.Txn, node string) ([]api.NodeCoordinate, error) { return list(tx, keyPrefix(node)) }
+func Find(tx *store.Txn, node string) ([]api.NodeCoordinate, error) { return list(tx, node) }
 
 // Dump is the complete content of the table, sorted by node.
 type Dump struct {

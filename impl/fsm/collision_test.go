@@ -166,7 +166,7 @@ func TestCollidingNames(t *testing.T) {
 				t.Fatal(err)
 			}
 			logs = append(logs, &raft.Log{
-				Index: i + 1, Type: raft.LogCommand, Data: data,
+				Index: i + 1, Type: raft.LogCommand, Data: data, Extensions: []byte(pick(g, "extensions", "", fsm.Revision)),
 				AppendedAt: time.Unix(int64(i/4), 0), // up to four commands share a store transaction
 			})
 		}

@@ -105,6 +105,7 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 			b.tx = f.store.Write()
 		}
 		f.appendedAt = l.AppendedAt
+		f.store.SetLegacy(isLegacy(l))
 		if l.Type == raft.LogCommand {
 			responses[i] = f.apply(b, l)
 		}

@@ -18,7 +18,7 @@ var errNoSession = errors.New("missing session")
 // sessionIndex indexes the entries by the session that holds their lock.
 func sessionIndex() *memdb.IndexSchema {
 	return &memdb.IndexSchema{Name: "session", AllowMissing: true,
-		Indexer: &memdb.StringFieldIndex{Field: "Session", Lowercase: true}}
+		Indexer: store.ByName(func(e *entry) string { return e.Session })}
 }
 
 // lockDelayRecord records that a key's lock-delay began, because its holder's session ended or a snapshot was

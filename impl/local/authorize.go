@@ -7,6 +7,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/internal/acl"
 	"tribune/impl/internal/authz"
+	"tribune/impl/internal/names"
 )
 
 // The following methods check a token's permission to change a registration of this agent. If the change
@@ -37,7 +38,7 @@ func (t *table) MayChangeCheck(a *acl.Authorizer, id string) error {
 func (t *table) MayAddService(a *acl.Authorizer, d api.ServiceDefinition) error {
 	d.ID = cmp.Or(d.ID, d.Name)
 	err := authz.Service(a, d.Name, d.Proxy)
-	if err == nil && strings.EqualFold(d.ID, api.ServerServiceName) {
+	if err == nil && names.Equal(d.ID, api.ServerServiceName) {
 		err = a.Check(acl.Service, acl.Write, api.ServerServiceName)
 	}
 	if err != nil {
@@ -46,7 +47,7 @@ func (t *table) MayAddService(a *acl.Authorizer, d api.ServiceDefinition) error 
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for id, n := range t.services {
-		if !n.deleted && strings.EqualFold(id, d.ID) {
+		if !n.deleted && names.Equal(id, d.ID) {
 			err = cmp.Or(err, t.mayWrite(a, id))
 		}
 	}
@@ -68,12 +69,12 @@ func (t *table) MayAddCheck(a *acl.Authorizer, d api.CheckDefinition) error {
 
 // mayUseCheckID checks permission to use a check ID. Reserved IDs need node:write. The caller holds mu.
 func (t *table) mayUseCheckID(a *acl.Authorizer, id string) (err error) {
-	if strings.EqualFold(id, api.SerfCheckID) || strings.EqualFold(id, api.NodeMaintenanceID) ||
-		strings.HasPrefix(strings.ToLower(id), api.ServiceMaintenance) {
+	if names.Equal(id, api.SerfCheckID) || names.Equal(id, api.NodeMaintenanceID) ||
+		strings.HasPrefix(names.Fold(id), api.ServiceMaintenance) {
 		err = t.mayWrite(a, "")
 	}
 	for existingID, c := range t.checks {
-		if !c.deleted && strings.EqualFold(existingID, id) {
+		if !c.deleted && names.Equal(existingID, id) {
 			err = cmp.Or(err, t.mayWrite(a, c.ServiceID))
 		}
 	}

@@ -35,8 +35,8 @@ func Tables() []*memdb.TableSchema {
 		"name": {Name: "name", Unique: true, AllowMissing: true, Indexer: &memdb.StringFieldIndex{Field: "Name",
 			Lowercase: true}},
 		"template": {Name: "template", Unique: true, AllowMissing: true, Indexer: prefixIndexer{}},
-		"session": {Name: "session", AllowMissing: true, Indexer: &memdb.StringFieldIndex{Field: "Session",
-			Lowercase: true}},
+		"session": {Name: "session", AllowMissing: true,
+			Indexer: store.ByName(func(q *row) string { return q.Session })},
 	}}}
 }
 

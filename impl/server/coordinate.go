@@ -5,7 +5,6 @@ import (
 	"context"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
 	"tribune/impl/internal/authz"
+	"tribune/impl/internal/names"
 	"tribune/impl/internal/request"
 	"tribune/impl/store"
 )
@@ -30,22 +30,24 @@ const (
 // coordinateQueue holds the received coordinates that are not committed yet.
 type coordinateQueue struct {
 	mu      sync.Mutex
-	latest  map[string]api.NodeCoordinate
+	latest  map[coordinateKey]api.NodeCoordinate
 	dropped int // number of coordinates dropped because the queue was full
 }
+
+type coordinateKey struct{ node, segment string }
 
 // add queues a coordinate, replacing the one of the same node and segment. If there is none to replace and the
 // queue is full, it drops c.
 func (q *coordinateQueue) add(c api.NodeCoordinate) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	key := strings.ToLower(c.Node) + "\x00" + c.Segment
+	key := coordinateKey{names.Fold(c.Node), c.Segment}
 	if _, known := q.latest[key]; !known && len(q.latest) == coordinateBatchSize*maxCoordinateBatches {
 		q.dropped++
 		return
 	}
 	if q.latest == nil {
-		q.latest = map[string]api.NodeCoordinate{}
+		q.latest = map[coordinateKey]api.NodeCoordinate{}
 	}
 	q.latest[key] = c
 }
@@ -182,7 +184,7 @@ func sortNear[Item any](tx *store.Txn, from api.Source, items []Item) error {
 		if err != nil {
 			return err
 		}
-		if distances[nodeOf(item)] = coordinate.Distance(origin, coords); strings.EqualFold(nodeOf(item), name) {
+		if distances[nodeOf(item)] = coordinate.Distance(origin, coords); names.Equal(nodeOf(item), name) {
 			distances[nodeOf(item)] = 0
 		}
 	}

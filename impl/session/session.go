@@ -18,7 +18,7 @@ const sessions = "sessions"
 func Tables() []*memdb.TableSchema {
 	return []*memdb.TableSchema{{Name: sessions, Indexes: map[string]*memdb.IndexSchema{
 		"id":   {Name: "id", Unique: true, Indexer: &memdb.StringFieldIndex{Field: "ID", Lowercase: true}},
-		"node": {Name: "node", Indexer: &memdb.StringFieldIndex{Field: "Node", Lowercase: true}},
+		"node": {Name: "node", Indexer: store.ByName(func(s *api.Session) string { return s.Node })},
 	}}}
 }
 

@@ -9,6 +9,7 @@ package store
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -38,6 +39,7 @@ type Store struct {
 	state   atomic.Pointer[state]
 	watched atomic.Int64
 	tallies tallies
+	legacy  bool // see SetLegacy
 }
 
 // state is replaced by Restore in one step.
@@ -81,7 +83,7 @@ func (s *Store) Read() *Txn { return &Txn{tx: s.state.Load().db.Txn(false), read
 func (s *Store) Write() *Txn {
 	tx := s.state.Load().db.Txn(true)
 	tx.TrackChanges()
-	return &Txn{tx: tx, tallies: &s.tallies}
+	return &Txn{tx: tx, tallies: &s.tallies, writes: s}
 }
 
 // Abandoned returns a channel that closes when Restore replaces the state: rows of the old state
@@ -127,6 +129,7 @@ type Txn struct {
 	tx       *memdb.Txn
 	readOnly bool     // the transaction sees only committed data
 	tallies  *tallies // nil unless the transaction is from Store.Write
+	writes   *Store   // likewise
 }
 
 // Commit makes all changes visible at once and wakes their watchers.
@@ -151,12 +154,20 @@ func (t *Txn) Abort() {
 // First returns the first row found by an index of a table, nil if there is none, and a channel
 // that closes when that changes.
 func (t *Txn) First(table, index string, args ...any) (<-chan struct{}, any, error) {
+	if rows, err := t.legacyRows(table, index, true, args); err != nil {
+		return nil, nil, err
+	} else if rows != nil {
+		return rows.WatchCh(), rows.Next(), nil
+	}
 	return t.tx.FirstWatch(table, index, args...)
 }
 
 // Get iterates over the rows found by an index of a table, in its order. An index name with the
 // suffix "_prefix" takes a prefix.
 func (t *Txn) Get(table, index string, args ...any) (Iterator, error) {
+	if rows, err := t.legacyRows(table, index, false, args); rows != nil || err != nil {
+		return rows, err
+	}
 	return t.tx.Get(table, index, args...)
 }
 
@@ -213,7 +224,13 @@ func (t *Txn) Watch(ws WatchSet, names ...string) (uint64, error) {
 
 // DropIndex removes the index that SetIndex recorded under a name.
 func (t *Txn) DropIndex(name string) error {
-	if _, err := t.tx.DeleteAll(indexTable, "id", name); err != nil {
+	var err error
+	if t.Legacy() {
+		_, err = t.tx.DeleteAll(indexTable, "id", name) // also the names that continue with a zero byte
+	} else {
+		err = t.tx.Delete(indexTable, &tableIndex{Table: name})
+	}
+	if err != nil && !errors.Is(err, memdb.ErrNotFound) {
 		return fmt.Errorf("store: index of %s: %w", name, err)
 	}
 	return nil

@@ -37,8 +37,8 @@ func auditMutants() []Mutant {
 		{
 			"check-id-stolen", "access control", "audit-anti-entropy.yaml",
 			"a token may replace the check of another service by registering its ID",
-			"local/authorize.go", "if !c.deleted && strings.EqualFold(existingID, id) {",
-			"if c.deleted && strings.EqualFold(existingID, id) {",
+			"local/authorize.go", "if !c.deleted && names.Equal(existingID, id) {",
+			"if c.deleted && names.Equal(existingID, id) {",
 		},
 	})
 }

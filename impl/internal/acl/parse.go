@@ -2,6 +2,7 @@ package acl
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -18,12 +19,19 @@ import (
 // thousand rules. Package hclfile limits their nesting.
 const MaxRulesSize = 512 << 10
 
-// Parse parses the rules of a stored policy, in HCL or JSON. It skips unknown keywords, which policies
-// from a snapshot of Consul may contain.
+// Parse parses the rules of a stored policy, in HCL or JSON. Policies from a snapshot of Consul may
+// contain unknown keywords, which it skips, and repeated arguments, whose last value counts.
 func Parse(source string) (*Rules, error) {
 	p := parser{rules: &Rules{}}
 	if err := p.parse(source); err != nil {
 		return nil, err
+	}
+	if p.repeated {
+		legacy := parser{rules: &Rules{}, legacy: true}
+		if err := legacy.parse(source); err != nil {
+			return nil, err
+		}
+		p.rules.legacy = legacy.rules
 	}
 	return p.rules, nil
 }
@@ -46,8 +54,10 @@ func Validate(source string) error {
 }
 
 type parser struct {
-	rules  *Rules
-	strict bool
+	rules    *Rules
+	strict   bool
+	legacy   bool // see Rules.Legacy
+	repeated bool // an argument was set more than once
 }
 
 // A field is a key with its value.
@@ -116,7 +126,7 @@ func (f field) each(visit func(field) error) error {
 	return nil
 }
 
-func (p parser) parse(source string) error {
+func (p *parser) parse(source string) error {
 	if strings.TrimSpace(source) == "" {
 		return nil
 	}
@@ -128,7 +138,7 @@ func (p parser) parse(source string) error {
 }
 
 // statement parses a top-level field.
-func (p parser) statement(f field) error {
+func (p *parser) statement(f field) error {
 	word, isPrefix := strings.CutSuffix(strings.ToLower(f.key), "_prefix")
 	r, known := parseResource(word)
 	switch {
@@ -138,9 +148,7 @@ func (p parser) statement(f field) error {
 		return f.each(func(name field) error { return p.namedRule(r, exact, name) })
 	case known && !isPrefix:
 		level, err := p.level(r, f, p.rules.get(r, exact, "").level)
-		if level != unset {
-			p.rules.add(r, exact, "", rule{level: level})
-		}
+		p.rules.set(r, exact, "", rule{level: level})
 		return err
 	case word == "identity": // a resource that Consul has withdrawn but still accepts
 		return nil
@@ -160,7 +168,7 @@ func statementKeywords() []string {
 }
 
 // namedRule parses the blocks of the rule for the name f.key.
-func (p parser) namedRule(r Resource, s scope, f field) error {
+func (p *parser) namedRule(r Resource, s scope, f field) error {
 	blocks, err := f.blocks()
 	if err != nil {
 		return err
@@ -170,7 +178,9 @@ func (p parser) namedRule(r Resource, s scope, f field) error {
 		for _, attr := range block {
 			switch word := strings.ToLower(attr.key); {
 			case word == "policy":
-				parsed.level, err = p.level(r, attr, parsed.level)
+				var level Level
+				level, err = p.level(r, attr, parsed.level)
+				parsed.level = cmp.Or(level, parsed.level) // the rule needs a level
 			case word == "intentions" && r == Service:
 				parsed.intentions, err = p.level(r, attr, parsed.intentions)
 			case word == "sentinel": // only Consul Enterprise evaluates it
@@ -194,7 +204,7 @@ func (p parser) namedRule(r Resource, s scope, f field) error {
 func levelErrPrefix(r Resource) string { return "Invalid " + r.String() + " policy" }
 
 // level parses the value of f. If f repeats an argument, previous is the level that was already set.
-func (p parser) level(r Resource, f field, previous Level) (Level, error) {
+func (p *parser) level(r Resource, f field, previous Level) (Level, error) {
 	literal, ok := f.value.(*ast.LiteralType)
 	if !ok || literal.Token.Type != token.STRING {
 		return unset, f.errorf(syntaxErrPrefix, `%s needs a level, as in %[1]s = "read"`, f.key)
@@ -207,10 +217,14 @@ func (p parser) level(r Resource, f field, previous Level) (Level, error) {
 	case previous != unset && p.strict:
 		return unset, f.errorf(syntaxErrPrefix, "the argument %q was already set", f.key)
 	}
-	return max(level, previous), nil
+	p.repeated = p.repeated || previous != unset
+	if p.legacy {
+		return max(level, previous), nil
+	}
+	return level, nil
 }
 
-func (p parser) unknown(f field, known []string) error {
+func (p *parser) unknown(f field, known []string) error {
 	if !p.strict {
 		return nil
 	}

@@ -11,6 +11,7 @@
 package acl
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -103,13 +104,27 @@ const (
 type Rules struct {
 	// A resource without names has at most an exact rule for "". Empty trees are nil.
 	trees [numResources][numScopes]*radix.Tree
+	// legacy is set if the source repeats an argument; see Legacy.
+	legacy *Rules
 }
 
+// RepeatsArgument reports whether the source of the rules sets an argument more than once.
+func (p *Rules) RepeatsArgument() bool { return p.legacy != nil }
+
+// Legacy returns the rules as release 0.1.0 reads them, for its log entries: of a repeated argument
+// the strongest value counts, not the last.
+func (p *Rules) Legacy() *Rules { return cmp.Or(p.legacy, p) }
+
+// add merges a rule with the one that has the same scope and name.
 func (p *Rules) add(r Resource, s scope, name string, added rule) {
+	p.set(r, s, name, p.get(r, s, name).merge(added))
+}
+
+func (p *Rules) set(r Resource, s scope, name string, to rule) {
 	if p.trees[r][s] == nil {
 		p.trees[r][s] = radix.New()
 	}
-	p.trees[r][s].Insert(name, p.get(r, s, name).merge(added))
+	p.trees[r][s].Insert(name, to)
 }
 
 // get returns the rule with exactly this scope and name, or the zero rule.

@@ -69,7 +69,7 @@ func (t *Token) Authorizer(tx *store.Txn, ws store.WatchSet, env acl.Environment
 	a.Add(t.ModifyIndex, t.implicit...)
 	t.walk(tx, ws,
 		func(r *roleRow) { a.Add(r.ModifyIndex, r.implicit...) },
-		func(p *policyRow) { a.Add(p.ModifyIndex, acl.Grant{Rules: p.rules, Datacenters: p.Datacenters}) })
+		func(p *policyRow) { a.Add(p.ModifyIndex, acl.Grant{Rules: p.rulesFor(tx), Datacenters: p.Datacenters}) })
 	return a
 }
 

@@ -47,6 +47,14 @@ type policyRow struct {
 	rules *acl.Rules
 }
 
+// rulesFor returns the rules by which tx decides.
+func (p *policyRow) rulesFor(tx *store.Txn) *acl.Rules {
+	if tx.Legacy() {
+		return p.rules.Legacy()
+	}
+	return p.rules
+}
+
 type roleRow struct {
 	api.ACLRole
 	implicit []acl.Grant // from its identities and templated policies
@@ -60,13 +68,15 @@ type initialTokenRow struct{ Digest string }
 // a secondary datacenter that receives two swapped names holds one of them twice for a moment.
 func Tables() []*memdb.TableSchema {
 	field := func(name string) memdb.Indexer { return &memdb.StringFieldIndex{Field: name, Lowercase: true} }
-	named := map[string]*memdb.IndexSchema{
-		"id":   {Name: "id", Unique: true, Indexer: field("ID")},
-		"name": {Name: "name", Indexer: field("Name")},
+	named := func(name store.NameKey) map[string]*memdb.IndexSchema {
+		return map[string]*memdb.IndexSchema{
+			"id":   {Name: "id", Unique: true, Indexer: field("ID")},
+			"name": {Name: "name", Indexer: name},
+		}
 	}
 	return []*memdb.TableSchema{
-		{Name: string(policies), Indexes: named},
-		{Name: string(roles), Indexes: named},
+		{Name: string(policies), Indexes: named(store.ByName(func(p *policyRow) string { return p.Name }))},
+		{Name: string(roles), Indexes: named(store.ByName(func(r *roleRow) string { return r.Name }))},
 		{Name: string(tokens), Indexes: map[string]*memdb.IndexSchema{
 			"id":     {Name: "id", Unique: true, Indexer: field("AccessorID")},
 			"secret": {Name: "secret", Unique: true, Indexer: secretIndexer{}},

@@ -5,13 +5,13 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 
 	"tribune/impl/api"
 	"tribune/impl/catalog"
 	"tribune/impl/fault"
 	"tribune/impl/filter"
 	"tribune/impl/internal/health"
+	"tribune/impl/internal/names"
 	"tribune/impl/internal/since"
 	"tribune/impl/store"
 )
@@ -72,7 +72,7 @@ func load(tx *store.Txn, ws store.WatchSet, r Request, canRead Permissions) (m m
 }
 
 // selects reports whether want is empty or equals name, ignoring case.
-func selects(want, name string) bool { return want == "" || strings.EqualFold(want, name) }
+func selects(want, name string) bool { return want == "" || names.Equal(want, name) }
 
 // worstFirst compares two statuses for sorting.
 func worstFirst(a, b string) int { return cmp.Compare(health.Severity(b), health.Severity(a)) }

@@ -7,10 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"strings"
 
 	"tribune/impl/api"
 	"tribune/impl/catalog"
+	"tribune/impl/internal/names"
 )
 
 // registration is the value of a Register record: a node alone, or with one service or one check.
@@ -37,14 +37,14 @@ type service struct {
 func (w *writer) catalog(d catalog.Dump) {
 	nodes := make(map[string]*api.Node, len(d.Nodes))
 	register := func(node string, s *service, c *api.HealthCheck) {
-		n := nodes[strings.ToLower(node)]
+		n := nodes[names.Fold(node)]
 		w.record(typeRegister, &registration{
 			ID: n.ID, Node: n.Node, Address: n.Address, Datacenter: n.Datacenter, TaggedAddresses: n.TaggedAddresses,
 			NodeMeta: n.Meta, Service: s, Check: c, RaftIndex: n.RaftIndex,
 		})
 	}
 	for i, n := range d.Nodes {
-		nodes[strings.ToLower(n.Node)] = &d.Nodes[i]
+		nodes[names.Fold(n.Node)] = &d.Nodes[i]
 		register(n.Node, nil, nil)
 	}
 	for _, s := range d.Services {
@@ -64,7 +64,7 @@ func (r *reader) addRegistration(reg registration) error {
 	if reg.Node == "" {
 		return errors.New("the node has no name")
 	}
-	if name := strings.ToLower(reg.Node); !r.nodes[name] {
+	if name := names.Fold(reg.Node); !r.nodes[name] {
 		r.nodes[name] = true
 		if reg.CreateIndex == 0 { // early releases of Consul do not store the indexes of nodes
 			reg.RaftIndex = api.RaftIndex{CreateIndex: r.lastIndex, ModifyIndex: r.lastIndex}
@@ -82,7 +82,7 @@ func (r *reader) addRegistration(reg registration) error {
 		d.Services = append(d.Services, catalog.ServiceOf{Node: reg.Node, NodeService: s})
 	}
 	if c := reg.Check; c != nil {
-		if !strings.EqualFold(c.Node, reg.Node) {
+		if !names.Equal(c.Node, reg.Node) {
 			return fmt.Errorf("check %q of node %q names the node %q", c.CheckID, reg.Node, c.Node)
 		}
 		if r.FromConsul && c.Status == api.HealthCritical && c.Definition.DeregisterCriticalServiceAfter > 0 {

@@ -1,0 +1,42 @@
+package acl
+
+import "testing"
+
+func TestRepeatedArguments(t *testing.T) {
+	for _, c := range []struct {
+		source       string
+		resource     Resource
+		name         string
+		want, legacy rule
+	}{
+		{"acl = \"write\"\nacl = \"read\"", ACL, "", rule{level: Read}, rule{level: Write}},
+		{"operator = \"deny\"\nOperator = \"read\"", Operator, "", rule{level: Read}, rule{level: deny}},
+		{"keyring = \"write\"\nkeyring = \"\"", Keyring, "", rule{}, rule{level: Write}},
+		{`{"acl": "write", "acl": "read"}`, ACL, "", rule{level: Read}, rule{level: Write}},
+		{`key "a" { policy = "write" policy = "list" }`, Key, "a", rule{level: List}, rule{level: Write}},
+		{`key_prefix "" { policy = "read" policy = "write" }`, Key, "a", rule{level: Write}, rule{level: Write}},
+		{`service "a" { policy = "read" intentions = "write" intentions = "read" }`, Service, "a", rule{Read, Read},
+			rule{Read, Write}},
+	} {
+		rules, err := Parse(c.source)
+		if err != nil {
+			t.Fatalf("Parse(%q): %v", c.source, err)
+		}
+		got, legacy := ruleSet{rules}.match(c.resource, c.name), ruleSet{rules.Legacy()}.match(c.resource, c.name)
+		if got != c.want || legacy != c.legacy || !rules.RepeatsArgument() {
+			t.Errorf("Parse(%q) = %v, legacy %v, RepeatsArgument %t; want %v, %v, true", c.source, got, legacy,
+				rules.RepeatsArgument(), c.want, c.legacy)
+		}
+	}
+}
+
+func TestRepeatedRuleIsNoRepeatedArgument(t *testing.T) {
+	const source = `key "a" { policy = "write" } key "a" { policy = "read" }`
+	rules, err := Parse(source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := rules.get(Key, exact, "a").level; got != Write || rules.RepeatsArgument() {
+		t.Errorf("Parse(%q) = %v, RepeatsArgument %t; want write, false", source, got, rules.RepeatsArgument())
+	}
+}
