@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -25,7 +26,7 @@ func (s *Server) commit(ctx context.Context, t fsm.Type, request any) (uint64, a
 // commitGuarded is like commit, but if token is not nil, the state machine checks its permissions. Every command
 // enters the log here, and only if all servers can apply it.
 func (s *Server) commitGuarded(ctx context.Context, token *aclstate.Token, t fsm.Type, request any) (uint64, any, error) {
-	if err := s.requireFeature(s.fsm.Needs(t)); err != nil {
+	if err := cmp.Or(s.requireFeature(s.fsm.Needs(t)), s.checkZeroBytes(request)); err != nil {
 		return 0, nil, err
 	}
 	command, err := s.fsm.Encode(t, request)
@@ -42,7 +43,7 @@ func (s *Server) commitGuarded(ctx context.Context, token *aclstate.Token, t fsm
 	defer cancel()
 	done := s.watchStall()
 	started := time.Now()
-	index, response, err := s.Raft().Apply(ctx, command)
+	index, response, err := s.Raft().ApplyExtended(ctx, command, s.revision())
 	done()
 	if err == nil {
 		s.metrics.commands.Inc()
