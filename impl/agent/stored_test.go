@@ -21,10 +21,10 @@ import (
 )
 
 // TestOpenDataOfEarlierVersions starts a server and a client agent on the data directories of earlier versions, and
-// compares their responses with the ones that these versions gave. Commit 7e239f6 (0.1.0) wrote format-1, and
-// commit 48a2c50 wrote format-1b.
+// compares their responses with the ones that these versions gave. Commit 7e239f6 wrote format-1, commit 48a2c50
+// format-1b, and commit 2b44eed format-2.
 func TestOpenDataOfEarlierVersions(t *testing.T) {
-	for _, name := range []string{"format-1", "format-1b"} {
+	for _, name := range []string{"format-1", "format-1b", "format-2"} {
 		t.Run(name, func(t *testing.T) {
 			archive, err := os.ReadFile("testdata/stored/" + name + ".tar.gz")
 			if err != nil {
@@ -35,18 +35,30 @@ func TestOpenDataOfEarlierVersions(t *testing.T) {
 			if err := errors.Join(err, json.Unmarshal(text, &recorded)); err != nil {
 				t.Fatal(err)
 			}
-			inWorld(t, func(w world) { checkStoredData(w.machine(1), archive, recorded) })
+			inWorld(t, func(w world) { checkStoredData(w.machine(1), name == "format-2", archive, recorded) })
 		})
 	}
 }
 
-func checkStoredData(m machine, archive []byte, recorded map[string]any) {
+// storedRoot is the management token of format-2.
+const storedRoot = "11111111-1111-4111-8111-111111111111"
+
+// protectedSettings are those of format-2. Its agents' tokens and its current gossip key are only in the data
+// directories.
+const protectedSettings = `encrypt = "AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE="
+acl { enabled = true default_policy = "deny" enable_token_persistence = true }`
+
+func checkStoredData(m machine, protected bool, archive []byte, recorded map[string]any) {
 	m.labMachine.Enter()
 	if err := extractTarGz("/data", archive); err != nil {
 		m.Fatal(err)
 	}
 	start := func(address, flags string) *agent.Agent {
-		c, err := config.Load(append(strings.Fields(flags), "-bind", address, "-client", address))
+		args := append(strings.Fields(flags), "-bind", address, "-client", address)
+		if protected {
+			args = append(args, "-hcl", protectedSettings)
+		}
+		c, err := config.Load(args)
 		if err != nil {
 			m.Fatal(err)
 		}
@@ -60,13 +72,12 @@ func checkStoredData(m machine, archive []byte, recorded map[string]any) {
 	defer m.close(server)
 	client := start("127.0.3.2", "-node worker -data-dir /data/c1 -retry-join 127.0.3.1")
 	defer m.close(client)
-	m.waitReady(client)
-	time.Sleep(time.Minute) // for anti-entropy
+	time.Sleep(2 * time.Minute) // for the election and anti-entropy
 
 	check := func(a *agent.Agent, path string, want any, ignored ...string) {
 		var got any
-		_, body, err := m.request(a, "GET", path, "")
-		if err := errors.Join(err, json.Unmarshal([]byte(body), &got)); err != nil {
+		body := aclAgent{m, a}.send(storedRoot, "GET "+path).body
+		if err := json.Unmarshal([]byte(body), &got); err != nil {
 			m.Fatalf("GET %s: %v: %s", path, err, body)
 		}
 		wantSubset(m.T, "GET "+path+": ", got, want, ignored)
@@ -83,6 +94,36 @@ func checkStoredData(m machine, archive []byte, recorded map[string]any) {
 	for name, want := range recorded["services"].(map[string]any) {
 		check(server, "/v1/catalog/service/"+name, want, volatileKeys...)
 	}
+	if !protected {
+		return
+	}
+	// The log of format-2 removes a service whose ID begins with a zero byte, and with it the check of node ext.
+	for path, want := range recorded["responses"].(map[string]any) {
+		check(server, path, want)
+	}
+	s := aclAgent{m, server}
+	s.expect(storedRoot, `PUT /v1/catalog/deregister {"Node": "worker"}`, 200, "")
+	time.Sleep(5 * time.Minute) // the client agent registers its node again, with its persisted token
+	check(server, "/v1/catalog/nodes", recorded["nodes"], volatileKeys...)
+	checkUnusualStoredData(s)
+}
+
+// checkUnusualStoredData checks that the entries of format-2 that are over today's limits, or have names that its
+// release confused, are synced, saved, restored and removed.
+func checkUnusualStoredData(s aclAgent) {
+	backup := s.expect(storedRoot, "GET /v1/snapshot", 200, "").body
+	s.expect(storedRoot, "PUT /v1/snapshot "+backup, 200, "")
+	s.expect(storedRoot, "GET /v1/catalog/service/tagged", 200, strings.Repeat(`"t",`, 4099))
+	s.expect(storedRoot, "GET /v1/catalog/service/deep", 200, strings.Repeat(`{"a":`, 1100))
+
+	longKey := "/v1/kv/long/" + strings.Repeat("k", 20000)
+	s.expect(storedRoot, "GET "+longKey, 200, "")
+	s.expect(storedRoot, "DELETE "+longKey, 200, "")
+	s.expect(storedRoot, "GET "+longKey, 404, "")
+
+	s.expect(storedRoot, `PUT /v1/catalog/deregister {"Node": "izmir-1", "ServiceID": "\u0000izmir-1"}`, 200, "")
+	s.expect(storedRoot, "GET /v1/catalog/service/mine", 200, "[]")
+	s.expect(storedRoot, "GET /v1/health/node/izmir-1", 200, "disk")
 }
 
 // wantSubset checks that the JSON value got contains want, except for the ignored keys.
