@@ -32,7 +32,8 @@ func badRequests() []badRequest {
 			all = append(all, badRequest{r, body, 400, "Request decode failed: "})
 		}
 		all = append(all, badRequest{r, `{"x": "` + strings.Repeat("y", 4<<20) + `"}`, 413,
-			"Request body too large, max size: 4194304 bytes"})
+			"Request body too large, max size: 4194304 bytes"},
+			badRequest{r, `{"Checks": ` + jsonList("{}", 330_000) + `}`, 413, `"Checks" has more than 4096 elements`})
 	}
 	for _, r := range strings.Fields("/v1/catalog/nodes /v1/catalog/services /v1/catalog/service/a " +
 		"/v1/catalog/node/a /v1/catalog/node-services/a /v1/health/node/a /v1/health/checks/a /v1/health/state/any " +
@@ -55,7 +56,7 @@ func badRequests() []badRequest {
 		all = append(all, badRequest{"GET " + r + "?filter=(", "", 500, "Failed to create boolean expression evaluator"})
 	}
 	return slices.Concat(all, missingNameAndOverviewRequests(), badCatalogRequests(), badStoreRequests(),
-		badAgentRequests(), badOperatorRequests())
+		badAgentRequests(), badOperatorRequests(), requestsOverLimits())
 }
 
 // missingNameAndOverviewRequests returns requests whose path lacks a name or ID, and bad requests to the

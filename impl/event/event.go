@@ -37,6 +37,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/limit"
 )
 
 // QueueSize is the capacity of the channel that carries events from gossip to Run.
@@ -130,9 +131,10 @@ func validate(ev api.UserEvent) error {
 	if ev.TagFilter != "" && ev.ServiceFilter == "" {
 		return fault.New(fault.Internal, "Cannot provide tag filter without service filter")
 	}
+	var patterns limit.Patterns
 	for _, f := range []struct{ what, expression string }{{"node", ev.NodeFilter}, {"service", ev.ServiceFilter},
 		{"tag", ev.TagFilter}} {
-		if _, err := regexp.Compile(f.expression); err != nil {
+		if _, err := patterns.Compile(f.expression); err != nil {
 			return fault.New(fault.Internal, "Invalid %s filter: %w", f.what, err)
 		}
 	}

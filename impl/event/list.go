@@ -14,6 +14,7 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/internal/acl"
 	"tribune/impl/internal/authz"
+	"tribune/impl/internal/limit"
 )
 
 // maxEvents is the maximum number of events in a list, as in Consul.
@@ -109,9 +110,10 @@ func (e *Events) ListVisible(ctx context.Context, permissions *acl.Authorizer,
 
 // selector returns a function that selects the requested events.
 func (e *Events) selector(r api.EventListRequest) (func(api.UserEvent) bool, error) {
+	var patterns limit.Patterns
 	var expressions []*regexp.Regexp
 	for _, text := range []string{r.Node, r.Service, r.Tag} {
-		compiled, err := regexp.Compile(text)
+		compiled, err := patterns.Compile(text)
 		if err != nil {
 			return nil, fault.Wrap(fault.Internal, err)
 		}

@@ -3,15 +3,17 @@ package filter
 import (
 	"fmt"
 	"reflect"
+
+	"tribune/impl/internal/limit"
 )
 
 // compiler parses an expression by recursive descent. After an error its methods return predicates
 // that must not be called.
 type compiler struct {
 	scanner
-	scope      []variable // scope[i] describes slot i of a variables array
-	depth      int
-	regexpSize int
+	scope    []variable // scope[i] describes slot i of a variables array
+	depth    int
+	patterns limit.Patterns
 }
 
 type variable struct {

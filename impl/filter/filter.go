@@ -22,12 +22,11 @@ import (
 	"tribune/impl/fault"
 )
 
-// Limits on an expression.
+// Limits on an expression. Package limit has those on its regular expressions.
 const (
 	maxLength      = 256 << 10 // bytes
 	maxDepth       = 1000      // nesting of parentheses, "not", "any" and "all"
 	maxCollections = 3         // nested "any" and "all"; each multiplies the work
-	maxRegexpSize  = 300_000   // total size of the regular expressions, with repetitions expanded
 )
 
 // By returns a function that keeps the items that match an expression; an empty one matches all.

@@ -3,8 +3,6 @@ package filter
 import (
 	"fmt"
 	"reflect"
-	"regexp"
-	"regexp/syntax"
 	"strconv"
 	"strings"
 )
@@ -52,24 +50,8 @@ func (c *compiler) matches(t reflect.Type, literal string) (condition, error) {
 	if t.Kind() != reflect.String {
 		return nil, fmt.Errorf("cannot match type %s against a regular expression", t.Kind())
 	}
-	tree, err := syntax.Parse(literal, syntax.Perl)
-	if err != nil {
-		return nil, err
-	}
-	if c.regexpSize += expandedSize(tree); c.regexpSize > maxRegexpSize {
-		return nil, fmt.Errorf("the regular expressions expand to more than %d elements", maxRegexpSize)
-	}
-	re, err := regexp.Compile(literal)
+	re, err := c.patterns.Compile(literal)
 	return func(v reflect.Value) bool { return v.IsValid() && re.MatchString(v.String()) }, err
-}
-
-// expandedSize estimates the size of a compiled regular expression.
-func expandedSize(re *syntax.Regexp) int {
-	size := max(1, len(re.Rune))
-	for _, sub := range re.Sub {
-		size += expandedSize(sub) * max(1, re.Min, re.Max)
-	}
-	return size
 }
 
 // parseValue converts the text of a literal to type t.

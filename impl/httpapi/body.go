@@ -12,6 +12,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/limit"
 )
 
 // maxBody limits the size of a JSON body, in bytes. Transactions have a separate limit, Settings.MaxTxnLen.
@@ -37,6 +38,9 @@ func decodeWith(r *http.Request, into any, unmarshal func(json.RawMessage, any) 
 		return fault.New(fault.TooLarge, "Request body too large, max size: %d bytes", maxBody)
 	}
 	if err == nil {
+		if err := limit.JSON(raw); err != nil {
+			return err
+		}
 		err = unmarshal(raw, into)
 	}
 	if err != nil {

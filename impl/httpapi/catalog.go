@@ -61,6 +61,9 @@ func (s catalogAPI) catalogRegister(_ http.ResponseWriter, r *http.Request) (any
 	if err := decodeWrite(r, &request, &request.WriteOptions); err != nil {
 		return nil, err
 	}
+	if err := checkRegistrationLimits(request); err != nil {
+		return nil, err
+	}
 	inferCheckType(request.Check)
 	for i := range request.Checks {
 		inferCheckType(&request.Checks[i])

@@ -104,6 +104,9 @@ func (s localAPI) registerService(w http.ResponseWriter, r *http.Request) (any, 
 	if err != nil {
 		return nil, fault.New(fault.Invalid, "Request decode failed: %w", err)
 	}
+	if err := checkDefinitionLimits(d); err != nil {
+		return nil, err
+	}
 	mesh.applyTo(&d)
 	q := r.URL.Query()
 	if t := explicitToken(r, q); t != "" && d.Token == "" {
@@ -185,6 +188,9 @@ func (s localAPI) registerCheck(w http.ResponseWriter, r *http.Request) (any, er
 	}
 	if t := explicitToken(r, r.URL.Query()); t != "" && d.Token == "" {
 		d.Token = t
+	}
+	if err := checkCheckID(d.CheckID, d.Name); err != nil {
+		return nil, err
 	}
 	if err := authorizeRegistration(s.acls, r, RegistrationPermissions.MayAddCheck, d); err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/limit"
 )
 
 // Txn is the backend for transactions.
@@ -22,9 +23,6 @@ type txnAPI struct {
 	MaxValueSize int
 	MaxLen       int // largest request body, in bytes
 }
-
-// maxTxnOps limits the operations of a transaction.
-const maxTxnOps = 128
 
 func (s txnAPI) endpoints() []endpoint {
 	return []endpoint{{"/v1/txn", []string{"PUT"}, byServers, s.txn}}
@@ -122,6 +120,9 @@ func (s txnAPI) operations(r *http.Request) ([]api.TxnOp, error) {
 	var ops []api.TxnOp
 	err := json.NewDecoder(http.MaxBytesReader(nil, r.Body, int64(s.MaxLen))).Decode(&raw)
 	if err == nil {
+		if err := limit.JSON(raw); err != nil {
+			return nil, err
+		}
 		err = decodeStrictly(raw, &ops)
 	}
 	var tooLarge *http.MaxBytesError
@@ -131,10 +132,14 @@ func (s txnAPI) operations(r *http.Request) ([]api.TxnOp, error) {
 			"https://www.consul.io/docs/agent/config/config-files#txn_max_req_len")
 	case err != nil:
 		return nil, fault.New(fault.Invalid, "Failed to parse body: %w", err)
-	case len(ops) > maxTxnOps:
-		return nil, fault.New(fault.TooLarge, "Transaction contains too many operations (%d > %d)", len(ops), maxTxnOps)
+	case len(ops) > limit.MaxTxnOps:
+		return nil, fault.New(fault.TooLarge, "Transaction contains too many operations (%d > %d)", len(ops),
+			limit.MaxTxnOps)
 	}
 	for _, op := range ops {
+		if err := checkTxnOpLimits(op, len(raw)); err != nil {
+			return nil, err
+		}
 		if op.Check != nil {
 			inferCheckType(&op.Check.Check)
 		}

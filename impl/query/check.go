@@ -2,9 +2,11 @@ package query
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/limit"
 )
 
 // A validationError reports an invalid prepared query or request. The texts follow Consul's; clients match on them.
@@ -23,6 +25,9 @@ const redactedToken = "<hidden>"
 
 // Check validates a query without reading the state. Its template is checked later, by Apply.
 func Check(q api.PreparedQuery) error {
+	if err := checkLimits(q); err != nil {
+		return err
+	}
 	f := q.Service.Failover
 	switch {
 	case q.Name == "" && q.Template.Type == "" && q.Session == "":
@@ -44,6 +49,28 @@ func Check(q api.PreparedQuery) error {
 	}
 	if ttl < 0 {
 		return invalidf("DNS TTL '%d', must be >=0", ttl)
+	}
+	return nil
+}
+
+// maxInterpolations limits the ${...} in a template, each of which may repeat the name that it is expanded for.
+const maxInterpolations = 256
+
+// checkLimits bounds the cost of compiling and expanding a template, which all servers pay.
+func checkLimits(q api.PreparedQuery) error {
+	if err := limit.Names("query name", q.Name); err != nil || q.Template.Type == "" {
+		return err
+	}
+	n := 0
+	mapStrings(q.Service, func(text string) string {
+		n += strings.Count(text, "${")
+		return text
+	})
+	if n > maxInterpolations {
+		return invalidf("the template has %d interpolations, more than the limit of %d", n, maxInterpolations)
+	}
+	if _, err := new(limit.Patterns).Compile(q.Template.Regexp); err != nil {
+		return invalidf("Bad Regexp: %v", err)
 	}
 	return nil
 }

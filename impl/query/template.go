@@ -49,7 +49,16 @@ func render(q api.PreparedQuery, re *regexp.Regexp, name string) (api.PreparedQu
 		}
 		return expanded
 	}
-	s := &q.Service
+	q.Service = mapStrings(q.Service, expand)
+	if q.Template.RemoveEmptyTags {
+		tags := append([]string{}, q.Service.Tags...) // never nil
+		q.Service.Tags = slices.DeleteFunc(tags, func(tag string) bool { return tag == "" })
+	}
+	return q, firstErr
+}
+
+// mapStrings returns a copy of s in which expand has replaced each string that may have ${...}.
+func mapStrings(s api.ServiceQuery, expand func(string) string) api.ServiceQuery {
 	s.Service, s.Near = expand(s.Service), expand(s.Near)
 	s.Tags, s.IgnoreCheckIDs, s.Failover.Datacenters = expandList(s.Tags, expand), expandList(s.IgnoreCheckIDs, expand),
 		expandList(s.Failover.Datacenters, expand)
@@ -58,10 +67,7 @@ func render(q api.PreparedQuery, re *regexp.Regexp, name string) (api.PreparedQu
 	for i, t := range s.Failover.Targets {
 		s.Failover.Targets[i] = api.QueryFailoverTarget{Peer: expand(t.Peer), Datacenter: expand(t.Datacenter)}
 	}
-	if q.Template.RemoveEmptyTags {
-		s.Tags = slices.DeleteFunc(append([]string{}, s.Tags...), func(tag string) bool { return tag == "" }) // never nil
-	}
-	return q, firstErr
+	return s
 }
 
 func expandList(list []string, expand func(string) string) []string {

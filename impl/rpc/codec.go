@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"tribune/impl/fault"
+	"tribune/impl/internal/limit"
 	"tribune/impl/pack"
 )
 
@@ -19,6 +20,21 @@ func newCodec() msgpack {
 	h := &codec.MsgpackHandle{WriteExt: true}
 	h.MaxDepth = 32 // nesting limit; the library's default is 1024
 	return msgpack{pack.New(h)}
+}
+
+// maxRequestValues limits the values in a request, each of which may be decoded into a whole struct.
+const maxRequestValues = 4 * limit.MaxValues
+
+// serverCodec is a msgpack that checks the size of a request before it decodes it.
+type serverCodec struct{ msgpack }
+
+// Unmarshal implements encoding.CodecV2.
+func (c serverCodec) Unmarshal(data mem.BufferSlice, v any) error {
+	b := data.Materialize()
+	if err := (limit.Msgpack{Bytes: maxRequestSize, Values: maxRequestValues}).Check(b); err != nil {
+		return fmt.Errorf("decode %T: %w", v, err)
+	}
+	return c.decode(b, v)
 }
 
 // Name implements encoding.CodecV2 and is the content subtype.
@@ -37,8 +53,10 @@ func (m msgpack) Marshal(v any) (mem.BufferSlice, error) {
 }
 
 // Unmarshal implements encoding.CodecV2.
-func (m msgpack) Unmarshal(data mem.BufferSlice, v any) error {
-	if err := m.Decode(data.Materialize(), v); err != nil {
+func (m msgpack) Unmarshal(data mem.BufferSlice, v any) error { return m.decode(data.Materialize(), v) }
+
+func (m msgpack) decode(b []byte, v any) error {
+	if err := m.Decode(b, v); err != nil {
 		return fmt.Errorf("decode %T: %w", v, err)
 	}
 	return nil

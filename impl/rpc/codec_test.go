@@ -89,3 +89,13 @@ func TestFromWireErrorKinds(t *testing.T) {
 		t.Error("toWire(nil) or fromWire(nil) returned an error, want nil")
 	}
 }
+
+func TestServerRefusesRequestWithTooManyValues(t *testing.T) {
+	for n, wantErr := range map[int]bool{1000: false, maxRequestValues: true} {
+		b := encode(t, map[string][]struct{}{"Rows": make([]struct{}, n)})
+		err := serverCodec{newCodec()}.Unmarshal(mem.BufferSlice{mem.SliceBuffer(b)}, new(message))
+		if (err != nil) != wantErr {
+			t.Errorf("Unmarshal(%d empty rows) = %v, want an error: %t", n, err, wantErr)
+		}
+	}
+}

@@ -83,7 +83,7 @@ type Server struct {
 func Serve(p *Port, methods ...Method) *Server {
 	s := &Server{slots: newSendSlots(), grpc: grpc.NewServer(
 		grpc.Creds(portCredentials{insecure.NewCredentials()}),
-		grpc.ForceServerCodecV2(newCodec()),
+		grpc.ForceServerCodecV2(serverCodec{newCodec()}),
 		grpc.MaxRecvMsgSize(maxRequestSize),
 		grpc.MaxSendMsgSize(maxResponseSize),
 		grpc.MaxConcurrentStreams(maxStreams),

@@ -44,9 +44,9 @@ func (s *Server) table() []endpoint {
 
 		handle(request.KVGet(), s.mayGetKeys, s.kvGet),
 		handle(request.KVKeys(), s.mayListKeys, s.kvKeys),
-		handle(request.KVApply(), authz.KV, s.kvApply, s.prepareKV),
-		handle(request.TxnApply(), perItem, s.txnApply),
-		handle(request.TxnRead(), perItem, s.txnRead),
+		handle(request.KVApply(), authz.KV, s.kvApply, s.prepareKV, checkKeyLimit),
+		handle(request.TxnApply(), perItem, s.txnApply, prepareTxn),
+		handle(request.TxnRead(), perItem, s.txnRead, prepareTxnRead),
 
 		handle(request.SessionApply(), authz.Session, s.sessionApply, s.prepareSession),
 		handle(request.SessionRead(), perItem, s.sessionRead),
@@ -54,8 +54,8 @@ func (s *Server) table() []endpoint {
 
 		handle(request.QueryApply(), authz.Query, s.queryApply, prepareQuery),
 		handle(request.QueryRead(), perItem, s.queryRead),
-		handle(request.QueryExecute(), perItem, s.queryExecute).actingAs(querySecret),
-		handle(request.QueryExplain(), perItem, s.queryExplain),
+		handle(request.QueryExecute(), perItem, s.queryExecute, checkQueryName).actingAs(querySecret),
+		handle(request.QueryExplain(), perItem, s.queryExplain, checkQueryName),
 		handle(request.QueryFailover(), perItem, s.queryFailover),
 
 		public(request.Datacenters(), s.datacenters),

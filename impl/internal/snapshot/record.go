@@ -125,11 +125,12 @@ func newHandle() *codec.MsgpackHandle {
 	h.TimeNotBuiltin = true
 	h.Canonical = true
 	h.RawToString = true
+	h.MaxDepth = maxDepth
 	h.MapType = reflect.TypeFor[map[string]any]()
 	return h
 }
 
-// Record is one undecoded value of state.bin.
+// Record is one undecoded value of state.bin. It is valid until the function that Scan passes it to returns.
 type Record struct {
 	Type  Type
 	raw   []byte
@@ -141,21 +142,19 @@ func (r Record) decode(v any) error { return r.codec.Decode(r.raw, v) }
 // Scan calls visit with the header and then with every record of a snapshot.
 func Scan(source archive.Source, visit func(Record) error) (archive.Meta, error) {
 	return source(func(state io.Reader) error {
-		in := bufio.NewReaderSize(state, 64<<10)
+		frames := framer{in: bufio.NewReaderSize(state, 64<<10)}
 		handle := newHandle()
-		values := codec.NewDecoder(in, handle)
+		handle.MaxInitLen = maxRecordSize // the lengths are verified; growing to them would take quadratic time
 		record := Record{Type: typeHeader, codec: pack.New(handle)}
 		for n := 0; ; n++ {
-			var raw codec.Raw
-			err := values.Decode(&raw)
-			if err == nil {
-				record.raw = raw
+			var err error
+			if record.raw, err = frames.next(record.Type); err == nil {
 				err = visit(record)
 			}
 			if err != nil {
 				return fmt.Errorf("record %d (%v) of %s: %w", n, record.Type, archive.StateFile, err)
 			}
-			next, err := in.ReadByte()
+			next, err := frames.in.ReadByte()
 			if err == io.EOF {
 				return nil
 			}
