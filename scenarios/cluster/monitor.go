@@ -83,14 +83,21 @@ func (m *Monitor) StartLevels() {
 	m.cluster.Every(CheckInterval, m.checkCoordinates)
 }
 
+// idleTime is about the time for which a run with client agents watches the idle catalog, unless its recovery is brief.
+// The agents of a brief run get this time too, if they need it to release their resources.
+const idleTime = 100 * time.Second
+
 // Levels returns the agents' resource usage once they have released their resources, or after levels.Limit. It polls
 // once a second, and less often with 100 client agents or more: counting the goroutines of all nodes takes quadratic
 // time.
 func (m *Monitor) Levels() (l levels.Levels) {
 	interval := time.Second * time.Duration(1+len(m.cluster.Plan.AgentNames())/100)
-	started := m.cluster.World.Now()
+	started, limit := m.cluster.World.Now(), levels.Limit
+	if s := m.cluster.Plan.Scenario; s.Recovery.Brief && s.Topology.Agents > 0 {
+		limit += idleTime
+	}
 	for {
-		if ok, _ := m.levels.Released(&l); ok || m.cluster.World.Now()-started >= levels.Limit {
+		if ok, _ := m.levels.Released(&l); ok || m.cluster.World.Now()-started >= limit {
 			return l
 		}
 		time.Sleep(interval)

@@ -13,6 +13,7 @@ import (
 
 	"tribune/scenarios/faults"
 	"tribune/scenarios/format"
+	"tribune/scenarios/internal/focus"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"
 	"tribune/sim"
@@ -47,8 +48,15 @@ func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 
 // storm generates a whole scenario: the number of servers, the workload, and the kinds, number, strength and times of
 // faults (Groce et al., Swarm Testing, 2012: runs that each omit some features find more bugs than runs that all use
-// every feature).
+// every feature). Package focus generates the storms that are about one or two features.
 func storm(s spec.Scenario, seed uint64) spec.Scenario {
+	s = focus.Resolve(s, seed)
+	if f, ok := focus.Named(s.Focus); ok {
+		if s.Schedule.Kind == "" {
+			s.Schedule = randomSchedule(seed)
+		}
+		return f.Generate(s, seed)
+	}
 	d := generator{seed: seed, base: s, s: s, bounds: bounds(s)}
 	d.s.Explore = spec.Explore{}
 	d.stormSettings()
@@ -150,8 +158,12 @@ func nearbyBounds(s spec.Scenario) spec.Explore {
 
 // Sensitive reports whether a scenario must not be varied freely, because its expected results depend on its clients
 // and on the timing of its faults. That is so if it expects a violation or checks time bounds or a stable leader, if
-// it has audits or clients that rename nodes, or if it has a fault that a cluster survives only a few times.
+// it has audits or clients that rename nodes, if it has a fault that a cluster survives only a few times, or if a
+// focus has shortened its recovery.write to suit its faults.
 func Sensitive(s spec.Scenario) bool {
+	if s.Focused() && s.Recovery.Write.Duration < spec.Defaults().Recovery.Write.Duration {
+		return true
+	}
 	for _, f := range s.Faults {
 		if f.Kind == "bit-rot" || limitedKind(f.Kind) {
 			return true

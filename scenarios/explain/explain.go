@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tribune/impl/text"
+	"tribune/scenarios/internal/focus"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"
 	"tribune/sim/nemesis"
@@ -19,6 +20,11 @@ func Plan(p spec.Plan) string {
 	fmt.Fprintf(&b, "%s, seed %d", s.Name, p.Seed)
 	if s.About != "" {
 		fmt.Fprintf(&b, ": %s", strings.TrimSpace(s.About))
+	}
+	if f, ok := focus.Named(s.Focus); ok {
+		fmt.Fprintf(&b, "\nIts focus is %s: %s.", f.Name, f.About)
+	} else if s.Focus == spec.FocusBroad {
+		b.WriteString("\nIts focus is broad: a random mix of all features and faults.")
 	}
 	fmt.Fprintf(&b, "\n\n%s and %s on the network %q, raft multiplier %d.\n",
 		text.Count(s.Topology.Servers, "server"), text.Count(s.Topology.Clients, "client"),
@@ -39,6 +45,13 @@ func Plan(p spec.Plan) string {
 			s.Recovery.Services)
 	}
 	fmt.Fprintf(&b, "Every agent must see all members of its gossip pools as alive within %v.\n", s.Recovery.Members)
+	switch {
+	case !s.Recovery.Brief:
+	case len(s.Workload.Audits) > 0:
+		b.WriteString("The recovery is brief: it begins as soon as the last audit has ended.\n")
+	case s.Topology.Agents > 0:
+		b.WriteString("The recovery is brief: the run does not watch the idle catalog for needless writes.\n")
+	}
 	b.WriteString(checks(s))
 	return b.String()
 }

@@ -11,6 +11,7 @@ import (
 
 	"tribune/netmodel"
 	"tribune/scenarios/faults"
+	"tribune/scenarios/internal/focus"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload"
@@ -77,6 +78,7 @@ func (c *checker) probability(path string, p float64) {
 func (c *checker) check() {
 	s := c.scenario
 	c.name()
+	c.focus()
 	c.between("topology.servers", s.Topology.Servers, 1, 21)
 	c.between("topology.clients", s.Topology.Clients, 1, 100)
 	c.between("topology.agents", s.Topology.Agents, 0, spec.MaxAgents)
@@ -123,6 +125,19 @@ func (c *checker) name() {
 	if name := c.scenario.Name; strings.HasPrefix(name, ".") || strings.ContainsFunc(name, invalid) {
 		c.fail("name", "name: %q is used in file names, so it must not contain a slash, a space or a control "+
 			"character, or begin with a dot", name)
+	}
+}
+
+// focus checks the focus of a storm. A generated scenario may name one that no longer exists.
+func (c *checker) focus() {
+	s := c.scenario
+	if !s.Storm || s.Focus == "" {
+		return
+	}
+	c.oneOf("focus", s.Focus, focus.Names())
+	if key := focus.Conflict(*s); key != "" && s.Focused() {
+		c.fail(key, "%s: the focus %s chooses this itself; remove the key, or use the focus %s", key, s.Focus,
+			spec.FocusBroad)
 	}
 }
 

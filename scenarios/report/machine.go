@@ -17,6 +17,7 @@ import (
 // Summary is the summary of a run for other programs: a line of `simctl run -json`.
 type Summary struct {
 	Scenario    string         `json:"scenario"`
+	Focus       string         `json:"focus,omitempty"` // of a storm
 	File        string         `json:"file"`
 	Seed        uint64         `json:"seed,string"` // a string, since many JSON parsers keep only 53 bits
 	OK          bool           `json:"ok"`
@@ -44,7 +45,7 @@ func Summarize(r Run, dir string, err error) Summary {
 	p := r.Plan
 	result := r.Result
 	s := Summary{
-		Scenario: p.Scenario.Name, File: r.File, Seed: p.Seed, OK: result.OK() && err == nil,
+		Scenario: p.Scenario.Name, Focus: p.Scenario.Focus, File: r.File, Seed: p.Seed, OK: result.OK() && err == nil,
 		Verdicts: verdicts(result), Done: result.Ops.OK, Refused: result.Ops.Failed, Unknown: result.Ops.Unknown,
 		Faults: len(result.Faults), Elections: len(result.Leaders),
 		Virtual: result.Virtual, Took: r.Took, Happened: result.Events, Memory: result.PeakMemory,

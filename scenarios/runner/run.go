@@ -110,6 +110,14 @@ func (r *run) Start() {
 	r.monitor.StartLevels()
 }
 
+// Finished implements runs.Finisher.
+func (r *run) Finished() <-chan struct{} {
+	if !r.plan.Scenario.Recovery.Brief {
+		return nil
+	}
+	return r.clients.Audited()
+}
+
 // Calm implements runs.System. It tells the workload that the fault phase is ending.
 func (r *run) Calm() { r.clients.Calm() }
 
@@ -128,6 +136,7 @@ func (r *run) Result() any {
 		r.monitor.MeasureMemory(&r.result)
 	}
 	r.result.Scenario = r.plan.Scenario.Name
+	r.result.Focus = r.plan.Scenario.Focus
 	r.result.Seed = r.order.Seed
 	return r.result
 }

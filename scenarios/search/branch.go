@@ -40,8 +40,14 @@ func (s Subject) Branch(number uint64, parent spec.Scenario, at time.Duration) s
 }
 
 // withOrigin returns a copy of s whose From is the scenario that c descends from: the first of From and Related with
-// c's name. If there is none, From is unchanged.
+// c's name. If there is none, From is unchanged. A case of a focused storm descends from the scenario that its focus
+// generates, so that its variations stay near that one.
 func (s Subject) withOrigin(c spec.Scenario) Subject {
+	if s.From.Storm && c.Focused() && c.Name == s.From.Name {
+		s.From.Focus = c.Focus
+		s.From = s.Fresh(c.Seed)
+		return s
+	}
 	i := slices.IndexFunc(s.Related, func(r spec.Scenario) bool { return r.Name == c.Name })
 	if i >= 0 && c.Name != s.From.Name {
 		s.From = s.Related[i]

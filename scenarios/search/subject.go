@@ -44,11 +44,19 @@ func (s Subject) Fresh(number uint64) spec.Scenario {
 
 // Vary implements explore.Subject. It varies the faults of parent, and sometimes also replaces one part of the
 // scenario (see replacePart) or the seed. If it finds no valid variation, it returns parent with a new seed and no
-// branches. If Related is not empty and parent descends from a draw.Sensitive scenario, it returns a Fresh case.
+// branches. It returns a Fresh case if parent descends from a draw.Sensitive scenario, and that is one of several: a
+// focused storm, or any scenario if Related is not empty.
 func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario {
-	if s = s.withOrigin(parent); len(s.Related) > 0 && draw.Sensitive(s.From) {
+	origin := s.withOrigin(parent)
+	switch {
+	case !draw.Sensitive(origin.From):
+	case s.From.Storm && parent.Focused():
+		s.From.Focus = parent.Focus
 		return s.Fresh(number)
+	case len(s.Related) > 0:
+		return origin.Fresh(number)
 	}
+	s = origin
 	r := sim.Stream(number, "vary")
 	fresh := s.Fresh(number)
 	parent.Branches = nil // a variation changes the run from its start, so the branches no longer apply

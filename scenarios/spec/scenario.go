@@ -17,7 +17,8 @@ import (
 type Scenario struct {
 	Name        string         `yaml:"name" example:"partition"`
 	About       string         `yaml:"about"`
-	Storm       bool           `yaml:"storm"` // the seed chooses the nodes, the faults and more (package draw)
+	Storm       bool           `yaml:"storm"`                                // the seed chooses the nodes, the faults and more (package draw)
+	Focus       string         `yaml:"focus" takes:"word" json:",omitempty"` // see FocusEach
 	Topology    Topology       `yaml:"topology"`
 	Datacenters []Datacenter   `yaml:"datacenters"` // empty: a single datacenter
 	Network     Network        `yaml:"network"`
@@ -37,6 +38,18 @@ type Scenario struct {
 	Strict      bool           `yaml:"strict"` // warnings fail a run
 	Seeds       int            `yaml:"seeds"`  // number of seeds to test: one by `go test`, the rest by `make test-long`
 	Seed        uint64         `yaml:"seed"`   // default seed for `simctl run`
+}
+
+// Scenario.Focus of a storm is one of these values, or the name of a focus: one or two features, to which the storm
+// is then limited. In any other scenario it only records the focus of the storm that generated it.
+const (
+	FocusEach  = "each"  // consecutive seeds take the focuses in turn, and some are broad
+	FocusBroad = "broad" // a random mix of all features, as in a storm without a focus
+)
+
+// Focused reports whether s has the name of a focus, other than FocusEach and FocusBroad.
+func (s Scenario) Focused() bool {
+	return s.Focus != "" && s.Focus != FocusEach && s.Focus != FocusBroad
 }
 
 // Branch changes the random numbers and the faults of a run from a moment on.
@@ -197,6 +210,10 @@ type Recovery struct {
 	Services Duration `yaml:"services"` // the catalog and DNS agree with all agents, and ACL tokens work
 	Events   Duration `yaml:"events"`   // user events reach all agents of the first datacenter
 	Members  Duration `yaml:"members"`  // every agent sees all members of its gossip pools as alive
+
+	// Brief omits waiting in which nothing is expected to happen: the fault phase ends with the last audit, and
+	// the run does not watch the idle catalog for needless writes.
+	Brief bool `yaml:"brief" json:",omitempty"`
 }
 
 // The expected results of a check.

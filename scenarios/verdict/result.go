@@ -60,6 +60,7 @@ type Result struct {
 // Facts holds the identity of a run and its basic statistics.
 type Facts struct {
 	Scenario    string
+	Focus       string `json:",omitempty"` // of a storm; see spec.FocusEach
 	Seed        uint64
 	Fingerprint string        // hash of all events of the run
 	Virtual     time.Duration // virtual time that the run took

@@ -11,9 +11,19 @@ import (
 )
 
 // needsIsolation is the requirement of audits that restore a snapshot, and so would undo the work of others.
-var needsIsolation = Requirement{"no client agents and no other audit", func(s spec.Scenario) bool {
-	return s.Topology.Agents == 0 && len(s.Workload.Audits) == 1
+var needsIsolation = Requirement{"no client agents, and no audits but `grace` and `restored-locks`", func(s spec.Scenario) bool {
+	return s.Topology.Agents == 0 && len(s.Workload.Audits) == restoringAudits(s)
 }}
+
+// restoringAudits returns the number of a scenario's audits that restore a snapshot.
+func restoringAudits(s spec.Scenario) (n int) {
+	for _, name := range s.AuditNames() {
+		if name == "grace" || name == "restored-locks" {
+			n++
+		}
+	}
+	return n
+}
 
 var graceAudit = Audit{
 	Name: "grace", Needs: needsIsolation, MaxDuration: 170 * time.Second, run: auditGrace,
@@ -32,7 +42,8 @@ func auditGrace(a *auditor) {
 	start := a.World.Now()
 	a.header = http.Header{httpapi.RestoreGraceHeader: {grace.String()}}
 	a.put("s1", "/v1/snapshot", string(consulSnapshot))
-	a.header, a.restorePending = nil, false
+	a.header = nil
+	a.restoresPending--
 	deleted := func(key string) func() bool {
 		return func() bool { return a.try("s1", "GET /v1/kv/"+consulKeyPrefix+key, nil).status == http.StatusNotFound }
 	}
@@ -86,7 +97,7 @@ func auditRestoredLocks(a *auditor) {
 	a.sleep(2 * short)
 	start := startDelay(long)
 	a.put("s1", "/v1/snapshot", string(snapshot))
-	a.restorePending = false
+	a.restoresPending--
 	session := newSession(0)
 	a.await(start, expectation{"the lock-delay ended", long, long + 2*time.Second, func() bool {
 		return acquire(session)

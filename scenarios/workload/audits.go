@@ -79,8 +79,8 @@ func newAudits(s *shared) Workload {
 	w := &audits{shared: s}
 	if len(s.Plan.Scenario.Workload.Audits) > 0 {
 		w.node = s.addNode("auditor")
-		s.restorePending = s.Plan.Scenario.HasAudit(graceAudit.Name) ||
-			s.Plan.Scenario.HasAudit(restoredLocksAudit.Name)
+		s.audited = make(chan struct{})
+		s.restoresPending = restoringAudits(s.Plan.Scenario)
 	}
 	return w
 }
@@ -114,6 +114,7 @@ func (w *audits) Start() []*sim.Node {
 			w.recordResult(a.err)
 		}
 		w.running = ""
+		close(w.audited)
 	})
 	return nil
 }

@@ -74,7 +74,7 @@ func (k *keys) work(ctx context.Context, c *client) {
 		if ctx.Err() != nil {
 			return
 		}
-		if len(k.restorers) > 0 || k.restorePending {
+		if len(k.restorers) > 0 || k.restoresPending > 0 {
 			continue
 		}
 		o := c.operate(ctx, c.generate())

@@ -229,13 +229,14 @@ func (s *services) checkTimely(m *machine.Machine, c api.HealthCheck, now time.D
 }
 
 // Settle implements Workload. It waits until the catalog agrees with all agents and late false positives of the
-// failure detector are repaired. From then on the catalog must stay in agreement.
+// failure detector are repaired. From then on the catalog must stay in agreement. A brief recovery ends at the first
+// agreement.
 func (s *services) Settle(r *verdict.Recovered) {
 	if len(s.machines.ByAgent) == 0 {
 		return
 	}
 	r.Services = s.Until(s.remaining(s.Plan.Scenario.Recovery.Services.Duration), s.settled)
-	if r.Services.OK {
+	if r.Services.OK && !s.Plan.Scenario.Recovery.Brief {
 		time.Sleep(s.remaining(s.falsePositiveWindow()))
 		s.Until(maxRepairTime, s.settledWithAddresses)
 		s.checkQuiescent(s.settledInGroups)

@@ -33,8 +33,9 @@ type shared struct {
 	machines *machine.Set
 	records  map[string]*record // what clients have done to each client agent, by its name
 
-	restorers      []*sim.Node // empty once their restores can no longer undo a write
-	restorePending bool        // an audit has yet to restore a snapshot
+	restorers       []*sim.Node   // empty once their restores can no longer undo a write
+	restoresPending int           // number of audits that have yet to restore a snapshot
+	audited         chan struct{} // closed after the last audit; nil without audits
 
 	history          []linearizability.Op  // KV operations, in the order in which they returned
 	failedOps        int                   // operations in the history that returned an error

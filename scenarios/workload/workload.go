@@ -1,6 +1,6 @@
 // Package workload implements the clients of a run. A simple workload is a single file, such as listers.go. To
-// add one, write its file, and add a line at the end of the table below. Scenario files, storms, explorations and
-// shrinking then include its clients.
+// add one, write its file, and add a line at the end of the table below. Scenario files, broad storms, explorations
+// and shrinking then include its clients. Also give them to a focus in scenarios/internal/focus.
 //
 // Check that a new workload detects a deliberate bug in the agent, and add a canary for each of its invariants to
 // canary_test.go. `go test ./scenarios/...` prints the lines to add to the documentation. The files are:
@@ -169,6 +169,9 @@ func (s *Set) Start() {
 
 // Operations returns the numbers of operations on keys so far, and of those that did not succeed.
 func (s *Set) Operations() (all, failed int) { return len(s.history), s.failedOps }
+
+// Audited returns a channel that is closed when the last audit has ended, or nil if the scenario has no audits.
+func (s *Set) Audited() <-chan struct{} { return s.audited }
 
 // Calm marks the end of the fault phase: the simulated services stop going down and up. If sessions depend on health
 // checks, it also brings up the service that they depend on.

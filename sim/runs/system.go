@@ -34,6 +34,12 @@ type System interface {
 	Questions(*sim.Node) []look.Query
 }
 
+// A Finisher is a System that can end the fault phase before Plan.Duration has passed.
+type Finisher interface {
+	// Finished is called after Start. It returns a channel whose closing ends the fault phase, or nil.
+	Finished() <-chan struct{}
+}
+
 // Plan describes a run before its world exists.
 type Plan struct {
 	World    sim.Options         // the run sets Trace and Refused, and may set Stop and Sample
@@ -144,13 +150,28 @@ func (r *run) runPhases() {
 	n := r.system.Nemesis()
 	r.system.Start()
 	n.Schedule(r.plan.Strikes)
-	time.Sleep(r.plan.Duration)
+	r.awaitEndOfFaults()
 	r.system.Calm()
 	n.Heal()
 	r.facts.Healed = r.world.Now()
 	r.system.Recover(r.facts.Healed)
 	r.facts.Faults = n.Log()
 	r.facts.Violations = r.world.Violations()
+}
+
+func (r *run) awaitEndOfFaults() {
+	var finished <-chan struct{}
+	if f, ok := r.system.(Finisher); ok {
+		finished = f.Finished()
+	}
+	if finished == nil {
+		time.Sleep(r.plan.Duration) // a select would draw a random number, and so change recorded runs
+		return
+	}
+	select {
+	case <-finished:
+	case <-time.After(r.plan.Duration):
+	}
 }
 
 // sendSnapshot sends the current state and ends the process.

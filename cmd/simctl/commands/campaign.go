@@ -37,7 +37,8 @@ embedded server on loopback, with its data in a directory. The same command
 continues the campaign. See docs/campaigns.md.`)
 	var o campaignflags.Options
 	o.Define(f)
-	var mutant string
+	var focus, mutant string
+	focusVar(f, &focus)
 	cmdline.MutantVar(f, &mutant)
 	test := f.String("test", "", "`FILE`: a test binary that uses package harness; run the search of its test TEST")
 	rest, err := cmdline.Parse(f, args)
@@ -52,6 +53,8 @@ continues the campaign. See docs/campaigns.md.`)
 	case len(rest) == 0 && o.Results && o.Name != "":
 	case *test != "" && mutant != "":
 		return fmt.Errorf("%w: give -test or -mutant, not both", cmdline.ErrInput)
+	case *test != "" && focus != "":
+		return fmt.Errorf("%w: give -test or -focus, not both", cmdline.ErrInput)
 	case *test != "" && len(rest) == 1:
 		executor, err = testCommand(*test, rest[0])
 	case *test != "":
@@ -60,14 +63,14 @@ continues the campaign. See docs/campaigns.md.`)
 		return fmt.Errorf("%w: give one scenario file, such as scenarios/storm.yaml", cmdline.ErrInput)
 	default:
 		var all []*spec.Scenario
-		if all, err = cmdline.Load(slices.Clone(rest), 0); err != nil {
+		if all, err = loadFocused(slices.Clone(rest), 0, focus); err != nil {
 			return err
 		}
 		cmdline.EnsureRuntime()
 		if worker.Requested() {
 			return serveCampaign(ctx, *all[0], mutant)
 		}
-		executor, err = scenarioCommand(rest[0], mutant)
+		executor, err = scenarioCommand(rest[0], focus, mutant)
 	}
 	if err != nil {
 		return err
@@ -82,12 +85,12 @@ continues the campaign. See docs/campaigns.md.`)
 
 // scenarioCommand returns the command that runs the cases of a scenario. For a mutant the command is the mutant's
 // binary, so that the campaign records the identity of that build.
-func scenarioCommand(file, mutant string) ([]string, error) {
+func scenarioCommand(file, focus, mutant string) ([]string, error) {
 	binary, err := cmdline.BuildMutant(mutant)
 	if err == nil && binary == "" {
 		binary, err = os.Executable()
 	}
-	return []string{binary, "campaign", "-mutant=" + mutant, "--", file}, err
+	return []string{binary, "campaign", "-focus=" + focus, "-mutant=" + mutant, "--", file}, err
 }
 
 // testCommand returns the command that runs the named test or subtest of a test binary.

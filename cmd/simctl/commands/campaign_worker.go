@@ -22,6 +22,9 @@ func serveCampaign(ctx context.Context, scenario spec.Scenario, mutant string) e
 		return err
 	}
 	name := scenario.Name
+	if scenario.Storm && scenario.Focused() {
+		name += "-" + scenario.Focus
+	}
 	if mutant != "" {
 		name += "-" + mutant
 	}

@@ -19,6 +19,7 @@ import (
 type debugOptions struct {
 	seed     uint64
 	duration time.Duration
+	focus    string
 	verbose  bool
 	mutant   string
 	do       string
@@ -37,6 +38,7 @@ or else from the standard input; the command "help" lists them.
 `+trace.PredicateHelp)
 	f.Uint64Var(&o.seed, "seed", 0, "`N`: the seed of a scenario's run (default: the file's, or 1)")
 	durationVar(f, &o.duration)
+	focusVar(f, &o.focus)
 	f.BoolVar(&o.verbose, "v", false, "record debug logs in the trace (changes the fingerprint)")
 	cmdline.MutantVar(f, &o.mutant)
 	f.StringVar(&o.do, "do", "", "`COMMANDS`: run these, separated by semicolons, and exit")
@@ -75,8 +77,8 @@ func (c *Console) openOrRecord(ctx context.Context, o debugOptions, name string)
 	var none debug.Recorded
 	name = report.Folder(name)
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
-		if o.seed != 0 || o.duration != 0 || o.verbose {
-			return none, fmt.Errorf("%w: -seed, -duration and -v are for scenarios; a report is replayed as recorded",
+		if o.seed != 0 || o.duration != 0 || o.focus != "" || o.verbose {
+			return none, fmt.Errorf("%w: -seed, -duration, -focus and -v are for scenarios; a report is replayed as recorded",
 				cmdline.ErrInput)
 		}
 		r, err := debug.Open(name)
@@ -88,7 +90,7 @@ func (c *Console) openOrRecord(ctx context.Context, o debugOptions, name string)
 		c.printRecorded(r)
 		return r, err
 	}
-	all, err := cmdline.Load([]string{name}, o.duration)
+	all, err := loadFocused([]string{name}, o.duration, o.focus)
 	if err != nil {
 		return none, err
 	}

@@ -160,6 +160,9 @@ func (o runOptions) finish(ctx context.Context, e *execution, position string) (
 	} else {
 		size += ", " + text.Count(s.Topology.Clients, "client")
 	}
+	if s.Focus != "" {
+		size = "focus " + s.Focus + "; " + size
+	}
 	o.printf("%s, seed %d: %s, %v with faults\n", s.Name, seed, size, s.End())
 	e.wait(o.newDisplay(e.run.Plan, position))
 	run, err := e.run, e.err

@@ -34,6 +34,7 @@ type exploreOptions struct {
 	dir         string
 	states      bool
 	mutant      string
+	focus       string
 	guide       cmdline.Guide
 }
 
@@ -54,6 +55,7 @@ repeats it.`)
 	f.StringVar(&o.corpus, "corpus", "", "`FILE`: start from the scenario's cases in this corpus, and save "+
 		"new ones there")
 	f.StringVar(&o.dir, "report", "runs/explore", "`DIR`: write failing scenarios there")
+	focusVar(f, &o.focus)
 	cmdline.MutantVar(f, &o.mutant)
 	f.BoolVar(&o.states, "states", false, "list the states that were reached, at the end")
 	files, err := cmdline.Parse(f, args)
@@ -75,7 +77,7 @@ repeats it.`)
 			return err
 		}
 	}
-	all, err := cmdline.Load(files, 0)
+	all, err := loadFocused(files, 0, o.focus)
 	if err != nil {
 		return err
 	}

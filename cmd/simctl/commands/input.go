@@ -9,8 +9,35 @@ import (
 	"time"
 
 	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/scenarios/format"
 	"tribune/scenarios/spec"
 )
+
+// loadFocused is like cmdline.Load, and applies the option -focus, unless focus is empty.
+func loadFocused(files []string, duration time.Duration, focus string) ([]*spec.Scenario, error) {
+	all, err := cmdline.Load(files, duration)
+	if err != nil || focus == "" {
+		return all, err
+	}
+	for i, s := range all {
+		if !s.Storm {
+			return nil, fmt.Errorf("%w: -focus is for storms, such as the scenario storm; %s is none", cmdline.ErrInput, files[i])
+		}
+		s.Focus = focus
+		if err := format.Check(*s); err != nil {
+			return nil, fmt.Errorf("%w: -focus: %w", cmdline.ErrInput, err)
+		}
+		if duration > 0 && focus != spec.FocusBroad {
+			return nil, fmt.Errorf("%w: %w", cmdline.ErrInput, cmdline.OwnDuration(focus))
+		}
+	}
+	return all, nil
+}
+
+// focusVar defines the option -focus of the commands that take storms.
+func focusVar(f *flag.FlagSet, focus *string) {
+	f.StringVar(focus, "focus", "", "`NAME`: the focus of a storm, such as locks, broad or each (default: the file's)")
+}
 
 // warnLateFaults warns about the cmdline.LateFaults of each scenario.
 func (c *Console) warnLateFaults(files []string, all []*spec.Scenario) {
@@ -47,7 +74,8 @@ func (t *timeValue) Set(text string) error {
 
 // durationVar defines the option -duration of run, explain, prove and debug.
 func durationVar(f *flag.FlagSet, d *time.Duration) {
-	timeVar(f, d, "duration", "`TIME`, such as 30s: virtual duration of the fault phase (default: the file's)")
+	timeVar(f, d, "duration", "`TIME`, such as 30s: virtual duration of the fault phase (default: the file's); "+
+		"storms are then broad")
 }
 
 // seedRange parses an inclusive range "A..B" of at most a million positive seeds, and returns the seeds.

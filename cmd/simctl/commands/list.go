@@ -89,6 +89,7 @@ func (c *Console) explain(_ context.Context, args []string) error {
 	seed := f.Uint64("seed", 0, "`N`: the seed from which the plan is generated (default: the file's, or 1)")
 	var o runOptions
 	durationVar(f, &o.duration)
+	focusVar(f, &o.focus)
 	scheduleVar(f, &o)
 	files, err := cmdline.Parse(f, args)
 	if err != nil {

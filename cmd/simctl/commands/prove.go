@@ -43,6 +43,7 @@ the first event that differs is named.`)
 	o := runOptions{Console: c}
 	f.StringVar(&o.seeds, "seeds", "1..50", "`A..B`: the seeds")
 	durationVar(f, &o.duration)
+	focusVar(f, &o.focus)
 	scheduleVar(f, &o)
 	cmdline.MutantVar(f, &o.mutant)
 	files, err := cmdline.Parse(f, args)

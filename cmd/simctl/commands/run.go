@@ -25,6 +25,7 @@ type runOptions struct {
 	seed     uint64
 	seeds    string
 	duration time.Duration
+	focus    string
 	schedule string
 	plain    bool
 	report   string
@@ -49,6 +50,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 		"(default: the file's, or 1)")
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: run all seeds from A to B")
 	durationVar(f, &o.duration)
+	focusVar(f, &o.focus)
 	scheduleVar(f, &o)
 	f.StringVar(&o.report, "report", "", "`DIR`: write a report of each run there; with -brief, of failed runs only "+
 		"(default: failed runs only, in ./runs)")
@@ -144,9 +146,9 @@ func scheduleVar(f *flag.FlagSet, o *runOptions) {
 		"clients use packages net and os, as the agents always do (changes the fingerprint)")
 }
 
-// load reads scenarios like the function load, and applies the options -schedule and -plain.
+// load reads scenarios like loadFocused, and applies the options -schedule and -plain.
 func (o runOptions) load(files []string) ([]*spec.Scenario, error) {
-	all, err := cmdline.Load(files, o.duration)
+	all, err := loadFocused(files, o.duration, o.focus)
 	if err != nil {
 		return nil, err
 	}
@@ -172,6 +174,9 @@ func (o runOptions) flags() []string {
 	var all []string
 	if o.duration > 0 {
 		all = append(all, "-duration", o.duration.String())
+	}
+	if o.focus != "" {
+		all = append(all, "-focus", o.focus)
 	}
 	if o.schedule != "" {
 		all = append(all, "-schedule", o.schedule)

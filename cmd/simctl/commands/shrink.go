@@ -26,7 +26,8 @@ result is a scenario file that describes the failure.`)
 	timeVar(f, &limit, "for", "`TIME`, such as 90s: real-time limit; the smallest scenario so far is then written")
 	var parallel int
 	cmdline.ParallelVar(f, &parallel)
-	var mutant string
+	var focus, mutant string
+	focusVar(f, &focus)
 	cmdline.MutantVar(f, &mutant)
 	out := f.String("o", "", "`FILE` to write (default: NAME-small.yaml for NAME.yaml; the default must not exist)")
 	files, err := cmdline.Parse(f, args)
@@ -36,7 +37,7 @@ result is a scenario file that describes the failure.`)
 	if len(files) != 1 {
 		return fmt.Errorf("%w: give one scenario file", cmdline.ErrInput)
 	}
-	all, err := cmdline.Load(files, 0)
+	all, err := loadFocused(files, 0, focus)
 	if err != nil {
 		return err
 	}

@@ -95,6 +95,12 @@ func Load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 			return nil, fmt.Errorf("%w: %w", ErrInput, err)
 		}
 		if duration > 0 {
+			if s.Storm && s.Focused() {
+				return nil, fmt.Errorf("%w: %s: %w", ErrInput, file, OwnDuration(s.Focus))
+			}
+			if s.Storm && s.Focus == spec.FocusEach {
+				s.Focus = spec.FocusBroad // the others choose their own duration
+			}
 			s.Duration.Duration = duration
 			if err := nemesis.CheckBranches(s.Branches, duration); err != nil {
 				return nil, fmt.Errorf("%w: %s: with -duration %v: %w", ErrInput, file, duration, err)
@@ -107,6 +113,11 @@ func Load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 		all = append(all, s)
 	}
 	return all, nil
+}
+
+// OwnDuration returns the error for a storm that is given both a focus and the option -duration.
+func OwnDuration(focus string) error {
+	return fmt.Errorf("the focus %s chooses the duration; omit -duration, or use the focus %s", focus, spec.FocusBroad)
 }
 
 // LateFaults lists the faults that cannot fire, because they are due at or after the end of the fault phase. It lists

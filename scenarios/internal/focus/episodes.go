@@ -1,0 +1,55 @@
+package focus
+
+import (
+	"time"
+
+	"tribune/scenarios/spec"
+)
+
+// snapshotTime is the time within which a server takes a snapshot that is due.
+const snapshotTime = 11 * second
+
+func crashLeader(s *storm) { s.inject(s.crash(leader), s.between(second, 4*second)) }
+
+func isolateLeader(s *storm) { s.inject(s.isolate(leader), s.between(5*second, 8*second)) }
+
+func pauseLeader(s *storm) { s.inject(s.fault("pause", leader), s.between(3*second, 6*second)) }
+
+// crashServers makes all servers recover from their disks at once.
+func crashServers(s *storm) {
+	s.inject(s.crash(all), s.between(100*ms, 2*second))
+	s.wait(2 * second)
+}
+
+func restartServer(s *storm) {
+	s.inject(s.fault("restart", pick(s, leader, anyOne)), s.between(second, 3*second))
+}
+
+// split partitions all members.
+func split(s *storm) {
+	s.inject(pick(s,
+		spec.Fault{Kind: "partition", Shape: "halves"},
+		spec.Fault{Kind: "partition", Shape: "ring"},
+		spec.Fault{Kind: "partition", Shape: "bridge", Target: anyOne},
+		spec.Fault{Kind: "partition", Shape: "one-way", Target: leader, Cuts: pick(s, "in", "out")},
+	), s.between(5*second, 9*second))
+}
+
+// weakenLinks degrades the network without cutting it.
+func weakenLinks(s *storm) {
+	kind := pick(s, "flap", "loss", "slow-link", "gray", "throttle", "forget")
+	s.inject(s.fault(kind, pick(s, leader, anyOne)), s.between(4*second, 8*second))
+}
+
+func crashAgent(s *storm) { s.inject(s.crash(agent), s.between(second, 6*second)) }
+
+// jumpClock sets a clock forward or back.
+func (s *storm) jumpClock(target string, by time.Duration) {
+	s.begin(spec.Fault{Kind: "clock-jump", Target: target, By: spec.Duration{Duration: by}}, 0)
+}
+
+// atCommit returns f with a trigger that fires when the leader has stored one of its next entries.
+func (s *storm) atCommit(f spec.Fault) spec.Fault {
+	f.On, f.Of, f.Nth = "log-synced", leader, s.count(1, 5)
+	return f
+}

@@ -1,0 +1,138 @@
+// Package focus generates focused storms: small, short scenarios about one or two features of the agent, whose
+// faults aim at the moments that matter to these features. A storm that mixes everything reaches such a moment only
+// rarely, and its faults overlap so much that no check of time applies.
+//
+//   - focus.go: the table of focuses, and the choice of one for a seed.
+//   - storm.go: the storm under construction, and its timeline.
+//   - episodes.go: short sequences of faults that several focuses use.
+//   - raft.go, data.go, agents.go, security.go, datacenters.go, audits.go: the focuses.
+package focus
+
+import (
+	"reflect"
+	"slices"
+
+	"tribune/scenarios/spec"
+	"tribune/sim"
+)
+
+// A Focus is a family of scenarios about one or two features.
+type Focus struct {
+	Name  string
+	About string // its clients and faults, as a phrase
+	build func(*storm)
+}
+
+// All lists the focuses in the order in which seeds take them. Neighbours differ as much as possible, so that the
+// first few seeds already reach many features. With more than 32 rows, 40 seeds no longer reach them all.
+func All() []Focus {
+	return []Focus{
+		{"api", "random requests and sessions in a calm cluster, with clock faults and restarts from snapshots", api},
+		{"health", "health checks, DNS, sessions and the web UI notice dead services and nodes in time", health},
+		{"power", "power failures while the log is written", power},
+		{"acl-revocation", "tokens and default reads while leaders are cut off", aclRevocation},
+		{"anti-entropy", "services of client agents that crash or are cut off, then an idle catalog", antiEntropy},
+		{"watches", "blocking queries and lists while servers fail", watches},
+		{"locks", "a lock whose holder loses its session, while servers restart from snapshots", locks},
+		{"failover", "requests and prepared queries across dead links between datacenters", failover},
+		{"snapshots", "followers that fall behind and fail while they install a snapshot", snapshots},
+		{"certificates", "rotation of gossip keys and certificates, with power failures and clock jumps", certificates},
+		{"restores", "restores of snapshots that are interrupted", restores},
+		{"agent-audits", "the audits of a client agent", agentAudits},
+		{"leases", "consistent reads at a deposed leader whose clock is slow", leases},
+		{"renames", "nodes that change their names while agents die", renames},
+		{"acl-datacenters", "replication of tokens to a datacenter that is cut off or loses power", aclDatacenters},
+		{"disks", "full, failing, slow and stalled disks; writes must resume in time", disks},
+		{"elections", "crashes and partitions during elections", elections},
+		{"forwarding", "transactions, locks and semaphores through client agents that lose connections", forwarding},
+		{"backups", "backups and recoveries while a follower lags; the leader must stay", backups},
+		{"leader-audits", "the audits of the leader's tasks and of servers", leaderAudits},
+		{"rejoin", "user events and the catalog after all agents have stopped", rejoin},
+		{"new-leaders", "reads and the ACL bootstrap at new leaders with slow disks", newLeaders},
+		{"stale-reads", "the age of stale reads and DNS answers in partitions", staleReads},
+		{"rollout", "encryption is turned on by restarts, with power failures", rollout},
+		{"acl-outage", "cached tokens on client agents while the servers are down", aclOutage},
+		{"leaves", "client agents that leave and return under packet loss", leaves},
+		{"wan-links", "writes to another datacenter over a bad link", wanLinks},
+		{"restore-audits", "the audits of restores", restoreAudits},
+		{"autopilot", "servers that leave, or fail one by one", autopilot},
+		{"bit-rot", "corrupted files of servers", bitRot},
+		{"translation", "the audit of addresses in other datacenters", translation},
+		{"tombstones", "the audit of tombstones", tombstones},
+	}
+}
+
+// Names lists the values of the key focus in a storm.
+func Names() []string {
+	names := []string{spec.FocusEach, spec.FocusBroad}
+	for _, f := range All() {
+		names = append(names, f.Name)
+	}
+	return names
+}
+
+// Named returns the focus of All with a name.
+func Named(name string) (Focus, bool) {
+	all := All()
+	if i := slices.IndexFunc(all, func(f Focus) bool { return f.Name == name }); i >= 0 {
+		return all[i], true
+	}
+	return Focus{}, false
+}
+
+const (
+	broadOneIn    = 5 // the share of seeds whose storm is broad
+	thoroughOneIn = 4 // the share of storms whose recovery is not brief
+)
+
+// Resolve returns the storm s with the focus that a seed gives it: spec.FocusEach becomes spec.FocusBroad or a name
+// from All. Most seeds also get a brief recovery. A storm without a focus is returned unchanged.
+func Resolve(s spec.Scenario, seed uint64) spec.Scenario {
+	if s.Focus == "" {
+		return s
+	}
+	if s.Focus == spec.FocusEach {
+		s.Focus = spec.FocusBroad
+		if all := All(); seed%broadOneIn != 0 && Conflict(s) == "" {
+			s.Focus = all[(seed-1-seed/broadOneIn)%uint64(len(all))].Name
+		}
+	}
+	s.Recovery.Brief = s.Recovery.Brief || sim.Stream(seed, "draw brief").IntN(thoroughOneIn) > 0
+	return s
+}
+
+// Conflict returns a key of the storm s that is set although a focus chooses its value, or "".
+func Conflict(s spec.Scenario) string {
+	defaults := spec.Defaults()
+	if len(s.Workload.Audits) == 0 {
+		s.Workload.Audits = nil // as after the scenario's way to the process of a run
+	}
+	for _, key := range []struct {
+		name string
+		set  bool
+	}{
+		{"topology", s.Topology != defaults.Topology},
+		{"datacenters", len(s.Datacenters) > 0},
+		{"network", s.Network != defaults.Network},
+		{"agent", s.Agent != defaults.Agent},
+		{"disk", s.Disk != defaults.Disk},
+		{"clocks", !reflect.DeepEqual(s.Clocks, defaults.Clocks)},
+		{"workload", !reflect.DeepEqual(s.Workload, defaults.Workload)},
+		{"faults", len(s.Faults) > 0},
+		{"explore", !reflect.ValueOf(s.Explore).IsZero()},
+		{"checks", s.Checks != defaults.Checks},
+	} {
+		if key.set {
+			return key.name
+		}
+	}
+	return ""
+}
+
+// Generate returns the scenario of the focus for a seed. It keeps those keys of the storm s that Conflict allows,
+// except the duration.
+func (f Focus) Generate(s spec.Scenario, seed uint64) spec.Scenario {
+	b := newStorm(s, sim.Stream(seed, "draw focus "+f.Name))
+	f.build(b)
+	return b.finish()
+}

@@ -1,0 +1,62 @@
+package focus
+
+import "tribune/scenarios/spec"
+
+func aclRevocation(s *storm) {
+	s.nodes(3, 1)
+	s.kv(6, 15, 1)
+	s.mostlyReads(85)
+	s.Workload.Reads = "default"
+	s.Checks.Linearizable = spec.Either
+	s.Checks.Behind.Duration = 2 * second
+	s.Disk.Sync.Duration = s.between(2*ms, 8*ms) // so that a write can follow a change of its token in one batch
+	s.smallLog(100)
+	s.clients(spec.Tenants, 3)
+	s.wait(14 * second) // the checks of time apply until the first fault
+	s.play(3*second, isolateLeader, pick(s, isolateLeader, crashLeader))
+}
+
+func aclOutage(s *storm) {
+	s.nodes(3, 2)
+	s.kv(1, 2, 1)
+	s.Workload.Timeout.Duration = 12 * second // longer than an agent tries to reach the servers
+	s.Agent.ACLDownPolicy = pick(s, "deny", "deny", "extend-cache")
+	s.clients(spec.Tenants, 2)
+	s.calm()
+	s.inject(s.fault("kill", all), s.between(14*second, 20*second))
+	s.wait(calmAfter + 8*second)
+}
+
+func certificates(s *storm) {
+	s.nodes(3, 2)
+	s.kv(2, 4, 2)
+	s.Workload.Via = "agents"
+	s.Agent.Encryption = pick(s, spec.EncryptionRotating, spec.EncryptionExpiring)
+	s.Clocks.Start = "2038-01-19T03:13:50Z" // 32-bit seconds overflow during the run
+	cutAtKeyring := func(s *storm) {
+		step := pick(s, "file-write-after", "file-sync-after", "file-rename-after")
+		s.inject(onFile(step, "*.keyring*", s.fault("power", here)), second)
+	}
+	cutAll := func(s *storm) { s.inject(s.fault("power", all), second) }
+	reconnectAfterJump := func(s *storm) {
+		s.begin(s.fault("clock-jump", anyOne), 0)
+		s.wait(second)
+		s.begin(s.fault("reset", all), 0)
+	}
+	s.wait(3 * second)
+	s.play(4*second, cutAtKeyring, cutAtKeyring, cutAll, reconnectAfterJump, crashAgent)
+}
+
+func rollout(s *storm) {
+	s.nodes(3, 2)
+	s.kv(2, 4, 2)
+	s.Workload.Via = "agents"
+	s.Agent.Encryption = spec.EncryptionRollout
+	// The roll-out must stay available unless a fault interferes, so the faults leave most restarts alone.
+	s.begin(spec.Fault{Kind: "loss", Rate: pick(s, 0.01, 0.05)}, 0)
+	f := onFile("file-write-after", "*.unconfirmed.tmp", s.fault("power", here))
+	f.Nth = s.count(5, 12)
+	s.begin(f, 500*ms)
+	s.begin(onFile("file-sync-before", "*.keyring.tmp", s.fault("power", here)), 500*ms)
+	s.wait(38 * second)
+}
