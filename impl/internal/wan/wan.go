@@ -235,10 +235,12 @@ func (r *Router) ForceLeave(name string, prune bool) error {
 	if len(members) == 0 {
 		return fault.New(fault.Internal, "agent: No node found with name '%s'", name)
 	}
-	var errs []error
-	for _, m := range members {
-		errs = append(errs, r.config.Pool.Remove(m.Name, prune))
+	errs := make([]error, len(members))
+	var wg sync.WaitGroup // each removal may wait for pings to time out
+	for i, m := range members {
+		wg.Go(func() { errs[i] = r.config.Pool.Remove(m.Name, prune) })
 	}
+	wg.Wait()
 	r.update()
 	return errors.Join(errs...)
 }
