@@ -23,7 +23,7 @@ COPY --chmod=0755 packaging/container/entrypoint /usr/local/bin/entrypoint
 VOLUME /consul/data
 # Server, gossip, HTTP, DNS
 EXPOSE 8300/tcp 8301/tcp 8301/udp 8302 8302/udp 8500/tcp 8600/tcp 8600/udp
-HEALTHCHECK --start-period=30s CMD ["tribune", "info", "-ping"]
+HEALTHCHECK --start-period=30s CMD ["tribune", "info", "--ping"]
 # The entrypoint starts as root, and runs the agent as the user tribune. With --user, or
 # runAsUser in a security context, both run as the given user.
 ENTRYPOINT ["tini", "--", "entrypoint"]
