@@ -272,16 +272,11 @@ func (n *Node) Leadership() <-chan bool { return n.leadership }
 // bounds the wait for a slot in raft's queue. After that, Apply waits until the command is applied or
 // leadership is lost. Errors include ErrNotLeader, ErrUnknownOutcome and raft.ErrEnqueueTimeout.
 func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, response any, err error) {
-	return n.ApplyExtended(ctx, command, nil)
-}
-
-// ApplyExtended is like Apply, and also sets the Extensions of the log entry.
-func (n *Node) ApplyExtended(ctx context.Context, command, extensions []byte) (index uint64, response any, err error) {
 	if !n.beginCall() {
 		return 0, nil, errClosed
 	}
 	defer n.calls.Done()
-	f := n.raft.ApplyLog(raft.Log{Data: command, Extensions: extensions}, remaining(ctx))
+	f := n.raft.Apply(command, remaining(ctx))
 	if err := f.Error(); err != nil {
 		return 0, nil, wrapRaftError(err)
 	}

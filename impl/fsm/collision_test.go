@@ -117,8 +117,11 @@ func (g commandGen) queryRequest() api.QueryApplyRequest {
 // command generates the command at a raft index.
 func (g commandGen) command(index uint64) (fsm.Type, any) {
 	kind := pick(g, "type", fsm.RegisterType, fsm.RegisterType, fsm.RegisterType, fsm.SessionType, fsm.KVSType,
-		fsm.TxnType, fsm.DeregisterType, fsm.QueryType, fsm.CoordinateType, fsm.CriticalTimeType, fsm.TombstoneType)
+		fsm.TxnType, fsm.DeregisterType, fsm.QueryType, fsm.CoordinateType, fsm.CriticalTimeType, fsm.TombstoneType,
+		fsm.WriteRulesType)
 	switch kind {
+	case fsm.WriteRulesType:
+		return kind, struct{}{}
 	case fsm.RegisterType:
 		return kind, g.registration()
 	case fsm.DeregisterType:
@@ -166,7 +169,7 @@ func TestCollidingNames(t *testing.T) {
 				t.Fatal(err)
 			}
 			logs = append(logs, &raft.Log{
-				Index: i + 1, Type: raft.LogCommand, Data: data, Extensions: []byte(pick(g, "extensions", "", fsm.Revision)),
+				Index: i + 1, Type: raft.LogCommand, Data: data,
 				AppendedAt: time.Unix(int64(i/4), 0), // up to four commands share a store transaction
 			})
 		}

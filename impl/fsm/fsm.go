@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
 
+	"tribune/impl/internal/feature"
 	"tribune/impl/internal/since"
 	"tribune/impl/pack"
 	"tribune/impl/store"
@@ -105,7 +106,7 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 			b.tx = f.store.Write()
 		}
 		f.appendedAt = l.AppendedAt
-		f.store.SetLegacy(isLegacy(l))
+		f.store.SetLegacy(!feature.WriteRules.Enabled(b.tx))
 		if l.Type == raft.LogCommand {
 			responses[i] = f.apply(b, l)
 		}

@@ -43,7 +43,7 @@ func (s *Server) commitGuarded(ctx context.Context, token *aclstate.Token, t fsm
 	defer cancel()
 	done := s.watchStall()
 	started := time.Now()
-	index, response, err := s.Raft().ApplyExtended(ctx, command, s.revision())
+	index, response, err := s.Raft().Apply(ctx, command)
 	done()
 	if err == nil {
 		s.metrics.commands.Inc()

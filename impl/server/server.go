@@ -12,8 +12,8 @@
 //     handler on this server.
 //   - authorize.go resolves tokens, and permissions.go, with package authz, defines the permissions that requests need.
 //     acl*.go manage tokens and policies, their replication and their roll-out.
-//   - commit.go appends commands to the log; features.go decides which ones all servers can apply,
-//     and revision.go by which release's rules. limits.go bounds the cost of requests.
+//   - commit.go appends commands to the log; features.go decides which ones all servers can apply.
+//   - limits.go and zerobytes.go refuse requests that would cost too much or be misapplied.
 //   - read.go implements reads: the three consistency modes and blocking queries;
 //     confirm.go confirms the leadership for consistent reads.
 //   - addresses.go tracks the addresses of the other servers.
@@ -143,7 +143,6 @@ type Server struct {
 	lastLeaderRead atomic.Pointer[time.Time]
 
 	addressBook addressBook
-	revised     atomic.Pointer[map[string]bool] // addresses of the servers that know fsm.Revision
 	lockDelays  lockDelays
 	coordinates coordinateQueue
 	duties      *leader.Duties
@@ -253,7 +252,6 @@ func (s *Server) open(ctx context.Context) error {
 func (c Config) tags(raftID string) map[string]string {
 	tags := gossip.Tags(c.Datacenter, c.NodeID, c.Build, c.LAN.Advertise, strconv.Itoa(int(c.RPC.Advertise.Port())))
 	feature.Announce(tags)
-	tags[tagRevision] = "1"
 	tags["raft_vsn"] = "3"
 	c.ACL.addTags(tags)
 	if raftID != c.NodeID {
@@ -273,7 +271,6 @@ func (c Config) tags(raftID string) map[string]string {
 func (s *Server) watchMembers() {
 	s.servers() // updates the address book
 	s.trackNonEnforcing()
-	s.trackRevisions()
 	s.duties.MembersChanged(s.pool.Members())
 	done := s.tryBootstrap()
 	for {
@@ -288,7 +285,6 @@ func (s *Server) watchMembers() {
 		case <-s.pool.Changed():
 			s.servers()
 			s.trackNonEnforcing()
-			s.trackRevisions()
 			s.duties.MembersChanged(s.pool.Members())
 			if err := s.client.Keep(s.addresses()); err != nil {
 				s.log.Warn("could not close the connection to a former server", "error", err)

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/go-memdb"
 )
 
-// SetLegacy sets whether write transactions, including an open one, behave as in release 0.1.0, so that a log entry
-// has the effect that it has there. That release ends each name of a key with a zero byte and escapes none, so its
+// SetLegacy sets whether write transactions, including an open one, behave as in release 0.1.0, so that log entries
+// have the effect that they have there. That release ends each name of a key with a zero byte and escapes none, so its
 // searches confuse names that contain one. Only the goroutine that writes may call SetLegacy.
 func (s *Store) SetLegacy(legacy bool) { s.legacy = legacy }
 

@@ -73,9 +73,7 @@ func Replay(entries []raftsafety.Entry, onCommand func(index uint64, f *fsm.FSM)
 	}
 	for i, e := range entries {
 		if e.Command {
-			f.Apply(&raft.Log{
-				Index: uint64(i + 1), Term: e.Term, Type: raft.LogCommand, Data: e.Data, Extensions: []byte(fsm.Revision),
-			})
+			f.Apply(&raft.Log{Index: uint64(i + 1), Term: e.Term, Type: raft.LogCommand, Data: e.Data})
 			if onCommand != nil {
 				err = errors.Join(err, onCommand(uint64(i+1), f))
 			}

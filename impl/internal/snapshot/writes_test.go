@@ -32,7 +32,7 @@ func genWrite(t *rapid.T, group []string) (fsm.Type, any) {
 	name := func() string { return rapid.SampledFrom(group).Draw(t, "name") }
 	node := func() string { return strings.ReplaceAll(name(), "\x00", "0") }
 	optional := func() string { return rapid.SampledFrom(append([]string{""}, group...)).Draw(t, "optional name") }
-	switch rapid.IntRange(0, 8).Draw(t, "kind") {
+	switch rapid.IntRange(0, 9).Draw(t, "kind") {
 	case 0:
 		return fsm.DeregisterType, api.DeregisterRequest{Node: name(), ServiceID: optional(), CheckID: optional()}
 	case 1:
@@ -59,6 +59,8 @@ func genWrite(t *rapid.T, group []string) (fsm.Type, any) {
 			Tokens: []api.ACLToken{{AccessorID: id, SecretID: "secret" + id, ACLGrants: grants,
 				ExpirationTime: new(time.Date(9999, 12, 31, 0, 0, 0, 1, time.UTC))}},
 		}
+	case 6:
+		return fsm.WriteRulesType, struct{}{}
 	}
 	r := api.RegisterRequest{Node: node(), Address: name(), NodeMeta: map[string]string{optional(): name()}}
 	if rapid.Bool().Draw(t, "has service") {
@@ -87,8 +89,7 @@ func TestWritesSurviveSnapshot(t *testing.T) {
 		group := nameGroups.Draw(t, "names")
 		count := rapid.Uint64Range(5, 20).Draw(t, "writes")
 		for i := range count {
-			extensions := rapid.SampledFrom([]string{"", fsm.Revision}).Draw(t, "extensions")
-			f.Apply(&raft.Log{Index: i + 1, Data: must(f.Encode(genWrite(t, group))), Extensions: []byte(extensions)})
+			f.Apply(&raft.Log{Index: i + 1, Data: must(f.Encode(genWrite(t, group)))})
 		}
 		saved := must(New(f.Store().Read(), count, 1))
 		var b bytes.Buffer
@@ -103,6 +104,7 @@ func TestWritesSurviveSnapshot(t *testing.T) {
 		if diff := gocmp.Diff(saved.State, restored, cmpopts.EquateEmpty(),
 			// A service is saved under the current spelling of its node.
 			gocmp.FilterPath(func(p gocmp.Path) bool { return p.String() == "Catalog.Services.Node" }, gocmp.Comparer(names.Equal)),
+			cmpopts.IgnoreFields(fsm.State{}, "Feature"), // it belongs to the cluster that restores
 			// An archive does not keep these indexes for blocking queries.
 			cmpopts.IgnoreFields(catalog.Dump{}, "Indexes"), cmpopts.IgnoreFields(aclstate.Dump{}, "Index"),
 			cmpopts.IgnoreFields(coordinate.Dump{}, "Indexes", "Gone")); diff != "" {

@@ -14,12 +14,20 @@ import (
 	"tribune/impl/session"
 )
 
-// logWriter applies commands as entries with the same extensions.
+// logWriter applies commands at successive indexes.
 type logWriter struct {
 	*testing.T
 	*fsm.FSM
-	extensions string
-	index      uint64
+	index uint64
+}
+
+// newLogWriter returns a logWriter whose next index is 1. With legacy, it applies the rules of release 0.1.0.
+func newLogWriter(t *testing.T, legacy bool) *logWriter {
+	w := &logWriter{T: t, FSM: newFSM(t)}
+	if !legacy {
+		w.Apply(&raft.Log{Data: w.encode(fsm.WriteRulesType, struct{}{})})
+	}
+	return w
 }
 
 func (w *logWriter) encode(kind fsm.Type, request any) []byte {
@@ -32,7 +40,7 @@ func (w *logWriter) encode(kind fsm.Type, request any) []byte {
 
 func (w *logWriter) write(kind fsm.Type, request any) any {
 	w.index++
-	return w.Apply(&raft.Log{Index: w.index, Data: w.encode(kind, request), Extensions: []byte(w.extensions)})
+	return w.Apply(&raft.Log{Index: w.index, Data: w.encode(kind, request)})
 }
 
 func (w *logWriter) register(id, name string, checks ...api.HealthCheck) {
@@ -41,7 +49,7 @@ func (w *logWriter) register(id, name string, checks ...api.HealthCheck) {
 	})
 }
 
-// TestRemovalWithZeroBytes removes entries beside a node's check and session. With Revision these stay; an entry
+// TestRemovalWithZeroBytes removes entries beside a node's check and session. These stay; an entry
 // of release 0.1.0 has the effect that it had there.
 func TestRemovalWithZeroBytes(t *testing.T) {
 	all := []string{"db-check", "ping", "session"}
@@ -61,8 +69,8 @@ func TestRemovalWithZeroBytes(t *testing.T) {
 		{fsm.DeregisterType, api.DeregisterRequest{Node: "ext\x00session"}, []string{"db-check", "ping"}},
 		{fsm.TxnType, deleteService("ext", "\x00ext"), []string{"db-check"}},
 	} {
-		for extensions, want := range map[string][]string{fsm.Revision: all, "": c.wantLegacy} {
-			w := logWriter{T: t, FSM: newFSM(t), extensions: extensions}
+		for legacy, want := range map[bool][]string{false: all, true: c.wantLegacy} {
+			w := newLogWriter(t, legacy)
 			w.register("db", "db", api.HealthCheck{CheckID: "ping", Status: api.HealthPassing})
 			w.register("db\x00x", "db\x00x", api.HealthCheck{CheckID: "db-check", ServiceID: "db\x00x"})
 			w.register("\x00ext", "mine")
@@ -83,14 +91,14 @@ func TestRemovalWithZeroBytes(t *testing.T) {
 				got = append(got, s.ID)
 			}
 			if !slices.Equal(got, want) {
-				t.Errorf("%#v with extensions %q leaves %q, want %q", c.request, extensions, got, want)
+				t.Errorf("%#v (legacy: %t) leaves %q, want %q", c.request, legacy, got, want)
 			}
 		}
 	}
 }
 
 func TestRemovalKeepsIndexOfLongerName(t *testing.T) {
-	w := logWriter{T: t, FSM: newFSM(t), extensions: fsm.Revision}
+	w := newLogWriter(t, false)
 	w.register("1", "db\x00x")
 	w.register("2", "db")
 	w.write(fsm.DeregisterType, api.DeregisterRequest{Node: "ext", ServiceID: "2"})
@@ -100,7 +108,7 @@ func TestRemovalKeepsIndexOfLongerName(t *testing.T) {
 }
 
 func TestRenameToOtherLetterOfSameFold(t *testing.T) {
-	w := logWriter{T: t, FSM: newFSM(t), extensions: fsm.Revision}
+	w := newLogWriter(t, false)
 	for want, name := range []string{"ſ", "s", "ſ"} {
 		w.register("1", name)
 		if _, found, err := catalog.Instances(w.Store().Read(), nil, "s", nil, nil); len(found) != want%2 || err != nil {
@@ -111,8 +119,8 @@ func TestRenameToOtherLetterOfSameFold(t *testing.T) {
 
 // TestRepeatedArgumentInGuardedCommand checks that the last value counts, except for an entry of release 0.1.0.
 func TestRepeatedArgumentInGuardedCommand(t *testing.T) {
-	for extensions, want := range map[string]bool{fsm.Revision: false, "": true} {
-		w := logWriter{T: t, FSM: newFSM(t), extensions: extensions}
+	for _, legacy := range []bool{false, true} {
+		w := newLogWriter(t, legacy)
 		w.write(fsm.ACLBatchType, aclstate.Batch{
 			Policies: []api.ACLPolicy{{ID: "p", Name: "p", Rules: `key "a" { policy = "write" policy = "read" }`}},
 			Tokens: []api.ACLToken{
@@ -121,8 +129,8 @@ func TestRepeatedArgumentInGuardedCommand(t *testing.T) {
 		})
 		set := w.encode(fsm.KVSType, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a"}})
 		w.write(fsm.GuardedType, fsm.Guarded{Accessor: "t", CreateIndex: 1, Command: set})
-		if _, e, err := kv.Get(w.Store().Read(), nil, "a"); (e != nil) != want || err != nil {
-			t.Errorf("extensions %q: Get(a) = %v, %v; want an entry: %t", extensions, e, err, want)
+		if _, e, err := kv.Get(w.Store().Read(), nil, "a"); (e != nil) != legacy || err != nil {
+			t.Errorf("legacy %t: Get(a) = %v, %v; want an entry only with legacy rules", legacy, e, err)
 		}
 	}
 }
