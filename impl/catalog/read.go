@@ -186,7 +186,7 @@ func catalogService(n *api.Node, s *api.NodeService) api.CatalogService {
 // hasTags reports whether tags contains all of want, ignoring case.
 func hasTags(tags, want []string) bool {
 	for _, w := range want {
-		if !slices.ContainsFunc(tags, func(t string) bool { return strings.EqualFold(t, w) }) {
+		if !slices.ContainsFunc(tags, func(t string) bool { return names.Equal(t, w) }) {
 			return false
 		}
 	}

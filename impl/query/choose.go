@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/names"
 )
 
 // Choose returns the instances of a service that match a query. A query for instances in the
@@ -46,7 +47,7 @@ func containsAll(m, subset map[string]string) bool {
 func matchesTags(tags, want []string) bool {
 	for _, w := range want {
 		w, unwanted := strings.CutPrefix(w, "!")
-		if slices.ContainsFunc(tags, func(t string) bool { return strings.EqualFold(t, w) }) == unwanted {
+		if slices.ContainsFunc(tags, func(t string) bool { return names.Equal(t, w) }) == unwanted {
 			return false
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fsm"
+	"tribune/impl/internal/acl"
 )
 
 // Encryption is what is known about the encryption of Consul's gossip.
@@ -45,6 +46,7 @@ func EncryptionOfDataDir(dir string) Encryption {
 }
 
 // Warnings describes what Consul's agents keep in their data directories. No load moves it, so the operator must.
+// It also names the policies whose rules are ambiguous.
 func Warnings(s *fsm.State, gossip Encryption) []string {
 	const keys = "its current keys are in serf/local.keyring of each data directory; after a key rotation, the one " +
 		"in encrypt is stale. Copy that file to the new servers before their first start, or client agents cannot join."
@@ -64,6 +66,12 @@ func Warnings(s *fsm.State, gossip Encryption) []string {
 		warnings = append(warnings, fmt.Sprintf("Sessions bound to an agent's health checks: %d. In spite of the grace "+
 			"period, they and their locks end if that agent's successor does not start with its data directory, "+
 			"or if a check then fails.", n))
+	}
+	for _, p := range s.ACL.Policies {
+		if rules, err := acl.Parse(p.Rules); err == nil && rules.RepeatsArgument() {
+			warnings = append(warnings, fmt.Sprintf("The policy %q sets an argument twice. The last value counts, as in "+
+				"Consul; but until all servers run release 0.2.0, the strongest may. Remove the earlier value.", p.Name))
+		}
 	}
 	return warnings
 }

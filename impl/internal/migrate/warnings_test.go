@@ -63,3 +63,14 @@ func TestEncryptionOfAgent(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningsNamePoliciesWithRepeatedArguments(t *testing.T) {
+	var s fsm.State
+	s.ACL.Policies = []api.ACLPolicy{
+		{Name: "auditor", Rules: "acl = \"write\"\nacl = \"read\""}, {Name: "plain", Rules: `acl = "read"`},
+	}
+	got := strings.Join(migrate.Warnings(&s, migrate.Unencrypted), "\n")
+	if !strings.Contains(got, `"auditor" sets an argument twice`) || strings.Contains(got, "plain") {
+		t.Errorf("Warnings() = %q, want one that names the policy auditor, and none for plain", got)
+	}
+}

@@ -5,11 +5,11 @@ import (
 	"context"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"tribune/impl/api"
 	"tribune/impl/coordinate"
+	"tribune/impl/internal/names"
 )
 
 // The map is a polar plot. A dot's distance from the centre is the estimated round trip time from the origin
@@ -55,7 +55,7 @@ func networkPage(ctx context.Context, v *visit) (view, error) {
 	}
 	n := network{Origin: v.pathValue("node")}
 	name := cmp.Or(n.Origin, v.Config.Node)
-	originIndex := slices.IndexFunc(all, func(c api.NodeCoordinate) bool { return strings.EqualFold(c.Node, name) })
+	originIndex := slices.IndexFunc(all, func(c api.NodeCoordinate) bool { return names.Equal(c.Node, name) })
 	if originIndex < 0 && n.Origin == "" && len(all) > 0 {
 		originIndex = 0
 	}
