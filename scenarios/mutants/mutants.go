@@ -8,6 +8,7 @@
 //
 //   - reads.go: reads, blocking queries and DNS.
 //   - state.go: the replicated state and its snapshots.
+//   - names.go: unusual names, rules and sizes in that state.
 //   - sessions.go: sessions and locks.
 //   - agents.go: anti-entropy, and forwarded requests.
 //   - gossip.go: membership and its effects on the catalog, coordinates and events.
@@ -133,5 +134,5 @@ func Escaped() []Mutant {
 		oldLeaveIntent(),
 		snapshotAheadOfItsIndex(),
 		snapshotOfADeposedLeader(),
-	}, removalMutants(), answerMutants())
+	}, removalMutants(), nameMutants(), answerMutants())
 }

@@ -1,0 +1,60 @@
+package mutants
+
+import "tribune/sim/overlay"
+
+// nameMutants returns bugs that need unusual names, rules or sizes in the stored data.
+func nameMutants() []Mutant {
+	const (
+		noZeroBytes = "no workload puts a zero byte into a name"
+		onlyASCII   = "no workload spells a name with letters outside ASCII"
+	)
+	var all []Mutant
+	for _, m := range []struct{ name, area, scenario, bug, escapes, file, old, new string }{
+		{
+			"zero-byte-ends-name", "state store", "api-model.yaml",
+			"a search for a name also finds those that continue with a zero byte, so removing a service can remove " +
+				"the checks of its node", noZeroBytes,
+			"store/key.go", `names.Fold(name), "\x00", escapedZero)`, `names.Fold(name), "\x00", nameEnd)`,
+		},
+		{
+			"index-dropped-by-prefix", "blocking queries", "api-model.yaml",
+			"removing a service also removes the index of one whose name continues with a zero byte", noZeroBytes,
+			"store/store.go", "	if t.Legacy() {\n		_, err = t.tx.DeleteAll(", "	if true {\n		_, err = t.tx.DeleteAll(",
+		},
+		{
+			"backup-with-two-spellings", "backup", "backups.yaml",
+			"a snapshot cannot be restored after a node was registered as `izmir` and as `İzmir`", onlyASCII,
+			"internal/snapshot/catalog.go", "if !names.Equal(c.Node, reg.Node) {",
+			"if !bytes.EqualFold([]byte(c.Node), []byte(reg.Node)) {",
+		},
+		{
+			"service-stolen-by-spelling", "access control", "audit-anti-entropy.yaml",
+			"a token may replace an agent's service `billing` by registering the ID `bİlling`", onlyASCII,
+			"local/authorize.go", "names.Equal(id, d.ID)", "strings.EqualFold(id, d.ID)",
+		},
+		{
+			"backup-with-deep-proxy", "backup", "backups.yaml",
+			"no snapshot can be verified while a proxy has deeply nested settings",
+			"only an earlier release accepts such settings",
+			"internal/snapshot/record.go", "	h.MaxDepth = maxDepth\n", "",
+		},
+		{
+			"repeated-argument-grants-more", "access control", "restores.yaml",
+			"a restored policy that sets an argument twice gets the stronger value",
+			"only a snapshot of Consul can have such a policy, and the scenarios restore their own",
+			"internal/acl/parse.go", "	if p.legacy {", "	if true {",
+		},
+		{
+			"unlimited-tree-reads", "state store", "api-model.yaml",
+			"a small transaction without a token makes a server collect each key 128 times",
+			"no workload sends costly requests, and no check bounds the memory of one",
+			"server/limits.go", "if reads > maxTreeReads {", "if false {",
+		},
+	} {
+		all = append(all, Mutant{
+			Name: m.name, Area: m.area, Bug: m.bug, Scenario: m.scenario, MaxSeeds: 3, Escapes: m.escapes,
+			Patches: []overlay.Patch{{Name: m.name, Why: m.bug, File: "tribune/impl/" + m.file, Old: m.old, New: m.new}},
+		})
+	}
+	return all
+}
