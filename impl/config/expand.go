@@ -40,6 +40,7 @@ func (c *Config) Expand() error {
 		return err
 	}
 	c.resolveRecursors()
+	c.expandSANs()
 	c.expandWAN()
 	return errors.Join(c.validateAddresses(), c.validateDNS())
 }

@@ -77,8 +77,8 @@ func TestInvalidSettings(t *testing.T) {
 			`bind_addr: "10.0.0.1 10.0.0.2" is not an IP address`},
 		{"a host name among client addresses", []string{"-server", "-data-dir", "/d", "-client", "10.0.0.1 here"},
 			`client_addr: "here" is not an IP address`},
-		{"short reconnect_timeout", []string{"-data-dir", "/d", "-hcl", `reconnect_timeout = "7h"`},
-			"reconnect_timeout: 7h0m0s is less than 8h0m0s"},
+		{"negative reconnect_timeout", []string{"-data-dir", "/d", "-hcl", `reconnect_timeout = "-7h"`},
+			"reconnect_timeout: -7h0m0s is less than 0s"},
 	} {
 		tt.run(t)
 	}

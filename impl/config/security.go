@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"tribune/impl/internal/keyring"
+	"tribune/impl/pki"
 )
 
 // Encrypt holds the settings of gossip encryption.
@@ -66,9 +67,9 @@ type tlsKey struct {
 func tlsKeys() []tlsKey {
 	return []tlsKey{
 		{"ca_file", "PEM file with the trusted CA certificates", func(e *TLSEndpoint) any { return &e.CAFile }},
-		{"ca_path", "directory of CA certificates, used if ca_file is not set",
+		{"ca_path", "directory tree or file of CA certificates, used if ca_file is not set",
 			func(e *TLSEndpoint) any { return &e.CAPath }},
-		{"cert_file", "PEM file with the agent's certificate, followed by any intermediates",
+		{"cert_file", "PEM file with the agent's certificate and any intermediates",
 			func(e *TLSEndpoint) any { return &e.CertFile }},
 		{"key_file", "PEM file with the key of cert_file", func(e *TLSEndpoint) any { return &e.KeyFile }},
 		{"tls_min_version", "TLSv1_0 to TLSv1_3; default: TLSv1_2", func(e *TLSEndpoint) any { return &e.MinVersion }},
@@ -134,7 +135,7 @@ func securitySettings() []setting {
 			func(c *Config) any { return &c.AutoEncrypt.AllowTLS }},
 		{"auto_encrypt.dns_san", "", "additional DNS names for the certificate of auto_encrypt.tls",
 			func(c *Config) any { return &c.AutoEncrypt.DNSSAN }},
-		{"auto_encrypt.ip_san", "", "additional IP addresses for the certificate of auto_encrypt.tls",
+		{"auto_encrypt.ip_san", "", "additional IP addresses for the certificate of auto_encrypt.tls, or templates",
 			func(c *Config) any { return &c.AutoEncrypt.IPSAN }},
 		{"http_config.allow_write_origins", "",
 			"origins from which browsers may send cross-origin writes, such as https://ops.example.com (not in Consul)",
@@ -162,10 +163,10 @@ func (c *Config) inheritTLS() {
 	}
 }
 
-// ServesHTTPS reports whether the agent opens the HTTPS port. Besides a port, that requires a certificate
+// ServesHTTPS reports whether the agent opens the HTTPS port. Besides a port, that requires a certificate with its key,
 // or auto_encrypt.tls. A port without either is not an error, because the test server of Consul's SDK sets one.
 func (c *Config) ServesHTTPS() bool {
-	return c.Ports.HTTPS > 0 && (c.TLS.HTTPS.CertFile != "" || c.AutoEncrypt.TLS)
+	return c.Ports.HTTPS > 0 && (c.TLS.HTTPS.CertFile != "" && c.TLS.HTTPS.KeyFile != "" || c.AutoEncrypt.TLS)
 }
 
 // validateSecurity checks the security settings without reading any file.
@@ -180,17 +181,41 @@ func (c *Config) validateSecurity() error {
 	if c.AutoEncrypt.AllowTLS && !c.Server {
 		errs = append(errs, errors.New("auto_encrypt.allow_tls is for servers; client agents set auto_encrypt.tls"))
 	}
-	for _, ip := range c.AutoEncrypt.IPSAN {
-		if net.ParseIP(ip) == nil {
-			errs = append(errs, fmt.Errorf("auto_encrypt.ip_san: %q is not an IP address", ip))
-		}
-	}
 	for _, origin := range c.HTTP.WriteOrigins {
 		if err := http.NewCrossOriginProtection().AddTrustedOrigin(origin); err != nil {
 			errs = append(errs, fmt.Errorf("http_config.allow_write_origins: %w", err))
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// expandSANs expands the templates among the names for auto_encrypt, and drops the entries that no certificate can hold.
+func (c *Config) expandSANs() {
+	c.AutoEncrypt.DNSSAN = c.usableNames("auto_encrypt.dns_san", c.AutoEncrypt.DNSSAN, pki.CheckName)
+	c.AutoEncrypt.IPSAN = c.usableNames("auto_encrypt.ip_san", c.AutoEncrypt.IPSAN, func(ip string) error {
+		if net.ParseIP(ip) == nil {
+			return fmt.Errorf("%q is not an IP address", ip)
+		}
+		return nil
+	})
+}
+
+func (c *Config) usableNames(key string, items []string, check func(string) error) []string {
+	var usable []string
+	for _, item := range items {
+		words, err := expand(key, strings.TrimSpace(item))
+		if err != nil {
+			c.Warnings = append(c.Warnings, fmt.Sprintf("%v; the entry is skipped", err))
+		}
+		for _, word := range words {
+			if err := check(word); err != nil {
+				c.Warnings = append(c.Warnings, fmt.Sprintf("%s: %v; the entry is skipped", key, err))
+				continue
+			}
+			usable = append(usable, word)
+		}
+	}
+	return usable
 }
 
 // redact replaces a type error, which quotes the value, by a generic one if key may hold a secret.

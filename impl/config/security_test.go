@@ -1,6 +1,7 @@
 package config_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -44,12 +45,39 @@ func TestInvalidSecuritySettings(t *testing.T) {
 
 		`server = true auto_encrypt { tls = true }`:           "auto_encrypt.tls is for client agents",
 		`auto_encrypt { allow_tls = true }`:                   "auto_encrypt.allow_tls is for servers",
-		`auto_encrypt { ip_san = ["host"] }`:                  "not an IP address",
 		`http_config { allow_write_origins = ["page.test"] }`: "scheme is required",
 	} {
 		_, err := config.Load([]string{"-data-dir", "/d", "-hcl", hcl})
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "PLANTED") {
 			t.Errorf("Load(-hcl %q): error = %v, want %q and no secret", hcl, err, want)
 		}
+	}
+}
+
+func TestUnusableSANsAreSkipped(t *testing.T) {
+	c, err := config.Load([]string{"-data-dir", "/d", "-hcl", `auto_encrypt {
+		dns_san = ["a.example", "", " b.example ", "<no value>", "{{ hostname }}"]
+		ip_san  = ["", "10.0.0.1", "host", "{{ print \"10.0.0.2 ::2\" }}", "{{ broken"]
+	}`})
+	if err == nil {
+		err = c.Expand()
+	}
+	if err != nil {
+		t.Fatalf("Load() and Expand() failed: %v", err)
+	}
+	got := slices.Concat(c.AutoEncrypt.DNSSAN, c.AutoEncrypt.IPSAN)
+	want := []string{"a.example", "b.example", "10.0.0.1", "10.0.0.2", "::2"}
+	if !slices.Equal(got, want) || len(c.Warnings) != 6 {
+		t.Errorf("after Expand(), the names are %q and the warnings %q; want %q and 6 warnings", got, c.Warnings, want)
+	}
+}
+
+func TestShortReconnectTimeouts(t *testing.T) {
+	c, err := config.Load([]string{"-data-dir", "/d", "-server", "-hcl", `reconnect_timeout = "1h" reconnect_timeout_wan = "5m"`})
+	if err == nil {
+		err = c.Expand()
+	}
+	if err != nil || len(c.Warnings) > 0 {
+		t.Fatalf("Load() and Expand() = %+v, %v; want no error and no warning", c, err)
 	}
 }

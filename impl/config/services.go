@@ -1,7 +1,9 @@
 package config
 
 import (
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"tribune/impl/api"
@@ -11,6 +13,26 @@ import (
 // does. Other settings must parse, but are not used. A file with an unknown extension, such as a pipe,
 // may hold HCL or JSON.
 func LoadServices(names []string) ([]api.ServiceDefinition, error) {
+	return loadServices(names, validateServices)
+}
+
+// LoadServiceIDs is like [LoadServices], but requires of a service only an ID, or a name that serves as one.
+func LoadServiceIDs(names []string) ([]string, error) {
+	var ids []string
+	_, err := loadServices(names, func(services []api.ServiceDefinition) error {
+		for _, s := range services {
+			if s.ID == "" && s.Name == "" {
+				return errors.New("a service has neither an id nor a name")
+			}
+			ids = append(ids, cmp.Or(s.ID, s.Name))
+		}
+		return nil
+	})
+	return ids, err
+}
+
+// loadServices calls check with the services of each file.
+func loadServices(names []string, check func([]api.ServiceDefinition) error) ([]api.ServiceDefinition, error) {
 	c := Default()
 	l := commandLine{files: names}
 	err := l.read(func(name string, text []byte) error {
@@ -18,7 +40,7 @@ func LoadServices(names []string) ([]api.ServiceDefinition, error) {
 		if err := c.merge(name, text, formatOf(name) == "json" || json.Valid(text)); err != nil {
 			return err
 		}
-		if err := validateServices(c.Services[start:]); err != nil {
+		if err := check(c.Services[start:]); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		return nil

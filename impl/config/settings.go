@@ -38,7 +38,8 @@ func agentSettings() []setting {
 		{"node_meta", "node-meta", "node metadata, as KEY:VALUE; may be repeated",
 			func(c *Config) any { return &c.NodeMeta }},
 		{"datacenter", "datacenter", "datacenter of this agent", func(c *Config) any { return &c.Datacenter }},
-		{"primary_datacenter", "", "datacenter that owns ACL policies, roles and global tokens; default: this one",
+		{"primary_datacenter", "",
+			"datacenter that owns ACL policies, roles, global tokens and the built-in CA's root; default: this one",
 			func(c *Config) any { return &c.Primary }},
 		{"data_dir", "data-dir", "directory for the agent's state", func(c *Config) any { return &c.DataDir }},
 		{"server", "server", "run as a server", func(c *Config) any { return &c.Server }},
@@ -78,8 +79,7 @@ func clusterSettings() []setting {
 			"at startup, rejoin the previously known members even if the agent had left the cluster",
 			func(c *Config) any { return &c.Join.Again }},
 		{"reconnect_timeout", "",
-			"time after which a failed member is removed from the LAN pool; 8h or more; use the same value " +
-				"on all agents",
+			"time after which a failed member is removed from the LAN pool; use the same value on all agents",
 			func(c *Config) any { return &c.ReconnectTimeout }},
 		{"bind_addr", "bind",
 			"address for cluster communication, or a template such as {{ GetPrivateIP }}; 0.0.0.0 and [::] " +

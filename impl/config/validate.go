@@ -236,7 +236,7 @@ func (c *Config) validateTimes() error {
 		value, min time.Duration
 	}{
 		{"retry_interval", c.Join.Interval, time.Millisecond},
-		{"reconnect_timeout", c.ReconnectTimeout, 8 * time.Hour},
+		{"reconnect_timeout", c.ReconnectTimeout, 0},
 		{"default_query_time", c.Query.Default, time.Millisecond},
 		{"max_query_time", c.Query.Max, time.Millisecond},
 		{"limits.rpc_client_timeout", c.RPC.Timeout, time.Millisecond},
@@ -271,9 +271,6 @@ func (c *Config) addWarnings() {
 	if strings.Contains(c.NodeName, " ") {
 		c.Warnings = append(c.Warnings,
 			fmt.Sprintf("node_name: %q contains a space and cannot be resolved through DNS", c.NodeName))
-	}
-	if c.Primary != "" && c.Primary != c.Datacenter && !c.ACL.Enabled {
-		c.Warnings = append(c.Warnings, "primary_datacenter has no effect without acl.enabled")
 	}
 	if len(c.ignored) > 0 {
 		slices.Sort(c.ignored)

@@ -39,7 +39,7 @@ func wanSettings() []setting {
 		{"retry_max_wan", "retry-max-wan",
 			"attempts to join before the server continues without other datacenters; 0: no limit",
 			func(c *Config) any { return &c.WAN.Join.Max }},
-		{"reconnect_timeout_wan", "", "time after which a failed server of the WAN pool is removed; 8h or more",
+		{"reconnect_timeout_wan", "", "time after which a failed server of the WAN pool is removed",
 			func(c *Config) any { return &c.WAN.Reconnect }},
 		{"translate_wan_addrs", "", "return the WAN addresses of nodes and services in other datacenters",
 			func(c *Config) any { return &c.WAN.Translate }},
@@ -117,8 +117,8 @@ func (c *Config) checkWAN() error {
 		return fmt.Errorf("ports.serf_wan: %d is not a port", w.Port)
 	case w.Port == c.Ports.SerfLAN || w.Port == c.Ports.DNS || slices.ContainsFunc(c.listeners(), conflicts):
 		return fmt.Errorf("ports.serf_wan: %d is already used by this agent", w.Port)
-	case w.Reconnect != 0 && w.Reconnect < 8*time.Hour:
-		return fmt.Errorf("reconnect_timeout_wan: %v is less than 8h", w.Reconnect)
+	case w.Reconnect < 0:
+		return fmt.Errorf("reconnect_timeout_wan: %v is negative", w.Reconnect)
 	case min(t.GossipInterval, t.ProbeInterval, t.ProbeTimeout) < 0 ||
 		min(t.GossipNodes, t.RetransmitMult, t.SuspicionMult) < 0:
 		return errors.New("gossip_wan: values must not be negative")

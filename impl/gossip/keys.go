@@ -19,6 +19,7 @@ const (
 	keyQueryName     = "tribune:keyring"
 	keyQueryAttempts = 4  // maximum attempts per query, since queries and responses travel over UDP
 	keyQueryBuffer   = 16 // a dropped query is repeated by its sender
+	maxListedKeys    = 20 // a reply with more may exceed serf's limit of 1024 bytes
 )
 
 const textNoKeyring = "Keyring is empty (encryption not enabled)"
@@ -32,8 +33,9 @@ type keyQuery struct {
 
 // keyReply is a member's response to a keyQuery.
 type keyReply struct {
-	Keys  [][]byte // for keyring.List; the primary key first
-	Error string
+	Keys     [][]byte // for keyring.List; the primary key first
+	Unlisted int      // number of keys that did not fit into Keys
+	Error    string
 }
 
 // keys is the state of a pool's encryption.
@@ -102,7 +104,9 @@ func (p *Pool) respondToKeyQuery(q *serf.Query) error {
 	case p.keys.ring == nil:
 		reply.Error = textNoKeyring
 	case query.Op == keyring.List:
-		reply.Keys = p.keys.ring.Keys()
+		all := p.keys.ring.Keys()
+		reply.Keys = all[:min(len(all), maxListedKeys)]
+		reply.Unlisted = len(all) - len(reply.Keys)
 	case query.DryRun:
 		err = p.keys.ring.Check(query.Op, query.Key)
 	case p.superseded(q):
@@ -199,6 +203,9 @@ func summarize(members []serf.Member, replies map[string]keyReply) keyring.Respo
 		case reply.Error != "":
 			refused++
 			r.Messages[m.Name] = reply.Error
+		case reply.Unlisted > 0:
+			r.Messages[m.Name] = fmt.Sprintf("Only the first %d of %d keys are listed",
+				len(reply.Keys), len(reply.Keys)+reply.Unlisted)
 		case responded:
 		case m.Status == serf.StatusAlive:
 			unresponsive++

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"maps"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -156,6 +157,26 @@ func TestFullKeyringCanBeListed(t *testing.T) {
 		}
 		if r := w.keyring(keyring.List, ""); len(r.Keys) != keyring.MaxKeys {
 			w.Errorf("Keyring(list) = %+v, want %d keys", r, keyring.MaxKeys)
+		}
+	})
+}
+
+func TestOverfullKeyringFile(t *testing.T) {
+	inWorld(t, func(w *world) {
+		var keys []string
+		for range 40 {
+			keys = append(keys, keyring.NewKey())
+		}
+		w.machine(1).Enter()
+		if err := os.WriteFile("/local.keyring", []byte(`["`+strings.Join(keys, `","`)+`"]`), 0o600); err != nil {
+			w.Fatal(err)
+		}
+		w.startEncrypted(1, keyA)
+		w.changeKey(keyring.Remove, keys[39])
+		r := w.keyring(keyring.List, "")
+		const want = "Only the first 20 of 39 keys are listed"
+		if r.Error != "" || len(r.Keys) != 20 || r.PrimaryKeys[keys[0]] != 1 || r.Messages[name(1)] != want {
+			w.Errorf("Keyring(list) = %+v, want 20 keys, the file's first as the primary one, and the message %q", r, want)
 		}
 	})
 }

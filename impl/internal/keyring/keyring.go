@@ -23,7 +23,8 @@ import (
 	"tribune/impl/text"
 )
 
-// MaxKeys limits a keyring, so that a response that lists its keys fits into one datagram.
+// MaxKeys limits the installation of keys, so that a response that lists them fits into one datagram. A keyring
+// file may hold more.
 const MaxKeys = 16
 
 // unconfirmedSuffix marks the file of a key that no other member is known to share. The configured key
@@ -113,8 +114,8 @@ func parse(data []byte) ([][]byte, error) {
 	if err := json.Unmarshal(data, &encoded); err != nil {
 		return nil, err
 	}
-	if len(encoded) == 0 || len(encoded) > MaxKeys {
-		return nil, fmt.Errorf("it has %d keys, want 1 to %d", len(encoded), MaxKeys)
+	if len(encoded) == 0 {
+		return nil, errors.New("it has 0 keys")
 	}
 	keys := make([][]byte, len(encoded))
 	for i, e := range encoded {
@@ -175,7 +176,7 @@ func (k *Keyring) Check(op Op, key []byte) error {
 	case op != Install && op != Use && op != Remove:
 		return fault.New(fault.Invalid, "Unknown keyring operation %q", op)
 	case op == Install && i < 0 && len(k.ring.GetKeys()) >= MaxKeys:
-		return fault.New(fault.Invalid, "The keyring is full (%d keys): remove an old key first", MaxKeys)
+		return fault.New(fault.Invalid, "The keyring is full (%d keys or more): remove old keys first", MaxKeys)
 	case op == Use && i < 0:
 		return fault.New(fault.Invalid, "Requested key is not in the keyring")
 	case op == Remove && i == 0:
