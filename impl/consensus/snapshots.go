@@ -260,13 +260,28 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 	if err != nil {
 		return nil, nil, err
 	}
-	meta, start, err := checkSnapshot(f)
+	meta, state, err := ReadSnapshotFile(f)
 	if err != nil {
 		_ = f.Close() // opened read-only
-		return nil, nil, fmt.Errorf("%s is corrupt or unreadable: %w", name, err)
+		return nil, nil, err
 	}
-	state := io.NewSectionReader(f, start, meta.Size)
-	return meta, &snapshotReader{bufio.NewReaderSize(state, 1<<16), f, meta.Index}, nil
+	return meta, &snapshotReader{state, f, meta.Index}, nil
+}
+
+// IsSnapshotFile reports whether f begins like the snapshot files of a server. It does not change f's offset.
+func IsSnapshotFile(f *os.File) bool {
+	head := make([]byte, len(snapshotMagic))
+	_, err := f.ReadAt(head, 0)
+	return err == nil && string(head) == snapshotMagic
+}
+
+// ReadSnapshotFile verifies a snapshot file of a server, and returns its metadata and what the state machine wrote.
+func ReadSnapshotFile(f *os.File) (*raft.SnapshotMeta, io.Reader, error) {
+	meta, start, err := checkSnapshot(f)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s is corrupt or unreadable: %w", f.Name(), err)
+	}
+	return meta, bufio.NewReaderSize(io.NewSectionReader(f, start, meta.Size), 1<<16), nil
 }
 
 type snapshotReader struct {

@@ -64,6 +64,9 @@ func (s *State) encode(to io.Writer, handle *codec.MsgpackHandle) error {
 	return w.Flush()
 }
 
+// ReadState decodes a snapshot that an FSM wrote for raft.
+func ReadState(from io.Reader) (*State, error) { return decodeState(from, newHandle()) }
+
 func decodeState(from io.Reader, handle *codec.MsgpackHandle) (*State, error) {
 	r := bufio.NewReader(from)
 	header, err := r.ReadSlice('\n')
