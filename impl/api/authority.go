@@ -36,7 +36,7 @@ type CARootsResponse struct {
 // CAKey is a root certificate with its private key, as stored by servers.
 type CAKey struct {
 	Domain string // UUID of the cluster
-	Cert   string // PEM
+	Cert   string // PEM; if another datacenter has cross-signed the key, a chain that ends in its root
 	Key    string // PEM
 	RaftIndex
 }
@@ -58,8 +58,8 @@ type CASignRequest struct {
 
 // CASignResponse is a certificate for a service.
 type CASignResponse struct {
-	Cert   string // PEM
-	RootID string // ID of the root that signed Cert
+	Cert   string // PEM, followed by any intermediates
+	RootID string // ID of the root that verifies Cert
 	Index  uint64 // index of the servers' state at the time of signing
 }
 

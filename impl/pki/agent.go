@@ -9,6 +9,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"net"
@@ -80,6 +81,7 @@ func IsAgent(c *x509.Certificate) bool {
 type CAOptions struct {
 	CommonName       string   // empty: a unique name is generated
 	PermittedDomains []string // name constraints; empty: none
+	URIs             []*url.URL
 }
 
 // NewCA creates a self-signed authority for the certificates of agents.
@@ -91,6 +93,7 @@ func NewCA(o CAOptions, now time.Time, ttl time.Duration) (Pair, error) {
 	ca := &x509.Certificate{
 		SerialNumber:                serial,
 		Subject:                     pkix.Name{CommonName: cmp.Or(o.CommonName, "Tribune Agent CA "+serial.String())},
+		URIs:                        o.URIs,
 		NotBefore:                   now.Add(-Backdate),
 		NotAfter:                    now.Add(ttl),
 		KeyUsage:                    x509.KeyUsageCertSign | x509.KeyUsageCRLSign | x509.KeyUsageDigitalSignature,
@@ -109,7 +112,7 @@ func NewCA(o CAOptions, now time.Time, ttl time.Duration) (Pair, error) {
 }
 
 // Issue creates a key, and a certificate for it that is valid for both client and server authentication.
-// The certificate expires no later than the CA's.
+// The certificate expires no later than the CA's. It is an error if the CA's name constraints exclude one of its names.
 func Issue(ca Pair, id Identity, now time.Time, ttl time.Duration) (Pair, error) {
 	return newPair(func(key crypto.Signer) (string, error) { return certify(ca, key.Public(), id, now, ttl) })
 }
@@ -169,5 +172,41 @@ func certify(ca Pair, public crypto.PublicKey, id Identity, now time.Time, ttl t
 	if err != nil {
 		return "", fmt.Errorf("sign the certificate: %w", err)
 	}
+	if err := checkConstraints(der, issuer.Certificate, now); err != nil {
+		return "", err
+	}
 	return certPEM(der), nil
+}
+
+// checkConstraints returns an error if a new certificate violates the name constraints of its issuer, or of a CA
+// above it in chain. Other failures to verify it are ignored, since chain may also hold unrelated CAs.
+func checkConstraints(der []byte, chain [][]byte, now time.Time) error {
+	certs, err := x509.ParseCertificates(slices.Concat(der, slices.Concat(chain...)))
+	if err != nil {
+		return fmt.Errorf("read the new certificate and its CAs: %w", err)
+	}
+	options := x509.VerifyOptions{Intermediates: x509.NewCertPool(), CurrentTime: now}
+	for _, ca := range certs[1:] {
+		options.Roots = x509.NewCertPool()
+		options.Roots.AddCert(ca)
+		_, err := certs[0].Verify(options)
+		if e, ok := errors.AsType[x509.CertificateInvalidError](err); ok && e.Reason == x509.CANotAuthorizedForThisName {
+			return fmt.Errorf("the CA's name constraints would make the certificate invalid: %s", e.Detail)
+		}
+		options.Intermediates.AddCert(ca)
+	}
+	return nil
+}
+
+// Encode returns the chain and the key of c as PEM.
+func Encode(c *tls.Certificate) (Pair, error) {
+	key, err := x509.MarshalPKCS8PrivateKey(c.PrivateKey)
+	if err != nil {
+		return Pair{}, fmt.Errorf("encode a private key: %w", err)
+	}
+	pair := Pair{Key: string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))}
+	for _, der := range c.Certificate {
+		pair.Cert += certPEM(der)
+	}
+	return pair, nil
 }

@@ -79,6 +79,7 @@ func (s *Server) table() []endpoint {
 
 		public(request.CARoots(), s.caRoots),
 		handle(request.CASign(), maySignServiceCert, s.caSign),
+		handle(request.CACrossSign(), mayCrossSign, s.caCrossSign),
 		handle(request.AutoEncryptSign(), maySignAgentCert, s.signAgentCert, s.prepareAgentCert),
 		handle(request.Keyring(), mayUseKeyring, s.keyring),
 

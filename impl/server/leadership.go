@@ -119,6 +119,9 @@ func (s *Server) watchLeadership() {
 					var wg sync.WaitGroup
 					wg.Go(func() { s.completeUpgrade(ctx) })
 					wg.Go(func() { s.leadACLs(ctx) })
+					if s.hasPrimary() {
+						wg.Go(func() { s.followPrimaryRoot(ctx) })
+					}
 					s.duties.Run(ctx)
 					wg.Wait()
 				}

@@ -89,6 +89,14 @@ func maySignAgentCert(_ *store.Txn, a *acl.Authorizer, r request.AgentCertReques
 	return a.Check(acl.Node, acl.Write, r.Node)
 }
 
+// mayCrossSign also accepts acl:write, whose holder can read the root's key in a snapshot anyway.
+func mayCrossSign(_ *store.Txn, a *acl.Authorizer, _ request.CrossSignRequest) error {
+	if a.Check(acl.ACL, acl.Write, "") == nil {
+		return nil
+	}
+	return a.Check(acl.Operator, acl.Write, "")
+}
+
 func mayUseKeyring(_ *store.Txn, a *acl.Authorizer, r keyring.Request) error {
 	if r.Op == keyring.List {
 		return a.Check(acl.Keyring, acl.Read, "")

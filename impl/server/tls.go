@@ -38,7 +38,7 @@ func (c *call) checkCaller(ctx context.Context) error {
 		fault.TextPermissionDenied, c.origin.prefix(), c.Name)
 }
 
-// agentRoots returns the root certificates of the built-in authority.
+// agentRoots returns the certificates with which this datacenter's built-in authority signs, or has signed.
 func (s *Server) agentRoots() []*x509.Certificate {
 	keys, _, err := authority.Read(s.fsm.Store().Read(), nil)
 	if err != nil {
@@ -86,5 +86,10 @@ func (s *Server) signAgentCert(ctx context.Context, _ *call, r request.AgentCert
 		IPAddresses: append([]net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}, r.IPAddresses...),
 		URIs:        []*url.URL{pki.AgentURI(root.Domain, s.config.Datacenter, r.Node)},
 	}
-	return pki.IssueFor(pki.Pair{Cert: root.Cert, Key: root.Key}, r.CSR, id, time.Now(), api.CALeafTTL)
+	cert, err := pki.IssueFor(pki.Pair{Cert: root.Cert, Key: root.Key}, r.CSR, id, time.Now(), api.CALeafTTL)
+	if err != nil {
+		return "", err
+	}
+	cert, _, err = withIntermediates(cert, root)
+	return cert, err
 }

@@ -15,3 +15,16 @@ func CASign() Method[api.CASignRequest, api.CASignResponse] {
 		Name: api.MethodCASign, Kind: Read,
 	}
 }
+
+// CrossSignRequest asks the primary datacenter to certify the CA of a secondary one.
+type CrossSignRequest struct {
+	Cert string // PEM; the first certificate has the CA's name and public key
+	api.QueryOptions
+}
+
+// CACrossSign returns the new chain of that CA, as PEM.
+func CACrossSign() Method[CrossSignRequest, string] {
+	return Method[CrossSignRequest, string]{
+		Name: "ConnectCA.CrossSign", Kind: Read, ServersOnly: true,
+	}
+}
