@@ -156,6 +156,7 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Agent, error
 	a.reloader.agent = a
 	a.reloader.config = c
 	a.reloader.initial = c
+	a.reloader.retry = make(chan struct{}, 1)
 	a.metrics.Process(Version)
 	a.leave.done = make(chan struct{})
 	a.close.done = make(chan struct{})
@@ -227,6 +228,7 @@ func (a *Agent) open(ctx context.Context) error {
 	if !c.DisableCoordinates {
 		a.wg.Go(func() { sendCoordinates(a.ctx, c.NodeName, a.backend, a.tokens.Source(agenttoken.Agent), a.log) })
 	}
+	a.wg.Go(a.reloader.retryUnverified)
 	if c.AutoReload {
 		a.wg.Go(a.reloader.reloadOnChange)
 	}

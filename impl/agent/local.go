@@ -70,7 +70,7 @@ func (a *Agent) prober() local.Prober {
 	c := a.config.Probing
 	return prober{remoteScripts: c.Scripts, Config: check.Config{
 		Node: a.config.NodeName, Local: a.local, Catalog: a.withToken(agenttoken.Default), Sink: a.local,
-		Scripts: c.Scripts || c.LocalScripts, OutputMaxSize: c.OutputMaxSize, TLS: a.healthCheckTLS(), Logger: a.log,
+		Scripts: c.Scripts || c.LocalScripts, OutputMaxSize: c.OutputMaxSize, TLSSource: a.healthCheckTLS(), Logger: a.log,
 		PrivateOutput: a.config.ACL.Enabled,
 	}}
 }

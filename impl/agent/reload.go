@@ -11,6 +11,7 @@ import (
 	"tribune/impl/check"
 	"tribune/impl/client"
 	"tribune/impl/config"
+	"tribune/impl/internal/tlsconfig"
 	"tribune/impl/local"
 )
 
@@ -25,10 +26,12 @@ func Validate(c *config.Config) error {
 // and checks, the node's metadata, watches, DNS, limits of connections and requests, raft's snapshot
 // settings, the agent's tokens, TLS, discard_check_output, and the log level. The log lists changed
 // settings that need a restart. An invalid configuration changes nothing. Errors are logged as well as returned.
+// If the error is a certificate that is not valid yet, the agent repeats the reload once it is.
 func (a *Agent) Reload() error {
 	a.reloader.mu.Lock()
 	defer a.reloader.mu.Unlock()
 	err := a.reloader.reload()
+	a.reloader.retryLater(err)
 	if err != nil {
 		err = fmt.Errorf("reload the configuration: %w", err)
 		a.log.Error("configuration reload failed", "error", err)
@@ -42,6 +45,8 @@ type reloader struct {
 	agent           *Agent
 	mu              sync.Mutex // held while the configuration is reloaded
 	config, initial *config.Config
+	unverified      *unverifiedError // the result of the last reload, if it is such an error
+	retry           chan struct{}    // wakes retryUnverified
 }
 
 // reload loads the configuration again and applies it. The caller holds mu.
@@ -171,4 +176,53 @@ func (r *reloader) reloadOnChange() {
 		}
 		previous = current
 	}
+}
+
+// retryLater records the result of a reload for retryUnverified. The caller holds mu.
+func (r *reloader) retryLater(err error) {
+	if r.unverified, _ = errors.AsType[*unverifiedError](err); r.unverified != nil {
+		select {
+		case r.retry <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// retryUnverified repeats a refused reload once its certificates pass verification, as happens soon if their issuer's
+// clock is ahead. It polls because this machine's clock may be set in the meantime.
+func (r *reloader) retryUnverified() {
+	var poll <-chan time.Time
+	for {
+		select {
+		case <-r.agent.ctx.Done():
+			return
+		case <-r.retry:
+		case <-poll:
+		}
+		poll = nil
+		switch bundle := r.awaitedBundle(); {
+		case bundle == nil:
+		case bundle.Check(time.Now()) != nil:
+			poll = time.After(configPollInterval)
+		default:
+			r.agent.log.Info("the certificates of the last reload have become valid")
+			_ = r.agent.Reload() // it logs its error
+		}
+	}
+}
+
+// awaitedBundle returns the certificates that the last reload refused, or nil. It also returns nil unless all files
+// are known to be unchanged since: nobody has asked to load later changes.
+func (r *reloader) awaitedBundle() *tlsconfig.Bundle {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.unverified == nil {
+		return nil
+	}
+	loaded, current, err := r.unverified.config.Files()
+	loadedTLS, currentTLS := r.unverified.bundle.FileDigests()
+	if err != nil || loaded == "" || current != loaded || currentTLS != loadedTLS {
+		return nil
+	}
+	return r.unverified.bundle
 }

@@ -2,12 +2,12 @@ package agent
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"io/fs"
 	"net"
 	"time"
 
+	"tribune/impl/check"
 	"tribune/impl/client"
 	"tribune/impl/config"
 	"tribune/impl/internal/agenttoken"
@@ -45,6 +45,15 @@ func validateTLS(c *config.Config) error {
 	return err
 }
 
+// TLSWarnings lists the TLS settings and the certificates of a valid configuration that an agent would skip.
+func TLSWarnings(c *config.Config) []error {
+	bundle, err := loadTLS(c, c.TLS)
+	if err != nil {
+		return nil // see validateTLS
+	}
+	return bundle.Skipped()
+}
+
 // openTLS loads the certificates and starts to monitor their expiry. A certificate that fails verification does not
 // stop the agent, since the machine's clock may not be set yet.
 func (a *Agent) openTLS() error {
@@ -53,11 +62,12 @@ func (a *Agent) openTLS() error {
 		return err
 	}
 	a.tls = tlsconfig.NewStore(bundle)
+	a.logSkipped()
 	a.metrics.Gauge("agent.tls.cert.expiry",
-		"seconds until the first of the agent's certificate files or CA files expires; 0 without any", nil,
+		"seconds until the first of the agent's certificates or their CAs expires; 0 without any", nil,
 		func() float64 {
-			if expiries := a.tls.Bundle().Expiries(); len(expiries) > 0 {
-				return time.Until(expiries[0].At).Seconds()
+			if at := a.tls.Expiry(); !at.IsZero() {
+				return time.Until(at).Seconds()
 			}
 			return 0
 		})
@@ -74,30 +84,51 @@ func (a *Agent) openTLS() error {
 	return nil
 }
 
+func (a *Agent) logSkipped() {
+	for _, reason := range a.tls.Bundle().Skipped() {
+		a.log.Warn("skipping a part of the TLS configuration", "reason", reason)
+	}
+}
+
 func (a *Agent) logCertificateProblems() {
 	bundle := a.tls.Bundle()
 	if err := bundle.Check(time.Now()); err != nil {
 		a.log.Error("peers may refuse this agent's certificate", "error", err)
 	}
 	for _, e := range bundle.Expiries() {
+		log := a.log.With("file", e.File)
+		if e.Renewal != "" {
+			log = log.With("renewal", e.Renewal)
+		}
 		switch remaining := time.Until(e.At); {
 		case remaining < 0:
-			a.log.Error("a certificate has expired: replace the file and reload", "file", e.File, "expired", e.At)
+			log.Error("a certificate has expired: replace the file and reload", "expired", e.At)
 		case remaining < expiryWarningPeriod:
-			a.log.Warn("a certificate expires soon: replace the file and reload", "file", e.File, "expires", e.At)
+			log.Warn("a certificate expires soon: replace the file and reload", "expires", e.At)
 		}
 	}
 }
 
-// prepareTLS reads the certificates for a reload. It refuses to replace valid certificates with
-// ones that fail verification.
+// unverifiedError is the refusal of a reload whose certificates fail verification, which depends on the time.
+type unverifiedError struct {
+	error
+	config *config.Config
+	bundle *tlsconfig.Bundle
+}
+
+// prepareTLS reads the certificates for a reload. It refuses to replace complete files with damaged ones, and valid
+// certificates with ones that fail verification.
 func (a *Agent) prepareTLS(next *config.Config) (*tlsconfig.Bundle, error) {
 	bundle, err := loadTLS(a.config, next.TLS)
 	if err != nil {
 		return nil, err
 	}
-	if err := bundle.Check(time.Now()); err != nil && a.tls.Bundle().Check(time.Now()) == nil {
+	current := a.tls.Bundle()
+	if err := bundle.Damaged(); err != nil && current.Damaged() == nil {
 		return nil, err
+	}
+	if err := bundle.Check(time.Now()); err != nil && current.Check(time.Now()) == nil {
+		return nil, &unverifiedError{err, next, bundle}
 	}
 	return bundle, nil
 }
@@ -107,20 +138,25 @@ func (a *Agent) applyTLS(bundle *tlsconfig.Bundle) {
 	if s := a.Server(); s != nil {
 		s.TLSChanged()
 	}
+	a.logSkipped()
 	a.logCertificateProblems()
 }
 
-// healthCheckTLS returns the base TLS configuration of health checks, or nil for the system's defaults.
-func (a *Agent) healthCheckTLS() *tls.Config {
+// healthCheckTLS returns the TLS settings of health checks, or nil for the system's defaults.
+func (a *Agent) healthCheckTLS() check.TLSSource {
 	if !a.config.TLS.ForChecks {
 		return nil
 	}
-	return a.tls.Checks()
+	return a.tls
 }
 
-// startAutoEncrypt obtains and renews a client agent's certificate, if auto_encrypt.tls is set.
+// startAutoEncrypt obtains and renews a client agent's certificate, if auto_encrypt.tls is set. It also follows the
+// roots of the built-in CA, which a server needs only for its health checks.
 func (a *Agent) startAutoEncrypt() {
 	c := a.config
+	if c.AutoEncrypt.TLS || c.AutoEncrypt.AllowTLS && c.TLS.ForChecks {
+		a.wg.Go(func() { autoencrypt.FollowRoots(a.ctx, a.tls, a.authority().CARoots, a.log) })
+	}
 	clientAgent, isClient := a.backend.(*client.Client)
 	if !isClient || !c.AutoEncrypt.TLS {
 		return

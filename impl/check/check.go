@@ -33,6 +33,12 @@ type Sink interface {
 	UpdateCheck(id, status, output string)
 }
 
+// TLSSource supplies TLS settings that may change while checks run.
+type TLSSource interface {
+	// CheckTLS returns the base configuration for one run of a check.
+	CheckTLS() *tls.Config
+}
+
 // Config holds the settings and dependencies of checks.
 type Config struct {
 	Node    string  // this agent's node
@@ -41,8 +47,9 @@ type Config struct {
 	Sink    Sink
 	// TLS is the base configuration of checks over TLS (root CAs, this agent's certificate); nil: the system's
 	// root CAs.
-	TLS     *tls.Config
-	Scripts bool // script checks may run
+	TLS       *tls.Config
+	TLSSource TLSSource // if set, it replaces TLS
+	Scripts   bool      // script checks may run
 	// OutputMaxSize limits the bytes kept of an HTTP response body, or of the output of a script, a TTL update or
 	// an aliased check; default: 4096.
 	OutputMaxSize int
@@ -248,9 +255,13 @@ func truncate(output string, limit int) string {
 	return fmt.Sprintf("%s ... (captured %d of %d bytes)", output[:limit], limit, len(output))
 }
 
-// tlsFor returns the TLS configuration of a check for a host.
+// tlsFor returns the TLS configuration for one run of a check against a host.
 func (c Config) tlsFor(d api.CheckDefinition, host string) *tls.Config {
-	t := c.TLS.Clone()
+	t := c.TLS
+	if c.TLSSource != nil {
+		t = c.TLSSource.CheckTLS()
+	}
+	t = t.Clone()
 	if t == nil {
 		t = &tls.Config{}
 	}

@@ -20,14 +20,14 @@ import (
 // reconnect back-off ends, even if the server is back.
 func (c Config) grpc(d api.CheckDefinition) probe {
 	server, service, _ := strings.Cut(d.GRPC, "/")
-	creds := insecure.NewCredentials()
-	if d.GRPCUseTLS {
-		creds = credentials.NewTLS(c.tlsFor(d, hostOf(server)))
-	}
-	dial := func(ctx context.Context, address string) (net.Conn, error) {
-		return system.Dial(ctx, "tcp", address)
-	}
 	return func(ctx context.Context) result {
+		creds := insecure.NewCredentials()
+		if d.GRPCUseTLS {
+			creds = credentials.NewTLS(c.tlsFor(d, hostOf(server)))
+		}
+		dial := func(ctx context.Context, address string) (net.Conn, error) {
+			return system.Dial(ctx, "tcp", address)
+		}
 		client, err := grpc.NewClient("passthrough:///"+server, grpc.WithContextDialer(dial),
 			grpc.WithTransportCredentials(creds))
 		if err != nil {

@@ -20,15 +20,15 @@ const userAgent = "Consul Health Check"
 // http returns a probe that requests a URL: status 2xx is passing, 429 (too many requests) a warning, any other
 // status critical. Connections are not kept alive.
 func (c Config) http(d api.CheckDefinition) probe {
-	transport := &http.Transport{
-		Proxy:       system.Proxy,
-		DialContext: system.Dial, TLSClientConfig: c.tlsFor(d, ""), DisableKeepAlives: true, ForceAttemptHTTP2: true,
-	}
-	client := &http.Client{Transport: transport}
-	if d.DisableRedirects {
-		client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	}
 	return func(ctx context.Context) result {
+		transport := &http.Transport{
+			Proxy:       system.Proxy,
+			DialContext: system.Dial, TLSClientConfig: c.tlsFor(d, ""), DisableKeepAlives: true, ForceAttemptHTTP2: true,
+		}
+		client := &http.Client{Transport: transport}
+		if d.DisableRedirects {
+			client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+		}
 		defer transport.CloseIdleConnections() // including unfinished dials
 		r, err := request(ctx, d)
 		if err != nil {

@@ -39,13 +39,13 @@ func hostOf(address string) string {
 
 // tcp is passing if a connection can be opened.
 func (c Config) tcp(d api.CheckDefinition) probe {
-	kind := "TCP"
-	tlsConfig := (*tls.Config)(nil)
-	if d.TCPUseTLS {
-		kind = "TCP+TLS"
-		tlsConfig = c.tlsFor(d, hostOf(d.TCP))
-	}
 	return func(ctx context.Context) result {
+		kind := "TCP"
+		tlsConfig := (*tls.Config)(nil)
+		if d.TCPUseTLS {
+			kind = "TCP+TLS"
+			tlsConfig = c.tlsFor(d, hostOf(d.TCP))
+		}
 		conn, err := c.connect(ctx, d.TCP, tlsConfig)
 		if err != nil {
 			return result{api.HealthCritical, err.Error()}
@@ -89,12 +89,12 @@ func (c Config) probeUDP(ctx context.Context, address string) error {
 
 // h2ping is passing if the server responds to an HTTP/2 PING frame.
 func (c Config) h2ping(d api.CheckDefinition) probe {
-	var tlsConfig *tls.Config
-	if d.H2PingUseTLS == nil || *d.H2PingUseTLS {
-		tlsConfig = c.tlsFor(d, hostOf(d.H2PING))
-		tlsConfig.NextProtos = []string{http2.NextProtoTLS}
-	}
 	return func(ctx context.Context) result {
+		var tlsConfig *tls.Config
+		if d.H2PingUseTLS == nil || *d.H2PingUseTLS {
+			tlsConfig = c.tlsFor(d, hostOf(d.H2PING))
+			tlsConfig.NextProtos = []string{http2.NextProtoTLS}
+		}
 		conn, err := c.connect(ctx, d.H2PING, tlsConfig)
 		if err != nil {
 			return result{api.HealthCritical, fmt.Sprintf("Failed to dial to %s: %s", d.H2PING, err)}

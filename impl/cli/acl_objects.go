@@ -44,7 +44,7 @@ func (c *call) get(path string, q *capi.QueryOptions, out any) error {
 // succeeds only if the object's ModifyIndex equals cas.
 func (c *call) put(path string, cas uint64, in, out any) error {
 	config := c.config()
-	client, err := capi.NewClient(config) // sets config.HttpClient
+	client, err := newClient(config) // sets config.HttpClient
 	if err != nil {
 		return err
 	}

@@ -172,7 +172,7 @@ type call struct {
 const dialTimeout = 30 * time.Second
 
 // client returns Consul's client for the agent named by the flags and the environment.
-func (c *call) client() (*capi.Client, error) { return capi.NewClient(c.config()) }
+func (c *call) client() (*capi.Client, error) { return newClient(c.config()) }
 
 // signalContext returns a context that ends at the first termination signal.
 func (c *call) signalContext() context.Context {

@@ -113,7 +113,7 @@ func newLocker(client *capi.Client, prefix, session string, o lockOptions) (lock
 
 func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	config := c.config()
-	client, err := capi.NewClient(config)
+	client, err := newClient(config)
 	if err != nil {
 		return err
 	}

@@ -10,10 +10,13 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"text/tabwriter"
 	"time"
 
 	capi "github.com/hashicorp/consul/api"
+
+	"tribune/impl/text"
 )
 
 // operatorCommands returns the commands for operators of the servers.
@@ -179,53 +182,84 @@ func autopilotSetConfigCommand() command {
 		usage:    "[options]",
 		synopsis: "Changes the autopilot configuration",
 		about:    "Changes the settings that are given and leaves the others as they are.",
+		unparsed: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
-			var changes []func(*capi.AutopilotConfiguration)
-			add := func(change func(*capi.AutopilotConfiguration)) { changes = append(changes, change) }
-			f.Func("cleanup-dead-servers", "remove failed servers from the raft group: `true|false`",
-				func(text string) error {
-					v, err := strconv.ParseBool(text)
-					add(func(s *capi.AutopilotConfiguration) { s.CleanupDeadServers = v })
-					return err
-				})
-			f.Func("max-trailing-logs", "`ENTRIES` by which a healthy server may lag", func(text string) error {
-				v, err := strconv.ParseUint(text, 10, 64)
-				add(func(s *capi.AutopilotConfiguration) { s.MaxTrailingLogs = v })
-				return err
-			})
-			f.Func("min-quorum", "`VOTERS` that must remain when failed ones are removed", func(text string) error {
-				v, err := strconv.ParseUint(text, 10, 31)
-				add(func(s *capi.AutopilotConfiguration) { s.MinQuorum = uint(v) })
-				return err
-			})
-			for name, d := range map[string]struct {
-				doc   string
-				field func(*capi.AutopilotConfiguration) **capi.ReadableDuration
-			}{
-				"last-contact-threshold": {"`TIME` since the leader's last message after which a server counts " +
-					"as unhealthy", func(s *capi.AutopilotConfiguration) **capi.ReadableDuration { return &s.LastContactThreshold }},
-				"server-stabilization-time": {"`TIME` for which a new server must stay caught up before it votes, " +
-					"once the group has bootstrap_expect voters",
-					func(s *capi.AutopilotConfiguration) **capi.ReadableDuration { return &s.ServerStabilizationTime }},
-			} {
-				f.Func(name, d.doc, func(text string) error {
-					v, err := time.ParseDuration(text)
-					add(func(s *capi.AutopilotConfiguration) { *d.field(s) = capi.NewReadableDuration(v) })
-					return err
-				})
-			}
+			changes := autopilotFlags(f)
 			return func(args []string) error {
-				client, err := c.clientIfNoArgs(args)
+				if err := text.ParseFlags(f, joinBooleans(args, "cleanup-dead-servers", "disable-upgrade-migration")); err != nil {
+					fmt.Fprintf(c.Stderr, "%v\n\nRun '%s %s -h' for its options.\n", err, c.name(), f.Name())
+					return status(1)
+				}
+				client, err := c.clientIfNoArgs(f.Args())
 				if err != nil {
 					return err
 				}
-				return setConfig(client.Operator(), c.Stdout, changes)
+				return setConfig(client.Operator(), c.Stdout, *changes)
 			}
 		},
 	}
 }
 
-func setConfig(operator *capi.Operator, out io.Writer, changes []func(*capi.AutopilotConfiguration)) error {
+// joinBooleans rewrites "-NAME false" as "-NAME=false" for the named flags, so that they accept both forms.
+func joinBooleans(args []string, names ...string) []string {
+	var joined []string
+	for i, arg := range args {
+		if _, err := strconv.ParseBool(arg); err == nil && i > 0 && strings.HasPrefix(args[i-1], "-") &&
+			slices.Contains(names, strings.TrimLeft(args[i-1], "-")) {
+			joined[len(joined)-1] += "=" + arg
+		} else {
+			joined = append(joined, arg)
+		}
+	}
+	return joined
+}
+
+// autopilotChanges are the changes that the flags of set-config ask for.
+type autopilotChanges []func(*capi.AutopilotConfiguration)
+
+// changeBy returns the function of a flag that parses its value and records the change.
+func changeBy[T any](
+	changes *autopilotChanges, parse func(string) (T, error), set func(*capi.AutopilotConfiguration, T),
+) func(string) error {
+	return func(value string) error {
+		v, err := parse(value)
+		*changes = append(*changes, func(s *capi.AutopilotConfiguration) { set(s, v) })
+		return err
+	}
+}
+
+func autopilotFlags(f *flag.FlagSet) *autopilotChanges {
+	type settings = capi.AutopilotConfiguration
+	const stored = " of Consul Enterprise; stored, but without effect"
+	count := func(value string) (uint64, error) { return strconv.ParseUint(value, 10, 64) }
+	voters := func(value string) (uint64, error) { return strconv.ParseUint(value, 10, 31) }
+	tag := func(value string) (string, error) { return value, nil }
+	c := new(autopilotChanges)
+	f.BoolFunc("cleanup-dead-servers", "remove failed servers from the raft group; =false keeps them",
+		changeBy(c, strconv.ParseBool, func(s *settings, v bool) { s.CleanupDeadServers = v }))
+	f.Func("max-trailing-logs", "`ENTRIES` by which a healthy server may lag",
+		changeBy(c, count, func(s *settings, v uint64) { s.MaxTrailingLogs = v }))
+	f.Func("min-quorum", "`VOTERS` that must remain when failed ones are removed",
+		changeBy(c, voters, func(s *settings, v uint64) { s.MinQuorum = uint(v) }))
+	f.Func("last-contact-threshold", "`TIME` since the leader's last message after which a server counts as unhealthy",
+		changeBy(c, time.ParseDuration, func(s *settings, v time.Duration) {
+			s.LastContactThreshold = capi.NewReadableDuration(v)
+		}))
+	f.Func("server-stabilization-time",
+		"`TIME` for which a new server must stay caught up before it votes, once the group has bootstrap_expect voters",
+		changeBy(c, time.ParseDuration, func(s *settings, v time.Duration) {
+			s.ServerStabilizationTime = capi.NewReadableDuration(v)
+		}))
+	f.Func("redundancy-zone-tag", "`KEY` of node metadata for the redundancy zones"+stored,
+		changeBy(c, tag, func(s *settings, v string) { s.RedundancyZoneTag = v }))
+	f.Func("upgrade-version-tag", "`KEY` of node metadata for the automated upgrades"+stored,
+		changeBy(c, tag, func(s *settings, v string) { s.UpgradeVersionTag = v }))
+	f.BoolFunc("disable-upgrade-migration", "turn off the automated upgrades"+stored,
+		changeBy(c, strconv.ParseBool, func(s *settings, v bool) { s.DisableUpgradeMigration = v }))
+	return c
+}
+
+func setConfig(operator *capi.Operator, out io.Writer, changes autopilotChanges) error {
 	settings, err := operator.AutopilotGetConfiguration(nil)
 	if err != nil {
 		return fmt.Errorf("querying autopilot configuration: %w", err)
@@ -264,8 +298,8 @@ func autopilotStateCommand() command {
 					return fmt.Errorf("querying autopilot state: %w", err)
 				}
 				if *format == "json" {
-					text, err := json.MarshalIndent(state, "", "    ")
-					fmt.Fprintln(c.Stdout, string(text))
+					data, err := json.MarshalIndent(state, "", "    ")
+					fmt.Fprintln(c.Stdout, string(data))
 					return err
 				}
 				return printState(c.Stdout, state)
@@ -331,17 +365,30 @@ func usageInstancesCommand() command {
 					filtered := f.Lookup("billable").Value.String() != f.Lookup("connect").Value.String()
 					return !filtered || f.Lookup(section).Value.String() == "true"
 				}
-				return printUsage(c.Stdout, usage.Usage, shown("billable"), shown("connect"))
+				return printUsage(c.Stdout, usage.Usage, shown("billable"), shown("connect"), *all)
 			}
 		},
 	}
 }
 
-func printUsage(out io.Writer, usage map[string]capi.ServiceUsage, billable, mesh bool) error {
+// printUsage prints the selected sections. With all, the tables of services name each row's datacenter and have totals.
+func printUsage(out io.Writer, usage map[string]capi.ServiceUsage, billable, mesh, all bool) error {
 	w := newTable(out, 6)
-	instances := 0
-	nodes := 0
+	row := func(datacenter string, a, b any) {
+		if all {
+			printf(w, "%s\t", datacenter)
+		}
+		printf(w, "%v\t%v\n", a, b)
+	}
+	total := func(a, b any) {
+		if all {
+			row("", "", "")
+			row("Total", a, b)
+		}
+	}
+	var services, instances, nodes int
 	for _, u := range usage {
+		services += u.Services
 		instances += u.BillableServiceInstances
 		nodes += u.Nodes
 	}
@@ -351,10 +398,12 @@ func printUsage(out io.Writer, usage map[string]capi.ServiceUsage, billable, mes
 		for _, dc := range names {
 			printf(w, "%s Billable Service Instances: %d\n", dc, usage[dc].BillableServiceInstances)
 		}
-		fmt.Fprint(w, "\nBillable Services\nServices\tService instances\n")
+		fmt.Fprint(w, "\nBillable Services\n")
+		row("Datacenter", "Services", "Service instances")
 		for _, dc := range names {
-			fmt.Fprintf(w, "%d\t%d\n", usage[dc].Services, usage[dc].BillableServiceInstances)
+			row(dc, usage[dc].Services, usage[dc].BillableServiceInstances)
 		}
+		total(services, instances)
 		fmt.Fprint(w, "\n\nNodes\nDatacenter\tCount\n")
 		for _, dc := range names {
 			printf(w, "%s\t%d\n", dc, usage[dc].Nodes)
@@ -365,12 +414,16 @@ func printUsage(out io.Writer, usage map[string]capi.ServiceUsage, billable, mes
 		fmt.Fprint(w, "\n\n")
 	}
 	if mesh {
-		fmt.Fprint(w, "Connect Services\nType\tService instances\n")
+		fmt.Fprint(w, "Connect Services\n")
+		row("Datacenter", "Type", "Service instances")
+		proxies := 0
 		for _, dc := range names {
 			for _, kind := range slices.Sorted(maps.Keys(usage[dc].ConnectServiceInstances)) {
-				printf(w, "%s\t%d\n", kind, usage[dc].ConnectServiceInstances[kind])
+				row(dc, kind, usage[dc].ConnectServiceInstances[kind])
+				proxies += usage[dc].ConnectServiceInstances[kind]
 			}
 		}
+		total("", proxies)
 	}
 	return w.Flush()
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -64,7 +63,7 @@ func servicesRegisterCommand() command {
 				services := []api.ServiceDefinition{s}
 				if len(files) > 0 {
 					var err error
-					if services, err = loadServiceDefinitions(files); err != nil {
+					if services, err = loadServices(files, config.LoadServices); err != nil {
 						return err
 					}
 				} else if s.Name == "" {
@@ -87,14 +86,14 @@ func servicesDeregisterCommand() command {
 				if (*id == "") == (len(files) == 0) {
 					return errors.New("service deregistration requires either -id or files")
 				}
-				services := []api.ServiceDefinition{{ID: *id}}
+				ids := []string{*id}
 				if len(files) > 0 {
 					var err error
-					if services, err = loadServiceDefinitions(files); err != nil {
+					if ids, err = loadServices(files, config.LoadServiceIDs); err != nil {
 						return err
 					}
 				}
-				return c.deregister(services)
+				return c.deregister(ids)
 			}
 		},
 	}
@@ -136,13 +135,12 @@ func (c *call) register(services []api.ServiceDefinition) error {
 	return nil
 }
 
-func (c *call) deregister(services []api.ServiceDefinition) error {
+func (c *call) deregister(ids []string) error {
 	client, err := c.client()
 	if err != nil {
 		return err
 	}
-	for _, s := range services {
-		id := cmp.Or(s.ID, s.Name)
+	for _, id := range ids {
 		if err := client.Agent().ServiceDeregister(id); err != nil {
 			return fmt.Errorf("deregistering service %q: %w", id, err)
 		}
@@ -151,9 +149,9 @@ func (c *call) deregister(services []api.ServiceDefinition) error {
 	return nil
 }
 
-// loadServiceDefinitions reads the services defined in files and directories, in their order.
-func loadServiceDefinitions(names []string) ([]api.ServiceDefinition, error) {
-	services, err := config.LoadServices(names)
+// loadServices calls load, and fails if the files and directories define no service.
+func loadServices[T any](names []string, load func([]string) ([]T, error)) ([]T, error) {
+	services, err := load(names)
 	if err != nil {
 		return nil, fmt.Errorf("reading definitions: %w", err)
 	}

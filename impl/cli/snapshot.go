@@ -82,7 +82,7 @@ func snapshotSaveCommand() command {
 			"responds, even without a leader. The file holds secrets, such as ACL tokens.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			fields := f.String("append-filename", "",
-				"comma-separated `FIELDS` to add to the file's name: version, dc, node, status")
+				"comma-separated `FIELDS` to add to the file's name, always in this order: version, dc, node, status")
 			return c.withFileName(func(name string) error { return c.saveSnapshot(name, *fields) })
 		},
 	}
@@ -135,12 +135,18 @@ func (c *call) appendToName(client *capi.Client, name string, fields []string) (
 	}
 	ext := filepath.Ext(name)
 	name = strings.TrimSuffix(name, ext)
+	wanted := map[string]bool{}
 	for _, field := range fields {
-		value, ok := values[strings.TrimSpace(field)]
-		if !ok {
-			return "", fmt.Errorf("-append-filename: %q is not one of version, dc, node, status", field)
+		field = strings.TrimSpace(field)
+		wanted[field] = true
+		if _, known := values[field]; !known && field != "" { // no reason to go without a backup
+			fmt.Fprintf(c.Stderr, "Warning: -append-filename: %q is not one of version, dc, node, status\n", field)
 		}
-		name += "-" + url.PathEscape(value)
+	}
+	for _, field := range []string{"version", "dc", "node", "status"} {
+		if wanted[field] {
+			name += "-" + url.PathEscape(values[field])
+		}
 	}
 	return name + ext, nil
 }

@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 
-	"tribune/impl/internal/archive"
 	"tribune/impl/internal/snapshot"
 	"tribune/impl/text"
 )
@@ -27,7 +26,7 @@ func snapshotCompareCommand() command {
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			all := f.Bool("all", false, allUsage)
 			return c.withSnapshotFile(func(file *os.File) error {
-				source, err := c.readSnapshot(snapshot.Read, archive.File(file))
+				source, err := c.readSnapshot(snapshot.Read, snapshot.File(file))
 				if err != nil {
 					return c.failf("Error reading snapshot: %v", err)
 				}

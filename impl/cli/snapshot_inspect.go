@@ -11,7 +11,6 @@ import (
 	"maps"
 	"os"
 
-	"tribune/impl/internal/archive"
 	"tribune/impl/internal/snapshot"
 )
 
@@ -42,8 +41,9 @@ func snapshotInspectCommand() command {
 	return command{
 		usage:    "[options] FILE",
 		synopsis: "Displays information about a snapshot file",
-		about: "Shows the size of a snapshot by record type. FILE is an archive, or a\n" +
-			"state.bin beside its meta.json. Its checksums, if any, are verified.",
+		about: "Shows the size of a snapshot by record type. FILE is an archive, a file in a\n" +
+			"server's raft/snapshots, or a state.bin beside its meta.json. Its checksums, if\n" +
+			"any, are verified.",
 		local: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o inspectOptions
@@ -72,7 +72,7 @@ func snapshotInspectCommand() command {
 
 func (c *call) inspectSnapshot(file *os.File, o inspectOptions) error {
 	p := c.startProgress("Reading the snapshot", 0)
-	stats, err := snapshot.Inspect(archive.File(file), o.prefix, o.depth)
+	stats, err := snapshot.Inspect(snapshot.File(file), o.prefix, o.depth)
 	p.stop()
 	if err != nil {
 		return err
@@ -89,7 +89,7 @@ func (c *call) inspectSnapshot(file *os.File, o inspectOptions) error {
 		if _, err := file.Seek(0, io.SeekStart); err != nil {
 			return err
 		}
-		s, err := c.readSnapshot(snapshot.Load, archive.File(file))
+		s, err := c.readSnapshot(snapshot.Load, snapshot.File(file))
 		if err != nil {
 			return err
 		}
@@ -158,7 +158,7 @@ func snapshotDecodeCommand() command {
 
 func decodeSnapshot(w io.Writer, file *os.File) error {
 	// The first pass verifies the archive's integrity before anything is printed.
-	meta, err := archive.File(file)(func(io.Reader) error { return nil })
+	meta, err := snapshot.File(file)(func(io.Reader) error { return nil })
 	if err != nil {
 		return err
 	}
@@ -170,7 +170,7 @@ func decodeSnapshot(w io.Writer, file *os.File) error {
 	if err := encoder.Encode(map[string]any{"Type": "SnapshotHeader", "Data": meta}); err != nil {
 		return err
 	}
-	if _, err := snapshot.Scan(archive.File(file), func(r snapshot.Record) error { return encoder.Encode(r) }); err != nil {
+	if _, err := snapshot.Scan(snapshot.File(file), func(r snapshot.Record) error { return encoder.Encode(r) }); err != nil {
 		return err
 	}
 	return out.Flush()

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"net/url"
 	"os"
 	"strings"
 	"time"
@@ -62,6 +63,7 @@ func caCreateCommand() command {
 			domain := f.String("domain", "consul", "`DOMAIN` of the cluster")
 			nameConstraint := f.Bool("name-constraint", false, "limit DNS names to the domain and localhost")
 			f.StringVar(&o.CommonName, "common-name", "", "`NAME` of the CA; default: a unique one")
+			cluster := f.String("cluster-id", "", "`ID` of the cluster; gives the CA the URI spiffe://ID.DOMAIN")
 			dnsNamesFlag(f, &o.PermittedDomains, "additional-name-constraint", "another `DOMAIN` for -name-constraint")
 			return func(args []string) error {
 				if len(args) > 0 {
@@ -77,7 +79,14 @@ func caCreateCommand() command {
 				if *nameConstraint {
 					o.PermittedDomains = append(o.PermittedDomains, strings.Trim(*domain, "."), "localhost")
 				} else if len(o.PermittedDomains) > 0 {
-					return errors.New("-additional-name-constraint needs -name-constraint")
+					o.PermittedDomains = nil
+					fmt.Fprintln(c.Stderr, "Warning: -additional-name-constraint has no effect without -name-constraint")
+				}
+				if *cluster != "" {
+					if err := pki.CheckName(*cluster); err != nil {
+						return fmt.Errorf("-cluster-id: %w", err)
+					}
+					o.URIs = []*url.URL{{Scheme: "spiffe", Host: *cluster + "." + strings.Trim(*domain, ".")}}
 				}
 				ca, err := pki.NewCA(o, time.Now(), ttl)
 				if err != nil {
@@ -122,7 +131,10 @@ func certCreateCommand() command {
 			f.IntVar(&k.days, "days", 365, "`NUMBER` of days for which the certificate is valid, at most as long as the CA")
 			dnsNamesFlag(f, &k.additional.DNSNames, "additional-dnsname", "another DNS `NAME`")
 			f.Func("additional-ipaddress", "another IP `ADDRESS`; may be repeated", func(value string) error {
-				ip := net.ParseIP(strings.TrimSpace(value))
+				if value = strings.TrimSpace(value); value == "" {
+					return nil
+				}
+				ip := net.ParseIP(value)
 				if ip == nil {
 					return errors.New("not an IP address")
 				}
@@ -146,15 +158,22 @@ func (k *certCreateCall) run(args []string) error {
 	if err != nil {
 		return err
 	}
-	caFile, keyFile := cmp.Or(k.caFile, k.domain+"-agent-ca.pem"), cmp.Or(k.keyFile, k.domain+"-agent-ca-key.pem")
-	cert, certErr := tlsconfig.ReadPEM(caFile)
-	key, keyErr := tlsconfig.ReadPEM(keyFile)
-	if err := cmp.Or(certErr, keyErr); err != nil {
+	caFile := strings.Replace(cmp.Or(k.caFile, "#DOMAIN#-agent-ca.pem"), "#DOMAIN#", k.domain, 1)
+	keyFile := strings.Replace(cmp.Or(k.keyFile, "#DOMAIN#-agent-ca-key.pem"), "#DOMAIN#", k.domain, 1)
+	signer, err := new(tlsconfig.Reader).KeyPair(caFile, keyFile)
+	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w; give -ca and -key, or run '%s tls ca create' first", err, k.name())
 	}
-	pair, err := pki.Issue(pki.Pair{Cert: string(cert), Key: string(key)}, id, time.Now(), ttl)
 	if err != nil {
 		return err
+	}
+	ca, err := pki.Encode(signer)
+	if err != nil {
+		return err
+	}
+	pair, err := pki.Issue(ca, id, time.Now(), ttl)
+	if err != nil {
+		return fmt.Errorf("%s: %w", caFile, err)
 	}
 	if role == pki.Server {
 		fmt.Fprintln(k.Stdout, serverCertWarning)

@@ -54,6 +54,9 @@ func (c *call) validate(names []string, format string, quiet bool) error {
 	for _, w := range settings.Warnings {
 		fmt.Fprintf(c.Stdout, "Warning: %s\n", w)
 	}
+	for _, w := range agent.TLSWarnings(settings) {
+		fmt.Fprintf(c.Stdout, "Warning: skipped: %v\n", w)
+	}
 	_, err = fmt.Fprintln(c.Stdout, "Configuration is valid!")
 	return err
 }

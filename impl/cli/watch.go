@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"tribune/impl/fault"
 	"tribune/impl/logging"
 	"tribune/impl/system"
 	"tribune/impl/watch"
@@ -81,7 +82,8 @@ func watchCommand() command {
 }
 
 func (c *call) watch(settings map[string]any, handler []string) error {
-	client, err := c.client()
+	config := c.config()
+	client, err := newClient(config)
 	if err != nil {
 		return err
 	}
@@ -99,12 +101,13 @@ func (c *call) watch(settings map[string]any, handler []string) error {
 	if err != nil {
 		return err
 	}
-	if _, err := client.Agent().NodeName(); err != nil { // a watch itself would retry forever
+	// The watch would retry forever if the agent is unreachable or the token unknown. It does not need agent:read.
+	if _, err := client.Agent().NodeName(); err != nil && !strings.Contains(err.Error(), fault.TextPermissionDenied) {
 		return fmt.Errorf("querying agent: %w", err)
 	}
 	ctx, forceCtx, release := c.Stops(context.Background())
 	defer release()
-	err = query.Follow(ctx, *c.config(), watch.Seen{}, slog.New(logging.Handler(c.Stderr, slog.LevelInfo)),
+	err = query.Follow(ctx, *config, watch.Seen{}, slog.New(logging.Handler(c.Stderr, slog.LevelInfo)),
 		func(change watch.Change) error {
 			if w == nil {
 				return c.printChange(change)

@@ -47,6 +47,10 @@ func TestWatch(t *testing.T) {
 		{line: "watch -type nodes -key a", status: 1, stderr: "Error! Invalid parameters: [key]\n"},
 		{line: "watch -type service -service web -passingonly maybe", status: 1,
 			stderr: "Error! -passingonly: \"maybe\" is neither true nor false\n"},
+		{line: "watch -type key -key a", responses: []string{"403 Permission denied: token lacks permission 'agent:read'", pair},
+			requests: []string{selfRequest, "GET /v1/kv/a"}, stdout: pairOutput},
+		{line: "watch -type key -key a", responses: []string{"403 ACL not found"}, requests: []string{selfRequest}, status: 1,
+			stderr: "ACL not found"},
 		{line: "watch -type key -key a", responses: []string{"500 no leader"}, requests: []string{selfRequest}, status: 1,
 			stderr: "Error! Querying agent: "},
 	})

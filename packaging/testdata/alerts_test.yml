@@ -31,3 +31,20 @@ tests:
           - {labels: '{alertname="TribuneAgentDown"}', value: 1}
           - {labels: '{alertname="TribuneNoLeader"}', value: 1}
           - {labels: '{alertname="TribuneSnapshotOverdue"}', value: 1}
+
+  # Seconds until certificates expire: a year, ten days, an hour ago, no TLS, and auto_encrypt that works or fails.
+  - interval: 1m
+    input_series:
+      - {series: 'consul_agent_tls_cert_expiry{instance="new"}', values: 31536000-60x20}
+      - {series: 'consul_agent_tls_cert_expiry{instance="old"}', values: 864000-60x20}
+      - {series: 'consul_agent_tls_cert_expiry{instance="expired"}', values: -3600-60x20}
+      - {series: 'consul_agent_tls_cert_expiry{instance="plain"}', values: 0x20}
+      - {series: 'consul_agent_tls_cert_expiry{instance="auto"}', values: 259200 64800-60x19}
+      - {series: 'consul_agent_tls_cert_expiry{instance="stuck"}', values: 36000-60x20}
+    promql_expr_test:
+      - eval_time: 15m
+        expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="TribuneCertificateExpiresSoon", instance="old"}', value: 1}
+          - {labels: '{alertname="TribuneCertificateExpiring", instance="expired"}', value: 1}
+          - {labels: '{alertname="TribuneCertificateExpiring", instance="stuck"}', value: 1}

@@ -17,6 +17,7 @@
 //   - raft.go: elections, replication, the raft group.
 //   - wan.go: requests between datacenters.
 //   - encryption.go: gossip keys, TLS and reloads.
+//   - certificates.go: the built-in CA, and the renewal of certificates.
 //   - acl.go: access control.
 //   - api.go: corner cases of the API.
 //   - audits.go: bugs that audits catch.
@@ -134,5 +135,5 @@ func Escaped() []Mutant {
 		oldLeaveIntent(),
 		snapshotAheadOfItsIndex(),
 		snapshotOfADeposedLeader(),
-	}, removalMutants(), nameMutants(), answerMutants())
+	}, removalMutants(), nameMutants(), answerMutants(), certificateMutants())
 }

@@ -5,19 +5,15 @@
 package tlsconfig
 
 import (
-	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-
-	"tribune/impl/text"
 )
 
 // Endpoint holds the settings of the server port or of HTTPS; see config.TLSEndpoint.
@@ -48,11 +44,13 @@ type Bundle struct {
 	settings   Settings
 	rpc, https endpoint
 	digest     string // hash of the certificate and key files, taken just before they were loaded
+	skipped    []error
 }
 
 type endpoint struct {
 	Endpoint
-	cert       *tls.Certificate // nil: none
+	cert       *tls.Certificate    // nil: none
+	chain      []*x509.Certificate // the certificates in cert
 	cas        []*x509.Certificate
 	pool       *x509.CertPool // contains cas; nil if there are none
 	minVersion uint16
@@ -65,12 +63,14 @@ func Load(s Settings) (*Bundle, error) {
 	s.RPC.VerifyOutgoing = s.RPC.VerifyOutgoing || s.RPC.VerifyServerHostname || s.AutoEncrypt
 	b := &Bundle{settings: s, rpc: endpoint{Endpoint: s.RPC}, https: endpoint{Endpoint: s.HTTPS}}
 	b.digest = s.digest()
-	if err := b.rpc.load(); err != nil {
+	var r Reader
+	if err := b.rpc.load(&r); err != nil {
 		return nil, fmt.Errorf("TLS settings of the server port: %w", err)
 	}
-	if err := b.https.load(); err != nil {
+	if err := b.https.load(&r); err != nil {
 		return nil, fmt.Errorf("TLS settings of HTTPS: %w", err)
 	}
+	b.skipped = r.Skipped
 	switch {
 	case s.RPC.VerifyOutgoing && b.rpc.pool == nil:
 		return nil, errors.New("verify_outgoing, verify_server_hostname and auto_encrypt.tls need ca_file or ca_path")
@@ -87,12 +87,15 @@ func Load(s Settings) (*Bundle, error) {
 }
 
 // FileDigests returns a digest of the certificate and key files as they were loaded, and as they are now. The files
-// in CAPath are not included.
+// in a directory are not included.
 func (b *Bundle) FileDigests() (loaded, current string) { return b.digest, b.settings.digest() }
 
 func (s Settings) digest() string {
 	sum := sha256.New()
-	for _, file := range []string{s.RPC.CAFile, s.RPC.CertFile, s.RPC.KeyFile, s.HTTPS.CAFile, s.HTTPS.CertFile, s.HTTPS.KeyFile} {
+	for _, file := range []string{
+		cmp.Or(s.RPC.CAFile, s.RPC.CAPath), s.RPC.CertFile, s.RPC.KeyFile,
+		cmp.Or(s.HTTPS.CAFile, s.HTTPS.CAPath), s.HTTPS.CertFile, s.HTTPS.KeyFile,
+	} {
 		if file != "" {
 			data, _ := os.ReadFile(file) // Load reports the error
 			sum.Write(data)
@@ -101,7 +104,18 @@ func (s Settings) digest() string {
 	return string(sum.Sum(nil))
 }
 
-func (e *endpoint) load() (err error) {
+// Skipped lists the settings and the contents of files that the bundle does not use.
+func (b *Bundle) Skipped() []error { return b.skipped }
+
+// Damaged returns an error if a certificate was skipped because it is incomplete, as in a half-written file.
+func (b *Bundle) Damaged() error {
+	if i := slices.IndexFunc(b.skipped, func(err error) bool { return errors.Is(err, errDamaged) }); i >= 0 {
+		return b.skipped[i]
+	}
+	return nil
+}
+
+func (e *endpoint) load(r *Reader) (err error) {
 	if e.minVersion, err = parseVersion(e.MinVersion); err != nil {
 		return err
 	}
@@ -109,24 +123,30 @@ func (e *endpoint) load() (err error) {
 		return err
 	}
 	if e.suites != nil && e.minVersion == tls.VersionTLS13 {
-		return errors.New("tls_cipher_suites cannot be chosen with TLS 1.3")
-	}
-	if e.cert, err = loadKeyPair(e.CertFile, e.KeyFile); err != nil {
-		return err
+		e.suites = nil
+		r.skip(errors.New("tls_cipher_suites has no effect on a port whose tls_min_version is TLSv1_3"))
 	}
 	switch {
-	case e.CAFile != "":
-		e.cas, err = readCertificates(e.CAFile)
-	case e.CAPath != "":
-		e.cas, err = readCertificateDir(e.CAPath)
-	default:
-		return nil
+	case e.CertFile != "" && e.KeyFile != "":
+		if e.cert, err = r.KeyPair(e.CertFile, e.KeyFile); err != nil {
+			return err
+		}
+		if e.chain, err = x509.ParseCertificates(slices.Concat(e.cert.Certificate...)); err != nil {
+			return err
+		}
+	case e.CertFile != "":
+		r.skip(errors.New("cert_file has no effect without key_file"))
+	case e.KeyFile != "":
+		r.skip(errors.New("key_file has no effect without cert_file"))
 	}
-	e.pool = newPool(e.cas)
+	if e.cas, err = r.CAs(e.CAFile, e.CAPath); e.cas != nil {
+		e.pool = NewPool(e.cas)
+	}
 	return err
 }
 
-func newPool(certs []*x509.Certificate) *x509.CertPool {
+// NewPool returns a pool that contains certs.
+func NewPool(certs []*x509.Certificate) *x509.CertPool {
 	pool := x509.NewCertPool()
 	for _, c := range certs {
 		pool.AddCert(c)
@@ -159,101 +179,4 @@ func parseSuites(list string) ([]uint16, error) {
 		ids = append(ids, known[i].ID)
 	}
 	return ids, nil
-}
-
-// ReadPEM returns the text of a PEM file in any encoding that [text.Decode] accepts.
-func ReadPEM(file string) ([]byte, error) {
-	if strings.Contains(file, "-----BEGIN") { // the error of ReadFile would echo the argument, which may be a private key
-		return nil, errors.New("got PEM text where the name of a file is expected")
-	}
-	data, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	if data, err = text.Decode(data); err != nil {
-		return nil, fmt.Errorf("%s is not in PEM format: %w", file, err)
-	}
-	return data, nil
-}
-
-func loadKeyPair(certFile, keyFile string) (*tls.Certificate, error) {
-	if certFile == "" && keyFile == "" {
-		return nil, nil
-	}
-	if certFile == "" || keyFile == "" {
-		return nil, errors.New("cert_file and key_file must be set together")
-	}
-	cert, err := ReadPEM(certFile)
-	if err != nil {
-		return nil, err
-	}
-	if _, err := parseCertificates(certFile, cert); err != nil {
-		return nil, err
-	}
-	key, err := ReadPEM(keyFile)
-	if err != nil {
-		return nil, err
-	}
-	pair, err := tls.X509KeyPair(cert, key)
-	if err != nil {
-		return nil, fmt.Errorf("%s and %s: %w", certFile, keyFile, err)
-	}
-	return &pair, nil
-}
-
-var errNoCertificate = errors.New("no PEM certificate found")
-
-func readCertificates(file string) ([]*x509.Certificate, error) {
-	data, err := ReadPEM(file)
-	if err != nil {
-		return nil, err
-	}
-	return parseCertificates(file, data)
-}
-
-// parseCertificates refuses a damaged certificate, which the standard library would skip: a
-// half-written file must not replace a complete one.
-func parseCertificates(file string, data []byte) ([]*x509.Certificate, error) {
-	var certs []*x509.Certificate
-	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type != "CERTIFICATE" {
-			continue
-		}
-		c, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return nil, fmt.Errorf("%s: certificate %d: %w", file, len(certs)+1, err)
-		}
-		certs = append(certs, c)
-	}
-	if len(certs) != bytes.Count(data, []byte("-----BEGIN CERTIFICATE-----")) {
-		return nil, fmt.Errorf("%s: a certificate is truncated or damaged", file)
-	}
-	if len(certs) == 0 {
-		return nil, fmt.Errorf("%s: %w", file, errNoCertificate)
-	}
-	return certs, nil
-}
-
-// readCertificateDir skips subdirectories, and text files without a certificate.
-func readCertificateDir(dir string) ([]*x509.Certificate, error) {
-	entries, err := os.ReadDir(dir)
-	if err != nil {
-		return nil, err
-	}
-	var all []*x509.Certificate
-	for _, entry := range entries {
-		file := filepath.Join(dir, entry.Name())
-		if info, err := os.Stat(file); err == nil && info.IsDir() { // Stat follows the links in a Kubernetes volume
-			continue
-		}
-		certs, err := readCertificates(file)
-		if err != nil && !errors.Is(err, errNoCertificate) {
-			return nil, err
-		}
-		all = append(all, certs...)
-	}
-	if len(all) == 0 {
-		return nil, fmt.Errorf("%s: %w", dir, errNoCertificate)
-	}
-	return all, nil
 }

@@ -3,7 +3,9 @@ package tlsconfig
 import (
 	"cmp"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 )
@@ -12,7 +14,8 @@ import (
 // treat a nil Store as one without TLS.
 type Store struct {
 	bundle   atomic.Pointer[Bundle]
-	issued   atomic.Pointer[tls.Certificate] // certificate obtained through auto_encrypt
+	issued   atomic.Pointer[tls.Certificate]     // certificate obtained through auto_encrypt
+	builtin  atomic.Pointer[[]*x509.Certificate] // roots of the built-in CA
 	rejected chan struct{}
 }
 
@@ -38,7 +41,26 @@ func (s *Store) Bundle() *Bundle {
 // servers; the HTTPS port and health checks use it only without cert_file.
 func (s *Store) SetIssued(c *tls.Certificate) { s.issued.Store(c) }
 
-// ReportRejected records that a server has refused this agent's certificate.
+// Issued returns the certificate from auto_encrypt, or nil.
+func (s *Store) Issued() *tls.Certificate { return s.issued.Load() }
+
+// SetBuiltinRoots sets the roots of the built-in CA, which health checks trust besides the bundle's CAs.
+func (s *Store) SetBuiltinRoots(roots []*x509.Certificate) { s.builtin.Store(&roots) }
+
+// Expiry returns the earliest expiry among the bundle's and that of the certificate from auto_encrypt. It returns the
+// zero time if there is no certificate.
+func (s *Store) Expiry() time.Time {
+	var first time.Time
+	if expiries := s.Bundle().Expiries(); len(expiries) > 0 {
+		first = expiries[0].At
+	}
+	if c := s.issued.Load(); c != nil && (first.IsZero() || c.Leaf.NotAfter.Before(first)) {
+		first = c.Leaf.NotAfter
+	}
+	return first
+}
+
+// ReportRejected records that a server has refused this agent's certificate, or that peers may do so.
 func (s *Store) ReportRejected() {
 	select {
 	case s.rejected <- struct{}{}:
@@ -108,14 +130,16 @@ func (s *Store) HTTPS() *tls.Config {
 	}}
 }
 
-// Checks returns the configuration of health checks under enable_agent_tls_for_checks. Each handshake
-// uses the store's current client certificate, but the root CAs are fixed when Checks is called.
-func (s *Store) Checks() *tls.Config {
+// CheckTLS returns the configuration for one run of a health check under enable_agent_tls_for_checks.
+func (s *Store) CheckTLS() *tls.Config {
 	e := &s.Bundle().rpc
 	c := e.config()
 	c.RootCAs = e.pool
+	if roots := s.builtin.Load(); roots != nil && e.pool != nil {
+		c.RootCAs = NewPool(slices.Concat(e.cas, *roots))
+	}
 	c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-		return cmp.Or(s.Bundle().rpc.cert, s.issued.Load(), &tls.Certificate{}), nil
+		return cmp.Or(e.cert, s.issued.Load(), &tls.Certificate{}), nil
 	}
 	return c
 }

@@ -2,6 +2,7 @@ package tlsconfig_test
 
 import (
 	"crypto/x509"
+	"net"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -31,6 +32,10 @@ func TestLoadAndCheck(t *testing.T) {
 	ca, other := tlstest.NewCA(t), tlstest.NewCA(t)
 	server := pki.Server.Identity("dc1", "consul")
 	good := ca.IssueAt(server, time.Now(), time.Hour)
+	named := pki.Identity{
+		DNSNames:    append(server.DNSNames, "*.example.org"),
+		IPAddresses: append(server.IPAddresses, net.IPv4(10, 0, 0, 1)),
+	}
 	write := func(file, content string) {
 		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
@@ -51,11 +56,10 @@ func TestLoadAndCheck(t *testing.T) {
 		{"ca_path", func(e *endpoint) { e.CAFile, e.CAPath = "", filepath.Dir(e.CAFile) }, ""},
 		{"cipher suite", func(e *endpoint) { e.CipherSuites = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, " }, ""},
 		{"empty ca_path", func(e *endpoint) { e.CAFile, e.CAPath = "", t.TempDir() }, "no PEM certificate"},
-		{"truncated CA", func(e *endpoint) { write(e.CAFile, ca.Cert+other.Cert[:100]) }, "ca.pem: a certificate is truncated"},
 		{"empty certificate", func(e *endpoint) { write(e.CertFile, "") }, "cert.pem: no PEM certificate"},
 		{"mismatched key", func(e *endpoint) { write(e.KeyFile, other.Key) }, "does not match"},
 		{"key as file name", func(e *endpoint) { e.KeyFile = good.Key }, "where the name of a file is expected"},
-		{"no key", func(e *endpoint) { e.KeyFile = "" }, "must be set together"},
+		{"no key", func(e *endpoint) { e.KeyFile = "" }, "needs cert_file and key_file"},
 		{"no CA", func(e *endpoint) { e.CAFile = "" }, "need ca_file or ca_path"},
 		{"unknown version", func(e *endpoint) { e.MinVersion = "1.2" }, "tls_min_version"},
 		{"unknown suite", func(e *endpoint) { e.CipherSuites = "AES" }, "unknown cipher suite"},
@@ -63,6 +67,8 @@ func TestLoadAndCheck(t *testing.T) {
 		{"client's certificate", use(ca.Issue("client.dc1.consul")), "not server.dc1.consul; to create another, run"},
 		{"issued by another CA", use(other.Issue("server.dc1.consul")), "unknown authority"},
 		{"expired", use(ca.IssueAt(server, time.Now().Add(-2*time.Hour), time.Hour)), "is after"},
+		{"expired, with more names", use(ca.IssueAt(named, time.Now().Add(-2*time.Hour), time.Hour)),
+			"-server -dc dc1 -domain consul -additional-dnsname '*.example.org' -additional-ipaddress 10.0.0.1"},
 		{"not yet valid", use(ca.IssueAt(server, time.Now().Add(2*pki.Backdate), time.Hour)), "is before"},
 	} {
 		e := ca.Write(t.TempDir(), good)
@@ -110,5 +116,17 @@ func TestTrust(t *testing.T) {
 		if got != tt.want {
 			t.Errorf("Trust(%s) = %d, %v; want %d", tt.name, got, err, tt.want)
 		}
+	}
+	secondary := tlstest.NewCA(t)
+	signed, err := pki.CrossSign(builtin.Pair, chain(t, secondary.Pair)[0], time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	foreign, err := pki.ParseChain(withURI(secondary, pki.AgentURI("c", "dc2", "n")).Cert + signed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := b.Trust(tlsconfig.Caller{Chain: foreign, Connected: time.Now()}, chain(t, builtin.Pair)); err == nil {
+		t.Errorf("Trust(auto_encrypt of a secondary datacenter) = %d, want an error", got)
 	}
 }

@@ -2,7 +2,6 @@ package tlsconfig
 
 import (
 	"cmp"
-	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"tribune/impl/pki"
+	"tribune/impl/text"
 )
 
 // Trust is what a caller of the server port may do. Each level includes the lower ones.
@@ -42,7 +42,8 @@ func (b *Bundle) Trust(c Caller, builtin []*x509.Certificate) (Trust, error) {
 	}
 	leaf := c.Chain[0]
 	if pki.IsAgent(leaf) {
-		return TrustClient, verify(c.Chain, newPool(builtin), "", x509.ExtKeyUsageClientAuth, c.Connected)
+		// Without intermediates, so that the primary datacenter does not admit the client agents of the others.
+		return TrustClient, verify(c.Chain[:1], NewPool(builtin), "", x509.ExtKeyUsageClientAuth, c.Connected)
 	}
 	if err := verify(c.Chain, b.rpc.pool, "", x509.ExtKeyUsageClientAuth, c.Connected); err != nil {
 		return 0, err
@@ -83,7 +84,7 @@ func (b *Bundle) verifyServer(chain []*x509.Certificate, datacenter string, now 
 func verify(chain []*x509.Certificate, roots *x509.CertPool, name string, usage x509.ExtKeyUsage, at time.Time) error {
 	_, err := chain[0].Verify(x509.VerifyOptions{
 		Roots:         roots,
-		Intermediates: newPool(chain[1:]),
+		Intermediates: NewPool(chain[1:]),
 		DNSName:       name,
 		KeyUsages:     []x509.ExtKeyUsage{usage},
 		CurrentTime:   at,
@@ -95,12 +96,7 @@ func verify(chain []*x509.Certificate, roots *x509.CertPool, name string, usage 
 // agent serves HTTPS, Check also verifies the validity period of the HTTPS certificate.
 func (b *Bundle) Check(now time.Time) error {
 	if err := b.checkRPC(now); err != nil {
-		role := pki.Client
-		if b.settings.Server {
-			role = pki.Server
-		}
-		return fmt.Errorf("%s: %w; to create another, run: tribune tls cert create -%s -dc %s -domain %s",
-			b.rpc.CertFile, err, role, b.settings.Datacenter, b.settings.Domain)
+		return fmt.Errorf("%s: %w; to create another, run: %s", b.rpc.CertFile, err, b.renewal(b.rpc.chain[0]))
 	}
 	if c := b.https.cert; b.settings.ServesHTTPS && c != nil && (now.Before(c.Leaf.NotBefore) || now.After(c.Leaf.NotAfter)) {
 		return fmt.Errorf("%s is valid only from %s to %s", b.https.CertFile,
@@ -109,57 +105,77 @@ func (b *Bundle) Check(now time.Time) error {
 	return nil
 }
 
+// renewal returns the command that creates a certificate for this agent with the additional names of old.
+func (b *Bundle) renewal(old *x509.Certificate) string {
+	s, role := b.settings, pki.Client
+	if s.Server {
+		role = pki.Server
+	}
+	command := fmt.Sprintf("tribune tls cert create -%s -dc %s -domain %s", role, s.Datacenter, s.Domain)
+	defaults := role.Identity(s.Datacenter, s.Domain)
+	for _, name := range old.DNSNames {
+		if !slices.Contains(defaults.DNSNames, name) && !b.IsServerName(name) && name != pki.Client.Name(s.Datacenter, s.Domain) {
+			command += " -additional-dnsname " + text.ShellQuote(name)
+		}
+	}
+	for _, ip := range old.IPAddresses {
+		if !slices.ContainsFunc(defaults.IPAddresses, ip.Equal) {
+			command += " -additional-ipaddress " + ip.String()
+		}
+	}
+	return command
+}
+
 func (b *Bundle) checkRPC(now time.Time) error {
 	if b.rpc.cert == nil || b.rpc.pool == nil || b.settings.AutoEncrypt {
 		return nil
 	}
-	chain, err := x509.ParseCertificates(slices.Concat(b.rpc.cert.Certificate...))
-	if err != nil {
-		return err
-	}
 	if b.settings.Server {
-		if err := b.verifyServer(chain, b.settings.Datacenter, now); err != nil || !b.rpc.VerifyIncoming {
+		if err := b.verifyServer(b.rpc.chain, b.settings.Datacenter, now); err != nil || !b.rpc.VerifyIncoming {
 			return err
 		}
 	}
-	return verify(chain, b.rpc.pool, "", x509.ExtKeyUsageClientAuth, now)
+	return verify(b.rpc.chain, b.rpc.pool, "", x509.ExtKeyUsageClientAuth, now)
 }
 
-// Expiry is the time at which a certificate file expires. For a CA file or directory, it is the latest
-// expiry among the CAs that may have issued the agent's certificate.
+// Expiry is the time at which a certificate file expires: the earliest expiry in its chain. For a CA file or directory,
+// it is the latest expiry among the CAs that may have issued the agent's certificate.
 type Expiry struct {
-	File string
-	At   time.Time
+	File    string
+	At      time.Time
+	Renewal string // the command that creates a certificate with the same names; empty for CAs
 }
 
-// Expiries returns when the certificates of the bundle and their CAs expire, soonest first.
+// Expiries returns when the certificates that the agent uses and their CAs expire, soonest first.
 func (b *Bundle) Expiries() []Expiry {
-	var all []Expiry
-	for _, e := range slices.Concat(b.rpc.expiries(), b.https.expiries()) {
-		if !slices.Contains(all, e) {
-			all = append(all, e)
+	all := b.expiries(&b.rpc)
+	if b.settings.ServesHTTPS {
+		for _, e := range b.expiries(&b.https) {
+			if !slices.Contains(all, e) {
+				all = append(all, e)
+			}
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Expiry) int { return a.At.Compare(b.At) })
 	return all
 }
 
-func (e *endpoint) expiries() []Expiry {
+func (b *Bundle) expiries(e *endpoint) []Expiry {
+	byExpiry := func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
 	var all []Expiry
 	if e.cert != nil {
-		all = append(all, Expiry{e.CertFile, e.cert.Leaf.NotAfter})
+		all = append(all, Expiry{e.CertFile, slices.MinFunc(e.chain, byExpiry).NotAfter, b.renewal(e.chain[0])})
 	}
-	if cas := issuers(e.cert, e.cas); len(cas) > 0 {
-		latest := slices.MaxFunc(cas, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
-		all = append(all, Expiry{cmp.Or(e.CAFile, e.CAPath), latest.NotAfter})
+	if cas := issuers(e.chain, e.cas); len(cas) > 0 {
+		all = append(all, Expiry{File: cmp.Or(e.CAFile, e.CAPath), At: slices.MaxFunc(cas, byExpiry).NotAfter})
 	}
 	return all
 }
 
-// issuers returns the CAs whose subject matches the issuer of cert, or all of cas if none matches.
-func issuers(cert *tls.Certificate, cas []*x509.Certificate) []*x509.Certificate {
+// issuers returns the CAs whose subject is the issuer of a certificate in chain, or all of cas if there are none.
+func issuers(chain, cas []*x509.Certificate) []*x509.Certificate {
 	matching := slices.DeleteFunc(slices.Clone(cas), func(ca *x509.Certificate) bool {
-		return cert == nil || !slices.Equal(ca.RawSubject, cert.Leaf.RawIssuer)
+		return !slices.ContainsFunc(chain, func(c *x509.Certificate) bool { return slices.Equal(ca.RawSubject, c.RawIssuer) })
 	})
 	if len(matching) == 0 {
 		return cas

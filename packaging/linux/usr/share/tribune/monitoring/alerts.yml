@@ -81,3 +81,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has missed two scheduled snapshots."
           description: Search its log for "scheduled snapshot failed".
+
+      # The gauge is 0 without TLS. Certificates from auto_encrypt never have more than 72 hours left, and are exempt.
+      - alert: TribuneCertificateExpiresSoon
+        expr: consul_agent_tls_cert_expiry != 0 < 14 * 86400 and max_over_time(consul_agent_tls_cert_expiry[4d]) > 73 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} or its CA expires within 14 days."
+          description: The agent's log names the file. Replace it and reload.
+
+      - alert: TribuneCertificateExpiring
+        expr: consul_agent_tls_cert_expiry != 0 < 12 * 3600
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} or its CA has expired, or expires within 12 hours."
+          description: Replace the file and reload. With auto_encrypt, the agent's log says why the renewal fails.
