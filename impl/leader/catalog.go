@@ -188,7 +188,7 @@ func (d *Duties) commitRegistration(ctx context.Context, r api.RegisterRequest) 
 	}
 	switch {
 	case node == nil:
-	case node.ID != "" && node.ID != r.ID:
+	case node.ID != "" && !strings.EqualFold(node.ID, r.ID):
 		// This member won the name (see resolveConflicts), so the catalog's node is obsolete. If that node has no
 		// live agent and r.Replace is set, the registration removes it, which is safe even if the member's agent
 		// registers itself meanwhile.

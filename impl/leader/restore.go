@@ -41,8 +41,10 @@ func (r *restoreCleanup) run(ctx context.Context) (done bool) {
 
 // graceIndex returns the index of the last restore while its grace period lasts, else 0. Meanwhile the leader waits
 // for the nodes created before that index to join, and ignores the TTLs of the sessions created before it.
-func (d *Duties) graceIndex() uint64 {
-	if last := d.restoreStatus().Last; last.Grace > 0 {
+func (d *Duties) graceIndex() uint64 { return graceIndexOf(d.restoreStatus().Last) }
+
+func graceIndexOf(last restore.Record) uint64 {
+	if last.Grace > 0 {
 		return last.Index
 	}
 	return 0

@@ -10,19 +10,22 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
+	"tribune/impl/internal/restore"
 	"tribune/impl/session"
+	"tribune/impl/store"
 )
 
 // expireSessions ends the sessions that were not renewed in time, unless a restore's grace period protects them.
 func (d *Duties) expireSessions(ctx context.Context) (done bool) {
-	all, err := session.All(d.State.Read())
-	if err != nil {
+	if err := d.leases.track(d.State.Read(), time.Now()); err != nil {
 		d.Logger.Error("could not read the sessions", "error", err)
 		return false
 	}
-	graceIndex := d.graceIndex()
-	all = slices.DeleteFunc(all, func(s api.Session) bool { return s.CreateIndex < graceIndex })
-	for _, id := range d.leases.expired(all, time.Now()) {
+	for _, id := range d.leases.expired(time.Now()) {
+		if s, err := session.Find(d.State.Read(), id); err == nil && s == nil {
+			d.leases.drop(id)
+			continue
+		}
 		if !d.leases.beginDestroy(id, time.Now()) {
 			continue
 		}
@@ -48,7 +51,8 @@ func (d *Duties) RenewSession(id string) (*api.Session, error) {
 	return d.leases.renew(strings.ToLower(id), find, time.Now())
 }
 
-// Sessions returns the number of sessions whose leases this server tracks, or tracked in its last term.
+// Sessions returns the number of sessions whose leases this server tracks, or tracked in its last term. It may include
+// some that ended recently; see sweepTimePerLease.
 func (d *Duties) Sessions() int { return d.leases.count() }
 
 // leases hold the times at which sessions end without a renewal. Only the leader keeps them; a new
@@ -58,7 +62,17 @@ func (d *Duties) Sessions() int { return d.leases.count() }
 type leases struct {
 	mu  sync.Mutex
 	due map[string]time.Time // by session ID, which is in lower case; zero: its destruction has begun
+
+	earliest  time.Time      // no lease expires before
+	index     uint64         // sessions that were created up to this index have their leases
+	restore   restore.Record // the last restore, as of the last sweep
+	unswept   bool           // sessions may have ended since the last sweep
+	nextSweep time.Time
 }
+
+// sweepTimePerLease spaces the sweeps that drop the leases of ended sessions, so that their cost in a second does not
+// grow with the number of sessions.
+const sweepTimePerLease = 10 * time.Millisecond
 
 // leaseDuration returns the time for which a session lasts without a renewal; 0: no limit.
 func leaseDuration(s api.Session) time.Duration {
@@ -80,7 +94,7 @@ func (l *leases) renew(id string, find func() (*api.Session, error), now time.Ti
 		return nil, err
 	}
 	if d := leaseDuration(*s); d > 0 {
-		l.due[id] = now.Add(d)
+		l.set(id, now.Add(d))
 	}
 	return s, nil
 }
@@ -93,7 +107,7 @@ func (l *leases) beginDestroy(id string, now time.Time) bool {
 	if l.due[id].After(now) {
 		return false
 	}
-	l.due[id] = time.Time{}
+	l.set(id, time.Time{})
 	return true
 }
 
@@ -101,7 +115,22 @@ func (l *leases) beginDestroy(id string, now time.Time) bool {
 func (l *leases) abortDestroy(id string, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.due[id] = now
+	l.set(id, now)
+}
+
+// set records when a lease expires. The caller holds mu.
+func (l *leases) set(id string, due time.Time) {
+	l.due[id] = due
+	if due.Before(l.earliest) {
+		l.earliest = due
+	}
+}
+
+// drop forgets the lease of a session that has ended.
+func (l *leases) drop(id string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.due, id)
 }
 
 func (l *leases) count() int {
@@ -116,29 +145,66 @@ func (l *leases) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.due = map[string]time.Time{}
+	l.index, l.nextSweep = 0, time.Time{}
 }
 
-// expired returns the IDs of the sessions whose leases have expired. It starts a lease for each new session
-// with a TTL, and drops the leases of sessions that are not in all.
-func (l *leases) expired(all []api.Session, now time.Time) []string {
+// track starts a lease for each new session with a TTL. From time to time it sweeps: it reads all such sessions, and
+// drops the other leases. A restore needs a sweep at once, and its grace period one in each call, so that the
+// renewal of a protected session starts no lease.
+func (l *leases) track(tx *store.Txn, now time.Time) error {
+	index, err := session.Index(tx)
+	if err != nil {
+		return err
+	}
+	status, err := restore.Read(tx)
+	if err != nil {
+		return err
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var ids []string
-	known := map[string]time.Time{}
-	for _, s := range all {
-		d := leaseDuration(s)
-		if d == 0 {
-			continue
-		}
-		due, ok := l.due[s.ID]
-		if !ok {
-			due = now.Add(d)
-		}
-		known[s.ID] = due
-		if !due.After(now) {
-			ids = append(ids, s.ID)
+	l.unswept = l.unswept || index != l.index
+	sweep := status.Last != l.restore || status.Last.Grace > 0 || l.unswept && !now.Before(l.nextSweep)
+	from, known := l.index+1, l.due
+	if sweep {
+		from = graceIndexOf(status.Last)
+	}
+	found, err := session.WithTTL(tx, from)
+	if err != nil {
+		return err
+	}
+	if sweep {
+		l.due = make(map[string]time.Time, len(found))
+		l.restore, l.unswept = status.Last, false
+		l.nextSweep = now.Add(time.Duration(len(found)) * sweepTimePerLease)
+	}
+	for _, s := range found {
+		if due, ok := known[s.ID]; ok {
+			l.set(s.ID, due)
+		} else if d := leaseDuration(*s); d > 0 {
+			l.set(s.ID, now.Add(d))
 		}
 	}
-	l.due = known
+	l.index = index
+	return nil
+}
+
+// expired returns the sorted IDs of the sessions whose leases have expired. Some of them may have ended already.
+func (l *leases) expired(now time.Time) []string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.earliest.After(now) {
+		return nil
+	}
+	var ids []string
+	l.earliest = now.Add(time.Hour)
+	for id, due := range l.due {
+		if due.Before(l.earliest) {
+			l.earliest = due
+		}
+		if !due.After(now) {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
 	return ids
 }

@@ -17,8 +17,10 @@ const sessions = "sessions"
 // Tables returns the schema of this package's table. Rows never change once inserted.
 func Tables() []*memdb.TableSchema {
 	return []*memdb.TableSchema{{Name: sessions, Indexes: map[string]*memdb.IndexSchema{
-		"id":   {Name: "id", Unique: true, Indexer: &memdb.StringFieldIndex{Field: "ID", Lowercase: true}},
-		"node": {Name: "node", Indexer: store.ByName(func(s *api.Session) string { return s.Node })},
+		"id":    {Name: "id", Unique: true, Indexer: &memdb.StringFieldIndex{Field: "ID", Lowercase: true}},
+		"node":  {Name: "node", Indexer: store.ByName(func(s *api.Session) string { return s.Node })},
+		"check": {Name: "check", AllowMissing: true, Indexer: checkIndexer{}},
+		"ttl":   {Name: "ttl", AllowMissing: true, Indexer: ttlIndexer{}},
 	}}}
 }
 

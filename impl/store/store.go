@@ -171,6 +171,11 @@ func (t *Txn) Get(table, index string, args ...any) (Iterator, error) {
 	return t.tx.Get(table, index, args...)
 }
 
+// From iterates over the rows whose key in an index of a table is at least that of the arguments, in the index's order.
+func (t *Txn) From(table, index string, args ...any) (Iterator, error) {
+	return t.tx.LowerBound(table, index, args...)
+}
+
 // Count returns the number of rows of a table, in linear time.
 func (t *Txn) Count(table string) (int, error) {
 	rows, err := t.Get(table, "id")
