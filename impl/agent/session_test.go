@@ -115,7 +115,7 @@ func TestSessionResponses(t *testing.T) {
 			`{"LockDelay": "7s", "TTL": "20s"}`:    `"LockDelay":7000000000,"Behavior":"release","TTL":"20s"`,
 			`{"LockDelay": 8}`:                     `"LockDelay":8000000000`,
 			`{"LockDelay": 9000000000}`:            `"LockDelay":9000000000`,
-			`{"LockDelay": "2h"}`:                  `"LockDelay":60000000000`,
+			`{"LockDelay": "2h"}`:                  `"LockDelay":7200000000000`,
 			`{"Checks": []}`:                       `"NodeChecks":[]`,
 			`{"Checks": [], "Name": "n"}`:          `"Name":"n"`,
 			`{"node": "M1", "nodechecks": ["x"]}`:  "",

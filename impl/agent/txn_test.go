@@ -103,7 +103,7 @@ func TestTransactionsChangeTheCatalog(t *testing.T) {
 			{capi.CheckCAS, index + 1, `failed to set check "c" on node "ext", index is stale`},
 			{capi.CheckDeleteCAS, index + 1, `failed to delete check "c" on node "ext", index is stale`},
 			{capi.CheckCAS, index, ""},
-			{"frob", 0, `unknown Check verb "frob"`},
+			{"frob", 0, "unknown check operation: frob"},
 			{capi.CheckDelete, 0, ""},
 			{capi.CheckGet, 0, `check "c" on node "ext" doesn't exist`},
 		} {
@@ -206,9 +206,9 @@ func TestTransactionResponses(t *testing.T) {
 				`Value for key "k" is too large (600000 > 524288 bytes)`},
 			{`[{"KV":{"Verb":"set","Value":"dg=="}}]`, 409,
 				`{"Results":null,"Errors":[{"OpIndex":0,"What":"Must provide key"}]}`},
-			{`[{}]`, 409, `{"Results":null,"Errors":[{"OpIndex":0,"What":"no operation specified"}]}`},
+			{`[{}]`, 200, `{"Results":[],"Errors":null`},
 			{`[{"Session":{"Verb":"make"}}]`, 409,
-				`{"Results":null,"Errors":[{"OpIndex":0,"What":"unknown Session verb \"make\""}]}`},
+				`{"Results":null,"Errors":[{"OpIndex":0,"What":"unknown session operation: make"}]}`},
 		} {
 			if status, response, err := m.request(a, "PUT", "/v1/txn", c.body); err != nil || status != c.status ||
 				!strings.HasPrefix(response, c.want) {

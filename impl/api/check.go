@@ -6,8 +6,8 @@ import (
 )
 
 // HealthCheckDefinition describes how to run a check, for programs that run the checks registered
-// in the catalog (Consul API: Catalog, Register). It has all JSON fields of Consul's Go client
-// except SessionName, plus a few more; unknown fields are dropped.
+// in the catalog (Consul API: Catalog, Register). It has all JSON fields of Consul's Go client,
+// plus a few more; unknown fields are dropped.
 type HealthCheckDefinition struct {
 	HTTP                           string              `json:",omitempty"`
 	TLSServerName                  string              `json:",omitempty"`
@@ -27,7 +27,12 @@ type HealthCheckDefinition struct {
 	Interval                       Duration            `json:",omitempty"`
 	Timeout                        Duration            `json:",omitempty"`
 	DeregisterCriticalServiceAfter Duration            `json:",omitempty"`
+	SessionName                    string              `json:",omitempty"` // see CheckTypeSession
 }
+
+// CheckTypeSession is the Type of a check that follows the sessions of its node whose name is its
+// Definition.SessionName. It turns passing when one is created, and critical when one ends.
+const CheckTypeSession = "session"
 
 // Kind returns the Type of a check with this definition, such as "http"; "" if the definition
 // does not determine it.

@@ -32,27 +32,35 @@ func CriticalChecks(tx *store.Txn) ([]api.HealthCheck, error) {
 // removes the check's service, at the given index. It ignores updates about a critical period that has
 // ended. It returns the nodes that lost a service. An update without a removal wakes no watchers.
 func RecordCriticalTimes(tx *store.Txn, index uint64, updates []api.CriticalTimeNote) (affected []string, err error) {
+	var w Writer
+	if err := w.RecordCriticalTimes(tx, index, updates); err != nil {
+		return nil, err
+	}
+	return w.Affected, nil
+}
+
+// RecordCriticalTimes is like the function [RecordCriticalTimes].
+func (w *Writer) RecordCriticalTimes(tx *store.Txn, index uint64, updates []api.CriticalTimeNote) error {
 	for _, u := range updates {
 		old, err := first[api.HealthCheck](tx, checks, "id", u.Node, u.CheckID)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if old == nil || old.ServiceID == "" || u.CriticalTime.Since == 0 ||
 			old.CriticalTime.Since != u.CriticalTime.Since {
 			continue
 		}
 		if u.Over {
-			affected = append(affected, u.Node)
-			if err := Deregister(tx, index, api.DeregisterRequest{Node: u.Node, ServiceID: old.ServiceID}); err != nil {
-				return nil, err
+			if err := w.Deregister(tx, index, api.DeregisterRequest{Node: u.Node, ServiceID: old.ServiceID}); err != nil {
+				return err
 			}
 			continue
 		}
 		c := *old
 		c.CriticalTime = u.CriticalTime
 		if err := put(tx, 0, checks, &c); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return affected, nil
+	return nil
 }

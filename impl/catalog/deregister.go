@@ -10,21 +10,27 @@ import (
 // Deregister removes the service that r names, with its checks; or else the check that r names; or else the node, with
 // its services and checks. Removing a missing entry succeeds.
 func Deregister(tx *store.Txn, index uint64, r api.DeregisterRequest) error {
+	return new(Writer).Deregister(tx, index, r)
+}
+
+// Deregister is like the function [Deregister].
+func (w *Writer) Deregister(tx *store.Txn, index uint64, r api.DeregisterRequest) error {
+	w.Affected = append(w.Affected, r.Node)
 	switch {
 	case r.ServiceID != "":
 		row, err := first[instance](tx, services, "id", r.Node, r.ServiceID)
 		if err != nil || row == nil {
 			return err
 		}
-		return removeService(tx, index, row)
+		return w.removeService(tx, index, row)
 	case r.CheckID != "":
 		row, err := first[api.HealthCheck](tx, checks, "id", r.Node, r.CheckID)
 		if err != nil || row == nil {
 			return err
 		}
-		return removeCheck(tx, index, row)
+		return w.removeCheck(tx, index, row)
 	}
-	return removeNode(tx, index, r.Node)
+	return w.removeNode(tx, index, r.Node)
 }
 
 func deleteRow(tx *store.Txn, index uint64, table string, row any, indexNames ...string) error {
@@ -34,20 +40,21 @@ func deleteRow(tx *store.Txn, index uint64, table string, row any, indexNames ..
 	return bumpIndexes(tx, index, append(indexNames, table)...)
 }
 
-func removeCheck(tx *store.Txn, index uint64, c *api.HealthCheck) error {
+func (w *Writer) removeCheck(tx *store.Txn, index uint64, c *api.HealthCheck) error {
+	w.Failed = append(w.Failed, CheckKey{c.Node, c.CheckID})
 	if err := deleteRow(tx, index, checks, c, indexName(nodes, c.Node)); err != nil {
 		return err
 	}
 	return bumpForCheck(tx, index, *c)
 }
 
-func removeService(tx *store.Txn, index uint64, s *instance) error {
+func (w *Writer) removeService(tx *store.Txn, index uint64, s *instance) error {
 	serviceChecks, err := all[api.HealthCheck](tx, checks, "service", s.Node, s.ID)
 	if err != nil {
 		return err
 	}
 	for _, c := range serviceChecks {
-		if err := removeCheck(tx, index, c); err != nil {
+		if err := w.removeCheck(tx, index, c); err != nil {
 			return err
 		}
 	}
@@ -57,17 +64,18 @@ func removeService(tx *store.Txn, index uint64, s *instance) error {
 	return bumpForRemoval(tx, index, s.Service)
 }
 
-func removeNode(tx *store.Txn, index uint64, name string) error {
+func (w *Writer) removeNode(tx *store.Txn, index uint64, name string) error {
 	node, err := first[api.Node](tx, nodes, "id", name)
 	if err != nil || node == nil {
 		return err
 	}
+	w.Removed = append(w.Removed, name)
 	instances, err := all[instance](tx, services, "id_prefix", name)
 	if err != nil {
 		return err
 	}
 	for _, s := range instances {
-		if err := removeService(tx, index, s); err != nil {
+		if err := w.removeService(tx, index, s); err != nil {
 			return err
 		}
 	}

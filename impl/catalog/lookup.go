@@ -5,8 +5,8 @@ import (
 	"tribune/impl/store"
 )
 
-// ErrNoService is the error for registering a health check of an unknown service instance.
-// Agents then register the service again.
+// ErrNoService is the error for a health check of an unknown service instance, in a transaction or in an agent's
+// registration. The agent then registers the service again.
 const ErrNoService = errNoService
 
 // FindService returns the instance with an ID on a node, or nil.
@@ -30,8 +30,10 @@ func ChangedNodes(tx *store.Txn, r api.RegisterRequest) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	if holder != nil && (r.SkipNodeUpdate || sameNode(*holder, inherit(requestedNode(r), holder, r.KeepMeta))) {
-		return nil, nil
+	if holder != nil {
+		if _, changed := updatedNode(tx, holder, r); r.SkipNodeUpdate || !changed {
+			return nil, nil
+		}
 	}
 	names := []string{r.Node}
 	for _, n := range []*api.Node{holder, renamed} {

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/feature"
 	"tribune/impl/internal/health"
 	"tribune/impl/internal/names"
 	"tribune/impl/store"
@@ -251,7 +252,7 @@ func Find(tx *store.Txn, name string) (*api.Node, error) {
 }
 
 // CheckRequirements checks the requirements of a session: the node must exist, and each of the checks must be
-// on it and not critical. The errors are Consul's.
+// on it and not critical, unless its type is api.CheckTypeSession. The errors are Consul's.
 func CheckRequirements(tx *store.Txn, node string, required []string) error {
 	n, err := Find(tx, node)
 	if err != nil {
@@ -267,6 +268,7 @@ func CheckRequirements(tx *store.Txn, node string, required []string) error {
 			return err
 		case c == nil:
 			return refusal(fmt.Sprintf("Missing check '%s' registration", id))
+		case c.Type == api.CheckTypeSession && feature.WriteRules.Enabled(tx): // critical until its session exists
 		case c.Status == api.HealthCritical:
 			return refusal(fmt.Sprintf("Check '%s' is in %s state", id, c.Status))
 		}

@@ -2,13 +2,16 @@ package catalog
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/feature"
 	"tribune/impl/internal/names"
 	"tribune/impl/store"
 )
@@ -27,34 +30,46 @@ const (
 // registration, and changes nothing, if, for example, the name or ID belongs to another live node, or a check
 // names another node or an unknown service.
 func Register(tx *store.Txn, index uint64, r api.RegisterRequest) (affected []string, err error) {
+	var w Writer
+	if err := w.Register(tx, index, r); err != nil {
+		return nil, err
+	}
+	return w.Affected, nil
+}
+
+// Register is like the function [Register].
+func (w *Writer) Register(tx *store.Txn, index uint64, r api.RegisterRequest) error {
+	err := w.register(tx, index, r)
+	if _, ok := errors.AsType[nameReserved](err); ok {
+		return fmt.Errorf("failed inserting node: %w", err) // Consul's text, except in a transaction
+	}
+	return err
+}
+
+func (w *Writer) register(tx *store.Txn, index uint64, r api.RegisterRequest) error {
 	if r.Service != nil && r.Service.ID == "" {
 		s := *r.Service
 		s.ID = s.Service
 		r.Service = &s
 	}
 	if err := validate(tx, r); err != nil {
-		return nil, err
+		return err
 	}
-	affected = []string{r.Node}
-	if _, renamed, err := conflictingNodes(tx, r); err != nil {
-		return nil, err
-	} else if renamed != nil {
-		affected = append(affected, renamed.Node)
-	}
-	if err := ensureNode(tx, index, r); err != nil {
-		return nil, err
+	w.Affected = append(w.Affected, r.Node)
+	if err := w.ensureNode(tx, index, r); err != nil {
+		return err
 	}
 	if r.Service != nil {
 		if err := ensureService(tx, index, r.Node, *r.Service); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	for _, c := range checksOf(r) {
-		if err := ensureCheck(tx, index, c); err != nil {
-			return nil, err
+		if err := w.ensureCheck(tx, index, c); err != nil {
+			return err
 		}
 	}
-	return affected, nil
+	return nil
 }
 
 // checksOf returns the checks of a registration, each with its node.
@@ -90,14 +105,15 @@ func validate(tx *store.Txn, r api.RegisterRequest) error {
 		// The agent must register its node again, and all its services.
 		return refusal(fmt.Sprintf("Node name %s was taken by node %s (%s)", r.Node, holder.ID, holder.Address))
 	}
-	if renamed != nil || hasOtherID(holder, r.ID) {
-		if err := checkNameFree(tx, r.Node, holder); err != nil {
+	if renamed != nil || hasOtherID(holder, r.ID) && !(r.SkipNodeUpdate && feature.WriteRules.Enabled(tx)) {
+		if err := checkNameFree(tx, r, holder, renamed != nil); err != nil {
 			return err
 		}
 	}
 	for _, c := range checksOf(r) {
 		if !sameName(tx, c.Node, r.Node) {
-			return refusal(fmt.Sprintf("check node %q does not match node %q", c.Node, r.Node))
+			return refusal(fmt.Sprintf("Node '%s' for check '%s' doesn't match register request node '%s'", c.Node, c.CheckID,
+				r.Node))
 		}
 		if c.ServiceID == "" || r.Service != nil && sameName(tx, r.Service.ID, c.ServiceID) {
 			continue
@@ -105,10 +121,20 @@ func validate(tx *store.Txn, r api.RegisterRequest) error {
 		if s, err := first[instance](tx, services, "id", r.Node, c.ServiceID); err != nil {
 			return err
 		} else if s == nil || r.Replace && hasOtherID(holder, r.ID) || renamed != nil && s.removedWith(tx, renamed) {
-			return errNoService // it is missing, or ensureNode is about to remove it
+			return unknownService(tx, r, c) // it is missing, or ensureNode is about to remove it
 		}
 	}
 	return nil
+}
+
+// unknownService returns the error for a check whose service does not exist. Agents, including those of earlier
+// releases, look for the text of ErrNoService. They set Replace, which a leader clears only while not all
+// servers are upgraded.
+func unknownService(tx *store.Txn, r api.RegisterRequest, c api.HealthCheck) error {
+	if r.Replace || !feature.WriteRules.Enabled(tx) {
+		return errNoService
+	}
+	return refusal(fmt.Sprintf("Unknown service ID '%s' for check ID '%s'", c.ServiceID, c.CheckID))
 }
 
 // sameName reports whether a and b are spellings of one name. Release 0.1.0 also requires that they match
@@ -151,8 +177,11 @@ func hasOtherID(n *api.Node, id string) bool {
 	return n != nil && n.ID != "" && id != "" && !strings.EqualFold(n.ID, id)
 }
 
+// nameReserved is the refusal of a name that belongs to another node.
+type nameReserved struct{ refusal }
+
 // checkNameFree returns an error if the node that holds a name has a live agent, and so keeps the name.
-func checkNameFree(tx *store.Txn, name string, holder *api.Node) error {
+func checkNameFree(tx *store.Txn, r api.RegisterRequest, holder *api.Node, renames bool) error {
 	if holder == nil {
 		return nil
 	}
@@ -160,8 +189,13 @@ func checkNameFree(tx *store.Txn, name string, holder *api.Node) error {
 	if err != nil || !alive {
 		return err
 	}
-	return refusal(fmt.Sprintf("Node name %s is reserved by node %s with name %s (%s)", name, holder.ID,
-		holder.Node, holder.Address))
+	id := strconv.Quote(r.ID)
+	if renames {
+		id += " (" + r.Address + ")"
+	}
+	return nameReserved{refusal(fmt.Sprintf(
+		"Error while renaming Node ID: %s: Node name %s is reserved by node %s with name %s (%s)",
+		id, r.Node, holder.ID, holder.Node, holder.Address))}
 }
 
 // Alive reports whether a node has a live agent: its serfHealth check exists and is not critical.
@@ -219,19 +253,25 @@ func requestedNode(r api.RegisterRequest) api.Node {
 	}
 }
 
-// inherit returns n with the fields of old that an update keeps.
-func inherit(n api.Node, old *api.Node, keepMeta bool) api.Node {
-	n.CreateIndex = old.CreateIndex
-	if n.ID == "" || strings.EqualFold(n.ID, old.ID) {
-		n.ID = old.ID
-	}
-	if keepMeta {
+// updatedNode returns the node that a registration makes of old, without its indexes, and reports whether that is a
+// change. Only an agent, or the leader on its behalf, changes a node by spelling its name differently.
+func updatedNode(tx *store.Txn, old *api.Node, r api.RegisterRequest) (n api.Node, changed bool) {
+	n = requestedNode(r)
+	if r.KeepMeta {
 		n.TaggedAddresses, n.Meta = old.TaggedAddresses, old.Meta
 	}
-	return n
+	if !feature.WriteRules.Enabled(tx) {
+		if n.ID == "" || strings.EqualFold(n.ID, old.ID) {
+			n.ID = old.ID
+		}
+		return n, n.Node != old.Node || !sameNode(*old, n)
+	}
+	respelled := n.Node != old.Node && (r.Replace || r.KeepMeta)
+	return n, respelled || !sameNode(*old, n) || (n.Meta == nil) != (old.Meta == nil) ||
+		(n.TaggedAddresses == nil) != (old.TaggedAddresses == nil)
 }
 
-func ensureNode(tx *store.Txn, index uint64, r api.RegisterRequest) error {
+func (w *Writer) ensureNode(tx *store.Txn, index uint64, r api.RegisterRequest) error {
 	n := requestedNode(r)
 	n.RaftIndex = api.RaftIndex{CreateIndex: index, ModifyIndex: index}
 	old, renamed, err := conflictingNodes(tx, r)
@@ -240,20 +280,25 @@ func ensureNode(tx *store.Txn, index uint64, r api.RegisterRequest) error {
 	}
 	if renamed != nil { // the node has a new name
 		n.CreateIndex = renamed.CreateIndex
-		if err := removeNode(tx, index, renamed.Node); err != nil {
+		w.Affected = append(w.Affected, renamed.Node)
+		if err := w.removeNode(tx, index, renamed.Node); err != nil {
 			return err
 		}
 	}
 	if r.Replace && hasOtherID(old, r.ID) {
-		if err := removeNode(tx, index, old.Node); err != nil {
+		if err := w.removeNode(tx, index, old.Node); err != nil {
 			return err
 		}
 		old = nil
 	}
 	if old != nil {
-		n = inherit(n, old, r.KeepMeta)
-		if sameNode(*old, n) {
+		var changed bool
+		if n, changed = updatedNode(tx, old, r); !changed {
 			return nil
+		}
+		n.RaftIndex = api.RaftIndex{CreateIndex: old.CreateIndex, ModifyIndex: index}
+		if renamed != nil && feature.WriteRules.Enabled(tx) {
+			n.CreateIndex = renamed.CreateIndex // it is that node, under a name that another one had
 		}
 	}
 	if err := put(tx, index, nodes, &n, indexName(nodes, n.Node)); err != nil {
@@ -262,8 +307,9 @@ func ensureNode(tx *store.Txn, index uint64, r api.RegisterRequest) error {
 	return bumpServicesOf(tx, index, n.Node)
 }
 
+// sameNode compares two nodes, except for their names and indexes.
 func sameNode(a, b api.Node) bool {
-	return a.ID == b.ID && a.Node == b.Node && a.Address == b.Address && a.Datacenter == b.Datacenter &&
+	return a.ID == b.ID && a.Address == b.Address && a.Datacenter == b.Datacenter &&
 		maps.Equal(a.TaggedAddresses, b.TaggedAddresses) && maps.Equal(a.Meta, b.Meta)
 }
 
@@ -298,7 +344,7 @@ func ensureService(tx *store.Txn, index uint64, node string, s api.NodeService) 
 	}
 	if old != nil {
 		row.CreateIndex = old.CreateIndex
-		if old.Same(s) {
+		if sameService(tx, old.NodeService, s) {
 			return nil
 		}
 	}
@@ -315,6 +361,14 @@ func ensureService(tx *store.Txn, index uint64, node string, s api.NodeService) 
 		return bumpForRemoval(tx, index, old.Service)
 	}
 	return nil
+}
+
+// sameService reports whether registering b in place of a changes nothing. An empty list or map differs from none,
+// since some responses show which one is stored; release 0.1.0 keeps the former.
+func sameService(tx *store.Txn, a, b api.NodeService) bool {
+	sameShape := (a.Tags == nil) == (b.Tags == nil) && (a.Meta == nil) == (b.Meta == nil) &&
+		(a.TaggedAddresses == nil) == (b.TaggedAddresses == nil)
+	return a.Same(b) && (sameShape || !feature.WriteRules.Enabled(tx))
 }
 
 // syncServiceChecks copies the service name and tags of an instance into its checks.
@@ -351,12 +405,18 @@ func bumpForRemoval(tx *store.Txn, index uint64, service string) error {
 	return bumpIndexes(tx, index, serviceRemovals, services)
 }
 
-func ensureCheck(tx *store.Txn, index uint64, c api.HealthCheck) error {
+func (w *Writer) ensureCheck(tx *store.Txn, index uint64, c api.HealthCheck) error {
 	n, err := first[api.Node](tx, nodes, "id", c.Node)
 	if err != nil {
 		return err
 	}
 	c.Status = cmp.Or(c.Status, api.HealthCritical)
+	if c.Status == api.HealthCritical {
+		w.Failed = append(w.Failed, CheckKey{c.Node, c.CheckID})
+	}
+	if c.Definition.SessionName != "" && !feature.WriteRules.Enabled(tx) {
+		c.Definition.SessionName = "" // servers of release 0.1.0 do not decode it
+	}
 	c.Node = n.Node
 	c.ServiceName = ""
 	c.ServiceTags = nil

@@ -24,9 +24,9 @@ func TestRegistrationChangesOnlyItsNode(t *testing.T) {
 		want string
 	}{
 		{api.RegisterRequest{Node: "a", Address: "10.0.0.1", Check: &api.HealthCheck{Node: "b", CheckID: "k"}},
-			`check node "b" does not match node "a"`},
+			"Node 'b' for check 'k' doesn't match register request node 'a'"},
 		{api.RegisterRequest{Node: "a", Address: "10.0.0.1", Checks: []api.HealthCheck{{CheckID: "k"},
-			{Node: "b", CheckID: "k", ServiceID: "web"}}}, `check node "b" does not match node "a"`},
+			{Node: "b", CheckID: "k", ServiceID: "web"}}}, "Node 'b' for check 'k' doesn't match register request node 'a'"},
 		{api.RegisterRequest{Node: "A", ID: "X", Address: "10.0.0.1", Check: &api.HealthCheck{Node: "a",
 			CheckID: "k", ServiceID: "web"}}, ""},
 	} {
@@ -59,7 +59,7 @@ func TestNodeKeepsNameWhileAlive(t *testing.T) {
 	}{
 		{"same name and ID", node("a", "1", serfCheck("passing")), node("A", "1", nil), ""},
 		{"another ID while it is alive", node("a", "1", serfCheck("passing")), node("A", "2", nil),
-			"Node name A is reserved by node 1 with name a (10.0.0.1)"},
+			`failed inserting node: Error while renaming Node ID: "2": ` + "Node name A is reserved by node 1 with name a (10.0.0.1)"},
 		{"another ID when it is down", node("a", "1", serfCheck("critical")), node("a", "2", nil), ""},
 		{"another ID for a node without a serf check", node("a", "1", nil), node("a", "2", nil), ""},
 		{"an ID for a node that had none", node("a", "", serfCheck("passing")), node("a", "2", nil), ""},
@@ -137,7 +137,7 @@ func TestCheckNeedsItsNodeAndService(t *testing.T) {
 		{"service ID that matches only under Unicode case folding",
 			api.RegisterRequest{Node: "a", Service: &api.NodeService{Service: "s"}, Check: check("", "ſ")}, noService},
 		{"node name that matches only under Unicode case folding",
-			api.RegisterRequest{Node: "s", Check: check("ſ", "")}, `check node "ſ" does not match node "s"`},
+			api.RegisterRequest{Node: "s", Check: check("ſ", "")}, "Node 'ſ' for check 'k' doesn't match register request node 's'"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			tx := newStore(t).Write()

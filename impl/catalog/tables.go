@@ -60,8 +60,9 @@ func Tables() []*memdb.TableSchema {
 				c := row.(*api.HealthCheck)
 				return []string{c.Node, c.ServiceID}
 			}),
-			"name":  nonUnique("name", func(row any) []string { return optionalKey(row.(*api.HealthCheck).ServiceName) }),
-			"state": nonUnique("state", func(row any) []string { return []string{row.(*api.HealthCheck).Status} }),
+			"name":    nonUnique("name", func(row any) []string { return optionalKey(row.(*api.HealthCheck).ServiceName) }),
+			"session": nonUnique("session", sessionKey),
+			"state":   nonUnique("state", func(row any) []string { return []string{row.(*api.HealthCheck).Status} }),
 		}},
 	}
 }

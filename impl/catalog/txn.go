@@ -14,7 +14,7 @@ type target struct {
 	description string // identifies the row in errors, such as `node "n1"`
 	exists      bool
 	modifyIndex uint64
-	set         func() ([]string, error)
+	set         func() error
 	remove      func() error
 	result      func() (api.TxnResult, error)
 }
@@ -23,6 +23,15 @@ type target struct {
 // returns the resulting row, if one remains, and the nodes that a set or check-and-set affects. After an
 // error the caller must abort the transaction.
 func ApplyTxnOp(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnResult, affected []string, err error) {
+	var w Writer
+	if results, err = w.ApplyTxnOp(tx, index, op); err != nil {
+		return nil, nil, err
+	}
+	return results, w.Affected, nil
+}
+
+// ApplyTxnOp is like the function [ApplyTxnOp].
+func (w *Writer) ApplyTxnOp(tx *store.Txn, index uint64, op api.TxnOp) (_ []api.TxnResult, err error) {
 	var t target
 	verb, kind := "", ""
 	var casIndex uint64 // the ModifyIndex that a check-and-set expects
@@ -31,47 +40,47 @@ func ApplyTxnOp(tx *store.Txn, index uint64, op api.TxnOp) (results []api.TxnRes
 		verb = op.Node.Verb
 		kind = "Node"
 		casIndex = op.Node.Node.ModifyIndex
-		t, err = nodeTarget(tx, index, verb, op.Node.Node)
+		t, err = w.nodeTarget(tx, index, verb, op.Node.Node)
 	case op.Service != nil:
 		verb = op.Service.Verb
 		kind = "Service"
 		casIndex = op.Service.Service.ModifyIndex
-		t, err = serviceTarget(tx, index, op.Service.Node, op.Service.Service)
+		t, err = w.serviceTarget(tx, index, op.Service.Node, op.Service.Service)
 	case op.Check != nil:
 		verb = op.Check.Verb
 		kind = "Check"
 		casIndex = op.Check.Check.ModifyIndex
-		t, err = checkTarget(tx, index, op.Check.Check)
+		t, err = w.checkTarget(tx, index, op.Check.Check)
 	default:
-		return nil, nil, refusal("no operation specified")
+		return nil, refusal("no operation specified")
 	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	stale := !t.exists && casIndex != 0 || t.exists && t.modifyIndex != casIndex
 	switch {
 	case verb == api.TxnGet && !t.exists:
-		return nil, nil, refusal(t.description + " doesn't exist")
+		return nil, refusal(t.description + " doesn't exist")
 	case verb == api.TxnGet:
 	case verb == api.TxnSet, verb == api.TxnCAS && !stale:
-		affected, err = t.set()
+		err = t.set()
 	case verb == api.TxnDelete, verb == api.TxnDeleteCAS && t.exists && !stale:
-		return nil, nil, t.remove()
+		return nil, t.remove()
 	case verb == api.TxnCAS:
-		return nil, nil, refusal("failed to set " + t.description + ", index is stale")
+		return nil, refusal("failed to set " + t.description + ", index is stale")
 	case verb == api.TxnDeleteCAS:
-		return nil, nil, refusal("failed to delete " + t.description + ", index is stale")
+		return nil, refusal("failed to delete " + t.description + ", index is stale")
 	default:
-		return nil, nil, refusal(fmt.Sprintf("unknown %s verb %q", kind, verb))
+		return nil, refusal(fmt.Sprintf("unknown %s verb %q", kind, verb))
 	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	r, err := t.result()
-	return []api.TxnResult{r}, affected, err
+	return []api.TxnResult{r}, err
 }
 
-func nodeTarget(tx *store.Txn, index uint64, verb string, n api.Node) (target, error) {
+func (w *Writer) nodeTarget(tx *store.Txn, index uint64, verb string, n api.Node) (target, error) {
 	findByName := func() (*api.Node, error) { return first[api.Node](tx, nodes, "id", n.Node) }
 	findByIDOrName := func() (*api.Node, error) {
 		if n.ID != "" {
@@ -88,13 +97,13 @@ func nodeTarget(tx *store.Txn, index uint64, verb string, n api.Node) (target, e
 	if old != nil {
 		t.modifyIndex = old.ModifyIndex
 	}
-	t.set = func() ([]string, error) {
-		return Register(tx, index, api.RegisterRequest{
+	t.set = func() error {
+		return w.register(tx, index, api.RegisterRequest{
 			ID: n.ID, Node: n.Node, Address: n.Address, TaggedAddresses: n.TaggedAddresses, NodeMeta: n.Meta,
 			WriteOptions: api.WriteOptions{Datacenter: n.Datacenter},
 		})
 	}
-	t.remove = func() error { return removeNode(tx, index, n.Node) }
+	t.remove = func() error { return w.removeNode(tx, index, n.Node) }
 	t.result = func() (api.TxnResult, error) {
 		row, err := findByIDOrName()
 		return api.TxnResult{Node: row}, err
@@ -102,7 +111,7 @@ func nodeTarget(tx *store.Txn, index uint64, verb string, n api.Node) (target, e
 	return t, err
 }
 
-func serviceTarget(tx *store.Txn, index uint64, node string, s api.NodeService) (target, error) {
+func (w *Writer) serviceTarget(tx *store.Txn, index uint64, node string, s api.NodeService) (target, error) {
 	s.ID = cmp.Or(s.ID, s.Service)
 	find := func() (*instance, error) { return first[instance](tx, services, "id", node, s.ID) }
 	old, err := find()
@@ -110,17 +119,17 @@ func serviceTarget(tx *store.Txn, index uint64, node string, s api.NodeService) 
 	if old != nil {
 		t.modifyIndex = old.ModifyIndex
 	}
-	t.set = func() ([]string, error) {
+	t.set = func() error {
 		if err := CheckRequirements(tx, node, nil); err != nil {
-			return nil, err
+			return err
 		}
-		return Register(tx, index, api.RegisterRequest{Node: node, SkipNodeUpdate: true, Service: &s})
+		return w.register(tx, index, api.RegisterRequest{Node: node, SkipNodeUpdate: true, Service: &s})
 	}
 	t.remove = func() error {
 		if old == nil {
 			return nil
 		}
-		return removeService(tx, index, old)
+		return w.removeService(tx, index, old)
 	}
 	t.result = func() (api.TxnResult, error) {
 		row, err := find()
@@ -132,7 +141,7 @@ func serviceTarget(tx *store.Txn, index uint64, node string, s api.NodeService) 
 	return t, err
 }
 
-func checkTarget(tx *store.Txn, index uint64, c api.HealthCheck) (target, error) {
+func (w *Writer) checkTarget(tx *store.Txn, index uint64, c api.HealthCheck) (target, error) {
 	find := func() (*api.HealthCheck, error) {
 		return first[api.HealthCheck](tx, checks, "id", c.Node, c.CheckID)
 	}
@@ -141,17 +150,22 @@ func checkTarget(tx *store.Txn, index uint64, c api.HealthCheck) (target, error)
 	if old != nil {
 		t.modifyIndex = old.ModifyIndex
 	}
-	t.set = func() ([]string, error) {
+	t.set = func() error {
 		if err := CheckRequirements(tx, c.Node, nil); err != nil {
-			return nil, err
+			return err
 		}
-		return Register(tx, index, api.RegisterRequest{Node: c.Node, SkipNodeUpdate: true, Check: &c})
+		if c.ServiceID != "" {
+			if s, err := FindService(tx, c.Node, c.ServiceID); s == nil {
+				return cmp.Or[error](err, errNoService)
+			}
+		}
+		return w.register(tx, index, api.RegisterRequest{Node: c.Node, SkipNodeUpdate: true, Check: &c})
 	}
 	t.remove = func() error {
 		if old == nil {
 			return nil
 		}
-		return removeCheck(tx, index, old)
+		return w.removeCheck(tx, index, old)
 	}
 	t.result = func() (api.TxnResult, error) {
 		row, err := find()

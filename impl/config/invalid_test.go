@@ -43,7 +43,7 @@ func TestInvalidSettings(t *testing.T) {
 			`service { name = "a", check { tcp = "b:1", interval = 10 } }`}, "10 is not a duration such as 30s"},
 		{"metadata without a colon", []string{"-node-meta", "color"}, `"color" is not KEY:VALUE`},
 		{"reserved metadata", []string{"-data-dir", "/d", "-node-meta", "consul-x:y"},
-			"node_meta: couldn't load metadata pair"},
+			"node_meta: Couldn't load metadata pair"},
 		{"an invalid address", []string{"-server", "-data-dir", "/d", "-bind", "here"},
 			`bind_addr: "here" is not an IP address`},
 		{"a port out of range", []string{"-server", "-data-dir", "/d", "-http-port", "70000"},

@@ -1,7 +1,6 @@
 package definition
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -53,20 +52,21 @@ func ValidateMeta(meta map[string]string) error {
 	}
 	for _, key := range slices.Sorted(maps.Keys(meta)) {
 		value := meta[key]
+		reason := ""
 		switch {
 		case key == "":
-			return errors.New("couldn't load metadata pair ('', '" + value + "'): key cannot be blank")
+			reason = "Key cannot be blank"
 		case strings.ContainsFunc(key, func(r rune) bool { return !strings.ContainsRune(metaKeyRunes, r) }):
-			return fmt.Errorf("couldn't load metadata pair ('%s', '%s'): key contains invalid characters", key, value)
+			reason = "Key contains invalid characters"
 		case utf8.RuneCountInString(key) > maxMetaKey:
-			return fmt.Errorf("couldn't load metadata pair ('%s', '%s'): key is too long (limit: %d characters)", key,
-				value, maxMetaKey)
+			reason = fmt.Sprintf("Key is too long (limit: %d characters)", maxMetaKey)
 		case strings.HasPrefix(key, reservedMetaPrefix):
-			return fmt.Errorf("couldn't load metadata pair ('%s', '%s'): key prefix '%s' is reserved for internal use",
-				key, value, reservedMetaPrefix)
+			reason = fmt.Sprintf("Key prefix '%s' is reserved for internal use", reservedMetaPrefix)
 		case utf8.RuneCountInString(value) > maxMetaValue:
-			return fmt.Errorf("couldn't load metadata pair ('%s', '%s'): value is too long (limit: %d characters)", key,
-				value, maxMetaValue)
+			reason = fmt.Sprintf("Value is too long (limit: %d characters)", maxMetaValue)
+		}
+		if reason != "" {
+			return fault.New(fault.Invalid, "Couldn't load metadata pair ('%s', '%s'): %s", key, value, reason)
 		}
 	}
 	return nil

@@ -51,7 +51,8 @@ func (f *FSM) applyRestore(_ *store.Txn, index uint64, c restore.Command) any {
 
 // commitRestore replaces the state with the uploaded one. After an error the state is unchanged.
 func (f *FSM) commitRestore(raftIndex uint64, c restore.Command) error {
-	old, err := Export(f.store.Read())
+	current := f.store.Read()
+	old, err := Export(current)
 	if err != nil {
 		return err
 	}
@@ -74,7 +75,7 @@ func (f *FSM) commitRestore(raftIndex uint64, c restore.Command) error {
 	next.Sessions.Index = index
 	lockDelays := map[string]time.Duration{}
 	for _, s := range old.Sessions.Sessions {
-		lockDelays[strings.ToLower(s.ID)] = s.LockDelay
+		lockDelays[strings.ToLower(s.ID)] = lockDelayOf(current, s)
 	}
 	return f.store.Restore(func(tx *store.Txn) error {
 		if err := next.insert(tx); err != nil {

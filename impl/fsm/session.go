@@ -2,9 +2,11 @@ package fsm
 
 import (
 	"fmt"
+	"time"
 
 	"tribune/impl/api"
 	"tribune/impl/catalog"
+	"tribune/impl/internal/feature"
 	"tribune/impl/kv"
 	"tribune/impl/query"
 	"tribune/impl/session"
@@ -15,9 +17,7 @@ func (f *FSM) applySession(tx *store.Txn, index uint64, r api.SessionApplyReques
 	var err error
 	switch r.Op {
 	case api.SessionCreate:
-		if err = catalog.CheckRequirements(tx, r.Session.Node, requiredChecks(r.Session)); err == nil {
-			err = session.Create(tx, index, r.Session)
-		}
+		err = createSession(tx, index, r)
 	case api.SessionDestroy:
 		err = f.endSession(tx, index, r.Session.ID)
 	default:
@@ -29,13 +29,28 @@ func (f *FSM) applySession(tx *store.Txn, index uint64, r api.SessionApplyReques
 	return nil
 }
 
-// requiredChecks returns the checks that a session depends on.
-func requiredChecks(s api.Session) []string {
-	ids := append([]string{}, s.NodeChecks...)
-	for _, c := range s.ServiceChecks {
-		ids = append(ids, c.ID)
+func createSession(tx *store.Txn, index uint64, r api.SessionApplyRequest) error {
+	s := r.Session
+	s.Checks = nil // servers of release 0.1.0 do not decode it
+	if given := r.AsGiven; given != nil && feature.WriteRules.Enabled(tx) {
+		s.Checks, s.NodeChecks, s.LockDelay = given.Checks, given.NodeChecks, max(given.LockDelay, 0)
 	}
-	return ids
+	if err := catalog.CheckRequirements(tx, s.Node, s.CheckIDs()); err != nil {
+		return err
+	}
+	if err := session.Create(tx, index, s); err != nil {
+		return err
+	}
+	return new(catalog.Writer).FollowSession(tx, index, s, api.HealthPassing)
+}
+
+// lockDelayOf returns the lock-delay that the end of a session starts. Release 0.1.0 limits it only before it
+// creates a session, and so not for one from a snapshot.
+func lockDelayOf(tx *store.Txn, s api.Session) time.Duration {
+	if !feature.WriteRules.Enabled(tx) {
+		return s.LockDelay
+	}
+	return min(s.LockDelay, api.MaxLockDelay)
 }
 
 // endSessionsOf ends each session of the given nodes if its node was removed, or if a check that it
@@ -50,7 +65,7 @@ func (f *FSM) endSessionsOf(tx *store.Txn, index uint64, nodes ...string) error 
 			return err
 		}
 		for _, s := range found {
-			if catalog.CheckRequirements(tx, node, requiredChecks(s)) == nil {
+			if catalog.CheckRequirements(tx, node, s.CheckIDs()) == nil {
 				continue
 			}
 			if err := f.endSession(tx, index, s.ID); err != nil {
@@ -61,20 +76,30 @@ func (f *FSM) endSessionsOf(tx *store.Txn, index uint64, nodes ...string) error 
 	return nil
 }
 
-// endSession ends a session, with its prepared queries and its locks.
+// endSession ends a session, with its prepared queries and its locks. The checks that follow it turn critical, which
+// may end further sessions.
 func (f *FSM) endSession(tx *store.Txn, index uint64, id string) error {
-	s, err := session.End(tx, index, id)
-	if err != nil || s == nil {
+	ended, err := session.End(tx, index, id)
+	if err != nil || ended == nil {
 		return err
 	}
+	s := *ended
+	s.LockDelay = lockDelayOf(tx, s)
 	if err := query.EndSession(tx, index, s.ID); err != nil {
 		return err
 	}
-	keys, err := kv.EndLocks(tx, index, *s)
+	keys, err := kv.EndLocks(tx, index, s)
 	for _, key := range keys {
 		f.delayChanges = append(f.delayChanges, delayChange{key, s.LockDelay})
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	var w catalog.Writer
+	if err := w.FollowSession(tx, index, s, api.HealthCritical); err != nil {
+		return err
+	}
+	return f.removeDependents(tx, index, &w)
 }
 
 // checkSession returns an error if a lock or a prepared query names a session that does not exist.

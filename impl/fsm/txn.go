@@ -74,11 +74,13 @@ func (f *FSM) applyOp(tx *store.Txn, index uint64, op api.TxnOp, asOf uint64) ([
 	case op.Session != nil:
 		return nil, fmt.Errorf("unknown Session verb %q", op.Session.Verb)
 	}
-	results, affected, err := catalog.ApplyTxnOp(tx, index, op)
+	var w catalog.Writer
+	results, err := w.ApplyTxnOp(tx, index, op)
 	if err != nil || op.Reads() {
 		return results, err
 	}
-	return results, f.endSessionsOf(tx, index, append(affected, nodeOf(op))...)
+	w.Affected = append(w.Affected, nodeOf(op))
+	return results, f.removeDependents(tx, index, &w)
 }
 
 // nodeOf returns the node that a catalog operation names.

@@ -72,9 +72,10 @@ func (s catalogAPI) catalogRegister(_ http.ResponseWriter, r *http.Request) (any
 	return true, err
 }
 
-// inferCheckType sets the type of a check from its definition, if the client has left it out.
+// inferCheckType sets the type of a check from its definition, if the client has left it out. As in Consul,
+// a definition without an interval describes no check that could run, and has no type.
 func inferCheckType(c *api.HealthCheck) {
-	if c != nil {
+	if c != nil && c.Definition.Interval > 0 {
 		c.Type = cmp.Or(c.Type, c.Definition.Kind())
 	}
 }

@@ -70,7 +70,7 @@ func (d *lockDelay) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// maxDelay caps a numeric delay so that it cannot overflow a time.Duration. Servers apply a lower cap.
+// maxDelay caps a numeric delay so that it cannot overflow a time.Duration. At most api.MaxLockDelay takes effect.
 const maxDelay = 24 * time.Hour
 
 // sessionBody is the body of a request to create a session.
@@ -82,23 +82,20 @@ type sessionBody struct {
 	ServiceChecks             []api.ServiceCheck
 }
 
-// nodeChecks returns the checks of the node that the session depends on. As in Consul, an empty
-// Checks means none. If Checks holds only api.SerfCheckID, NodeChecks decides; otherwise both lists are
-// combined.
-func (b sessionBody) nodeChecks() []string {
-	if len(b.Checks) == 0 {
-		return []string{}
+// session returns the session that the body describes. As in Consul, an empty Checks means no checks of the node, and
+// if Checks holds only api.SerfCheckID, NodeChecks decides.
+func (b sessionBody) session() api.Session {
+	s := api.Session{
+		Name: b.Name, Node: b.Node, Behavior: b.Behavior, TTL: b.TTL, LockDelay: time.Duration(b.LockDelay),
+		NodeChecks: b.NodeChecks, ServiceChecks: b.ServiceChecks,
 	}
-	if slices.Equal(b.Checks, []string{api.SerfCheckID}) {
-		return b.NodeChecks
+	switch {
+	case len(b.Checks) == 0:
+		s.NodeChecks = []string{}
+	case !slices.Equal(b.Checks, []string{api.SerfCheckID}):
+		s.Checks = b.Checks
 	}
-	all := slices.Clone(b.NodeChecks)
-	for _, id := range b.Checks {
-		if !slices.Contains(all, id) {
-			all = append(all, id)
-		}
-	}
-	return all
+	return s
 }
 
 const defaultLockDelay = 15 * time.Second
@@ -112,13 +109,15 @@ func (s sessionAPI) sessionCreate(_ http.ResponseWriter, r *http.Request) (any, 
 		return nil, err
 	}
 	q := r.URL.Query()
-	resp, err := s.Session.SessionApply(r.Context(), api.SessionApplyRequest{
-		Op: api.SessionCreate, WriteOptions: api.WriteOptions{Datacenter: datacenter(q), Token: token(r, q)},
-		Session: api.Session{
-			Name: body.Name, Node: body.Node, Behavior: body.Behavior, TTL: body.TTL, LockDelay: time.Duration(body.LockDelay),
-			NodeChecks: body.nodeChecks(), ServiceChecks: body.ServiceChecks,
-		},
-	})
+	given := body.session()
+	request := api.SessionApplyRequest{
+		Op: api.SessionCreate, Session: given.Normalized(),
+		WriteOptions: api.WriteOptions{Datacenter: datacenter(q), Token: token(r, q)},
+	}
+	if len(given.Checks) > 0 || given.LockDelay > api.MaxLockDelay {
+		request.AsGiven = &api.SessionAsGiven{Checks: given.Checks, NodeChecks: given.NodeChecks, LockDelay: given.LockDelay}
+	}
+	resp, err := s.Session.SessionApply(r.Context(), request)
 	return map[string]string{"ID": resp.ID}, err
 }
 

@@ -63,8 +63,8 @@ func TestChecksOfSession(t *testing.T) {
 func TestLockDelay(t *testing.T) {
 	for text, want := range map[string]time.Duration{
 		`null`: 15 * time.Second, `0`: 0, `"0s"`: 0, `7`: 7 * time.Second, `7.9`: 7 * time.Second,
-		`999`: 999 * time.Second, `1000`: 1000,
-		`1e10`: 10 * time.Second, `2500000000.0`: 2500 * time.Millisecond, `-5`: 0, `1e300`: 24 * time.Hour,
+		`999`: time.Minute, `1000`: 1000,
+		`1e10`: 10 * time.Second, `2500000000.0`: 2500 * time.Millisecond, `-5`: 0, `1e300`: time.Minute,
 		`"3s"`: 3 * time.Second, `"4ns"`: 4 * time.Second,
 	} {
 		if s, errText := createSession(t, `{"LockDelay": `+text+`}`); s.LockDelay != want || errText != "" {

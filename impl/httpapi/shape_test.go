@@ -107,8 +107,9 @@ func TestServiceMeshRegistrationIsKept(t *testing.T) {
 
 func TestCheckTypeIsInferred(t *testing.T) {
 	r := register(t, "/v1/catalog/register",
-		`{"Node":"n","Address":"a","Check":{"Name":"a","Definition":{"TCP":"x:1"}},"Checks":[{"Name":"b",`+
-			`"Definition":{"HTTP":"x"}},{"Name":"c","Type":"custom","Definition":{"UDP":"x:1"}},{"Name":"d"}]}`).catalog
+		`{"Node":"n","Address":"a","Check":{"Name":"a","Definition":{"TCP":"x:1","Interval":"1s"}},"Checks":[{"Name":"b",`+
+			`"Definition":{"HTTP":"x","Interval":"1s"}},{"Name":"c","Type":"custom","Definition":{"UDP":"x:1","Interval":"1s"}},`+
+			`{"Name":"d","Definition":{"TCP":"x:1"}}]}`).catalog
 	got := []string{r.Check.Type}
 	for _, c := range r.Checks {
 		got = append(got, c.Type)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"slices"
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
@@ -81,13 +82,18 @@ func txnStatus(resp api.TxnResponse) int {
 	return http.StatusOK
 }
 
-// fillEmpty adds the empty values that Consul encodes: [] for the results of a successful transaction, and
-// the Proxy and Connect objects of each service.
+// fillEmpty adds the empty values that Consul encodes: [] for the results of a successful transaction, null for
+// an empty value of a key, and the Proxy and Connect objects of each service.
 func fillEmpty(resp *api.TxnResponse) {
 	if len(resp.Errors) == 0 {
 		resp.Results = nonNil(resp.Results)
 	}
 	for i, r := range resp.Results {
+		if r.KV != nil && len(r.KV.Value) == 0 {
+			entry := *r.KV
+			entry.Value = nil
+			resp.Results[i].KV = &entry
+		}
 		if r.Service != nil {
 			service := withMeshObjects(*r.Service)
 			resp.Results[i].Service = &service
@@ -114,7 +120,7 @@ func isReadOnly(ops []api.TxnOp) bool {
 	return true
 }
 
-// operations reads the body of a transaction.
+// operations reads the body of a transaction. As in Consul, it leaves out empty operations.
 func (s txnAPI) operations(r *http.Request) ([]api.TxnOp, error) {
 	var raw json.RawMessage
 	var ops []api.TxnOp
@@ -140,14 +146,11 @@ func (s txnAPI) operations(r *http.Request) ([]api.TxnOp, error) {
 		if err := checkTxnOpLimits(op, len(raw)); err != nil {
 			return nil, err
 		}
-		if op.Check != nil {
-			inferCheckType(&op.Check.Check)
-		}
 		if op.KV != nil && len(op.KV.Value) > s.MaxValueSize {
 			// Vault's storage matches on "is too large".
 			return nil, fault.New(fault.TooLarge, "Value for key %q is too large (%d > %d bytes)", op.KV.Key,
 				len(op.KV.Value), s.MaxValueSize)
 		}
 	}
-	return ops, nil
+	return slices.DeleteFunc(ops, func(op api.TxnOp) bool { return op == api.TxnOp{} }), nil
 }

@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"math"
 	"net/netip"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/catalog"
+	"tribune/impl/definition"
 	"tribune/impl/fault"
 	"tribune/impl/filter"
 	"tribune/impl/fsm"
@@ -35,7 +37,7 @@ func (s *Server) prepareRegister(_ *call, r *api.RegisterRequest) error {
 	case r.Address == "" && !r.SkipNodeUpdate:
 		return fault.New(fault.Internal, "Must provide address if SkipNodeUpdate is not set")
 	case r.Service != nil && r.Service.Service == "" && r.Service.ID != "":
-		return fault.New(fault.Internal, "Must provide service name with ID")
+		return fault.New(fault.Internal, "Must provide service name (Service.Service) when service ID is provided")
 	case r.Service != nil && r.Service.Service == "":
 		return fault.New(fault.Internal,
 			"Must provide service name (Service.Service) when adding a service")
@@ -44,6 +46,13 @@ func (s *Server) prepareRegister(_ *call, r *api.RegisterRequest) error {
 	}
 	if err := cmp.Or(checkNodeName(r.Node), checkNodeID(r.ID)); err != nil {
 		return err
+	}
+	if r.Service != nil {
+		if err := checkServiceMeta(r.Node, r.Service); err != nil {
+			return fault.New(fault.Internal, "failed inserting service: %w", err)
+		}
+		r.Service = new(*r.Service) // the original belongs to the caller
+		r.Service.Weights = validWeights(r.Service.Weights)
 	}
 	checks := append([]api.HealthCheck{}, r.Checks...)
 	if r.Check != nil {
@@ -63,8 +72,48 @@ func (s *Server) prepareRegister(_ *call, r *api.RegisterRequest) error {
 	return nil
 }
 
+// checkServiceMeta applies the rules for the metadata of an agent's services. Consul cannot restore a snapshot
+// that breaks them.
+func checkServiceMeta(node string, s *api.NodeService) error {
+	if err := definition.ValidateMeta(s.Meta); err != nil {
+		return fault.New(fault.Internal, "Invalid Service Meta for node %s and serviceID %s: %w", node,
+			cmp.Or(s.ID, s.Service), err)
+	}
+	return nil
+}
+
+// validWeights returns w, or the default if an SRV record could not hold w or passing instances would have no weight.
+func validWeights(w api.Weights) api.Weights {
+	if w.Passing < 1 || w.Warning < 0 || max(w.Passing, w.Warning) > math.MaxUint16 {
+		return api.Weights{Passing: 1, Warning: 1}
+	}
+	return w
+}
+
+// mayRegister is authz.Register, but leaves a registration of a node alone to the handler.
+func mayRegister(tx *store.Txn, a *acl.Authorizer, r api.RegisterRequest) error {
+	if onlyNode(r) {
+		return nil
+	}
+	return authz.Register(tx, a, r)
+}
+
+// onlyNode reports whether a prepared registration has neither a service nor a check.
+func onlyNode(r api.RegisterRequest) bool { return r.Service == nil && len(r.Checks) == 0 }
+
 func (s *Server) register(ctx context.Context, c *call, r api.RegisterRequest) (api.WriteResponse, error) {
 	var resp api.WriteResponse
+	if onlyNode(r) && c.permissions.Enforcing() {
+		tx := s.fsm.Store().Read()
+		if denied := authz.Register(tx, c.permissions, r); denied != nil {
+			// Any token may repeat the registration of a node, so such a request must not grow the raft log.
+			changed, err := catalog.ChangedNodes(tx, r)
+			if len(changed) > 0 {
+				err = denied
+			}
+			return resp, cmp.Or(s.confirm(ctx, c.ended), err)
+		}
+	}
 	err := s.duties.Register(r, func(r api.RegisterRequest) (err error) {
 		resp.Index, _, err = s.commitAs(ctx, c, fsm.RegisterType, &r)
 		return err

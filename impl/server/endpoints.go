@@ -31,7 +31,7 @@ func peerMethod[Req, Resp any](name string) request.Method[Req, Resp] {
 // table lists the requests with their handlers and ACL checks.
 func (s *Server) table() []endpoint {
 	return append(s.aclTable(),
-		handle(request.Register(), authz.Register, s.register, s.prepareRegister),
+		handle(request.Register(), mayRegister, s.register, s.prepareRegister),
 		handle(request.Deregister(), authz.Deregister, s.deregister, prepareDeregister),
 		handle(request.Nodes(), perItem, s.nodes),
 		handle(request.Services(), perItem, s.services),

@@ -16,11 +16,8 @@ import (
 	"tribune/impl/store"
 )
 
-// Consul's limits.
-const (
-	maxTTL       = 24 * time.Hour
-	maxLockDelay = time.Minute
-)
+// maxTTL is Consul's limit.
+const maxTTL = 24 * time.Hour
 
 func (s *Server) prepareSession(_ *call, r *api.SessionApplyRequest) error {
 	if r.Op != api.SessionCreate {
@@ -61,7 +58,7 @@ func checkSession(sess *api.Session, minTTL time.Duration) error {
 			return fault.New(fault.Internal, "Invalid Session TTL '%d', must be between [%v=%v]", ttl, minTTL, maxTTL)
 		}
 	}
-	sess.LockDelay = min(max(sess.LockDelay, 0), maxLockDelay)
+	sess.LockDelay = min(max(sess.LockDelay, 0), api.MaxLockDelay)
 	if sess.ID != "" {
 		return nil // already chosen, normally by a server that forwarded the request
 	}

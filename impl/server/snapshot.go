@@ -19,6 +19,7 @@ import (
 	"tribune/impl/fsm"
 	"tribune/impl/internal/aclstate"
 	"tribune/impl/internal/archive"
+	"tribune/impl/internal/feature"
 	"tribune/impl/internal/request"
 	"tribune/impl/internal/restore"
 	"tribune/impl/internal/snapshot"
@@ -110,9 +111,12 @@ func (s *Server) adaptSnapshot(state *fsm.State) (err error) {
 			n.Datacenter = s.config.Datacenter
 		}
 	}
+	current := s.fsm.Store().Read()
+	if !feature.WriteRules.Enabled(current) {
+		dropNewFields(state)
+	}
 	// A snapshot from a cluster without a certificate authority or without ACLs must not invalidate the
 	// certificates in use, or reopen the ACL bootstrap to anybody.
-	current := s.fsm.Store().Read()
 	if len(state.Authority.Roots) == 0 {
 		if state.Authority, err = authority.Export(current); err != nil {
 			return err
@@ -122,6 +126,16 @@ func (s *Server) adaptSnapshot(state *fsm.State) (err error) {
 		state.ACL, err = aclstate.Export(current)
 	}
 	return err
+}
+
+// dropNewFields rewrites a state without the fields that servers of release 0.1.0 would lose while the others keep them.
+func dropNewFields(state *fsm.State) {
+	for i, s := range state.Sessions.Sessions {
+		state.Sessions.Sessions[i] = s.Normalized()
+	}
+	for i := range state.Catalog.Checks {
+		state.Catalog.Checks[i].Definition.SessionName = ""
+	}
 }
 
 // replicateSnapshot appends a snapshot's state to the log and commits the switch to it. It fails if another

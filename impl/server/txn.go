@@ -22,6 +22,8 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 			op.Node.Node.Datacenter = s.config.Datacenter
 		case op.Check != nil && op.Check.Check.CheckID == "" && !op.Reads():
 			op.Check.Check.CheckID = op.Check.Check.Name
+		case op.Service != nil:
+			op.Service.Service.Weights = validWeights(op.Service.Service.Weights)
 		}
 	}
 	if c.permissions.Enforcing() && !slices.ContainsFunc(r.Ops, func(op api.TxnOp) bool { return !op.Reads() }) {
@@ -58,8 +60,9 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 func (s *Server) validateTxn(ops []api.TxnOp) (opErrs []api.TxnError, hasLockDelay bool) {
 	isSet := func(verb string) bool { return verb == api.TxnSet || verb == api.TxnCAS }
 	for i, op := range ops {
-		reason := ""
+		reason := unknownVerb(op)
 		switch {
+		case reason != "":
 		case op.KV != nil && op.KV.Key == "" && op.KV.Verb != api.TxnDeleteTree && op.KV.Verb != api.TxnGetTree:
 			reason = "Must provide key"
 		case op.KV != nil && op.KV.Verb == api.TxnLock && s.lockDelays.active(op.KV.Key):
@@ -74,6 +77,8 @@ func (s *Server) validateTxn(ops []api.TxnOp) (opErrs []api.TxnError, hasLockDel
 			reason = "Must provide service name (Service.Service) when adding a service"
 		case op.Service != nil && api.AnyAddress(op.Service.Service.Address) && isSet(op.Service.Verb):
 			reason = textUnspecifiedAddress
+		case op.Service != nil && isSet(op.Service.Verb) && checkServiceMeta(op.Service.Node, &op.Service.Service) != nil:
+			reason = checkServiceMeta(op.Service.Node, &op.Service.Service).Error()
 		case op.Check != nil && op.Check.Check.CheckID == "" && isSet(op.Check.Verb):
 			reason = textNoCheckID
 		}
@@ -82,6 +87,24 @@ func (s *Server) validateTxn(ops []api.TxnOp) (opErrs []api.TxnError, hasLockDel
 		}
 	}
 	return opErrs, hasLockDelay
+}
+
+// unknownVerb returns the error of an operation whose verb does not exist, or "".
+func unknownVerb(op api.TxnOp) string {
+	catalogVerbs := []string{api.TxnGet, api.TxnSet, api.TxnCAS, api.TxnDelete, api.TxnDeleteCAS}
+	switch {
+	case op.KV != nil && !op.KV.Known():
+		return "unknown KV operation: " + op.KV.Verb
+	case op.Session != nil && op.Session.Verb != api.TxnDelete:
+		return "unknown session operation: " + op.Session.Verb
+	case op.Node != nil && !slices.Contains(catalogVerbs, op.Node.Verb):
+		return "unknown node operation: " + op.Node.Verb
+	case op.Service != nil && !slices.Contains(catalogVerbs, op.Service.Verb):
+		return "unknown service operation: " + op.Service.Verb
+	case op.Check != nil && !slices.Contains(catalogVerbs, op.Check.Verb):
+		return "unknown check operation: " + op.Check.Verb
+	}
+	return ""
 }
 
 // txnRead serves a read-only transaction from a single state.

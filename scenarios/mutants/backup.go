@@ -32,7 +32,7 @@ func backupMutants() []Mutant {
 		},
 		{
 			"restore-without-lock-delay", "restores.yaml", "a lock that a restore releases can be acquired at once",
-			"fsm/restore.go", "] = s.LockDelay\n", "] = 0\n",
+			"fsm/restore.go", "] = lockDelayOf(current, s)\n", "] = 0\n",
 		},
 		{
 			"restore-reuses-lock-index", "restores.yaml",

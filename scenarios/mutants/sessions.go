@@ -71,7 +71,7 @@ func survivingLock() Mutant {
 			Name: "surviving-lock",
 			Why:  "the lock of a dead holder can never be acquired",
 			File: "tribune/impl/fsm/session.go",
-			Old:  "keys, err := kv.EndLocks(tx, index, *s)",
+			Old:  "keys, err := kv.EndLocks(tx, index, s)",
 			New:  "keys, err := kv.EndLocks(tx, index, api.Session{})",
 		}},
 	}
@@ -94,8 +94,8 @@ func ttlNotReset() Mutant {
 			Name: "ttl-not-reset",
 			Why:  "a holder that renewed in time loses its lock",
 			File: "tribune/impl/leader/sessions.go",
-			Old:  "			due = now.Add(d)\n",
-			New:  "			due = now.Add(d)\n			if _, first := l.due[\"\"]; first {\n				due = now\n			}\n",
+			Old:  "			l.set(s.ID, now.Add(d))\n",
+			New:  "			if _, first := known[\"\"]; first {\n				d = 0\n			}\n			l.set(s.ID, now.Add(d))\n",
 		}},
 	}
 }
@@ -110,9 +110,9 @@ func sessionOutlivesCheck() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "session-outlives-check",
 			Why:  "a holder keeps the lock though its service is down",
-			File: "tribune/impl/fsm/session.go",
-			Old:  "if catalog.CheckRequirements(tx, node, requiredChecks(s)) == nil {",
-			New:  "if catalog.CheckRequirements(tx, node, nil) == nil {",
+			File: "tribune/impl/fsm/catalog.go",
+			Old:  "range w.Failed {",
+			New:  "range w.Failed[:0] {",
 		}},
 	}
 }

@@ -220,7 +220,7 @@ func Query(tx *store.Txn, a *acl.Authorizer, r api.QueryApplyRequest) error {
 	}
 	if protectedOnlyByID(&r.Query) {
 		if s, err := session.Find(tx, r.Query.Session); s == nil {
-			return cmp.Or(err, fmt.Errorf("invalid session %q", r.Query.Session))
+			return cmp.Or(err, fmt.Errorf("raft apply failed: invalid session %q", r.Query.Session))
 		}
 	}
 	return nil

@@ -57,7 +57,7 @@ func (r *reader) add(record Record) error {
 	case typeCoordinate:
 		return decodeWith(r, record, r.addCoordinates)
 	case typeSession:
-		return decodeWith(r, record, r.addSession)
+		return decodeWith(r, record, appendTo(&r.State.Sessions.Sessions))
 	case typeKV:
 		return decodeWith(r, record, r.addEntry)
 	case typeTombstone:
@@ -161,22 +161,6 @@ func (r *reader) addCoordinates(batch []api.NodeCoordinate) error {
 		d.Coordinates = append(d.Coordinates, c)
 		d.Indexes = append(d.Indexes, r.lastIndex)
 	}
-	return nil
-}
-
-// storedSession is the value of a Session record.
-type storedSession struct {
-	api.Session
-	Checks []string // the older name of NodeChecks; Consul honors both
-}
-
-func (r *reader) addSession(s storedSession) error {
-	for _, id := range s.Checks {
-		if !slices.Contains(s.NodeChecks, id) {
-			s.NodeChecks = append(s.NodeChecks, id)
-		}
-	}
-	r.State.Sessions.Sessions = append(r.State.Sessions.Sessions, s.Session)
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -12,7 +13,8 @@ import (
 const (
 	passing, warning, critical = "passing", "warning", "critical"
 
-	serfHealth = "serfHealth" // the check that reports whether a node's agent is alive
+	serfHealth  = "serfHealth" // the check that reports whether a node's agent is alive
+	sessionType = "session"    // the type of a check that follows the sessions with its SessionName
 )
 
 var (
@@ -46,6 +48,14 @@ type serviceAddress struct {
 
 type weights struct{ Passing, Warning int }
 
+// withDefaults returns the service with the default weights, unless its own are valid.
+func (v service) withDefaults() service {
+	if w := v.Weights; w.Passing < 1 || w.Passing > 65535 || w.Warning < 0 || w.Warning > 65535 {
+		v.Weights = weights{1, 1}
+	}
+	return v
+}
+
 type check struct {
 	Node, CheckID, Name     string
 	Status, Notes, Output   string
@@ -57,7 +67,7 @@ type check struct {
 }
 
 type definition struct {
-	HTTP, TCP                                string
+	HTTP, TCP, SessionName                   string
 	Interval, DeregisterCriticalServiceAfter duration `json:",omitzero"`
 }
 
@@ -67,11 +77,11 @@ type duration time.Duration
 // MarshalJSON implements json.Marshaler.
 func (d duration) MarshalJSON() ([]byte, error) { return marshal(time.Duration(d).String()), nil }
 
-// withDefaults returns the check with the defaults that the HTTP API fills in.
+// withDefaults returns the check with the defaults of a registration.
 func (c check) withDefaults() check {
 	c.CheckID = cmp.Or(c.CheckID, c.Name)
 	switch {
-	case c.Type != "":
+	case c.Type != "" || c.Definition.Interval == 0:
 	case c.Definition.HTTP != "":
 		c.Type = "http"
 	case c.Definition.TCP != "":
@@ -91,9 +101,6 @@ func sortedKeys[V any](table map[nodeKey]V) []nodeKey {
 	})
 }
 
-// equalFields reports whether two objects print the same field values. It does not distinguish nil from empty.
-func equalFields[T any](a, b T) bool { return fmt.Sprintf("%+v", a) == fmt.Sprintf("%+v", b) }
-
 type register struct {
 	ID, Node, Address         string
 	TaggedAddresses, NodeMeta map[string]string
@@ -107,7 +114,10 @@ func (r register) encode() message { return put("/v1/catalog/register", r) }
 
 func (r register) signature() string {
 	r.Check, r.Checks = nil, r.allChecks()
-	return "register " + canonical(marshal(r))
+	if r.Service != nil {
+		r.Service = new(r.Service.withDefaults())
+	}
+	return "register " + string(marshal(r)) // not canonical, since an empty list or map differs from none
 }
 
 func (r register) allChecks() []check {
@@ -140,10 +150,7 @@ func (s *step) atomically(f func(*step) error) error {
 }
 
 func (s *step) register(r register) error {
-	switch old, found := s.nodes[fold(r.Node)]; {
-	case old.hasOtherID(r.ID) && s.alive(r.Node) && r.SkipNodeUpdate:
-		return nameReservedError(r.Node, old)
-	case !found || !r.SkipNodeUpdate:
+	if _, found := s.nodes[fold(r.Node)]; !found || !r.SkipNodeUpdate {
 		n := node{ID: r.ID, Node: r.Node, Address: r.Address, TaggedAddresses: r.TaggedAddresses, Meta: r.NodeMeta}
 		if err := s.putNode(n); err != nil {
 			return err
@@ -154,10 +161,10 @@ func (s *step) register(r register) error {
 	}
 	for _, c := range r.allChecks() {
 		if c.Node = cmp.Or(c.Node, r.Node); !strings.EqualFold(c.Node, r.Node) {
-			return fmt.Errorf("check node %q does not match node %q", c.Node, r.Node)
+			return apiError("Node '%s' for check '%s' doesn't match register request node '%s'", c.Node, c.CheckID, r.Node)
 		}
-		if err := s.putCheck(c); err != nil {
-			return err
+		if s.putCheck(c) != nil {
+			return apiError("Unknown service ID '%s' for check ID '%s'", c.ServiceID, c.CheckID)
 		}
 	}
 	s.invalidateSessions()
@@ -182,8 +189,13 @@ func (n node) hasOtherID(id string) bool {
 	return n.ID != "" && id != "" && !strings.EqualFold(n.ID, id)
 }
 
-func nameReservedError(name string, owner node) error {
-	return apiError("Node name %s is reserved by node %s with name %s (%s)", name, owner.ID, owner.Node, owner.Address)
+func nameReservedError(n, owner node, renamed bool) error {
+	id := fmt.Sprintf("%q", n.ID)
+	if renamed {
+		id += " (" + n.Address + ")"
+	}
+	return apiError("Error while renaming Node ID: %s: Node name %s is reserved by node %s with name %s (%s)", id, n.Node,
+		owner.ID, owner.Node, owner.Address)
 }
 
 // putNode creates, updates or renames a node. A node whose agent is alive keeps both its name and its ID.
@@ -196,16 +208,14 @@ func (s *step) putNode(n node) error {
 		return apiError("Node ID %s is in use by node %s (%s), which is alive; %s needs an ID of its own", n.ID,
 			former.Node, former.Address, n.Node)
 	case (renamed || old.hasOtherID(n.ID)) && s.alive(n.Node):
-		return nameReservedError(n.Node, old)
+		return nameReservedError(n, old, renamed)
 	case renamed:
 		s.deleteNode(former.Node)
-		old.CreateIndex = cmp.Or(old.CreateIndex, former.CreateIndex)
-	}
-	if n.ID == "" || strings.EqualFold(n.ID, old.ID) {
-		n.ID = old.ID
+		old.CreateIndex = former.CreateIndex
 	}
 	n.Datacenter, n.indexes = datacenter, old.indexes
-	if !exists || !equalFields(n, old) {
+	old.Node = n.Node // another spelling of the name is stored only along with a change
+	if !exists || !reflect.DeepEqual(n, old) {
 		n.indexes = s.stamp(old.indexes)
 		s.nodes[fold(n.Node)] = n
 		s.raiseIndexes(n.Node, "")
@@ -225,13 +235,11 @@ func (s *step) raiseIndexes(name, serviceID string) {
 }
 
 func (s *step) putService(name string, v service) service {
+	v = v.withDefaults()
 	v.ID = cmp.Or(v.ID, v.Service)
-	if v.Weights == (weights{}) {
-		v.Weights = weights{1, 1}
-	}
 	key := keyOf(name, v.ID)
 	old := s.services[key]
-	if v.indexes = old.indexes; equalFields(v, old) {
+	if v.indexes = old.indexes; reflect.DeepEqual(v, old) {
 		return old
 	}
 	s.raiseIndexes(name, v.ID) // for the old service too, since the instance may move to another one
@@ -256,7 +264,13 @@ func (s *step) putCheck(c check) error {
 	c.ServiceName, c.ServiceTags = v.Service, v.Tags
 	key := keyOf(c.Node, c.CheckID)
 	old, exists := s.checks[key]
-	if c.indexes = old.indexes; equalFields(c, old) {
+	if c.Status == critical {
+		s.failed = append(s.failed, key)
+	}
+	if c.indexes = old.indexes; slices.Equal(c.ServiceTags, old.ServiceTags) {
+		c.ServiceTags = old.ServiceTags // an empty list equals none
+	}
+	if reflect.DeepEqual(c, old) {
 		return nil
 	}
 	if exists {
@@ -311,10 +325,13 @@ func (s *step) deleteNode(name string) {
 	delete(s.coordinates, fold(name))
 }
 
-// invalidateSessions ends the sessions that have lost their node or a check, or that have a critical check.
+// invalidateSessions ends the sessions that have lost their node or a check, or one of whose checks has failed.
 func (s *step) invalidateSessions() {
+	failed := s.failed
+	s.failed = nil
 	for _, n := range s.sessions {
-		if s.validateSession(n) != nil {
+		hasFailed := func(id string) bool { return slices.Contains(failed, keyOf(n.Node, id)) }
+		if s.validateSession(n) != nil || slices.ContainsFunc(n.checkIDs(), hasFailed) {
 			s.endSession(n.ID)
 		}
 	}

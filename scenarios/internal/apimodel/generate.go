@@ -21,6 +21,7 @@ type Generator struct {
 	features      Features
 	serial        int
 	nextStateless int // position in the cycle of stateless requests
+	sessions      int // number of sessions requested so far
 
 	ids     map[string][]string // the newest IDs seen in responses, by kind of object
 	indexes map[string]uint64   // the last ModifyIndex seen in a response, by indexKey

@@ -3,7 +3,6 @@ package apimodel
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 )
@@ -29,7 +28,7 @@ func (g *Generator) serviceName() string {
 }
 
 func (g *Generator) meta() map[string]string {
-	return pick(g, nil, map[string]string{"rack": filterRack}, map[string]string{"rack": "r2", "os": "linux"})
+	return pick(g, nil, map[string]string{}, map[string]string{"rack": filterRack}, map[string]string{"rack": "r2", "os": "linux"})
 }
 
 func (g *Generator) tags() []string { return pickUpToTwo(g, filterTag, filterTag, "Blue", "green") }
@@ -50,6 +49,9 @@ func (g *Generator) node() node {
 	n.Node, n.Address = name, cmp.Or(n.Address, "192.0.2.7")
 	if g.nodes[fold(name)] = n; g.oneIn(6) {
 		n.ID = g.anyCase(pick(g, nodeIDs...)) // if another node has this ID, the request tries to rename that node
+		if g.oneIn(2) {
+			g.nodes[fold(name)] = n // otherwise the next registration removes the ID
+		}
 	}
 	return n
 }
@@ -73,7 +75,7 @@ func (g *Generator) service() service {
 	case 7:
 		v.SocketPath = pick(g, "", "/run/a.sock")
 	case 8:
-		v.Weights = pick(g, weights{}, weights{1, 1}, weights{3, 0}, weights{3, 2})
+		v.Weights = pick(g, weights{}, weights{1, 1}, weights{3, 0}, weights{3, 2}, weights{3, -1}, weights{70000, 1})
 	case 9:
 		v.EnableTagOverride = !v.EnableTagOverride
 	}
@@ -106,6 +108,8 @@ func (g *Generator) check() check {
 			definition{TCP: "192.0.2.7:80", DeregisterCriticalServiceAfter: duration(time.Hour)})
 	case n == 9:
 		c.Type, c.Interval, c.Timeout = pick(g, "", "ttl"), pick(g, "", "5s"), pick(g, "", "1s")
+	case n == 10:
+		c.Type, c.Definition = sessionType, definition{SessionName: sessionName(g.sessions + g.rng.IntN(3))}
 	}
 	if g.checks[id] = c; c.Name != id {
 		c.CheckID = id
@@ -124,7 +128,6 @@ func (g *Generator) register() request {
 		c := g.check()
 		c.Node = rarely(g, 4, g.anyCase(rarely(g, 10, g.nodeName(), n.Node)), "")
 		switch {
-		case slices.ContainsFunc(r.allChecks(), func(o check) bool { return o.CheckID == c.withDefaults().CheckID }):
 		case r.Check == nil && g.oneIn(2):
 			r.Check = &c
 		default:

@@ -1,6 +1,9 @@
 package apimodel
 
-import "math"
+import (
+	"fmt"
+	"math"
+)
 
 // key picks a key. Some keys are prefixes of others, with and without a separator.
 func (g *Generator) key() string {
@@ -86,9 +89,13 @@ func (g *Generator) txnWrite() txnOp {
 	return txnOp{KV: new(g.kvWrite())}
 }
 
+// sessionName returns the name of the nth session. Names are predictable, so that a check can follow a future session.
+func sessionName(n int) string { return fmt.Sprint(Marker, "-session-", n) }
+
 func (g *Generator) createSession() request {
+	g.sessions++
 	c := sessionCreate{
-		Name: g.unique(), Node: g.nodeName(), NodeChecks: []string{},
+		Name: sessionName(g.sessions), Node: g.nodeName(), NodeChecks: []string{},
 		Behavior:  rarely(g, 30, "keep", pick(g, "", "release", "delete")),
 		TTL:       rarely(g, 20, pick(g, "9s", "25h", "soon"), pick(g, "", "0s", "10s", "10s", "10s", "12s", "24h")),
 		LockDelay: rarely(g, 15, pick(g, "", "2m"), pick(g, "0s", "0s", "1ms", "2s", "4s")),

@@ -229,7 +229,7 @@ func (s *step) restore(saved state) {
 	}
 	for key, e := range old.keys {
 		old.maxLockIndex[key] = max(old.maxLockIndex[key], e.LockIndex)
-		if delay := old.sessions[e.Session].LockDelay; delay > 0 && s.keys[key].Session != e.Session {
+		if delay := old.sessions[e.Session].lockDelay(); delay > 0 && s.keys[key].Session != e.Session {
 			s.lockDelays[key] = lockDelay{index: s.index, delay: delay}
 		}
 	}

@@ -10,15 +10,26 @@ import (
 )
 
 type session struct {
-	ID, Name, Node string
-	LockDelay      time.Duration
-	Behavior, TTL  string
-	NodeChecks     []string
-	ServiceChecks  []serviceCheck
+	ID, Name, Node     string
+	LockDelay          time.Duration
+	Behavior, TTL      string
+	Checks, NodeChecks []string
+	ServiceChecks      []serviceCheck
 	indexes
 }
 
 type serviceCheck struct{ ID string }
+
+func (n session) checkIDs() []string {
+	ids := slices.Concat(n.Checks, n.NodeChecks)
+	for _, c := range n.ServiceChecks {
+		ids = append(ids, c.ID)
+	}
+	return ids
+}
+
+// lockDelay returns the part of LockDelay that takes effect.
+func (n session) lockDelay() time.Duration { return min(n.LockDelay, time.Minute) }
 
 // ttl returns 0 for a session that does not expire.
 func (n session) ttl() time.Duration {
@@ -31,7 +42,7 @@ type sessionCreate struct {
 	Behavior, TTL string
 	LockDelay     string         `json:",omitzero"`
 	NodeChecks    []string       `json:",omitzero"` // nil means the default, serfHealth
-	Checks        []string       `json:",omitzero"` // deprecated in the API; see nodeChecks
+	Checks        []string       `json:",omitzero"` // deprecated in the API; see checks
 	ServiceChecks []serviceCheck `json:",omitzero"`
 }
 
@@ -41,9 +52,10 @@ func (c sessionCreate) encode() message   { return put("/v1/session/create", c) 
 func (c sessionCreate) apply(s *step) response {
 	delay, _ := time.ParseDuration(cmp.Or(c.LockDelay, "15s"))
 	n := session{
-		ID: s.id, Name: c.Name, Node: c.Node, LockDelay: min(delay, time.Minute), TTL: c.TTL,
-		Behavior: cmp.Or(c.Behavior, "release"), NodeChecks: c.nodeChecks(), ServiceChecks: c.ServiceChecks,
+		ID: s.id, Name: c.Name, Node: c.Node, LockDelay: delay, TTL: c.TTL,
+		Behavior: cmp.Or(c.Behavior, "release"), ServiceChecks: c.ServiceChecks,
 	}
+	n.Checks, n.NodeChecks = c.checks()
 	switch ttl, err := time.ParseDuration(cmp.Or(c.TTL, "0s")); {
 	case n.Behavior != "release" && n.Behavior != "delete":
 		return refuse("Invalid Behavior setting '%s'", n.Behavior)
@@ -57,21 +69,32 @@ func (c sessionCreate) apply(s *step) response {
 	}
 	n.indexes = s.stamp(indexes{})
 	s.sessions[n.ID] = n
+	s.followSession(n, passing, "in force")
 	return ok(struct{ ID string }{n.ID})
 }
 
-func (c sessionCreate) nodeChecks() []string {
-	checks := c.NodeChecks
-	if checks == nil {
-		checks = []string{serfHealth}
+// checks returns the fields Checks and NodeChecks of the new session.
+func (c sessionCreate) checks() (checks, nodeChecks []string) {
+	if nodeChecks = c.NodeChecks; nodeChecks == nil {
+		nodeChecks = []string{serfHealth}
 	}
 	switch {
 	case c.Checks == nil || slices.Equal(c.Checks, []string{serfHealth}):
-		return checks
+		return nil, nodeChecks
 	case len(c.Checks) == 0:
-		return nil
+		return nil, nil
 	}
-	return distinct(slices.Concat(checks, c.Checks))
+	return c.Checks, nodeChecks
+}
+
+// followSession sets the status of the checks that follow a session.
+func (s *step) followSession(n session, status, text string) {
+	for key, c := range s.checks {
+		if key.node == fold(n.Node) && c.Type == sessionType && c.Definition.SessionName == n.Name {
+			c.Status, c.Output = status, fmt.Sprintf("Session '%s' %s", n.ID, text)
+			_ = s.putCheck(c) // the service of a stored check exists
+		}
+	}
 }
 
 // validateSession returns the reason why a session cannot exist, if there is one.
@@ -79,15 +102,11 @@ func (s state) validateSession(n session) error {
 	if _, found := s.nodes[fold(n.Node)]; !found {
 		return errNoNode
 	}
-	ids := slices.Clone(n.NodeChecks)
-	for _, c := range n.ServiceChecks {
-		ids = append(ids, c.ID)
-	}
-	for _, id := range ids {
+	for _, id := range n.checkIDs() {
 		switch c, found := s.checks[keyOf(n.Node, id)]; {
 		case !found:
 			return apiError("Missing check '%s' registration", id)
-		case c.Status == critical:
+		case c.Status == critical && c.Type != sessionType:
 			return apiError("Check '%s' is in critical state", id)
 		}
 	}
@@ -101,7 +120,8 @@ func (s state) checkSessionExists(id string) error {
 	return nil
 }
 
-// endSession removes a session with its prepared queries, and releases or deletes the keys that it holds.
+// endSession removes a session with its prepared queries, and releases or deletes the keys that it holds. The
+// checks that follow it fail.
 func (s *step) endSession(id string) {
 	n := s.sessions[fold(id)]
 	if !remove(s, s.sessions, n.ID) {
@@ -117,7 +137,7 @@ func (s *step) endSession(id string) {
 			continue
 		}
 		if n.LockDelay > 0 {
-			s.lockDelays[key] = lockDelay{index: s.index, delay: n.LockDelay}
+			s.lockDelays[key] = lockDelay{index: s.index, delay: n.lockDelay()}
 		}
 		if n.Behavior == "delete" {
 			s.deleteKey(key)
@@ -126,6 +146,8 @@ func (s *step) endSession(id string) {
 			s.keys[key] = e
 		}
 	}
+	s.followSession(n, critical, "is invalid")
+	s.invalidateSessions()
 }
 
 type sessionDestroy struct{ id string }

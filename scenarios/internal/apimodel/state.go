@@ -149,6 +149,7 @@ type step struct {
 	state
 	inputs
 	changed bool
+	failed  []nodeKey // checks that were written as critical since the last call of invalidateSessions
 }
 
 // inputs holds what the outcome of a request depends on, besides the state.

@@ -216,7 +216,8 @@ func (op serviceOp) apply(s *step) ([]txnResult, error) {
 }
 
 func (op checkOp) apply(s *step) ([]txnResult, error) {
-	c := op.Check.withDefaults()
+	c := op.Check
+	c.CheckID = cmp.Or(c.CheckID, c.Name)
 	key := keyOf(c.Node, c.CheckID)
 	object := fmt.Sprintf("check %q on node %q", c.CheckID, c.Node)
 	if err := checkCondition(op.Verb, object, s.checks[key].ModifyIndex, c.ModifyIndex); err != nil {
