@@ -6,13 +6,6 @@ import "slices"
 // scenario catches them.
 func answerMutants() []Mutant {
 	const aclScenario, dnsScenario = "acl-revocation.yaml", "service-dies.yaml"
-	escaping := func(reason string, edits ...edit) []Mutant {
-		all := fromEdits(edits)
-		for i := range all {
-			all[i].Escapes = reason
-		}
-		return all
-	}
 	return slices.Concat(
 		escaping("the tokens of the workload may read all nodes, and it uses neither `?passing` nor prepared queries",
 			edit{

@@ -13,7 +13,7 @@ func apiMutants() []Mutant {
 		{
 			"ttl-by-wall-clock", "sessions", "api-model.yaml",
 			"the leader measures a session's TTL with its wall clock",
-			"leader/sessions.go", "		known[s.ID] = due\n", "		due = due.Round(0)\n		known[s.ID] = due\n",
+			"leader/sessions.go", "	l.due[id] = due\n", "	due = due.Round(0)\n	l.due[id] = due\n",
 		},
 		{
 			"only-keys-consistent", "consistent reads", "api-deposed-leader.yaml",
@@ -56,6 +56,15 @@ func fromEdits(edits []edit) []Mutant {
 			Name: m.name, Area: m.area, Bug: m.bug, Scenario: m.scenario, MaxSeeds: 40,
 			Patches: []overlay.Patch{{Name: m.name, Why: m.bug, File: "tribune/impl/" + m.file, Old: m.old, New: m.new}},
 		})
+	}
+	return all
+}
+
+// escaping is like fromEdits, for mutants that their scenarios miss for one reason.
+func escaping(reason string, edits ...edit) []Mutant {
+	all := fromEdits(edits)
+	for i := range all {
+		all[i].Escapes = reason
 	}
 	return all
 }

@@ -24,6 +24,7 @@
 //   - backup.go: snapshots, restores and recoveries.
 //   - leaks.go: resources that are never released.
 //   - ui.go: the web UI.
+//   - writes.go: the effects of writes, and upgrades that change them.
 //   - answers.go: the ACL filters of reads, and DNS answers.
 //
 // generated.go lists the packages in which mutants are generated, and scores those mutants. rates.go has the detection
@@ -135,5 +136,5 @@ func Escaped() []Mutant {
 		oldLeaveIntent(),
 		snapshotAheadOfItsIndex(),
 		snapshotOfADeposedLeader(),
-	}, removalMutants(), nameMutants(), answerMutants(), certificateMutants())
+	}, removalMutants(), nameMutants(), answerMutants(), certificateMutants(), writeMutants())
 }
