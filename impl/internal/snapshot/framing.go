@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
-	"math"
 
 	"tribune/impl/internal/archive"
 	"tribune/impl/internal/limit"
@@ -27,6 +26,7 @@ const (
 
 	// The header lists lock-delays, which may be many. Beyond spareValues, each value must have this many bytes.
 	headerValueSize = 3
+	maxHeaderValues = 1 << 25 // over four million lock-delays
 )
 
 var errSparse = errors.New("the snapshot has too many empty records or values to be the state of a cluster")
@@ -44,7 +44,7 @@ type framer struct {
 func (f *framer) next(t Type) ([]byte, error) {
 	bounds := limit.Msgpack{Bytes: maxRecordSize, Values: usualValues + spareValues - f.spent}
 	if t == typeHeader {
-		bounds = limit.Msgpack{Bytes: archive.MaxStateSize, Values: math.MaxInt32}
+		bounds = limit.Msgpack{Bytes: archive.MaxStateSize, Values: maxHeaderValues}
 	}
 	f.raw.Reset()
 	values, err := bounds.Copy(&f.raw, f.in)
