@@ -24,6 +24,8 @@ func TestEquivalentSpellings(t *testing.T) {
 			fmt.Sprintf("limits { rpc_max_conns_per_client = %d }", math.MaxInt)},
 		{"zeros.hcl", `retry_interval = "0s", reconnect_timeout = 0, max_query_time = "0", session_ttl_min = "0s"
 			limits { kv_max_value_size = 0, rpc_handshake_timeout = "0s", rpc_client_timeout = "0s" }`, ""},
+		{"negative.hcl", "retry_max = -1, log_rotate_max_files = -2", "retry_max = 0, log_rotate_max_files = -1"},
+		{"template.hcl", `recursors = ["", "10.0.0.1"]`, `recursors = ["10.0.0.1"]`},
 		{"order.hcl", `service { name = "a", check { ttl = "2s" }, checks = [{ ttl = "1s" }] }`,
 			`service { name = "a", checks = [{ ttl = "1s" }, { ttl = "2s" }] }`},
 		{"lists.json", `{"service": [{"name": "a", "meta": [{"k": "v"}], "weights": [{"passing": 2}],

@@ -3,10 +3,11 @@ package config
 import (
 	"cmp"
 	"math"
+	"slices"
 )
 
 // replaceZeros replaces zero by the default in the settings below, because generated files often list every key with
-// its zero value. For the limit of RPC connections per client, zero or less means no limit.
+// its zero value. It also drops empty recursors, and gives negative limits the meaning that they have in Consul.
 func (c *Config) replaceZeros() {
 	d := Default()
 	setDefault(&c.Raft.Multiplier, d.Raft.Multiplier)
@@ -27,6 +28,9 @@ func (c *Config) replaceZeros() {
 	if c.PortLimits.ConnsPerPeer <= 0 {
 		c.PortLimits.ConnsPerPeer = math.MaxInt
 	}
+	c.Join.Max = max(c.Join.Max, 0)
+	c.LogFile.Others = max(c.LogFile.Others, -1)
+	c.DNS.Recursors = slices.DeleteFunc(c.DNS.Recursors, func(r string) bool { return r == "" })
 }
 
 func setDefault[T comparable](setting *T, value T) { *setting = cmp.Or(*setting, value) }
