@@ -196,6 +196,12 @@ func TestWhenResultsAreMarkedAsFiltered(t *testing.T) {
 				w.Errorf("GET %s: marked as filtered = %t, want %t", path, r.filtered(), want)
 			}
 		}
+		s.admin(`PUT /v1/agent/service/register {"Name":"db"}`)
+		s.admin("PUT /v1/agent/maintenance?enable=true")
+		db := s.grant("db", `service "db" { policy = "read" }`).SecretID
+		if r := s.expect(db, "GET /v1/agent/health/service/id/db", 503, `"Checks":[]`); !r.filtered() {
+			w.Error("GET /v1/agent/health/service/id/db with a hidden node check: not marked as filtered, want it marked")
+		}
 		s.expect(token, "GET /v1/query/"+nameless, http.StatusOK, nameless)
 		s.expectDenied(token, "GET /v1/query/"+nameless+"/explain", "'acl:write'")
 		s.expect(root, "GET /v1/query/"+nameless+"/explain", http.StatusOK, nameless)

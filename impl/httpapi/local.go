@@ -304,14 +304,14 @@ func (s localAPI) healthByID(w http.ResponseWriter, r *http.Request) (any, error
 	if err != nil {
 		return nil, err
 	}
-	found := s.healthOf(r, func(n api.AgentService) bool { return n.ID == id })
+	found, meta := s.healthOf(r, func(n api.AgentService) bool { return n.ID == id })
 	if len(found) == 0 {
-		return s.health(w, r, nil, "ServiceId "+id+" not found", unknownService{AggregatedStatus: api.HealthCritical})
+		return s.health(w, r, nil, meta, "ServiceId "+id+" not found", unknownService{AggregatedStatus: api.HealthCritical})
 	}
 	if err := permissionsOf(r).Check(acl.Service, acl.Read, found[0].Service.Service); err != nil {
 		return nil, err
 	}
-	return s.health(w, r, found, "", found[0])
+	return s.health(w, r, found, meta, "", found[0])
 }
 
 // unknownService is the health response for an unknown service ID, in which Service is null.
@@ -329,8 +329,8 @@ func (s localAPI) healthByName(w http.ResponseWriter, r *http.Request) (any, err
 	if err := permissionsOf(r).Check(acl.Service, acl.Read, name); err != nil {
 		return nil, err
 	}
-	found := s.healthOf(r, func(n api.AgentService) bool { return n.Service == name })
-	return s.health(w, r, found, "ServiceName "+name+" Not Found", nonNil(found))
+	found, meta := s.healthOf(r, func(n api.AgentService) bool { return n.Service == name })
+	return s.health(w, r, found, meta, "ServiceName "+name+" Not Found", nonNil(found))
 }
 
 // serviceHealth is the health of a service of this agent. Its checks have an empty type and an empty
@@ -354,22 +354,21 @@ const emptyDefinition = `{"Interval":"0s","Timeout":"0s","DeregisterCriticalServ
 	`"TLSServerName":"","TLSSkipVerify":false,"TCP":"","TCPUseTLS":false,"UDP":"","GRPC":"","OSService":"",` +
 	`"GRPCUseTLS":false}`
 
-func (s localAPI) healthOf(r *http.Request, match func(api.AgentService) bool) []serviceHealth {
-	var list []serviceHealth
+func (s localAPI) healthOf(r *http.Request, match func(api.AgentService) bool) (list []serviceHealth, meta api.QueryMeta) {
 	for _, h := range s.Health(match) {
 		body := serviceHealth{h.AggregatedStatus, h.Service, []plainCheck{}}
-		for _, c := range authz.Filter(permissionsOf(r), new(api.QueryMeta), h.Checks, authz.CheckOwnerVisible) {
+		for _, c := range authz.Filter(permissionsOf(r), &meta, h.Checks, authz.CheckOwnerVisible) {
 			body.Checks = append(body.Checks, plainCheck{HealthCheck: c, Definition: json.RawMessage(emptyDefinition)})
 		}
 		list = append(list, body)
 	}
-	return list
+	return list, meta
 }
 
 // health responds with a status for load balancers: 200 for passing, 429 for warning, 503 for any
 // other status, 404 if no service was found. With several instances, the worst status counts.
-func (s localAPI) health(w http.ResponseWriter, r *http.Request, found []serviceHealth, notFoundReason string,
-	body any) (any, error) {
+func (s localAPI) health(w http.ResponseWriter, r *http.Request, found []serviceHealth, meta api.QueryMeta,
+	notFoundReason string, body any) (any, error) {
 	code := http.StatusNotFound
 	reason := notFoundReason
 	for _, h := range found {
@@ -388,6 +387,7 @@ func (s localAPI) health(w http.ResponseWriter, r *http.Request, found []service
 	w.Header().Set("X-Consul-Reason", reason)
 	w.Header().Set("X-Content-Type-Options", "nosniff") // the text may repeat parts of the request
 	if !strings.HasPrefix(r.Header.Get("Accept"), "text/plain") && r.URL.Query().Get("format") != "text" {
+		writeFiltered(w, meta)
 		return statusResponse{code, body}, nil
 	}
 	w.Header().Set("Content-Type", "text/plain")
