@@ -5,8 +5,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
-
-	"gonum.org/v1/gonum/stat/distuv"
 )
 
 // Dist is a distribution of durations, never negative.
@@ -53,7 +51,7 @@ func LogNormal(median time.Duration, sigma float64) Dist {
 func Pareto(scale time.Duration, alpha float64) Dist {
 	return DistFunc(func(r *rand.Rand) time.Duration {
 		// Invert the CDF, so that each draw consumes exactly one random number.
-		x := distuv.Pareto{Xm: 1, Alpha: alpha}.Quantile(r.Float64())
+		x := 1 / math.Pow(1-r.Float64(), 1/alpha)
 		return time.Duration(float64(scale) * min(x, 1000))
 	})
 }
