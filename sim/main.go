@@ -37,6 +37,9 @@ type Main struct {
 	// copy of a file only if its content here has changed; otherwise it sees the file as earlier processes and
 	// faults have left it.
 	Files map[string]string
+	// Inherited is like Env, which overrides it, for the environment of a real process. Entries that the program
+	// does not read do not change the run.
+	Inherited []string
 }
 
 // ExitError is the error of a process that exited with a non-zero status.
@@ -102,7 +105,13 @@ func (n *Node) provide(m Main) {
 func (m Main) setEnvironment() {
 	os.Args = append([]string{m.name()}, m.Args...)
 	os.Clearenv()
-	for _, text := range append([]string{"HOME=/", "PATH=/bin", "TZ=UTC", "PWD=" + path.Join("/", m.Dir)}, m.Env...) {
+	setenv([]string{"HOME=/", "PATH=/bin", "TZ=UTC", "PWD=" + path.Join("/", m.Dir)})
+	detrt.OutOfBand(func() { setenv(m.Inherited) })
+	setenv(m.Env)
+}
+
+func setenv(entries []string) {
+	for _, text := range entries {
 		if name, value, ok := strings.Cut(text, "="); ok {
 			_ = os.Setenv(name, value) // an invalid name is ignored
 		}
@@ -122,7 +131,7 @@ func (n *Node) print(line string) {
 // machine describes the node to the kernel of its processes.
 func (n *Node) machine() kernel.Machine {
 	return kernel.Machine{Name: n.name, Number: n.number, Net: n.stack, Disk: n.disk, Hosts: n.world.net.Names,
-		Commands: n.commands, Uptime: n.uptime}
+		Commands: n.commands, Uptime: n.uptime, Strict: n.strict}
 }
 
 // effects returns the functions through which the kernel of a process acts on the world.

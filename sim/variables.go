@@ -49,11 +49,5 @@ func isPerProcess(pkg string) bool {
 
 // isStandard reports whether paths with this first element belong to the standard library.
 func isStandard(first string) bool {
-	return slices.Contains([]string{
-		"archive", "arena", "bufio", "bytes", "cmp", "compress", "container", "context", "crypto", "database", "debug",
-		"embed", "encoding", "errors", "expvar", "flag", "fmt", "go", "hash", "html", "image", "index", "internal", "io",
-		"iter", "log", "maps", "math", "mime", "net", "os", "path", "plugin", "reflect", "regexp", "runtime", "simd",
-		"slices", "sort", "strconv", "strings", "structs", "sync", "syscall", "testing", "text", "time", "unicode",
-		"unique", "unsafe", "uuid", "vendor", "weak",
-	}, first)
+	return strings.Contains(detrt.StandardRoots, ","+first+",")
 }

@@ -42,6 +42,8 @@ type Options struct {
 	Start time.Time
 	// Schedule decides the order in which the goroutines of a node run.
 	Schedule Schedule
+	// Pace, if its Step is set, makes computation take virtual time.
+	Pace detrt.Pace
 	// Branches are the moments at which the random streams are reseeded.
 	Branches []Branch
 	// Trace records all events. If it is nil, the world only computes their fingerprint.
@@ -165,6 +167,12 @@ type Schedule = detrt.Schedule
 // ParseSchedule parses a Schedule in the format of its String method, such as pct:3.
 func ParseSchedule(text string) (Schedule, error) { return detrt.ParseSchedule(text) }
 
+// ScheduleOf returns a schedule for a seed, so that consecutive seeds try all kinds. Odd seeds let a goroutine run
+// until it waits, as the Go runtime usually does. Even seeds also interrupt it at locks, channels and system calls.
+func ScheduleOf(seed uint64) Schedule {
+	return Schedule{Kind: [...]string{"pct", "shuffle", "walk", "shuffle"}[seed%4]}
+}
+
 // Turns summarizes the turns that goroutines took in a run.
 type Turns = detrt.Turns
 
@@ -229,6 +237,7 @@ func Run(o Options, f func(*World)) error {
 			nodes: map[string]*Node{}, violated: map[string]bool{},
 		}
 		w.seed.Store(o.Seed)
+		detrt.SetPace(o.Pace)
 		w.net = simnet.New(w.loop, w, o.Seed, o.Model)
 		ctx, cancel := context.WithCancel(context.Background())
 		w.tick()
@@ -276,7 +285,9 @@ func (w *World) afterEvent() {
 	if w.sinceGC.Add(1); w.gcDue() && !w.inspecting.Load() {
 		w.sinceGC.Store(0)
 		w.bytesAtLastGC = w.deliveredBytes.Load()
-		synctest.Wait()
+		if w.options.Pace.Step == 0 { // otherwise a node may be busy until a later event
+			synctest.Wait()
+		}
 		detrt.Collect()
 		w.closeLeaked()
 	}

@@ -162,3 +162,22 @@ func (g goroutine) top() string {
 	}
 	return ""
 }
+
+// Waiters are goroutines that have the same state and stack.
+type Waiters struct {
+	Count int
+	State string // such as "chan receive"
+	Since string // the virtual time, or range of times, at which they last ran
+	Stack string // an indented line for each call, with the function and the file
+}
+
+// WaitersOf groups the goroutines of a node in a dump of runtime.Stack.
+func WaitersOf(dump, node string) []Waiters {
+	var all []Waiters
+	for _, g := range groupGoroutines(parseDump(dump)) {
+		if g.node == node {
+			all = append(all, Waiters{len(g.since), g.state, g.sinceText(), g.stack()})
+		}
+	}
+	return all
+}

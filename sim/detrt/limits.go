@@ -45,6 +45,7 @@ var limits = []overlay.Patch{{
 `,
 	New: `func GC() {
 	if simOn && getg().simNode != nil && !sim.collecting {
+		simNotify("runtime.GC")
 		return
 	}
 `,

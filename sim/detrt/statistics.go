@@ -13,6 +13,7 @@ var statistics = []overlay.Patch{{
 `,
 	New: `func ReadMemStats(m *MemStats) {
 	if simOn && getg().simNode != nil {
+		simNotify("runtime.ReadMemStats")
 		*m = MemStats{}
 		return
 	}

@@ -9,13 +9,13 @@ import (
 	"runtime"
 	"syscall"
 	"unsafe"
-
-	_ "golang.org/x/sys/unix" // for unixNoError
 )
 
-// unixNoError returns the addresses of RawSyscallNoError and SyscallNoError of
-// golang.org/x/sys/unix, and of the function of package syscall that replaces both.
-func unixNoError() (raw, plain, replacement uintptr)
+//go:linkname simFindAssembly runtime.simFindAssembly
+func simFindAssembly(suffixes ...string) []uintptr
+
+//go:linkname simNoErrorEntry syscall.simNoErrorEntry
+func simNoErrorEntry() uintptr
 
 //go:linkname nanotime runtime.nanotime
 func nanotime() int64
@@ -38,9 +38,12 @@ func redirectAll() error {
 	if size := syscall.Getpagesize(); size != pageSize {
 		return fmt.Errorf("detrt: the simulation needs a kernel with pages of %d bytes; this one has %d", pageSize, size)
 	}
-	raw, plain, replacement := unixNoError()
-	clock, virtual := reflect.ValueOf(nanotime).Pointer(), reflect.ValueOf(simNanotime).Pointer()
-	for _, f := range [][2]uintptr{{raw, replacement}, {plain, replacement}, {clock, virtual}} {
+	jumps := [][2]uintptr{{reflect.ValueOf(nanotime).Pointer(), reflect.ValueOf(simNanotime).Pointer()}}
+	// A program may have no copy of the module, or several.
+	for _, entry := range simFindAssembly("/x/sys/unix.RawSyscallNoError", "/x/sys/unix.SyscallNoError") {
+		jumps = append(jumps, [2]uintptr{entry, simNoErrorEntry()})
+	}
+	for _, f := range jumps {
 		if err := redirect(f[0], f[1]); err != nil {
 			return fmt.Errorf("detrt: redirect system calls and the clock to the simulation: %w", err)
 		}

@@ -37,7 +37,7 @@ var variables = []overlay.Patch{{
 	Old: `func doInit1(t *initTask) {
 `,
 	New: `func doInit1(t *initTask) {
-	if simDeferredPkgs != "" && simSkipInit(t) {
+	if (simDeferredPkgs != "" || simEagerRoots != "") && simSkipInit(t) {
 		return
 	}
 `,

@@ -40,6 +40,9 @@ func faccessat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if err == 0 && c.Args[2]&accessExecute != 0 && info.mode&0o111 == 0 && !info.isDir() {
 		err = unix.EACCES
 	}
+	if err == 0 {
+		err = p.permit(info, uint32(c.Args[2]))
+	}
 	return 0, err
 }
 

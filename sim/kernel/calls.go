@@ -61,6 +61,7 @@ var calls = map[uintptr]callFormat{
 	unix.SYS_SETGID:            {"setgid", intArg0, "other groups"},
 	unix.SYS_PTRACE:            {"ptrace", nil, ""},
 	unix.SYS_MOUNT:             {"mount", stringArg1, "other file systems"},
+	detrt.Spawn:                {"command", commandName, ""},
 }
 
 // These functions format the argument whose index ends their name.
@@ -69,6 +70,12 @@ func stringArg0(c detrt.Call) string { return c.Text(0) }
 func stringArg1(c detrt.Call) string { return c.Text(1) }
 func intArg0(c detrt.Call) string    { return fmt.Sprint(c.Args[0]) }
 func intArg1(c detrt.Call) string    { return fmt.Sprint(c.Args[1]) }
+
+// commandName formats the file that a process starts.
+func commandName(c detrt.Call) string {
+	file, _, _ := c.Command()
+	return file
+}
 
 // sockoptArgs formats the level and option of setsockopt and getsockopt.
 func sockoptArgs(c detrt.Call) string { return fmt.Sprintf("%d %d", c.Args[1], c.Args[2]) }

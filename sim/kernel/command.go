@@ -24,7 +24,7 @@ type command struct {
 // spawn starts a command. The first signal cancels its context. SIGKILL also closes the channel
 // host.Command.Hurry, which tells the command to end at once.
 func spawn(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	if p.Commands == nil {
+	if p.Commands == nil && !p.Strict {
 		return 0, unix.ENOENT
 	}
 	file, args, attr := c.Command()
@@ -34,6 +34,9 @@ func spawn(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}
 	if err != 0 {
 		return 0, err
+	}
+	if p.Commands == nil {
+		return 0, p.unsupportedFeature(c, "commands")
 	}
 	var stdio [3]stdioFile
 	for i := range stdio {

@@ -10,7 +10,7 @@
 //   - table.go: the function that handles each call; flags.go: the flags that it takes.
 //   - refusal.go, calls.go: the error for a call that is not simulated.
 //   - descriptor.go, data.go, fcntl.go, stat.go: descriptors, reads, writes and metadata; poll.go: waiting.
-//   - path.go, names.go, attributes.go, file.go, directory.go, lock.go: the disk.
+//   - path.go, names.go, attributes.go, file.go, directory.go, lock.go, permission.go: the disk.
 //   - memory.go, pagecache.go: memory mappings.
 //   - inotify.go: notifications about changes on the disk.
 //   - synthetic.go: files that the kernel generates.
@@ -53,6 +53,9 @@ type Machine struct {
 	Commands func(context.Context, host.Command) (status int, err error)
 	// Uptime returns the monotonic clock, which never jumps; nil: the world's virtual time.
 	Uptime func() time.Duration
+	// Strict makes the kernel enforce the owner's permissions of files. Without Commands, it also refuses to start
+	// a file that exists, instead of reporting that it does not.
+	Strict bool
 }
 
 // MaxMachines is the number of machines that can open descriptors: each has its own range of them, and a

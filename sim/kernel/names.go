@@ -56,6 +56,9 @@ func openat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return p.openSynthetic(o, flags)
 	}
 	old, _ := p.view.Open(l.name) // if this fails, Disk.Open below creates the file or reports the error
+	if err := p.permitOpen(l.name, old, flags); err != 0 {
+		return 0, err
+	}
 	if old != nil {
 		switch info := statOf(old); {
 		case !info.isDir() && flags&unix.O_DIRECTORY != 0:
@@ -99,7 +102,7 @@ func (p *Process) resolveNew(c detrt.Call, dir, name int, isDir bool) (string, s
 	case err != unix.ENOENT || l.slash && !isDir || path.Dir(l.name) == removedDir:
 		return "", err
 	}
-	return l.name, 0
+	return l.name, p.permitEntry(l.name)
 }
 
 func linkat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
@@ -182,6 +185,8 @@ func unlinkat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.ENOTEMPTY
 	case rmdir && l.name == "/":
 		return 0, unix.EBUSY
+	case p.permitEntry(l.name) != 0:
+		return 0, unix.EACCES
 	case info.isDir() && !rmdir:
 		return 0, unix.EISDIR
 	case !info.isDir() && (rmdir || l.slash):
@@ -221,6 +226,8 @@ func renameat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.EEXIST
 	case !info.isDir() && (from.slash || to.slash):
 		return 0, unix.ENOTDIR
+	case p.permitEntry(from.name) != 0 || p.permitEntry(to.name) != 0:
+		return 0, unix.EACCES
 	}
 	return 0, errno(p.Disk.Move(from.name, to.name))
 }
@@ -233,6 +240,9 @@ func truncate(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	l, err := p.locate(inCwd(c), 0, 1, follow)
 	if err != 0 {
 		return 0, err
+	}
+	if info, err := p.peek(l.name); err == 0 && p.permit(info, accessWrite) != 0 {
+		return 0, unix.EACCES
 	}
 	f, e := p.Disk.Open(l.name, unix.O_WRONLY)
 	if e != nil {

@@ -86,6 +86,9 @@ func (p *Process) resolve(base *simdisk.File, name string, policy followPolicy) 
 	for components, links := split(name), 0; len(components) > 0; {
 		l.last, components = components[0], components[1:]
 		final := len(components) == 0
+		if err := p.permitInDirectory(l.name, accessExecute); err != 0 {
+			return l, err
+		}
 		if l.isDotOrRoot() || final && (policy == entry || policy == create && l.slash) && l.name != removedDir {
 			if err := p.checkDirectory(l.name); err != 0 {
 				return l, err

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -31,6 +32,14 @@ type Options struct {
 	Test bool
 	// Tags are additional build tags, separated by commas.
 	Tags string
+	// Dir is a directory of the module in which to build; empty for the working directory.
+	Dir string
+	// Flags are additional flags of the go command.
+	Flags []string
+	// Variables are the values that the linker gives to variables of type string, by their qualified names.
+	Variables map[string]string
+	// StockLibraries leaves out the patches of sim/libraries.
+	StockLibraries bool
 	// Programs are the import paths of the programs that nodes run; see sim.Main.Package. If go.mod has a replace
 	// directive for a program's module, the build uses that module's dependency versions where possible.
 	Programs []string
@@ -63,7 +72,7 @@ func Build(o Options) (string, error) {
 }
 
 func build(ctx context.Context, o Options) (string, error) {
-	module, err := moduleOf(o.Package)
+	module, err := moduleOf(o.Package, o.Dir)
 	if err != nil {
 		return "", err
 	}
@@ -78,7 +87,7 @@ func build(ctx context.Context, o Options) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return tool.buildWithVersions(ctx, o, append(flags, coverFlags(o)...))
+	return tool.buildWithVersions(ctx, o, slices.Concat(flags, coverFlags(o), o.Flags))
 }
 
 // build builds the package with the tool's go.mod.
@@ -92,6 +101,9 @@ func (t *tool) build(ctx context.Context, o Options, flags []string) (string, er
 		return "", err
 	}
 	patches = append(patches, programs...)
+	for _, name := range slices.Sorted(maps.Keys(o.Variables)) {
+		flags = withVariable(flags, name, o.Variables[name])
+	}
 	cache, err := cacheDir()
 	if err != nil {
 		return "", err
@@ -158,7 +170,9 @@ func (t *tool) selectPatches(o Options) (patches []overlay.Patch, optionalErr er
 	if optionalErr = overlay.Fit(t.roots(), detrt.Faster()); optionalErr == nil {
 		all = append(all, detrt.Faster()...)
 	}
-	all = append(all, t.libraries()...)
+	if !o.StockLibraries {
+		all = append(all, t.libraries()...)
+	}
 	omit := slices.Clone(o.Omit)
 	for _, p := range all {
 		if i := slices.Index(omit, p.Name); i >= 0 {

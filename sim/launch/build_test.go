@@ -51,7 +51,7 @@ func TestModuleOf(t *testing.T) {
 		{"none", "example.com/user", module{}},
 	} {
 		t.Chdir(filepath.Join(dir, c.dir))
-		got, err := moduleOf(c.pkg)
+		got, err := moduleOf(c.pkg, "")
 		if got != c.want || (err == nil) != (c.want != module{}) {
 			t.Errorf("moduleOf(%s) in %s = %+v, %v; want %+v", c.pkg, c.dir, got, err, c.want)
 		}

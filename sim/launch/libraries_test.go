@@ -11,7 +11,7 @@ import (
 // TestLibrariesArePatched fails if a patch no longer applies after a library upgrade. Builds would silently omit all
 // library patches, and runs with many agents would be slow.
 func TestLibrariesArePatched(t *testing.T) {
-	module, err := moduleOf("tribune/cmd/simctl")
+	module, err := moduleOf("tribune/cmd/simctl", "")
 	if err != nil {
 		t.Fatal(err)
 	}

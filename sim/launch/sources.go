@@ -19,10 +19,10 @@ type module struct {
 	dir  string // its root
 }
 
-// moduleOf returns the module in which to build pkg. That is the module of the working directory, unless pkg
-// belongs to Tribune and the working directory does not: then it is the source tree this program was built from.
-func moduleOf(pkg string) (module, error) {
-	wd, err := os.Getwd()
+// moduleOf returns the module in which to build pkg. That is the module of dir ("": the working directory), unless pkg
+// belongs to Tribune and dir does not: then it is the source tree this program was built from.
+func moduleOf(pkg, dir string) (module, error) {
+	wd, err := filepath.Abs(dir)
 	if err != nil {
 		return module{}, err
 	}

@@ -73,6 +73,7 @@ type inode struct {
 	attributes
 
 	target string // set for a symbolic link
+	source string // the real file or directory whose content it has not loaded yet; see View.Mirror
 
 	// For a directory: its entries as programs see them, and as they are in stable storage.
 	live, durableEntries map[string]*inode

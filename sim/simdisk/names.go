@@ -39,12 +39,17 @@ func (t *tree) walk(name string) (parent, found *inode, err error) {
 		if !next.isDir {
 			return nil, nil, syscall.ENOTDIR
 		}
+		t.loadEntries(next)
 		parent = next
 	}
 	if len(elems[len(elems)-1]) > maxName {
 		return nil, nil, syscall.ENAMETOOLONG
 	}
-	return parent, parent.live[elems[len(elems)-1]], nil
+	found = parent.live[elems[len(elems)-1]]
+	if found != nil && found.isDir {
+		t.loadEntries(found)
+	}
+	return parent, found, nil
 }
 
 // find returns a path of wanted below the directory n, whose own path is dir.
@@ -155,6 +160,11 @@ func (d *Disk) open(name string, flag int) (*File, error) {
 	parent, n, err := d.walk(name)
 	if err != nil {
 		return nil, pathError("open", name, err)
+	}
+	if n != nil && n.source != "" {
+		if err := d.loadContent(n); err != nil {
+			return nil, pathError("open", name, err)
+		}
 	}
 	switch {
 	case n == nil && flag&os.O_CREATE == 0:

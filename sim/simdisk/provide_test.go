@@ -1,10 +1,14 @@
 package simdisk_test
 
 import (
+	"bytes"
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 
+	"tribune/impl/host"
 	"tribune/sim/simdisk"
 )
 
@@ -42,5 +46,30 @@ func TestProvidedFileSurvivesEarlierChanges(t *testing.T) {
 				t.Errorf("directories after Crash() = %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestMirror(t *testing.T) {
+	dir := t.TempDir()
+	file, content := filepath.Join(dir, "sub", "file"), bytes.Repeat([]byte("abc"), 5000)
+	must(t, os.Mkdir(filepath.Dir(file), 0o700))
+	must(t, os.WriteFile(file, content, 0o400))
+	must(t, os.Symlink("sub/file", filepath.Join(dir, "link")))
+	d := newDisk(1)
+	v := simdisk.ViewOf(d)
+	v.Provide(filepath.Join(dir, "sub", "own"))
+	v.Mirror(dir)
+	if entries, err := d.ReadDir(filepath.Dir(file)); len(entries) != 2 {
+		t.Errorf("ReadDir(sub) = %v, %v; want file and own", entries, err)
+	}
+	if got := v.Readlink(filepath.Join(dir, "link")); got != "sub/file" {
+		t.Errorf("Readlink(link) = %q, want sub/file", got)
+	}
+	if got, err := host.ReadFile(d, file); !bytes.Equal(got, content) {
+		t.Errorf("ReadFile(sub/file) = %d bytes, %v; want the %d real ones", len(got), err, len(content))
+	}
+	must(t, host.ReplaceFile(d, file, nil))
+	if got, err := os.ReadFile(file); !bytes.Equal(got, content) {
+		t.Errorf("after a change on the disk, the real file has %d bytes, %v; want %d", len(got), err, len(content))
 	}
 }

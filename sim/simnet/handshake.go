@@ -190,6 +190,9 @@ func (timeoutError) Is(err error) bool {
 // EHOSTUNREACH, which the caller must delay by arpTimeout.
 func (s *Stack) connect(to, from netip.AddrPort, o Options) (*conn, syscall.Errno) {
 	peer, source := s.route(to.Addr())
+	if peer == nil && s.net.onUnknown != nil {
+		s.net.onUnknown(to)
+	}
 	switch {
 	case !source.IsValid():
 		return nil, syscall.ENETUNREACH

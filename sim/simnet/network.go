@@ -34,6 +34,9 @@ type Network struct {
 	byAddr map[netip.Addr]*Stack
 	links  map[ends]*link
 	rules  []*installedRule
+
+	loopback  func() time.Duration // nil: loopbackLatency
+	onUnknown func(netip.AddrPort) // may be nil
 }
 
 type ends struct{ from, to *Stack }
@@ -56,6 +59,27 @@ func New(s event.Scheduler, rec trace.Recorder, seed uint64, model netmodel.Mode
 		sched: s, rec: rec, seed: seed, model: model,
 		hosts: map[string]*Stack{}, byAddr: map[netip.Addr]*Stack{}, links: map[ends]*link{},
 	}
+}
+
+// SetLoopback sets the latency of packets within a host. They stay in order, as on Linux.
+func (n *Network) SetLoopback(latency netmodel.Dist) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	rng := generator(n.seed, "loopback")
+	var lastArrival time.Duration
+	n.loopback = func() time.Duration {
+		now := n.sched.Now()
+		lastArrival = max(lastArrival, now+latency.Draw(rng))
+		return lastArrival - now
+	}
+}
+
+// OnUnknownAddress calls f whenever a host connects, or sends a datagram, to an address that no host has. f must
+// neither block nor use the network.
+func (n *Network) OnUnknownAddress(f func(to netip.AddrPort)) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.onUnknown = f
 }
 
 // AddHost adds a running host without sockets. It panics if the name or an address is already in
@@ -125,6 +149,9 @@ type delivery struct {
 func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, lastArrival *time.Duration) (delivery, bool) {
 	p.From = from.name
 	p.To = to.name
+	if from == to && n.loopback != nil {
+		return delivery{delay: n.loopback()}, true
+	}
 	if from == to {
 		return delivery{delay: loopbackLatency}, true
 	}

@@ -213,6 +213,9 @@ func (c *packetConn) trySend(b []byte, from netip.Addr, to netip.AddrPort) error
 		return os.NewSyscallError("sendto", syscall.EINVAL) // as in Linux
 	}
 	if target == nil {
+		if n.onUnknown != nil {
+			n.onUnknown(to)
+		}
 		return nil // unknown address: the packet is lost
 	}
 	d := datagram{netip.AddrPortFrom(source, c.local.Port()), to.Addr(), bytes.Clone(b)}

@@ -1,0 +1,25 @@
+//go:build tribune_sim
+
+package detrt
+
+import _ "unsafe" // for go:linkname
+
+//go:linkname simSetHost runtime.simSetHost
+func simSetHost(host func(main func()))
+
+//go:linkname simSetNotice runtime.simSetNotice
+func simSetNotice(notice func(function string))
+
+//go:linkname simSetPace runtime.simSetPace
+func simSetPace(seed uint64, step, stallEvery uint32, maxStall int64)
+
+// Host makes the runtime call host, which must not return, in place of the program's func main. Call it from
+// an init function.
+func Host(host func(main func())) { simSetHost(host) }
+
+// Notice calls f, as OutOfBand does, when a node calls C code ("cgo"), or a function that has no effect on a node:
+// "runtime.GC" or "runtime.ReadMemStats". Other patches can report more through runtime.simNotify.
+func Notice(f func(function string)) { simSetNotice(f) }
+
+// SetPace sets the pace of all nodes.
+func SetPace(p Pace) { simSetPace(p.Seed, uint32(p.Step), uint32(p.StallEvery), int64(p.MaxStall)) }
