@@ -15,7 +15,8 @@
 //	}
 //
 // The network between the machines loses and delays nothing by itself; all faults of package sim are available. To test
-// whole programs under faults that the seed chooses, use package harness.
+// whole programs under faults that the seed chooses, use package harness. simctl test runs unmodified tests on one
+// simulated machine.
 package lab
 
 import (

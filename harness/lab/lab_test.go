@@ -3,10 +3,13 @@ package lab_test
 import (
 	"errors"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -109,5 +112,32 @@ func TestFailuresAreReported(t *testing.T) {
 			t.Errorf("test binary with LAB_FAILS=%s: error = %v, want a failure that prints %q; output:\n%s",
 				name, err, c.want, out)
 		}
+	}
+}
+
+func TestSeeds(t *testing.T) {
+	if os.Getenv("LAB_DRAWS") != "" {
+		lab.Test(t, func(t *testing.T, _ *lab.Lab) { t.Log("drew", rand.Uint64()) })
+		return
+	}
+	run := func(args ...string) (draws []string, output string) {
+		cmd := exec.CommandContext(t.Context(), os.Args[0], append([]string{"-test.v", "-test.run=^TestSeeds$"}, args...)...)
+		cmd.Env = append(os.Environ(), "LAB_DRAWS=1")
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("test binary with %q: %v\n%s", args, err, out)
+		}
+		return regexp.MustCompile(`drew \d+`).FindAllString(string(out), -1), string(out)
+	}
+	counted, output := run("-test.count=3")
+	if len(slices.Compact(slices.Sorted(slices.Values(counted)))) != 3 || strings.Contains(output, "real time") {
+		t.Fatalf("with -count=3 the output is\n%s\nwant three different numbers, and no warning", output)
+	}
+	if got, _ := run("-lab.seeds", "2..3"); !slices.Equal(got, counted[1:]) {
+		t.Errorf("with -lab.seeds 2..3 the test %q, want %q", got, counted[1:])
+	}
+	const warning = "real time on the real machine: TestChildArgs\n"
+	if _, output := run("-test.run=^TestSeeds$|^TestChildArgs$"); !strings.Contains(output, warning) {
+		t.Errorf("with a test that does not call lab.Test the output is\n%s\nwant it to contain %q", output, warning)
 	}
 }

@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
-	"hash/fnv"
 	"io"
 	"os"
 	"regexp"
 	"runtime"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -21,10 +21,13 @@ import (
 )
 
 // Main runs the tests and ends the process; TestMain calls it. A test binary without the patched runtime first rebuilds
-// itself with it, which takes a few minutes the first time.
+// itself with it, which takes a few minutes the first time. Only [Test] simulates; at the end Main names the tests
+// that have not called it.
 func Main(m *testing.M) {
 	Prepare(m)
-	os.Exit(m.Run())
+	status := m.Run()
+	warnOfRealTime(os.Stderr, inRealTime(m))
+	os.Exit(status)
 }
 
 // Prepare is for a TestMain that runs the tests itself. It must be the first call there.
@@ -36,28 +39,34 @@ func Prepare(m *testing.M) {
 // childMain names the launch.Main that runs one test in a child process. A process can simulate only one world.
 const childMain = "lab"
 
-// childEnv is the environment variable that marks such a process.
+// childEnv is the environment variable that marks such a process. Its value is the seed.
 const childEnv = "TRIBUNE_LAB"
 
 // Test runs f as a subtest in a lab of its own. f starts on a machine named "test", with the address
 // 10.255.255.254. As with testing/synctest, all goroutines that the test starts must end.
+//
+// The seed decides the order of goroutines and all random numbers. It is 1, and with go test -count the next number
+// for each repetition. The flag -lab.seeds A..B runs f under each of these seeds instead.
 func Test(t *testing.T, f func(t *testing.T, l *Lab)) {
 	t.Helper()
 	if !detrt.Enabled() {
 		t.Fatal("lab: this package needs a TestMain that calls lab.Main")
 	}
 	t.Run("lab", func(t *testing.T) {
-		if os.Getenv(childEnv) != "" {
-			runInProcess(t, f)
-		} else {
-			runInChild(t)
+		if seed, err := strconv.ParseUint(os.Getenv(childEnv), 10, 64); err == nil {
+			runInProcess(t, f, seed)
+			return
+		}
+		seeds := nextSeeds(t.Name())
+		for seed := seeds.first; seed <= seeds.last && !t.Failed(); seed++ {
+			runInChild(t, seed)
 		}
 	})
 }
 
 // runInChild runs this subtest again, in a process of its own. The other subtests do not run there.
-func runInChild(t *testing.T) {
-	input, err := json.Marshal(childInput{childArgs(t.Name(), os.Args), os.Environ()})
+func runInChild(t *testing.T, seed uint64) {
+	input, err := json.Marshal(childInput{childArgs(t.Name(), os.Args), os.Environ(), seed})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +74,7 @@ func runInChild(t *testing.T) {
 	output, skipped := summary(string(out), t.Name()+"/"+subtest)
 	switch {
 	case err != nil:
-		t.Errorf("%v\n%s", err, output)
+		t.Errorf("%v; repeat it with -%s %d\n%s", err, seedsFlag, seed, output)
 	case skipped:
 		t.Skip(output)
 	case output != "":
@@ -77,11 +86,11 @@ func runInChild(t *testing.T) {
 const subtest = "lab"
 
 // runInProcess runs f in this process.
-func runInProcess(t *testing.T, f func(t *testing.T, l *Lab)) {
+func runInProcess(t *testing.T, f func(t *testing.T, l *Lab), seed uint64) {
 	perfect := netmodel.Link{Latency: netmodel.Constant(0), Loss: netmodel.Bernoulli(0)}
 	o := sim.Options{
-		Seed: seed(t.Name()), Model: netmodel.Uniform{Called: "perfect", Each: perfect},
-		Pulse: time.Minute, Visits: true,
+		Seed: worldSeed(t.Name(), seed), Schedule: sim.ScheduleOf(seed),
+		Model: netmodel.Uniform{Called: "perfect", Each: perfect}, Pulse: time.Minute, Visits: true,
 	}
 	err := sim.Run(o, func(w *sim.World) {
 		l := &Lab{World: w, t: t}
@@ -121,13 +130,6 @@ func (l *Lab) leakedStacks() string {
 	return b.String()
 }
 
-// seed derives a seed from the name of a test.
-func seed(name string) uint64 {
-	h := fnv.New64a()
-	_, _ = io.WriteString(h, name) // never fails
-	return h.Sum64()
-}
-
 // runSingle runs one test of a binary and returns the exit status of the process.
 func runSingle(m *testing.M, in []byte) int {
 	const output = 4 // the descriptor that the parent reads
@@ -143,7 +145,7 @@ func runSingle(m *testing.M, in []byte) int {
 		return 2
 	}
 	os.Args = c.Args
-	for _, entry := range append(c.Env, childEnv+"=1") {
+	for _, entry := range append(c.Env, fmt.Sprint(childEnv, "=", c.Seed)) {
 		name, value, _ := strings.Cut(entry, "=")
 		if _, set := os.LookupEnv(name); !set { // keep the child's own values, such as PATH
 			_ = os.Setenv(name, value) // cannot fail: the entry came from an environment
@@ -152,8 +154,11 @@ func runSingle(m *testing.M, in []byte) int {
 	return m.Run()
 }
 
-// childInput holds the arguments and the environment of a process that runs a single test.
-type childInput struct{ Args, Env []string }
+// childInput holds the arguments, the environment and the seed of a process that runs a single test.
+type childInput struct {
+	Args, Env []string
+	Seed      uint64
+}
 
 // childArgs returns the arguments of a process that runs a single test. It keeps -test.short and the
 // flags that the test defines, and drops the other flags of package testing.
