@@ -1,4 +1,4 @@
-// Package tribune is the root of the module and has no code. Start with one of these:
+// Package tribune is the root of the module. Start with one of these:
 //
 //   - [tribune/cmd/tribune], a service-discovery and configuration agent that speaks Consul's API;
 //   - [tribune/cmd/simctl], which runs that agent in a deterministic simulator;

@@ -67,6 +67,7 @@ func commands() []command {
 			(*Console).mutants},
 		{"evaluate", "[options] [STUDY...]", "measure what papers claim about gossip, coordinates and elections",
 			withoutConsole(runEvaluate)},
+		{"test", "[options] [PKG...]", "run any Go package's own tests in virtual time, under seeds", (*Console).test},
 		{"new", "[-o FILE] [DIR]", "write a first test for a program of your own", withoutConsole(newCommand)},
 		{"build", "[-o FILE]", "build simctl itself with the deterministic runtime", (*Console).build},
 	}

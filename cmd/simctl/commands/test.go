@@ -1,0 +1,199 @@
+package commands
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/cmd/simctl/internal/gotest"
+	"tribune/sim"
+	"tribune/sim/debugger"
+	"tribune/sim/progress"
+)
+
+const testAbout = `Runs the tests of Go packages, unmodified, in virtual time. Each top-level test
+runs under each seed on a simulated machine of its own. The seed chooses the
+order of goroutines and small delays, and repeats a run exactly. The packages
+are those of go test, also of dependencies; arguments after -args go to the test
+binary. No file is changed. A test that needs a command, C code or another host
+is reported as not simulated.`
+
+type testOptions struct {
+	gotest.Options
+	debug      bool
+	do, report string
+}
+
+func (c *Console) test(ctx context.Context, args []string) error {
+	o, err := parseTestOptions(args)
+	if err != nil {
+		return err
+	}
+	line := progress.New(c.Err)
+	if o.JSON { // readers of the events take other output for errors
+		line = progress.New(io.Discard)
+	}
+	suite, err := gotest.Load(ctx, o.Options, line)
+	if err != nil {
+		return fmt.Errorf("%w: %w", cmdline.ErrInput, err)
+	}
+	if o.debug || o.do != "" || o.report != "" {
+		err = c.inspectTest(ctx, suite, o)
+	} else {
+		err = suite.Run(ctx, c.Out)
+	}
+	switch {
+	case errors.Is(err, gotest.ErrFailed):
+		return cmdline.ErrFailed
+	case errors.Is(err, gotest.ErrNotOne), errors.Is(err, debugger.ErrCommand):
+		return fmt.Errorf("%w: %w", cmdline.ErrInput, err)
+	}
+	return err
+}
+
+// inspectTest writes the report page of a run, opens it in the debugger, or both.
+func (c *Console) inspectTest(ctx context.Context, suite *gotest.Suite, o testOptions) error {
+	r, err := suite.Record(ctx)
+	if err != nil {
+		return err
+	}
+	c.println(r)
+	if o.report != "" {
+		var page bytes.Buffer
+		if err := r.WritePage(&page); err != nil {
+			return err
+		}
+		if err := os.WriteFile(o.report, page.Bytes(), 0o666); err != nil {
+			return err
+		}
+		c.printf("wrote %s\n", o.report)
+	}
+	if o.debug || o.do != "" {
+		session, err := r.Debugger(c.Out)
+		if err != nil {
+			return err
+		}
+		return session.Serve(ctx, o.do, c.In)
+	}
+	if r.Failed() {
+		return cmdline.ErrFailed
+	}
+	return nil
+}
+
+func parseTestOptions(args []string) (o testOptions, err error) {
+	f := cmdline.Flags("test", "[options] [PACKAGE...] [-args ARG...]", testAbout)
+	seeds := f.String("seeds", "1..10", "`A..B`: the seeds, or a single one")
+	date := f.String("date", "", "`DATE` on the machine's clock, such as 2030-01-31 (default: tomorrow)")
+	f.BoolVar(&o.Stress, "stress", false, "add the pauses and slow disks of a crowded machine")
+	f.BoolVar(&o.debug, "debug", false, "open one test under one seed in the debugger")
+	f.StringVar(&o.do, "do", "", "`COMMANDS`: like -debug, but run these, separated by semicolons, and exit")
+	f.StringVar(&o.report, "report", "", "write the report page of one test under one seed to `FILE`")
+	f.IntVar(&o.Workers, "p", runtime.GOMAXPROCS(0), "`N` runs at a time (default: the number of cores)")
+	f.Lookup("p").DefValue = "0" // the help must not depend on the machine
+
+	f.StringVar(&o.Run, "run", "", "run only the tests that match `REGEXP`")
+	f.StringVar(&o.Skip, "skip", "", "do not run the tests that match `REGEXP`")
+	f.BoolVar(&o.Verbose, "v", false, "print the output of all tests, each for one seed")
+	f.BoolVar(&o.JSON, "json", false, "print the events of go test -json")
+	f.BoolVar(&o.FailFast, "failfast", false, "stop after the first test that fails")
+	f.DurationVar(&o.Timeout, "timeout", 10*time.Minute, "`DURATION` after which a test hangs, in virtual time")
+	short := f.Bool("short", false, "tell long tests to shorten their run")
+	count := f.Uint("count", 1, "run each test `N` times under each seed, in one process")
+	parallel := f.Uint("parallel", 8, "run up to `N` parallel subtests at a time")
+	f.BoolVar(&o.Race, "race", false, "enable the race detector")
+	f.StringVar(&o.Tags, "tags", tagsOfGOFLAGS(), "build `TAGS`, separated by commas")
+	buildFlags := []string{"gcflags", "ldflags", "mod", "modfile"}
+	for _, name := range buildFlags {
+		f.String(name, "", "`VALUE` as for go build")
+	}
+	f.String("vet", "", "`LIST` is ignored, since go vet does not run")
+	f.String("shuffle", "", "`MODE` is ignored, since each test has a process of its own")
+
+	if i := slices.IndexFunc(args, func(arg string) bool { return arg == "-args" || arg == "--args" }); i >= 0 {
+		args, o.Trailer, o.Args = args[:i], args[i:], args[i+1:]
+	}
+	if o.Packages, err = cmdline.Parse(f, args); err != nil {
+		return o, explainTestFlag(err)
+	}
+	if !strings.Contains(*seeds, "..") {
+		*seeds += ".." + *seeds
+	}
+	if o.Seeds, err = seedRange(*seeds); err != nil {
+		return o, err
+	}
+	if o.Date, err = parseTestDate(*date); err != nil {
+		return o, err
+	}
+	if o.Workers < 1 || *count < 1 || *parallel < 1 || o.Timeout < 0 {
+		return o, fmt.Errorf("%w: -p, -count and -parallel must be positive, and -timeout must not be negative", cmdline.ErrInput)
+	}
+	o.Program = cmdline.Invocation(os.Args[0])
+	o.Tags = strings.Join(strings.Fields(o.Tags), ",")
+	o.Args = append([]string{fmt.Sprint("-test.short=", *short), fmt.Sprint("-test.count=", *count),
+		fmt.Sprint("-test.parallel=", *parallel)}, o.Args...)
+	f.Visit(func(given *flag.Flag) {
+		value := given.Value.String()
+		if given.Name == "modfile" { // builds run in the module's root
+			value, err = filepath.Abs(value)
+		}
+		word := "-" + given.Name + "=" + value
+		switch {
+		case slices.Contains(buildFlags, given.Name):
+			o.BuildFlags, o.Flags = append(o.BuildFlags, word), append(o.Flags, word)
+		case slices.Contains([]string{"stress", "timeout", "short", "count", "parallel", "race", "tags"}, given.Name):
+			o.Flags = append(o.Flags, strings.TrimSuffix(word, "=true"))
+		}
+	})
+	return o, err
+}
+
+// parseTestDate parses -date. The default is tomorrow, so that certificates that were made today are valid.
+func parseTestDate(text string) (time.Time, error) {
+	const day = 24 * time.Hour
+	if text == "" {
+		return time.Now().UTC().Truncate(day).Add(day), nil
+	}
+	date, err := time.Parse(time.DateOnly, text)
+	if err != nil || date.IsZero() {
+		return date, fmt.Errorf("%w: -date %q: give a date, such as 2030-01-31", cmdline.ErrInput, text)
+	}
+	if err := sim.CheckStart(date); err != nil {
+		return date, fmt.Errorf("%w: -date: %w", cmdline.ErrInput, err)
+	}
+	return date, nil
+}
+
+// tagsOfGOFLAGS returns the build tags in GOFLAGS, which the simulator's own tags would override.
+func tagsOfGOFLAGS() (tags string) {
+	for word := range strings.FieldsSeq(os.Getenv("GOFLAGS")) {
+		if value, ok := strings.CutPrefix(strings.TrimLeft(word, "-"), "tags="); ok {
+			tags = value
+		}
+	}
+	return tags
+}
+
+// explainTestFlag adds advice to the error for an unknown flag, which go test might have accepted.
+func explainTestFlag(err error) error {
+	_, name, unknown := strings.Cut(err.Error(), "flag provided but not defined: -")
+	measures := func(word string) bool { return strings.Contains(name, word) }
+	switch {
+	case !unknown:
+		return err
+	case slices.ContainsFunc([]string{"bench", "cover", "cpu", "fuzz", "profile", "trace"}, measures):
+		name, _, _ = strings.Cut(name, " ")
+		return fmt.Errorf("%w: -%s does not work in the simulation; use go test", cmdline.ErrInput, name)
+	}
+	return fmt.Errorf("%w; flags of the test itself go after -args", err)
+}

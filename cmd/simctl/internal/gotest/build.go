@@ -1,0 +1,116 @@
+package gotest
+
+import (
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"tribune"
+	"tribune/sim/detrt"
+	"tribune/sim/launch"
+	"tribune/sim/overlay"
+)
+
+// root is the import path under which a test binary has the simulator. The overlay adds its packages to GOROOT, so
+// the user's module needs no requirement, and keeps its language version, its libraries, its vendor directory and
+// its workspace. Packages below cmd can import the copies of golang.org/x/sys and x/term that come with Go.
+const root = "cmd/tribune/"
+
+// build builds the test binary of a package.
+func (s *Suite) build(p *pkg) (string, error) {
+	patches, err := simulatorPatches()
+	if err != nil {
+		return "", err
+	}
+	// Virtual time does not work with the timers of Go 1.22, which are the default of older modules.
+	godebug := slices.DeleteFunc(strings.Split(p.godebug, ","), func(setting string) bool {
+		return strings.HasPrefix(setting, "asynctimerchan=")
+	})
+	o := launch.Options{
+		Package: p.path, Test: true, Tags: s.o.Tags, Flags: slices.Clone(s.o.BuildFlags),
+		Variables: map[string]string{
+			detrt.EagerRoots: detrt.StandardRoots, "runtime.godebugDefault": strings.Join(godebug, ","),
+		},
+		Patches: append(patches, testingPatches...), StockLibraries: true, Progress: s.line,
+	}
+	if p.inMain { // the root of a workspace need not be in a module
+		o.Dir = p.dir
+	}
+	if s.o.Race {
+		o.Flags = append(o.Flags, "-race", "-gcflags="+root+"...=-race=false")
+	}
+	return launch.Build(o)
+}
+
+// simulatorPatches returns the patches that add the simulator below root.
+func simulatorPatches() (patches []overlay.Patch, err error) {
+	add := func(name, text string) {
+		patches = append(patches, overlay.Patch{
+			Name: name, Why: "the test's module lacks the simulator", File: root + name, New: text,
+		})
+	}
+	sources := tribune.SimulatorSources()
+	err = fs.WalkDir(sources, ".", func(name string, d fs.DirEntry, err error) error {
+		// The real network needs libraries, and only host.Real uses it.
+		if err != nil || d.IsDir() || strings.HasSuffix(name, "_test.go") || name == "impl/system/network.go" {
+			return err
+		}
+		b, err := fs.ReadFile(sources, name)
+		text := string(b)
+		if path.Ext(name) == ".go" {
+			text = strings.ReplaceAll(text, "\t\"tribune/", "\t\""+root)
+			text = strings.ReplaceAll(text, "import \"tribune/", "import \""+root)
+		}
+		add(name, text)
+		return err
+	})
+	add("impl/host/real.go", "package host\n\nfunc Real() Host { panic(\"no real host\") }\n")
+	add("cmd/simctl/start/start.go", `package start
+
+import (
+	"`+root+`cmd/simctl/internal/testbed"
+	"`+root+`sim/detrt"
+)
+
+func init() { detrt.Host(testbed.Host) }
+`)
+	return append(patches, overlay.Patch{
+		Name: "share-nothing", Why: "the test's libraries are initialized only in its process, see detrt.EagerRoots",
+		File: root + "sim/variables.go", Old: "slices.ContainsFunc(sharedPackages, ", New: "slices.ContainsFunc([]string{}, ",
+	}), err
+}
+
+// testingPatches link the simulator into a test binary, and tell it about calls of package testing.
+var testingPatches = []overlay.Patch{
+	{
+		Name: "start", Why: "only the generated package main imports this package",
+		File: "testing/internal/testdeps/tribune.go", New: "package testdeps\n\nimport _ \"" + root + "cmd/simctl/start\"\n",
+	},
+	declareNotify("testing"),
+	declareNotify("testing/synctest"),
+	notify("testing/testing.go", "func (c *common) Fail() {\n", "testing.Fail"),
+	notify("testing/allocs.go", "func AllocsPerRun(runs int, f func()) (avg float64) {\n", "testing.AllocsPerRun"),
+	notify("testing/benchmark.go", "func Benchmark(f func(b *B)) BenchmarkResult {\n", "testing.Benchmark"),
+	notify("testing/synctest/synctest.go", "func Test(t *testing.T, f func(*testing.T)) {\n", "synctest.Test"),
+}
+
+func declareNotify(pkg string) overlay.Patch {
+	return overlay.Patch{
+		Name: "notify in " + pkg, Why: "gives the package the runtime's function", File: pkg + "/tribune.go",
+		New: "package " + path.Base(pkg) + `
+
+import _ "unsafe"
+
+//go:linkname simNotify runtime.simNotify
+func simNotify(function string)
+`,
+	}
+}
+
+// notify returns a patch that reports the calls of a function to package testbed.
+func notify(file, header, function string) overlay.Patch {
+	return overlay.Patch{
+		Name: function, Why: "see detrt.Notice", File: file, Old: header, New: header + "\tsimNotify(\"" + function + "\")\n",
+	}
+}

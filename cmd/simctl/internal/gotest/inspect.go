@@ -1,0 +1,120 @@
+package gotest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"tribune/page"
+	"tribune/sim/debugger"
+	"tribune/sim/look"
+	"tribune/sim/trace"
+)
+
+// ErrNotOne reports that a Suite has more or less than the one run that Record needs.
+var ErrNotOne = errors.New("select one test with -run, and one seed with -seeds")
+
+// A Recording is a run with its trace.
+type Recording struct {
+	suite   *Suite
+	pkg     *pkg
+	test    test
+	outcome *outcome
+	trace   []byte
+	took    time.Duration
+}
+
+// Record runs the suite's only test under its only seed.
+func (s *Suite) Record(ctx context.Context) (*Recording, error) {
+	r := &Recording{suite: s}
+	tests := 0
+	for _, p := range s.packages {
+		if p.err != nil {
+			return nil, p.err
+		}
+		if tests += len(p.tests); len(p.tests) > 0 {
+			r.pkg, r.test = p, p.tests[0]
+		}
+	}
+	if tests != 1 || len(s.o.Seeds) != 1 {
+		return nil, fmt.Errorf("%w (tests: %d, seeds: %d)", ErrNotOne, tests, len(s.o.Seeds))
+	}
+	if r.pkg.refused != "" {
+		return nil, fmt.Errorf("%s is not simulated: %s", r.test.name, r.pkg.refused)
+	}
+	var err error
+	if r.pkg.binary, err = s.build(r.pkg); err != nil {
+		return nil, err
+	}
+	spec := s.spec(r.pkg, r.test, s.o.Seeds[0])
+	spec.Trace = true
+	start := time.Now()
+	r.outcome, r.trace = execute(ctx, r.pkg, r.test, spec)
+	r.took = time.Since(start)
+	return r, ctx.Err()
+}
+
+// Failed reports whether the test failed.
+func (r *Recording) Failed() bool { return r.outcome.status == failed }
+
+// String describes the outcome.
+func (r *Recording) String() string {
+	o := r.outcome
+	text := [...]string{skipped: "skipped", passed: "passed", notSimulated: "not simulated: ", failed: "failed: "}[o.status]
+	return fmt.Sprintf("%s, seed %d, %v: %s%s", r.test.name, o.seed, o.result.Virtual.Round(time.Microsecond), text, o.message)
+}
+
+// Debugger returns a session that writes to out. It starts at the first failure, if the trace has one.
+func (r *Recording) Debugger(out io.Writer) (*debugger.Session, error) {
+	events, err := debugger.ReadAll(bytes.NewReader(r.trace))
+	if len(events) == 0 { // the trace of a process that died ends abruptly, and is still useful
+		return nil, err
+	}
+	replay := func(ctx context.Context, at look.Stop) (look.Snapshot, error) {
+		spec := r.suite.spec(r.pkg, r.test, r.outcome.seed)
+		spec.Look = &at
+		o, _ := execute(ctx, r.pkg, r.test, spec)
+		if o.result.Snapshot == nil {
+			return look.Snapshot{}, fmt.Errorf("the replay ended before this moment: %s", o.message)
+		}
+		return *o.result.Snapshot, nil
+	}
+	session := debugger.New(debugger.Run{Events: events, Look: replay}, debugger.Program{}, out)
+	if slices.ContainsFunc(events, func(e trace.Event) bool { return e.Kind == trace.Check }) {
+		return session, session.Until("kind=check")
+	}
+	return session, nil
+}
+
+// WritePage writes the report page.
+func (r *Recording) WritePage(w io.Writer) error {
+	o := r.outcome
+	v := page.Verdict{
+		Check: r.test.name, Means: "The test passes.", Expected: "holds", Got: "holds", OK: o.status <= passed,
+	}
+	if !v.OK {
+		v.Got = "violated"
+		v.Findings = []page.Finding{{Kind: "failure", Text: o.message, At: int64(o.result.FailedAt)}}
+	}
+	command := func(flags ...string) string { return r.suite.command(r.pkg, r.test, o.seed, flags...) }
+	data, err := page.Build(page.Run{
+		Facts: page.Facts{
+			Scenario: r.test.name, About: r.pkg.path, Seed: o.seed, OK: v.OK, Fingerprint: o.result.Fingerprint,
+			Virtual: int64(o.result.Virtual), Healed: int64(o.result.Virtual), Took: int64(r.took),
+		},
+		Verdicts: []page.Verdict{v},
+		Role:     func(string) string { return "server" },
+		Replay: []page.Command{
+			{Line: command("-v"), About: "run it again, and print its output"},
+			{Line: command("-debug"), About: "inspect its goroutines, sockets and files at any moment"},
+		},
+	}, bytes.NewReader(r.trace))
+	if err != nil {
+		return err
+	}
+	return page.Write(w, data)
+}

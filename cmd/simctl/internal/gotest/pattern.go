@@ -1,0 +1,93 @@
+package gotest
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// pattern is a value of -run or -skip. As in package testing, it has alternatives that are separated by |, and each
+// has a regular expression for each level of subtests.
+type pattern []alternative
+
+type alternative struct {
+	top      *regexp.Regexp // for the names of top-level tests
+	subtests string         // the rest, with its leading slash
+}
+
+func parsePattern(flag, text string) (pattern, error) {
+	var p pattern
+	for _, alt := range split(text, '|') {
+		levels := split(alt, '/')
+		for i, level := range levels {
+			re, err := regexp.Compile(level)
+			if err != nil {
+				return nil, fmt.Errorf("-%s %q: %w", flag, text, err)
+			}
+			if i == 0 {
+				p = append(p, alternative{re, alt[len(level):]})
+			}
+		}
+	}
+	return p, nil
+}
+
+// split splits a regular expression at each separator that is neither escaped nor in brackets or parentheses.
+func split(expr string, separator byte) (parts []string) {
+	start, brackets, parens := 0, 0, 0
+	for i := 0; i < len(expr); i++ {
+		switch c := expr[i]; {
+		case c == '\\':
+			i++
+		case c == '[':
+			brackets++
+		case c == ']':
+			brackets = max(brackets-1, 0)
+		case brackets > 0:
+		case c == '(':
+			parens++
+		case c == ')':
+			parens--
+		case c == separator && parens == 0:
+			parts, start = append(parts, expr[start:i]), i+1
+		}
+	}
+	return append(parts, expr[start:])
+}
+
+// narrow returns a pattern that matches the same part of the named top-level test as p, and no other test; "" if p
+// matches nothing of it. It also reports whether p matches all its subtests.
+func (p pattern) narrow(name string) (text string, whole bool) {
+	exact := "^" + name + "$"
+	var alternatives []string
+	for _, alt := range p {
+		switch {
+		case !alt.top.MatchString(name):
+		case alt.subtests == "":
+			return exact, true
+		default:
+			alternatives = append(alternatives, exact+alt.subtests)
+		}
+	}
+	return strings.Join(alternatives, "|"), false
+}
+
+// test is a top-level test, an example, or the seed corpus of a fuzz target.
+type test struct {
+	name      string
+	run, skip string // patterns for the test binary
+}
+
+// selectTests returns the tests that run matches, unless skip matches them.
+func selectTests(names []string, run, skip pattern) (tests []test) {
+	for _, name := range names {
+		t := test{name: name}
+		var skipped bool
+		t.run, _ = run.narrow(name)
+		t.skip, skipped = skip.narrow(name)
+		if t.run != "" && !skipped {
+			tests = append(tests, t)
+		}
+	}
+	return tests
+}

@@ -1,0 +1,185 @@
+package gotest
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/cmd/simctl/internal/testbed"
+	"tribune/impl/text"
+	"tribune/sim/debugger"
+	"tribune/sim/launch"
+)
+
+// machine is what the simulated machines take from the real one.
+type machine struct {
+	env            []string
+	mirrors, empty []string // see testbed.Spec
+}
+
+func describeMachine(ctx context.Context) (machine, error) {
+	out, err := goCommand(ctx, "env", "GOROOT", "GOMODCACHE", "GOWORK")
+	if err != nil {
+		return machine{}, err
+	}
+	goDirs := strings.Split(strings.TrimSuffix(string(out), "\n"), "\n")
+	goDirs[len(goDirs)-1] = filepath.Dir(goDirs[len(goDirs)-1])
+	// Commands cannot run, but a test must find them to try.
+	system := []string{"/usr", "/bin", "/sbin", "/etc/alternatives", "/etc/ssl", "/etc/pki"}
+	writable := []string{os.Getenv("HOME"), os.Getenv("TMPDIR"), os.Getenv("GOTMPDIR"), "/var/tmp", "/dev/shm"}
+	return machine{
+		env:     slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "PWD=") }),
+		mirrors: directories(slices.Concat(system, goDirs, filepath.SplitList(os.Getenv("PATH")))),
+		empty:   directories(writable),
+	}, nil
+}
+
+// directories returns those names that are absolute paths of directories.
+func directories(names []string) []string {
+	return slices.DeleteFunc(names, func(name string) bool {
+		info, err := os.Stat(name)
+		return !filepath.IsAbs(name) || err != nil || !info.IsDir()
+	})
+}
+
+// outcome is the result of one test under one seed.
+type outcome struct {
+	seed    uint64
+	status  status
+	message string // the first failure, or why the test is not simulated
+	events  []event
+	failure int // the index in events at which the first failure shows
+	result  testbed.Result
+}
+
+// spec describes a run. Whatever simctl prints, the test binary is verbose, since printing changes a run.
+func (s *Suite) spec(p *pkg, t test, seed uint64) testbed.Spec {
+	args := []string{"-test.v=test2json", "-test.paniconexit0", "-test.timeout=" + s.o.Timeout.String(),
+		"-test.run=" + t.run, "-test.skip=" + t.skip}
+	return testbed.Spec{
+		Seed: seed, Date: s.o.Date, Stress: s.o.Stress, Timeout: s.o.Timeout,
+		Program: "/bin/" + path.Base(p.path) + ".test", Args: append(args, s.o.Args...), Env: s.machine.env, Dir: p.dir,
+		Mirrors: append(directories([]string{p.moduleDir, p.dir}), s.machine.mirrors...), Empty: s.machine.empty,
+	}
+}
+
+// run runs a test under a seed.
+func (s *Suite) run(ctx context.Context, p *pkg, t test, seed uint64) *outcome {
+	if p.refused != "" {
+		return &outcome{seed: seed, status: notSimulated, message: p.refused}
+	}
+	o, _ := execute(ctx, p, t, s.spec(p, t, seed))
+	return o
+}
+
+// execute runs a test in a process of its own, and also returns its trace.
+func execute(ctx context.Context, p *pkg, t test, spec testbed.Spec) (*outcome, []byte) {
+	ctx, cancel := context.WithTimeoutCause(ctx, spec.Timeout,
+		fmt.Errorf("the test still computes after %v of real time (-timeout)", spec.Timeout))
+	defer cancel()
+	input, _ := json.Marshal(spec) // it has only strings and numbers
+	r, w := io.Pipe()
+	parsed := make(chan transcript)
+	go func() { parsed <- parse(r, t.name) }()
+	trace, err := launch.Output(ctx, launch.Spec{Binary: p.binary, Main: testbed.Child, Input: input, Stderr: w})
+	_ = w.Close() // never fails
+	o := judge(<-parsed, t.name, cmp.Or(context.Cause(ctx), err))
+	o.seed = spec.Seed
+	return o, trace
+}
+
+// judge derives the outcome of a run from its transcript, and from the error of its process.
+func judge(t transcript, name string, err error) *outcome {
+	o := &outcome{status: failed, message: t.message, events: t.events, failure: t.failure}
+	if t.result != nil {
+		o.result = *t.result
+	}
+	action := finalAction(t.events, name)
+	switch r := o.result; {
+	case t.result == nil:
+		o.explain(name, cmp.Or(err, errors.New("the run ended without a result")).Error())
+	case r.Refused != "" && t.message == "":
+		o.status, o.message = notSimulated, r.Refused
+	case r.Refused != "": // it had already failed
+	case r.Waiting != "":
+		o.explainHang(name)
+	case r.Err != "" || action == "fail":
+		o.message = cmp.Or(o.message, lastWords(t.events)+cmp.Or(r.Err, "failed"))
+	case action == "pass":
+		o.status = passed
+	case action == "run":
+		o.explain(name, "the test binary exited during the test")
+	case r.Lacked != "":
+		o.status, o.message = notSimulated, r.Lacked+"; skipped"
+	default: // by the test, or by TestMain
+		o.status = skipped
+	}
+	return o
+}
+
+// explain adds lines to the output of a run. The first is its message, unless the test has already failed.
+func (o *outcome) explain(name, lines string) {
+	if o.message == "" {
+		o.message, _, _ = strings.Cut(lines, "\n")
+		o.failure = len(o.events)
+	}
+	for line := range strings.Lines(lines) {
+		o.events = append(o.events, event{test: name, text: "    " + strings.TrimSuffix(line, "\n")})
+	}
+}
+
+var (
+	// testLocation matches a line of a test file in a stack.
+	testLocation = regexp.MustCompile(`[^/ ]+_test\.go:\d+`)
+	// innerFrames matches the part of a stack that is in the simulated kernel, or in the implementation of a lock.
+	innerFrames = regexp.MustCompile(`^(.*\n)*    (syscall\.simSyscall|poll\.simPoll|sync\.runtime_|sync\.\S+lockSlow).*\n`)
+)
+
+// explainHang lists the goroutines of a run that timed out, those of tests first.
+func (o *outcome) explainHang(name string) {
+	var tests, others strings.Builder
+	where := ""
+	for _, w := range debugger.WaitersOf(o.result.Waiting, testbed.Node) {
+		if strings.HasPrefix(w.Stack, "    testing.") {
+			continue // it waits for a test
+		}
+		b := &others
+		if strings.Contains(w.Stack, "testing.tRunner") {
+			b = &tests
+			if place := testLocation.FindString(w.Stack); where == "" && place != "" {
+				where = fmt.Sprintf("; %s is in %s since %s", place, w.State, w.Since)
+			}
+		}
+		fmt.Fprintf(b, "%d in %s since %s:\n%s", w.Count, w.State, w.Since, innerFrames.ReplaceAllString(w.Stack, ""))
+	}
+	o.explain(name, fmt.Sprintf("hangs for %v of virtual time%s\ngoroutines:\n%s%s",
+		o.result.Virtual.Round(time.Millisecond), where, &tests, &others))
+}
+
+// command returns a command line that repeats a run. flags are added to it.
+func (s *Suite) command(p *pkg, t test, seed uint64, flags ...string) string {
+	words := slices.Concat([]string{"test"}, flags,
+		[]string{"-seeds", fmt.Sprint(seed), "-date", s.o.Date.Format(time.DateOnly)}, s.o.Flags, []string{"-run", t.run})
+	if t.skip != "" {
+		words = append(words, "-skip", t.skip)
+	}
+	words = append(append(words, p.path), s.o.Trailer...)
+	for i, word := range words {
+		if flag, value, ok := strings.Cut(word, "="); ok && flag == text.ShellQuote(flag) {
+			words[i] = flag + "=" + text.ShellQuote(value)
+		} else {
+			words[i] = text.ShellQuote(word)
+		}
+	}
+	return s.o.Program + " " + strings.Join(words, " ")
+}

@@ -1,0 +1,10 @@
+//go:build extra
+
+package good_test
+
+import "fmt"
+
+func Example() {
+	fmt.Println("hello")
+	// Output: hello
+}

@@ -1,0 +1,137 @@
+package testbed
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"path"
+	"runtime"
+	"strings"
+
+	"tribune/sim"
+	"tribune/sim/detrt"
+	"tribune/sim/kernel"
+	"tribune/sim/simdisk"
+	"tribune/sim/trace"
+)
+
+// This file notices what a test needs beyond the simulated machine.
+
+// refuse ends the run.
+func (r *run) refuse(what string) {
+	r.result.Refused = what
+	r.finish()
+}
+
+// lack records the first thing that the test did not get.
+func (r *run) lack(what string) { r.result.Lacked = cmp.Or(r.result.Lacked, what) }
+
+// refuseCall ends the run at a system call that is not simulated.
+func (r *run) refuseCall(err error) {
+	var call *kernel.Refusal
+	if !errors.As(err, &call) {
+		r.refuse(err.Error())
+	}
+	what := fmt.Sprintf("calls %s, and %s", call.Call, call.Instead)
+	if strings.HasPrefix(call.Call, "command ") {
+		what = "runs the " + call.Call
+	}
+	if len(call.Callers) > 0 {
+		what += " (" + path.Base(call.Callers[0].Place) + ")"
+	}
+	r.refuse(what)
+}
+
+// notice is the function for detrt.Notice. Package gotest patches the functions of package testing to call it.
+func (r *run) notice(function string) {
+	switch function {
+	case "testing.Fail":
+		if r.result.FailedAt == 0 {
+			r.result.FailedAt = r.world.Now()
+			r.world.Recordf(trace.Check, Node, "", "the test fails")
+			writeLine(FailureLine)
+		}
+	case "cgo":
+		name, _, _ := strings.Cut(caller().Function, "._C")
+		r.refuse("calls C code (cgo) in " + name)
+	case "synctest.Test":
+		r.refuse("uses testing/synctest, whose virtual time cannot run within the simulator's")
+	case "testing.AllocsPerRun", "testing.Benchmark":
+		r.refuse("measures with " + function)
+	case "runtime.GC":
+		if calledByTest() {
+			r.world.After(0, detrt.Collect)
+			r.lack("calls runtime.GC, which here collects only when the caller next waits")
+		}
+	case "runtime.ReadMemStats":
+		if calledByTest() { // libraries call it for their metrics, which rarely matter
+			r.lack("calls runtime.ReadMemStats, which here returns zeros")
+		}
+	}
+}
+
+func calledByTest() bool { return strings.HasSuffix(caller().File, "_test.go") }
+
+// caller returns the innermost caller outside GOROOT, which holds the simulator too.
+func caller() runtime.Frame {
+	pcs := make([]uintptr, 32)
+	for frames := runtime.CallersFrames(pcs[:runtime.Callers(0, pcs)]); ; {
+		f, more := frames.Next()
+		root, _, nested := strings.Cut(f.Function, "/")
+		if !nested {
+			root, _, _ = strings.Cut(root, ".")
+		}
+		if !more || !strings.Contains(detrt.StandardRoots, ","+root+",") {
+			return f
+		}
+	}
+}
+
+// watchForOutsideHosts notices the addresses and names of other machines. It adds a name server that knows no names.
+func (r *run) watchForOutsideHosts(machine *sim.Node) {
+	const address = "10.255.255.253"
+	r.world.Net().OnUnknownAddress(func(to netip.AddrPort) { r.lack("needs the outside host " + to.String()) })
+	view := simdisk.ViewOf(machine.Disk())
+	server := r.world.AddNode(sim.NodeConfig{Name: "nameserver", Addrs: []netip.Addr{netip.MustParseAddr(address)}})
+	conn, err := server.Stack().ListenPacket(context.Background(), "udp", ":53")
+	err = errors.Join(err, view.ProvideFile("/etc/nsswitch.conf", []byte("hosts: files dns\n")),
+		view.ProvideFile("/etc/resolv.conf", []byte("nameserver "+address+"\n")))
+	if err != nil {
+		r.refuse(fmt.Sprintf("set up the name server: %v", err))
+	}
+	r.world.Go(func() { r.serveNames(conn) })
+}
+
+// serveNames answers all DNS queries with NXDOMAIN, until the process ends.
+func (r *run) serveNames(conn net.PacketConn) {
+	for b := make([]byte, 1500); ; {
+		n, from, err := conn.ReadFrom(b)
+		if err != nil {
+			return
+		}
+		if name, response := nameError(b[:n]); response != nil {
+			r.lack("needs the outside host " + name)
+			_, _ = conn.WriteTo(response, from) // the client retries
+		}
+	}
+}
+
+// nameError returns the name in a DNS query, and the response NXDOMAIN (RFC 1035, section 4.1). The response is nil
+// for a malformed query.
+func nameError(query []byte) (name string, response []byte) {
+	const headerSize, typeAndClassSize = 12, 4
+	var labels []string
+	end := headerSize
+	for end < len(query) && query[end] != 0 && end+1+int(query[end]) <= len(query) {
+		labels = append(labels, string(query[end+1:][:query[end]]))
+		end += 1 + int(query[end])
+	}
+	if end += 1 + typeAndClassSize; end > len(query) {
+		return "", nil
+	}
+	header := []byte{query[0], query[1], 0x81, 0x83, 0, 1, 0, 0, 0, 0, 0, 0} // the ID, the flags, one question
+	return strings.Join(labels, "."), append(header, query[headerSize:end]...)
+}

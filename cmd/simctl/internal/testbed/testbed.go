@@ -1,0 +1,198 @@
+// Package testbed runs a test binary on a simulated machine. It is the part of simctl test that is linked into that
+// binary; package gotest builds and starts it.
+//
+// The process writes the output of the tests to its standard error, and ends it with a line that has the [Result].
+// The output of its launch.Main is the trace.
+package testbed
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/netip"
+	"os"
+	"runtime"
+	"strings"
+	"syscall"
+	"time"
+
+	"tribune/netmodel"
+	"tribune/sim"
+	"tribune/sim/detrt"
+	"tribune/sim/launch"
+	"tribune/sim/look"
+	"tribune/sim/simdisk"
+	"tribune/sim/trace"
+)
+
+const (
+	// Child is the name of the launch.Main that takes a Spec.
+	Child = "test"
+	// Node is the name of the machine.
+	Node = "sim"
+
+	// ResultLine begins the line with the Result, in JSON. Package testing marks its own lines with the same
+	// control character.
+	ResultLine = "\x16=== RESULT "
+	// FailureLine follows the message of the first failure.
+	FailureLine = "\x16=== FAILURE"
+)
+
+// Spec describes a run.
+type Spec struct {
+	Seed    uint64
+	Date    time.Time // the seed chooses a start within an hour of it
+	Stress  bool
+	Timeout time.Duration // of virtual time
+
+	Program   string // os.Args[0]
+	Args, Env []string
+	Dir       string   // the working directory
+	Mirrors   []string // real directories that the machine can read
+	Empty     []string // other directories that it has
+
+	Trace bool
+	Look  *look.Stop // ends the run early, with a snapshot
+}
+
+// Result describes the end of a run.
+type Result struct {
+	Virtual     time.Duration
+	FailedAt    time.Duration // when the test first failed, or else the same as Virtual
+	Fingerprint string
+	Err         string // the error of the test binary, such as "exit status 1"; empty if it succeeded
+	Waiting     string // a dump of all goroutines, if the run ended by Spec.Timeout
+	// Refused is what the test tried to do, if the run ended since that cannot be simulated.
+	Refused string
+	// Lacked is the first thing that the test did not get, but may not need, such as a connection to the Internet.
+	Lacked   string
+	Snapshot *look.Snapshot // with Spec.Look
+}
+
+// Host is a function for detrt.Host: it runs main as a Spec from the parent process says.
+func Host(main func()) {
+	launch.ChildMain(map[string]launch.Main{Child: func(in []byte, out io.Writer) {
+		var r run
+		err := json.Unmarshal(in, &r.spec)
+		if err == nil {
+			err = r.simulate(main, out)
+		}
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(2)
+	}})
+	fmt.Fprintln(os.Stderr, "only simctl test can start this binary")
+	os.Exit(2)
+}
+
+// run is the state of a run.
+type run struct {
+	spec      Spec
+	world     *sim.World
+	recording *trace.Recording
+	result    Result
+}
+
+// simulate runs main, and exits. It returns only if it cannot start.
+func (r *run) simulate(main func(), traceOut io.Writer) error {
+	s := r.spec
+	if !s.Trace {
+		traceOut = nil
+	}
+	r.recording = trace.NewRecording(traceOut, 0)
+	o := sim.Options{
+		Seed: s.Seed, Schedule: sim.ScheduleOf(s.Seed), Pace: pace(s), Model: netmodel.LAN(), Trace: r.recording,
+		Start: s.Date.Add(time.Duration(sim.Stream(s.Seed, "start").Int64N(int64(time.Hour)))),
+		Mains: true, Pulse: time.Second, Refused: r.refuseCall,
+		Log: func(_ time.Duration, _, line string) { writeLine(line) },
+	}
+	if s.Look != nil {
+		o.Stop = &sim.Stop{Event: s.Look.Event, After: s.Look.After, Do: r.finishWithSnapshot}
+	}
+	return sim.Run(o, func(w *sim.World) {
+		r.world = w
+		machine := r.addMachine()
+		r.watchForOutsideHosts(machine)
+		detrt.Notice(r.notice)
+		w.Net().SetLoopback(loopback())
+		if s.Stress {
+			w.Go(func() { pauseForever(w, machine) })
+		}
+		time.AfterFunc(s.Timeout, func() {
+			r.result.Waiting = goroutines()
+			w.Recordf(trace.Check, Node, "", "the test hangs")
+			r.end()
+		})
+		machine.Exec(sim.Main{Func: main, Name: s.Program, Args: s.Args, Inherited: s.Env, Dir: s.Dir})
+		machine.Wait()
+		if err := machine.Err(); err != nil {
+			r.result.Err, _, _ = strings.Cut(err.Error(), ", after: ")
+		}
+		r.end()
+	})
+}
+
+// end ends a run that is over, but lets it reach the moment of Spec.Look first.
+func (r *run) end() {
+	if stop := r.spec.Look; stop != nil {
+		time.Sleep(stop.After + time.Second)
+	}
+	r.finish()
+}
+
+// addMachine adds the machine, with the files of an installed system.
+func (r *run) addMachine() *sim.Node {
+	machine := r.world.AddNode(sim.NodeConfig{
+		Name: Node, Addrs: []netip.Addr{netip.MustParseAddr("10.255.255.254")}, Disk: disk(r.spec), Strict: true,
+	})
+	view := simdisk.ViewOf(machine.Disk())
+	for _, dir := range r.spec.Empty {
+		view.Provide(dir)
+	}
+	for _, dir := range r.spec.Mirrors {
+		view.Mirror(dir)
+	}
+	view.SetMode("/", 0o555)
+	return machine
+}
+
+func (r *run) finishWithSnapshot() {
+	events, fingerprint := r.recording.Count(), r.world.Fingerprint()
+	snapshot := look.Take(r.world, func(*sim.Node) []look.Query { return nil })
+	snapshot.Events, snapshot.Fingerprint = events, fingerprint
+	r.result.Snapshot = &snapshot
+	r.finish()
+}
+
+// finish writes the result, and ends the process. Any goroutine may call it.
+func (r *run) finish() {
+	detrt.OutOfBand(func() {
+		r.result.Virtual, r.result.Fingerprint = r.world.Now(), r.world.Fingerprint()
+		r.result.FailedAt = cmp.Or(r.result.FailedAt, r.result.Virtual)
+		_ = r.recording.Flush()           // fails only if the parent has ended
+		text, _ := json.Marshal(r.result) // it has only strings and numbers
+		writeLine(ResultLine + string(text))
+		syscall.Exit(0)
+	})
+}
+
+// writeLine writes to the real standard error. The variables of package os belong to the simulated process.
+func writeLine(line string) {
+	for b := []byte(line + "\n"); len(b) > 0; {
+		n, err := syscall.Write(2, b)
+		if err != nil && err != syscall.EINTR {
+			return // the parent has ended
+		}
+		b = b[max(n, 0):]
+	}
+}
+
+// goroutines returns a dump of all goroutines.
+func goroutines() string {
+	for size := 1 << 20; ; size *= 2 {
+		b := make([]byte, size)
+		if n := runtime.Stack(b, true); n < size {
+			return string(b[:n])
+		}
+	}
+}

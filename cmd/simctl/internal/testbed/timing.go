@@ -1,0 +1,50 @@
+package testbed
+
+import (
+	"time"
+
+	"tribune/netmodel"
+	"tribune/sim"
+	"tribune/sim/detrt"
+	"tribune/sim/simdisk"
+)
+
+// disk returns the latencies of a local SSD, or under stress those of a shared network disk.
+func disk(s Spec) simdisk.Options {
+	if s.Stress {
+		return simdisk.Options{
+			Sync: netmodel.LogNormal(5*time.Millisecond, 1), Write: netmodel.LogNormal(30*time.Microsecond, 1.5),
+		}
+	}
+	return simdisk.Options{
+		Sync:  netmodel.Between(500*time.Microsecond, 2*time.Millisecond),
+		Write: netmodel.Between(2*time.Microsecond, 20*time.Microsecond),
+	}
+}
+
+// pace returns the speed of computation.
+func pace(s Spec) detrt.Pace {
+	rng := sim.Stream(s.Seed, "pace")
+	p := detrt.Pace{Seed: rng.Uint64(), Step: 400 * time.Nanosecond}
+	if s.Stress {
+		p.Step *= 4
+		p.StallEvery = 20 << rng.IntN(8) // short tests need frequent stalls to see any, and long ones survive few
+		p.MaxStall = 50 * time.Millisecond
+	}
+	return p
+}
+
+// loopback returns the latency of packets within the machine.
+func loopback() netmodel.Dist { return netmodel.Between(5*time.Microsecond, 40*time.Microsecond) }
+
+// pauseForever stops the machine's process from time to time.
+func pauseForever(w *sim.World, machine *sim.Node) {
+	const meanInterval = time.Second
+	rng, length := w.Stream("pauses"), netmodel.Between(5*time.Millisecond, 100*time.Millisecond)
+	for {
+		time.Sleep(time.Duration(rng.ExpFloat64() * float64(meanInterval)))
+		resume := machine.Pause()
+		time.Sleep(length.Draw(rng))
+		resume()
+	}
+}
