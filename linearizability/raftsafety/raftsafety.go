@@ -143,14 +143,14 @@ func (m *Monitor) checkIndexes(inc *incarnation, o Observation) {
 		inc.shortLogs = 0
 	}
 	if inc.shortLogs == 2 {
-		m.reporter.Violate("log covers applied state", "%s has applied %d, but its log ends at %d", o.Server, o.Applied,
+		logCoversAppliedState.Violate(m.reporter, "%s has applied %d, but its log ends at %d", o.Server, o.Applied,
 			o.End)
 	}
 	if o.Committed < inc.committed {
-		m.reporter.Violate("monotonic commit index", "%s: from %d to %d", o.Server, inc.committed, o.Committed)
+		monotonicCommitIndex.Violate(m.reporter, "%s: from %d to %d", o.Server, inc.committed, o.Committed)
 	}
 	if o.Applied < inc.applied {
-		m.reporter.Violate("monotonic applied index", "%s: from %d to %d", o.Server, inc.applied, o.Applied)
+		monotonicAppliedIndex.Violate(m.reporter, "%s: from %d to %d", o.Server, inc.applied, o.Applied)
 	}
 	inc.committed = max(inc.committed, o.Committed)
 	inc.applied = o.Applied
@@ -161,10 +161,10 @@ func (m *Monitor) checkIndexes(inc *incarnation, o Observation) {
 func (m *Monitor) checkPersistence(o Observation) {
 	prev := m.hardStates[o.ID]
 	if o.Term < prev.term && prev.term > 1 {
-		m.reporter.Violate("monotonic term", "%s: from %d to %d", o.Server, prev.term, o.Term)
+		monotonicTerm.Violate(m.reporter, "%s: from %d to %d", o.Server, prev.term, o.Term)
 	}
 	if o.VoteTerm < prev.vote {
-		m.reporter.Violate("monotonic vote", "%s voted in term %d, but its last vote is now in term %d", o.Server,
+		monotonicVote.Violate(m.reporter, "%s voted in term %d, but its last vote is now in term %d", o.Server,
 			prev.vote,
 			o.VoteTerm)
 	}
@@ -174,7 +174,7 @@ func (m *Monitor) checkPersistence(o Observation) {
 	}
 	key := voteKey{o.ID, o.VoteTerm}
 	if other, ok := m.votes[key]; ok && other != o.VotedFor {
-		m.reporter.Violate("one vote per term", "%s voted for %s and for %s in term %d", o.Server, other, o.VotedFor,
+		oneVotePerTerm.Violate(m.reporter, "%s voted for %s and for %s in term %d", o.Server, other, o.VotedFor,
 			o.VoteTerm)
 	}
 	m.votes[key] = o.VotedFor
@@ -184,7 +184,7 @@ func (m *Monitor) checkPersistence(o Observation) {
 // committed in or before its term. It reports whether the leader is new.
 func (m *Monitor) checkLeader(inc *incarnation, o Observation) bool {
 	if other, ok := m.leaders[o.Term]; ok && other != o.Server {
-		m.reporter.Violate("election safety", "%s and %s both lead in term %d", other, o.Server, o.Term)
+		electionSafety.Violate(m.reporter, "%s and %s both lead in term %d", other, o.Server, o.Term)
 	}
 	if inc.lastLedTerm == o.Term {
 		return false
@@ -193,7 +193,7 @@ func (m *Monitor) checkLeader(inc *incarnation, o Observation) bool {
 	m.leaders[o.Term] = o.Server
 	committed := m.committedBy(o.Term)
 	if o.End < committed { // the snapshot holds the compacted entries
-		m.reporter.Violate("leader completeness",
+		leaderCompleteness.Violate(m.reporter,
 			"%s is the leader in term %d with a log up to index %d, but index %d is committed", o.Server,
 			o.Term, o.End, committed)
 	}
@@ -201,7 +201,7 @@ func (m *Monitor) checkLeader(inc *incarnation, o Observation) bool {
 	inc.deferred = append(inc.deferred, func(current Observation) {
 		for i := max(current.First, 1); i <= min(committed, current.Last); i++ {
 			if e, ok := current.Entry(i); ok && !m.matchesCommitted(i, e) {
-				m.reporter.Violate("leader completeness",
+				leaderCompleteness.Violate(m.reporter,
 					"%s led in term %d and has a different entry at index %d (its term is %d, the committed one's %d)",
 					o.Server, o.Term, i, e.Term, m.entries[i].Term)
 			}
@@ -269,7 +269,7 @@ func (m *Monitor) checkMajority(o Observation, all []Observation) {
 		}
 	}
 	if majority := len(o.Voters)/2 + 1; len(o.Voters)-len(nonSupporters) < majority {
-		m.reporter.Violate("votes of a majority",
+		votesOfMajority.Violate(m.reporter,
 			"%s is the leader in term %d, but of %d voters, %v did not vote for it", o.Server,
 			o.Term, len(o.Voters), nonSupporters)
 	}
@@ -285,7 +285,7 @@ func (m *Monitor) checkCommitted(o Observation, i uint64) {
 		m.entries[i] = e
 		m.hashes[i] = hashData(e)
 	} else if !m.matchesCommitted(i, e) {
-		m.reporter.Violate("state machine safety",
+		stateMachineSafety.Violate(m.reporter,
 			"%s has committed a different entry at index %d (its term is %d, that of the entry seen first %d)",
 			o.Server, i, e.Term, m.entries[i].Term)
 	}

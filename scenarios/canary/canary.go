@@ -3,6 +3,7 @@
 package canary
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io"
 	"io/fs"
 	"os"
@@ -73,40 +75,64 @@ func Result[T any](ctx context.Context, program string) (result T, err error) {
 // Call is a call site that reports a failed check: the check's name, the format string, and the source position.
 type Call struct{ Check, Format, Where string }
 
-// Calls finds the calls x.F(...) in the non-test files under dirs in which F is one of functions and the first
-// argument is a string literal, the name of a check. A literal second argument is the format of the report. In a
-// concatenation, only the literal parts count.
+// Calls finds the calls that report a failed check, in the non-test files under dirs. F being one of functions, they
+// have one of two forms: x.F("name", format), or v.F(reporter, format) with a variable v that a file under dirs
+// declares with a field Name. In a concatenation of strings, only the literal parts count.
 func Calls(dirs []string, functions ...string) ([]Call, error) {
-	var all []Call
+	fset := token.NewFileSet()
+	var calls []*ast.CallExpr
+	names := map[string]string{} // by variable
 	for _, dir := range dirs {
 		err := filepath.WalkDir(dir, func(file string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(file, ".go") || strings.HasSuffix(file, "_test.go") {
 				return err
 			}
-			fset := token.NewFileSet()
 			tree, err := parser.ParseFile(fset, file, nil, 0)
 			if err != nil {
 				return err
 			}
-			ast.Inspect(tree, func(n ast.Node) bool {
+			for n := range ast.Preorder(tree) {
 				if call, ok := n.(*ast.CallExpr); ok && isCallTo(call, functions) {
-					c := Call{Check: literal(call.Args[0]), Where: fset.Position(call.Pos()).String()}
-					if len(call.Args) > 1 {
-						c.Format = literal(call.Args[1])
-					}
-					if c.Check != "" {
-						all = append(all, c)
-					}
+					calls = append(calls, call)
+				} else if v, ok := n.(*ast.ValueSpec); ok && len(v.Values) == 1 && nameField(v.Values[0]) != "" {
+					names[v.Names[0].Name] = nameField(v.Values[0])
 				}
-				return true
-			})
+			}
 			return nil
 		})
 		if err != nil {
 			return nil, err
 		}
 	}
+	var all []Call
+	for _, call := range calls {
+		c := Call{Check: cmp.Or(literal(call.Args[0]), names[receiver(call)]), Where: fset.Position(call.Pos()).String()}
+		if len(call.Args) > 1 {
+			c.Format = literal(call.Args[1])
+		}
+		if c.Check != "" {
+			all = append(all, c)
+		}
+	}
 	return all, nil
+}
+
+// nameField returns the literal value of the field Name if e is a struct literal with one, and otherwise "".
+func nameField(e ast.Expr) string {
+	if value, ok := e.(*ast.CompositeLit); ok {
+		for _, field := range value.Elts {
+			if pair, ok := field.(*ast.KeyValueExpr); ok && types.ExprString(pair.Key) == "Name" {
+				return literal(pair.Value)
+			}
+		}
+	}
+	return ""
+}
+
+// receiver returns the identifier before the name of the called method: v for both v.F() and pkg.v.F().
+func receiver(call *ast.CallExpr) string {
+	x := types.ExprString(call.Fun.(*ast.SelectorExpr).X)
+	return x[strings.LastIndex(x, ".")+1:]
 }
 
 // isCallTo reports whether call invokes one of the functions with at least one argument.

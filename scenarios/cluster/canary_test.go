@@ -42,7 +42,7 @@ func TestEachInvariantRejectsItsCanary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	calls, err := canary.Calls([]string{".", "../../linearizability"}, "Violate")
+	calls, err := canary.Calls([]string{".", "../internal/invariant", "../../linearizability"}, "Violate")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,13 +113,13 @@ func canaries(w *sim.World) map[string]func() {
 			newMonitor().checkCoordinate("s1", &api.Coordinate{Vec: make([]float64, 8), Error: math.Inf(1)})
 		},
 		"exactly-once application": func() {
-			_ = newMonitor().replay(func() (uint64, string, error) { return 0, "another digest", nil })
+			_ = newMonitor().replay(func() (replica, error) { return replica{digest: "another digest"}, nil })
 		},
 		"equal replicas": func() {
 			r := newReplicas(c, []string{"s1", "s2", "s3"})
 			r.applied = func(string) uint64 { return 7 }
 			r.digest = func(server string) string { return fmt.Sprint(server == "s3") }
-			r.capture = func(server string) replica { return replica{7, r.digest(server)} }
+			r.capture = func(server string) replica { return replica{applied: 7, digest: r.digest(server)} }
 			r.compare()
 			time.Sleep(PollInterval)
 		},

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"tribune/scenarios/internal/invariant"
 	"tribune/sim"
 )
 
@@ -19,7 +20,7 @@ func (c *Cluster) CheckRunning(name string) bool {
 	case n == nil:
 		return false
 	case !n.Running() && !c.checkPanic(name, n.Err()):
-		c.World.Violate("clients keep running", "%s exited unexpectedly: %v", name, n.Err())
+		invariant.ClientsKeepRunning.Violate(c.World, "%s exited unexpectedly: %v", name, n.Err())
 	}
 	return n.Running()
 }
@@ -48,6 +49,6 @@ func (c *Cluster) checkPanic(name string, err error) bool {
 		return false
 	}
 	text, _, _ := strings.Cut(strings.TrimSpace(p.Text), "\n")
-	c.World.Violate("no panic", "%s: %s", name, text)
+	invariant.NoPanic.Violate(c.World, "%s: %s", name, text)
 	return true
 }

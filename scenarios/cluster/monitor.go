@@ -12,6 +12,7 @@ import (
 	"tribune/impl/coordinate"
 	"tribune/impl/fsm"
 	"tribune/linearizability/raftsafety"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/levels"
 	"tribune/scenarios/outage"
 	"tribune/scenarios/spec"
@@ -196,7 +197,7 @@ func (m *Monitor) checkCoordinates() {
 // checkCoordinate reports an invalid coordinate.
 func (m *Monitor) checkCoordinate(name string, c *api.Coordinate) {
 	if c != nil && coordinate.Check(c) != nil {
-		m.cluster.World.Violate("coordinates",
+		invariant.Coordinates.Violate(m.cluster.World,
 			"%s has the invalid coordinate %v, with an error of %v, a height of %v and an adjustment of %v",
 			name, c.Vec, c.Error, c.Height, c.Adjustment)
 	}
@@ -304,43 +305,38 @@ func (m *Monitor) Report(r *verdict.Result) {
 // Otherwise it returns the reason.
 func (m *Monitor) Equal() (bool, string) {
 	for _, group := range append([]*Monitor{m}, m.remote...) {
-		if _, _, err := group.commonState(); err != nil {
+		if _, err := group.commonState(); err != nil {
 			return false, err.Error()
 		}
 	}
 	return true, ""
 }
 
-// commonState returns the last index that all servers have applied, and the digest of their state. It returns an
-// error if the servers differ in either, or if the state of one is unavailable.
-func (m *Monitor) commonState() (index uint64, digest string, err error) {
-	first := ""
+// commonState returns the state of all servers. It returns an error if they differ in it or in the entries that they
+// have applied, or if the state of one is unavailable.
+func (m *Monitor) commonState() (common replica, err error) {
+	first := m.servers[0]
 	for _, name := range m.servers {
 		a := m.cluster.agents[name]
 		if a == nil {
-			return 0, "", fmt.Errorf("%s is not running", name)
+			return replica{}, fmt.Errorf("%s is not running", name)
 		}
 		s := a.Server().Raft().Status()
-		d, err := a.Server().StateDigest()
-		if err != nil {
-			return 0, "", err
-		}
-		if first == "" {
-			first = name
-			index = s.Applied
-			digest = d
-			continue
-		}
-		if s.Applied != index {
-			return 0, "", fmt.Errorf("%s has applied entries up to %d, %s up to %d of %d committed", first, index,
-				name, s.Applied, s.Committed)
-		}
-		if d != digest {
-			return 0, "", fmt.Errorf("%s and %s have both applied entries up to %d, and their states differ", first,
-				name, index)
+		r := replica{applied: s.Applied, tables: a.Server().ReadState()}
+		switch r.digest, err = a.Server().StateDigest(); {
+		case err != nil:
+			return replica{}, err
+		case name == first:
+			common = r
+		case r.applied != common.applied:
+			return replica{}, fmt.Errorf("%s has applied entries up to %d, %s up to %d of %d committed", first,
+				common.applied, name, r.applied, s.Committed)
+		case r.digest != common.digest:
+			return replica{}, fmt.Errorf("%s and %s differ at index %d: %s", first, name, r.applied,
+				difference(common, "on "+first, r, "on "+name))
 		}
 	}
-	return index, digest, nil
+	return common, nil
 }
 
 // checkDeposed reports a leader that was deposed although no fault targets it by name: a server that returns after a
@@ -353,7 +349,7 @@ func (m *Monitor) checkDeposed(next verdict.Leader) {
 	}
 	last := m.leaders[len(m.leaders)-1]
 	if !slices.ContainsFunc(scenario.AllFaults(), func(f spec.Fault) bool { return f.Target == last.Server }) {
-		m.cluster.World.Violate("undisturbed leader",
+		invariant.UndisturbedLeader.Violate(m.cluster.World,
 			"%s was the leader in term %d and no fault targeted it by name, but %s is the leader in term %d",
 			last.Server, last.Term, next.Server, next.Term)
 	}
@@ -365,7 +361,7 @@ func (m *Monitor) checkGroupSize(o raftsafety.Observation) {
 	voters, size := len(o.Voters), len(m.servers)
 	if voters > 0 && voters < size/2+1 && !m.sizeViolated {
 		m.sizeViolated = true
-		m.cluster.World.Violate("size of the raft group", "%s leads a group that began with %d voters and now has %d",
+		invariant.SizeOfRaftGroup.Violate(m.cluster.World, "%s leads a group that began with %d voters and now has %d",
 			o.Server, size, voters)
 	}
 }

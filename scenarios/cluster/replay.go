@@ -12,6 +12,7 @@ import (
 
 	"tribune/impl/fsm"
 	"tribune/linearizability/raftsafety"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/verdict"
 )
 
@@ -32,34 +33,34 @@ func (m *Monitor) Replay(r *verdict.Result) {
 	}
 }
 
-// replay does the work of Replay for one raft group. commonState returns the servers' applied index and digest.
+// replay does the work of Replay for one raft group. commonState returns the servers' state.
 // The result is an error if the check was skipped because the monitor has not seen all committed entries.
-func (m *Monitor) replay(commonState func() (index uint64, digest string, err error)) (gap error) {
+func (m *Monitor) replay(commonState func() (replica, error)) (gap error) {
 	done := m.cluster.Until(replayTimeout, func() (bool, string) {
-		index, serverDigest, err := commonState()
+		servers, err := commonState()
 		if err != nil {
 			return false, fmt.Sprintf("cannot compare the servers' state with the replayed log: %v", err)
 		}
 		m.checkRaft() // entries that were committed since the last poll
 		var entries []raftsafety.Entry
-		if entries, gap = m.raft.Committed(index); gap != nil {
+		if entries, gap = m.raft.Committed(servers.applied); gap != nil {
 			return true, ""
 		}
 		if m.replica, err = Replay(entries, nil); err != nil {
 			return false, err.Error()
 		}
-		replayedDigest, err := m.replica.Digest()
-		switch {
+		replayed := replica{tables: m.replica.Store().Read()}
+		switch replayed.digest, err = m.replica.Digest(); {
 		case err != nil:
 			return false, err.Error()
-		case replayedDigest != serverDigest:
-			return false, fmt.Sprintf("the state of the servers at index %d differs from the result of replaying %d entries",
-				index, len(entries))
+		case replayed.digest != servers.digest:
+			return false, fmt.Sprintf("the servers differ at index %d from a replay of their log: %s", servers.applied,
+				difference(servers, "on the servers", replayed, "in the replay"))
 		}
 		return true, ""
 	})
 	if gap == nil && !done.OK {
-		m.cluster.World.Violate("exactly-once application", "%s", done.Text)
+		invariant.ExactlyOnceApplication.Violate(m.cluster.World, "%s", done.Text)
 	}
 	return gap
 }

@@ -1,7 +1,13 @@
 package cluster
 
 import (
+	"cmp"
 	"time"
+
+	"tribune/impl/fsm"
+	"tribune/impl/store"
+	"tribune/scenarios/internal/diff"
+	"tribune/scenarios/internal/invariant"
 )
 
 // replicas compares the states of the servers of a raft group during the run. Comparing only at the end would miss
@@ -23,6 +29,22 @@ type replicas struct {
 type replica struct {
 	applied uint64
 	digest  string
+	tables  *store.Txn // to explain a difference; nil if unknown
+}
+
+// difference describes how two replicas with different digests differ. Each where completes a sentence: "on s1".
+func difference(a replica, whereA string, b replica, whereB string) string {
+	const unexplained = "the digests of their states differ"
+	if a.tables == nil || b.tables == nil {
+		return unexplained
+	}
+	stateA, errA := fsm.Export(a.tables)
+	stateB, errB := fsm.Export(b.tables)
+	if err := cmp.Or(errA, errB); err != nil {
+		return err.Error()
+	}
+	first := diff.First(diff.Side{Where: whereA, State: stateA}, diff.Side{Where: whereB, State: stateB})
+	return cmp.Or(first, unexplained)
 }
 
 // catchUpLag is a lag in log entries. A server that is this far behind is compared as soon as it has caught up.
@@ -57,7 +79,7 @@ func (c *Cluster) capture(server string) (state replica) {
 	c.World.Node(server).Do(func() {
 		a.Server().Raft().Capture(func(index uint64) {
 			if digest, err := a.Server().StateDigest(); err == nil {
-				state = replica{index, digest}
+				state = replica{index, digest, a.Server().ReadState()}
 			}
 		})
 	})
@@ -83,8 +105,8 @@ func (r *replicas) compare() {
 func (r *replicas) confirm(first, second string) {
 	a, b := r.capture(first), r.capture(second)
 	if r.suspended = a.applied > 0 && a.applied == b.applied && a.digest != b.digest; r.suspended {
-		r.cluster.World.Violate("equal replicas", "%s and %s have both applied entries up to %d, and their states differ",
-			first, second, a.applied)
+		invariant.EqualReplicas.Violate(r.cluster.World, "%s and %s differ at index %d: %s", first, second, a.applied,
+			difference(a, "on "+first, b, "on "+second))
 	}
 }
 

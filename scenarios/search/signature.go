@@ -2,9 +2,11 @@ package search
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"tribune/scenarios/runner"
 	"tribune/scenarios/verdict"
@@ -58,6 +60,26 @@ func signatureOf(r verdict.Result, err error) ([]string, error) {
 		return []string{"no result: " + regexp.MustCompile(`[0-9]+`).ReplaceAllString(exitErr.Cause(), "N")}, nil
 	}
 	return nil, err
+}
+
+// causeOf returns a sentence about the first failed check of a run, or about the end of its process. It is empty for
+// a run that ended as expected.
+func causeOf(r verdict.Result, err error) string {
+	if exitErr, ok := errors.AsType[*runner.ExitError](err); ok {
+		return exitErr.Cause()
+	}
+	for _, v := range r.Verdicts {
+		switch {
+		case v.OK:
+		case len(v.Anomalies) > 0:
+			return v.Anomalies[0].Text
+		case v.Check == "invariants" && len(r.Violations) > 0:
+			return fmt.Sprintf("at %v: %s", r.Violations[0].At.Round(time.Millisecond), r.Violations[0].Text)
+		default:
+			return v.Text
+		}
+	}
+	return ""
 }
 
 // overlap reports whether two signatures have a part in common.

@@ -154,12 +154,13 @@ func (s Subject) Run(ctx context.Context, c spec.Scenario) (explore.Outcome, err
 	if s.Judged != nil && err == nil {
 		s.Judged(c, r)
 	}
+	cause := causeOf(r, err)
 	signature, err := signatureOf(r, err)
 	if err != nil {
 		return explore.Outcome{}, err
 	}
 	return explore.Outcome{Features: nemesis.Reached(r.Passages, r.Faults), Failure: formatSignature(signature),
-		Fingerprint: r.Fingerprint, Seen: r.Figures.Turns.Windows,
+		Cause: cause, Fingerprint: r.Fingerprint, Seen: r.Figures.Turns.Windows,
 		Moments: append(nemesis.Moments(r.Passages, r.Faults), r.Blocks...), Cutoff: c.End(), Horizon: c.End()}, nil
 }
 

@@ -3,7 +3,7 @@
 //   - result.go: the result, as a run's process sends it and a report keeps it.
 //   - check.go: the checks; history.go: the checks of operation histories; verdict.go: their verdicts.
 //   - exercised.go: what the run exercised, and what it did not.
-//   - invariants.go: the descriptions of the invariants of raft and of the cluster as a whole.
+//   - invariants.go: the invariants of raft and of the cluster as a whole, and the names of violated ones.
 //
 // docs/checks.md lists all checks with their sources. To add one:
 //

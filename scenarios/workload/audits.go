@@ -6,18 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
-
-var auditsInvariants = []verdict.Invariant{
-	{
-		Names: "audit",
-		Means: "each audit in `workload.audits` gets the documented results, within the documented times",
-	},
-}
 
 // AuditStart is when the first audit starts. A cluster without faults is ready by then.
 const AuditStart = 10 * time.Second
@@ -121,7 +115,7 @@ func (w *audits) Start() []*sim.Node {
 
 func (w *audits) recordResult(err error) {
 	if err != nil {
-		w.World.Violate("audit", "%s: %v", w.running, err)
+		invariant.Audit.Violate(w.World, "%s: %v", w.running, err)
 		return
 	}
 	w.World.Recordf(trace.Op, "auditor", "", "the audit %s passed", w.running)

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/linearizability"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
@@ -21,19 +22,6 @@ import (
 var bankClientsGroup = Group{
 	Key: spec.BankClients, Nodes: "t", Most: 2,
 	Does: "transfer money between accounts, with transactions",
-}
-
-var bankInvariants = []verdict.Invariant{
-	{
-		Names:  "sum of accounts",
-		Means:  "transactions keep the sum of all accounts",
-		Source: "Jepsen's bank test",
-	},
-	{
-		Names:  "transaction responses",
-		Means:  "a response lists an error, or has the results of the steps, in order",
-		Source: "Consul, \"Transactions\"",
-	},
 }
 
 const (
@@ -125,7 +113,7 @@ func (bc *bankClient) checkSum(steps []linearizability.Step) {
 		sum += a.balance
 	}
 	if sum != 0 {
-		bc.World.Violate("sum of accounts", "%s read a sum of %d, want 0: %v", bc.name, sum, steps)
+		invariant.SumOfAccounts.Violate(bc.World, "%s read a sum of %d, want 0: %v", bc.name, sum, steps)
 	}
 }
 
@@ -242,7 +230,7 @@ func (bc *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
 // invalidResponse reports a response that does not match its transaction, and returns the error.
 func (bc *bankClient) invalidResponse(format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
-	bc.World.Violate("transaction responses", "%s: %v", bc.name, err)
+	invariant.TransactionResponses.Violate(bc.World, "%s: %v", bc.name, err)
 	return err
 }
 

@@ -16,6 +16,7 @@ import (
 
 	"tribune/impl/host"
 	"tribune/linearizability"
+	"tribune/scenarios/internal/invariant"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
@@ -237,7 +238,7 @@ func (c *client) checkMonotonic(o linearizability.Op, index uint64) {
 		scope = "consistent, key " + o.Key
 	}
 	if index < c.indexes[scope] {
-		c.World.Violate("monotonic index", "%s: X-Consul-Index went from %d to %d in a %s read", scope,
+		invariant.MonotonicIndex.Violate(c.World, "%s: X-Consul-Index went from %d to %d in a %s read", scope,
 			c.indexes[scope], index, o.Mode)
 	}
 	c.indexes[scope] = index

@@ -10,6 +10,7 @@ import (
 	"tribune/impl/host"
 	"tribune/linearizability"
 	"tribune/scenarios/faults"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/spec"
 	"tribune/sim"
@@ -269,7 +270,7 @@ func (c *contender) checkEnded() {
 	}
 	age := time.Since(c.confirmedAt)
 	if age < c.Plan.Scenario.Earliest(lockTTL) && !c.lock.destroyed[c.session] {
-		c.World.Violate("session TTL",
+		invariant.SessionTTL.Violate(c.World,
 			"the session of %s has a TTL of %v, was created or renewed %v ago, but has ended: %s",
 			c.name, lockTTL, age, c.session)
 	}
@@ -283,7 +284,7 @@ func (c *contender) checkEndedWhileHealthy() {
 	age := time.Since(c.confirmedAt)
 	bounds := c.Plan.Scenario.Checks.Bounds != ""
 	if bounds && m.Healthy(c.World.Now(), age+machine.Detection) && !c.lock.destroyed[c.session] {
-		c.World.Violate("session health", "the session of %s, last seen %v ago, has ended, although %s and its "+
+		invariant.SessionHealth.Violate(c.World, "the session of %s, last seen %v ago, has ended, although %s and its "+
 			"service job are healthy: %s", c.name, age, m.Agent, c.session)
 	}
 }

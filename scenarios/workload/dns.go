@@ -18,6 +18,7 @@ import (
 	"tribune/impl/host"
 	"tribune/linearizability/raftsafety"
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/machine"
 	"tribune/sim"
 	"tribune/sim/trace"
@@ -198,10 +199,12 @@ func (s *resolver) checkTimely(agent string, q question, r resolution) {
 		changed := m.Changed[q.service]
 		switch {
 		case m.Stopped > 0 && listed && r.sent-m.Stopped > detectionLimit:
-			s.World.Violate("DNS", "%s resolved %s to the instance on %s at %v, although the agent there stopped at %v",
+			invariant.DNS.Violate(s.World,
+				"%s resolved %s to the instance on %s at %v, although the agent there stopped at %v",
 				agent, q.name, m.Agent, r.sent, m.Stopped)
 		case m.Stopped == 0 && changed > 0 && r.sent-changed > machine.Detection+dnsLag && listed != m.Up(q.service):
-			s.World.Violate("DNS", "%s resolved %s at %v: the instance on %s has listed=%t, but has had up=%t since %v",
+			invariant.DNS.Violate(s.World,
+				"%s resolved %s at %v: the instance on %s has listed=%t, but has had up=%t since %v",
 				agent, q.name, r.sent, m.Agent, listed, m.Up(q.service), changed)
 		}
 	}
@@ -266,7 +269,7 @@ func (s *resolver) checkAge(entries []raftsafety.Entry, commits cluster.Commits)
 		minIndex := commits.By(a.sent - limit - s.Plan.Scenario.Checks.Lag.Duration - cluster.PollInterval)
 		maxIndex := commits.By(a.received + commitDelay)
 		if !byService[machine.ServiceName(a.service, s.machines.ByAgent[a.agent].Group)].had(a.found, minIndex, maxIndex) {
-			s.World.Violate("age of DNS answers",
+			invariant.AgeOfDNSAnswers.Violate(s.World,
 				"%s resolved %s to %v at %v, which matches no committed state of the preceding %v", a.agent, a.name,
 				a.found, a.sent, limit)
 		}

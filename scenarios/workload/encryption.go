@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/secrets"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
@@ -12,27 +13,6 @@ import (
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )
-
-var encryptionInvariants = []verdict.Invariant{
-	{
-		Names: "availability during a roll-out",
-		Means: "within 45 s of each restart in a roll-out of encryption, all agents see each other and all servers " +
-			"know a leader, unless that was not so before the restart or a fault other than light packet loss interferes",
-	},
-	{
-		Names: "durable gossip keys",
-		Means: "the newest key that all agents have listed stays on all of them",
-	},
-	{
-		Names: "atomic reload",
-		Means: "a reload with a bad file fails and changes nothing; one that succeeds installs the certificate",
-	},
-	{
-		Names:  "certificate validity",
-		Means:  "a server accepts a certificate only within its period of validity, by the server's own clock",
-		Source: "RFC 5280, section 6.1.3",
-	},
-}
 
 func describeEncryption(s spec.Scenario) string {
 	const rotation = "An operator rotates the gossip key, reloads agents with good and bad certificates, " +
@@ -129,7 +109,7 @@ func (e *encryption) restartForStage(name string, stage secrets.Stage) {
 
 func (e *encryption) checkRestart(name string, stage secrets.Stage, healthy verdict.Reached) {
 	if !healthy.OK {
-		e.World.Violate("availability during a roll-out", "%v after %s was restarted for stage %d: %s",
+		invariant.AvailabilityDuringRollOut.Violate(e.World, "%v after %s was restarted for stage %d: %s",
 			rolloutLimit, name, stage, healthy.Text)
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/host"
 	"tribune/impl/pki"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/secrets"
 	"tribune/scenarios/spec"
 	"tribune/sim/trace"
@@ -111,7 +112,7 @@ func (e *encryption) reloadBadFile(name string, a *agent.Agent, rng *rand.Rand) 
 }
 
 func (e *encryption) badReload(name, what string) {
-	e.World.Violate("atomic reload", "%s %s", name, what)
+	invariant.AtomicReload.Violate(e.World, "%s %s", name, what)
 }
 
 // presentedCertificate returns the PEM certificate on the HTTPS port of the caller's node, or "" if it
@@ -168,7 +169,8 @@ func (e *encryption) probeValidity(ctx context.Context, h host.Host, _ *slog.Log
 
 func (e *encryption) checkValidity(p validityProbe) {
 	if p.accepted && (p.end.Before(p.notBefore) || p.start.After(p.notAfter)) {
-		e.World.Violate("certificate validity", "at %s by its clock, %s accepted a certificate valid from %s to %s",
+		invariant.CertificateValidity.Violate(e.World,
+			"at %s by its clock, %s accepted a certificate valid from %s to %s",
 			p.start.Format(time.TimeOnly), p.address, p.notBefore.Format(time.TimeOnly), p.notAfter.Format(time.TimeOnly))
 	}
 }

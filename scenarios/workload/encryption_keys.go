@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
+	"tribune/scenarios/internal/invariant"
 	"tribune/sim/trace"
 )
 
@@ -70,7 +71,7 @@ func (e *encryption) rotateKeys(ctx context.Context, c *client) {
 
 func (e *encryption) checkKeys(counts keyCounts, distributedKey string) {
 	if n := counts.installed[distributedKey]; distributedKey != "" && n < counts.keyrings {
-		e.World.Violate("durable gossip keys", "all agents had the key %s, but now only %d of %d keyrings do",
+		invariant.DurableGossipKeys.Violate(e.World, "all agents had the key %s, but now only %d of %d keyrings do",
 			distributedKey, n, counts.keyrings)
 	}
 }

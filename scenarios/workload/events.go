@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/host"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
 	"tribune/sim/trace"
@@ -19,14 +20,6 @@ import (
 var eventSendersGroup = Group{
 	Key: "heralds", Nodes: "e", Most: 2, // "heralds" is the old name of event_senders; see spec.FileKey
 	Does: "fire user events on any agent of the first datacenter",
-}
-
-var eventsInvariants = []verdict.Invariant{
-	{
-		Names:  "each event once",
-		Means:  "no agent process lists a user event twice, or drops one before its list is full",
-		Source: "Consul, \"consul event\"",
-	},
 }
 
 const (
@@ -142,14 +135,15 @@ func (e *events) recordEvents(member string, incarnation int, events []*api.User
 	for _, event := range events {
 		payload := string(event.Payload)
 		if listed[payload] {
-			e.World.Violate("each event once", "%s, process %d, lists the event %s twice", member, incarnation, payload)
+			invariant.EachEventOnce.Violate(e.World,
+				"%s, process %d, lists the event %s twice", member, incarnation, payload)
 		}
 		listed[payload] = true
 	}
 	if e.incarnations[member] == incarnation && len(events) < eventsKept {
 		for _, payload := range slices.Sorted(maps.Keys(e.received[member])) {
 			if !listed[payload] {
-				e.World.Violate("each event once", "%s, process %d, does not list the event %s any more", member,
+				invariant.EachEventOnce.Violate(e.World, "%s, process %d, does not list the event %s any more", member,
 					incarnation, payload)
 			}
 		}

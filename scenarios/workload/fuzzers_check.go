@@ -14,33 +14,10 @@ import (
 	"tribune/linearizability/raftsafety"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/apimodel"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 )
-
-var fuzzersInvariants = []verdict.Invariant{
-	{
-		Names:  "reference model",
-		Means:  "responses and their indexes match the reference model; writes and consistent reads are linearizable",
-		Source: "Consul's API documentation; Herlihy and Wing 1990",
-	},
-	{
-		Names: "wait of a blocking query",
-		Means: "without faults, a blocking query returns soon after its result changes or its wait ends, " +
-			"and earlier only with a higher index or in stale mode",
-		Source: "Consul, \"Blocking queries\"",
-	},
-	{
-		Names: "expiry",
-		Means: "a session expires two TTLs after its last renewal, or later after a fault; " +
-			"no lock-delay or token ends early",
-		Source: "Consul, \"Sessions\" and \"ACL Token HTTP API\"",
-	},
-	{
-		Names: "response without faults",
-		Means: "without faults, every request of a fuzzer gets a response",
-	},
-}
 
 // Report implements Workload.
 func (w *fuzzers) Report(r *verdict.Result) {
@@ -72,13 +49,13 @@ func (w *fuzzers) check(h apimodel.History) error {
 func (w *fuzzers) violate(v apimodel.Violation) {
 	switch v.Property {
 	case apimodel.Responses:
-		w.World.Violate("reference model", "%s", v.Text)
+		invariant.ReferenceModel.Violate(w.World, "%s", v.Text)
 	case apimodel.Blocking:
-		w.World.Violate("wait of a blocking query", "%s", v.Text)
+		invariant.WaitOfBlockingQuery.Violate(w.World, "%s", v.Text)
 	case apimodel.Expiry:
-		w.World.Violate("expiry", "%s", v.Text)
+		invariant.Expiry.Violate(w.World, "%s", v.Text)
 	case apimodel.Available:
-		w.World.Violate("response without faults", "%s", v.Text)
+		invariant.ResponseWithoutFaults.Violate(w.World, "%s", v.Text)
 	}
 }
 

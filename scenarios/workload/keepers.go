@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"tribune/scenarios/verdict"
+	"tribune/scenarios/internal/invariant"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
@@ -15,15 +15,6 @@ import (
 var keepersGroup = Group{
 	Key: "keepers", Nodes: "k", Most: 2,
 	Does: "each hold a key that is deleted with its session",
-}
-
-var keepersInvariants = []verdict.Invariant{
-	{
-		Names: "keys of sessions",
-		Means: "the key of a session with the behaviour `delete` exists exactly as long as the session, " +
-			"by consistent reads",
-		Source: "Consul, \"Sessions\"",
-	},
 }
 
 const (
@@ -124,8 +115,10 @@ func (k *keeper) sessionExists(ctx context.Context) (bool, error) {
 func (k *keeper) compare(sessionBefore, keyExists, sessionAfter bool) {
 	switch {
 	case keyExists && !sessionBefore:
-		k.World.Violate("keys of sessions", "%s has the key %s, but its session %s had ended", k.name, k.key, k.session)
+		invariant.KeysOfSessions.Violate(k.World,
+			"%s has the key %s, but its session %s had ended", k.name, k.key, k.session)
 	case !keyExists && sessionAfter:
-		k.World.Violate("keys of sessions", "%s lacks the key %s, but its session %s exists", k.name, k.key, k.session)
+		invariant.KeysOfSessions.Violate(k.World,
+			"%s lacks the key %s, but its session %s exists", k.name, k.key, k.session)
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"tribune/scenarios/verdict"
+	"tribune/scenarios/internal/invariant"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
@@ -15,15 +15,6 @@ import (
 var listersGroup = Group{
 	Key: "listers", Nodes: "l", Most: 2,
 	Does: "write and delete keys of their own, and list them",
-}
-
-var listersInvariants = []verdict.Invariant{
-	{
-		Names: "read your writes",
-		Means: "a consistent list of keys has each key that its client wrote earlier, with its value, " +
-			"and none that it deleted",
-		Source: "Consul, \"KV Store API\"",
-	},
 }
 
 // maxKnownKeys is the largest number of keys that a lister knows to exist.
@@ -116,14 +107,15 @@ func (l *lister) checkList(pairs api.KVPairs) {
 		i := slices.IndexFunc(pairs, func(p *api.KVPair) bool { return p.Key == key })
 		switch {
 		case i < 0:
-			l.World.Violate("read your writes", "%s wrote %s, but a list of %s lacks it", l.name, key, l.prefix)
+			invariant.ReadYourWrites.Violate(l.World, "%s wrote %s, but a list of %s lacks it", l.name, key, l.prefix)
 		case string(pairs[i].Value) != l.values[key]:
-			l.World.Violate("read your writes", "%s wrote %s=%s, but a list has %s", l.name, key, l.values[key], pairs[i].Value)
+			invariant.ReadYourWrites.Violate(l.World,
+				"%s wrote %s=%s, but a list has %s", l.name, key, l.values[key], pairs[i].Value)
 		}
 	}
 	for _, p := range pairs {
 		if l.deleted[p.Key] {
-			l.World.Violate("read your writes", "%s deleted %s, but a list of %s has it", l.name, p.Key, l.prefix)
+			invariant.ReadYourWrites.Violate(l.World, "%s deleted %s, but a list of %s has it", l.name, p.Key, l.prefix)
 		}
 	}
 }

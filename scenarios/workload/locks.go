@@ -8,37 +8,12 @@ import (
 	"tribune/linearizability"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/faults"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
-
-var locksInvariants = []verdict.Invariant{
-	{
-		Names:  "fencing tokens",
-		Means:  "each lock holder has a higher token than all earlier ones",
-		Source: "Kleppmann 2016",
-	},
-	{
-		Names: "session TTL",
-		Means: "no session expires before its TTL, by the fastest clock in the scenario, unless its node " +
-			"leaves",
-		Source: "Consul, \"Sessions\"",
-	},
-	{
-		Names: "session health, end of a session, lock handover",
-		Means: "with `bounds`: a session ends when its health check fails, neither before nor much later; then " +
-			"another client gets the lock",
-		Source: "ibid.",
-	},
-	{
-		Names: "lock-delay",
-		Means: "after a holder that did not release the lock, nobody acquires it before the lock-delay has passed, " +
-			"counted from the earliest time at which the holder's session can have ended",
-		Source: "ibid.",
-	},
-}
 
 // locks is the workload of clients that compete for a lock, and of an operator that destroys sessions.
 type locks struct {
@@ -192,7 +167,8 @@ type acquisition struct {
 func (l *lock) recordAcquisition(client string, token uint64, started time.Duration) {
 	for _, a := range l.acquisitions {
 		if a.returned < started && a.token >= token {
-			l.World.Violate("fencing tokens", "%s got token %d, but token %d was issued earlier", client, token, a.token)
+			invariant.FencingTokens.Violate(l.World,
+				"%s got token %d, but token %d was issued earlier", client, token, a.token)
 		}
 	}
 	l.checkLockDelay(client)
@@ -214,8 +190,9 @@ func (l *lock) checkLockDelay(client string) {
 		case acquired && o.Session != latest.Session:
 			elapsed := latest.Return - l.earliestEnd(o.Session)
 			if !l.released[o.Session] && elapsed < l.Plan.Scenario.Earliest(delay) {
-				l.World.Violate("lock-delay", "%s acquired the lock at %v, at most %v after the end of the session "+
-					"of another holder, which did not release it and has a lock-delay of %v",
+				invariant.LockDelay.Violate(l.World,
+					"%s acquired the lock at %v, at most %v after the end of the session "+
+						"of another holder, which did not release it and has a lock-delay of %v",
 					client, latest.Return, elapsed, delay)
 			}
 			return
@@ -258,7 +235,7 @@ func (l *lock) recordWrite(client, session string, token uint64) {
 			r.token))
 		return
 	case token == r.token && session != r.session && r.session != "":
-		l.World.Violate("fencing tokens", "%s has token %d, and so does another holder", client, token)
+		invariant.FencingTokens.Violate(l.World, "%s has token %d, and so does another holder", client, token)
 	}
 	r.token = token
 	r.session = session

@@ -89,7 +89,7 @@ func TestEachInvariantRejectsItsCanary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	calls, err := canary.Calls([]string{"."}, "Violate")
+	calls, err := canary.Calls([]string{".", "../internal/invariant"}, "Violate")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"tribune/impl/host"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
 	"tribune/sim/trace"
@@ -22,15 +23,6 @@ import (
 var programsGroup = Group{
 	Key: "programs", Nodes: "u", Most: 3, Agents: true,
 	Does: "use Lock, Semaphore, watch plans and TTL checks of Consul's Go client, with a client agent",
-}
-
-var programsInvariants = []verdict.Invariant{
-	{
-		Names: "wake-up of a lock, slots",
-		Means: "after the faults, a free lock or semaphore slot goes to a waiting program within 8 s, " +
-			"and has one holder",
-		Source: "Consul's Go client, `Lock` and `Semaphore`",
-	},
 }
 
 const (
@@ -138,11 +130,11 @@ func (w *programs) recordAcquire(s *slots, program string, waitStart time.Durati
 	s.held++
 	w.World.Recordf(trace.Op, program, "", "%s: taken, %d held", s.name, s.held)
 	if s.recovered && s.held > s.limit {
-		w.World.Violate("slots", "%s acquired the %s, which now has %d holders, want at most %d",
+		invariant.Slots.Violate(w.World, "%s acquired the %s, which now has %d holders, want at most %d",
 			program, s.name, s.held, s.limit)
 	}
 	if free := now - max(s.lastRelease, waitStart); s.recovered && s.lastRelease > 0 && free > wakeLimit {
-		w.World.Violate("wake-up of a lock", "%s waited for the %s, which was free for %v", program, s.name, free)
+		invariant.WakeUpOfLock.Violate(w.World, "%s waited for the %s, which was free for %v", program, s.name, free)
 	}
 	if s.held >= s.limit {
 		s.lastRelease = 0

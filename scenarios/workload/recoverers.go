@@ -14,7 +14,7 @@ import (
 	"tribune/impl/agent"
 	"tribune/impl/api"
 	"tribune/impl/config"
-	"tribune/scenarios/verdict"
+	"tribune/scenarios/internal/invariant"
 	"tribune/sim"
 	"tribune/sim/simdisk"
 )
@@ -22,18 +22,6 @@ import (
 var recoverersGroup = Group{
 	Key: "recoverers", Nodes: "recover", Most: 1,
 	Does: "run `tribune recover` on copies of the servers' disks, and start servers from them",
-}
-
-var recoverersInvariants = []verdict.Invariant{
-	{
-		Names:  "safe recovery",
-		Means:  "a recovered server has every acknowledged write, unless `tribune recover` warned of a loss",
-		Source: "Raft, section 5.4.1",
-	},
-	{
-		Names: "separate recoveries",
-		Means: "servers that were recovered separately never form one raft group",
-	},
 }
 
 const (
@@ -176,13 +164,13 @@ func (r recoverer) checkRecovered(survivors []string, output string, hasWrite bo
 		err = errors.New("an acknowledged write is lost, and there was no warning")
 	}
 	if err != nil {
-		r.World.Violate("safe recovery", "%s tried to recover from %v: %v", r.name, survivors, err)
+		invariant.SafeRecovery.Violate(r.World, "%s tried to recover from %v: %v", r.name, survivors, err)
 	}
 }
 
 func (r recoverer) checkSeparate(groupSize int) {
 	if groupSize != 1 {
-		r.World.Violate("separate recoveries",
+		invariant.SeparateRecoveries.Violate(r.World,
 			"%s recovered two servers separately, but one has added the other to its group", r.name)
 	}
 }

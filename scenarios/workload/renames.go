@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
-	"tribune/scenarios/verdict"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
@@ -20,15 +20,6 @@ import (
 var renamersGroup = Group{
 	Key: spec.Renamers, Nodes: "r", Most: 2, Agents: true,
 	Does: "each rename a node in the catalog, sometimes to the name of a client agent",
-}
-
-var renamesInvariants = []verdict.Invariant{
-	{
-		Names: "renamed nodes, reserved node names",
-		Means: "a renamed node leaves nothing under its old name, and never gets the name of an agent " +
-			"that seems alive",
-		Source: "Consul, \"Register entity\"; hashicorp/consul#3974",
-	},
 }
 
 const (
@@ -116,7 +107,7 @@ func (rn *renamer) handleClaim(agent string, err error) {
 	}
 	time.Sleep(2 * cluster.CheckInterval) // the monitor sees a death a little later than the leader
 	if !rn.monitor.Suspected(agent) {
-		rn.World.Violate("reserved node names",
+		invariant.ReservedNodeNames.Violate(rn.World,
 			"%s renamed its node to %s, the name of an agent that did not seem dead", rn.name, agent)
 		return
 	}
@@ -216,6 +207,7 @@ func (rn *renamer) readNodes(ctx context.Context) {
 // checkNodes reports a violation unless the service is listed only under the node's current name.
 func (rn *renamer) checkNodes(nodes []string) {
 	if !slices.Equal(nodes, []string{rn.nodeName}) {
-		rn.World.Violate("renamed nodes", "the service of the node now named %s is on the nodes %v", rn.nodeName, nodes)
+		invariant.RenamedNodes.Violate(rn.World,
+			"the service of the node now named %s is on the nodes %v", rn.nodeName, nodes)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/httpapi"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
-	"tribune/scenarios/verdict"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
@@ -20,26 +20,6 @@ import (
 var restorersGroup = Group{
 	Key: spec.Restorers, Nodes: "restore", Most: 2,
 	Does: "restore a snapshot of Consul, then undo their own writes and locks by restoring snapshots",
-}
-
-var restorersInvariants = []verdict.Invariant{
-	{
-		Names: "restored state",
-		Means: "an acknowledged restore is in the log, and brings back the state at the snapshot's index",
-	},
-	{
-		Names: "indexes after a restore",
-		Means: "new writes get indexes above all earlier ones, and a watcher gets a restored value with a higher index",
-	},
-	{
-		Names: "locks after a restore",
-		Means: "a lock that a restore releases keeps its lock-delay, and no `LockIndex` of a key is issued twice",
-	},
-	{
-		Names: "imported keys",
-		Means: "keys from a restored Consul snapshot stay during the restore's grace period, though their " +
-			"node never joins and no session is renewed",
-	},
 }
 
 // consulSnapshot was saved by Consul 1.7.3. Of its keys, one is deleted when its node fails, and one when
@@ -187,7 +167,8 @@ func (r *restorer) acquire(ctx context.Context, key string) (bool, error) {
 
 func (r *restorer) checkLockDelay(key string, sinceFirstRequest time.Duration) {
 	if sinceFirstRequest < r.Plan.Scenario.Earliest(restoreLockDelay) {
-		r.World.Violate("locks after a restore", "%s got a second holder within %v of the first, whose lock-delay is %v",
+		invariant.LocksAfterRestore.Violate(r.World,
+			"%s got a second holder within %v of the first, whose lock-delay is %v",
 			key, sinceFirstRequest, restoreLockDelay)
 	}
 }
@@ -204,7 +185,8 @@ func (r *restorer) watch(ctx context.Context) error {
 
 func (r *restorer) checkWatched(value string, index uint64) {
 	if value != r.watchedValue && index <= r.watchedIndex {
-		r.World.Violate("indexes after a restore", "%s saw %q at index %d and then %q at %d, so its query did not wake",
+		invariant.IndexesAfterRestore.Violate(r.World,
+			"%s saw %q at index %d and then %q at %d, so its query did not wake",
 			r.name, r.watchedValue, r.watchedIndex, value, index)
 	}
 	r.watchedValue, r.watchedIndex = value, index

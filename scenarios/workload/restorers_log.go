@@ -1,8 +1,8 @@
 package workload
 
 import (
+	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"sort"
 	"strings"
@@ -14,6 +14,8 @@ import (
 	"tribune/impl/fsm"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/apimodel"
+	"tribune/scenarios/internal/diff"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
@@ -79,13 +81,13 @@ func (l *restoreLog) checkWrite(index uint64, state *fsm.State) {
 			continue
 		}
 		if e.LockIndex <= l.lockIndexes[e.Key] {
-			l.world.Violate("locks after a restore", "%s got LockIndex %d at index %d, but had already reached %d",
+			invariant.LocksAfterRestore.Violate(l.world, "%s got LockIndex %d at index %d, but had already reached %d",
 				e.Key, e.LockIndex, index, l.lockIndexes[e.Key])
 		}
 		l.lockIndexes[e.Key] = e.LockIndex
 	}
 	if countConsulKeys(state) < countConsulKeys(l.versions[len(l.versions)-1].state) {
-		l.world.Violate("imported keys", "the write at index %d deleted an imported key", index)
+		invariant.ImportedKeys.Violate(l.world, "the write at index %d deleted an imported key", index)
 	}
 	l.versions = append(l.versions, stateVersion{index, state})
 }
@@ -93,40 +95,47 @@ func (l *restoreLog) checkWrite(index uint64, state *fsm.State) {
 // checkRestore checks the state after a restore.
 func (l *restoreLog) checkRestore(index uint64, state *fsm.State, snapshotIndex uint64) {
 	if highest := max(snapshotIndex, l.versions[len(l.versions)-1].index); index <= highest {
-		l.world.Violate("indexes after a restore",
+		invariant.IndexesAfterRestore.Violate(l.world,
 			"the indexes continue at %d, but %d was already assigned", index, highest)
 	}
-	same := countConsulKeys(state) == consulKeyCount
-	if snapshotIndex != consulSnapshotIndex {
-		firstNewer := sort.Search(len(l.versions), func(i int) bool { return l.versions[i].index > snapshotIndex })
-		same = reflect.DeepEqual(userData(state), userData(l.versions[firstNewer-1].state))
-	}
-	if !same {
-		l.world.Violate("restored state", "the state after the restore at index %d is not that of index %d",
-			index, snapshotIndex)
+	if d := l.difference(state, snapshotIndex); d != "" {
+		invariant.RestoredState.Violate(l.world, "the restore at index %d did not bring back the state of index %d: %s",
+			index, snapshotIndex, d)
 	}
 	l.restores[snapshotIndex]++
 	l.versions = append(l.versions, stateVersion{index, state})
 }
 
+// difference describes how a restored state differs from that of its snapshot, or returns "".
+func (l *restoreLog) difference(restored *fsm.State, snapshotIndex uint64) string {
+	if snapshotIndex == consulSnapshotIndex {
+		if n := countConsulKeys(restored); n != consulKeyCount {
+			return fmt.Sprintf("it has %d keys under %s, want %d", n, consulKeyPrefix, consulKeyCount)
+		}
+		return ""
+	}
+	firstNewer := sort.Search(len(l.versions), func(i int) bool { return l.versions[i].index > snapshotIndex })
+	return diff.First(diff.Side{Where: "after the restore", State: userData(restored)},
+		diff.Side{Where: "before the snapshot", State: userData(l.versions[firstNewer-1].state)})
+}
+
 func (l *restoreLog) checkAcknowledged(acknowledged map[uint64]int) {
 	for _, snapshotIndex := range slices.Sorted(maps.Keys(acknowledged)) {
 		if l.restores[snapshotIndex] < acknowledged[snapshotIndex] {
-			l.world.Violate("restored state", "restores of index %d: %d acknowledged, but %d applied",
+			invariant.RestoredState.Violate(l.world, "restores of index %d: %d acknowledged, but %d applied",
 				snapshotIndex, acknowledged[snapshotIndex], l.restores[snapshotIndex])
 		}
 	}
 }
 
 // userData returns the rows that a restore must bring back exactly.
-func userData(s *fsm.State) []any {
-	return []any{
-		withoutFuzzerRows(s.KV.Entries, func(e *api.DirEntry) string { return e.Key }),
-		withoutFuzzerRows(s.Sessions.Sessions, func(n api.Session) string { return n.Node }),
-		withoutFuzzerRows(s.Catalog.Nodes, func(n api.Node) string { return n.Node }),
-		withoutFuzzerRows(s.Catalog.Services, func(v catalog.ServiceOf) string { return v.Node }),
-		withoutFuzzerRows(s.Catalog.Checks, func(c api.HealthCheck) string { return c.Node }),
-	}
+func userData(s *fsm.State) (user fsm.State) {
+	user.KV.Entries = withoutFuzzerRows(s.KV.Entries, func(e *api.DirEntry) string { return e.Key })
+	user.Sessions.Sessions = withoutFuzzerRows(s.Sessions.Sessions, func(n api.Session) string { return n.Node })
+	user.Catalog.Nodes = withoutFuzzerRows(s.Catalog.Nodes, func(n api.Node) string { return n.Node })
+	user.Catalog.Services = withoutFuzzerRows(s.Catalog.Services, func(v catalog.ServiceOf) string { return v.Node })
+	user.Catalog.Checks = withoutFuzzerRows(s.Catalog.Checks, func(c api.HealthCheck) string { return c.Node })
+	return user
 }
 
 // withoutFuzzerRows drops the rows of fuzzers. The reference model checks those as clients see them, and a

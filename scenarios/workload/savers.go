@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/cli"
-	"tribune/scenarios/verdict"
+	"tribune/scenarios/internal/invariant"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
@@ -21,13 +21,6 @@ import (
 var saversGroup = Group{
 	Key: "savers", Nodes: "save", Most: 1,
 	Does: "save snapshots and decode them",
-}
-
-var saversInvariants = []verdict.Invariant{
-	{
-		Names: "complete snapshots",
-		Means: "a snapshot that arrives without an error is intact, and has the key that its client had just written",
-	},
 }
 
 const saveEvery = 5 * time.Second
@@ -68,7 +61,7 @@ func (c *client) checkSaved(key, records string, err error) {
 		err = fmt.Errorf("it lacks the key %s", key)
 	}
 	if err != nil {
-		c.World.Violate("complete snapshots", "%s saved a snapshot: %v", c.name, err)
+		invariant.CompleteSnapshots.Violate(c.World, "%s saved a snapshot: %v", c.name, err)
 	}
 }
 

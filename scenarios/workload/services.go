@@ -16,37 +16,12 @@ import (
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/faults"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
 )
-
-var servicesInvariants = []verdict.Invariant{
-	{
-		Names:  "services with their checks",
-		Means:  "the catalog has no instance without its checks",
-		Source: "Consul, \"Anti-entropy\"",
-	},
-	{
-		Names: "anti-entropy quiesces",
-		Means: "a catalog that agrees with all agents is not written again, except to repair false " +
-			"positives of the failure detector and delayed registrations",
-		Source: "ibid.",
-	},
-	{
-		Names: "detection of a dead service, DNS, watch of checks",
-		Means: "with `bounds`: the failure of a service shows in the catalog, in DNS, in prepared queries and " +
-			"in watches within a health check's interval and timeout, plus 1 to 2.5 s for propagation",
-		Source: "Consul, \"Health checks\"",
-	},
-	{
-		Names: "age of DNS answers",
-		Means: "with `workload.max_stale`, which also sets `dns_config.max_stale`: a DNS answer matches " +
-			"the committed state at some time within this limit plus `lag`",
-		Source: "bounded staleness: Bailis et al. 2012; Consul, \"Stale DNS reads\"",
-	},
-}
 
 // services is the workload of client agents with services and health checks, and of registrars.
 type services struct {
@@ -179,7 +154,8 @@ func alive(checks []api.HealthCheck) bool {
 func (s *services) checkHasChecks(found []api.CheckServiceNode) {
 	for _, i := range found {
 		if !slices.ContainsFunc(i.Checks, func(c api.HealthCheck) bool { return c.ServiceID == i.Service.ID }) {
-			s.World.Violate("services with their checks", "%s of %s is in the catalog without a check", i.Service.ID,
+			invariant.ServicesWithTheirChecks.Violate(s.World,
+				"%s of %s is in the catalog without a check", i.Service.ID,
 				i.Node.Node)
 		}
 	}
@@ -201,7 +177,7 @@ func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
 			s.lastListed[name] = max(lastIndex, index)
 		case known && index >= lastIndex: // the leader is not behind
 			delete(s.lastListed, name)
-			s.World.Violate("nodes stay in the catalog", "%s was deregistered, but did not leave", name)
+			invariant.NodesStayInCatalog.Violate(s.World, "%s was deregistered, but did not leave", name)
 		}
 	}
 }
@@ -214,7 +190,7 @@ func (s *services) checkTimely(m *machine.Machine, c api.HealthCheck, now time.D
 	if c.CheckID == api.SerfCheckID {
 		limit := machine.SuspicionBound(len(s.Plan.MemberNames()))
 		if passing && m.Stopped > 0 && now-m.Stopped > limit {
-			s.World.Violate("detection of a dead node", "%s died at %v and is passing at %v: more than %v later",
+			invariant.DetectionOfDeadNode.Violate(s.World, "%s died at %v and is passing at %v: more than %v later",
 				m.Agent, m.Stopped, now, limit)
 		}
 		return
@@ -223,7 +199,8 @@ func (s *services) checkTimely(m *machine.Machine, c api.HealthCheck, now time.D
 		return
 	}
 	if since := m.Changed[c.ServiceID]; since > 0 && now-since > machine.Detection && passing != m.Up(c.ServiceID) {
-		s.World.Violate("detection of a dead service", "%s of %s has up=%t since %v, but is %s at %v, more than %v later",
+		invariant.DetectionOfDeadService.Violate(s.World,
+			"%s of %s has up=%t since %v, but is %s at %v, more than %v later",
 			c.ServiceID, m.Agent, m.Up(c.ServiceID), since, c.Status, now, machine.Detection)
 	}
 }
@@ -343,7 +320,7 @@ func (s *services) checkQuiescent(settled func() (bool, string)) {
 	defer s.checkNoWrites(s.commitIndex())
 	for end := s.World.Now() + quiescentTime; s.World.Now() < end; time.Sleep(time.Second / 4) {
 		if ok, reason := settled(); !ok {
-			s.World.Violate("anti-entropy quiesces", "%s", reason)
+			invariant.AntiEntropyQuiesces.Violate(s.World, "%s", reason)
 			return
 		}
 	}
@@ -388,7 +365,7 @@ func (s *services) checkCommands(since, end uint64, commandAt func(uint64) ([]by
 		}
 	}
 	if n > 0 {
-		s.World.Violate("anti-entropy quiesces",
+		invariant.AntiEntropyQuiesces.Violate(s.World,
 			"nothing had changed, but the log has new registrations or deregistrations (%d), such as %s", n, example)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/spec"
 )
@@ -48,10 +49,10 @@ func (l *lock) checkSessionEnd(m *machine.Machine, id string, now time.Duration)
 	detectionLimit := machine.SuspicionBound(len(l.Plan.MemberNames()))
 	switch {
 	case m.Stopped > 0 && now-m.Stopped > detectionLimit:
-		l.World.Violate("end of a session", "%s died at %v, and more than %v later it has the session %s", m.Agent,
+		invariant.EndOfSession.Violate(l.World, "%s died at %v, and more than %v later it has the session %s", m.Agent,
 			m.Stopped, detectionLimit, id)
 	case m.Stopped == 0 && !m.JobUp && downSince > 0 && now-downSince > machine.Detection:
-		l.World.Violate("end of a session",
+		invariant.EndOfSession.Violate(l.World,
 			"the service job on %s has been down since %v, and more than %v later the session %s still exists",
 			m.Agent, downSince, machine.Detection, id)
 	}
@@ -72,7 +73,7 @@ func (l *lock) checkHandover(held bool, now time.Duration) {
 	case now-l.freeSince > w.LockDelay.Duration+handoverLimit:
 		for i, name := range l.Plan.AgentNames() {
 			if i < w.Groups[spec.Contenders] && l.machines.ByAgent[name].Healthy(now, machine.Detection+handoverLimit) {
-				l.World.Violate("lock handover",
+				invariant.LockHandover.Violate(l.World,
 					"the lock has been free since %v, although the contender on %s could acquire it", l.freeSince, name)
 				l.freeSince = now
 			}

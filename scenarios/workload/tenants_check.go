@@ -9,41 +9,10 @@ import (
 
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
-	"tribune/scenarios/verdict"
 	"tribune/sim/nemesis"
 )
-
-var tenantsInvariants = []verdict.Invariant{
-	{
-		Names: "permissions match rules",
-		Means: "everything that a response grants, refuses or filters follows from a single version of its token's " +
-			"rules",
-		Source: "Consul, \"ACL Rules\"",
-	},
-	{
-		Names: "revocation takes effect",
-		Means: "a response reflects each change of its token up to its index, and is no more stale than its " +
-			"consistency mode allows",
-	},
-	{
-		Names: "revocation ends queries",
-		Means: "without faults, a blocking query returns within 2 s of its token's deletion",
-	},
-	{
-		Names: "revocation available",
-		Means: "a datacenter without recent faults of its own can delete the tokens that it owns",
-	},
-	{
-		Names: "valid token works",
-		Means: "a new token works wherever it is valid, at once unless faults delay replication, and the down " +
-			"policy ends with the outage",
-	},
-	{
-		Names: "single bootstrap",
-		Means: "all bootstrap requests together create one management token, or none if one is configured",
-	},
-}
 
 // propagationTime is the time in which, without faults, a change reaches all servers of all datacenters.
 const propagationTime = 2 * time.Second
@@ -60,14 +29,14 @@ func (w *tenants) checkManagement(listed []*api.ACLTokenListEntry) {
 	}
 	slices.Sort(secrets)
 	if secrets = slices.Compact(secrets); len(secrets) > 1 {
-		w.World.Violate("single bootstrap", "there are management tokens with the secrets %v", secrets)
+		invariant.SingleBootstrap.Violate(w.World, "there are management tokens with the secrets %v", secrets)
 	}
 }
 
 func (t *tenant) checkFailedDeletion(faults faultLog, tok *token, agent string, call time.Duration, err error) {
 	if spec.DatacenterOf(agent) == tok.home && !faults.hasEncryptionOutages() &&
 		faults.datacenterHealthy(tok.home, call) {
-		t.World.Violate("revocation available",
+		invariant.RevocationAvailable.Violate(t.World,
 			"%s could not delete token %s, although its datacenter had no recent fault: %v",
 			agent, tok.accessor, err)
 	}
@@ -84,7 +53,7 @@ func (t *tenant) checkUses() {
 func (t *tenant) checkUse(faults faultLog, u tokenUse) {
 	quiet := faults.quiet(u.call, u.Return)
 	if u.downPolicy && quiet {
-		t.World.Violate("valid token works", "%v; the down policy applied without an outage", u)
+		invariant.ValidTokenWorks.Violate(t.World, "%v; the down policy applied without an outage", u)
 	}
 	// With extend-cache, an agent that has not cached the token falls back to the default policy during an outage.
 	// If that is "allow", the response does not show the fallback.
@@ -98,15 +67,15 @@ func (t *tenant) checkUse(faults faultLog, u tokenUse) {
 	}
 	switch result, possible := u.token.Check(u.Response); result {
 	case aclmodel.WrongPermissions:
-		t.World.Violate("permissions match rules", "%v; the token was %v", u, possible)
+		invariant.PermissionsMatchRules.Violate(t.World, "%v; the token was %v", u, possible)
 	case aclmodel.Outdated:
-		t.World.Violate("revocation takes effect", "%v; by then the token was %v", u, possible)
+		invariant.RevocationTakesEffect.Violate(t.World, "%v; by then the token was %v", u, possible)
 	case aclmodel.Missing:
-		t.World.Violate("valid token works", "%v; the token was %v", u, possible)
+		invariant.ValidTokenWorks.Violate(t.World, "%v; the token was %v", u, possible)
 	}
 	last := u.token.Versions[len(u.token.Versions)-1]
 	if u.blocks && quiet && !last.Exists && last.Acknowledged != 0 && u.Return > last.Acknowledged+propagationTime {
-		t.World.Violate("revocation ends queries", "%v; the token's deletion was acknowledged at %v",
+		invariant.RevocationEndsQueries.Violate(t.World, "%v; the token's deletion was acknowledged at %v",
 			u, last.Acknowledged)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
@@ -23,13 +24,6 @@ var viewersGroup = Group{
 	Key: spec.Viewers, Nodes: "ui", Most: 1,
 	Does: "each change the checks of a node while they have the web UI's home page open",
 }
-
-var viewersInvariants = []verdict.Invariant{{
-	Names: "page agrees with health, page is live",
-	Means: "the home page of the UI shows the problems that `/v1/health/service` has for the same state; " +
-		"after the faults, an open page shows a change",
-	Source: "docs/ui.md",
-}}
 
 const (
 	viewEvery   = 4 * time.Second
@@ -74,7 +68,7 @@ func (w *viewers) Settle(*verdict.Recovered) {
 
 func (w *viewers) expectUpdates(limit time.Duration) {
 	if !w.Until(limit, func() (bool, string) { return len(w.updated) == len(w.nodes), "" }).OK {
-		w.World.Violate("page is live", "the open pages of only %d of %d viewers showed a change within %v",
+		invariant.PageIsLive.Violate(w.World, "the open pages of only %d of %d viewers showed a change within %v",
 			len(w.updated), len(w.nodes), limit)
 	}
 }
@@ -176,7 +170,7 @@ func (v viewer) compare(page string, checks api.HealthChecks) {
 		}
 	}
 	if down := strings.Contains(page, ">down<"); !maps.Equal(got, want) || down != (status == api.HealthCritical) {
-		v.World.Violate("page agrees with health",
+		invariant.PageAgreesWithHealth.Violate(v.World,
 			"the page shows problems %v and service down = %t; the health response has problems %v and status %s",
 			got, down, want, status)
 	}

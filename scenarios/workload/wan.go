@@ -13,34 +13,11 @@ import (
 	"tribune/impl/text"
 	"tribune/linearizability"
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
 )
-
-var wanInvariants = []verdict.Invariant{
-	{
-		Names: "remote write at most once",
-		Means: "a write that is forwarded to another datacenter is applied at most once",
-	},
-	{
-		Names: "local operations undisturbed",
-		Means: "in a datacenter without recent faults of its own, an operation on its keys succeeds within 1 s",
-	},
-	{
-		Names: "dead link fails fast",
-		Means: "a request from a healthy datacenter across a link that has been dead for 10 s returns within 5 s",
-	},
-	{
-		Names: "healed link works",
-		Means: "a request between healthy datacenters succeeds if their link has had no fault for 10 s",
-	},
-	{
-		Names:  "nearest failover",
-		Means:  "DNS answers a prepared query within 2 s from the nearest reachable datacenter with a healthy instance",
-		Source: "Consul, \"Prepared Query HTTP API\"",
-	},
-}
 
 const (
 	localLimit    = time.Second
@@ -185,7 +162,7 @@ func (w *wan) verifyWriteOnceKeys(ctx context.Context, c *client, dc int) {
 func (w *wan) checkWrittenOnce(pairs api.KVPairs) {
 	for _, p := range pairs {
 		if p.ModifyIndex != p.CreateIndex {
-			w.World.Violate("remote write at most once", "%s was sent once, but applied at index %d and at %d",
+			invariant.RemoteWriteAtMostOnce.Violate(w.World, "%s was sent once, but applied at index %d and at %d",
 				p.Key, p.CreateIndex, p.ModifyIndex)
 		}
 	}
@@ -198,12 +175,13 @@ func (w *wan) checkResponse(faults faultLog, r route, o linearizability.Op) {
 	switch {
 	case !faults.datacenterHealthy(r.from, o.Call):
 	case r.from == r.to && (failed || took > localLimit):
-		w.World.Violate("local operations undisturbed", "%s of %s at %s took %v with the outcome %s, although that "+
-			"datacenter had no recent fault", o.Kind, o.Key, o.ServedBy, took, o.Outcome)
+		invariant.LocalOperationsUndisturbed.Violate(w.World,
+			"%s of %s at %s took %v with the outcome %s, although that "+
+				"datacenter had no recent fault", o.Kind, o.Key, o.ServedBy, took, o.Outcome)
 	case faults.dead(r, o.Call) && took >= failFastLimit:
-		w.World.Violate("dead link fails fast", "a request from %v through %s hung for %v", r, o.ServedBy, took)
+		invariant.DeadLinkFailsFast.Violate(w.World, "a request from %v through %s hung for %v", r, o.ServedBy, took)
 	case faults.healthy(r, o.Call) && failed:
-		w.World.Violate("healed link works", "a request from %v through %s failed: %s", r, o.ServedBy, o.Error)
+		invariant.HealedLinkWorks.Violate(w.World, "a request from %v through %s failed: %s", r, o.ServedBy, o.Error)
 	}
 }
 

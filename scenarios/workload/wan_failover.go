@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/host"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
 	"tribune/sim/trace"
 )
@@ -113,7 +114,7 @@ func (w *wan) checkFailover(faults faultLog, q failoverQuery, call time.Duration
 	want := q.healthy[i]
 	limit := q.rtt[want] + q.rtt[want]/5 + 5*time.Millisecond
 	if !slices.ContainsFunc(q.healthy, func(dc int) bool { return q.rtt[dc] <= limit && response == failoverAddress(dc) }) {
-		w.World.Violate("nearest failover",
+		invariant.NearestFailover.Violate(w.World,
 			"%s.query.consul gave %q, want %s of %s or a passing instance at least as near",
 			q.name, response, failoverAddress(want), spec.DatacenterName(want))
 	}

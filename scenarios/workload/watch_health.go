@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/machine"
 	"tribune/sim"
 	"tribune/sim/trace"
@@ -100,7 +101,7 @@ func (w *healthWatchers) checkTimely(now time.Duration) {
 			continue
 		}
 		if reason := h.mismatch(now, machine.Detection+watchSlack); reason != "" {
-			w.World.Violate("watch of checks", "%s", reason)
+			invariant.WatchOfChecks.Violate(w.World, "%s", reason)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/invariant"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
@@ -77,7 +78,8 @@ func (k *keyWatcher) iterate(ctx context.Context) error {
 func (k *keyWatcher) observe(index uint64, value string) {
 	k.World.Recordf(trace.Op, k.name, "", "watch %s: %q at %d", k.key, value, index)
 	if index == k.index && value != k.value {
-		k.World.Violate("one result per index", "%s: two values of %s at index %d: %q, then %q", k.name, k.key, index,
+		invariant.OneResultPerIndex.Violate(k.World,
+			"%s: two values of %s at index %d: %q, then %q", k.name, k.key, index,
 			k.value, value)
 	}
 	if index < k.index {

@@ -11,6 +11,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/invariant"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
@@ -118,10 +119,11 @@ func (p *prefixWatcher) observe(index uint64, list string) {
 	switch {
 	case p.lastSource == "":
 	case index < p.index:
-		p.World.Violate("monotonic index", "%s (%s): X-Consul-Index of %s* went from %d to %d", p.name, p.lastSource,
+		invariant.MonotonicIndex.Violate(p.World,
+			"%s (%s): X-Consul-Index of %s* went from %d to %d", p.name, p.lastSource,
 			watchedPrefix, p.index, index)
 	case index == p.index && list != p.list:
-		p.World.Violate("one result per index", "%s (%s): two results for %s* at index %d: %q, then %q", p.name,
+		invariant.OneResultPerIndex.Violate(p.World, "%s (%s): two results for %s* at index %d: %q, then %q", p.name,
 			p.lastSource, watchedPrefix, index, p.list, list)
 	}
 	p.index = index

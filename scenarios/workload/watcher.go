@@ -7,6 +7,7 @@ import (
 
 	"tribune/impl/host"
 	"tribune/linearizability"
+	"tribune/scenarios/internal/invariant"
 	"tribune/sim"
 )
 
@@ -65,7 +66,8 @@ func (c *client) checkWakeUp(start time.Duration, keyPattern string, classify fu
 		// A paused leader may have queries that end while it is paused. When it resumes, it responds to them
 		// with its old state before it notices that another server leads.
 		if !c.Injected("pause", start, c.Plan.ServerNames()...) {
-			c.World.Violate("wake-up", "%s waited from %v to %v for %s, although a %s of %s completed at %v", c.name,
+			invariant.WakeUp.Violate(c.World,
+				"%s waited from %v to %v for %s, although a %s of %s completed at %v", c.name,
 				start, now, keyPattern, o.Kind, o.Key, o.Return)
 		}
 		return

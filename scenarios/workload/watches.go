@@ -5,36 +5,10 @@ import (
 	"time"
 
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
 )
-
-var watchesInvariants = []verdict.Invariant{
-	{
-		Names: "monotonic index",
-		Means: "`X-Consul-Index` of a key or prefix never decreases in stale reads from one process of a server, " +
-			"nor in consistent reads",
-		Source: "Consul, \"Blocking queries\"",
-	},
-	{
-		Names:  "one result per index",
-		Means:  "a key or a prefix has one result per index",
-		Source: "ibid.",
-	},
-	{
-		Names: "wake-up",
-		Means: "a query on a key (default mode) or a prefix (consistent mode) does not time out with an unchanged " +
-			"index more than 1.5 s after the acknowledgment of a change that began during the query. " +
-			"Queries during which a server was paused are exempt",
-		Source: "ibid.",
-	},
-	{
-		Names: "blocking queries end",
-		Means: "after the faults and the wait for watchers to converge, a query of each watcher succeeds within " +
-			"the time for one failed query, plus the wait time and a sixteenth (by the slowest clock), plus 3 s",
-		Source: "ibid.",
-	},
-}
 
 // endSlack is the time by which a blocking query may end late.
 const endSlack = 3 * time.Second
@@ -105,7 +79,7 @@ func (w *watches) checkQueriesEnd() {
 		limit := w.clientTimeout(c.wait) + retryDelay + s.Latest(c.wait+c.wait/16) + endSlack
 		ended := w.Until(max(since+limit-w.World.Now(), 0), func() (bool, string) { return c.lastResponse > since, "" })
 		if !ended.OK {
-			w.World.Violate("blocking queries end",
+			invariant.BlockingQueriesEnd.Violate(w.World,
 				"%s waits for up to %v, and none of its queries has succeeded since %v", c.name, c.wait, since)
 		}
 	}

@@ -2,8 +2,9 @@
 // add one, write its file, and add a line at the end of the table below. Scenario files, broad storms, explorations
 // and shrinking then include its clients. Also give them to a focus in scenarios/internal/focus.
 //
-// Check that a new workload detects a deliberate bug in the agent, and add a canary for each of its invariants to
-// canary_test.go. `go test ./scenarios/...` prints the lines to add to the documentation. The files are:
+// Check that a new workload detects a deliberate bug in the agent, declare its invariants in
+// scenarios/internal/invariant, and add a canary for each to canary_test.go. `go test ./scenarios/...` prints the lines
+// to add to the documentation. The files are:
 //
 //   - shared.go: the interface of a workload, and the state that all of them share; client.go: the
 //     client; records.go: the changes that clients made at client agents; requests.go: counts of requests.
@@ -37,6 +38,7 @@ import (
 	"strings"
 
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
@@ -46,8 +48,6 @@ import (
 type row struct {
 	new    func(*shared) Workload
 	groups []Group // its client groups; the KV clients belong to none
-	// invariants are those that this workload adds to verdict.Invariants; see World.Violate.
-	invariants []verdict.Invariant
 	// describe, if not nil, returns this workload's text for Describe.
 	describe func(spec.Scenario) string
 	// needsWriters indicates that Settle must run before the writing clients are stopped.
@@ -58,26 +58,25 @@ type row struct {
 func table() []row {
 	return []row{
 		{new: newKeys, describe: describeKeys},
-		{new: newListers, groups: []Group{listersGroup}, invariants: listersInvariants},
-		{new: newKeepers, groups: []Group{keepersGroup}, invariants: keepersInvariants},
-		{new: newServices, groups: []Group{registrarsGroup}, invariants: servicesInvariants, describe: describeServices},
-		{new: newBank, groups: []Group{bankClientsGroup}, invariants: bankInvariants},
-		{new: newRenames, groups: []Group{renamersGroup}, invariants: renamesInvariants},
-		{new: newLocks, groups: []Group{contendersGroup}, invariants: locksInvariants, describe: describeLocks,
+		{new: newListers, groups: []Group{listersGroup}},
+		{new: newKeepers, groups: []Group{keepersGroup}},
+		{new: newServices, groups: []Group{registrarsGroup}, describe: describeServices},
+		{new: newBank, groups: []Group{bankClientsGroup}},
+		{new: newRenames, groups: []Group{renamersGroup}},
+		{new: newLocks, groups: []Group{contendersGroup}, describe: describeLocks,
 			needsWriters: true},
-		{new: newPrograms, groups: []Group{programsGroup}, invariants: programsInvariants, needsWriters: true},
-		{new: newWatches, groups: []Group{watchersGroup, prefixWatchersGroup, healthWatchersGroup},
-			invariants: watchesInvariants},
-		{new: newEvents, groups: []Group{eventSendersGroup}, invariants: eventsInvariants},
-		{new: newEncryption, invariants: encryptionInvariants, describe: describeEncryption},
-		{new: newWAN, invariants: wanInvariants, describe: describeWAN, needsWriters: true},
-		{new: newTenants, groups: []Group{tenantsGroup}, invariants: tenantsInvariants, needsWriters: true},
-		{new: newSavers, groups: []Group{saversGroup}, invariants: saversInvariants},
-		{new: newRecoverers, groups: []Group{recoverersGroup}, invariants: recoverersInvariants},
-		{new: newRestorers, groups: []Group{restorersGroup}, invariants: restorersInvariants},
-		{new: newViewers, groups: []Group{viewersGroup}, invariants: viewersInvariants, needsWriters: true},
-		{new: newFuzzers, groups: []Group{fuzzersGroup}, invariants: fuzzersInvariants},
-		{new: newAudits, invariants: auditsInvariants, describe: describeAudits, needsWriters: true},
+		{new: newPrograms, groups: []Group{programsGroup}, needsWriters: true},
+		{new: newWatches, groups: []Group{watchersGroup, prefixWatchersGroup, healthWatchersGroup}},
+		{new: newEvents, groups: []Group{eventSendersGroup}},
+		{new: newEncryption, describe: describeEncryption},
+		{new: newWAN, describe: describeWAN, needsWriters: true},
+		{new: newTenants, groups: []Group{tenantsGroup}, needsWriters: true},
+		{new: newSavers, groups: []Group{saversGroup}},
+		{new: newRecoverers, groups: []Group{recoverersGroup}},
+		{new: newRestorers, groups: []Group{restorersGroup}},
+		{new: newViewers, groups: []Group{viewersGroup}, needsWriters: true},
+		{new: newFuzzers, groups: []Group{fuzzersGroup}},
+		{new: newAudits, describe: describeAudits, needsWriters: true},
 	}
 }
 
@@ -100,21 +99,18 @@ func Groups() (all []Group) {
 }
 
 // Invariants lists all invariants, as in docs/checks.md.
-func Invariants() []verdict.Invariant {
-	all := verdict.Invariants()
-	for _, entry := range table() {
-		all = append(all, entry.invariants...)
+func Invariants() (all []verdict.Invariant) {
+	for _, i := range invariant.All() {
+		all = append(all, verdict.Invariant{Names: i.Name, Means: i.Requirement, Source: i.Source})
 	}
 	return all
 }
 
-// Meaning returns the description of an invariant, or "" if it is unknown.
+// Meaning returns the requirement of an invariant, or "" if it is unknown.
 func Meaning(name string) string {
-	for _, i := range Invariants() {
-		for candidate := range strings.SplitSeq(i.Names, ", ") {
-			if candidate == name {
-				return strings.ReplaceAll(i.Means, "`", "")
-			}
+	for _, i := range invariant.All() {
+		if i.Name == name {
+			return strings.ReplaceAll(i.Requirement, "`", "")
 		}
 	}
 	return ""

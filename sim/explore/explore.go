@@ -32,6 +32,8 @@ type Outcome struct {
 	Seen []byte
 	// Failure describes the failure; "" for none. Similar failures have equal descriptions.
 	Failure string
+	// Cause says in a sentence what went wrong in this run. It may be empty.
+	Cause string `json:",omitempty"`
 	// Fingerprint is equal for equal runs.
 	Fingerprint string
 

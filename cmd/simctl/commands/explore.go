@@ -43,8 +43,8 @@ func (c *Console) explore(ctx context.Context, args []string) error {
 	f := cmdline.Flags("explore", "[options] FILE...",
 		`Looks for runs that fail: generates faults, topologies and workloads from each file, and
 varies those that reached states no run had reached before. The file's explore key sets
-the bounds (docs/scenario-reference.md). Each failure is one line with the command that
-repeats it.`)
+the bounds (docs/scenario-reference.md). Each failure is printed with its cause and the
+command that repeats it.`)
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: numbers of the cases (default: from 1, with no upper limit)")
 	timeVar(f, &o.limit, "for", "`TIME`, such as 10m: real time for each file")
 	cmdline.ParallelVar(f, &o.parallel)
@@ -247,6 +247,9 @@ func (x *exploration) record(r explore.Run[spec.Scenario]) {
 			fmt.Sprintf("prove -seeds %d..%d", r.Case.Seed, r.Case.Seed))
 	case r.Outcome.Failure != "":
 		file := x.fail(r, r.Outcome.Failure, "run")
+		if r.Outcome.Cause != "" {
+			x.printf("  %s\n", r.Outcome.Cause)
+		}
 		x.filesByCause[r.Outcome.Failure] = append(x.filesByCause[r.Outcome.Failure], file)
 	}
 	x.line.Show(func() string { return "  " + x.status() + x.timeLeft() })

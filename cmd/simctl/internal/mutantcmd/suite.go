@@ -198,7 +198,7 @@ func trialOf(r verdict.Result) mutants.Trial {
 	t := mutants.Trial{Virtual: r.Virtual}
 	for _, v := range r.Verdicts {
 		if !v.OK {
-			t.Checks = append(t.Checks, v.Check)
+			t.Checks = append(t.Checks, r.Names(v)...)
 		}
 	}
 	return t

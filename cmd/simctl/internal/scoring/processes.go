@@ -85,7 +85,7 @@ func trialOf(result verdict.Result, err error, end exit, limit time.Duration) (T
 		noneInjected := len(result.Faults) == 0 && len(result.Missed) > 0
 		for _, v := range result.Verdicts {
 			if !v.OK && v.Got == spec.Violated && !(noneInjected && v.Check == verdict.Exercised) {
-				t.Violated = append(t.Violated, v.Check)
+				t.Violated = append(t.Violated, result.Names(v)...)
 			}
 		}
 	case !errors.As(err, &exitErr):

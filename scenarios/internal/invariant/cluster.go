@@ -1,0 +1,60 @@
+package invariant
+
+import "tribune/linearizability/property"
+
+// Cluster lists the invariants that belong to no workload.
+func Cluster() []property.Invariant {
+	return []property.Invariant{
+		EqualReplicas, SizeOfRaftGroup, UndisturbedLeader, ExactlyOnceApplication, NodesStayInCatalog,
+		DetectionOfDeadNode, Coordinates, NoPanic, ClientsKeepRunning,
+	}
+}
+
+// The invariants of the cluster as a whole.
+var (
+	EqualReplicas = property.Invariant{
+		Name:        "equal replicas",
+		Requirement: "servers that have applied the same entries have the same state, also during the run",
+		Source:      "Ongaro and Ousterhout 2014, section 2",
+	}
+	SizeOfRaftGroup = property.Invariant{
+		Name: "size of the raft group",
+		Requirement: "a raft group keeps more than half of its original number of voters, so that it cannot split " +
+			"into two",
+		Source: "Ongaro 2014 (thesis), section 4.2",
+	}
+	UndisturbedLeader = property.Invariant{
+		Name:        "undisturbed leader",
+		Requirement: "with `stable_leader`: a leader loses its leadership only if a fault targets it by name",
+		Source:      "Ongaro 2014 (thesis), section 9.6",
+	}
+	ExactlyOnceApplication = property.Invariant{
+		Name:        "exactly-once application",
+		Requirement: "the final state of all servers equals the state after applying each committed entry once, in order",
+		Source:      "Ongaro and Ousterhout 2014, section 8",
+	}
+	NodesStayInCatalog = property.Invariant{
+		Name: "nodes stay in the catalog",
+		Requirement: "no client agent is deregistered, unless agents leave, an audit removes it or a renamed node " +
+			"takes its name",
+		Source: "Consul, \"Reaping\" of failed members after 72 hours",
+	}
+	DetectionOfDeadNode = property.Invariant{
+		Name:        "detection of a dead node",
+		Requirement: "with `bounds`: a dead node is detected within the time bound of gossip",
+		Source:      "Das et al., SWIM, 2002; Dadgar et al., Lifeguard, 2018",
+	}
+	Coordinates = property.Invariant{
+		Name:        "coordinates",
+		Requirement: "network coordinates contain no NaN or infinity",
+		Source:      "Vivaldi (Dabek et al. 2004); hashicorp/consul#3789",
+	}
+	NoPanic = property.Invariant{
+		Name:        "no panic",
+		Requirement: "no agent and no client panics",
+	}
+	ClientsKeepRunning = property.Invariant{
+		Name:        "clients keep running",
+		Requirement: "clients run until they are stopped",
+	}
+)
