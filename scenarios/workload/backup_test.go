@@ -11,23 +11,23 @@ func backupCanaries() map[string]func(*run) {
 		e := &api.DirEntry{Key: key, Session: "s", LockIndex: 1, RaftIndex: api.RaftIndex{ModifyIndex: index}}
 		return &fsm.State{KV: kv.Dump{Entries: []*api.DirEntry{e}}}
 	}
-	// lockedLog returns a log whose entry 5 has locked a key that starts with consulKeyPrefix.
+	// lockedLog returns a log whose entry 5 has locked a key that starts with base.ConsulKeyPrefix.
 	lockedLog := func(r *run) *restoreLog {
 		l := newRestoreLog(r.World)
 		l.checkWrite(5, stateWithLock("imported/a", 5))
 		return l
 	}
 	return map[string]func(*run){
-		"complete snapshots":  func(r *run) { r.client().checkSaved("a", `{"Key":"ab"}`, nil) },
+		"complete snapshots":  func(r *run) { checkSaved(r.client(), "a", `{"Key":"ab"}`, nil) },
 		"safe recovery":       func(r *run) { recoverer{r.client()}.checkRecovered(nil, "Start from s1.", false, nil) },
 		"separate recoveries": func(r *run) { recoverer{r.client()}.checkSeparate(2) },
 
 		"restored state":                  func(r *run) { lockedLog(r).checkRestore(9, stateWithLock("imported/a", 4), 6) },
 		"restored state, never applied":   func(r *run) { lockedLog(r).checkAcknowledged(map[uint64]int{5: 1}) },
 		"indexes after a restore":         func(r *run) { lockedLog(r).checkRestore(9, stateWithLock("imported/a", 5), 20) },
-		"indexes after a restore, watch":  func(r *run) { (&restorer{client: r.client(), watchedIndex: 9}).checkWatched("a", 5) },
+		"indexes after a restore, watch":  func(r *run) { (&restorer{Client: r.client(), watchedIndex: 9}).checkWatched("a", 5) },
 		"locks after a restore":           func(r *run) { lockedLog(r).checkWrite(9, stateWithLock("imported/a", 9)) },
-		"locks after a restore, no delay": func(r *run) { (&restorer{client: r.client()}).checkLockDelay("a", second) },
+		"locks after a restore, no delay": func(r *run) { (&restorer{Client: r.client()}).checkLockDelay("a", second) },
 		"imported keys":                   func(r *run) { lockedLog(r).checkWrite(6, &fsm.State{}) },
 	}
 }

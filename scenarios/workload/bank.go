@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/consul/api"
 
 	"tribune/linearizability"
@@ -32,13 +34,14 @@ const (
 
 // bank is the workload of clients that transfer money with transactions.
 type bank struct {
-	*shared
-	noResults
-	nodes []*sim.Node
+	*base.Env
+	base.NoResults
+	nodes        []*sim.Node
+	transactions []linearizability.Txn
 }
 
-func newBank(s *shared) Workload {
-	return &bank{shared: s, nodes: s.addGroup(bankClientsGroup)}
+func newBank(s *base.Env) Workload {
+	return &bank{Env: s, nodes: s.AddGroup(bankClientsGroup)}
 }
 
 // Start implements Workload.
@@ -46,8 +49,8 @@ func (b *bank) Start() []*sim.Node {
 	if len(b.nodes) > 0 {
 		b.transactions = []linearizability.Txn{}
 	}
-	return b.start(b.nodes, spec.FirstBankClient, func(ctx context.Context, c *client) {
-		c.repeat(ctx, transferEvery, (&bankClient{client: c, known: map[string]account{}}).iterate)
+	return b.StartClients(b.nodes, spec.FirstBankClient, func(ctx context.Context, c *base.Client) {
+		c.Repeat(ctx, transferEvery, b.newBankClient(c).iterate)
 	})
 }
 
@@ -57,8 +60,13 @@ func (b *bank) Report(r *verdict.Result) { r.Transactions = b.transactions }
 // bankClient transfers money between the accounts of a bank. An account without an entry is empty,
 // and a balance may be negative: the sum of a bank's accounts is always 0.
 type bankClient struct {
-	*client
+	*base.Client
+	bank  *bank
 	known map[string]account // each account as last read, by key
+}
+
+func (b *bank) newBankClient(c *base.Client) *bankClient {
+	return &bankClient{Client: c, bank: b, known: map[string]account{}}
 }
 
 // account is the content of an account's KV entry. The stored value also names the transfer, to make it unique.
@@ -80,9 +88,9 @@ func bankAccounts(bank int, rng *rand.Rand) []string {
 // iterate reads a bank and, unless that fails, transfers money. If it has read the bank before, one time in four it
 // reuses that read, which may be stale.
 func (bc *bankClient) iterate(ctx context.Context) {
-	keys := bankAccounts(bc.rng.IntN(banks), bc.rng)
+	keys := bankAccounts(bc.Rand.IntN(banks), bc.Rand)
 	_, seen := bc.known[keys[0]]
-	if !seen || bc.rng.IntN(4) > 0 {
+	if !seen || bc.Rand.IntN(4) > 0 {
 		if !bc.readAccounts(ctx, keys) {
 			return
 		}
@@ -113,7 +121,7 @@ func (bc *bankClient) checkSum(steps []linearizability.Step) {
 		sum += a.balance
 	}
 	if sum != 0 {
-		invariant.SumOfAccounts.Violate(bc.World, "%s read a sum of %d, want 0: %v", bc.name, sum, steps)
+		invariant.SumOfAccounts.Violate(bc.World, "%s read a sum of %d, want 0: %v", bc.Name, sum, steps)
 	}
 }
 
@@ -127,12 +135,12 @@ func balance(text string) int {
 // transfer returns the steps of a transfer from the first account to the second; the third is only
 // read or checked. The preconditions vary at random, to exercise the different verbs.
 func (bc *bankClient) transfer(keys []string) []linearizability.Step {
-	bc.writes++
-	amount := 1 + bc.rng.IntN(3)
+	bc.Writes++
+	amount := 1 + bc.Rand.IntN(3)
 	from := bc.put(keys[0], bc.known[keys[0]].balance-amount)
 	to := bc.put(keys[1], bc.known[keys[1]].balance+amount)
 	third := linearizability.Step{Verb: linearizability.StepGetOrEmpty, Key: keys[2]}
-	if a := bc.known[keys[2]]; bc.rng.IntN(3) == 0 {
+	if a := bc.known[keys[2]]; bc.Rand.IntN(3) == 0 {
 		third.Verb = linearizability.StepCheckIndex
 		third.Index = a.index
 		if a.index == 0 {
@@ -146,14 +154,14 @@ func (bc *bankClient) transfer(keys []string) []linearizability.Step {
 func (bc *bankClient) put(key string, balance int) []linearizability.Step {
 	old := bc.known[key]
 	write := linearizability.Step{Verb: linearizability.StepSet, Key: key,
-		Value: fmt.Sprintf("%d %s-%d", balance, bc.name, bc.writes)}
+		Value: fmt.Sprintf("%d %s-%d", balance, bc.Name, bc.Writes)}
 	if balance == 0 {
 		write = linearizability.Step{Verb: linearizability.StepDelete, Key: key}
 	}
 	switch {
 	case old.index == 0:
 		return []linearizability.Step{{Verb: linearizability.StepCheckNotExists, Key: key}, write}
-	case bc.rng.IntN(2) == 0:
+	case bc.Rand.IntN(2) == 0:
 		return []linearizability.Step{{Verb: linearizability.StepCheckIndex, Key: key, Index: old.index}, write}
 	case balance == 0:
 		// A delete-cas of a missing entry succeeds, so the transaction also reads the entry.
@@ -169,20 +177,20 @@ func (bc *bankClient) put(key string, balance int) []linearizability.Step {
 
 // transact executes a transaction and adds it to the history.
 func (bc *bankClient) transact(ctx context.Context, steps []linearizability.Step) linearizability.Txn {
-	agent := bc.agents[bc.current]
-	o := linearizability.Txn{ID: bc.newID(), Client: bc.number, Steps: steps, Call: bc.World.Now()}
-	bc.World.Recordf(trace.Op, bc.name, agent, "txn %v", steps)
+	agent := bc.Endpoints[bc.Current]
+	o := linearizability.Txn{ID: bc.NewID(), Client: bc.Number, Steps: steps, Call: bc.World.Now()}
+	bc.World.Recordf(trace.Op, bc.Name, agent, "txn %v", steps)
 	ctx, cancel := context.WithTimeout(ctx, bc.Timeout())
 	err := bc.send(ctx, &o)
 	cancel()
 	o.Return = bc.World.Now()
-	o.Outcome = outcome(err)
+	o.Outcome = base.Outcome(err)
 	if err != nil {
 		o.Error = err.Error()
-		bc.current = bc.rng.IntN(len(bc.apis))
+		bc.Switch()
 	}
-	bc.World.Recordf(trace.Op, bc.name, agent, "txn returns %s done=%t %v %s", o.Outcome, o.Done, o.Steps, o.Error)
-	bc.transactions = append(bc.transactions, o)
+	bc.World.Recordf(trace.Op, bc.Name, agent, "txn returns %s done=%t %v %s", o.Outcome, o.Done, o.Steps, o.Error)
+	bc.bank.transactions = append(bc.bank.transactions, o)
 	return o
 }
 
@@ -194,7 +202,7 @@ func (bc *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
 			Index: s.Index}})
 	}
 	// The consistency mode matters only for transactions without writes.
-	done, resp, _, err := bc.apis[bc.current].Txn().Txn(ops, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
+	done, resp, _, err := bc.API().Txn().Txn(ops, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 	if err != nil {
 		return err
 	}
@@ -230,18 +238,18 @@ func (bc *bankClient) send(ctx context.Context, o *linearizability.Txn) error {
 // invalidResponse reports a response that does not match its transaction, and returns the error.
 func (bc *bankClient) invalidResponse(format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
-	invariant.TransactionResponses.Violate(bc.World, "%s: %v", bc.name, err)
+	invariant.TransactionResponses.Violate(bc.World, "%s: %v", bc.Name, err)
 	return err
 }
 
-// readBanks reads all banks once more at the end, to reveal lost transfers.
-func (c *client) readBanks(ctx context.Context) error {
-	if c.Plan.Scenario.Workload.Groups[spec.BankClients] == 0 {
+// readAll reads all banks once more at the end, to reveal lost transfers.
+func (b *bank) readAll(ctx context.Context, c *base.Client) error {
+	if len(b.nodes) == 0 {
 		return nil
 	}
-	bc := &bankClient{client: c, known: map[string]account{}}
+	bc := b.newBankClient(c)
 	for bank := range banks {
-		keys := bankAccounts(bank, c.rng)
+		keys := bankAccounts(bank, c.Rand)
 		read := false
 		for try := 0; try < readTries && !read; try++ {
 			if read = bc.readAccounts(ctx, keys); !read {

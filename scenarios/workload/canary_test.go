@@ -38,8 +38,8 @@ func canaries() map[string]func(*run) {
 	all := map[string]func(*run){}
 	for _, group := range []map[string]func(*run){
 		clientCanaries(), bankCanaries(), lockCanaries(), watchCanaries(), viewerCanaries(),
-		serviceCanaries(), dnsCanaries(), wanCanaries(), backupCanaries(), tenantCanaries(), encryptionCanaries(),
-		fuzzerCanaries(), auditCanaries(),
+		serviceCanaries(), dnsCanaries(), wanCanaries(), backupCanaries(), encryptionCanaries(),
+		fuzzerCanaries(),
 	} {
 		maps.Copy(all, group)
 	}
@@ -51,7 +51,7 @@ func controls() map[string]func(*run) {
 	all := map[string]func(*run){
 		"stale reads through an agent that switches servers": func(r *run) {
 			r.Plan.Scenario.Workload.Via = "agents"
-			p := &prefixWatcher{client: r.client(), stale: true}
+			p := &prefixWatcher{watcher: r.blockingClient(), stale: true}
 			p.lastSource = p.source()
 			p.observe(7, "a=1@7")
 			p.observe(6, "")
@@ -61,42 +61,40 @@ func controls() map[string]func(*run) {
 			r.programs.recordAcquire(&r.programs.lock, "u1", r.World.Now()-wakeLimit)
 		},
 		"claiming the name of an agent that gossip saw as dead": func(r *run) {
-			r.monitor.Suspect("a1")
-			(&renamer{client: r.client()}).handleClaim("a1", nil)
+			r.Monitor.Suspect("a1")
+			(&renamer{Client: r.client()}).handleClaim("a1", nil)
 		},
 		"service that stayed with a name that another node took": func(r *run) {
-			r.records["a1"].claimants = map[string]bool{"another node": true}
-			r.renameFrom("a1")
+			r.renameFrom("a1", claimants{"a1": {"another node": true}})
 		},
 		"claiming the name of an agent whose death the monitor sees a little later": func(r *run) {
-			time.AfterFunc(cluster.CheckInterval, func() { r.monitor.Suspect("a1") })
-			(&renamer{client: r.client()}).handleClaim("a1", nil)
+			time.AfterFunc(cluster.CheckInterval, func() { r.Monitor.Suspect("a1") })
+			(&renamer{Client: r.client()}).handleClaim("a1", nil)
 		},
 		"claiming the name of an agent that was not in the catalog yet": func(r *run) {
 			r.services.extendSuspicions()
-			(&renamer{client: r.client()}).handleClaim("a1", nil)
+			(&renamer{Client: r.client()}).handleClaim("a1", nil)
 		},
 		"agent that may have lost its name": func(r *run) {
 			c := r.client()
-			c.apis = []*capi.Client{nil}
-			c.rng = r.World.Stream(c.name)
-			(&renamer{client: c}).handleClaim("a1", context.DeadlineExceeded)
+			c.APIs = []*capi.Client{nil}
+			c.Rand = r.World.Stream(c.Name)
+			(&renamer{Client: c}).handleClaim("a1", context.DeadlineExceeded)
 			r.services.lastListed["a1"] = 1
 			r.services.checkNodesStay([]api.Node{{Node: "s1"}}, math.MaxUint64)
 		},
 		"session that ended between two reads": func(r *run) {
-			(&keeper{client: r.client()}).compare(true, true, false)
-			(&keeper{client: r.client()}).compare(true, false, false)
+			(&keeper{Client: r.client()}).compare(true, true, false)
+			(&keeper{Client: r.client()}).compare(true, false, false)
 		},
 		"health watcher that has just begun": func(r *run) {
-			r.watches.health.all = []*healthWatcher{{client: r.client(), agent: "a1", started: r.World.Now() - 20*second}}
+			r.watches.health.all = []*healthWatcher{{watcher: r.blockingClient(), agent: "a1", started: r.World.Now() - 20*second}}
 			r.watches.health.checkTimely(r.World.Now())
 		},
 	}
 	maps.Copy(all, lockControls())
 	maps.Copy(all, watchControls())
 	maps.Copy(all, wanControls())
-	maps.Copy(all, tenantControls())
 	return all
 }
 
@@ -104,14 +102,14 @@ func clientCanaries() map[string]func(*run) {
 	return map[string]func(*run){
 		"monotonic index": func(r *run) {
 			c, read := r.client(), linearizability.Op{Key: "x", Mode: "stale", ServedBy: "s1", Life: 1}
-			c.checkMonotonic(read, 7)
-			c.checkMonotonic(read, 6)
+			c.CheckMonotonic(read, 7)
+			c.CheckMonotonic(read, 6)
 		},
 		"monotonic index, across servers": func(r *run) {
 			c, read := r.client(), linearizability.Op{Key: "x", Mode: "consistent", ServedBy: "s1", Life: 1}
-			c.checkMonotonic(read, 7)
+			c.CheckMonotonic(read, 7)
 			read.ServedBy = "s2"
-			c.checkMonotonic(read, 6)
+			c.CheckMonotonic(read, 6)
 		},
 		"each event once": func(r *run) {
 			r.events.recordEvents("s1", 1, []*capi.UserEvent{{Payload: []byte("e")}, {Payload: []byte("e")}})
@@ -121,10 +119,10 @@ func clientCanaries() map[string]func(*run) {
 			r.events.recordEvents("s1", 1, nil)
 		},
 		"renamed nodes": func(r *run) {
-			(&renamer{client: r.client(), nodeName: "ext-2"}).checkNodes([]string{"ext-1", "ext-2"})
+			(&renamer{Client: r.client(), nodeName: "ext-2"}).checkNodes([]string{"ext-1", "ext-2"})
 		},
 		"renamed nodes, from the name of an agent": func(r *run) {
-			r.renameFrom("a1")
+			r.renameFrom("a1", newClaimants([]string{"a1"}))
 		},
 		"slots": func(r *run) {
 			r.programs.lock.recovered = true
@@ -135,7 +133,7 @@ func clientCanaries() map[string]func(*run) {
 			r.programs.semaphore = slots{name: "semaphore", limit: 2, lastRelease: r.World.Now() - longAgo, recovered: true}
 			r.programs.recordAcquire(&r.programs.semaphore, "u1", r.World.Now()-wakeLimit-1)
 		},
-		"reserved node names": func(r *run) { (&renamer{client: r.client()}).handleClaim("a1", nil) },
+		"reserved node names": func(r *run) { (&renamer{Client: r.client()}).handleClaim("a1", nil) },
 		"read your writes, key missing from a list": func(r *run) {
 			l := newLister(r.client())
 			l.keys = []string{"own/c/1"}
@@ -152,17 +150,17 @@ func clientCanaries() map[string]func(*run) {
 			l.deleted["own/c/1"] = true
 			l.checkList(capi.KVPairs{{Key: "own/c/1"}})
 		},
-		"keys of sessions, session ended": func(r *run) { (&keeper{client: r.client()}).compare(false, true, false) },
-		"keys of sessions, key missing":   func(r *run) { (&keeper{client: r.client()}).compare(true, false, true) },
+		"keys of sessions, session ended": func(r *run) { (&keeper{Client: r.client()}).compare(false, true, false) },
+		"keys of sessions, key missing":   func(r *run) { (&keeper{Client: r.client()}).compare(true, false, true) },
 	}
 }
 
 // renameFrom renames a node against a stub server that still lists the node's service under the old name.
-func (r *run) renameFrom(name string) {
-	rn := &renamer{client: r.client(), nodeName: name}
-	rn.rng = r.World.Stream(rn.name)
-	rn.agents = []string{"s1"}
-	rn.apis = []*capi.Client{stubClient(http.StatusOK, `[{"Node": {"Node": "`+name+`"}}, {"Node": {"Node": "ext"}}]`)}
+func (r *run) renameFrom(name string, c claimants) {
+	rn := &renamer{Client: r.client(), claimants: c, nodeName: name}
+	rn.Rand = r.World.Stream(rn.Name)
+	rn.Endpoints = []string{"s1"}
+	rn.APIs = []*capi.Client{stubClient(http.StatusOK, `[{"Node": {"Node": "`+name+`"}}, {"Node": {"Node": "ext"}}]`)}
 	rn.rename(context.Background())
 }
 
@@ -170,16 +168,16 @@ func bankCanaries() map[string]func(*run) {
 	// transact makes a bank client read two accounts from a stub server that responds with status and body.
 	transact := func(status int, body string) func(*run) {
 		return func(r *run) {
-			bc := &bankClient{r.client(), map[string]account{}}
-			bc.rng = r.World.Stream("bank")
-			bc.agents = []string{"s1"}
-			bc.apis = []*capi.Client{stubClient(status, body)}
+			bc := new(bank).newBankClient(r.client())
+			bc.Rand = r.World.Stream("bank")
+			bc.Endpoints = []string{"s1"}
+			bc.APIs = []*capi.Client{stubClient(status, body)}
 			bc.readAccounts(context.Background(), []string{"a", "b"})
 		}
 	}
 	return map[string]func(*run){
 		"sum of accounts": func(r *run) {
-			bc := &bankClient{r.client(), map[string]account{}}
+			bc := new(bank).newBankClient(r.client())
 			bc.checkSum([]linearizability.Step{
 				{Key: "a", Found: true, Seen: "3 c1-1", SeenAt: 5},
 				{Key: "b", Found: true, Seen: "-2 c1-1", SeenAt: 5},
@@ -233,24 +231,24 @@ func lockCanaries() map[string]func(*run) {
 		"session TTL, noticed during an acquire": func(r *run) {
 			c := r.contender(0)
 			c.validFor = lockTTL
-			c.apis = []*capi.Client{stubClient(http.StatusInternalServerError, "invalid session")}
+			c.APIs = []*capi.Client{stubClient(http.StatusInternalServerError, "invalid session")}
 			if _, err := c.acquire(context.Background()); err == nil {
 				panic("acquire returned no error for an invalid session")
 			}
 		},
 		"session health": func(r *run) {
 			c := r.contender(0)
-			c.machine = r.machines.ByAgent["a1"]
+			c.machine = r.Machines.ByAgent["a1"]
 			c.checkEnded()
 		},
 		"end of a session": func(r *run) {
-			m := r.machines.ByAgent["a1"]
+			m := r.Machines.ByAgent["a1"]
 			m.JobUp = false
 			m.Changed[machine.Job] = r.World.Now() - longAgo
 			r.lock.checkSessionEnd(m, "s", r.World.Now())
 		},
 		"end of a session, on a dead agent": func(r *run) {
-			m := r.machines.ByAgent["a1"]
+			m := r.Machines.ByAgent["a1"]
 			m.Stopped = r.World.Now() - longAgo
 			r.lock.checkSessionEnd(m, "s", r.World.Now())
 		},
@@ -263,7 +261,7 @@ func lockCanaries() map[string]func(*run) {
 
 // contender returns a contender with a session that was renewed some time ago.
 func (r *run) contender(sinceRenewal time.Duration) *contender {
-	return &contender{client: r.client(), lock: r.lock, session: "s", confirmedAt: time.Now().Add(-sinceRenewal)}
+	return &contender{Client: r.client(), lock: r.lock, session: "s", confirmedAt: time.Now().Add(-sinceRenewal)}
 }
 
 // handOver records two acquisitions by different sessions, gap apart and with the given operations between them,
@@ -304,7 +302,7 @@ func lockControls() map[string]func(*run) {
 			r.Plan.Scenario.Faults = []spec.Fault{{Kind: "clock-drift", Target: "s1", Rate: 2}}
 			r.handOver(8 * second)
 			r.contender(6 * second).checkEnded()
-			(&restorer{client: r.client()}).checkLockDelay("a", restoreLockDelay*6/10)
+			(&restorer{Client: r.client()}).checkLockDelay("a", restoreLockDelay*6/10)
 		},
 		// Another session acquires the lock while the previous holder still waits for the response to its release.
 		"release in flight": func(r *run) {
@@ -351,12 +349,12 @@ func serviceCanaries() map[string]func(*run) {
 			r.services.checkNodesStay([]api.Node{{Node: "s1"}}, math.MaxUint64)
 		},
 		"detection of a dead node": func(r *run) {
-			m := r.machines.ByAgent["a1"]
+			m := r.Machines.ByAgent["a1"]
 			m.Stopped = r.World.Now() - longAgo
 			r.services.checkTimely(m, api.HealthCheck{CheckID: api.SerfCheckID, Status: api.HealthPassing}, r.World.Now())
 		},
 		"detection of a dead service": func(r *run) {
-			m := r.machines.ByAgent["a1"]
+			m := r.Machines.ByAgent["a1"]
 			m.WebUp = false
 			m.Changed[machine.Web] = r.World.Now() - longAgo
 			r.services.checkTimely(m, api.HealthCheck{ServiceID: machine.Web, Status: api.HealthPassing}, r.World.Now())
@@ -386,11 +384,11 @@ func dnsCanaries() map[string]func(*run) {
 			}
 		},
 		"DNS": func(r *run) {
-			r.machines.ByAgent["a1"].Stopped = r.World.Now() - longAgo
+			r.Machines.ByAgent["a1"].Stopped = r.World.Now() - longAgo
 			r.services.dns.checkTimely("a1", web, resolveNow(r))
 		},
 		"DNS, service is down": func(r *run) {
-			m := r.machines.ByAgent["a1"]
+			m := r.Machines.ByAgent["a1"]
 			m.WebUp = false
 			m.Changed[machine.Web] = r.World.Now() - longAgo
 			r.services.dns.checkTimely("a1", web, resolveNow(r))

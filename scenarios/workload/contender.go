@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/host"
@@ -30,7 +32,7 @@ const (
 
 // contender is a client that competes for the lock.
 type contender struct {
-	*client
+	*base.Client
 	lock        *lock
 	session     string
 	creator     string           // the agent that created the session, whose node owns it
@@ -50,9 +52,9 @@ func (l *lock) compete(i, number int, name string) sim.Program {
 		for ctx.Err() == nil {
 			if err := c.iterate(ctx); err != nil && ctx.Err() == nil {
 				l.World.Recordf(trace.Op, name, "", "lock: %v", err)
-				c.current = c.rng.IntN(len(c.apis))
+				c.Switch()
 			}
-			c.pause(ctx, retryDelay)
+			c.Pause(ctx, base.RetryDelay)
 		}
 		return nil
 	}
@@ -61,11 +63,11 @@ func (l *lock) compete(i, number int, name string) sim.Program {
 // operate returns the program of the operator, which destroys the sessions that DestroySession passes to it.
 func (l *lock) operate(number int, name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		c, err := l.newClient(number, name, h.Network(), l.Timeout())
+		c, err := l.NewClient(number, name, h.Network(), l.Timeout())
 		if err != nil {
 			return err
 		}
-		operator := contender{client: c, lock: l}
+		operator := contender{Client: c, lock: l}
 		for {
 			select {
 			case <-ctx.Done():
@@ -73,7 +75,7 @@ func (l *lock) operate(number int, name string) sim.Program {
 			case session := <-l.destroy:
 				err := operator.destroySession(ctx, session)
 				l.World.Recordf(trace.Op, name, "", "destroy session %s: %v", session, err)
-				c.current = c.rng.IntN(len(c.apis))
+				c.Switch()
 			}
 		}
 	}
@@ -86,11 +88,11 @@ func (l *lock) newContender(i, number int, name string, n host.Network) (*conten
 	agents := l.Plan.ServerNames()
 	if all := l.Plan.AgentNames(); l.usesHealthChecks() {
 		agents = all[i%len(all) : i%len(all)+1]
-		c.machine = l.machines.ByAgent[agents[0]]
+		c.machine = l.Machines.ByAgent[agents[0]]
 		c.validFor = healthValidity
 	}
 	var err error
-	c.client, err = l.newClientOf(agents, number, name, n, l.Timeout())
+	c.Client, err = l.NewClientOf(agents, number, name, n, l.Timeout())
 	return c, err
 }
 
@@ -103,7 +105,7 @@ func (c *contender) iterate(ctx context.Context) error {
 		}
 	}
 	requested := time.Now()
-	c.creator = c.agents[c.current]
+	c.creator = c.Endpoints[c.Current]
 	c.created = c.World.Now()
 	id, err := c.create(ctx)
 	if err != nil {
@@ -111,18 +113,18 @@ func (c *contender) iterate(ctx context.Context) error {
 	}
 	c.session = id
 	c.recordAlive(requested, c.created)
-	c.World.Recordf(trace.Op, c.name, "", "lock: session %s", id)
+	c.World.Recordf(trace.Op, c.Name, "", "lock: session %s", id)
 	token, err := c.acquire(ctx)
 	if err != nil || token == 0 {
 		return err
 	}
 	c.hold(ctx, token)
-	if c.lock.holder == c.name {
+	if c.lock.holder == c.Name {
 		c.lock.holder = ""
 	}
 	options := (&api.WriteOptions{}).WithContext(ctx)
-	err = c.lock.record(c.client, linearizability.LockRelease, id, func(o *linearizability.LockOp) (err error) {
-		o.Done, _, err = c.apis[c.current].KV().Release(&api.KVPair{Key: lockKey, Value: []byte("free"), Session: id},
+	err = c.lock.record(c.Client, linearizability.LockRelease, id, func(o *linearizability.LockOp) (err error) {
+		o.Done, _, err = c.API().KV().Release(&api.KVPair{Key: lockKey, Value: []byte("free"), Session: id},
 			options)
 		return err
 	})
@@ -150,19 +152,19 @@ func (c *contender) create(ctx context.Context) (string, error) {
 	var err error
 	if c.machine == nil {
 		entry.TTL = lockTTL.String()
-		id, _, err = c.apis[c.current].Session().CreateNoChecks(entry, options)
+		id, _, err = c.API().Session().CreateNoChecks(entry, options)
 	} else {
 		entry.NodeChecks = []string{serfCheck}
 		entry.ServiceChecks = []api.ServiceCheck{{ID: jobCheck}}
-		id, _, err = c.apis[c.current].Session().Create(entry, options)
+		id, _, err = c.API().Session().Create(entry, options)
 	}
 	return id, err
 }
 
 func (c *contender) destroySession(ctx context.Context, session string) error {
-	return c.lock.record(c.client, linearizability.LockDestroy, session, func(o *linearizability.LockOp) (err error) {
+	return c.lock.record(c.Client, linearizability.LockDestroy, session, func(o *linearizability.LockOp) (err error) {
 		o.Done = true
-		_, err = c.apis[c.current].Session().Destroy(session, (&api.WriteOptions{}).WithContext(ctx))
+		_, err = c.API().Session().Destroy(session, (&api.WriteOptions{}).WithContext(ctx))
 		return err
 	})
 }
@@ -170,12 +172,12 @@ func (c *contender) destroySession(ctx context.Context, session string) error {
 // acquire acquires the lock, retrying while it is unavailable. It returns the fencing token, or 0 on an error or if
 // the session may have ended.
 func (c *contender) acquire(ctx context.Context) (uint64, error) {
-	kv := c.apis[c.current].KV()
+	kv := c.API().KV()
 	for c.renew(ctx) {
 		started := c.World.Now()
 		var op *linearizability.LockOp
-		err := c.lock.record(c.client, linearizability.LockAcquire, c.session, func(o *linearizability.LockOp) (err error) {
-			o.Done, _, err = kv.Acquire(&api.KVPair{Key: lockKey, Value: []byte(c.name), Session: c.session},
+		err := c.lock.record(c.Client, linearizability.LockAcquire, c.session, func(o *linearizability.LockOp) (err error) {
+			o.Done, _, err = kv.Acquire(&api.KVPair{Key: lockKey, Value: []byte(c.Name), Session: c.session},
 				(&api.WriteOptions{}).WithContext(ctx))
 			op = o
 			return err
@@ -187,14 +189,14 @@ func (c *contender) acquire(ctx context.Context) (uint64, error) {
 			return 0, err
 		}
 		if !op.Done {
-			c.pause(ctx, retryDelay)
+			c.Pause(ctx, base.RetryDelay)
 			continue
 		}
 		holder, token, err := c.read(ctx)
 		if err != nil || holder != c.session {
 			return 0, err
 		}
-		c.lock.recordAcquisition(c.name, token, started)
+		c.lock.recordAcquisition(c.Name, token, started)
 		return token, nil
 	}
 	return 0, nil
@@ -202,8 +204,8 @@ func (c *contender) acquire(ctx context.Context) (uint64, error) {
 
 // read returns the session that holds the lock, and its fencing token.
 func (c *contender) read(ctx context.Context) (holder string, token uint64, err error) {
-	err = c.lock.record(c.client, linearizability.LockRead, "", func(o *linearizability.LockOp) error {
-		pair, _, err := c.apis[c.current].KV().Get(lockKey, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
+	err = c.lock.record(c.Client, linearizability.LockRead, "", func(o *linearizability.LockOp) error {
+		pair, _, err := c.API().KV().Get(lockKey, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 		if err == nil && pair != nil {
 			o.Holder = pair.Session
 			o.Token = pair.LockIndex
@@ -223,13 +225,13 @@ func (c *contender) renew(ctx context.Context) bool {
 		requested := time.Now()
 		virtualTime := c.World.Now()
 		alive := false
-		err := c.lock.record(c.client, linearizability.LockRenew, c.session, func(o *linearizability.LockOp) error {
+		err := c.lock.record(c.Client, linearizability.LockRenew, c.session, func(o *linearizability.LockOp) error {
 			var s *api.SessionEntry
 			var err error
 			if c.machine == nil {
-				s, _, err = c.apis[c.current].Session().Renew(c.session, (&api.WriteOptions{}).WithContext(ctx))
+				s, _, err = c.API().Session().Renew(c.session, (&api.WriteOptions{}).WithContext(ctx))
 			} else {
-				s, _, err = c.apis[c.current].Session().Info(c.session,
+				s, _, err = c.API().Session().Info(c.session,
 					(&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 			}
 			o.Done = s != nil
@@ -238,7 +240,7 @@ func (c *contender) renew(ctx context.Context) bool {
 		})
 		switch {
 		case err != nil:
-			c.current = c.rng.IntN(len(c.apis))
+			c.Switch()
 		case !alive:
 			c.checkEnded()
 			return false
@@ -272,7 +274,7 @@ func (c *contender) checkEnded() {
 	if age < c.Plan.Scenario.Earliest(lockTTL) && !c.lock.destroyed[c.session] {
 		invariant.SessionTTL.Violate(c.World,
 			"the session of %s has a TTL of %v, was created or renewed %v ago, but has ended: %s",
-			c.name, lockTTL, age, c.session)
+			c.Name, lockTTL, age, c.session)
 	}
 }
 
@@ -285,17 +287,17 @@ func (c *contender) checkEndedWhileHealthy() {
 	bounds := c.Plan.Scenario.Checks.Bounds != ""
 	if bounds && m.Healthy(c.World.Now(), age+machine.Detection) && !c.lock.destroyed[c.session] {
 		invariant.SessionHealth.Violate(c.World, "the session of %s, last seen %v ago, has ended, although %s and its "+
-			"service job are healthy: %s", c.name, age, m.Agent, c.session)
+			"service job are healthy: %s", c.Name, age, m.Agent, c.session)
 	}
 }
 
 // hold writes to the resource for a random time, while the contender believes that it holds the lock. A write in
 // flight cannot be canceled.
 func (c *contender) hold(ctx context.Context, token uint64) {
-	until := time.Now().Add(time.Duration(c.rng.Int64N(int64(maxHold))))
+	until := time.Now().Add(time.Duration(c.Rand.Int64N(int64(maxHold))))
 	for time.Now().Before(until) && c.renew(ctx) {
-		c.pause(ctx, maxWriteDelay/2)
-		c.lock.recordWrite(c.name, c.session, token)
-		c.pause(ctx, writePause)
+		c.Pause(ctx, maxWriteDelay/2)
+		c.lock.recordWrite(c.Name, c.session, token)
+		c.Pause(ctx, writePause)
 	}
 }

@@ -3,5 +3,5 @@ package workload
 // Deprecated: Use [Meaning].
 func Promise(name string) string { return Meaning(name) }
 
-// Deprecated: Use [AuditStart].
+// Deprecated: Use [audit.Start].
 const AuditsBegin = AuditStart

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	capi "github.com/hashicorp/consul/api"
 	"github.com/miekg/dns"
 
@@ -69,7 +71,7 @@ func questions(group int) []question {
 
 // resolver queries the DNS server of each client agent for the services of its group.
 type resolver struct {
-	*shared
+	*base.Env
 	node    *sim.Node
 	last    map[string]resolution // the last answers, by agent and name
 	answers []answer              // all answers
@@ -105,7 +107,7 @@ func (s *resolver) perRound() int {
 
 // query sends all questions to the DNS server of an agent.
 func (s *resolver) query(ctx context.Context, n host.Network, agent string, id uint16) {
-	for _, q := range questions(s.machines.ByAgent[agent].Group) {
+	for _, q := range questions(s.Machines.ByAgent[agent].Group) {
 		sent := s.World.Now()
 		found, err := lookup(ctx, n, agent, q.name, id)
 		if err != nil {
@@ -127,19 +129,19 @@ func (s *resolver) maxSilence() time.Duration {
 // createPreparedQueries creates a prepared query for each service. It accepts one that already exists, since an
 // earlier request may have succeeded without a response.
 func (s *resolver) createPreparedQueries(ctx context.Context, h host.Host) error {
-	c, err := s.newClient(0, "resolver", h.Network(), s.Timeout())
+	c, err := s.NewClient(0, "resolver", h.Network(), s.Timeout())
 	if err != nil {
 		return err
 	}
-	for _, service := range s.machines.ServiceNames() {
+	for _, service := range s.Machines.ServiceNames() {
 		q := &capi.PreparedQueryDefinition{Name: service, Service: capi.ServiceQuery{Service: service}}
 		for {
-			_, _, err := c.apis[c.current].PreparedQuery().Create(q, (&capi.WriteOptions{}).WithContext(ctx))
+			_, _, err := c.API().PreparedQuery().Create(q, (&capi.WriteOptions{}).WithContext(ctx))
 			if err == nil || strings.Contains(err.Error(), "aliases an existing query") {
 				break
 			}
-			c.current = c.rng.IntN(len(c.apis))
-			sleep(ctx, retryDelay)
+			c.Switch()
+			base.Sleep(ctx, base.RetryDelay)
 			if ctx.Err() != nil {
 				return nil
 			}
@@ -194,7 +196,7 @@ func (s *resolver) checkTimely(agent string, q question, r resolution) {
 		return
 	}
 	detectionLimit := machine.SuspicionBound(len(s.Plan.MemberNames())) + dnsLag
-	for _, m := range s.machines.Groups[s.machines.ByAgent[agent].Group] {
+	for _, m := range s.Machines.Groups[s.Machines.ByAgent[agent].Group] {
 		listed := slices.Contains(r.found, m.Address)
 		changed := m.Changed[q.service]
 		switch {
@@ -213,7 +215,7 @@ func (s *resolver) checkTimely(agent string, q question, r resolution) {
 // resolved reports whether the last DNS answers of all client agents are recent, and list exactly the instances that
 // are up in the agent's group.
 func (s *resolver) resolved() (bool, string) {
-	for group := range s.machines.Groups {
+	for group := range s.Machines.Groups {
 		if ok, reason := s.resolvedIn(group); !ok {
 			return false, reason
 		}
@@ -225,9 +227,9 @@ func (s *resolver) resolved() (bool, string) {
 func (s *resolver) resolvedIn(group int) (bool, string) {
 	up := map[string][]string{}
 	for _, service := range []string{machine.Web, machine.Job} {
-		up[service] = s.machines.Addresses(service, group)
+		up[service] = s.Machines.Addresses(service, group)
 	}
-	for _, m := range s.machines.Groups[group] {
+	for _, m := range s.Machines.Groups[group] {
 		for _, q := range questions(group) {
 			r, known := s.last[m.Agent+" "+q.name]
 			if !known {
@@ -258,7 +260,7 @@ func (s *resolver) checkAge(entries []raftsafety.Entry, commits cluster.Commits)
 	if limit == 0 || len(s.answers) == 0 || entries == nil {
 		return nil
 	}
-	byService, err := serviceVersions(entries, s.machines.ServiceNames())
+	byService, err := serviceVersions(entries, s.Machines.ServiceNames())
 	if err != nil {
 		return err
 	}
@@ -268,7 +270,7 @@ func (s *resolver) checkAge(entries []raftsafety.Entry, commits cluster.Commits)
 		}
 		minIndex := commits.By(a.sent - limit - s.Plan.Scenario.Checks.Lag.Duration - cluster.PollInterval)
 		maxIndex := commits.By(a.received + commitDelay)
-		if !byService[machine.ServiceName(a.service, s.machines.ByAgent[a.agent].Group)].had(a.found, minIndex, maxIndex) {
+		if !byService[machine.ServiceName(a.service, s.Machines.ByAgent[a.agent].Group)].had(a.found, minIndex, maxIndex) {
 			invariant.AgeOfDNSAnswers.Violate(s.World,
 				"%s resolved %s to %v at %v, which matches no committed state of the preceding %v", a.agent, a.name,
 				a.found, a.sent, limit)

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/secrets"
 	"tribune/scenarios/spec"
@@ -38,15 +40,15 @@ const (
 // encryption is the workload that operates an encrypted cluster. A roll-out or a key rotation stops when the faults
 // end, even if it is half done: the cluster must recover in that state.
 type encryption struct {
-	*shared
-	noResults
+	*base.Env
+	base.NoResults
 	rotator, prober *sim.Node
 }
 
-func newEncryption(s *shared) Workload {
-	e := &encryption{shared: s}
+func newEncryption(s *base.Env) Workload {
+	e := &encryption{Env: s}
 	if s.Secrets != nil {
-		e.rotator, e.prober = s.addNode("key-rotator"), s.addNode("tls-prober")
+		e.rotator, e.prober = s.AddNode("key-rotator"), s.AddNode("tls-prober")
 	}
 	return e
 }
@@ -61,7 +63,7 @@ func (e *encryption) Start() []*sim.Node {
 		if e.Plan.Scenario.Agent.Encryption == spec.EncryptionRollout && !e.rollOut() {
 			return
 		}
-		e.start([]*sim.Node{e.rotator}, 0, e.rotateKeys)
+		e.StartClients([]*sim.Node{e.rotator}, 0, e.rotateKeys)
 		e.prober.Start(e.probeValidity)
 		for _, name := range e.Secrets.Names {
 			e.World.Go(func() { e.rotateCertificates(name) })
@@ -71,7 +73,7 @@ func (e *encryption) Start() []*sim.Node {
 }
 
 // inFaultPhase reports whether the fault phase continues.
-func (e *encryption) inFaultPhase() bool { return !e.machines.Calm && !e.Closed() }
+func (e *encryption) inFaultPhase() bool { return !e.Machines.Calm && !e.Closed() }
 
 // rollOut takes all agents through the stages, and reports whether it finished.
 func (e *encryption) rollOut() bool {
@@ -115,7 +117,7 @@ func (e *encryption) checkRestart(name string, stage secrets.Stage, healthy verd
 }
 
 func (e *encryption) healthy() (bool, string) {
-	if ok, reason := e.monitor.Members(); !ok {
+	if ok, reason := e.Monitor.Members(); !ok {
 		return false, reason
 	}
 	for _, name := range e.Plan.ServerNames() {
@@ -133,6 +135,6 @@ func (e *encryption) disturbedSince(t time.Duration) bool {
 		return f.Kind == "loss" && f.Rate > lightLoss
 	})
 	return slices.ContainsFunc(e.Nemesis.Log(), func(f nemesis.FaultRecord) bool {
-		return lastedUntil(f, t) && (f.Kind != "loss" || heavyLoss)
+		return base.LastedUntil(f, t) && (f.Kind != "loss" || heavyLoss)
 	})
 }

@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"tribune/impl/agent"
 	"tribune/impl/api"
 	"tribune/impl/host"
@@ -52,7 +54,7 @@ func (e *encryption) rotateCertificates(name string) {
 			}
 		})
 	}
-	for renewed := !expiring; !renewed && !e.Closed(); time.Sleep(retryDelay) {
+	for renewed := !expiring; !renewed && !e.Closed(); time.Sleep(base.RetryDelay) {
 		e.inAgent(name, func(a *agent.Agent) { renewed = e.install(name, a, e.Secrets.Issue(name)) })
 	}
 }
@@ -145,7 +147,7 @@ func (e *encryption) probeValidity(ctx context.Context, h host.Host, _ *slog.Log
 		number  int
 		request string // gets a response if the server accepts the certificate
 	}{{8300, "\x08"}, {secrets.HTTPSPort, "GET / HTTP/1.0\r\n\r\n"}}
-	for ; e.inFaultPhase(); sleep(ctx, probeInterval) {
+	for ; e.inFaultPhase(); base.Sleep(ctx, probeInterval) {
 		name, port := servers[rng.IntN(len(servers))], ports[rng.IntN(len(ports))]
 		p := validityProbe{address: net.JoinHostPort(name, strconv.Itoa(port.number))}
 		start := e.World.Now()

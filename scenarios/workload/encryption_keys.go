@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/consul/api"
 
 	"tribune/scenarios/internal/invariant"
@@ -34,16 +36,16 @@ func countKeys(pools []*api.KeyringResponse) keyCounts {
 
 // rotateKeys replaces the gossip key repeatedly. As docs/security.md prescribes, it takes the next step
 // only when the keyring list shows that the previous step has reached all agents.
-func (e *encryption) rotateKeys(ctx context.Context, c *client) {
+func (e *encryption) rotateKeys(ctx context.Context, c *base.Client) {
 	keyrings := len(e.Secrets.Names) + len(e.Plan.ServerNames()) + len(e.Plan.RemoteServers()) // servers have two keyrings
 	write := (&api.WriteOptions{RelayFactor: 1}).WithContext(ctx)
 	distributedKey := "" // the newest key that all agents have listed
-	for generation := 1; e.inFaultPhase(); c.pause(ctx, time.Second/2) {
-		agentIndex := c.rng.IntN(len(c.apis))
-		operator := c.apis[agentIndex].Operator()
+	for generation := 1; e.inFaultPhase(); c.Pause(ctx, time.Second/2) {
+		agentIndex := c.Rand.IntN(len(c.APIs))
+		operator := c.APIs[agentIndex].Operator()
 		pools, err := operator.KeyringList((&api.QueryOptions{RelayFactor: 1}).WithContext(ctx))
 		if err != nil {
-			e.World.Recordf(trace.Op, c.name, c.agents[agentIndex], "list gossip keys: %v", err)
+			e.World.Recordf(trace.Op, c.Name, c.Endpoints[agentIndex], "list gossip keys: %v", err)
 			continue
 		}
 		counts := countKeys(pools)
@@ -65,7 +67,7 @@ func (e *encryption) rotateKeys(ctx context.Context, c *client) {
 			generation++
 			continue
 		}
-		e.World.Recordf(trace.Op, c.name, c.agents[agentIndex], "gossip key %d: %s: %v", generation, step, err)
+		e.World.Recordf(trace.Op, c.Name, c.Endpoints[agentIndex], "gossip key %d: %s: %v", generation, step, err)
 	}
 }
 

@@ -12,7 +12,7 @@ func encryptionCanaries() map[string]func(*run) {
 	acceptCertValidFrom := func(offset time.Duration) func(*run) {
 		return func(r *run) {
 			now := time.Now()
-			(&encryption{shared: r.shared}).checkValidity(validityProbe{
+			(&encryption{Env: r.Env}).checkValidity(validityProbe{
 				notBefore: now.Add(offset), notAfter: now.Add(offset + second), start: now, end: now, accepted: true,
 			})
 		}
@@ -21,16 +21,16 @@ func encryptionCanaries() map[string]func(*run) {
 		"certificate validity, expired":       acceptCertValidFrom(-2 * second),
 		"certificate validity, not yet valid": acceptCertValidFrom(second),
 		"availability during a roll-out": func(r *run) {
-			e := &encryption{shared: r.shared}
+			e := &encryption{Env: r.Env}
 			e.checkRestart("s1", secrets.Outgoing, e.Until(0, e.healthy))
 		},
 		"durable gossip keys": func(r *run) {
-			(&encryption{shared: r.shared}).checkKeys(countKeys([]*api.KeyringResponse{
+			(&encryption{Env: r.Env}).checkKeys(countKeys([]*api.KeyringResponse{
 				{NumNodes: 3, Keys: map[string]int{"new": 3}}, {NumNodes: 4, Keys: map[string]int{"new": 3, "old": 1}},
 			}), "new")
 		},
 		"atomic reload": func(r *run) {
-			(&encryption{shared: r.shared}).badReload("s1", "changed its certificate")
+			(&encryption{Env: r.Env}).badReload("s1", "changed its certificate")
 		},
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/host"
@@ -26,14 +28,13 @@ const (
 	eventName   = "deploy"
 	sendEvery   = 2 * time.Second
 	listEvery   = 3 * time.Second
-	eventsKept  = 256 // how many events an agent keeps
-	finalEvents = 3   // how many events, sent during Settle, must reach every agent of the first datacenter
+	finalEvents = 3 // how many events, sent during Settle, must reach every agent of the first datacenter
 )
 
 // events is the workload of clients that send user events through agents, and of a listener that polls the agents'
 // event lists.
 type events struct {
-	*shared
+	*base.Env
 	senders  []*sim.Node
 	listener *sim.Node
 
@@ -43,11 +44,11 @@ type events struct {
 	incarnations map[string]int             // by agent: the incarnation that listed them
 }
 
-func newEvents(s *shared) Workload {
-	e := &events{shared: s, received: map[string]map[string]bool{}, incarnations: map[string]int{}}
+func newEvents(s *base.Env) Workload {
+	e := &events{Env: s, received: map[string]map[string]bool{}, incarnations: map[string]int{}}
 	if s.Plan.Scenario.Workload.Groups[eventSendersGroup.Key] > 0 {
-		e.listener = s.addNode("listener")
-		e.senders = s.addGroup(eventSendersGroup)
+		e.listener = s.AddNode("listener")
+		e.senders = s.AddGroup(eventSendersGroup)
 	}
 	return e
 }
@@ -80,19 +81,19 @@ func (e *events) Report(*verdict.Result) { e.CheckRunning("listener") }
 func (e *events) send(number int, name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		members := e.Plan.MemberNames()
-		c, err := e.newClientOf(members, number, name, h.Network(), e.Timeout())
+		c, err := e.NewClientOf(members, number, name, h.Network(), e.Timeout())
 		if err != nil {
 			return err
 		}
 		for n := 1; ; n++ {
-			c.pause(ctx, sendEvery)
+			c.Pause(ctx, sendEvery)
 			if ctx.Err() != nil {
 				return nil
 			}
-			agentIndex := c.rng.IntN(len(members))
+			agentIndex := c.Rand.IntN(len(members))
 			payload := fmt.Sprintf("%s-%d", name, n)
 			settling := e.settling
-			_, _, err := c.apis[agentIndex].Event().Fire(&api.UserEvent{Name: eventName, Payload: []byte(payload)},
+			_, _, err := c.APIs[agentIndex].Event().Fire(&api.UserEvent{Name: eventName, Payload: []byte(payload)},
 				(&api.WriteOptions{}).WithContext(ctx))
 			e.World.Recordf(trace.Op, name, members[agentIndex], "event %s: %v", payload, err)
 			if settling && err == nil && len(e.final) < finalEvents {
@@ -105,14 +106,14 @@ func (e *events) send(number int, name string) sim.Program {
 // listen is the program of the listener.
 func (e *events) listen(ctx context.Context, h host.Host, _ *slog.Logger) error {
 	members := e.Plan.MemberNames()
-	c, err := e.newClientOf(members, 3999, "listener", h.Network(), e.Timeout())
+	c, err := e.NewClientOf(members, 3999, "listener", h.Network(), e.Timeout())
 	if err != nil {
 		return err
 	}
 	for {
 		for agentIndex, member := range members {
 			incarnation := e.World.Node(member).Starts()
-			events, _, err := c.apis[agentIndex].Event().List("", (&api.QueryOptions{}).WithContext(ctx))
+			events, _, err := c.APIs[agentIndex].Event().List("", (&api.QueryOptions{}).WithContext(ctx))
 			if err != nil || incarnation != e.World.Node(member).Starts() {
 				continue
 			}
@@ -140,7 +141,7 @@ func (e *events) recordEvents(member string, incarnation int, events []*api.User
 		}
 		listed[payload] = true
 	}
-	if e.incarnations[member] == incarnation && len(events) < eventsKept {
+	if e.incarnations[member] == incarnation && len(events) < base.EventsKept {
 		for _, payload := range slices.Sorted(maps.Keys(e.received[member])) {
 			if !listed[payload] {
 				invariant.EachEventOnce.Violate(e.World, "%s, process %d, does not list the event %s any more", member,

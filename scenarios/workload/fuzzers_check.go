@@ -8,6 +8,8 @@ import (
 	"sort"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
 	"tribune/impl/fsm"
@@ -61,7 +63,7 @@ func (w *fuzzers) violate(v apimodel.Violation) {
 
 // log returns the committed entries.
 func (w *fuzzers) log() ([]apimodel.Entry, error) {
-	entries, commits := w.monitor.Entries(), w.monitor.Commits()
+	entries, commits := w.Monitor.Entries(), w.Monitor.Commits()
 	if entries == nil {
 		return nil, errors.New("a committed entry was never observed, perhaps because it was compacted first")
 	}
@@ -96,7 +98,7 @@ func markRestores(log []apimodel.Entry, entries []raftsafety.Entry) error {
 		if err := codec.NewDecoderBytes(e.Command[1:], &codec.MsgpackHandle{}).Decode(&command); err != nil {
 			return err
 		}
-		if e.Restored = &command.Index; command.Index == consulSnapshotIndex {
+		if e.Restored = &command.Index; command.Index == base.ConsulSnapshotIndex {
 			e.Restored = new(uint64) // consul.snap has none of the model's objects, like the state at index 0
 		}
 		return nil
@@ -127,17 +129,18 @@ func (w *fuzzers) clocks() apimodel.Clocks {
 // disturbances returns the Disturbed and Stalled periods of apimodel.History. Clock faults add no period,
 // but some settings, such as a clock rate outside 0.8 to 1.25, make the whole run disturbed.
 func (w *fuzzers) disturbances() (disturbed, stalled []apimodel.Span) {
-	s, faults, clocks := w.Plan.Scenario, w.faultLog(), w.clocks()
+	s, faults, clocks := w.Plan.Scenario, w.FaultLog(), w.clocks()
 	wholeRun := []apimodel.Span{{To: math.MaxInt64}}
 	if s.Agent.Encryption != "" {
 		return wholeRun, wholeRun // the encryption workload restarts or reloads agents
 	}
-	disturbed = []apimodel.Span{{To: faults.startupTime()}}
-	if !hasTimingGuarantees(s) || clocks.Slowest < 0.8 || clocks.Fastest > 1.25 || s.Workload.Groups[spec.Restorers] > 0 {
+	disturbed = []apimodel.Span{{To: faults.StartupTime()}}
+	if !base.HasTimingGuarantees(s) || clocks.Slowest < 0.8 || clocks.Fastest > 1.25 ||
+		s.Workload.Groups[spec.Restorers] > 0 {
 		disturbed = wholeRun
 	}
 	nonStalling := []string{"partition", "flap", "loss", "slow-link", "gray", "reset", "forget", "kill", "power"}
-	for _, f := range faults.faults {
+	for _, f := range faults.Faults {
 		if f.Kind == "clock-jump" || f.Kind == "clock-drift" {
 			continue
 		}

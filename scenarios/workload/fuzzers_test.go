@@ -10,7 +10,7 @@ func fuzzerCanaries() map[string]func(*run) {
 		"reference model": apimodel.Responses, "wait of a blocking query": apimodel.Blocking,
 		"expiry": apimodel.Expiry, "response without faults": apimodel.Available,
 	} {
-		all[name] = func(r *run) { (&fuzzers{shared: r.shared}).violate(apimodel.Violation{Property: property}) }
+		all[name] = func(r *run) { (&fuzzers{Env: r.Env}).violate(apimodel.Violation{Property: property}) }
 	}
 	return all
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/consul/api"
 
 	"tribune/scenarios/internal/invariant"
@@ -24,29 +26,29 @@ const (
 
 // keepers is the workload of clients with ephemeral keys, which are deleted with their session.
 type keepers struct {
-	*shared
-	noResults
+	*base.Env
+	base.NoResults
 	nodes []*sim.Node
 }
 
-func newKeepers(s *shared) Workload {
-	return &keepers{shared: s, nodes: s.addGroup(keepersGroup)}
+func newKeepers(s *base.Env) Workload {
+	return &keepers{Env: s, nodes: s.AddGroup(keepersGroup)}
 }
 
 // Start implements Workload.
 func (k *keepers) Start() []*sim.Node {
-	return k.start(k.nodes, 0, func(ctx context.Context, c *client) {
+	return k.StartClients(k.nodes, 0, func(ctx context.Context, c *base.Client) {
 		keys := 0
-		c.repeat(ctx, retryDelay, func(ctx context.Context) {
+		c.Repeat(ctx, base.RetryDelay, func(ctx context.Context) {
 			keys++
-			(&keeper{client: c, key: fmt.Sprintf("kept/%s/%d", c.name, keys)}).keep(ctx)
+			(&keeper{Client: c, key: fmt.Sprintf("kept/%s/%d", c.Name, keys)}).keep(ctx)
 		})
 	})
 }
 
 // keeper owns one key, and writes it with a single session.
 type keeper struct {
-	*client
+	*base.Client
 	key     string
 	session string
 }
@@ -54,8 +56,8 @@ type keeper struct {
 // keep runs one iteration, and switches to a random agent after an error.
 func (k *keeper) keep(ctx context.Context) {
 	if err := k.iterate(ctx); err != nil {
-		k.World.Recordf(trace.Op, k.name, k.agents[k.current], "%s: %v", k.key, err)
-		k.current = k.rng.IntN(len(k.apis))
+		k.World.Recordf(trace.Op, k.Name, k.Endpoints[k.Current], "%s: %v", k.key, err)
+		k.Switch()
 	}
 }
 
@@ -64,24 +66,24 @@ func (k *keeper) iterate(ctx context.Context) error {
 	write := (&api.WriteOptions{}).WithContext(ctx)
 	entry := &api.SessionEntry{TTL: keeperTTL.String(), Behavior: api.SessionBehaviorDelete}
 	var err error
-	if k.session, _, err = k.apis[k.current].Session().CreateNoChecks(entry, write); err != nil {
+	if k.session, _, err = k.API().Session().CreateNoChecks(entry, write); err != nil {
 		return err
 	}
-	acquired, _, err := k.apis[k.current].KV().Acquire(&api.KVPair{Key: k.key, Value: []byte(k.name),
+	acquired, _, err := k.API().KV().Acquire(&api.KVPair{Key: k.key, Value: []byte(k.Name),
 		Session: k.session}, write)
 	if err != nil || !acquired {
 		return err
 	}
-	for range k.rng.IntN(maxKeyReads) {
+	for range k.Rand.IntN(maxKeyReads) {
 		if err := k.verify(ctx); err != nil {
 			return err
 		}
-		k.pause(ctx, retryDelay)
-		if _, _, err := k.apis[k.current].Session().Renew(k.session, write); err != nil {
+		k.Pause(ctx, base.RetryDelay)
+		if _, _, err := k.API().Session().Renew(k.session, write); err != nil {
 			return err
 		}
 	}
-	if _, err := k.apis[k.current].Session().Destroy(k.session, write); err != nil {
+	if _, err := k.API().Session().Destroy(k.session, write); err != nil {
 		return err
 	}
 	return k.verify(ctx)
@@ -94,7 +96,7 @@ func (k *keeper) verify(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	pair, _, err := k.apis[k.current].KV().Get(k.key, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
+	pair, _, err := k.API().KV().Get(k.key, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 	if err != nil {
 		return err
 	}
@@ -107,7 +109,7 @@ func (k *keeper) verify(ctx context.Context) error {
 
 // sessionExists reports whether the session exists.
 func (k *keeper) sessionExists(ctx context.Context) (bool, error) {
-	s, _, err := k.apis[k.current].Session().Info(k.session, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
+	s, _, err := k.API().Session().Info(k.session, (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx))
 	return s != nil, err
 }
 
@@ -116,9 +118,9 @@ func (k *keeper) compare(sessionBefore, keyExists, sessionAfter bool) {
 	switch {
 	case keyExists && !sessionBefore:
 		invariant.KeysOfSessions.Violate(k.World,
-			"%s has the key %s, but its session %s had ended", k.name, k.key, k.session)
+			"%s has the key %s, but its session %s had ended", k.Name, k.key, k.session)
 	case !keyExists && sessionAfter:
 		invariant.KeysOfSessions.Violate(k.World,
-			"%s lacks the key %s, but its session %s exists", k.name, k.key, k.session)
+			"%s lacks the key %s, but its session %s exists", k.Name, k.key, k.session)
 	}
 }

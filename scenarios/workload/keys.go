@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"tribune/impl/text"
 	"tribune/linearizability"
 	"tribune/scenarios/spec"
@@ -17,15 +19,16 @@ import (
 
 // keys is the workload of clients that read and write keys.
 type keys struct {
-	*shared
-	noResults
-	nodes []*sim.Node
+	*base.Env
+	base.NoResults
+	nodes         []*sim.Node
+	probe, reader *sim.Node // see probe.go
 }
 
-func newKeys(s *shared) Workload {
-	k := &keys{shared: s, nodes: s.addNodes("c", s.Plan.Scenario.Topology.Clients)}
-	s.probe = s.addNode("probe")
-	s.reader = s.addNode("reader")
+func newKeys(s *base.Env) Workload {
+	k := &keys{Env: s, nodes: s.AddNodes("c", s.Plan.Scenario.Topology.Clients)}
+	k.probe = s.AddNode("probe")
+	k.reader = s.AddNode("reader")
 	return k
 }
 
@@ -57,42 +60,42 @@ func describeKeys(s spec.Scenario) string {
 
 // Start implements Workload.
 func (k *keys) Start() []*sim.Node {
-	return k.start(k.nodes, 1, k.work)
+	return k.StartClients(k.nodes, 1, k.work)
 }
 
 // Report implements Workload.
-func (k *keys) Report(r *verdict.Result) { r.History = k.history }
+func (k *keys) Report(r *verdict.Result) { r.History = k.History }
 
 // work executes one operation after the other, with pauses derived from the scenario's rate. It skips operations
 // while a restore could still undo them.
-func (k *keys) work(ctx context.Context, c *client) {
+func (k *keys) work(ctx context.Context, c *base.Client) {
 	w := k.Plan.Scenario.Workload
 	mean := float64(len(k.nodes)) / w.Rate * float64(time.Second)
 	for {
 		// Uniformly distributed around the mean, so that clients do not run in lockstep.
-		sleep(ctx, time.Duration((0.5+c.rng.Float64())*mean))
+		base.Sleep(ctx, time.Duration((0.5+c.Rand.Float64())*mean))
 		if ctx.Err() != nil {
 			return
 		}
-		if len(k.restorers) > 0 || k.restoresPending > 0 {
+		if k.RestoresPending > 0 {
 			continue
 		}
-		o := c.operate(ctx, c.generate())
-		if o.Kind != linearizability.Get && w.Twice > 0 && c.rng.Float64() < w.Twice {
-			c.operate(ctx, linearizability.Op{Kind: linearizability.Put, Key: o.Key, Value: c.newValue()})
+		o := c.Operate(ctx, k.generate(c))
+		if o.Kind != linearizability.Get && w.Twice > 0 && c.Rand.Float64() < w.Twice {
+			c.Operate(ctx, linearizability.Op{Kind: linearizability.Put, Key: o.Key, Value: c.NewValue()})
 		}
 	}
 }
 
-// generate returns the next operation.
-func (c *client) generate() linearizability.Op {
+// generate returns the next operation of a client.
+func (k *keys) generate(c *base.Client) linearizability.Op {
 	w := c.Plan.Scenario.Workload
-	o := linearizability.Op{Key: fmt.Sprintf("k%d", c.rng.IntN(w.Keys)), Mode: w.Reads}
+	o := linearizability.Op{Key: fmt.Sprintf("k%d", c.Rand.IntN(w.Keys)), Mode: w.Reads}
 	total := 0
 	for _, name := range spec.Operations() {
 		total += w.Mix[name]
 	}
-	n := c.rng.IntN(total)
+	n := c.Rand.IntN(total)
 	for _, name := range spec.Operations() {
 		if n -= w.Mix[name]; n < 0 {
 			o.Kind = linearizability.Kind(name)
@@ -102,10 +105,10 @@ func (c *client) generate() linearizability.Op {
 	if o.Mode == "stale" {
 		o.MaxStale = w.MaxStale.Duration
 	}
-	useSeen := c.rng.IntN(4) > 0
+	useSeen := c.Rand.IntN(4) > 0
 	switch o.Kind {
 	case linearizability.CAS, linearizability.DeleteCAS:
-		if index := c.seen[o.Key]; useSeen || o.Kind == linearizability.DeleteCAS {
+		if index := c.Seen[o.Key]; useSeen || o.Kind == linearizability.DeleteCAS {
 			o.Index = index
 		}
 		if o.Kind == linearizability.DeleteCAS && o.Index == 0 {
@@ -113,7 +116,7 @@ func (c *client) generate() linearizability.Op {
 		}
 	}
 	if o.Kind == linearizability.Put || o.Kind == linearizability.CAS {
-		o.Value = c.newValue()
+		o.Value = c.NewValue()
 	}
 	return o
 }

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"tribune/linearizability"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/faults"
@@ -22,12 +24,12 @@ type locks struct {
 	contenders []*sim.Node
 }
 
-func newLocks(s *shared) Workload {
+func newLocks(s *base.Env) Workload {
 	l := &locks{lock: newLock(s)}
 	if s.Plan.Scenario.Workload.Groups[spec.Contenders] > 0 {
 		s.Lock = l
-		l.operator = s.addNode("operator")
-		l.contenders = s.addGroup(contendersGroup)
+		l.operator = s.AddNode("operator")
+		l.contenders = s.AddGroup(contendersGroup)
 	}
 	return l
 }
@@ -86,7 +88,7 @@ const (
 
 // lock is one lock that clients compete for. It guards a resource outside the cluster.
 type lock struct {
-	*shared
+	*base.Env
 	destroy      chan string   // sessions for the operator to destroy
 	holder       string        // the last client to acquire the lock, while it believes that it holds it
 	acquisitions []acquisition // in the order of their return
@@ -99,9 +101,9 @@ type lock struct {
 	released  map[string]bool          // sessions that may have released the lock
 }
 
-func newLock(s *shared) *lock {
+func newLock(s *base.Env) *lock {
 	return &lock{
-		shared:    s,
+		Env:       s,
 		destroy:   make(chan string, 1),
 		ttlStart:  map[string]time.Duration{},
 		destroyed: map[string]bool{},
@@ -123,13 +125,13 @@ func (l *lock) DestroySession() {
 // reacquired reports whether a contender got the lock since the faults and restores ended.
 func (l *lock) reacquired() (bool, string) {
 	n := len(l.acquisitions)
-	return n > 0 && l.acquisitions[n-1].returned > l.healed, "no contender has acquired the lock during the recovery"
+	return n > 0 && l.acquisitions[n-1].returned > l.Healed, "no contender has acquired the lock during the recovery"
 }
 
 // record executes an operation on the lock or a session and adds it to the history.
-func (l *lock) record(c *client, kind linearizability.LockKind, session string,
+func (l *lock) record(c *base.Client, kind linearizability.LockKind, session string,
 	f func(*linearizability.LockOp) error) error {
-	o := linearizability.LockOp{ID: l.newID(), Client: c.number, Kind: kind, Session: session, Call: l.World.Now()}
+	o := linearizability.LockOp{ID: l.NewID(), Client: c.Number, Kind: kind, Session: session, Call: l.World.Now()}
 	switch kind { // each may take effect long before its response arrives
 	case linearizability.LockDestroy:
 		l.destroyed[session] = true
@@ -138,7 +140,7 @@ func (l *lock) record(c *client, kind linearizability.LockKind, session string,
 	}
 	err := f(&o)
 	o.Return = l.World.Now()
-	o.Outcome = outcome(err)
+	o.Outcome = base.Outcome(err)
 	if err != nil {
 		o.Error = err.Error()
 		if o.Outcome == linearizability.Unknown && kind == linearizability.LockAcquire && strings.Contains(o.Error,
@@ -150,7 +152,7 @@ func (l *lock) record(c *client, kind linearizability.LockKind, session string,
 	if kind == linearizability.LockRelease {
 		l.released[session] = o.Done || o.Outcome == linearizability.Unknown
 	}
-	l.World.Recordf(trace.Op, c.name, "", "lock: %s %s: %s done=%t gone=%t %s %d", kind, session, o.Outcome, o.Done,
+	l.World.Recordf(trace.Op, c.Name, "", "lock: %s %s: %s done=%t gone=%t %s %d", kind, session, o.Outcome, o.Done,
 		o.Gone, o.Holder, o.Token)
 	l.history = append(l.history, o)
 	return err

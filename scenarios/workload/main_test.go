@@ -5,9 +5,12 @@ import (
 	"math"
 	"os"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"tribune/scenarios/workload/internal/base"
 
 	"github.com/hashicorp/memberlist"
 
@@ -54,7 +57,7 @@ func canaryProgram(list func() map[string]func(*run)) func(*sim.World) map[strin
 
 // run holds the workloads that the canaries use.
 type run struct {
-	*shared
+	*base.Env
 	services *services
 	lock     *lock
 	watches  *watches
@@ -64,25 +67,22 @@ type run struct {
 
 // newRun returns a run in which no client and no agent is started. It has one client agent, a1.
 func newRun(c cluster.Cluster) *run {
-	s := newShared(&c, cluster.NewMonitor(&c))
-	s.records["a1"] = newRecord()
+	s := base.New(&c, cluster.NewMonitor(&c), nil)
 	m := &machine.Machine{Agent: "a1", Address: "10.0.5.1", WebUp: true, JobUp: true,
 		Changed: map[string]time.Duration{}}
-	s.machines.ByAgent[m.Agent] = m
-	s.machines.Groups = [][]*machine.Machine{{m}}
+	s.Machines.ByAgent[m.Agent] = m
+	s.Machines.Groups = [][]*machine.Machine{{m}}
 	return &run{
-		shared:   s,
-		services: &services{shared: s, lastListed: map[string]uint64{}, dns: &resolver{shared: s}},
+		Env:      s,
+		services: &services{Env: s, lastListed: map[string]uint64{}, dns: &resolver{Env: s}},
 		lock:     newLock(s),
 		watches:  newWatches(s).(*watches),
-		events:   &events{shared: s, received: map[string]map[string]bool{}, incarnations: map[string]int{}},
+		events:   &events{Env: s, received: map[string]map[string]bool{}, incarnations: map[string]int{}},
 		programs: newPrograms(s).(*programs),
 	}
 }
 
-func (r *run) client() *client {
-	return &client{shared: r.shared, name: "c1", indexes: map[string]uint64{}}
-}
+func (r *run) client() *base.Client { return r.NewPlainClient(nil, "c1") }
 
 func TestEachInvariantRejectsItsCanary(t *testing.T) {
 	found, err := canary.Result[map[string][]string](t.Context(), "canaries")
@@ -93,6 +93,9 @@ func TestEachInvariantRejectsItsCanary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	calls = slices.DeleteFunc(calls, func(c canary.Call) bool { // these packages have their own canaries
+		return strings.HasPrefix(c.Where, "internal/audit/") || strings.HasPrefix(c.Where, "internal/tenants/")
+	})
 	if names := canary.Checks(calls); len(names) < 20 {
 		t.Errorf("Calls() found %d invariants, want at least 20: %q", len(names), names)
 	}
@@ -132,7 +135,7 @@ func TestRecoveryConditionsRejectTheirCanaries(t *testing.T) {
 	delete(found, "no canary")
 	missing := map[string]bool{}
 	for field := range reflect.TypeFor[verdict.Recovered]().Fields() {
-		missing[field.Name] = field.Name != "Write" // the method Probe measures Write
+		missing[field.Name] = field.Name != "Write" && field.Name != "Tokens" // see Probe, and package tenants
 	}
 	for name, reason := range found {
 		if reason == "" {
@@ -157,7 +160,7 @@ func TestFalsePositiveWindowCoversTheFailureDetector(t *testing.T) {
 		suspicion := float64(c.SuspicionMult*c.SuspicionMaxTimeoutMult) * max(1,
 			math.Log10(float64(members))) * float64(c.ProbeInterval)
 		want := time.Duration(c.AwarenessMaxMultiplier)*c.ProbeInterval + time.Duration(suspicion) + time.Second
-		w := &services{shared: &shared{Cluster: &cluster.Cluster{Plan: spec.NewPlan(s, 1)}}}
+		w := &services{Env: &base.Env{Cluster: &cluster.Cluster{Plan: spec.NewPlan(s, 1)}}}
 		if got := w.falsePositiveWindow(); got < want {
 			t.Errorf("falsePositiveWindow() for %d members = %v, want at least %v", members, got, want)
 		}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"tribune/impl/host"
 	"tribune/linearizability"
 	"tribune/scenarios/verdict"
@@ -16,16 +18,16 @@ import (
 // Probe starts a client that retries a write across the endpoints until it succeeds. healed is when the faults and
 // restores ended. The returned function waits for the write, at most until healed plus the scenario's
 // recovery.write.
-func (s *shared) Probe(healed time.Duration) (wait func() verdict.Reached) {
-	s.healed = healed
+func (s *Set) Probe(healed time.Duration) (wait func() verdict.Reached) {
+	s.env.Healed = healed
 	successTime := make(chan time.Duration, 1)
-	s.probe.Start(s.probeProgram(successTime))
+	find[*keys](s).probe.Start(probeProgram(s.env, successTime))
 	return func() verdict.Reached {
 		limit := s.Plan.Scenario.Recovery.Write.Duration
 		var at time.Duration
 		select {
 		case at = <-successTime:
-		case <-time.After(s.remaining(limit)):
+		case <-time.After(s.env.Remaining(limit)):
 			if len(successTime) == 0 { // both cases may be ready if wait is called after the limit
 				return verdict.Reached{Asked: true, Text: "no write of the probe succeeded"}
 			}
@@ -36,21 +38,21 @@ func (s *shared) Probe(healed time.Duration) (wait func() verdict.Reached) {
 }
 
 // StopProbe ends the probe.
-func (s *shared) StopProbe() { s.StopClient(s.probe) }
+func (s *Set) StopProbe() { s.StopClient(find[*keys](s).probe) }
 
-func (s *shared) probeProgram(successTime chan<- time.Duration) sim.Program {
+func probeProgram(s *base.Env, successTime chan<- time.Duration) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		c, err := s.newClient(s.Plan.Scenario.Topology.Clients+1, "probe", h.Network(), s.Timeout())
+		c, err := s.NewClient(s.Plan.Scenario.Topology.Clients+1, "probe", h.Network(), s.Timeout())
 		if err != nil {
 			return err
 		}
-		for ; ctx.Err() == nil; c.current = (c.current + 1) % len(c.apis) {
-			o := c.operate(ctx, linearizability.Op{Kind: linearizability.Put, Key: "probe", Value: c.newValue()})
+		for ; ctx.Err() == nil; c.Current = (c.Current + 1) % len(c.APIs) {
+			o := c.Operate(ctx, linearizability.Op{Kind: linearizability.Put, Key: "probe", Value: c.NewValue()})
 			if o.Outcome == linearizability.OK {
 				successTime <- s.World.Now()
 				return nil
 			}
-			sleep(ctx, 100*time.Millisecond)
+			base.Sleep(ctx, 100*time.Millisecond)
 		}
 		return nil
 	}
@@ -65,9 +67,9 @@ const (
 
 // ReadAll reads the keys of the KV history and the bank accounts once more, to reveal lost writes. The function that
 // it returns waits for the reads and returns the first error.
-func (s *shared) ReadAll() (wait func() error) {
+func (s *Set) ReadAll() (wait func() error) {
 	done := make(chan error, 1)
-	s.reader.Start(s.readerProgram(done))
+	find[*keys](s).reader.Start(readerProgram(s.env, find[*bank](s), done))
 	return func() error {
 		select {
 		case err := <-done:
@@ -78,15 +80,15 @@ func (s *shared) ReadAll() (wait func() error) {
 	}
 }
 
-func (s *shared) readerProgram(done chan<- error) sim.Program {
+func readerProgram(s *base.Env, b *bank, done chan<- error) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		c, err := s.newClient(s.Plan.Scenario.Topology.Clients+2, "reader", h.Network(), s.Timeout())
+		c, err := s.NewClient(s.Plan.Scenario.Topology.Clients+2, "reader", h.Network(), s.Timeout())
 		if err != nil {
 			done <- err
 			return err
 		}
 		var keys []string
-		for _, o := range s.history {
+		for _, o := range s.History {
 			if !slices.Contains(keys, o.Key) {
 				keys = append(keys, o.Key)
 			}
@@ -95,7 +97,7 @@ func (s *shared) readerProgram(done chan<- error) sim.Program {
 		for _, key := range keys {
 			var o linearizability.Op
 			for range readTries {
-				o = c.operate(ctx, linearizability.Op{Kind: linearizability.Get, Key: key, Mode: "consistent"})
+				o = c.Operate(ctx, linearizability.Op{Kind: linearizability.Get, Key: key, Mode: "consistent"})
 				if o.Outcome == linearizability.OK {
 					break
 				}
@@ -106,7 +108,7 @@ func (s *shared) readerProgram(done chan<- error) sim.Program {
 				return nil
 			}
 		}
-		done <- c.readBanks(ctx)
+		done <- b.readAll(ctx, c)
 		return nil
 	}
 }

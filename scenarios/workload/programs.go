@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/consul/api"
 	"github.com/hashicorp/consul/api/watch"
 	"github.com/hashicorp/go-hclog"
@@ -45,8 +47,8 @@ const (
 // it registers a service and keeps it alive by TTL updates, finds all such services with a watch plan, and takes
 // a Lock and a slot of a Semaphore, which both wait with blocking queries.
 type programs struct {
-	*shared
-	noResults
+	*base.Env
+	base.NoResults
 	nodes     []*sim.Node
 	all       []*program
 	lock      slots
@@ -62,10 +64,10 @@ type slots struct {
 	recovered   bool          // the faults have ended, and every program has had a slot since
 }
 
-func newPrograms(s *shared) Workload {
+func newPrograms(s *base.Env) Workload {
 	return &programs{
-		shared:    s,
-		nodes:     s.addGroup(programsGroup),
+		Env:       s,
+		nodes:     s.AddGroup(programsGroup),
 		lock:      slots{name: "lock", limit: 1},
 		semaphore: slots{name: "semaphore", limit: 2},
 	}
@@ -76,7 +78,7 @@ func (w *programs) Start() []*sim.Node {
 	agents := w.Plan.AgentNames()
 	for i, n := range w.nodes {
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-			c, err := w.newAPIClient(n.Name(), agents[i%len(agents)], h.Network(), w.clientTimeout(programWait), programWait)
+			c, err := w.NewAPIClient(n.Name(), agents[i%len(agents)], h.Network(), w.QueryTimeout(programWait), programWait)
 			if err != nil {
 				return err
 			}
@@ -111,9 +113,9 @@ func (w *programs) settled() (bool, string) {
 	slices.Sort(names)
 	for _, p := range w.all {
 		switch {
-		case p.lockAcquired <= w.healed:
+		case p.lockAcquired <= w.Healed:
 			return false, p.name + " has not acquired the lock since the faults and restores ended"
-		case p.slotAcquired <= w.healed:
+		case p.slotAcquired <= w.Healed:
 			return false, p.name + " has not acquired a semaphore slot since the faults and restores ended"
 		case !slices.Equal(p.found, names):
 			return false, fmt.Sprintf("%s finds the services of %v, but those of %v are alive", p.name, p.found, names)
@@ -205,7 +207,7 @@ func (p *program) compete(ctx context.Context, s *slots, acquiredAt *time.Durati
 		lost, err := acquire(ctx.Done())
 		if err != nil || lost == nil {
 			p.World.Recordf(trace.Op, p.name, "", "%s: %v", s.name, err)
-			sleep(ctx, retryDelay)
+			base.Sleep(ctx, base.RetryDelay)
 			continue
 		}
 		heldSlots.Add(1)
@@ -219,7 +221,7 @@ func (p *program) compete(ctx context.Context, s *slots, acquiredAt *time.Durati
 		s.held-- // another program may get the slot before the response to the release arrives
 		p.recordRelease(s, p.name, release())
 		heldSlots.Done()
-		sleep(ctx, jitter(programPause))
+		base.Sleep(ctx, jitter(programPause))
 	}
 }
 
@@ -236,7 +238,7 @@ func (p *program) serve(ctx context.Context) {
 			err = errors.Join(err, agent.ServiceRegister(service)) // the agent may have lost its data
 			p.World.Recordf(trace.Op, p.name, "", "service: %v", err)
 		}
-		sleep(ctx, programTTL/4)
+		base.Sleep(ctx, programTTL/4)
 	}
 	err := ignoreUnknownService(agent.ServiceDeregister(p.name))
 	p.World.Recordf(trace.Op, p.name, "", "deregister service: %v", err)

@@ -5,19 +5,18 @@ import (
 	"maps"
 	"slices"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"tribune/impl/api"
 )
 
-// record holds what clients have done to a client agent, and to its node in the catalog.
+// record holds what registrars have done to a client agent.
 type record struct {
-	registered     map[string]*registration // the registrars' services, by ID
-	nameMayBeTaken bool                     // a renamer's node may have taken the agent's name
-	forcedOut      bool                     // an audit removes the agent with force-leave
-	claimants      map[string]bool          // IDs of renamers' nodes that may have the agent's name, or may still get it
+	registered map[string]*registration // the registrars' services, by ID
 }
 
 func newRecord() *record {
-	return &record{registered: map[string]*registration{}, claimants: map[string]bool{}}
+	return &record{registered: map[string]*registration{}}
 }
 
 // mismatch compares an agent's services (ports, by service ID) and checks with what the registrars have requested.
@@ -59,7 +58,7 @@ func (r *registration) recordPort(port int, err error) {
 	case err == nil:
 		r.port = port
 		r.maintenance = r.maintenance && port > 0
-	case !notApplied(err):
+	case !base.NotApplied(err):
 		r.pending = append(r.pending, port)
 	}
 }
@@ -69,5 +68,5 @@ func (r *registration) recordMaintenance(on bool, err error) {
 	if err == nil {
 		r.maintenance = on
 	}
-	r.maintenanceUnknown = r.maintenanceUnknown || err != nil && !notApplied(err)
+	r.maintenanceUnknown = r.maintenanceUnknown || err != nil && !base.NotApplied(err)
 }

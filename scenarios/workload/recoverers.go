@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"tribune/impl/agent"
 	"tribune/impl/api"
 	"tribune/impl/config"
@@ -32,28 +34,28 @@ const (
 // recoverers is the workload of clients that simulate the loss of a majority. They recover copies of the disks, on
 // their own loopback addresses, so a recovery does not affect the cluster.
 type recoverers struct {
-	*shared
-	noResults
+	*base.Env
+	base.NoResults
 	nodes []*sim.Node
 }
 
-func newRecoverers(s *shared) Workload {
-	return &recoverers{shared: s, nodes: s.addGroup(recoverersGroup)}
+func newRecoverers(s *base.Env) Workload {
+	return &recoverers{Env: s, nodes: s.AddGroup(recoverersGroup)}
 }
 
 // Start implements Workload.
 func (r *recoverers) Start() []*sim.Node {
-	return r.start(r.nodes, 0, func(ctx context.Context, c *client) {
-		c.repeatOnRandomAgent(ctx, recoverEvery, recoverer{c}.splitAndRecover)
+	return r.StartClients(r.nodes, 0, func(ctx context.Context, c *base.Client) {
+		c.RepeatOnRandomAgent(ctx, recoverEvery, recoverer{c}.splitAndRecover)
 	})
 }
 
-type recoverer struct{ *client }
+type recoverer struct{ *base.Client }
 
 // splitAndRecover copies the servers' disks right after a write, splits the copies into two sets, and recovers
 // a server from each set that is not empty. If it gets two servers, it makes one join the other.
 func (r recoverer) splitAndRecover(ctx context.Context) error {
-	key, err := r.putNewKey(ctx)
+	key, err := putNewKey(ctx, r.Client)
 	if err != nil {
 		return err
 	}
@@ -62,8 +64,8 @@ func (r recoverer) splitAndRecover(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.rng.Shuffle(len(dirs), func(i, j int) { dirs[i], dirs[j] = dirs[j], dirs[i] })
-	split := r.rng.IntN(len(dirs) + 1)
+	r.Rand.Shuffle(len(dirs), func(i, j int) { dirs[i], dirs[j] = dirs[j], dirs[i] })
+	split := r.Rand.IntN(len(dirs) + 1)
 	var recovered []*agent.Agent
 	for i, survivors := range [][]string{dirs[:split], dirs[split:]} {
 		if len(survivors) == 0 {
@@ -87,7 +89,7 @@ func (r recoverer) splitAndRecover(ctx context.Context) error {
 	if _, err := recovered[0].Server().Join(ctx, []string{recovered[1].Advertise()}); err != nil {
 		return err
 	}
-	sleep(ctx, mergeTime)
+	base.Sleep(ctx, mergeTime)
 	for _, a := range recovered {
 		group, err := a.Server().Raft().Servers()
 		if err != nil {
@@ -102,7 +104,7 @@ func (r recoverer) splitAndRecover(ctx context.Context) error {
 // /copy. It skips servers that have no raft log.
 func (r recoverer) copyDisks() (dirs []string, err error) {
 	for _, name := range r.Plan.ServerNames() {
-		disk := r.World.Node(name).Disk().Clone(r.rng.Uint64())
+		disk := r.World.Node(name).Disk().Clone(r.Rand.Uint64())
 		disk.Crash()
 		if disk.Content("/data/raft/wal/meta.json") == nil {
 			continue
@@ -164,13 +166,13 @@ func (r recoverer) checkRecovered(survivors []string, output string, hasWrite bo
 		err = errors.New("an acknowledged write is lost, and there was no warning")
 	}
 	if err != nil {
-		invariant.SafeRecovery.Violate(r.World, "%s tried to recover from %v: %v", r.name, survivors, err)
+		invariant.SafeRecovery.Violate(r.World, "%s tried to recover from %v: %v", r.Name, survivors, err)
 	}
 }
 
 func (r recoverer) checkSeparate(groupSize int) {
 	if groupSize != 1 {
 		invariant.SeparateRecoveries.Violate(r.World,
-			"%s recovered two servers separately, but one has added the other to its group", r.name)
+			"%s recovered two servers separately, but one has added the other to its group", r.Name)
 	}
 }

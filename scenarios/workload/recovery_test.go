@@ -7,6 +7,8 @@ import (
 	"maps"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	capi "github.com/hashicorp/consul/api"
 
 	"tribune/impl/api"
@@ -41,8 +43,8 @@ func newHealedRun(w *sim.World) *healedRun {
 	s.Topology = spec.Topology{Servers: 3, Agents: 1, Clients: 1}
 	c := cluster.New(w, spec.NewPlan(s, 1))
 	set := New(c, cluster.NewMonitor(c))
-	set.machines.Calm = true
-	r := &run{shared: set.shared}
+	set.env.Machines.Calm = true
+	r := &run{Env: set.env}
 	for _, workload := range set.workloads {
 		switch workload := workload.(type) {
 		case *services:
@@ -61,8 +63,8 @@ func newHealedRun(w *sim.World) *healedRun {
 		c.StartAgent(name)
 	}
 	r.services.Start()
-	r.watches.keys.all = []*keyWatcher{{client: r.client(), key: "x"}}
-	r.watches.prefixes.all = []*prefixWatcher{{client: r.client()}}
+	r.watches.keys.all = []*keyWatcher{{watcher: r.blockingClient(), key: "x"}}
+	r.watches.prefixes.all = []*prefixWatcher{{watcher: r.blockingClient()}}
 	r.events.final = []string{"e1", "e2", "e3"}
 	for _, member := range c.Plan.MemberNames() {
 		r.events.received[member] = map[string]bool{"e1": true, "e2": true, "e3": true}
@@ -77,7 +79,7 @@ func newHealedRun(w *sim.World) *healedRun {
 // first unmet one fails, or "".
 func (h *healedRun) firstFailure() string {
 	for _, condition := range []func() (bool, string){
-		h.hasLeader, h.monitor.Equal, h.lock.reacquired, h.monitor.Members, h.services.settled, h.watches.settled,
+		h.hasLeader, h.Monitor.Equal, h.lock.reacquired, h.Monitor.Members, h.services.settled, h.watches.settled,
 		h.events.settled,
 		h.programs.settled,
 	} {
@@ -124,39 +126,36 @@ func (h *healedRun) withoutAgents(condition func() (bool, string)) func() string
 func (h *healedRun) canaries() map[string]func() string {
 	larger := h.Plan.Scenario
 	larger.Topology.Agents++
-	registered := &h.records["a1"].registered
+	registered := &h.services.records["a1"].registered
 	all := map[string]func() string{
 		"Leader": h.withoutAgents(h.hasLeader),
-		"Tokens": func() string {
-			return failureReason((&tenants{all: []*tenant{{waitingFor: "a management token"}}}).settled)
-		},
 		"Datacenters": func() string {
-			return failureReason((&wan{shared: h.shared, routes: []route{{0, 1}}}).settled)
+			return failureReason((&wan{Env: h.Env, routes: []base.Route{{From: 0, To: 1}}}).settled)
 		},
 		"Converge, a server that lags": func() string {
 			h.send(func(c *capi.Client) error {
 				_, err := c.KV().Put(&capi.KVPair{Key: "y"}, nil)
 				return err
 			})
-			return failureReason(h.monitor.Equal)
+			return failureReason(h.Monitor.Equal)
 		},
-		"Converge, a server that is down": h.withoutAgents(h.monitor.Equal),
+		"Converge, a server that is down": h.withoutAgents(h.Monitor.Equal),
 		"Lock, not acquired again":        withValue(&h.lock.acquisitions[0].returned, 0, h.lock.reacquired),
 		"Lock, without a holder":          withValue(&h.lock.acquisitions, nil, h.lock.reacquired),
 		"Programs, without the lock":      withValue(&h.programs.all[0].lockAcquired, 0, h.programs.settled),
 		"Programs, without a slot":        withValue(&h.programs.all[0].slotAcquired, 0, h.programs.settled),
 		"Programs, without the services":  withValue(&h.programs.all[0].found, nil, h.programs.settled),
-		"Members":                         withValue(&h.Plan, spec.NewPlan(larger, 1), h.monitor.Members),
+		"Members":                         withValue(&h.Plan, spec.NewPlan(larger, 1), h.Monitor.Members),
 		"Watches, outdated key":           withValue(&h.watches.keys.all[0].value, "a", h.watches.settled),
 		"Watches, outdated prefix":        withValue(&h.watches.prefixes.all[0].list, "p/a=1@5 ", h.watches.settled),
 		"Watches, outdated checks": withValue(&h.watches.health.all,
-			[]*healthWatcher{{client: h.client(), agent: "a1"}}, h.watches.settled),
+			[]*healthWatcher{{watcher: h.blockingClient(), agent: "a1"}}, h.watches.settled),
 		"Events, missing on a server": withValue(&h.events.received,
 			map[string]map[string]bool{"s1": h.events.received["s1"]}, h.events.settled),
 		"Events, one is lost":      withValue(&h.events.final[2], "e4", h.events.settled),
 		"Events, too few sent":     withValue(&h.events.final, []string{"e1", "e2"}, h.events.settled),
 		"Services, without agents": h.withoutAgents(h.services.settled),
-		"Services, one is down":    withValue(&h.machines.ByAgent["a1"].JobUp, false, h.services.settled),
+		"Services, one is down":    withValue(&h.Machines.ByAgent["a1"].JobUp, false, h.services.settled),
 		"Services, never registered": withValue(registered, map[string]*registration{"d": {port: 7}},
 			h.services.settled),
 		"Services, not in maintenance mode": withValue(registered, map[string]*registration{
@@ -208,13 +207,13 @@ func (h *healedRun) catalogCanaries() map[string]func() string {
 
 // send makes a client send a request to a server, and waits for the response.
 func (h *healedRun) send(request func(c *capi.Client) error) {
-	n := h.addNode(fmt.Sprint("sender", len(h.World.Nodes())))
+	n := h.AddNode(fmt.Sprint("sender", len(h.World.Nodes())))
 	n.Start(func(_ context.Context, host host.Host, _ *slog.Logger) error {
-		c, err := h.newClient(0, n.Name(), host.Network(), h.Timeout())
+		c, err := h.NewClient(0, n.Name(), host.Network(), h.Timeout())
 		if err != nil {
 			return err
 		}
-		return request(c.apis[0])
+		return request(c.APIs[0])
 	})
 	n.Wait()
 	if err := n.Err(); err != nil {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/host"
@@ -26,16 +28,16 @@ var registrarsGroup = Group{
 const dynamicService = "dyn"
 
 // registrar returns a program that registers and deregisters services with agents.
-func (s *shared) registrar(name string) sim.Program {
+func (s *services) registrar(name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		rng := s.World.Stream("registrar " + name)
 		clients := map[string]*api.Client{}
 		for _, a := range s.Plan.AgentNames() {
 			transport := &http.Transport{DialContext: h.Network().Dial, MaxIdleConnsPerHost: 1}
 			c := api.DefaultNonPooledConfig()
-			c.Address = net.JoinHostPort(a, fmt.Sprint(httpPort))
+			c.Address = net.JoinHostPort(a, fmt.Sprint(base.HTTPPort))
 			c.Transport = transport
-			c.HttpClient = &http.Client{Transport: s.withRequestCounter(name, transport), Timeout: s.Timeout()}
+			c.HttpClient = &http.Client{Transport: s.WithRequestCounter(name, transport), Timeout: s.Timeout()}
 			client, err := api.NewClient(c)
 			if err != nil {
 				return err
@@ -43,7 +45,7 @@ func (s *shared) registrar(name string) sim.Program {
 			clients[a] = client
 		}
 		for round := 0; ; round++ {
-			sleep(ctx, time.Second/2+time.Duration(rng.Int64N(int64(2*time.Second))))
+			base.Sleep(ctx, time.Second/2+time.Duration(rng.Int64N(int64(2*time.Second))))
 			if ctx.Err() != nil {
 				return nil
 			}
@@ -54,7 +56,7 @@ func (s *shared) registrar(name string) sim.Program {
 
 // changeService registers or deregisters one service, or changes its maintenance mode. Each registrar
 // has its own services, so that it knows their state.
-func (s *shared) changeService(registrar string, round int, clients map[string]*api.Client, rng *rand.Rand) {
+func (s *services) changeService(registrar string, round int, clients map[string]*api.Client, rng *rand.Rand) {
 	a := s.Plan.AgentNames()[rng.IntN(len(clients))]
 	id := fmt.Sprintf("%s-%s-%d", dynamicService, registrar, rng.IntN(3))
 	services := s.records[a].registered

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/consul/api"
 
 	"tribune/scenarios/cluster"
@@ -23,54 +25,66 @@ var renamersGroup = Group{
 }
 
 const (
-	externalPrefix = "ext" // name prefix of nodes without an agent
 	renameEvery    = time.Second
 	renamedAddress = "10.1.0.1"
 )
 
 // renames is the workload of clients that rename nodes in the catalog.
 type renames struct {
-	*shared
-	noResults
+	*base.Env
+	base.NoResults
 	nodes []*sim.Node
 }
 
-func newRenames(s *shared) Workload {
-	return &renames{shared: s, nodes: s.addGroup(renamersGroup)}
+func newRenames(s *base.Env) Workload {
+	return &renames{Env: s, nodes: s.AddGroup(renamersGroup)}
 }
 
 // Start implements Workload.
 func (r *renames) Start() []*sim.Node {
-	return r.start(r.nodes, 0, func(ctx context.Context, c *client) {
-		rn := &renamer{client: c}
-		rn.repeat(ctx, renameEvery, rn.iterate)
+	claimants := newClaimants(r.Plan.AgentNames())
+	return r.StartClients(r.nodes, 0, func(ctx context.Context, c *base.Client) {
+		rn := &renamer{Client: c, claimants: claimants}
+		rn.Repeat(ctx, renameEvery, rn.iterate)
 		rn.releaseName()
 	})
+}
+
+// claimants holds, for each client agent, the IDs of the renamers' nodes that may have its name, or may still get it.
+type claimants map[string]map[string]bool
+
+func newClaimants(agents []string) claimants {
+	all := claimants{}
+	for _, name := range agents {
+		all[name] = map[string]bool{}
+	}
+	return all
 }
 
 // renamer registers an external node (one without an agent) with a service, and keeps renaming it; the node ID stays
 // the same. No other client changes that node. However, while the node has the name of a dead agent, another renamer
 // may take that name from it, and so may the agent when it returns.
 type renamer struct {
-	*client
-	incarnation int    // number of nodes abandoned so far; see abandonNode
-	renames     int    // number of calls of rename for the current node
-	nodeName    string // the node's name, or "" before its first registration
+	*base.Client
+	claimants   claimants // shared by all renamers
+	incarnation int       // number of nodes abandoned so far; see abandonNode
+	renames     int       // number of calls of rename for the current node
+	nodeName    string    // the node's name, or "" before its first registration
 }
 
 func (rn *renamer) id() string {
-	return fmt.Sprintf("%08x-%04x-4000-8000-000000000000", rn.ordinal, rn.incarnation)
+	return fmt.Sprintf("%08x-%04x-4000-8000-000000000000", rn.Ordinal, rn.incarnation)
 }
 func (rn *renamer) service() string {
-	return fmt.Sprintf("%s-%s-%d", externalPrefix, rn.name, rn.incarnation)
+	return fmt.Sprintf("%s-%s-%d", base.ExternalPrefix, rn.Name, rn.incarnation)
 }
 
 // iterate renames the node. One time in four it tries the name of a client agent, unless the node
 // is not registered yet or already has such a name.
 func (rn *renamer) iterate(ctx context.Context) {
-	if agents := rn.Plan.AgentNames(); rn.nodeName != "" && rn.records[rn.nodeName] == nil && rn.rng.IntN(4) == 0 {
-		agent := agents[rn.rng.IntN(len(agents))]
-		rn.records[agent].claimants[rn.id()] = true
+	if agents := rn.Plan.AgentNames(); rn.nodeName != "" && rn.claimants[rn.nodeName] == nil && rn.Rand.IntN(4) == 0 {
+		agent := agents[rn.Rand.IntN(len(agents))]
+		rn.claimants[agent][rn.id()] = true
 		rn.handleClaim(agent, rn.register(ctx, agent))
 		return
 	}
@@ -82,7 +96,7 @@ func (rn *renamer) rename(ctx context.Context) {
 	rn.renames++
 	name := fmt.Sprintf("%s-%d", rn.service(), rn.renames/2%3)
 	if rn.renames%2 == 1 {
-		name = externalPrefix + strings.ToUpper(name[len(externalPrefix):]) // node names are case-insensitive
+		name = base.ExternalPrefix + strings.ToUpper(name[len(base.ExternalPrefix):]) // node names are case-insensitive
 	}
 	if err := rn.register(ctx, name); err != nil || rn.mayHaveLostName() {
 		rn.abandonNode()
@@ -95,20 +109,19 @@ func (rn *renamer) rename(ctx context.Context) {
 // handleClaim handles the outcome of an attempt to claim the name of an agent. It reports a violation if the attempt
 // succeeded although the agent did not seem dead. After an unknown outcome the request may still take the name later.
 func (rn *renamer) handleClaim(agent string, err error) {
-	r := rn.records[agent]
 	if err != nil && strings.Contains(err.Error(), "is reserved by node") {
-		delete(r.claimants, rn.id())
+		delete(rn.claimants[agent], rn.id())
 		return
 	}
-	r.nameMayBeTaken = true
+	rn.Removed[agent] = true
 	if err != nil {
 		rn.abandonNode()
 		return
 	}
 	time.Sleep(2 * cluster.CheckInterval) // the monitor sees a death a little later than the leader
-	if !rn.monitor.Suspected(agent) {
+	if !rn.Monitor.Suspected(agent) {
 		invariant.ReservedNodeNames.Violate(rn.World,
-			"%s renamed its node to %s, the name of an agent that did not seem dead", rn.name, agent)
+			"%s renamed its node to %s, the name of an agent that did not seem dead", rn.Name, agent)
 		return
 	}
 	rn.nodeName = agent
@@ -117,12 +130,9 @@ func (rn *renamer) handleClaim(agent string, err error) {
 // mayHaveLostName ends the node's claim to its previous name, and reports whether another renamer may have taken that
 // name from it. The catalog then keeps the services of both nodes under the name, as Consul does.
 func (rn *renamer) mayHaveLostName() bool {
-	r := rn.records[rn.nodeName]
-	if r == nil { // the name was not an agent's
-		return false
-	}
-	delete(r.claimants, rn.id())
-	return len(r.claimants) > 0
+	others := rn.claimants[rn.nodeName] // nil unless the name was an agent's
+	delete(others, rn.id())
+	return len(others) > 0
 }
 
 // releaseName renames the node at the end if it has the name of an agent.
@@ -133,8 +143,8 @@ func (rn *renamer) releaseName() {
 	ctx, cancel := context.WithTimeout(context.Background(), rn.Timeout())
 	defer cancel()
 	for err := rn.register(ctx, rn.service()); err != nil && ctx.Err() == nil; err = rn.register(ctx, rn.service()) {
-		rn.current = rn.rng.IntN(len(rn.apis))
-		sleep(ctx, retryDelay)
+		rn.Switch()
+		base.Sleep(ctx, base.RetryDelay)
 	}
 }
 
@@ -144,7 +154,7 @@ func (rn *renamer) abandonNode() {
 	rn.incarnation++
 	rn.renames = 0
 	rn.nodeName = ""
-	rn.current = rn.rng.IntN(len(rn.apis))
+	rn.Switch()
 }
 
 // register registers the node under name, with its service and check. About one request in three is a transaction.
@@ -156,12 +166,12 @@ func (rn *renamer) register(ctx context.Context, name string) error {
 		how = "in a transaction"
 	}
 	err := send(ctx, name)
-	rn.World.Recordf(trace.Op, rn.name, rn.agents[rn.current], "register node %s as %s %s: %v", rn.id(), name, how, err)
+	rn.World.Recordf(trace.Op, rn.Name, rn.Endpoints[rn.Current], "register node %s as %s %s: %v", rn.id(), name, how, err)
 	return err
 }
 
 func (rn *renamer) registerDirectly(ctx context.Context, name string) error {
-	_, err := rn.apis[rn.current].Catalog().Register(&api.CatalogRegistration{
+	_, err := rn.API().Catalog().Register(&api.CatalogRegistration{
 		ID:      rn.id(),
 		Node:    name,
 		Address: renamedAddress,
@@ -174,7 +184,7 @@ func (rn *renamer) registerDirectly(ctx context.Context, name string) error {
 // registerInTxn is like registerDirectly, but uses a transaction. The transaction also deletes a service and a check
 // with an empty ID, which must have no effect.
 func (rn *renamer) registerInTxn(ctx context.Context, name string) error {
-	committed, response, _, err := rn.apis[rn.current].Txn().Txn(api.TxnOps{
+	committed, response, _, err := rn.API().Txn().Txn(api.TxnOps{
 		{Node: &api.NodeTxnOp{Verb: api.NodeSet, Node: api.Node{ID: rn.id(), Node: name, Address: renamedAddress}}},
 		{Service: &api.ServiceTxnOp{Verb: api.ServiceSet, Node: name,
 			Service: api.AgentService{Service: rn.service(), Port: 1}}},
@@ -192,9 +202,9 @@ func (rn *renamer) registerInTxn(ctx context.Context, name string) error {
 // readNodes reads the nodes on which the service is passing, and checks them.
 func (rn *renamer) readNodes(ctx context.Context) {
 	q := (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
-	found, _, err := rn.apis[rn.current].Health().Service(rn.service(), "", true, q)
+	found, _, err := rn.API().Health().Service(rn.service(), "", true, q)
 	if err != nil {
-		rn.current = rn.rng.IntN(len(rn.apis))
+		rn.Switch()
 		return
 	}
 	var nodes []string

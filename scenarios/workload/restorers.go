@@ -5,8 +5,9 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	_ "embed"
 	"time"
+
+	"tribune/scenarios/workload/internal/base"
 
 	"github.com/hashicorp/consul/api"
 
@@ -22,17 +23,7 @@ var restorersGroup = Group{
 	Does: "restore a snapshot of Consul, then undo their own writes and locks by restoring snapshots",
 }
 
-// consulSnapshot was saved by Consul 1.7.3. Of its keys, one is deleted when its node fails, and one when
-// a session with a TTL of 10s expires.
-//
-//go:embed consul.snap
-var consulSnapshot []byte
-
 const (
-	consulSnapshotIndex = 1011
-	consulKeyPrefix     = "imported/" // prefix of the keys in consulSnapshot
-	consulKeyCount      = 3           // number of those keys
-
 	restoreInterval  = 2 * time.Second
 	restoreLockDelay = 3 * time.Second
 	restoreGrace     = "1000h"   // longer than any run
@@ -46,37 +37,43 @@ const (
 // restorers is the workload of clients that restore snapshots. A restore undoes all other clients' writes,
 // so the only other group allowed in the scenario is fuzzers, and the KV clients wait for EndRestores.
 type restorers struct {
-	*shared
-	noResults
+	*base.Env
+	base.NoResults
+	nodes        []*sim.Node
 	acknowledged map[uint64]int // number of acknowledged restores, by snapshot index
 }
 
-func newRestorers(s *shared) Workload {
-	s.restorers = s.addGroup(restorersGroup)
-	return &restorers{shared: s, acknowledged: map[uint64]int{}}
+func newRestorers(s *base.Env) Workload {
+	w := &restorers{Env: s, nodes: s.AddGroup(restorersGroup), acknowledged: map[uint64]int{}}
+	if len(w.nodes) > 0 {
+		s.RestoresPending++
+	}
+	return w
 }
 
 // Start implements Workload.
 func (w *restorers) Start() []*sim.Node {
-	w.start(w.restorers, 0, func(ctx context.Context, c *client) {
-		for _, server := range c.apis {
+	w.StartClients(w.nodes, 0, func(ctx context.Context, c *base.Client) {
+		for _, server := range c.APIs {
 			server.AddHeader(httpapi.RestoreGraceHeader, restoreGrace)
 		}
-		c.repeatOnRandomAgent(ctx, restoreInterval, (&restorer{client: c, acknowledged: w.acknowledged}).iterate)
+		c.RepeatOnRandomAgent(ctx, restoreInterval, (&restorer{Client: c, acknowledged: w.acknowledged}).iterate)
 	})
 	return nil
 }
 
 // EndRestores stops the restorers in the healed cluster, and lets the KV clients start on the restored
 // state. It returns the time that this took.
-func (s *shared) EndRestores() time.Duration {
-	if len(s.restorers) == 0 {
+func (s *Set) EndRestores() time.Duration {
+	w := find[*restorers](s)
+	if len(w.nodes) == 0 {
 		return 0
 	}
 	started := s.World.Now()
-	s.StopClients(s.restorers)
+	s.StopClients(w.nodes)
 	time.Sleep(restoreDrain)
-	s.restorers = nil
+	w.nodes = nil
+	w.RestoresPending--
 	time.Sleep(5 * time.Second)
 	return s.World.Now() - started
 }
@@ -87,7 +84,7 @@ type savedSnapshot struct {
 }
 
 type restorer struct {
-	*client
+	*base.Client
 	acknowledged map[uint64]int
 	saved        []savedSnapshot // the last three
 
@@ -99,24 +96,24 @@ type restorer struct {
 // some restore has been acknowledged, it only restores Consul's snapshot.
 func (r *restorer) iterate(ctx context.Context) error {
 	if len(r.acknowledged) == 0 {
-		return r.restore(ctx, savedSnapshot{consulSnapshot, consulSnapshotIndex})
+		return r.restore(ctx, savedSnapshot{base.ConsulSnapshot, base.ConsulSnapshotIndex})
 	}
 	if err := r.save(ctx); err != nil {
 		return err
 	}
-	if err := cmp.Or(r.put(ctx, r.name, []byte(r.newValue())), r.watch(ctx)); err != nil {
+	if err := cmp.Or(r.put(ctx, r.Name, []byte(r.NewValue())), r.watch(ctx)); err != nil {
 		return err
 	}
-	lock, requested := "lock/"+r.newValue(), r.World.Now()
+	lock, requested := "lock/"+r.NewValue(), r.World.Now()
 	if held, err := r.acquire(ctx, lock); err != nil || !held {
 		return err
 	}
 	// The checks hold whether or not the restore succeeds.
-	if r.restore(ctx, r.saved[r.rng.IntN(len(r.saved))]) != nil {
-		r.current = r.rng.IntN(len(r.apis))
+	if r.restore(ctx, r.saved[r.Rand.IntN(len(r.saved))]) != nil {
+		r.Switch()
 	}
 	for _, pause := range []time.Duration{0, restoreLockDelay} {
-		sleep(ctx, pause)
+		base.Sleep(ctx, pause)
 		if held, _ := r.acquire(ctx, lock); held {
 			r.checkLockDelay(lock, r.World.Now()-requested)
 		}
@@ -125,20 +122,20 @@ func (r *restorer) iterate(ctx context.Context) error {
 }
 
 func (r *restorer) put(ctx context.Context, key string, value []byte) error {
-	_, err := r.apis[r.current].KV().Put(&api.KVPair{Key: key, Value: value}, (&api.WriteOptions{}).WithContext(ctx))
+	_, err := r.API().KV().Put(&api.KVPair{Key: key, Value: value}, (&api.WriteOptions{}).WithContext(ctx))
 	return err
 }
 
 func (r *restorer) save(ctx context.Context) error {
 	var padding []byte
-	if r.rng.IntN(4) == 0 {
+	if r.Rand.IntN(4) == 0 {
 		padding = make([]byte, paddingSize)
 		_, _ = rand.Read(padding) // never fails
 	}
 	if err := r.put(ctx, "ballast", padding); err != nil {
 		return err
 	}
-	content, index, err := r.saveSnapshot(ctx)
+	content, index, err := saveSnapshot(ctx, r.Client)
 	if err == nil {
 		r.saved = append(r.saved[max(len(r.saved)-2, 0):], savedSnapshot{content, index})
 	}
@@ -146,8 +143,8 @@ func (r *restorer) save(ctx context.Context) error {
 }
 
 func (r *restorer) restore(ctx context.Context, s savedSnapshot) error {
-	err := r.apis[r.current].Snapshot().Restore((&api.WriteOptions{}).WithContext(ctx), bytes.NewReader(s.content))
-	r.World.Recordf(trace.Op, r.name, r.agents[r.current], "restore of index %d: %v", s.index, err)
+	err := r.API().Snapshot().Restore((&api.WriteOptions{}).WithContext(ctx), bytes.NewReader(s.content))
+	r.World.Recordf(trace.Op, r.Name, r.Endpoints[r.Current], "restore of index %d: %v", s.index, err)
 	if err == nil {
 		r.acknowledged[s.index]++
 	}
@@ -157,11 +154,11 @@ func (r *restorer) restore(ctx context.Context, s savedSnapshot) error {
 // acquire tries to lock a key with a new session, which never releases it.
 func (r *restorer) acquire(ctx context.Context, key string) (bool, error) {
 	write := (&api.WriteOptions{}).WithContext(ctx)
-	id, _, err := r.apis[r.current].Session().CreateNoChecks(&api.SessionEntry{LockDelay: restoreLockDelay}, write)
+	id, _, err := r.API().Session().CreateNoChecks(&api.SessionEntry{LockDelay: restoreLockDelay}, write)
 	if err != nil {
 		return false, err
 	}
-	held, _, err := r.apis[r.current].KV().Acquire(&api.KVPair{Key: key, Session: id}, write)
+	held, _, err := r.API().KV().Acquire(&api.KVPair{Key: key, Session: id}, write)
 	return held, err
 }
 
@@ -176,7 +173,7 @@ func (r *restorer) checkLockDelay(key string, sinceFirstRequest time.Duration) {
 // watch sends the next blocking query on the client's key.
 func (r *restorer) watch(ctx context.Context) error {
 	q := api.QueryOptions{RequireConsistent: true, WaitIndex: r.watchedIndex, WaitTime: time.Second}
-	pair, meta, err := r.apis[r.current].KV().Get(r.name, q.WithContext(ctx))
+	pair, meta, err := r.API().KV().Get(r.Name, q.WithContext(ctx))
 	if err == nil {
 		r.checkWatched(string(cmp.Or(pair, &api.KVPair{}).Value), meta.LastIndex)
 	}
@@ -187,7 +184,7 @@ func (r *restorer) checkWatched(value string, index uint64) {
 	if value != r.watchedValue && index <= r.watchedIndex {
 		invariant.IndexesAfterRestore.Violate(r.World,
 			"%s saw %q at index %d and then %q at %d, so its query did not wake",
-			r.name, r.watchedValue, r.watchedIndex, value, index)
+			r.Name, r.watchedValue, r.watchedIndex, value, index)
 	}
 	r.watchedValue, r.watchedIndex = value, index
 }

@@ -7,6 +7,8 @@ import (
 	"sort"
 	"strings"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
 	"tribune/impl/api"
@@ -27,7 +29,7 @@ func (w *restorers) Report(r *verdict.Result) {
 	if w.Plan.Scenario.Workload.Groups[spec.Restorers] == 0 {
 		return
 	}
-	entries := w.monitor.Entries()
+	entries := w.Monitor.Entries()
 	if entries == nil {
 		return // the monitor has not seen all committed entries
 	}
@@ -108,9 +110,9 @@ func (l *restoreLog) checkRestore(index uint64, state *fsm.State, snapshotIndex 
 
 // difference describes how a restored state differs from that of its snapshot, or returns "".
 func (l *restoreLog) difference(restored *fsm.State, snapshotIndex uint64) string {
-	if snapshotIndex == consulSnapshotIndex {
-		if n := countConsulKeys(restored); n != consulKeyCount {
-			return fmt.Sprintf("it has %d keys under %s, want %d", n, consulKeyPrefix, consulKeyCount)
+	if snapshotIndex == base.ConsulSnapshotIndex {
+		if n := countConsulKeys(restored); n != base.ConsulKeyCount {
+			return fmt.Sprintf("it has %d keys under %s, want %d", n, base.ConsulKeyPrefix, base.ConsulKeyCount)
 		}
 		return ""
 	}
@@ -149,10 +151,10 @@ func withoutFuzzerRows[Row any](rows []Row, name func(Row) string) (kept []Row) 
 	return kept
 }
 
-// countConsulKeys returns the number of keys that come from consulSnapshot.
+// countConsulKeys returns the number of keys that come from base.ConsulSnapshot.
 func countConsulKeys(s *fsm.State) (n int) {
 	for _, e := range s.KV.Entries {
-		if strings.HasPrefix(e.Key, consulKeyPrefix) {
+		if strings.HasPrefix(e.Key, base.ConsulKeyPrefix) {
 			n++
 		}
 	}

@@ -10,12 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/cli"
 	"tribune/scenarios/internal/invariant"
 	"tribune/sim"
-	"tribune/sim/trace"
 )
 
 var saversGroup = Group{
@@ -27,22 +28,22 @@ const saveEvery = 5 * time.Second
 
 // savers is the workload of clients that take backups.
 type savers struct {
-	*shared
-	noResults
+	*base.Env
+	base.NoResults
 	nodes []*sim.Node
 }
 
-func newSavers(s *shared) Workload { return &savers{shared: s, nodes: s.addGroup(saversGroup)} }
+func newSavers(s *base.Env) Workload { return &savers{Env: s, nodes: s.AddGroup(saversGroup)} }
 
 // Start implements Workload.
 func (s *savers) Start() []*sim.Node {
-	return s.start(s.nodes, 0, func(ctx context.Context, c *client) {
-		c.repeatOnRandomAgent(ctx, saveEvery, func(ctx context.Context) error {
-			key, err := c.putNewKey(ctx)
+	return s.StartClients(s.nodes, 0, func(ctx context.Context, c *base.Client) {
+		c.RepeatOnRandomAgent(ctx, saveEvery, func(ctx context.Context) error {
+			key, err := putNewKey(ctx, c)
 			if err != nil {
 				return err
 			}
-			content, _, err := c.saveSnapshot(ctx)
+			content, _, err := saveSnapshot(ctx, c)
 			if err != nil {
 				return err
 			}
@@ -50,40 +51,31 @@ func (s *savers) Start() []*sim.Node {
 				return err
 			}
 			records, err := tribune("snapshot", "decode", "/saved.snap")
-			c.checkSaved(key, records, err)
+			checkSaved(c, key, records, err)
 			return nil
 		})
 	})
 }
 
-func (c *client) checkSaved(key, records string, err error) {
+func checkSaved(c *base.Client, key, records string, err error) {
 	if err == nil && !strings.Contains(records, strconv.Quote(key)) {
 		err = fmt.Errorf("it lacks the key %s", key)
 	}
 	if err != nil {
-		invariant.CompleteSnapshots.Violate(c.World, "%s saved a snapshot: %v", c.name, err)
+		invariant.CompleteSnapshots.Violate(c.World, "%s saved a snapshot: %v", c.Name, err)
 	}
 }
 
-// repeatOnRandomAgent is like repeat, but picks one of c.agents for each iteration. It records the outcomes.
-func (c *client) repeatOnRandomAgent(ctx context.Context, interval time.Duration, iterate func(context.Context) error) {
-	c.repeat(ctx, interval, func(ctx context.Context) {
-		c.current = c.rng.IntN(len(c.apis))
-		err := iterate(ctx)
-		c.World.Recordf(trace.Op, c.name, c.agents[c.current], "iteration ends: %v", err)
-	})
-}
-
 // putNewKey writes a key that nobody else writes or deletes.
-func (c *client) putNewKey(ctx context.Context) (key string, err error) {
-	key = "backup/" + c.newValue()
-	_, err = c.apis[c.current].KV().Put(&api.KVPair{Key: key}, (&api.WriteOptions{}).WithContext(ctx))
+func putNewKey(ctx context.Context, c *base.Client) (key string, err error) {
+	key = "backup/" + c.NewValue()
+	_, err = c.API().KV().Put(&api.KVPair{Key: key}, (&api.WriteOptions{}).WithContext(ctx))
 	return key, err
 }
 
-func (c *client) saveSnapshot(ctx context.Context) (content []byte, index uint64, err error) {
-	body, meta, err := c.apis[c.current].Snapshot().Save(
-		(&api.QueryOptions{Token: c.managementSecret}).WithContext(ctx))
+func saveSnapshot(ctx context.Context, c *base.Client) (content []byte, index uint64, err error) {
+	body, meta, err := c.API().Snapshot().Save(
+		(&api.QueryOptions{Token: c.AdminSecret}).WithContext(ctx))
 	if err != nil {
 		return nil, 0, err
 	}

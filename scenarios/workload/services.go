@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hashicorp/go-msgpack/v2/codec"
+	"tribune/scenarios/workload/internal/base"
 
 	"tribune/impl/agent"
 	"tribune/impl/api"
@@ -25,25 +25,27 @@ import (
 
 // services is the workload of client agents with services and health checks, and of registrars.
 type services struct {
-	*shared
+	*base.Env
 	registrars []*sim.Node
-	lastListed map[string]uint64 // by agent: the last index at which the catalog listed it
-	polls      int               // polls of the catalog during the run
-	idlePolls  int               // polls of an idle catalog
+	records    map[string]*record // by client agent
+	lastListed map[string]uint64  // by agent: the last index at which the catalog listed it
+	polls      int                // polls of the catalog during the run
+	idlePolls  int                // polls of an idle catalog
 	dns        *resolver
 }
 
-func newServices(base *shared) Workload {
-	s := &services{shared: base, lastListed: map[string]uint64{},
-		dns: &resolver{shared: base, last: map[string]resolution{}}}
-	s.Notify = s.machines.Restarted
-	for i := range s.Plan.AgentNames() {
-		s.machines.Add(i)
+func newServices(env *base.Env) Workload {
+	s := &services{Env: env, records: map[string]*record{}, lastListed: map[string]uint64{},
+		dns: &resolver{Env: env, last: map[string]resolution{}}}
+	s.Notify = s.Machines.Restarted
+	for i, name := range s.Plan.AgentNames() {
+		s.records[name] = newRecord()
+		s.Machines.Add(i)
 	}
-	if len(s.machines.ByAgent) > 0 {
-		s.dns.node = s.addNode("resolver")
+	if len(s.Machines.ByAgent) > 0 {
+		s.dns.node = s.AddNode("resolver")
 	}
-	s.registrars = s.addGroup(registrarsGroup)
+	s.registrars = s.AddGroup(registrarsGroup)
 	return s
 }
 
@@ -67,15 +69,15 @@ const groupPause = 20 * time.Millisecond
 
 // Start implements Workload.
 func (s *services) Start() []*sim.Node {
-	for i, group := range s.machines.Groups {
+	for i, group := range s.Machines.Groups {
 		if i > 0 {
 			time.Sleep(groupPause)
 		}
 		for _, m := range group {
-			s.machines.Start(m)
+			s.Machines.Start(m)
 		}
 	}
-	if len(s.machines.ByAgent) > 0 {
+	if len(s.Machines.ByAgent) > 0 {
 		s.dns.node.Start(s.dns.resolve)
 		s.Every(cluster.CheckInterval, s.checkGroup)
 	}
@@ -95,7 +97,7 @@ func (s *services) checkGroup() {
 	if s.Plan.Scenario.Workload.Groups[spec.Renamers] > 0 {
 		s.extendSuspicions()
 	}
-	group := s.polls % len(s.machines.Groups)
+	group := s.polls % len(s.Machines.Groups)
 	s.polls++
 	web := machine.ServiceName(machine.Web, group)
 	job := machine.ServiceName(machine.Job, group)
@@ -117,7 +119,7 @@ func (s *services) checkGroup() {
 		return
 	}
 	now := s.World.Now()
-	for _, m := range s.machines.Groups[group] {
+	for _, m := range s.Machines.Groups[group] {
 		found, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(m.Agent))
 		if err != nil {
 			continue
@@ -133,12 +135,12 @@ func (s *services) checkGroup() {
 func (s *services) extendSuspicions() {
 	for _, name := range s.Plan.AgentNames() {
 		_, known := s.lastListed[name]
-		if known && !s.monitor.Suspected(name) {
+		if known && !s.Monitor.Suspected(name) {
 			continue
 		}
 		found, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(name))
 		if err != nil || !alive(found.Items) {
-			s.monitor.Suspect(name)
+			s.Monitor.Suspect(name)
 		}
 	}
 }
@@ -172,7 +174,7 @@ func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
 	for _, name := range s.Plan.AgentNames() {
 		lastIndex, known := s.lastListed[name]
 		switch _, found := slices.BinarySearchFunc(nodes, name, byName); {
-		case s.records[name].nameMayBeTaken, s.records[name].forcedOut:
+		case s.Removed[name]:
 		case found:
 			s.lastListed[name] = max(lastIndex, index)
 		case known && index >= lastIndex: // the leader is not behind
@@ -209,12 +211,12 @@ func (s *services) checkTimely(m *machine.Machine, c api.HealthCheck, now time.D
 // failure detector are repaired. From then on the catalog must stay in agreement. A brief recovery ends at the first
 // agreement.
 func (s *services) Settle(r *verdict.Recovered) {
-	if len(s.machines.ByAgent) == 0 {
+	if len(s.Machines.ByAgent) == 0 {
 		return
 	}
-	r.Services = s.Until(s.remaining(s.Plan.Scenario.Recovery.Services.Duration), s.settled)
+	r.Services = s.Until(s.Remaining(s.Plan.Scenario.Recovery.Services.Duration), s.settled)
 	if r.Services.OK && !s.Plan.Scenario.Recovery.Brief {
-		time.Sleep(s.remaining(s.falsePositiveWindow()))
+		time.Sleep(s.Remaining(s.falsePositiveWindow()))
 		s.Until(maxRepairTime, s.settledWithAddresses)
 		s.checkQuiescent(s.settledInGroups)
 	}
@@ -244,27 +246,27 @@ func (s *services) settledWithAddresses() (bool, string) {
 // Report implements Workload. With workload.max_stale, it checks the age of the DNS answers.
 func (s *services) Report(r *verdict.Result) {
 	s.CheckRunning("resolver")
-	if err := s.dns.checkAge(s.monitor.Entries(), s.monitor.Commits()); err != nil {
+	if err := s.dns.checkAge(s.Monitor.Entries(), s.Monitor.Commits()); err != nil {
 		r.Figures.Unreplayed = err.Error()
 	}
 }
 
 // settled reports whether the catalog and DNS agree with each agent, and with the true state.
 func (s *services) settled() (bool, string) {
-	if len(s.machines.Groups) > 1 { // with many agents, check DNS first: it is cheap and settles last
+	if len(s.Machines.Groups) > 1 { // with many agents, check DNS first: it is cheap and settles last
 		if ok, reason := s.dns.resolved(); !ok {
 			return false, reason
 		}
 	}
-	return s.agrees(slices.Concat(s.machines.Groups...), true)
+	return s.agrees(slices.Concat(s.Machines.Groups...), true)
 }
 
 // settledInGroups is like settled, but each call checks only the next group. With the last group, it also checks the
 // list of nodes, and DNS.
 func (s *services) settledInGroups() (bool, string) {
-	group := s.idlePolls % len(s.machines.Groups)
+	group := s.idlePolls % len(s.Machines.Groups)
 	s.idlePolls++
-	return s.agrees(s.machines.Groups[group], group == len(s.machines.Groups)-1)
+	return s.agrees(s.Machines.Groups[group], group == len(s.Machines.Groups)-1)
 }
 
 // agrees reports whether the catalog agrees with the given agents, and with their true state. If withNodesAndDNS is
@@ -288,7 +290,7 @@ func (s *services) agrees(agents []*machine.Machine, withNodesAndDNS bool) (bool
 	}
 	var found []string
 	for _, n := range nodes.Items {
-		if !strings.HasPrefix(n.Node, externalPrefix) {
+		if !strings.HasPrefix(n.Node, base.ExternalPrefix) {
 			found = append(found, n.Node)
 		}
 	}
@@ -359,7 +361,7 @@ func (s *services) checkCommands(since, end uint64, commandAt func(uint64) ([]by
 			!slices.Contains([]fsm.Type{fsm.RegisterType, fsm.DeregisterType}, fsm.Type(command[0])) {
 			continue
 		}
-		if node := nodeOfCommand(command); s.machines.ByAgent[node] != nil {
+		if node := base.NodeOfCommand(command); s.Machines.ByAgent[node] != nil {
 			n++
 			example = fmt.Sprintf("that of %s at index %d", node, i)
 		}
@@ -368,15 +370,6 @@ func (s *services) checkCommands(since, end uint64, commandAt func(uint64) ([]by
 		invariant.AntiEntropyQuiesces.Violate(s.World,
 			"nothing had changed, but the log has new registrations or deregistrations (%d), such as %s", n, example)
 	}
-}
-
-// nodeOfCommand returns the node that a command of the catalog names, or "".
-func nodeOfCommand(command []byte) string {
-	var decoded struct{ Node string }
-	if codec.NewDecoderBytes(command[1:], &codec.MsgpackHandle{}).Decode(&decoded) != nil {
-		return ""
-	}
-	return decoded.Node
 }
 
 // mismatch describes the first mismatch between an agent, the catalog and the true state, or returns "".

@@ -33,11 +33,11 @@ func (l *lock) checkSessions() {
 	for _, name := range l.Plan.AgentNames() {
 		resp, err := cluster.Query(l.Cluster, (*server.Server).SessionRead, api.SessionRequest{Node: name, QueryOptions: stale})
 		if err == nil && len(resp.Items) > 0 {
-			l.checkSessionEnd(l.machines.ByAgent[name], resp.Items[0].ID, now)
+			l.checkSessionEnd(l.Machines.ByAgent[name], resp.Items[0].ID, now)
 		}
 	}
 	resp, err := cluster.Query(l.Cluster, (*server.Server).KVGet, api.KVRequest{Key: lockKey, QueryOptions: stale})
-	if err == nil && !l.machines.Calm {
+	if err == nil && !l.Machines.Calm {
 		l.checkHandover(len(resp.Entries) > 0 && resp.Entries[0].Session != "", now)
 	}
 }
@@ -72,7 +72,7 @@ func (l *lock) checkHandover(held bool, now time.Duration) {
 		l.freeSince = now
 	case now-l.freeSince > w.LockDelay.Duration+handoverLimit:
 		for i, name := range l.Plan.AgentNames() {
-			if i < w.Groups[spec.Contenders] && l.machines.ByAgent[name].Healthy(now, machine.Detection+handoverLimit) {
+			if i < w.Groups[spec.Contenders] && l.Machines.ByAgent[name].Healthy(now, machine.Detection+handoverLimit) {
 				invariant.LockHandover.Violate(l.World,
 					"the lock has been free since %v, although the contender on %s could acquire it", l.freeSince, name)
 				l.freeSince = now

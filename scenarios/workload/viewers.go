@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/consul/api"
 
 	"tribune/scenarios/internal/invariant"
@@ -36,25 +38,25 @@ const (
 // A page may lag behind the catalog, so each write also puts a version into the output of all its
 // checks, and makes at least one of them fail. A page is compared only with a health response of the same version.
 type viewers struct {
-	*shared
-	noResults
+	*base.Env
+	base.NoResults
 	nodes   []*sim.Node
 	updated map[string]bool // the clients whose open page has shown their write; Settle clears it
 }
 
-func newViewers(s *shared) Workload {
-	return &viewers{shared: s, nodes: s.addGroup(viewersGroup), updated: map[string]bool{}}
+func newViewers(s *base.Env) Workload {
+	return &viewers{Env: s, nodes: s.AddGroup(viewersGroup), updated: map[string]bool{}}
 }
 
 // Start implements Workload.
 func (w *viewers) Start() []*sim.Node {
-	return w.start(w.nodes, 0, func(ctx context.Context, c *client) {
-		c.repeat(ctx, viewEvery, func(ctx context.Context) {
-			c.current = c.rng.IntN(len(c.apis))
+	return w.StartClients(w.nodes, 0, func(ctx context.Context, c *base.Client) {
+		c.Repeat(ctx, viewEvery, func(ctx context.Context) {
+			c.Switch()
 			err := viewer{c}.iterate(ctx)
-			c.World.Recordf(trace.Op, c.name, c.agents[c.current], "watch a change on the home page: %v", err)
+			c.World.Recordf(trace.Op, c.Name, c.Endpoints[c.Current], "watch a change on the home page: %v", err)
 			if err == nil {
-				w.updated[c.name] = true
+				w.updated[c.Name] = true
 			}
 		})
 	})
@@ -74,9 +76,9 @@ func (w *viewers) expectUpdates(limit time.Duration) {
 }
 
 // viewer owns a node without an agent, with one service.
-type viewer struct{ *client }
+type viewer struct{ *base.Client }
 
-func (v viewer) node() string    { return externalPrefix + "-" + v.name }
+func (v viewer) node() string    { return base.ExternalPrefix + "-" + v.Name }
 func (v viewer) service() string { return v.node() + "-service" }
 
 // iterate opens the page, changes the checks, and waits for the update.
@@ -89,12 +91,12 @@ func (v viewer) iterate(ctx context.Context) error {
 	}
 	defer resp.Body.Close()
 
-	version := "(" + v.newValue() + ")"
+	version := "(" + v.NewValue() + ")"
 	if err := v.register(ctx, version); err != nil {
 		return err
 	}
 	q := (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
-	found, _, err := v.apis[v.current].Health().Service(v.service(), "", false, q)
+	found, _, err := v.API().Health().Service(v.service(), "", false, q)
 	if err != nil {
 		return err
 	}
@@ -116,7 +118,7 @@ func (v viewer) iterate(ctx context.Context) error {
 // openPage returns when the agent has rendered the page, so that later changes arrive as updates.
 func (v viewer) openPage(ctx context.Context) (*http.Response, error) {
 	filter := url.QueryEscape(fmt.Sprintf("Node == %q", v.node()))
-	target := fmt.Sprintf("http://%s:%d/ui/dc1/?filter=%s", v.agents[v.current], httpPort, filter)
+	target := fmt.Sprintf("http://%s:%d/ui/dc1/?filter=%s", v.Endpoints[v.Current], base.HTTPPort, filter)
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
 	if err != nil {
 		return nil, err
@@ -141,10 +143,10 @@ func (v viewer) register(ctx context.Context, version string) error {
 	statuses := []string{api.HealthCritical, api.HealthWarning, api.HealthPassing}
 	checks := api.HealthChecks{{CheckID: "node"}, {CheckID: "service", ServiceID: v.service()}}
 	for _, c := range checks {
-		c.Status, c.Output = statuses[v.rng.IntN(len(statuses))], version
+		c.Status, c.Output = statuses[v.Rand.IntN(len(statuses))], version
 	}
-	checks[v.rng.IntN(len(checks))].Status = statuses[v.rng.IntN(2)]
-	_, err := v.apis[v.current].Catalog().Register(&api.CatalogRegistration{
+	checks[v.Rand.IntN(len(checks))].Status = statuses[v.Rand.IntN(2)]
+	_, err := v.API().Catalog().Register(&api.CatalogRegistration{
 		Node: v.node(), Address: "10.1.0.2", Service: &api.AgentService{Service: v.service()}, Checks: checks,
 	}, (&api.WriteOptions{}).WithContext(ctx))
 	return err

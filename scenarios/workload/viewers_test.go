@@ -12,7 +12,7 @@ func viewerCanaries() map[string]func(*run) {
 			viewer{r.client()}.compare("Everything is passing", api.HealthChecks{{Status: api.HealthWarning}})
 		},
 		"page is live": func(r *run) {
-			(&viewers{shared: r.client().shared, nodes: make([]*sim.Node, 1)}).expectUpdates(second)
+			(&viewers{Env: r.client().Env, nodes: make([]*sim.Node, 1)}).expectUpdates(second)
 		},
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/host"
@@ -17,7 +19,7 @@ import (
 )
 
 // failoverNode is the external node that holds a datacenter's instances of all failover services.
-const failoverNode = externalPrefix + "failover"
+const failoverNode = base.ExternalPrefix + "failover"
 
 // failoverAddress returns the address of failoverNode in a datacenter. It shows which datacenter served a query.
 func failoverAddress(dc int) string { return fmt.Sprint("192.0.2.", dc+1) }
@@ -53,27 +55,27 @@ func failoverQueries(s spec.Scenario) (all []failoverQuery) {
 
 // resolveFailovers sets up the failover services and queries in the client's datacenter, and then resolves that
 // datacenter's queries repeatedly through DNS.
-func (w *wan) resolveFailovers(ctx context.Context, c *client, n host.Network) {
-	home := spec.DatacenterOf(c.name)
+func (w *wan) resolveFailovers(ctx context.Context, c *base.Client, n host.Network) {
+	home := spec.DatacenterOf(c.Name)
 	queries := failoverQueries(w.Plan.Scenario)
 	for _, q := range queries {
-		for ctx.Err() == nil && q.setUp(ctx, c.apis[c.rng.IntN(len(c.apis))], home) != nil {
-			sleep(ctx, retryDelay)
+		for ctx.Err() == nil && q.setUp(ctx, c.APIs[c.Rand.IntN(len(c.APIs))], home) != nil {
+			base.Sleep(ctx, base.RetryDelay)
 		}
 	}
 	w.setUpAt[home] = w.World.Now()
 	queries = slices.DeleteFunc(queries, func(q failoverQuery) bool { return q.home != home })
-	c.repeat(ctx, retryDelay, func(ctx context.Context) {
-		q, agent := queries[c.rng.IntN(len(queries))], c.agents[c.rng.IntN(len(c.agents))]
+	c.Repeat(ctx, base.RetryDelay, func(ctx context.Context) {
+		q, agent := queries[c.Rand.IntN(len(queries))], c.Endpoints[c.Rand.IntN(len(c.Endpoints))]
 		call := w.World.Now()
-		found, err := lookup(ctx, n, agent, q.name+".query", uint16(c.rng.Uint32()))
+		found, err := lookup(ctx, n, agent, q.name+".query", uint16(c.Rand.Uint32()))
 		response := strings.Join(found, " ")
 		if err != nil {
 			response = err.Error()
 		}
-		w.World.Recordf(trace.Op, c.name, agent, "%s.query: %s", q.name, response)
+		w.World.Recordf(trace.Op, c.Name, agent, "%s.query: %s", q.name, response)
 		if ctx.Err() == nil {
-			w.checkFailover(w.faultLog(), q, call, response)
+			w.checkFailover(w.FaultLog(), q, call, response)
 		}
 	})
 }
@@ -105,9 +107,9 @@ func (q failoverQuery) setUp(ctx context.Context, agent *api.Client, dc int) err
 // checkFailover finds the nearest datacenter of q.healthy that is set up and must be reachable, if any. It requires
 // a response from that one, or from another of q.healthy that is at least as near. To allow for jitter, a round-trip
 // time up to 20% plus 5 ms longer counts as equally near. Nothing is checked until q.home is set up.
-func (w *wan) checkFailover(faults faultLog, q failoverQuery, call time.Duration, response string) {
+func (w *wan) checkFailover(faults base.FaultLog, q failoverQuery, call time.Duration, response string) {
 	ready := func(dc int) bool { return w.setUpAt[dc] > 0 && w.setUpAt[dc]+localLimit < call }
-	i := slices.IndexFunc(q.healthy, func(dc int) bool { return ready(dc) && faults.healthy(route{q.home, dc}, call) })
+	i := slices.IndexFunc(q.healthy, func(dc int) bool { return ready(dc) && faults.Healthy(base.Route{From: q.home, To: dc}, call) })
 	if i < 0 || !ready(q.home) {
 		return
 	}

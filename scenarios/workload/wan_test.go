@@ -3,6 +3,8 @@ package workload
 import (
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/consul/api"
 
 	"tribune/linearizability"
@@ -12,37 +14,37 @@ import (
 
 // cutLink returns the fault log of a run in which the link between dc1 and dc2 is cut from 20 s to until, or
 // permanently if until is 0. From dc1, dc2 is nearer than dc3.
-func cutLink(until time.Duration) faultLog {
+func cutLink(until time.Duration) base.FaultLog {
 	s := spec.Defaults()
 	s.Datacenters = []spec.Datacenter{{Region: "us-east-1"}, {Region: "eu-west-1"}, {Region: "ap-south-1"}}
 	cut := nemesis.FaultRecord{At: 20 * second, Until: until, Kind: "partition", Sites: []string{"dc1", "dc2"}}
-	return faultLog{scenario: s, faults: []nemesis.FaultRecord{cut}}
+	return base.FaultLog{Scenario: s, Faults: []nemesis.FaultRecord{cut}}
 }
 
 // lateFederation returns the log of a run without faults, in which the datacenters first reached each other at 15 s.
-func lateFederation() faultLog {
-	return faultLog{scenario: cutLink(0).scenario, federatedAt: 15 * second}
+func lateFederation() base.FaultLog {
+	return base.FaultLog{Scenario: cutLink(0).Scenario, FederatedAt: 15 * second}
 }
 
-func failedRequest(log faultLog, to int, call, took time.Duration) func(*run) {
+func failedRequest(log base.FaultLog, to int, call, took time.Duration) func(*run) {
 	return func(r *run) {
 		o := linearizability.Op{Call: call, Return: call + took, Outcome: linearizability.Unknown}
 		o.Error = "called at " + call.String() // the world ignores a violation that repeats an earlier text
-		(&wan{shared: r.shared}).checkResponse(log, route{0, to}, o)
+		(&wan{Env: r.Env}).checkResponse(log, base.Route{From: 0, To: to}, o)
 	}
 }
 
-func failoverTo(log faultLog, response string) func(*run) {
+func failoverTo(log base.FaultLog, response string) func(*run) {
 	return func(r *run) {
-		w := &wan{shared: r.shared, setUpAt: map[int]time.Duration{0: second, 1: second, 2: second}}
-		w.checkFailover(log, failoverQueries(log.scenario)[0], minute, response)
+		w := &wan{Env: r.Env, setUpAt: map[int]time.Duration{0: second, 1: second, 2: second}}
+		w.checkFailover(log, failoverQueries(log.Scenario)[0], minute, response)
 	}
 }
 
 func wanCanaries() map[string]func(*run) {
 	return map[string]func(*run){
 		"remote write at most once": func(r *run) {
-			(&wan{shared: r.shared}).checkWrittenOnce(api.KVPairs{{Key: "once/1", CreateIndex: 7, ModifyIndex: 8}})
+			(&wan{Env: r.Env}).checkWrittenOnce(api.KVPairs{{Key: "once/1", CreateIndex: 7, ModifyIndex: 8}})
 		},
 		"local operations undisturbed":                    failedRequest(cutLink(0), 0, 21*second, 0),
 		"dead link fails fast":                            failedRequest(cutLink(0), 1, 30*second, 5*second),

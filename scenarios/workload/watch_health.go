@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"github.com/hashicorp/consul/api"
 
 	"tribune/scenarios/internal/invariant"
@@ -20,7 +22,7 @@ var healthWatchersGroup = Group{
 
 // healthWatcher watches the health check of a client agent's service "job" (machine.Job), with a filter.
 type healthWatcher struct {
-	*client
+	*watcher
 	agent       string
 	started     time.Duration
 	index       uint64
@@ -33,16 +35,16 @@ const healthWait = 4 * watchWait
 
 // healthWatchers are the watchers of health checks.
 type healthWatchers struct {
-	*shared
+	*base.Env
 	nodes []*sim.Node
 	all   []*healthWatcher
 }
 
 func (w *healthWatchers) start() {
 	for i, n := range w.nodes {
-		n.Start(w.watch(n.Name(), healthWait, func(c *client) func(context.Context) error {
+		n.Start(watchProgram(w.Env, n.Name(), healthWait, func(c *watcher) func(context.Context) error {
 			agents := w.Plan.AgentNames()
-			h := &healthWatcher{client: c, agent: agents[len(agents)-1-i%len(agents)], started: w.World.Now()}
+			h := &healthWatcher{watcher: c, agent: agents[len(agents)-1-i%len(agents)], started: w.World.Now()}
 			w.all = append(w.all, h)
 			return h.iterate
 		}))
@@ -51,9 +53,9 @@ func (w *healthWatchers) start() {
 
 func (w *healthWatchers) stop() { w.StopClients(w.nodes) }
 
-func (w *healthWatchers) clients() (all []*client) {
+func (w *healthWatchers) clients() (all []*watcher) {
 	for _, h := range w.all {
-		all = append(all, h.client)
+		all = append(all, h.watcher)
 	}
 	return all
 }
@@ -62,17 +64,17 @@ func (w *healthWatchers) clients() (all []*client) {
 func (h *healthWatcher) iterate(ctx context.Context) error {
 	q := &api.QueryOptions{WaitIndex: h.index, WaitTime: h.wait,
 		Filter: fmt.Sprintf(`Status == "critical" and Node == %q`, h.agent)}
-	job := machine.ServiceName(machine.Job, h.machines.ByAgent[h.agent].Group)
-	checks, meta, err := h.apis[h.current].Health().Checks(job, q.WithContext(ctx))
+	job := machine.ServiceName(machine.Job, h.Machines.ByAgent[h.agent].Group)
+	checks, meta, err := h.API().Health().Checks(job, q.WithContext(ctx))
 	if err != nil {
-		h.current = h.rng.IntN(len(h.apis))
+		h.Switch()
 		return err
 	}
 	h.critical = len(checks) > 0
 	h.hasResponse = true
 	h.index = meta.LastIndex
 	h.lastResponse = h.World.Now()
-	h.World.Recordf(trace.Op, h.name, "", "the service job on %s has critical=%t at index %d", h.agent, h.critical,
+	h.World.Recordf(trace.Op, h.Name, "", "the service job on %s has critical=%t at index %d", h.agent, h.critical,
 		meta.LastIndex)
 	return nil
 }
@@ -82,14 +84,14 @@ func (h *healthWatcher) iterate(ctx context.Context) error {
 func (h *healthWatcher) mismatch(now, maxLag time.Duration) string {
 	if !h.hasResponse {
 		return fmt.Sprintf("%s has watched the service job on %s since %v without a successful response",
-			h.name, h.agent, h.started)
+			h.Name, h.agent, h.started)
 	}
-	m := h.machines.ByAgent[h.agent]
+	m := h.Machines.ByAgent[h.agent]
 	changed := m.Changed[machine.Job]
 	if m.Stopped > 0 || changed == 0 || now-changed <= maxLag || h.critical != m.JobUp {
 		return ""
 	}
-	return fmt.Sprintf("%s sees the service job on %s with critical=%t, but it has had up=%t since %v", h.name,
+	return fmt.Sprintf("%s sees the service job on %s with critical=%t, but it has had up=%t since %v", h.Name,
 		h.agent, h.critical, m.JobUp, changed)
 }
 
@@ -97,7 +99,7 @@ func (h *healthWatcher) mismatch(now, maxLag time.Duration) string {
 // extra client timeout, since the first server that it tries may be unresponsive.
 func (w *healthWatchers) checkTimely(now time.Duration) {
 	for _, h := range w.all {
-		if !h.hasResponse && now-h.started <= w.clientTimeout(healthWait)+machine.Detection {
+		if !h.hasResponse && now-h.started <= w.QueryTimeout(healthWait)+machine.Detection {
 			continue
 		}
 		if reason := h.mismatch(now, machine.Detection+watchSlack); reason != "" {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"tribune/scenarios/workload/internal/base"
+
 	capi "github.com/hashicorp/consul/api"
 
 	"tribune/impl/api"
@@ -21,7 +23,7 @@ var watchersGroup = Group{
 
 // keyWatcher watches one key.
 type keyWatcher struct {
-	*client
+	*watcher
 	key   string
 	index uint64 // index for the next blocking query
 	value string // value in the last response, or "" if the key did not exist
@@ -29,15 +31,15 @@ type keyWatcher struct {
 
 // keyWatchers are the watchers of keys.
 type keyWatchers struct {
-	*shared
+	*base.Env
 	nodes []*sim.Node
 	all   []*keyWatcher
 }
 
 func (w *keyWatchers) start() {
 	for _, n := range w.nodes {
-		n.Start(w.watch(n.Name(), watchWait, func(c *client) func(context.Context) error {
-			k := &keyWatcher{client: c, key: fmt.Sprintf("k%d", len(w.all)%w.Plan.Scenario.Workload.Keys)}
+		n.Start(watchProgram(w.Env, n.Name(), watchWait, func(c *watcher) func(context.Context) error {
+			k := &keyWatcher{watcher: c, key: fmt.Sprintf("k%d", len(w.all)%w.Plan.Scenario.Workload.Keys)}
 			w.all = append(w.all, k)
 			return k.iterate
 		}))
@@ -46,9 +48,9 @@ func (w *keyWatchers) start() {
 
 func (w *keyWatchers) stop() { w.StopClients(w.nodes) }
 
-func (w *keyWatchers) clients() (all []*client) {
+func (w *keyWatchers) clients() (all []*watcher) {
 	for _, k := range w.all {
-		all = append(all, k.client)
+		all = append(all, k.watcher)
 	}
 	return all
 }
@@ -57,9 +59,9 @@ func (w *keyWatchers) clients() (all []*client) {
 func (k *keyWatcher) iterate(ctx context.Context) error {
 	start := k.World.Now()
 	q := &capi.QueryOptions{WaitIndex: k.index, WaitTime: k.wait}
-	pair, meta, err := k.apis[k.current].KV().Get(k.key, q.WithContext(ctx))
+	pair, meta, err := k.API().KV().Get(k.key, q.WithContext(ctx))
 	if err != nil {
-		k.current = k.rng.IntN(len(k.apis))
+		k.Switch()
 		return err
 	}
 	k.lastResponse = k.World.Now()
@@ -76,10 +78,10 @@ func (k *keyWatcher) iterate(ctx context.Context) error {
 
 // observe compares a response with the last one: the same index must have the same value.
 func (k *keyWatcher) observe(index uint64, value string) {
-	k.World.Recordf(trace.Op, k.name, "", "watch %s: %q at %d", k.key, value, index)
+	k.World.Recordf(trace.Op, k.Name, "", "watch %s: %q at %d", k.key, value, index)
 	if index == k.index && value != k.value {
 		invariant.OneResultPerIndex.Violate(k.World,
-			"%s: two values of %s at index %d: %q, then %q", k.name, k.key, index,
+			"%s: two values of %s at index %d: %q, then %q", k.Name, k.key, index,
 			k.value, value)
 	}
 	if index < k.index {
@@ -102,7 +104,7 @@ func (w *keyWatchers) settled() (bool, string) {
 			last = string(resp.Entries[0].Value)
 		}
 		if k.value != last {
-			return false, fmt.Sprintf("%s last saw %q for %s, want %q", k.name, k.value, k.key, last)
+			return false, fmt.Sprintf("%s last saw %q for %s, want %q", k.Name, k.value, k.key, last)
 		}
 	}
 	return true, ""

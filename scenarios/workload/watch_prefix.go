@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"tribune/scenarios/workload/internal/base"
+
 	capi "github.com/hashicorp/consul/api"
 
 	"tribune/impl/api"
@@ -27,7 +29,7 @@ const watchedPrefix = "k1"
 // prefixWatcher watches all keys with a prefix. The first, third and so on use stale reads and stay with one agent.
 // The others use consistent reads, and pick a random agent after an error.
 type prefixWatcher struct {
-	*client
+	*watcher
 	stale      bool
 	lastSource string // source of index and list, or "" if unknown; only responses from one source are comparable
 	index      uint64 // index for the next blocking query
@@ -36,17 +38,17 @@ type prefixWatcher struct {
 
 // prefixWatchers are the watchers of the prefix.
 type prefixWatchers struct {
-	*shared
+	*base.Env
 	nodes []*sim.Node
 	all   []*prefixWatcher
 }
 
 func (w *prefixWatchers) start() {
 	for i, n := range w.nodes {
-		n.Start(w.watch(n.Name(), watchWait, func(c *client) func(context.Context) error {
-			p := &prefixWatcher{client: c, stale: i%2 == 0}
+		n.Start(watchProgram(w.Env, n.Name(), watchWait, func(c *watcher) func(context.Context) error {
+			p := &prefixWatcher{watcher: c, stale: i%2 == 0}
 			if p.stale {
-				p.current = i / 2 % len(p.apis)
+				p.Current = i / 2 % len(p.APIs)
 			}
 			w.all = append(w.all, p)
 			return p.iterate
@@ -56,9 +58,9 @@ func (w *prefixWatchers) start() {
 
 func (w *prefixWatchers) stop() { w.StopClients(w.nodes) }
 
-func (w *prefixWatchers) clients() (all []*client) {
+func (w *prefixWatchers) clients() (all []*watcher) {
 	for _, p := range w.all {
-		all = append(all, p.client)
+		all = append(all, p.watcher)
 	}
 	return all
 }
@@ -68,10 +70,10 @@ func (p *prefixWatcher) source() string {
 	switch {
 	case !p.stale:
 		return "consistent"
-	case p.mayBeForwarded("stale"):
+	case p.MayBeForwarded("stale"):
 		return ""
 	}
-	server := p.agents[p.current]
+	server := p.Endpoints[p.Current]
 	return fmt.Sprintf("%s, process %d", server, p.World.Node(server).Starts())
 }
 
@@ -85,16 +87,16 @@ func (p *prefixWatcher) iterate(ctx context.Context) error {
 		p.list = ""
 	}
 	q := &capi.QueryOptions{WaitIndex: p.index, WaitTime: p.wait, AllowStale: p.stale, RequireConsistent: !p.stale}
-	pairs, meta, err := p.apis[p.current].KV().List(watchedPrefix, q.WithContext(ctx))
+	pairs, meta, err := p.API().KV().List(watchedPrefix, q.WithContext(ctx))
 	if err != nil {
 		if !p.stale {
-			p.current = p.rng.IntN(len(p.apis))
+			p.Switch()
 		}
 		p.lastSource = "" // the server may have restarted
 		return err
 	}
 	p.lastResponse = p.World.Now()
-	if p.source() != source || meta.LastContact >= unknownAge { // perhaps from another process, or from the leader
+	if p.source() != source || meta.LastContact >= base.UnknownAge { // perhaps from another process, or from the leader
 		p.lastSource = ""
 		return nil
 	}
@@ -115,15 +117,15 @@ func (p *prefixWatcher) iterate(ctx context.Context) error {
 // observe compares a response with the last one, if their source is known: the index must not decrease, and the same
 // index must have the same result, or a client that waits for a higher index would miss the change.
 func (p *prefixWatcher) observe(index uint64, list string) {
-	p.World.Recordf(trace.Op, p.name, "", "watch %s*: at %d %s", watchedPrefix, index, list)
+	p.World.Recordf(trace.Op, p.Name, "", "watch %s*: at %d %s", watchedPrefix, index, list)
 	switch {
 	case p.lastSource == "":
 	case index < p.index:
 		invariant.MonotonicIndex.Violate(p.World,
-			"%s (%s): X-Consul-Index of %s* went from %d to %d", p.name, p.lastSource,
+			"%s (%s): X-Consul-Index of %s* went from %d to %d", p.Name, p.lastSource,
 			watchedPrefix, p.index, index)
 	case index == p.index && list != p.list:
-		invariant.OneResultPerIndex.Violate(p.World, "%s (%s): two results for %s* at index %d: %q, then %q", p.name,
+		invariant.OneResultPerIndex.Violate(p.World, "%s (%s): two results for %s* at index %d: %q, then %q", p.Name,
 			p.lastSource, watchedPrefix, index, p.list, list)
 	}
 	p.index = index
@@ -143,7 +145,7 @@ func (w *prefixWatchers) settled() (bool, string) {
 	}
 	for _, p := range w.all {
 		if p.list != b.String() {
-			return false, fmt.Sprintf("%s last saw %s, want %s", p.name, p.list, b.String())
+			return false, fmt.Sprintf("%s last saw %s, want %s", p.Name, p.list, b.String())
 		}
 	}
 	return true, ""

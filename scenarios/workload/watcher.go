@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"tribune/impl/host"
 	"tribune/linearizability"
 	"tribune/scenarios/internal/invariant"
@@ -16,49 +18,49 @@ const (
 	watchSlack = 1500 * time.Millisecond // time within which watchers must see an acknowledged write
 )
 
+// watcher is a client that sends blocking queries.
+type watcher struct {
+	*base.Client
+	wait         time.Duration // wait time of its queries
+	lastResponse time.Duration // when a query last returned without an error
+}
+
 // watchers are the clients that watch the same kind of state with blocking queries.
 type watchers interface {
 	start()
-	clients() []*client
+	clients() []*watcher
 	// settled reports whether all clients have seen the last state.
 	settled() (ok bool, reason string)
 	stop()
 }
 
-// watch returns the program of a watcher. setUp creates the watcher from its client, and returns the function for one
-// query.
-func (s *shared) watch(name string, wait time.Duration,
-	setUp func(*client) (iterate func(context.Context) error)) sim.Program {
+// watchProgram returns the program of a watcher. setUp returns the function for one query.
+func watchProgram(s *base.Env, name string, wait time.Duration,
+	setUp func(*watcher) (iterate func(context.Context) error)) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		c, err := s.newClient(0, name, h.Network(), s.clientTimeout(wait))
+		c, err := s.NewClient(0, name, h.Network(), s.QueryTimeout(wait))
 		if err != nil {
 			return err
 		}
-		c.wait = wait
-		iterate := setUp(c)
+		iterate := setUp(&watcher{Client: c, wait: wait})
 		for ctx.Err() == nil {
 			if err := iterate(ctx); err != nil {
-				sleep(ctx, retryDelay)
+				base.Sleep(ctx, base.RetryDelay)
 			}
 		}
 		return nil
 	}
 }
 
-// clientTimeout returns the time for which a client waits for the response to a blocking query.
-func (s *shared) clientTimeout(wait time.Duration) time.Duration {
-	return s.Plan.Scenario.Latest(wait) + s.Timeout()
-}
-
 // checkWakeUp reports a write that should have woken a query that began at start and found no change: the write was
 // called later, certainly changed a watched key, and was acknowledged long enough before the query could end. (The
 // query may seem to end later if its response was delayed.) classify reports whether a key is watched, and whether
 // the response contains it. Queries during which a server was paused are exempt.
-func (c *client) checkWakeUp(start time.Duration, keyPattern string, classify func(key string) (watched, exists bool)) {
+func (c *watcher) checkWakeUp(start time.Duration, keyPattern string, classify func(key string) (watched, exists bool)) {
 	now := c.World.Now()
 	end := min(start+c.Plan.Scenario.Earliest(c.wait), now) - watchSlack
-	for i := len(c.history) - 1; i >= 0 && c.history[i].Return > start; i-- {
-		o := c.history[i]
+	for i := len(c.History) - 1; i >= 0 && c.History[i].Return > start; i-- {
+		o := c.History[i]
 		watched, exists := classify(o.Key)
 		if !watched || o.Outcome != linearizability.OK || o.Call <= start || o.Return >= end || !changes(o, exists) {
 			continue
@@ -67,7 +69,7 @@ func (c *client) checkWakeUp(start time.Duration, keyPattern string, classify fu
 		// with its old state before it notices that another server leads.
 		if !c.Injected("pause", start, c.Plan.ServerNames()...) {
 			invariant.WakeUp.Violate(c.World,
-				"%s waited from %v to %v for %s, although a %s of %s completed at %v", c.name,
+				"%s waited from %v to %v for %s, although a %s of %s completed at %v", c.Name,
 				start, now, keyPattern, o.Kind, o.Key, o.Return)
 		}
 		return

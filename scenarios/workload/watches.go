@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"tribune/scenarios/workload/internal/base"
+
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/verdict"
@@ -15,18 +17,18 @@ const endSlack = 3 * time.Second
 
 // watches is the workload of clients that wait for changes with blocking queries.
 type watches struct {
-	*shared
+	*base.Env
 	keys     *keyWatchers
 	prefixes *prefixWatchers
 	health   *healthWatchers
 }
 
-func newWatches(s *shared) Workload {
+func newWatches(s *base.Env) Workload {
 	return &watches{
-		shared:   s,
-		keys:     &keyWatchers{shared: s, nodes: s.addGroup(watchersGroup)},
-		prefixes: &prefixWatchers{shared: s, nodes: s.addGroup(prefixWatchersGroup)},
-		health:   &healthWatchers{shared: s, nodes: s.addGroup(healthWatchersGroup)},
+		Env:      s,
+		keys:     &keyWatchers{Env: s, nodes: s.AddGroup(watchersGroup)},
+		prefixes: &prefixWatchers{Env: s, nodes: s.AddGroup(prefixWatchersGroup)},
+		health:   &healthWatchers{Env: s, nodes: s.AddGroup(healthWatchersGroup)},
 	}
 }
 
@@ -66,7 +68,7 @@ func (w *watches) settled() (bool, string) {
 	return true, ""
 }
 
-func (w *watches) clients() []*client {
+func (w *watches) clients() []*watcher {
 	return slices.Concat(w.keys.clients(), w.prefixes.clients(), w.health.clients())
 }
 
@@ -76,11 +78,11 @@ func (w *watches) checkQueriesEnd() {
 	s := w.Plan.Scenario
 	since := w.World.Now()
 	for _, c := range w.clients() {
-		limit := w.clientTimeout(c.wait) + retryDelay + s.Latest(c.wait+c.wait/16) + endSlack
+		limit := w.QueryTimeout(c.wait) + base.RetryDelay + s.Latest(c.wait+c.wait/16) + endSlack
 		ended := w.Until(max(since+limit-w.World.Now(), 0), func() (bool, string) { return c.lastResponse > since, "" })
 		if !ended.OK {
 			invariant.BlockingQueriesEnd.Violate(w.World,
-				"%s waits for up to %v, and none of its queries has succeeded since %v", c.name, c.wait, since)
+				"%s waits for up to %v, and none of its queries has succeeded since %v", c.Name, c.wait, since)
 		}
 	}
 }

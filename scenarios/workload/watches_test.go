@@ -38,33 +38,33 @@ func watchCanaries() map[string]func(*run) {
 				idleServer{write: writeOp("k1", linearizability.Delete, false)})
 		},
 		"one result per index": func(r *run) {
-			p := &prefixWatcher{client: r.client(), lastSource: "consistent"}
+			p := &prefixWatcher{watcher: r.blockingClient(), lastSource: "consistent"}
 			p.observe(7, "a=1@7")
 			p.observe(7, "a=1@7 b=1@7")
 		},
 		"one result per index, of a key": func(r *run) {
-			k := &keyWatcher{client: r.client(), key: "x"}
+			k := &keyWatcher{watcher: r.blockingClient(), key: "x"}
 			k.observe(7, "old")
 			k.observe(7, "new")
 		},
 		"monotonic index, of a prefix": func(r *run) {
-			p := &prefixWatcher{client: r.client(), lastSource: "consistent"}
+			p := &prefixWatcher{watcher: r.blockingClient(), lastSource: "consistent"}
 			p.observe(7, "a=1@7")
 			p.observe(6, "a=1@7")
 		},
 		"blocking queries end": func(r *run) {
-			r.watches.prefixes.all = []*prefixWatcher{{client: r.blockingClient()}}
+			r.watches.prefixes.all = []*prefixWatcher{{watcher: r.blockingClient()}}
 			r.watches.checkQueriesEnd()
 		},
 		"watch of checks": func(r *run) {
-			m := r.machines.ByAgent["a1"]
+			m := r.Machines.ByAgent["a1"]
 			m.JobUp = false
 			m.Changed[machine.Job] = r.World.Now() - longAgo
-			r.watches.health.all = []*healthWatcher{{client: r.client(), agent: "a1", hasResponse: true}}
+			r.watches.health.all = []*healthWatcher{{watcher: r.blockingClient(), agent: "a1", hasResponse: true}}
 			r.watches.health.checkTimely(r.World.Now())
 		},
 		"watch of checks, without a response": func(r *run) {
-			r.watches.health.all = []*healthWatcher{{client: r.client(), agent: "a1"}}
+			r.watches.health.all = []*healthWatcher{{watcher: r.blockingClient(), agent: "a1"}}
 			r.watches.health.checkTimely(r.World.Now())
 			if ok, _ := r.watches.health.settled(); ok {
 				panic("a watcher without a response counts as settled")
@@ -104,9 +104,9 @@ func watchControls() map[string]func(*run) {
 		},
 		"query that succeeds after one timeout": func(r *run) {
 			c := r.blockingClient()
-			r.watches.keys.all = []*keyWatcher{{client: c}}
+			r.watches.keys.all = []*keyWatcher{{watcher: c}}
 			go func() {
-				time.Sleep(r.clientTimeout(c.wait) + c.wait) // the first query times out, and the second returns
+				time.Sleep(r.QueryTimeout(c.wait) + c.wait) // the first query times out, and the second returns
 				c.lastResponse = r.World.Now()
 			}()
 			r.watches.checkQueriesEnd()
@@ -115,11 +115,8 @@ func watchControls() map[string]func(*run) {
 }
 
 // blockingClient returns a client that sends blocking queries.
-func (r *run) blockingClient() *client {
-	c := r.client()
-	c.wait = watchWait
-	c.lastResponse = r.World.Now()
-	return c
+func (r *run) blockingClient() *watcher {
+	return &watcher{Client: r.client(), wait: watchWait, lastResponse: r.World.Now()}
 }
 
 func put(key string) linearizability.Op { return writeOp(key, linearizability.Put, false) }
@@ -130,8 +127,8 @@ func writeOp(key string, kind linearizability.Kind, done bool) linearizability.O
 
 // watchKey sends one blocking query to server, from a watcher that last saw value for the key "x".
 func (r *run) watchKey(value string, server idleServer) {
-	k := &keyWatcher{client: r.blockingClient(), key: "x", index: 7, value: value}
-	k.apis = []*capi.Client{server.client(r, k.key, value)}
+	k := &keyWatcher{watcher: r.blockingClient(), key: "x", index: 7, value: value}
+	k.APIs = []*capi.Client{server.client(r, k.key, value)}
 	if err := k.iterate(context.Background()); err != nil {
 		panic(err)
 	}
@@ -142,9 +139,9 @@ func (r *run) watchKey(value string, server idleServer) {
 
 // watchPrefix sends one blocking query to server, from a prefix watcher that last saw only the key "k1".
 func (r *run) watchPrefix(stale bool, server idleServer) {
-	p := &prefixWatcher{client: r.blockingClient(), stale: stale, index: 7, list: "k1=old@7 "}
-	p.agents = []string{"s3"}
-	p.apis = []*capi.Client{server.client(r, "k1", "old")}
+	p := &prefixWatcher{watcher: r.blockingClient(), stale: stale, index: 7, list: "k1=old@7 "}
+	p.Endpoints = []string{"s3"}
+	p.APIs = []*capi.Client{server.client(r, "k1", "old")}
 	p.lastSource = p.source()
 	if err := p.iterate(context.Background()); err != nil {
 		panic(err)
@@ -182,7 +179,7 @@ func (s idleServer) RoundTrip(*http.Request) (*http.Response, error) {
 	o := s.write
 	o.Call = s.run.World.Now() + s.writeDelay + 1
 	o.Return = o.Call + 1
-	s.run.history = append(s.run.history, o)
+	s.run.History = append(s.run.History, o)
 	time.Sleep(watchWait)
 	status, text := http.StatusOK, fmt.Sprintf(`[{"Key": %q, "Value": "b2xk", "ModifyIndex": 7}]`, s.key)
 	if s.value == "" {

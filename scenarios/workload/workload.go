@@ -6,12 +6,12 @@
 // scenarios/internal/invariant, and add a canary for each to canary_test.go. `go test ./scenarios/...` prints the lines
 // to add to the documentation. The files are:
 //
-//   - shared.go: the interface of a workload, and the state that all of them share; client.go: the
-//     client; records.go: the changes that clients made at client agents; requests.go: counts of requests.
+//   - internal/base: what all workloads share, such as the client. internal/tenants: clients that test ACLs.
+//     internal/audit: scripted tests of single features.
 //   - keys.go: reads and writes of keys; listers.go: lists of keys; keepers.go: keys that are deleted with their
 //     session.
 //   - services.go: services and health checks of client agents; registrars.go: clients that register
-//     services; dns.go: the DNS of the agents.
+//     services (records.go); dns.go: the DNS of the agents.
 //   - bank.go: transfers between accounts, with transactions.
 //   - renames.go: nodes in the catalog that change their name.
 //   - locks.go: a lock, for which the clients of contender.go compete, with sessions that may depend on health checks
@@ -21,14 +21,11 @@
 //   - events.go: user events.
 //   - viewers.go: the home page of the web UI.
 //   - programs.go: Lock, Semaphore, watch plans and TTL updates of Consul's client.
-//   - wan.go: requests between datacenters; wan_failover.go: prepared queries; wan_faults.go: timing guarantees.
+//   - wan.go: requests between datacenters; wan_failover.go: prepared queries.
 //   - encryption.go: the roll-out of encryption; encryption_keys.go and encryption_certs.go: rotation and reloads.
-//   - tenants.go: clients that test ACLs; tenants_admin.go changes tokens, tenants_requests.go uses them, and
-//     tenants_check.go checks the responses against package aclmodel.
 //   - savers.go, restorers.go, recoverers.go: snapshots, restores (checked in restorers_log.go) and recovery from
 //     a loss of quorum.
 //   - fuzzers.go: random requests; fuzzers_check.go checks the responses against package apimodel.
-//   - audits.go: scripted tests of single features (audit_*.go); auditor.go: their client.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 
@@ -37,6 +34,10 @@ import (
 	"slices"
 	"strings"
 
+	"tribune/scenarios/workload/internal/audit"
+	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/internal/tenants"
+
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
@@ -44,9 +45,27 @@ import (
 	"tribune/sim"
 )
 
+type (
+	// A Workload is a set of clients that exercise one feature of the cluster. A run calls its methods Start, Settle
+	// and Report, in this order.
+	Workload = base.Workload
+	// A Group is a group of clients.
+	Group = base.Group
+	// An Audit tests the documented behaviour of one feature, in a scenario with no faults except clock jumps.
+	Audit = audit.Audit
+	// A Requirement is a condition that an audit puts on its scenario.
+	Requirement = audit.Requirement
+)
+
+// AuditStart is when the first audit starts.
+const AuditStart = audit.Start
+
+// Audits lists the audits.
+func Audits() []Audit { return audit.All() }
+
 // row is a workload in the table.
 type row struct {
-	new    func(*shared) Workload
+	new    func(*base.Env) Workload
 	groups []Group // its client groups; the KV clients belong to none
 	// describe, if not nil, returns this workload's text for Describe.
 	describe func(spec.Scenario) string
@@ -70,24 +89,14 @@ func table() []row {
 		{new: newEvents, groups: []Group{eventSendersGroup}},
 		{new: newEncryption, describe: describeEncryption},
 		{new: newWAN, describe: describeWAN, needsWriters: true},
-		{new: newTenants, groups: []Group{tenantsGroup}, needsWriters: true},
+		{new: tenants.New, groups: []Group{tenants.Group}, needsWriters: true},
 		{new: newSavers, groups: []Group{saversGroup}},
 		{new: newRecoverers, groups: []Group{recoverersGroup}},
 		{new: newRestorers, groups: []Group{restorersGroup}},
 		{new: newViewers, groups: []Group{viewersGroup}, needsWriters: true},
 		{new: newFuzzers, groups: []Group{fuzzersGroup}},
-		{new: newAudits, describe: describeAudits, needsWriters: true},
+		{new: audit.New, describe: audit.Describe, needsWriters: true},
 	}
-}
-
-// Group is a group of clients.
-type Group struct {
-	Key    string // its key in spec.Sizes, such as prefix_watchers; see spec.FileKey for its key in files
-	Nodes  string // name prefix of its clients
-	Least  int    // default minimum number of clients in a storm
-	Most   int    // default maximum number of clients in a storm
-	Agents bool   // its clients need client agents
-	Does   string // what its clients do, for descriptions
 }
 
 // Groups lists the groups of clients.
@@ -116,9 +125,6 @@ func Meaning(name string) string {
 	return ""
 }
 
-// String returns the name of the group in a sentence, such as "prefix watchers".
-func (g Group) String() string { return strings.ReplaceAll(spec.FileKey(g.Key), "_", " ") }
-
 // Describe describes the clients of a scenario in sentences.
 func Describe(s spec.Scenario) string {
 	var b strings.Builder
@@ -141,19 +147,24 @@ func Describe(s spec.Scenario) string {
 
 // Set is the workloads of one run.
 type Set struct {
-	*shared
+	*cluster.Cluster
+	env       *base.Env
 	workloads []Workload
 	writers   []*sim.Node
 }
 
 // New returns the workloads of a cluster, with clients that do not run yet.
 func New(c *cluster.Cluster, m *cluster.Monitor) *Set {
-	s := &Set{shared: newShared(c, m)}
-	s.initRequestCounters(Groups())
+	s := &Set{Cluster: c, env: base.New(c, m, Groups())}
 	for _, entry := range table() {
-		s.workloads = append(s.workloads, entry.new(s.shared))
+		s.workloads = append(s.workloads, entry.new(s.env))
 	}
 	return s
+}
+
+// find returns the workload of a type that the table has.
+func find[W Workload](s *Set) W {
+	return s.workloads[slices.IndexFunc(s.workloads, func(w Workload) bool { _, ok := w.(W); return ok })].(W)
 }
 
 // Start starts the clients of all workloads.
@@ -164,17 +175,17 @@ func (s *Set) Start() {
 }
 
 // Operations returns the numbers of operations on keys so far, and of those that did not succeed.
-func (s *Set) Operations() (all, failed int) { return len(s.history), s.failedOps }
+func (s *Set) Operations() (all, failed int) { return len(s.env.History), s.env.FailedOps }
 
 // Audited returns a channel that is closed when the last audit has ended, or nil if the scenario has no audits.
-func (s *Set) Audited() <-chan struct{} { return s.audited }
+func (s *Set) Audited() <-chan struct{} { return find[*audit.Runner](s).Done() }
 
 // Calm marks the end of the fault phase: the simulated services stop going down and up. If sessions depend on health
 // checks, it also brings up the service that they depend on.
 func (s *Set) Calm() {
-	s.machines.Calm = true
+	s.env.Machines.Calm = true
 	if s.Plan.Scenario.Workload.Sessions == spec.SessionsHealth {
-		s.machines.JobsUp()
+		s.env.Machines.JobsUp()
 	}
 }
 
@@ -201,5 +212,5 @@ func (s *Set) Report(r *verdict.Result) {
 	for _, w := range s.workloads {
 		w.Report(r)
 	}
-	r.Requests = slices.DeleteFunc(slices.Clone(s.requests), func(c verdict.Requests) bool { return c.Tried == 0 })
+	r.Requests = s.env.RequestCounts()
 }

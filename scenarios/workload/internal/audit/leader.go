@@ -1,4 +1,4 @@
-package workload
+package audit
 
 import (
 	"fmt"
@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"tribune/scenarios/workload/internal/base"
 
 	"github.com/hashicorp/consul/api"
 
@@ -45,15 +47,16 @@ func auditMembers(a *auditor) {
 
 	// Only s1 needs the next repair, so the leader must not register the other servers again.
 	a.put("s1", "/v1/catalog/deregister", api.CatalogDeregistration{Node: "s1", CheckID: "serfHealth"})
-	logStart := len(a.monitor.Entries())
+	logStart := len(a.Monitor.Entries())
 	a.within(resyncLimit, "the leader repaired serfHealth", func() bool {
 		return a.catalogCheck("s1", "serfHealth").Status == api.HealthPassing
 	})
 	a.sleep(time.Second)
-	log := a.monitor.Entries() // an identical registration changes no index, so only the raft log shows it
+	log := a.Monitor.Entries() // an identical registration changes no index, so only the raft log shows it
 	for _, e := range log[min(logStart, len(log)):] {
-		if e.Command && fsm.Type(e.Data[0]) == fsm.RegisterType && slices.Contains(servers[1:], nodeOfCommand(e.Data)) {
-			a.failf("%s was registered again although nothing had changed", nodeOfCommand(e.Data))
+		if e.Command && fsm.Type(e.Data[0]) == fsm.RegisterType &&
+			slices.Contains(servers[1:], base.NodeOfCommand(e.Data)) {
+			a.failf("%s was registered again although nothing had changed", base.NodeOfCommand(e.Data))
 		}
 	}
 }
@@ -84,7 +87,7 @@ func auditForceLeave(a *auditor) {
 		return func() bool { return a.catalogCheck(auditedAgent, "serfHealth").Status == want }
 	}
 	a.expect(http.StatusInternalServerError, "s1", "PUT /v1/agent/force-leave/nobody", nil)
-	a.records[auditedAgent].forcedOut = true
+	a.Removed[auditedAgent] = true
 	a.Down(auditedAgent, a.World.Node(auditedAgent).Kill)
 	a.within(machine.SuspicionBound(len(a.Plan.MemberNames())), "a dead agent was detected", health(api.HealthCritical))
 
@@ -110,7 +113,7 @@ var absentNodesAudit = Audit{
 func auditAbsentNodes(a *auditor) {
 	const (
 		nodes          = 60 // so many that the leader is still marking them as failed when the deregistration arrives
-		prefix         = externalPrefix + "-absent-"
+		prefix         = base.ExternalPrefix + "-absent-"
 		absenceTimeout = time.Minute
 	)
 	start := a.World.Now()
@@ -150,7 +153,7 @@ var externalServicesAudit = Audit{
 }
 
 func auditExternalServices(a *auditor) {
-	const node = externalPrefix + "audited"
+	const node = base.ExternalPrefix + "audited"
 	set := func(id, status string, timeout time.Duration) {
 		a.put("s1", "/v1/catalog/register", api.CatalogRegistration{
 			Node: node, Address: "192.0.2.1", Service: &api.AgentService{ID: id, Service: id},

@@ -1,4 +1,4 @@
-package workload
+package base
 
 import (
 	"net/http"
@@ -9,9 +9,22 @@ import (
 	"tribune/scenarios/verdict"
 )
 
-// withRequestCounter returns a transport that adds a node's requests to the counters of its client group, if any.
+// Group is a group of clients.
+type Group struct {
+	Key    string // its key in spec.Sizes, such as prefix_watchers; see spec.FileKey for its key in files
+	Nodes  string // name prefix of its clients
+	Least  int    // default minimum number of clients in a storm
+	Most   int    // default maximum number of clients in a storm
+	Agents bool   // its clients need client agents
+	Does   string // what its clients do, for descriptions
+}
+
+// String returns the name of the group in a sentence, such as "prefix watchers".
+func (g Group) String() string { return strings.ReplaceAll(spec.FileKey(g.Key), "_", " ") }
+
+// WithRequestCounter returns a transport that adds a node's requests to the counters of its client group, if any.
 // Most groups record no history, so nothing else would show that their requests never succeed.
-func (s *shared) withRequestCounter(node string, transport http.RoundTripper) http.RoundTripper {
+func (s *Env) WithRequestCounter(node string, transport http.RoundTripper) http.RoundTripper {
 	i := slices.IndexFunc(s.groups, func(g Group) bool { return g.Nodes == strings.TrimRight(node, "0123456789") })
 	if i < 0 {
 		return transport
@@ -20,11 +33,16 @@ func (s *shared) withRequestCounter(node string, transport http.RoundTripper) ht
 }
 
 // initRequestCounters prepares a counter for each group.
-func (s *shared) initRequestCounters(groups []Group) {
+func (s *Env) initRequestCounters(groups []Group) {
 	s.groups = groups
 	for _, g := range groups {
 		s.requests = append(s.requests, verdict.Requests{Group: spec.FileKey(g.Key)})
 	}
+}
+
+// RequestCounts returns the counts of the groups that have sent requests.
+func (s *Env) RequestCounts() []verdict.Requests {
+	return slices.DeleteFunc(slices.Clone(s.requests), func(c verdict.Requests) bool { return c.Tried == 0 })
 }
 
 // countingTransport is a transport that counts requests.

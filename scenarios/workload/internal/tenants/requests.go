@@ -1,4 +1,4 @@
-package workload
+package tenants
 
 import (
 	"context"
@@ -93,11 +93,11 @@ func (u *tokenUse) addDecision(name string, allowed bool) {
 }
 
 func (t *tenant) useAnyToken(ctx context.Context) {
-	switch n := t.rng.IntN(4); {
+	switch n := t.Rand.IntN(4); {
 	case n == 0 || len(t.issued) == 0:
 		t.useToken(ctx, t.permanent)
 	case n == 1:
-		t.useToken(ctx, t.issued[t.rng.IntN(len(t.issued))])
+		t.useToken(ctx, t.issued[t.Rand.IntN(len(t.issued))])
 	default:
 		t.useToken(ctx, t.issued[len(t.issued)-1])
 	}
@@ -107,7 +107,7 @@ func (t *tenant) useAnyToken(ctx context.Context) {
 // during outages.
 func (t *tenant) pollAgent(ctx context.Context) {
 	if agents := t.Plan.AgentNames(); len(agents) > 0 {
-		agentIndex := slices.Index(t.agents, agents[t.rng.IntN(len(agents))])
+		agentIndex := slices.Index(t.Endpoints, agents[t.Rand.IntN(len(agents))])
 		t.use(ctx, t.permanent, agentIndex, agentHealthRequest, t.watchedName())
 	}
 }
@@ -115,8 +115,8 @@ func (t *tenant) pollAgent(ctx context.Context) {
 func (t *tenant) useToken(ctx context.Context, tok *token) {
 	agentIndex := t.agentFor(tok.home)
 	for {
-		r := tokenRequests[t.rng.IntN(len(tokenRequests))]
-		if !r.needsData || spec.DatacenterOf(t.agents[agentIndex]) == 0 {
+		r := tokenRequests[t.Rand.IntN(len(tokenRequests))]
+		if !r.needsData || spec.DatacenterOf(t.Endpoints[agentIndex]) == 0 {
 			t.use(ctx, tok, agentIndex, r, t.anyName())
 			return
 		}
@@ -127,17 +127,17 @@ func (t *tenant) useToken(ctx context.Context, tok *token) {
 // fails for a reason other than its token, use keeps nothing and returns an empty response.
 func (t *tenant) use(ctx context.Context, tok *token, agentIndex int, r tokenRequest, name string) aclmodel.Response {
 	if r.mode == "" {
-		r.mode = []tokenMode{modeConsistent, modeDefault, modeStale}[t.rng.IntN(3)]
+		r.mode = []tokenMode{modeConsistent, modeDefault, modeStale}[t.Rand.IntN(3)]
 	}
 	u := tokenUse{
-		tokenRequest: r, token: tok, agent: t.agents[agentIndex], call: t.World.Now(),
+		tokenRequest: r, token: tok, agent: t.Endpoints[agentIndex], call: t.World.Now(),
 		permission: aclmodel.Permission{Resource: r.resource, Name: name, Level: r.level},
 	}
 	q := &api.QueryOptions{
 		Token: tok.secret, RequireConsistent: r.mode == modeConsistent, AllowStale: r.mode == modeStale,
 		UseCache: r.mode == modeCached,
 	}
-	err := r.send(t, t.apis[agentIndex], q.WithContext(ctx), &u)
+	err := r.send(t, t.APIs[agentIndex], q.WithContext(ctx), &u)
 	u.Return = t.World.Now()
 	switch {
 	case errorContains(err, textNotFound):
@@ -146,7 +146,7 @@ func (t *tenant) use(ctx context.Context, tok *token, agentIndex int, r tokenReq
 		u.addDecision(name, false)
 		u.downPolicy = errorContains(err, textDownPolicy)
 	case err != nil:
-		t.World.Recordf(trace.Op, t.name, u.agent, "%s with token %s: %v", r.name, tok.accessor, err)
+		t.World.Recordf(trace.Op, t.Name, u.agent, "%s with token %s: %v", r.name, tok.accessor, err)
 		return aclmodel.Response{}
 	case len(u.Decisions) == 0:
 		u.addDecision(name, true)
@@ -154,7 +154,7 @@ func (t *tenant) use(ctx context.Context, tok *token, agentIndex int, r tokenReq
 	if u.meta != nil {
 		u.Index = u.meta.LastIndex
 	}
-	t.World.Recordf(trace.Op, t.name, u.agent, "%v", u)
+	t.World.Recordf(trace.Op, t.Name, u.agent, "%v", u)
 	t.unchecked = append(t.unchecked, u)
 	return u.Response
 }
@@ -166,7 +166,7 @@ func writeOptions(q *api.QueryOptions) *api.WriteOptions {
 // setKey writes a key in a transaction, since only that returns the index of the write.
 func (t *tenant) setKey(agent *api.Client, key string, q *api.QueryOptions) (index uint64, err error) {
 	ok, resp, _, err := agent.Txn().Txn(
-		api.TxnOps{{KV: &api.KVTxnOp{Verb: api.KVSet, Key: key, Value: []byte(t.newValue())}}}, q)
+		api.TxnOps{{KV: &api.KVTxnOp{Verb: api.KVSet, Key: key, Value: []byte(t.NewValue())}}}, q)
 	switch {
 	case err != nil:
 		return 0, err
@@ -184,7 +184,7 @@ func (t *tenant) txn(agent *api.Client, q *api.QueryOptions, u *tokenUse) (err e
 }
 
 func (t *tenant) putKey(agent *api.Client, q *api.QueryOptions, u *tokenUse) error {
-	_, err := agent.KV().Put(&api.KVPair{Key: u.permission.Name, Value: []byte(t.newValue())}, writeOptions(q))
+	_, err := agent.KV().Put(&api.KVPair{Key: u.permission.Name, Value: []byte(t.NewValue())}, writeOptions(q))
 	return err
 }
 

@@ -1,9 +1,11 @@
-package workload
+package tenants
 
 import (
 	"slices"
 	"strings"
 	"time"
+
+	"tribune/scenarios/workload/internal/base"
 
 	"github.com/hashicorp/consul/api"
 
@@ -17,12 +19,12 @@ import (
 // propagationTime is the time in which, without faults, a change reaches all servers of all datacenters.
 const propagationTime = 2 * time.Second
 
-// checkManagement checks that there is only one management token: the listed tokens, w.managementSecret and the tokens
+// checkManagement checks that there is only one management token: the listed tokens, w.AdminSecret and the tokens
 // of all acknowledged bootstraps must have the same secret.
-func (w *tenants) checkManagement(listed []*api.ACLTokenListEntry) {
+func (w *workload) checkManagement(listed []*api.ACLTokenListEntry) {
 	secrets := slices.Clone(w.bootstrapped)
-	if w.managementSecret != "" {
-		secrets = append(secrets, w.managementSecret)
+	if w.AdminSecret != "" {
+		secrets = append(secrets, w.AdminSecret)
 	}
 	for _, token := range listed {
 		secrets = append(secrets, token.SecretID)
@@ -35,7 +37,7 @@ func (w *tenants) checkManagement(listed []*api.ACLTokenListEntry) {
 
 func (t *tenant) checkFailedDeletion(faults faultLog, tok *token, agent string, call time.Duration, err error) {
 	if spec.DatacenterOf(agent) == tok.home && !faults.hasEncryptionOutages() &&
-		faults.datacenterHealthy(tok.home, call) {
+		faults.DatacenterHealthy(tok.home, call) {
 		invariant.RevocationAvailable.Violate(t.World,
 			"%s could not delete token %s, although its datacenter had no recent fault: %v",
 			agent, tok.accessor, err)
@@ -46,7 +48,7 @@ func (t *tenant) checkUses() {
 	uses := t.unchecked
 	t.unchecked = nil
 	for _, u := range uses {
-		t.checkUse(t.faultLog(), u)
+		t.checkUse(faultLog{t.FaultLog()}, u)
 	}
 }
 
@@ -83,11 +85,14 @@ func (t *tenant) checkUse(faults faultLog, u tokenUse) {
 // inOtherDatacenter reports whether the request went to a datacenter other than the token's home.
 func (u tokenUse) inOtherDatacenter() bool { return spec.DatacenterOf(u.agent) != u.token.home }
 
+// faultLog adds the guarantees about tokens to those of a fault log.
+type faultLog struct{ base.FaultLog }
+
 // cutoff returns the time before which all acknowledged changes must show in a response. It turns the rules of
 // docs/acl.md into time bounds, and is 0 or negative if no bound applies.
 func (l faultLog) cutoff(u tokenUse) time.Duration {
 	const instant = 1 // a request may follow an acknowledgment without virtual time passing
-	s, quiet := l.scenario, l.quiet(u.call, u.Return)
+	s, quiet := l.Scenario, l.quiet(u.call, u.Return)
 	current := u.NotFound || u.mode == modeConsistent // only a confirmed leader declares a token unknown
 	switch {
 	case current && !u.inOtherDatacenter(), u.NotFound && quiet:
@@ -113,44 +118,37 @@ func (l faultLog) cutoff(u tokenUse) time.Duration {
 	return 0
 }
 
-func (l faultLog) extendsCache() bool { return l.scenario.Agent.ACLDownPolicy != "deny" }
+func (l faultLog) extendsCache() bool { return l.Scenario.Agent.ACLDownPolicy != "deny" }
 
 // hasEncryptionOutages reports whether the encryption workload causes outages, which are not in the fault log.
 func (l faultLog) hasEncryptionOutages() bool {
-	e := l.scenario.Agent.Encryption
+	e := l.Scenario.Agent.Encryption
 	return e == spec.EncryptionRollout || e == spec.EncryptionExpiring
 }
 
 // leasesHold reports whether no fault can have kept a deposed leader from stepping down in time.
 func (l faultLog) leasesHold() bool {
-	return !slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
+	return !slices.ContainsFunc(l.Faults, func(f nemesis.FaultRecord) bool {
 		return f.Kind == "pause" || f.Kind == "clock-drift" || strings.HasPrefix(f.Kind, "disk-")
 	})
 }
 
 // quiet reports whether, between two times, all datacenters had started and recovered from all faults. It is
-// always false unless hasTimingGuarantees and replicaReady hold and the encryption workload causes no outages.
+// always false unless base.HasTimingGuarantees and ReplicaReady hold and the encryption workload causes no outages.
 func (l faultLog) quiet(from, to time.Duration) bool {
-	s := l.scenario
-	return hasTimingGuarantees(s) && !l.hasEncryptionOutages() && from >= l.federationTime() && l.replicaReady() &&
-		!slices.ContainsFunc(l.faults, func(f nemesis.FaultRecord) bool {
-			return f.At <= to && lastedUntil(f, from-s.Recovery.Write.Duration-cluster.TokenTTL)
+	s := l.Scenario
+	return base.HasTimingGuarantees(s) && !l.hasEncryptionOutages() && from >= l.FederationTime() && l.ReplicaReady() &&
+		!slices.ContainsFunc(l.Faults, func(f nemesis.FaultRecord) bool {
+			return f.At <= to && base.LastedUntil(f, from-s.Recovery.Write.Duration-cluster.TokenTTL)
 		})
 }
 
 // lastQuiet returns the latest time, up to before, at which a fault ended a quiet period, or 0 if there is none.
 func (l faultLog) lastQuiet(before time.Duration) (end time.Duration) {
-	for _, f := range l.faults {
+	for _, f := range l.Faults {
 		if f.At <= before && l.quiet(f.At-1, f.At-1) {
 			end = max(end, f.At)
 		}
 	}
 	return end
-}
-
-// replicaReady reports whether secondary datacenters had their first copy of the tokens before any
-// fault. Until then they depend on the primary.
-func (l faultLog) replicaReady() bool {
-	return !l.scenario.HasACLs() || len(l.scenario.Datacenters) == 0 || len(l.faults) == 0 ||
-		l.faults[0].At >= l.federationTime()
 }

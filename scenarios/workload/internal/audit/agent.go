@@ -1,4 +1,4 @@
-package workload
+package audit
 
 import (
 	"fmt"
@@ -209,12 +209,12 @@ func (a *auditor) compareWithCatalog() {
 func (a *auditor) auditAnonymousToken() {
 	const anonymous = "00000000-0000-0000-0000-000000000002"
 	setToken := func(kind, secret string) {
-		a.put(auditedAgent, "/v1/agent/token/"+kind+"?token="+a.managementSecret, api.AgentToken{Token: secret})
+		a.put(auditedAgent, "/v1/agent/token/"+kind+"?token="+a.AdminSecret, api.AgentToken{Token: secret})
 	}
 	a.put("s1", "/v1/kv/audit/public", "1")
 	a.put("s1", "/v1/kv/audit/secret", "2")
-	setToken("agent", a.managementSecret) // this token and the next would otherwise fall back to the default token
-	setToken("config_file_service_registration", a.managementSecret)
+	setToken("agent", a.AdminSecret) // this token and the next would otherwise fall back to the default token
+	setToken("config_file_service_registration", a.AdminSecret)
 	setToken("default", "")
 	a.expect(http.StatusForbidden, auditedAgent, "GET /v1/kv/audit/public", nil)
 	a.expect(http.StatusForbidden, auditedAgent, "GET /v1/agent/self", nil)
@@ -233,5 +233,5 @@ func (a *auditor) auditAnonymousToken() {
 	}
 	a.equal("number of policies of the anonymous token",
 		len(fetch[api.ACLToken](a, "s1", "/v1/acl/token/"+anonymous).Policies), 1)
-	setToken("default", a.managementSecret)
+	setToken("default", a.AdminSecret)
 }

@@ -1,4 +1,8 @@
-package workload
+// Package tenants is the workload that tests ACLs.
+//
+//   - tenants.go: its clients; admin.go changes their tokens, and requests.go uses them.
+//   - check.go: checks the responses against package aclmodel.
+package tenants
 
 import (
 	"context"
@@ -7,6 +11,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"tribune/scenarios/workload/internal/base"
 
 	"github.com/hashicorp/consul/api"
 
@@ -17,7 +23,8 @@ import (
 	"tribune/sim"
 )
 
-var tenantsGroup = Group{
+// Group is the group of the tenants.
+var Group = base.Group{
 	Key: spec.Tenants, Nodes: "tenant", Most: 2,
 	Does: "create, use, change and revoke tokens with few permissions; the agents then enforce ACLs",
 }
@@ -29,9 +36,9 @@ const (
 	usersPerTenant = 2
 )
 
-// tenants is the workload that tests ACLs. Its clients are called tenants.
-type tenants struct {
-	*shared
+// workload is the workload that tests ACLs. Its clients are called tenants.
+type workload struct {
+	*base.Env
 	nodes []*sim.Node
 	all   []*tenant
 
@@ -42,8 +49,8 @@ type tenants struct {
 // A tenant owns the keys and services that begin with its name. It changes one token at a time,
 // while its users, which are goroutines, send requests with any of its tokens to random agents.
 type tenant struct {
-	*client
-	group *tenants
+	*base.Client
+	group *workload
 	// home is the index of the tenant's datacenter. In a secondary datacenter, its short-lived tokens are local tokens.
 	home int
 
@@ -61,19 +68,19 @@ type token struct {
 	aclmodel.History
 }
 
-func newTenants(s *shared) Workload {
-	s.managementSecret = s.ManagementSecret()
-	return &tenants{shared: s, nodes: s.addGroup(tenantsGroup)}
+// New returns the workload, with clients that do not run yet.
+func New(s *base.Env) base.Workload {
+	return &workload{Env: s, nodes: s.AddGroup(Group)}
 }
 
-// Start implements Workload.
-func (w *tenants) Start() []*sim.Node {
+// Start implements base.Workload.
+func (w *workload) Start() []*sim.Node {
 	agents := slices.Concat(w.Plan.MemberNames(), w.Plan.RemoteServers())
 	for i, n := range w.nodes {
 		t := &tenant{group: w, home: i % max(len(w.Plan.Scenario.Datacenters), 1), waitingFor: "the end of its setup"}
 		w.all = append(w.all, t)
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) (err error) {
-			if t.client, err = w.newClientOf(agents, 0, n.Name(), h.Network(), max(w.Timeout(), tokenWait+time.Second)); err == nil {
+			if t.Client, err = w.NewClientOf(agents, 0, n.Name(), h.Network(), max(w.Timeout(), tokenWait+time.Second)); err == nil {
 				t.run(ctx)
 			}
 			return err
@@ -89,18 +96,18 @@ func (t *tenant) run(ctx context.Context) {
 	var users sync.WaitGroup
 	defer users.Wait()
 	for range usersPerTenant {
-		users.Go(func() { t.repeat(ctx, usePause, t.useAnyToken) })
+		users.Go(func() { t.Repeat(ctx, usePause, t.useAnyToken) })
 	}
-	users.Go(func() { t.repeat(ctx, time.Second, t.pollAgent) })
+	users.Go(func() { t.Repeat(ctx, time.Second, t.pollAgent) })
 	t.waitingFor = "the creation and deletion of a token"
-	for ctx.Err() == nil && (t.healed == 0 || len(t.issued) == 0) {
+	for ctx.Err() == nil && (t.Healed == 0 || len(t.issued) == 0) {
 		t.cycleToken(ctx, &users)
 		// No token change awaits a response here, so the model already has every index that it will get.
 		t.checkUses()
-		if t.home == 0 && t.rng.IntN(4) == 0 {
+		if t.home == 0 && t.Rand.IntN(4) == 0 {
 			_ = t.bootstrap(ctx) // bootstrap itself reports a second management token
 		}
-		t.pause(ctx, changePause)
+		t.Pause(ctx, changePause)
 	}
 	t.awaitAllAgents(ctx)
 	// While a token is valid, agents keep refreshing the results that they have cached for it, so delete it.
@@ -111,17 +118,17 @@ func (t *tenant) run(ctx context.Context) {
 
 // awaitAllAgents waits until every agent accepts the permanent token and refuses the latest deleted ones.
 func (t *tenant) awaitAllAgents(ctx context.Context) {
-	done := make([]bool, len(t.agents))
+	done := make([]bool, len(t.Endpoints))
 	var wg sync.WaitGroup
 	t.waitingFor = "any agent to accept a valid token and refuse the deleted ones"
-	for agentIndex := range t.agents {
+	for agentIndex := range t.Endpoints {
 		wg.Go(func() {
 			for ctx.Err() == nil && !t.upToDate(ctx, agentIndex) {
-				sleep(ctx, retryDelay)
+				base.Sleep(ctx, base.RetryDelay)
 			}
 			done[agentIndex] = true
 			if next := slices.Index(done, false); next >= 0 {
-				t.waitingFor = t.agents[next] + " to accept a valid token and refuse the deleted ones"
+				t.waitingFor = t.Endpoints[next] + " to accept a valid token and refuse the deleted ones"
 			}
 		})
 	}
@@ -131,7 +138,7 @@ func (t *tenant) awaitAllAgents(ctx context.Context) {
 func (t *tenant) upToDate(ctx context.Context, agentIndex int) bool {
 	const limit = 20 // try only this many of the latest deleted tokens, to bound the time after a long run
 	for _, tok := range t.issued[max(len(t.issued)-limit, 0):] {
-		wasValid := tok.home == 0 || tok.home == spec.DatacenterOf(t.agents[agentIndex])
+		wasValid := tok.home == 0 || tok.home == spec.DatacenterOf(t.Endpoints[agentIndex])
 		if wasValid && !t.use(ctx, tok, agentIndex, agentHealthRequest, t.watchedName()).NotFound {
 			return false
 		}
@@ -144,7 +151,7 @@ func (t *tenant) upToDate(ctx context.Context, agentIndex int) bool {
 // global, so every agent knows them.
 func (t *tenant) agentFor(home int) int {
 	if home == 0 {
-		return t.rng.IntN(len(t.agents))
+		return t.Rand.IntN(len(t.Endpoints))
 	}
 	return t.agentIn(home)
 }
@@ -152,30 +159,30 @@ func (t *tenant) agentFor(home int) int {
 // agentIn returns the index of a random agent in a datacenter.
 func (t *tenant) agentIn(dc int) int {
 	for {
-		if agentIndex := t.rng.IntN(len(t.agents)); spec.DatacenterOf(t.agents[agentIndex]) == dc {
+		if agentIndex := t.Rand.IntN(len(t.Endpoints)); spec.DatacenterOf(t.Endpoints[agentIndex]) == dc {
 			return agentIndex
 		}
 	}
 }
 
-// Settle implements Workload.
-func (w *tenants) Settle(r *verdict.Recovered) {
+// Settle implements base.Workload.
+func (w *workload) Settle(r *verdict.Recovered) {
 	if len(w.all) > 0 {
-		r.Tokens = w.Until(w.remaining(w.Plan.Scenario.Recovery.Services.Duration), w.settled)
+		r.Tokens = w.Until(w.Remaining(w.Plan.Scenario.Recovery.Services.Duration), w.settled)
 	}
 }
 
-func (w *tenants) settled() (bool, string) {
+func (w *workload) settled() (bool, string) {
 	for i, t := range w.all {
 		if t.waitingFor != "" {
-			return false, fmt.Sprintf("%s%d waits for %s", tenantsGroup.Nodes, i+1, t.waitingFor)
+			return false, fmt.Sprintf("%s%d waits for %s", Group.Nodes, i+1, t.waitingFor)
 		}
 	}
 	return true, ""
 }
 
-// Report implements Workload.
-func (w *tenants) Report(*verdict.Result) {
+// Report implements base.Workload.
+func (w *workload) Report(*verdict.Result) {
 	for _, t := range w.all {
 		t.checkUses()
 	}

@@ -1,10 +1,17 @@
-package workload
+// Package audit has the audits: scripted tests of single features in a cluster that nothing else disturbs.
+//
+//   - audit.go: the list of audits, and the workload that runs them; auditor.go: their client.
+//   - agent.go, registrations.go, events.go: audits of a client agent.
+//   - leader.go, expiry.go, servers.go, restore.go: audits of the servers.
+package audit
 
 import (
 	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"tribune/scenarios/workload/internal/base"
 
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
@@ -13,8 +20,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// AuditStart is when the first audit starts. A cluster without faults is ready by then.
-const AuditStart = 10 * time.Second
+// Start is when the first audit starts. A cluster without faults is ready by then.
+const Start = 10 * time.Second
 
 // An Audit tests the documented behaviour of one feature, in a scenario with no faults except clock jumps.
 // So it can require exact results and deadlines, which the other workloads cannot do during faults.
@@ -48,8 +55,8 @@ var (
 	needsServers = Requirement{"three servers or more", func(s spec.Scenario) bool { return s.Topology.Servers >= 3 }}
 )
 
-// Audits lists the audits.
-func Audits() []Audit {
+// All lists the audits.
+func All() []Audit {
 	all := []Audit{
 		registrationsAudit, antiEntropyAudit, agentPermissionsAudit, eventFiltersAudit, forceLeaveAudit, membersAudit,
 		absentNodesAudit, sessionsAudit, tombstonesAudit, externalServicesAudit, compactionAudit, graceAudit,
@@ -61,25 +68,28 @@ func Audits() []Audit {
 	return all
 }
 
-// audits is the workload that runs the audits of a scenario, one after the other.
-type audits struct {
-	*shared
-	noResults
+// Runner is the workload that runs the audits of a scenario, one after the other.
+type Runner struct {
+	*base.Env
+	base.NoResults
 	node    *sim.Node
+	done    chan struct{}
 	running string // the current audit; "" before the first and after the last
 }
 
-func newAudits(s *shared) Workload {
-	w := &audits{shared: s}
+// New returns the workload that runs the audits of a scenario.
+func New(s *base.Env) base.Workload {
+	w := &Runner{Env: s}
 	if len(s.Plan.Scenario.Workload.Audits) > 0 {
-		w.node = s.addNode("auditor")
-		s.audited = make(chan struct{})
-		s.restoresPending = restoringAudits(s.Plan.Scenario)
+		w.node = s.AddNode("auditor")
+		w.done = make(chan struct{})
+		s.RestoresPending += restoringAudits(s.Plan.Scenario)
 	}
 	return w
 }
 
-func describeAudits(s spec.Scenario) string {
+// Describe describes the audits of a scenario in sentences.
+func Describe(s spec.Scenario) string {
 	var lines []string
 	for _, name := range s.AuditNames() {
 		lines = append(lines, fmt.Sprintf("The audit %s requires that %s.", name, findAudit(name).Checks))
@@ -89,31 +99,34 @@ func describeAudits(s spec.Scenario) string {
 
 // findAudit returns the audit with the given name, which must exist.
 func findAudit(name string) Audit {
-	all := Audits()
+	all := All()
 	return all[slices.IndexFunc(all, func(a Audit) bool { return a.Name == name })]
 }
 
-// Start implements Workload. Audits run outside any simulated machine, so that they see undistorted virtual time and
+// Start implements base.Workload. Audits run outside any simulated machine, so that they see undistorted virtual time and
 // can restart agents; only their requests run on the auditor's node.
-func (w *audits) Start() []*sim.Node {
+func (w *Runner) Start() []*sim.Node {
 	if w.node == nil {
 		return nil
 	}
 	w.node.Boot()
 	w.World.Go(func() {
-		time.Sleep(AuditStart)
+		time.Sleep(Start)
 		for _, w.running = range w.Plan.Scenario.AuditNames() {
-			a := &auditor{shared: w.shared, node: w.node, rng: w.World.Stream("audit " + w.running)}
+			a := &auditor{Env: w.Env, node: w.node, rng: w.World.Stream("audit " + w.running)}
 			findAudit(w.running).run(a)
 			w.recordResult(a.err)
 		}
 		w.running = ""
-		close(w.audited)
+		close(w.done)
 	})
 	return nil
 }
 
-func (w *audits) recordResult(err error) {
+// Done returns a channel that is closed when the last audit has ended, or nil if the scenario has no audits.
+func (w *Runner) Done() <-chan struct{} { return w.done }
+
+func (w *Runner) recordResult(err error) {
 	if err != nil {
 		invariant.Audit.Violate(w.World, "%s: %v", w.running, err)
 		return
@@ -121,8 +134,8 @@ func (w *audits) recordResult(err error) {
 	w.World.Recordf(trace.Op, "auditor", "", "the audit %s passed", w.running)
 }
 
-// Settle implements Workload.
-func (w *audits) Settle(*verdict.Recovered) {
+// Settle implements base.Workload.
+func (w *Runner) Settle(*verdict.Recovered) {
 	if w.running != "" {
 		w.recordResult(fmt.Errorf("still running at %v", w.World.Now()))
 	}

@@ -1,4 +1,4 @@
-package workload
+package base
 
 import (
 	"net/http"
@@ -16,13 +16,13 @@ func (s statusTransport) RoundTrip(*http.Request) (*http.Response, error) {
 }
 
 func TestRequestsAreCountedByGroup(t *testing.T) {
-	var s shared
-	s.initRequestCounters([]Group{listersGroup})
+	var s Env
+	s.initRequestCounters([]Group{{Key: "listers", Nodes: "l"}})
 	for _, c := range []struct {
 		node   string
 		status statusTransport
 	}{{"l1", 200}, {"l12", 404}, {"l2", 403}, {"listener", 200}, {"c1", 500}} {
-		response, err := s.withRequestCounter(c.node, c.status).RoundTrip(httptest.NewRequest("GET", "/", nil))
+		response, err := s.WithRequestCounter(c.node, c.status).RoundTrip(httptest.NewRequest("GET", "/", nil))
 		if err != nil {
 			t.Fatal(err)
 		}

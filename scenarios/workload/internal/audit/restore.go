@@ -1,8 +1,10 @@
-package workload
+package audit
 
 import (
 	"net/http"
 	"time"
+
+	"tribune/scenarios/workload/internal/base"
 
 	"github.com/hashicorp/consul/api"
 
@@ -11,9 +13,12 @@ import (
 )
 
 // needsIsolation is the requirement of audits that restore a snapshot, and so would undo the work of others.
-var needsIsolation = Requirement{"no client agents, and no audits but `grace` and `restored-locks`", func(s spec.Scenario) bool {
-	return s.Topology.Agents == 0 && len(s.Workload.Audits) == restoringAudits(s)
-}}
+var needsIsolation = Requirement{
+	"no client agents, and no audits but `grace` and `restored-locks`",
+	func(s spec.Scenario) bool {
+		return s.Topology.Agents == 0 && len(s.Workload.Audits) == restoringAudits(s)
+	},
+}
 
 // restoringAudits returns the number of a scenario's audits that restore a snapshot.
 func restoringAudits(s spec.Scenario) (n int) {
@@ -41,17 +46,19 @@ func auditGrace(a *auditor) {
 	)
 	start := a.World.Now()
 	a.header = http.Header{httpapi.RestoreGraceHeader: {grace.String()}}
-	a.put("s1", "/v1/snapshot", string(consulSnapshot))
+	a.put("s1", "/v1/snapshot", string(base.ConsulSnapshot))
 	a.header = nil
-	a.restoresPending--
+	a.RestoresPending--
 	deleted := func(key string) func() bool {
-		return func() bool { return a.try("s1", "GET /v1/kv/"+consulKeyPrefix+key, nil).status == http.StatusNotFound }
+		return func() bool {
+			return a.try("s1", "GET /v1/kv/"+base.ConsulKeyPrefix+key, nil).status == http.StatusNotFound
+		}
 	}
 	a.await(start,
 		expectation{"a restored session expired", grace + ttl, latestEnd + 2*ttl + 3*time.Second, deleted("ttl")},
 		expectation{"a restored node failed", grace + absenceTimeout, latestEnd + resyncLimit + absenceTimeout,
 			deleted("node")})
-	a.expect(http.StatusOK, "s1", "GET /v1/kv/"+consulKeyPrefix+"plain", nil)
+	a.expect(http.StatusOK, "s1", "GET /v1/kv/"+base.ConsulKeyPrefix+"plain", nil)
 }
 
 var restoredLocksAudit = Audit{
@@ -97,7 +104,7 @@ func auditRestoredLocks(a *auditor) {
 	a.sleep(2 * short)
 	start := startDelay(long)
 	a.put("s1", "/v1/snapshot", string(snapshot))
-	a.restoresPending--
+	a.RestoresPending--
 	session := newSession(0)
 	a.await(start, expectation{"the lock-delay ended", long, long + 2*time.Second, func() bool {
 		return acquire(session)

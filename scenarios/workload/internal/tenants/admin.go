@@ -1,4 +1,4 @@
-package workload
+package tenants
 
 import (
 	"context"
@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"tribune/scenarios/workload/internal/base"
 
 	"github.com/hashicorp/consul/api"
 
@@ -22,21 +24,21 @@ func (t *tenant) names() []string {
 	return []string{t.prefix() + "a", t.prefix() + "ab", t.prefix() + "b"}
 }
 
-func (t *tenant) prefix() string { return t.name + "-" }
+func (t *tenant) prefix() string { return t.Name + "-" }
 
-func (t *tenant) anyName() string { return t.names()[t.rng.IntN(len(t.names()))] }
+func (t *tenant) anyName() string { return t.names()[t.Rand.IntN(len(t.names()))] }
 
 // watchedName returns the name of a key and a service that all the tenant's tokens may read.
-func (t *tenant) watchedName() string { return "watched-" + t.name }
+func (t *tenant) watchedName() string { return "watched-" + t.Name }
 
 func (t *tenant) randomRules(n int) (rules aclmodel.Rules) {
 	for _, resource := range []string{"key", "service"} {
 		for range n {
-			r := aclmodel.Rule{Resource: resource, Name: t.anyName(), Prefix: t.rng.IntN(2) == 0}
-			if t.rng.IntN(3) == 0 {
+			r := aclmodel.Rule{Resource: resource, Name: t.anyName(), Prefix: t.Rand.IntN(2) == 0}
+			if t.Rand.IntN(3) == 0 {
 				r.Name, r.Prefix = t.prefix(), true
 			}
-			r.Level = []aclmodel.Level{aclmodel.Read, aclmodel.Write, aclmodel.Write, aclmodel.Deny}[t.rng.IntN(4)]
+			r.Level = []aclmodel.Level{aclmodel.Read, aclmodel.Write, aclmodel.Write, aclmodel.Deny}[t.Rand.IntN(4)]
 			rules = append(rules, r)
 		}
 	}
@@ -45,7 +47,7 @@ func (t *tenant) randomRules(n int) (rules aclmodel.Rules) {
 
 // retryUntilSuccess repeats a step until it succeeds, and reports whether it did before ctx ended.
 func retryUntilSuccess(ctx context.Context, step func(context.Context) error) bool {
-	for ; ctx.Err() == nil; sleep(ctx, retryDelay) {
+	for ; ctx.Err() == nil; base.Sleep(ctx, base.RetryDelay) {
 		if step(ctx) == nil {
 			return true
 		}
@@ -58,7 +60,7 @@ func errorContains(err error, text string) bool {
 }
 
 func (t *tenant) adminOptions(ctx context.Context) *api.WriteOptions {
-	return (&api.WriteOptions{Token: t.managementSecret}).WithContext(ctx)
+	return (&api.WriteOptions{Token: t.AdminSecret}).WithContext(ctx)
 }
 
 func (t *tenant) setUp(ctx context.Context) bool {
@@ -79,9 +81,9 @@ func (t *tenant) bootstrap(ctx context.Context) error {
 	// The secret is chosen here, so that the token can be found if the response is lost.
 	secret := fmt.Sprintf("b0075700-0000-4000-8000-%012d", len(w.bootstrapSecrets))
 	w.bootstrapSecrets = append(w.bootstrapSecrets, secret)
-	_, err := t.apis[agentIndex].Raw().Write("/v1/acl/bootstrap", api.BootstrapRequest{BootstrapSecret: secret}, nil,
+	_, err := t.APIs[agentIndex].Raw().Write("/v1/acl/bootstrap", api.BootstrapRequest{BootstrapSecret: secret}, nil,
 		new(api.WriteOptions).WithContext(ctx))
-	t.World.Recordf(trace.Op, t.name, t.agents[agentIndex], "bootstrap %s: %v", secret, err)
+	t.World.Recordf(trace.Op, t.Name, t.Endpoints[agentIndex], "bootstrap %s: %v", secret, err)
 	switch {
 	case err == nil:
 		w.bootstrapped = append(w.bootstrapped, secret)
@@ -95,8 +97,8 @@ func (t *tenant) bootstrap(ctx context.Context) error {
 // findManagementSecret finds the secret of the management token, by trying the known secret, if any, and that of
 // each bootstrap request.
 func (t *tenant) findManagementSecret(ctx context.Context) error {
-	w, acl := t.group, t.apis[t.agentIn(0)].ACL()
-	for _, secret := range append([]string{w.managementSecret}, w.bootstrapSecrets...) {
+	w, acl := t.group, t.APIs[t.agentIn(0)].ACL()
+	for _, secret := range append([]string{w.AdminSecret}, w.bootstrapSecrets...) {
 		q := (&api.QueryOptions{Token: secret, RequireConsistent: true}).WithContext(ctx)
 		listed, _, err := acl.TokenListFiltered(api.ACLTokenFilterOptions{Policy: managementPolicyID}, q)
 		if errorContains(err, textNotFound) || errorContains(err, textDenied) {
@@ -104,7 +106,7 @@ func (t *tenant) findManagementSecret(ctx context.Context) error {
 		}
 		if err == nil {
 			w.checkManagement(listed)
-			w.managementSecret = listed[0].SecretID
+			w.AdminSecret = listed[0].SecretID
 		}
 		return err
 	}
@@ -113,13 +115,13 @@ func (t *tenant) findManagementSecret(ctx context.Context) error {
 
 func (t *tenant) registration(service string) *api.CatalogRegistration {
 	return &api.CatalogRegistration{
-		Node: externalPrefix + t.name, Address: "192.0.2.1", SkipNodeUpdate: true,
+		Node: base.ExternalPrefix + t.Name, Address: "192.0.2.1", SkipNodeUpdate: true,
 		Service: &api.AgentService{Service: service},
 	}
 }
 
 func (t *tenant) createData(ctx context.Context) error {
-	agent := t.apis[t.agentIn(0)]
+	agent := t.APIs[t.agentIn(0)]
 	for _, name := range t.names() {
 		if _, err := agent.Catalog().Register(t.registration(name), t.adminOptions(ctx)); err != nil {
 			return err
@@ -133,8 +135,8 @@ func (t *tenant) createData(ctx context.Context) error {
 
 func (t *tenant) createPermanentToken(ctx context.Context) error {
 	agentIndex := t.agentIn(0)
-	policy, _, err := t.apis[agentIndex].ACL().PolicyCreate(
-		&api.ACLPolicy{Name: t.newValue(), Rules: t.baseRules.String()}, t.adminOptions(ctx))
+	policy, _, err := t.APIs[agentIndex].ACL().PolicyCreate(
+		&api.ACLPolicy{Name: t.NewValue(), Rules: t.baseRules.String()}, t.adminOptions(ctx))
 	if err != nil {
 		return err
 	}
@@ -148,9 +150,9 @@ func (t *tenant) createToken(ctx context.Context, agentIndex int, request *api.A
 	rules aclmodel.Rules) (*token, error) {
 	v := aclmodel.Version{Exists: true, Rules: slices.Concat(t.baseRules, rules), Called: t.World.Now()}
 	request.Policies = append(request.Policies, t.basePolicy)
-	created, _, err := t.apis[agentIndex].ACL().TokenCreate(request, t.adminOptions(ctx))
+	created, _, err := t.APIs[agentIndex].ACL().TokenCreate(request, t.adminOptions(ctx))
 	if err != nil {
-		t.World.Recordf(trace.Op, t.name, t.agents[agentIndex], "create a token: %v", err)
+		t.World.Recordf(trace.Op, t.Name, t.Endpoints[agentIndex], "create a token: %v", err)
 		return nil, err
 	}
 	v.Acknowledged, v.Index = t.World.Now(), created.ModifyIndex
@@ -159,7 +161,7 @@ func (t *tenant) createToken(ctx context.Context, agentIndex int, request *api.A
 	if request.Local {
 		tok.home = t.home
 	}
-	t.World.Recordf(trace.Op, t.name, t.agents[agentIndex], "create token %s as %v", tok.accessor, v)
+	t.World.Recordf(trace.Op, t.Name, t.Endpoints[agentIndex], "create token %s as %v", tok.accessor, v)
 	return tok, nil
 }
 
@@ -174,14 +176,14 @@ func (t *tenant) cycleToken(ctx context.Context, users *sync.WaitGroup) {
 		return
 	}
 	agentIndex, rules := t.agentFor(0), t.randomRules(2)
-	acl := t.apis[agentIndex].ACL()
-	policy, _, err := acl.PolicyCreate(&api.ACLPolicy{Name: t.newValue(), Rules: rules.String()}, t.adminOptions(ctx))
+	acl := t.APIs[agentIndex].ACL()
+	policy, _, err := acl.PolicyCreate(&api.ACLPolicy{Name: t.NewValue(), Rules: rules.String()}, t.adminOptions(ctx))
 	if err != nil {
 		return
 	}
 	defer acl.PolicyDelete(policy.ID, t.adminOptions(ctx)) // cleanup only, so errors do not matter
 	request := &api.ACLToken{Policies: []*api.ACLLink{{ID: policy.ID}}}
-	if t.rng.IntN(2) == 0 {
+	if t.Rand.IntN(2) == 0 {
 		role, _, err := acl.RoleCreate(&api.ACLRole{Name: policy.Name, Policies: request.Policies}, t.adminOptions(ctx))
 		if err != nil {
 			return
@@ -209,23 +211,23 @@ func (t *tenant) issue(ctx context.Context, users *sync.WaitGroup, tok *token) {
 // changeRules rewrites a token's policy up to three times. It stops after an error, since that
 // change could still take effect after the next.
 func (t *tenant) changeRules(ctx context.Context, users *sync.WaitGroup, tok *token, policy *api.ACLPolicy) {
-	for range t.rng.IntN(4) {
-		t.pause(ctx, changePause)
+	for range t.Rand.IntN(4) {
+		t.Pause(ctx, changePause)
 		agentIndex, rules := t.agentFor(0), t.randomRules(2)
 		for _, name := range t.names() {
 			users.Go(func() {
 				// Time the transaction so that it is likely to follow the change directly in the log.
-				t.pause(ctx, t.Plan.Scenario.Disk.Sync.Duration+100*time.Microsecond)
+				t.Pause(ctx, t.Plan.Scenario.Disk.Sync.Duration+100*time.Microsecond)
 				t.use(ctx, tok, agentIndex, txnRequest, name)
 			})
 		}
 		v := t.addVersion(tok, aclmodel.Version{Exists: true, Rules: slices.Concat(t.baseRules, rules)})
 		policy.Rules = rules.String()
-		updated, _, err := t.apis[agentIndex].ACL().PolicyUpdate(policy, t.adminOptions(ctx))
+		updated, _, err := t.APIs[agentIndex].ACL().PolicyUpdate(policy, t.adminOptions(ctx))
 		if err == nil {
 			v.Acknowledged, v.Index = t.World.Now(), updated.ModifyIndex
 		}
-		t.World.Recordf(trace.Op, t.name, t.agents[agentIndex], "change token %s to %v: %v", tok.accessor, *v, err)
+		t.World.Recordf(trace.Op, t.Name, t.Endpoints[agentIndex], "change token %s to %v: %v", tok.accessor, *v, err)
 		if err != nil {
 			return
 		}
@@ -242,29 +244,29 @@ func (t *tenant) addVersion(tok *token, v aclmodel.Version) *aclmodel.Version {
 // revoke starts a blocking query with a token, pauses, and deletes the token.
 func (t *tenant) revoke(ctx context.Context, users *sync.WaitGroup, tok *token) {
 	users.Go(func() { t.use(ctx, tok, t.agentFor(tok.home), blockingRequest, t.watchedName()) })
-	t.pause(ctx, changePause)
+	t.Pause(ctx, changePause)
 	v := t.addVersion(tok, aclmodel.Version{})
 	if !retryUntilSuccess(ctx, func(ctx context.Context) error { return t.deleteToken(ctx, tok) }) {
 		return
 	}
 	v.Acknowledged = t.World.Now()
 	users.Go(func() { t.useToken(ctx, tok) })
-	if t.rng.IntN(2) == 0 {
+	if t.Rand.IntN(2) == 0 {
 		// Write data that the blocking query must not receive. After an error the index is 0, which means unknown.
-		q := (&api.QueryOptions{Token: t.managementSecret}).WithContext(ctx)
-		v.Index, _ = t.setKey(t.apis[t.agentIn(tok.home)], t.watchedName(), q)
+		q := (&api.QueryOptions{Token: t.AdminSecret}).WithContext(ctx)
+		v.Index, _ = t.setKey(t.APIs[t.agentIn(tok.home)], t.watchedName(), q)
 	}
 }
 
 func (t *tenant) deleteToken(ctx context.Context, tok *token) error {
 	agentIndex, call := t.agentFor(tok.home), t.World.Now()
-	_, err := t.apis[agentIndex].ACL().TokenDelete(tok.accessor, t.adminOptions(ctx))
-	t.World.Recordf(trace.Op, t.name, t.agents[agentIndex], "delete token %s: %v", tok.accessor, err)
+	_, err := t.APIs[agentIndex].ACL().TokenDelete(tok.accessor, t.adminOptions(ctx))
+	t.World.Recordf(trace.Op, t.Name, t.Endpoints[agentIndex], "delete token %s: %v", tok.accessor, err)
 	if err == nil || errorContains(err, "Cannot find token") { // if it is gone, an earlier attempt succeeded
 		return nil
 	}
 	if ctx.Err() == nil {
-		t.checkFailedDeletion(t.faultLog(), tok, t.agents[agentIndex], call, err)
+		t.checkFailedDeletion(faultLog{t.FaultLog()}, tok, t.Endpoints[agentIndex], call, err)
 	}
 	return err
 }

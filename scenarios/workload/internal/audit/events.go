@@ -1,10 +1,12 @@
-package workload
+package audit
 
 import (
 	"fmt"
 	"net/http"
 	"slices"
 	"time"
+
+	"tribune/scenarios/workload/internal/base"
 
 	"github.com/hashicorp/consul/api"
 )
@@ -91,9 +93,9 @@ func (a *auditor) auditEventList(agent string) {
 	a.equal("duration of a blocking query", (a.World.Now() - start).Truncate(time.Second), 2*time.Second)
 	a.equal("events since the first", a.payloads(agent, fmt.Sprint("since-ltime=", first[0].LTime)), []string{"1", "2"})
 
-	for range eventsKept {
+	for range base.EventsKept {
 		fire("many")
 	}
 	a.sleep(pause)
-	a.equal("events on "+agent, a.payloads(agent, ""), fired[len(fired)-eventsKept:])
+	a.equal("events on "+agent, a.payloads(agent, ""), fired[len(fired)-base.EventsKept:])
 }

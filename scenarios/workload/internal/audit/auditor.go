@@ -1,4 +1,4 @@
-package workload
+package audit
 
 import (
 	"bytes"
@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"tribune/scenarios/workload/internal/base"
 
 	"tribune/sim"
 	"tribune/sim/trace"
@@ -28,7 +30,7 @@ const (
 // auditor is the client of one audit. After the first failure it sends no more requests and records no further
 // failures, so an audit needs no error handling of its own.
 type auditor struct {
-	*shared
+	*base.Env
 	node   *sim.Node
 	rng    *rand.Rand
 	token  string      // ACL token to send with each request, if any
@@ -77,7 +79,7 @@ func (a *auditor) try(agent, request string, body any) (r auditResponse) {
 
 func (a *auditor) roundTrip(agent, request string, body []byte) (auditResponse, error) {
 	method, path, _ := strings.Cut(request, " ")
-	r, err := http.NewRequest(method, fmt.Sprintf("http://%s:%d%s", agent, httpPort, path), bytes.NewReader(body))
+	r, err := http.NewRequest(method, fmt.Sprintf("http://%s:%d%s", agent, base.HTTPPort, path), bytes.NewReader(body))
 	if err != nil {
 		return auditResponse{}, err
 	}

@@ -1,4 +1,4 @@
-package workload
+package audit
 
 import (
 	"net/http"
@@ -86,7 +86,7 @@ func auditTombstones(a *auditor) {
 // expectTombstones requires the committed state to have tombstones and lock-delay records under prefix
 // for exactly the keys in want.
 func (a *auditor) expectTombstones(prefix string, want ...string) {
-	f, err := cluster.Replay(a.monitor.Entries(), func(uint64, *fsm.FSM) error { return nil })
+	f, err := cluster.Replay(a.Monitor.Entries(), func(uint64, *fsm.FSM) error { return nil })
 	var state *fsm.State
 	if err == nil {
 		state, err = fsm.Export(f.Store().Read())

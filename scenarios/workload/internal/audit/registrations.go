@@ -1,4 +1,4 @@
-package workload
+package audit
 
 import (
 	"cmp"
@@ -22,6 +22,7 @@ var registrationsAudit = Audit{
 
 const (
 	auditedAgent = "a1"
+	stopTimeout  = 10 * time.Second
 	auditPrefix  = "own-" // marks the services and checks that the audit registers
 	endlessTTL   = "87600h"
 )

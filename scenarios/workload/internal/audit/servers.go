@@ -1,4 +1,4 @@
-package workload
+package audit
 
 import (
 	"context"
@@ -9,6 +9,8 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"tribune/scenarios/workload/internal/base"
 
 	"github.com/hashicorp/consul/api"
 
@@ -108,7 +110,7 @@ func auditTranslation(a *auditor) {
 		{"wan_ipv4", addresses{"198.51.100.3", "198.51.100.4", 3}},
 		{"other", lan},
 	} {
-		name := externalPrefix + c.tag
+		name := base.ExternalPrefix + c.tag
 		a.put(remote, "/v1/catalog/register", api.CatalogRegistration{
 			Node: name, Address: lan.node, TaggedAddresses: map[string]string{c.tag: c.wan.node},
 			Service: &api.AgentService{ID: name, Service: name, Address: lan.service, Port: lan.port,
