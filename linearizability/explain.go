@@ -233,11 +233,16 @@ func (e *explainer) staleRead(i, witness, x int) *Anomaly {
 		return e.anomaly(StaleRead, ops, "%s; %s%s was gone by then: %s by %s", e.describeRead(i), o.Seen, readBy,
 			e.describeEvidence(x), seconds(later.Return))
 	}
-	kind := StaleRead
-	note := ""
-	if later.Kind != Delete && e.neverRead(x, o.Return) {
-		kind = LostWrite
-		note = " but never read"
+	last := e.writes.last(earlier.Return, o.Call, contentAfter(o))
+	kind, note := StaleRead, ""
+	if e.lost(i, last, earlier.Return) {
+		kind, ops[1], x, later = LostWrite, last, last, e.history[last]
+		if later.Kind != Delete && e.neverRead(x, o.Return) {
+			note = " but never read"
+		}
+	} else if last != x {
+		ops = append(ops, last)
+		note = fmt.Sprintf(", and last %s at %s", e.describeOverwrite(last), seconds(e.history[last].Return))
 	}
 	return e.anomaly(kind, ops, "%s; %s%s was %s, acknowledged at %s%s", e.describeRead(i), o.Seen, readBy,
 		e.describeOverwrite(x), seconds(later.Return), note)
@@ -257,7 +262,7 @@ func (e *explainer) checkNotFound(i int, observations evidence) *Anomaly {
 		}
 		lastDelete = max(lastDelete, del.Return)
 	}
-	x := observations.between(lastDelete, o.Call, "")
+	x := observations.last(lastDelete, o.Call, "")
 	if x < 0 {
 		return nil
 	}
@@ -267,30 +272,12 @@ func (e *explainer) checkNotFound(i int, observations evidence) *Anomaly {
 			seconds(witness.Return), e.describeEvidence(x))
 	}
 	kind := StaleRead
-	if e.neverRead(x, o.Return) {
+	if e.lost(i, x, lastDelete) {
 		kind = LostWrite
 	}
 	return e.anomaly(kind, []int{i, x},
 		"%s; client %d had written %s, acknowledged at %s, and no client deleted it since",
 		e.describeRead(i), witness.Client, witness.Value, seconds(witness.Return))
-}
-
-// neverRead reports whether no read ever returned the write's value, and none returned a later value by deadline.
-func (e *explainer) neverRead(write int, deadline time.Duration) bool {
-	start := e.history[write].Call
-	for _, p := range e.reads {
-		o := e.history[p.op]
-		if !o.Found {
-			continue
-		}
-		if o.Seen == e.history[write].Value {
-			return false
-		}
-		if w, ok := e.writers[o.Seen]; ok && o.Return <= deadline && e.history[w].Call > start {
-			return false
-		}
-	}
-	return true
 }
 
 // describeRead describes a read and its result.

@@ -129,6 +129,48 @@ func TestExplainWrongReads(t *testing.T) {
 	})
 }
 
+func TestExplainTellsLossFromLag(t *testing.T) {
+	const lost, stale = linearizability.LostWrite, linearizability.StaleRead
+	for _, c := range []struct {
+		name    string
+		history string // one operation after the other: NODE=VALUE writes, NODE?VALUE reads; no value: deleted or not found
+		kind    linearizability.AnomalyKind
+		cites   int // the index of the last acknowledged write
+	}{
+		{"the only node loses its file", "a=1 a?1 a=2 a?2 a? a?", lost, 2},
+		{"and is written again", "a=1 a?1 a=2 a?2 a? a=3 a?3", lost, 2},
+		{"it goes back to an old version", "a=1 a=2 a=3 a?3 a?1 a=4", lost, 2},
+		{"it loses a deletion", "a=1 a= a? a?1 a=2 a= a?", lost, 1},
+		{"it loses what followed a deletion", "a=1 a= a=2 a=3 a?", lost, 3},
+		{"a new leader lacks a write", "a=1 a=2 b?1 b=3 b?3", lost, 1},
+		{"a follower notices the loss first", "a=1 a=2 b?1 a?1", lost, 1},
+		{"a follower lags, and the leader is written again", "a=1 a=2 b?1 a=3 b?3", stale, 1},
+		{"a follower lags until the end", "a=1 a=2 a=3 b?1 b?1", stale, 2},
+		{"a follower has nothing yet", "a=1 a=2 b? a=3", stale, 1},
+		{"a follower replays its log", "a=1 a=2 b?2 b? a=3", stale, 1},
+		{"a follower forwards writes", "a=1 b=2 b?1 a=3 b=4", stale, 1},
+		{"the only node has a cache", "a=1 a=2 a?1 a?2", stale, 1},
+		{"the only node applies writes late", "a=1 a=2 a=3 a?1 a?2", stale, 2},
+	} {
+		var history []op
+		for i, word := range strings.Fields(c.history) {
+			at := time.Duration(10 * i)
+			o := read(1, word[2:], 0, at, at+1)
+			if word[1:] == "=" {
+				o = remove(1, at, at+1)
+			} else if word[1] == '=' {
+				o = put(1, word[2:], at, at+1)
+			}
+			o.ID, o.ServedBy = i, word[:1]
+			history = append(history, o)
+		}
+		all := linearizability.Explain(history, linearizability.Check(history, linearizability.DefaultBudget), time.Minute)
+		if len(all) == 0 || all[0].Kind != c.kind || !slices.Contains(all[0].Ops, c.cites) {
+			t.Errorf("%s: Explain(%s) = %+v, want a %s that cites operation %d", c.name, c.history, all, c.kind, c.cites)
+		}
+	}
+}
+
 func TestExplainWrongIndexes(t *testing.T) {
 	checkExplained(t, []explainCase{
 		{
