@@ -29,6 +29,7 @@ func (m moduleVersion) String() string { return strings.TrimSuffix(m.Path+"@"+m.
 // goMod is a go.mod file, as go mod edit -json prints it.
 type goMod struct {
 	Godebug []struct{ Key string }
+	Require []moduleVersion
 	Replace []struct{ Old, New moduleVersion }
 }
 
@@ -63,11 +64,13 @@ type listedPackage struct {
 
 // versions holds the dependency versions and settings with which programs are built in their own modules.
 type versions struct {
-	pins      map[string]listedModule // modules with packages of the programs, by path
-	edits     []string                // further flags of go mod edit
-	sums      []string                // go.sum files
-	conflicts map[string]bool         // modules that the programs need in different versions
-	notes     []string                // messages about versions that could not be pinned
+	test      goMod
+	replaced  map[string]moduleVersion // modules with packages of the programs that the test replaces, by path
+	pins      map[string]listedModule  // modules with packages of the programs, by path
+	edits     []string                 // further flags of go mod edit
+	sums      []string                 // go.sum files
+	conflicts map[string]bool          // modules that the programs need in different versions
+	notes     []string                 // messages about versions that could not be pinned
 }
 
 // programVersions returns the versions of the programs whose modules the test's go.mod replaces; nil if
@@ -90,7 +93,8 @@ func (t *tool) programVersions(o Options, flags []string) (*versions, error) {
 			continue
 		}
 		if v == nil {
-			v = &versions{pins: map[string]listedModule{}, conflicts: map[string]bool{}}
+			v = &versions{pins: map[string]listedModule{}, conflicts: map[string]bool{}, test: test,
+				replaced: map[string]moduleVersion{}}
 		}
 		programTool, err := t.inModule(source)
 		if err != nil {
@@ -127,6 +131,7 @@ func (v *versions) add(t *tool, packages []listedPackage, test goMod) error {
 			mainModuleDirs[m.Dir] = true
 		}
 		if test.replaces(m.Path) {
+			v.replaced[m.Path] = m.moduleVersion
 			continue
 		}
 		if old, known := v.pins[m.Path]; known && old.source() != m.source() {
@@ -258,15 +263,7 @@ func (v *versions) unpinSuspects(failure string, testPackages []listedPackage) b
 func (t *tool) withPins(v *versions, dir string) (*tool, error) {
 	pinnedTool := t.in(t.module.dir)
 	pinnedTool.GOWORK, pinnedTool.env = "off", append(pinnedTool.env, "GOWORK=off")
-	args := slices.Concat([]string{"mod", "edit", "-print"}, v.edits)
-	for _, path := range slices.Sorted(maps.Keys(v.pins)) {
-		m := v.pins[path]
-		if m.Version != "" { // a main module has no version: the go command generates a placeholder
-			args = append(args, "-require="+m.String())
-		}
-		args = append(args, fmt.Sprintf("-replace=%s=%v", path, m.source()))
-	}
-	text, err := pinnedTool.run(args...)
+	text, err := pinnedTool.run(slices.Concat([]string{"mod", "edit", "-print"}, v.edits, v.requirements())...)
 	if err != nil {
 		return nil, err
 	}
