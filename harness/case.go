@@ -64,8 +64,9 @@ type Result struct {
 	Exercised  exercise.Summary
 	Roles      []RoleInterval // sorted by At
 	Violations []sim.Violation
-	Ends       []End  // processes that ended with an error
-	Said       string // standard error of the run, which Stderr returns
+	Ends       []End          // processes that ended with an error
+	Recoveries []sim.Recovery // panics that nodes recovered and logged
+	Said       string         // standard error of the run, which Stderr returns
 	// Likelihood shows how likely the problem was over time; see ReplayOptions.Futures.
 	Likelihood likelihood.Curve
 
@@ -75,6 +76,8 @@ type Result struct {
 	noVerdict          bool   // the run, or the check of its result, returned an error
 	mayPanic           bool   // System.MayPanic
 	loopback           string // describes a node that listens only on loopback addresses, if any
+	unstarted          string // describes a node that never started, if any
+	lostNames          bool   // see childResult.LostNames
 	hits               []nemesis.Hit
 	blocks             []explore.Moment // when each block of code first ran, if Search.Cover is set
 	verdict            linearizability.Result
@@ -99,14 +102,17 @@ type RoleInterval struct {
 
 // childResult is the harness-specific part of a result, which the child process sends to its parent.
 type childResult struct {
-	History []linearizability.Op
-	Roles   []RoleInterval
-	Ends    []End
-	Broken  string // why the run cannot be checked
+	History    []linearizability.Op
+	Roles      []RoleInterval
+	Ends       []End
+	Recoveries []sim.Recovery
+	Broken     string // why the run cannot be checked
 
 	AfterFaults, AtEnd responses
 	Health             []health // in the order of System.Nodes
 	Loopback           string   // describes a node that listens only on loopback addresses, if any
+	Unstarted          string   // describes a node that never started, if any
+	LostNames          bool     // a power failure undid a change of a directory, on a disk without Ordered
 }
 
 // Run runs a case in a process of its own and checks it. An error means that there is no
@@ -157,6 +163,7 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, t
 		Violations: facts.Violations, Ends: result.Ends, Said: facts.Stderr, hits: facts.Passages,
 		afterFaults: result.AfterFaults, atEnd: result.AtEnd, health: result.Health, missed: facts.Missed,
 		loopback: result.Loopback, blocks: facts.Blocks, realTime: time.Since(start),
+		Recoveries: result.Recoveries, unstarted: result.Unstarted, lostNames: result.LostNames,
 	}
 	switch {
 	case err != nil:

@@ -21,6 +21,11 @@ func (r *Result) check(s System) (err error) {
 	case r.firstPanic() >= 0 && !s.MayPanic:
 		e := r.Ends[r.firstPanic()]
 		r.Problem = fmt.Sprintf(panicProblem+": %s at %.3f s: %s", e.Node, e.At.Seconds(), strings.TrimPrefix(e.Text, panicPrefix))
+	case len(r.Recoveries) > 0 && !s.MayPanic:
+		p := r.Recoveries[0]
+		r.Problem = fmt.Sprintf(recoveryProblem+": %s at %.3f s: %s", p.Node, p.At.Seconds(), p.Text)
+	case r.unstarted != "":
+		r.Problem = "a node never starts: " + r.unstarted + r.describeEnds()
 	case r.stalled():
 		r.Problem = "nothing works: " + r.diagnose()
 	case s.Check != nil:
@@ -29,6 +34,10 @@ func (r *Result) check(s System) (err error) {
 		if r.Anomalies, err = callChecker("Anomalies", s.Anomalies, r.History); err == nil {
 			err = r.adoptAnomalies()
 		}
+	case len(s.Keys) > 0 && r.neverFound() != "":
+		r.Problem = r.neverFound()
+	case s.Consistency == Eventual:
+		err = r.checkEventual()
 	default:
 		err = r.checkLinearizability()
 	}
@@ -73,6 +82,9 @@ func formatAnomaly(a linearizability.Anomaly) string { return fmt.Sprintf("%s: %
 // panicProblem is the prefix of a Result.Problem that reports a node's panic.
 const panicProblem = "a node panics"
 
+// recoveryProblem is the prefix of a Result.Problem that reports a panic that a node has recovered.
+const recoveryProblem = "a handler panics"
+
 // undecidedProblem is Result.Problem when the history could not be checked in full.
 const undecidedProblem = "undecided: the linearizability check reached its search limit"
 
@@ -104,10 +116,7 @@ func (r *Result) generatedOps() []linearizability.Op {
 func (r *Result) diagnose() string {
 	ops := r.opsAfterFaults()
 	text := fmt.Sprintf("no operation succeeded after the faults ended (%d tried)", len(ops))
-	if n := len(r.Ends); n > 0 {
-		text += fmt.Sprintf("; processes that ended with an error: %d, most recently on %s with: %s",
-			n, r.Ends[n-1].Node, r.Ends[n-1].Text)
-	}
+	text += r.describeEnds()
 	if r.loopback != "" {
 		text += "; " + r.loopback
 	}
@@ -115,6 +124,16 @@ func (r *Result) diagnose() string {
 		text += fmt.Sprintf("; the last operation failed with: %s", ops[n-1].Error)
 	}
 	return text
+}
+
+// describeEnds returns a clause about the processes that ended with an error, or "" if there are none.
+func (r *Result) describeEnds() string {
+	n := len(r.Ends)
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; processes that ended with an error: %d, most recently on %s with: %s",
+		n, r.Ends[n-1].Node, r.Ends[n-1].Text)
 }
 
 // callChecker calls a check that the user supplied. A panic in it is a bug in the test, and

@@ -116,6 +116,8 @@ func (r Result) problemTime() (at time.Duration, known bool) {
 		return r.Violations[0].At, true
 	case strings.HasPrefix(r.Problem, panicProblem) && r.firstPanic() >= 0:
 		return r.Ends[r.firstPanic()].At, true
+	case strings.HasPrefix(r.Problem, recoveryProblem) && len(r.Recoveries) > 0:
+		return r.Recoveries[0].At, true
 	case len(r.Anomalies) > 0:
 		at = r.Anomalies[0].At
 		for _, id := range r.Anomalies[0].Ops {

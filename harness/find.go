@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"runtime"
 	"strings"
+	"testing"
 	"time"
 
 	"tribune/impl/text"
@@ -20,7 +21,6 @@ import (
 	"tribune/sim/likelihood"
 	"tribune/sim/nemesis"
 	"tribune/sim/runs"
-	"tribune/sim/shrink"
 	"tribune/sim/worker"
 )
 
@@ -121,6 +121,21 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	return f, all.shrinkAndSave(ctx, s, failed, o, f)
 }
 
+// Test calls Find, and fails the test if it finds a case or returns an error. By default progress goes to t.Logf.
+func (all Systems) Test(t testing.TB, system string, o Search) {
+	t.Helper()
+	if o.Logf == nil {
+		o.Logf = t.Logf
+	}
+	f, err := all.Find(t.Context(), system, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if f != nil {
+		t.Error(f)
+	}
+}
+
 // divergenceError describes the difference between two runs of a case.
 func (all Systems) divergenceError(ctx context.Context, c Case) error {
 	err := all.checkDeterminism(ctx, c)
@@ -210,54 +225,15 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 	defer stop()
 	// shrinker avoids sync.Map: this package is compiled without the race detector (see sim/launch), and the
 	// linker would use its uninstrumented instances of generic code throughout the program.
-	sh := &shrinker{all: all, search: o, finding: f, wantSignature: f.Smallest.Problem, failing: map[string]Result{}}
-	smallest, err := shrink.Smallest(shrinkCtx, f.Found, shrink.Options[Case]{
-		Candidates: func(c Case) []shrink.Candidate[Case] { return smallerCases(s, c) },
-		Fails:      sh.fails,
-		Key:        oneLine,
-		Parallel:   o.Parallel,
-		Tried:      func(c shrink.Candidate[Case], fails bool) { sh.recordAttempt(c.Case, c.What, fails) },
-	})
+	sh := &shrinker{all: all, search: o, finding: f, wantSignature: f.Smallest.Problem, failing: map[string]Result{},
+		passing: map[string]bool{}}
+	smallest, err := sh.reduce(shrinkCtx, s, f.Found)
 	stopped := shrinkCtx.Err() != nil // checked now, since its deadline does not apply to the next step
 	if err == nil {
 		err = sh.replaceTimesWithTriggers(timeoutCtx, smallest)
 	}
 	f.Stopped = stopped || timeoutCtx.Err() != nil
 	return err
-}
-
-// smallerCases lists the reductions of c to try next.
-func smallerCases(s System, c Case) []shrink.Candidate[Case] {
-	const minDuration = 2 * time.Second // shortest fault phase to try
-	l := shrink.List[Case]{From: c, Seed: func(c *Case) *uint64 { return &c.Seed }}
-	if len(c.Branches) > 0 {
-		// Try several seeds without branches: a case with branches is hard to shrink, because most other
-		// reductions change the run before the branches begin.
-		l.Seeds = 5
-		l.Add("no branches", func(reduced *Case) {
-			reduced.Faults = nemesis.Unbranched(c.injections(s), c.end())
-			reduced.Duration.Duration = c.end()
-			reduced.Branches = nil
-		})
-		l.Seeds = 1
-		l.Valid = func(c *Case) bool { return s.validateCase(*c) == nil }
-	}
-	for _, b := range nemesis.SmallerBranches(c.Branches, c.Duration.Duration) {
-		l.Add(b.What, func(c *Case) { c.Branches = b.Case })
-	}
-	l.Shorter(minDuration, func(c *Case) *time.Duration { return &c.Duration.Duration })
-	for _, f := range s.topology().Smaller(c.Faults, c.Seed, c.Duration.Duration) {
-		l.Add(f.What, func(c *Case) { c.Faults = f.Case })
-	}
-	l.Defaults(Case{}, []shrink.Part[Case]{
-		{What: "the default network", Of: func(c *Case) any { return &c.Network }},
-		{What: "the default disks", Of: func(c *Case) any { return &c.Sync }},
-		{What: "no clock skew", Of: func(c *Case) any { return &c.Skew }},
-		{What: "the default schedule", Of: func(c *Case) any { return &c.Schedule }},
-		{What: "the default operation rate", Of: func(c *Case) any { return &c.Every }},
-	})
-	l.Halves("clients", 1, func(c *Case) *int { return &c.Clients })
-	return l.All
 }
 
 // subject adapts a system to explore.Subject.

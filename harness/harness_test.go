@@ -152,8 +152,13 @@ func systems() harness.Systems {
 	all := harness.Systems{
 		"right":   right,
 		"forgets": with(func(s *harness.System) { s.Faults.Kinds, s.Faults.Percent = []string{"kill"}, 100 }),
-		"panics":  with(func(s *harness.System) { s.Program = panics }),
-		"hangs":   with(func(s *harness.System) { s.Program = program(hangingRegister) }),
+		"unlucky": with(func(s *harness.System) {
+			s.Faults = nemesis.Mix{Kinds: []string{"loss", "slow-link", "pause", "kill", "throttle", "flap"}, Percent: 100,
+				Triggers: []nemesis.Trigger{}}
+			s.Check = unluckyLoss
+		}),
+		"panics": with(func(s *harness.System) { s.Program = panics }),
+		"hangs":  with(func(s *harness.System) { s.Program = program(hangingRegister) }),
 		"may-panic": with(func(s *harness.System) {
 			s.Program, s.MayPanic, s.Check = panics, true, func([]linearizability.Op) string { return "" }
 		}),
@@ -203,6 +208,7 @@ func systems() harness.Systems {
 	maps.Copy(all, agreeSystems())
 	maps.Copy(all, exerciseSystems(with))
 	maps.Copy(all, plantedSystems())
+	maps.Copy(all, workloadSystems())
 	maps.Copy(all, invalidSystems(with))
 	return all
 }

@@ -23,7 +23,7 @@ import (
 // child path (such as /notes and /notes/1) may have replaced it. Once a read shows several of the last few writes on
 // its node, the key is treated as a list: each read must show the last few writes on its node, unless something may
 // have been deleted since. A key is not checked if none of its reads shows such a write, since the service may store
-// its values in another form.
+// its values in another form. If a later read shows the write, the anomaly is a stale read.
 //
 // Replicas may resolve a conflict in favor of an earlier write on another node. The overwritten write counts as lost
 // only if, before accepting it, its node had already shown that earlier write or a later one from the same other node.
@@ -49,10 +49,14 @@ func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 	conflicts := conflicts{history: history}
 	for _, c := range all {
 		if r, w := c.read, c.write; shown[r.Key] && !c.shows() && !conflicts.explains(c) {
+			kind, state := linearizability.LostWrite, "no longer has"
+			if slices.ContainsFunc(history, c.showsLater) {
+				kind, state = linearizability.StaleRead, "does not show"
+			}
 			got, _ := excerpts(cmp.Or(r.Seen, "nothing"), "")
-			lost = append(lost, linearizability.Anomaly{Kind: "lost write", Ops: []int{r.ID, w.ID}, Text: fmt.Sprintf(
-				"%s accepted %s %s %s at %.3f s, but no longer has it at %.3f s, when %s %s returns: %s", w.ServedBy,
-				w.Kind, w.Key, w.Value, w.Return.Seconds(), r.Return.Seconds(), r.Kind, r.Key, got)})
+			lost = append(lost, linearizability.Anomaly{Kind: kind, Ops: []int{r.ID, w.ID}, Text: fmt.Sprintf(
+				"%s accepted %s %s %s at %.3f s, but %s it at %.3f s, when %s %s returns: %s", w.ServedBy,
+				w.Kind, w.Key, w.Value, w.Return.Seconds(), state, r.Return.Seconds(), r.Kind, r.Key, got)})
 		}
 	}
 	return lost
@@ -68,6 +72,11 @@ type comparison struct {
 }
 
 func (c comparison) shows() bool { return shows(c.read.Seen, c.write.Value) }
+
+// showsLater reports whether o is a read of the same key that shows the write after c.read has begun.
+func (c comparison) showsLater(o linearizability.Op) bool {
+	return isRead(o) && o.Key == c.read.Key && o.Return > c.read.Call && shows(o.Seen, c.write.Value)
+}
 
 // comparisons pairs each read with outcome OK, even one that found nothing, with the writes that it must show.
 func comparisons(history []linearizability.Op) (all []comparison) {

@@ -26,6 +26,8 @@ func TestLostWrites(t *testing.T) {
 			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "[c1-1]", ok), noteOp("GET", "a", "[c1-1]", ok)}, ""},
 		"lost": {[]linearizability.Op{
 			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "[c1-1]", ok), noteOp("GET", "a", "[]", ok)}, "lost write"},
+		"late": {[]linearizability.Op{
+			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "[]", ok), noteOp("GET", "a", "[c1-1]", ok)}, "stale read"},
 		"lost, and a longer value is present": {[]linearizability.Op{
 			noteOp("PUT", "a", "c1-10", ok), noteOp("GET", "a", "c1-10", ok), noteOp("PUT", "a", "c1-1", ok),
 			noteOp("GET", "a", "c1-10", ok)}, "lost write"},

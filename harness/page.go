@@ -110,6 +110,11 @@ func (r Result) pageVerdict() page.Verdict {
 				strings.TrimPrefix(e.Text, panicPrefix), At: int64(e.At)})
 		}
 	}
+	if !r.mayPanic {
+		for _, p := range r.Recoveries {
+			v.Findings = append(v.Findings, page.Finding{Kind: recoveryProblem, Text: p.Node + ": " + p.Text, At: int64(p.At)})
+		}
+	}
 	for _, a := range r.Anomalies {
 		v.Findings = append(v.Findings, page.Finding{Kind: string(a.Kind), Text: a.Text, At: int64(a.At), Ops: a.Ops})
 	}

@@ -54,7 +54,8 @@ func (all Systems) Replay(ctx context.Context, c Case, o ReplayOptions) (Result,
 		r.Likelihood, err = all.likelihood(ctx, r, o.Futures)
 	}
 	if o.Page != nil && err == nil {
-		err = r.writePage(all[c.System].withCurrentNames(), o.File, recording, o.Page)
+		s, _ := all.get(c.System) // the run has validated it
+		err = r.writePage(s, o.File, recording, o.Page)
 	}
 	return r, err
 }
@@ -166,6 +167,10 @@ func passText(warnings int) string {
 // maxAnomalies is the maximum number of anomalies that are printed.
 const maxAnomalies = 3
 
+// orderedHint follows a problem in a run in which a power failure undid a change of a directory.
+const orderedHint = "note: a power failure undid a change of a directory that was not synced, as POSIX allows. " +
+	"ext4 keeps such a change once a file is synced; to rely on that, set Disk.Ordered in the System"
+
 // Describe describes the problem, with the first few anomalies of the history; "" if there is no problem.
 func (r Result) Describe() string {
 	if r.Problem == "" {
@@ -184,6 +189,9 @@ func (r Result) Describe() string {
 	}
 	if r.firstPanic() >= 0 && strings.HasPrefix(r.Problem, panicProblem) {
 		fmt.Fprintln(&b, r.stack())
+	}
+	if r.lostNames {
+		fmt.Fprintln(&b, orderedHint)
 	}
 	return b.String()
 }

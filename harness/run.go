@@ -18,6 +18,7 @@ import (
 	"tribune/sim"
 	"tribune/sim/nemesis"
 	"tribune/sim/runs"
+	"tribune/sim/simdisk"
 	"tribune/sim/trace"
 )
 
@@ -28,7 +29,9 @@ type run struct {
 	world      *sim.World
 	nemesis    *nemesis.Nemesis
 	clients    []*sim.Node
-	down       map[string]int  // by node: the number of faults that keep it down, plus one if shutDown stops it
+	down       map[string]int  // by node: the number of faults that keep it down, plus one before its first start or after shutDown
+	unstarted  map[string]Wait // the nodes of System.Order that still wait
+	startingUp bool            // the clients wait for those nodes
 	draining   bool            // the clients are performing their final operations
 	comparison comparisonState // for comparing the nodes' responses to System.Agree after the last fault
 	nodes      []health
@@ -68,9 +71,7 @@ func (r *run) Nemesis() *nemesis.Nemesis { return r.nemesis }
 
 // Start implements runs.System.
 func (r *run) Start() {
-	for _, name := range r.system.Nodes {
-		r.start(name)
-	}
+	r.startInOrder()
 	for i := range r.c.Clients {
 		r.clients = append(r.clients, r.startClient(i+1, r.runClient))
 	}
@@ -89,7 +90,7 @@ func (r *run) Recover(time.Duration) {
 	time.Sleep(r.system.Settle)
 	r.draining = true
 	r.await(r.clientTimeLimit(), r.clients...)
-	r.result.Loopback = r.loopback()
+	r.result.Loopback, r.result.Unstarted = r.loopback(), r.describeUnstarted()
 	r.compareAtEnd()
 	r.inspectNodes()
 	r.shutDown()
@@ -99,6 +100,7 @@ func (r *run) Recover(time.Duration) {
 // Result implements runs.System.
 func (r *run) Result() any {
 	r.result.Roles = r.roles.end()
+	r.result.Recoveries = slices.DeleteFunc(r.world.Recoveries(), func(p sim.Recovery) bool { return isClient(p.Node) })
 	return r.result
 }
 
@@ -271,6 +273,9 @@ func (r *run) Down(node string, end func()) {
 	h.Listened = h.Listened || r.listens(node)
 	r.down[node]++
 	end()
+	if !r.system.Disk.Ordered && slices.ContainsFunc(r.world.Node(node).Disk().Losses(), simdisk.Loss.InDirectory) {
+		r.result.LostNames = true
+	}
 }
 
 // Up implements nemesis.Cluster.
@@ -326,6 +331,7 @@ func (r *run) startClient(number int, work func(context.Context, *Client)) *sim.
 
 // runClient executes a client's operations, one after the other.
 func (r *run) runClient(ctx context.Context, c *Client) {
+	r.awaitStartup()
 	for final := 0; final < finalOperations; {
 		// Uniform jitter around the mean keeps clients from running in lockstep.
 		time.Sleep(time.Duration((0.5 + c.Rand().Float64()) * float64(r.system.Every)))

@@ -2,10 +2,15 @@ package harness
 
 import (
 	"context"
+	"fmt"
+	"maps"
+	"slices"
 	"sync"
+	"time"
 
 	"tribune/sim/nemesis"
 	"tribune/sim/runs"
+	"tribune/sim/shrink"
 )
 
 // shrinker runs the candidates while a case is shrunk, and records the smallest one that fails.
@@ -13,10 +18,99 @@ type shrinker struct {
 	all           Systems
 	search        Search
 	finding       *Finding
-	wantSignature string // the signature of the problem
+	wantSignature string          // the signature of the problem
+	passing       map[string]bool // the candidates that did not fail, by oneLine(case)
 
 	mu      sync.Mutex        // guards failing, which parallel runs add to
 	failing map[string]Result // by oneLine(case)
+}
+
+// A stage of shrinking tries its own reductions and those of the earlier stages, until none is left. The later
+// stages multiply the faults and the candidates, so they should begin with as few faults as possible.
+type stage int
+
+const (
+	removeFaults  stage = iota
+	simplifyRun         // a shorter run with fewer clients, and one fault for each injection of a periodic one
+	simplifyFault       // narrower, shorter and earlier faults
+)
+
+// reduce returns the smallest case that it finds, starting from c.
+func (s *shrinker) reduce(ctx context.Context, system System, c Case) (_ Case, err error) {
+	for stage := removeFaults; stage <= simplifyFault && err == nil; stage++ {
+		passing := maps.Clone(s.passing) // the list of a case must not change during a search
+		c, err = shrink.Smallest(ctx, c, shrink.Options[Case]{
+			Candidates: func(c Case) []shrink.Candidate[Case] {
+				return slices.DeleteFunc(smallerCases(system, c, stage), func(x shrink.Candidate[Case]) bool {
+					return passing[oneLine(x.Case)]
+				})
+			},
+			Fails:    s.fails,
+			Key:      oneLine,
+			Parallel: s.search.Parallel,
+			Tried:    func(c shrink.Candidate[Case], fails bool) { s.recordAttempt(c.Case, c.What, fails) },
+		})
+	}
+	return c, err
+}
+
+// smallerCases lists the reductions of c to try next.
+func smallerCases(s System, c Case, stage stage) []shrink.Candidate[Case] {
+	l := shrink.List[Case]{From: c, Seed: func(c *Case) *uint64 { return &c.Seed }}
+	addFaults := func(all []shrink.Candidate[[]nemesis.Fault]) {
+		for _, f := range all {
+			l.Add(f.What, func(c *Case) { c.Faults = f.Case })
+		}
+	}
+	// Even a fault that does no harm changes the timing of all that follows it. If the failure depends on timing, its
+	// seed may need that fault, while another seed does not.
+	seeds := shrink.Seeds(c.Seed, 4)
+	if len(c.Branches) > 0 {
+		// Try several seeds without branches: a case with branches is hard to shrink, because most other
+		// reductions change the run before the branches begin.
+		l.Seeds = 5
+		l.Add("no branches", func(reduced *Case) {
+			reduced.Faults = nemesis.Unbranched(c.injections(s), c.end())
+			reduced.Duration.Duration = c.end()
+			reduced.Branches = nil
+		})
+		l.Seeds, seeds = 1, seeds[:1]
+		l.Valid = func(c *Case) bool { return s.validateCase(*c) == nil }
+	}
+	for _, b := range nemesis.SmallerBranches(c.Branches, c.Duration.Duration) {
+		l.Add(b.What, func(c *Case) { c.Branches = b.Case })
+	}
+	if stage == simplifyFault {
+		seeds = seeds[:1]
+	}
+	if stage >= simplifyRun {
+		const minDuration = 2 * time.Second // shortest fault phase to try
+		l.Shorter(minDuration, func(c *Case) *time.Duration { return &c.Duration.Duration })
+	}
+	for _, seed := range seeds {
+		for _, rest := range shrink.Without(c.Faults) {
+			what := fmt.Sprintf("%d of %d faults", len(rest), len(c.Faults))
+			if seed != c.Seed {
+				what += fmt.Sprint(", with seed ", seed)
+			}
+			l.Add(what, func(c *Case) { c.Faults, c.Seed = rest, seed })
+		}
+	}
+	if stage >= simplifyRun {
+		l.Defaults(Case{}, []shrink.Part[Case]{
+			{What: "the default network", Of: func(c *Case) any { return &c.Network }},
+			{What: "the default disks", Of: func(c *Case) any { return &c.Sync }},
+			{What: "no clock skew", Of: func(c *Case) any { return &c.Skew }},
+			{What: "the default schedule", Of: func(c *Case) any { return &c.Schedule }},
+			{What: "the default operation rate", Of: func(c *Case) any { return &c.Every }},
+		})
+		l.Halves("clients", 1, func(c *Case) *int { return &c.Clients })
+		addFaults(s.topology().Fewer(c.Faults, c.Seed, c.Duration.Duration))
+	}
+	if stage >= simplifyFault {
+		addFaults(s.topology().Smaller(c.Faults, c.Seed, c.Duration.Duration))
+	}
+	return l.All
 }
 
 // fails reports whether a case fails in the same way. A run that ends with an error does not count.
@@ -35,6 +129,7 @@ func (s *shrinker) fails(ctx context.Context, c Case) (bool, error) {
 func (s *shrinker) recordAttempt(c Case, what string, fails bool) {
 	s.finding.Tries++
 	if !fails {
+		s.passing[oneLine(c)] = true
 		return
 	}
 	s.mu.Lock()

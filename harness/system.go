@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -23,8 +24,8 @@ import (
 	"tribune/sim/simdisk"
 )
 
-// System is a program and its workload. Nodes, Generate, Do, and either Main or Program are required.
-// The other fields are optional.
+// System is a program and its workload. It needs Nodes, either Main or Program, and either a Workload or
+// Generate and Do. The other fields are optional.
 type System struct {
 	// Nodes are the names of the machines, which also resolve to their addresses.
 	Nodes []string
@@ -35,8 +36,11 @@ type System struct {
 	// Program is the alternative to Main for a program that takes its network and disk from a host.Host.
 	// Exactly one of the two must be set.
 	Program func(node string) sim.Program
+	// Order delays the first start of nodes, such as {"b": {For: "a:8080"}}; the others start at once. Clients then
+	// wait until all nodes have started, and up to Timeout longer until all listen. Restarts do not wait.
+	Order map[string]Wait
 	// MayPanic allows the program to panic when it cannot continue, for example without its
-	// disk. Otherwise a panic of a node is a problem.
+	// disk. Otherwise a panic of a node is a problem, even one that a server recovers and logs (see sim.Recovery).
 	MayPanic bool
 	// Roles are the roles that faults may target, such as "leader". A function returns the node
 	// that has the role now, or "" if none has it. It is called in the run's child process. If a function is
@@ -53,6 +57,13 @@ type System struct {
 
 	// Clients is the number of clients; 0: three.
 	Clients int
+	// Workload provides Generate and Do for a key/value store, unless they are set.
+	Workload Workload
+	// Keys are the keys that the clients read and write; nil: x, y and z. Without a Workload, Keys provides
+	// Generate for a Do of your own.
+	Keys []string
+	// Consistency selects the default check of a system with a Workload or Keys.
+	Consistency Consistency
 	// Generate returns a client's next operation. Each written value must be unique.
 	Generate func(c *Client) linearizability.Op
 	// Do executes an operation and fills in the response; for a cas and a delete-cas that
@@ -130,6 +141,8 @@ type System struct {
 	//
 	// Deprecated: Use Timeout.
 	Patience time.Duration
+
+	deletes bool // the Workload can delete keys
 }
 
 // ErrNotApplied means that an operation did not take effect and never will.
@@ -150,6 +163,9 @@ type Client struct {
 	Operations int
 	// Memory holds any state that Generate and Do keep for this client.
 	Memory any
+
+	transport *http.Transport // of the workload HTTP
+	redis     *redisConn      // of the workload Redis; nil: not connected
 }
 
 // Rand returns the client's random number generator, the only one that Generate and Do may use.
@@ -166,8 +182,11 @@ func (all Systems) get(name string) (System, error) {
 		return s, fmt.Errorf("there is no system %q; there are %s%s", name, strings.Join(names, ", "),
 			casefile.DidYouMean(name, names))
 	}
-	s = s.withCurrentNames()
-	if err := s.validate(); err != nil {
+	s, err := s.withCurrentNames().withWorkload()
+	if err == nil {
+		err = s.validate()
+	}
+	if err != nil {
 		return s, fmt.Errorf("system %q: %w", name, err)
 	}
 	s.Clients = cmp.Or(s.Clients, 3)

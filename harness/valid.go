@@ -28,6 +28,9 @@ func (s System) validate() error {
 			missing = append(missing, m.name)
 		}
 	}
+	if s.Generate == nil && s.Do == nil {
+		return fmt.Errorf("it has no %s; for a key/value store, a Workload provides the last two", strings.Join(missing, ", no "))
+	}
 	if len(missing) > 0 {
 		return fmt.Errorf("it has no %s", strings.Join(missing, ", no "))
 	}
@@ -64,6 +67,7 @@ func (s System) validate() error {
 		return fmt.Errorf("field Start: %w", err)
 	}
 	return errors.Join(
+		s.validateOrder(),
 		s.validateAllow("Allow.Down", s.Allow),
 		inRange("len(Nodes)", len(s.Nodes), 1, maxMachines),
 		inRange("Clients", s.Clients, 0, maxMachines),

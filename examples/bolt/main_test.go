@@ -3,7 +3,6 @@ package main
 import (
 	"testing"
 
-	"tribune/examples/values/client"
 	"tribune/harness"
 	"tribune/sim"
 )
@@ -11,8 +10,14 @@ import (
 func TestMain(m *testing.M) { systems().Main(m) }
 
 func systems() harness.Systems {
-	return harness.Systems{"bolt": client.Independent([]string{"a", "b"},
-		func(string) sim.Main { return sim.Main{Func: main, Dir: "/data"} })}
+	return harness.Systems{"bolt": {
+		Nodes:       []string{"a", "b"},
+		Main:        func(string) sim.Main { return sim.Main{Func: main, Dir: "/data"} },
+		Workload:    harness.HTTP{Port: 8080},
+		Consistency: harness.Independent,
+	}}
 }
 
-func TestStoredValuesAreNotLost(t *testing.T) { client.Holds(t, systems(), "bolt", 10) }
+func TestStoredValuesAreNotLost(t *testing.T) {
+	systems().Test(t, "bolt", harness.Search{Last: 10})
+}

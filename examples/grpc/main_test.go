@@ -8,7 +8,6 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"tribune/examples/values/client"
 	"tribune/harness"
 	"tribune/linearizability"
 	"tribune/sim"
@@ -18,24 +17,23 @@ import (
 func TestMain(m *testing.M) { systems().Main(m) }
 
 func systems() harness.Systems {
-	s := client.System([]string{"store", "proxy"}, func(node string) sim.Main {
-		if node == "proxy" {
-			return sim.Main{Func: main, Args: []string{"-behind", "store:50051"}}
-		}
-		return sim.Main{Func: main}
-	})
-	s.Do = do
-	s.IPv6 = true
-	s.Generate = func(c *harness.Client) linearizability.Op {
-		o := client.Generate(c)
-		o.Key = "value"
-		return o
-	}
-	// The value is only in memory, so no fault may end the store's process.
-	s.Faults = nemesis.Mix{Kinds: []string{
-		"partition", "loss", "slow-link", "flap", "gray", "reset", "pause", "clock-jump", "clock-drift",
+	return harness.Systems{"grpc": {
+		Nodes: []string{"store", "proxy"},
+		Main: func(node string) sim.Main {
+			if node == "proxy" {
+				return sim.Main{Func: main, Args: []string{"-behind", "store:50051"}}
+			}
+			return sim.Main{Func: main}
+		},
+		Order: map[string]harness.Wait{"proxy": {For: "store:50051"}},
+		Keys:  []string{"value"},
+		Do:    do,
+		IPv6:  true,
+		// The value is only in memory, so no fault may end the store's process.
+		Faults: nemesis.Mix{Kinds: []string{
+			"partition", "loss", "slow-link", "flap", "gray", "reset", "pause", "clock-jump", "clock-drift",
+		}},
 	}}
-	return harness.Systems{"grpc": s}
 }
 
 func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
@@ -58,4 +56,6 @@ func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	return err
 }
 
-func TestStoreAndProxyAreLinearizable(t *testing.T) { client.Holds(t, systems(), "grpc", 10) }
+func TestStoreAndProxyAreLinearizable(t *testing.T) {
+	systems().Test(t, "grpc", harness.Search{Last: 10})
+}

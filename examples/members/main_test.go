@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"tribune/examples/values/client"
 	"tribune/harness"
 	"tribune/linearizability"
 	"tribune/sim"
@@ -17,15 +16,18 @@ func TestMain(m *testing.M) { systems().Main(m) }
 var nodes = []string{"a", "b", "c", "d"}
 
 func systems() harness.Systems {
-	s := client.System(nodes, func(node string) sim.Main {
-		return sim.Main{Func: main, Args: []string{"-name", node, "-peers", strings.Join(nodes, ",")}}
-	})
-	s.Settle = time.Minute
-	s.Generate = func(*harness.Client) linearizability.Op {
-		return linearizability.Op{Kind: linearizability.Get, Key: "members"}
-	}
-	s.Anomalies = checkMembers
-	return harness.Systems{"members": s}
+	return harness.Systems{"members": {
+		Nodes: nodes,
+		Main: func(node string) sim.Main {
+			return sim.Main{Func: main, Args: []string{"-name", node, "-peers", strings.Join(nodes, ",")}}
+		},
+		Workload: harness.HTTP{Port: 8080},
+		Generate: func(*harness.Client) linearizability.Op {
+			return linearizability.Op{Kind: linearizability.Get, Key: "members"}
+		},
+		Settle:    time.Minute,
+		Anomalies: checkMembers,
+	}}
 }
 
 // checkMembers reports the reads in the last two seconds of the history that returned an incomplete member list. By
@@ -41,4 +43,6 @@ func checkMembers(history []linearizability.Op) (anomalies []linearizability.Ano
 	return anomalies
 }
 
-func TestMemberListsConvergeAfterFaults(t *testing.T) { client.Holds(t, systems(), "members", 5) }
+func TestMemberListsConvergeAfterFaults(t *testing.T) {
+	systems().Test(t, "members", harness.Search{Last: 5})
+}

@@ -1,16 +1,11 @@
 package main
 
 import (
-	"context"
-	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"testing"
 
 	"tribune/harness"
-	"tribune/linearizability"
 	"tribune/sim"
 )
 
@@ -20,49 +15,13 @@ func TestMain(m *testing.M) { systems().Main(m) }
 func systems() harness.Systems {
 	notes := func(args ...string) harness.System {
 		return harness.System{
-			Nodes:    []string{"a", "b"},
-			Main:     func(string) sim.Main { return sim.Main{Func: main, Args: args, Dir: "/notes"} },
-			Generate: generate,
-			Do:       do,
+			Nodes:       []string{"a", "b"},
+			Main:        func(string) sim.Main { return sim.Main{Func: main, Args: args, Dir: "/notes"} },
+			Workload:    harness.HTTP{Port: 8080},
+			Consistency: harness.Independent,
 		}
 	}
 	return harness.Systems{"notes": notes(), "synced": notes("-sync")}
-}
-
-// generate returns a read or a write. The key is the node's name, because each node stores a separate note.
-func generate(c *harness.Client) linearizability.Op {
-	if c.Rand().IntN(2) == 0 {
-		return linearizability.Op{Kind: linearizability.Get, Key: c.At}
-	}
-	return linearizability.Op{Kind: linearizability.Put, Key: c.At, Value: fmt.Sprintf("%s-%d", c.Name, c.Operations)}
-}
-
-func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
-	method := http.MethodGet
-	if o.Kind == linearizability.Put {
-		method = http.MethodPut
-	}
-	r, err := http.NewRequestWithContext(ctx, method, "http://"+c.At+":8080/note", strings.NewReader(o.Value))
-	if err != nil {
-		return err
-	}
-	resp, err := http.DefaultClient.Do(r)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = resp.Body.Close() }() // the response is only read
-	b, err := io.ReadAll(resp.Body)
-	if err != nil {
-		return err
-	}
-	switch resp.StatusCode {
-	case http.StatusOK:
-		o.Found, o.Seen = o.Kind == linearizability.Get, string(b)
-	case http.StatusNotFound:
-	default:
-		return fmt.Errorf("%s: %s", resp.Status, b)
-	}
-	return nil
 }
 
 func TestPowerFailureLosesNotes(t *testing.T) {
@@ -80,9 +39,7 @@ func TestPowerFailureLosesNotes(t *testing.T) {
 }
 
 func TestSyncedNotesAreNeverLost(t *testing.T) {
-	if f, err := systems().Find(t.Context(), "synced", harness.Search{Last: 30, Logf: t.Logf}); f != nil || err != nil {
-		t.Errorf("Find(synced) = %v, %v; want no finding", f, err)
-	}
+	systems().Test(t, "synced", harness.Search{Last: 30})
 }
 
 func TestRegression(t *testing.T) {

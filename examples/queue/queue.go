@@ -9,28 +9,24 @@ package queue
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
+	"log"
 	"net/http"
 	"os"
 	"slices"
 	"strings"
 	"sync"
 	"time"
-
-	"tribune/impl/host"
 )
 
 // Lease is the time for which a worker keeps a job.
 const Lease = 3 * time.Second
 
 const (
-	port = "7000"
-	dir  = "/queue"
-	file = "/queue/jobs"
+	port     = "7000"
+	fileName = "jobs" // in the working directory
 )
 
 // job is an unfinished job.
@@ -43,53 +39,52 @@ type job struct {
 type Queue struct {
 	mu   sync.Mutex
 	jobs []*job // oldest first
-	disk host.File
+	disk file
 }
 
-// Run runs the service on a host until ctx ends.
-func Run(ctx context.Context, h host.Host, log *slog.Logger) error {
-	q := &Queue{}
-	if err := q.open(h.FS()); err != nil {
-		return err
-	}
-	defer func() { _ = q.disk.Close() }() // acknowledged changes are already synced
-	log.Info("opened", "jobs", len(q.jobs))
-	l, err := h.Network().Listen(ctx, "tcp", ":"+port)
+// file is the part of an *os.File that the queue uses.
+type file interface {
+	io.ReadWriter
+	Sync() error
+	Truncate(size int64) error
+}
+
+// Main is the program of the service.
+func Main() {
+	q, err := open()
 	if err != nil {
-		return err
+		log.Fatal(err)
 	}
+	log.Printf("opened with %d jobs", len(q.jobs))
+	log.Fatal(http.ListenAndServe(":"+port, q.routes()))
+}
+
+func (q *Queue) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /add", q.add)
 	mux.HandleFunc("POST /take", q.take)
 	mux.HandleFunc("POST /done", q.done)
-	server := &http.Server{Handler: mux}
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	wg.Go(func() {
-		<-ctx.Done()
-		_ = server.Close()
-	})
-	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-		return err
-	}
-	return nil
+	return mux
 }
 
-// open reads the file, which has a line "+NAME" or "-NAME" for each change. A torn last line was never
-// acknowledged. It is removed, so that the next change is not appended to it.
-func (q *Queue) open(fs host.FS) error {
-	if err := host.MakeDir(fs, dir, 0o755); err != nil {
-		return err
-	}
-	f, err := fs.OpenFile(file, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
+// open opens the queue's file, and makes its name durable in case it is new.
+func open() (*Queue, error) {
+	f, err := os.OpenFile(fileName, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := fs.SyncDir(dir); err != nil {
-		return err
+	dir, err := os.Open(".")
+	if err != nil {
+		return nil, err
 	}
-	q.disk = f
-	b, err := io.ReadAll(f)
+	q := &Queue{disk: f}
+	return q, errors.Join(dir.Sync(), dir.Close(), q.load())
+}
+
+// load reads the file, which has a line "+NAME" or "-NAME" for each change. A torn last line was never
+// acknowledged. It is removed, so that the next change is not appended to it.
+func (q *Queue) load() error {
+	b, err := io.ReadAll(q.disk)
 	if err != nil {
 		return err
 	}
@@ -102,7 +97,7 @@ func (q *Queue) open(fs host.FS) error {
 			q.remove(strings.TrimPrefix(line, "-"))
 		}
 	}
-	return f.Truncate(int64(len(b)))
+	return q.disk.Truncate(int64(len(b)))
 }
 
 func (q *Queue) remove(name string) {

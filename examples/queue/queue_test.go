@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"net/url"
 	"strings"
@@ -12,7 +11,6 @@ import (
 
 	"tribune/examples/queue"
 	"tribune/harness"
-	"tribune/impl/host"
 	"tribune/linearizability"
 	"tribune/sim"
 	"tribune/sim/nemesis"
@@ -29,10 +27,8 @@ const (
 
 func systems() harness.Systems {
 	return harness.Systems{"queue": {
-		Nodes: []string{"q"},
-		Program: func(string) sim.Program {
-			return func(ctx context.Context, h host.Host, log *slog.Logger) error { return queue.Run(ctx, h, log) }
-		},
+		Nodes:     []string{"q"},
+		Main:      func(string) sim.Main { return sim.Main{Func: queue.Main, Dir: "/queue"} },
 		Generate:  generate,
 		Do:        do,
 		Anomalies: check,
@@ -59,8 +55,7 @@ func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	if err != nil {
 		return err
 	}
-	client := http.Client{Transport: &http.Transport{DialContext: c.Host.Network().Dial, DisableKeepAlives: true}}
-	resp, err := client.Do(r)
+	resp, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"tribune/examples/values/client"
 	"tribune/harness"
 	"tribune/linearizability"
 	"tribune/sim"
@@ -26,20 +25,24 @@ func systems() harness.Systems {
 }
 
 func system(bug string) harness.System {
-	s := client.Independent([]string{"a", "b"}, func(string) sim.Main {
-		return sim.Main{Func: main, Args: []string{"-bug=" + bug}}
-	})
-	s.Check = func([]linearizability.Op) string { return "" } // no linearizability check: a restart loses the values
-	s.State = func(string) harness.State {
-		if contentType.Load() == nil {
-			return harness.State{}
-		}
-		return harness.State{Role: "serving"}
+	return harness.System{
+		Nodes:    []string{"a", "b"},
+		Main:     func(string) sim.Main { return sim.Main{Func: main, Args: []string{"-bug=" + bug}} },
+		Workload: harness.HTTP{Port: 8080},
+		Keys:     []string{"x"},
+		Check:    func([]linearizability.Op) string { return "" }, // no linearizability check: a restart loses the values
+		State: func(string) harness.State {
+			if contentType.Load() == nil {
+				return harness.State{}
+			}
+			return harness.State{Role: "serving"}
+		},
 	}
-	return s
 }
 
-func TestCorrectProgramHasNoRace(t *testing.T) { client.Holds(t, systems(), "correct", 5) }
+func TestCorrectProgramHasNoRace(t *testing.T) {
+	systems().Test(t, "correct", harness.Search{Last: 5})
+}
 
 func TestRacesAreFound(t *testing.T) {
 	for bug, function := range bugs {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"tribune/examples/values/client"
 	"tribune/harness"
 	"tribune/sim"
 	"tribune/sim/nemesis"
@@ -18,16 +17,19 @@ func TestMain(m *testing.M) { systems().Main(m) }
 
 func systems() harness.Systems {
 	nodes := []string{"a", "b", "c"}
-	s := client.System(nodes, func(node string) sim.Main {
-		return sim.Main{Func: main, Args: []string{"-name", node, "-peers", strings.Join(nodes, ",")}, Dir: "/data"}
-	})
-	s.MayPanic = true // raft panics when it cannot write its term
-	// raft syncs a snapshot's files and the parent of its directory, but not that directory itself.
-	// On ext4 that is enough; elsewhere a server may fail with "log not found".
-	s.Disk = simdisk.Options{Ordered: true}
-	s.State = serverState
-	s.Roles = map[string]func() string{"leader": nil} // lets faults target the leader
-	return harness.Systems{"raft": s}
+	return harness.Systems{"raft": {
+		Nodes: nodes,
+		Main: func(node string) sim.Main {
+			return sim.Main{Func: main, Args: []string{"-name", node, "-peers", strings.Join(nodes, ",")}, Dir: "/data"}
+		},
+		Workload: harness.HTTP{Port: 8080},
+		MayPanic: true, // raft panics when it cannot write its term
+		// raft syncs a snapshot's files and the parent of its directory, but not that directory itself.
+		// On ext4 that is enough; elsewhere a server may fail with "log not found".
+		Disk:  simdisk.Options{Ordered: true},
+		State: serverState,
+		Roles: map[string]func() string{"leader": nil}, // lets faults target the leader
+	}}
 }
 
 // serverState returns the state of a server. It runs in the server's process, so it sees that
@@ -58,4 +60,6 @@ func TestLeadersAreReported(t *testing.T) {
 	}
 }
 
-func TestRaft(t *testing.T) { client.Holds(t, systems(), "raft", 10) }
+func TestRaft(t *testing.T) {
+	systems().Test(t, "raft", harness.Search{Last: 10})
+}

@@ -12,14 +12,13 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
+	"flag"
 	"fmt"
+	"log"
 	"log/slog"
 	"net/http"
 	"sync"
 	"time"
-
-	"tribune/impl/host"
 )
 
 const (
@@ -43,35 +42,31 @@ type Node struct {
 
 	mu          sync.Mutex
 	state       State
-	lastContact time.Time // when replicate last succeeded or merge last adopted a state; initially the start of Run
+	lastContact time.Time // when replicate last succeeded or merge last adopted a state; initially the start
 }
 
-// Run runs a node on a host until ctx ends. other is the name of its peer, and primary that of the initial primary.
-func Run(ctx context.Context, h host.Host, log *slog.Logger, name, other, primary string) error {
-	n := &Node{
-		name: name, other: other, lastContact: time.Now(), state: State{Epoch: 1, Primary: primary},
-		client: &http.Client{Timeout: requestTimeout, Transport: &http.Transport{DialContext: h.Network().Dial}},
-	}
-	l, err := h.Network().Listen(ctx, "tcp", ":"+port)
-	if err != nil {
-		return err
-	}
+// Main is the program of a node. Its flags name the node, its peer and the initial primary.
+func Main() {
+	name := flag.String("name", "", "name of this node")
+	other := flag.String("other", "", "name of the other node")
+	primary := flag.String("primary", "", "name of the initial primary")
+	flag.Parse()
+	n := newNode(*name, *other, *primary)
+	go n.watch(context.Background(), slog.Default())
+	log.Fatal(http.ListenAndServe(":"+port, n.routes()))
+}
+
+func newNode(name, other, primary string) *Node {
+	return &Node{name: name, other: other, lastContact: time.Now(), state: State{Epoch: 1, Primary: primary},
+		client: &http.Client{Timeout: requestTimeout}}
+}
+
+func (n *Node) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /value", n.read)
 	mux.HandleFunc("PUT /value", n.write)
 	mux.HandleFunc("POST /state", n.merge)
-	server := &http.Server{Handler: mux}
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	wg.Go(func() { n.watch(ctx, log) })
-	wg.Go(func() {
-		<-ctx.Done()
-		_ = server.Close()
-	})
-	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-		return err
-	}
-	return nil
+	return mux
 }
 
 func (n *Node) read(w http.ResponseWriter, _ *http.Request) {

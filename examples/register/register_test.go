@@ -1,19 +1,11 @@
 package register_test
 
 import (
-	"context"
-	"encoding/json"
-	"fmt"
-	"log/slog"
-	"net/http"
-	"net/url"
 	"strings"
 	"testing"
 
 	"tribune/examples/register"
 	"tribune/harness"
-	"tribune/impl/host"
-	"tribune/linearizability"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 )
@@ -22,54 +14,16 @@ func TestMain(m *testing.M) { systems().Main(m) }
 
 // systems describes the program and its use by clients.
 func systems() harness.Systems {
-	nodes := []string{"a", "b"}
+	other := map[string]string{"a": "b", "b": "a"}
 	return harness.Systems{"register": {
-		Nodes: nodes,
-		Program: func(node string) sim.Program {
-			other := nodes[0]
-			if node == other {
-				other = nodes[1]
-			}
-			return func(ctx context.Context, h host.Host, log *slog.Logger) error {
-				return register.Run(ctx, h, log, node, other, nodes[0])
-			}
+		Nodes: []string{"a", "b"},
+		Main: func(node string) sim.Main {
+			return sim.Main{Func: register.Main, Args: []string{"-name", node, "-other", other[node], "-primary", "a"}}
 		},
-		Generate: func(c *harness.Client) linearizability.Op {
-			if c.Rand().IntN(2) == 0 {
-				return linearizability.Op{Kind: linearizability.Get, Key: "value"}
-			}
-			return linearizability.Op{Kind: linearizability.Put, Key: "value", Value: fmt.Sprintf("%s-%d", c.Name, c.Operations)}
-		},
-		Do:     do,
-		Faults: nemesis.Mix{Kinds: []string{"partition", "pause", "slow-link"}},
+		Workload: harness.HTTP{Port: 7000, Get: "GET /value", Put: "PUT /value?v={value}", Field: "Value"},
+		Keys:     []string{"value"},
+		Faults:   nemesis.Mix{Kinds: []string{"partition", "pause", "slow-link"}},
 	}}
-}
-
-// do reads or writes the value at a node.
-func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
-	method := http.MethodGet
-	if o.Kind == linearizability.Put {
-		method = http.MethodPut
-	}
-	r, err := http.NewRequestWithContext(ctx, method, "http://"+c.At+":7000/value?v="+url.QueryEscape(o.Value), nil)
-	if err != nil {
-		return err
-	}
-	client := http.Client{Transport: &http.Transport{DialContext: c.Host.Network().Dial, DisableKeepAlives: true}}
-	resp, err := client.Do(r)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = resp.Body.Close() }() // the response is only read
-	if resp.StatusCode == http.StatusMisdirectedRequest {
-		return fmt.Errorf("%s: %w", resp.Status, harness.ErrNotApplied)
-	}
-	var s register.State
-	if err := json.NewDecoder(resp.Body).Decode(&s); err != nil {
-		return err
-	}
-	o.Found, o.Seen = s.Value != "", s.Value
-	return nil
 }
 
 func TestFindFindsRegisterBug(t *testing.T) {

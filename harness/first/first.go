@@ -26,7 +26,10 @@ type Program struct {
 	Tests    string    // the test file that has a TestMain already; "": none
 	// Import is the program's import path, for a test in another directory; "": the test is beside it.
 	Import string
+	// Workload selects the clients of the test; "": Routes.
+	Workload Workload
 
+	library       library  // for the workload Library
 	flags         []string // the program's flags
 	fields        []string // JSON names of string fields
 	sourceMethods []string // HTTP methods in the source

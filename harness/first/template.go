@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	_ "embed"
+	"fmt"
 	"go/format"
+	"strings"
 	"text/template"
 )
 
@@ -13,12 +15,20 @@ var testTemplate string
 
 // Test returns the text of a test file for the program.
 func (p Program) Test() ([]byte, error) {
+	p.Workload = cmp.Or(p.Workload, Routes)
+	if p.Workload == Redis {
+		p.Port = cmp.Or(p.Port, "6379")
+	}
 	p.Port = cmp.Or(p.Port, "8080")
 	data := struct {
 		*Program
-		Omitted  []Request
-		DataPath string
-	}{Program: &p, DataPath: p.dataPath()}
+		Omitted     []Request
+		DataPath    string
+		HTTP        httpRequests
+		Library     library
+		UsesContext bool
+	}{Program: &p, DataPath: p.dataPath(), HTTP: p.httpRequests(), Library: p.library,
+		UsesContext: strings.Contains(fmt.Sprint(p.library), "context.Background")}
 	p.Requests, data.Omitted = p.splitRequests()
 	if len(p.Requests) == 0 {
 		p.Requests = []Request{{"GET", "/"}}

@@ -19,17 +19,17 @@ import (
 const File = "world_test.go"
 
 // About is the help text of a command that calls Write.
-const About = `Writes a first test for the command in a directory: it runs the command on two
-nodes of a simulated world, under faults, with clients that use the HTTP routes
-in its source. If the command's module has dependencies, an older language
-version or a workspace, and does not require Tribune yet, the test by default
-gets a module of its own in the command's subdirectory world (or worldtest if
-that is taken), and the command's go.mod stays as it is.`
+const About = `Writes a first test for the command or the embedded store in a directory. The test
+runs it in a simulated world, under faults, with the clients of -workload. If the
+module has dependencies, an older language version or a workspace, and does not
+require Tribune yet, the test by default gets a module of its own in the
+subdirectory world (or worldtest if that is taken), and go.mod stays as it is.`
 
 // Options configure the test to write.
 type Options struct {
-	File   string // name of the test file; "": File
-	Layout Layout
+	File     string // name of the test file; "": File
+	Layout   Layout
+	Workload Workload
 }
 
 // LayoutUsage describes Options.Layout for the help of a command.
@@ -41,9 +41,9 @@ var testDirs = []string{"world", "worldtest"}
 // Write is [Options.Write] with the given file name and the default layout.
 func Write(dir, file string, out io.Writer) error { return Options{File: file}.Write(dir, out) }
 
-// Write writes a test for the command in or beneath a directory, and prints how to run it.
+// Write writes a test for the command in or beneath a directory, or for the library in it, and prints how to run it.
 func (o Options) Write(dir string, out io.Writer) error {
-	p, err := findCommand(dir)
+	p, err := o.findSubject(dir)
 	if err != nil {
 		return err
 	}
@@ -55,7 +55,8 @@ func (o Options) Write(dir string, out io.Writer) error {
 		}
 	}
 	layout := cmp.Or(o.Layout, m.layout())
-	if layout == OwnModule || p.Tests != "" { // the test needs a package of its own
+	p.Workload = cmp.Or(p.Workload, o.Workload, p.workload(m))
+	if layout == OwnModule || p.Tests != "" || p.Workload == Library { // the test needs a package of its own
 		if moduleErr != nil {
 			return fmt.Errorf("%w: run go mod init first", moduleErr)
 		}
@@ -99,6 +100,19 @@ func makeTestDir(dir string) (string, error) {
 		dir, strings.Join(testDirs, " and "))
 }
 
+// findSubject returns the command or the library to test. By default it prefers a command, if there is exactly one.
+func (o Options) findSubject(dir string) (Program, error) {
+	l, err := analyzeLibrary(dir)
+	if o.Workload == Library && err != nil {
+		return Program{}, err
+	}
+	commands, _ := Commands(dir) // findCommand reports an error
+	if o.Workload == Library || o.Workload == "" && err == nil && len(commands) != 1 {
+		return Program{Dir: dir, Workload: Library, library: l}, checkUntested(dir)
+	}
+	return findCommand(dir)
+}
+
 // findCommand returns the command in a directory, or else the only command beneath it. The command must not have a
 // harness test yet.
 func findCommand(dir string) (Program, error) {
@@ -116,16 +130,21 @@ func findCommand(dir string) (Program, error) {
 	if err != nil {
 		return p, err
 	}
+	return p, checkUntested(p.Dir)
+}
+
+// checkUntested returns an error if the package in dir has a harness test.
+func checkUntested(dir string) error {
 	for _, name := range append([]string{"."}, testDirs...) {
-		switch test, err := Tested(filepath.Join(p.Dir, name)); {
+		switch test, err := Tested(filepath.Join(dir, name)); {
 		case errors.Is(err, syscall.ENOTDIR): // a file with that name, such as the program's binary
 		case err != nil:
-			return p, err
+			return err
 		case test != "":
-			return p, fmt.Errorf("%s already tests the command: extend it, or remove it first", test)
+			return fmt.Errorf("%s already tests the command: extend it, or remove it first", test)
 		}
 	}
-	return p, nil
+	return nil
 }
 
 // create writes a new file. It is an error if the file exists.
@@ -148,17 +167,18 @@ func (p Program) instructions(name string, layout Layout) string {
 		sources = "DIR" // a placeholder for the path of a clone
 	}
 	var b strings.Builder
-	if p.Port == "" {
-		fmt.Fprintf(&b, "found no listening port in the source: set it in the function do of %s\n", name)
+	if p.Port == "" && p.Workload != Library {
+		fmt.Fprintf(&b, "found no listening port in the source: set it in %s\n", name)
 	}
 	if p.Loopback != "" {
 		fmt.Fprintf(&b, "the program listens on %s, which clients on other machines cannot reach: use a flag, or :%s\n",
 			p.Loopback, p.Port)
 	}
-	if _, omitted := p.splitRequests(); len(omitted) > 0 {
+	if _, omitted := p.splitRequests(); len(omitted) > 0 && p.Workload == Routes {
 		fmt.Fprintln(&b, "routes that seem to be for other nodes, operators or probes are commented out in func generate")
 	}
-	fmt.Fprintf(&b, "Wrote %s. To run it:\n\n", name)
+	fmt.Fprintf(&b, "Wrote %s, with -workload %s (there are %s, %s, %s and %s). To run it:\n\n", name, p.Workload,
+		HTTP, Redis, Library, Routes)
 	if p.Dir != "." {
 		fmt.Fprintf(&b, "    cd %s\n", quote(p.Dir))
 	}

@@ -13,6 +13,7 @@ func main() {
 	var o first.Options
 	flag.StringVar(&o.File, "o", first.File, "name of the test `FILE`")
 	flag.Var(&o.Layout, "layout", first.LayoutUsage)
+	flag.Var(&o.Workload, "workload", first.WorkloadUsage)
 	flag.Usage = func() {
 		fmt.Fprintf(flag.CommandLine.Output(), "usage: go run ./harness/new [options] [DIR]\n\n%s\n\n", first.About)
 		flag.PrintDefaults()

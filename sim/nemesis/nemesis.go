@@ -64,18 +64,16 @@ func New(w *sim.World, c Topology, cluster Cluster) *Nemesis {
 // them. Call it at virtual time 0, once all nodes of the topology exist.
 func (n *Nemesis) Schedule(injections []Injection) {
 	for _, s := range injections {
-		switch {
-		case s.On != "":
-		case s.From > 0: // use an event: starting a goroutine now would change the run before the branch
-			n.world.After(s.Begin-n.world.Now(), func() { n.world.Go(func() { n.Inject(s) }) })
-		default:
-			n.world.Go(func() {
-				time.Sleep(s.Begin)
-				if !s.cancelled() {
-					n.Inject(s)
-				}
-			})
+		if s.On != "" {
+			continue
 		}
+		// A goroutine that slept until then would change the run from its start. With an event, a run stays the same
+		// until the first fault that a branch adds or that shrinking removes.
+		n.world.After(s.Begin-n.world.Now(), func() {
+			if s.From > 0 || !s.cancelled() {
+				n.world.Go(func() { n.Inject(s) })
+			}
+		})
 	}
 }
 

@@ -71,11 +71,7 @@ func (n *Nemesis) Arm(injections []Injection) {
 		}
 		m := byFault[s.ID]
 		if m == nil {
-			if s.From > 0 { // added by a branch: arming it must not affect the run before the branch
-				n.world.OutOfBand(func() { m = n.topology.arm(s) })
-			} else {
-				m = n.topology.arm(s)
-			}
+			n.world.OutOfBand(func() { m = n.topology.arm(s) }) // a fault must not affect the run before it begins
 			byFault[s.ID] = m
 			t.all = append(t.all, m)
 			p := m.watch.trigger

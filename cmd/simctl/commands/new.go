@@ -11,10 +11,11 @@ import (
 
 // newCommand writes a first test for a user's program.
 func newCommand(_ context.Context, args []string) error {
-	f := cmdline.Flags("new", "[-o FILE] [DIR]", first.About)
+	f := cmdline.Flags("new", "[-workload KIND] [-o FILE] [DIR]", first.About)
 	var o first.Options
 	f.StringVar(&o.File, "o", first.File, "name of the test `FILE`")
 	f.Var(&o.Layout, "layout", first.LayoutUsage)
+	f.Var(&o.Workload, "workload", first.WorkloadUsage)
 	rest, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err

@@ -2,12 +2,8 @@
 package client
 
 import (
-	"context"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
-	"strings"
 	"testing"
 	"time"
 
@@ -19,7 +15,7 @@ import (
 // System describes nodes that share one store. Each key must be linearizable.
 func System(nodes []string, main func(node string) sim.Main) harness.System {
 	// Draw, the older name of Generate, applies only if Generate is nil. Setting it lets callers override either field.
-	return harness.System{Nodes: nodes, Main: main, Draw: Generate, Do: do}
+	return harness.System{Nodes: nodes, Main: main, Draw: Generate, Do: harness.HTTP{Port: 8080}.Do}
 }
 
 // Independent describes independent nodes. Each node has a key of its own.
@@ -36,13 +32,7 @@ func Independent(nodes []string, main func(node string) sim.Main) harness.System
 // Holds asserts that a system is correct: it runs the given number of cases, and fails the test if one fails.
 func Holds(t *testing.T, all harness.Systems, system string, cases uint64) {
 	t.Helper()
-	f, err := all.Find(t.Context(), system, harness.Search{Last: cases, Logf: t.Logf, Shrink: time.Minute})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if f != nil {
-		t.Error(f)
-	}
+	all.Test(t, system, harness.Search{Last: cases, Shrink: time.Minute})
 }
 
 // Finds asserts that a search finds a bug: it fails the test if none of 1000 cases of a system fails. With FIXED=1 in
@@ -71,34 +61,4 @@ func Generate(c *harness.Client) linearizability.Op {
 		return linearizability.Op{Kind: linearizability.Get, Key: key}
 	}
 	return linearizability.Op{Kind: linearizability.Put, Key: key, Value: fmt.Sprintf("%s-%d", c.Name, c.Operations)}
-}
-
-func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
-	method := http.MethodGet
-	if o.Kind == linearizability.Put {
-		method = http.MethodPut
-	}
-	r, err := http.NewRequestWithContext(ctx, method, "http://"+c.At+":8080/"+o.Key, strings.NewReader(o.Value))
-	if err != nil {
-		return err
-	}
-	resp, err := http.DefaultClient.Do(r)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = resp.Body.Close() }() // the response is only read
-	b, err := io.ReadAll(resp.Body)
-	if err != nil {
-		return err
-	}
-	switch resp.StatusCode {
-	case http.StatusOK:
-		o.Found, o.Seen = o.Kind == linearizability.Get, string(b)
-	case http.StatusNotFound:
-	case http.StatusMisdirectedRequest:
-		return fmt.Errorf("%s: %w", b, harness.ErrNotApplied)
-	default:
-		return fmt.Errorf("%s: %s", resp.Status, b)
-	}
-	return nil
 }

@@ -1,0 +1,126 @@
+package harness
+
+import (
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"tribune/sim/simnet"
+)
+
+// Wait delays the first start of a node; see [System.Order].
+type Wait struct {
+	// For is another node and a port, such as "a:8080". The node starts once a TCP or UDP socket listens there.
+	For string
+	// Delay is a further time to wait. Without For it is the time of the start.
+	Delay time.Duration
+}
+
+// target returns the two parts of w.For.
+func (w Wait) target() (node, port string) {
+	node, port, _ = net.SplitHostPort(w.For) // validateOrder reports an error
+	return node, port
+}
+
+// validateOrder returns an error for unknown nodes, invalid ports, and nodes that wait for each other.
+func (s System) validateOrder() error {
+	for _, name := range slices.Sorted(maps.Keys(s.Order)) {
+		w := s.Order[name]
+		node, port := w.target()
+		if n, err := strconv.ParseUint(port, 10, 16); w.For != "" && (err != nil || n == 0) {
+			return fmt.Errorf("Order[%q].For is %q, and must be a node and a port, such as %s:8080", name, w.For, s.Nodes[0])
+		}
+		unknown := name
+		if slices.Contains(s.Nodes, name) && w.For != "" {
+			unknown = node
+		}
+		if !slices.Contains(s.Nodes, unknown) {
+			return fmt.Errorf("Order[%q]: there is no node %q; there are %s", name, unknown, strings.Join(s.Nodes, ", "))
+		}
+		if err := notNegative(fmt.Sprintf("Order[%q].Delay", name), w.Delay); err != nil {
+			return err
+		}
+		for chain := []string{name}; node != "" && len(chain) <= len(s.Nodes); node, _ = s.Order[node].target() {
+			if chain = append(chain, node); node == name {
+				return fmt.Errorf("Order[%q]: the node would never start: %s", name, strings.Join(chain, " waits for "))
+			}
+		}
+	}
+	return nil
+}
+
+// orderInterval is the interval at which nodes and clients check what they wait for.
+const orderInterval = 10 * time.Millisecond
+
+// startInOrder starts the nodes, each after its Wait. Until then it counts as down, so that the end of a fault does
+// not start it.
+func (r *run) startInOrder() {
+	r.unstarted = maps.Clone(r.system.Order)
+	r.startingUp = len(r.unstarted) > 0
+	for _, name := range r.system.Nodes {
+		w, waits := r.system.Order[name]
+		if !waits {
+			r.start(name)
+			continue
+		}
+		r.down[name]++
+		go func() {
+			for w.For != "" && !r.listensOn(w.target()) {
+				time.Sleep(orderInterval)
+			}
+			time.Sleep(w.Delay)
+			delete(r.unstarted, name)
+			r.Up(name)
+			if len(r.unstarted) == 0 {
+				r.awaitListeners()
+				r.startingUp = false
+			}
+		}()
+	}
+}
+
+// awaitListeners waits until all nodes listen, but at most for System.Timeout, since some may never do so.
+func (r *run) awaitListeners() {
+	deaf := func(node string) bool { return !r.listens(node) }
+	for end := r.world.Now() + r.system.Timeout; r.world.Now() < end && slices.ContainsFunc(r.system.Nodes, deaf); {
+		time.Sleep(orderInterval)
+	}
+}
+
+// awaitStartup makes a client wait for the nodes of a system with an Order, or else for its final operations.
+func (r *run) awaitStartup() {
+	for r.startingUp && !r.draining {
+		time.Sleep(orderInterval)
+	}
+}
+
+// listensOn reports whether a node has a listening TCP socket or an unconnected UDP socket on a port.
+func (r *run) listensOn(node, port string) (listens bool) {
+	r.world.OutOfBand(func() {
+		listens = slices.ContainsFunc(r.world.Node(node).Stack().Sockets(), func(s simnet.Socket) bool {
+			return s.Remote == "" && strings.HasSuffix(s.Local, ":"+port)
+		})
+	})
+	return listens
+}
+
+// describeUnstarted describes the first node that still waits for its first start, and not for another such node. It
+// returns "" if there is none.
+func (r *run) describeUnstarted() string {
+	for _, name := range r.system.Nodes {
+		w, waits := r.unstarted[name]
+		node, port := w.target()
+		switch _, blocked := r.unstarted[node]; {
+		case !waits || blocked:
+		case w.For != "" && !r.listensOn(node, port):
+			return fmt.Sprintf("%s waits for %s, where nothing listens", name, w.For)
+		default:
+			return fmt.Sprintf("the run ends within the Delay of %s, %v", name, w.Delay)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,157 @@
+package harness
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"tribune/linearizability"
+)
+
+// A Workload is the client of a key/value store, for [System.Workload]: [HTTP], [Redis] or a [Library].
+type Workload interface {
+	// Do executes a get, put or delete, as System.Do does.
+	Do(ctx context.Context, c *Client, o *linearizability.Op) error
+}
+
+// configurer is a Workload that validates its fields, and adapts the system to them.
+type configurer interface {
+	configure(s *System) error
+}
+
+// Consistency is what a key/value store promises.
+type Consistency int
+
+const (
+	// Linearizable nodes behave like one copy of the data.
+	Linearizable Consistency = iota
+	// Independent nodes share no data. Each has keys of its own, which must be linearizable.
+	Independent
+	// Eventual nodes may return old values and lose writes in a fault, but must converge afterwards. A read must
+	// not return a value that no client has written, and a key that is written after the faults must exist in the end.
+	Eventual
+)
+
+// withWorkload returns s with the fields filled in that Workload, Keys and Consistency imply.
+func (s System) withWorkload() (System, error) {
+	if s.Consistency < Linearizable || s.Consistency > Eventual {
+		return s, fmt.Errorf("field Consistency is %d: use Linearizable, Independent or Eventual", s.Consistency)
+	}
+	if s.Workload == nil && len(s.Keys) == 0 {
+		if s.Consistency != Linearizable {
+			return s, errors.New("field Consistency needs a Workload or Keys")
+		}
+		return s, nil
+	}
+	if slices.Contains(s.Keys, "") {
+		return s, errors.New("field Keys has an empty key")
+	}
+	if len(s.Keys) == 0 {
+		s.Keys = []string{"x", "y", "z"}
+	}
+	if w, ok := s.Workload.(configurer); ok {
+		if err := w.configure(&s); err != nil {
+			return s, fmt.Errorf("field Workload: %w", err)
+		}
+	}
+	if s.Do == nil && s.Workload != nil {
+		s.Do = s.Workload.Do
+	}
+	if s.Generate == nil {
+		s.Generate = s.generateKeyValue
+	}
+	if s.Consistency == Eventual && s.Agree == nil && len(s.Nodes) > 1 {
+		for _, key := range s.Keys {
+			s.Agree = append(s.Agree, linearizability.Op{Kind: linearizability.Get, Key: key})
+		}
+	}
+	return s, nil
+}
+
+// generateKeyValue returns a read or a write of one of s.Keys. Deletions are rare, since they hide lost writes.
+func (s System) generateKeyValue(c *Client) linearizability.Op {
+	if c.Rand().IntN(20) == 0 { // otherwise all clients could stay with one node, and never see another one lag
+		c.At = c.Nodes[c.Rand().IntN(len(c.Nodes))]
+	}
+	o := linearizability.Op{Kind: linearizability.Get, Key: s.Keys[c.Rand().IntN(len(s.Keys))]}
+	if s.Consistency == Independent && len(s.Nodes) > 1 {
+		o.Key += "-" + c.At
+	}
+	switch n := c.Rand().IntN(20); {
+	case n == 0 && s.deletes:
+		o.Kind = linearizability.Delete
+	case n < 10:
+		o.Kind, o.Value = linearizability.Put, fmt.Sprintf("%s-%d", c.Name, c.Operations)
+	}
+	return o
+}
+
+// neverFound describes a workload whose reads find none of the values that it writes, or returns "". The cause is
+// then more likely its configuration than a loss of data.
+func (r *Result) neverFound() string {
+	written := map[string]bool{}
+	misses, example := 0, ""
+	for _, o := range r.History {
+		switch {
+		case o.Outcome != linearizability.OK:
+		case o.Kind != linearizability.Get:
+			written[o.Key] = o.Kind == linearizability.Put
+		case o.Found:
+			return ""
+		case written[o.Key]:
+			misses, example = misses+1, o.Key
+		}
+	}
+	if misses < minComparisons {
+		return ""
+	}
+	return fmt.Sprintf("no read shows a value: %d reads found nothing after a write of their key, such as %s; "+
+		"check the Workload's Get", misses, example)
+}
+
+// The placeholders in the requests of a workload.
+const (
+	keyPlaceholder   = "{key}"
+	valuePlaceholder = "{value}"
+)
+
+// expand fills in the placeholders of a template, with the key and the value of o passed through escape.
+func expand(template string, o *linearizability.Op, escape func(string) string) string {
+	return strings.NewReplacer(keyPlaceholder, escape(o.Key), valuePlaceholder, escape(o.Value)).Replace(template)
+}
+
+func verbatim(s string) string { return s }
+
+// templates are the requests of a workload, with placeholders. The request for delete is optional.
+type templates struct{ get, put, delete string }
+
+// of returns the template for a kind of operation.
+func (t templates) of(kind linearizability.Kind) (string, error) {
+	switch {
+	case kind == linearizability.Get:
+		return t.get, nil
+	case kind == linearizability.Put:
+		return t.put, nil
+	case kind == linearizability.Delete && t.delete != "":
+		return t.delete, nil
+	}
+	return "", fmt.Errorf("%w: the Workload has no request for %q", ErrNotApplied, kind)
+}
+
+// configure validates the templates and the port, and enables deletions if there is a request for them.
+func (t templates) configure(s *System, port int) error {
+	if !strings.Contains(t.put, valuePlaceholder) {
+		return fmt.Errorf("request %q for Put has no %s", t.put, valuePlaceholder)
+	}
+	oneKey := len(s.Keys) == 1
+	for _, request := range []string{t.get, t.put, cmp.Or(t.delete, t.get)} {
+		if !oneKey && !strings.Contains(request, keyPlaceholder) {
+			return fmt.Errorf("request %q has no %s: add it, or list a single key in Keys", request, keyPlaceholder)
+		}
+	}
+	s.deletes = t.delete != ""
+	return inRange("Port", port, 1, 1<<16-1)
+}
