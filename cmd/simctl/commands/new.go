@@ -11,7 +11,7 @@ import (
 
 // newCommand writes a first test for a user's program.
 func newCommand(_ context.Context, args []string) error {
-	f := cmdline.Flags("new", "[-workload KIND] [-o FILE] [DIR]", first.About)
+	f := cmdline.Flags("new", "[-o FILE] [DIR]", first.About)
 	var o first.Options
 	f.StringVar(&o.File, "o", first.File, "name of the test `FILE`")
 	f.Var(&o.Layout, "layout", first.LayoutUsage)
