@@ -153,7 +153,7 @@ func TestPreparedQueryResponses(t *testing.T) {
 			{"POST", "/v1/query", `{"Name": "x", "Session": "none", "Service": {"Service": "s"}}`, 500,
 				`raft apply failed: invalid session "none"`},
 			{"POST", "/v1/query", `{"Name": "x", "Template": {"Type": "x"}, "Service": {"Service": "s"}}`, 500,
-				"raft apply failed: Bad Template.Type 'x'"},
+				"raft apply failed: failed compiling template: Bad Template.Type 'x'"},
 			{"POST", "/v1/query?dc=far", `{"Name": "x", "Service": {"Service": "s"}}`, 500, "No path to datacenter"},
 			{"PUT", "/v1/query", "", 405, "method PUT not allowed"},
 			{"PUT", "/v1/query/none", `{"Name": "x", "Service": {"Service": "s"}}`, 500,

@@ -86,7 +86,7 @@ func put(tx *store.Txn, index uint64, q api.PreparedQuery, old *row) error {
 	}
 	re, err := compile(q)
 	if err != nil {
-		return err
+		return fmt.Errorf("failed compiling template: %w", err)
 	}
 	q.RaftIndex = api.RaftIndex{CreateIndex: index, ModifyIndex: index}
 	if old != nil {

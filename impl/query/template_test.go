@@ -66,8 +66,9 @@ func TestInvalidTemplates(t *testing.T) {
 	} {
 		q := template("id", "n")
 		c.change(&q)
-		if err := apply(newStore(t), 1, api.QueryCreate, q); err == nil || !strings.HasPrefix(err.Error(), c.want) {
-			t.Errorf("Apply(create %+v) = %v, want an error starting with %q", q, err, c.want)
+		want := "failed compiling template: " + c.want
+		if err := apply(newStore(t), 1, api.QueryCreate, q); err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("Apply(create %+v) = %v, want an error starting with %q", q, err, want)
 		}
 	}
 	q := plainQuery("id", "n")
