@@ -60,6 +60,20 @@ func (s *Server) WriteSnapshot(w io.Writer) error {
 	return write(w)
 }
 
+// ReadSnapshot returns the state in an archive, such as one from WriteSnapshot. It fails if a server could not
+// restore the archive.
+func ReadSnapshot(r io.Reader) (*store.Txn, error) {
+	snap, err := snapshot.Read(archive.Stream(r))
+	if err != nil {
+		return nil, err
+	}
+	loaded, err := snap.State.Load()
+	if err != nil {
+		return nil, fmt.Errorf("load the snapshot: %w", err)
+	}
+	return loaded.Read(), nil
+}
+
 // snapshotSave returns a stream with an archive of the current state.
 func (s *Server) snapshotSave(ctx context.Context, c *call, _ api.QueryOptions) (rpc.Stream, error) {
 	if c.ended == nil && !s.Raft().CaughtUp() {

@@ -115,6 +115,7 @@ func canaries(w *sim.World) map[string]func() {
 		"exactly-once application": func() {
 			_ = newMonitor().replay(func() (replica, error) { return replica{digest: "another digest"}, nil })
 		},
+		"restorable state": func() { newMonitor().reportSnapshot("a backup", io.ErrUnexpectedEOF) },
 		"equal replicas": func() {
 			r := newReplicas(c, []string{"s1", "s2", "s3"})
 			r.applied = func(string) uint64 { return 7 }

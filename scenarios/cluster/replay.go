@@ -24,10 +24,12 @@ const replayTimeout = 5 * time.Second
 // restarts all servers have the state of a state machine that applies the committed entries one by
 // one. (Comparing the servers with each other does not show an error that they all share.)
 // If the monitor has not seen all committed entries, Replay skips the check and notes that in r.
+// It then checks that the state survives a snapshot.
 func (m *Monitor) Replay(r *verdict.Result) {
 	if gap := m.replay(m.commonState); gap != nil {
 		r.Figures.Unreplayed = gap.Error()
 	}
+	m.checkSnapshots()
 	for _, remote := range m.remote {
 		remote.Replay(r)
 	}

@@ -4,8 +4,8 @@ import "tribune/linearizability/property"
 
 func backups() []property.Invariant {
 	return []property.Invariant{
-		CompleteSnapshots, SafeRecovery, SeparateRecoveries, RestoredState, IndexesAfterRestore, LocksAfterRestore,
-		ImportedKeys,
+		CompleteSnapshots, RestorableState, SafeRecovery, SeparateRecoveries, RestoredState, IndexesAfterRestore,
+		LocksAfterRestore, ImportedKeys,
 	}
 }
 
@@ -15,6 +15,10 @@ var (
 		Name: "complete snapshots",
 		Requirement: "a snapshot that arrives without an error is intact, and has the key that its client had just " +
 			"written",
+	}
+	RestorableState = property.Invariant{
+		Name:        "restorable state",
+		Requirement: "a raft snapshot and a backup of the final state can be restored, and give the same rows",
 	}
 	SafeRecovery = property.Invariant{
 		Name:        "safe recovery",
