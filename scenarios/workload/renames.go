@@ -214,9 +214,10 @@ func (rn *renamer) readNodes(ctx context.Context) {
 	rn.checkNodes(nodes)
 }
 
-// checkNodes reports a violation unless the service is listed only under the node's current name.
+// checkNodes reports a violation unless the service is listed only under the node's current name, in any
+// spelling: a registration that changes nothing else keeps the stored one.
 func (rn *renamer) checkNodes(nodes []string) {
-	if !slices.Equal(nodes, []string{rn.nodeName}) {
+	if !slices.EqualFunc(nodes, []string{rn.nodeName}, strings.EqualFold) {
 		invariant.RenamedNodes.Violate(rn.World,
 			"the service of the node now named %s is on the nodes %v", rn.nodeName, nodes)
 	}
