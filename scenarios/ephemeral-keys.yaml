@@ -1,7 +1,6 @@
 about: >
-  Clients hold keys that are deleted with their sessions, as services do to announce themselves.
-  Sessions are destroyed, or expire because a client abandons its session after a failed request. Once written,
-  a key exists exactly as long as its session.
+  Clients lock keys with sessions that are destroyed, expire or lose a check. The reference model
+  checks that a key is released or deleted exactly when its session ends.
 topology: {servers: 5, clients: 2}
 workload: {rate: 5, keepers: 6}
 duration: 120s

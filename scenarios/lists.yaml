@@ -1,6 +1,6 @@
 about: >
-  Clients list their own keys while the leader and links fail. Each list must reflect its client's
-  acknowledged writes and deletes. Throttled links delay and drop replication traffic.
+  Clients write and list keys while the leader and links fail. Each list must match the reference
+  model. Throttled links delay and drop replication traffic.
 topology: {servers: 5, clients: 2}
 workload: {rate: 5, listers: 4}
 duration: 70s

@@ -175,7 +175,7 @@ type Workload struct {
 	Mix      map[string]int `yaml:"mix" example:"{get: 50, put: 50}"` // weights of get, put, cas, delete and delete-cas
 	// Twice is the probability that a KV client adds a put of the same key immediately after a write.
 	Twice   float64  `yaml:"twice" takes:"share"`
-	Stick   bool     `yaml:"stick"`            // KV clients and workload.listers keep their agent after an error
+	Stick   bool     `yaml:"stick"`            // KV clients keep their agent after an error
 	Via     string   `yaml:"via" takes:"word"` // servers or agents: where most clients send requests
 	Timeout Duration `yaml:"timeout"`          // client timeout for one operation
 

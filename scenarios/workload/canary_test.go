@@ -83,10 +83,6 @@ func controls() map[string]func(*run) {
 			r.services.lastListed["a1"] = 1
 			r.services.checkNodesStay([]api.Node{{Node: "s1"}}, math.MaxUint64)
 		},
-		"session that ended between two reads": func(r *run) {
-			(&keeper{Client: r.client()}).compare(true, true, false)
-			(&keeper{Client: r.client()}).compare(true, false, false)
-		},
 		"health watcher that has just begun": func(r *run) {
 			r.watches.health.all = []*healthWatcher{{watcher: r.blockingClient(), agent: "a1", started: r.World.Now() - 20*second}}
 			r.watches.health.checkTimely(r.World.Now())
@@ -134,24 +130,6 @@ func clientCanaries() map[string]func(*run) {
 			r.programs.recordAcquire(&r.programs.semaphore, "u1", r.World.Now()-wakeLimit-1)
 		},
 		"reserved node names": func(r *run) { (&renamer{Client: r.client()}).handleClaim("a1", nil) },
-		"read your writes, key missing from a list": func(r *run) {
-			l := newLister(r.client())
-			l.keys = []string{"own/c/1"}
-			l.checkList(nil)
-		},
-		"read your writes, with an old value": func(r *run) {
-			l := newLister(r.client())
-			l.keys = []string{"own/c/1"}
-			l.values["own/c/1"] = "2"
-			l.checkList(capi.KVPairs{{Key: "own/c/1", Value: []byte("1")}})
-		},
-		"read your writes, deleted key is listed": func(r *run) {
-			l := newLister(r.client())
-			l.deleted["own/c/1"] = true
-			l.checkList(capi.KVPairs{{Key: "own/c/1"}})
-		},
-		"keys of sessions, session ended": func(r *run) { (&keeper{Client: r.client()}).compare(false, true, false) },
-		"keys of sessions, key missing":   func(r *run) { (&keeper{Client: r.client()}).compare(true, false, true) },
 	}
 }
 

@@ -2,18 +2,17 @@ package workload
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"net/http"
-	"strconv"
+	"slices"
 	"sync"
 	"time"
 
 	"tribune/scenarios/workload/internal/base"
 
+	"tribune/impl/fsm"
 	"tribune/impl/host"
 	"tribune/scenarios/internal/apimodel"
 	"tribune/scenarios/spec"
@@ -22,15 +21,21 @@ import (
 	"tribune/sim/trace"
 )
 
-var fuzzersGroup = Group{
-	Key: spec.Fuzzers, Nodes: "fuzz", Least: 1, Most: 2,
-	Does: "send many kinds of requests, valid or not, on a few shared names; a reference model checks the responses",
-}
+var (
+	fuzzersGroup = Group{
+		Key: spec.Fuzzers, Nodes: "fuzz", Least: 1, Most: 2,
+		Does: "send many kinds of requests, valid or not, on a few shared names; a reference model checks the responses",
+	}
+	listersGroup = Group{Key: "listers", Nodes: "l", Does: "are fuzzers that only write, delete, read and list keys"}
+	keepersGroup = Group{Key: "keepers", Nodes: "k", Does: "are fuzzers that only use sessions and the keys that they lock"}
+)
 
 const (
 	burstPause       = 300 * time.Millisecond // mean pause between a client's bursts
 	watchPause       = time.Second            // mean pause between its series of blocking queries
-	fuzzTimeout      = 3 * time.Second        // request timeout, added to twice the wait of a blocking query
+	surveyPause      = 2 * time.Second        // mean pause between its surveys
+	surveyLength     = 10
+	fuzzTimeout      = 3 * time.Second // request timeout, added to twice the wait of a blocking query
 	maxInFlight      = 3
 	finalReadTimeout = 30 * time.Second
 )
@@ -39,16 +44,18 @@ const (
 // model.
 type fuzzers struct {
 	*base.Env
-	nodes     []*sim.Node
+	general, listers, keepers []*sim.Node
+
 	generator *apimodel.Generator
 	ops       []apimodel.Op
 	epoch     time.Time
+	upgraded  bool // see ready
 }
 
 func newFuzzers(s *base.Env) Workload {
 	scenario := s.Plan.Scenario
 	return &fuzzers{
-		Env: s, nodes: s.AddGroup(fuzzersGroup),
+		Env: s, general: s.AddGroup(fuzzersGroup), listers: s.AddGroup(listersGroup), keepers: s.AddGroup(keepersGroup),
 		generator: apimodel.NewGenerator(s.World.Stream("fuzzers"), apimodel.Features{
 			ACLs:      scenario.HasACLs(),
 			Autopilot: scenario.Workload.Groups[spec.Restorers] == 0, // restoring consul.snap reconfigures autopilot
@@ -58,14 +65,34 @@ func newFuzzers(s *base.Env) Workload {
 
 // Start implements Workload.
 func (w *fuzzers) Start() []*sim.Node {
-	for _, n := range w.nodes {
+	for _, n := range w.listers {
+		w.startFuzzer(n, func(ctx context.Context, f *fuzzer) { f.repeatBursts(ctx, w.generator.NextOnKeys) })
+	}
+	for _, n := range w.keepers {
+		w.startFuzzer(n, func(ctx context.Context, f *fuzzer) { f.repeatBursts(ctx, w.generator.NextOnSessions) })
+	}
+	for _, n := range w.general {
 		w.startFuzzer(n, func(ctx context.Context, f *fuzzer) {
-			defer f.wg.Wait()
 			f.wg.Go(func() { f.Repeat(ctx, watchPause, f.watch) })
-			f.Repeat(ctx, burstPause, f.burst)
+			if w.Plan.Scenario.HasACLs() {
+				f.wg.Go(func() { f.Repeat(ctx, surveyPause, f.survey) })
+			}
+			f.repeatBursts(ctx, w.generator.Next)
 		})
 	}
-	return w.nodes
+	return w.nodes()
+}
+
+func (w *fuzzers) nodes() []*sim.Node { return slices.Concat(w.general, w.listers, w.keepers) }
+
+// ready reports whether the cluster behaves as the model describes: it has enabled the write rules of this release
+// and, with ACLs, has a management token, which the tenants may have to bootstrap.
+func (w *fuzzers) ready() bool {
+	if leader := w.Agent(w.Leader()); leader != nil && !w.upgraded {
+		state, err := fsm.Export(leader.Server().ReadState())
+		w.upgraded = err == nil && state.Feature != 0
+	}
+	return w.upgraded && (w.AdminSecret != "" || !w.Plan.Scenario.HasACLs())
 }
 
 func (w *fuzzers) startFuzzer(n *sim.Node, run func(context.Context, *fuzzer)) {
@@ -74,8 +101,8 @@ func (w *fuzzers) startFuzzer(n *sim.Node, run func(context.Context, *fuzzer)) {
 		transport := &http.Transport{DialContext: h.Network().Dial, DisableCompression: true,
 			MaxIdleConnsPerHost: maxInFlight + 1}
 		defer transport.CloseIdleConnections()
-		for w.Plan.Scenario.HasACLs() && w.AdminSecret == "" && ctx.Err() == nil {
-			base.Sleep(ctx, base.RetryDelay) // until the ACL workload (package tenants) has bootstrapped the management token
+		for !w.ready() && ctx.Err() == nil {
+			base.Sleep(ctx, base.RetryDelay)
 		}
 		c := w.NewPlainClient(w.Plan.Endpoints(), n.Name())
 		run(ctx, &fuzzer{Client: c, group: w, transport: w.WithRequestCounter(n.Name(), transport)})
@@ -85,10 +112,11 @@ func (w *fuzzers) startFuzzer(n *sim.Node, run func(context.Context, *fuzzer)) {
 
 // Settle implements Workload. It reads the state (see Generator.FinalReads), so that reads follow the last writes.
 func (w *fuzzers) Settle(*verdict.Recovered) {
-	if len(w.nodes) == 0 {
+	nodes := w.nodes()
+	if len(nodes) == 0 || !w.ready() {
 		return
 	}
-	w.startFuzzer(w.nodes[0], func(ctx context.Context, f *fuzzer) {
+	w.startFuzzer(nodes[0], func(ctx context.Context, f *fuzzer) {
 		ctx, cancel := context.WithTimeout(ctx, finalReadTimeout)
 		defer cancel()
 		for _, r := range w.generator.FinalReads() {
@@ -97,7 +125,7 @@ func (w *fuzzers) Settle(*verdict.Recovered) {
 			}
 		}
 	})
-	w.nodes[0].Wait()
+	nodes[0].Wait()
 }
 
 // fuzzer is one client. It uses plain HTTP, because Consul's Go client would reject or correct many of its requests.
@@ -109,11 +137,17 @@ type fuzzer struct {
 	inFlight  int // unfinished requests started by burst
 }
 
+// repeatBursts sends bursts of requests from next until ctx ends, and then waits for the client's other goroutines.
+func (f *fuzzer) repeatBursts(ctx context.Context, next func() apimodel.Request) {
+	defer f.wg.Wait()
+	f.Repeat(ctx, burstPause, func(ctx context.Context) { f.burst(ctx, next) })
+}
+
 // burst sends a request, or several at once so that they race, while fewer than maxInFlight are in flight. It does
 // not wait for the responses, so that a paused leader also receives requests that began after its successor's writes.
-func (f *fuzzer) burst(ctx context.Context) {
+func (f *fuzzer) burst(ctx context.Context, next func() apimodel.Request) {
 	for n := []int{1, 1, 1, maxInFlight}[f.Rand.IntN(4)]; n > 0 && f.inFlight < maxInFlight; n-- {
-		r := f.group.generator.Next()
+		r := next()
 		f.inFlight++
 		f.wg.Go(func() {
 			f.send(ctx, r)
@@ -134,12 +168,40 @@ func (f *fuzzer) watch(ctx context.Context) {
 	}
 }
 
+// survey sends a series of reads. They cost less than writes, and each token sees the state differently.
+func (f *fuzzer) survey(ctx context.Context) {
+	for range surveyLength {
+		if f.send(ctx, f.group.generator.Read()).Status == 0 {
+			return
+		}
+	}
+}
+
+// route chooses the agent for a request: mostly one of the workload's endpoints, but also any other agent, in any
+// datacenter.
+func (f *fuzzer) route(r apimodel.Request) (apimodel.Request, string) {
+	agents := f.Endpoints
+	switch remote := f.Plan.RemoteServers(); f.Rand.IntN(3) {
+	case 0:
+		agents = f.Plan.MemberNames()
+	case 1:
+		if forwarded, possible := r.Remote(); possible && len(remote) > 0 {
+			r, agents = forwarded, remote
+		}
+	}
+	return r, agents[f.Rand.IntN(len(agents))]
+}
+
 // send sends a request to a random agent, and records the operation.
 func (f *fuzzer) send(ctx context.Context, r apimodel.Request) apimodel.Op {
-	o := apimodel.Op{Request: r, Client: f.Name, Agent: f.Endpoints[f.Rand.IntN(len(f.Endpoints))], Call: f.World.Now()}
-	f.World.Recordf(trace.Op, f.Name, o.Agent, "%v", r)
+	o := apimodel.Op{Client: f.Name, Call: f.World.Now()}
+	o.Request, o.Agent = f.route(r)
+	f.World.Recordf(trace.Op, f.Name, o.Agent, "%v", o.Request)
 	if err := f.exchange(ctx, &o); err != nil {
-		o.Status, o.Body, o.Index, o.Abandoned = 0, []byte(err.Error()), 0, ctx.Err() != nil
+		o.Body, o.Abandoned = []byte(err.Error()), ctx.Err() != nil
+	}
+	if dc := spec.DatacenterOf(o.Agent); dc > 0 {
+		o.Disturbed = !f.FaultLog().Healthy(base.Route{From: dc}, o.Call)
 	}
 	o.Return = f.World.Now()
 	f.World.Recordf(trace.Op, f.Name, o.Agent, "request sent at %v returns %d at index %d: %.200q",
@@ -160,8 +222,5 @@ func (f *fuzzer) exchange(ctx context.Context, o *apimodel.Op) error {
 	if err != nil {
 		return err
 	}
-	o.Status = response.StatusCode
-	o.Index, _ = strconv.ParseUint(response.Header.Get("X-Consul-Index"), 10, 64) // 0 if there is none
-	o.Body, err = io.ReadAll(response.Body)
-	return errors.Join(err, response.Body.Close())
+	return o.Receive(response)
 }

@@ -23,10 +23,13 @@ import (
 
 // Report implements Workload.
 func (w *fuzzers) Report(r *verdict.Result) {
-	if len(w.nodes) == 0 {
+	if len(w.nodes()) == 0 {
 		return
 	}
-	h := apimodel.History{Ops: w.ops, End: w.World.Now(), Clocks: w.clocks()}
+	h := apimodel.History{
+		Ops: w.ops, End: w.World.Now(), Clocks: w.clocks(),
+		DefaultAllow: w.Plan.Scenario.Agent.ACLBootstrap, TokenTTL: cluster.TokenTTL,
+	}
 	h.Disturbed, h.Stalled = w.disturbances()
 	var err error
 	if h.Log, err = w.log(); err == nil {

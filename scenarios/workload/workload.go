@@ -1,4 +1,4 @@
-// Package workload implements the clients of a run. A simple workload is a single file, such as listers.go. To
+// Package workload implements the clients of a run. A simple workload is a single file, such as savers.go. To
 // add one, write its file, and add a line at the end of the table below. Scenario files, broad storms, explorations
 // and shrinking then include its clients. Also give them to a focus in scenarios/internal/focus.
 //
@@ -8,8 +8,7 @@
 //
 //   - internal/base: what all workloads share, such as the client. internal/tenants: clients that test ACLs.
 //     internal/audit: scripted tests of single features.
-//   - keys.go: reads and writes of keys; listers.go: lists of keys; keepers.go: keys that are deleted with their
-//     session.
+//   - keys.go: reads and writes of keys.
 //   - services.go: services and health checks of client agents; registrars.go: clients that register
 //     services (records.go); dns.go: the DNS of the agents.
 //   - bank.go: transfers between accounts, with transactions.
@@ -77,8 +76,6 @@ type row struct {
 func table() []row {
 	return []row{
 		{new: newKeys, describe: describeKeys},
-		{new: newListers, groups: []Group{listersGroup}},
-		{new: newKeepers, groups: []Group{keepersGroup}},
 		{new: newServices, groups: []Group{registrarsGroup}, describe: describeServices},
 		{new: newBank, groups: []Group{bankClientsGroup}},
 		{new: newRenames, groups: []Group{renamersGroup}},
@@ -94,7 +91,7 @@ func table() []row {
 		{new: newRecoverers, groups: []Group{recoverersGroup}},
 		{new: newRestorers, groups: []Group{restorersGroup}},
 		{new: newViewers, groups: []Group{viewersGroup}, needsWriters: true},
-		{new: newFuzzers, groups: []Group{fuzzersGroup}},
+		{new: newFuzzers, groups: []Group{fuzzersGroup, listersGroup, keepersGroup}},
 		{new: audit.New, describe: audit.Describe, needsWriters: true},
 	}
 }

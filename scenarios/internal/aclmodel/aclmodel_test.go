@@ -19,9 +19,31 @@ func TestAllow(t *testing.T) {
 		{Rules{exact("ab", Write), exact("ab", Read)}, Write, false, true},
 		{Rules{exact("ab", Write), exact("ab", Deny)}, Read, true, false},
 	} {
-		permission := Permission{"key", "ab", c.level}
+		permission := Permission{Resource: "key", Name: "ab", Level: c.level}
 		if got := c.rules.Allow(permission, c.byDefault); got != c.want {
 			t.Errorf("%v: Allow(%v, %t) = %t, want %t", c.rules, permission, c.byDefault, got, c.want)
+		}
+	}
+}
+
+func TestAllowTreesAndUnnamedResources(t *testing.T) {
+	tree := Permission{Resource: "key", Name: "a", Level: Write, Tree: true}
+	all := Rule{"key", "", true, Write}
+	for _, c := range []struct {
+		rules           Rules
+		permission      Permission
+		byDefault, want bool
+	}{
+		{Rules{all, {"key", "b", true, Deny}}, tree, false, true},
+		{Rules{all, {"key", "ab", false, List}}, tree, false, false},
+		{Rules{all, {"key", "ab", false, Write}, {"key", "ab", true, Read}}, tree, false, false},
+		{Rules{{"key", "a", false, Write}}, tree, false, false},
+		{nil, Permission{Resource: "acl"}, true, false},
+		{Rules{{Resource: "operator"}}, Permission{Resource: "mesh"}, false, true},
+		{Rules{{Resource: "operator"}, {Resource: "mesh", Level: Deny}}, Permission{Resource: "mesh"}, true, false},
+	} {
+		if got := c.rules.Allow(c.permission, c.byDefault); got != c.want {
+			t.Errorf("%v: Allow(%#v, %t) = %t, want %t", c.rules, c.permission, c.byDefault, got, c.want)
 		}
 	}
 }
@@ -30,7 +52,7 @@ func TestCheck(t *testing.T) {
 	mayRead := func(key string) Rules { return Rules{{"key", key, false, Read}} }
 	read := func(keys ...string) (all []Decision) {
 		for _, key := range keys {
-			all = append(all, Decision{Permission{"key", key, Read}, true})
+			all = append(all, Decision{Permission{Resource: "key", Name: key}, true})
 		}
 		return all
 	}

@@ -4,6 +4,7 @@ package aclmodel
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -13,17 +14,19 @@ type Level int
 // The levels.
 const (
 	Read Level = iota
+	List       // only for keys
 	Write
 	Deny
 )
 
-func (l Level) String() string { return [...]string{"read", "write", "deny"}[l] }
+func (l Level) String() string { return [...]string{"read", "list", "write", "deny"}[l] }
 
-// A Permission is read or write access to one named resource.
+// A Permission is access to one resource.
 type Permission struct {
 	Resource string // such as "key"
-	Name     string
+	Name     string // empty for a resource without names, such as "operator"
 	Level    Level
+	Tree     bool // on every possible name that begins with Name
 }
 
 func (p Permission) String() string { return fmt.Sprintf("%s:%v on %s", p.Resource, p.Level, p.Name) }
@@ -55,24 +58,62 @@ type Rules []Rule
 func (rules Rules) String() string {
 	var blocks []string
 	for _, r := range rules {
-		if r.Prefix {
-			r.Resource += "_prefix"
+		switch {
+		case r.Prefix:
+			blocks = append(blocks, fmt.Sprintf("%s_prefix %q { policy = %q }", r.Resource, r.Name, r.Level))
+		case r.Name != "":
+			blocks = append(blocks, fmt.Sprintf("%s %q { policy = %q }", r.Resource, r.Name, r.Level))
+		default:
+			blocks = append(blocks, fmt.Sprintf("%s = %q", r.Resource, r.Level))
 		}
-		blocks = append(blocks, fmt.Sprintf("%s %q { policy = %q }", r.Resource, r.Name, r.Level))
 	}
 	return strings.Join(blocks, " ")
 }
 
-// Allow reports whether the rules grant a permission. If none applies, it returns byDefault.
+// ServiceIdentity returns the rules of a service identity.
+func ServiceIdentity(name string) Rules {
+	return Rules{
+		{"service", name, false, Write}, {"service", name + "-sidecar-proxy", false, Write},
+		{"service", "", true, Read}, {"node", "", true, Read},
+	}
+}
+
+// NodeIdentity returns the rules of a node identity.
+func NodeIdentity(name string) Rules {
+	return Rules{{"node", name, false, Write}, {"service", "", true, Read}}
+}
+
+// Allow reports whether the rules grant a permission. If none applies, byDefault decides, except on "acl".
 func (rules Rules) Allow(permission Permission, byDefault bool) bool {
+	if permission.Tree {
+		return rules.allowTree(permission, byDefault)
+	}
 	best, level := -1, Deny
 	for _, r := range rules {
 		if s := r.specificity(permission); s > best || s == best && r.Level > level {
 			best, level = s, r.Level
 		}
 	}
-	if best < 0 {
-		return byDefault
+	switch {
+	case best >= 0:
+		return level != Deny && level >= permission.Level
+	case permission.Resource == "mesh", permission.Resource == "peering":
+		return rules.Allow(Permission{Resource: "operator", Level: permission.Level}, byDefault)
 	}
-	return level != Deny && level >= permission.Level
+	return byDefault && permission.Resource != "acl"
+}
+
+// allowTree tries one name of each class that the rules can tell apart: the names in rules, and a name that continues
+// each of them in a way that no rule does.
+func (rules Rules) allowTree(tree Permission, byDefault bool) bool {
+	const other = "\xff" // not in any rule, since rules are UTF-8
+	names := []string{tree.Name, tree.Name + other}
+	for _, r := range rules {
+		if strings.HasPrefix(r.Name, tree.Name) {
+			names = append(names, r.Name, r.Name+other)
+		}
+	}
+	return !slices.ContainsFunc(names, func(name string) bool {
+		return !rules.Allow(Permission{Resource: tree.Resource, Name: name, Level: tree.Level}, byDefault)
+	})
 }

@@ -7,12 +7,16 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"tribune/scenarios/internal/aclmodel"
 )
 
 type policy struct {
 	ID, Name, Description, Rules string
 	Datacenters                  []string
 	indexes
+
+	rules aclmodel.Rules // the meaning of Rules
 }
 
 type link struct{ ID, Name string }
@@ -199,7 +203,13 @@ type tokenWrite struct {
 }
 
 func (w tokenWrite) signature() string { return aclSignature("set", w.kind, w.Description) }
-func (w tokenWrite) encode() message   { return w.message(marshal(w)) }
+
+// encode keeps the request in the model's datacenter if it may concern a local token.
+func (w tokenWrite) encode() message {
+	m := w.message(marshal(w))
+	m.local = w.Local || w.id != ""
+	return m
+}
 
 func (w tokenWrite) apply(s *step) response {
 	if w.id == "" {
@@ -264,7 +274,12 @@ type tokenClone struct {
 }
 
 func (c tokenClone) signature() string { return aclSignature("clone", "token", c.id+c.Description) }
-func (c tokenClone) encode() message   { return put("/v1/acl/token/"+c.id+"/clone", c) }
+
+func (c tokenClone) encode() message {
+	m := put("/v1/acl/token/"+c.id+"/clone", c)
+	m.local = true // the token may be local
+	return m
+}
 
 func (c tokenClone) apply(s *step) response {
 	t, found := s.tokens[c.id]
@@ -281,10 +296,13 @@ type aclDelete struct{ kind, id string }
 func (d aclDelete) signature() string { return aclSignature("delete", d.kind, d.id) }
 
 func (d aclDelete) encode() message {
-	return message{method: http.MethodDelete, path: "/v1/acl/" + d.kind + "/" + d.id}
+	return message{method: http.MethodDelete, path: "/v1/acl/" + d.kind + "/" + d.id, local: d.kind == "token"}
 }
 
 func (d aclDelete) apply(s *step) response {
+	if d.kind == "token" && d.id == s.access.accessor {
+		return refuse("Deletion of the request's authorization token is not permitted")
+	}
 	if d.kind == "policy" && remove(s, s.policies, d.id) || d.kind == "role" && remove(s, s.roles, d.id) ||
 		d.kind == "token" && remove(s, s.tokens, d.id) {
 		return ok(true)
@@ -332,6 +350,7 @@ func (g tokenGet) encode() message {
 func (g tokenGet) apply(s *step) response {
 	for _, t := range s.tokens {
 		if (t.AccessorID == g.accessor || t.SecretID == g.secret) && !t.expired(s.now) {
+			t.SecretID = s.access.redact(t.SecretID)
 			return ok(s.viewToken(t)).withIndex(0)
 		}
 	}
@@ -373,6 +392,7 @@ func (l aclList) apply(s *step) response {
 			(l.service == "" || slices.Contains(t.ServiceIdentities, serviceIdentity{l.service}))
 	})
 	for i, t := range found {
+		t.SecretID = s.access.redact(t.SecretID)
 		found[i] = s.viewToken(t)
 	}
 	return ok(found).withIndex(0)

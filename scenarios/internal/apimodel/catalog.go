@@ -2,6 +2,7 @@ package apimodel
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"reflect"
@@ -38,8 +39,17 @@ type service struct {
 	SocketPath        string
 	Weights           weights
 	EnableTagOverride bool
+	Proxy             *proxy `json:",omitzero"`
 	indexes
 }
+
+type proxy struct {
+	DestinationServiceName string
+	Config                 json.RawMessage `json:",omitzero"`
+}
+
+// keyOn returns the key of the instance on a node.
+func (v service) keyOn(node string) nodeKey { return keyOf(node, cmp.Or(v.ID, v.Service)) }
 
 type serviceAddress struct {
 	Address string
@@ -120,6 +130,10 @@ func (r register) signature() string {
 	return "register " + string(marshal(r)) // not canonical, since an empty list or map differs from none
 }
 
+func (r register) node() node {
+	return node{ID: r.ID, Node: r.Node, Address: r.Address, TaggedAddresses: r.TaggedAddresses, Meta: r.NodeMeta}
+}
+
 func (r register) allChecks() []check {
 	var all []check
 	for _, c := range r.Checks {
@@ -151,8 +165,7 @@ func (s *step) atomically(f func(*step) error) error {
 
 func (s *step) register(r register) error {
 	if _, found := s.nodes[fold(r.Node)]; !found || !r.SkipNodeUpdate {
-		n := node{ID: r.ID, Node: r.Node, Address: r.Address, TaggedAddresses: r.TaggedAddresses, Meta: r.NodeMeta}
-		if err := s.putNode(n); err != nil {
+		if err := s.putNode(r.node()); err != nil {
 			return err
 		}
 	}
@@ -160,7 +173,7 @@ func (s *step) register(r register) error {
 		s.putService(r.Node, *r.Service)
 	}
 	for _, c := range r.allChecks() {
-		if c.Node = cmp.Or(c.Node, r.Node); !strings.EqualFold(c.Node, r.Node) {
+		if c.Node = cmp.Or(c.Node, r.Node); !sameName(c.Node, r.Node) {
 			return apiError("Node '%s' for check '%s' doesn't match register request node '%s'", c.Node, c.CheckID, r.Node)
 		}
 		if s.putCheck(c) != nil {
@@ -173,7 +186,7 @@ func (s *step) register(r register) error {
 
 func (s state) nodeByID(id string) (node, bool) {
 	for _, n := range s.nodes {
-		if id != "" && strings.EqualFold(n.ID, id) {
+		if id != "" && sameName(n.ID, id) {
 			return n, true
 		}
 	}
@@ -186,7 +199,13 @@ func (s state) alive(name string) bool {
 }
 
 func (n node) hasOtherID(id string) bool {
-	return n.ID != "" && id != "" && !strings.EqualFold(n.ID, id)
+	return n.ID != "" && id != "" && !sameName(n.ID, id)
+}
+
+// differs reports whether writing next changes the stored node n. Another spelling of its name does not.
+func (n node) differs(next node) bool {
+	next.Node, next.Datacenter, next.indexes = n.Node, n.Datacenter, n.indexes
+	return !reflect.DeepEqual(n, next)
 }
 
 func nameReservedError(n, owner node, renamed bool) error {
@@ -202,7 +221,7 @@ func nameReservedError(n, owner node, renamed bool) error {
 func (s *step) putNode(n node) error {
 	old, exists := s.nodes[fold(n.Node)]
 	former, renamed := s.nodeByID(n.ID)
-	renamed = renamed && !strings.EqualFold(former.Node, n.Node)
+	renamed = renamed && !sameName(former.Node, n.Node)
 	switch {
 	case renamed && s.alive(former.Node):
 		return apiError("Node ID %s is in use by node %s (%s), which is alive; %s needs an ID of its own", n.ID,
@@ -213,10 +232,8 @@ func (s *step) putNode(n node) error {
 		s.deleteNode(former.Node)
 		old.CreateIndex = former.CreateIndex
 	}
-	n.Datacenter, n.indexes = datacenter, old.indexes
-	old.Node = n.Node // another spelling of the name is stored only along with a change
-	if !exists || !reflect.DeepEqual(n, old) {
-		n.indexes = s.stamp(old.indexes)
+	if !exists || old.differs(n) {
+		n.Datacenter, n.indexes = datacenter, s.stamp(old.indexes)
 		s.nodes[fold(n.Node)] = n
 		s.raiseIndexes(n.Node, "")
 	}

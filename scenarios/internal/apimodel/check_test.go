@@ -2,6 +2,7 @@ package apimodel
 
 import (
 	"math/rand/v2"
+	"net/http"
 	"reflect"
 	"strings"
 	"testing"
@@ -115,7 +116,7 @@ func TestCheck(t *testing.T) {
 			s.write(setA("1"))
 			s.write(setA("2"))
 			s.read(Consistent, "1", 1)
-		}, "got 200 1, want 200 2"},
+		}, "after index 2, the body is `1`, want `2`"},
 		"old value after more concurrent reads than porcupine can search": {func(s *script) {
 			s.write(setA("1"))
 			for range 24 {
@@ -127,7 +128,7 @@ func TestCheck(t *testing.T) {
 			s.now += second
 			s.write(setA("2"))
 			s.read(Consistent, "1", 1)
-		}, "got 200 1, want 200 2"},
+		}, "the body is `1`, want `2`"},
 		"stale read of an old value": {func(s *script) {
 			s.write(setA("1"))
 			s.write(setA("2"))
@@ -143,7 +144,7 @@ func TestCheck(t *testing.T) {
 			s.op(setA("2"), 0, "timeout")
 			s.read(Consistent, "2", s.commitKV(setA("2")))
 			s.read(Consistent, "1", 1)
-		}, "got 200 1, want 200 2"},
+		}, "the body is `1`, want `2`"},
 		"unknown outcomes": {func(s *script) {
 			s.disturb()
 			s.op(setA("late"), 500, "leadership lost")
@@ -160,11 +161,11 @@ func TestCheck(t *testing.T) {
 		"wrong result of a write": {func(s *script) {
 			s.commitKV(setA("1"))
 			s.op(setA("1"), 200, "false")
-		}, "got 200 false, want 200 true"},
+		}, "the body is false, want true"},
 		"field that the model lacks": {func(s *script) {
 			s.write(setA(""))
 			s.op(kvRead{key: keyA}, 200, `[{"Key":"`+keyA+`","Extra":1,"CreateIndex":1,"ModifyIndex":1}]`).Index = 1
-		}, "Extra"},
+		}, "field [0].Extra is 1, want empty"},
 		"index that rises without a change": {func(s *script) {
 			s.write(setA("1"))
 			s.read(Consistent, "1", s.write(setA("1")))
@@ -174,7 +175,7 @@ func TestCheck(t *testing.T) {
 			s.write(kvWrite{Verb: "delete", Key: keyA})
 			s.op(kvRead{key: keyA}, 404, "").Index = 1
 		}, "the result changed at index 2"},
-		"error without a fault":   {func(s *script) { s.op(setA("1"), 500, "No cluster leader") }, "got 500 No cluster leader"},
+		"error without a fault":   {func(s *script) { s.op(setA("1"), 500, "No cluster leader") }, "the status is 500 with `No cluster leader`, want 200 with `true`"},
 		"timeout without a fault": {func(s *script) { s.op(setA("1"), 0, "timeout") }, "failed without a fault"},
 
 		"query that waits":          {func(s *script) { s.block(s.write(setA("1")), 10*second, "1", 1) }, ""},
@@ -206,8 +207,8 @@ func TestCheck(t *testing.T) {
 			s.loseLock()
 			s.now += 8 * second
 			s.op(lockA("y"), 200, "false")
-		}, "got 200 false"},
-		"token that expires early": {func(s *script) { s.token(); s.op(tokenGet{accessor: "t"}, 403, "ACL not found") }, "got 403"},
+		}, "the body is false"},
+		"token that expires early": {func(s *script) { s.token(); s.op(tokenGet{accessor: "t"}, 403, "ACL not found") }, "the status is 403"},
 		"token that is deleted early": {func(s *script) {
 			s.token()
 			s.commit(aclBatchCommand, fields{"DeleteTokens": []string{"t"}})
@@ -250,12 +251,15 @@ func TestGeneratorIsEffective(t *testing.T) {
 	s := &step{state: state{}.clone()}
 	all, changes := map[string]int{}, map[string]int{}
 	requests := map[string]string{} // by signature
+	restricted := map[string]int{}  // the requests with few permissions, by outcome
 	for i := range uint64(10_000) {
 		r := g.Next()
-		s.changed, s.inputs = false, inputs{index: i + 1, asOf: i, id: g.unique(), secret: g.unique(), now: time.Unix(1, 0)}
-		resp := r.request.apply(s)
-		if len(resp.bodies) > 0 {
-			g.Learn(Op{Request: r, Status: resp.status, Body: resp.bodies[0]})
+		s.changed, s.filtered, s.inputs = false, false, inputs{index: i + 1, asOf: i, id: g.unique(), secret: g.unique(), now: time.Unix(1, 0)}
+		s.access = s.resolveSecret(r.secret(s.state), s.now, false)
+		resp := s.execute(r.request)
+		g.Learn(Op{Request: r, Status: resp.status, Body: append(resp.bodies, []byte(resp.text))[0]})
+		if r.caller != (caller{}) {
+			restricted[outcomeOf(resp)]++
 		}
 		w, isWrite := r.request.(write)
 		if _, isCoordinate := w.(coordinate); !isWrite || isCoordinate {
@@ -270,16 +274,35 @@ func TestGeneratorIsEffective(t *testing.T) {
 			changes[kind]++
 		}
 		if _, isRegister := w.(register); !isRegister { // a registration's Check and Checks share a signature
-			if earlier, seen := requests[w.signature()]; seen && earlier != r.String() {
-				t.Errorf("signature() = %q for both %s and %s, want different signatures", w.signature(), earlier, r)
+			signature := r.caller.sign(w.signature())
+			if earlier, seen := requests[signature]; seen && earlier != r.String() {
+				t.Errorf("signature() = %q for both %s and %s, want different signatures", signature, earlier, r)
 			}
-			requests[w.signature()] = r.String()
+			requests[signature] = r.String()
 		}
 	}
 	t.Logf("writes: %v; those that change the state: %v", all, changes)
+	t.Logf("requests with few permissions: %v", restricted)
+	for _, outcome := range []string{"denied", "filtered", "allowed"} {
+		if restricted[outcome] < 200 {
+			t.Errorf("Next(): %d requests with few permissions are %s, want at least 200", restricted[outcome], outcome)
+		}
+	}
 	for kind, n := range all {
 		if 20*changes[kind] < n || changes[kind] == n {
 			t.Errorf("Next(): %d of %d %s requests change the state, want at least 5 %% but not all", changes[kind], n, kind)
 		}
 	}
+}
+
+func outcomeOf(r response) string {
+	switch {
+	case r.text == noToken().text:
+		return "unknown"
+	case r.status == http.StatusForbidden:
+		return "denied"
+	case r.filtered:
+		return "filtered"
+	}
+	return "allowed"
 }

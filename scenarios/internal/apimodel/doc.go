@@ -8,9 +8,13 @@
 // The model covers only the objects that its own requests create. It recognizes them by [Marker], and removes the
 // objects of other clients from a list before it compares the list.
 //
+// With ACLs, many requests carry a token with few permissions. Such tokens, their policies and roles are objects of
+// the model like any other, so one state decides both what a request may do (access.go, permissions.go) and its result.
+//
 // # Generator
 //
-// A [Generator] generates requests on a few names, so that features interact. It learns IDs and indexes from responses.
+// A [Generator] generates requests on a few names, so that features interact. In many histories these names are
+// awkward (generate_text.go). It learns IDs and indexes from responses.
 //
 // # Checker
 //
@@ -22,6 +26,7 @@
 // Every response, except an error that a fault may have caused, must then be that of the model at some version
 // (response.go). For the operations that must be linearizable, porcupine decides whether the versions can be chosen in
 // an order that respects the times of calls and returns (order.go). Last come the timing guarantees (timing.go).
+// A violation names the field that differs, and its possible values (explain.go).
 package apimodel
 
 // Marker identifies the objects of the model. It occurs in an object's name or in another field, such as its node.
@@ -30,4 +35,5 @@ const Marker = "model"
 // KeyPrefix is the prefix of the model's keys in the KV store.
 const KeyPrefix = Marker + "/"
 
+// datacenter has all objects of the model. Requests name it, so that any agent can forward them.
 const datacenter = "dc1"

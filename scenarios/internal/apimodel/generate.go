@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // Features selects the optional parts of the API that a [Generator] uses.
@@ -19,13 +20,16 @@ type Features struct {
 type Generator struct {
 	rng           *rand.Rand
 	features      Features
+	suffixes      suffixes
 	serial        int
 	nextStateless int // position in the cycle of stateless requests
+	nextProtected int // the same for protected requests
 	sessions      int // number of sessions requested so far
 
 	ids     map[string][]string // the newest IDs seen in responses, by kind of object
 	indexes map[string]uint64   // the last ModifyIndex seen in a response, by indexKey
 	holders map[string]string   // by key, the session last seen holding or requesting its lock; "" if none
+	issued  map[caller]bool     // the callers whose token probably exists
 
 	// The last generated version of each node, service and check, from which the next version is derived.
 	nodes    map[string]node
@@ -35,11 +39,13 @@ type Generator struct {
 
 // NewGenerator returns a generator that takes its random numbers from rng.
 func NewGenerator(rng *rand.Rand, f Features) *Generator {
-	return &Generator{
-		rng: rng, features: f, nextStateless: rng.IntN(100),
+	g := &Generator{
+		rng: rng, features: f, nextStateless: rng.IntN(100), nextProtected: rng.IntN(100), issued: map[caller]bool{},
 		ids: map[string][]string{}, indexes: map[string]uint64{}, holders: map[string]string{},
 		nodes: map[string]node{}, services: map[string]service{}, checks: map[string]check{},
 	}
+	g.suffixes = g.chooseSuffixes()
+	return g
 }
 
 // choice is a function that generates a request, with its relative frequency.
@@ -69,23 +75,55 @@ func weightIf(enabled bool, weight int) int {
 
 // Next generates a request that does not block.
 func (g *Generator) Next() Request {
-	if g.oneIn(3) {
-		return g.withMode(g.choose(choice{12, g.watchable}, choice{1, g.readTxn}, choice{2, g.executeQuery}))
+	switch {
+	case g.features.ACLs && g.oneIn(3+5*len(g.issued)):
+		return Request{request: g.manageCaller()}
+	case g.oneIn(3):
+		return g.Read()
 	}
-	return Request{request: g.choose(
+	return g.withCaller(g.choose(
 		choice{24, func() request { return g.kvWrite() }},
 		choice{14, g.writeTxn},
 		choice{10, g.createSession},
-		choice{3, func() request { return sessionDestroy{g.anyCase(g.id("session"))} }},
-		choice{4, func() request { return sessionRenew{g.anyCase(g.id("session"))} }},
+		choice{3, g.destroySession},
+		choice{4, g.renewSession},
 		choice{16, g.register},
 		choice{4, g.deregister},
 		choice{6, g.writeQuery},
 		choice{2, g.updateCoordinate},
-		choice{6, g.stateless},
+		choice{5, g.stateless},
+		choice{2, g.protected},
+		choice{weightIf(g.features.ACLs, 2), g.authorize},
 		choice{weightIf(g.features.ACLs, 14), g.writeACL},
 		choice{weightIf(g.features.Autopilot, 2), g.autopilot},
-	)}
+	))
+}
+
+// NextOnKeys is like Next, but generates only reads and writes of keys.
+func (g *Generator) NextOnKeys() Request {
+	if g.oneIn(2) {
+		return g.withMode(g.kvRead())
+	}
+	return g.withCaller(g.kvOp(pick(g, "set", "set", "set", "set", "cas", "delete", "delete-cas", "delete-tree")))
+}
+
+// NextOnSessions is like Next, but generates only requests about sessions, their nodes and their keys.
+func (g *Generator) NextOnSessions() Request {
+	if g.oneIn(3) {
+		return g.withMode(g.choose(choice{2, g.kvRead}, choice{1, g.readSessions}))
+	}
+	return g.withCaller(g.choose(
+		choice{6, func() request { return g.kvOp(rarely(g, 5, "unlock", "lock")) }},
+		choice{4, g.createSession},
+		choice{2, g.destroySession},
+		choice{1, g.renewSession},
+		choice{2, g.register},
+	))
+}
+
+// Read generates a read that does not block.
+func (g *Generator) Read() Request {
+	return g.withMode(g.choose(choice{12, g.watchable}, choice{1, g.readTxn}, choice{2, g.executeQuery}))
 }
 
 // Watch generates a read that can be repeated as a blocking query.
@@ -103,7 +141,21 @@ func (g *Generator) watchable() request {
 }
 
 func (g *Generator) withMode(r request) Request {
-	return Request{request: r, mode: pick(g, Consistent, Consistent, Default, Stale)}
+	read := g.withCaller(r)
+	read.mode = pick(g, Consistent, Consistent, Default, Stale)
+	return read
+}
+
+// withCaller chooses the token of a request, unless the response does not depend on it.
+func (g *Generator) withCaller(r request) Request {
+	m := r.encode()
+	if _, isStateless := r.(stateless); isStateless || m.token != "" {
+		return Request{request: r}
+	}
+	if m.method != http.MethodDelete && strings.ContainsFunc(m.path, func(c rune) bool { return !unicode.IsPrint(c) }) {
+		return Request{request: unprintable{r}}
+	}
+	return Request{request: r, caller: g.caller()}
 }
 
 // FinalReads returns consistent reads that list all of the model's objects, except for the autopilot configuration.
@@ -112,8 +164,10 @@ func (g *Generator) FinalReads() []Request {
 		kvRead{key: KeyPrefix, form: "recurse"}, sessionRead{}, queryRead{}, coordinateRead{},
 		catalogRead{route: "catalog/nodes"}, catalogRead{route: "health/state/", name: "any"},
 	}
-	for _, name := range serviceNames {
-		reads = append(reads, catalogRead{route: "catalog/service/", name: name})
+	for _, name := range distinct(nodeNames) {
+		for _, suffix := range distinct(g.suffixes.node) {
+			reads = append(reads, catalogRead{route: "catalog/node-services/", name: NodePrefix + name + suffix})
+		}
 	}
 	if g.features.ACLs {
 		reads = append(reads, aclList{collection: "policies"}, aclList{collection: "roles"},
@@ -128,12 +182,14 @@ func (g *Generator) FinalReads() []Request {
 
 // Learn takes IDs and indexes from the response to an operation, so that later requests can refer to them.
 func (g *Generator) Learn(o Op) {
+	g.learnCallers(o)
 	var body any
 	if o.Status != http.StatusOK || json.Unmarshal(o.Body, &body) != nil {
 		return
 	}
+	isComplete := o.mode != Stale && o.caller == caller{} // if it is a list
 	switch r := o.request.(type) {
-	case stateless:
+	case stateless, protected, authorizeRead:
 	case sessionCreate:
 		g.remember("session", field(body, "ID"))
 	case sessionDestroy:
@@ -141,7 +197,7 @@ func (g *Generator) Learn(o Op) {
 			g.forget("session", fold(r.id))
 		}
 	case sessionRead:
-		if r == (sessionRead{}) && o.mode != Stale {
+		if r == (sessionRead{}) && isComplete {
 			g.ids["session"] = nil // remembered sessions may have ended; the list replaces them
 		}
 		g.learn(body)
@@ -152,6 +208,16 @@ func (g *Generator) Learn(o Op) {
 		g.learn(body)
 	case roleWrite:
 		g.remember("role", field(body, "ID"))
+		g.learn(body)
+	case aclList:
+		if list, _ := body.([]any); r.collection == "policies" && isComplete {
+			g.ids["policy"] = nil
+			for _, p := range list {
+				if strings.HasPrefix(field(p, "Name"), Marker) {
+					g.remember("policy", field(p, "ID"))
+				}
+			}
+		}
 		g.learn(body)
 	default:
 		g.learn(body)
@@ -212,7 +278,7 @@ func indexKey(object map[string]any, name string) string {
 
 func (g *Generator) remember(kind, id string) {
 	const maxIDs = 3
-	if ids := g.ids[kind]; id != "" && !slices.Contains(ids, id) {
+	if ids := g.ids[kind]; id != "" && id != textHidden && !slices.Contains(ids, id) {
 		g.ids[kind] = append(ids[max(len(ids)+1-maxIDs, 0):], id)
 	}
 }

@@ -7,17 +7,17 @@ var tokenIDs = []string{
 	"70000001-0000-4000-8000-000000000000", "70000002-0000-4000-8000-000000000000", "70000003-0000-4000-8000-000000000000",
 }
 
-func (g *Generator) aclName() string { return Marker + pick(g, "-a", "-b", "-c") }
+func (g *Generator) aclName() string { return Marker + pick(g, "-a", "-b", "-c", "-d", "-e") }
 
 func (g *Generator) link(kind string) link {
-	return pick(g, link{ID: g.id(kind)}, link{Name: g.aclName()})
+	return rarely(g, 4, link{Name: g.aclName()}, link{ID: g.id(kind)})
 }
 
 func (g *Generator) grants() grants {
 	return grants{
 		Policies:          pickUpToTwo(g, g.link("policy"), g.link("policy")),
 		ServiceIdentities: pickUpToTwo(g, serviceIdentity{serviceNames[0]}, serviceIdentity{serviceNames[1]}),
-		NodeIdentities:    rarely(g, 4, []nodeIdentity{{NodePrefix + "a", datacenter}}, nil),
+		NodeIdentities:    rarely(g, 4, []nodeIdentity{{NodePrefix + "a", rarely(g, 3, "dc2", datacenter)}}, nil),
 	}
 }
 
@@ -36,10 +36,7 @@ func (g *Generator) writeACL() request {
 	}
 	switch {
 	case t.kind == "policy":
-		return policyWrite{t, policy{
-			Name: g.aclName(), Description: g.unique(), Datacenters: rarely(g, 4, []string{datacenter}, nil),
-			Rules: pick(g, "", `key_prefix "`+KeyPrefix+`" { policy = "read" }`),
-		}}
+		return g.writePolicy(t)
 	case t.kind == "role":
 		return roleWrite{t, role{Name: g.aclName(), Description: g.unique(), grants: g.grants()}}
 	case g.oneIn(6):

@@ -12,26 +12,42 @@ const NodePrefix = "ext-" + Marker + "-"
 
 var (
 	nodeIDs      = []string{"a1000000-0000-4000-8000-00000000000a", "a2000000-0000-4000-8000-00000000000b"}
+	nodeNames    = []string{"a", "a", "a", "b", "ab"} // after NodePrefix
 	serviceNames = []string{Marker + "-web", Marker + "-db"}
 	serviceIDs   = []string{"i1", "i2", serviceNames[0]}
 	checkIDs     = []string{"c1", "c1", "c2", "c3", serfHealth}
 )
 
 func (g *Generator) nodeName() string {
-	return g.anyCase(NodePrefix + pick(g, "a", "a", "a", "b", "ab"))
+	return g.anyCase(NodePrefix + pick(g, nodeNames...) + pick(g, g.suffixes.node...))
+}
+
+func (g *Generator) serviceID() string {
+	return pick(g, serviceIDs...) + pick(g, g.suffixes.serviceID...)
+}
+
+func (g *Generator) checkID() string {
+	id := pick(g, checkIDs...)
+	if id == serfHealth {
+		return id
+	}
+	return id + pick(g, g.suffixes.checkID...)
 }
 
 // serviceName picks a service name, and sometimes converts the part after Marker to upper case.
 func (g *Generator) serviceName() string {
-	name := pick(g, serviceNames...)
+	name := pick(g, serviceNames...) + pick(g, g.suffixes.service...)
 	return rarely(g, 12, Marker+strings.ToUpper(name[len(Marker):]), name)
 }
 
 func (g *Generator) meta() map[string]string {
-	return pick(g, nil, map[string]string{}, map[string]string{"rack": filterRack}, map[string]string{"rack": "r2", "os": "linux"})
+	return pick(g, nil, map[string]string{}, map[string]string{"rack": filterRack},
+		map[string]string{"rack": "r2", "os": "linux"}, map[string]string{"rack": "R1", "Rack": filterRack, "os": "a\x00"})
 }
 
-func (g *Generator) tags() []string { return pickUpToTwo(g, filterTag, filterTag, "Blue", "green") }
+func (g *Generator) tags() []string {
+	return pickUpToTwo(g, filterTag, filterTag, "Blue", g.text("green"))
+}
 
 func (g *Generator) node() node {
 	name := g.nodeName()
@@ -57,7 +73,7 @@ func (g *Generator) node() node {
 }
 
 func (g *Generator) service() service {
-	id := pick(g, serviceIDs...)
+	id := g.serviceID()
 	v := g.services[id]
 	switch v.Service = cmp.Or(v.Service, g.serviceName()); g.rng.IntN(12) {
 	case 0:
@@ -78,6 +94,8 @@ func (g *Generator) service() service {
 		v.Weights = pick(g, weights{}, weights{1, 1}, weights{3, 0}, weights{3, 2}, weights{3, -1}, weights{70000, 1})
 	case 9:
 		v.EnableTagOverride = !v.EnableTagOverride
+	case 10:
+		v.Proxy = pick(g, nil, &proxy{DestinationServiceName: g.serviceName()}, &proxy{Config: g.nested()})
 	}
 	if g.services[id] = v; id != v.Service {
 		v.ID = id
@@ -86,7 +104,7 @@ func (g *Generator) service() service {
 }
 
 func (g *Generator) check() check {
-	id := pick(g, checkIDs...)
+	id := g.checkID()
 	c, known := g.checks[id]
 	if !known || c.Status != passing && g.oneIn(2) {
 		c.Status = passing
@@ -95,14 +113,14 @@ func (g *Generator) check() check {
 	case n < 3:
 		c.Status = pick(g, passing, warning, warning, critical, critical, "")
 	case n == 3:
-		c.Output = pick(g, "", "ok", "slow")
+		c.Output = g.text("", "ok", "slow")
 	case n == 4:
-		c.Notes = pick(g, "", "note")
+		c.Notes = g.text("", "note")
 	case n == 5:
 		c.Name = pick(g, "", "name", id)
 	case id == serfHealth:
 	case n < 8:
-		c.ServiceID = pick(g, "", pick(g, serviceIDs...))
+		c.ServiceID = pick(g, "", g.serviceID())
 	case n == 8:
 		c.Definition = pick(g, definition{}, definition{HTTP: "http://192.0.2.7/", Interval: duration(time.Second)},
 			definition{TCP: "192.0.2.7:80", DeregisterCriticalServiceAfter: duration(time.Hour)})
@@ -138,7 +156,7 @@ func (g *Generator) register() request {
 }
 
 func (g *Generator) deregister() request {
-	node, service, check := g.nodeName(), pick(g, serviceIDs...), g.anyCase(pick(g, checkIDs...))
+	node, service, check := g.nodeName(), g.serviceID(), g.anyCase(g.checkID())
 	return pick(g, deregister{node, "", ""}, deregister{node, service, ""}, deregister{node, service, check},
 		deregister{node, "", check}, deregister{node, "", check})
 }
@@ -211,8 +229,11 @@ func (g *Generator) writeQuery() request {
 	w.DNS.TTL = fmt.Sprint(g.serial, "s")
 	w.Name = rarely(g, 6, pick(g, "", "", g.id("query")), g.queryName())
 	w.Session = rarely(g, 3, "", g.id("session"))
+	if g.features.ACLs && g.oneIn(3) {
+		w.Token = pick(g, callers...).secret
+	}
 	w.Service = serviceQuery{
-		Service: g.serviceName(), OnlyPassing: g.oneIn(3), IgnoreCheckIDs: pickUpToTwo(g, checkIDs...),
+		Service: g.serviceName(), OnlyPassing: g.oneIn(3), IgnoreCheckIDs: pickUpToTwo(g, g.checkID(), g.checkID()),
 		Tags: rarely(g, 3, pickUpToTwo(g, filterTag, "!"+filterTag, "!green"), nil), Near: rarely(g, 6, g.nodeName(), ""),
 		NodeMeta: rarely(g, 5, g.meta(), nil), ServiceMeta: rarely(g, 5, g.meta(), nil),
 	}

@@ -7,7 +7,7 @@ import (
 
 // key picks a key. Some keys are prefixes of others, with and without a separator.
 func (g *Generator) key() string {
-	return KeyPrefix + pick(g, "a", "a", "a/b", "a/b", "a/b/c", "a/c", "ab", "b", "A", "a/")
+	return KeyPrefix + pick(g, "a", "a", "a/b", "a/b", "a/b/c", "a/c", "ab", "b", "A", "a/") + pick(g, g.suffixes.key...)
 }
 
 func (g *Generator) prefix() string { return KeyPrefix + pick(g, "", "a", "a/", "a/b", "a/b/", "b") }
@@ -21,7 +21,7 @@ func (g *Generator) kvOp(verb string) kvWrite {
 	w := kvWrite{Verb: verb, Key: g.key()}
 	switch verb {
 	case "set", "cas", "lock", "unlock":
-		w.Value = []byte(pick(g, "", "same", "same", "\x00\xff", g.unique()))
+		w.Value = []byte(g.text("", "same", "same", "\x00\xff", g.unique()))
 		w.Flags = pick[uint64](g, 0, 0, 0, 7, math.MaxUint64)
 	case "delete-tree", "get-tree":
 		w.Key = g.prefix()
@@ -52,7 +52,7 @@ func (g *Generator) kvRead() request {
 }
 
 func (g *Generator) writeTxn() request {
-	t := txn{{KV: &kvWrite{Verb: "check-not-exists", Key: KeyPrefix + g.unique()}}}
+	t := txn{{KV: &kvWrite{Verb: "get-or-empty", Key: KeyPrefix + g.unique()}}} // needs no permission
 	for range g.rng.IntN(3) {
 		t = append(t, pick(g, g.txnRead, g.txnWrite)())
 	}
@@ -104,14 +104,17 @@ func (g *Generator) createSession() request {
 	case 0:
 		c.NodeChecks = nil
 	case 1:
-		c.Checks = append([]string{}, pickUpToTwo(g, checkIDs...)...)
+		c.Checks = append([]string{}, pickUpToTwo(g, g.checkID(), g.checkID())...)
 	case 2, 3, 4:
-		c.NodeChecks = append(c.NodeChecks, pickUpToTwo(g, checkIDs...)...)
+		c.NodeChecks = append(c.NodeChecks, pickUpToTwo(g, g.checkID(), g.checkID())...)
 	case 5, 6:
-		c.ServiceChecks = []serviceCheck{{pick(g, checkIDs...)}}
+		c.ServiceChecks = []serviceCheck{{g.checkID()}}
 	}
 	return c
 }
+
+func (g *Generator) destroySession() request { return sessionDestroy{g.anyCase(g.id("session"))} }
+func (g *Generator) renewSession() request   { return sessionRenew{g.anyCase(g.id("session"))} }
 
 func (g *Generator) readSessions() request {
 	return pick(g, sessionRead{}, sessionRead{id: g.anyCase(g.id("session"))}, sessionRead{node: g.nodeName()})

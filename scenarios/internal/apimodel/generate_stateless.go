@@ -27,17 +27,15 @@ func (g *Generator) stateless() request {
 		{"PUT", "/v1/catalog/register", `{` + node + `,"Address":"a","Check":{}}`, 500, "Must provide a check ID"},
 		{"PUT", "/v1/catalog/register", `{` + node + `,"Address":"a","Service":{"Service":"a","Meta":{"a b":""}}}`, 500, "Invalid Service Meta"},
 		{"PUT", "/v1/catalog/register", `{` + node + `,"Adress":"a"}`, 400, "unknown field"},
+		{"PUT", "/v1/catalog/register", `{"Node":"` + NodePrefix + `a\u0000","Address":"a"}`, 500, "zero byte"},
 		{"PUT", "/v1/catalog/deregister", `{}`, 500, "Must provide node"},
 		{"POST", "/v1/query", `{"Name":"` + Marker + `-q"}`, 500, "Must provide a Service name"},
 		{"POST", "/v1/query", `{"Name":"` + Marker + `-q","Service":{"Service":"a"},"DNS":{"TTL":"-1s"}}`, 500, "must be >=0"},
 		{"PUT", "/v1/coordinate/update", `{` + node + `,"Coord":{"Vec":[1]}}`, 500, "incompatible coordinate"},
-		{"DELETE", "/v1/operator/raft/peer?id=" + unknownID, "", 500, "not found"},
-		{"POST", "/v1/operator/raft/transfer-leader?id=" + unknownID, "", 500, "Could not find address"},
 	}
 	for _, path := range []string{
 		"status/leader", "status/peers", "catalog/datacenters", "coordinate/datacenters", "connect/ca/roots",
-		"agent/connect/ca/leaf/" + serviceNames[0], "operator/raft/configuration", "operator/autopilot/state",
-		"operator/usage", "health/overview/services", "health/overview/instances?service=" + serviceNames[0],
+		"health/overview/services", "health/overview/instances?service=" + serviceNames[0],
 		"health/overview/nodes", "health/overview/problems", "session/overview",
 	} {
 		all = append(all, stateless{method: "GET", target: "/v1/" + path, status: 200})

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 )
 
 // catalogRead is a read under /v1/catalog or /v1/health.
@@ -75,20 +74,21 @@ type catalogInstance struct {
 	ServicePort                            int
 	ServiceSocketPath                      string
 	ServiceEnableTagOverride               bool
+	ServiceProxy                           *proxy
 	indexes
 }
 
 func (i instance) flat() catalogInstance {
 	n, v := i.Node, i.Service
 	return catalogInstance{n.ID, n.Node, n.Address, n.Datacenter, n.TaggedAddresses, n.Meta, v.ID, v.Service, v.Address,
-		v.Tags, v.TaggedAddresses, v.Weights, v.Meta, v.Port, v.SocketPath, v.EnableTagOverride, v.indexes}
+		v.Tags, v.TaggedAddresses, v.Weights, v.Meta, v.Port, v.SocketPath, v.EnableTagOverride, v.Proxy, v.indexes}
 }
 
 // instances returns the instances of a service, or of all services if name is empty, sorted by node and ID.
 func (s state) instances(name string) []instance {
 	var all []instance
 	for _, key := range sortedKeys(s.services) {
-		if v := s.services[key]; name == "" || strings.EqualFold(v.Service, name) {
+		if v := s.services[key]; name == "" || sameName(v.Service, name) {
 			checksOf := func(id string) []check {
 				return s.checksWhere(func(c check) bool { return keyOf(c.Node, c.ServiceID) == keyOf(key.node, id) })
 			}
@@ -109,22 +109,24 @@ func (s state) checksWhere(keep func(check) bool) []check {
 }
 
 func hasTag(tags []string, tag string) bool {
-	return slices.ContainsFunc(tags, func(t string) bool { return strings.EqualFold(t, tag) })
+	return slices.ContainsFunc(tags, func(t string) bool { return sameName(t, tag) })
 }
 
 func (r catalogRead) apply(s *step) response {
-	resp := r.read(s.state)
+	resp := r.read(s)
 	if r.near != "" {
 		resp.indexed = false // new coordinates change the order, but do not wake a blocking query
 	}
 	return resp
 }
 
-func (r catalogRead) read(s state) response {
+func (r catalogRead) read(s *step) response {
 	switch r.route {
 	case "catalog/nodes":
-		nodes := rows(s.nodes, func(n node) bool { return r.inRack(n) && (!r.filtered || n.Meta["rack"] == filterRack) })
-		return ok(nearestFirst(s, r.near, nodes, func(n node) string { return n.Node })).withIndex(0)
+		nodes := rows(s.nodes, func(n node) bool {
+			return r.inRack(n) && s.sees(n) && (!r.filtered || n.Meta["rack"] == filterRack)
+		})
+		return ok(nearestFirst(s.state, r.near, nodes, func(n node) string { return n.Node })).withIndex(0)
 	case "catalog/services":
 		tags := map[string][]string{}
 		for _, i := range r.instances(s) {
@@ -152,7 +154,7 @@ func (r catalogRead) read(s state) response {
 
 func (s state) indexOfService(name string) uint64 {
 	for _, v := range s.services {
-		if strings.EqualFold(v.Service, name) {
+		if sameName(v.Service, name) {
 			return s.serviceIndex[fold(name)]
 		}
 	}
@@ -168,26 +170,28 @@ func (s state) indexOfNode(name string) uint64 {
 
 func (r catalogRead) inRack(n node) bool { return r.rack == "" || n.Meta["rack"] == r.rack }
 
-func (r catalogRead) instances(s state) []instance {
+func (r catalogRead) instances(s *step) []instance {
 	found := slices.DeleteFunc(s.instances(r.name), func(i instance) bool {
-		return !r.inRack(i.Node) || r.filtered && !slices.Contains(i.Service.Tags, filterTag) ||
-			slices.ContainsFunc(r.tags, func(tag string) bool { return !hasTag(i.Service.Tags, tag) }) ||
+		return !r.inRack(i.Node) || slices.ContainsFunc(r.tags, func(tag string) bool { return !hasTag(i.Service.Tags, tag) })
+	})
+	found = slices.DeleteFunc(visible(s, found), func(i instance) bool {
+		return r.filtered && !slices.Contains(i.Service.Tags, filterTag) ||
 			r.passing && slices.ContainsFunc(i.Checks, func(c check) bool { return c.Status != passing })
 	})
 	for _, i := range found {
-		r.makeEffective(s, i.Checks)
+		r.makeEffective(s.state, i.Checks)
 	}
-	return nearestFirst(s, r.near, found, func(i instance) string { return i.Node.Node })
+	return nearestFirst(s.state, r.near, found, func(i instance) string { return i.Node.Node })
 }
 
 // checks returns the checks that pass the filters of r and whose given field equals r.name; "any" matches all.
-func (r catalogRead) checks(s state, field func(check) string) []check {
+func (r catalogRead) checks(s *step, field func(check) string) []check {
 	found := s.checksWhere(func(c check) bool { return r.inRack(s.nodes[fold(c.Node)]) })
-	r.makeEffective(s, found)
+	r.makeEffective(s.state, found)
 	found = slices.DeleteFunc(found, func(c check) bool {
-		return r.name != "any" && !strings.EqualFold(field(c), r.name) || r.filtered && c.Status == passing
+		return r.name != "any" && !sameName(field(c), r.name) || !s.sees(c) || r.filtered && c.Status == passing
 	})
-	return nearestFirst(s, r.near, found, func(c check) string { return c.Node })
+	return nearestFirst(s.state, r.near, found, func(c check) string { return c.Node })
 }
 
 // makeEffective applies the parameter effective: all checks of a node whose agent has failed count as critical.
@@ -201,18 +205,19 @@ func (r catalogRead) makeEffective(s state, checks []check) {
 }
 
 // nodeServices reads the node whose name or ID is r.name, with its services.
-func (r catalogRead) nodeServices(s state) response {
+func (r catalogRead) nodeServices(s *step) response {
 	n, found := s.nodes[fold(r.name)]
 	if !found {
 		n, found = s.nodeByID(r.name)
 	}
-	if !found {
-		return ok(struct{}{}).withIndex(0)
+	if !found || !s.sees(n) {
+		return ok(struct{}{}).withIndex(s.indexOfNode(r.name))
 	}
 	var list []service
 	byID := map[string]service{}
 	for _, key := range sortedKeys(s.services) {
-		if v := s.services[key]; key.node == fold(n.Node) && (!r.filtered || slices.Contains(v.Tags, filterTag)) {
+		if v := s.services[key]; key.node == fold(n.Node) && s.sees(v) &&
+			(!r.filtered || slices.Contains(v.Tags, filterTag)) {
 			list, byID[v.ID] = append(list, v), v
 		}
 	}
@@ -232,7 +237,7 @@ func nearestFirst[Item any](s state, from string, items []Item, nodeOf func(Item
 	distance := func(i Item) float64 {
 		a, b := s.coordinates[fold(from)], s.coordinates[fold(nodeOf(i))]
 		switch {
-		case from == "" || strings.EqualFold(from, nodeOf(i)):
+		case from == "" || sameName(from, nodeOf(i)):
 			return 0
 		case a.Node == "" || b.Node == "":
 			return math.Inf(1)

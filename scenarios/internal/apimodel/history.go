@@ -4,11 +4,15 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -22,6 +26,8 @@ const (
 // Request is a request from a [Generator].
 type Request struct {
 	request request
+	caller  caller
+	remote  bool // it is sent to an agent of another datacenter
 	mode    string
 	index   uint64 // the index parameter of a blocking query
 	wait    time.Duration
@@ -31,6 +37,22 @@ type Request struct {
 func (r Request) Blocking(index uint64, wait time.Duration) Request {
 	r.index, r.wait = index, wait
 	return r
+}
+
+// Remote returns r as a request for an agent of another datacenter, and reports whether such an agent can serve it.
+func (r Request) Remote() (Request, bool) {
+	r.remote = true
+	return r, !r.request.encode().local
+}
+
+// secret returns the secret of the token that authorizes r in a state: that of a prepared query, or the caller's.
+func (r Request) secret(s state) string {
+	if e, isQuery := r.request.(queryExecute); isQuery && !e.explain {
+		if q, byID := s.findQuery(e.name); q.Token != "" && (!byID || q.Template.Type == "") {
+			return q.Token
+		}
+	}
+	return r.caller.secret
 }
 
 // Wait returns the wait time of a blocking query, or 0 for other requests.
@@ -43,6 +65,9 @@ func (r Request) encode() (message, url.URL) {
 	if r.mode != Default {
 		q.Set(r.mode, "")
 	}
+	if r.remote {
+		q.Set("dc", datacenter)
+	}
 	if r.wait > 0 {
 		q.Set("index", fmt.Sprint(r.index))
 		q.Set("wait", r.wait.String())
@@ -50,24 +75,25 @@ func (r Request) encode() (message, url.URL) {
 	return m, url.URL{Path: m.path, RawQuery: q.Encode()}
 }
 
-// HTTP returns r as an HTTP request to the agent at address. With ACLs, the token must have all permissions.
+// HTTP returns r as an HTTP request to the agent at address. With ACLs, token must have all permissions; it is sent
+// unless r has a token of its own.
 func (r Request) HTTP(ctx context.Context, address, token string) (*http.Request, error) {
 	m, u := r.encode()
 	u.Scheme, u.Host = "http", address
 	req, err := http.NewRequestWithContext(ctx, m.method, u.String(), bytes.NewReader(m.body))
-	if token = cmp.Or(m.token, token); err == nil && token != "" {
+	if token = cmp.Or(m.token, r.caller.secret, token); err == nil && token != "" {
 		req.Header.Set("X-Consul-Token", token)
 	}
 	return req, err
 }
 
-// String returns the method, the target and the abbreviated body.
+// String returns the method, the target, the abbreviated body, and the token unless it is the management token.
 func (r Request) String() string {
 	m, u := r.encode()
 	if len(m.body) == 0 {
-		return m.method + " " + u.String()
+		return r.caller.sign(m.method + " " + u.String())
 	}
-	return m.method + " " + u.String() + " " + abbreviate(canonical(m.body))
+	return r.caller.sign(m.method + " " + u.String() + " " + abbreviate(canonical(m.body)))
 }
 
 // maxShown is the maximum number of bytes of a body that a violation's text shows.
@@ -75,7 +101,7 @@ const maxShown = 500
 
 func abbreviate(text string) string {
 	if len(text) > maxShown {
-		return text[:maxShown] + "..."
+		return strings.ToValidUTF8(text[:maxShown], "") + "..."
 	}
 	return text
 }
@@ -89,7 +115,22 @@ type Op struct {
 	Status    int    // 0: there was no complete response
 	Body      []byte // the response body, or the error's text if Status is 0
 	Index     uint64 // X-Consul-Index
+	Filtered  bool   // X-Consul-Results-Filtered-By-ACLs
 	Abandoned bool   // the client was stopped before the response
+	Disturbed bool   // it may have failed or been slow, even outside History.Disturbed
+}
+
+const filteredHeader = "X-Consul-Results-Filtered-By-ACLs"
+
+// Receive reads the response to o, and closes its body.
+func (o *Op) Receive(r *http.Response) error {
+	body, err := io.ReadAll(r.Body)
+	if err = errors.Join(err, r.Body.Close()); err != nil {
+		return err
+	}
+	o.Status, o.Body, o.Filtered = r.StatusCode, body, r.Header.Get(filteredHeader) == "true"
+	o.Index, _ = strconv.ParseUint(r.Header.Get("X-Consul-Index"), 10, 64) // 0 if there is none
+	return nil
 }
 
 // String describes the client, the agent, the times and the request.
@@ -135,6 +176,9 @@ type History struct {
 	Log    []Entry // the complete log, starting with its first entry
 	End    time.Duration
 	Clocks Clocks
+
+	DefaultAllow bool          // the default policy of ACLs
+	TokenTTL     time.Duration // how long agents cache permissions
 
 	// Disturbed are the periods in which requests may fail or be slow, and default reads may be stale.
 	Disturbed []Span
@@ -182,6 +226,11 @@ func (h History) Check() ([]Violation, error) {
 		c.checkTimes() // the timing checks rely on the model's versions, which are valid only if all responses match
 	}
 	return c.violations, err
+}
+
+// earliestClock returns the earliest time that a server's clock can show at a true time.
+func (c *checker) earliestClock(t time.Duration) time.Time {
+	return c.Clocks.Epoch.Add(t - c.Clocks.Offset)
 }
 
 func (c *checker) violate(p Property, format string, args ...any) {

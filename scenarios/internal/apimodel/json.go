@@ -14,10 +14,8 @@ func canonical(text []byte) string { return message{}.canonical(text) }
 // canonical returns the canonical form of the part of a response that the model describes: it drops m.ignored and,
 // if m.shared is set, the objects of other clients.
 func (m message) canonical(text []byte) string {
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.UseNumber()
-	var v any
-	if d.Decode(&v) != nil || d.More() {
+	v, isJSON := parse(text)
+	if !isJSON {
 		return string(text)
 	}
 	switch top := v.(type) {
@@ -36,7 +34,15 @@ func (m message) canonical(text []byte) string {
 	return string(marshal(v))
 }
 
+func parse(text []byte) (v any, isJSON bool) {
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	err := d.Decode(&v)
+	return v, err == nil && !d.More()
+}
+
 const (
+	errorField    = "What"  // the error of an operation in a transaction; a denial is reduced to textDenied
 	hashField     = "Hash"  // an ACL object's hash, which is ignored because the algorithm is not documented
 	shuffledField = "Nodes" // a prepared query's result, which is sorted because the server shuffles it
 )
@@ -54,6 +60,9 @@ func prune(v any) (empty bool) {
 			case empty:
 				v[key] = nil
 			}
+		}
+		if text, _ := v[errorField].(string); strings.Contains(text, textDenied) {
+			v[errorField] = textDenied
 		}
 		if list, found := v[shuffledField].([]any); found {
 			slices.SortFunc(list, func(a, b any) int { return bytes.Compare(marshal(a), marshal(b)) })

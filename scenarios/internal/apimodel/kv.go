@@ -188,9 +188,12 @@ func (r kvRead) list(s *step) response {
 		}
 	}
 	tree := s.tree(r.key)
-	var names []string
 	for _, e := range tree {
 		index = max(index, e.ModifyIndex)
+	}
+	tree = visible(s, tree)
+	var names []string
+	for _, e := range tree {
 		if folder, _, cut := strings.Cut(e.Key[len(r.key):], r.separator); cut && r.separator != "" {
 			e.Key = r.key + folder + r.separator
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"net/http"
 	"slices"
 	"sort"
 	"time"
@@ -35,8 +36,9 @@ type command struct {
 	AsOf, UpTo         uint64
 	ServiceID, CheckID string
 	CloneOf            string
-	Command            []byte
-	DeleteTokens       []string
+	guard
+	Command      []byte
+	DeleteTokens []string
 
 	Entry struct {
 		Key, Session       string
@@ -60,6 +62,12 @@ type command struct {
 		CreateTime                        time.Time
 	}
 	register
+}
+
+// guard identifies the token that authorized a command.
+type guard struct {
+	Accessor    string
+	CreateIndex uint64
 }
 
 // A version is the initial state, or the state after an entry that changed it.
@@ -102,8 +110,9 @@ func (c *checker) replay() error {
 		next := version{index: e.Index, notBefore: last.notBefore, committed: e.Committed}
 		if e.Restored != nil {
 			s.restore(c.versions[c.versionAt(*e.Restored)].state)
-		} else if requests := writes[cmd.identify(kind, &s.inputs)]; len(requests) > 0 {
-			next.outcome = outcome{requests[0].signature, requests[0].request.apply(s)}
+		} else if requests := writes[callerWith(cmd.Accessor).sign(cmd.identify(kind, &s.inputs))]; len(requests) > 0 {
+			s.access, s.logged = c.accessAtCommit(last.state, cmd.guard, requests), true
+			next.outcome = outcome{requests[0].signature, s.execute(requests[0].request)}
 			next.notBefore = earliestCommit(requests, last.notBefore)
 		} else {
 			next.expiredSession = c.applyUnmatched(s, kind, cmd, e, writes)
@@ -116,6 +125,19 @@ func (c *checker) replay() error {
 	}
 	return nil
 }
+
+// accessAtCommit returns the permissions of a logged write, which is one of the given requests. Its token must be
+// the one that the leader saw, and must not have expired before the request.
+func (c *checker) accessAtCommit(s state, g guard, requests []*observation) access {
+	first := slices.MinFunc(requests, byCall)
+	a := s.resolveSecret(first.caller.secret, c.earliestClock(first.Call), c.DefaultAllow)
+	if t, found := s.tokens[a.accessor]; found && t.CreateIndex != g.CreateIndex {
+		return access{unknown: true}
+	}
+	return a
+}
+
+func byCall(a, b *observation) int { return cmp.Compare(a.Call, b.Call) }
 
 // decode decodes a log entry. It returns a nil command for a restore, and if the entry cannot concern the model.
 func decode(data []byte, handle *codec.MsgpackHandle) (kind byte, _ *command, _ error) {
@@ -135,10 +157,14 @@ func decode(data []byte, handle *codec.MsgpackHandle) (kind byte, _ *command, _ 
 	if err := codec.NewDecoderBytes(data[1:], handle).Decode(&cmd); err != nil {
 		return kind, nil, err
 	}
-	if kind == guardedCommand {
-		return decode(cmd.Command, handle)
+	if kind != guardedCommand {
+		return kind, &cmd, nil
 	}
-	return kind, &cmd, nil
+	kind, inner, err := decode(cmd.Command, handle)
+	if inner != nil {
+		inner.guard = cmd.guard
+	}
+	return kind, inner, err
 }
 
 // identify returns the signature under which to look up the request that a command comes from. It copies the values
@@ -214,7 +240,7 @@ func (c *checker) applyUnmatched(s *step, kind byte, cmd *command, e Entry, writ
 		s.reap(cmd.UpTo)
 	case coordinateCommand:
 		for _, u := range cmd.Updates {
-			if len(writes[u.signature()]) > 0 {
+			if slices.ContainsFunc(writes[u.signature()], func(o *observation) bool { return o.Status != http.StatusForbidden }) {
 				s.setCoordinate(u)
 			}
 		}
@@ -236,12 +262,17 @@ func earliestCommit(requests []*observation, notBefore time.Duration) time.Durat
 	if len(possible) == 0 {
 		return notBefore // checkOrder reports this
 	}
-	return max(notBefore, slices.MinFunc(possible, func(a, b *observation) int { return cmp.Compare(a.Call, b.Call) }).Call)
+	return max(notBefore, slices.MinFunc(possible, byCall).Call)
 }
 
 // versionAt returns the number of the version that was current at an index.
 func (c *checker) versionAt(index uint64) int {
 	return sort.Search(len(c.versions), func(i int) bool { return c.versions[i].index > index }) - 1
+}
+
+// committedBy returns the number of the last version that is known to have existed at a time.
+func (c *checker) committedBy(t time.Duration) int {
+	return max(sort.Search(len(c.versions), func(i int) bool { return c.versions[i].committed > t })-1, 0)
 }
 
 // newestAt returns the number of the last version that can have existed at a time.

@@ -63,8 +63,13 @@ type coordinate struct {
 }
 
 func (c coordinate) signature() string    { return "coordinate " + string(marshal(c)) }
-func (c coordinate) encode() message      { return put("/v1/coordinate/update", c) }
 func (c coordinate) apply(*step) response { return response{status: http.StatusOK} }
+
+func (c coordinate) encode() message {
+	m := put("/v1/coordinate/update", c)
+	m.cached = true
+	return m
+}
 
 // setCoordinate stores a coordinate, if its node exists.
 func (s *step) setCoordinate(c coordinate) {
@@ -85,7 +90,7 @@ func (r coordinateRead) encode() message {
 }
 
 func (r coordinateRead) apply(s *step) response {
-	found := rows(s.coordinates, func(c coordinate) bool { return r.node == "" || fold(c.Node) == fold(r.node) })
+	found := visible(s, rows(s.coordinates, func(c coordinate) bool { return r.node == "" || sameName(c.Node, r.node) }))
 	if r.node != "" && len(found) == 0 {
 		return response{status: http.StatusNotFound}.withIndex(0)
 	}
@@ -109,3 +114,8 @@ func (r stateless) encode() message {
 }
 
 func (r stateless) apply(*step) response { return response{status: r.status, text: r.text} }
+
+// unprintable is a request that is refused because its path has a character such as a zero byte.
+type unprintable struct{ request }
+
+func (unprintable) apply(*step) response { return response{status: http.StatusBadRequest} }

@@ -90,7 +90,7 @@ func (c *checker) step(ver int, e event) (possible bool, next int) {
 		(!o.definite || o.matches(c.versions[ver+1].response)):
 		return true, ver + 1
 	default:
-		return o.definite && c.mismatch(o, ver) == "", ver
+		return o.definite && c.mismatch(o, ver) == nil, ver
 	}
 }
 
@@ -105,15 +105,14 @@ func (c *checker) refuteOrder() (refuted bool) {
 		oldest := oldestAfter[sort.Search(i, func(k int) bool { return ops[k].Return >= o.Call })]
 		for ver := oldest; ; ver++ {
 			if possible, next := c.step(ver, event{op: o}); possible {
-				if c.mismatch(o, ver) == "" {
+				if c.mismatch(o, ver) == nil {
 					next = ver
 				}
 				oldestAfter = append(oldestAfter, max(oldestAfter[i], next))
 				break
 			}
 			if ver == len(c.versions)-1 {
-				c.violate(Responses, "%v: matches no state between its call and return; after index %d: %s",
-					o, c.versions[oldest].index, c.mismatch(o, oldest))
+				c.reportNoState(o, oldest)
 				return true
 			}
 		}
@@ -150,27 +149,34 @@ func (c *checker) explain(history []porcupine.Operation, orders [][]int) {
 		c.violate(Responses, "%v: wrong response for the write at index %d: %s", stuck, c.versions[ver+1].index,
 			stuck.diff(c.versions[ver+1].response))
 	default:
-		c.violate(Responses, "%v: matches no state between its call and return; after index %d: %s",
-			stuck, c.versions[ver].index, c.mismatch(stuck, ver))
+		c.reportNoState(stuck, ver)
 	}
 }
 
-// matchesAnyVersion reports whether a response matches any version that can have existed before its return. If not, it
-// records a violation.
+// reportNoState reports an operation whose response is not explained by any version from oldest until its return.
+func (c *checker) reportNoState(o *observation, oldest int) {
+	c.violate(Responses, "%v: matches no state that it can have seen: %s", o, c.explainAt(o, oldest, c.newestAt(o.Return)))
+}
+
+// matchesAnyVersion reports whether a response matches any version that can have existed before its return and, without
+// faults, was not outdated for longer than a cache lasts. If not, it records a violation.
 func (c *checker) matchesAnyVersion(o *observation) bool {
-	newest := c.newestAt(o.Return)
+	oldest, newest := 0, c.newestAt(o.Return)
+	if since := o.Call - c.Clocks.maxElapsed(c.TokenTTL) - 2*latency; o.faultFree && c.faultFree(since, o.Call) {
+		oldest = c.committedBy(since)
+	}
 	likely := newest
 	if o.Index > 1 {
-		likely = min(c.versionAt(o.Index), newest)
+		likely = max(min(c.versionAt(o.Index), newest), oldest)
 	}
-	if c.mismatch(o, likely) == "" {
+	if c.mismatch(o, likely) == nil {
 		return true
 	}
-	for ver := newest; ver >= 0; ver-- {
-		if c.mismatch(o, ver) == "" {
+	for ver := newest; ver >= oldest; ver-- {
+		if c.mismatch(o, ver) == nil {
 			return true
 		}
 	}
-	c.violate(Responses, "%v: matches no state; after index %d: %s", o, c.versions[likely].index, c.mismatch(o, likely))
+	c.reportNoState(o, oldest)
 	return false
 }

@@ -9,6 +9,7 @@ import (
 
 type query struct {
 	ID, Name, Session string
+	Token             string // the secret of the token with which it is executed; empty: the caller's
 	Template          queryTemplate
 	Service           serviceQuery
 	DNS               struct{ TTL string }
@@ -48,6 +49,13 @@ func (w queryWrite) encode() message {
 	return message{method: http.MethodDelete, path: "/v1/query/" + w.ID}
 }
 
+func (w queryWrite) validate() error {
+	if w.verb != "delete" && w.Name == "" && w.Session == "" {
+		return apiError("Must be bound to a session")
+	}
+	return nil
+}
+
 func (w queryWrite) apply(s *step) response {
 	q := w.query
 	old, exists := s.queries[q.ID]
@@ -61,8 +69,6 @@ func (w queryWrite) apply(s *step) response {
 	existing, taken := s.queryByName(q.Name)
 	_, aliased := s.queries[q.Name]
 	switch {
-	case q.Name == "" && q.Session == "":
-		return refuse("Must be bound to a session")
 	case w.verb == "update" && !exists && q.Session != "" && s.checkSessionExists(q.Session) != nil:
 		return refuse("") // both the query and the session are missing, so accept any error text
 	case w.verb == "update" && !exists:
@@ -86,7 +92,7 @@ func (w queryWrite) apply(s *step) response {
 
 func (s state) queryByName(name string) (query, bool) {
 	for _, q := range s.queries {
-		if name != "" && strings.EqualFold(q.Name, name) {
+		if name != "" && sameName(q.Name, name) {
 			return q, true
 		}
 	}
@@ -104,7 +110,13 @@ func (r queryRead) encode() message {
 }
 
 func (r queryRead) apply(s *step) response {
-	found := rows(s.queries, func(q query) bool { return r.id == "" || q.ID == r.id })
+	seesAll := s.access.allows(toWrite("acl", ""))
+	found := rows(s.queries, func(q query) bool {
+		return q.ID == r.id || r.id == "" && (seesAll || q.Name != "" && s.sees(q))
+	})
+	for i, q := range found {
+		found[i].Token = s.access.redact(q.Token)
+	}
 	if r.id != "" && len(found) == 0 {
 		return fail(http.StatusNotFound, "Query not found")
 	}
@@ -136,19 +148,18 @@ type queryResult struct {
 }
 
 func (e queryExecute) apply(s *step) response {
-	q, byID := s.queries[e.name]
-	if !byID {
-		q = s.resolve(e.name)
-	}
+	q, byID := s.findQuery(e.name)
 	switch {
 	case q.ID == "":
 		return fail(http.StatusNotFound, "Query not found")
 	case byID && q.Template.Type != "":
 		return refuse("prepared query templates can only be resolved up by name, not by ID")
 	case e.explain:
+		q.Token = s.access.redact(q.Token)
 		return ok(struct{ Query query }{q})
 	}
 	found := slices.DeleteFunc(s.instances(q.Service.Service), func(i instance) bool { return !q.Service.selects(i) })
+	found = visible(s, found)
 	result := queryResult{Service: q.Service.Service, Datacenter: datacenter, Nodes: found, DNS: q.DNS}
 	if !e.limitOne || len(found) == 0 {
 		return ok(result)
@@ -158,6 +169,14 @@ func (e queryExecute) apply(s *step) response {
 		r.bodies = append(r.bodies, marshal(result))
 	}
 	return r
+}
+
+// findQuery returns the query for an ID or a name, or the zero query.
+func (s state) findQuery(name string) (q query, byID bool) {
+	if q, byID = s.queries[name]; !byID {
+		q = s.resolve(name)
+	}
+	return q, byID
 }
 
 // resolve returns the query with the given name, or else the template whose name is the longest prefix of it.

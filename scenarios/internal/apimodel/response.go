@@ -17,70 +17,69 @@ type observation struct {
 	signature string // identifies a write in the log; empty for other requests
 	body      string // the response body in canonical form, if definite is set
 
-	definite bool // there is a response, and it cannot be an error that a fault caused
-	ordered  bool // the operation must be linearizable
+	filtered  bool // the response says that ACLs have hidden a row
+	faultFree bool // nothing disturbed the operation
+	definite  bool // there is a response, and it cannot be an error that a fault caused
+	ordered   bool // the operation must be linearizable
 
-	mismatches map[int]string // caches checker.mismatch, by version
+	mismatches map[int]*mismatch // caches checker.mismatch, by version
 }
 
 func (c *checker) observe(op Op) {
-	o := &observation{Op: op, message: op.request.encode(), mismatches: map[int]string{}}
-	faultFree := c.faultFree(o.Call, o.Return)
-	if w, isWrite := o.request.(write); isWrite {
-		o.signature = w.signature()
+	o := &observation{Op: op, message: op.request.encode(), mismatches: map[int]*mismatch{}}
+	o.faultFree = !o.Disturbed && c.faultFree(o.Call, o.Return)
+	o.filtered = o.Filtered || bytes.Contains(o.Body, []byte(`"ResultsFilteredByACLs":true`))
+	if w, isWrite := o.request.(write); isWrite && o.message.cached {
+		o.signature = w.signature() // the log does not name the token
+	} else if isWrite {
+		o.signature = o.caller.sign(w.signature())
 	}
 	switch o.Status {
 	case 0:
-		if faultFree && !o.Abandoned {
+		if o.faultFree && !o.Abandoned {
 			c.violate(Available, "%v: failed without a fault: %s", o, o.Body)
 		}
 	case http.StatusOK, http.StatusBadRequest, http.StatusNotFound, http.StatusConflict, http.StatusRequestEntityTooLarge:
 		o.definite = true
+	case http.StatusForbidden:
+		o.definite = o.faultFree || !bytes.Contains(o.Body, []byte("must be bootstrapped"))
 	default:
-		o.definite = faultFree // Consul reports most invalid requests with the same status as a lost leader
+		o.definite = o.faultFree // Consul reports most invalid requests with the same status as a lost leader
 	}
-	if o.definite {
+	if o.message.cached && !o.faultFree {
+		o.definite = false
+	}
+	if o.definite && !(o.message.statusOnly && o.Status == http.StatusOK) {
 		o.body = o.message.canonical(o.Body)
 	}
 	switch o.request.(type) {
-	case stateless:
+	case stateless, protected, authorizeRead, coordinate, unprintable:
 	case sessionRenew, write:
 		o.ordered = true
 	default:
-		o.ordered = o.mode == Consistent || o.mode == Default && faultFree
+		o.ordered = o.mode == Consistent || o.mode == Default && o.faultFree
 	}
 	c.ops = append(c.ops, o)
 }
 
 // matches reports whether the operation got the response r, apart from its index.
 func (o *observation) matches(r response) bool {
+	// In a shared list, the hidden rows may be those of other clients.
+	mayHide := o.message.shared && o.caller != caller{} && o.caller != anonymous
+	return o.Status == r.status && (o.filtered == r.filtered || o.filtered && mayHide) && o.matchesBody(r)
+}
+
+func (o *observation) matchesBody(r response) bool {
 	switch {
-	case o.Status != r.status:
-		return false
-	case o.message.statusOnly:
+	case o.message.statusOnly && r.text == "":
 		return true
 	case r.bodies != nil:
 		return slices.ContainsFunc(r.bodies, func(b []byte) bool { return canonical(b) == o.body })
 	case r.status == http.StatusOK:
 		return string(o.Body) == r.text
 	}
-	return strings.Contains(string(o.Body), r.text)
-}
-
-// diff describes the difference between the operation's response and r.
-func (o *observation) diff(r response) string {
-	want := r.text
-	if r.bodies != nil {
-		want = canonical(r.bodies[0])
-	}
-	got, common := o.body, 0
-	for common < min(len(got), len(want)) && got[common] == want[common] {
-		common++
-	}
-	if skip := common - maxShown/2; skip > 0 {
-		got, want = "..."+got[skip:], "..."+want[skip:]
-	}
-	return fmt.Sprintf("got %d %s, want %d %s", o.Status, abbreviate(got), r.status, abbreviate(want))
+	has := func(text string) bool { return bytes.Contains(o.Body, []byte(text)) }
+	return has(r.text) || slices.ContainsFunc(r.otherTexts, has)
 }
 
 func (r response) equal(other response) bool {
@@ -88,32 +87,37 @@ func (r response) equal(other response) bool {
 		func(a, b []byte) bool { return bytes.Equal(a, b) || canonical(a) == canonical(b) })
 }
 
-// mismatch returns why an operation cannot be linearized at a version as a read or a no-op write, or "" if it can.
-func (c *checker) mismatch(o *observation, ver int) string {
-	reason, known := o.mismatches[ver]
+// mismatch returns why an operation cannot be linearized at a version as a read or a no-op write, or nil if it can.
+func (c *checker) mismatch(o *observation, ver int) *mismatch {
+	m, known := o.mismatches[ver]
 	if known {
-		return reason
+		return m
 	}
-	v := &c.versions[ver]
 	explains := func(u outcome) bool { return u.signature == o.signature && o.matches(u.response) }
-	if slices.ContainsFunc(v.noOps, explains) {
-		return ""
+	if slices.ContainsFunc(c.versions[ver].noOps, explains) {
+		return nil
 	}
-	for _, in := range slices.Backward(c.possibleInputs(o, v)) {
-		switch r, changed := c.evaluate(o, ver, in); {
-		case !o.matches(r):
-			reason = o.diff(r)
-		case changed:
-			reason = "the write was acknowledged, but it is not the next one in the log"
-		default:
-			reason = c.indexMismatch(o, ver, in, r)
-		}
-		if reason == "" {
+	for _, in := range slices.Backward(c.possibleInputs(o, ver)) {
+		if m = c.mismatchWith(o, ver, in); m == nil {
 			break
 		}
 	}
-	o.mismatches[ver] = reason
-	return reason
+	o.mismatches[ver] = m
+	return m
+}
+
+func (c *checker) mismatchWith(o *observation, ver int, in inputs) *mismatch {
+	r, changed := c.evaluate(o, ver, in)
+	switch {
+	case !o.matches(r):
+		return &mismatch{want: r}
+	case changed:
+		return &mismatch{reason: "the write was acknowledged, but it is not the next one in the log"}
+	}
+	if reason := c.indexMismatch(o, ver, in, r); reason != "" {
+		return &mismatch{reason: reason}
+	}
+	return nil
 }
 
 // evaluate returns the model's response to an operation at a version.
@@ -122,21 +126,29 @@ func (c *checker) evaluate(o *observation, ver int, in inputs) (_ response, chan
 	if o.signature != "" {
 		s.state = s.clone()
 	}
-	r := o.request.apply(s)
+	r := s.execute(o.request)
 	return r, s.changed
+}
+
+// inputsAt returns the inputs of an operation that runs at a version and a time of day, without reaching the log.
+func (c *checker) inputsAt(o *observation, ver int, now time.Time) inputs {
+	v := &c.versions[ver]
+	return inputs{
+		access: v.resolveSecret(o.secret(v.state), now, c.DefaultAllow),
+		index:  v.index + 1, id: "new", secret: "new secret", now: now, asOf: math.MaxUint64,
+	}
 }
 
 // possibleInputs returns the inputs with which an operation can have run. They differ in what depends on a server's
 // clock: which tokens have expired, and whether lock-delays are still running.
-func (c *checker) possibleInputs(o *observation, v *version) []inputs {
-	from, to := c.Clocks.Epoch.Add(o.Call-c.Clocks.Offset), c.Clocks.Epoch.Add(o.Return+c.Clocks.Offset)
-	base := inputs{index: v.index + 1, id: "new", secret: "new secret", now: from, asOf: math.MaxUint64}
+func (c *checker) possibleInputs(o *observation, ver int) []inputs {
+	v := &c.versions[ver]
+	from, to := c.earliestClock(o.Call), c.Clocks.Epoch.Add(o.Return+c.Clocks.Offset)
+	base := c.inputsAt(o, ver, from)
 	all := []inputs{base}
-	if strings.HasPrefix(o.message.path, "/v1/acl/token") {
-		for _, t := range rows(v.tokens, func(t token) bool { return t.expired(to) && !t.expired(from) }) {
-			in := base
-			in.now = t.ExpirationTime
-			all = append(all, in)
+	for _, t := range rows(v.tokens, func(t token) bool { return t.expired(to) && !t.expired(from) }) {
+		if t.AccessorID == base.access.accessor || strings.HasPrefix(o.message.path, "/v1/acl/token") {
+			all = append(all, c.inputsAt(o, ver, t.ExpirationTime))
 		}
 	}
 	for key, l := range v.lockDelays {
@@ -160,7 +172,8 @@ func (c *checker) delayMayLast(l lockDelay, t time.Duration) bool {
 }
 
 // indexMismatch checks X-Consul-Index. It returns why the index is wrong, or "". If the model does not predict the
-// index, the result must be the same in all versions since that index (or since reapIndex, if that is higher).
+// index, the result must be the same in all versions since that index (or since reapIndex, if that is higher), given
+// the token's present permissions.
 func (c *checker) indexMismatch(o *observation, ver int, in inputs, r response) string {
 	v := &c.versions[ver]
 	switch {

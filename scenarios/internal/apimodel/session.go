@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -49,6 +48,18 @@ type sessionCreate struct {
 func (c sessionCreate) signature() string { return "create session " + c.Name }
 func (c sessionCreate) encode() message   { return put("/v1/session/create", c) }
 
+func (c sessionCreate) validate() error {
+	switch ttl, err := time.ParseDuration(cmp.Or(c.TTL, "0s")); {
+	case c.Behavior != "" && c.Behavior != "release" && c.Behavior != "delete":
+		return apiError("Invalid Behavior setting '%s'", c.Behavior)
+	case err != nil:
+		return apiError("Session TTL '%s' invalid", c.TTL)
+	case ttl != 0 && (ttl < 10*time.Second || ttl > 24*time.Hour):
+		return apiError("Invalid Session TTL '%d', must be between [10s=24h0m0s]", ttl)
+	}
+	return nil
+}
+
 func (c sessionCreate) apply(s *step) response {
 	delay, _ := time.ParseDuration(cmp.Or(c.LockDelay, "15s"))
 	n := session{
@@ -56,14 +67,6 @@ func (c sessionCreate) apply(s *step) response {
 		Behavior: cmp.Or(c.Behavior, "release"), ServiceChecks: c.ServiceChecks,
 	}
 	n.Checks, n.NodeChecks = c.checks()
-	switch ttl, err := time.ParseDuration(cmp.Or(c.TTL, "0s")); {
-	case n.Behavior != "release" && n.Behavior != "delete":
-		return refuse("Invalid Behavior setting '%s'", n.Behavior)
-	case err != nil:
-		return refuse("Session TTL '%s' invalid", c.TTL)
-	case ttl != 0 && (ttl < 10*time.Second || ttl > 24*time.Hour):
-		return refuse("Invalid Session TTL '%d', must be between [10s=24h0m0s]", ttl)
-	}
 	if err := s.validateSession(n); err != nil {
 		return refuse("%v", err)
 	}
@@ -192,6 +195,6 @@ func (r sessionRead) encode() message {
 
 func (r sessionRead) apply(s *step) response {
 	return ok(rows(s.sessions, func(n session) bool {
-		return (r.id == "" || n.ID == fold(r.id)) && (r.node == "" || strings.EqualFold(n.Node, r.node))
+		return (r.id == "" || n.ID == fold(r.id)) && (r.node == "" || sameName(n.Node, r.node)) && s.sees(n)
 	})).withIndex(0)
 }

@@ -33,7 +33,10 @@ type message struct {
 	method, path string
 	query        url.Values
 	body         []byte
-	token        string // overrides the client's token, if set
+	token        string // overrides the caller's token, if set
+
+	local  bool // only the agents of the model's datacenter can serve it
+	cached bool // an agent authorizes it with cached permissions or, in an outage, by its down policy
 
 	shared     bool     // the response lists objects of other clients, too
 	ignored    []string // top-level fields of the response that are not compared
@@ -72,6 +75,9 @@ type response struct {
 	status int
 	bodies [][]byte // in JSON; any of them is correct
 	text   string   // if bodies is nil: the exact body, or a substring of it for an error
+
+	otherTexts []string // substrings that an error may have instead of text
+	filtered   bool     // the response says that ACLs have hidden a row
 
 	indexed bool   // X-Consul-Index must rise with every change of the response
 	index   uint64 // the expected X-Consul-Index; 0 if the model does not predict it
@@ -148,17 +154,41 @@ func clone[K comparable, V any](m map[K]V) map[K]V {
 type step struct {
 	state
 	inputs
-	changed bool
-	failed  []nodeKey // checks that were written as critical since the last call of invalidateSessions
+	changed  bool
+	filtered bool      // ACLs have hidden a row
+	failed   []nodeKey // checks that were written as critical since the last call of invalidateSessions
 }
 
 // inputs holds what the outcome of a request depends on, besides the state.
 type inputs struct {
+	access     access    // what the request's token may do
+	logged     bool      // the request is in the log
 	index      uint64    // the index of the write, as the API reports it
 	id, secret string    // the IDs of the object that is written; the leader may have chosen them
 	now        time.Time // the time on the server's clock
 	asOf       uint64    // the index at which the leader checked lock-delays; a later lock-delay blocks the lock
 	delayed    []string  // keys whose lock-delay has not passed, by the leader's clock
+}
+
+// execute validates a request, authorizes it and applies it.
+func (s *step) execute(r request) response {
+	if v, validates := r.(interface{ validate() error }); validates {
+		if err := v.validate(); err != nil {
+			return refuse("%v", err)
+		}
+	}
+	if s.access.unknown {
+		return noToken()
+	}
+	if s.access.accessor == "" {
+		return r.apply(s)
+	}
+	if missing := s.access.missing(s.needs(r)); len(missing) > 0 {
+		return deny(missing)
+	}
+	resp := r.apply(s)
+	resp.filtered = s.filtered && s.access.accessor != anonymous.accessor
+	return resp
 }
 
 // stamp returns the indexes of an object that this step writes, and marks the state as changed.
@@ -189,3 +219,5 @@ func rows[V any](table map[string]V, keep func(V) bool) []V {
 func keepAll[V any](V) bool { return true }
 
 func fold(name string) string { return strings.ToLower(name) }
+
+func sameName(a, b string) bool { return fold(a) == fold(b) }

@@ -1,6 +1,7 @@
 package apimodel
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"time"
@@ -30,11 +31,13 @@ func (c *checker) checkTimes() {
 
 func (c *checker) checkBlocking(o *observation) {
 	took := o.Return - o.Call
-	faultFree := c.faultFree(o.Call, o.Return)
-	if limit := c.Clocks.maxElapsed(o.wait+o.wait/16) + latency; faultFree && took > limit {
+	if limit := c.Clocks.maxElapsed(o.wait+o.wait/16) + latency; o.faultFree && took > limit {
 		c.violate(Blocking, "%v: took more than %v", o, limit)
 	}
-	in := inputs{now: c.Clocks.Epoch.Add(o.Call - c.Clocks.Offset)}
+	in := c.inputsAt(o, c.newestAt(o.Return), c.earliestClock(o.Call))
+	if c.checkChangeOfToken(o) || in.access.unknown {
+		return
+	}
 	seen, _ := c.evaluate(o, c.versionAt(o.index), in)
 	if !seen.indexed || o.Status != http.StatusOK && len(o.Body) > 0 {
 		return
@@ -47,11 +50,29 @@ func (c *checker) checkBlocking(o *observation) {
 	change := c.lastingChange(o, in, seen)
 	switch {
 	case change == nil:
-	case faultFree && o.Return > max(o.Call, change.committed)+latency,
+	case o.faultFree && o.Return > max(o.Call, change.committed)+latency,
 		timedOut && o.mode == Consistent && change.committed+latency < o.Call+c.Clocks.minElapsed(o.wait):
 		c.violate(Blocking, "%v: missed the change at index %d, which was committed by %v", o, change.index,
 			change.committed)
 	}
+}
+
+// checkChangeOfToken reports whether the token of a blocking query, or a role or policy of it, may have changed while
+// the query waited. It checks that such a change ended the wait.
+func (c *checker) checkChangeOfToken(o *observation) (changed bool) {
+	secret := cmp.Or(o.message.token, o.caller.secret)
+	sources := func(ver int) []indexes { return c.versions[ver].resolveSecret(secret, time.Time{}, false).sources }
+	for ver := c.committedBy(o.Call-latency) + 1; ver <= c.newestAt(o.Return); ver++ {
+		if slices.Equal(sources(ver-1), sources(ver)) {
+			continue
+		}
+		changed = true
+		if v := c.versions[ver]; o.faultFree && v.notBefore > o.Call+latency/2 && v.committed+latency < o.Return {
+			c.violate(Blocking, "%v: missed the change of its token's permissions at index %d, which was committed by %v",
+				o, v.index, v.committed)
+		}
+	}
+	return changed
 }
 
 // lastingChange returns the first version that a blocking query must notice: the result differs from the one that
@@ -75,7 +96,8 @@ func (c *checker) lastingChange(o *observation, in inputs, seen response) (chang
 func (c *checker) checkSession(n session, versions []version) {
 	earliest, latest := versions[0].notBefore, versions[0].committed // bounds on the time of the last renewal
 	for _, o := range c.ops {
-		if r, renews := o.request.(sessionRenew); renews && fold(r.id) == n.ID && o.Status != http.StatusNotFound {
+		if r, renews := o.request.(sessionRenew); renews && fold(r.id) == n.ID && o.Status != http.StatusNotFound &&
+			o.Status != http.StatusForbidden {
 			if latest = max(latest, o.Return); o.Status == http.StatusOK {
 				earliest = max(earliest, o.Call)
 			}

@@ -63,7 +63,7 @@ type txnResponse struct {
 }
 
 // metaFields are the fields in some response bodies that duplicate HTTP headers.
-var metaFields = []string{"Index", "LastContact", "KnownLeader", "ConsistencyLevel"}
+var metaFields = []string{"Index", "LastContact", "KnownLeader", "ConsistencyLevel", "ResultsFilteredByACLs"}
 
 func (t txn) encode() message {
 	m := put("/v1/txn", t)
@@ -75,15 +75,22 @@ func lockDelayError(key string) string {
 	return fmt.Sprintf("failed to lock key %q due to lock delay", key)
 }
 
+func (t txnWrite) apply(s *step) response {
+	r := t.txn.apply(s)
+	s.filtered = false // only a read says that it has hidden results
+	return r
+}
+
 func (t txn) apply(s *step) response {
-	var r txnResponse
+	r := txnResponse{Errors: s.deniedOps(t)}
+	denied := len(r.Errors) > 0
 	for i, op := range t {
-		if op.KV != nil && op.KV.Verb == "lock" && slices.Contains(s.delayed, op.KV.Key) {
+		if !denied && op.KV != nil && op.KV.Verb == "lock" && slices.Contains(s.delayed, op.KV.Key) {
 			r.Errors = append(r.Errors, txnError{i, lockDelayError(op.KV.Key)})
 		}
 	}
 	if len(r.Errors) == 0 && s.atomically(func(s *step) error { return t.run(s, &r) }) == nil {
-		return ok(r)
+		return ok(txnResponse{Results: visible(s, r.Results)})
 	}
 	return response{status: http.StatusConflict, bodies: [][]byte{marshal(txnResponse{Errors: r.Errors})}}
 }

@@ -3,11 +3,11 @@ package focus
 import "tribune/scenarios/spec"
 
 func api(s *storm) {
-	s.nodes(3, 0)
+	s.nodes(3, 1)
 	s.kv(1, 2, 1)
 	s.smallLog(60)
 	s.clients(spec.Fuzzers, 3)
-	s.clients(spec.Tenants, 1) // enables the requests about ACLs
+	s.clients(spec.Tenants, 1) // enables ACLs
 	s.calm()
 	// Clock faults leave the cluster calm, so sessions have the time to expire.
 	s.play(8*second,

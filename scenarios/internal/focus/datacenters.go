@@ -33,6 +33,7 @@ func failover(s *storm) {
 
 func wanLinks(s *storm) {
 	s.datacenters(3, pick(s, 1, 3))
+	s.clients(spec.Fuzzers, 1)
 	if s.oneIn(2) {
 		s.Agent.Encryption = spec.EncryptionRotating
 	}
@@ -52,6 +53,7 @@ func wanLinks(s *storm) {
 func aclDatacenters(s *storm) {
 	s.datacenters(pick(s, 1, 3), pick(s, 1, 3))
 	s.clients(spec.Tenants, 3)
+	s.clients(spec.Fuzzers, 2)
 	s.Recovery.Write.Duration = min(s.Recovery.Write.Duration, calmAfter)
 	s.wait(4 * second)
 	cutOffPrimary := func(s *storm) { s.inject(s.isolate("dc1"), s.between(10*second, 16*second)) }

@@ -12,6 +12,7 @@ func aclRevocation(s *storm) {
 	s.Disk.Sync.Duration = s.between(2*ms, 8*ms) // so that a write can follow a change of its token in one batch
 	s.smallLog(100)
 	s.clients(spec.Tenants, 3)
+	s.clients(spec.Fuzzers, 2)
 	s.wait(14 * second) // the checks of time apply until the first fault
 	s.play(3*second, isolateLeader, pick(s, isolateLeader, crashLeader))
 }
@@ -22,6 +23,7 @@ func aclOutage(s *storm) {
 	s.Workload.Timeout.Duration = 12 * second // longer than an agent tries to reach the servers
 	s.Agent.ACLDownPolicy = pick(s, "deny", "deny", "extend-cache")
 	s.clients(spec.Tenants, 2)
+	s.clients(spec.Fuzzers, 1)
 	s.calm()
 	s.inject(s.fault("kill", all), s.between(14*second, 20*second))
 	s.wait(calmAfter + 8*second)

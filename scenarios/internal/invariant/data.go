@@ -4,7 +4,7 @@ import "tribune/linearizability/property"
 
 func data() []property.Invariant {
 	return []property.Invariant{
-		MonotonicIndex, OneResultPerIndex, WakeUp, BlockingQueriesEnd, ReadYourWrites, KeysOfSessions,
+		MonotonicIndex, OneResultPerIndex, WakeUp, BlockingQueriesEnd,
 		SumOfAccounts, TransactionResponses, FencingTokens, SessionTTL, SessionHealth, EndOfSession, LockHandover,
 		LockDelay, WakeUpOfLock, Slots,
 	}
@@ -36,18 +36,6 @@ var (
 			"within the time for one failed query, plus the wait time and a sixteenth (by the slowest " +
 			"clock), plus 3 s",
 		Source: "Consul, \"Blocking queries\"",
-	}
-	ReadYourWrites = property.Invariant{
-		Name: "read your writes",
-		Requirement: "a consistent list of keys has each key that its client wrote earlier, with its value, and " +
-			"none that it deleted",
-		Source: "Consul, \"KV Store API\"",
-	}
-	KeysOfSessions = property.Invariant{
-		Name: "keys of sessions",
-		Requirement: "the key of a session with the behaviour `delete` exists exactly as long as the session, by " +
-			"consistent reads",
-		Source: "Consul, \"Sessions\"",
 	}
 	SumOfAccounts = property.Invariant{
 		Name:        "sum of accounts",
