@@ -19,7 +19,7 @@
 // reads the catalog; answer.go builds the records; fit.go builds a message within the client's limits.
 // settings.go has the settings that they use, and chooses the TTL.
 //
-// docs/consul-differences.md lists the intended differences from Consul.
+// docs/coming-from-consul.md lists the intended differences from Consul.
 package dns
 
 import (
