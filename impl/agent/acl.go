@@ -10,8 +10,8 @@ import (
 	"tribune/impl/config"
 	"tribune/impl/httpapi"
 	"tribune/impl/internal/acl"
-	"tribune/impl/internal/aclcache"
-	"tribune/impl/internal/agenttoken"
+	"tribune/impl/internal/acl/aclcache"
+	"tribune/impl/internal/acl/agenttoken"
 	"tribune/impl/internal/request"
 	"tribune/impl/server"
 )

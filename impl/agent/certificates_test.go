@@ -14,9 +14,9 @@ import (
 	"tribune/impl/agent"
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/encryption/tlsconfig"
+	"tribune/impl/internal/encryption/tlstest"
 	"tribune/impl/internal/request"
-	"tribune/impl/internal/tlsconfig"
-	"tribune/impl/internal/tlstest"
 	"tribune/impl/pki"
 	"tribune/impl/rpc"
 )

@@ -14,7 +14,7 @@ import (
 	"tribune/impl/config"
 	"tribune/impl/dns"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/agenttoken"
+	"tribune/impl/internal/acl/agenttoken"
 	"tribune/impl/internal/request"
 )
 

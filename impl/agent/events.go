@@ -9,7 +9,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/config"
 	"tribune/impl/event"
-	"tribune/impl/internal/agenttoken"
+	"tribune/impl/internal/acl/agenttoken"
 	"tribune/impl/rexec"
 	"tribune/impl/watch"
 )

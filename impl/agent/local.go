@@ -8,7 +8,7 @@ import (
 	"tribune/impl/check"
 	"tribune/impl/config"
 	"tribune/impl/fault"
-	"tribune/impl/internal/agenttoken"
+	"tribune/impl/internal/acl/agenttoken"
 	"tribune/impl/local"
 )
 

@@ -11,7 +11,7 @@ import (
 	"tribune/impl/check"
 	"tribune/impl/client"
 	"tribune/impl/config"
-	"tribune/impl/internal/tlsconfig"
+	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/local"
 )
 

@@ -10,9 +10,9 @@ import (
 	"tribune/impl/check"
 	"tribune/impl/client"
 	"tribune/impl/config"
-	"tribune/impl/internal/agenttoken"
-	"tribune/impl/internal/autoencrypt"
-	"tribune/impl/internal/tlsconfig"
+	"tribune/impl/internal/acl/agenttoken"
+	"tribune/impl/internal/encryption/autoencrypt"
+	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/rpc"
 )
 

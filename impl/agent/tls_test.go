@@ -18,9 +18,9 @@ import (
 	"tribune/impl/config"
 	"tribune/impl/fault"
 	"tribune/impl/host"
-	"tribune/impl/internal/keyring"
-	"tribune/impl/internal/tlsconfig"
-	"tribune/impl/internal/tlstest"
+	"tribune/impl/internal/encryption/keyring"
+	"tribune/impl/internal/encryption/tlsconfig"
+	"tribune/impl/internal/encryption/tlstest"
 	"tribune/impl/pki"
 	"tribune/impl/rpc"
 )

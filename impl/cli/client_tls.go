@@ -6,7 +6,7 @@ import (
 
 	capi "github.com/hashicorp/consul/api"
 
-	"tribune/impl/internal/tlsconfig"
+	"tribune/impl/internal/encryption/tlsconfig"
 )
 
 // newClient is like capi.NewClient, but reads certificates and keys as an agent does.

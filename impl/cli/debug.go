@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"tribune/impl/internal/bundle"
+	"tribune/impl/cli/internal/bundle"
 )
 
 func debugCommand() command {

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tribune/impl/internal/scaffold"
+	"tribune/impl/cli/internal/scaffold"
 )
 
 func initCommand() command {

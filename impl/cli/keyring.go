@@ -9,7 +9,7 @@ import (
 
 	capi "github.com/hashicorp/consul/api"
 
-	"tribune/impl/internal/keyring"
+	"tribune/impl/internal/encryption/keyring"
 )
 
 func keygenCommand() command {

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"io"
 
-	"tribune/impl/internal/recovery"
-	"tribune/impl/internal/snapshot"
+	"tribune/impl/internal/backup/recovery"
+	"tribune/impl/internal/backup/snapshot"
 )
 
 func recoverCommand() command {

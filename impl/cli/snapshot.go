@@ -16,8 +16,8 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/httpapi"
-	"tribune/impl/internal/archive"
-	"tribune/impl/internal/snapshot"
+	"tribune/impl/internal/backup/archive"
+	"tribune/impl/internal/backup/snapshot"
 )
 
 // backupCommands returns the commands "snapshot", "recover" and "migrate", with their subcommands.

@@ -6,7 +6,7 @@ import (
 	"io"
 	"os"
 
-	"tribune/impl/internal/snapshot"
+	"tribune/impl/internal/backup/snapshot"
 	"tribune/impl/text"
 )
 

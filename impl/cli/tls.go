@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"tribune/impl/internal/tlsconfig"
+	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/pki"
 )
 

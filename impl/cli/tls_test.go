@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"tribune/impl/internal/tlstest"
+	"tribune/impl/internal/encryption/tlstest"
 )
 
 func TestTLSCommands(t *testing.T) {

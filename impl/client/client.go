@@ -24,8 +24,8 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/internal/request"
-	"tribune/impl/internal/tlsconfig"
 	"tribune/impl/metrics"
 	"tribune/impl/rpc"
 	"tribune/impl/system"

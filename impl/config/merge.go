@@ -14,7 +14,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/definition"
 	"tribune/impl/fault"
-	"tribune/impl/internal/hclfile"
+	"tribune/impl/internal/input/hclfile"
 	"tribune/impl/text"
 )
 

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/impl/internal/keyring"
+	"tribune/impl/internal/encryption/keyring"
 	"tribune/impl/pki"
 )
 

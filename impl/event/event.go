@@ -37,7 +37,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
-	"tribune/impl/internal/limit"
+	"tribune/impl/internal/input/limit"
 )
 
 // QueueSize is the capacity of the channel that carries events from gossip to Run.

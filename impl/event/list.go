@@ -13,8 +13,8 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/internal/acl"
-	"tribune/impl/internal/authz"
-	"tribune/impl/internal/limit"
+	"tribune/impl/internal/acl/authz"
+	"tribune/impl/internal/input/limit"
 )
 
 // maxEvents is the maximum number of events in a list, as in Consul.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"tribune/impl/internal/limit"
+	"tribune/impl/internal/input/limit"
 )
 
 // compiler parses an expression by recursive descent. After an error its methods return predicates

@@ -6,8 +6,8 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/internal/acl"
-	"tribune/impl/internal/aclstate"
-	"tribune/impl/internal/authz"
+	"tribune/impl/internal/acl/aclstate"
+	"tribune/impl/internal/acl/authz"
 	"tribune/impl/store"
 )
 

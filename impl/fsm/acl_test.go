@@ -8,7 +8,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/aclstate"
+	"tribune/impl/internal/acl/aclstate"
 	"tribune/impl/kv"
 )
 

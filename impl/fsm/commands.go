@@ -8,8 +8,8 @@ import (
 	"tribune/impl/authority"
 	"tribune/impl/autopilot"
 	"tribune/impl/internal/acl"
-	"tribune/impl/internal/aclstate"
-	"tribune/impl/internal/authz"
+	"tribune/impl/internal/acl/aclstate"
+	"tribune/impl/internal/acl/authz"
 	"tribune/impl/internal/feature"
 	"tribune/impl/store"
 )

@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/restore"
+	"tribune/impl/internal/backup/restore"
 )
 
 // String returns the command's name.

@@ -13,7 +13,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/aclstate"
+	"tribune/impl/internal/acl/aclstate"
 	"tribune/impl/kv"
 	"tribune/impl/query"
 )

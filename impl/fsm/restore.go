@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tribune/impl/internal/acl"
-	"tribune/impl/internal/restore"
+	"tribune/impl/internal/backup/restore"
 	"tribune/impl/kv"
 	"tribune/impl/store"
 )

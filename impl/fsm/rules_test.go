@@ -9,7 +9,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/catalog"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/aclstate"
+	"tribune/impl/internal/acl/aclstate"
 	"tribune/impl/session"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/serf/serf"
 
-	"tribune/impl/internal/keyring"
+	"tribune/impl/internal/encryption/keyring"
 )
 
 // Keys are changed with a custom serf query instead of serf's KeyManager, which rewrites the keyring

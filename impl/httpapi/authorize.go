@@ -11,8 +11,8 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/internal/acl"
-	"tribune/impl/internal/agenttoken"
-	"tribune/impl/internal/authz"
+	"tribune/impl/internal/acl/agenttoken"
+	"tribune/impl/internal/acl/authz"
 )
 
 // ACL connects the handlers to an agent's access control.

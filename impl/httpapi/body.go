@@ -12,7 +12,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
-	"tribune/impl/internal/limit"
+	"tribune/impl/internal/input/limit"
 )
 
 // maxBody limits the size of a JSON body, in bytes. Transactions have a separate limit, Settings.MaxTxnLen.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"tribune/impl/fault"
-	"tribune/impl/internal/keyring"
+	"tribune/impl/internal/encryption/keyring"
 	"tribune/impl/internal/request"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
-	"tribune/impl/internal/limit"
+	"tribune/impl/internal/input/limit"
 )
 
 // Limits on a registration, beyond those on every body. Each check of a service has a copy of its tags, so the size

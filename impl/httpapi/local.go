@@ -14,7 +14,7 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/filter"
 	"tribune/impl/internal/acl"
-	"tribune/impl/internal/authz"
+	"tribune/impl/internal/acl/authz"
 )
 
 // Local is the agent's own services and checks.

@@ -9,7 +9,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
-	"tribune/impl/internal/limit"
+	"tribune/impl/internal/input/limit"
 )
 
 // Txn is the backend for transactions.

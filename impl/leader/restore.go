@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"tribune/impl/fsm"
-	"tribune/impl/internal/restore"
+	"tribune/impl/internal/backup/restore"
 )
 
 // restoreCleanup ends the grace period of a restore, and discards the chunks of a restore that an earlier

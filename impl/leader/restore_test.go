@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tribune/impl/fsm"
-	"tribune/impl/internal/restore"
+	"tribune/impl/internal/backup/restore"
 )
 
 func TestOnlyTheNextLeaderDiscardsAnUpload(t *testing.T) {

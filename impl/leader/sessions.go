@@ -10,7 +10,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/restore"
+	"tribune/impl/internal/backup/restore"
 	"tribune/impl/session"
 	"tribune/impl/store"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/restore"
+	"tribune/impl/internal/backup/restore"
 	"tribune/impl/session"
 	"tribune/impl/store"
 )

@@ -6,7 +6,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/internal/acl"
-	"tribune/impl/internal/authz"
+	"tribune/impl/internal/acl/authz"
 	"tribune/impl/internal/names"
 )
 

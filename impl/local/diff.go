@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/agenttoken"
+	"tribune/impl/internal/acl/agenttoken"
 )
 
 // compare finds the differences between the catalog and this agent. Entries that exist only in the

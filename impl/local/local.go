@@ -22,7 +22,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/agenttoken"
+	"tribune/impl/internal/acl/agenttoken"
 )
 
 // Catalog is the shared catalog that receives this agent's registrations.

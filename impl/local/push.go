@@ -10,7 +10,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
-	"tribune/impl/internal/agenttoken"
+	"tribune/impl/internal/acl/agenttoken"
 )
 
 // pushAll writes all differences to the catalog: services with their checks, then other checks, then the

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/limit"
+	"tribune/impl/internal/input/limit"
 )
 
 // A validationError reports an invalid prepared query or request. The texts follow Consul's; clients match on them.

@@ -17,7 +17,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"tribune/impl/fault"
-	"tribune/impl/internal/tlsconfig"
+	"tribune/impl/internal/encryption/tlsconfig"
 )
 
 // Client sends requests to servers. It keeps one connection to each, and reconnects if it is lost.

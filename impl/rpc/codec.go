@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"tribune/impl/fault"
-	"tribune/impl/internal/limit"
+	"tribune/impl/internal/input/limit"
 	"tribune/impl/pack"
 )
 

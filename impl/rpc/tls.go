@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/peer"
 
-	"tribune/impl/internal/tlsconfig"
+	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/system"
 )
 

@@ -13,8 +13,8 @@ import (
 
 	"tribune/harness/lab"
 	"tribune/impl/fault"
-	"tribune/impl/internal/tlsconfig"
-	"tribune/impl/internal/tlstest"
+	"tribune/impl/internal/encryption/tlsconfig"
+	"tribune/impl/internal/encryption/tlstest"
 	"tribune/impl/pki"
 	"tribune/impl/rpc"
 )

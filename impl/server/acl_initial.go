@@ -7,7 +7,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/aclstate"
+	"tribune/impl/internal/acl/aclstate"
 )
 
 // InitialToken is a token that is created once, together with the initial management token.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tribune/impl/fsm"
-	"tribune/impl/internal/aclstate"
+	"tribune/impl/internal/acl/aclstate"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 
 	"tribune/impl/gossip"
 	"tribune/impl/internal/acl"
-	"tribune/impl/internal/aclstate"
+	"tribune/impl/internal/acl/aclstate"
 )
 
 // ACLs are enabled one server at a time. Until the last server has restarted, some servers ignore ACLs.

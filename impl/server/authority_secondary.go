@@ -9,7 +9,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/authority"
 	"tribune/impl/fault"
-	"tribune/impl/internal/agenttoken"
+	"tribune/impl/internal/acl/agenttoken"
 	"tribune/impl/internal/feature"
 	"tribune/impl/internal/request"
 	"tribune/impl/pki"

@@ -17,7 +17,7 @@ import (
 	"tribune/impl/filter"
 	"tribune/impl/fsm"
 	"tribune/impl/internal/acl"
-	"tribune/impl/internal/authz"
+	"tribune/impl/internal/acl/authz"
 	"tribune/impl/internal/health"
 	"tribune/impl/store"
 )

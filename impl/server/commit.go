@@ -11,7 +11,7 @@ import (
 	"tribune/impl/consensus"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/aclstate"
+	"tribune/impl/internal/acl/aclstate"
 )
 
 // enqueueTimeout bounds a command's wait for a slot in raft's queue.

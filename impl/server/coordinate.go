@@ -13,7 +13,7 @@ import (
 	"tribune/impl/coordinate"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/authz"
+	"tribune/impl/internal/acl/authz"
 	"tribune/impl/internal/names"
 	"tribune/impl/internal/request"
 	"tribune/impl/store"

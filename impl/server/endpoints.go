@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"tribune/impl/consensus"
-	"tribune/impl/internal/authz"
+	"tribune/impl/internal/acl/authz"
 	"tribune/impl/internal/overview"
 	"tribune/impl/internal/request"
 	"tribune/impl/metrics"

@@ -11,7 +11,7 @@ import (
 	"tribune/impl/consensus"
 	"tribune/impl/fsm"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/aclstate"
+	"tribune/impl/internal/acl/aclstate"
 	"tribune/impl/internal/feature"
 )
 

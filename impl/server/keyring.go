@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"tribune/impl/internal/keyring"
+	"tribune/impl/internal/encryption/keyring"
 	"tribune/impl/internal/request"
 )
 

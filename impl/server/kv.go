@@ -6,7 +6,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/authz"
+	"tribune/impl/internal/acl/authz"
 	"tribune/impl/kv"
 	"tribune/impl/session"
 	"tribune/impl/store"

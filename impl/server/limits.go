@@ -5,7 +5,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
-	"tribune/impl/internal/limit"
+	"tribune/impl/internal/input/limit"
 )
 
 // maxTreeReads is how many get-tree operations of a transaction may cover one key, so that its results are at most

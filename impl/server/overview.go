@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"tribune/impl/internal/acl"
-	"tribune/impl/internal/authz"
+	"tribune/impl/internal/acl/authz"
 	"tribune/impl/internal/overview"
 	"tribune/impl/store"
 )

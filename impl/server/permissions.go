@@ -4,8 +4,8 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/internal/acl"
-	"tribune/impl/internal/authz"
-	"tribune/impl/internal/keyring"
+	"tribune/impl/internal/acl/authz"
+	"tribune/impl/internal/encryption/keyring"
 	"tribune/impl/internal/request"
 	"tribune/impl/store"
 )

@@ -12,7 +12,7 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
 	"tribune/impl/internal/acl"
-	"tribune/impl/internal/authz"
+	"tribune/impl/internal/acl/authz"
 	"tribune/impl/internal/request"
 	"tribune/impl/query"
 	"tribune/impl/store"

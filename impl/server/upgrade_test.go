@@ -12,10 +12,10 @@ import (
 	"tribune/impl/catalog"
 	"tribune/impl/fsm"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/archive"
+	"tribune/impl/internal/backup/archive"
+	"tribune/impl/internal/backup/snapshot"
 	"tribune/impl/internal/feature"
 	"tribune/impl/internal/request"
-	"tribune/impl/internal/snapshot"
 	"tribune/impl/session"
 )
 

@@ -11,7 +11,7 @@ func answerMutants() []Mutant {
 			edit{
 				"services-of-hidden-nodes", "access control", aclScenario,
 				"`/v1/catalog/services` shows the services and tags of nodes that the token may not read",
-				"internal/authz/read.go", "visible := a.Allows(acl.Node, acl.Read, node) && ", "visible := ",
+				"internal/acl/authz/read.go", "visible := a.Allows(acl.Node, acl.Read, node) && ", "visible := ",
 			},
 			edit{
 				"nameless-query-explained", "access control", aclScenario,
@@ -27,7 +27,7 @@ func answerMutants() []Mutant {
 			edit{
 				"policy-parsed-per-token", "access control", aclScenario,
 				"a client agent parses and keeps a policy once for each token that has it",
-				"internal/aclcache/aclcache.go", "acl.CompileWith(c.config.Env, id, c.policies.parse)",
+				"internal/acl/aclcache/aclcache.go", "acl.CompileWith(c.config.Env, id, c.policies.parse)",
 				"acl.Compile(c.config.Env, id)",
 			}),
 		escaping("the DNS workload asks only for the A records of services and prepared queries",

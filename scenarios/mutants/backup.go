@@ -12,7 +12,7 @@ func backupMutants() []Mutant {
 		},
 		{
 			"recover-shortest-log", "backups.yaml", "`tribune recover` chooses the least up-to-date server",
-			"internal/recovery/recovery.go", "slices.MaxFunc(", "slices.MinFunc(",
+			"internal/backup/recovery/recovery.go", "slices.MaxFunc(", "slices.MinFunc(",
 		},
 		{
 			"recovered-halves-merge", "backups.yaml", "a leader adds a server that belongs to another raft group",
@@ -20,7 +20,7 @@ func backupMutants() []Mutant {
 		},
 		{
 			"save-without-sessions", "restores.yaml", "a snapshot has locks but not their sessions",
-			"internal/snapshot/write.go", "	writeAll(w, typeSession, state.Sessions.Sessions)\n", "",
+			"internal/backup/snapshot/write.go", "	writeAll(w, typeSession, state.Sessions.Sessions)\n", "",
 		},
 		{
 			"restore-unseen-by-watchers", "restores.yaml", "indexes decrease after a restore, so watchers miss it",

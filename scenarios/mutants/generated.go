@@ -20,9 +20,9 @@ func Population() []string {
 // The packages of Population, relative to impl.
 const (
 	statePackages = "store fsm kv catalog session coordinate query authority autopilot " +
-		"internal/aclstate internal/authz internal/restore internal/since"
+		"internal/acl/aclstate internal/acl/authz internal/backup/restore internal/since"
 	coordinationPackages = "consensus gossip rpc server client leader local event " +
-		"internal/wan internal/aclrepl internal/aclcache"
+		"internal/wan internal/acl/aclrepl internal/acl/aclcache"
 )
 
 // Score is the measurement of a sample of generated mutants.

@@ -24,7 +24,7 @@ func nameMutants() []Mutant {
 		{
 			"backup-with-two-spellings", "backup", "backups.yaml",
 			"a snapshot cannot be restored after a node was registered as `izmir` and as `İzmir`", onlyASCII,
-			"internal/snapshot/catalog.go", "if !names.Equal(c.Node, reg.Node) {",
+			"internal/backup/snapshot/catalog.go", "if !names.Equal(c.Node, reg.Node) {",
 			"if !bytes.EqualFold([]byte(c.Node), []byte(reg.Node)) {",
 		},
 		{
@@ -36,7 +36,7 @@ func nameMutants() []Mutant {
 			"backup-with-deep-proxy", "backup", "backups.yaml",
 			"no snapshot can be verified while a proxy has deeply nested settings",
 			"only an earlier release accepts such settings",
-			"internal/snapshot/record.go", "	h.MaxDepth = maxDepth\n", "",
+			"internal/backup/snapshot/record.go", "	h.MaxDepth = maxDepth\n", "",
 		},
 		{
 			"repeated-argument-grants-more", "access control", "restores.yaml",

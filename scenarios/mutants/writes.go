@@ -66,7 +66,7 @@ func writeMutants() []Mutant {
 			edit{
 				"absence-checked-by-reader", "access control", acls,
 				"`check-not-exists` needs only key:read",
-				"internal/authz/txn.go", "		if !feature.WriteRules.Enabled(tx) {\n", "		if tx != nil {\n",
+				"internal/acl/authz/txn.go", "		if !feature.WriteRules.Enabled(tx) {\n", "		if tx != nil {\n",
 			},
 			edit{
 				"repeated-registration-denied", "access control", acls,
@@ -76,7 +76,7 @@ func writeMutants() []Mutant {
 			edit{
 				"repeated-deletion-denied", "access control", acls,
 				"a transaction needs node:write to delete an instance that is already gone",
-				"internal/authz/txn.go", `s.Service != "" && feature.WriteRules.Enabled(w.tx)`, "w.tx == nil",
+				"internal/acl/authz/txn.go", `s.Service != "" && feature.WriteRules.Enabled(w.tx)`, "w.tx == nil",
 			},
 		),
 		escaping("all servers of a run have the same release",

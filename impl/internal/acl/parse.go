@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/hcl/hcl/token"
 
 	"tribune/impl/fault"
-	"tribune/impl/internal/hclfile"
+	"tribune/impl/internal/input/hclfile"
 	"tribune/impl/text"
 )
 

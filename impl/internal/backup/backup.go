@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"tribune/impl/internal/archive"
-	"tribune/impl/internal/snapshot"
+	"tribune/impl/internal/backup/archive"
+	"tribune/impl/internal/backup/snapshot"
 	"tribune/impl/metrics"
 	"tribune/impl/system"
 )

@@ -4,7 +4,7 @@ import (
 	"net"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/keyring"
+	"tribune/impl/internal/encryption/keyring"
 )
 
 // Keyring lists or changes the gossip encryption keys. It needs no leader, since keys are not part of
