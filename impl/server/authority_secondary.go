@@ -9,6 +9,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/authority"
 	"tribune/impl/fault"
+	"tribune/impl/internal/acl/aclserver"
 	"tribune/impl/internal/acl/agenttoken"
 	"tribune/impl/internal/feature"
 	"tribune/impl/internal/request"
@@ -32,7 +33,7 @@ func (s *Server) hasPrimary() bool {
 // caCrossSign handles the request of a secondary datacenter.
 func (s *Server) caCrossSign(ctx context.Context, _ *call, r request.CrossSignRequest) (string, error) {
 	if s.hasPrimary() {
-		return "", s.errNotPrimary()
+		return "", aclserver.NotPrimary(s.config.Datacenter)
 	}
 	other, err := pki.Parse(r.Cert)
 	if err != nil {

@@ -103,9 +103,9 @@ func onlyNode(r api.RegisterRequest) bool { return r.Service == nil && len(r.Che
 
 func (s *Server) register(ctx context.Context, c *call, r api.RegisterRequest) (api.WriteResponse, error) {
 	var resp api.WriteResponse
-	if onlyNode(r) && c.permissions.Enforcing() {
+	if onlyNode(r) && c.Permissions.Enforcing() {
 		tx := s.fsm.Store().Read()
-		if denied := authz.Register(tx, c.permissions, r); denied != nil {
+		if denied := authz.Register(tx, c.Permissions, r); denied != nil {
 			// Any token may repeat the registration of a node, so such a request must not grow the raft log.
 			changed, err := catalog.ChangedNodes(tx, r)
 			if len(changed) > 0 {
@@ -172,7 +172,7 @@ func list[Item any](ctx context.Context, s *Server, c *call, r api.CatalogReques
 		if err != nil {
 			return 0, false, err
 		}
-		found = authz.Filter(c.permissions, &resp.QueryMeta, found, visible)
+		found = authz.Filter(c.Permissions, &resp.QueryMeta, found, visible)
 		if resp.Items, err = keep(found); err == nil {
 			err = sortNear(tx, r.Source, resp.Items)
 		}
@@ -201,7 +201,7 @@ func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (a
 	err = s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
 			if r.Filter == "" && r.Address == "" {
-				visible := authz.InstanceFilter(c.permissions, &resp.QueryMeta)
+				visible := authz.InstanceFilter(c.Permissions, &resp.QueryMeta)
 				index, resp.Services, err = catalog.ServicesWhere(tx, ws, r.NodeMeta, visible)
 				return index, len(resp.Services) > 0, err
 			}
@@ -212,7 +212,7 @@ func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (a
 				index, all, err = catalog.AllInstances(tx, ws, r.NodeMeta)
 			}
 			if err == nil {
-				all, err = keep(authz.Filter(c.permissions, &resp.QueryMeta, all, authz.InstanceVisible))
+				all, err = keep(authz.Filter(c.Permissions, &resp.QueryMeta, all, authz.InstanceVisible))
 			}
 			resp.Services = catalog.TagsByName(all)
 			return index, len(resp.Services) > 0, err
@@ -239,11 +239,11 @@ func (s *Server) nodeServices(ctx context.Context, c *call, r api.CatalogRequest
 	err = s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
 			index, resp.Node, resp.Services, err = catalog.NodeByNameOrID(tx, ws, r.Node)
-			if resp.Node != nil && !authz.NodeVisible(c.permissions, resp.Node) {
+			if resp.Node != nil && !authz.NodeVisible(c.Permissions, resp.Node) {
 				resp.Node, resp.Services = nil, nil
-				authz.MarkFiltered(c.permissions, &resp.QueryMeta)
+				authz.MarkFiltered(c.Permissions, &resp.QueryMeta)
 			}
-			resp.Services = authz.Filter(c.permissions, &resp.QueryMeta, resp.Services, authz.ServiceVisible)
+			resp.Services = authz.Filter(c.Permissions, &resp.QueryMeta, resp.Services, authz.ServiceVisible)
 			if err == nil {
 				resp.Services, err = keep(resp.Services)
 			}
@@ -294,7 +294,7 @@ func (s *Server) healthOfService(ctx context.Context, c *call,
 			if r.Passing {
 				// Hidden instances stay for list to remove, so that ResultsFilteredByACLs does not tell their health.
 				found = slices.DeleteFunc(found, func(n api.CheckServiceNode) bool {
-					return !health.AllPassing(n.Checks) && authz.HealthVisible(c.permissions, &n)
+					return !health.AllPassing(n.Checks) && authz.HealthVisible(c.Permissions, &n)
 				})
 			}
 			if err != nil || !r.Effective {

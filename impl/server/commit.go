@@ -33,7 +33,7 @@ func (s *Server) commitGuarded(ctx context.Context, token *aclstate.Token, t fsm
 	if err == nil && token != nil {
 		command, err = s.fsm.Encode(fsm.GuardedType, fsm.Guarded{
 			Accessor: token.AccessorID, CreateIndex: token.CreateIndex,
-			Datacenter: s.acl.env.Datacenter, DefaultAllow: s.acl.env.DefaultAllow, Command: command,
+			Datacenter: s.config.Datacenter, DefaultAllow: s.config.ACL.DefaultAllow, Command: command,
 		})
 	}
 	if err != nil {

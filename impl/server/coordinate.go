@@ -135,7 +135,7 @@ func coordinates(ctx context.Context, s *Server, c *call,
 	err := s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
 			index, resp.Items, err = find(tx, ws)
-			resp.Items = authz.Filter(c.permissions, &resp.QueryMeta, resp.Items, authz.CoordinateVisible)
+			resp.Items = authz.Filter(c.Permissions, &resp.QueryMeta, resp.Items, authz.CoordinateVisible)
 			return index, len(resp.Items) > 0, err
 		})
 	return resp, err

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"tribune/impl/consensus"
+	"tribune/impl/internal/acl/aclserver"
 	"tribune/impl/internal/acl/authz"
 	"tribune/impl/internal/overview"
 	"tribune/impl/internal/request"
@@ -105,7 +106,7 @@ type endpoint struct {
 	request.Spec
 	servesDuringStart bool // served while the server is still starting
 	prepare           func(*call) error
-	relay             relay                          // used only in a secondary datacenter; may be nil
+	relay             aclserver.Relay                // used only in a secondary datacenter; may be nil
 	secret            func(*store.Txn, *call) string // returns the token secret that authorizes the request
 	checkACL          func(*store.Txn, *call) error  // nil: no token is needed
 	execute           func(context.Context, *call) error
@@ -124,7 +125,7 @@ func handle[Req, Resp any](
 ) endpoint {
 	e := public(m, handler, prepare...)
 	e.secret = func(_ *store.Txn, c *call) string { return *c.Token }
-	e.checkACL = func(tx *store.Txn, c *call) error { return check(tx, c.permissions, *c.Request.(*Req)) }
+	e.checkACL = func(tx *store.Txn, c *call) error { return check(tx, c.Permissions, *c.Request.(*Req)) }
 	return e
 }
 
@@ -166,7 +167,7 @@ func (e endpoint) actingAs(secret func(*store.Txn, *call) string) endpoint {
 	return e
 }
 
-func (e endpoint) relayedBy(r relay) endpoint {
+func (e endpoint) relayedBy(r aclserver.Relay) endpoint {
 	e.relay = r
 	return e
 }

@@ -34,7 +34,7 @@ func (s *Server) queryFailover(ctx context.Context, c *call,
 	var resp api.List[api.CheckServiceNode]
 	err := s.run(ctx, c, &resp.QueryMeta, func(tx *store.Txn, _ store.WatchSet) (index uint64, found bool, err error) {
 		// Do not sort by distance: LAN coordinates of two datacenters are not comparable.
-		resp.Items, err = matchingInstances(tx, c.permissions, &resp.QueryMeta, r, api.Source{})
+		resp.Items, err = matchingInstances(tx, c.Permissions, &resp.QueryMeta, r, api.Source{})
 		return 0, true, err
 	})
 	return resp, err

@@ -11,6 +11,7 @@ import (
 	"tribune/impl/consensus"
 	"tribune/impl/fsm"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/acl/aclserver"
 	"tribune/impl/internal/acl/aclstate"
 	"tribune/impl/internal/feature"
 )
@@ -58,16 +59,21 @@ func (s *Server) requireFeature(f feature.Feature) error {
 	if inUse, err := fsm.FeatureInUse(s.fsm.Store().Read()); err != nil || f <= inUse {
 		return err
 	}
-	group, err := s.Raft().Servers()
+	group, err := s.otherRaftServers()
 	if err != nil {
 		return err
 	}
-	group = slices.DeleteFunc(group, func(m consensus.Server) bool { return m.ID == s.Raft().ID() })
 	if names := serversLacking(f, s.config.Datacenter, s.pool.Members(), group); len(names) > 0 {
 		return fmt.Errorf("not all servers are known to support %v: upgrade %s, or remove it from the cluster", f,
 			strings.Join(names, ", "))
 	}
 	return nil
+}
+
+// otherRaftServers returns the raft group without this server.
+func (s *Server) otherRaftServers() ([]consensus.Server, error) {
+	group, err := s.Raft().Servers()
+	return slices.DeleteFunc(group, func(m consensus.Server) bool { return m.ID == s.Raft().ID() }), err
 }
 
 // serversLacking returns the sorted names of a datacenter's servers, live or failed, that do not announce a feature.
@@ -106,7 +112,7 @@ func (s *Server) eligibleServers() []gossip.Server {
 	}
 	enforced := s.config.ACL.Enabled && aclstate.Active(tx)
 	servers := s.servers() // first, so that none of them is new to serversWith
-	capable, enforcing := s.serversWith(inUse.AnnouncedIn), s.serversWith(enforcesACLs)
+	capable, enforcing := s.serversWith(inUse.AnnouncedIn), s.serversWith(aclserver.Enforces)
 	group, _ := s.Raft().Servers() // after an error the group cannot be changed anyway
 	return slices.DeleteFunc(servers, func(server gossip.Server) bool {
 		if slices.ContainsFunc(group, func(m consensus.Server) bool { return m.ID == server.ID }) {
@@ -118,4 +124,15 @@ func (s *Server) eligibleServers() []gossip.Server {
 		}
 		return !capable[server.Address] || enforced && !enforcing[server.Address]
 	})
+}
+
+// serversWith returns the addresses of this datacenter's servers whose gossip tags satisfy has.
+func (s *Server) serversWith(has func(tags map[string]string) bool) map[string]bool {
+	addresses := map[string]bool{}
+	for _, m := range s.pool.Members() {
+		if server, ok := gossip.ServerOf(m, s.config.Datacenter); ok && has(m.Tags) {
+			addresses[server.Address] = true
+		}
+	}
+	return addresses
 }

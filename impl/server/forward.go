@@ -73,7 +73,7 @@ func (s *Server) tryLeader(ctx context.Context, c *call, wait time.Duration) err
 	if address == "" || id == s.Raft().ID() {
 		return fault.New(fault.NoLeader, fault.TextNoLeader)
 	}
-	if err := s.checkLeaderEnforces(c, address); err != nil {
+	if err := s.acl.CheckLeaderEnforces(address); err != nil && c.endpoint.checkACL != nil {
 		return err
 	}
 	if c.Kind != request.Write {

@@ -21,7 +21,7 @@ func (s *Server) kvGet(ctx context.Context, c *call, r api.KVRequest) (api.KVRes
 			if r.Recurse {
 				s.listSlots <- struct{}{}
 				index, resp.Entries, err = kv.List(tx, ws, r.Key)
-				resp.Entries = authz.Filter(c.permissions, &resp.QueryMeta, resp.Entries, authz.EntryVisible)
+				resp.Entries = authz.Filter(c.Permissions, &resp.QueryMeta, resp.Entries, authz.EntryVisible)
 				<-s.listSlots
 				return index, len(resp.Entries) > 0, err
 			}
@@ -40,7 +40,7 @@ func (s *Server) kvKeys(ctx context.Context, c *call, r api.KVKeysRequest) (api.
 	err := s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
 			index, entries, err := kv.List(tx, ws, r.Prefix)
-			entries = authz.Filter(c.permissions, &resp.QueryMeta, entries, authz.EntryVisible)
+			entries = authz.Filter(c.Permissions, &resp.QueryMeta, entries, authz.EntryVisible)
 			resp.Keys = kv.KeysOf(entries, r.Prefix, r.Separator)
 			return index, len(resp.Keys) > 0, err
 		})

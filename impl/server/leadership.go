@@ -118,7 +118,7 @@ func (s *Server) watchLeadership() {
 				if s.establish(ctx) {
 					var wg sync.WaitGroup
 					wg.Go(func() { s.completeUpgrade(ctx) })
-					wg.Go(func() { s.leadACLs(ctx) })
+					wg.Go(func() { s.acl.Lead(ctx) })
 					if s.hasPrimary() {
 						wg.Go(func() { s.followPrimaryRoot(ctx) })
 					}
@@ -145,7 +145,7 @@ func (s *Server) establish(ctx context.Context) bool {
 		cancel()
 		if st := s.Raft().Status(); err == nil && st.Leader && st.Term == term {
 			_ = s.enableWriteRules(ctx) // so that a new cluster has them from its first request; completeUpgrade retries
-			_ = s.activateACLs(ctx)     // so that the first request finds its token; maintainACLs retries and logs
+			_ = s.acl.Activate(ctx)     // so that the first request finds its token; Lead retries and logs
 			s.duties.Begin()
 			return s.leadership.begin(ctx, term)
 		}

@@ -25,7 +25,7 @@ func summarize[Item any](
 					need = acl.List // the locks of a session are a list of keys
 				}
 				return func(name string) bool {
-					ok := c.permissions.Allows(resource, need, name)
+					ok := c.Permissions.Allows(resource, need, name)
 					hidden = hidden || !ok
 					return ok
 				}
@@ -34,7 +34,7 @@ func summarize[Item any](
 				Node: readable(acl.Node), Service: readable(acl.Service), Key: readable(acl.Key), Session: readable(acl.Session),
 			})
 			if hidden {
-				authz.MarkFiltered(c.permissions, &page.QueryMeta)
+				authz.MarkFiltered(c.Permissions, &page.QueryMeta)
 			}
 			return index, true, err // even an empty page has counts
 		})

@@ -14,7 +14,7 @@ import (
 // are in package authz.
 type aclCheck[Req any] = func(*store.Txn, *acl.Authorizer, Req) error
 
-// perItem admits every valid token. Checking or filtering items with call.permissions is left to the handler.
+// perItem admits every valid token. Checking or filtering items with call.Permissions is left to the handler.
 func perItem[Req any](*store.Txn, *acl.Authorizer, Req) error { return nil }
 
 func operatorRead[Req any](_ *store.Txn, a *acl.Authorizer, _ Req) error {

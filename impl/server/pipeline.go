@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"tribune/impl/fault"
+	"tribune/impl/internal/acl/aclserver"
 	"tribune/impl/internal/request"
 )
 
@@ -37,8 +38,8 @@ type call struct {
 	origin   origin
 	// ended is closed when this server stops leading. It is nil unless the handler runs as the leader.
 	ended <-chan struct{}
-	// principal is the resolved token; Server.authorize sets it.
-	principal
+	// Principal is the resolved token; Server.authorize sets it.
+	aclserver.Principal
 }
 
 // Do executes a request of this process.
@@ -58,7 +59,7 @@ func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) er
 		return fault.New(fault.Unavailable, "this server is starting")
 	}
 	if c.Datacenter != "" && c.Datacenter != s.config.Datacenter {
-		s.withholdLocalToken(c)
+		s.acl.WithholdLocalToken(c.Call)
 		return s.forwardToDatacenter(ctx, c)
 	}
 	if err := c.endpoint.prepare(c); err != nil {
@@ -80,8 +81,9 @@ func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) er
 // For ended, see call.ended.
 func (s *Server) execute(ctx context.Context, c *call, ended <-chan struct{}) error {
 	c.ended = ended
-	if c.endpoint.relay != nil && s.secondary() {
-		if relayed, err := c.endpoint.relay(ctx, c); relayed {
+	if c.endpoint.relay != nil && s.acl.Secondary() {
+		confirm := func() error { return s.confirm(ctx, ended) }
+		if relayed, err := c.endpoint.relay(ctx, c.Call, confirm); relayed {
 			return err
 		}
 	}

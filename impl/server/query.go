@@ -53,14 +53,14 @@ func (s *Server) queryRead(ctx context.Context, c *call, r api.QueryRequest) (ap
 			switch {
 			case err != nil:
 			case r.ID == "":
-				resp.Items = authz.FilterQueries(c.permissions, &resp.QueryMeta, resp.Items)
+				resp.Items = authz.FilterQueries(c.Permissions, &resp.QueryMeta, resp.Items)
 			case len(resp.Items) == 0:
 				err = errNoQuery()
 			default:
-				err = authz.CheckQueryRead(c.permissions, &resp.Items[0])
+				err = authz.CheckQueryRead(c.Permissions, &resp.Items[0])
 			}
 			for i := range resp.Items {
-				authz.Redact(c.permissions, &resp.Items[i].Token)
+				authz.Redact(c.Permissions, &resp.Items[i].Token)
 			}
 			return index, len(resp.Items) > 0, err
 		})
@@ -80,8 +80,8 @@ func (s *Server) queryExplain(ctx context.Context, c *call,
 			}
 			if err == nil {
 				resp.Query = *q
-				authz.Redact(c.permissions, &resp.Query.Token)
-				err = authz.CheckQueryExplain(c.permissions, q)
+				authz.Redact(c.Permissions, &resp.Query.Token)
+				err = authz.CheckQueryExplain(c.Permissions, q)
 			}
 			return 0, true, err
 		})
@@ -116,7 +116,7 @@ func (s *Server) queryExecute(ctx context.Context, c *call,
 			from.Node = r.Agent
 		}
 		resp.QueryResult = api.QueryResult{Service: q.Service.Service, DNS: q.DNS, Datacenter: s.config.Datacenter}
-		resp.Nodes, err = matchingInstances(tx, c.permissions, &resp.QueryMeta, match, from)
+		resp.Nodes, err = matchingInstances(tx, c.Permissions, &resp.QueryMeta, match, from)
 		return 0, true, err
 	})
 	if err == nil && len(resp.Nodes) == 0 {

@@ -151,12 +151,12 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		abandoned := s.fsm.Store().Abandoned()
 		ws := store.WatchSet{}
 		tx := s.fsm.Store().Read()
-		previous := c.permissions
+		previous := c.Permissions
 		if err := s.authorize(ctx, c, tx, ws); err != nil {
 			return err
 		}
-		tx = cmp.Or(c.tokenState, tx)
-		if previous != nil && previous.Version() != c.permissions.Version() {
+		tx = cmp.Or(c.TokenState, tx)
+		if previous != nil && previous.Version() != c.Permissions.Version() {
 			blocks = false // the client may now see more or less at the same index
 		}
 		meta.ResultsFilteredByACLs = false

@@ -10,8 +10,8 @@
 //     as kv.go or catalog.go.
 //   - pipeline.go routes every request: to another datacenter (wan.go), to the leader (forward.go), or to a
 //     handler on this server.
-//   - authorize.go resolves tokens, and permissions.go, with package authz, defines the permissions that requests need.
-//     acl*.go manage tokens and policies, their replication and their roll-out.
+//   - authorize.go checks tokens, and permissions.go, with package authz, defines the permissions that requests need.
+//     acl.go connects package aclserver, which resolves and manages tokens.
 //   - commit.go appends commands to the log; features.go decides which ones all servers can apply.
 //   - limits.go and zerobytes.go refuse requests that would cost too much or be misapplied.
 //   - read.go implements reads: the three consistency modes and blocking queries;
@@ -38,6 +38,7 @@ import (
 	"tribune/impl/consensus"
 	"tribune/impl/fsm"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/acl/aclserver"
 	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/internal/feature"
 	"tribune/impl/internal/request"
@@ -146,7 +147,7 @@ type Server struct {
 	lockDelays  lockDelays
 	coordinates coordinateQueue
 	duties      *leader.Duties
-	acl         accessControl
+	acl         *aclserver.Service
 
 	ctx  context.Context // ends when the server closes
 	stop context.CancelFunc
@@ -223,7 +224,7 @@ func (s *Server) open(ctx context.Context) error {
 		return err
 	}
 	s.duties = newDuties(s)
-	s.openACLs()
+	s.acl = newACLService(s)
 	if err := s.checkRejoinAge(ctx); err != nil {
 		return err
 	}
@@ -253,7 +254,7 @@ func (c Config) tags(raftID string) map[string]string {
 	tags := gossip.Tags(c.Datacenter, c.NodeID, c.Build, c.LAN.Advertise, strconv.Itoa(int(c.RPC.Advertise.Port())))
 	feature.Announce(tags)
 	tags["raft_vsn"] = "3"
-	c.ACL.addTags(tags)
+	aclserver.Announce(tags, c.ACL.Enabled)
 	if raftID != c.NodeID {
 		gossip.SetServerID(tags, raftID)
 	}
@@ -270,7 +271,7 @@ func (c Config) tags(raftID string) map[string]string {
 // servers, and notifies the leader's duties.
 func (s *Server) watchMembers() {
 	s.servers() // updates the address book
-	s.trackNonEnforcing()
+	s.acl.MembersChanged()
 	s.duties.MembersChanged(s.pool.Members())
 	done := s.tryBootstrap()
 	for {
@@ -284,7 +285,7 @@ func (s *Server) watchMembers() {
 		case <-retry:
 		case <-s.pool.Changed():
 			s.servers()
-			s.trackNonEnforcing()
+			s.acl.MembersChanged()
 			s.duties.MembersChanged(s.pool.Members())
 			if err := s.client.Keep(s.addresses()); err != nil {
 				s.log.Warn("could not close the connection to a former server", "error", err)
@@ -348,8 +349,8 @@ func (s *Server) Close() error {
 			errs = append(errs, s.client.Close())
 		}
 		s.wg.Wait()
-		if s.acl.cache != nil {
-			s.acl.cache.Close()
+		if s.acl != nil {
+			s.acl.Close()
 		}
 		s.close.err = errors.Join(errs...)
 	})

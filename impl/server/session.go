@@ -28,7 +28,7 @@ func (s *Server) prepareSession(_ *call, r *api.SessionApplyRequest) error {
 
 func (s *Server) sessionApply(ctx context.Context, c *call,
 	r api.SessionApplyRequest) (api.SessionApplyResponse, error) {
-	if c.permissions.Enforcing() && r.Op != api.SessionCreate {
+	if c.Permissions.Enforcing() && r.Op != api.SessionCreate {
 		// Any token may destroy a session that no longer exists, so such a request must not grow the raft log.
 		if found, err := session.Find(s.fsm.Store().Read(), r.Session.ID); found == nil {
 			return api.SessionApplyResponse{ID: r.Session.ID}, cmp.Or(err, s.confirm(ctx, c.ended))
@@ -73,7 +73,7 @@ func (s *Server) sessionRead(ctx context.Context, c *call, r api.SessionRequest)
 	err := s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, err error) {
 			index, resp.Items, err = session.Read(tx, ws, r)
-			resp.Items = authz.Filter(c.permissions, &resp.QueryMeta, resp.Items, authz.SessionVisible)
+			resp.Items = authz.Filter(c.Permissions, &resp.QueryMeta, resp.Items, authz.SessionVisible)
 			return index, len(resp.Items) > 0, err
 		})
 	return resp, err

@@ -26,10 +26,10 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 			op.Service.Service.Weights = validWeights(op.Service.Service.Weights)
 		}
 	}
-	if c.permissions.Enforcing() && !slices.ContainsFunc(r.Ops, func(op api.TxnOp) bool { return !op.Reads() }) {
+	if c.Permissions.Enforcing() && !slices.ContainsFunc(r.Ops, func(op api.TxnOp) bool { return !op.Reads() }) {
 		return api.TxnResponse{}, fault.New(fault.Invalid, "a transaction without writes must use %s", api.MethodTxnRead)
 	}
-	if denied := s.deniedOps(s.fsm.Store().Read(), c.permissions, r.Ops); len(denied) > 0 {
+	if denied := s.deniedOps(s.fsm.Store().Read(), c.Permissions, r.Ops); len(denied) > 0 {
 		return api.TxnResponse{Errors: denied}, s.confirm(ctx, c.ended)
 	}
 	var err error
@@ -49,8 +49,8 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 	if !ok {
 		return api.TxnResponse{}, fault.New(fault.Internal, "a transaction returned a %T", response)
 	}
-	if c.stored == nil { // otherwise the state machine has filtered the results, with the permissions at commit time
-		resp.Results = authz.Filter(c.permissions, new(api.QueryMeta), resp.Results, authz.TxnResultVisible)
+	if c.Stored == nil { // otherwise the state machine has filtered the results, with the permissions at commit time
+		resp.Results = authz.Filter(c.Permissions, new(api.QueryMeta), resp.Results, authz.TxnResultVisible)
 	}
 	return resp, nil
 }
@@ -112,11 +112,11 @@ func (s *Server) txnRead(ctx context.Context, c *call, r api.TxnReadRequest) (ap
 	var resp api.TxnReadResponse
 	err := s.run(ctx, c, &resp.QueryMeta,
 		func(tx *store.Txn, _ store.WatchSet) (index uint64, found bool, err error) {
-			if resp.Errors = s.deniedOps(tx, c.permissions, r.Ops); len(resp.Errors) > 0 {
+			if resp.Errors = s.deniedOps(tx, c.Permissions, r.Ops); len(resp.Errors) > 0 {
 				return 0, true, nil
 			}
 			resp.TxnResponse = s.fsm.ReadTxn(tx, r.Ops)
-			resp.Results = authz.Filter(c.permissions, &resp.QueryMeta, resp.Results, authz.TxnResultVisible)
+			resp.Results = authz.Filter(c.Permissions, &resp.QueryMeta, resp.Results, authz.TxnResultVisible)
 			return 0, true, nil
 		})
 	return resp, err

@@ -23,8 +23,8 @@ func aclMutants() []Mutant {
 			"the state machine does not authorize a transaction, so it can succeed after its permission was revoked",
 			overlay.Patch{
 				File: "tribune/impl/server/authorize.go",
-				Old:  "	if c.stored == nil {\n",
-				New:  "	if c.stored == nil || t == fsm.TxnType {\n",
+				Old:  "	if c.Stored == nil {\n",
+				New:  "	if c.Stored == nil || t == fsm.TxnType {\n",
 			}),
 		mutant("token-resolved-once", "acl-revocation.yaml", "hashicorp/consul#20790",
 			"a blocking query keeps the permissions that its token had at the start", overlay.Patch{
@@ -57,8 +57,8 @@ func aclMutants() []Mutant {
 		mutant("token-without-new-policy", "acl-slow-replica.yaml", "",
 			"a request that has waited for the replication of its token reads the policies from before the wait", overlay.Patch{
 				File: "tribune/impl/server/read.go",
-				Old:  "cmp.Or(c.tokenState, tx)",
-				New:  "cmp.Or(tx, c.tokenState)",
+				Old:  "cmp.Or(c.TokenState, tx)",
+				New:  "cmp.Or(tx, c.TokenState)",
 			}),
 		mutant("revocation-missed-while-cut-off", "acl-primary-cut-off.yaml", "",
 			"a secondary datacenter never deletes the tokens that were revoked while the primary was cut off", overlay.Patch{

@@ -21,7 +21,7 @@ func answerMutants() []Mutant {
 			edit{
 				"header-tells-hidden-health", "access control", aclScenario,
 				"with `?passing`, the header of a filtered result tells whether a hidden instance is healthy",
-				"server/catalog.go", " && authz.HealthVisible(c.permissions, &n)\n", "\n",
+				"server/catalog.go", " && authz.HealthVisible(c.Permissions, &n)\n", "\n",
 			}),
 		escaping("all decisions stay right, and no check measures the work to resolve a token",
 			edit{

@@ -22,7 +22,7 @@ const (
 	statePackages = "store fsm kv catalog session coordinate query authority autopilot " +
 		"internal/acl/aclstate internal/acl/authz internal/backup/restore internal/since"
 	coordinationPackages = "consensus gossip rpc server client leader local event " +
-		"internal/wan internal/acl/aclrepl internal/acl/aclcache"
+		"internal/wan internal/acl/aclrepl internal/acl/aclcache internal/acl/aclserver"
 )
 
 // Score is the measurement of a sample of generated mutants.

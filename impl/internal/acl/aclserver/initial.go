@@ -1,4 +1,4 @@
-package server
+package aclserver
 
 import (
 	"context"
@@ -21,12 +21,12 @@ type InitialToken struct {
 // createInitialTokens creates the configured InitialTokens. It runs before the management token is created, so if
 // this leader fails midway, the next leader calls it again. The state machine creates a token for each secret only
 // once.
-func (s *Server) createInitialTokens(ctx context.Context) error {
-	for _, t := range s.config.ACL.InitialTokens {
-		if aclstate.InitialTokenCreated(s.fsm.Store().Read(), t.Secret) {
+func (s *Service) createInitialTokens(ctx context.Context) error {
+	for _, t := range s.config.InitialTokens {
+		if aclstate.InitialTokenCreated(s.config.State.Read(), t.Secret) {
 			continue
 		}
-		if err := s.commitACLBatch(ctx, aclstate.Batch{Policies: t.Policies}); err != nil {
+		if err := s.commitBatch(ctx, aclstate.Batch{Policies: t.Policies}); err != nil {
 			return err
 		}
 		command, err := aclstate.PrepareInitialToken(t.Secret, time.Now())
@@ -34,7 +34,7 @@ func (s *Server) createInitialTokens(ctx context.Context) error {
 			return err
 		}
 		command.Token.Description, command.Token.ACLGrants = t.Description, t.Grants
-		if _, _, err := s.commit(ctx, fsm.ACLBootstrapType, command); err != nil {
+		if _, _, err := s.config.Commit(ctx, nil, fsm.ACLBootstrapType, command); err != nil {
 			return fmt.Errorf("create the initial token %q: %w", t.Description, err)
 		}
 	}
