@@ -12,8 +12,8 @@ import (
 	"tribune/impl/client"
 	"tribune/impl/config"
 	"tribune/impl/gossip"
-	"tribune/impl/httpapi"
 	"tribune/impl/internal/request"
+	"tribune/impl/local"
 	"tribune/impl/logging"
 	"tribune/impl/quota"
 	"tribune/impl/server"
@@ -23,16 +23,9 @@ import (
 // agent always forwards them.
 type backend interface {
 	request.Backend
-	httpapi.KV
-	httpapi.Catalog
-	httpapi.Session
-	httpapi.Txn
-	httpapi.Coordinate
-	httpapi.Query
-	httpapi.Status
+	local.Catalog
+	coordinateSender
 	Members() []api.Member
-	Size() int // number of Members
-	Coordinate() *api.Coordinate
 	Join(ctx context.Context, addresses []string) (int, error)
 	ForceLeave(name string, prune bool) error
 	Leave(context.Context) error
@@ -152,14 +145,6 @@ func autopilot(c *config.Config) api.AutopilotConfig {
 		MaxTrailingLogs: uint64(p.MaxTrailing),
 		MinQuorum:       uint(p.MinQuorum), ServerStabilizationTime: api.Duration(p.Stabilization),
 	}
-}
-
-// operator returns the backend of the operator endpoints.
-func (a *Agent) operator() httpapi.Operator {
-	if c, ok := a.backend.(*client.Client); ok {
-		return client.Operator{Client: c}
-	}
-	return a.Server().Operator()
 }
 
 // compaction returns the settings for raft snapshots and log compaction.

@@ -12,7 +12,6 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/cache"
-	"tribune/impl/client"
 	"tribune/impl/config"
 	"tribune/impl/connlimit"
 	"tribune/impl/fault"
@@ -41,7 +40,8 @@ func (a *Agent) listen() error {
 
 // serve starts the HTTP server.
 func (a *Agent) serve() {
-	stubs := request.NewStubs(a.discoveryBackend())
+	servers := a.discoveryBackend()
+	stubs := request.NewStubs(servers)
 	acls := a.openACLs()
 	a.web.cache = cache.New(stubs, a.config.Query, a.metrics)
 	reads := httpapi.Catalog(stubs)
@@ -51,9 +51,8 @@ func (a *Agent) serve() {
 	a.web.limit = connlimit.New(connLimitSettings(a.config), a.log, a.metrics)
 	a.web.server = &http.Server{
 		Handler: connlimit.Handler(a.withUI(withSettings(a.config.HTTP, acls, httpapi.New(httpapi.Config{
-			KV: a.backend, Catalog: reads, Session: a.backend, Txn: a.backend, Coordinate: a.backend, Query: stubs,
-			Status: a.backend, Agent: httpAgent{a}, Local: a.local, Events: a.handlers.events,
-			Authority: a.authority(), Operator: a.operator(), Backend: a.backend, WAN: a.federation(),
+			Backend: servers, Catalog: reads, Agent: httpAgent{a}, Local: a.local, Events: a.handlers.events,
+			Authority: a.authority(), WAN: a.federation(),
 			Logger: a.log, Metrics: a.metrics, Settings: httpSettings(a.config), ACL: acls,
 		})))),
 		MaxHeaderBytes:    a.config.HTTP.MaxHeader,
@@ -118,10 +117,7 @@ type authority struct {
 }
 
 func (a *Agent) authority() authority {
-	var servers leaf.Authority = a.Server()
-	if c, ok := a.backend.(*client.Client); ok {
-		servers = client.Authority{Client: c}
-	}
+	servers := request.NewStubs(a.backend)
 	return authority{servers, leaf.New(servers, a.config.Query)}
 }
 

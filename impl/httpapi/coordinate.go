@@ -1,27 +1,19 @@
 package httpapi
 
 import (
-	"context"
 	"net/http"
 	"slices"
 	"strings"
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/request"
 )
-
-// Coordinate is the backend for the network coordinates of nodes.
-type Coordinate interface {
-	CoordinateUpdate(context.Context, api.CoordinateUpdate) (api.WriteResponse, error)
-	CoordinateNodes(context.Context, api.CoordinateRequest) (api.List[api.NodeCoordinate], error)
-	CoordinateNode(context.Context, api.CoordinateRequest) (api.List[api.NodeCoordinate], error)
-	CoordinateDatacenters(context.Context, api.QueryOptions) ([]api.DatacenterCoordinates, error)
-}
 
 // coordinateAPI has the endpoints for coordinates.
 type coordinateAPI struct {
-	Coordinate Coordinate
-	disabled   bool
+	backend  request.Backend
+	disabled bool
 }
 
 // endpoints returns these handlers' entries in the routing table.
@@ -48,7 +40,7 @@ func (s coordinateAPI) datacenters(_ http.ResponseWriter, r *http.Request) (any,
 		return nil, err
 	}
 	o.Datacenter = "" // as in Consul: the list covers all datacenters
-	return s.Coordinate.CoordinateDatacenters(r.Context(), o)
+	return request.CoordinateDatacenters().Do(r.Context(), s.backend, o)
 }
 
 func (s coordinateAPI) nodes(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -56,7 +48,7 @@ func (s coordinateAPI) nodes(w http.ResponseWriter, r *http.Request) (any, error
 	if err != nil {
 		return nil, err
 	}
-	resp, err := s.Coordinate.CoordinateNodes(r.Context(), api.CoordinateRequest{QueryOptions: o})
+	resp, err := request.CoordinateNodes().Do(r.Context(), s.backend, api.CoordinateRequest{QueryOptions: o})
 	return listResponse(w, filterBySegment(resp, r), err)
 }
 
@@ -69,7 +61,7 @@ func (s coordinateAPI) node(w http.ResponseWriter, r *http.Request) (any, error)
 	if name == "" {
 		return nil, fault.New(fault.Invalid, "Missing node name")
 	}
-	resp, err := s.Coordinate.CoordinateNode(r.Context(), api.CoordinateRequest{Node: name, QueryOptions: o})
+	resp, err := request.CoordinateNode().Do(r.Context(), s.backend, api.CoordinateRequest{Node: name, QueryOptions: o})
 	if resp = filterBySegment(resp, r); err == nil && len(resp.Items) == 0 {
 		writeMeta(w, resp.QueryMeta)
 		w.WriteHeader(http.StatusNotFound)
@@ -91,6 +83,6 @@ func (s coordinateAPI) update(w http.ResponseWriter, r *http.Request) (any, erro
 	if err := decodeWrite(r, &u, &u.WriteOptions); err != nil {
 		return nil, err
 	}
-	_, err := s.Coordinate.CoordinateUpdate(r.Context(), u)
+	_, err := request.CoordinateUpdate().Do(r.Context(), s.backend, u)
 	return respondEmpty(w, err)
 }

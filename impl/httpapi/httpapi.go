@@ -15,7 +15,6 @@ package httpapi
 
 import (
 	"compress/gzip"
-	"context"
 	"fmt"
 	"io"
 	"log/slog"
@@ -35,40 +34,30 @@ import (
 	"tribune/impl/metrics"
 )
 
-// KV is the key/value store.
-type KV interface {
-	KVGet(context.Context, api.KVRequest) (api.KVResponse, error)
-	KVKeys(context.Context, api.KVKeysRequest) (api.KVKeysResponse, error)
-	KVApply(context.Context, api.KVApplyRequest) (api.KVApplyResponse, error)
-}
-
-// Status describes the raft group.
-type Status interface {
-	RaftLeader(context.Context, api.QueryOptions) (string, error)
-	RaftPeers(context.Context, api.QueryOptions) ([]string, error)
-}
-
 // Config holds the dependencies and settings of the handlers.
 type Config struct {
-	KV         KV
-	Catalog    Catalog
-	Session    Session
-	Txn        Txn
-	Coordinate Coordinate
-	Query      Query
-	Events     Events
-	Authority  Authority
-	Operator   Operator
-	Status     Status
-	Agent      Agent
-	Local      Local
-	ACL        *ACL            // nil: access control is disabled
-	WAN        WAN             // nil: there is one datacenter
-	Backend    request.Backend // serves the requests that the interfaces above do not cover
+	Backend   request.Backend // a server or a client agent; receives the requests that no other field serves
+	Catalog   Catalog         // may serve reads from a cache
+	Events    Events
+	Authority Authority
+	Agent     Agent
+	Local     Local
+	ACL       *ACL // nil: access control is disabled
+	WAN       WAN  // nil: there is one datacenter
 
 	Logger  *slog.Logger
 	Metrics *metrics.Registry // served at /v1/agent/metrics, and receives the handlers' own metrics; may be nil
 	Settings
+
+	// Each of these, if set, receives its requests instead of Backend.
+
+	KV         KV         // Deprecated: Set Backend.
+	Session    Session    // Deprecated: Set Backend.
+	Txn        Txn        // Deprecated: Set Backend.
+	Coordinate Coordinate // Deprecated: Set Backend.
+	Query      Query      // Deprecated: Set Backend.
+	Operator   Operator   // Deprecated: Set Backend.
+	Status     Status     // Deprecated: Set Backend.
 }
 
 // Settings are the parts of the agent's configuration that change its responses.
@@ -80,7 +69,7 @@ type Settings struct {
 	CheckKeys    bool           // /v1/kv/ refuses keys with a ".." segment or a space at either end; see canListKey
 	AnyCharacter bool           // accept unprintable characters in all paths
 	MergeSlashes bool           // redirect repeated slashes within keys and IDs too
-	Translated   bool           // Catalog and Query return WAN addresses for other datacenters
+	Translated   bool           // Catalog and Backend return WAN addresses for other datacenters
 	// NoCoordinates makes the endpoints below /v1/coordinate/ respond with status 401 (Consul configuration:
 	// disable_coordinates).
 	NoCoordinates bool
@@ -114,6 +103,7 @@ func New(c Config) http.Handler {
 	if c.WAN == nil {
 		c.WAN = noWAN{c.Agent}
 	}
+	c.Backend = withDeprecatedFields(c)
 	s := &server{Config: c, exact: map[string]endpoint{}}
 	s.encodeSem = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
 	s.latency = c.Metrics.TimesBy("api.http",
@@ -149,13 +139,13 @@ func (s *server) withCompression() http.Handler {
 func (s *server) endpoints() []endpoint {
 	c := s.Config
 	return slices.Concat(
-		catalogAPI{c.Catalog, c.Agent, c.WAN}.endpoints(), sessionAPI{c.Session, c.Agent}.endpoints(),
-		txnAPI{c.Txn, c.MaxValueSize, max(c.MaxTxnLen, c.MaxValueSize)}.endpoints(),
-		coordinateAPI{c.Coordinate, c.NoCoordinates}.endpoints(), queryAPI{c.Query, c.Agent}.endpoints(),
+		catalogAPI{c.Catalog, c.Agent, c.WAN}.endpoints(), sessionAPI{c.Backend, c.Agent}.endpoints(),
+		txnAPI{c.Backend, c.MaxValueSize, max(c.MaxTxnLen, c.MaxValueSize)}.endpoints(),
+		coordinateAPI{c.Backend, c.NoCoordinates}.endpoints(), queryAPI{c.Backend, c.Agent}.endpoints(),
 		localAPI{c.Local, c.ACL, c.QueryTimes}.endpoints(), agentAPI{c.Agent, c.WAN}.endpoints(),
 		eventAPI{c.Events, c.ACL}.endpoints(), aclAPI{c.ACL, c.Backend, c.Agent}.endpoints(),
 		authorityAPI{c.Authority}.endpoints(),
-		operatorAPI{c.Operator, c.WAN}.endpoints(), metricsAPI{c.Metrics}.endpoints(),
+		operatorAPI{c.Backend, c.WAN}.endpoints(), metricsAPI{c.Metrics}.endpoints(),
 		overviewEndpoints(c.Backend),
 		keyringAPI{c.Backend}.endpoints(),
 		[]endpoint{
@@ -372,7 +362,7 @@ func (s *server) statusLeader(_ http.ResponseWriter, r *http.Request) (any, erro
 	if err != nil {
 		return nil, err
 	}
-	leader, err := s.Status.RaftLeader(r.Context(), o)
+	leader, err := request.RaftLeader().Do(r.Context(), s.Backend, o)
 	return leader, err
 }
 
@@ -381,7 +371,7 @@ func (s *server) statusPeers(_ http.ResponseWriter, r *http.Request) (any, error
 	if err != nil {
 		return nil, err
 	}
-	peers, err := s.Status.RaftPeers(r.Context(), o)
+	peers, err := request.RaftPeers().Do(r.Context(), s.Backend, o)
 	slices.Sort(peers)
 	return nonNil(peers), err
 }

@@ -9,6 +9,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/request"
 )
 
 func (s *server) kv(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -38,7 +39,8 @@ func (s *server) kv(w http.ResponseWriter, r *http.Request) (any, error) {
 // keys that checkKey refuses, and these must remain readable and removable.
 func (s *server) canListKey(r *http.Request, prefix string, o api.QueryOptions) bool {
 	o.MinQueryIndex = 0
-	resp, err := s.KV.KVKeys(r.Context(), api.KVKeysRequest{Prefix: prefix, Separator: "/", QueryOptions: o})
+	resp, err := request.KVKeys().Do(r.Context(), s.Backend,
+		api.KVKeysRequest{Prefix: prefix, Separator: "/", QueryOptions: o})
 	return err == nil && len(resp.Keys) > 0
 }
 
@@ -69,7 +71,7 @@ func (s *server) kvGet(w http.ResponseWriter, r *http.Request, key string, q url
 	if key == "" && !recurse {
 		return nil, fault.New(fault.Invalid, "Missing key name")
 	}
-	resp, err := s.KV.KVGet(r.Context(), api.KVRequest{Key: key, Recurse: recurse, QueryOptions: o})
+	resp, err := request.KVGet().Do(r.Context(), s.Backend, api.KVRequest{Key: key, Recurse: recurse, QueryOptions: o})
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +105,8 @@ func (s *server) kvKeys(w http.ResponseWriter, r *http.Request, prefix string, q
 	if q.Has("separator") {
 		separator = q.Get("separator")
 	}
-	resp, err := s.KV.KVKeys(r.Context(), api.KVKeysRequest{Prefix: prefix, Separator: separator, QueryOptions: o})
+	resp, err := request.KVKeys().Do(r.Context(), s.Backend,
+		api.KVKeysRequest{Prefix: prefix, Separator: separator, QueryOptions: o})
 	if err != nil {
 		return nil, err
 	}
@@ -135,27 +138,27 @@ func (s *server) kvPut(r *http.Request, key string, q url.Values, o api.QueryOpt
 	if err != nil {
 		return nil, err
 	}
-	request := api.KVApplyRequest{
+	req := api.KVApplyRequest{
 		Op:           api.KVSet,
 		Entry:        api.DirEntry{Key: key, Flags: flags},
 		WriteOptions: api.WriteOptions{Datacenter: o.Datacenter, Token: o.Token},
 	}
 	if isCAS {
-		request.Op = api.KVCAS
-		request.Entry.ModifyIndex = cas
+		req.Op = api.KVCAS
+		req.Entry.ModifyIndex = cas
 	}
-	if request.Entry.Value, err = s.readValue(r); err != nil {
+	if req.Entry.Value, err = s.readValue(r); err != nil {
 		return nil, err
 	}
 	switch {
 	case q.Has("acquire"):
-		request.Op = api.KVLock
-		request.Entry.Session = q.Get("acquire")
+		req.Op = api.KVLock
+		req.Entry.Session = q.Get("acquire")
 	case q.Has("release"):
-		request.Op = api.KVUnlock
-		request.Entry.Session = q.Get("release")
+		req.Op = api.KVUnlock
+		req.Entry.Session = q.Get("release")
 	}
-	return s.kvApply(r, request)
+	return s.kvApply(r, req)
 }
 
 // textValueLimit is the end of the error for a value that is too large. Vault's storage backend matches on
@@ -186,7 +189,7 @@ func (s *server) kvDelete(r *http.Request, key string, q url.Values, o api.Query
 	if err := checkExclusive(q, "recurse", "cas"); err != nil {
 		return nil, err
 	}
-	request := api.KVApplyRequest{
+	req := api.KVApplyRequest{
 		Op:           api.KVDelete,
 		Entry:        api.DirEntry{Key: key},
 		WriteOptions: api.WriteOptions{Datacenter: o.Datacenter, Token: o.Token},
@@ -194,20 +197,20 @@ func (s *server) kvDelete(r *http.Request, key string, q url.Values, o api.Query
 	cas, isCAS, err := uintParameter(q, "cas")
 	switch {
 	case q.Has("recurse"):
-		request.Op = api.KVDeleteTree
+		req.Op = api.KVDeleteTree
 	case key == "":
 		return nil, fault.New(fault.Invalid, "Missing key name")
 	case err != nil:
 		return nil, err
 	case isCAS:
-		request.Op = api.KVDeleteCAS
-		request.Entry.ModifyIndex = cas
+		req.Op = api.KVDeleteCAS
+		req.Entry.ModifyIndex = cas
 	}
-	return s.kvApply(r, request)
+	return s.kvApply(r, req)
 }
 
-func (s *server) kvApply(r *http.Request, request api.KVApplyRequest) (any, error) {
-	resp, err := s.KV.KVApply(r.Context(), request)
+func (s *server) kvApply(r *http.Request, req api.KVApplyRequest) (any, error) {
+	resp, err := request.KVApply().Do(r.Context(), s.Backend, req)
 	if err != nil {
 		return nil, err
 	}

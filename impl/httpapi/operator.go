@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"encoding/json"
 	"io"
 	"net/http"
@@ -10,23 +9,13 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/request"
 )
-
-// Operator is the backend of the /v1/operator endpoints for raft, autopilot and usage.
-type Operator interface {
-	RaftConfiguration(context.Context, api.QueryOptions) (api.RaftConfiguration, error)
-	RemovePeer(context.Context, api.RaftPeerRequest) (api.WriteResponse, error)
-	TransferLeadership(context.Context, api.RaftPeerRequest) (api.WriteResponse, error)
-	Autopilot(context.Context, api.QueryOptions) (api.AutopilotConfig, error)
-	SetAutopilot(context.Context, api.AutopilotApplyRequest) (api.AutopilotApplyResponse, error)
-	Health(context.Context, api.QueryOptions) (api.GroupHealth, error)
-	Usage(context.Context, api.QueryOptions) (api.UsageResponse, error)
-}
 
 // operatorAPI has the endpoints for operators.
 type operatorAPI struct {
-	Operator Operator
-	WAN      WAN
+	backend request.Backend
+	WAN     WAN
 }
 
 // endpoints returns these handlers' entries in the routing table.
@@ -48,7 +37,7 @@ func (s operatorAPI) raft(_ http.ResponseWriter, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, err := s.Operator.RaftConfiguration(r.Context(), o)
+	c, err := request.RaftConfiguration().Do(r.Context(), s.backend, o)
 	c.Servers = nonNil(c.Servers)
 	return c, err
 }
@@ -69,14 +58,14 @@ func (s operatorAPI) removePeer(w http.ResponseWriter, r *http.Request) (any, er
 	case p.ID != "" && p.Address != "":
 		return nil, fault.New(fault.Invalid, "Must specify only one of ?id or ?address")
 	}
-	_, err := s.Operator.RemovePeer(r.Context(), p)
+	_, err := request.RemovePeer().Do(r.Context(), s.backend, p)
 	return respondEmpty(w, err)
 }
 
 func (s operatorAPI) transfer(_ http.ResponseWriter, r *http.Request) (any, error) {
 	p := peerRequest(r)
 	p.Address, p.Datacenter = "", "" // as in Consul
-	_, err := s.Operator.TransferLeadership(r.Context(), p)
+	_, err := request.TransferLeadership().Do(r.Context(), s.backend, p)
 	return struct{ Success bool }{true}, err
 }
 
@@ -86,25 +75,25 @@ func (s operatorAPI) autopilot(_ http.ResponseWriter, r *http.Request) (any, err
 		return nil, err
 	}
 	if r.Method == http.MethodGet {
-		c, err := s.Operator.Autopilot(r.Context(), o)
+		c, err := request.Autopilot().Do(r.Context(), s.backend, o)
 		return c, err
 	}
-	request := api.AutopilotApplyRequest{Config: api.DefaultAutopilot(),
+	req := api.AutopilotApplyRequest{Config: api.DefaultAutopilot(),
 		WriteOptions: api.WriteOptions{Datacenter: o.Datacenter, Token: o.Token}}
 	body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, maxBody))
 	if err == nil {
-		err = json.Unmarshal(body, &request.Config)
+		err = json.Unmarshal(body, &req.Config)
 	}
 	if err != nil {
 		return nil, fault.New(fault.Invalid, "Error parsing autopilot config: %w", err)
 	}
 	if q := r.URL.Query(); q.Has("cas") {
-		request.CAS = true
-		if request.Config.ModifyIndex, err = strconv.ParseUint(q.Get("cas"), 10, 64); err != nil {
+		req.CAS = true
+		if req.Config.ModifyIndex, err = strconv.ParseUint(q.Get("cas"), 10, 64); err != nil {
 			return nil, fault.New(fault.Invalid, "Error parsing cas value: %w", err)
 		}
 	}
-	resp, err := s.Operator.SetAutopilot(r.Context(), request)
+	resp, err := request.SetAutopilot().Do(r.Context(), s.backend, req)
 	return resp.OK, err
 }
 
@@ -114,7 +103,7 @@ func (s operatorAPI) health(_ http.ResponseWriter, r *http.Request) (any, error)
 	if err != nil {
 		return nil, err
 	}
-	h, err := s.Operator.Health(r.Context(), o)
+	h, err := request.GroupHealth().Do(r.Context(), s.backend, o)
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +146,7 @@ func (s operatorAPI) state(_ http.ResponseWriter, r *http.Request) (any, error) 
 	if err != nil {
 		return nil, err
 	}
-	h, err := s.Operator.Health(r.Context(), o)
+	h, err := request.GroupHealth().Do(r.Context(), s.backend, o)
 	group := groupState{Healthy: h.Healthy, FailureTolerance: h.FailureTolerance,
 		OptimisticFailureTolerance: h.FailureTolerance, Servers: map[string]serverState{}, Voters: []string{}}
 	for _, srv := range h.Servers {
@@ -186,7 +175,7 @@ func (s operatorAPI) usage(w http.ResponseWriter, r *http.Request) (any, error) 
 	if err != nil {
 		return nil, err
 	}
-	resp, err := s.Operator.Usage(r.Context(), o)
+	resp, err := request.Usage().Do(r.Context(), s.backend, o)
 	if err == nil && r.URL.Query().Has("global") {
 		err = s.addRemoteUsage(r.Context(), o, resp.Usage)
 	}

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -10,20 +9,13 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/request"
 )
-
-// Query is the backend for prepared queries.
-type Query interface {
-	QueryApply(context.Context, api.QueryApplyRequest) (api.QueryApplyResponse, error)
-	QueryRead(context.Context, api.QueryRequest) (api.List[api.PreparedQuery], error)
-	QueryExecute(context.Context, api.QueryExecuteRequest) (api.QueryExecuteResponse, error)
-	QueryExplain(context.Context, api.QueryExecuteRequest) (api.QueryExplainResponse, error)
-}
 
 // queryAPI has the endpoints for prepared queries.
 type queryAPI struct {
-	Query Query
-	Agent Agent
+	backend request.Backend
+	Agent   Agent
 }
 
 // endpoints returns these handlers' entries in the routing table.
@@ -83,16 +75,16 @@ func (s queryAPI) item(w http.ResponseWriter, r *http.Request) (any, error) {
 
 func (s queryAPI) apply(r *http.Request, op api.QueryOp, id string) (api.QueryApplyResponse, error) {
 	q := r.URL.Query()
-	request := api.QueryApplyRequest{Op: op, WriteOptions: api.WriteOptions{Datacenter: datacenter(q), Token: token(r, q)}}
+	req := api.QueryApplyRequest{Op: op, WriteOptions: api.WriteOptions{Datacenter: datacenter(q), Token: token(r, q)}}
 	if op != api.QueryDelete {
-		if err := decode(r, &request.Query); err != nil && (op == api.QueryCreate || !errors.Is(err, io.EOF)) {
+		if err := decode(r, &req.Query); err != nil && (op == api.QueryCreate || !errors.Is(err, io.EOF)) {
 			return api.QueryApplyResponse{}, err
 		}
 	}
 	if op != api.QueryCreate {
-		request.Query.ID = id
+		req.Query.ID = id
 	}
-	return s.Query.QueryApply(r.Context(), request)
+	return request.QueryApply().Do(r.Context(), s.backend, req)
 }
 
 func (s queryAPI) read(w http.ResponseWriter, r *http.Request, id string) (any, error) {
@@ -100,30 +92,30 @@ func (s queryAPI) read(w http.ResponseWriter, r *http.Request, id string) (any, 
 	if err != nil {
 		return nil, err
 	}
-	resp, err := s.Query.QueryRead(r.Context(), api.QueryRequest{ID: id, QueryOptions: o})
+	resp, err := request.QueryRead().Do(r.Context(), s.backend, api.QueryRequest{ID: id, QueryOptions: o})
 	return listResponse(w, resp, err)
 }
 
 // executeRequest reads the parameters of a request to execute or explain a query.
 func (s queryAPI) executeRequest(r *http.Request, name string) (api.QueryExecuteRequest, error) {
 	o, err := options(r)
-	request := api.QueryExecuteRequest{QueryIDOrName: name, Source: source(r, s.Agent),
+	req := api.QueryExecuteRequest{QueryIDOrName: name, Source: source(r, s.Agent),
 		Agent: s.Agent.Identity().NodeName, QueryOptions: o}
 	if err != nil {
-		return request, err
+		return req, err
 	}
 	q := r.URL.Query()
 	if limit := q.Get("limit"); limit != "" {
-		if request.Limit, err = strconv.Atoi(limit); err != nil {
-			return request, fault.New(fault.Internal, "Bad limit: %w", err)
+		if req.Limit, err = strconv.Atoi(limit); err != nil {
+			return req, fault.New(fault.Internal, "Bad limit: %w", err)
 		}
 	}
 	if v := q.Get("connect"); v != "" {
-		if request.Connect, err = strconv.ParseBool(v); err != nil {
-			return request, fault.New(fault.Internal, "Error parsing 'connect' value: %w", err)
+		if req.Connect, err = strconv.ParseBool(v); err != nil {
+			return req, fault.New(fault.Internal, "Error parsing 'connect' value: %w", err)
 		}
 	}
-	return request, nil
+	return req, nil
 }
 
 // queryExecuteResponse is the result of an execution.
@@ -140,11 +132,11 @@ type queryExplainResponse struct {
 }
 
 func (s queryAPI) execute(w http.ResponseWriter, r *http.Request, name string) (any, error) {
-	request, err := s.executeRequest(r, name)
+	req, err := s.executeRequest(r, name)
 	if err != nil {
 		return nil, err
 	}
-	resp, err := s.Query.QueryExecute(r.Context(), request)
+	resp, err := request.QueryExecute().Do(r.Context(), s.backend, req)
 	writeMeta(w, resp.QueryMeta)
 	if err != nil {
 		return nil, err
@@ -158,11 +150,11 @@ func (s queryAPI) execute(w http.ResponseWriter, r *http.Request, name string) (
 }
 
 func (s queryAPI) explain(w http.ResponseWriter, r *http.Request, name string) (any, error) {
-	request, err := s.executeRequest(r, name)
+	req, err := s.executeRequest(r, name)
 	if err != nil {
 		return nil, err
 	}
-	resp, err := s.Query.QueryExplain(r.Context(), request)
+	resp, err := request.QueryExplain().Do(r.Context(), s.backend, req)
 	writeMeta(w, resp.QueryMeta)
 	if err != nil {
 		return nil, err

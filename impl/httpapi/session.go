@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -11,18 +10,12 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/request"
 )
-
-// Session is the backend of the session endpoints.
-type Session interface {
-	SessionApply(context.Context, api.SessionApplyRequest) (api.SessionApplyResponse, error)
-	SessionRead(context.Context, api.SessionRequest) (api.List[api.Session], error)
-	SessionRenew(context.Context, api.SessionRequest) (api.List[api.Session], error)
-}
 
 // sessionAPI has the endpoints for sessions.
 type sessionAPI struct {
-	Session Session
+	backend request.Backend
 	Agent   Agent
 }
 
@@ -110,14 +103,14 @@ func (s sessionAPI) sessionCreate(_ http.ResponseWriter, r *http.Request) (any, 
 	}
 	q := r.URL.Query()
 	given := body.session()
-	request := api.SessionApplyRequest{
+	req := api.SessionApplyRequest{
 		Op: api.SessionCreate, Session: given.Normalized(),
 		WriteOptions: api.WriteOptions{Datacenter: datacenter(q), Token: token(r, q)},
 	}
 	if len(given.Checks) > 0 || given.LockDelay > api.MaxLockDelay {
-		request.AsGiven = &api.SessionAsGiven{Checks: given.Checks, NodeChecks: given.NodeChecks, LockDelay: given.LockDelay}
+		req.AsGiven = &api.SessionAsGiven{Checks: given.Checks, NodeChecks: given.NodeChecks, LockDelay: given.LockDelay}
 	}
-	resp, err := s.Session.SessionApply(r.Context(), request)
+	resp, err := request.SessionApply().Do(r.Context(), s.backend, req)
 	return map[string]string{"ID": resp.ID}, err
 }
 
@@ -127,7 +120,7 @@ func (s sessionAPI) sessionDestroy(_ http.ResponseWriter, r *http.Request) (any,
 		return nil, err
 	}
 	q := r.URL.Query()
-	_, err = s.Session.SessionApply(r.Context(), api.SessionApplyRequest{
+	_, err = request.SessionApply().Do(r.Context(), s.backend, api.SessionApplyRequest{
 		Op: api.SessionDestroy, Session: api.Session{ID: id},
 		WriteOptions: api.WriteOptions{Datacenter: datacenter(q), Token: token(r, q)},
 	})
@@ -140,7 +133,7 @@ func (s sessionAPI) sessionRenew(_ http.ResponseWriter, r *http.Request) (any, e
 		return nil, err
 	}
 	q := r.URL.Query()
-	resp, err := s.Session.SessionRenew(r.Context(),
+	resp, err := request.SessionRenew().Do(r.Context(), s.backend,
 		api.SessionRequest{ID: id, QueryOptions: api.QueryOptions{Datacenter: datacenter(q), Token: token(r, q)}})
 	if err != nil {
 		return nil, err
@@ -151,12 +144,12 @@ func (s sessionAPI) sessionRenew(_ http.ResponseWriter, r *http.Request) (any, e
 	return resp.Items, nil
 }
 
-func (s sessionAPI) sessionRead(w http.ResponseWriter, r *http.Request, request api.SessionRequest) (any, error) {
+func (s sessionAPI) sessionRead(w http.ResponseWriter, r *http.Request, req api.SessionRequest) (any, error) {
 	var err error
-	if request.QueryOptions, err = options(r); err != nil {
+	if req.QueryOptions, err = options(r); err != nil {
 		return nil, err
 	}
-	resp, err := s.Session.SessionRead(r.Context(), request)
+	resp, err := request.SessionRead().Do(r.Context(), s.backend, req)
 	return listResponse(w, resp, err)
 }
 

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -10,17 +9,12 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/internal/input/limit"
+	"tribune/impl/internal/request"
 )
-
-// Txn is the backend for transactions.
-type Txn interface {
-	TxnApply(context.Context, api.TxnRequest) (api.TxnResponse, error)
-	TxnRead(context.Context, api.TxnReadRequest) (api.TxnReadResponse, error)
-}
 
 // txnAPI has the endpoint for transactions.
 type txnAPI struct {
-	Txn          Txn
+	backend      request.Backend
 	MaxValueSize int
 	MaxLen       int // largest request body, in bytes
 }
@@ -42,7 +36,7 @@ func (s txnAPI) txn(w http.ResponseWriter, r *http.Request) (any, error) {
 		return s.read(w, r, ops)
 	}
 	q := r.URL.Query()
-	resp, err := s.Txn.TxnApply(r.Context(),
+	resp, err := request.TxnApply().Do(r.Context(), s.backend,
 		api.TxnRequest{Ops: ops, WriteOptions: api.WriteOptions{Datacenter: datacenter(q), Token: token(r, q)}})
 	if err != nil {
 		return nil, err
@@ -64,7 +58,7 @@ func (s txnAPI) read(w http.ResponseWriter, r *http.Request, ops []api.TxnOp) (a
 	if err != nil {
 		return nil, err
 	}
-	resp, err := s.Txn.TxnRead(r.Context(), api.TxnReadRequest{Ops: ops, QueryOptions: o})
+	resp, err := request.TxnRead().Do(r.Context(), s.backend, api.TxnReadRequest{Ops: ops, QueryOptions: o})
 	if err != nil {
 		return nil, err
 	}

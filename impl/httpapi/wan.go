@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/request"
 )
 
 // WAN is the agent's view of other datacenters.
@@ -51,7 +52,7 @@ func (s operatorAPI) addRemoteUsage(ctx context.Context, o api.QueryOptions, usa
 		if _, known := usage[name]; !known {
 			remote := o
 			remote.Datacenter, remote.MinQueryIndex = name, 0 // the index belongs to another datacenter
-			wg.Go(func() { responses[i], _ = s.Operator.Usage(ctx, remote) })
+			wg.Go(func() { responses[i], _ = request.Usage().Do(ctx, s.backend, remote) })
 		}
 	}
 	wg.Wait()

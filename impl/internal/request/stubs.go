@@ -6,8 +6,9 @@ import (
 	"tribune/impl/api"
 )
 
-// Stubs exposes requests as methods, to satisfy the interfaces of packages such as httpapi and dns. Servers
-// and client agents both embed it.
+// Stubs exposes requests as methods, for packages such as cache, dns and local, whose exported interfaces cannot name
+// this one, and for programs that use a server or a client agent, which both embed it. A new request needs no stub:
+// call [Method.Do].
 type Stubs struct{ backend Backend }
 
 // NewStubs returns stubs that send their requests to b.

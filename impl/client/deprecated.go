@@ -7,7 +7,24 @@ import (
 	"tribune/impl/internal/request"
 )
 
+// Authority forwards requests to the servers' certificate authority.
+//
+// Deprecated: Client has the same methods.
+type Authority struct{ Client *Client }
+
+// CARoots lists the root certificates of the CA that signs service certificates.
+func (a Authority) CARoots(ctx context.Context, r api.QueryOptions) (api.CARootsResponse, error) {
+	return request.CARoots().Do(ctx, a.Client, r)
+}
+
+// CASign creates a certificate for a service.
+func (a Authority) CASign(ctx context.Context, r api.CASignRequest) (api.CASignResponse, error) {
+	return request.CASign().Do(ctx, a.Client, r)
+}
+
 // Operator forwards the requests of the operator API to the servers.
+//
+// Deprecated: Package httpapi sends these requests to its Config.Backend; set that to the client.
 type Operator struct{ Client *Client }
 
 // RaftConfiguration lists the servers of the raft group.
