@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -97,7 +99,18 @@ func (c *Cluster) settings(name string) *config.Config {
 		s.Raft.SnapshotInterval = 5 * time.Second
 	}
 	s.Raft.TrailingLogs = cmp.Or(scenario.Agent.TrailingLogs, s.Raft.TrailingLogs)
+	if scenario.Agent.Mixed {
+		mix(&s.Raft, sim.Stream(c.Plan.Seed, fmt.Sprint("settings of ", name, " ", c.World.Node(name).Starts())))
+	}
 	return s
+}
+
+// mix changes the raft settings of one process; see spec.Agent.Mixed.
+func mix(s *config.Raft, r *rand.Rand) {
+	around := func(n int) int { return (n+1)/2 + r.IntN(2*n-(n+1)/2+1) }
+	s.Multiplier = 1 + r.IntN(s.Multiplier)
+	s.SnapshotThreshold = around(s.SnapshotThreshold)
+	s.TrailingLogs = around(s.TrailingLogs)
 }
 
 // joinAddresses returns the servers that an agent joins.

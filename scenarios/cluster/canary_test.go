@@ -109,6 +109,11 @@ func canaries(w *sim.World) map[string]func() {
 		"size of the raft group": func() {
 			newMonitor().checkGroupSize(raftsafety.Observation{Server: "s1", Leader: true, Voters: []string{"id1"}})
 		},
+		"removal of voters": func() {
+			m := newMonitor()
+			m.checkRemovals(raftsafety.Observation{Server: "s3", ID: "id3"})
+			m.checkRemovals(raftsafety.Observation{Server: "s1", ID: "id1", Leader: true, Voters: []string{"id1", "id2"}})
+		},
 		"coordinates": func() {
 			newMonitor().checkCoordinate("s1", &api.Coordinate{Vec: make([]float64, 8), Error: math.Inf(1)})
 		},

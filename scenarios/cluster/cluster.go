@@ -8,6 +8,7 @@
 //   - clients.go: the processes of clients.
 //   - monitor.go: invariants of all servers; members.go: the members that they see; commits.go: the history of the
 //     commit index.
+//   - group.go: the members of the raft group.
 //   - replicas.go: the states of the servers, compared during the run.
 //   - replay.go: the committed entries, applied again and compared with the servers.
 package cluster

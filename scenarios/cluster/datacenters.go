@@ -40,7 +40,9 @@ func (c *Cluster) federate(s *config.Config) {
 // newRemoteMonitors returns a monitor for the raft group of each datacenter but the first.
 func newRemoteMonitors(c *Cluster) (all []*Monitor) {
 	for dc := 1; dc < len(c.Plan.Scenario.Datacenters); dc++ {
-		all = append(all, &Monitor{cluster: c, servers: c.Plan.Scenario.ServersOf(dc), raft: raftsafety.New(c.World)})
+		all = append(all, &Monitor{
+			cluster: c, servers: c.Plan.Scenario.ServersOf(dc), raft: raftsafety.New(c.World), ids: map[string]string{},
+		})
 	}
 	return all
 }

@@ -40,6 +40,8 @@ type Monitor struct {
 	replica      *fsm.FSM // the state after all committed entries; set by replay, dropped by MeasureMemory
 	sizeViolated bool     // checkGroupSize has reported a violation
 
+	ids map[string]string // by server: its raft ID when it was first seen; "" once it is excused, see checkRemovals
+
 	connected   bool          // the servers of all datacenters have seen each other once
 	federatedAt time.Duration // see FederatedAt
 
@@ -52,7 +54,7 @@ type Monitor struct {
 func NewMonitor(c *Cluster) *Monitor {
 	m := &Monitor{
 		cluster: c, servers: c.Plan.ServerNames(), remote: newRemoteMonitors(c),
-		raft: raftsafety.New(c.World), members: newMembers(c),
+		raft: raftsafety.New(c.World), ids: map[string]string{}, members: newMembers(c),
 	}
 	for _, group := range append([]*Monitor{m}, m.remote...) {
 		m.replicas = append(m.replicas, newReplicas(c, group.servers))
@@ -178,6 +180,7 @@ func (m *Monitor) checkRaft() {
 		committed = max(committed, o.Committed)
 		m.extendTerm(o)
 		m.checkGroupSize(o)
+		m.checkRemovals(o)
 	}
 	m.recordLeadership(hasLeader)
 	if now := c.World.Now(); committed > m.commits.By(now) {
@@ -352,16 +355,5 @@ func (m *Monitor) checkDeposed(next verdict.Leader) {
 		invariant.UndisturbedLeader.Violate(m.cluster.World,
 			"%s was the leader in term %d and no fault targeted it by name, but %s is the leader in term %d",
 			last.Server, last.Term, next.Server, next.Term)
-	}
-}
-
-// checkGroupSize reports a raft group that is smaller than a majority of its original servers: two such groups
-// could exist without a common server.
-func (m *Monitor) checkGroupSize(o raftsafety.Observation) {
-	voters, size := len(o.Voters), len(m.servers)
-	if voters > 0 && voters < size/2+1 && !m.sizeViolated {
-		m.sizeViolated = true
-		invariant.SizeOfRaftGroup.Violate(m.cluster.World, "%s leads a group that began with %d voters and now has %d",
-			o.Server, size, voters)
 	}
 }

@@ -74,6 +74,9 @@ func settings(s spec.Scenario) string {
 	if s.Agent.TrailingLogs > 0 {
 		fmt.Fprintf(&b, "The number of log entries kept after a snapshot is %d.\n", s.Agent.TrailingLogs)
 	}
+	if s.Agent.Mixed {
+		b.WriteString("The raft settings differ between the servers, and change when one restarts.\n")
+	}
 	if s.Disk.Sync.Duration > 0 {
 		fmt.Fprintf(&b, "The median fsync takes %v.\n", s.Disk.Sync.Round(time.Microsecond))
 	}

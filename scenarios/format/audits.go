@@ -68,6 +68,7 @@ func auditConflict(s spec.Scenario) string {
 		{"agent.encryption", s.Agent.Encryption != ""},
 		{"agent.acl_bootstrap", s.Agent.ACLBootstrap},
 		{"agent.raft_multiplier", s.Agent.RaftMultiplier != defaults.Agent.RaftMultiplier},
+		{"agent.mixed", s.Agent.Mixed},
 		{"network", s.Network != defaults.Network},
 		{"disk", s.Disk != defaults.Disk},
 		{"clocks.rates", len(s.Clocks.Rates) > 0},

@@ -158,6 +158,9 @@ func (r *run) recover(healed time.Duration) {
 		r.monitor.Replay(&r.result)
 	}
 	result.Members = c.Until(max(healed+limits.Members.Duration-c.World.Now(), 0), r.monitor.Members)
+	if result.Members.OK {
+		result.Group = c.Until(limits.Converge.Duration, r.monitor.Group)
+	}
 	if err := waitForReads(); err != nil {
 		r.result.Unread = err.Error()
 	}

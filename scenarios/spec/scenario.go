@@ -130,6 +130,9 @@ type Agent struct {
 	RaftMultiplier    int `yaml:"raft_multiplier"`
 	SnapshotThreshold int `yaml:"raft_snapshot_threshold"` // 0: the agent's default
 	TrailingLogs      int `yaml:"raft_trailing_logs"`      // 0: the agent's default
+	// Mixed gives each process of a server raft settings of its own, as during the roll-out of a change: a multiplier
+	// of at most RaftMultiplier, and between half and twice SnapshotThreshold and TrailingLogs.
+	Mixed bool `yaml:"mixed" json:",omitempty"`
 	// JoinOnce gives only the first process of each agent the addresses to join.
 	JoinOnce bool `yaml:"join_once"`
 	// Encryption turns on gossip encryption and TLS; see EncryptionRotating. Empty: there is none.
@@ -205,7 +208,7 @@ type (
 type Recovery struct {
 	Leader   Duration `yaml:"leader"`
 	Write    Duration `yaml:"write"`
-	Converge Duration `yaml:"converge"` // replicas are equal, watchers are current, and WAN requests work
+	Converge Duration `yaml:"converge"` // replicas, watchers, the raft group and WAN requests are right
 	Lock     Duration `yaml:"lock"`     // a contender acquires the lock
 	Services Duration `yaml:"services"` // the catalog and DNS agree with all agents, and ACL tokens work
 	Events   Duration `yaml:"events"`   // user events reach all agents of the first datacenter

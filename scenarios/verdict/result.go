@@ -111,7 +111,7 @@ type Leader struct {
 // Recovered records, for each recovery condition, whether and when the healed cluster reached it.
 type Recovered struct {
 	Leader, Write, Lock, Programs, Converge, Members, Services, Watches, Events Reached
-	Datacenters, Tokens                                                         Reached
+	Datacenters, Tokens, Group                                                  Reached
 }
 
 // Parts lists all recovery conditions, including those that do not apply to the scenario.
@@ -123,6 +123,7 @@ func (c Recovered) Parts() []Part {
 		{"lock", c.Lock},
 		{"lock, semaphore slot and services for every program", c.Programs},
 		{"agreement on who is alive", c.Members},
+		{"raft group of exactly the running servers", c.Group},
 		{"last value seen by all watchers", c.Watches},
 		{"catalog and DNS that agree with all agents", c.Services},
 		{"event on every agent", c.Events},

@@ -18,7 +18,7 @@ import (
 
 func describeEncryption(s spec.Scenario) string {
 	const rotation = "An operator rotates the gossip key, reloads agents with good and bad certificates, " +
-		"and connects with certificates that are expired or not yet valid."
+		"and connects with certificates that are expired, not yet valid, or for the wrong peer."
 	switch s.Agent.Encryption {
 	case spec.EncryptionRotating:
 		return "Gossip and the server port are encrypted. " + rotation

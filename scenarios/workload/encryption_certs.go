@@ -130,6 +130,66 @@ func presentedCertificate() string {
 		Bytes: conn.ConnectionState().PeerCertificates[0].Raw}))
 }
 
+// tlsPort is a protocol on a port of a server that requires client certificates.
+type tlsPort struct {
+	name    string
+	number  int
+	request string // gets a response if the server accepts the certificate
+}
+
+var (
+	rpcPort   = tlsPort{"RPC", 8300, "\x08"}
+	raftPort  = tlsPort{"raft", 8300, "T"}
+	httpsPort = tlsPort{"HTTPS", secrets.HTTPSPort, "GET / HTTP/1.0\r\n\r\n"}
+)
+
+func (p tlsPort) address(server string) string {
+	return net.JoinHostPort(server, strconv.Itoa(p.number))
+}
+
+// wrongPeer is a certificate that the servers of dc1 must refuse on a port.
+type wrongPeer struct {
+	port     tlsPort
+	identity pki.Identity
+	trusted  bool // it is from the agents' CA
+}
+
+func wrongPeers() []wrongPeer {
+	server := pki.Server.Identity("dc1", "consul")
+	return []wrongPeer{
+		{rpcPort, server, false},
+		{raftPort, server, false},
+		{httpsPort, server, false},
+		{raftPort, pki.Client.Identity("dc1", "consul"), true},
+		{raftPort, pki.CLI.Identity("dc1", "consul"), true},
+		{raftPort, pki.Server.Identity("dc2", "consul"), true},
+		{raftPort, pki.Server.Identity("dc1", "example"), true},
+	}
+}
+
+// probeIdentity connects to a server as one of wrongPeers.
+func (e *encryption) probeIdentity(ctx context.Context, n host.Network, server string, rng *rand.Rand) {
+	peers := wrongPeers()
+	p := peers[rng.IntN(len(peers))]
+	err := sendOverTLS(ctx, n, p.port.address(server), e.Secrets.IssueFor(p.identity, p.trusted), p.port.request)
+	e.World.Recordf(trace.Op, e.prober.Name(), server, "%v: %v", p, err)
+	e.checkRefused(server, p, err)
+}
+
+func (p wrongPeer) String() string {
+	ca := "the agents' CA"
+	if !p.trusted {
+		ca = "another CA"
+	}
+	return fmt.Sprintf("%s with a certificate for %s from %s", p.port.name, p.identity.DNSNames[0], ca)
+}
+
+func (e *encryption) checkRefused(server string, p wrongPeer, err error) {
+	if err == nil {
+		invariant.PeerIdentity.Violate(e.World, "%s accepted %v", server, p)
+	}
+}
+
 // validityProbe records an attempt to connect to a server with a client certificate.
 // All times are by the server's clock.
 type validityProbe struct {
@@ -140,16 +200,13 @@ type validityProbe struct {
 }
 
 // probeValidity connects to servers with certificates whose validity begins or ends near the
-// server's current time.
+// server's current time, and with certificates of the wrong identity.
 func (e *encryption) probeValidity(ctx context.Context, h host.Host, _ *slog.Logger) error {
 	rng, servers := e.World.Stream("validity probes"), e.Plan.ServerNames()
-	ports := []struct {
-		number  int
-		request string // gets a response if the server accepts the certificate
-	}{{8300, "\x08"}, {secrets.HTTPSPort, "GET / HTTP/1.0\r\n\r\n"}}
 	for ; e.inFaultPhase(); base.Sleep(ctx, probeInterval) {
-		name, port := servers[rng.IntN(len(servers))], ports[rng.IntN(len(ports))]
-		p := validityProbe{address: net.JoinHostPort(name, strconv.Itoa(port.number))}
+		name, port := servers[rng.IntN(len(servers))], []tlsPort{rpcPort, httpsPort}[rng.IntN(2)]
+		e.probeIdentity(ctx, h.Network(), name, rng)
+		p := validityProbe{address: port.address(name)}
 		start := e.World.Now()
 		e.inAgent(name, func(*agent.Agent) { p.start = time.Now() })
 		if p.start.IsZero() {

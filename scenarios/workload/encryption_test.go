@@ -29,6 +29,7 @@ func encryptionCanaries() map[string]func(*run) {
 				{NumNodes: 3, Keys: map[string]int{"new": 3}}, {NumNodes: 4, Keys: map[string]int{"new": 3, "old": 1}},
 			}), "new")
 		},
+		"peer identity": func(r *run) { (&encryption{Env: r.Env}).checkRefused("s1", wrongPeers()[0], nil) },
 		"atomic reload": func(r *run) {
 			(&encryption{Env: r.Env}).badReload("s1", "changed its certificate")
 		},

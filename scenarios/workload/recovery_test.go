@@ -80,7 +80,7 @@ func newHealedRun(w *sim.World) *healedRun {
 func (h *healedRun) firstFailure() string {
 	for _, condition := range []func() (bool, string){
 		h.hasLeader, h.Monitor.Equal, h.lock.reacquired, h.Monitor.Members, h.services.settled, h.watches.settled,
-		h.events.settled,
+		h.events.settled, h.Monitor.Group,
 		h.programs.settled,
 	} {
 		if got := h.Until(2*minute, condition); !got.OK {
@@ -138,6 +138,14 @@ func (h *healedRun) canaries() map[string]func() string {
 				return err
 			})
 			return failureReason(h.Monitor.Equal)
+		},
+		"Group, a server that is down": h.withoutAgents(h.Monitor.Group),
+		"Group, a server too many": func() string {
+			smaller := *h.Cluster
+			s := smaller.Plan.Scenario
+			s.Topology.Servers--
+			smaller.Plan = spec.NewPlan(s, 1)
+			return failureReason(cluster.NewMonitor(&smaller).Group)
 		},
 		"Converge, a server that is down": h.withoutAgents(h.Monitor.Equal),
 		"Lock, not acquired again":        withValue(&h.lock.acquisitions[0].returned, 0, h.lock.reacquired),

@@ -12,6 +12,7 @@ func elections(s *storm) {
 	s.nodes(pick(s, 3, 5), 0)
 	s.kv(3, 10, 3)
 	s.Network.Latency.Duration = s.between(ms, 30*ms) // so that candidates overlap
+	s.Agent.RaftMultiplier = pick(s, 1, 1, 2)         // so that mixed servers time out differently
 	s.Workload.Timeout.Duration = 1500 * ms
 	s.play(2*second, crashVoters, voteOnFullDisk, cutOffWinner, restartRapidly, split)
 }
@@ -186,14 +187,15 @@ func bitRot(s *storm) {
 }
 
 func autopilot(s *storm) {
-	const removalTime = 22 * second // for gossip to detect a dead server, and for autopilot to remove it
 	s.nodes(5, 0)
 	s.kv(1, 2, 1)
 	s.wait(5 * second)
 	s.inject(spec.Fault{Kind: faults.Leave, Target: pick(s, leader, follower)}, s.between(6*second, 8*second))
 	s.wait(12 * second)
-	for i, server := range s.r.Perm(5)[:3] {
-		s.begin(s.crash(fmt.Sprint("s", server+1)), time.Duration(3-i)*removalTime)
-		s.wait(removalTime)
+	// Autopilot removes two servers once both have been dead for 30 s. It must keep the third.
+	pauses := []time.Duration{s.between(second, 8*second), 45 * second, 45 * second}
+	for i, server := range s.r.Perm(5)[:len(pauses)] {
+		s.begin(s.crash(fmt.Sprint("s", server+1)), untilTheEnd)
+		s.wait(pauses[i])
 	}
 }

@@ -55,7 +55,7 @@ func rollout(s *storm) {
 	s.Workload.Via = "agents"
 	s.Agent.Encryption = spec.EncryptionRollout
 	// The roll-out must stay available unless a fault interferes, so the faults leave most restarts alone.
-	s.begin(spec.Fault{Kind: "loss", Rate: pick(s, 0.01, 0.05)}, 0)
+	s.begin(spec.Fault{Kind: "loss", Rate: pick(s, 0.01, 0.05)}, untilTheEnd)
 	f := onFile("file-write-after", "*.unconfirmed.tmp", s.fault("power", here))
 	f.Nth = s.count(5, 12)
 	s.begin(f, 500*ms)

@@ -66,11 +66,16 @@ func (s *storm) finish() spec.Scenario {
 		if s.Disk.Sync.Duration == 0 {
 			s.Disk.Sync.Duration = s.between(100*time.Microsecond, 5*ms)
 		}
+		s.Agent.Mixed = s.oneIn(2)
 		if s.oneIn(3) {
 			s.Clocks.Skew.Duration = s.between(second, 10*minute)
 		}
 	}
 	s.Duration.Duration = (s.now + second).Truncate(second)
+	for i := range s.Faults {
+		f := &s.Faults[i]
+		f.For.Duration = min(f.For.Duration, s.Duration.Duration-f.At.Duration)
+	}
 	s.Checks.Lag.Duration = spec.DefaultLag(s.Agent.RaftMultiplier)
 	s.Allow.MissedFaults = true // a trigger need not fire
 	return s.Scenario
@@ -126,6 +131,9 @@ func (s *storm) calm() {
 }
 
 func (s *storm) wait(d time.Duration) { s.now += d }
+
+// untilTheEnd is the duration of a fault that ends with the fault phase.
+const untilTheEnd = time.Hour
 
 // begin adds a fault that begins now, or whose trigger is armed now, and that lasts for d.
 func (s *storm) begin(f spec.Fault, d time.Duration) {

@@ -5,7 +5,8 @@ import "tribune/linearizability/property"
 // Cluster lists the invariants that belong to no workload.
 func Cluster() []property.Invariant {
 	return []property.Invariant{
-		EqualReplicas, SizeOfRaftGroup, UndisturbedLeader, ExactlyOnceApplication, NodesStayInCatalog,
+		EqualReplicas, SizeOfRaftGroup, RemovalOfVoters,
+		UndisturbedLeader, ExactlyOnceApplication, NodesStayInCatalog,
 		DetectionOfDeadNode, Coordinates, NoPanic, ClientsKeepRunning,
 	}
 }
@@ -22,6 +23,12 @@ var (
 		Requirement: "a raft group keeps more than half of its original number of voters, so that it cannot split " +
 			"into two",
 		Source: "Ongaro 2014 (thesis), section 4.2",
+	}
+	RemovalOfVoters = property.Invariant{
+		Name: "removal of voters",
+		Requirement: "a server keeps its vote unless it leaves or loses its disk; only a group of five or more may remove " +
+			"failed servers, no earlier than 30 s after the first fault",
+		Source: "docs/agent.md",
 	}
 	UndisturbedLeader = property.Invariant{
 		Name:        "undisturbed leader",

@@ -4,7 +4,8 @@ import "tribune/linearizability/property"
 
 func security() []property.Invariant {
 	return []property.Invariant{
-		AvailabilityDuringRollOut, DurableGossipKeys, AtomicReload, CertificateValidity, PermissionsMatchRules,
+		AvailabilityDuringRollOut, DurableGossipKeys, AtomicReload, CertificateValidity,
+		PeerIdentity, PermissionsMatchRules,
 		RevocationTakesEffect, RevocationEndsQueries, RevocationAvailable, ValidTokenWorks, SingleBootstrap,
 	}
 }
@@ -29,6 +30,12 @@ var (
 		Name:        "certificate validity",
 		Requirement: "a server accepts a certificate only within its period of validity, by the server's own clock",
 		Source:      "RFC 5280, section 6.1.3",
+	}
+	PeerIdentity = property.Invariant{
+		Name: "peer identity",
+		Requirement: "a server refuses certificates of another CA, and admits to raft only those for the servers of its " +
+			"datacenter and domain",
+		Source: "docs/security.md",
 	}
 	PermissionsMatchRules = property.Invariant{
 		Name: "permissions match rules",

@@ -51,7 +51,7 @@ type Store struct {
 	Agents map[string]*Agent
 	Names  []string // the keys of Agents, servers first
 
-	ca pki.Pair
+	ca, otherCA pki.Pair
 }
 
 // New returns the secrets of a run, or nil if it has no encryption. Every second client agent gets
@@ -64,7 +64,10 @@ func New(p *spec.Plan) *Store {
 	case spec.EncryptionRollout:
 		stage = Plaintext
 	}
-	s := &Store{Agents: map[string]*Agent{}, ca: must(pki.NewCA(pki.CAOptions{}, time.Now().Add(-margin), 2*margin))}
+	newCA := func() pki.Pair { // both have one name, so that only their keys tell them apart
+		return must(pki.NewCA(pki.CAOptions{CommonName: "simulated CA"}, time.Now().Add(-margin), 2*margin))
+	}
+	s := &Store{Agents: map[string]*Agent{}, ca: newCA(), otherCA: newCA()}
 	add := func(role pki.Role, names []string) {
 		for i, name := range names {
 			s.Names = append(s.Names, name)
@@ -98,6 +101,15 @@ func (s *Store) Issue(name string) pki.Pair {
 func (s *Store) IssueBetween(name string, notBefore, notAfter time.Time) pki.Pair {
 	issuedAt := notBefore.Add(pki.Backdate)
 	return must(pki.Issue(s.ca, s.Agents[name].identity, issuedAt, notAfter.Sub(issuedAt)))
+}
+
+// IssueFor returns a long-lived certificate for any identity, from the agents' CA or from one that they do not trust.
+func (s *Store) IssueFor(id pki.Identity, trusted bool) pki.Pair {
+	ca := s.ca
+	if !trusted {
+		ca = s.otherCA
+	}
+	return must(pki.Issue(ca, id, time.Now().Add(-margin/2), margin))
 }
 
 // Write replaces the TLS files of the calling process's node.
