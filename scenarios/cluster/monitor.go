@@ -74,7 +74,7 @@ func (m *Monitor) StartLevels() {
 	kind := kindOf(m.cluster.World, levels.Server, servers)
 	kind.Watched = func(n *sim.Node) int {
 		if a := m.cluster.agents[n.Name()]; a != nil {
-			return max(a.Server().Watched()-m.cluster.replicationWatches(n.Name()), 0)
+			return max(a.Server().Watched()-m.cluster.replicationWatches(n.Name())-m.cluster.rootWatches(), 0)
 		}
 		return 0
 	}
@@ -84,6 +84,16 @@ func (m *Monitor) StartLevels() {
 		m.levels.Sample(m.cluster.World.Now(), len(m.cluster.Nemesis.Log()) > 0)
 	})
 	m.cluster.Every(CheckInterval, m.checkCoordinates)
+}
+
+// rootWatches returns the number of watch channels that a server may need for the client agents with auto_encrypt, each
+// of which follows the roots of the built-in CA with a blocking query at any server.
+func (c *Cluster) rootWatches() int {
+	perQuery := 3 // the roots, the store and the leader's term
+	if c.Plan.Scenario.HasACLs() {
+		perQuery += 3 // the token, its policy and the ACL index
+	}
+	return perQuery * c.Secrets.AutoEncrypted()
 }
 
 // idleTime is about the time for which a run with client agents watches the idle catalog, unless its recovery is brief.

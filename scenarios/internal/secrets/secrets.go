@@ -85,6 +85,19 @@ func New(p *spec.Plan) *Store {
 	return s
 }
 
+// AutoEncrypted returns the number of agents that use auto_encrypt at their current stage; 0 if s is nil.
+func (s *Store) AutoEncrypted() (n int) {
+	if s == nil {
+		return 0
+	}
+	for _, name := range s.Names {
+		if a := s.Agents[name]; a.autoEncrypt && a.Stage >= Outgoing {
+			n++
+		}
+	}
+	return n
+}
+
 func must(pair pki.Pair, err error) pki.Pair {
 	if err != nil {
 		panic(err) // the inputs come from this package, so an error is a bug
