@@ -9,14 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"github.com/hashicorp/consul/api"
 
 	"tribune/linearizability"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

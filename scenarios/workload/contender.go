@@ -5,8 +5,6 @@ import (
 	"log/slog"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/host"
@@ -15,6 +13,7 @@ import (
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

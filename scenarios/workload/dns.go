@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	capi "github.com/hashicorp/consul/api"
 	"github.com/miekg/dns"
 
@@ -22,6 +20,7 @@ import (
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/machine"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

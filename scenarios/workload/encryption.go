@@ -5,12 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/secrets"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"

@@ -14,8 +14,6 @@ import (
 	"strconv"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"tribune/impl/agent"
 	"tribune/impl/api"
 	"tribune/impl/host"
@@ -23,6 +21,7 @@ import (
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/secrets"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim/trace"
 )
 

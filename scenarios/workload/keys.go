@@ -8,12 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"tribune/impl/text"
 	"tribune/linearizability"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 )
 

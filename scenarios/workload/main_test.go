@@ -10,8 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"github.com/hashicorp/memberlist"
 
 	"tribune/scenarios/canary"
@@ -19,6 +17,7 @@ import (
 	"tribune/scenarios/machine"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/launch"
 )

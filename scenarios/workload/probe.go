@@ -7,11 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"tribune/impl/host"
 	"tribune/linearizability"
 	"tribune/scenarios/verdict"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 )
 

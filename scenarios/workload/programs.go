@@ -9,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"github.com/hashicorp/consul/api"
 	"github.com/hashicorp/consul/api/watch"
 	"github.com/hashicorp/go-hclog"
@@ -18,6 +16,7 @@ import (
 	"tribune/impl/host"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/verdict"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

@@ -5,9 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"tribune/impl/api"
+	"tribune/scenarios/workload/internal/base"
 )
 
 // record holds what registrars have done to a client agent.

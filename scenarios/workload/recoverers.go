@@ -11,12 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"tribune/impl/agent"
 	"tribune/impl/api"
 	"tribune/impl/config"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/simdisk"
 )

@@ -7,8 +7,6 @@ import (
 	"maps"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	capi "github.com/hashicorp/consul/api"
 
 	"tribune/impl/api"
@@ -16,6 +14,7 @@ import (
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 )
 

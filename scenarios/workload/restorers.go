@@ -7,13 +7,12 @@ import (
 	"crypto/rand"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/httpapi"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

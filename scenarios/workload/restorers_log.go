@@ -7,8 +7,6 @@ import (
 	"sort"
 	"strings"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
 	"tribune/impl/api"
@@ -20,6 +18,7 @@ import (
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 )
 

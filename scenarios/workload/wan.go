@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/host"
@@ -17,6 +15,7 @@ import (
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 )
 

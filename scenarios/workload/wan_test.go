@@ -3,12 +3,11 @@ package workload
 import (
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"github.com/hashicorp/consul/api"
 
 	"tribune/linearizability"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim/nemesis"
 )
 

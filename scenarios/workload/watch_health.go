@@ -5,12 +5,11 @@ import (
 	"fmt"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"github.com/hashicorp/consul/api"
 
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/machine"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

@@ -4,14 +4,13 @@ import (
 	"context"
 	"fmt"
 
-	"tribune/scenarios/workload/internal/base"
-
 	capi "github.com/hashicorp/consul/api"
 
 	"tribune/impl/api"
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

@@ -6,14 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/scenarios/workload/internal/base"
-
 	capi "github.com/hashicorp/consul/api"
 
 	"tribune/impl/api"
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

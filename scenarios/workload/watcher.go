@@ -5,11 +5,10 @@ import (
 	"log/slog"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"tribune/impl/host"
 	"tribune/linearizability"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 )
 

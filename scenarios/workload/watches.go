@@ -4,11 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/verdict"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 )
 

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"tribune/scenarios/workload/internal/base"
-
 	"tribune/sim"
 	"tribune/sim/trace"
 )

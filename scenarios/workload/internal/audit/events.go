@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"github.com/hashicorp/consul/api"
+
+	"tribune/scenarios/workload/internal/base"
 )
 
 var eventFiltersAudit = Audit{

@@ -8,13 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/fsm"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/workload/internal/base"
 )
 
 var membersAudit = Audit{

@@ -4,12 +4,11 @@ import (
 	"net/http"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/httpapi"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/workload/internal/base"
 )
 
 // needsIsolation is the requirement of audits that restore a snapshot, and so would undo the work of others.

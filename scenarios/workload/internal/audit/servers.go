@@ -10,11 +10,10 @@ import (
 	"slices"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"github.com/hashicorp/consul/api"
 
 	"tribune/scenarios/spec"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 )
 

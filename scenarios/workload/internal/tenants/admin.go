@@ -9,11 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"github.com/hashicorp/consul/api"
 
 	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim/trace"
 )
 

@@ -7,17 +7,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/consul/api"
+
 	"tribune/scenarios/canary"
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/aclmodel"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/launch"
 	"tribune/sim/nemesis"
-
-	"github.com/hashicorp/consul/api"
-
-	"tribune/scenarios/internal/aclmodel"
 )
 
 // TestMain rebuilds the test binary with the deterministic runtime.
