@@ -18,6 +18,7 @@ func systems() harness.Systems {
 			Nodes:       []string{"a", "b"},
 			Main:        func(string) sim.Main { return sim.Main{Func: main, Args: args, Dir: "/notes"} },
 			Workload:    harness.HTTP{Port: 8080},
+			Keys:        []string{"note"},
 			Consistency: harness.Independent,
 		}
 	}
