@@ -5,8 +5,9 @@ import "time"
 // Kind defines a kind of fault. To add a kind for any cluster, write its value in kinds_network.go,
 // kinds_process.go, kinds_clock.go or kinds_disk.go, and add it to Kinds. Its function begin changes the network
 // (sim/simnet), the disk (sim/simdisk/faults.go), the clock (sim/clock.go) or the process (sim/node.go). To have
-// searches generate it, also add its name to DefaultMix in random.go. Add a test case in nemesis_test.go, and
-// describe it in docs/scenario-reference.md; go test ./scenarios/format reports what is missing from that page.
+// searches generate it, also add its name to DefaultMix in random.go. Give it a colour in reports: see faultClass in
+// page/browser/data.js. Add a test case in nemesis_test.go, and describe it in docs/scenario-reference.md;
+// go test ./scenarios/format reports what is missing from that page.
 // Faults that only Tribune's agents have are in scenarios/faults.
 type Kind struct {
 	Name string
