@@ -95,3 +95,20 @@ func clampedValidity(name, state, condition string) Mutant {
 		}},
 	}
 }
+
+func raftFromAnyServer() Mutant {
+	return Mutant{
+		Name:     "raft-from-any-server",
+		Area:     "encryption",
+		Bug:      "the server port admits the servers of other datacenters to raft",
+		Scenario: "key-rotation.yaml",
+		MaxSeeds: 3,
+		Patches: []overlay.Patch{{
+			Name: "raft-from-any-server",
+			Why:  "the datacenter in a certificate's name is ignored",
+			File: "tribune/impl/rpc/tls.go",
+			Old:  "if a.raft && a.trust < tlsconfig.TrustRaft {",
+			New:  "if a.raft && a.trust < tlsconfig.TrustServer {",
+		}},
+	}
+}

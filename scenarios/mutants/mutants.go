@@ -125,6 +125,7 @@ func All() []Mutant {
 		halfReload(),
 		expiredCertificate(),
 		futureCertificate(),
+		raftFromAnyServer(),
 		leakedWatch(),
 		oldVersionsKept(),
 	}, wanMutants(), backupMutants(), aclMutants(), apiMutants(), auditMutants())
