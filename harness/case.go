@@ -138,7 +138,7 @@ func (all Systems) spec(c *Case, o runs.Options) (System, runs.Spec, error) {
 	if err == nil {
 		c.Clients = cmp.Or(c.Clients, s.Clients)
 		c.Duration.Duration = cmp.Or(c.Duration.Duration, s.Duration)
-		err = s.validateCase(*c)
+		err = cmp.Or(s.validateCase(*c), s.validateReleases(*c))
 	}
 	if err != nil {
 		return s, runs.Spec{}, c.wrap(err)

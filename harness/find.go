@@ -78,6 +78,9 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
+	if all[system].Faults.Kinds == nil && s.hasRevision() {
+		s.Faults.Kinds = append(s.Faults.Kinds, nemesis.Upgrade, nemesis.Downgrade)
+	}
 	o.First = cmp.Or(o.First, 1)
 	o.Last = cmp.Or(o.Last, o.First+99)
 	o.Shrink = cmp.Or(o.Shrink, 5*time.Minute)

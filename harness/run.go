@@ -31,6 +31,7 @@ type run struct {
 	clients    []*sim.Node
 	down       map[string]int  // by node: the number of faults that keep it down, plus one before its first start or after shutDown
 	unstarted  map[string]Wait // the nodes of System.Order that still wait
+	upgraded   map[string]bool // the nodes that run the current program instead of their sim.Main.Revision
 	startingUp bool            // the clients wait for those nodes
 	draining   bool            // the clients are performing their final operations
 	comparison comparisonState // for comparing the nodes' responses to System.Agree after the last fault
@@ -41,8 +42,8 @@ type run struct {
 }
 
 var (
-	_ nemesis.Cluster = (*run)(nil)
-	_ runs.System     = (*run)(nil)
+	_ nemesis.Upgrader = (*run)(nil)
+	_ runs.System      = (*run)(nil)
 )
 
 // restartDelay is the time until a supervisor restarts a process that has ended.
@@ -54,7 +55,7 @@ const finalOperations = 5
 
 // newRun adds the nodes to the world, and arms the faults.
 func newRun(w *sim.World, s System, c Case, injections []nemesis.Injection) *run {
-	r := &run{system: s, c: c, world: w, down: map[string]int{}, stop: make(chan struct{})}
+	r := &run{system: s, c: c, world: w, down: map[string]int{}, upgraded: map[string]bool{}, stop: make(chan struct{})}
 	r.roles = roles{world: w, system: s, reports: map[string]*report{}}
 	r.nemesis = nemesis.New(w, s.topology(), r)
 	r.nemesis.Arm(injections)
@@ -222,7 +223,7 @@ func (s System) customTriggers() []nemesis.Trigger {
 
 // topology lists the possible targets of faults, and the program's own triggers.
 func (s System) topology() nemesis.Topology {
-	t := nemesis.Topology{Servers: s.Nodes, Points: s.customTriggers()}
+	t := nemesis.Topology{Servers: s.Nodes, Kinds: nemesis.ReleaseKinds(), Points: s.customTriggers()}
 	for _, name := range slices.Sorted(maps.Keys(s.Roles)) {
 		t.Roles = append(t.Roles, nemesis.Role{Name: name, Words: "the current " + name})
 	}
@@ -242,7 +243,7 @@ func (r *run) start(name string) {
 		return
 	}
 	if r.system.Main != nil {
-		node.Exec(r.system.Main(name))
+		node.Exec(r.mainOf(node))
 	} else {
 		node.Start(r.system.Program(name))
 	}
@@ -288,7 +289,7 @@ func (r *run) Up(node string) {
 // Repair implements nemesis.Cluster: a broken disk is not replaced.
 func (r *run) Repair(*sim.Node) {}
 
-// Begin implements nemesis.Cluster: the harness adds no kinds of faults.
+// Begin implements nemesis.Cluster: package nemesis injects all kinds of faults itself.
 func (r *run) Begin(nemesis.Injection, []string) (end func()) { return func() {} }
 
 // record records an operation in the trace, omitting empty fields.

@@ -31,7 +31,8 @@ type System struct {
 	Nodes []string
 	// Main returns the program of a node: an ordinary func main, such as that of the tested
 	// package, with its arguments and environment. It is called at each start of the node's
-	// process. Each process, including those of clients, has its own package-level variables.
+	// process. Each process, including those of clients, has its own package-level variables. A node whose
+	// program names a Revision starts on it, and the default faults then include upgrades and downgrades.
 	Main func(node string) sim.Main
 	// Program is the alternative to Main for a program that takes its network and disk from a host.Host.
 	// Exactly one of the two must be set.
@@ -218,7 +219,7 @@ func (all Systems) get(name string) (System, error) {
 	return s, nil
 }
 
-// programs lists the import paths of the nodes' programs.
+// programs lists the nodes' programs, for launch.Options.Programs.
 func (all Systems) programs() []string {
 	found := map[string]bool{}
 	for _, s := range all {
@@ -226,7 +227,11 @@ func (all Systems) programs() []string {
 			continue
 		}
 		for _, node := range s.Nodes {
-			found[s.Main(node).Package] = true
+			m := s.Main(node)
+			found[m.Package] = true
+			if m.Revision != "" {
+				found[earlierProgram(m)] = true
+			}
 		}
 	}
 	delete(found, "")

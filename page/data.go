@@ -98,6 +98,8 @@ type StateInterval struct {
 	Until int64  `json:"until"`
 	State string `json:"state"`
 	Why   string `json:"why"` // the event that caused it
+
+	Release string `json:"release,omitempty"` // of the node's latest process, in a run with two releases
 }
 
 // RoleInterval is an interval in which a node had a role, such as a leadership term.

@@ -37,8 +37,12 @@ func (t *eventTables) add(e trace.Event) {
 func (b *builder) stateIntervals() []StateInterval {
 	intervals := []StateInterval{}
 	last := map[string]int{} // index of each node's last interval
+	releases := map[string]string{}
 	end := b.run.Facts.Virtual
 	for _, e := range b.tables.lifecycle {
+		if release, ok := strings.CutPrefix(e.Text, "release "); ok {
+			releases[e.Node] = release
+		}
 		state := StateAfter(e.Text)
 		i, known := last[e.Node]
 		if state == "" || known && intervals[i].State == state && state == "down" {
@@ -48,7 +52,9 @@ func (b *builder) stateIntervals() []StateInterval {
 			intervals[i].Until = int64(e.At)
 		}
 		last[e.Node] = len(intervals)
-		intervals = append(intervals, StateInterval{Node: b.node(e.Node), From: int64(e.At), Until: end, State: state, Why: e.Text})
+		intervals = append(intervals, StateInterval{
+			Node: b.node(e.Node), From: int64(e.At), Until: end, State: state, Why: e.Text, Release: releases[e.Node],
+		})
 	}
 	kept := intervals[:0]
 	for _, iv := range intervals {

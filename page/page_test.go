@@ -88,3 +88,21 @@ func TestOpDescriptions(t *testing.T) {
 		}
 	}
 }
+
+func TestStatesHaveTheirRelease(t *testing.T) {
+	var events []trace.Event
+	for i, text := range []string{"release v1", "start 1", "pause", "resume", "kill", "release current", "start 2"} {
+		events = append(events, trace.Event{At: time.Duration(i), Node: "a", Kind: trace.Life, Text: text})
+	}
+	d, err := page.Build(page.Run{Role: serverRole, Facts: page.Facts{Virtual: 10}}, traceOf(t, events...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, s := range d.Lives {
+		got = append(got, s.State+" "+s.Release)
+	}
+	if got, want := strings.Join(got, ", "), "up v1, paused v1, up v1, down v1, up current"; got != want {
+		t.Errorf("Build(): states = %s, want %s", got, want)
+	}
+}

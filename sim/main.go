@@ -27,6 +27,11 @@ type Main struct {
 	// of Func. Pass that path to launch.Ensure, which links the program into this binary; package
 	// harness does so itself.
 	Package string
+	// Revision selects Package as it was in a commit or tag of its git repository, or as it is in a directory. That
+	// directory holds a copy of the module or, if it has no go.mod, of the program's own directory. Pass
+	// "PACKAGE@REVISION" to launch.Ensure. In package harness, Package defaults to the tested one, and the faults
+	// upgrade and downgrade move the node between this revision and the current program.
+	Revision string
 
 	Name string   // os.Args[0]; default: the last element of Package, or else "program"
 	Args []string // os.Args[1:]

@@ -39,13 +39,17 @@ func initSelectors(all []program) []func(pkg string) bool {
 
 // program returns the main function of a process, and the index of its program in the result of initSelectors.
 func (m Main) program() (main func(), index int) {
-	if m.Package == "" {
+	name := m.Package
+	if m.Revision != "" {
+		name += "@" + m.Revision
+	}
+	if name == "" {
 		return m.Func, binaryInits
 	}
 	all := linked()
-	index = slices.IndexFunc(all, func(p program) bool { return p.path == m.Package })
+	index = slices.IndexFunc(all, func(p program) bool { return p.path == name })
 	if index < 0 {
-		panic(fmt.Sprintf("sim: program %s is not linked into this binary: pass it to launch.Ensure", m.Package))
+		panic(fmt.Sprintf("sim: program %s is not linked into this binary: pass it to launch.Ensure", name))
 	}
 	return all[index].main, linkedInits + index
 }

@@ -53,7 +53,7 @@ function linkItems(run) {
 function faultClass(kind) {
   if (kind.startsWith("disk") || kind === "bit-rot") return "disk";
   if (kind.startsWith("clock")) return "clock";
-  if (["kill", "power", "restart", "pause", "leave"].includes(kind)) return "process";
+  if (["kill", "power", "restart", "pause", "leave", "upgrade", "downgrade"].includes(kind)) return "process";
   if (["partition", "flap", "loss", "slow-link", "throttle", "gray", "reset", "forget"].includes(kind)) return "network";
   return "other";
 }

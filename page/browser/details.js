@@ -136,7 +136,7 @@ class Details {
   stateInterval(s) {
     return [
       heading(`${this.name(s.node)} is ${s.state}`, "state"),
-      definitionList([["node", this.nodeLink(s.node)], ["from", formatSeconds(s.from)], ["until", formatSeconds(s.until)], ["for", formatDuration(s.until - s.from)], ["cause", s.why]]),
+      definitionList([["node", this.nodeLink(s.node)], ["from", formatSeconds(s.from)], ["until", formatSeconds(s.until)], ["for", formatDuration(s.until - s.from)], ["cause", s.why], ["release", s.release]]),
       this.zoomTo(s.from, s.until),
       ...this.logs(this.app.run.nodes[s.node]),
     ];

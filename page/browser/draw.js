@@ -149,6 +149,9 @@ function drawState(scene, lane, interval) {
     ctx.fillRect(b.x, y, b.width, height);
     ctx.fillStyle = colors.ink;
     if (b.width > 60) drawBadge(scene, interval.state, b.x + 6, lane.y + lane.height / 2);
+  } else if (interval.release) {
+    ctx.fillStyle = colors.ink;
+    drawLabel(ctx, interval.release, b.x + 6, lane.y + lane.height - 15, b.width - 8);
   }
   addHitBox(scene, b.x, y, b.width, height, interval);
 }

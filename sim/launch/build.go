@@ -42,6 +42,7 @@ type Options struct {
 	StockLibraries bool
 	// Programs are the import paths of the programs that nodes run; see sim.Main.Package. If go.mod has a replace
 	// directive for a program's module, the build uses that module's dependency versions where possible.
+	// "IMPORT-PATH@REVISION" is a program as it was in an earlier revision; see sim.Main.Revision.
 	Programs []string
 	// Patches are applied in addition to the patches of sim/detrt, for example to build a mutant.
 	Patches []overlay.Patch
@@ -54,6 +55,8 @@ type Options struct {
 	Output string
 	// Progress shows the progress of builds that take time; it may be nil.
 	Progress *progress.Line
+
+	earlier []string // the Programs that name a revision; see splitRevisions
 }
 
 // Build builds a package with the overlay and returns the path of the binary. The package belongs
@@ -87,7 +90,12 @@ func build(ctx context.Context, o Options) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return tool.buildWithVersions(ctx, o, slices.Concat(flags, coverFlags(o), o.Flags))
+	o = o.splitRevisions()
+	binary, err := tool.buildWithVersions(ctx, o, slices.Concat(flags, coverFlags(o), o.Flags))
+	if err != nil && len(o.earlier) > 0 {
+		err = fmt.Errorf("link %s: %w", strings.Join(o.earlier, ", "), err)
+	}
+	return binary, err
 }
 
 // build builds the package with the tool's go.mod.

@@ -27,37 +27,38 @@ func TribuneMain() { main() }
 // that defers the initialization of packages that only those programs import, other than the standard library's, until
 // a simulated process runs them.
 func (t *tool) link(o Options, flags []string) ([]overlay.Patch, []string, error) {
-	if len(o.Programs) == 0 {
+	if len(o.Programs)+len(o.earlier) == 0 {
 		return nil, flags, nil
 	}
-	mainDeps, err := t.packages(o.Package, o.Test, flags)
+	mainDeps, err := t.packages([]string{o.Package}, o.Test, flags)
 	if err != nil {
 		return nil, nil, err
 	}
 	var patches []overlay.Patch
 	var imports, table strings.Builder
 	deferred := map[string]bool{}
-	for i, program := range o.Programs {
-		if program == o.Package {
-			return nil, nil, fmt.Errorf("%s is the package under test: set sim.Main.Func to its func main", program)
+	for i, program := range slices.Concat(o.Programs, o.earlier) {
+		var p linkedProgram
+		switch {
+		case program == o.Package:
+			err = fmt.Errorf("%s is the package under test: set sim.Main.Func to its func main", program)
+		case i < len(o.Programs):
+			p, err = t.currentProgram(program, flags)
+		default:
+			p, err = t.earlierProgram(program, i, flags)
 		}
-		exports, err := t.export(program)
 		if err != nil {
 			return nil, nil, err
 		}
-		public, wrappers, err := t.importablePath(program, i)
+		public, wrappers, err := t.importablePath(p.path, i)
 		if err != nil {
 			return nil, nil, err
 		}
-		patches = slices.Concat(patches, exports, wrappers)
-		isStandard, err := t.packages(program, false, flags)
-		if err != nil {
-			return nil, nil, err
-		}
+		patches = slices.Concat(patches, p.patches, wrappers)
 		var names, exclusive []string
-		for _, pkg := range slices.Sorted(maps.Keys(isStandard)) {
+		for _, pkg := range slices.Sorted(maps.Keys(p.isStandard)) {
 			names = append(names, pkg)
-			if _, shared := mainDeps[pkg]; !shared && !isStandard[pkg] {
+			if _, shared := mainDeps[pkg]; !shared && !p.isStandard[pkg] {
 				exclusive = append(exclusive, pkg)
 				deferred[pkg] = true
 			}
@@ -78,14 +79,29 @@ func (t *tool) link(o Options, flags []string) ([]overlay.Patch, []string, error
 		","+strings.Join(slices.Sorted(maps.Keys(deferred)), ",")+","), nil
 }
 
-// packages returns pkg and its transitive dependencies, keyed by import path as escaped in symbol names. The
-// value is true for packages of the standard library.
-func (t *tool) packages(pkg string, test bool, flags []string) (map[string]bool, error) {
+// linkedProgram is a package main that has been made importable.
+type linkedProgram struct {
+	path       string
+	patches    []overlay.Patch
+	isStandard map[string]bool // its packages; see tool.packages
+}
+
+func (t *tool) currentProgram(program string, flags []string) (p linkedProgram, err error) {
+	p.path = program
+	if p.patches, err = t.export(program); err == nil {
+		p.isStandard, err = t.packages([]string{program}, false, flags)
+	}
+	return p, err
+}
+
+// packages returns pkgs and their transitive dependencies, keyed by symbolPrefix. The value is true for packages of
+// the standard library.
+func (t *tool) packages(pkgs []string, test bool, flags []string) (map[string]bool, error) {
 	list := []string{"-deps", "-f", "{{.ImportPath}}\t{{.Standard}}"}
 	if test {
 		list = append(list, "-test")
 	}
-	out, err := t.goList(slices.Concat(list, flags, []string{pkg})...)
+	out, err := t.goList(slices.Concat(list, flags, pkgs)...)
 	if err != nil {
 		return nil, err
 	}
@@ -93,10 +109,15 @@ func (t *tool) packages(pkg string, test bool, flags []string) (map[string]bool,
 	for line := range strings.Lines(string(out)) {
 		name, standard, _ := strings.Cut(strings.TrimSpace(line), "\t")
 		name, _, _ = strings.Cut(name, " ") // drop the test variant, such as " [x.test]"
-		slash := strings.LastIndexByte(name, '/') + 1
-		isStandard[name[:slash]+strings.ReplaceAll(name[slash:], ".", "%2e")] = standard == "true"
+		isStandard[symbolPrefix(name)] = standard == "true"
 	}
 	return isStandard, nil
+}
+
+// symbolPrefix returns an import path as it is escaped in symbol names.
+func symbolPrefix(pkg string) string {
+	slash := strings.LastIndexByte(pkg, '/') + 1
+	return pkg[:slash] + strings.ReplaceAll(pkg[slash:], ".", "%2e")
 }
 
 // export returns patches that let other packages import a package main.
@@ -119,19 +140,24 @@ func (t *tool) export(program string) ([]overlay.Patch, error) {
 		if err != nil {
 			return nil, err
 		}
-		text := string(b)
-		parsed, err := parser.ParseFile(token.NewFileSet(), file, b, parser.PackageClauseOnly)
-		if err != nil || !slices.Contains([]string{"main", "main_test"}, parsed.Name.Name) {
-			continue // the compiler reports an error if it uses the file
+		if text, ok := importable(string(b)); ok { // otherwise the compiler reports an error if it uses the file
+			patches = append(patches, overlay.Patch{
+				Name: "program " + program + " " + filepath.Base(file), Why: "a package main cannot be imported",
+				File: program + "/" + filepath.Base(file), Old: string(b), New: text,
+			})
 		}
-		pos := int(parsed.Name.Pos()) - 1
-		patches = append(patches, overlay.Patch{
-			Name: "program " + program + " " + filepath.Base(file), Why: "a package main cannot be imported",
-			File: program + "/" + filepath.Base(file), Old: text,
-			New: text[:pos] + linkedPackage + text[pos+len("main"):],
-		})
 	}
 	return patches, nil
+}
+
+// importable renames the package of a Go file to linkedPackage. It reports whether the file belongs to a package main.
+func importable(text string) (string, bool) {
+	parsed, err := parser.ParseFile(token.NewFileSet(), "", text, parser.PackageClauseOnly)
+	if err != nil || !slices.Contains([]string{"main", "main_test"}, parsed.Name.Name) {
+		return "", false
+	}
+	pos := int(parsed.Name.Pos()) - 1
+	return text[:pos] + linkedPackage + text[pos+len("main"):], true
 }
 
 // importablePath returns an import path by which package sim reaches the i-th program. For a program below a directory
