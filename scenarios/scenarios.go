@@ -14,6 +14,7 @@
 //   - workload: the clients; machine: the services of client agents.
 //   - format, draw: reading and writing files; generating scenarios from a seed.
 //   - runner: a run, from its start to its verdicts; explain describes it in advance; state inspects its agents.
+//   - earlier: links an earlier revision of the agent, for scenarios of upgrades.
 //   - report, search, debug: reports, the search for failing runs, and a debugger.
 //   - mutants, canary: deliberate bugs and invalid inputs that the checks must detect.
 package scenarios

@@ -15,6 +15,7 @@ import (
 	"tribune/impl/config"
 	"tribune/impl/host"
 	"tribune/impl/server"
+	"tribune/scenarios/internal/release"
 	"tribune/scenarios/spec"
 	"tribune/sim"
 )
@@ -22,10 +23,10 @@ import (
 // restartDelay is the delay before an agent that has exited is restarted.
 const restartDelay = 2 * time.Second
 
-// Agent returns a running agent; nil if its process is down or still starting.
+// Agent returns a running agent; nil if its process is down, is still starting or runs an earlier release.
 func (c *Cluster) Agent(name string) *agent.Agent { return c.agents[name] }
 
-// Agents returns the running agents by name. The caller must not change the map.
+// Agents returns the running agents of the current release by name. The caller must not change the map.
 func (c *Cluster) Agents() map[string]*agent.Agent { return c.agents }
 
 // Leader returns the server of the first datacenter that leads in the highest term; "" if none leads. It ignores paused
@@ -33,8 +34,8 @@ func (c *Cluster) Agents() map[string]*agent.Agent { return c.agents }
 func (c *Cluster) Leader() string {
 	leader, term := "", uint64(0)
 	for _, name := range c.Plan.ServerNames() {
-		if a := c.agents[name]; a != nil && !c.World.Node(name).Paused() {
-			if s := a.Server().Raft().Status(); s.Leader && s.Term > term {
+		if a := c.processes[name]; a != nil && !c.World.Node(name).Paused() {
+			if s := a.Raft().Status(); s.Leader && s.Term > term {
 				leader = name
 				term = s.Term
 			}
@@ -58,7 +59,11 @@ func Query[Request, Response any](c *Cluster, read func(*server.Server, context.
 	}
 	name := c.Leader()
 	leader := c.agents[name]
-	if leader == nil || !c.World.Node(name).Do(func() { response, err = read(leader.Server(), context.Background(), r) }) {
+	call := func() { response, err = read(leader.Server(), context.Background(), r) }
+	if old, ok := c.processes[name].(*release.Earlier); ok {
+		call = func() { err = old.Read(methodName(read), r, &response) }
+	}
+	if name == "" || !c.World.Node(name).Do(call) {
 		return response, errNoLeader
 	}
 	return response, err
@@ -123,17 +128,18 @@ func (c *Cluster) joinAddresses(name string) []string {
 
 // program returns the main function of an agent's process.
 func (c *Cluster) program(name string) sim.Program {
+	current := c.upgraded(name)
 	return func(ctx context.Context, _ host.Host, log *slog.Logger) error {
 		settings := c.settings(name)
 		if err := c.Secrets.Provision(settings); err != nil {
 			return err
 		}
-		a, err := agent.New(ctx, settings, log)
+		a, err := c.newAgent(ctx, current, settings, log)
 		if err != nil {
 			return err
 		}
 		leaving := make(chan struct{})
-		c.agents[name] = a
+		c.processes[name] = a
 		c.leave[name] = sync.OnceFunc(func() { close(leaving) })
 		go func() {
 			select {
@@ -155,6 +161,7 @@ func (c *Cluster) StartAgent(name string) {
 	}
 	c.removeIfStopped(name)
 	c.notify(name, true)
+	c.recordRelease(node)
 	node.Start(c.program(name))
 	incarnation := node.Starts()
 	go func() {
@@ -171,6 +178,7 @@ func (c *Cluster) StartAgent(name string) {
 // removeIfStopped removes an agent after the end of its process.
 func (c *Cluster) removeIfStopped(name string) {
 	if !c.World.Node(name).Running() {
+		delete(c.processes, name)
 		delete(c.agents, name)
 		c.notify(name, false)
 	}

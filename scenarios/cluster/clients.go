@@ -49,6 +49,8 @@ func (c *Cluster) checkPanic(name string, err error) bool {
 		return false
 	}
 	text, _, _ := strings.Cut(strings.TrimSpace(p.Text), "\n")
-	invariant.NoPanic.Violate(c.World, "%s: %s", name, text)
+	if !c.stopsAsDocumented(name, text) {
+		invariant.NoPanic.Violate(c.World, "%s: %s", name, text)
+	}
 	return true
 }

@@ -4,7 +4,7 @@
 //   - cluster.go: the cluster, and waiting for a condition.
 //   - agents.go: the processes of servers and client agents; acl.go: their ACL settings.
 //   - datacenters.go: the servers of further datacenters.
-//   - faults.go: the effects of faults.
+//   - faults.go: the effects of faults; releases.go: upgrades and downgrades.
 //   - clients.go: the processes of clients.
 //   - monitor.go: invariants of all servers; members.go: the members that they see; commits.go: the history of the
 //     commit index.
@@ -19,6 +19,7 @@ import (
 
 	"tribune/impl/agent"
 	"tribune/impl/config"
+	"tribune/scenarios/internal/release"
 	"tribune/scenarios/internal/secrets"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
@@ -38,12 +39,16 @@ type Cluster struct {
 	// Notify, if not nil, is called when the process of an agent starts, and when it is found not to be running.
 	Notify func(agent string, running bool)
 
-	agents    map[string]*agent.Agent         // the running agents that have finished starting
+	processes map[string]release.Agent        // the running agents that have finished starting
+	agents    map[string]*agent.Agent         // those of the current release
 	configure map[string]func(*config.Config) // by client agent: completes its configuration
 	leave     map[string]func()               // makes the agent leave the cluster
 	down      map[string]int                  // number of faults that keep the process down
 	stop      chan struct{}                   // closed by Close
 	closed    bool
+
+	installed      map[string]bool // the agents that faults have upgraded (true) or downgraded (false)
+	rolledBackLate map[string]bool // see stopsAsDocumented
 }
 
 // Lock is a lock that clients of the run compete for.
@@ -65,6 +70,10 @@ func New(w *sim.World, p spec.Plan) *Cluster {
 		leave:     map[string]func(){},
 		down:      map[string]int{},
 		stop:      make(chan struct{}),
+
+		processes:      map[string]release.Agent{},
+		installed:      map[string]bool{},
+		rolledBackLate: map[string]bool{},
 	}
 	c.Nemesis = nemesis.New(w, p.Scenario.FaultTopology(), c)
 	c.Nemesis.Arm(p.Strikes)

@@ -76,7 +76,7 @@ func (m *Monitor) federated() (bool, string) {
 	}
 	for _, name := range servers {
 		seen := map[string]int{}
-		for _, member := range m.cluster.agents[name].Server().MembersWAN() {
+		for _, member := range m.cluster.processes[name].MembersWAN() {
 			seen[member.Name] = member.Status
 		}
 		if reason := notAlive(name, want, seen); reason != "" {

@@ -25,12 +25,14 @@ func (c *Cluster) Who(ref string) string {
 		return c.Leader()
 	case ref == faults.Holder && c.Lock != nil:
 		return c.Lock.Holder()
+	case ref == faults.Old || ref == faults.New:
+		return c.serverWith(ref == faults.New)
 	}
 	for i, name := range c.Plan.ServerNames() {
 		if host, _, err := net.SplitHostPort(ref); err == nil && host == Address(0, i+1)[0].String() {
 			return name
 		}
-		if a := c.agents[name]; a != nil && a.Server().Raft().Status().ID == ref {
+		if a := c.processes[name]; a != nil && a.Raft().Status().ID == ref {
 			return name
 		}
 	}
@@ -64,7 +66,7 @@ func (c *Cluster) Begin(injection nemesis.Injection, nodes []string) (end func()
 // Leave implements faults.Cluster.
 func (c *Cluster) Leave(name string) {
 	c.Down(name, func() {
-		if leave := c.leave[name]; leave != nil && c.agents[name] != nil {
+		if leave := c.leave[name]; leave != nil && c.processes[name] != nil {
 			leave()
 		}
 	})
@@ -86,7 +88,7 @@ func (c *Cluster) Repair(node *sim.Node) {
 		}
 		time.Sleep(restartDelay)
 	}
-	if c.agents[name] != nil {
+	if c.processes[name] != nil {
 		return
 	}
 	c.Down(name, node.Kill)

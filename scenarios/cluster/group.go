@@ -10,6 +10,7 @@ import (
 	"tribune/linearizability/raftsafety"
 	"tribune/scenarios/faults"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/release"
 )
 
 // checkGroupSize reports a raft group that is smaller than a majority of its original servers: two such groups
@@ -76,15 +77,14 @@ func (m *Monitor) mustKeepVoters() string {
 func (m *Monitor) Group() (bool, string) {
 	for _, dc := range append([]*Monitor{m}, m.remote...) {
 		names := map[consensus.Server]string{} // without ports
-		var nodes []*consensus.Node
+		var nodes []release.Raft
 		for _, name := range dc.servers {
-			a := m.cluster.agents[name]
+			a := m.cluster.processes[name]
 			if a == nil {
 				return false, name + " is not running"
 			}
-			s := a.Server()
-			names[consensus.Server{ID: s.Raft().Status().ID, Address: s.Advertise(), Voter: true}] = name
-			nodes = append(nodes, s.Raft())
+			names[consensus.Server{ID: a.Raft().Status().ID, Address: a.Advertise(), Voter: true}] = name
+			nodes = append(nodes, a.Raft())
 		}
 		want := slices.Sorted(slices.Values(dc.servers))
 		for i, n := range nodes {

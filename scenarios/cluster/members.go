@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"tribune/impl/agent"
 	"tribune/impl/gossip"
 	"tribune/linearizability/spread"
+	"tribune/scenarios/internal/release"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
@@ -66,7 +66,7 @@ func (m *members) poll() {
 		return
 	}
 	for _, server := range c.Plan.ServerNames() {
-		a := c.agents[server]
+		a := c.processes[server]
 		if a == nil || c.World.Node(server).Paused() {
 			continue
 		}
@@ -104,7 +104,7 @@ func (m *members) observe(x *member, status int) {
 }
 
 // statuses returns the gossip status of each member, as an agent sees it.
-func statuses(a *agent.Agent) map[string]int {
+func statuses(a release.Agent) map[string]int {
 	all := map[string]int{}
 	for _, m := range a.Members() {
 		all[m.Name] = m.Status
@@ -119,7 +119,7 @@ func (m *members) agree(names []string) (bool, string) {
 		names = append([]string{m.lastMismatch}, names...)
 	}
 	for _, name := range names {
-		a := m.cluster.agents[name]
+		a := m.cluster.processes[name]
 		if a == nil {
 			return false, name + " is not running"
 		}

@@ -13,6 +13,7 @@ import (
 	"tribune/impl/fsm"
 	"tribune/linearizability/raftsafety"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/release"
 	"tribune/scenarios/levels"
 	"tribune/scenarios/outage"
 	"tribune/scenarios/spec"
@@ -159,14 +160,14 @@ func (m *Monitor) Suspect(name string) { m.members.suspectedAt[name] = m.cluster
 func (m *Monitor) checkRaft() {
 	c, names := m.cluster, m.servers
 	seen := make([]raftsafety.Observation, 0, len(names))
-	nodes := make([]*consensus.Node, 0, len(names))
+	nodes := make([]release.Raft, 0, len(names))
 	for _, name := range names {
-		a := c.agents[name]
+		a := c.processes[name]
 		if a == nil || c.World.Node(name).Paused() {
 			continue
 		}
-		nodes = append(nodes, a.Server().Raft())
-		seen = append(seen, c.observe(c.World.Node(name), a.Server().Advertise(), a.Server().Raft()))
+		nodes = append(nodes, a.Raft())
+		seen = append(seen, c.observe(c.World.Node(name), a.Advertise(), a.Raft()))
 	}
 	// Read the votes after the roles: a server that was seen as leader had its votes by then.
 	open := seen[:0]
@@ -227,7 +228,7 @@ func (m *Monitor) extendTerm(o raftsafety.Observation) {
 }
 
 // observe reads the raft state of a server.
-func (c *Cluster) observe(node *sim.Node, address string, n *consensus.Node) raftsafety.Observation {
+func (c *Cluster) observe(node *sim.Node, address string, n release.Raft) raftsafety.Observation {
 	s := n.Status()
 	o := raftsafety.Observation{
 		Server:    node.Name(),
@@ -243,7 +244,7 @@ func (c *Cluster) observe(node *sim.Node, address string, n *consensus.Node) raf
 		Address:   address,
 		Silent:    node.Disk().Stalled(),
 		Entry: func(i uint64) (raftsafety.Entry, bool) {
-			e, err := c.Entry(node.Name(), n, i) // fails if the entry has been compacted since
+			e, err := c.entry(node.Name(), n, i) // fails if the entry has been compacted since
 			return raftsafety.Entry{Term: e.Term, Command: e.Command, Group: e.Kind == "LogConfiguration",
 				Data: e.Data}, err == nil
 		},
@@ -256,7 +257,11 @@ func (c *Cluster) observe(node *sim.Node, address string, n *consensus.Node) raf
 
 // Entry reads an entry of a server's log. If the entry is not in memory, only the server's own process can read it from
 // its file.
-func (c *Cluster) Entry(server string, n *consensus.Node, i uint64) (e consensus.Entry, err error) {
+func (c *Cluster) Entry(server string, n *consensus.Node, i uint64) (consensus.Entry, error) {
+	return c.entry(server, n, i)
+}
+
+func (c *Cluster) entry(server string, n release.Raft, i uint64) (e consensus.Entry, err error) {
 	if e, err = n.Entry(i); err != nil {
 		c.World.Node(server).Do(func() { e, err = n.Entry(i) })
 	}
@@ -264,7 +269,7 @@ func (c *Cluster) Entry(server string, n *consensus.Node, i uint64) (e consensus
 }
 
 // voters returns the IDs of the voters in a server's raft configuration.
-func voters(n *consensus.Node) (ids []string) {
+func voters(n release.Raft) (ids []string) {
 	group, err := n.Servers()
 	if err != nil {
 		return nil
@@ -330,13 +335,13 @@ func (m *Monitor) Equal() (bool, string) {
 func (m *Monitor) commonState() (common replica, err error) {
 	first := m.servers[0]
 	for _, name := range m.servers {
-		a := m.cluster.agents[name]
+		a := m.cluster.processes[name]
 		if a == nil {
 			return replica{}, fmt.Errorf("%s is not running", name)
 		}
-		s := a.Server().Raft().Status()
-		r := replica{applied: s.Applied, tables: a.Server().ReadState()}
-		switch r.digest, err = a.Server().StateDigest(); {
+		s := a.Raft().Status()
+		r := replica{applied: s.Applied}
+		switch r.digest, r.tables, err = a.State(); {
 		case err != nil:
 			return replica{}, err
 		case name == first:

@@ -56,13 +56,13 @@ func newReplicas(c *Cluster, servers []string) *replicas {
 		cluster: c, servers: servers, due: make([]time.Duration, len(servers)), compared: make([]uint64, len(servers)),
 		interval: time.Second * time.Duration(1+s.Topology.Agents/10+s.Workload.Keys/100),
 		applied: func(server string) uint64 {
-			if a := c.agents[server]; a != nil && !c.World.Node(server).Paused() {
-				return a.Server().Raft().Status().Applied
+			if a := c.processes[server]; a != nil && !c.World.Node(server).Paused() {
+				return a.Raft().Status().Applied
 			}
 			return 0
 		},
 		digest: func(server string) (digest string) {
-			digest, _ = c.agents[server].Server().StateDigest() // Monitor.Equal reports the error
+			digest, _, _ = c.processes[server].State() // Monitor.Equal reports the error
 			return digest
 		},
 		capture: c.capture,
@@ -72,14 +72,14 @@ func newReplicas(c *Cluster, servers []string) *replicas {
 // capture returns a server's state digest, and the index of the last entry applied to that state. It blocks while
 // an entry is being applied.
 func (c *Cluster) capture(server string) (state replica) {
-	a := c.agents[server]
+	a := c.processes[server]
 	if a == nil {
 		return state
 	}
 	c.World.Node(server).Do(func() {
-		a.Server().Raft().Capture(func(index uint64) {
-			if digest, err := a.Server().StateDigest(); err == nil {
-				state = replica{index, digest, a.Server().ReadState()}
+		a.Raft().Capture(func(index uint64) {
+			if digest, tables, err := a.State(); err == nil {
+				state = replica{index, digest, tables}
 			}
 		})
 	})

@@ -12,6 +12,8 @@ const (
 	Leader = "leader"
 	Holder = "holder" // the last client to acquire the lock, while it believes that it holds it
 	Agent  = "agent"  // any client agent
+	Old    = "old"    // a server with the earlier release; the leader only if there is no other
+	New    = "new"    // likewise, with the current release
 )
 
 // Leave is the kind of fault in which an agent leaves the cluster.
@@ -77,5 +79,13 @@ func Roles() []nemesis.Role {
 		{Name: Leader, Words: "the current leader"},
 		nemesis.Follower(),
 		{Name: Holder, Words: "the current lock holder", Outside: true},
+	}
+}
+
+// ReleaseRoles lists the further roles in a scenario with an earlier release.
+func ReleaseRoles() []nemesis.Role {
+	return []nemesis.Role{
+		{Name: Old, Words: "a server of the earlier release"},
+		{Name: New, Words: "a server of the current release"},
 	}
 }

@@ -112,6 +112,7 @@ func (c *checker) check() {
 	if c.err != nil {
 		return // FaultTopology lists every node, so it needs valid node counts
 	}
+	c.upgrade()
 	topology := s.FaultTopology()
 	for i, f := range s.Faults {
 		c.fault(topology, fmt.Sprintf("faults[%d]", i), f)
@@ -413,6 +414,8 @@ func (c *checker) fault(topology nemesis.Topology, path string, f spec.Fault) {
 		c.fail(path+"."+problem.Field, "%v", err)
 	case err != nil:
 		c.fail(path, "%v", err)
+	case f.ChangesRelease() && !c.scenario.Upgrades():
+		c.needsEarlierRelease(path, fmt.Sprintf("a fault of kind %q", f.Kind))
 	case f.Target == faults.Holder && f.Kind != "pause" && f.Shape != "isolate":
 		c.fail(path+".target", "target: the holder of the lock can only be paused, or isolated by a partition")
 	case targetsHolder(f) && c.scenario.Workload.Groups[spec.Contenders] == 0:

@@ -25,6 +25,7 @@
 //   - leaks.go: resources that are never released.
 //   - ui.go: the web UI.
 //   - writes.go: the effects of writes, and upgrades that change them.
+//   - upgrades.go: bugs that show only beside an earlier release.
 //   - answers.go: the ACL filters of reads, and DNS answers.
 //
 // generated.go lists the packages in which mutants are generated, and scores those mutants. rates.go has the detection
@@ -137,5 +138,5 @@ func Escaped() []Mutant {
 		oldLeaveIntent(),
 		snapshotAheadOfItsIndex(),
 		snapshotOfADeposedLeader(),
-	}, removalMutants(), nameMutants(), answerMutants(), certificateMutants(), writeMutants())
+	}, removalMutants(), nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants())
 }

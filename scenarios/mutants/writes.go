@@ -79,14 +79,16 @@ func writeMutants() []Mutant {
 				"internal/acl/authz/txn.go", `s.Service != "" && feature.WriteRules.Enabled(w.tx)`, "w.tx == nil",
 			},
 		),
-		escaping("all servers of a run have the same release",
+		escaping("the current release is never the older one in a run",
 			edit{
 				"unknown-guarded-command-skipped", "upgrades", acls,
 				"a server skips an unknown command if it carries a token, and its state diverges",
 				"fsm/acl.go", "f.lookUp(Type(g.Command[0]), ", "f.lookUp(Type(g.Command[0])|IgnoreUnknown, ",
 			},
+		),
+		escaping("it has not been run against the storms of upgrades",
 			edit{
-				"failed-old-server-ignored", "upgrades", model,
+				"failed-old-server-ignored", "upgrades", "upgrade.yaml",
 				"the leader enables a feature although a failed server lacks it",
 				"server/features.go", "if !f.AnnouncedIn(m.Tags) {", "if !f.AnnouncedIn(m.Tags) && m.Status == gossip.StatusAlive {",
 			},

@@ -9,6 +9,7 @@ import (
 
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/draw"
+	"tribune/scenarios/internal/release"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/state"
 	"tribune/scenarios/verdict"
@@ -42,6 +43,9 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 	var o Order
 	if err := json.Unmarshal(in, &o); err != nil {
 		return runs.Plan{}, err
+	}
+	if from := o.Scenario.Upgrade.From; from != "" && from != release.Linked {
+		return runs.Plan{}, fmt.Errorf("revision %q is not linked into this binary: see package scenarios/earlier", from)
 	}
 	p := draw.Plan(o.Scenario, o.Seed)
 	if n := len(p.AgentNames()); n > manyAgents {
@@ -125,14 +129,16 @@ func (r *run) Calm() { r.clients.Calm() }
 func (r *run) Recover(healed time.Duration) {
 	r.recover(healed + r.clients.EndRestores())
 	r.clients.Report(&r.result)
-	r.result.Figures.Levels = r.monitor.Levels()
+	if !r.plan.Scenario.Upgrades() { // the resource usage of two releases is not comparable
+		r.result.Figures.Levels = r.monitor.Levels()
+	}
 	r.cluster.Close()
 	r.monitor.Report(&r.result)
 }
 
 // Result implements runs.System. Unless the order is Unchecked, it calls MeasureMemory, which may kill the agents.
 func (r *run) Result() any {
-	if !r.order.Unchecked {
+	if !r.order.Unchecked && r.result.Figures.Levels.Asked {
 		r.monitor.MeasureMemory(&r.result)
 	}
 	r.result.Scenario = r.plan.Scenario.Name

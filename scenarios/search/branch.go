@@ -76,7 +76,7 @@ func Seeds(dir fs.FS, seed uint64) ([]spec.Scenario, error) {
 		if err != nil {
 			return nil, err
 		}
-		if s.Seed = cmp.Or(s.Seed, seed); !s.Storm && s.Name != Canary {
+		if s.Seed = cmp.Or(s.Seed, seed); !s.Storm && !s.Upgrades() && s.Name != Canary {
 			all = append(all, *s)
 		}
 	}

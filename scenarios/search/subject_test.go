@@ -124,7 +124,9 @@ func TestGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, s)
+		if !s.Upgrades() { // the focus of upgrades takes no bounds
+			all = append(all, s)
+		}
 	}
 	rapid.Check(t, func(t *rapid.T) {
 		from := *rapid.SampledFrom(all).Draw(t, "file")

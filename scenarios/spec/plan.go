@@ -71,6 +71,10 @@ func (s Scenario) FaultTopology() nemesis.Topology {
 	for _, k := range faults.Kinds() {
 		c.Kinds = append(c.Kinds, k.Kind)
 	}
+	c.Kinds = append(c.Kinds, nemesis.ReleaseKinds()...)
+	if s.Upgrades() {
+		c.Roles = append(c.Roles, faults.ReleaseRoles()...)
+	}
 	return c
 }
 

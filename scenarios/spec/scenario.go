@@ -1,7 +1,7 @@
 // Package spec defines the content of a scenario file, and the plan of a run.
 //
 //   - scenario.go: the keys of a file; defaults.go: their defaults; groups.go: the numbers of clients.
-//   - acl.go, audits.go, datacenters.go, encryption.go: the settings of these features.
+//   - acl.go, audits.go, datacenters.go, encryption.go, upgrade.go: the settings of these features.
 //   - plan.go: the clocks and fault injections that a seed generates; names.go: the names of the nodes.
 package spec
 
@@ -21,6 +21,7 @@ type Scenario struct {
 	Focus       string         `yaml:"focus" takes:"word" json:",omitempty"` // see FocusEach
 	Topology    Topology       `yaml:"topology"`
 	Datacenters []Datacenter   `yaml:"datacenters"` // empty: a single datacenter
+	Upgrade     Upgrade        `yaml:"upgrade" json:",omitzero"`
 	Network     Network        `yaml:"network"`
 	Agent       Agent          `yaml:"agent"`
 	Disk        Disk           `yaml:"disk"`

@@ -55,6 +55,10 @@ func (r *Result) CheckExercised(s spec.Scenario) {
 		// This is only a note, since a snapshot may remove entries before the monitor has seen them.
 		e.Add(exercise.Note, true, "not checked: at least one property that needs the whole committed log")
 	}
+	if s.Upgrades() {
+		e.Add(exercise.Note, true, "weakened for nodes on %s: coordinates, certificates and reloads, the final backup and "+
+			"the idle log are not checked there; leaks and the reference model are not checked in this run", s.Upgrade.From)
+	}
 	if r.ModelSkipped != "" {
 		e.Add(exercise.Warning, s.Allow.Weakened, "not checked: reference model: %s", r.ModelSkipped)
 	}

@@ -37,7 +37,7 @@ const (
 func canaries() map[string]func(*run) {
 	all := map[string]func(*run){}
 	for _, group := range []map[string]func(*run){
-		clientCanaries(), bankCanaries(), lockCanaries(), watchCanaries(), viewerCanaries(),
+		upgradeCanaries(), clientCanaries(), bankCanaries(), lockCanaries(), watchCanaries(), viewerCanaries(),
 		serviceCanaries(), dnsCanaries(), wanCanaries(), backupCanaries(), encryptionCanaries(),
 		fuzzerCanaries(),
 	} {

@@ -86,13 +86,14 @@ func (w *fuzzers) Start() []*sim.Node {
 func (w *fuzzers) nodes() []*sim.Node { return slices.Concat(w.general, w.listers, w.keepers) }
 
 // ready reports whether the cluster behaves as the model describes: it has enabled the write rules of this release
-// and, with ACLs, has a management token, which the tenants may have to bootstrap.
+// and, with ACLs, has a management token, which the tenants may have to bootstrap. With an earlier release the
+// model is not used, and the requests serve to make the states of the releases differ.
 func (w *fuzzers) ready() bool {
 	if leader := w.Agent(w.Leader()); leader != nil && !w.upgraded {
 		state, err := fsm.Export(leader.Server().ReadState())
 		w.upgraded = err == nil && state.Feature != 0
 	}
-	return w.upgraded && (w.AdminSecret != "" || !w.Plan.Scenario.HasACLs())
+	return (w.upgraded || w.Plan.Scenario.Upgrades()) && (w.AdminSecret != "" || !w.Plan.Scenario.HasACLs())
 }
 
 func (w *fuzzers) startFuzzer(n *sim.Node, run func(context.Context, *fuzzer)) {

@@ -23,7 +23,7 @@ import (
 
 // Report implements Workload.
 func (w *fuzzers) Report(r *verdict.Result) {
-	if len(w.nodes()) == 0 {
+	if len(w.nodes()) == 0 || w.Plan.Scenario.Upgrades() {
 		return
 	}
 	h := apimodel.History{

@@ -10,13 +10,13 @@ import (
 
 	"tribune/scenarios/workload/internal/base"
 
-	"tribune/impl/agent"
 	"tribune/impl/api"
 	"tribune/impl/fsm"
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/faults"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/release"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
@@ -227,7 +227,7 @@ func (s *services) Settle(r *verdict.Recovered) {
 // with only the address "lan". The agent adds the others at its next full sync.
 func (s *services) settledWithAddresses() (bool, string) {
 	for _, name := range s.Plan.AgentNames() {
-		a := s.Agent(name)
+		a := s.Process(name)
 		if a == nil {
 			return false, name + " is not running"
 		}
@@ -273,7 +273,7 @@ func (s *services) settledInGroups() (bool, string) {
 // set, it also checks the list of nodes, and DNS.
 func (s *services) agrees(agents []*machine.Machine, withNodesAndDNS bool) (bool, string) {
 	for _, m := range agents {
-		a := s.Agent(m.Agent)
+		a := s.Process(m.Agent)
 		if a == nil {
 			return false, m.Agent + " is not running"
 		}
@@ -373,7 +373,7 @@ func (s *services) checkCommands(since, end uint64, commandAt func(uint64) ([]by
 }
 
 // mismatch describes the first mismatch between an agent, the catalog and the true state, or returns "".
-func (s *services) mismatch(m *machine.Machine, a *agent.Agent) string {
+func (s *services) mismatch(m *machine.Machine, a release.Agent) string {
 	if !a.Local().InSync() {
 		return "the agent is not in sync"
 	}

@@ -25,6 +25,7 @@
 //   - savers.go, restorers.go, recoverers.go: snapshots, restores (checked in restorers_log.go) and recovery from
 //     a loss of quorum.
 //   - fuzzers.go: random requests; fuzzers_check.go checks the responses against package apimodel.
+//   - upgrade.go: a request that needs the newest feature, in scenarios with an earlier release.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 
@@ -93,6 +94,7 @@ func table() []row {
 		{new: newViewers, groups: []Group{viewersGroup}, needsWriters: true},
 		{new: newFuzzers, groups: []Group{fuzzersGroup, listersGroup, keepersGroup}},
 		{new: audit.New, describe: audit.Describe, needsWriters: true},
+		{new: newFeatureProbe, describe: describeUpgrade, needsWriters: true},
 	}
 }
 

@@ -63,14 +63,14 @@ continues the campaign. See docs/campaigns.md.`)
 		return fmt.Errorf("%w: give one scenario file, such as scenarios/storm.yaml", cmdline.ErrInput)
 	default:
 		var all []*spec.Scenario
-		if all, err = loadFocused(slices.Clone(rest), 0, focus); err != nil {
+		if all, err = loadFocused(slices.Clone(rest), 0, focus, ""); err != nil {
 			return err
 		}
 		cmdline.EnsureRuntime()
 		if worker.Requested() {
 			return serveCampaign(ctx, *all[0], mutant)
 		}
-		executor, err = scenarioCommand(rest[0], focus, mutant)
+		executor, err = scenarioCommand(all[0], rest[0], focus, mutant)
 	}
 	if err != nil {
 		return err
@@ -85,8 +85,8 @@ continues the campaign. See docs/campaigns.md.`)
 
 // scenarioCommand returns the command that runs the cases of a scenario. For a mutant the command is the mutant's
 // binary, so that the campaign records the identity of that build.
-func scenarioCommand(file, focus, mutant string) ([]string, error) {
-	binary, err := cmdline.BuildMutant(mutant)
+func scenarioCommand(s *spec.Scenario, file, focus, mutant string) ([]string, error) {
+	binary, err := cmdline.Build(mutant, s)
 	if err == nil && binary == "" {
 		binary, err = os.Executable()
 	}

@@ -9,6 +9,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -296,6 +297,8 @@ func TestExplainEachScenario(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("Glob(scenarios/*.yaml) = %v, %v; want at least one file", files, err)
 	}
+	// These need the history of the repository.
+	files = slices.DeleteFunc(files, regexp.MustCompile(`/(upgrade|rollback)\.yaml$`).MatchString)
 	if _, _, got := simctl(append([]string{"explain", "-seed", "3"}, files...)...); got != exitOK {
 		t.Errorf("simctl explain = status %d, want 0", got)
 	}

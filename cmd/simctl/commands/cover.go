@@ -12,8 +12,8 @@ import (
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/impl/text"
 	"tribune/scenarios/report"
+	"tribune/scenarios/spec"
 	"tribune/sim/coverage"
-	"tribune/sim/launch"
 	"tribune/sim/progress"
 )
 
@@ -26,12 +26,11 @@ func (o runOptions) checkCover() error {
 }
 
 // buildProgram returns the program that executes the runs, or "" for this program.
-func (o runOptions) buildProgram() (binary string, err error) {
+func (o runOptions) buildProgram(all []*spec.Scenario) (binary string, err error) {
 	if o.cover == "" {
-		return cmdline.BuildMutant(o.mutant)
+		return cmdline.Build(o.mutant, all...)
 	}
-	return launch.Build(launch.Options{Package: cmdline.Package, Cover: []string{cmdline.AgentPackages},
-		Progress: progress.New(o.Err)})
+	return cmdline.BuildWithCoverage(progress.New(o.Err), "", all...)
 }
 
 // runFunc executes runs and returns their summaries.

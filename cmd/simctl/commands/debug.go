@@ -20,6 +20,7 @@ type debugOptions struct {
 	seed     uint64
 	duration time.Duration
 	focus    string
+	from     string
 	verbose  bool
 	mutant   string
 	do       string
@@ -39,6 +40,7 @@ or else from the standard input; the command "help" lists them.
 	f.Uint64Var(&o.seed, "seed", 0, "`N`: the seed of a scenario's run (default: the file's, or 1)")
 	durationVar(f, &o.duration)
 	focusVar(f, &o.focus)
+	cmdline.FromVar(f, &o.from)
 	f.BoolVar(&o.verbose, "v", false, "record debug logs in the trace (changes the fingerprint)")
 	cmdline.MutantVar(f, &o.mutant)
 	f.StringVar(&o.do, "do", "", "`COMMANDS`: run these, separated by semicolons, and exit")
@@ -77,9 +79,9 @@ func (c *Console) openOrRecord(ctx context.Context, o debugOptions, name string)
 	var none debug.Recorded
 	name = report.Folder(name)
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
-		if o.seed != 0 || o.duration != 0 || o.focus != "" || o.verbose {
-			return none, fmt.Errorf("%w: -seed, -duration, -focus and -v are for scenarios; a report is replayed as recorded",
-				cmdline.ErrInput)
+		if o.seed != 0 || o.duration != 0 || o.focus != "" || o.from != "" || o.verbose {
+			return none, fmt.Errorf("%w: -seed, -duration, -focus, -from and -v are for scenarios; a report is replayed as "+
+				"recorded", cmdline.ErrInput)
 		}
 		r, err := debug.Open(name)
 		if err != nil {
@@ -90,13 +92,13 @@ func (c *Console) openOrRecord(ctx context.Context, o debugOptions, name string)
 		c.printRecorded(r)
 		return r, err
 	}
-	all, err := loadFocused([]string{name}, o.duration, o.focus)
+	all, err := loadFocused([]string{name}, o.duration, o.focus, o.from)
 	if err != nil {
 		return none, err
 	}
 	cmdline.EnsureRuntime()
 	c.warn([]string{name}, all)
-	binary, err := cmdline.BuildMutant(o.mutant)
+	binary, err := cmdline.Build(o.mutant, all...)
 	if err != nil {
 		return none, err
 	}

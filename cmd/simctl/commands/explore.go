@@ -35,6 +35,7 @@ type exploreOptions struct {
 	states      bool
 	mutant      string
 	focus       string
+	from        string
 	guide       cmdline.Guide
 }
 
@@ -56,6 +57,7 @@ command that repeats it.`)
 		"new ones there")
 	f.StringVar(&o.dir, "report", "runs/explore", "`DIR`: write failing scenarios there")
 	focusVar(f, &o.focus)
+	cmdline.FromVar(f, &o.from)
 	cmdline.MutantVar(f, &o.mutant)
 	f.BoolVar(&o.states, "states", false, "list the states that were reached, at the end")
 	files, err := cmdline.Parse(f, args)
@@ -77,7 +79,7 @@ command that repeats it.`)
 			return err
 		}
 	}
-	all, err := loadFocused(files, 0, o.focus)
+	all, err := loadFocused(files, 0, o.focus, o.from)
 	if err != nil {
 		return err
 	}
@@ -297,7 +299,7 @@ func writeUnique(dir, name string, text []byte) (file string, err error) {
 
 // locateDivergence runs the nondeterministic case two more times, with traces, to find the first event that differs.
 func (x *exploration) locateDivergence(ctx context.Context) error {
-	binary, err := cmdline.BuildMutant(x.options.mutant) // a build without coverage counters
+	binary, err := cmdline.Build(x.options.mutant, &x.scenario) // a build without coverage counters
 	if err != nil {
 		return err
 	}

@@ -13,13 +13,19 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// loadFocused is like cmdline.Load, and applies the option -focus, unless focus is empty.
-func loadFocused(files []string, duration time.Duration, focus string) ([]*spec.Scenario, error) {
+// loadFocused is like cmdline.Load, and applies the options -focus and -from, unless they are empty.
+func loadFocused(files []string, duration time.Duration, focus, from string) ([]*spec.Scenario, error) {
 	all, err := cmdline.Load(files, duration)
-	if err != nil || focus == "" {
-		return all, err
+	if err != nil {
+		return nil, err
 	}
 	for i, s := range all {
+		if err := cmdline.ResolveRelease(s, from); err != nil {
+			return nil, err
+		}
+		if focus == "" {
+			continue
+		}
 		if !s.Storm {
 			return nil, fmt.Errorf("%w: -focus is for storms, such as the scenario storm; %s is none", cmdline.ErrInput, files[i])
 		}

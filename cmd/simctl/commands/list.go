@@ -90,6 +90,7 @@ func (c *Console) explain(_ context.Context, args []string) error {
 	var o runOptions
 	durationVar(f, &o.duration)
 	focusVar(f, &o.focus)
+	cmdline.FromVar(f, &o.from)
 	scheduleVar(f, &o)
 	files, err := cmdline.Parse(f, args)
 	if err != nil {

@@ -44,6 +44,7 @@ the first event that differs is named.`)
 	f.StringVar(&o.seeds, "seeds", "1..50", "`A..B`: the seeds")
 	durationVar(f, &o.duration)
 	focusVar(f, &o.focus)
+	cmdline.FromVar(f, &o.from)
 	scheduleVar(f, &o)
 	cmdline.MutantVar(f, &o.mutant)
 	files, err := cmdline.Parse(f, args)
@@ -63,7 +64,7 @@ the first event that differs is named.`)
 	}
 	cmdline.EnsureRuntime()
 	c.warn(files, all)
-	if o.binary, err = cmdline.BuildMutant(o.mutant); err != nil {
+	if o.binary, err = cmdline.Build(o.mutant, all...); err != nil {
 		return err
 	}
 	diverged := 0

@@ -88,7 +88,7 @@ bug. A run that crashed must crash again, in the same way.`)
 // rebuild returns the program for repeating a reported run, with the mutant from the command line or else
 // from the report. It prints a warning if the report was made by a different build.
 func (c *Console) rebuild(runInfo report.Made, mutant string) (binary string, err error) {
-	if binary, err = cmdline.BuildMutant(cmp.Or(mutant, runInfo.Mutant)); err != nil {
+	if binary, err = cmdline.Build(cmp.Or(mutant, runInfo.Mutant), &runInfo.Scenario); err != nil {
 		return "", err
 	}
 	program, err := launch.Identity(binary)

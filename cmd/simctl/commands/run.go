@@ -26,6 +26,7 @@ type runOptions struct {
 	seeds    string
 	duration time.Duration
 	focus    string
+	from     string
 	schedule string
 	plain    bool
 	report   string
@@ -33,7 +34,7 @@ type runOptions struct {
 	json     string
 	cover    string
 	mutant   string
-	binary   string // the build with the mutant or coverage; "": this program
+	binary   string // the build with the mutant, earlier release or coverage; "": this program
 	verbose  bool
 	brief    bool
 	parallel int
@@ -51,6 +52,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: run all seeds from A to B")
 	durationVar(f, &o.duration)
 	focusVar(f, &o.focus)
+	cmdline.FromVar(f, &o.from)
 	scheduleVar(f, &o)
 	f.StringVar(&o.report, "report", "", "`DIR`: write a report of each run there; with -brief, of failed runs only "+
 		"(default: failed runs only, in ./runs)")
@@ -94,7 +96,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	}
 	cmdline.EnsureRuntime()
 	c.warn(files, all)
-	if o.binary, err = o.buildProgram(); err != nil {
+	if o.binary, err = o.buildProgram(all); err != nil {
 		return err
 	}
 	run := o.runEach
@@ -148,7 +150,7 @@ func scheduleVar(f *flag.FlagSet, o *runOptions) {
 
 // load reads scenarios like loadFocused, and applies the options -schedule and -plain.
 func (o runOptions) load(files []string) ([]*spec.Scenario, error) {
-	all, err := loadFocused(files, o.duration, o.focus)
+	all, err := loadFocused(files, o.duration, o.focus, o.from)
 	if err != nil {
 		return nil, err
 	}
@@ -177,6 +179,9 @@ func (o runOptions) flags() []string {
 	}
 	if o.focus != "" {
 		all = append(all, "-focus", o.focus)
+	}
+	if o.from != "" {
+		all = append(all, "-from", o.from)
 	}
 	if o.schedule != "" {
 		all = append(all, "-schedule", o.schedule)

@@ -28,6 +28,8 @@ result is a scenario file that describes the failure.`)
 	cmdline.ParallelVar(f, &parallel)
 	var focus, mutant string
 	focusVar(f, &focus)
+	var from string
+	cmdline.FromVar(f, &from)
 	cmdline.MutantVar(f, &mutant)
 	out := f.String("o", "", "`FILE` to write (default: NAME-small.yaml for NAME.yaml; the default must not exist)")
 	files, err := cmdline.Parse(f, args)
@@ -37,7 +39,7 @@ result is a scenario file that describes the failure.`)
 	if len(files) != 1 {
 		return fmt.Errorf("%w: give one scenario file", cmdline.ErrInput)
 	}
-	all, err := loadFocused(files, 0, focus)
+	all, err := loadFocused(files, 0, focus, from)
 	if err != nil {
 		return err
 	}
@@ -47,7 +49,7 @@ result is a scenario file that describes the failure.`)
 		return err
 	}
 	cmdline.EnsureRuntime()
-	binary, err := cmdline.BuildMutant(mutant)
+	binary, err := cmdline.Build(mutant, &s)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@
 //   - focus.go: the table of focuses, and the choice of one for a seed.
 //   - storm.go: the storm under construction, and its timeline.
 //   - episodes.go: short sequences of faults that several focuses use.
-//   - raft.go, data.go, agents.go, security.go, datacenters.go, audits.go: the focuses.
+//   - raft.go, data.go, agents.go, security.go, datacenters.go, audits.go, upgrade.go: the focuses.
 package focus
 
 import (
@@ -68,12 +68,12 @@ func Names() []string {
 	for _, f := range All() {
 		names = append(names, f.Name)
 	}
-	return names
+	return append(names, spec.FocusUpgrade)
 }
 
-// Named returns the focus of All with a name.
+// Named returns the focus with a name.
 func Named(name string) (Focus, bool) {
-	all := All()
+	all := append(All(), Upgrade())
 	if i := slices.IndexFunc(all, func(f Focus) bool { return f.Name == name }); i >= 0 {
 		return all[i], true
 	}

@@ -26,8 +26,12 @@ func parse(t *testing.T, text string) spec.Scenario {
 
 // samples returns scenarios of every focus.
 func samples(t *testing.T) (all []spec.Scenario) {
+	texts := []string{"focus: upgrade\nupgrade: {from: v2}", "focus: upgrade\nupgrade: {from: v1, lacks: [acls, datacenters, encryption, snapshots]}"}
 	for _, f := range focus.All() {
-		storm := parse(t, "storm: true\nfocus: "+f.Name)
+		texts = append(texts, "focus: "+f.Name)
+	}
+	for _, text := range texts {
+		storm := parse(t, "storm: true\n"+text)
 		for seed := range uint64(30) {
 			all = append(all, draw.Scenario(storm, seed+1))
 		}
@@ -140,7 +144,7 @@ func TestDocsListEachFocus(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, f := range focus.All() {
+	for _, f := range append(focus.All(), focus.Upgrade()) {
 		if row := fmt.Sprintf("| `%s` | %s |\n", f.Name, f.About); !strings.Contains(string(text), row) {
 			t.Errorf("docs/scenario-reference.md lacks this line under Focused storms:\n%s", row)
 		}

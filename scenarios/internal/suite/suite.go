@@ -43,7 +43,8 @@ type Scenario struct {
 	File string
 }
 
-// Scenarios returns the scenarios that must pass, which are all but the canary, in the order of their files.
+// Scenarios returns the scenarios in the order of their files. It omits the canary, which must fail, and those with an
+// earlier release, which package earlier tests.
 func Scenarios(t *testing.T) []Scenario {
 	t.Helper()
 	files, err := fs.Glob(scenarios.Shipped(), "*.yaml")
@@ -63,7 +64,9 @@ func Scenarios(t *testing.T) []Scenario {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, Scenario{*s, file})
+		if !s.Upgrades() {
+			all = append(all, Scenario{*s, file})
+		}
 	}
 	return all
 }

@@ -25,8 +25,8 @@ func TestInvocation(t *testing.T) {
 
 func TestUnknownGeneratedMutant(t *testing.T) {
 	for _, name := range []string{"kv.None-drop-012345", "nowhere.None-drop-012345"} {
-		if _, err := BuildMutant(name); !errors.Is(err, ErrInput) {
-			t.Errorf("BuildMutant(%q) = %v, want ErrInput", name, err)
+		if _, err := Build(name); !errors.Is(err, ErrInput) {
+			t.Errorf("Build(%q) = %v, want ErrInput", name, err)
 		}
 		_, err := Guide{Coverage: true}.Subject(spec.Scenario{}, name, 1, io.Discard)
 		if !errors.Is(err, ErrInput) || !strings.Contains(err.Error(), "no generated mutant") {

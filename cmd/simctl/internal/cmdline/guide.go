@@ -8,7 +8,6 @@ import (
 	"tribune/scenarios"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
-	"tribune/sim/launch"
 	"tribune/sim/progress"
 )
 
@@ -25,15 +24,15 @@ func (o *Guide) Define(f *flag.FlagSet) {
 		"short branches from there")
 	f.BoolVar(&o.Coverage, "coverage", false, "count the agent's covered code blocks as states; needs a separate build")
 	f.BoolVar(&o.Shipped, "shipped", false, "also start from the scenarios that come with simctl, except "+
-		"storms and the canary")
+		"storms, upgrades and the canary")
 }
 
 // AnySet reports whether any of the options is set.
 func (o Guide) AnySet() bool { return o != Guide{} }
 
-// Subject returns the search subject for a scenario. With a mutant or -coverage it builds the program that executes the
-// runs. The progress of a build for -coverage goes to w. seed shuffles the scenarios that -shipped adds, and is their
-// default seed.
+// Subject returns the search subject for a scenario. With a mutant, an earlier release or -coverage it builds the
+// program that executes the runs. The progress of a build for -coverage goes to w. seed shuffles the scenarios that
+// -shipped adds, and is their default seed.
 func (o Guide) Subject(from spec.Scenario, mutant string, seed uint64, w io.Writer) (search.Subject, error) {
 	s := search.Subject{From: from, Counters: o.Coverage}
 	var err error
@@ -42,15 +41,11 @@ func (o Guide) Subject(from spec.Scenario, mutant string, seed uint64, w io.Writ
 			return s, fmt.Errorf("-shipped: %w", err)
 		}
 	}
-	if !o.Coverage {
-		s.Binary, err = BuildMutant(mutant)
-		return s, err
+	if o.Coverage {
+		s.Binary, err = BuildWithCoverage(progress.New(w), mutant, &from)
+	} else {
+		s.Binary, err = Build(mutant, &from)
 	}
-	build := launch.Options{Package: Package, Cover: []string{AgentPackages}, Progress: progress.New(w)}
-	if build.Patches, err = mutantPatches(mutant); err != nil {
-		return s, err
-	}
-	s.Binary, err = launch.Build(build)
 	return s, err
 }
 

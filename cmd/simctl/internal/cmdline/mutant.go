@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"os"
 	"path"
 	"slices"
 
@@ -13,25 +12,7 @@ import (
 	"tribune/sim/casefile"
 	"tribune/sim/launch"
 	"tribune/sim/overlay"
-	"tribune/sim/progress"
 )
-
-// BuildMutant builds the program with a mutant. If name is empty it returns "", which stands for this program.
-func BuildMutant(name string) (binary string, err error) {
-	if name == "" {
-		return "", nil
-	}
-	patches, err := mutantPatches(name)
-	if err != nil {
-		return "", err
-	}
-	build := launch.Options{Package: Package, Patches: patches}
-	// simctl mutants builds handwritten mutants in parallel, so their progress lines would interleave.
-	if _, generated := mutate.PackageOf(name); generated {
-		build.Progress = progress.New(os.Stderr)
-	}
-	return launch.Build(build)
-}
 
 // mutantPatches returns the patches of a handwritten or generated mutant, and none for "".
 func mutantPatches(name string) ([]overlay.Patch, error) {
@@ -65,7 +46,7 @@ func MutantOf(name string) (mutants.Mutant, error) {
 func MutantVar(f *flag.FlagSet, name *string) {
 	f.Func("mutant", "`NAME`: run agents with that deliberate bug (simctl mutants list)", func(text string) error {
 		*name = text
-		if _, generated := mutate.PackageOf(text); generated || text == "" { // BuildMutant checks that it exists
+		if _, generated := mutate.PackageOf(text); generated || text == "" { // Build checks that it exists
 			return nil
 		}
 		_, err := MutantOf(text)

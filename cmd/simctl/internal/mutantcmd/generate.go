@@ -120,6 +120,9 @@ func (o generateOptions) generatedRuns() ([]scoring.Run, error) {
 	}
 	var runs []scoring.Run
 	for i, s := range all {
+		if s.Upgrades() {
+			continue // the program with all mutants has no earlier release
+		}
 		first, count := cmdline.SeedOf(*s, 0), 1
 		if s.Storm {
 			first, count = 1, o.storms

@@ -85,6 +85,9 @@ func (o suiteOptions) runSuite(ctx context.Context, c *console, names []string) 
 		if err != nil {
 			return err
 		}
+		if err := cmdline.ResolveRelease(all[0], ""); err != nil {
+			return err
+		}
 		files[name] = *all[0]
 	}
 	cmdline.EnsureRuntime()

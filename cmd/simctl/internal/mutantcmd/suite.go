@@ -23,7 +23,8 @@ type mutantSuite struct {
 	baseline mutants.Rates // the earlier measurements
 	wanted   []mutants.Mutant
 	files    map[string]spec.Scenario
-	parallel int // number of parallel runs of one mutant
+	correct  map[string]func() (binary string, err error) // by file: builds the program without a mutant, once
+	parallel int                                          // number of parallel runs of one mutant
 	storms   *storms
 	table    *suiteTable
 
@@ -58,6 +59,10 @@ func newMutantSuite(c *console, o suiteOptions, baseline mutants.Rates, wanted [
 	files map[string]spec.Scenario) *mutantSuite {
 	s := &mutantSuite{options: o, baseline: baseline, measured: baseline, wanted: wanted, files: files,
 		controls: map[controlKey]func() (mutants.Trial, error){}}
+	s.correct = map[string]func() (string, error){}
+	for name, scenario := range files {
+		s.correct[name] = sync.OnceValues(func() (string, error) { return cmdline.Build("", &scenario) })
+	}
 	s.parallel = max(1, o.parallel/len(wanted))
 	s.table = newSuiteTable(c, o, baseline, len(wanted))
 	s.storms = &storms{from: files[stormFile], bound: uint64(o.bound), parallel: s.parallel, onRun: s.table.countRun}
@@ -121,7 +126,7 @@ func (s *mutantSuite) testMutant(ctx context.Context, m mutants.Mutant) mutantRe
 	}
 	s.table.begin(m.Name)
 	defer s.table.end(m.Name)
-	binary, err := cmdline.BuildMutant(m.Name)
+	binary, err := cmdline.Build(m.Name, new(s.files[m.Scenario]))
 	if err != nil {
 		r.err = err
 		return r
@@ -210,7 +215,13 @@ func (s *mutantSuite) control(ctx context.Context, file string, seed uint64) (mu
 	s.mu.Lock()
 	run, known := s.controls[key]
 	if !known {
-		run = sync.OnceValues(func() (mutants.Trial, error) { return s.trial(ctx, "", file, seed) })
+		run = sync.OnceValues(func() (mutants.Trial, error) {
+			binary, err := s.correct[file]()
+			if err != nil {
+				return mutants.Trial{}, err
+			}
+			return s.trial(ctx, binary, file, seed)
+		})
 		s.controls[key] = run
 	}
 	s.mu.Unlock()

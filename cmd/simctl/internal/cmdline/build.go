@@ -1,0 +1,89 @@
+package cmdline
+
+import (
+	"flag"
+	"fmt"
+	"os"
+
+	"tribune/cmd/simctl/internal/mutate"
+	"tribune/scenarios/earlier"
+	"tribune/scenarios/spec"
+	"tribune/sim/launch"
+	"tribune/sim/progress"
+)
+
+// Build builds the program with a mutant, unless that is "", and with the earlier release of the scenarios. If neither
+// needs a build it returns "", which stands for this program.
+func Build(mutant string, all ...*spec.Scenario) (binary string, err error) {
+	o := launch.Options{Package: Package}
+	// simctl mutants builds handwritten mutants in parallel, so their progress lines would interleave.
+	if _, generated := mutate.PackageOf(mutant); generated || mutant == "" {
+		o.Progress = progress.New(os.Stderr)
+	}
+	return build(o, mutant, all)
+}
+
+// BuildWithCoverage is like Build, but adds coverage counters to AgentPackages.
+func BuildWithCoverage(line *progress.Line, mutant string, all ...*spec.Scenario) (binary string, err error) {
+	return build(launch.Options{Package: Package, Cover: []string{AgentPackages}, Progress: line}, mutant, all)
+}
+
+func build(o launch.Options, mutant string, all []*spec.Scenario) (binary string, err error) {
+	if o.Patches, err = mutantPatches(mutant); err != nil {
+		return "", err
+	}
+	from, err := earlierRelease(all)
+	if err != nil {
+		return "", err
+	}
+	linked, err := earlier.Patches(from)
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", ErrInput, err)
+	}
+	if o.Patches = append(o.Patches, linked...); len(o.Patches)+len(o.Cover) == 0 {
+		return "", nil
+	}
+	if binary, err = launch.Build(o); err != nil && len(linked) > 0 {
+		err = fmt.Errorf("link revision %q, which must compile with the current libraries: %w", from, err)
+	}
+	return binary, err
+}
+
+// earlierRelease returns the revision from which the scenarios upgrade, or "".
+func earlierRelease(all []*spec.Scenario) (from string, err error) {
+	for _, s := range all {
+		if !s.Upgrades() {
+			continue
+		}
+		if from != "" && from != s.Upgrade.From {
+			return "", fmt.Errorf("%w: the scenarios upgrade from %s and from %s; run them separately, or give -from",
+				ErrInput, from, s.Upgrade.From)
+		}
+		from = s.Upgrade.From
+	}
+	return from, nil
+}
+
+// FromVar defines the option -from.
+func FromVar(f *flag.FlagSet, from *string) {
+	f.StringVar(from, "from", "", "`REVISION`: the commit, tag or directory of the release on which agents start "+
+		"(default: the file's upgrade.from)")
+}
+
+// ResolveRelease applies the option -from, unless it is "", and finds the scenario's earlier release. A storm with all
+// focuses gets that of upgrades.
+func ResolveRelease(s *spec.Scenario, from string) error {
+	if from != "" {
+		s.Upgrade.From = from
+		if s.Storm && s.Focus == spec.FocusEach {
+			s.Focus = spec.FocusUpgrade
+		}
+	}
+	if !s.Upgrades() {
+		return nil
+	}
+	if err := earlier.Resolve(s); err != nil {
+		return fmt.Errorf("%w: %w", ErrInput, err)
+	}
+	return nil
+}

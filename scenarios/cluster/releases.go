@@ -1,0 +1,99 @@
+package cluster
+
+import (
+	"context"
+	"log/slog"
+	"reflect"
+	"runtime"
+	"slices"
+	"strings"
+
+	"tribune/impl/agent"
+	"tribune/impl/config"
+	"tribune/scenarios/internal/release"
+	"tribune/scenarios/spec"
+	"tribune/sim"
+	"tribune/sim/nemesis"
+)
+
+var _ nemesis.Upgrader = (*Cluster)(nil)
+
+// Process returns a running agent of either release; nil if its process is down or still starting.
+func (c *Cluster) Process(name string) release.Agent { return c.processes[name] }
+
+// Install implements nemesis.Upgrader.
+func (c *Cluster) Install(name string, current bool) {
+	servers := c.Plan.Scenario.ServersOf(spec.DatacenterOf(name))
+	if !current && slices.Contains(servers, name) && c.AllUpgraded(servers) {
+		c.rolledBackLate[name] = true
+	}
+	c.installed[name] = current
+}
+
+// upgraded reports whether an agent's next process runs the current release.
+func (c *Cluster) upgraded(name string) bool {
+	if current, changed := c.installed[name]; changed {
+		return current
+	}
+	return c.Plan.Scenario.StartsUpgraded(name)
+}
+
+// AllUpgraded reports whether the current release is installed for all these agents.
+func (c *Cluster) AllUpgraded(names []string) bool {
+	return !slices.ContainsFunc(names, func(name string) bool { return !c.upgraded(name) })
+}
+
+// NeverUpgraded reports whether an agent has always had the earlier release.
+func (c *Cluster) NeverUpgraded(name string) bool {
+	_, changed := c.installed[name]
+	return !changed && !c.upgraded(name)
+}
+
+// serverWith returns a server of the first datacenter with the current release, or with the earlier one; "" if there
+// is none. It prefers followers.
+func (c *Cluster) serverWith(current bool) (found string) {
+	for _, name := range c.Plan.ServerNames() {
+		if c.upgraded(name) == current {
+			if found = name; name != c.Leader() {
+				break
+			}
+		}
+	}
+	return found
+}
+
+// recordRelease records the release of a node's next process, if the scenario has two.
+func (c *Cluster) recordRelease(node *sim.Node) {
+	switch s := c.Plan.Scenario; {
+	case !s.Upgrades():
+	case c.upgraded(node.Name()):
+		node.RecordRelease(sim.CurrentRelease)
+	default:
+		node.RecordRelease(s.Upgrade.From)
+	}
+}
+
+// newAgent starts an agent of the current release, or else of the earlier one.
+func (c *Cluster) newAgent(ctx context.Context, current bool, s *config.Config, log *slog.Logger) (release.Agent, error) {
+	if !current {
+		return release.StartEarlier(ctx, s, log)
+	}
+	a, err := agent.New(ctx, s, log)
+	if err != nil {
+		return nil, err
+	}
+	c.agents[s.NodeName] = a
+	return release.Current(a), nil
+}
+
+// stopsAsDocumented reports whether a panic is that of a server that was rolled back after the upgrade of its
+// datacenter was complete. It must stop at the first command that it does not know.
+func (c *Cluster) stopsAsDocumented(name, text string) bool {
+	return c.rolledBackLate[name] && strings.Contains(text, "this server must be upgraded")
+}
+
+// methodName returns the name of the method in a method expression.
+func methodName(method any) string {
+	name := runtime.FuncForPC(reflect.ValueOf(method).Pointer()).Name()
+	return name[strings.LastIndexByte(name, '.')+1:]
+}

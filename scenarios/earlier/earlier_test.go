@@ -1,0 +1,140 @@
+package earlier_test
+
+import (
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"tribune/scenarios"
+	"tribune/scenarios/earlier"
+	"tribune/scenarios/spec"
+	"tribune/sim"
+	"tribune/sim/launch"
+	"tribune/sim/overlay"
+)
+
+const self = "tribune/scenarios/earlier"
+
+// TestMain rebuilds the test binary with the deterministic runtime.
+func TestMain(m *testing.M) {
+	launch.ChildMain(scenarios.Children())
+	launch.Ensure(self, true)
+	os.Exit(m.Run())
+}
+
+func load(t *testing.T, name, from string) spec.Scenario {
+	t.Helper()
+	s, err := scenarios.Load("../" + name + ".yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Upgrade.From = from
+	if err := earlier.Resolve(s); err != nil {
+		t.Fatal(err)
+	}
+	return *s
+}
+
+func mustPass(t *testing.T, binary string, s spec.Scenario, seed uint64) {
+	t.Helper()
+	r, err := scenarios.Run(t.Context(), binary, scenarios.Order{Scenario: s, Seed: seed}, launch.Perturb{},
+		scenarios.Listener{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, v := range r.Verdicts {
+		if !v.OK {
+			t.Errorf("simctl run -from %s -seed %d %s: %s is %s, want %s: %s", s.Upgrade.From, seed, s.Name, v.Check, v.Got,
+				v.Expected, v.Text)
+		}
+	}
+	if note := r.Verdicts[len(r.Verdicts)-1].Text; !strings.Contains(note, "weakened for nodes on "+s.Upgrade.From) {
+		t.Errorf("the last verdict is %q, want it to name the weakened checks", note)
+	}
+}
+
+// TestUpgradeFromCurrent runs everything but the code of an earlier release.
+func TestUpgradeFromCurrent(t *testing.T) {
+	for seed := range uint64(2) {
+		mustPass(t, "", load(t, "upgrade", sim.CurrentRelease), seed+1)
+	}
+}
+
+func TestLongUpgradeFromLastRelease(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; run make test-long")
+	}
+	const commit = "2b44eed682e4108127508b933d2c3de5bd8c4127"
+	if exec.Command("git", "cat-file", "-e", commit).Run() != nil {
+		if out, err := exec.Command("git", "fetch", "--depth", "1", "origin", commit).CombinedOutput(); err != nil {
+			t.Fatalf("commit %s is neither in this clone nor at its origin; use a clone with the full history: %v\n%s",
+				commit, err, out)
+		}
+	}
+	from := commit[:7]
+	patches, err := earlier.Patches(from)
+	if err != nil {
+		t.Fatal(err)
+	}
+	binary, err := launch.Build(launch.Options{Package: self, Test: true, Patches: patches})
+	if err != nil {
+		t.Fatal(err)
+	}
+	mustPass(t, binary, load(t, "rollback", from), 1)
+	storm := load(t, "upgrade", from)
+	for seed := range uint64(storm.Seeds) {
+		mustPass(t, binary, storm, seed+1)
+	}
+}
+
+func TestRunNeedsTheRevision(t *testing.T) {
+	s := load(t, "rollback", sim.CurrentRelease)
+	s.Upgrade.From = "v0.1.0"
+	_, err := scenarios.Run(t.Context(), "", scenarios.Order{Scenario: s, Seed: 1}, launch.Perturb{}, scenarios.Listener{})
+	if want := `revision "v0.1.0" is not linked`; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("Run() = %v, want an error with %q", err, want)
+	}
+}
+
+// TestWorkingTreeAsRevision fails if the patches or the table of features no longer match the source.
+func TestWorkingTreeAsRevision(t *testing.T) {
+	const root = "../.."
+	if lacks := load(t, "upgrade", root).Upgrade.Lacks; lacks != nil {
+		t.Errorf("Resolve() of the working tree: Lacks = %q, want none", lacks)
+	}
+	patches, err := earlier.Patches(root)
+	if err == nil {
+		err = overlay.Fit(overlay.Roots{Module: "tribune", Dir: root}, patches)
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+func TestResolveOfRevisionWithFewFeatures(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, fstest.MapFS{
+		"go.mod":                {Data: []byte("module tribune\n")},
+		"impl/config/config.go": {Data: []byte("package config\n\ntype TLS struct{}\n\ntype ACLs int\n")},
+		"impl/fsm/fsm.go":       {Data: []byte("package fsm\n")},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	want := []string{"acls", "datacenters", "snapshots", "ui", "write-rules"}
+	if got := load(t, "upgrade", dir).Upgrade.Lacks; !slices.Equal(got, want) {
+		t.Errorf("Resolve(): Lacks = %q, want %q", got, want)
+	}
+	for from, want := range map[string]string{
+		dir:         "has no acls, which workload.tenants needs",
+		t.TempDir(): "is not a copy of Tribune",
+	} {
+		s := spec.Defaults()
+		s.Upgrade.From, s.Workload.Groups = from, spec.Sizes{spec.Tenants: 1}
+		if err := earlier.Resolve(&s); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Resolve() with tenants from %s = %v, want an error with %q", from, err, want)
+		}
+	}
+}

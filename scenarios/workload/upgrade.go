@@ -1,0 +1,117 @@
+package workload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/impl/host"
+	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+	"tribune/scenarios/workload/internal/base"
+	"tribune/sim"
+	"tribune/sim/trace"
+)
+
+// featureProbe is the workload of a scenario with an earlier release. Its client keeps sending a request that needs the
+// newest feature, the write rules: the deregistration of a node with a zero byte in its name.
+type featureProbe struct {
+	*base.Env
+	base.NoResults
+	nodes []*sim.Node
+	works bool  // a leader of the current release has accepted the request
+	last  error // the result of the last request to such a leader
+}
+
+func newFeatureProbe(s *base.Env) Workload {
+	w := &featureProbe{Env: s}
+	if s.Plan.Scenario.Upgrades() {
+		w.nodes = []*sim.Node{s.AddNode("new-feature")}
+	}
+	return w
+}
+
+func describeUpgrade(s spec.Scenario) string {
+	if !s.Upgrades() {
+		return ""
+	}
+	text := fmt.Sprintf("The agents start on the revision %s", s.Upgrade.From)
+	if len(s.Upgrade.Upgraded) > 0 {
+		text += ", except " + strings.Join(s.Upgrade.Upgraded, ", ")
+	}
+	return text + ". A client sends a request that needs the newest feature."
+}
+
+// Start implements Workload.
+func (w *featureProbe) Start() []*sim.Node {
+	for _, n := range w.nodes {
+		n.Start(w.program(n.Name()))
+	}
+	return w.nodes
+}
+
+func (w *featureProbe) program(name string) sim.Program {
+	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
+		c, err := w.NewClientOf(w.Plan.ServerNames(), 0, name, h.Network(), w.Timeout())
+		if err != nil {
+			return err
+		}
+		c.Repeat(ctx, time.Second, func(ctx context.Context) { w.try(ctx, c) })
+		return nil
+	}
+}
+
+// try sends the request to the leader, if that runs the current release. An earlier one knows no reason to refuse it.
+func (w *featureProbe) try(ctx context.Context, c *base.Client) {
+	name := w.Leader()
+	leader := w.Agent(name)
+	if leader == nil {
+		return
+	}
+	term := leader.Server().Raft().Status().Term
+	_, err := c.APIs[slices.Index(c.Endpoints, name)].Catalog().Deregister(
+		&api.CatalogDeregistration{Node: base.ExternalPrefix + "new\x00feature"}, (&api.WriteOptions{}).WithContext(ctx))
+	w.World.Recordf(trace.Op, c.Name, name, "request that needs the newest feature: %v", err)
+	if s := leader.Server().Raft().Status(); w.Agent(name) == leader && s.Leader && s.Term == term { // it did not forward it
+		w.check(name, err)
+	}
+}
+
+// check checks the response of a leader of the current release.
+func (w *featureProbe) check(leader string, err error) {
+	w.last = err
+	servers := w.Plan.ServerNames()
+	old := slices.IndexFunc(servers, w.NeverUpgraded)
+	status, _ := errors.AsType[api.StatusError](err)
+	switch {
+	case err == nil && old >= 0 && !w.Plan.Scenario.Upgrade.Has(spec.FeatureWriteRules):
+		invariant.NewFeatures.Violate(w.World, "%s accepted a request that %s cannot apply", leader, servers[old])
+	case err == nil:
+		w.works = true
+	case status.Code != http.StatusBadRequest: // not a refusal, but the effect of a fault
+	case w.works || !strings.Contains(status.Body, "upgrade"):
+		invariant.NewFeatures.Violate(w.World, "%s refused a request that worked before, or without a remedy: %v", leader, err)
+	}
+}
+
+// Settle implements Workload.
+func (w *featureProbe) Settle(*verdict.Recovered) {
+	if len(w.nodes) > 0 && w.AllUpgraded(w.Plan.ServerNames()) {
+		w.expectSuccess(w.Remaining(w.Plan.Scenario.Recovery.Members.Duration))
+	}
+}
+
+func (w *featureProbe) expectSuccess(limit time.Duration) {
+	if !w.Until(limit, func() (bool, string) { return w.works, "" }).OK {
+		invariant.NewFeatures.Violate(w.World, "all servers are upgraded, but a request with the newest feature "+
+			"has never worked; the last error: %v", w.last)
+	}
+}
