@@ -65,13 +65,14 @@ browser:
 	go -C impl/interop/browser test -count 1 -timeout 30m -v .
 
 # Tests unmodified programs in the simulated world (docs/harness.md): first the examples in this
-# module, then those in separate modules. The first run takes about 15 minutes, mostly to build
-# etcd and NATS.
+# module, then those in separate modules, then the test suites of released modules
+# (docs/simctl-test.md). The first run takes about 20 minutes, mostly to build etcd and NATS.
 examples:
 	go test -count 1 ./examples/...
 	go test -race -count 1 ./examples/races
 	examples/run libraries ./...
 	examples/run released ./...
+	TRIBUNE_SUITES=1 go test -count 1 -timeout 1h -v -run ReleasedSuites ./cmd/simctl/internal/gotest
 
 # Reproduces known bugs of released libraries (docs/library-bugs.md), and checks that the releases
 # with the fixes pass.

@@ -167,10 +167,17 @@ type Schedule = detrt.Schedule
 // ParseSchedule parses a Schedule in the format of its String method, such as pct:3.
 func ParseSchedule(text string) (Schedule, error) { return detrt.ParseSchedule(text) }
 
-// ScheduleOf returns a schedule for a seed, so that consecutive seeds try all kinds. Odd seeds let a goroutine run
-// until it waits, as the Go runtime usually does. Even seeds also interrupt it at locks, channels and system calls.
+// ScheduleOf returns a schedule for a seed, so that consecutive seeds try all kinds. Seeds 1, 5, 9 and so on let a
+// goroutine run until it waits, as the Go runtime usually does. The others also interrupt it at locks, channels and
+// system calls, often enough for a short test.
 func ScheduleOf(seed uint64) Schedule {
-	return Schedule{Kind: [...]string{"pct", "shuffle", "walk", "shuffle"}[seed%4]}
+	switch seed % 4 {
+	case 1:
+		return Schedule{Kind: "shuffle"}
+	case 3:
+		return Schedule{Kind: "pct", Window: 16 << (seed / 4 % 4 * 2)}
+	}
+	return Schedule{Kind: "walk"}
 }
 
 // Turns summarizes the turns that goroutines took in a run.

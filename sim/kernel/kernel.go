@@ -56,6 +56,9 @@ type Machine struct {
 	// Strict makes the kernel enforce the owner's permissions of files. Without Commands, it also refuses to start
 	// a file that exists, instead of reporting that it does not.
 	Strict bool
+	// CallTime returns the time that the system call with a number takes after it has had its effect; nil: none.
+	// Other goroutines run meanwhile, as they would on other cores.
+	CallTime func(number uintptr) time.Duration
 }
 
 // MaxMachines is the number of machines that can open descriptors: each has its own range of them, and a
@@ -153,6 +156,9 @@ func (p *Process) Syscall(c detrt.Call) (uintptr, syscall.Errno) {
 	}
 	n, err := handle(p, c)
 	p.exitIfMmapWriteFailed()
+	if p.CallTime != nil && c.Number < detrt.PollOpen {
+		time.Sleep(p.CallTime(c.Number))
+	}
 	if err != 0 {
 		return failedResult, err
 	}

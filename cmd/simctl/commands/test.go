@@ -107,7 +107,8 @@ func parseTestOptions(args []string) (o testOptions, err error) {
 	f.BoolVar(&o.Verbose, "v", false, "print the output of all tests, each for one seed")
 	f.BoolVar(&o.JSON, "json", false, "print the events of go test -json")
 	f.BoolVar(&o.FailFast, "failfast", false, "stop after the first test that fails")
-	f.DurationVar(&o.Timeout, "timeout", 10*time.Minute, "`DURATION` after which a test hangs, in virtual time")
+	f.DurationVar(&o.Timeout, "timeout", 10*time.Minute,
+		"`DURATION` of virtual time after which a test hangs; if not given, a test that mostly sleeps may take longer")
 	short := f.Bool("short", false, "tell long tests to shorten their run")
 	count := f.Uint("count", 1, "run each test `N` times under each seed, in one process")
 	parallel := f.Uint("parallel", 8, "run up to `N` parallel subtests at a time")
@@ -142,7 +143,9 @@ func parseTestOptions(args []string) (o testOptions, err error) {
 	o.Tags = strings.Join(strings.Fields(o.Tags), ",")
 	o.Args = append([]string{fmt.Sprint("-test.short=", *short), fmt.Sprint("-test.count=", *count),
 		fmt.Sprint("-test.parallel=", *parallel)}, o.Args...)
+	o.Overtime = true
 	f.Visit(func(given *flag.Flag) {
+		o.Overtime = o.Overtime && given.Name != "timeout"
 		value := given.Value.String()
 		if given.Name == "modfile" { // builds run in the module's root
 			value, err = filepath.Abs(value)

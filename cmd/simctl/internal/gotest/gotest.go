@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"tribune/cmd/simctl/internal/testbed"
 	"tribune/sim/progress"
 )
 
@@ -30,11 +31,12 @@ type Options struct {
 	Race       bool
 	BuildFlags []string // other flags of the go command
 
-	Seeds   []uint64 // consecutive
-	Date    time.Time
-	Stress  bool
-	Timeout time.Duration // for each run, in virtual and in real time; 0: a day
-	Args    []string      // for the test binary
+	Seeds    []uint64 // consecutive
+	Date     time.Time
+	Stress   bool
+	Timeout  time.Duration // of each run, in virtual time; 0: the longest possible
+	Overtime bool          // see testbed.Spec
+	Args     []string      // for the test binary
 
 	Workers  int
 	FailFast bool
@@ -69,8 +71,8 @@ type Suite struct {
 
 // Load finds the tests. It builds nothing.
 func Load(ctx context.Context, o Options, line *progress.Line) (*Suite, error) {
-	if o.Timeout == 0 {
-		o.Timeout = 24 * time.Hour
+	if o.Timeout == 0 || o.Timeout > testbed.MaxTimeout {
+		o.Timeout = testbed.MaxTimeout
 	}
 	s := &Suite{o: o, line: line}
 	var err error
@@ -90,10 +92,13 @@ type batch struct {
 
 // Run runs all tests under all seeds, and writes the report to out.
 func (s *Suite) Run(ctx context.Context, out io.Writer) error {
-	var r reporter = &textReporter{out: out, suite: s}
 	if s.o.JSON {
-		r = newJSONReporter(out, s)
+		return s.reportTo(ctx, newJSONReporter(out, s))
 	}
+	return s.reportTo(ctx, &textReporter{out: out, suite: s})
+}
+
+func (s *Suite) reportTo(ctx context.Context, r reporter) error {
 	batches := make([]*batch, len(s.packages))
 	for i, p := range s.packages {
 		batches[i] = &batch{built: make(chan struct{})}
@@ -107,7 +112,7 @@ func (s *Suite) Run(ctx context.Context, out io.Writer) error {
 	defer dispatcher.Wait()
 	defer cancel()
 	dispatcher.Go(func() { s.dispatch(ctx, batches) })
-	return s.report(ctx, r, batches)
+	return s.collect(ctx, r, batches)
 }
 
 // dispatch builds each package, and starts its runs.
@@ -148,8 +153,8 @@ func (s *Suite) showProgress(p *pkg) {
 	s.line.Show(func() string { return fmt.Sprintf("%d of %d runs, in %s", finished, s.runs.Load(), p.path) })
 }
 
-// report passes the results to r as they become known.
-func (s *Suite) report(ctx context.Context, r reporter, batches []*batch) error {
+// collect passes the results to r as they become known.
+func (s *Suite) collect(ctx context.Context, r reporter, batches []*batch) error {
 	await := func(done <-chan struct{}) error {
 		select {
 		case <-done:

@@ -18,7 +18,7 @@ import (
 func options(n uint64, packages ...string) Options {
 	o := Options{
 		Packages: packages, Date: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), Timeout: 10 * time.Minute,
-		Args: []string{"-test.parallel=8"}, Workers: 2, Program: "simctl",
+		Overtime: true, Args: []string{"-test.parallel=8"}, Workers: 2, Program: "simctl",
 	}
 	for seed := range n {
 		o.Seeds = append(o.Seeds, seed+1)
@@ -78,7 +78,7 @@ func TestFailures(t *testing.T) {
 		`Tests under seeds 1..10: 2 passed, 6 failed\n$`)
 
 	t.Run("a planted race replays", func(t *testing.T) {
-		m := regexp.MustCompile(`under some seeds:\n  TestLostUpdate: .*\n +(.*balance = 1 .*)\n.* -seeds (\d+) `).
+		m := regexp.MustCompile(`under some seeds:\n  TestLostUpdate: .*\n +(.*balance = .*)\n.* -seeds (\d+) `).
 			FindStringSubmatch(text)
 		if m == nil {
 			t.Fatalf("the output is\n%s\nwant TestLostUpdate to fail under some seeds", text)
@@ -101,7 +101,7 @@ func TestFailures(t *testing.T) {
 		if err != nil {
 			t.Errorf("debugger and page: %v", err)
 		}
-		wantMatches(t, out.String(), `log +bad_test.go:\d+: balance = 1`, `<title>.*TestLostUpdate, seed `+m[2])
+		wantMatches(t, out.String(), `log +bad_test.go:\d+: balance = `, `<title>.*TestLostUpdate, seed `+m[2])
 	})
 
 	t.Run("stress", func(t *testing.T) {

@@ -197,14 +197,18 @@ func raceAccesses(report []string) (accesses []string) {
 	return accesses
 }
 
-// lastWords returns the last line of output and a separator, or "".
-func lastWords(events []event) string {
+// lastWords returns the line that may explain an exit, with a separator; "" if there is none. After a test that has
+// passed, that is the beginning of TestMain's complaint. Otherwise it is the last line.
+func lastWords(events []event, name string) (words string) {
 	for _, e := range slices.Backward(events) {
-		if e.action == "" && strings.TrimSpace(e.text) != "" {
-			return oneLine([]string{e.text}) + "; "
+		if e.action != "" || words != "" && finalAction(events, name) != "pass" {
+			break
+		}
+		if strings.TrimSpace(e.text) != "" {
+			words = oneLine([]string{e.text}) + "; "
 		}
 	}
-	return ""
+	return words
 }
 
 // oneLine joins the lines of a message, without the stack that testify adds, and shortens it.

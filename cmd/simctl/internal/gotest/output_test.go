@@ -21,7 +21,7 @@ func TestJudge(t *testing.T) {
 		{"TestMain runs nothing\n" + ok, skipped, ""},
 		{run + ok, failed, "the test binary exited during the test"},
 		{run + pass, failed, "signal: killed"},
-		{run + pass + "leaked goroutines\n" + exit, failed, "leaked goroutines; exit status 1"},
+		{run + pass + "leaked goroutines\nstack\n" + exit, failed, "leaked goroutines; exit status 1"},
 		{run + "    a.go:1: log\n    a.go:2: got\n        more\n" + failure + "    a.go:3: next\n" + fail + exit,
 			failed, "a.go:2: got more"},
 		{run + "    a.go:2: \n        \tError Trace:\t/a.go:2\n        \tError: \tNot equal\n" + failure + fail + exit,

@@ -64,10 +64,12 @@ type outcome struct {
 
 // spec describes a run. Whatever simctl prints, the test binary is verbose, since printing changes a run.
 func (s *Suite) spec(p *pkg, t test, seed uint64) testbed.Spec {
-	args := []string{"-test.v=test2json", "-test.paniconexit0", "-test.timeout=" + s.o.Timeout.String(),
-		"-test.run=" + t.run, "-test.skip=" + t.skip}
+	args := []string{"-test.v=test2json", "-test.paniconexit0", "-test.run=" + t.run, "-test.skip=" + t.skip}
+	if !s.o.Overtime { // for t.Deadline; the machine's own timeout comes first
+		args = append(args, "-test.timeout="+s.o.Timeout.String())
+	}
 	return testbed.Spec{
-		Seed: seed, Date: s.o.Date, Stress: s.o.Stress, Timeout: s.o.Timeout,
+		Seed: seed, Date: s.o.Date, Stress: s.o.Stress, Timeout: s.o.Timeout, Overtime: s.o.Overtime,
 		Program: "/bin/" + path.Base(p.path) + ".test", Args: append(args, s.o.Args...), Env: s.machine.env, Dir: p.dir,
 		Mirrors: append(directories([]string{p.moduleDir, p.dir}), s.machine.mirrors...), Empty: s.machine.empty,
 	}
@@ -84,8 +86,8 @@ func (s *Suite) run(ctx context.Context, p *pkg, t test, seed uint64) *outcome {
 
 // execute runs a test in a process of its own, and also returns its trace.
 func execute(ctx context.Context, p *pkg, t test, spec testbed.Spec) (*outcome, []byte) {
-	ctx, cancel := context.WithTimeoutCause(ctx, spec.Timeout,
-		fmt.Errorf("the test still computes after %v of real time (-timeout)", spec.Timeout))
+	limit := max(spec.Timeout, 10*time.Minute) // a short timeout must not make the result depend on the load
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the test still computes after %v of real time", limit))
 	defer cancel()
 	input, _ := json.Marshal(spec) // it has only strings and numbers
 	r, w := io.Pipe()
@@ -114,7 +116,7 @@ func judge(t transcript, name string, err error) *outcome {
 	case r.Waiting != "":
 		o.explainHang(name)
 	case r.Err != "" || action == "fail":
-		o.message = cmp.Or(o.message, lastWords(t.events)+cmp.Or(r.Err, "failed"))
+		o.message = cmp.Or(o.message, lastWords(t.events, name)+cmp.Or(r.Err, "failed"))
 	case action == "pass":
 		o.status = passed
 	case action == "run":

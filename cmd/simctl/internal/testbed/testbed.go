@@ -12,7 +12,6 @@ import (
 	"io"
 	"net/netip"
 	"os"
-	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -45,6 +44,8 @@ type Spec struct {
 	Date    time.Time // the seed chooses a start within an hour of it
 	Stress  bool
 	Timeout time.Duration // of virtual time
+	// Overtime lets a test go on after Timeout while that costs little, so that it can sleep for a day.
+	Overtime bool
 
 	Program   string // os.Args[0]
 	Args, Env []string
@@ -62,7 +63,7 @@ type Result struct {
 	FailedAt    time.Duration // when the test first failed, or else the same as Virtual
 	Fingerprint string
 	Err         string // the error of the test binary, such as "exit status 1"; empty if it succeeded
-	Waiting     string // a dump of all goroutines, if the run ended by Spec.Timeout
+	Waiting     string // a dump of all goroutines at Spec.Timeout, if the test never ended
 	// Refused is what the test tried to do, if the run ended since that cannot be simulated.
 	Refused string
 	// Lacked is the first thing that the test did not get, but may not need, such as a connection to the Internet.
@@ -103,12 +104,13 @@ func (r *run) simulate(main func(), traceOut io.Writer) error {
 	o := sim.Options{
 		Seed: s.Seed, Schedule: sim.ScheduleOf(s.Seed), Pace: pace(s), Model: netmodel.LAN(), Trace: r.recording,
 		Start: s.Date.Add(time.Duration(sim.Stream(s.Seed, "start").Int64N(int64(time.Hour)))),
-		Mains: true, Pulse: time.Second, Refused: r.refuseCall,
+		Mains: true, Pulse: MaxTimeout, Refused: r.refuseCall,
 		Log: func(_ time.Duration, _, line string) { writeLine(line) },
 	}
 	if s.Look != nil {
 		o.Stop = &sim.Stop{Event: s.Look.Event, After: s.Look.After, Do: r.finishWithSnapshot}
 	}
+	detrt.NoVariables() // this goroutine will only fire timers; swapping the variables for it took a third of a run
 	return sim.Run(o, func(w *sim.World) {
 		r.world = w
 		machine := r.addMachine()
@@ -118,11 +120,7 @@ func (r *run) simulate(main func(), traceOut io.Writer) error {
 		if s.Stress {
 			w.Go(func() { pauseForever(w, machine) })
 		}
-		time.AfterFunc(s.Timeout, func() {
-			r.result.Waiting = goroutines()
-			w.Recordf(trace.Check, Node, "", "the test hangs")
-			r.end()
-		})
+		w.Go(r.watch)
 		machine.Exec(sim.Main{Func: main, Name: s.Program, Args: s.Args, Inherited: s.Env, Dir: s.Dir})
 		machine.Wait()
 		if err := machine.Err(); err != nil {
@@ -143,7 +141,8 @@ func (r *run) end() {
 // addMachine adds the machine, with the files of an installed system.
 func (r *run) addMachine() *sim.Node {
 	machine := r.world.AddNode(sim.NodeConfig{
-		Name: Node, Addrs: []netip.Addr{netip.MustParseAddr("10.255.255.254")}, Disk: disk(r.spec), Strict: true,
+		Name: Node, Addrs: []netip.Addr{netip.MustParseAddr("10.255.255.254")}, Disk: disk(r.spec),
+		Strict: true, CallTime: callTime(r.spec),
 	})
 	view := simdisk.ViewOf(machine.Disk())
 	for _, dir := range r.spec.Empty {
@@ -168,6 +167,9 @@ func (r *run) finishWithSnapshot() {
 func (r *run) finish() {
 	detrt.OutOfBand(func() {
 		r.result.Virtual, r.result.Fingerprint = r.world.Now(), r.world.Fingerprint()
+		if r.result.Waiting != "" {
+			r.result.Virtual = r.spec.Timeout // the end of the overtime depends on the real machine
+		}
 		r.result.FailedAt = cmp.Or(r.result.FailedAt, r.result.Virtual)
 		_ = r.recording.Flush()           // fails only if the parent has ended
 		text, _ := json.Marshal(r.result) // it has only strings and numbers
@@ -184,15 +186,5 @@ func writeLine(line string) {
 			return // the parent has ended
 		}
 		b = b[max(n, 0):]
-	}
-}
-
-// goroutines returns a dump of all goroutines.
-func goroutines() string {
-	for size := 1 << 20; ; size *= 2 {
-		b := make([]byte, size)
-		if n := runtime.Stack(b, true); n < size {
-			return string(b[:n])
-		}
 	}
 }

@@ -3,6 +3,8 @@ package testbed
 import (
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"tribune/netmodel"
 	"tribune/sim"
 	"tribune/sim/detrt"
@@ -16,18 +18,29 @@ func disk(s Spec) simdisk.Options {
 			Sync: netmodel.LogNormal(5*time.Millisecond, 1), Write: netmodel.LogNormal(30*time.Microsecond, 1.5),
 		}
 	}
-	return simdisk.Options{
-		Sync:  netmodel.Between(500*time.Microsecond, 2*time.Millisecond),
-		Write: netmodel.Between(2*time.Microsecond, 20*time.Microsecond),
+	return simdisk.Options{Sync: netmodel.Between(500*time.Microsecond, 2*time.Millisecond)}
+}
+
+// callTime returns the durations of system calls. Those that may change a directory take longer.
+func callTime(s Spec) func(number uintptr) time.Duration {
+	rng := sim.Stream(s.Seed, "system calls")
+	short := netmodel.Between(time.Microsecond, 10*time.Microsecond)
+	long := netmodel.Between(20*time.Microsecond, 200*time.Microsecond)
+	return func(number uintptr) time.Duration {
+		switch number {
+		case unix.SYS_OPENAT, unix.SYS_MKDIRAT, unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2, unix.SYS_UNLINKAT:
+			return long.Draw(rng)
+		}
+		return short.Draw(rng)
 	}
 }
 
 // pace returns the speed of computation.
 func pace(s Spec) detrt.Pace {
 	rng := sim.Stream(s.Seed, "pace")
-	p := detrt.Pace{Seed: rng.Uint64(), Step: 400 * time.Nanosecond}
+	p := detrt.Pace{Seed: rng.Uint64(), Step: time.Microsecond}
 	if s.Stress {
-		p.Step *= 4
+		p.Step *= 2
 		p.StallEvery = 20 << rng.IntN(8) // short tests need frequent stalls to see any, and long ones survive few
 		p.MaxStall = 50 * time.Millisecond
 	}
@@ -35,7 +48,7 @@ func pace(s Spec) detrt.Pace {
 }
 
 // loopback returns the latency of packets within the machine.
-func loopback() netmodel.Dist { return netmodel.Between(5*time.Microsecond, 40*time.Microsecond) }
+func loopback() netmodel.Dist { return netmodel.Between(2*time.Microsecond, 20*time.Microsecond) }
 
 // pauseForever stops the machine's process from time to time.
 func pauseForever(w *sim.World, machine *sim.Node) {

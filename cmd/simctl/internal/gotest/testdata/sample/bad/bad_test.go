@@ -36,9 +36,13 @@ func twice(f func()) {
 
 func TestLostUpdate(t *testing.T) {
 	var a account
-	twice(func() { a.deposit(1) })
-	if a.get() != 2 {
-		t.Errorf("balance = %d at %v, want 2", a.get(), time.Now().UnixNano())
+	twice(func() {
+		for i := 0; i < 5; i++ {
+			a.deposit(1)
+		}
+	})
+	if a.get() != 10 {
+		t.Errorf("balance = %d at %v, want 10", a.get(), time.Now().UnixNano())
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 )
 
 // ticks works only if initialization happens in virtual time.
-var ticks = time.Tick(time.Minute)
+var ticks = time.Tick(24 * time.Hour)
 
 var prepared bool
 
