@@ -112,7 +112,7 @@ func TestNamesAndAddressesOfAnotherDatacenter(t *testing.T) {
 			{server1, "db.service.dc2", dns.TypeA, "10.2.0.1"},
 			{client, "db.service.DC2.dc", dns.TypeA, "192.0.2.1"},
 			{client, "n.node.dc2", dns.TypeAAAA, "2001:db8::1"},
-			{client, "q.query", dns.TypeSRV, "1 1 2 n.node.dc2.consul."},
+			{client, "q.query", dns.TypeSRV, "1 1 2 20010db8000000000000000000000001.addr.dc2.consul."}, // prefers IPv6
 			{client, "service.dc2", dns.TypeA, "NOERROR"},
 			{client, "dc2", dns.TypeA, "NOERROR"},
 			{client, "dc9", dns.TypeA, "NXDOMAIN"},
