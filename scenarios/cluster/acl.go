@@ -28,7 +28,7 @@ func (c *Cluster) enableACLs(s *config.Config) {
 	}
 	s.Primary = spec.DatacenterName(0)
 	s.ACL.Enabled, s.ACL.TokenReplication = true, true
-	s.ACL.TokenTTL = TokenTTL
+	s.ACL.TokenTTL, s.ACL.KeyListPolicy = TokenTTL, scenario.Agent.ACLKeyList
 	s.ACL.DownPolicy = cmp.Or(scenario.Agent.ACLDownPolicy, s.ACL.DownPolicy)
 	if secret := c.ManagementSecret(); secret != "" {
 		s.ACL.DefaultPolicy = "deny"

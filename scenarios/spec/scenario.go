@@ -142,6 +142,7 @@ type Agent struct {
 	// to bootstrap the ACL system. The default policy is then "allow".
 	ACLBootstrap  bool   `yaml:"acl_bootstrap"`
 	ACLDownPolicy string `yaml:"acl_down_policy" takes:"word" example:"deny"` // empty: extend-cache
+	ACLKeyList    bool   `yaml:"acl_key_list"`                                // listing keys needs the permission key:list
 }
 
 // Disk holds the latencies of the disks.

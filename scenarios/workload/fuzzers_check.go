@@ -26,10 +26,10 @@ func (w *fuzzers) Report(r *verdict.Result) {
 	if len(w.nodes()) == 0 || w.Plan.Scenario.Upgrades() {
 		return
 	}
-	h := apimodel.History{
-		Ops: w.ops, End: w.World.Now(), Clocks: w.clocks(),
-		DefaultAllow: w.Plan.Scenario.Agent.ACLBootstrap, TokenTTL: cluster.TokenTTL,
-	}
+	agent := w.Plan.Scenario.Agent
+	h := apimodel.History{Ops: w.ops, End: w.World.Now(), Clocks: w.clocks(), ACL: apimodel.ACLSettings{
+		DefaultAllow: agent.ACLBootstrap, KeyListPolicy: agent.ACLKeyList, TokenTTL: cluster.TokenTTL,
+	}}
 	h.Disturbed, h.Stalled = w.disturbances()
 	var err error
 	if h.Log, err = w.log(); err == nil {

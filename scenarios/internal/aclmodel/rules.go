@@ -70,17 +70,28 @@ func (rules Rules) String() string {
 	return strings.Join(blocks, " ")
 }
 
-// ServiceIdentity returns the rules of a service identity.
-func ServiceIdentity(name string) Rules {
-	return Rules{
-		{"service", name, false, Write}, {"service", name + "-sidecar-proxy", false, Write},
-		{"service", "", true, Read}, {"node", "", true, Read},
-	}
-}
+// The names of templated policies. Service and node identities have the rules of the first two.
+const (
+	ServiceTemplate = "builtin/service"
+	NodeTemplate    = "builtin/node"
+	DNSTemplate     = "builtin/dns"
+)
 
-// NodeIdentity returns the rules of a node identity.
-func NodeIdentity(name string) Rules {
-	return Rules{{"node", name, false, Write}, {"service", "", true, Read}}
+// Template returns the rules of a templated policy, for the service or node with a name.
+func Template(template, name string) Rules {
+	readAll := func(resource string) Rule { return Rule{resource, "", true, Read} }
+	switch template {
+	case ServiceTemplate:
+		return Rules{
+			{"service", name, false, Write}, {"service", name + "-sidecar-proxy", false, Write},
+			readAll("service"), readAll("node"),
+		}
+	case NodeTemplate:
+		return Rules{{"node", name, false, Write}, readAll("service")}
+	case DNSTemplate:
+		return Rules{readAll("node"), readAll("service"), readAll("query")}
+	}
+	return nil
 }
 
 // Allow reports whether the rules grant a permission. If none applies, byDefault decides, except on "acl".

@@ -43,11 +43,11 @@ func (c caller) sign(signature string) string {
 
 // access is what a token may do in one state. The zero value allows everything.
 type access struct {
-	accessor     string // empty for the management token
-	unknown      bool   // the token does not exist, or has expired
-	rules        aclmodel.Rules
-	defaultAllow bool
-	sources      []indexes // of the token, and of the roles and policies that it links to
+	accessor string // empty for the management token
+	unknown  bool   // the token does not exist, or has expired
+	rules    aclmodel.Rules
+	settings ACLSettings
+	sources  []indexes // of the token, and of the roles and policies that it links to
 }
 
 // String describes the token for a violation.
@@ -59,18 +59,18 @@ func (a access) String() string {
 }
 
 // resolveSecret returns the access of a secret at a time. The empty secret is that of the management token.
-func (s state) resolveSecret(secret string, now time.Time, defaultAllow bool) access {
+func (s state) resolveSecret(secret string, now time.Time, settings ACLSettings) access {
 	switch secret {
 	case "":
 		return access{}
 	case anonymous.secret:
-		return access{accessor: anonymous.accessor, defaultAllow: defaultAllow}
+		return access{accessor: anonymous.accessor, settings: settings}
 	}
 	for _, t := range s.tokens {
 		if t.SecretID != secret || t.expired(now) {
 			continue
 		}
-		a := access{accessor: t.AccessorID, defaultAllow: defaultAllow}
+		a := access{accessor: t.AccessorID, settings: settings}
 		a.add(s, t.grants, t.indexes)
 		for _, l := range t.Roles {
 			a.add(s, s.roles[l.ID].grants, s.roles[l.ID].indexes)
@@ -90,12 +90,20 @@ func (a *access) add(s state, g grants, source indexes) {
 		}
 	}
 	for _, i := range g.ServiceIdentities {
-		a.rules = append(a.rules, aclmodel.ServiceIdentity(i.ServiceName)...)
+		a.addTemplate(aclmodel.ServiceTemplate, i.ServiceName, i.Datacenters[0])
 	}
 	for _, i := range g.NodeIdentities {
-		if i.Datacenter == datacenter {
-			a.rules = append(a.rules, aclmodel.NodeIdentity(i.NodeName)...)
-		}
+		a.addTemplate(aclmodel.NodeTemplate, i.NodeName, i.Datacenter)
+	}
+	for _, p := range g.TemplatedPolicies {
+		a.addTemplate(p.TemplateName, p.TemplateVariables.Name, p.Datacenters[0])
+	}
+}
+
+// addTemplate adds the rules of a template, unless they are limited to another datacenter.
+func (a *access) addTemplate(template, name, onlyIn string) {
+	if onlyIn == "" || onlyIn == datacenter {
+		a.rules = append(a.rules, aclmodel.Template(template, name)...)
 	}
 }
 
@@ -114,7 +122,7 @@ func (a access) allows(all ...permission) bool { return len(a.missing(all)) == 0
 
 func (a access) missing(all []permission) (missing []permission) {
 	for _, p := range all {
-		if a.accessor != "" && !a.rules.Allow(p, a.defaultAllow) {
+		if a.accessor != "" && !a.rules.Allow(p, a.settings.DefaultAllow) {
 			missing = append(missing, p)
 		}
 	}

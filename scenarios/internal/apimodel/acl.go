@@ -25,12 +25,28 @@ type grants struct {
 	Policies          []link
 	ServiceIdentities []serviceIdentity
 	NodeIdentities    []nodeIdentity
+	TemplatedPolicies []templatedPolicy
 }
 
-type (
-	serviceIdentity struct{ ServiceName string }
-	nodeIdentity    struct{ NodeName, Datacenter string }
-)
+// scope is the datacenter to which a grant is limited, if any. It is an array so that grants are comparable.
+type scope [1]string
+
+type serviceIdentity struct {
+	ServiceName string
+	Datacenters scope `json:",omitzero"`
+}
+
+type nodeIdentity struct{ NodeName, Datacenter string }
+
+type templatedPolicy struct {
+	TemplateName      string
+	TemplateVariables templateVariables `json:",omitzero"`
+	Datacenters       scope             `json:",omitzero"`
+}
+
+type templateVariables struct {
+	Name string `json:"name"`
+}
 
 type role struct {
 	ID, Name, Description string
@@ -106,6 +122,7 @@ func distinct[T comparable](items []T) []T {
 
 func (s state) resolveGrants(g grants) (_ grants, err error) {
 	g.ServiceIdentities, g.NodeIdentities = distinct(g.ServiceIdentities), distinct(g.NodeIdentities)
+	g.TemplatedPolicies = distinct(g.TemplatedPolicies)
 	g.Policies, err = resolveLinks(s.policies, "policy", g.Policies)
 	return g, err
 }
@@ -389,13 +406,21 @@ func (l aclList) apply(s *step) response {
 	}
 	found := rows(s.tokens, func(t token) bool {
 		return !t.expired(s.now) && linksTo(t.Policies, l.policy) && linksTo(t.Roles, l.role) &&
-			(l.service == "" || slices.Contains(t.ServiceIdentities, serviceIdentity{l.service}))
+			(l.service == "" || t.standsFor(l.service))
 	})
 	for i, t := range found {
 		t.SecretID = s.access.redact(t.SecretID)
 		found[i] = s.viewToken(t)
 	}
 	return ok(found).withIndex(0)
+}
+
+// standsFor reports whether the grants have the identity of a service, or the templated policy that equals it.
+func (g grants) standsFor(service string) bool {
+	return slices.ContainsFunc(g.ServiceIdentities, func(i serviceIdentity) bool { return i.ServiceName == service }) ||
+		slices.ContainsFunc(g.TemplatedPolicies, func(p templatedPolicy) bool {
+			return p.TemplateName == aclmodel.ServiceTemplate && p.TemplateVariables.Name == service
+		})
 }
 
 func byName[T linkable](objects []T) []T {

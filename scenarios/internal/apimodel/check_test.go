@@ -255,7 +255,7 @@ func TestGeneratorIsEffective(t *testing.T) {
 	for i := range uint64(10_000) {
 		r := g.Next()
 		s.changed, s.filtered, s.inputs = false, false, inputs{index: i + 1, asOf: i, id: g.unique(), secret: g.unique(), now: time.Unix(1, 0)}
-		s.access = s.resolveSecret(r.secret(s.state), s.now, false)
+		s.access = s.resolveSecret(r.secret(s.state), s.now, ACLSettings{})
 		resp := s.execute(r.request)
 		g.Learn(Op{Request: r, Status: resp.status, Body: append(resp.bodies, []byte(resp.text))[0]})
 		if r.caller != (caller{}) {

@@ -1,6 +1,7 @@
 package apimodel
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 	"time"
@@ -32,7 +33,7 @@ func (g *Generator) manageCaller() request {
 		return g.writePolicy(aclTarget{kind: "policy", id: g.id("policy")})
 	}
 	w := tokenWrite{aclTarget: aclTarget{kind: "token"}, token: token{Description: g.unique()}}
-	w.grants = rarely(g, 5, g.grants(), grants{})
+	w.grants = rarely(g, 3, g.builtinGrants(), grants{})
 	w.Policies = append(w.Policies, link{ID: g.id("policy")})
 	switch n := g.rng.IntN(4); {
 	case n == 0:
@@ -46,6 +47,19 @@ func (g *Generator) manageCaller() request {
 	}
 	w.AccessorID, w.SecretID, w.ExpirationTTL = c.accessor, c.secret, duration(rarely(g, 3, time.Minute, 0))
 	return w
+}
+
+// builtinGrants generates one identity or templated policy, which may be limited to a datacenter.
+func (g *Generator) builtinGrants() grants {
+	in := pick(g, scope{}, scope{datacenter}, scope{"dc2"})
+	service, node := pick(g, serviceNames...), NodePrefix+pick(g, nodeNames...)
+	return pick(g,
+		grants{ServiceIdentities: []serviceIdentity{{service, in}}},
+		grants{NodeIdentities: []nodeIdentity{{node, cmp.Or(in[0], datacenter)}}},
+		grants{TemplatedPolicies: []templatedPolicy{{aclmodel.ServiceTemplate, templateVariables{service}, in}}},
+		grants{TemplatedPolicies: []templatedPolicy{{aclmodel.NodeTemplate, templateVariables{node}, in}}},
+		grants{TemplatedPolicies: []templatedPolicy{{aclmodel.DNSTemplate, templateVariables{}, in}}},
+	)
 }
 
 // learnCallers notes which callers have a token.
@@ -85,7 +99,7 @@ func (g *Generator) rules() (all aclmodel.Rules) {
 			if letters := []rune(r.Name); r.Prefix && g.oneIn(3) {
 				r.Name = string(letters[:len(letters)-1])
 			}
-			if resource == "key" && g.oneIn(6) {
+			if resource == "key" && g.oneIn(4) {
 				r.Level = aclmodel.List
 			}
 			all = append(all, r)

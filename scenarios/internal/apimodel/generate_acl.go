@@ -14,9 +14,10 @@ func (g *Generator) link(kind string) link {
 }
 
 func (g *Generator) grants() grants {
+	web, db := serviceIdentity{ServiceName: serviceNames[0]}, serviceIdentity{ServiceName: serviceNames[1]}
 	return grants{
 		Policies:          pickUpToTwo(g, g.link("policy"), g.link("policy")),
-		ServiceIdentities: pickUpToTwo(g, serviceIdentity{serviceNames[0]}, serviceIdentity{serviceNames[1]}),
+		ServiceIdentities: pickUpToTwo(g, web, db),
 		NodeIdentities:    rarely(g, 4, []nodeIdentity{{NodePrefix + "a", rarely(g, 3, "dc2", datacenter)}}, nil),
 	}
 }
@@ -38,7 +39,8 @@ func (g *Generator) writeACL() request {
 	case t.kind == "policy":
 		return g.writePolicy(t)
 	case t.kind == "role":
-		return roleWrite{t, role{Name: g.aclName(), Description: g.unique(), grants: g.grants()}}
+		granted := rarely(g, 4, g.builtinGrants(), g.grants())
+		return roleWrite{t, role{Name: g.aclName(), Description: g.unique(), grants: granted}}
 	case g.oneIn(6):
 		return tokenClone{g.id("token"), pick(g, "", g.unique())}
 	}

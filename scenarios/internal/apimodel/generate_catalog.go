@@ -227,7 +227,7 @@ func (g *Generator) writeQuery() request {
 	}
 	g.serial++
 	w.DNS.TTL = fmt.Sprint(g.serial, "s")
-	w.Name = rarely(g, 6, pick(g, "", "", g.id("query")), g.queryName())
+	w.Name = rarely(g, 3, rarely(g, 5, g.id("query"), ""), g.queryName())
 	w.Session = rarely(g, 3, "", g.id("session"))
 	if g.features.ACLs && g.oneIn(3) {
 		w.Token = pick(g, callers...).secret
@@ -247,7 +247,7 @@ func (g *Generator) writeQuery() request {
 }
 
 func (g *Generator) executeQuery() request {
-	return queryExecute{name: rarely(g, 3, g.id("query"), g.queryName()), explain: g.oneIn(4), limitOne: g.oneIn(4)}
+	return queryExecute{name: pick(g, g.id("query"), g.queryName()), explain: g.oneIn(3), limitOne: g.oneIn(4)}
 }
 
 func (g *Generator) autopilot() request {

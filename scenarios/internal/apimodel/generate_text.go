@@ -15,7 +15,7 @@ func (g *Generator) chooseSuffixes() suffixes {
 		{"s", "s", "ſ"},          // the reverse
 		{"", "", " %2F?#/é"},     // special in a URL
 		{"", "", `"\<&`},         // special in JSON and in rules
-		{"", "", longText[:300]}, // its length does not fit in a byte
+		{"", "", longText[:299]}, // its length does not fit in a byte
 	}
 	zeroBytes := []string{"", "", "", "\x00", "\x00a"}
 	set := func(allowsZero bool) []string {

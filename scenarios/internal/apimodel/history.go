@@ -170,6 +170,13 @@ func (c Clocks) maxElapsed(d time.Duration) time.Duration {
 	return time.Duration(float64(d) / c.Slowest)
 }
 
+// ACLSettings are the agents' settings of access control.
+type ACLSettings struct {
+	DefaultAllow  bool          // the default policy
+	KeyListPolicy bool          // listing keys needs key:list
+	TokenTTL      time.Duration // how long agents cache permissions
+}
+
 // History records the operations of one [Generator], with the log and the faults of the run.
 type History struct {
 	Ops    []Op
@@ -177,8 +184,7 @@ type History struct {
 	End    time.Duration
 	Clocks Clocks
 
-	DefaultAllow bool          // the default policy of ACLs
-	TokenTTL     time.Duration // how long agents cache permissions
+	ACL ACLSettings
 
 	// Disturbed are the periods in which requests may fail or be slow, and default reads may be stale.
 	Disturbed []Span

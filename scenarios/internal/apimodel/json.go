@@ -41,21 +41,23 @@ func parse(text []byte) (v any, isJSON bool) {
 	return v, err == nil && !d.More()
 }
 
-const (
-	errorField    = "What"  // the error of an operation in a transaction; a denial is reduced to textDenied
-	hashField     = "Hash"  // an ACL object's hash, which is ignored because the algorithm is not documented
-	shuffledField = "Nodes" // a prepared query's result, which is sorted because the server shuffles it
+// errorField is the error of an operation in a transaction. A denial is reduced to textDenied.
+const errorField = "What"
+
+var (
+	undocumentedFields = []string{"Hash", "TemplateID"} // of ACL objects
+	unorderedFields    = []string{"Nodes", "Errors"}    // the result of a prepared query; the errors of a transaction
 )
 
-// prune removes hashField and the zero or empty fields from a JSON value, replaces zero or empty map values with null,
-// and sorts shuffledField. It reports whether the value is then zero or empty itself. It takes capitalized keys for
-// struct fields, and other keys for map keys.
+// prune removes undocumentedFields and the zero or empty fields from a JSON value, replaces zero or empty map values
+// with null, and sorts unorderedFields. It reports whether the value is then zero or empty itself. It takes capitalized
+// keys for struct fields, and other keys for map keys.
 func prune(v any) (empty bool) {
 	switch v := v.(type) {
 	case map[string]any:
 		for key, value := range v {
 			switch empty, isField := prune(value), key != "" && unicode.IsUpper(rune(key[0])); {
-			case empty && isField, key == hashField:
+			case empty && isField, slices.Contains(undocumentedFields, key):
 				delete(v, key)
 			case empty:
 				v[key] = nil
@@ -64,7 +66,8 @@ func prune(v any) (empty bool) {
 		if text, _ := v[errorField].(string); strings.Contains(text, textDenied) {
 			v[errorField] = textDenied
 		}
-		if list, found := v[shuffledField].([]any); found {
+		for _, name := range unorderedFields {
+			list, _ := v[name].([]any)
 			slices.SortFunc(list, func(a, b any) int { return bytes.Compare(marshal(a), marshal(b)) })
 		}
 		return len(v) == 0

@@ -130,7 +130,7 @@ func (c *checker) replay() error {
 // the one that the leader saw, and must not have expired before the request.
 func (c *checker) accessAtCommit(s state, g guard, requests []*observation) access {
 	first := slices.MinFunc(requests, byCall)
-	a := s.resolveSecret(first.caller.secret, c.earliestClock(first.Call), c.DefaultAllow)
+	a := s.resolveSecret(first.caller.secret, c.earliestClock(first.Call), c.ACL)
 	if t, found := s.tokens[a.accessor]; found && t.CreateIndex != g.CreateIndex {
 		return access{unknown: true}
 	}

@@ -162,7 +162,7 @@ func (c *checker) reportNoState(o *observation, oldest int) {
 // faults, was not outdated for longer than a cache lasts. If not, it records a violation.
 func (c *checker) matchesAnyVersion(o *observation) bool {
 	oldest, newest := 0, c.newestAt(o.Return)
-	if since := o.Call - c.Clocks.maxElapsed(c.TokenTTL) - 2*latency; o.faultFree && c.faultFree(since, o.Call) {
+	if since := o.Call - c.Clocks.maxElapsed(c.ACL.TokenTTL) - 2*latency; o.faultFree && c.faultFree(since, o.Call) {
 		oldest = c.committedBy(since)
 	}
 	likely := newest

@@ -3,6 +3,8 @@ package apimodel
 import (
 	"cmp"
 	"slices"
+
+	"tribune/scenarios/internal/aclmodel"
 )
 
 // This file is the table "Required permissions" of docs/acl.md.
@@ -53,9 +55,10 @@ func (s *step) needs(r request) []permission {
 	case kvWrite:
 		return r.needs()
 	case kvRead:
-		if !r.lists() {
-			return []permission{toRead("key", r.key)}
+		if r.lists() {
+			return s.needsToList(r.key)
 		}
+		return []permission{toRead("key", r.key)}
 	case register:
 		return s.needsToRegister(r)
 	case deregister:
@@ -113,6 +116,13 @@ func (w kvWrite) needs() []permission {
 		p.Tree = true
 	}
 	return []permission{p}
+}
+
+func (s *step) needsToList(prefix string) []permission {
+	if !s.access.settings.KeyListPolicy {
+		return nil
+	}
+	return []permission{{Resource: "key", Name: prefix, Level: aclmodel.List}}
 }
 
 // toWriteOn returns the permission to write a resource that is named after a node, in the spelling of the catalog.
@@ -238,6 +248,8 @@ func sets(verb string) bool { return verb == "set" || verb == "cas" }
 
 func (s *step) needsInTxn(op txnOp, added []nodeKey) []permission {
 	switch n, v, c := op.Node, op.Service, op.Check; {
+	case op.KV != nil && op.KV.Verb == "get-tree" && !s.logged: // servers may differ in the setting, so the leader decides
+		return s.needsToList(op.KV.Key)
 	case op.KV != nil:
 		return op.KV.needs()
 	case op.Session != nil:

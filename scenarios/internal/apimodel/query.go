@@ -143,7 +143,7 @@ func (e queryExecute) encode() message {
 
 type queryResult struct {
 	Service, Datacenter string
-	Nodes               []instance // in any order; see shuffledField
+	Nodes               []instance // in any order; see unorderedFields
 	DNS                 struct{ TTL string }
 }
 

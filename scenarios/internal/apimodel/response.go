@@ -134,7 +134,7 @@ func (c *checker) evaluate(o *observation, ver int, in inputs) (_ response, chan
 func (c *checker) inputsAt(o *observation, ver int, now time.Time) inputs {
 	v := &c.versions[ver]
 	return inputs{
-		access: v.resolveSecret(o.secret(v.state), now, c.DefaultAllow),
+		access: v.resolveSecret(o.secret(v.state), now, c.ACL),
 		index:  v.index + 1, id: "new", secret: "new secret", now: now, asOf: math.MaxUint64,
 	}
 }

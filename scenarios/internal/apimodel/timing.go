@@ -61,7 +61,7 @@ func (c *checker) checkBlocking(o *observation) {
 // the query waited. It checks that such a change ended the wait.
 func (c *checker) checkChangeOfToken(o *observation) (changed bool) {
 	secret := cmp.Or(o.message.token, o.caller.secret)
-	sources := func(ver int) []indexes { return c.versions[ver].resolveSecret(secret, time.Time{}, false).sources }
+	sources := func(ver int) []indexes { return c.versions[ver].resolveSecret(secret, time.Time{}, c.ACL).sources }
 	for ver := c.committedBy(o.Call-latency) + 1; ver <= c.newestAt(o.Return); ver++ {
 		if slices.Equal(sources(ver-1), sources(ver)) {
 			continue

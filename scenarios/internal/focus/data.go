@@ -8,6 +8,7 @@ func api(s *storm) {
 	s.smallLog(60)
 	s.clients(spec.Fuzzers, 3)
 	s.clients(spec.Tenants, 1) // enables ACLs
+	s.Agent.ACLKeyList = s.oneIn(2)
 	s.calm()
 	// Clock faults leave the cluster calm, so sessions have the time to expire.
 	s.play(8*second,

@@ -54,6 +54,7 @@ func aclDatacenters(s *storm) {
 	s.datacenters(pick(s, 1, 3), pick(s, 1, 3))
 	s.clients(spec.Tenants, 3)
 	s.clients(spec.Fuzzers, 2)
+	s.Agent.ACLKeyList = s.oneIn(2)
 	s.Recovery.Write.Duration = min(s.Recovery.Write.Duration, calmAfter)
 	s.wait(4 * second)
 	cutOffPrimary := func(s *storm) { s.inject(s.isolate("dc1"), s.between(10*second, 16*second)) }

@@ -43,6 +43,7 @@ type tokenRequest struct {
 	mode      tokenMode // empty: a read in any consistency mode
 	needsData bool      // needs the keys and services that createData writes in the primary datacenter
 	blocks    bool
+	lists     bool // lists keys
 	// send sends the request. If ACLs filter its results instead of refusing it, send sets the decisions.
 	send func(*tenant, *api.Client, *api.QueryOptions, *tokenUse) error
 }
@@ -57,7 +58,7 @@ var (
 		agentHealthRequest,
 		{name: "get", resource: "key", send: (*tenant).getKey},
 		{name: "put", resource: "key", level: aclmodel.Write, mode: modeConsistent, send: (*tenant).putKey},
-		{name: "list keys", resource: "key", needsData: true, send: (*tenant).listKeys},
+		{name: "list keys", resource: "key", needsData: true, lists: true, send: (*tenant).listKeys},
 		{name: "register", resource: "service", level: aclmodel.Write, mode: modeConsistent, needsData: true, send: (*tenant).register},
 		{name: "health", resource: "service", needsData: true, send: (*tenant).health},
 		{name: "list services", resource: "service", needsData: true, send: (*tenant).listServices},
@@ -116,6 +117,9 @@ func (t *tenant) useToken(ctx context.Context, tok *token) {
 	agentIndex := t.agentFor(tok.home)
 	for {
 		r := tokenRequests[t.Rand.IntN(len(tokenRequests))]
+		if r.lists && t.Plan.Scenario.Agent.ACLKeyList {
+			continue // the rules of tenants do not grant key:list
+		}
 		if !r.needsData || spec.DatacenterOf(t.Endpoints[agentIndex]) == 0 {
 			t.use(ctx, tok, agentIndex, r, t.anyName())
 			return
