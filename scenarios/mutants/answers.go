@@ -2,24 +2,27 @@ package mutants
 
 import "slices"
 
+// notTried is the reason for mutants that api-model.yaml may well catch.
+const notTried = "the reference model covers such requests, but has not been run against this bug"
+
 // answerMutants returns bugs that the agent once had in the ACL filters of its reads and in its DNS answers. No
 // scenario catches them.
 func answerMutants() []Mutant {
 	const aclScenario, dnsScenario = "acl-revocation.yaml", "service-dies.yaml"
 	return slices.Concat(
-		escaping("the tokens of the workload may read all nodes, and it uses neither `?passing` nor prepared queries",
+		escaping(notTried,
 			edit{
-				"services-of-hidden-nodes", "access control", aclScenario,
+				"services-of-hidden-nodes", "access control", "api-model.yaml",
 				"`/v1/catalog/services` shows the services and tags of nodes that the token may not read",
 				"internal/acl/authz/read.go", "visible := a.Allows(acl.Node, acl.Read, node) && ", "visible := ",
 			},
 			edit{
-				"nameless-query-explained", "access control", aclScenario,
+				"nameless-query-explained", "access control", "api-model.yaml",
 				"explaining a prepared query without a name needs no permission",
 				"server/query.go", "authz.CheckQueryExplain(", "authz.CheckQueryRead(",
 			},
 			edit{
-				"header-tells-hidden-health", "access control", aclScenario,
+				"header-tells-hidden-health", "access control", "api-model.yaml",
 				"with `?passing`, the header of a filtered result tells whether a hidden instance is healthy",
 				"server/catalog.go", " && authz.HealthVisible(c.Permissions, &n)\n", "\n",
 			}),

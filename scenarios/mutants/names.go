@@ -4,26 +4,23 @@ import "tribune/sim/overlay"
 
 // nameMutants returns bugs that need unusual names, rules or sizes in the stored data.
 func nameMutants() []Mutant {
-	const (
-		noZeroBytes = "no workload puts a zero byte into a name"
-		onlyASCII   = "no workload spells a name with letters outside ASCII"
-	)
+	const onlyASCII = "the audit spells no name with letters outside ASCII"
 	var all []Mutant
 	for _, m := range []struct{ name, area, scenario, bug, escapes, file, old, new string }{
 		{
 			"zero-byte-ends-name", "state store", "api-model.yaml",
 			"a search for a name also finds those that continue with a zero byte, so removing a service can remove " +
-				"the checks of its node", noZeroBytes,
+				"the checks of its node", notTried,
 			"store/key.go", `names.Fold(name), "\x00", escapedZero)`, `names.Fold(name), "\x00", nameEnd)`,
 		},
 		{
 			"index-dropped-by-prefix", "blocking queries", "api-model.yaml",
-			"removing a service also removes the index of one whose name continues with a zero byte", noZeroBytes,
+			"removing a service also removes the index of one whose name continues with a zero byte", notTried,
 			"store/store.go", "	if t.Legacy() {\n		_, err = t.tx.DeleteAll(", "	if true {\n		_, err = t.tx.DeleteAll(",
 		},
 		{
-			"backup-with-two-spellings", "backup", "backups.yaml",
-			"a snapshot cannot be restored after a node was registered as `izmir` and as `İzmir`", onlyASCII,
+			"backup-with-two-spellings", "backup", "api-model.yaml",
+			"a snapshot cannot be restored after a node was registered as `izmir` and as `İzmir`", notTried,
 			"internal/backup/snapshot/catalog.go", "if !names.Equal(c.Node, reg.Node) {",
 			"if !bytes.EqualFold([]byte(c.Node), []byte(reg.Node)) {",
 		},

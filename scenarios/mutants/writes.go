@@ -62,19 +62,19 @@ func writeMutants() []Mutant {
 				"server/catalog.go", "definition.ValidateMeta(s.Meta)", "definition.ValidateMeta(nil)",
 			},
 		),
-		escaping("no workload sends this request with a token that lacks permissions",
+		escaping(notTried,
 			edit{
-				"absence-checked-by-reader", "access control", acls,
+				"absence-checked-by-reader", "access control", model,
 				"`check-not-exists` needs only key:read",
 				"internal/acl/authz/txn.go", "		if !feature.WriteRules.Enabled(tx) {\n", "		if tx != nil {\n",
 			},
 			edit{
-				"repeated-registration-denied", "access control", acls,
+				"repeated-registration-denied", "access control", model,
 				"a registration that changes nothing needs node:write",
 				"server/catalog.go", "if len(changed) > 0 {", "if len(changed) >= 0 {",
 			},
 			edit{
-				"repeated-deletion-denied", "access control", acls,
+				"repeated-deletion-denied", "access control", model,
 				"a transaction needs node:write to delete an instance that is already gone",
 				"internal/acl/authz/txn.go", `s.Service != "" && feature.WriteRules.Enabled(w.tx)`, "w.tx == nil",
 			},
