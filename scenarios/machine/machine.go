@@ -43,6 +43,8 @@ type Machine struct {
 	JobUp   bool
 	Changed map[string]time.Duration // by service ID: when it last went up or down; see also restartGrace
 	Stopped time.Duration            // when the agent's process ended; 0 while it runs
+	// Configure, if not nil, completes the configuration of each process of the agent.
+	Configure func(*config.Config)
 
 	web        *sim.Node // the machine of the web server
 	webAddress string
@@ -111,6 +113,9 @@ func (s *Set) configure(m *Machine) func(*config.Config) {
 		c.Services = []api.ServiceDefinition{
 			{ID: Web, Name: ServiceName(Web, m.Group), Port: 80, Tags: []string{m.Agent}, Check: web},
 			{ID: Job, Name: ServiceName(Job, m.Group), Check: job},
+		}
+		if m.Configure != nil {
+			m.Configure(c)
 		}
 	}
 }

@@ -26,6 +26,7 @@
 //     a loss of quorum.
 //   - fuzzers.go: random requests; fuzzers_check.go checks the responses against package apimodel.
 //   - upgrade.go: a request that needs the newest feature, in scenarios with an earlier release.
+//   - agent_fuzzers.go: random requests to the own API and the DNS server of client agents (internal/local).
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 
@@ -93,6 +94,7 @@ func table() []row {
 		{new: newRestorers, groups: []Group{restorersGroup}},
 		{new: newViewers, groups: []Group{viewersGroup}, needsWriters: true},
 		{new: newFuzzers, groups: []Group{fuzzersGroup, listersGroup, keepersGroup}},
+		{new: newAgentFuzzers, groups: []Group{agentFuzzersGroup}, needsWriters: true},
 		{new: audit.New, describe: audit.Describe, needsWriters: true},
 		{new: newFeatureProbe, describe: describeUpgrade, needsWriters: true},
 	}

@@ -17,8 +17,9 @@ func health(s *storm) {
 	s.clients(spec.Contenders, 3)
 	s.Workload.Sessions = spec.SessionsHealth
 	s.Workload.LockDelay.Duration = 6 * second
+	s.clients(agentFuzzers, 4)
 	s.Checks.Bounds = spec.Holds
-	s.wait(10 * second)
+	s.wait(15 * second)
 	s.inject(s.crash(agent), machine.SuspicionBound(s.Topology.Servers+s.Topology.Agents)+3*second)
 }
 
@@ -26,6 +27,7 @@ func antiEntropy(s *storm) {
 	s.nodes(pick(s, 1, 3), 2)
 	s.kv(1, 2, 1)
 	s.clients(registrars, 3)
+	s.clients(agentFuzzers, 1)
 	s.Recovery.Brief = false
 	cutAtWrite := func(s *storm) {
 		f := on(pick(s, "service-write", "service-written", "check-changed"), s.fault("power", here))

@@ -23,6 +23,7 @@ func aclOutage(s *storm) {
 	s.Workload.Timeout.Duration = 12 * second // longer than an agent tries to reach the servers
 	s.Agent.ACLDownPolicy = pick(s, "deny", "deny", "extend-cache")
 	s.clients(spec.Tenants, 2)
+	s.clients(agentFuzzers, 2)
 	s.clients(spec.Fuzzers, 1)
 	s.calm()
 	s.inject(s.fault("kill", all), s.between(14*second, 20*second))

@@ -29,6 +29,7 @@ const (
 
 // The keys of the groups of clients that package spec does not name.
 const (
+	agentFuzzers   = "agent_fuzzers"
 	eventSenders   = "heralds"
 	healthWatchers = "health_watchers"
 	keepers        = "keepers"

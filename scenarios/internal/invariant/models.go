@@ -4,7 +4,7 @@ import "tribune/linearizability/property"
 
 func models() []property.Invariant {
 	return []property.Invariant{
-		ReferenceModel, WaitOfBlockingQuery, Expiry, ResponseWithoutFaults, Audit,
+		ReferenceModel, WaitOfBlockingQuery, Expiry, ResponseWithoutFaults, ModelOfDNS, ModelOfAgent, Audit,
 	}
 }
 
@@ -31,6 +31,18 @@ var (
 	ResponseWithoutFaults = property.Invariant{
 		Name:        "response without faults",
 		Requirement: "without faults, every request of a fuzzer gets a response",
+	}
+	ModelOfDNS = property.Invariant{
+		Name: "model of DNS",
+		Requirement: "each DNS response to an agent fuzzer has the code, flags and records that the model computes " +
+			"from the agent's settings and token, and from a state that the servers may have",
+		Source: "Consul, \"DNS\"; RFC 2308, 2782, 6891 and 7871",
+	}
+	ModelOfAgent = property.Invariant{
+		Name: "model of an agent",
+		Requirement: "an agent's services, checks and maintenance modes match the model, also after restarts, and " +
+			"the catalog follows them in time",
+		Source: "Consul, \"Agent HTTP API\" and \"Anti-entropy\"",
 	}
 	Audit = property.Invariant{
 		Name:        "audit",

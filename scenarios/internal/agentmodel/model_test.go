@@ -1,0 +1,77 @@
+package agentmodel
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+)
+
+// registry returns a registry with one service at a port, or none if port is 0, and TTL checks of that service.
+func registry(port int, statuses map[string]string) Registry {
+	r := New().Registry
+	if port > 0 {
+		r.Services[plainID] = Service{Service: "db", Port: port}
+	}
+	for id, status := range statuses {
+		r.Checks[id] = Check{definition: definition{Name: id, ServiceID: plainID, Type: "ttl"}, result: result{Status: status}}
+	}
+	r.link()
+	return r
+}
+
+func checkError(t *testing.T, call string, err error, want string) {
+	t.Helper()
+	if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		t.Errorf("%s = %v, want an error only if this text is not empty, and with it: %q", call, err, want)
+	}
+}
+
+func TestObserve(t *testing.T) {
+	up, down := map[string]string{"c": passing}, map[string]string{"c": critical}
+	register := func(m *Model) { m.Commit(Change{after: registry(1, up)}) }
+	update := func(m *Model) { m.Commit(Change{after: registry(1, up), updated: "c"}) }
+	doubt := func(after Registry) func(*Model) { return func(m *Model) { m.Doubt(Change{after: after}) } }
+	kill := func(m *Model) { m.Restart(false) }
+	crash := func(m *Model) { m.Restart(true) }
+	type steps = []func(*Model)
+	for name, c := range map[string]struct {
+		steps steps
+		got   Registry
+		want  string
+	}{
+		"equal":                   {steps{register}, registry(1, up), ""},
+		"wrong field":             {steps{register}, registry(2, up), `the service "own-0" has Port "2", want "1"`},
+		"extra service":           {nil, registry(1, nil), `the service "own-0" exists`},
+		"lost check":              {steps{register, crash}, registry(1, nil), `the check "c" is missing`},
+		"initial status ends":     {steps{register, kill}, registry(1, down), ""},
+		"kill loses an update":    {steps{update, kill}, registry(1, down), `has Status "critical", want "passing"`},
+		"crash loses an update":   {steps{update, crash}, registry(1, down), ""},
+		"doubt, old version":      {steps{register, doubt(registry(2, up))}, registry(1, up), ""},
+		"doubt, new version":      {steps{register, doubt(registry(2, up))}, registry(2, up), ""},
+		"doubt, neither version":  {steps{register, doubt(registry(2, up))}, registry(3, up), `has Port "3"`},
+		"half of a registration":  {steps{doubt(registry(1, up)), crash}, registry(1, nil), "without its check"},
+		"half of a removal":       {steps{register, doubt(registry(0, nil)), crash}, registry(1, nil), "without its check"},
+		"check without a service": {steps{doubt(registry(1, up)), crash}, registry(0, down), `the check "c" exists`},
+	} {
+		m := New()
+		for _, step := range c.steps {
+			step(m)
+		}
+		checkError(t, name+": Observe()", m.Observe(c.got), c.want)
+	}
+}
+
+func TestCheckHealth(t *testing.T) {
+	r := registry(1, map[string]string{"own-c": warning})
+	const body = `[{"AggregatedStatus": "warning", "Service": {"ID": "own-0", "Service": "db", "Port": 1}, "Checks": [
+		{"CheckID": "own-c", "Name": "own-c", "Status": "warning", "ServiceID": "own-0", "ServiceName": "db"}]}]`
+	all := func(string, Service) bool { return true }
+	checkError(t, "checkHealth()", r.checkHealth(all, http.StatusTooManyRequests, []byte(body)), "")
+	checkError(t, "checkHealth(200)", r.checkHealth(all, http.StatusOK, []byte(body)), "the status is 200, want 429")
+	for old, want := range map[string]string{
+		`"AggregatedStatus": "warning", `: "has AggregatedStatus", `, "Port": 1`: "has Port", `"Status": "warning", `: "has Status",
+	} {
+		err := r.checkHealth(all, http.StatusTooManyRequests, []byte(strings.Replace(body, old, "", 1)))
+		checkError(t, "checkHealth() without "+old, err, want)
+	}
+}

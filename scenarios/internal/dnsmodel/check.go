@@ -1,0 +1,248 @@
+package dnsmodel
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/miekg/dns"
+)
+
+// Conditions are what an answer may depend on, besides the question.
+type Conditions struct {
+	Settings Settings
+	Token    Token
+	Writes   []Write // the acknowledged writes of the zone
+	Known    int     // how many of them every server that may respond has applied
+
+	Servers        map[string]string // their addresses, by name
+	ServersHealthy bool              // the catalog shows all servers as passing
+	Disturbed      bool              // reads of the catalog and queries to recursors may fail
+}
+
+// Check returns an error if no possible state explains the response to a question. The error compares the response
+// with the latest state.
+func (c *Conditions) Check(q Question, response []byte) error {
+	m := new(dns.Msg)
+	if err := m.Unpack(response); err != nil {
+		return fmt.Errorf("the response is malformed: %w", err)
+	}
+	latest := view{c, q, c.Writes, c.Writes, slices.Contains(c.Settings.Recursors, Working)}
+	if err := latest.checkMessage(m, len(response)); err != nil {
+		return err
+	}
+	err := latest.compare(latest.reply(), m, len(response))
+	if err == nil || c.explains(latest, m, len(response)) {
+		return nil
+	}
+	if older := len(c.Writes) - c.Known; older > 0 {
+		return fmt.Errorf("%w; none of the %d older states that were possible fits either", err, older)
+	}
+	return err
+}
+
+// explains reports whether a stale state or a failure explains a response.
+func (c *Conditions) explains(latest view, m *dns.Msg, size int) bool {
+	var laters [][]Write
+	for n := c.Known; n <= len(c.Writes); n++ {
+		laters = append(laters, c.Writes[:n])
+	}
+	firsts, upstreams := laters, []bool{latest.upstream}
+	if c.Disturbed {
+		laters, upstreams = append(laters, nil), append(upstreams, false)
+	}
+	// The list of datacenters also comes from a server.
+	mayFail := c.Disturbed && (latest.readsCatalog() || latest.kind == nonexistent) || c.Token.Unknown && latest.elsewhere
+	v := latest
+	for _, v.upstream = range upstreams {
+		if mayFail && v.invalid() == 0 && v.compare(v.failure(), m, size) == nil {
+			return true
+		}
+		for _, v.later = range slices.Backward(laters) {
+			for _, v.first = range firsts {
+				if v.compare(v.reply(), m, size) == nil {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+// sizeLimit returns the size of the largest response that the client accepts.
+func (q Question) sizeLimit() int {
+	if q.TCP {
+		return dns.MaxMsgSize
+	}
+	return max(int(q.size), dns.MinMsgSize)
+}
+
+// mismatch returns an error unless a field has the expected value.
+func mismatch[T comparable](field string, got, want T) error {
+	if got != want {
+		return fmt.Errorf("%s is %v, want %v", field, got, want)
+	}
+	return nil
+}
+
+// checkMessage checks the parts of a response that do not depend on the catalog.
+func (v view) checkMessage(m *dns.Msg, size int) error {
+	query := v.Msg()
+	if !m.Response || m.Id != query.Id || !slices.Equal(m.Question, query.Question) {
+		return fmt.Errorf("the response has ID %d and the question %v, want those of the query", m.Id, m.Question)
+	}
+	if size > v.sizeLimit() {
+		return fmt.Errorf("the response has %d bytes, want at most %d", size, v.sizeLimit())
+	}
+	m.Compress = !v.Settings.DisableCompression
+	packed, err := m.Pack()
+	return cmp.Or(err, mismatch(fmt.Sprintf("with compression %t, the size", m.Compress), size, len(packed)),
+		mismatch("the flag RA", m.RecursionAvailable, len(v.Settings.Recursors) > 0))
+}
+
+// checkEDNS checks the OPT record. Only the result of a prepared query may depend on the client's subnet (RFC 7871).
+func (v view) checkEDNS(opt *dns.OPT) error {
+	if err := mismatch("the presence of an OPT record", opt != nil, v.size > 0); err != nil || opt == nil {
+		return err
+	}
+	got, want := "missing", "missing"
+	for _, o := range opt.Option {
+		got = o.String()
+	}
+	if v.subnet {
+		scope := 0
+		if v.kind == ofQuery && v.invalid() == 0 {
+			scope = subnetBits
+		}
+		want = fmt.Sprintf("192.0.2.0/%d/%d", subnetBits, scope)
+	}
+	return mismatch("the EDNS Client Subnet", got, want)
+}
+
+func records(section []dns.RR) (all []record) {
+	for _, rr := range section {
+		h := rr.Header()
+		var data string
+		switch rr := rr.(type) {
+		case *dns.OPT:
+			continue
+		case *dns.TXT:
+			data = strings.Join(rr.Txt, "|")
+		case *dns.SOA:
+			data = fmt.Sprintf("%s %s %d %d %d %d", rr.Ns, rr.Mbox, rr.Refresh, rr.Retry, rr.Expire, rr.Minttl)
+		default:
+			data = strings.TrimPrefix(rr.String(), h.String())
+		}
+		all = append(all, newRecord(h.Name, int(h.Ttl), h.Rrtype, data))
+	}
+	return all
+}
+
+// compare returns the first difference between a response and a reply.
+func (v view) compare(r reply, m *dns.Msg, size int) error {
+	if m.Rcode != r.rcode {
+		return fmt.Errorf("the rcode is %s with the answer %q, want %s with a choice of %q", dns.RcodeToString[m.Rcode],
+			records(m.Answer), dns.RcodeToString[r.rcode], r.answers())
+	}
+	answer, authority := records(m.Answer), records(m.Ns)
+	authoritative := !r.forwarded && (r.rcode == dns.RcodeSuccess || r.rcode == dns.RcodeNameError)
+	if r.soa {
+		if len(answer) != 1 || answer[0] != v.soa() {
+			return fmt.Errorf("the answer is %q, want %q", answer, v.soa())
+		}
+		answer, authority = append(answer, authority...), nil
+	}
+	var wantAuthority []record
+	if authoritative && len(answer) == 0 {
+		wantAuthority = []record{v.soa()}
+	}
+	if !slices.Equal(authority, wantAuthority) {
+		return fmt.Errorf("the authority section is %q, want %q", authority, wantAuthority)
+	}
+	err := mismatch("the flag AA", m.Authoritative, authoritative)
+	if !r.forwarded {
+		err = errors.Join(err, v.checkEDNS(m.IsEdns0()))
+	}
+	if err != nil {
+		return err
+	}
+	shortened, err := v.compareRecords(r, answer, records(m.Extra), v.sizeLimit()-size)
+	if err != nil || r.uncertain {
+		return err
+	}
+	return mismatch("the flag TC", m.Truncated, shortened && v.Settings.EnableTruncate && !v.TCP)
+}
+
+func (r reply) answers() (all [][]record) {
+	for _, e := range r.entries {
+		all = append(all, e.answer)
+	}
+	return all
+}
+
+// compareRecords checks the answer and the additional section of a response that could have been longer by room
+// bytes. It reports whether a limit of UDP has shortened the response.
+func (v view) compareRecords(r reply, answer, extra []record, room int) (shortened bool, err error) {
+	sent, allowed, required, err := r.match(answer)
+	if err != nil {
+		return false, err
+	}
+	for _, got := range extra {
+		if !slices.Contains(allowed, got) {
+			return false, fmt.Errorf("the additional section has %q, want only %q", got, allowed)
+		}
+	}
+	missing := slices.DeleteFunc(required, func(want record) bool { return slices.Contains(extra, want) })
+	if len(missing) > 0 && (len(sent) > 1 || maxSize(missing) <= room) {
+		return false, fmt.Errorf("the additional section %q lacks %q", extra, missing)
+	}
+	keys, full := map[string]bool{}, len(missing) > 0
+	for _, e := range r.entries {
+		keys[e.key] = true
+		full = full || !sent[e.key] && maxSize(e.answer)+maxSize(e.extra) > room
+	}
+	chosen := min(len(keys), cmp.Or(r.most, len(keys)))
+	want := chosen
+	if limit := v.Settings.UDPAnswerLimit; limit > 0 && v.sizeLimit() == dns.MinMsgSize && !r.soa {
+		want = min(want, limit)
+	}
+	if len(sent) > want || len(sent) < want && !full && !r.uncertain {
+		return false, fmt.Errorf("the answer is %q, want %d of %q", answer, want, r.answers())
+	}
+	return len(sent) < chosen || len(missing) > 0, nil
+}
+
+// match splits an answer into entries. It returns their keys, and the additional records that may and that must
+// follow. Those differ if two instances have the same SRV record.
+func (r reply) match(answer []record) (sent map[string]bool, allowed, required []record, err error) {
+	sent = map[string]bool{}
+	for rest := answer; len(rest) > 0; {
+		candidates := slices.DeleteFunc(slices.Clone(r.entries), func(e entry) bool {
+			return sent[e.key] || !slices.Equal(e.answer, rest[:min(len(rest), len(e.answer))])
+		})
+		if len(candidates) == 0 {
+			return nil, nil, nil, fmt.Errorf("the answer %q is wrong or repeated from %q on, want a choice of %q", answer,
+				rest[0], r.answers())
+		}
+		common := slices.Clone(candidates[0].extra)
+		for _, e := range candidates {
+			allowed = append(allowed, e.extra...)
+			common = slices.DeleteFunc(common, func(x record) bool { return !slices.Contains(e.extra, x) })
+		}
+		required = append(required, common...)
+		sent[candidates[0].key] = true
+		rest = rest[len(candidates[0].answer):]
+	}
+	return sent, allowed, required, nil
+}
+
+// maxSize returns an upper bound on the size of records in a message.
+func maxSize(all []record) (size int) {
+	const overhead = 16 // by which the fixed fields and an IPv6 address can exceed their text
+	for _, r := range all {
+		size += len(r) + overhead
+	}
+	return size
+}

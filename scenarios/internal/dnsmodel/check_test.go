@@ -1,0 +1,82 @@
+package dnsmodel
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/miekg/dns"
+
+	"tribune/scenarios/internal/aclmodel"
+)
+
+func TestCheck(t *testing.T) {
+	const (
+		srv1 = "db.service.consul. 5 SRV 1 0 80 n1.node.dc1.consul."
+		srv2 = "db.service.consul. 5 SRV 1 0 80 n2.node.dc1.consul."
+		a1   = "n1.node.dc1.consul. 5 A 10.0.0.1"
+		a2   = "n2.node.dc1.consul. 5 A 10.0.0.2"
+	)
+	n1, n2 := &node{Node: "n1", Address: "10.0.0.1"}, &node{Node: "n2", Address: "10.0.0.2"}
+	db := &service{ID: "i", Service: "db", Port: 80}
+	writes := []Write{{node: n1}, {node: n2}, {node: n1, service: db}, {node: n2, service: db}}
+	q := Question{name: "db.service.consul.", qtype: dns.TypeSRV, class: dns.ClassINET, domain: "consul.", subject: "db"}
+
+	type list = []string
+	hide := func(c *Conditions) {
+		c.Token.Rules = aclmodel.Rules{{Resource: "node", Name: "n2", Level: aclmodel.Deny}}
+	}
+	limit := func(c *Conditions) { c.Settings.UDPAnswerLimit = 1 }
+	for name, c := range map[string]struct {
+		change        func(*Conditions)
+		rcode         int
+		answer, extra list
+		want          string
+	}{
+		"any order":          {answer: list{srv2, srv1}, extra: list{a1, a2}},
+		"missing instance":   {answer: list{srv1}, extra: list{a1}, want: "want 2 of"},
+		"repeated instance":  {answer: list{srv1, srv1}, extra: list{a1}, want: "wrong or repeated"},
+		"wrong TTL":          {answer: list{strings.Replace(srv1, " 5 ", " 6 ", 1), srv2}, want: "wrong or repeated"},
+		"missing address":    {answer: list{srv1, srv2}, extra: list{a1}, want: "lacks"},
+		"stale":              {change: func(c *Conditions) { c.Known = 3 }, answer: list{srv1}, extra: list{a1}},
+		"no state had that":  {change: func(c *Conditions) { c.Known = 0 }, answer: list{srv2}, extra: list{a2}, want: "older states"},
+		"hidden":             {change: hide, answer: list{srv1}, extra: list{a1}},
+		"hidden, but listed": {change: hide, answer: list{srv1, srv2}, extra: list{a1, a2}, want: "wrong or repeated"},
+		"hidden address":     {change: hide, answer: list{srv1}, extra: list{a1, a2}, want: "want only"},
+		"limited":            {change: limit, answer: list{srv2}, extra: list{a2}},
+		"beyond the limit":   {change: limit, answer: list{srv1, srv2}, extra: list{a1, a2}, want: "want 1 of"},
+		"failure":            {rcode: dns.RcodeServerFailure, want: "the rcode is SERVFAIL"},
+		"failure in a fault": {change: func(c *Conditions) { c.Disturbed = true }, rcode: dns.RcodeServerFailure},
+		"truncated silently": {
+			change: func(c *Conditions) { c.Settings.UDPAnswerLimit, c.Settings.EnableTruncate = 1, true },
+			answer: list{srv2}, extra: list{a2}, want: "the flag TC is false, want true",
+		},
+	} {
+		conditions := &Conditions{Writes: writes, Known: len(writes),
+			Settings: Settings{DisableCompression: true, ServiceTTL: map[string]int{"*": 9, "d*": 5}}}
+		if c.change != nil {
+			c.change(conditions)
+		}
+		m := new(dns.Msg).SetRcode(q.Msg(), c.rcode)
+		m.Authoritative, m.Answer, m.Extra = c.rcode == dns.RcodeSuccess, parse(t, c.answer), parse(t, c.extra)
+		response, err := m.Pack()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := conditions.Check(q, response); (err == nil) != (c.want == "") ||
+			err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: Check() = %v, want an error only if this text is not empty, and with it: %q", name, err, c.want)
+		}
+	}
+}
+
+func parse(t *testing.T, texts []string) (all []dns.RR) {
+	t.Helper()
+	for _, text := range texts {
+		rr, err := dns.NewRR(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, rr)
+	}
+	return all
+}

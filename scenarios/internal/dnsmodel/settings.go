@@ -1,0 +1,147 @@
+package dnsmodel
+
+import (
+	"math/rand/v2"
+	"net"
+	"strings"
+
+	"github.com/miekg/dns"
+
+	"tribune/scenarios/internal/aclmodel"
+)
+
+// Settings are the settings of an agent that change its answers. Times are in seconds.
+type Settings struct {
+	Domain, AltDomain string // one of them is "consul."; AltDomain may be empty
+
+	NodeTTL                        int
+	ServiceTTL                     map[string]int
+	Refresh, Retry, Expire, MinTTL uint32
+
+	AllowStale, OnlyPassing, SeveralTags, NodeMetaTXT bool
+	EnableTruncate, DisableCompression                bool
+	UDPAnswerLimit, ARecordLimit                      int
+
+	Recursors       []Recursor
+	RandomRecursors bool
+}
+
+// NewSettings returns random settings for the agent with this number.
+func NewSettings(rng *rand.Rand, agent int) Settings {
+	coin := func() bool { return rng.IntN(2) == 0 }
+	s := Settings{
+		Domain: "consul.", AltDomain: pick(rng, "", "alt.consul.", "discovery.test."),
+		NodeTTL: pick(rng, 0, 7, 7), ServiceTTL: map[string]int{},
+		Refresh: 100 + rng.Uint32N(9), Retry: 200 + rng.Uint32N(9), Expire: 300 + rng.Uint32N(9), MinTTL: rng.Uint32N(4),
+		AllowStale: coin(), OnlyPassing: coin(), SeveralTags: coin(), NodeMetaTXT: rng.IntN(3) > 0,
+		EnableTruncate: coin(), DisableCompression: coin(),
+		UDPAnswerLimit: pick(rng, 0, 1, 2, 3), ARecordLimit: pick(rng, 0, 1, 2),
+		Recursors:       pick(rng, nil, nil, []Recursor{Working}, []Recursor{Failing, Working}, []Recursor{Failing}),
+		RandomRecursors: coin(),
+	}
+	if s.AltDomain != "" && coin() {
+		s.Domain, s.AltDomain = s.AltDomain, s.Domain
+	}
+	for i, pattern := range []string{"*", "z*", "zdb*", "zdbx*", "zapi*"} {
+		if coin() {
+			s.ServiceTTL[pattern] = 10 * i
+		}
+	}
+	for n := range 8 {
+		s.ServiceTTL[strings.ToLower(pick(rng, serviceNames(zoneID(agent, n))...))] = pick(rng, 0, 55)
+	}
+	return s
+}
+
+// serviceTTL returns the TTL of a service: that of its name, or else of the longest prefix.
+func (s Settings) serviceTTL(name string) int {
+	name = strings.ToLower(name)
+	if ttl, ok := s.ServiceTTL[name]; ok {
+		return ttl
+	}
+	for n := len(name); n >= 0; n-- {
+		if ttl, ok := s.ServiceTTL[name[:n]+"*"]; ok {
+			return ttl
+		}
+	}
+	return 0
+}
+
+// A Token is the dns token of an agent. The zero value may read everything.
+type Token struct {
+	Rules   aclmodel.Rules
+	Unknown bool // the servers do not know it
+}
+
+func (t Token) mayRead(resource, name string) bool {
+	return t.Rules.Allow(aclmodel.Permission{Resource: resource, Name: name, Level: aclmodel.Read}, true)
+}
+
+// NewRules returns random rules that may hide parts of the zone, but nothing that belongs to other clients.
+func (z *Zone) NewRules(rng *rand.Rand) aclmodel.Rules {
+	var rules aclmodel.Rules
+	add := func(resource, name string, prefix bool, level aclmodel.Level) {
+		rules = append(rules, aclmodel.Rule{Resource: resource, Name: name, Prefix: prefix, Level: level})
+	}
+	maybe := func(resource string, prefix bool, names ...string) {
+		for _, name := range names {
+			if rng.IntN(2) == 0 {
+				add(resource, name, prefix, pick(rng, aclmodel.Read, aclmodel.Write, aclmodel.Deny, aclmodel.Deny))
+			}
+		}
+	}
+	add("node", "", true, aclmodel.Read)
+	add("service", "", true, aclmodel.Read)
+	maybe("node", true, strings.TrimSuffix(z.Nodes[0], "a"))
+	maybe("node", false, z.Nodes...)
+	maybe("service", true, "zdb")
+	maybe("service", false, z.services...)
+	return rules
+}
+
+// A Recursor is the address of a simulated upstream server on the agent's machine.
+type Recursor string
+
+// The recursors.
+const (
+	Working Recursor = "127.0.0.1:5301" // knows only externalHost
+	Failing Recursor = "127.0.0.1:5302" // responds with SERVFAIL
+)
+
+const (
+	externalHost = "db.example.com."
+	missingHost  = "gone.example.com."
+	upstreamTTL  = 300
+)
+
+// upstreamAddresses returns the addresses of externalHost. There are more than udp_answer_limit allows of instances.
+func upstreamAddresses(qtype uint16) []string {
+	switch qtype {
+	case dns.TypeA:
+		return []string{"192.0.2.1", "192.0.2.2", "192.0.2.3", "192.0.2.4"}
+	case dns.TypeAAAA:
+		return []string{"2001:db8::1"}
+	}
+	return nil
+}
+
+// Respond returns the recursor's response to a query.
+func (r Recursor) Respond(query *dns.Msg) *dns.Msg {
+	m, q := new(dns.Msg).SetReply(query), query.Question[0]
+	switch {
+	case r == Failing:
+		m.Rcode = dns.RcodeServerFailure
+	case !strings.EqualFold(q.Name, externalHost):
+		m.Rcode = dns.RcodeNameError
+	default:
+		h := dns.RR_Header{Name: q.Name, Rrtype: q.Qtype, Class: dns.ClassINET, Ttl: upstreamTTL}
+		for _, address := range upstreamAddresses(q.Qtype) {
+			if q.Qtype == dns.TypeA {
+				m.Answer = append(m.Answer, &dns.A{Hdr: h, A: net.ParseIP(address)})
+			} else {
+				m.Answer = append(m.Answer, &dns.AAAA{Hdr: h, AAAA: net.ParseIP(address)})
+			}
+		}
+	}
+	return m
+}
