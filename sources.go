@@ -6,7 +6,7 @@ import (
 )
 
 //go:embed sim/*.go sim/detrt/*.go sim/detrt/*.txt sim/libraries
-//go:embed sim/deadline sim/event sim/image sim/kernel sim/launch sim/look sim/overlay sim/progress
+//go:embed sim/deadline sim/event sim/image sim/kernel sim/launch sim/look sim/overlay sim/progress sim/revision
 //go:embed sim/simdisk sim/simnet sim/trace/*.go netmodel/doc.go netmodel/dist.go impl/host/host.go
 //go:embed impl/system/*.go cmd/simctl/internal/testbed
 var simulator embed.FS
