@@ -1,10 +1,11 @@
 package gotest
 
 import (
+	goparser "go/parser"
+	"go/token"
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -33,11 +34,17 @@ func TestSimulatorSourcesAreComplete(t *testing.T) {
 	for _, p := range patches {
 		embedded[path.Dir(p.File)] = true
 	}
-	imports := regexp.MustCompile(`(?m)^(?:import |\t)"(` + root + `[^"]+)"$`)
 	for _, p := range patches {
-		for _, m := range imports.FindAllStringSubmatch(p.New, -1) {
-			if !embedded[m[1]] {
-				t.Errorf("%s imports %s, want that package among those that sources.go in the module's root embeds", p.File, m[1])
+		if p.Old != "" || path.Ext(p.File) != ".go" {
+			continue
+		}
+		f, err := goparser.ParseFile(token.NewFileSet(), p.File, p.New, goparser.ImportsOnly)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, spec := range f.Imports {
+			if pkg := strings.Trim(spec.Path.Value, `"`); strings.HasPrefix(pkg, root) && !embedded[pkg] {
+				t.Errorf("%s imports %s, want that package among those that sources.go in the module's root embeds", p.File, pkg)
 			}
 		}
 	}
