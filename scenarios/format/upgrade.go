@@ -21,6 +21,9 @@ func (c *checker) upgrade() {
 	case len(s.Workload.Audits) > 0:
 		c.fail("workload.audits", "workload.audits: audits test only the current release, so they cannot be combined "+
 			"with an earlier one")
+	case groups["agent_fuzzers"] > 0:
+		c.fail("workload.agent_fuzzers", "workload.agent_fuzzers: their models predict only the current release, so they "+
+			"cannot be combined with an earlier one")
 	}
 	topology := s.FaultTopology()
 	known := slices.Concat(topology.Servers, topology.Others)
