@@ -3,7 +3,7 @@ package mutants
 // upgradeMutants returns bugs that show only beside servers of an earlier release.
 func upgradeMutants() []Mutant {
 	const area, storms = "upgrades", "upgrade.yaml"
-	return escaping("it has not been run yet", []edit{
+	return escaping("its scenario catches it within two seeds, but that catch is not recorded yet", []edit{
 		{
 			"command-before-all-servers", area, storms,
 			"the leader commits a new command although some servers do not know it",
