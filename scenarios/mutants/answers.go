@@ -2,13 +2,12 @@ package mutants
 
 import "slices"
 
-// notTried is the reason for mutants that api-model.yaml may well catch.
+// notTried is the reason for mutants that their scenario may well catch.
 const notTried = "the reference model covers such requests, but has not been run against this bug"
 
-// answerMutants returns bugs that the agent once had in the ACL filters of its reads and in its DNS answers. No
-// scenario catches them.
+// answerMutants returns bugs that the agent once had in the ACL filters of its reads and in its DNS answers.
 func answerMutants() []Mutant {
-	const aclScenario, dnsScenario = "acl-revocation.yaml", "service-dies.yaml"
+	const aclScenario, dnsScenario = "acl-revocation.yaml", "agent-model.yaml"
 	return slices.Concat(
 		escaping(notTried,
 			edit{
@@ -33,7 +32,7 @@ func answerMutants() []Mutant {
 				"internal/acl/aclcache/aclcache.go", "acl.CompileWith(c.config.Env, id, c.policies.parse)",
 				"acl.Compile(c.config.Env, id)",
 			}),
-		escaping("the DNS workload asks only for the A records of services and prepared queries",
+		escaping(notTried,
 			edit{
 				"srv-ignores-tagged-address", "DNS", dnsScenario,
 				"SRV and ANY answers ignore the tagged addresses `lan_ipv6` and `lan_ipv4`",
@@ -60,8 +59,7 @@ func answerMutants() []Mutant {
 				"the answer for a node whose address is a host name lacks the TXT records of its metadata",
 				"dns/answer.go", "rep.entries = []entry{r.alias(host.name, r.NodeTTL)}",
 				"return reply{entries: []entry{r.alias(host.name, r.NodeTTL)}}",
-			}),
-		escaping("the services of the DNS workload have IPv4 addresses, and checks with the three usual statuses",
+			},
 			edit{
 				"no-cname-beside-other-family", "DNS", dnsScenario,
 				"an instance with an IPv6 address hides another's host name from A questions, and likewise for AAAA",
@@ -76,8 +74,7 @@ func answerMutants() []Mutant {
 				"a check with a status such as `unknown` takes its instance out of DNS",
 				"internal/health/health.go", "	case api.HealthCritical:\n		return 2\n	}\n	return 1\n",
 				"	case api.HealthWarning:\n		return 1\n	}\n	return 2\n",
-			}),
-		escaping("the DNS workload does not tell one error code from another",
+			},
 			edit{
 				"unknown-dns-token-refused", "DNS", dnsScenario,
 				"with an unknown `dns` token, lookups get REFUSED instead of SERVFAIL, and nothing is logged",

@@ -132,7 +132,8 @@ func All() []Mutant {
 	}, wanMutants(), backupMutants(), aclMutants(), apiMutants(), auditMutants())
 }
 
-// Escaped returns the mutants that their scenarios do not catch within a reasonable time.
+// Escaped returns the mutants that their scenarios do not catch within a reasonable time, or for which no
+// catch is recorded.
 func Escaped() []Mutant {
 	return slices.Concat([]Mutant{
 		oldLeaveIntent(),

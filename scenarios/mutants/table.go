@@ -12,7 +12,7 @@ func Table(measured Rates) string {
 	b.WriteString("# Mutants\n\n\"Seeds\" is the number of runs, from seed 1 on, until a check fails; \"time\" is their total " +
 		"virtual time.\nAn origin is the real bug that a mutant reproduces.\n\n")
 	b.WriteString(Rows(measured, All()))
-	b.WriteString("\n## Missed\n\n")
+	b.WriteString("\n## Missed or not measured\n\n")
 	b.WriteString(Rows(measured, Escaped()))
 	writeDetectionRates(&b, measured)
 	b.WriteString("\n" + Scores(measured))
@@ -30,7 +30,7 @@ func Scores(measured Rates) string {
 		}
 	}
 	fmt.Fprintf(&b, "## Scores\n\nThere are %d written mutants, of which %d reproduce a real bug of Consul, etcd or a library. "+
-		"The scenarios catch %d and miss %d.\n", len(caught)+len(missed), withOrigin, len(caught), len(missed))
+		"A catch by its scenario is recorded for %d. The other %d escape or have not been measured;\n`simctl mutants list` gives the reason for each.\n", len(caught)+len(missed), withOrigin, len(caught), len(missed))
 	var times []time.Duration
 	for _, m := range caught {
 		first, _ := measured.FirstOf(m.Name)
