@@ -32,21 +32,21 @@ func (s System) validateOrder() error {
 		w := s.Order[name]
 		node, port := w.target()
 		if n, err := strconv.ParseUint(port, 10, 16); w.For != "" && (err != nil || n == 0) {
-			return fmt.Errorf("Order[%q].For is %q, and must be a node and a port, such as %s:8080", name, w.For, s.Nodes[0])
+			return fmt.Errorf("System.Order[%q].For is %q, and must be a node and a port, such as %s:8080", name, w.For, s.Nodes[0])
 		}
 		unknown := name
 		if slices.Contains(s.Nodes, name) && w.For != "" {
 			unknown = node
 		}
 		if !slices.Contains(s.Nodes, unknown) {
-			return fmt.Errorf("Order[%q]: there is no node %q; there are %s", name, unknown, strings.Join(s.Nodes, ", "))
+			return fmt.Errorf("System.Order[%q]: there is no node %q; there are %s", name, unknown, strings.Join(s.Nodes, ", "))
 		}
-		if err := notNegative(fmt.Sprintf("Order[%q].Delay", name), w.Delay); err != nil {
+		if err := notNegative(fmt.Sprintf("System.Order[%q].Delay", name), w.Delay); err != nil {
 			return err
 		}
 		for chain := []string{name}; node != "" && len(chain) <= len(s.Nodes); node, _ = s.Order[node].target() {
 			if chain = append(chain, node); node == name {
-				return fmt.Errorf("Order[%q]: the node would never start: %s", name, strings.Join(chain, " waits for "))
+				return fmt.Errorf("System.Order[%q]: the node would never start: %s", name, strings.Join(chain, " waits for "))
 			}
 		}
 	}

@@ -116,7 +116,8 @@ func (s *redisServer) serve(c net.Conn) {
 	for lines.Scan() {
 		var words []string
 		for n := int(lines.Text()[1] - '0'); n > 0; n-- {
-			if !lines.Scan() || !lines.Scan() { // the length, and the word
+			lines.Scan() // skip the length
+			if !lines.Scan() {
 				return
 			}
 			words = append(words, lines.Text())

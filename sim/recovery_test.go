@@ -20,6 +20,7 @@ import (
 
 func writeToNilMap(http.ResponseWriter, *http.Request) {
 	var m map[string]int
+	//lint:ignore SA5000 the test needs a panic of the runtime
 	m["x"]++
 }
 
