@@ -38,7 +38,7 @@ type Store struct {
 	schema  *memdb.DBSchema
 	state   atomic.Pointer[state]
 	watched atomic.Int64
-	tallies tallies
+	tallies *tallies
 	legacy  bool // see SetLegacy
 }
 
@@ -50,7 +50,7 @@ type state struct {
 
 // New returns a store with the given tables, all empty. It returns an error for an invalid schema.
 func New(tables ...*memdb.TableSchema) (*Store, error) {
-	s := &Store{schema: &memdb.DBSchema{Tables: map[string]*memdb.TableSchema{
+	s := &Store{tallies: new(tallies), schema: &memdb.DBSchema{Tables: map[string]*memdb.TableSchema{
 		indexTable: {
 			Name: indexTable,
 			Indexes: map[string]*memdb.IndexSchema{
@@ -83,7 +83,7 @@ func (s *Store) Read() *Txn { return &Txn{tx: s.state.Load().db.Txn(false), read
 func (s *Store) Write() *Txn {
 	tx := s.state.Load().db.Txn(true)
 	tx.TrackChanges()
-	return &Txn{tx: tx, tallies: &s.tallies, writes: s}
+	return &Txn{tx: tx, tallies: s.tallies, writes: s}
 }
 
 // Abandoned returns a channel that closes when Restore replaces the state: rows of the old state

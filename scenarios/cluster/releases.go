@@ -21,6 +21,9 @@ var _ nemesis.Upgrader = (*Cluster)(nil)
 // Process returns a running agent of either release; nil if its process is down or still starting.
 func (c *Cluster) Process(name string) release.Agent { return c.processes[name] }
 
+// Processes returns the running agents of either release by name. The caller must not change the map.
+func (c *Cluster) Processes() map[string]release.Agent { return c.processes }
+
 // Install implements nemesis.Upgrader.
 func (c *Cluster) Install(name string, current bool) {
 	servers := c.Plan.Scenario.ServersOf(spec.DatacenterOf(name))

@@ -21,7 +21,7 @@ import (
 // usage records for each RPC method of the servers, and for each table of their store, whether a run used it.
 type usage map[string]bool
 
-// TestEachRequestAndTableIsExercised checks that the workloads together call every RPC method but Raft.Claim, and add
+// TestEachRequestAndTableIsExercised checks that the workloads together call every RPC method but two, and add
 // a row to every table. The clients that restore snapshots get a separate run, because a restore replaces the state
 // that the other workloads rely on.
 func TestEachRequestAndTableIsExercised(t *testing.T) {
@@ -39,6 +39,8 @@ func TestEachRequestAndTableIsExercised(t *testing.T) {
 		t.Fatalf("usage = %v, want true for \"request KV.Apply\" and \"table kvs\"", used)
 	}
 	delete(used, "request Raft.Claim") // sent only by a starting server whose address differs from the one in raft
+	// Sent only by a secondary datacenter whose built-in CA is in use. The tests of package agent cover it.
+	delete(used, "request ConnectCA.CrossSign")
 	for _, name := range slices.Sorted(maps.Keys(used)) {
 		if !used[name] {
 			t.Errorf("no workload exercises the %s; add it to the generator and the model in package apimodel", name)

@@ -113,10 +113,11 @@ func withValue[T any](value *T, other T, condition func() (bool, string)) func()
 // withoutAgents returns a canary that evaluates a condition with all agents hidden.
 func (h *healedRun) withoutAgents(condition func() (bool, string)) func() string {
 	return func() string {
-		agents := h.Agents()
-		old := maps.Clone(agents)
+		agents, processes := h.Agents(), h.Processes()
+		defer maps.Copy(agents, maps.Clone(agents))
+		defer maps.Copy(processes, maps.Clone(processes))
 		clear(agents)
-		defer maps.Copy(agents, old)
+		clear(processes)
 		return failureReason(condition)
 	}
 }
