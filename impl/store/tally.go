@@ -33,7 +33,7 @@ func (s *Store) Tally(table, index string) (*Tally, error) {
 	if !ok {
 		return nil, fmt.Errorf("store: the index %s of %s has several keys for a row", index, table)
 	}
-	t := &Tally{all: &s.tallies, table: table}
+	t := &Tally{all: s.tallies, table: table}
 	if index != "id" {
 		t.indexer, t.rows = indexer, map[string]int{}
 	}
