@@ -163,7 +163,7 @@ func TestMarkupIsEscaped(t *testing.T) {
 
 	a := startAgent(t, "server-1", serverConfig+aclConfig)
 	a.call("PUT", "/v1/catalog/register", fill(`{"Node": $, "Address": $, "TaggedAddresses": {$: "a", "b": $}, "NodeMeta": {$: $},
-		"Service": {"ID": $, "Service": $, "Address": $, "Tags": [$], "Meta": {$: $, "link": "javascript:console.log(1)"}},
+		"Service": {"ID": $, "Service": $, "Address": $, "Tags": [$], "Meta": {"text": $, "link": "javascript:console.log(1)"}},
 		"Checks": [{"CheckID": $, "Name": $, "Status": "warning", "Notes": $, "Output": $, "Type": $, "Definition": {"HTTP": $}},
 			{"CheckID": "c", "ServiceID": $, "Status": $, "Notes": $}]}`))
 	for _, node := range []string{`"server-1"`, "$"} {
