@@ -56,7 +56,7 @@ func badRequests() []badRequest {
 		all = append(all, badRequest{"GET " + r + "?filter=(", "", 500, "Failed to create boolean expression evaluator"})
 	}
 	return slices.Concat(all, missingNameAndOverviewRequests(), badCatalogRequests(), badStoreRequests(),
-		badAgentRequests(), badOperatorRequests(), requestsOverLimits())
+		badAgentRequests(), badOperatorRequests(), badMeshRequests(), requestsOverLimits())
 }
 
 // missingNameAndOverviewRequests returns requests whose path lacks a name or ID, and bad requests to the

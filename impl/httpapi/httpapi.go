@@ -64,7 +64,7 @@ type Config struct {
 type Settings struct {
 	MaxValueSize int            // largest KV value, in bytes
 	MaxTxnLen    int            // largest transaction, in bytes; raised to MaxValueSize if smaller
-	QueryTimes   api.QueryTimes // wait times of blocking queries on /v1/agent/service/ID
+	QueryTimes   api.QueryTimes // wait times of the blocking queries that the agent serves itself
 	Pretty       bool           // always indent JSON
 	CheckKeys    bool           // /v1/kv/ refuses keys with a ".." segment or a space at either end; see canListKey
 	AnyCharacter bool           // accept unprintable characters in all paths
@@ -147,7 +147,7 @@ func (s *server) endpoints() []endpoint {
 		authorityAPI{c.Authority}.endpoints(),
 		operatorAPI{c.Backend, c.WAN}.endpoints(), metricsAPI{c.Metrics}.endpoints(),
 		overviewEndpoints(c.Backend),
-		keyringAPI{c.Backend}.endpoints(),
+		keyringAPI{c.Backend}.endpoints(), noMeshAPI{c.Backend, c.QueryTimes}.endpoints(),
 		[]endpoint{
 			{"/v1/status/leader", []string{"GET"}, public, s.statusLeader},
 			{"/v1/status/peers", []string{"GET"}, public, s.statusPeers},

@@ -41,7 +41,7 @@ var (
 )
 
 // endpoints reads the agent's endpoints from the sources, as "METHOD /path", except those of ACLs, the
-// keyring and the UI's overviews. It finds only rows whose path is a string literal.
+// keyring, the UI's overviews and the service mesh. It finds only rows whose path is a string literal.
 func endpoints(t *testing.T) []string {
 	t.Helper()
 	files, err := filepath.Glob("../httpapi/*.go")
@@ -49,9 +49,9 @@ func endpoints(t *testing.T) []string {
 	var all []string
 	for _, file := range files {
 		// The official Go client's own tests cover ACLs and the keyring. That client has no methods for the
-		// UI's overviews.
+		// UI's overviews. Most routes of the service mesh never succeed.
 		if strings.HasSuffix(file, "_test.go") ||
-			slices.Contains([]string{"acl.go", "keyring.go", "overview.go"}, filepath.Base(file)) {
+			slices.Contains([]string{"acl.go", "keyring.go", "overview.go", "nomesh.go"}, filepath.Base(file)) {
 			continue
 		}
 		text, err := os.ReadFile(file)
