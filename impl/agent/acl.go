@@ -58,7 +58,7 @@ func (a *Agent) serverACL() server.ACLConfig {
 		Enabled: c.Enabled, DefaultAllow: c.DefaultPolicy == "allow", DownPolicy: aclcache.DownPolicy(c.DownPolicy),
 		TTL: c.TTL(), KeyListPolicy: c.KeyListPolicy, InitialManagement: c.Tokens.InitialManagement,
 		Primary: a.config.Primary, TokenReplication: c.TokenReplication, Tokens: a.tokens,
-		InitialTokens: initialTokens(a.config),
+		InitialTokens: initialTokens(a.config), ResolveTime: a.resolveTime,
 	}
 }
 
@@ -92,6 +92,7 @@ func (a *Agent) fetchIdentity(ctx context.Context, secret string) (api.ACLIdenti
 
 // authorize resolves a secret to its permissions, for the requests that this agent serves itself.
 func (a *Agent) authorize(ctx context.Context, secret string) (*acl.Authorizer, error) {
+	defer a.resolveTime.Stop(a.resolveTime.Start())
 	recovery := a.tokens.Get(agenttoken.Recovery)
 	if recovery != "" && subtle.ConstantTimeCompare([]byte(secret), []byte(recovery)) == 1 {
 		return acl.Recovery(a.config.NodeName), nil

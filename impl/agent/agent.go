@@ -2,6 +2,7 @@
 // Many agents can run in one process.
 //
 //   - agent.go starts and stops all components.
+//   - join.go joins the cluster.
 //   - foreign.go refuses the data directory of a Consul server.
 //   - settings.go implements the settings of the HTTP API and the node's tagged addresses.
 //   - identity.go determines the agent's ID and address.
@@ -76,8 +77,9 @@ type Agent struct {
 	ctx  context.Context // ends when the agent closes
 	stop context.CancelFunc
 
-	reloader reloader
-	metrics  *metrics.Registry
+	reloader    reloader
+	metrics     *metrics.Registry
+	resolveTime metrics.CompatibleTimes // of ACL tokens
 }
 
 // lifecycle tracks whether an agent has joined, failed, left or closed.
@@ -148,6 +150,10 @@ func New(ctx context.Context, c *config.Config, log *slog.Logger) (*Agent, error
 	level, _ := config.ParseLevel(c.LogLevel) // validated
 	hub := logging.NewHub(log.Handler(), level)
 	a := &Agent{config: &expanded, hub: hub, log: slog.New(hub), metrics: metrics.New()}
+	if c.Telemetry.ConsulCompatible {
+		a.metrics = metrics.NewCompatible()
+	}
+	a.resolveTime = a.metrics.CompatibleTimes("acl.ResolveToken", "time to resolve an ACL token to its permissions")
 	a.joined = make(chan struct{})
 	a.failed = make(chan error, 1)
 	for _, w := range expanded.Warnings[len(c.Warnings):] { // added by Expand; the caller logs the rest
@@ -242,55 +248,6 @@ func (a *Agent) open(ctx context.Context) error {
 	}
 	return nil
 }
-
-// retryJoin tries to join the cluster until it succeeds or the agent closes. After retry_max
-// attempts, if that is set, it makes Wait return ErrNotJoined.
-func (a *Agent) retryJoin() {
-	j := a.config.Join
-	for attempt := 1; ; attempt++ {
-		n, err := a.backend.Join(a.ctx, j.Retry)
-		if err == nil {
-			a.log.Info("Join cluster completed. Synced with initial agents", "num_agents", n)
-			a.local.Sync() // instead of waiting for anti-entropy's next attempt
-			close(a.joined)
-			a.joinWhileAlone()
-			return
-		}
-		if j.Max > 0 && attempt >= j.Max {
-			a.fail(fmt.Errorf("%w (attempts: %d): %w", ErrNotJoined, attempt, err))
-			return
-		}
-		a.log.Warn("could not join the cluster, retrying", "in", j.Interval, "error", err)
-		select {
-		case <-a.ctx.Done():
-			return
-		case <-time.After(j.Interval):
-		}
-	}
-}
-
-// joinWhileAlone repeats the join until the agent knows another member. Servers commonly list themselves in
-// retry_join, so the first join succeeds even if the network or DNS is not ready for the other addresses.
-func (a *Agent) joinWhileAlone() {
-	j := a.config.Join
-	for a.backend.Size() == 1 {
-		select {
-		case <-a.ctx.Done():
-			return
-		case <-time.After(j.Interval):
-		}
-		if a.backend.Size() > 1 {
-			return
-		}
-		if _, err := a.backend.Join(a.ctx, j.Retry); err != nil {
-			a.log.Debug("could not join another agent", "error", err)
-		}
-	}
-}
-
-// Joined returns a channel that closes when the agent first joins an address of retry_join, even its own,
-// or at the start if there is no such address.
-func (a *Agent) Joined() <-chan struct{} { return a.joined }
 
 // fail makes Wait return err. It drops err if another error is pending.
 func (a *Agent) fail(err error) {

@@ -169,7 +169,7 @@ func TestMigrateKeepsLocksDuringGracePeriod(t *testing.T) {
 		m := w.machine(1)
 		a := m.start()
 		m.putFile("/c.snap", fixture)
-		m.wantCommand("migrate check /c.snap", 0, "keys: 9", "ConnectCA records: 1")
+		m.wantCommand("migrate check /c.snap", 0, "keys: 9", "ConnectCA records: 1", "telemetry.consul_compatible")
 		m.wantCommand("migrate compare /c.snap", 2)
 		m.wantCommand("migrate load -grace 4m /c.snap", 0, "Loaded.")
 		m.wantCommand("migrate load /c.snap", 1, "has data that would be replaced (keys: 9,")

@@ -3,12 +3,14 @@ package agent
 import (
 	"cmp"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"tribune/impl/api"
 	"tribune/impl/config"
+	"tribune/impl/internal/discover"
 	"tribune/impl/internal/revision"
 	"tribune/impl/metrics"
 )
@@ -83,9 +85,10 @@ func debugConfig(c *config.Config, advertise string) map[string]any {
 		"DNSDomain": c.Domain, "DNSAltDomain": c.AltDomain, "DNSRecursors": c.DNS.Recursors,
 		"DNSAllowStale": c.DNS.AllowStale, "DNSMaxStale": c.DNS.MaxStale.String(),
 		"DNSNodeTTL": c.DNS.NodeTTL.String(), "DNSOnlyPassing": c.DNS.OnlyPassing,
-		"RetryJoinLAN": c.Join.Retry, "RetryJoinIntervalLAN": c.Join.Interval.String(), "RetryJoinMaxAttemptsLAN": c.Join.Max,
+		"RetryJoinLAN":         redactJoin(c.Join.Retry),
+		"RetryJoinIntervalLAN": c.Join.Interval.String(), "RetryJoinMaxAttemptsLAN": c.Join.Max,
 		"AdvertiseAddrWAN": cmp.Or(c.Tagged.WAN, advertise), "SerfPortWAN": c.WAN.Port,
-		"RetryJoinWAN": c.WAN.Join.Retry, "TranslateWANAddrs": c.WAN.Translate,
+		"RetryJoinWAN": redactJoin(c.WAN.Join.Retry), "TranslateWANAddrs": c.WAN.Translate,
 		"LeaveOnTerm": c.Leave.OnTerminate, "SkipLeaveOnInt": c.Leave.SkipOnInterrupt,
 		"EnableRemoteScriptChecks": c.Probing.Scripts, "EnableLocalScriptChecks": c.Probing.Scripts || c.Probing.LocalScripts,
 		"CheckUpdateInterval": c.Probing.OutputInterval.String(), "CheckOutputMaxSize": c.Probing.OutputMaxSize,
@@ -105,6 +108,15 @@ func debugConfig(c *config.Config, advertise string) map[string]any {
 			"PrometheusOpts": map[string]any{"Expiration": metricsRetention.String()},
 		},
 	}
+}
+
+// redactJoin returns the entries of retry_join or retry_join_wan without their secrets.
+func redactJoin(entries []string) []string {
+	redacted := slices.Clone(entries)
+	for i, entry := range entries {
+		redacted[i] = discover.Redact(entry)
+	}
+	return redacted
 }
 
 // dnsURLs returns the addresses of the DNS server, as in "udp://IP:PORT".

@@ -44,7 +44,10 @@ func (a *Agent) retryJoinWAN(s *server.Server) {
 	j := a.config.WAN.Join
 	isRemote := func(m api.Member) bool { return m.Tags["dc"] != a.config.Datacenter }
 	for attempt := 1; ; attempt++ {
-		_, err := s.JoinWAN(a.ctx, j.Retry)
+		addresses, err := a.joinAddresses(j.Retry)
+		if err == nil {
+			_, err = s.JoinWAN(a.ctx, addresses)
+		}
 		switch {
 		case err == nil && slices.ContainsFunc(s.MembersWAN(), isRemote):
 			a.log.Info("joined the WAN pool")

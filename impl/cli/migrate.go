@@ -103,12 +103,15 @@ func migrateCheckCommand() command {
 				if err := c.describeSource(s); err != nil {
 					return err
 				}
+				var joinWarnings []string
 				if s.consul != nil {
-					s.gossip = migrate.EncryptionOfAgent(s.consul)
+					s.gossip, joinWarnings = migrate.EncryptionOfAgent(s.consul), migrate.JoinWarnings(s.consul)
 				}
-				for _, warning := range migrate.Warnings(s.State, s.gossip) {
+				for _, warning := range append(migrate.Warnings(s.State, s.gossip), joinWarnings...) {
 					fmt.Fprintln(c.Stdout, "Warning:", warning)
 				}
+				fmt.Fprintln(c.Stdout, "Note: Prometheus dashboards and alerts that were made for Consul need "+
+					"telemetry.consul_compatible = true on Tribune's agents (docs/metrics.md).")
 				return nil
 			})
 		},

@@ -191,7 +191,7 @@ type Ports struct {
 
 // Join holds the settings for joining a gossip pool at startup.
 type Join struct {
-	Retry    []string // addresses to try until one responds
+	Retry    []string // addresses to try until one responds, or programs that print them
 	Interval time.Duration
 	Max      int  // maximum number of attempts; 0: unlimited
 	Again    bool // rejoin the previous members even after leaving the cluster

@@ -25,12 +25,13 @@ func (c *Config) Expand() error {
 		*a.target = strings.Join(words, " ")
 	}
 	for _, list := range []struct {
-		key   string
-		items *[]string
-	}{{"retry_join", &c.Join.Retry}, {"recursors", &c.DNS.Recursors}} {
+		key    string
+		items  *[]string
+		expand func(key, item string) ([]string, error)
+	}{{"retry_join", &c.Join.Retry, c.expandJoin}, {"recursors", &c.DNS.Recursors, expand}} {
 		var all []string // not in place: another configuration may share the items
 		for _, item := range *list.items {
-			words, err := expand(list.key, item)
+			words, err := list.expand(list.key, item)
 			errs = append(errs, err)
 			all = append(all, words...)
 		}

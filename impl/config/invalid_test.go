@@ -103,8 +103,6 @@ func TestInvalidValues(t *testing.T) {
 			"ports.server and ports.serf_lan are both 8300"},
 		{"negative kv_max_value_size", []string{"-server", "-data-dir", "/d", "-hcl", "limits { kv_max_value_size = -1 }"},
 			"limits.kv_max_value_size: -1 is not between 1 and"},
-		{"cloud auto-join in a flag", []string{"-server", "-data-dir", "/d", "-retry-join",
-			"provider=gce"}, `flag -retry-join: "provider=gce": the library`},
 	} {
 		tt.run(t)
 	}
@@ -150,14 +148,6 @@ func TestInvalidFiles(t *testing.T) {
 			"x.json: line 1: ports: [] is not an object"},
 		{"a watch that is not an object", []string{"-config-file", tempFile(t, "x.json", `{"watches": [1]}`)},
 			"x.json: line 1: watches: [1] is not a list of objects"},
-		{"cloud auto-join in retry_join",
-			[]string{"-config-file",
-				tempFile(t, "x.hcl", "server = true\nretry_join = [\"a\", \"provider=aws tag_key=b tag_value=c\"]")},
-			`x.hcl: line 2: retry_join: "provider=aws tag_key=b tag_value=c": the library for cloud auto-join, ` +
-				`github.com/hashicorp/go-discover, is not included`},
-		{"cloud auto-join in start_join",
-			[]string{"-config-file", tempFile(t, "x.json", "{\"start_join\": [\"provider=k8s label_selector=x\"]}")},
-			`x.json: line 1: start_join: "provider=k8s label_selector=x": the library`},
 		{"invalid JSON", []string{"-config-file", tempFile(t, "x.json", "{\n\n,}")}, "x.json: line 3"},
 	} {
 		tt.run(t)

@@ -110,18 +110,6 @@ func (c *Config) applyUnsupportedKey(name string, value any) (known bool, err er
 	return pattern != "", nil
 }
 
-// rejectCloudAutoJoin returns an error if a list item requests cloud auto-join, which Consul detects by
-// "provider=" (Consul documentation: Cloud auto-join).
-func rejectCloudAutoJoin(items ...string) error {
-	for _, item := range items {
-		if strings.Contains(item, "provider=") {
-			return fmt.Errorf("%q: the library for cloud auto-join, github.com/hashicorp/go-discover, is not included: "+
-				"give addresses of agents, or a DNS name that resolves to them", item)
-		}
-	}
-	return nil
-}
-
 // isDisabled reports whether a value is empty, zero, false or -1 (a disabled port).
 func isDisabled(value any) bool {
 	return value == nil || slices.Contains([]string{"", "false", "0", "-1", "0s", "[]", "map[]"}, fmt.Sprint(value))

@@ -95,6 +95,9 @@ func Load(args []string) (*Config, error) {
 	if err := text.ParseFlags(fs, args); err != nil {
 		return nil, err
 	}
+	if key, _, isPair := strings.Cut(fs.Arg(0), "="); isPair { // of an unquoted -retry-join; the value may be a secret
+		return nil, fmt.Errorf("unexpected argument %q: put quotes around a flag's value that contains spaces", key+"=...")
+	}
 	if fs.NArg() > 0 {
 		return nil, fmt.Errorf("unexpected argument %q", fs.Arg(0))
 	}
@@ -265,9 +268,6 @@ func defineSetting(fs *flag.FlagSet, s setting, l *commandLine) {
 	set := func(text string) error {
 		var scratch Config
 		if err := assign(s.target(&scratch), text); err != nil {
-			return err
-		}
-		if err := rejectCloudAutoJoin(scratch.Join.Retry...); err != nil {
 			return err
 		}
 		apply := func(c *Config) error {

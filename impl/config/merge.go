@@ -148,12 +148,7 @@ func (m *merger) mergeObject(prefix string, path []string, tree map[string]any) 
 		if s, ok := m.settings[name]; ok {
 			if value != nil { // a JSON null is ignored
 				m.config.markSet(name)
-				numJoins := len(m.config.Join.Retry)
-				err := assignValue(s.target(m.config), value)
-				if err == nil {
-					err = rejectCloudAutoJoin(m.config.Join.Retry[numJoins:]...)
-				}
-				if err != nil {
+				if err := assignValue(s.target(m.config), value); err != nil {
 					m.fail(keyPath, fmt.Errorf("%s: %w", name, redact(name, err)))
 				}
 			}

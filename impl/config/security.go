@@ -220,7 +220,8 @@ func (c *Config) usableNames(key string, items []string, check func(string) erro
 
 // redact replaces a type error, which quotes the value, by a generic one if key may hold a secret.
 func redact(key string, err error) error {
-	if key == "encrypt" || key == "acl" || strings.HasPrefix(key, "acl.tokens") || strings.HasSuffix(key, "_token") {
+	if key == "encrypt" || key == "acl" || strings.HasPrefix(key, "acl.tokens") || strings.HasSuffix(key, "_token") ||
+		strings.Contains(key, "_join") && strings.Contains(err.Error(), "=") { // provider= or exec=
 		return errors.New("the value has the wrong type (it is not shown, since it may be a secret)")
 	}
 	return err
@@ -228,7 +229,7 @@ func redact(key string, err error) error {
 
 // redactSyntax hides the quoted strings in a syntax error that look like secrets.
 func redactSyntax(err error) error {
-	mayBeSecret := regexp.MustCompile(`"[\w+/=-]{20,}"`)
+	mayBeSecret := regexp.MustCompile(`"[\w+/=-]{20,}"|".*(provider|exec)=.*"`)
 	if !mayBeSecret.MatchString(err.Error()) {
 		return err
 	}

@@ -6,6 +6,7 @@ type Telemetry struct {
 	Statsd, Statsite, DogStatsd string
 	Tags                        []string // for DogStatsd
 	NoHostName                  bool     // omit the host name from gauge names
+	ConsulCompatible            bool     // export timers to Prometheus as Consul does
 }
 
 func telemetrySettings() []setting {
@@ -23,5 +24,9 @@ func telemetrySettings() []setting {
 			"omit the host name from gauge names for statsd, statsite and the JSON of /v1/agent/metrics; if " +
 				"false, the JSON has each gauge under both names",
 			func(c *Config) any { return &c.Telemetry.NoHostName }},
+		{"telemetry.consul_compatible", "",
+			"for dashboards made for Consul: export timers to Prometheus as summaries with quantiles, and time the " +
+				"resolution of ACL tokens",
+			func(c *Config) any { return &c.Telemetry.ConsulCompatible }},
 	}
 }

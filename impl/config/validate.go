@@ -54,7 +54,7 @@ func (c *Config) Validate() error {
 	if err := definition.ValidateMeta(c.NodeMeta); err != nil {
 		check(true, "node_meta: %w", err)
 	}
-	errs = append(errs, validateServices(c.Services), c.validateSnapshots(), c.ACL.validate())
+	errs = append(errs, validateServices(c.Services), c.validateSnapshots(), c.ACL.validate(), c.validateJoin())
 	return errors.Join(append(errs, c.validateAddresses(), c.validateNetworksAndModes(), c.UI.validate(),
 		c.validateNumbers(), c.validateTimes(), c.validateDNS(), c.validateSecurity())...)
 }

@@ -31,7 +31,7 @@ func wanSettings() []setting {
 		{"serf_wan", "serf-wan-bind", "address for gossip between datacenters; default: bind_addr",
 			func(c *Config) any { return &c.WAN.Bind }},
 		{"retry_join_wan", "retry-join-wan",
-			"server of another datacenter to join at startup, with retries; may be repeated",
+			"server of another datacenter to join at startup, as in retry_join; may be repeated",
 			func(c *Config) any { return &c.WAN.Join.Retry }},
 		{"start_join_wan", "join-wan", "old name of retry_join_wan", func(c *Config) any { return &c.WAN.Join.Retry }},
 		{"retry_interval_wan", "retry-interval-wan", "time between attempts to join another datacenter",
@@ -62,8 +62,8 @@ func wanSettings() []setting {
 }
 
 // expandWAN expands and checks the WAN settings. For compatibility with earlier releases, which ignore
-// them, an invalid setting is not an error. A join entry is skipped with a warning if its template fails or it
-// uses cloud auto-join. A retry interval that is not positive gets its default. An error from checkWAN keeps the
+// them, an invalid setting is not an error. A join entry is skipped with a warning if it is malformed or its
+// template fails. A retry interval that is not positive gets its default. An error from checkWAN keeps the
 // server out of the WAN pool.
 func (c *Config) expandWAN() {
 	w := &c.WAN
@@ -76,8 +76,8 @@ func (c *Config) expandWAN() {
 	}
 	var targets []string
 	for _, item := range w.Join.Retry {
-		words, err := expand("retry_join_wan", item)
-		if err = errors.Join(err, rejectCloudAutoJoin(item)); err != nil {
+		words, err := c.expandJoin("retry_join_wan", item)
+		if err != nil {
 			c.Warnings = append(c.Warnings, fmt.Sprintf("retry_join_wan: skipping an entry: %v", err))
 			continue
 		}

@@ -47,6 +47,7 @@ func (r *Registry) CollectProcess(push Push) error {
 				Help: "how often this server became a candidate or restarted its election"},
 			{Name: []string{Prefix, "raft", "state", "follower"}, Help: "how often this server became a follower"},
 		},
+		SummaryDefinitions: r.predefinedSummaries(),
 	})
 	if err != nil {
 		return fmt.Errorf("collecting library metrics: %w", err)
@@ -83,6 +84,9 @@ func (r *Registry) CollectProcess(push Push) error {
 // of the same name.
 func (r *Registry) gather() ([]*dto.MetricFamily, error) {
 	families, err := r.registry.Gather()
+	if err == nil && r.summaries != nil {
+		families, err = r.withSummaries(families)
+	}
 	p := r.process.Load()
 	if err != nil || p == nil {
 		return families, err

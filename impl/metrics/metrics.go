@@ -13,6 +13,7 @@
 //
 //   - metrics.go registers metrics; process.go registers those of the Go runtime.
 //   - show.go writes them for Prometheus and as JSON; interval.go aggregates their values for JSON.
+//   - compatible.go exports durations as Consul does, for existing dashboards.
 //   - collect.go collects the metrics of the whole process.
 //   - push.go and dogstatsd.go send metrics to statsd, statsite and DogStatsD.
 //   - sinks.go filters and routes the metrics of libraries.
@@ -63,10 +64,11 @@ type Labels = prometheus.Labels
 // Registry holds the metrics of an agent. Adding a metric twice with the same labels, or with an
 // invalid name, is a programming error and panics.
 type Registry struct {
-	registry *prometheus.Registry
-	start    time.Time
-	process  atomic.Pointer[process]           // nil: metrics of the process are not collected
-	pusher   atomic.Pointer[gometrics.Metrics] // nil: metrics are not pushed
+	registry  *prometheus.Registry
+	summaries *prometheus.Registry // the durations again, as summaries; nil unless from NewCompatible
+	start     time.Time
+	process   atomic.Pointer[process]           // nil: metrics of the process are not collected
+	pusher    atomic.Pointer[gometrics.Metrics] // nil: metrics are not pushed
 
 	mu          sync.Mutex
 	definitions map[string]Definition // keyed by Prometheus name
@@ -163,6 +165,7 @@ func (r *Registry) TimesBy(name, help string, labels ...string) func(values ...s
 	v := prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: d.Prometheus(), Help: help,
 		Buckets: bucketBounds()}, labels)
 	r.registry.MustRegister(v)
+	withSummary := r.addSummary(d, labels)
 	var series sync.Map // Times by prometheus.Observer
 	return func(values ...string) Times {
 		observer := v.WithLabelValues(values...)
@@ -173,7 +176,8 @@ func (r *Registry) TimesBy(name, help string, labels ...string) func(values ...s
 		for i, label := range labels {
 			named[label] = values[i]
 		}
-		t := Times{observer, sender{r, name, labels, slices.Clone(values)}, r.recentOf(d.Prometheus(), named)}
+		t := Times{withSummary(observer, values), sender{r, name, labels, slices.Clone(values)},
+			r.recentOf(d.Prometheus(), named)}
 		series.Store(observer, t)
 		return t
 	}

@@ -12,6 +12,7 @@ import (
 	"tribune/impl/internal/acl/agenttoken"
 	"tribune/impl/internal/acl/authz"
 	"tribune/impl/internal/request"
+	"tribune/impl/metrics"
 	"tribune/impl/store"
 )
 
@@ -26,7 +27,8 @@ type ACLConfig struct {
 	InitialTokens     []InitialToken
 	Primary           string // name of the primary datacenter; empty means this datacenter
 	TokenReplication  bool
-	Tokens            *agenttoken.Store // holds the replication token; required in a secondary datacenter
+	Tokens            *agenttoken.Store       // holds the replication token; required in a secondary datacenter
+	ResolveTime       metrics.CompatibleTimes // times the resolution of the tokens of requests
 }
 
 // InitialToken is a token that is created once, together with the initial management token.

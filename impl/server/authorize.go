@@ -18,6 +18,7 @@ var errUnknownHere = fmt.Errorf("%w to tell whether the token exists", errTooSta
 // authorize resolves the token of c in the state of tx, and checks the permission that c needs. For a blocking
 // query it adds to ws, which may be nil, the watch channels of the stored objects that the permissions depend on.
 func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store.WatchSet) (err error) {
+	started := s.config.ACL.ResolveTime.Start()
 	switch {
 	case !s.config.ACL.Enabled || c.endpoint.checkACL == nil:
 		c.Permissions = s.acl.Unrestricted()
@@ -34,6 +35,7 @@ func (s *Server) authorize(ctx context.Context, c *call, tx *store.Txn, ws store
 			err = errUnknownHere
 		}
 	}
+	s.config.ACL.ResolveTime.Stop(started)
 	if err == nil {
 		err = c.endpoint.checkACL(cmp.Or(c.TokenState, tx), c)
 	}

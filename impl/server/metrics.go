@@ -51,6 +51,7 @@ func newServerMetrics(r *metrics.Registry) *serverMetrics {
 		{api.MethodDeregister, "catalog.deregister", "a deregistration in the catalog"},
 		{api.MethodSessionApply, "session.apply", "creating or destroying a session"},
 		{api.MethodSessionRenew, "session.renew", "renewing a session"},
+		{api.MethodACLApply, "acl.apply", "a change of a token, policy or role"},
 		{api.MethodQueryApply, "prepared-query.apply", "a change of a prepared query"},
 		{api.MethodQueryExecute, "prepared-query.execute", "an execution of a prepared query"},
 		{api.MethodQueryExplain, "prepared-query.explain", "an explanation of a prepared query"},

@@ -1,0 +1,104 @@
+package agent
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"tribune/impl/internal/discover"
+)
+
+// retryJoin tries to join the cluster until it succeeds or the agent closes. After retry_max
+// attempts, if that is set, it makes Wait return ErrNotJoined.
+func (a *Agent) retryJoin() {
+	j := a.config.Join
+	for attempt := 1; ; attempt++ {
+		n, err := a.joinLAN()
+		if err == nil {
+			a.log.Info("Join cluster completed. Synced with initial agents", "num_agents", n)
+			a.local.Sync() // instead of waiting for anti-entropy's next attempt
+			close(a.joined)
+			a.joinWhileAlone()
+			return
+		}
+		if j.Max > 0 && attempt >= j.Max {
+			a.fail(fmt.Errorf("%w (attempts: %d): %w", ErrNotJoined, attempt, err))
+			return
+		}
+		a.log.Warn("could not join the cluster, retrying", "in", j.Interval, "error", err)
+		select {
+		case <-a.ctx.Done():
+			return
+		case <-time.After(j.Interval):
+		}
+	}
+}
+
+// joinWhileAlone repeats the join until the agent knows another member. Servers commonly list themselves in
+// retry_join, so the first join succeeds even if the network or DNS is not ready for the other addresses.
+func (a *Agent) joinWhileAlone() {
+	j := a.config.Join
+	for a.backend.Size() == 1 {
+		select {
+		case <-a.ctx.Done():
+			return
+		case <-time.After(j.Interval):
+		}
+		if a.backend.Size() > 1 {
+			return
+		}
+		if _, err := a.joinLAN(); err != nil {
+			a.log.Debug("could not join another agent", "error", err)
+		}
+	}
+}
+
+// Joined returns a channel that closes when the agent first joins an address of retry_join, even its own,
+// or at the start if there is no such address.
+func (a *Agent) Joined() <-chan struct{} { return a.joined }
+
+// joinLAN makes one attempt to join the entries of retry_join, and returns the number of agents that it joined.
+func (a *Agent) joinLAN() (int, error) {
+	addresses, err := a.joinAddresses(a.config.Join.Retry)
+	if err != nil {
+		return 0, err
+	}
+	return a.backend.Join(a.ctx, addresses)
+}
+
+// joinAddresses replaces the entries that name a program by the addresses that it prints. Each attempt asks again,
+// since the servers may not exist yet, or be replaced. A failed program is an error only if no address is left.
+func (a *Agent) joinAddresses(entries []string) ([]string, error) {
+	var addresses []string
+	var errs []error
+	for _, entry := range entries {
+		if !discover.Is(entry) {
+			addresses = append(addresses, entry)
+			continue
+		}
+		found, err := a.findAgents(entry)
+		addresses = append(addresses, found...)
+		errs = append(errs, err)
+	}
+	err := errors.Join(errs...)
+	if len(addresses) == 0 {
+		return nil, err
+	}
+	if err != nil && a.ctx.Err() == nil {
+		a.log.Warn("could not find agents to join, trying the other addresses", "error", err)
+	}
+	return addresses, nil
+}
+
+// findAgents runs the program that an entry names.
+func (a *Agent) findAgents(entry string) ([]string, error) {
+	source, err := discover.Parse(entry)
+	if err != nil {
+		return nil, err
+	}
+	addresses, err := source.Addresses(a.ctx)
+	if err == nil {
+		a.log.Debug("found agents to join", "source", source.String(), "addresses", addresses)
+	}
+	return addresses, err
+}
