@@ -76,7 +76,7 @@ func (c *Cluster) AddAgent(i int, commands func(context.Context, host.Command) (
 	name := c.Plan.AgentNames()[i]
 	c.configure[name] = configure
 	c.World.AddNode(sim.NodeConfig{Name: name, Addrs: Address(5, i+1), Disk: c.Plan.Scenario.Disk.Build(),
-		Commands: commands})
+		Commands: c.withDiscovery(name, commands)})
 }
 
 func (c *Cluster) settings(name string) *config.Config {
@@ -90,6 +90,9 @@ func (c *Cluster) settings(name string) *config.Config {
 	s.Join.Interval = 2 * time.Second
 	c.enableACLs(s)
 	if configure := c.configure[name]; configure != nil {
+		if c.Plan.Scenario.Agent.Discovery {
+			s.Join.Retry = []string{"exec=" + discoveryProgram}
+		}
 		configure(s)
 		return s
 	}

@@ -69,6 +69,7 @@ func auditConflict(s spec.Scenario) string {
 		{"agent.acl_bootstrap", s.Agent.ACLBootstrap},
 		{"agent.raft_multiplier", s.Agent.RaftMultiplier != defaults.Agent.RaftMultiplier},
 		{"agent.mixed", s.Agent.Mixed},
+		{"agent.discovery", s.Agent.Discovery},
 		{"network", s.Network != defaults.Network},
 		{"disk", s.Disk != defaults.Disk},
 		{"clocks.rates", len(s.Clocks.Rates) > 0},

@@ -97,6 +97,10 @@ func (c *checker) check() {
 	if s.Agent.Encryption != "" {
 		c.oneOf("agent.encryption", s.Agent.Encryption, s.Encryptions())
 	}
+	if s.Agent.Discovery && (s.Agent.JoinOnce || s.Upgrades() || s.Checks.Bounds != "") {
+		c.fail("agent.discovery", "agent.discovery delays each join, and earlier releases may lack it, so it cannot be "+
+			"combined with agent.join_once, checks.bounds or upgrade")
+	}
 	c.between("seeds", s.Seeds, 1, 1000)
 	c.workload()
 	c.groups()

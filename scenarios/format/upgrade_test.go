@@ -13,6 +13,7 @@ func TestUpgrade(t *testing.T) {
 		"faults: [{kind: upgrade, target: s1}]":                                         `x.yaml:1: a fault of kind "upgrade" needs an earlier release`,
 		"faults: [{kind: kill, target: old}]":                                           `there is no server "old"`,
 		"upgrade: {from: v1}\ntopology: {agents: 1}\nworkload: {agent_fuzzers: 1}":      "x.yaml:3: workload.agent_fuzzers: their models",
+		"upgrade: {from: v1}\nagent: {discovery: true}":                                 "x.yaml:2: agent.discovery",
 		"upgrade: {upgraded: [s1]}":                                                     "x.yaml:1: an upgrade needs an earlier release",
 		"storm: true\nfocus: upgrade":                                                   "an upgrade needs an earlier release",
 		"storm: true\nupgrade: {from: v1}":                                              "x.yaml:2: upgrade: a storm with an earlier release needs the focus upgrade",

@@ -12,6 +12,7 @@
 //   - sessions.go: sessions and locks.
 //   - agents.go: anti-entropy, and forwarded requests.
 //   - gossip.go: membership and its effects on the catalog, coordinates and events.
+//   - discovery.go: finding the servers through a program.
 //   - removal.go: the removal of members that are down.
 //   - log.go: the log and snapshots on disk.
 //   - raft.go: elections, replication, the raft group.
@@ -99,6 +100,7 @@ func All() []Mutant {
 		immortalNode(),
 		forgetfulLeader(),
 		noRejoin(),
+		discoveredOnce(),
 		meekRefutation(),
 		saidOnce(),
 		nowhere(),

@@ -211,6 +211,7 @@ func defaultParts() []shrink.Part[spec.Scenario] {
 		{What: "equal settings on all servers", Of: func(s *spec.Scenario) any { return &s.Agent.Mixed }},
 		{What: "no encryption", Of: func(s *spec.Scenario) any { return &s.Agent.Encryption }},
 		{What: "join addresses at every start", Of: func(s *spec.Scenario) any { return &s.Agent.JoinOnce }},
+		{What: "fixed join addresses", Of: func(s *spec.Scenario) any { return &s.Agent.Discovery }},
 		{What: "fast syncs", Of: func(s *spec.Scenario) any { return &s.Disk.Sync }},
 		{What: "fast writes", Of: func(s *spec.Scenario) any { return &s.Disk.Write }},
 		{What: "clocks without skew", Of: func(s *spec.Scenario) any { return &s.Clocks.Skew }},

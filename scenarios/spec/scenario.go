@@ -136,6 +136,9 @@ type Agent struct {
 	Mixed bool `yaml:"mixed" json:",omitempty"`
 	// JoinOnce gives only the first process of each agent the addresses to join.
 	JoinOnce bool `yaml:"join_once"`
+	// Discovery makes client agents find the servers through a program (exec= in retry_join). After each start of an
+	// agent, its first runs may fail or print outdated addresses.
+	Discovery bool `yaml:"discovery" json:",omitempty"`
 	// Encryption turns on gossip encryption and TLS; see EncryptionRotating. Empty: there is none.
 	Encryption string `yaml:"encryption" takes:"word" example:"rotating"`
 	// ACLBootstrap configures no initial management token: the ACL workload's clients (workload.tenants) race

@@ -110,4 +110,5 @@ func leaves(s *storm) {
 		s.begin(spec.Fault{Kind: faults.Leave, Target: fmt.Sprint("a", i+1)}, s.between(second, 6*second))
 	}
 	s.wait(12 * second)
+	s.Agent.Discovery = s.oneIn(2)
 }

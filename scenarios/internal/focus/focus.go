@@ -52,7 +52,7 @@ func All() []Focus {
 		{"stale-reads", "the age of stale reads and DNS answers in partitions", staleReads},
 		{"rollout", "encryption is turned on by restarts, with power failures", rollout},
 		{"acl-outage", "cached tokens on client agents while the servers are down", aclOutage},
-		{"leaves", "client agents that leave and return under packet loss", leaves},
+		{"leaves", "client agents that leave and return under packet loss, and may find the servers through a program", leaves},
 		{"wan-links", "writes to another datacenter over a bad link", wanLinks},
 		{"restore-audits", "the audits of restores", restoreAudits},
 		{"autopilot", "servers that leave, or fail one by one", autopilot},
