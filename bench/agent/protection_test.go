@@ -42,7 +42,7 @@ func BenchmarkProtection(b *testing.B) {
 				baseline := operations(b, unprotected, "http", "", nil)
 				for i, op := range operations(b, protected, scheme, applicationSecret, roots) {
 					b.Run(scheme+"/"+op.name, func(b *testing.B) {
-						compare(b, baseline[i], op)
+						b.ReportMetric(100*(1-medianRatio(b, baseline[i], op)), "%cost")
 						unprotected.checkLeader(b)
 						protected.checkLeader(b)
 					})
@@ -121,21 +121,21 @@ func (o operation) repeat(b *testing.B, n int) time.Duration {
 	return time.Since(started)
 }
 
-// compare reports the median loss of throughput over short, alternating batches of both operations.
-func compare(b *testing.B, baseline, protected operation) {
+// medianRatio returns the median of x's time divided by y's, over short, alternating batches of both operations.
+func medianRatio(b *testing.B, x, y operation) float64 {
 	const batch = 4 // operations per client
 	var ratios []float64
 	for b.Loop() {
-		n := batch * baseline.clients
-		// Run in the order A, B, B, A, so that neither operation benefits from its position.
-		baselineTime, protectedTime := baseline.repeat(b, n), protected.repeat(b, n)
-		protectedTime += protected.repeat(b, n)
-		baselineTime += baseline.repeat(b, n)
-		ratios = append(ratios, float64(baselineTime)/float64(protectedTime))
+		n := batch * x.clients
+		// Run in the order x, y, y, x, so that neither operation benefits from its position.
+		xTime, yTime := x.repeat(b, n), y.repeat(b, n)
+		yTime += y.repeat(b, n)
+		xTime += x.repeat(b, n)
+		ratios = append(ratios, float64(xTime)/float64(yTime))
 	}
-	slices.Sort(ratios)
-	b.ReportMetric(100*(1-ratios[len(ratios)/2]), "%cost")
 	b.ReportMetric(0, "ns/op") // the combined time of both is meaningless
+	slices.Sort(ratios)
+	return ratios[len(ratios)/2]
 }
 
 // operations returns requests like those of the other benchmarks. The HTTP requests use persistent

@@ -94,7 +94,7 @@ type ACLToken struct {
 	ACLGrants
 	Roles          []ACLLink  `json:",omitempty"`
 	Local          bool       // valid only in the datacenter that created it
-	AuthMethod     string     `json:",omitempty"` // set only in tokens that Consul created
+	AuthMethod     string     `json:",omitempty"` // set only in tokens from a login
 	ExpirationTime *time.Time `json:",omitempty"`
 	CreateTime     time.Time
 	Hash           []byte
@@ -144,14 +144,14 @@ type ACLBootstrapRequest struct {
 	WriteOptions
 }
 
-// ACLRequest reads tokens, policies or roles. The string fields that are set filter the result.
+// ACLRequest reads ACL objects of one kind. The string fields that are set filter the result.
 type ACLRequest struct {
 	ID          string // object ID; for a token, its accessor ID
-	Name        string // of a policy or role; ignored if ID is set
+	Name        string // of a policy, role or auth method; ignored if ID is set
 	PolicyID    string // tokens and roles only
 	RoleID      string // tokens only
 	ServiceName string // tokens only
-	AuthMethod  string // tokens only
+	AuthMethod  string // tokens and binding rules only
 	Relayed     bool   // forwarded by a secondary datacenter, so local tokens are omitted
 	QueryOptions
 }

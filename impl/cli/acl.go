@@ -45,6 +45,20 @@ func aclCommands() map[string]command {
 		"acl role delete": aclDeleteCommand(roleKind),
 		"acl role list":   aclListCommand(roleKind, aclText.roleList),
 
+		"acl auth-method":        group("Manages auth methods", "An auth method says which JWTs can be exchanged for a token; see docs/login.md."),
+		"acl auth-method create": methodCreateCommand(),
+		"acl auth-method read":   aclReadCommand(methodKind, aclText.method),
+		"acl auth-method update": methodUpdateCommand(),
+		"acl auth-method delete": aclDeleteCommand(methodKind),
+		"acl auth-method list":   aclListCommand(methodKind, aclText.methodList),
+
+		"acl binding-rule":        group("Manages binding rules", "A binding rule grants permissions to the logins that it selects."),
+		"acl binding-rule create": ruleCreateCommand(),
+		"acl binding-rule read":   aclReadCommand(ruleKind, aclText.rule),
+		"acl binding-rule update": ruleUpdateCommand(),
+		"acl binding-rule delete": aclDeleteCommand(ruleKind),
+		"acl binding-rule list":   ruleListCommand(),
+
 		"acl templated-policy":         group("Shows templated policies", "These are built-in rules for common purposes."),
 		"acl templated-policy list":    templateListCommand(),
 		"acl templated-policy read":    templateReadCommand(),

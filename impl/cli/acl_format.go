@@ -81,6 +81,12 @@ func listSection[T any](t aclText, heading string, items []T, format func(aclTex
 func (t aclText) metadata(hash []byte, created, modified uint64) {
 	if t.meta {
 		t.field("Hash", fmt.Sprintf("%x", hash))
+	}
+	t.indexes(created, modified)
+}
+
+func (t aclText) indexes(created, modified uint64) {
+	if t.meta {
 		t.field("Create Index", created)
 		t.field("Modify Index", modified)
 	}
@@ -193,6 +199,60 @@ func (t aclText) roleDetails(r *capi.ACLRole) {
 	t.field("Description", r.Description)
 	t.metadata(r.Hash, r.CreateIndex, r.ModifyIndex)
 	t.grants(grantsOfRole(r))
+}
+
+func (t aclText) method(m *capi.ACLAuthMethod) {
+	t.width = 15
+	t.field("Name", m.Name)
+	t.methodDetails(m)
+	if m.MaxTokenTTL > 0 {
+		t.field("MaxTokenTTL", m.MaxTokenTTL)
+	}
+	if m.TokenLocality != "" {
+		t.field("TokenLocality", m.TokenLocality)
+	}
+	t.indexes(m.CreateIndex, m.ModifyIndex)
+	config, _ := json.MarshalIndent(m.Config, "", "  ") // it was decoded from JSON
+	t.b.WriteString("Config:\n" + escapeControls(string(config)))
+}
+
+func (t aclText) methodList(all []*capi.ACLAuthMethodListEntry) {
+	for _, m := range all {
+		t := t.section(m.Name)
+		t.methodDetails(&capi.ACLAuthMethod{Type: m.Type, DisplayName: m.DisplayName, Description: m.Description})
+		t.indexes(m.CreateIndex, m.ModifyIndex)
+	}
+}
+
+func (t aclText) methodDetails(m *capi.ACLAuthMethod) {
+	t.field("Type", m.Type)
+	if m.DisplayName != "" {
+		t.field("DisplayName", m.DisplayName)
+	}
+	t.field("Description", m.Description)
+}
+
+func (t aclText) rule(r *capi.ACLBindingRule) {
+	t.field("ID", r.ID)
+	t.ruleDetails(r)
+}
+
+func (t aclText) ruleList(all []*capi.ACLBindingRule) {
+	for _, r := range all {
+		t.section(r.ID).ruleDetails(r)
+	}
+}
+
+func (t aclText) ruleDetails(r *capi.ACLBindingRule) {
+	t.field("AuthMethod", r.AuthMethod)
+	t.field("Description", r.Description)
+	t.field("BindType", string(r.BindType))
+	t.field("BindName", r.BindName)
+	t.field("Selector", r.Selector)
+	if r.BindVars != nil {
+		t.section("BindVars").linef("Name: %s", r.BindVars.Name)
+	}
+	t.indexes(r.CreateIndex, r.ModifyIndex)
 }
 
 func (t aclText) template(template capi.ACLTemplatedPolicyResponse) {

@@ -20,14 +20,42 @@ const (
 	tokenKind  aclKind = "token"
 	policyKind aclKind = "policy"
 	roleKind   aclKind = "role"
+	methodKind aclKind = "auth-method"
+	ruleKind   aclKind = "binding-rule"
 )
+
+// String returns the name of the kind in a sentence.
+func (k aclKind) String() string { return strings.ReplaceAll(string(k), "-", " ") }
+
+// withArticle returns a text such as "a token".
+func (k aclKind) withArticle() string {
+	if k == methodKind {
+		return "an " + k.String()
+	}
+	return "a " + k.String()
+}
+
+// selectedBy names the flags of aclRefFlags.
+func (k aclKind) selectedBy() string {
+	switch k {
+	case tokenKind:
+		return "-accessor-id"
+	case methodKind:
+		return "-name"
+	case ruleKind:
+		return "-id"
+	}
+	return "-id or -name"
+}
 
 func (k aclKind) plural() string {
 	if k == policyKind {
 		return "policies"
 	}
-	return string(k) + "s"
+	return k.String() + "s"
 }
+
+func (k aclKind) listPath() string { return "/v1/acl/" + strings.ReplaceAll(k.plural(), " ", "-") }
 
 func (k aclKind) path(id string) string { return "/v1/acl/" + string(k) + "/" + id }
 
@@ -81,20 +109,25 @@ func aclRefFlags(f *flag.FlagSet, kind aclKind) *aclRef {
 	if kind == tokenKind {
 		f.StringVar(&r.id, "accessor-id", "", "accessor `ID` of the token, or a unique prefix of it")
 		f.StringVar(&r.id, "id", "", "`ID`: deprecated name of -accessor-id")
-	} else {
-		f.StringVar(&r.id, "id", "", "`ID` of the "+string(kind)+", or a unique prefix of it")
-		f.StringVar(&r.name, "name", "", "`NAME` of the "+string(kind))
+		return r
+	}
+	if kind != methodKind {
+		f.StringVar(&r.id, "id", "", "`ID` of the "+kind.String()+", or a unique prefix of it")
+	}
+	if kind != ruleKind {
+		f.StringVar(&r.name, "name", "", "`NAME` of the "+kind.String())
 	}
 	return r
 }
 
-// resolve returns the full ID of an object. A full UUID is returned without checking that the object exists.
+// resolve returns the full ID of an object, which for an auth method is its name. That, or a full UUID, is returned
+// without checking that the object exists.
 func (c *call) resolve(r aclRef) (string, error) {
 	switch {
-	case r.kind == tokenKind && r.id == "":
-		return "", c.failf("Must specify the -accessor-id parameter")
 	case r.id == "" && r.name == "":
-		return "", c.failf("Must specify the -id or -name parameter")
+		return "", c.failf("Must specify the %s parameter", r.kind.selectedBy())
+	case r.kind == methodKind:
+		return r.name, nil
 	case r.kind == tokenKind && r.id == "anonymous":
 		return api.ACLAnonymousID, nil
 	case r.kind == policyKind && r.id == "global-management":
@@ -106,7 +139,7 @@ func (c *call) resolve(r aclRef) (string, error) {
 	}
 	errPrefix := fmt.Sprintf("Error determining %s ID", r.kind)
 	var all []struct{ ID, AccessorID, Name string }
-	if err := c.get("/v1/acl/"+r.kind.plural(), c.query(), &all); err != nil {
+	if err := c.get(r.kind.listPath(), c.query(), &all); err != nil {
 		return "", c.failf("%s: %v", errPrefix, err)
 	}
 	var matches []string
@@ -171,8 +204,8 @@ func updateACL[T any](out *aclOutput, kind aclKind, id string, index uint64, obj
 func aclReadCommand[T any](kind aclKind, format func(aclText, *T)) command {
 	return command{
 		usage:    "[options]",
-		synopsis: "Shows a " + string(kind),
-		about:    "Shows the " + string(kind) + " with the given -id or -name.",
+		synopsis: "Shows " + kind.withArticle(),
+		about:    "Shows the " + kind.String() + " with the given " + kind.selectedBy() + ".",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out, ref := aclOutputFlags(f, c), aclRefFlags(f, kind)
 			return withoutArguments(func() error {
@@ -195,7 +228,7 @@ func aclListCommand[T any](kind aclKind, format func(aclText, []*T)) command {
 			out := aclOutputFlags(f, c)
 			return withoutArguments(func() error {
 				var all []*T
-				if err := c.get("/v1/acl/"+kind.plural(), c.query(), &all); err != nil {
+				if err := c.get(kind.listPath(), c.query(), &all); err != nil {
 					return c.failf("Failed to retrieve the %s list: %v", kind, err)
 				}
 				return printACL(out, all, format)
@@ -205,10 +238,17 @@ func aclListCommand[T any](kind aclKind, format func(aclText, []*T)) command {
 }
 
 func aclDeleteCommand(kind aclKind) command {
+	effect := ", which revokes the permissions that it granted."
+	switch kind {
+	case methodKind:
+		effect = " with its binding rules, and all tokens from its logins."
+	case ruleKind:
+		effect = ". Tokens from earlier logins keep their permissions."
+	}
 	return command{
 		usage:    "[options]",
-		synopsis: "Deletes a " + string(kind),
-		about:    "Deletes a " + string(kind) + ", which revokes the permissions that it granted.",
+		synopsis: "Deletes " + kind.withArticle(),
+		about:    "Deletes " + kind.withArticle() + effect,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			ref := aclRefFlags(f, kind)
 			return withoutArguments(func() error { return c.deleteACL(*ref) })
@@ -228,6 +268,6 @@ func (c *call) deleteACL(r aclRef) error {
 	if _, err := client.Raw().Delete(r.kind.path(id), nil); err != nil {
 		return c.failf("Error deleting %s %q: %v", r.kind, id, err)
 	}
-	_, err = fmt.Fprintf(c.Stdout, "%s %q deleted successfully\n", capitalize(string(r.kind)), id)
+	_, err = fmt.Fprintf(c.Stdout, "%s %q deleted successfully\n", capitalize(r.kind.String()), id)
 	return err
 }

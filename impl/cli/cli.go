@@ -132,6 +132,8 @@ func commands() map[string]command {
 		"event":       eventCommand(),
 		"exec":        execCommand(),
 		"lock":        lockCommand(),
+		"login":       loginCommand(),
+		"logout":      logoutCommand(),
 		"maint":       maintCommand(),
 		"monitor":     monitorCommand(),
 		"reload":      reloadCommand(),

@@ -141,7 +141,7 @@ func (c *call) describeSource(s migrationSource) error {
 			"within the grace period: %d\n", n)
 	}
 	if !s.State.ACL.Empty() {
-		fmt.Fprintln(c.Stdout, "Consul's tokens, policies and roles replace those of the Tribune cluster.")
+		fmt.Fprintln(c.Stdout, "Consul's tokens, policies, roles and auth methods replace those of the Tribune cluster.")
 	}
 	if s.laterEntries > 0 {
 		fmt.Fprintf(c.Stdout, "Log entries after the snapshot, which cannot be moved: %d\n", s.laterEntries)

@@ -12,9 +12,6 @@ func unsupportedCommands() map[string]command {
 		all[name] = unsupportedCommand("there is no service mesh", errNoMesh)
 	}
 	all["peering"] = unsupportedCommand("there is no cluster peering", errNoPeering)
-	for _, name := range []string{"acl auth-method", "acl binding-rule", "login", "logout"} {
-		all[name] = unsupportedCommand("there are no auth methods", errNoLogin)
-	}
 	return all
 }
 
@@ -23,8 +20,6 @@ var (
 		"datacenters can be connected with join -wan")
 	errNoMesh = errors.New("this command belongs to the service mesh, which Tribune does not have; " +
 		"docs/coming-from-consul.md lists the available features")
-	errNoLogin = errors.New("auth methods, binding rules and login are out of Tribune's scope; " +
-		"use 'acl token create -expires-ttl DURATION' and 'acl token delete' for short-lived tokens")
 )
 
 // unsupportedCommand accepts any flags, so that a script's error is about the command and not about a flag.

@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"strconv"
@@ -59,9 +60,11 @@ func resolve(scope []variable, o operand, throughList bool) (selector, error) {
 func (s *selector) enter(name string) bool {
 	switch t := s.typ; t.Kind() {
 	case reflect.Struct:
-		if f, ok := t.FieldByName(name); ok && len(f.Index) == 1 && f.IsExported() && f.Tag.Get("bexpr") != "-" {
-			s.add(step{index: f.Index[0]}, f.Type)
-			return true
+		for f := range t.Fields() { // the tag renames a field, or hides it
+			if tag := f.Tag.Get("bexpr"); f.IsExported() && tag != "-" && cmp.Or(tag, f.Name) == name {
+				s.add(step{index: f.Index[0]}, f.Type)
+				return true
+			}
 		}
 	case reflect.Map:
 		if key, err := parseValue(t.Key(), name); err == nil {

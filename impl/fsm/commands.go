@@ -35,6 +35,8 @@ const (
 	ACLBootstrapType Type = 71 // aclstate.Bootstrap; returns api.ACLApplyResponse or error
 	ACLBatchType     Type = 72 // aclstate.Batch; returns nil or error
 	GuardedType      Type = 73 // Guarded, a command with its ACL token; returns its response or an error
+	ACLMethodType    Type = 74 // api.ACLMethodRequest; returns api.ACLMethodResponse or error
+	ACLLoginType     Type = 75 // aclstate.Login; returns api.ACLApplyResponse or error
 
 	RestoreType    Type = 80 // restore.Command; returns nil or error
 	WriteRulesType Type = 81 // struct{}; enables the write rules of release 0.2.0 for all later commands
@@ -60,6 +62,8 @@ func commands() map[Type]command {
 		ACLType:          row("acl", feature.ACL, withResult(aclstate.Apply), authz.ACL, describeACL),
 		ACLBootstrapType: row("acl bootstrap", feature.ACL, withResult(aclstate.ApplyBootstrap), nil, nil),
 		ACLBatchType:     row("acl batch", feature.ACL, simple(aclstate.ApplyBatch), nil, nil),
+		ACLMethodType:    row("acl method", feature.Login, withResult(aclstate.ApplyMethod), authz.AuthMethod, describeMethod),
+		ACLLoginType:     row("acl login", feature.Login, withResult(aclstate.ApplyLogin), nil, describeLogin),
 		GuardedType:      row("guarded", feature.ACL, nil, nil, describeGuarded), // FSM.apply unwraps it
 		RestoreType:      row("restore", feature.Restore, (*FSM).applyRestore, authorizeRestore, describeRestore).alone(),
 		WriteRulesType:   enabling("write rules", feature.WriteRules),

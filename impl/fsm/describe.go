@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/acl/aclstate"
 	"tribune/impl/internal/backup/restore"
 )
 
@@ -73,6 +74,20 @@ func describeACL(r api.ACLApplyRequest) string {
 		return join(string(r.Op), "role", r.Role.ID, r.Role.Name)
 	}
 	return string(r.Op)
+}
+
+func describeMethod(r api.ACLMethodRequest) string {
+	switch {
+	case r.Method != nil:
+		return join(string(r.Op), r.Method.Name)
+	case r.Rule != nil:
+		return join(string(r.Op), "rule", r.Rule.ID, labeled("of", r.Rule.AuthMethod))
+	}
+	return string(r.Op)
+}
+
+func describeLogin(l aclstate.Login) string {
+	return join(labeled("token", l.Token.AccessorID), labeled("of", l.Token.AuthMethod))
 }
 
 func describeRegistration(r api.RegisterRequest) string {

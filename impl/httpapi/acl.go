@@ -55,14 +55,14 @@ func (h aclAPI) endpoints() []endpoint {
 		{"/v1/acl/templated-policy/name/", get, aclRead, templateByName},
 		{"/v1/acl/templated-policy/preview/", post, aclRead, previewTemplate},
 
-		{"/v1/acl/auth-methods", get, aclRead, emptyList},
-		{"/v1/acl/binding-rules", get, aclRead, emptyList},
-		{"/v1/acl/auth-method", put, public, loginUnsupported},
-		{"/v1/acl/auth-method/", object, public, loginUnsupported},
-		{"/v1/acl/binding-rule", put, public, loginUnsupported},
-		{"/v1/acl/binding-rule/", object, public, loginUnsupported},
-		{"/v1/acl/login", post, public, loginUnsupported},
-		{"/v1/acl/logout", post, public, loginUnsupported},
+		{"/v1/acl/auth-methods", get, byServers, h.authMethods},
+		{"/v1/acl/auth-method", put, byServers, needsUpgrade(h.authMethod)},
+		{"/v1/acl/auth-method/", object, byServers, needsUpgrade(h.authMethod)},
+		{"/v1/acl/binding-rules", get, byServers, h.bindingRules},
+		{"/v1/acl/binding-rule", put, byServers, needsUpgrade(h.bindingRule)},
+		{"/v1/acl/binding-rule/", object, byServers, needsUpgrade(h.bindingRule)},
+		{"/v1/acl/login", post, public, needsUpgrade(h.login)},
+		{"/v1/acl/logout", post, byServers, needsUpgrade(h.logout)},
 	}
 }
 
@@ -74,17 +74,6 @@ func disabledHandler(text string) handler {
 		_, _ = io.WriteString(w, text) // an error means that the client has gone
 		return nil, nil
 	}
-}
-
-func emptyList(w http.ResponseWriter, _ *http.Request) (any, error) {
-	writeMeta(w, api.QueryMeta{})
-	return []struct{}{}, nil
-}
-
-func loginUnsupported(w http.ResponseWriter, _ *http.Request) (any, error) {
-	http.Error(w, "Tribune does not support auth methods, binding rules or login: "+
-		"create a token with 'tribune acl token create'", http.StatusNotImplemented)
-	return nil, nil
 }
 
 func (h aclAPI) setAgentToken(w http.ResponseWriter, r *http.Request) (any, error) {

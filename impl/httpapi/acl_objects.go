@@ -15,7 +15,7 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// readACLs sends a read of tokens, policies or roles, with the request's options.
+// readACLs sends a read of ACL objects, with the request's options.
 func readACLs[Item any](h aclAPI, w http.ResponseWriter, r *http.Request,
 	m request.Method[api.ACLRequest, api.List[Item]], req api.ACLRequest) (_ []Item, err error) {
 	if req.QueryOptions, err = options(r); err != nil {
@@ -73,12 +73,19 @@ func objectID(r *http.Request, kind string) (string, error) {
 // enterpriseFields are fields of Consul Enterprise that the official client may send. They are ignored.
 type enterpriseFields struct{ Namespace, Partition string }
 
+// decodeACLBody is decode with Consul's error for an ACL object of a kind.
+func decodeACLBody(r *http.Request, kind string, body any) error {
+	if err := decode(r, body); err != nil {
+		return fault.New(fault.Of(err), "%s decoding failed: %s", kind, strings.TrimPrefix(err.Error(), decodeErrorPrefix))
+	}
+	return nil
+}
+
 // decodeObject decodes the body of a PUT, and returns the operation. bodyID points to the ID field
 // of body, which must be empty or equal to id if the path has an ID.
 func decodeObject(r *http.Request, kind string, body any, bodyID *string, id string) (api.ACLOp, error) {
-	if err := decode(r, body); err != nil {
-		return "", fault.New(fault.Of(err), "%s decoding failed: %s", kind,
-			strings.TrimPrefix(err.Error(), decodeErrorPrefix))
+	if err := decodeACLBody(r, kind, body); err != nil {
+		return "", err
 	}
 	switch {
 	case id == "" && *bodyID != "" && kind != "Token":

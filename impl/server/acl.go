@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/fault"
 	"tribune/impl/internal/acl/aclcache"
 	"tribune/impl/internal/acl/aclserver"
 	"tribune/impl/internal/acl/aclstate"
@@ -54,7 +55,8 @@ func newACLService(s *Server) *aclserver.Service {
 		Primary: c.Primary, TokenReplication: c.TokenReplication, Tokens: c.Tokens,
 
 		Logger: s.log, State: s.fsm.Store(), Servers: s, Commit: s.commitGuarded, Age: s.age, Peers: s.otherRaftServers,
-		Members: func() []api.Member { return s.pool.Members() }, // the pool opens later
+		EnableLogin: s.enableLogin,
+		Members:     func() []api.Member { return s.pool.Members() }, // the pool opens later
 		HasLeader: func() bool {
 			_, address := s.Raft().Leader()
 			return address != ""
@@ -72,6 +74,7 @@ func (s *Server) aclTable() []endpoint {
 		}
 		return nil
 	}
+	checkLogin := func(_ *call, r *api.ACLLoginRequest) error { return aclserver.CheckLogin(*r) }
 	table := []endpoint{
 		public(request.ACLBootstrap(), withPrincipal(a.Bootstrap)),
 		public(request.ACLReplication(), withPrincipal(a.Replication)),
@@ -82,6 +85,12 @@ func (s *Server) aclTable() []endpoint {
 		handle(request.ACLExpand(), aclRead, readACLs(s, a.Expand)).relayedBy(a.RelayTokenRead),
 		handle(request.ACLPolicies(), aclRead, readACLs(s, a.Policies)).relayedBy(a.RelayRead),
 		handle(request.ACLRoles(), aclRead, readACLs(s, a.Roles)).relayedBy(a.RelayRead),
+
+		handle(request.ACLMethodApply(), authz.AuthMethod, confirmingRefusals(s, a.ApplyMethod)),
+		handle(request.ACLAuthMethods(), aclRead, readACLs(s, a.AuthMethods)),
+		handle(request.ACLBindingRules(), aclRead, readACLs(s, a.BindingRules)),
+		public(request.ACLLogin(), confirmingRefusals(s, a.Login), checkLogin),
+		handle(request.ACLLogout(), perItem, withPrincipal(a.Logout)).relayedBy(a.RelayLogout),
 	}
 	for i, e := range table {
 		table[i].prepare = func(c *call) error { return cmp.Or(a.CheckAvailable(), e.prepare(c)) }
@@ -94,6 +103,20 @@ func withPrincipal[Req, Resp any](
 	handler func(context.Context, aclserver.Principal, Req) (Resp, error),
 ) func(context.Context, *call, Req) (Resp, error) {
 	return func(ctx context.Context, c *call, r Req) (Resp, error) { return handler(ctx, c.Principal, r) }
+}
+
+// confirmingRefusals is like withPrincipal, for a write that the leader may refuse because of its own state. A
+// deposed leader may lack a new auth method or rule, so it confirms its leadership before it does.
+func confirmingRefusals[Req, Resp any](
+	s *Server, handler func(context.Context, aclserver.Principal, Req) (Resp, error),
+) func(context.Context, *call, Req) (Resp, error) {
+	return func(ctx context.Context, c *call, r Req) (Resp, error) {
+		resp, err := handler(ctx, c.Principal, r)
+		if kind := fault.Of(err); err != nil && (kind == fault.Internal || kind == fault.Denied) {
+			err = cmp.Or(s.confirm(ctx, c.ended), err)
+		}
+		return resp, err
+	}
 }
 
 // readResponse is a pointer to a response that embeds api.QueryMeta.

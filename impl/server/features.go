@@ -9,6 +9,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/consensus"
+	"tribune/impl/fault"
 	"tribune/impl/fsm"
 	"tribune/impl/gossip"
 	"tribune/impl/internal/acl/aclserver"
@@ -48,6 +49,15 @@ func (s *Server) enableWriteRules(ctx context.Context) error {
 	s.log.Info("enabled a feature that all servers support; earlier releases can no longer serve this cluster",
 		"feature", feature.WriteRules)
 	return nil
+}
+
+// enableLogin returns an error unless the state may have auth methods. That all servers support them is not enough:
+// only an enabled feature keeps earlier releases from joining later, and from loading a snapshot without them.
+func (s *Server) enableLogin(ctx context.Context) error {
+	if err := s.requireFeature(feature.Login); err != nil {
+		return fault.New(fault.Invalid, "auth methods need release 0.2.0 on all servers: %w", err)
+	}
+	return s.enableWriteRules(ctx)
 }
 
 // requireFeature returns an error unless all servers have a feature. That goes without asking if the state already

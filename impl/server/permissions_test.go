@@ -8,7 +8,7 @@ import (
 
 // TestOnlyListedRequestsArePublic checks that the listed requests have no ACL check, and that all others have one.
 func TestOnlyListedRequestsArePublic(t *testing.T) {
-	noToken := strings.Fields(`ACL.Bootstrap ACL.Replication Catalog.Datacenters ConnectCA.Roots
+	noToken := strings.Fields(`ACL.Bootstrap ACL.Login ACL.Replication Catalog.Datacenters ConnectCA.Roots
 		Coordinate.ListDatacenters Status.Leader Status.Peers`)
 	// These requests are protected only by the caller's server certificate.
 	betweenServers := strings.Fields(`Coordinate.Batch WAN.Probe Raft.Group Raft.Term Raft.Claim Raft.Progress`)

@@ -103,7 +103,7 @@ func (s *Server) snapshotRestore(_ context.Context, c *call, r request.Restore) 
 		if err := s.authorize(ctx, c, s.fsm.Store().Read(), nil); err != nil {
 			return err
 		}
-		if err := s.adaptSnapshot(snap.State); err != nil {
+		if err := s.adaptSnapshot(ctx, snap.State); err != nil {
 			return err
 		}
 		if err := s.replicateSnapshot(ctx, c, snap, r.Grace); err != nil {
@@ -119,7 +119,12 @@ func (s *Server) snapshotRestore(_ context.Context, c *call, r request.Restore) 
 }
 
 // adaptSnapshot adapts a state that may come from another cluster to this one.
-func (s *Server) adaptSnapshot(state *fsm.State) (err error) {
+func (s *Server) adaptSnapshot(ctx context.Context, state *fsm.State) (err error) {
+	if state.ACL.UsesLogin() {
+		if err := s.enableLogin(ctx); err != nil {
+			return fmt.Errorf("the snapshot was not restored: %w", err)
+		}
+	}
 	for i := range state.Catalog.Nodes {
 		if n := &state.Catalog.Nodes[i]; n.Datacenter != "" {
 			n.Datacenter = s.config.Datacenter

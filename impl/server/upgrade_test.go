@@ -2,9 +2,11 @@ package server_test
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -95,6 +97,35 @@ func TestWriteRulesWaitForAllServers(t *testing.T) {
 		})
 		if got, want := restoreAndWrite(), `ID "", SessionName "one", Checks [c], NodeChecks []`; got != want {
 			w.Errorf("after the old server was removed: %s; want %s", got, want)
+		}
+	})
+}
+
+func TestSnapshotWithAuthMethodsWaitsForAllServers(t *testing.T) {
+	backup := snapshot.Snapshot{Meta: archive.Meta{Version: 1, Index: 1}, State: &fsm.State{}}
+	backup.State.ACL.AuthMethods = []api.ACLAuthMethod{{Name: "m", Type: api.ACLAuthMethodJWT, Config: []byte("{}")}}
+	backup.State.ACL.Roles = []api.ACLRole{{ID: id(7), Name: "r"}}
+	inWorld(t, 2, func(w *world) {
+		w.startBesideFailedOldServer()
+		time.Sleep(10 * time.Second)
+		s := w.server(w.leader())
+		restore := func() error {
+			var file bytes.Buffer
+			stream, err := request.SnapshotRestore().Do(w.Context(), s, request.Restore{})
+			if err := cmp.Or(err, backup.Write(&file)); err != nil {
+				w.Fatal(err)
+			}
+			return stream.Run(w.Context(), &file, io.Discard)
+		}
+		if err := restore(); err == nil || !strings.Contains(err.Error(), "upgrade s9") {
+			w.Errorf("restore beside a failed old server = %v, want an error that names it", err)
+		}
+		if err := s.ForceLeave("s9", false); err != nil {
+			w.Fatal(err)
+		}
+		w.waitFor(10*time.Second, "a successful restore", func() bool { return restore() == nil })
+		if state, err := fsm.Export(s.ReadState()); err != nil || len(state.ACL.AuthMethods) != 1 || state.Feature < feature.Login {
+			w.Errorf("Export() after the restore = %+v, %v; want the method, and its feature enabled", state, err)
 		}
 	})
 }

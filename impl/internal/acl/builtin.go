@@ -226,6 +226,11 @@ func ImplicitPolicies(g api.ACLGrants) []api.ACLPolicy {
 	return policies
 }
 
+// ValidName reports whether name consists of one or more letters, digits, '-' and '_', as those of roles do.
+func ValidName(name string) bool {
+	return name != "" && strings.Trim(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_") == ""
+}
+
 // ValidIdentityName reports whether name is valid for a service or node identity: 1 to 256
 // lower-case letters, digits, '-' and '_', with a letter or digit at each end.
 func ValidIdentityName(name string) bool {

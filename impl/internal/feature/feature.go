@@ -19,6 +19,8 @@ const (
 	ACL     Feature = 2
 	// WriteRules are the rules of release 0.2.0 for existing commands. Code that follows them asks Enabled first.
 	WriteRules Feature = 3
+	// Login came with the same release, so it shares that number, and the command that enables it.
+	Login = WriteRules
 
 	Newest = WriteRules
 )

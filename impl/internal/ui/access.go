@@ -13,25 +13,31 @@ import (
 	"tribune/impl/internal/acl"
 )
 
-// accessList returns the page that lists tokens, policies or roles. The function texts returns an item's
+// accessList returns the page that lists the ACL objects of a kind. The function texts returns an item's
 // searchable strings, of which the first is the sort key.
 func accessList[Item any](title, kind string, texts func(Item) []string) pageFunc {
 	return func(ctx context.Context, v *visit) (view, error) {
 		var items []Item
 		err := v.get(ctx, "/v1/acl/"+kind, nil, &items)
 		slices.SortStableFunc(items, func(a, b Item) int { return cmp.Compare(texts(a)[0], texts(b)[0]) })
-		return view{template: kind, Title: title, SearchScope: kind, Data: searchList(v, items, rowsPerPage, texts)}, err
+		return view{
+			template: kind, Title: title, SearchScope: strings.ToLower(title), Data: searchList(v, items, rowsPerPage, texts),
+		}, err
 	}
 }
 
 func tokenTexts(t api.ACLToken) []string {
-	return appendGrants(appendLinks([]string{t.Description, t.AccessorID}, t.Roles), t.ACLGrants)
+	return appendGrants(appendLinks([]string{t.Description, t.AccessorID, t.AuthMethod}, t.Roles), t.ACLGrants)
 }
 
 func policyTexts(p api.ACLPolicy) []string { return []string{p.Name, p.ID, p.Description} }
 
 func roleTexts(r api.ACLRole) []string {
 	return appendGrants([]string{r.Name, r.ID, r.Description}, r.ACLGrants)
+}
+
+func methodTexts(m api.ACLAuthMethod) []string {
+	return []string{m.Name, m.Type, m.DisplayName, m.Description}
 }
 
 func appendLinks(texts []string, links []api.ACLLink) []string {
@@ -161,10 +167,35 @@ func rolePage(ctx context.Context, v *visit) (view, error) {
 	}{role, rules}}, err
 }
 
+// methodPage shows an auth method with its binding rules.
+func methodPage(ctx context.Context, v *visit) (view, error) {
+	var m struct {
+		api.ACLAuthMethod
+		Rules    []api.ACLBindingRule
+		Settings string // the indented Config; empty for unsupported types, whose Config may hold credentials
+	}
+	if err := v.get(ctx, "/v1/acl/auth-method/"+url.PathEscape(v.pathValue("name")), nil, &m); err != nil {
+		return view{}, err
+	}
+	if m.Type == api.ACLAuthMethodJWT {
+		settings, err := json.MarshalIndent(m.Config, "", "  ")
+		if err != nil {
+			return view{}, err
+		}
+		m.Settings = string(settings)
+	}
+	err := v.get(ctx, "/v1/acl/binding-rules", url.Values{"authmethod": {m.Name}}, &m.Rules)
+	slices.SortStableFunc(m.Rules, func(a, b api.ACLBindingRule) int { return cmp.Compare(a.CreateIndex, b.CreateIndex) })
+	return view{template: "auth-method", Title: m.Name, Data: m}, err
+}
+
 // AccessMenu returns the menu of the pages about access control.
 func (v *visit) AccessMenu() []link {
 	var menu []link
-	for _, s := range [][2]string{{"Your token", "self"}, {"Tokens", "tokens"}, {"Policies", "policies"}, {"Roles", "roles"}} {
+	for _, s := range [][2]string{
+		{"Your token", "self"}, {"Tokens", "tokens"}, {"Policies", "policies"}, {"Roles", "roles"},
+		{"Auth methods", "auth-methods"},
+	} {
 		target := v.Link("acls", s[1])
 		menu = append(menu, link{s[0], target, strings.HasPrefix(v.Path(), target)})
 	}

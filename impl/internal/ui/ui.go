@@ -119,6 +119,8 @@ func (h *Handler) routes() []route {
 		{"GET {dc}/acls/policies/{id}", h.page("Access", policyPage)},
 		{"GET {dc}/acls/roles", h.page("Access", accessList("Roles", "roles", roleTexts))},
 		{"GET {dc}/acls/roles/{id}", h.page("Access", rolePage)},
+		{"GET {dc}/acls/auth-methods", h.page("Access", accessList("Auth methods", "auth-methods", methodTexts))},
+		{"GET {dc}/acls/auth-methods/{name}", h.page("Access", methodPage)},
 		{"GET {dc}/sign-in", h.page("", signInPage)},
 		{"GET {dc}/", h.page("", unknownPage)},
 
@@ -132,6 +134,7 @@ func (h *Handler) routes() []route {
 		// Redirects for bookmarked URLs of Consul's UI. folderPage redirects the URLs of keys.
 		{"GET settings", h.redirectTo("")},
 		{"GET {dc}/acls", h.redirectTo("acls/tokens")},
+		{"GET {dc}/acls/auth-methods/{name}/", h.redirectTo("acls/auth-methods/{name}")},
 		{"GET {dc}/overview/", h.redirectTo("cluster")},
 		{"GET {dc}/services/{service}/", h.redirectTo("services/{service}")},
 		{"GET {dc}/services/{service}/instances/{node}/{id}/",

@@ -122,6 +122,9 @@ func TestPages(t *testing.T) {
 	})
 }
 
+// publicKey is a JSON string with a key for auth methods.
+const publicKey = `"-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=\n-----END PUBLIC KEY-----"`
+
 func TestAccessControlPages(t *testing.T) {
 	a := startAgent(t, "server-1", serverConfig+aclConfig)
 	policy := a.create("/v1/acl/policy", `{"Name": "config", "Description": "Changes the configuration",
@@ -129,6 +132,12 @@ func TestAccessControlPages(t *testing.T) {
 	role := a.create("/v1/acl/role", `{"Name": "deployer", "Policies": [{"Name": "config"}],
 		"ServiceIdentities": [{"ServiceName": "web"}]}`)
 	token := a.create("/v1/acl/token", `{"Description": "Pipeline", "Roles": [{"Name": "deployer"}], "ExpirationTTL": "9h"}`)
+	a.call("PUT", "/v1/acl/auth-method", `{"Name": "nomad-workloads", "Type": "jwt", "Description": "Jobs of Nomad",
+		"MaxTokenTTL": "1h", "Config": {"JWTValidationPubKeys": [`+publicKey+`], "BoundAudiences": ["consul.io"],
+		"ClaimMappings": {"nomad_service": "service", "nomad_namespace": "namespace"}}}`)
+	a.call("PUT", "/v1/acl/binding-rule", `{"AuthMethod": "nomad-workloads", "Description": "Services",
+		"Selector": "service in value", "BindType": "service", "BindName": "${value.service}"}`)
+	a.call("PUT", "/v1/acl/binding-rule", `{"AuthMethod": "nomad-workloads", "BindType": "role", "BindName": "nomad-${value.namespace}"}`)
 	b := newTab(t, a.url)
 	a.checkPages(b, []pageCase{
 		{"anonymous", "", []string{"no nodes that you may read", "Sign in"}},
@@ -144,6 +153,8 @@ func TestAccessControlPages(t *testing.T) {
 		{"policy", "acls/policies/" + policy.ID, []string{`key_prefix "config/"`}},
 		{"roles", "acls/roles", []string{"deployer", "service web"}},
 		{"role", "acls/roles/" + role.ID, rules},
+		{"methods", "acls/auth-methods", []string{"nomad-workloads", "Jobs of Nomad", "1h0m0s"}},
+		{"method", "acls/auth-methods/nomad-workloads", []string{"service in value", "${value.service}", "any claims", "consul.io"}},
 	} {
 		a.checkPages(b, []pageCase{s})
 		html := evaluate[string](b, "document.documentElement.outerHTML")
@@ -179,6 +190,10 @@ func TestMarkupIsEscaped(t *testing.T) {
 		fmt.Sprintf(`key %q { policy = "read" }`, markup))))
 	a.call("PUT", "/v1/acl/role", fill(`{"Name": "r", "Description": $, "Policies": [{"Name": "p"}]}`))
 	a.call("PUT", "/v1/acl/token", fill(`{"Description": $, "Roles": [{"Name": "r"}]}`))
+	a.call("PUT", "/v1/acl/auth-method", fill(`{"Name": "m", "Type": "jwt", "DisplayName": $, "Description": $,
+		"Config": {"JWTValidationPubKeys": [`+publicKey+`], "BoundIssuer": $, "ClaimMappings": {$: $}}}`))
+	a.call("PUT", "/v1/acl/binding-rule", fill(fmt.Sprintf(`{"AuthMethod": "m", "Description": $, "Selector": %q,
+		"BindType": "templated-policy", "BindName": "builtin/dns", "BindVars": {"Name": $}}`, "value.a == `"+markup+"`")))
 	a.await("/v1/coordinate/nodes", "planted")
 
 	b := newTab(t, a.url)

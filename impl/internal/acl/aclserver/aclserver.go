@@ -2,6 +2,7 @@
 //
 //   - resolve.go turns a token's secret into its permissions.
 //   - handlers.go serves the requests that manage tokens, policies and roles.
+//   - methods.go serves those that manage auth methods and binding rules, and login.go logins and logouts.
 //   - leader.go has the leader's tasks; initial.go creates the tokens of the configuration.
 //   - secondary.go has what differs in a secondary datacenter: replication, and relays to the primary one.
 //   - rollout.go keeps ACLs from being used while a server would ignore them.
@@ -25,6 +26,7 @@ import (
 	"tribune/impl/internal/acl/aclrepl"
 	"tribune/impl/internal/acl/aclstate"
 	"tribune/impl/internal/acl/agenttoken"
+	"tribune/impl/internal/acl/jwtauth"
 	"tribune/impl/internal/request"
 	"tribune/impl/store"
 )
@@ -52,6 +54,8 @@ type Config struct {
 	// Commit replicates and applies a command, and returns its index and result. If token is not nil, the state
 	// machine checks its permissions.
 	Commit func(ctx context.Context, token *aclstate.Token, t fsm.Type, command any) (uint64, any, error)
+	// EnableLogin returns an error unless the state may have auth methods.
+	EnableLogin func(context.Context) error
 
 	Age       func() time.Duration // an upper bound on the staleness of State
 	HasLeader func() bool
@@ -64,6 +68,7 @@ type Service struct {
 	config       Config
 	env          acl.Environment
 	unrestricted *acl.Authorizer
+	verifier     *jwtauth.Verifier
 	// nonEnforcing holds the names of the live servers that ignore ACLs, by address.
 	nonEnforcing atomic.Pointer[map[string]string]
 	activateMu   sync.Mutex // serializes Activate
@@ -77,7 +82,7 @@ type Service struct {
 func New(c Config) *Service {
 	s := &Service{
 		config: c, env: acl.Environment{Datacenter: c.Datacenter, DefaultAllow: c.DefaultAllow},
-		unrestricted: acl.Unrestricted(),
+		unrestricted: acl.Unrestricted(), verifier: jwtauth.New(c.Logger),
 	}
 	s.nonEnforcing.Store(new(map[string]string))
 	if s.Secondary() {
@@ -86,8 +91,9 @@ func New(c Config) *Service {
 	return s
 }
 
-// Close stops the background refreshes of cached tokens, and waits for them.
+// Close stops the background refreshes of cached tokens and keys, and waits for them.
 func (s *Service) Close() {
+	s.verifier.Close()
 	if s.cache != nil {
 		s.cache.Close()
 	}

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
 	"tribune/impl/fsm"
 	"tribune/impl/internal/acl"
 	"tribune/impl/internal/acl/aclstate"
@@ -77,9 +76,7 @@ func readResetIndex(file string) (uint64, error) {
 func (s *Service) Apply(ctx context.Context, p Principal, r api.ACLApplyRequest) (api.ACLApplyResponse, error) {
 	tx := s.config.State.Read()
 	if s.Secondary() && r.Op != api.ACLDelete && !s.hasTokenReplica(tx) {
-		return api.ACLApplyResponse{}, fault.New(fault.Internal,
-			"Local tokens are disabled: they need acl.enable_token_replication, a replication token, "+
-				"and a completed first replication")
+		return api.ACLApplyResponse{}, errNoLocalTokens
 	}
 	command, err := aclstate.Prepare(tx, r, time.Now())
 	if err != nil {

@@ -24,6 +24,9 @@ const (
 	replicaWait = time.Second
 )
 
+var errNoLocalTokens = fault.New(fault.Internal, "Local tokens are disabled: they need acl.enable_token_replication, "+
+	"a replication token, and a completed first replication")
+
 // Secondary reports whether another datacenter owns the policies, roles and global tokens.
 func (s *Service) Secondary() bool {
 	c := &s.config
@@ -177,11 +180,37 @@ func (s *Service) RelayWrite(ctx context.Context, c *request.Call, confirm func(
 	if err != nil {
 		return true, err
 	}
+	s.finishRelay(ctx, c, resp)
+	return true, nil
+}
+
+// RelayLogout is like RelayWrite, for a logout.
+func (s *Service) RelayLogout(ctx context.Context, c *request.Call, confirm func() error) (bool, error) {
+	r := *c.Request.(*api.ACLLogoutRequest)
+	if r.Relayed {
+		return true, NotPrimary(s.config.Datacenter)
+	}
+	if token := aclstate.BySecret(s.config.State.Read(), nil, r.Token); token != nil && token.Local {
+		return false, nil
+	}
+	r.Relayed, r.Datacenter = true, s.config.Primary
+	resp, err := request.ACLLogout().Do(ctx, s.config.Servers, r)
+	if acl.IsNotFound(err) {
+		err = cmp.Or(confirm(), err)
+	}
+	if err != nil {
+		return true, err
+	}
+	s.finishRelay(ctx, c, resp)
+	return true, nil
+}
+
+// finishRelay responds to a relayed write, and waits up to replicaWait for its replication.
+func (s *Service) finishRelay(ctx context.Context, c *request.Call, resp api.ACLApplyResponse) {
 	*c.Response.(*api.ACLApplyResponse) = resp
 	ctx, cancel := context.WithTimeout(ctx, replicaWait)
 	defer cancel()
 	s.replicator.Await(ctx, resp.Index)
-	return true, nil
 }
 
 func writesLocalToken(tx *store.Txn, r api.ACLApplyRequest) bool {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/acl/binding"
 	"tribune/impl/store"
 )
 
@@ -16,10 +17,16 @@ type Dump struct {
 	Seeds          []string // digests of the secrets of the initial tokens that were created
 	BootstrapIndex uint64   // index of the last bootstrap, or 0; see ResetIndex
 	Index          uint64   // index of the last change, or of the snapshot archive that the Dump was read from
+
+	AuthMethods  []api.ACLAuthMethod  `codec:",omitempty"`
+	BindingRules []api.ACLBindingRule `codec:",omitempty"`
 }
 
 // Empty reports whether d has no tokens, policies or roles.
 func (d Dump) Empty() bool { return len(d.Tokens)+len(d.Policies)+len(d.Roles) == 0 }
+
+// UsesLogin reports whether d has auth methods or binding rules.
+func (d Dump) UsesLogin() bool { return len(d.AuthMethods)+len(d.BindingRules) > 0 }
 
 // Export returns the content of the tables, each sorted by its primary key.
 func Export(tx *store.Txn) (d Dump, err error) {
@@ -35,6 +42,7 @@ func Export(tx *store.Txn) (d Dump, err error) {
 	for row := range initialTokens.scan(tx, "id") {
 		d.Seeds = append(d.Seeds, row.Digest)
 	}
+	d.AuthMethods, d.BindingRules = AuthMethods(tx, ""), BindingRules(tx, api.ACLRequest{})
 	if d.BootstrapIndex, err = ResetIndex(tx); err != nil {
 		return d, err
 	}
@@ -56,6 +64,12 @@ func Import(tx *store.Txn, d Dump) error {
 	}
 	for _, s := range d.Seeds {
 		errs = append(errs, initialTokens.insert(tx, d.Index, &initialTokenRow{s}))
+	}
+	for _, m := range d.AuthMethods {
+		errs = append(errs, methods.insert(tx, m.ModifyIndex, &m))
+	}
+	for _, r := range d.BindingRules {
+		errs = append(errs, bindingRules.insert(tx, r.ModifyIndex, binding.Compile(r)))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("restore ACLs: %w", err)

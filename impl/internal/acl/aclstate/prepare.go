@@ -16,7 +16,7 @@ import (
 
 // Consul's limits.
 const (
-	minTokenTTL   = time.Minute
+	MinTokenTTL   = time.Minute
 	maxPolicyName = 128
 	maxRoleName   = 256
 )
@@ -66,8 +66,8 @@ func prepareToken(t *api.ACLToken, op api.ACLOp, ttl time.Duration, now time.Tim
 	}
 	if t.ExpirationTime != nil {
 		t.ExpirationTime = new(t.ExpirationTime.UTC())
-		if left := t.ExpirationTime.Sub(now); left < minTokenTTL {
-			return invalid("ExpirationTime cannot be less than %v in the future (was %v)", minTokenTTL, left)
+		if left := t.ExpirationTime.Sub(now); left < MinTokenTTL {
+			return invalid("ExpirationTime cannot be less than %v in the future (was %v)", MinTokenTTL, left)
 		}
 		if t.ExpirationTime.Year() > 9999 { // it would have no JSON form, and break every list of tokens
 			return invalid("ExpirationTime cannot be after the year 9999")
@@ -103,7 +103,7 @@ func preparePolicy(tx *store.Txn, p *api.ACLPolicy, op api.ACLOp) error {
 		return invalid("Invalid Policy: no Name is set")
 	case len(p.Name) > maxPolicyName:
 		return invalid("Invalid Policy: invalid Name. Length must be at most %d", maxPolicyName)
-	case !isValidName(first) || slash && !isValidName(second):
+	case !acl.ValidName(first) || slash && !acl.ValidName(second):
 		return invalid("Invalid Policy: invalid Name. Only alphanumeric characters, a single '/', '-' and '_' are allowed")
 	case slash && first == "builtin" && p.Name != old.Name:
 		return invalid("Invalid Policy: invalid Name. Names cannot be prefixed with 'builtin/'")
@@ -125,17 +125,13 @@ func prepareRole(r *api.ACLRole, op api.ACLOp) error {
 		return invalid("Invalid Role: no Name is set")
 	case len(r.Name) > maxRoleName:
 		return invalid("Invalid Role: invalid Name. Length must be at most %d", maxRoleName)
-	case !isValidName(r.Name):
+	case !acl.ValidName(r.Name):
 		return invalid("Invalid Role: invalid Name. Only alphanumeric characters, '-' and '_' are allowed")
 	}
 	if err := prepareGrants(&r.ACLGrants, "role", false); err != nil || op == api.ACLUpdate {
 		return err
 	}
 	return prepareID(&r.ID, "Role: ID")
-}
-
-func isValidName(s string) bool {
-	return s != "" && strings.Trim(s, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_") == ""
 }
 
 // prepareGrants validates the identities and templated policies of a token or role, and drops

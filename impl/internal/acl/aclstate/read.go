@@ -8,6 +8,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/internal/acl"
+	"tribune/impl/internal/names"
 	"tribune/impl/store"
 )
 
@@ -22,7 +23,7 @@ func Tokens(tx *store.Txn, r api.ACLRequest, now time.Time) []api.ACLToken {
 			continue
 		}
 		if linksTo(t.Policies, r.PolicyID) && linksTo(t.Roles, r.RoleID) &&
-			matchesService(t.ACLGrants, r.ServiceName) && (r.AuthMethod == "" || r.AuthMethod == t.AuthMethod) {
+			matchesService(t.ACLGrants, r.ServiceName) && (r.AuthMethod == "" || names.Equal(r.AuthMethod, t.AuthMethod)) {
 			found = append(found, t.view(tx))
 		}
 	}

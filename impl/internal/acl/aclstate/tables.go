@@ -1,5 +1,5 @@
-// Package aclstate stores tokens, policies and roles: their tables, the commands that change them,
-// and the resolution of a secret to its permissions, all within a store transaction.
+// Package aclstate stores tokens, policies, roles, auth methods and binding rules: their tables, the commands that
+// change them, and the resolution of a secret to its permissions, all within a store transaction.
 //
 // Rows hold their rules in parsed form, so resolving a token costs one lookup for the token and one
 // for each role and policy. Commands are deterministic: the leader chooses IDs and times beforehand.
@@ -18,15 +18,18 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/internal/acl"
+	"tribune/impl/internal/acl/binding"
 	"tribune/impl/store"
 )
 
 // The tables.
 const (
-	tokens        table[Token]           = "acl-tokens"
-	policies      table[policyRow]       = "acl-policies"
-	roles         table[roleRow]         = "acl-roles"
-	initialTokens table[initialTokenRow] = "acl-seeds"
+	tokens        table[Token]             = "acl-tokens"
+	policies      table[policyRow]         = "acl-policies"
+	roles         table[roleRow]           = "acl-roles"
+	initialTokens table[initialTokenRow]   = "acl-seeds"
+	methods       table[api.ACLAuthMethod] = "acl-auth-methods"
+	bindingRules  table[binding.Rule]      = "acl-binding-rules"
 )
 
 // Names in the store's index table. The tables share one index because links show the current names
@@ -85,6 +88,13 @@ func Tables() []*memdb.TableSchema {
 		{Name: string(initialTokens), Indexes: map[string]*memdb.IndexSchema{
 			"id": {Name: "id", Unique: true, Indexer: field("Digest")},
 		}},
+		{Name: string(methods), Indexes: map[string]*memdb.IndexSchema{
+			"id": {Name: "id", Unique: true, Indexer: store.ByName(func(m *api.ACLAuthMethod) string { return m.Name })},
+		}},
+		{Name: string(bindingRules), Indexes: map[string]*memdb.IndexSchema{
+			"id":     {Name: "id", Unique: true, Indexer: field("ID")},
+			"method": {Name: "method", Indexer: store.ByName(func(r *binding.Rule) string { return r.AuthMethod })},
+		}},
 	}
 }
 
@@ -137,10 +147,10 @@ func (t table[Row]) find(tx *store.Txn, ws store.WatchSet, index, key string) *R
 
 func (t table[Row]) get(tx *store.Txn, id string) *Row { return t.find(tx, nil, "id", id) }
 
-// scan iterates over all rows of an index, in its order.
-func (t table[Row]) scan(tx *store.Txn, index string) iter.Seq[*Row] {
+// scan iterates over all rows of an index, or those with a key, in its order.
+func (t table[Row]) scan(tx *store.Txn, index string, key ...any) iter.Seq[*Row] {
 	return func(yield func(*Row) bool) {
-		rows, err := tx.Get(string(t), index)
+		rows, err := tx.Get(string(t), index, key...)
 		if err != nil {
 			panic(fmt.Sprintf("aclstate: read %s: %v", string(t), err))
 		}

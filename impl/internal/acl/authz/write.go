@@ -251,3 +251,8 @@ func ACL(_ *store.Txn, a *acl.Authorizer, r api.ACLApplyRequest) error {
 	}
 	return nil
 }
+
+// AuthMethod authorizes a write of an auth method or a binding rule.
+func AuthMethod(_ *store.Txn, a *acl.Authorizer, _ api.ACLMethodRequest) error {
+	return a.Check(acl.ACL, acl.Write, "")
+}

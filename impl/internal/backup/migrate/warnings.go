@@ -12,6 +12,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fsm"
 	"tribune/impl/internal/acl"
+	"tribune/impl/internal/acl/jwtauth"
 )
 
 // Encryption is what is known about the encryption of Consul's gossip.
@@ -46,7 +47,7 @@ func EncryptionOfDataDir(dir string) Encryption {
 }
 
 // Warnings describes what Consul's agents keep in their data directories. No load moves it, so the operator must.
-// It also names the policies whose rules are ambiguous.
+// It also names the policies whose rules are ambiguous, and the auth methods through which nobody could log in.
 func Warnings(s *fsm.State, gossip Encryption) []string {
 	const keys = "its current keys are in serf/local.keyring of each data directory; after a key rotation, the one " +
 		"in encrypt is stale. Copy that file to the new servers before their first start, or client agents cannot join."
@@ -71,6 +72,12 @@ func Warnings(s *fsm.State, gossip Encryption) []string {
 		if rules, err := acl.Parse(p.Rules); err == nil && rules.RepeatsArgument() {
 			warnings = append(warnings, fmt.Sprintf("The policy %q sets an argument twice. The last value counts, as in "+
 				"Consul; but until all servers run release 0.2.0, the strongest may. Remove the earlier value.", p.Name))
+		}
+	}
+	for _, m := range s.ACL.AuthMethods {
+		if _, err := jwtauth.Parse(m); err != nil {
+			warnings = append(warnings, fmt.Sprintf("The auth method %q is moved and its tokens stay valid, but new "+
+				"logins will fail: %v.", m.Name, err))
 		}
 	}
 	return warnings

@@ -15,8 +15,11 @@ import (
 )
 
 func TestWarnings(t *testing.T) {
-	var plain, protected, locked fsm.State
+	var plain, protected, locked, kubernetes fsm.State
 	protected.ACL.Tokens = []api.ACLToken{{AccessorID: "a"}}
+	kubernetes.ACL.AuthMethods = []api.ACLAuthMethod{
+		{Name: "k8s", Type: "kubernetes"}, {Name: "nomad", Type: "jwt", Config: []byte(`{"JWKSURL":"http://nomad/"}`)},
+	}
 	locked.Catalog.Nodes = []api.Node{{Node: "agent"}, {Node: "external"}}
 	locked.Catalog.Checks = []api.HealthCheck{{Node: "agent", CheckID: api.SerfCheckID}}
 	locked.Sessions.Sessions = []api.Session{
@@ -35,6 +38,7 @@ func TestWarnings(t *testing.T) {
 		{"encrypted", &plain, migrate.Encrypted, "Gossip is encrypted, and its current keys are in serf/local.keyring"},
 		{"from a snapshot", &plain, migrate.MaybeEncrypted, "If gossip is encrypted"},
 		{"ACLs", &protected, migrate.Unencrypted, "Tokens from 'acl set-agent-token'"},
+		{"auth methods", &kubernetes, migrate.Unencrypted, `The auth method "k8s" is moved`},
 		{"sessions", &locked, migrate.Unencrypted, "Sessions bound to an agent's health checks: 2."},
 	} {
 		got := migrate.Warnings(c.state, c.gossip)

@@ -1,6 +1,9 @@
 package snapshot
 
 import (
+	"cmp"
+	"encoding/json"
+	"fmt"
 	"slices"
 
 	"tribune/impl/api"
@@ -28,6 +31,29 @@ func (r *reader) addToken(t storedToken) error {
 	}
 	r.State.ACL.Tokens = append(r.State.ACL.Tokens, t.ACLToken)
 	return nil
+}
+
+// storedMethod is the value of an ACLAuthMethod record. Methods of all types are kept, so that their tokens can be
+// deleted with them, and so that they survive the way back to Consul.
+type storedMethod struct {
+	api.ACLAuthMethod
+	Config map[string]any // replaces the JSON of the embedded field
+}
+
+func (r *reader) addMethod(m storedMethod) (err error) {
+	if m.ACLAuthMethod.Config, err = json.Marshal(m.Config); err != nil {
+		return fmt.Errorf("the Config of the auth method %q: %w", m.Name, err)
+	}
+	r.State.ACL.AuthMethods = append(r.State.ACL.AuthMethods, m.ACLAuthMethod)
+	return nil
+}
+
+func (w *writer) methods(all []api.ACLAuthMethod) {
+	for _, m := range all {
+		stored := storedMethod{ACLAuthMethod: m}
+		w.err = cmp.Or(w.err, json.Unmarshal(m.Config, &stored.Config))
+		w.record(typeACLMethod, stored)
+	}
 }
 
 // finishACL completes the ACL state after the last record.

@@ -104,6 +104,14 @@ func NewInventory(s *fsm.State) (*Inventory, error) {
 		r.Hash = nil
 		b.addNested(r.Name, r, stable)
 	}
+	b.begin("ACL auth methods")
+	for _, m := range s.ACL.AuthMethods {
+		b.addNested(m.Name, m, stable)
+	}
+	b.begin("ACL binding rules")
+	for _, r := range s.ACL.BindingRules {
+		b.addNested(r.ID, r, stable)
+	}
 	return &b.Inventory, b.err
 }
 

@@ -70,6 +70,10 @@ func (r *reader) add(record Record) error {
 		return decodeWith(r, record, appendTo(&r.State.ACL.Policies))
 	case typeACLRole:
 		return decodeWith(r, record, appendTo(&r.State.ACL.Roles))
+	case typeACLRule:
+		return decodeWith(r, record, appendTo(&r.State.ACL.BindingRules))
+	case typeACLMethod:
+		return decodeWith(r, record, r.addMethod)
 	case typeAutopilot:
 		return record.decode(&r.State.Autopilot)
 	case typeIndex:

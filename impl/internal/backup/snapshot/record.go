@@ -32,6 +32,8 @@ const (
 	typeACLToken   Type = 17
 	typeACLPolicy  Type = 19
 	typeACLRole    Type = 23
+	typeACLRule    Type = 25
+	typeACLMethod  Type = 27
 	typeChunking   Type = 29
 	typeFederation Type = 30
 	typeSystem     Type = 31
@@ -55,8 +57,8 @@ var typeNames = [...]string{
 	typeACLPolicy:  "ACLPolicy",
 	22:             "ConfigEntry",
 	typeACLRole:    "ACLRole",
-	25:             "ACLBindingRule",
-	27:             "ACLAuthMethod",
+	typeACLRule:    "ACLBindingRule",
+	typeACLMethod:  "ACLAuthMethod",
 	typeChunking:   "ChunkingState",
 	typeFederation: "FederationState",
 	typeSystem:     "SystemMetadata",

@@ -184,6 +184,44 @@ func encodeState(header object, t Type, value any) []byte {
 	return b.Bytes()
 }
 
+func TestLoginRecordsRoundTrip(t *testing.T) {
+	for _, c := range []struct {
+		typ    Type
+		record object
+	}{
+		{typeACLMethod, object{
+			"Name": "nomad", "Type": "jwt", "DisplayName": "N", "Description": "d", "MaxTokenTTL": uint64(time.Hour),
+			"TokenLocality": "global", "CreateIndex": int64(3), "ModifyIndex": int64(4),
+			"Config": object{
+				"JWKSURL": "https://nomad/?a&b", "BoundAudiences": []any{"consul.io"}, "ClockSkewLeeway": 6e10,
+				"ClaimMappings": object{"a": "b"},
+			},
+		}},
+		{typeACLMethod, object{"Name": "k8s", "Type": "kubernetes", "Config": object{"Host": "https://k8s"}}},
+		{typeACLRule, object{
+			"ID": "da89e3f0-ccd3-75f6-6827-fa7b3149af8a", "Description": "d", "AuthMethod": "k8s",
+			"Selector": "serviceaccount.name == web", "BindType": "templated-policy", "BindName": "builtin/node",
+			"BindVars": object{"Name": "${serviceaccount.name}"}, "CreateIndex": int64(5), "ModifyIndex": int64(6),
+		}},
+	} {
+		source := must(Read(rawSource(encodeState(object{"LastIndex": 9}, c.typ, c.record))))
+		var got any
+		must(Scan(restoreAndSave(source), func(r Record) error {
+			if r.Type == c.typ {
+				return r.decode(&got)
+			}
+			return nil
+		}))
+		if diff := gocmp.Diff(c.record, withoutEmpty(got)); diff != "" || len(source.Omitted) > 0 {
+			t.Errorf("%v record after a restore and a save, with the omissions %v (-Consul +got):\n%s", c.typ, source.Omitted, diff)
+		}
+		want, restored := must(NewInventory(source.State)), must(NewInventory(must(Read(restoreAndSave(source))).State))
+		if got := restored.Digest(); got != want.Digest() || got == must(NewInventory(&fsm.State{})).Digest() {
+			t.Errorf("Digest() with a restored %v record = %s, want %s, unlike that of an empty state", c.typ, got, want.Digest())
+		}
+	}
+}
+
 func TestLoadReportsOmissionsAndErrors(t *testing.T) {
 	consul, key := object{"LastIndex": 9}, object{"Key": "k"}
 	for _, tt := range []struct {

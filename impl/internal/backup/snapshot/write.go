@@ -71,6 +71,8 @@ func (s *Snapshot) writeState(dst io.Writer) error {
 	writeAll(w, typeACLToken, state.ACL.Tokens)
 	writeAll(w, typeACLPolicy, state.ACL.Policies)
 	writeAll(w, typeACLRole, state.ACL.Roles)
+	writeAll(w, typeACLRule, state.ACL.BindingRules)
+	w.methods(state.ACL.AuthMethods)
 	writeAll(w, typeKV, state.KV.Entries)
 	for _, t := range state.KV.Tombstones {
 		if t.Key != "" { // Consul has no tombstone for the deletion of all keys; the table's index covers it

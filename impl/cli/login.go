@@ -1,0 +1,97 @@
+package cli
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	capi "github.com/hashicorp/consul/api"
+
+	"tribune/impl/api"
+	"tribune/impl/system"
+)
+
+func loginCommand() command {
+	return command{
+		usage:    "-method NAME -bearer-token-file FILE -token-sink-file FILE [options]",
+		synopsis: "Exchanges a JWT for a token",
+		about: "Logs in through an auth method, and writes the new token's secret to a file\n" +
+			"that only its owner may read. Delete the token with logout; see docs/login.md.",
+		flags: func(f *flag.FlagSet, c *call) func([]string) error {
+			meta := pairs{}
+			method := f.String("method", "", "`NAME` of the auth method")
+			methodType := f.String("type", api.ACLAuthMethodJWT, "`TYPE` of the auth method")
+			jwtFile := f.String("bearer-token-file", "", "`FILE` with the JWT")
+			sink := f.String("token-sink-file", "", "`FILE` to write the secret to")
+			f.Var(meta, "meta", "`KEY=VALUE` for the token's description"+repeatable)
+			return withoutArguments(func() error {
+				if *methodType != api.ACLAuthMethodJWT {
+					return fmt.Errorf("the type %q is not supported: use jwt (see docs/login.md)", *methodType)
+				}
+				if err := c.requireFlags(f, "method", "token-sink-file", "bearer-token-file"); err != nil {
+					return err
+				}
+				jwt, err := c.secretInput("@" + *jwtFile)
+				if err != nil {
+					return err
+				}
+				return c.login(&capi.ACLLoginParams{AuthMethod: *method, BearerToken: jwt, Meta: meta}, *sink)
+			})
+		},
+	}
+}
+
+// login logs in, and replaces the file sink by one with the token's secret.
+func (c *call) login(params *capi.ACLLoginParams, sink string) error {
+	config := c.config()
+	config.Token, config.TokenFile = api.ACLAnonymousSecret, "" // CONSUL_HTTP_TOKEN_FILE may name the missing sink
+	client, err := newClient(config)
+	if err != nil {
+		return err
+	}
+	// Create the file first, so that a wrong path does not leave a token that nobody knows.
+	if err := os.MkdirAll(filepath.Dir(sink), 0o755); err != nil {
+		return c.failf("Error writing token to file sink: %v", err)
+	}
+	file, err := os.CreateTemp(filepath.Dir(sink), filepath.Base(sink)+".*.tmp")
+	if err != nil {
+		return c.failf("Error writing token to file sink: %v", err)
+	}
+	defer os.Remove(file.Name()) // fails after the rename
+	defer file.Close()
+	token, _, err := client.ACL().Login(params, nil)
+	if err != nil {
+		return c.failf("Error logging in: %v", err)
+	}
+	_, err = file.WriteString(token.SecretID)
+	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
+		err = system.Rename(file.Name(), sink)
+	}
+	if err != nil {
+		_, _ = client.ACL().Logout(&capi.WriteOptions{Token: token.SecretID}) // the first error is reported
+		return c.failf("Error writing token to file sink: %v", err)
+	}
+	return nil
+}
+
+func logoutCommand() command {
+	return command{
+		usage:    "[options]",
+		synopsis: "Deletes a token from a login",
+		about:    "Deletes the token that -token-file, -token or the environment gives. It must\ncome from a login.",
+		flags: func(_ *flag.FlagSet, c *call) func([]string) error {
+			return withoutArguments(func() error {
+				client, err := c.client()
+				if err != nil {
+					return err
+				}
+				if _, err := client.ACL().Logout(nil); err != nil {
+					return c.failf("Error destroying token: %v", err)
+				}
+				return nil
+			})
+		},
+	}
+}
