@@ -24,6 +24,9 @@ func (c *checker) upgrade() {
 	case groups["agent_fuzzers"] > 0:
 		c.fail("workload.agent_fuzzers", "workload.agent_fuzzers: their models predict only the current release, so they "+
 			"cannot be combined with an earlier one")
+	case groups[spec.Logins] > 0:
+		c.fail("workload.logins", "workload.logins: auth methods need the current release on all servers, so they "+
+			"cannot be combined with an earlier one")
 	}
 	topology := s.FaultTopology()
 	known := slices.Concat(topology.Servers, topology.Others)

@@ -20,6 +20,7 @@
 //   - encryption.go: gossip keys, TLS and reloads.
 //   - certificates.go: the built-in CA, and the renewal of certificates.
 //   - acl.go: access control.
+//   - login.go: auth methods and logins.
 //   - api.go: corner cases of the API.
 //   - audits.go: bugs that audits catch.
 //   - backup.go: snapshots, restores and recoveries.
@@ -131,7 +132,7 @@ func All() []Mutant {
 		raftFromAnyServer(),
 		leakedWatch(),
 		oldVersionsKept(),
-	}, wanMutants(), backupMutants(), aclMutants(), apiMutants(), auditMutants())
+	}, wanMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants())
 }
 
 // Escaped returns the mutants that their scenarios do not catch within a reasonable time, or for which no

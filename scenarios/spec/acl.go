@@ -4,7 +4,10 @@ package spec
 // the agents enforce ACLs.
 const Tenants = "tenants"
 
+// Logins is the key of the group of clients that log in with JWTs. With them, too, the agents enforce ACLs.
+const Logins = "logins"
+
 // HasACLs reports whether the agents enforce ACLs.
 func (s Scenario) HasACLs() bool {
-	return s.Workload.Groups[Tenants] > 0 || s.HasAudit(AuditAgentPermissions)
+	return s.Workload.Groups[Tenants] > 0 || s.Workload.Groups[Logins] > 0 || s.HasAudit(AuditAgentPermissions)
 }

@@ -93,7 +93,8 @@ func TestEachInvariantRejectsItsCanary(t *testing.T) {
 		t.Fatal(err)
 	}
 	calls = slices.DeleteFunc(calls, func(c canary.Call) bool { // these packages have their own canaries
-		return strings.HasPrefix(c.Where, "internal/audit/") || strings.HasPrefix(c.Where, "internal/tenants/")
+		return strings.HasPrefix(c.Where, "internal/audit/") || strings.HasPrefix(c.Where, "internal/tenants/") ||
+			strings.HasPrefix(c.Where, "internal/logins/")
 	})
 	if names := canary.Checks(calls); len(names) < 20 {
 		t.Errorf("Calls() found %d invariants, want at least 20: %q", len(names), names)

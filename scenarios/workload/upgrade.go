@@ -17,24 +17,42 @@ import (
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/internal/logins"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
 
-// featureProbe is the workload of a scenario with an earlier release. Its client keeps sending a request that needs the
-// newest feature, the write rules: the deregistration of a node with a zero byte in its name.
+// featureProbe is a workload of scenarios with an earlier release. Its client keeps sending a request that needs the
+// newest feature.
 type featureProbe struct {
 	*base.Env
 	base.NoResults
-	nodes []*sim.Node
-	works bool  // a leader of the current release has accepted the request
-	last  error // the result of the last request to such a leader
+	nodes   []*sim.Node
+	request func(context.Context, *base.Client, *api.Client) error
+	works   bool  // a leader of the current release has accepted the request
+	last    error // the result of the last request to such a leader
 }
 
+// newFeatureProbe returns the probe for the write rules.
 func newFeatureProbe(s *base.Env) Workload {
-	w := &featureProbe{Env: s}
+	w := &featureProbe{Env: s, request: deregisterWithZeroByte}
 	if s.Plan.Scenario.Upgrades() {
 		w.nodes = []*sim.Node{s.AddNode("new-feature")}
+	}
+	return w
+}
+
+func deregisterWithZeroByte(ctx context.Context, _ *base.Client, agent *api.Client) error {
+	_, err := agent.Catalog().Deregister(
+		&api.CatalogDeregistration{Node: base.ExternalPrefix + "new\x00feature"}, (&api.WriteOptions{}).WithContext(ctx))
+	return err
+}
+
+// newLoginProbe returns the probe for auth methods, which came with the write rules.
+func newLoginProbe(s *base.Env) Workload {
+	w := &featureProbe{Env: s, request: logins.TryOnce}
+	if s.Plan.Scenario.Upgrades() && s.Plan.Scenario.HasACLs() {
+		w.nodes = []*sim.Node{s.AddNode("new-login")}
 	}
 	return w
 }
@@ -47,7 +65,11 @@ func describeUpgrade(s spec.Scenario) string {
 	if len(s.Upgrade.Upgraded) > 0 {
 		text += ", except " + strings.Join(s.Upgrade.Upgraded, ", ")
 	}
-	return text + ". A client sends a request that needs the newest feature."
+	text += ". A client sends a request that needs the newest feature."
+	if s.HasACLs() {
+		text += " Another creates an auth method and logs in."
+	}
+	return text
 }
 
 // Start implements Workload.
@@ -77,8 +99,7 @@ func (w *featureProbe) try(ctx context.Context, c *base.Client) {
 		return
 	}
 	term := leader.Server().Raft().Status().Term
-	_, err := c.APIs[slices.Index(c.Endpoints, name)].Catalog().Deregister(
-		&api.CatalogDeregistration{Node: base.ExternalPrefix + "new\x00feature"}, (&api.WriteOptions{}).WithContext(ctx))
+	err := w.request(ctx, c, c.APIs[slices.Index(c.Endpoints, name)])
 	w.World.Recordf(trace.Op, c.Name, name, "request that needs the newest feature: %v", err)
 	if s := leader.Server().Raft().Status(); w.Agent(name) == leader && s.Leader && s.Term == term { // it did not forward it
 		w.check(name, err)

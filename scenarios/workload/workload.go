@@ -7,7 +7,7 @@
 // to add to the documentation. The files are:
 //
 //   - internal/base: what all workloads share, such as the client. internal/tenants: clients that test ACLs.
-//     internal/audit: scripted tests of single features.
+//     internal/logins: clients that log in with JWTs. internal/audit: scripted tests of single features.
 //   - keys.go: reads and writes of keys.
 //   - services.go: services and health checks of client agents; registrars.go: clients that register
 //     services (records.go); dns.go: the DNS of the agents.
@@ -25,7 +25,7 @@
 //   - savers.go, restorers.go, recoverers.go: snapshots, restores (checked in restorers_log.go) and recovery from
 //     a loss of quorum.
 //   - fuzzers.go: random requests; fuzzers_check.go checks the responses against package apimodel.
-//   - upgrade.go: a request that needs the newest feature, in scenarios with an earlier release.
+//   - upgrade.go: requests that need the newest features, in scenarios with an earlier release.
 //   - agent_fuzzers.go: random requests to the own API and the DNS server of client agents (internal/local).
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
@@ -37,6 +37,7 @@ import (
 
 	"tribune/scenarios/workload/internal/audit"
 	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/internal/logins"
 	"tribune/scenarios/workload/internal/tenants"
 
 	"tribune/scenarios/cluster"
@@ -97,6 +98,8 @@ func table() []row {
 		{new: newAgentFuzzers, groups: []Group{agentFuzzersGroup}, needsWriters: true},
 		{new: audit.New, describe: audit.Describe, needsWriters: true},
 		{new: newFeatureProbe, describe: describeUpgrade, needsWriters: true},
+		{new: newLoginProbe, needsWriters: true},
+		{new: logins.New, groups: []Group{logins.Group}, needsWriters: true},
 	}
 }
 

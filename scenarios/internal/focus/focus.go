@@ -24,7 +24,7 @@ type Focus struct {
 }
 
 // All lists the focuses in the order in which seeds take them. Neighbours differ as much as possible, so that the
-// first few seeds already reach many features. With more than 32 rows, 40 seeds no longer reach them all.
+// first few seeds already reach many features. With more than 33 rows, 42 seeds no longer reach them all.
 func All() []Focus {
 	return []Focus{
 		{"api", "random requests and sessions in a calm cluster, with clock faults and restarts from snapshots", api},
@@ -59,6 +59,7 @@ func All() []Focus {
 		{"bit-rot", "corrupted files of servers", bitRot},
 		{"translation", "the audit of addresses in other datacenters", translation},
 		{"tombstones", "the audit of tombstones", tombstones},
+		{"login", "logins with JWTs while key servers fail, clocks jump and leaders change", login},
 	}
 }
 

@@ -1,6 +1,10 @@
 package focus
 
-import "tribune/scenarios/spec"
+import (
+	"time"
+
+	"tribune/scenarios/spec"
+)
 
 func aclRevocation(s *storm) {
 	s.nodes(3, 1)
@@ -28,6 +32,23 @@ func aclOutage(s *storm) {
 	s.calm()
 	s.inject(s.fault("kill", all), s.between(14*second, 20*second))
 	s.wait(calmAfter + 8*second)
+}
+
+func login(s *storm) {
+	s.nodes(3, s.count(0, 1))
+	s.kv(1, 2, 1)
+	s.Disk.Sync.Duration = s.between(ms, 8*ms) // so that a login can follow the deletion of its method in the log
+	s.Clocks.Skew.Duration = s.between(10*second, 10*minute)
+	s.smallLog(100)
+	s.clients(spec.Logins, 2)
+	jump := func(s *storm) { s.jumpClock(leader, pick[time.Duration](s, -1, 1)*s.between(30*second, 10*minute)) }
+	s.wait(8 * second)
+	if s.oneIn(3) { // long enough for a withdrawn key to stop working, which a pause would delay
+		s.play(3*second, jump, isolateLeader, crashLeader)
+		s.wait(90*second - s.now)
+	} else {
+		s.play(3*second, jump, pick(s, isolateLeader, pauseLeader), pick(s, crashLeader, crashServers, restartServer, weakenLinks))
+	}
 }
 
 func certificates(s *storm) {

@@ -147,7 +147,7 @@ func (c *Config) parseAlgorithms() error {
 	}
 	for _, name := range c.JWTSupportedAlgs {
 		if !slices.Contains(asymmetric, jose.SignatureAlgorithm(name)) {
-			return fmt.Errorf("invalid supported algorithm: %.64s; JWTSupportedAlgs may have %s", name, asymmetric)
+			return fmt.Errorf("error checking JWTSupportedAlgs: Invalid supported algorithm: %.64s; use %s", name, asymmetric)
 		}
 		c.algorithms = append(c.algorithms, jose.SignatureAlgorithm(name))
 	}
