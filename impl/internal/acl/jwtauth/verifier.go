@@ -110,6 +110,9 @@ func (v *Verifier) Check(ctx context.Context, stored api.ACLAuthMethod) error {
 	if f.keys, err = m.fetchKeys(ctx); err != nil {
 		return fmt.Errorf("error checking %sURL: fetching keys: %w", m.sourceName(), err)
 	}
+	if len(f.keys) == 0 { // not an error, since a new issuer may be about to publish its first key
+		v.log.Warn("the key set of an auth method has no usable signing key, so logins will fail", "method", m.name)
+	}
 	close(f.done)
 	m.used, m.good, m.last = time.Now(), f, f
 	v.mu.Lock()
