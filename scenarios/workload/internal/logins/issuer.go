@@ -118,7 +118,7 @@ func (c *client) withdraw(m *method, k *key) {
 func (c *client) changeIssuer(m *method) {
 	before := m.condition
 	switch n := c.Rand.IntN(16); {
-	case before != healthy && (n < 2 || c.Healed > 0):
+	case before != healthy && (n < 2 || c.Healed > 0), before == stalled && n < 6: // a stall also holds up the client
 		m.condition, m.outages[len(m.outages)-1].Until = healthy, c.World.Now()
 	case before == healthy && n == 0 && c.Healed == 0:
 		m.condition = pick(c, failing, failing, slow, stalled)
