@@ -154,7 +154,7 @@ func TestAccessControlPages(t *testing.T) {
 		{"roles", "acls/roles", []string{"deployer", "service web"}},
 		{"role", "acls/roles/" + role.ID, rules},
 		{"methods", "acls/auth-methods", []string{"nomad-workloads", "Jobs of Nomad", "1h0m0s"}},
-		{"method", "acls/auth-methods/nomad-workloads", []string{"service in value", "${value.service}", "any claims", "consul.io"}},
+		{"method", "acls/auth-methods/nomad-workloads", []string{"${value.service}", "service in value", "any claims", "consul.io"}},
 	} {
 		a.checkPages(b, []pageCase{s})
 		html := evaluate[string](b, "document.documentElement.outerHTML")
