@@ -40,7 +40,7 @@ interop:
 	@if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null && [ ! -d /run/systemd/system ] && ! dpkg -s $(INTEROP) >/dev/null 2>&1; then \
 		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $(INTEROP); fi
 	go test -tags interop -count 1 -timeout 30m -v ./impl/interop
-	go test -tags interop -count 1 -timeout 30m -v -run 'Dig|Unbound|Template|Prometheus|HAProxy|Patroni|Python|JavaScript' ./impl/interop -secure
+	go test -tags interop -count 1 -timeout 30m -v -run 'Dig|Unbound|Template|Prometheus|HAProxy|Patroni|Python|JavaScript|Nomad|Vault' ./impl/interop -secure
 
 # Runs the test suite of Consul's Go client, copied unmodified from the module cache, against
 # the agent installed as "consul". impl/interop/suite.txt lists the exceptions.

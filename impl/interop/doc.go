@@ -9,6 +9,7 @@
 //   - template_test.go: consul-template, built from its Go module, as pinned in tools/.
 //   - prometheus_test.go: Prometheus and its service discovery, built likewise.
 //   - haproxy_test.go, patroni_test.go: programs that depend on DNS and on locks.
+//   - nomad_test.go, vault_test.go: Nomad with workload identity, and Vault; hashicorp_test.go has their helpers.
 //   - scripts_test.go: the Python and the JavaScript clients, using the scripts in clients/.
 //   - migrate_test.go: a migration from a real Consul, and back.
 //   - secure_test.go: the flag -secure, with which startCluster uses the configuration that tribune init
