@@ -7,12 +7,10 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
 	"tribune/scenarios/mutants"
-	"tribune/sim/launch"
 	"tribune/sim/overlay"
 )
 
@@ -57,37 +55,6 @@ func TestMutantsFit(t *testing.T) {
 			}
 		})
 	}
-}
-
-// TestLongMutantsCompile compiles the patched packages. Mutants that patch different files may share a build.
-// The test does not check that the scenarios catch the mutants; `simctl mutants` does.
-func TestLongMutantsCompile(t *testing.T) {
-	if os.Getenv("TRIBUNE_LONG") == "" {
-		t.Skip("long test; run make test-long")
-	}
-	var builds [][]overlay.Patch
-	for _, m := range append(mutants.All(), mutants.Escaped()...) {
-		builds = addToBuild(builds, m.Patches)
-	}
-	output := filepath.Join(t.TempDir(), "package")
-	for _, patches := range builds {
-		if _, err := launch.Build(launch.Options{Package: agentPackage, Patches: patches, Output: output}); err != nil {
-			t.Error(err)
-		}
-	}
-}
-
-// addToBuild adds a mutant's patches to the first build that patches none of the same files, or to a new one.
-func addToBuild(builds [][]overlay.Patch, patches []overlay.Patch) [][]overlay.Patch {
-	for i, build := range builds {
-		if !slices.ContainsFunc(build, func(a overlay.Patch) bool {
-			return slices.ContainsFunc(patches, func(b overlay.Patch) bool { return a.File == b.File })
-		}) {
-			builds[i] = append(build, patches...)
-			return builds
-		}
-	}
-	return append(builds, slices.Clone(patches))
 }
 
 var update = flag.Bool("update", false, "rewrite the scores in docs/mutants.md")

@@ -183,6 +183,8 @@ type Rates struct {
 	Machine string  `json:"machine"`
 	Rates   []Rate  `json:"rates"` // sorted by mutant
 	First   []First `json:"first"` // sorted by mutant
+	// Storms is the score of the written mutants in storms; nil if none was measured.
+	Storms *StormScore `json:"storms,omitempty"`
 	// Generated is the score of generated mutants; nil if none was measured.
 	Generated *Score `json:"generated,omitempty"`
 }

@@ -41,6 +41,9 @@ func Scores(measured Rates) string {
 	if median, ok := Median(times, len(caught)); ok {
 		fmt.Fprintf(&b, "The median virtual time to the first catch is %v.\n", median)
 	}
+	if s := measured.Storms; s != nil {
+		fmt.Fprintf(&b, "\n    %s\n\nOn %s, this tested the written mutants with storms alone.\n\n%s", s.Command, s.Machine, s.Summary())
+	}
 	if s := measured.Generated; s != nil {
 		fmt.Fprintf(&b, "\n    %s\n\nOn %s, this sampled %d of %d generated mutants; %d runs were available to test them.\n\n%s",
 			s.Command, s.Machine, len(s.Mutants), s.Population, s.Runs, s.Summary(Equivalent()))

@@ -52,8 +52,7 @@ func (o *generateOptions) define(f *flag.FlagSet) {
 	f.Uint64Var(&o.seed, "seed", 1, "`N`: the random seed of the sample")
 	f.IntVar(&o.storms, "storms", 40, "`N` runs of each storm scenario, from seed 1 on")
 	f.StringVar(&o.only, "only", "", "`NAME,...`: the only scenarios, such as locks,storm")
-	f.StringVar(&o.results, "results", filepath.Join(cmdline.ReportDir, "mutants"),
-		"`DIR` in which each run is saved, so that the same command continues after an interruption")
+	resultsVar(f, &o.results)
 }
 
 func (o generateOptions) check(names []string) (err error) {
@@ -196,16 +195,9 @@ func (o *generateOptions) run(ctx context.Context, c *console, names []string) e
 // set, that is, if wanted is a random sample rather than a list of named mutants.
 func (c *console) score(ctx context.Context, o generateOptions, m *scoring.Measurement, runs []scoring.Run,
 	wanted []mutate.Mutant, isSample bool) error {
-	out := newScorePrinter(c, m, len(runs), wanted)
-	defer out.line.Clear()
-	if err := m.Baseline(ctx, runs, out.recordBaseline); err != nil {
-		return err
-	}
-	if out.failed == len(runs) {
-		return cmdline.ErrFailed
-	}
-	out.beginMutants()
-	results, err := m.Test(ctx, wanted, out.printResult)
+	out := newScorePrinter(c, m, "generated", len(runs), wanted)
+	out.loadEquivalent(m.All)
+	results, err := out.measure(ctx, m, runs)
 	if err != nil {
 		return err
 	}
@@ -217,31 +209,19 @@ func (c *console) score(ctx context.Context, o generateOptions, m *scoring.Measu
 			mutants.GeneratedResult{Name: r.Mutant.Name, Operator: string(r.Mutant.Operator), Outcome: r.Outcome})
 	}
 	if isSample {
-		out.printSummary(score, results)
+		out.printf("\n%s\n", score.Summary(out.equivalent))
+		out.printCost(results)
 	}
-	if o.rates.update {
-		rates, err := o.rates.load() // reload: the file may have changed during the measurement
-		if err != nil {
-			return err
-		}
-		rates.Generated = &score
-		if err := rates.WriteFile(o.rates.file); err != nil {
-			return err
-		}
+	if err := o.rates.change(func(r *mutants.Rates) { r.Generated = &score }); err != nil {
+		return err
 	}
-	if out.failed > 0 {
-		return cmdline.ErrFailed
-	}
-	return nil
+	return out.baselineError()
 }
 
 // generateCommand returns the command line that repeats the measurement.
 func (o generateOptions) generateCommand() string {
 	line := fmt.Sprintf("simctl mutants generate -sample %d -seed %d -storms %d -bound %d", o.sample, o.seed, o.storms,
-		o.bound)
-	if o.dir != cmdline.ScenarioDir {
-		line += " -scenarios " + text.ShellQuote(o.dir)
-	}
+		o.bound) + o.dirOption()
 	if o.only != "" {
 		line += " -only " + text.ShellQuote(o.only)
 	}

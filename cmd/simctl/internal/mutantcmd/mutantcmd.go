@@ -6,11 +6,13 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/mutate"
+	"tribune/impl/text"
 	"tribune/scenarios/mutants"
 )
 
@@ -34,6 +36,7 @@ func verbs() []verb {
 		{"list", "print the written mutants with their measurements", aboutList, &listOptions{}},
 		{"run", "check that each written mutant is caught by its scenario", aboutRun, &runOptions{}},
 		{"rate", "measure how many seeds catch each written mutant", aboutRate, &rateOptions{}},
+		{"find", "measure how many written mutants the storms find", aboutFind, &findOptions{}},
 		{"generate", "score the checks with a sample of mechanical mutants", aboutGenerate, &generateOptions{}},
 		{"compare", "measure the time that searches need to find written mutants", aboutCompare, &compareOptions{}},
 	}
@@ -123,6 +126,19 @@ func (o common) check() error {
 	return nil
 }
 
+// dirOption returns the option -scenarios for a command line that repeats a measurement, unless it is the default.
+func (o common) dirOption() string {
+	if o.dir == cmdline.ScenarioDir {
+		return ""
+	}
+	return " -scenarios " + text.ShellQuote(o.dir)
+}
+
+func resultsVar(f *flag.FlagSet, dir *string) {
+	f.StringVar(dir, "results", filepath.Join(cmdline.ReportDir, "mutants"),
+		"`DIR` in which each run is saved, so that the same command continues after an interruption")
+}
+
 // written returns the named written mutants, or mutants.All if there are no names.
 func written(names []string) ([]mutants.Mutant, error) {
 	if len(names) == 0 {
@@ -136,6 +152,5 @@ func written(names []string) ([]mutants.Mutant, error) {
 			return nil, fmt.Errorf("%w: %w", cmdline.ErrInput, err)
 		}
 	}
-	all := append(mutants.All(), mutants.Escaped()...)
-	return slices.DeleteFunc(all, func(m mutants.Mutant) bool { return !slices.Contains(names, m.Name) }), nil
+	return slices.DeleteFunc(allWritten(), func(m mutants.Mutant) bool { return !slices.Contains(names, m.Name) }), nil
 }

@@ -40,6 +40,19 @@ func (r record) load() (mutants.Rates, error) {
 	return rates, nil
 }
 
+// change changes the file, if -update is given. It reads the file again, which may have changed during a measurement.
+func (r record) change(f func(*mutants.Rates)) error {
+	if !r.update {
+		return nil
+	}
+	rates, err := r.load()
+	if err != nil {
+		return err
+	}
+	f(&rates)
+	return rates.WriteFile(r.file)
+}
+
 // checkUpdated refuses -rates without -update, for the commands that do not compare measurements.
 func (r record) checkUpdated() error {
 	if r.file != "" && !r.update {

@@ -2,6 +2,7 @@ package mutantcmd
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"os"
@@ -18,7 +19,7 @@ import (
 	"tribune/sim/progress"
 )
 
-// scorePrinter prints the progress and the results of mutants generate.
+// scorePrinter prints the progress and the results of mutants generate and find.
 type scorePrinter struct {
 	*console
 	line       *progress.Line
@@ -38,22 +39,48 @@ type scorePrinter struct {
 	started     time.Time
 }
 
-// newScorePrinter prints the heading, and sets m.Ran to update the progress line.
-func newScorePrinter(c *console, m *scoring.Measurement, runs int, wanted []mutate.Mutant) *scorePrinter {
-	p := &scorePrinter{console: c, line: progress.New(c.err), equivalent: mutants.Equivalent(), wanted: wanted,
+// newScorePrinter prints the heading, and sets m.Ran to update the progress line. kind is "written" or "generated".
+func newScorePrinter(c *console, m *scoring.Measurement, kind string, runs int, wanted []mutate.Mutant) *scorePrinter {
+	p := &scorePrinter{console: c, line: progress.New(c.err), wanted: wanted,
 		maxRuns: m.MaxRuns, unit: "runs without a mutant", total: runs}
 	for _, m := range wanted {
 		p.nameWidth = max(p.nameWidth, len(m.Name))
 	}
 	m.Ran = p.countRun
-	c.printf("%d of %d generated mutants against %s; results are saved in %s\n", len(wanted), len(m.All),
+	c.printf("%d of %d %s mutants against %s; results are saved in %s\n", len(wanted), len(m.All), kind,
 		text.Count(runs, "run"), m.Journal.Name())
+	return p
+}
+
+// loadEquivalent loads the list of equivalent mutants, and reports those that are not among all.
+func (p *scorePrinter) loadEquivalent(all []mutate.Mutant) {
+	p.equivalent = mutants.Equivalent()
 	for _, name := range slices.Sorted(maps.Keys(p.equivalent)) {
-		if !slices.ContainsFunc(m.All, func(m mutate.Mutant) bool { return m.Name == name }) {
-			c.printError("NOTE %s is listed as equivalent, but no such mutant exists; its code may have changed", name)
+		if !slices.ContainsFunc(all, func(m mutate.Mutant) bool { return m.Name == name }) {
+			p.printError("NOTE %s is listed as equivalent, but no such mutant exists; its code may have changed", name)
 		}
 	}
-	return p
+}
+
+// measure runs the baseline and then the mutants, and prints each result.
+func (p *scorePrinter) measure(ctx context.Context, m *scoring.Measurement, runs []scoring.Run) ([]scoring.Result, error) {
+	defer p.line.Clear()
+	if err := m.Baseline(ctx, runs, p.recordBaseline); err != nil {
+		return nil, err
+	}
+	if p.failed == len(runs) {
+		return nil, cmdline.ErrFailed
+	}
+	p.beginMutants()
+	return m.Test(ctx, p.wanted, p.printResult)
+}
+
+// baselineError returns cmdline.ErrFailed if a run failed without a mutant.
+func (p *scorePrinter) baselineError() error {
+	if p.failed > 0 {
+		return cmdline.ErrFailed
+	}
+	return nil
 }
 
 func (p *scorePrinter) countRun() {
@@ -160,15 +187,15 @@ func (p *scorePrinter) printSurvivors(results []scoring.Result) {
 	}
 }
 
-// printSummary prints the score and its cost.
-func (p *scorePrinter) printSummary(score mutants.Score, results []scoring.Result) {
+// printCost prints the cost of the measurement, and how to replay a catch.
+func (p *scorePrinter) printCost(results []scoring.Result) {
 	var runs int
 	var cpu time.Duration
 	for _, r := range results {
 		runs += r.Tried
 		cpu += r.CPU
 	}
-	p.printf("\n%s\nProcessor time of the runs: %v without mutants, %v in %s with them.\n", score.Summary(p.equivalent),
+	p.printf("Processor time of the runs: %v without mutants, %v in %s with them.\n",
 		p.baselineCPU.Round(time.Second), cpu.Round(time.Second), text.Count(runs, "run"))
 	if i := slices.IndexFunc(results, func(r scoring.Result) bool { return r.Outcome == mutants.Caught }); i >= 0 {
 		p.printf("To replay a caught mutant: %s\n", replayCommand(results[i].By, results[i].Mutant.Name))

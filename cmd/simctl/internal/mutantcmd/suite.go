@@ -25,6 +25,7 @@ type mutantSuite struct {
 	files    map[string]spec.Scenario
 	correct  map[string]func() (binary string, err error) // by file: builds the program without a mutant, once
 	parallel int                                          // number of parallel runs of one mutant
+	programs *programs                                    // nil if each mutant is built alone
 	storms   *storms
 	table    *suiteTable
 
@@ -69,7 +70,15 @@ func newMutantSuite(c *console, o suiteOptions, baseline mutants.Rates, wanted [
 	return s
 }
 
-func (s *mutantSuite) run(ctx context.Context) error {
+// maxBuiltAlone is the number of mutants that take about as long to build alone as the program with all mutants.
+const maxBuiltAlone = 2
+
+func (s *mutantSuite) run(ctx context.Context) (err error) {
+	if len(s.wanted) > maxBuiltAlone {
+		if s.programs, err = newPrograms(ctx, s.table.line); err != nil {
+			return err
+		}
+	}
 	s.table.printHeader()
 	results := make([]chan mutantResult, len(s.wanted))
 	for i := range results {
@@ -126,7 +135,7 @@ func (s *mutantSuite) testMutant(ctx context.Context, m mutants.Mutant) mutantRe
 	}
 	s.table.begin(m.Name)
 	defer s.table.end(m.Name)
-	binary, err := cmdline.Build(m.Name, new(s.files[m.Scenario]))
+	ctx, binary, err := s.programs.program(ctx, m, s.files[m.Scenario])
 	if err != nil {
 		r.err = err
 		return r

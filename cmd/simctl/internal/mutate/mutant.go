@@ -3,7 +3,8 @@
 // [Load] finds all mutants of some packages, and [Sample] selects some at random. Building each mutant would
 // take far longer than running it, so [Schemata] returns patches that put any number of them into one binary, each
 // behind a switch (Untch, Offutt and Harrold: Mutation analysis using mutant schemata, ISSTA 1993). The binary
-// selects a mutant at startup, and can count how often it reaches each mutant.
+// selects a mutant at startup, and can count how often it reaches each mutant. [Combine] does the same for written
+// mutants.
 package mutate
 
 import (

@@ -31,12 +31,20 @@ func Schemata(mutants []Mutant) []overlay.Patch { return patches(mutants, -1) }
 // Patches returns the patches for a binary that contains only this mutant, selected by default.
 func (m Mutant) Patches() []overlay.Patch { return patches([]Mutant{m}, 0) }
 
+// switchPatch adds the package that selects one of a number of mutants.
+func switchPatch(mutants, selected int) overlay.Patch {
+	return overlay.Patch{
+		Name: "mutant switch", Why: "selects a mutant", File: switchPackage + "/switch.go",
+		New: strings.Replace(switchSource, "preselected = 0, -1", fmt.Sprintf("preselected = %d, %d", mutants, selected), 1),
+	}
+}
+
+func importSwitch(offset int) edit {
+	return insertion(offset, fmt.Sprintf("; import %s %q", switchName, switchPackage))
+}
+
 func patches(mutants []Mutant, selected int) []overlay.Patch {
-	all := []overlay.Patch{{
-		Name: "mutant switch", Why: "selects a generated mutant", File: switchPackage + "/switch.go",
-		New: strings.Replace(switchSource, "preselected = 0, -1", fmt.Sprintf("preselected = %d, %d", len(mutants),
-			selected), 1),
-	}}
+	all := []overlay.Patch{switchPatch(len(mutants), selected)}
 	sources := map[string]*source{}
 	opening, closing := map[string][]edit{}, map[string][]edit{}
 	for n, m := range mutants {
@@ -55,7 +63,7 @@ func patches(mutants []Mutant, selected int) []overlay.Patch {
 		s := sources[file]
 		// Outer mutants come first, so at one offset they must close last.
 		slices.Reverse(closing[file])
-		imports := insertion(s.importOffset, fmt.Sprintf("; import %s %q", switchName, switchPackage))
+		imports := importSwitch(s.importOffset)
 		all = append(all, overlay.Patch{
 			Name: "mutants of " + file, Why: "generated mutants", File: file,
 			Old: s.text, New: apply(s.text, slices.Concat([]edit{imports}, closing[file], opening[file])),

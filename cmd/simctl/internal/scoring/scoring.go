@@ -1,4 +1,4 @@
-// Package scoring runs scenarios against generated mutants.
+// Package scoring runs scenarios against mutants.
 //
 // A baseline executes each run once without a mutant, and counts how often each mutant could have changed what
 // the code does. Since runs are deterministic, the mutant cannot change a run with a count of zero. Such runs are
