@@ -102,7 +102,7 @@ func (o findOptions) measurement(p *programs) (*scoring.Measurement, error) {
 	m := &scoring.Measurement{Executor: p, MaxRuns: o.bound, Parallel: o.parallel}
 	patches := sha256.New()
 	for _, mutant := range p.all {
-		m.All = append(m.All, mutate.Mutant{Name: mutant.Name, File: mutant.Patches[0].File})
+		m.All = append(m.All, mutate.Mutant{Name: mutant.Name})
 		fmt.Fprintln(patches, mutant.Patches)
 	}
 	sources, err := launch.ModuleDir(cmdline.Package)

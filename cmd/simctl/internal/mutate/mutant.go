@@ -42,7 +42,7 @@ type Mutant struct {
 	// with the qualified name of the function, with the mutated code, or when an identical piece of code in the
 	// function is added, removed or reordered.
 	Name     string
-	Operator Operator
+	Operator Operator // empty for a written mutant, which has only a name
 	// File is the import path of the package followed by the name of the file.
 	File string
 	Line int

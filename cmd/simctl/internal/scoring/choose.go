@@ -13,9 +13,13 @@ import (
 // Nearly every run executes some code of a feature of the agent, but only a few check that feature. Those few tend to
 // reach nearby code that others do not, so a run's [rank] includes the rare code that it reaches in the mutant's file.
 // Each chosen run halves the weight of the code that it reaches, so that the next ones differ from it.
+// Written mutants are too sparse to show what else a run reaches, so for them the density alone decides.
 func (m *Measurement) choose(n int, candidates []baseline) []baseline {
 	candidates = slices.Clone(candidates)
-	rarities := m.rarities(m.All[n].File)
+	var rarities []rarity
+	if m.All[n].Operator != "" {
+		rarities = m.rarities(m.All[n].File)
+	}
 	var chosen []baseline
 	for len(chosen) < m.MaxRuns && len(candidates) > 0 {
 		ranks := make([]rank, len(candidates))
