@@ -10,13 +10,12 @@ import (
 	"sync"
 	"time"
 
-	"tribune/scenarios/workload/internal/base"
-
 	"tribune/impl/fsm"
 	"tribune/impl/host"
 	"tribune/scenarios/internal/apimodel"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
@@ -28,6 +27,7 @@ var (
 	}
 	listersGroup = Group{Key: "listers", Nodes: "l", Does: "are fuzzers that only write, delete, read and list keys"}
 	keepersGroup = Group{Key: "keepers", Nodes: "k", Does: "are fuzzers that only use sessions and the keys that they lock"}
+	clerksGroup  = Group{Key: "clerks", Nodes: "clerk", Does: "are fuzzers that only use the catalog and what depends on it"}
 )
 
 const (
@@ -44,7 +44,7 @@ const (
 // model.
 type fuzzers struct {
 	*base.Env
-	general, listers, keepers []*sim.Node
+	general, listers, keepers, clerks []*sim.Node
 
 	generator *apimodel.Generator
 	ops       []apimodel.Op
@@ -56,6 +56,7 @@ func newFuzzers(s *base.Env) Workload {
 	scenario := s.Plan.Scenario
 	return &fuzzers{
 		Env: s, general: s.AddGroup(fuzzersGroup), listers: s.AddGroup(listersGroup), keepers: s.AddGroup(keepersGroup),
+		clerks: s.AddGroup(clerksGroup),
 		generator: apimodel.NewGenerator(s.World.Stream("fuzzers"), apimodel.Features{
 			ACLs:      scenario.HasACLs(),
 			Autopilot: scenario.Workload.Groups[spec.Restorers] == 0, // restoring consul.snap reconfigures autopilot
@@ -71,6 +72,9 @@ func (w *fuzzers) Start() []*sim.Node {
 	for _, n := range w.keepers {
 		w.startFuzzer(n, func(ctx context.Context, f *fuzzer) { f.repeatBursts(ctx, w.generator.NextOnSessions) })
 	}
+	for _, n := range w.clerks {
+		w.startFuzzer(n, func(ctx context.Context, f *fuzzer) { f.repeatBursts(ctx, w.generator.NextOnCatalog) })
+	}
 	for _, n := range w.general {
 		w.startFuzzer(n, func(ctx context.Context, f *fuzzer) {
 			f.wg.Go(func() { f.Repeat(ctx, watchPause, f.watch) })
@@ -83,7 +87,9 @@ func (w *fuzzers) Start() []*sim.Node {
 	return w.nodes()
 }
 
-func (w *fuzzers) nodes() []*sim.Node { return slices.Concat(w.general, w.listers, w.keepers) }
+func (w *fuzzers) nodes() []*sim.Node {
+	return slices.Concat(w.general, w.listers, w.keepers, w.clerks)
+}
 
 // ready reports whether the cluster behaves as the model describes: it has enabled the write rules of this release
 // and, with ACLs, has a management token, which the tenants may have to bootstrap. With an earlier release the

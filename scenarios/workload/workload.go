@@ -94,7 +94,7 @@ func table() []row {
 		{new: newRecoverers, groups: []Group{recoverersGroup}},
 		{new: newRestorers, groups: []Group{restorersGroup}},
 		{new: newViewers, groups: []Group{viewersGroup}, needsWriters: true},
-		{new: newFuzzers, groups: []Group{fuzzersGroup, listersGroup, keepersGroup}},
+		{new: newFuzzers, groups: []Group{fuzzersGroup, listersGroup, keepersGroup, clerksGroup}},
 		{new: newAgentFuzzers, groups: []Group{agentFuzzersGroup}, needsWriters: true},
 		{new: audit.New, describe: audit.Describe, needsWriters: true},
 		{new: newFeatureProbe, describe: describeUpgrade, needsWriters: true},

@@ -20,7 +20,8 @@ type Features struct {
 type Generator struct {
 	rng           *rand.Rand
 	features      Features
-	suffixes      suffixes
+	suffixes      map[plainName][]string
+	last          request // the last write that may be repeated
 	serial        int
 	nextStateless int // position in the cycle of stateless requests
 	nextProtected int // the same for protected requests
@@ -39,13 +40,12 @@ type Generator struct {
 
 // NewGenerator returns a generator that takes its random numbers from rng.
 func NewGenerator(rng *rand.Rand, f Features) *Generator {
-	g := &Generator{
+	return &Generator{
 		rng: rng, features: f, nextStateless: rng.IntN(100), nextProtected: rng.IntN(100), issued: map[caller]bool{},
 		ids: map[string][]string{}, indexes: map[string]uint64{}, holders: map[string]string{},
 		nodes: map[string]node{}, services: map[string]service{}, checks: map[string]check{},
+		suffixes: map[plainName][]string{},
 	}
-	g.suffixes = g.chooseSuffixes()
-	return g
 }
 
 // choice is a function that generates a request, with its relative frequency.
@@ -89,6 +89,7 @@ func (g *Generator) Next() Request {
 		choice{4, g.renewSession},
 		choice{16, g.register},
 		choice{4, g.deregister},
+		choice{weightIf(g.last != nil, 6), g.again},
 		choice{6, g.writeQuery},
 		choice{2, g.updateCoordinate},
 		choice{5, g.stateless},
@@ -119,6 +120,38 @@ func (g *Generator) NextOnSessions() Request {
 		choice{1, g.renewSession},
 		choice{2, g.register},
 	))
+}
+
+// NextOnCatalog is like Next, but generates only requests about the catalog and what depends on it.
+func (g *Generator) NextOnCatalog() Request {
+	switch {
+	case g.features.ACLs && g.oneIn(3+8*len(g.issued)):
+		return Request{request: g.manageCaller()}
+	case g.oneIn(2):
+		return g.withMode(g.choose(choice{12, g.readCatalog}, choice{1, g.readSessions}, choice{3, g.executeQuery}))
+	}
+	return g.withCaller(g.choose(
+		choice{12, g.register},
+		choice{2, g.deregister},
+		choice{6, func() request { return g.asWrite(g.catalogOp(pick(g, "set", "cas", "delete", "delete-cas"))) }},
+		choice{weightIf(g.last != nil, 5), g.again},
+		choice{4, g.createSession},
+		choice{2, g.writeQuery},
+	))
+}
+
+func (g *Generator) repeatable(write request) request {
+	g.last = write
+	return write
+}
+
+// again repeats the last write, as a client does that retries. Such a write mostly changes nothing, which few
+// independent ones do, and it may come with another token.
+func (g *Generator) again() request {
+	if t, isTxn := g.last.(txnWrite); isTxn {
+		return g.asWrite(t.txn[1:]...)
+	}
+	return g.last
 }
 
 // Read generates a read that does not block.
@@ -165,7 +198,7 @@ func (g *Generator) FinalReads() []Request {
 		catalogRead{route: "catalog/nodes"}, catalogRead{route: "health/state/", name: "any"},
 	}
 	for _, name := range distinct(nodeNames) {
-		for _, suffix := range distinct(g.suffixes.node) {
+		for _, suffix := range distinct(g.suffixesOf(nodeKind, name)) {
 			reads = append(reads, catalogRead{route: "catalog/node-services/", name: NodePrefix + name + suffix})
 		}
 	}

@@ -19,11 +19,11 @@ var (
 )
 
 func (g *Generator) nodeName() string {
-	return g.anyCase(NodePrefix + pick(g, nodeNames...) + pick(g, g.suffixes.node...))
+	return g.anyCase(NodePrefix + g.awkward(nodeKind, pick(g, nodeNames...)))
 }
 
 func (g *Generator) serviceID() string {
-	return pick(g, serviceIDs...) + pick(g, g.suffixes.serviceID...)
+	return g.awkward(serviceIDKind, pick(g, serviceIDs...))
 }
 
 func (g *Generator) checkID() string {
@@ -31,12 +31,12 @@ func (g *Generator) checkID() string {
 	if id == serfHealth {
 		return id
 	}
-	return id + pick(g, g.suffixes.checkID...)
+	return g.awkward(checkIDKind, id)
 }
 
 // serviceName picks a service name, and sometimes converts the part after Marker to upper case.
 func (g *Generator) serviceName() string {
-	name := pick(g, serviceNames...) + pick(g, g.suffixes.service...)
+	name := g.awkward(serviceKind, pick(g, serviceNames...))
 	return rarely(g, 12, Marker+strings.ToUpper(name[len(Marker):]), name)
 }
 
@@ -142,7 +142,7 @@ func (g *Generator) register() request {
 	if !g.oneIn(3) {
 		r.Service = new(g.service())
 	}
-	for range g.rng.IntN(3) {
+	for range rarely(g, 6, 4, g.rng.IntN(3)) { // some name a check twice
 		c := g.check()
 		c.Node = rarely(g, 4, g.anyCase(rarely(g, 10, g.nodeName(), n.Node)), "")
 		switch {
@@ -152,13 +152,13 @@ func (g *Generator) register() request {
 			r.Checks = append(r.Checks, c)
 		}
 	}
-	return r
+	return g.repeatable(r)
 }
 
 func (g *Generator) deregister() request {
 	node, service, check := g.nodeName(), g.serviceID(), g.anyCase(g.checkID())
-	return pick(g, deregister{node, "", ""}, deregister{node, service, ""}, deregister{node, service, check},
-		deregister{node, "", check}, deregister{node, "", check})
+	return g.repeatable(pick(g, deregister{node, "", ""}, deregister{node, service, ""},
+		deregister{node, service, check}, deregister{node, "", check}, deregister{node, "", check}))
 }
 
 func (g *Generator) catalogOp(verb string) txnOp {

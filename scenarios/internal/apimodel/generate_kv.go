@@ -7,7 +7,7 @@ import (
 
 // key picks a key. Some keys are prefixes of others, with and without a separator.
 func (g *Generator) key() string {
-	return KeyPrefix + pick(g, "a", "a", "a/b", "a/b", "a/b/c", "a/c", "ab", "b", "A", "a/") + pick(g, g.suffixes.key...)
+	return KeyPrefix + g.awkward(keyKind, pick(g, "a", "a", "a/b", "a/b", "a/b/c", "a/c", "ab", "b", "A", "a/"))
 }
 
 func (g *Generator) prefix() string { return KeyPrefix + pick(g, "", "a", "a/", "a/b", "a/b/", "b") }
@@ -52,7 +52,7 @@ func (g *Generator) kvRead() request {
 }
 
 func (g *Generator) writeTxn() request {
-	t := txn{{KV: &kvWrite{Verb: "get-or-empty", Key: KeyPrefix + g.unique()}}} // needs no permission
+	var t txn
 	for range g.rng.IntN(3) {
 		t = append(t, pick(g, g.txnRead, g.txnWrite)())
 	}
@@ -60,7 +60,12 @@ func (g *Generator) writeTxn() request {
 	if g.oneIn(2) {
 		t = append(t, g.txnRead())
 	}
-	return txnWrite{t}
+	return g.asWrite(t...)
+}
+
+// asWrite returns a transaction with these operations, and a first one that identifies it and needs no permission.
+func (g *Generator) asWrite(ops ...txnOp) request {
+	return g.repeatable(txnWrite{append(txn{{KV: &kvWrite{Verb: "get-or-empty", Key: KeyPrefix + g.unique()}}}, ops...)})
 }
 
 func (g *Generator) readTxn() request {

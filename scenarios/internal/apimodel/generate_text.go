@@ -5,29 +5,51 @@ import (
 	"strings"
 )
 
-// suffixes holds, for each kind of name, what a history appends to the few plain names. The results are legal, but
-// easy to confuse with each other. A history has one set for each kind, so that its requests still meet.
-type suffixes struct{ key, node, service, serviceID, checkID []string }
+// A nameKind is a kind of name that may get a suffix.
+type nameKind int
 
-func (g *Generator) chooseSuffixes() suffixes {
-	printable := [][]string{
-		{"i", "i", "İ"},          // equal in lower case, but not by strings.EqualFold
-		{"s", "s", "ſ"},          // the reverse
-		{"", "", " %2F?#/é"},     // special in a URL
-		{"", "", `"\<&`},         // special in JSON and in rules
-		{"", "", longText[:299]}, // its length does not fit in a byte
+const (
+	keyKind nameKind = iota
+	nodeKind
+	serviceKind
+	serviceIDKind
+	checkIDKind
+)
+
+type plainName struct {
+	kind nameKind
+	name string
+}
+
+// awkward appends one of its suffixes to a plain name.
+func (g *Generator) awkward(kind nameKind, name string) string {
+	return name + pick(g, g.suffixesOf(kind, name)...)
+}
+
+// suffixesOf returns what this history appends to a plain name. The results are legal, but easy to confuse with each
+// other. A name keeps its few suffixes, so that requests still meet.
+func (g *Generator) suffixesOf(kind nameKind, name string) []string {
+	key := plainName{kind, name}
+	if g.suffixes[key] == nil {
+		g.suffixes[key] = g.chooseSuffixes(kind)
 	}
-	zeroBytes := []string{"", "", "", "\x00", "\x00a"}
-	set := func(allowsZero bool) []string {
-		switch {
-		case g.oneIn(2):
-			return []string{""}
-		case allowsZero && g.oneIn(2):
-			return zeroBytes
-		}
-		return pick(g, printable...)
+	return g.suffixes[key]
+}
+
+func (g *Generator) chooseSuffixes(kind nameKind) []string {
+	switch {
+	case g.oneIn(3):
+		return []string{""}
+	case kind != nodeKind && g.oneIn(2):
+		return []string{"", "", "", "\x00", "\x00a"}
 	}
-	return suffixes{key: set(true), node: set(false), service: set(true), serviceID: set(true), checkID: set(true)}
+	return pick(g,
+		[]string{"i", "i", "İ"},          // equal in lower case, but not by strings.EqualFold
+		[]string{"s", "s", "ſ"},          // the reverse
+		[]string{"", "", " %2F?#/é"},     // special in a URL
+		[]string{"", "", `"\<&`},         // special in JSON and in rules
+		[]string{"", "", longText[:299]}, // its length does not fit in a byte
+	)
 }
 
 var longText = strings.Repeat("long ", 1000) + "text"

@@ -60,15 +60,20 @@ func forwarding(s *storm) {
 	s.play(2*second, loseResponses, crashLeader, pick(s, crashAgent, pauseLeader), weakenLinks)
 }
 
-func renames(s *storm) {
-	s.nodes(3, 2)
-	s.kv(1, 2, 1)
-	s.smallLog(40)
+// catalog mostly has one server, at which a request costs least: the rare cases of the catalog need many.
+func catalog(s *storm) {
+	servers := pick(s, 1, 1, 1, 3)
+	s.nodes(servers, 2)
+	s.kv(1, 1, 1)
+	s.smallLog(200)
 	s.clients(spec.Renamers, 4)
-	s.clients(spec.Fuzzers, 1)
-	s.wait(3 * second)
-	freeName := func(s *storm) { s.inject(s.crash(agent), s.between(14*second, 18*second)) }
-	s.play(4*second, freeName, crashLeader, restartServer)
+	s.clients(clerks, 16/servers)
+	s.clients(savers, 1)
+	s.clients(spec.Tenants, 1) // enables ACLs
+	s.calm()
+	s.wait(10 * second)
+	s.inject(s.crash(agent), s.between(14*second, 18*second)) // frees its name
+	s.play(4*second, crashLeader, restartServer)
 }
 
 func rejoin(s *storm) {

@@ -40,7 +40,7 @@ func All() []Focus {
 		{"restores", "restores of snapshots that are interrupted", restores},
 		{"agent-audits", "the audits of a client agent", agentAudits},
 		{"leases", "consistent reads at a deposed leader whose clock is slow", leases},
-		{"renames", "nodes that change their names while agents die", renames},
+		{"catalog", "many requests about the catalog, and nodes that change their names while agents die", catalog},
 		{"acl-datacenters", "replication of tokens to a datacenter that is cut off or loses power", aclDatacenters},
 		{"disks", "full, failing, slow and stalled disks; writes must resume in time", disks},
 		{"elections", "crashes and partitions during elections", elections},

@@ -30,6 +30,7 @@ const (
 // The keys of the groups of clients that package spec does not name.
 const (
 	agentFuzzers   = "agent_fuzzers"
+	clerks         = "clerks"
 	eventSenders   = "heralds"
 	healthWatchers = "health_watchers"
 	keepers        = "keepers"

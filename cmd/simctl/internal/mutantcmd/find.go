@@ -73,6 +73,9 @@ func (o *findOptions) run(ctx context.Context, c *console, names []string) error
 	if err != nil {
 		return err
 	}
+	if m.Affinity, err = affinity(o.dir, p.all, runs); err != nil {
+		return errors.Join(err, m.Journal.Close())
+	}
 	var wanted []mutate.Mutant
 	for _, mutant := range named {
 		wanted = append(wanted, m.All[p.number(mutant)])

@@ -13,12 +13,13 @@ import (
 // Nearly every run executes some code of a feature of the agent, but only a few check that feature. Those few tend to
 // reach nearby code that others do not, so a run's [rank] includes the rare code that it reaches in the mutant's file.
 // Each chosen run halves the weight of the code that it reaches, so that the next ones differ from it.
-// Written mutants are too sparse to show what else a run reaches, so for them the density alone decides.
+// Written mutants are too sparse to show what else a run reaches, so for them m.Affinity takes the place of that code.
 func (m *Measurement) choose(n int, candidates []baseline) []baseline {
 	candidates = slices.Clone(candidates)
-	var rarities []rarity
-	if m.All[n].Operator != "" {
-		rarities = m.rarities(m.All[n].File)
+	rarities := m.rarities(m.All[n].File)
+	weight := func(b baseline) float64 { return reachedWeight(b, rarities) }
+	if m.Affinity != nil {
+		weight = func(b baseline) float64 { return m.Affinity(n, b.Run) }
 	}
 	var chosen []baseline
 	for len(chosen) < m.MaxRuns && len(candidates) > 0 {
@@ -27,7 +28,7 @@ func (m *Measurement) choose(n int, candidates []baseline) []baseline {
 			ranks[i] = rank{
 				clockJump: b.ClockJump && m.All[n].Operator == mutate.Clock,
 				otherKind: len(chosen) > 0 && b.Order.Scenario.Storm != chosen[len(chosen)-1].Order.Scenario.Storm,
-				relevance: reachedWeight(b, rarities) * math.Log1p(float64(b.Changed[n])),
+				relevance: weight(b) * math.Log1p(float64(b.Changed[n])),
 				density:   float64(b.Changed[n]) / float64(max(b.Events, 1)),
 			}
 		}

@@ -66,6 +66,8 @@ type Measurement struct {
 	Journal  *Journal // runs found in the journal are not repeated
 	MaxRuns  int      // maximum number of runs for a mutant
 	Parallel int      // maximum number of concurrent runs
+	// Affinity, if not nil, estimates how well a run suits mutant n. It changes only the order of the runs.
+	Affinity func(n int, r Run) float64
 	// Ran is called after each run that was not found in the journal. Calls may be concurrent.
 	Ran func()
 
