@@ -67,7 +67,7 @@ func catalog(s *storm) {
 	s.kv(1, 1, 1)
 	s.smallLog(200)
 	s.clients(spec.Renamers, 4)
-	s.clients(clerks, 16/servers)
+	s.clients(clerks, 12/servers)
 	s.clients(savers, 1)
 	s.clients(spec.Tenants, 1) // enables ACLs
 	s.calm()
