@@ -22,9 +22,9 @@ import (
 
 // TestOpenDataOfEarlierVersions starts a server and a client agent on the data directories of earlier versions, and
 // compares their responses with the ones that these versions gave. Commit 7e239f6 wrote format-1, commit 48a2c50
-// format-1b, and commit 2b44eed format-2.
+// format-1b, commit 2b44eed format-2, and commit 51c9d3e0 format-3.
 func TestOpenDataOfEarlierVersions(t *testing.T) {
-	for _, name := range []string{"format-1", "format-1b", "format-2"} {
+	for _, name := range []string{"format-1", "format-1b", "format-2", "format-3"} {
 		t.Run(name, func(t *testing.T) {
 			archive, err := os.ReadFile("testdata/stored/" + name + ".tar.gz")
 			if err != nil {
@@ -35,20 +35,21 @@ func TestOpenDataOfEarlierVersions(t *testing.T) {
 			if err := errors.Join(err, json.Unmarshal(text, &recorded)); err != nil {
 				t.Fatal(err)
 			}
-			inWorld(t, func(w world) { checkStoredData(w.machine(1), name == "format-2", archive, recorded) })
+			inWorld(t, func(w world) { checkStoredData(w.machine(1), name, archive, recorded) })
 		})
 	}
 }
 
-// storedRoot is the management token of format-2.
+// storedRoot is the management token of format-2 and format-3.
 const storedRoot = "11111111-1111-4111-8111-111111111111"
 
-// protectedSettings are those of format-2. Its agents' tokens and its current gossip key are only in the data
-// directories.
+// protectedSettings are those of format-2 and format-3. Their agents' tokens and their current gossip keys are only in
+// the data directories.
 const protectedSettings = `encrypt = "AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE="
 acl { enabled = true default_policy = "deny" enable_token_persistence = true }`
 
-func checkStoredData(m machine, protected bool, archive []byte, recorded map[string]any) {
+func checkStoredData(m machine, name string, archive []byte, recorded map[string]any) {
+	protected := name >= "format-2"
 	m.labMachine.Enter()
 	if err := extractTarGz("/data", archive); err != nil {
 		m.Fatal(err)
@@ -105,7 +106,9 @@ func checkStoredData(m machine, protected bool, archive []byte, recorded map[str
 	s.expect(storedRoot, `PUT /v1/catalog/deregister {"Node": "worker"}`, 200, "")
 	time.Sleep(5 * time.Minute) // the client agent registers its node again, with its persisted token
 	check(server, "/v1/catalog/nodes", recorded["nodes"], volatileKeys...)
-	checkUnusualStoredData(s)
+	if name == "format-2" {
+		checkUnusualStoredData(s)
+	}
 }
 
 // checkUnusualStoredData checks that the entries of format-2 that are over today's limits, or have names that its
