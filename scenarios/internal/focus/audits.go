@@ -40,15 +40,10 @@ func leaderAudits(s *storm) {
 
 func restoreAudits(s *storm) {
 	s.nodes(1, 0)
-	s.audits(all, "restored-locks", "grace")
+	s.audits(all, "tombstones", "restored-locks", "grace")
 }
 
 func translation(s *storm) {
 	s.datacenters(1, 1)
 	s.audits(all, spec.AuditTranslation)
-}
-
-func tombstones(s *storm) {
-	s.nodes(1, 0)
-	s.audits(all, "tombstones")
 }

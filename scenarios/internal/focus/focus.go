@@ -24,7 +24,7 @@ type Focus struct {
 }
 
 // All lists the focuses in the order in which seeds take them. Neighbours differ as much as possible, so that the
-// first few seeds already reach many features. With more than 33 rows, 42 seeds no longer reach them all.
+// first few seeds already reach many features. With more than 32 rows, 40 seeds no longer reach them all.
 func All() []Focus {
 	return []Focus{
 		{"api", "random requests and sessions in a calm cluster, with clock faults and restarts from snapshots", api},
@@ -54,11 +54,10 @@ func All() []Focus {
 		{"acl-outage", "cached tokens on client agents while the servers are down", aclOutage},
 		{"leaves", "client agents that leave and return under packet loss, and may find the servers through a program", leaves},
 		{"wan-links", "writes to another datacenter over a bad link", wanLinks},
-		{"restore-audits", "the audits of restores", restoreAudits},
+		{"restore-audits", "the audits of restores and tombstones", restoreAudits},
 		{"autopilot", "servers that leave, or fail one by one", autopilot},
 		{"bit-rot", "corrupted files of servers", bitRot},
 		{"translation", "the audit of addresses in other datacenters", translation},
-		{"tombstones", "the audit of tombstones", tombstones},
 		{"login", "logins with JWTs while key servers fail, clocks jump and leaders change", login},
 	}
 }

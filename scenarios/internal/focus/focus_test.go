@@ -99,22 +99,22 @@ func TestEverythingIsInAFocus(t *testing.T) {
 	}
 }
 
-func TestConsecutiveSeedsReachEveryFocus(t *testing.T) {
+func TestFortySeedsReachEveryFocus(t *testing.T) {
 	storm := parse(t, "storm: true\nfocus: each")
 	for _, first := range []uint64{0, 1, 7, 20681, 1 << 63} {
 		seen, brief := map[string]int{}, 0
-		for seed := first; seed < first+42; seed++ {
+		for seed := first; seed < first+40; seed++ {
 			s := focus.Resolve(storm, seed)
 			seen[s.Focus]++
 			if s.Recovery.Brief {
 				brief++
 			}
 		}
-		if len(seen) != len(focus.All())+1 || seen[spec.FocusBroad] < 8 {
-			t.Errorf("42 seeds from %d have the focuses %v, want all of them, and at least 8 broad storms", first, seen)
+		if len(seen) != len(focus.All())+1 || seen[spec.FocusBroad] != 8 {
+			t.Errorf("40 seeds from %d have the focuses %v, want all of them, and 8 broad storms", first, seen)
 		}
-		if brief < 20 || brief == 42 {
-			t.Errorf("%d of 42 seeds from %d have a brief recovery, want most but not all", brief, first)
+		if brief < 20 || brief == 40 {
+			t.Errorf("%d of 40 seeds from %d have a brief recovery, want most but not all", brief, first)
 		}
 	}
 }
