@@ -11,17 +11,17 @@ func answerMutants() []Mutant {
 	return slices.Concat(
 		escaping(notTried,
 			edit{
-				"services-of-hidden-nodes", "access control", "api-model.yaml",
+				"services-of-hidden-nodes", "access control", "catalog-model.yaml",
 				"`/v1/catalog/services` shows the services and tags of nodes that the token may not read",
 				"internal/acl/authz/read.go", "visible := a.Allows(acl.Node, acl.Read, node) && ", "visible := ",
 			},
 			edit{
-				"nameless-query-explained", "access control", "api-model.yaml",
+				"nameless-query-explained", "access control", "catalog-model.yaml",
 				"explaining a prepared query without a name needs no permission",
 				"server/query.go", "authz.CheckQueryExplain(", "authz.CheckQueryRead(",
 			},
 			edit{
-				"header-tells-hidden-health", "access control", "api-model.yaml",
+				"header-tells-hidden-health", "access control", "catalog-model.yaml",
 				"with `?passing`, the header of a filtered result tells whether a hidden instance is healthy",
 				"server/catalog.go", " && authz.HealthVisible(c.Permissions, &n)\n", "\n",
 			}),

@@ -64,7 +64,7 @@ func fromEdits(edits []edit) []Mutant {
 func escaping(reason string, edits ...edit) []Mutant {
 	all := fromEdits(edits)
 	for i := range all {
-		all[i].Escapes = reason
+		all[i].Escapes, all[i].MaxSeeds = reason, 5
 	}
 	return all
 }

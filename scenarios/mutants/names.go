@@ -8,18 +8,18 @@ func nameMutants() []Mutant {
 	var all []Mutant
 	for _, m := range []struct{ name, area, scenario, bug, escapes, file, old, new string }{
 		{
-			"zero-byte-ends-name", "state store", "api-model.yaml",
+			"zero-byte-ends-name", "state store", "catalog-model.yaml",
 			"a search for a name also finds those that continue with a zero byte, so removing a service can remove " +
 				"the checks of its node", notTried,
 			"store/key.go", `names.Fold(name), "\x00", escapedZero)`, `names.Fold(name), "\x00", nameEnd)`,
 		},
 		{
-			"index-dropped-by-prefix", "blocking queries", "api-model.yaml",
+			"index-dropped-by-prefix", "blocking queries", "catalog-model.yaml",
 			"removing a service also removes the index of one whose name continues with a zero byte", notTried,
 			"store/store.go", "	if t.Legacy() {\n		_, err = t.tx.DeleteAll(", "	if true {\n		_, err = t.tx.DeleteAll(",
 		},
 		{
-			"backup-with-two-spellings", "backup", "api-model.yaml",
+			"backup-with-two-spellings", "backup", "catalog-model.yaml",
 			"a snapshot cannot be restored after a node was registered as `izmir` and as `İzmir`", notTried,
 			"internal/backup/snapshot/catalog.go", "if !names.Equal(c.Node, reg.Node) {",
 			"if !bytes.EqualFold([]byte(c.Node), []byte(reg.Node)) {",
@@ -49,7 +49,7 @@ func nameMutants() []Mutant {
 		},
 	} {
 		all = append(all, Mutant{
-			Name: m.name, Area: m.area, Bug: m.bug, Scenario: m.scenario, MaxSeeds: 3, Escapes: m.escapes,
+			Name: m.name, Area: m.area, Bug: m.bug, Scenario: m.scenario, MaxSeeds: 5, Escapes: m.escapes,
 			Patches: []overlay.Patch{{Name: m.name, Why: m.bug, File: "tribune/impl/" + m.file, Old: m.old, New: m.new}},
 		})
 	}

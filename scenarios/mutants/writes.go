@@ -4,7 +4,7 @@ import "slices"
 
 // writeMutants returns bugs that the agent once had in what its writes do, and bugs in the upgrade to their fixes.
 func writeMutants() []Mutant {
-	const model, acls = "api-model.yaml", "acl-revocation.yaml"
+	const model, acls = "catalog-model.yaml", "acl-revocation.yaml"
 	return slices.Concat(
 		escaping("the reference model had the same fault; the corrected model has not been run against it",
 			edit{
@@ -57,14 +57,14 @@ func writeMutants() []Mutant {
 				"fsm/session.go", "given != nil && feature.WriteRules.Enabled(tx)", "given != nil && tx == nil",
 			},
 			edit{
-				"service-meta-unchecked", "catalog", model,
+				"service-meta-unchecked", "catalog", "api-model.yaml",
 				"the catalog stores service metadata with which Consul cannot restore a snapshot",
 				"server/catalog.go", "definition.ValidateMeta(s.Meta)", "definition.ValidateMeta(nil)",
 			},
 		),
 		escaping(notTried,
 			edit{
-				"absence-checked-by-reader", "access control", model,
+				"absence-checked-by-reader", "access control", "api-model.yaml",
 				"`check-not-exists` needs only key:read",
 				"internal/acl/authz/txn.go", "		if !feature.WriteRules.Enabled(tx) {\n", "		if tx != nil {\n",
 			},

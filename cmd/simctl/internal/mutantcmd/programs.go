@@ -37,6 +37,8 @@ func allWritten() []mutants.Mutant { return append(mutants.All(), mutants.Escape
 
 func newPrograms(ctx context.Context, line *progress.Line) (*programs, error) {
 	p := &programs{all: allWritten(), alone: map[int]func() (string, error){}}
+	// Numbers that depend only on the names keep the build cached when a mutant moves between the lists.
+	slices.SortFunc(p.all, func(a, b mutants.Mutant) int { return strings.Compare(a.Name, b.Name) })
 	var patches [][]overlay.Patch
 	for _, m := range p.all {
 		patches = append(patches, m.Patches)
