@@ -33,10 +33,11 @@ const (
 // Each process of the agent gets other settings. With ACLs, a part of the questions meets a dns token with few rights.
 type Resolver struct {
 	client
-	number   int               // of the agent
-	settings dnsmodel.Settings // of its latest process
-	secret   string            // its dns token
-	servers  map[string]string
+	number     int               // of the agent
+	settings   dnsmodel.Settings // of its latest process
+	settingsOf int               // that process, as counted by sim.Node.Starts
+	secret     string            // its dns token
+	servers    map[string]string
 
 	zones   int // how many were begun
 	zone    *dnsmodel.Zone
@@ -77,7 +78,7 @@ func (r *Resolver) configure(rng *rand.Rand, c *config.Config) {
 		s.ARecordLimit = max(s.ARecordLimit, len(r.Machines.Groups[0]))
 	}
 	s.AllowStale = s.AllowStale || scenario.Workload.MaxStale.Duration > 0
-	r.settings = s
+	r.settings, r.settingsOf = s, r.agent.Starts()
 
 	c.Domain, c.AltDomain = s.Domain, s.AltDomain
 	d := &c.DNS
@@ -219,6 +220,9 @@ func (r *Resolver) setToken(secret string, t dnsmodel.Token) bool {
 
 // ask asks a random question, and checks the response.
 func (r *Resolver) ask() error {
+	if r.settingsOf != r.life { // the process has started in this instant, and has no settings yet
+		return nil
+	}
 	settings, call := r.settings, r.World.Now()
 	q := r.zone.NewQuestion(r.rng, settings)
 	var response []byte
