@@ -5,7 +5,6 @@ about: >
 topology: {servers: 3, agents: 3, clients: 1}
 workload: {rate: 1, keys: 1, agent_fuzzers: 3, tenants: 1}
 duration: 70s
-seeds: 3
 recovery: {brief: true}
 faults:
   - {kind: power, target: agent, at: 35s, every: 9s, for: 500ms, jitter: 2s}

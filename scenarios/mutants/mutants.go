@@ -31,7 +31,7 @@
 //   - answers.go: the ACL filters of reads, and DNS answers.
 //
 // generated.go lists the packages in which mutants are generated, and scores those mutants. rates.go has the detection
-// rates of hand-written mutants. table.go prints both.
+// rates of hand-written mutants, and storms.go their score in storms. table.go prints them.
 package mutants
 
 import (
@@ -63,6 +63,15 @@ type Mutant struct {
 
 // All returns the mutants that the scenarios catch.
 func All() []Mutant {
+	return slices.DeleteFunc(written(), func(m Mutant) bool { return m.Escapes != "" })
+}
+
+// Escaped returns the mutants that their scenarios do not catch within a reasonable time.
+func Escaped() []Mutant {
+	return slices.DeleteFunc(written(), func(m Mutant) bool { return m.Escapes == "" })
+}
+
+func written() []Mutant {
 	return slices.Concat([]Mutant{
 		staleConsistentRead(),
 		serveBeforeBarrier(),
@@ -132,15 +141,9 @@ func All() []Mutant {
 		raftFromAnyServer(),
 		leakedWatch(),
 		oldVersionsKept(),
-	}, wanMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants())
-}
-
-// Escaped returns the mutants that their scenarios do not catch within a reasonable time, or for which no
-// catch is recorded.
-func Escaped() []Mutant {
-	return slices.Concat([]Mutant{
 		oldLeaveIntent(),
 		snapshotAheadOfItsIndex(),
 		snapshotOfADeposedLeader(),
-	}, removalMutants(), nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants())
+	}, wanMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants(), removalMutants(),
+		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants())
 }

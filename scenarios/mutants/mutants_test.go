@@ -79,16 +79,3 @@ func TestPageIsCurrent(t *testing.T) {
 		t.Errorf("docs/mutants.md is out of date; run make docs. It should end with:\n%s", mutants.Scores(measured))
 	}
 }
-
-func TestOnlyEscapedMutantsHaveReason(t *testing.T) {
-	for _, m := range mutants.All() {
-		if m.Escapes != "" {
-			t.Errorf("All(): %s has Escapes = %q, want it empty", m.Name, m.Escapes)
-		}
-	}
-	for _, m := range mutants.Escaped() {
-		if m.Escapes == "" {
-			t.Errorf("Escaped(): %s has an empty Escapes, want a reason", m.Name)
-		}
-	}
-}

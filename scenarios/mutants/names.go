@@ -10,17 +10,18 @@ func nameMutants() []Mutant {
 		{
 			"zero-byte-ends-name", "state store", "catalog-model.yaml",
 			"a search for a name also finds those that continue with a zero byte, so removing a service can remove " +
-				"the checks of its node", notTried,
+				"the checks of its node", "",
 			"store/key.go", `names.Fold(name), "\x00", escapedZero)`, `names.Fold(name), "\x00", nameEnd)`,
 		},
 		{
 			"index-dropped-by-prefix", "blocking queries", "catalog-model.yaml",
-			"removing a service also removes the index of one whose name continues with a zero byte", notTried,
+			"removing a service also removes the index of one whose name continues with a zero byte",
+			"in the seeds that were tried, no response showed the missing index",
 			"store/store.go", "	if t.Legacy() {\n		_, err = t.tx.DeleteAll(", "	if true {\n		_, err = t.tx.DeleteAll(",
 		},
 		{
 			"backup-with-two-spellings", "backup", "catalog-model.yaml",
-			"a snapshot cannot be restored after a node was registered as `izmir` and as `İzmir`", notTried,
+			"a snapshot cannot be restored after a node was registered as `izmir` and as `İzmir`", "",
 			"internal/backup/snapshot/catalog.go", "if !names.Equal(c.Node, reg.Node) {",
 			"if !bytes.EqualFold([]byte(c.Node), []byte(reg.Node)) {",
 		},

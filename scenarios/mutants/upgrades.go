@@ -3,7 +3,7 @@ package mutants
 // upgradeMutants returns bugs that show only beside servers of an earlier release.
 func upgradeMutants() []Mutant {
 	const area, storms = "upgrades", "upgrade.yaml"
-	return escaping("its scenario catches it within two seeds, but that catch is not recorded yet", []edit{
+	return fromEdits([]edit{
 		{
 			"command-before-all-servers", area, storms,
 			"the leader commits a new command although some servers do not know it",
@@ -24,5 +24,5 @@ func upgradeMutants() []Mutant {
 			"the key of a forwarded read has another name on the wire, so a server of the other release ignores it",
 			"api/kv.go", "type KVRequest struct {\n	Key     string", "type KVRequest struct {\n	Key     string `codec:\"Name\"`",
 		},
-	}...)
+	})
 }

@@ -6,79 +6,79 @@ import "slices"
 func writeMutants() []Mutant {
 	const model, acls = "catalog-model.yaml", "acl-revocation.yaml"
 	return slices.Concat(
-		escaping("the reference model had the same fault; the corrected model has not been run against it",
-			edit{
+		fromEdits([]edit{
+			{
 				"node-keeps-omitted-id", "catalog", model,
 				"a registration without an ID leaves the node's ID, so a later use of that ID removes the node",
 				"catalog/register.go", "	respelled := ", "	n.ID = cmp.Or(n.ID, old.ID)\n	respelled := ",
 			},
-			edit{
+			{
 				"spelling-renames-node", "catalog", model,
 				"a registration that differs only in the letter case of the name renames the node",
 				"catalog/register.go", " && (r.Replace || r.KeepMeta)\n", "\n",
 			},
-			edit{
+			{
 				"skipped-node-reserves-name", "catalog", model,
 				"a registration with SkipNodeUpdate is refused because of a node ID that it would not store",
 				"catalog/register.go", " && !(r.SkipNodeUpdate && feature.WriteRules.Enabled(tx)) {", " {",
 			},
-			edit{
+			{
 				"renamed-node-inherits-index", "catalog", model,
 				"a node that is renamed to the name of another node gets that node's CreateIndex",
 				"catalog/register.go", "			n.CreateIndex = renamed.CreateIndex // ", "			// ",
 			},
-			edit{
+			{
 				"empty-fields-not-stored", "catalog", model,
 				"a registration of a service that only replaces absent metadata with empty metadata is dropped",
 				"catalog/register.go", "(sameShape || !feature.WriteRules.Enabled(tx))", "(sameShape || tx != nil)",
 			},
-			edit{
+			{
 				"invalid-weights-stored", "catalog", model,
 				"a negative weight is stored as 0, and one above 65535 as it is",
 				"server/catalog.go", "w.Passing < 1 || w.Warning < 0 || max(w.Passing, w.Warning) > math.MaxUint16",
 				"w.Passing == math.MinInt",
 			},
-			edit{
+			{
 				"session-survives-brief-failure", "sessions", model,
 				"a session survives if one registration makes its check critical and then passing",
 				"fsm/catalog.go", "	for _, c := range w.Failed {\n",
 				"	for _, c := range w.Failed {\n		if catalog.CheckRequirements(tx, c.Node, []string{c.CheckID}) == nil {\n" +
 					"			continue\n		}\n",
 			},
-			edit{
+			{
 				"check-ignores-its-session", "sessions", model,
 				"a check of type session loses its SessionName, and does not follow that session",
 				"catalog/register.go", `c.Definition.SessionName != "" && !feature.WriteRules.Enabled(tx)`,
 				`c.Definition.SessionName != ""`,
 			},
-			edit{
+			{
 				"session-not-as-given", "sessions", model,
 				"a session loses its field Checks, and shows a shortened lock-delay",
 				"fsm/session.go", "given != nil && feature.WriteRules.Enabled(tx)", "given != nil && tx == nil",
 			},
-			edit{
+			{
 				"service-meta-unchecked", "catalog", "api-model.yaml",
 				"the catalog stores service metadata with which Consul cannot restore a snapshot",
 				"server/catalog.go", "definition.ValidateMeta(s.Meta)", "definition.ValidateMeta(nil)",
 			},
-		),
-		escaping(notTried,
-			edit{
+		}),
+		fromEdits([]edit{
+			{
 				"absence-checked-by-reader", "access control", "api-model.yaml",
 				"`check-not-exists` needs only key:read",
 				"internal/acl/authz/txn.go", "		if !feature.WriteRules.Enabled(tx) {\n", "		if tx != nil {\n",
 			},
-			edit{
+			{
 				"repeated-registration-denied", "access control", model,
 				"a registration that changes nothing needs node:write",
 				"server/catalog.go", "if len(changed) > 0 {", "if len(changed) >= 0 {",
 			},
-			edit{
+			{
 				"repeated-deletion-denied", "access control", model,
 				"a transaction needs node:write to delete an instance that is already gone",
 				"internal/acl/authz/txn.go", `s.Service != "" && feature.WriteRules.Enabled(w.tx)`, "w.tx == nil",
 			},
-		),
+		}),
 		escaping("the current release is never the older one in a run",
 			edit{
 				"unknown-guarded-command-skipped", "upgrades", acls,
@@ -86,12 +86,12 @@ func writeMutants() []Mutant {
 				"fsm/acl.go", "f.lookUp(Type(g.Command[0]), ", "f.lookUp(Type(g.Command[0])|IgnoreUnknown, ",
 			},
 		),
-		escaping("it has not been run against the storms of upgrades",
-			edit{
+		fromEdits([]edit{
+			{
 				"failed-old-server-ignored", "upgrades", "upgrade.yaml",
 				"the leader enables a feature although a failed server lacks it",
 				"server/features.go", "if !f.AnnouncedIn(m.Tags) {", "if !f.AnnouncedIn(m.Tags) && m.Status == gossip.StatusAlive {",
 			},
-		),
+		}),
 	)
 }
