@@ -67,6 +67,8 @@ func (p *Process) synthesize(name string) object {
 		return textFile(name, p.hosts())
 	case "/etc/nsswitch.conf":
 		return textFile(name, "hosts: files\n")
+	case "/etc/resolv.conf": // empty means the same as missing, but a search for it would wait for the disk
+		return textFile(name, "")
 	case "/etc/hostname":
 		return textFile(name, p.Name+"\n")
 	case "/etc/passwd":
