@@ -2,6 +2,7 @@ package audit
 
 import (
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/consul/api"
@@ -11,22 +12,15 @@ import (
 	"tribune/scenarios/workload/internal/base"
 )
 
-// needsIsolation is the requirement of audits that restore a snapshot, and so would undo the work of others.
+// needsIsolation is the requirement of audits that restore a snapshot, and so would undo the work of others. The
+// audit of tombstones runs earlier, and leaves nothing that is checked later.
 var needsIsolation = Requirement{
-	"no client agents, and no audits but `grace` and `restored-locks`",
+	"no client agents, and no audits but `grace`, `restored-locks` and `tombstones`",
 	func(s spec.Scenario) bool {
-		return s.Topology.Agents == 0 && len(s.Workload.Audits) == restoringAudits(s)
+		return s.Topology.Agents == 0 && !slices.ContainsFunc(s.AuditNames(), func(name string) bool {
+			return name != "grace" && name != "restored-locks" && name != "tombstones"
+		})
 	},
-}
-
-// restoringAudits returns the number of a scenario's audits that restore a snapshot.
-func restoringAudits(s spec.Scenario) (n int) {
-	for _, name := range s.AuditNames() {
-		if name == "grace" || name == "restored-locks" {
-			n++
-		}
-	}
-	return n
 }
 
 var graceAudit = Audit{
