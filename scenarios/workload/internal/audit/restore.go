@@ -2,7 +2,6 @@ package audit
 
 import (
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/consul/api"
@@ -12,15 +11,26 @@ import (
 	"tribune/scenarios/workload/internal/base"
 )
 
-// needsIsolation is the requirement of audits that restore a snapshot, and so would undo the work of others. The
-// audit of tombstones runs earlier, and leaves nothing that is checked later.
+// needsIsolation is the requirement of audits that restore a snapshot, and so would undo the work of others.
 var needsIsolation = Requirement{
 	"no client agents, and no audits but `grace`, `restored-locks` and `tombstones`",
 	func(s spec.Scenario) bool {
-		return s.Topology.Agents == 0 && !slices.ContainsFunc(s.AuditNames(), func(name string) bool {
-			return name != "grace" && name != "restored-locks" && name != "tombstones"
-		})
+		allowed := restoringAudits(s)
+		if s.HasAudit("tombstones") { // it runs earlier, and leaves nothing that is checked later
+			allowed++
+		}
+		return s.Topology.Agents == 0 && len(s.Workload.Audits) == allowed
 	},
+}
+
+// restoringAudits returns the number of a scenario's audits that restore a snapshot.
+func restoringAudits(s spec.Scenario) (n int) {
+	for _, name := range s.AuditNames() {
+		if name == "grace" || name == "restored-locks" {
+			n++
+		}
+	}
+	return n
 }
 
 var graceAudit = Audit{
