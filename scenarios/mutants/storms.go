@@ -22,27 +22,30 @@ type StormResult struct {
 	Checks  []string `json:"checks,omitempty"` // the checks that fail in that storm
 }
 
-// Summary returns the score and the mutants that were not found, as Markdown that also reads well in a terminal.
-func (s StormScore) Summary() string {
-	survivors := map[Outcome][]string{}
+// String returns the score: "118 of 163, 72 %".
+func (s StormScore) String() string {
 	found := 0
 	for _, r := range s.Mutants {
-		if r.Outcome.Survived() {
-			survivors[r.Outcome] = append(survivors[r.Outcome], "`"+r.Name+"`")
-		} else {
+		if !r.Outcome.Survived() {
 			found++
 		}
 	}
+	return fmt.Sprintf("%d of %d, %.0f %%", found, len(s.Mutants), 100*float64(found)/float64(max(len(s.Mutants), 1)))
+}
+
+// Summary returns the score and the mutants that were not found, as Markdown that also reads well in a terminal.
+func (s StormScore) Summary() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "- Found by %d storms: %d of %d, %.0f %%\n", s.Storms, found, len(s.Mutants),
-		100*float64(found)/float64(max(len(s.Mutants), 1)))
-	for _, group := range []struct {
-		outcome Outcome
-		title   string
-	}{{Missed, "Missed"}, {Unreached, "Not reached"}} {
-		if names := survivors[group.outcome]; len(names) > 0 {
-			slices.Sort(names)
-			fmt.Fprintf(&b, "- %s (%d): %s\n", group.title, len(names), strings.Join(names, ", "))
+	fmt.Fprintf(&b, "- Found by %d storms: %v\n", s.Storms, s)
+	for _, outcome := range []Outcome{Missed, Unreached} {
+		var names []string
+		for _, r := range s.Mutants {
+			if r.Outcome == outcome {
+				names = append(names, "`"+r.Name+"`")
+			}
+		}
+		if slices.Sort(names); len(names) > 0 {
+			fmt.Fprintf(&b, "- %d %s: %s\n", len(names), outcome, strings.Join(names, ", "))
 		}
 	}
 	return b.String()

@@ -12,9 +12,12 @@ func Table(measured Rates) string {
 	b.WriteString("# Mutants\n\n\"Seeds\" is the number of runs, from seed 1 on, until a check fails; \"time\" is their total " +
 		"virtual time.\nAn origin is the real bug that a mutant reproduces.\n\n")
 	b.WriteString(Rows(measured, All()))
-	b.WriteString("\n## Missed or not measured\n\n")
+	b.WriteString("\n## Missed\n\n")
 	b.WriteString(Rows(measured, Escaped()))
 	writeDetectionRates(&b, measured)
+	if s := measured.Storms; s != nil {
+		b.WriteString("\n## Storms\n\n" + s.Summary())
+	}
 	b.WriteString("\n" + Scores(measured))
 	return b.String()
 }
@@ -30,7 +33,7 @@ func Scores(measured Rates) string {
 		}
 	}
 	fmt.Fprintf(&b, "## Scores\n\nThere are %d written mutants, of which %d reproduce a real bug of Consul, etcd or a library. "+
-		"A catch by its scenario is recorded for %d. The other %d escape or have not been measured;\n`simctl mutants list` gives the reason for each.\n", len(caught)+len(missed), withOrigin, len(caught), len(missed))
+		"A catch by its scenario is recorded for %d. The other %d escape;\n`simctl mutants list` gives the reason for each.\n", len(caught)+len(missed), withOrigin, len(caught), len(missed))
 	var times []time.Duration
 	for _, m := range caught {
 		first, _ := measured.FirstOf(m.Name)
@@ -42,7 +45,8 @@ func Scores(measured Rates) string {
 		fmt.Fprintf(&b, "The median virtual time to the first catch is %v.\n", median)
 	}
 	if s := measured.Storms; s != nil {
-		fmt.Fprintf(&b, "\n    %s\n\nOn %s, this tested the written mutants with storms alone.\n\n%s", s.Command, s.Machine, s.Summary())
+		fmt.Fprintf(&b, "\n    %s\n\nOn %s, %d storms alone found this many of the written mutants: %v.\n",
+			s.Command, s.Machine, s.Storms, s)
 	}
 	if s := measured.Generated; s != nil {
 		fmt.Fprintf(&b, "\n    %s\n\nOn %s, this sampled %d of %d generated mutants; %d runs were available to test them.\n\n%s",
