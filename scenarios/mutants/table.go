@@ -33,7 +33,7 @@ func Scores(measured Rates) string {
 		}
 	}
 	fmt.Fprintf(&b, "## Scores\n\nThere are %d written mutants, of which %d reproduce a real bug of Consul, etcd or a library. "+
-		"A catch by its scenario is recorded for %d. The other %d escape;\n`simctl mutants list` gives the reason for each.\n", len(caught)+len(missed), withOrigin, len(caught), len(missed))
+		"A catch by its scenario is recorded for %d. The other %d escape or have not been measured;\n`simctl mutants list` gives the reason for each.\n", len(caught)+len(missed), withOrigin, len(caught), len(missed))
 	var times []time.Duration
 	for _, m := range caught {
 		first, _ := measured.FirstOf(m.Name)

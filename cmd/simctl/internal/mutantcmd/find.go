@@ -69,12 +69,9 @@ func (o *findOptions) run(ctx context.Context, c *console, names []string) error
 	if err != nil {
 		return err
 	}
-	m, err := o.measurement(p)
+	m, err := o.measurement(p, runs)
 	if err != nil {
 		return err
-	}
-	if m.Affinity, err = affinity(o.dir, p.all, runs); err != nil {
-		return errors.Join(err, m.Journal.Close())
 	}
 	var wanted []mutate.Mutant
 	for _, mutant := range named {
@@ -101,8 +98,12 @@ func (o findOptions) runs() ([]scoring.Run, error) {
 }
 
 // measurement returns a measurement of the written mutants. The caller closes its journal.
-func (o findOptions) measurement(p *programs) (*scoring.Measurement, error) {
-	m := &scoring.Measurement{Executor: p, MaxRuns: o.bound, Parallel: o.parallel}
+func (o findOptions) measurement(p *programs, runs []scoring.Run) (*scoring.Measurement, error) {
+	suits, err := affinity(o.dir, p.all, runs)
+	if err != nil {
+		return nil, err
+	}
+	m := &scoring.Measurement{Executor: p, MaxRuns: o.bound, Parallel: o.parallel, Affinity: suits}
 	patches := sha256.New()
 	for _, mutant := range p.all {
 		m.All = append(m.All, mutate.Mutant{Name: mutant.Name})
