@@ -24,14 +24,10 @@ func Step(tx *store.Txn, index uint64, op api.TxnKVOp, asOf uint64) ([]api.DirEn
 	case api.TxnCheckIndex, api.TxnCheckSession, api.TxnCheckNotExists:
 		return check(tx, op)
 	}
-	verbs := map[string]api.KVOp{
-		api.TxnSet: api.KVSet, api.TxnCAS: api.KVCAS, api.TxnLock: api.KVLock, api.TxnUnlock: api.KVUnlock,
-		api.TxnDelete: api.KVDelete, api.TxnDeleteCAS: api.KVDeleteCAS, api.TxnDeleteTree: api.KVDeleteTree,
-	}
-	write, known := verbs[op.Verb]
-	if !known {
+	if !op.Known() {
 		return nil, opErrorf("unknown KV verb %q", op.Verb)
 	}
+	write := api.KVOp(op.Verb) // the verbs that write have the names of their operations
 	ok, err := Apply(tx, index, api.KVApplyRequest{Op: write, AsOf: asOf, Entry: api.DirEntry{
 		Key: op.Key, Value: op.Value, Flags: op.Flags, Session: op.Session, RaftIndex: api.RaftIndex{ModifyIndex: op.Index},
 	}})

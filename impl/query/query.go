@@ -48,8 +48,6 @@ type prefixIndexer struct{}
 func (prefixIndexer) FromObject(r any) (bool, []byte, error) {
 	q := r.(*row)
 	if q.Template.Type == "" {
-		// Return a nil key. When a template becomes a plain query, memdb deletes its old key only if
-		// that differs from the returned one.
 		return false, nil, nil // no key
 	}
 	return true, []byte("=" + strings.ToLower(q.Name)), nil

@@ -22,11 +22,14 @@ type Key func(row any) []string
 // FromObject implements memdb.SingleIndexer.
 func (k Key) FromObject(row any) (bool, []byte, error) {
 	parts := k(row)
+	if len(parts) == 0 {
+		return false, nil, nil
+	}
 	key := make([]byte, 0, 64)
 	for _, name := range parts {
 		key = appendName(key, name)
 	}
-	return len(parts) > 0, key, nil
+	return true, key, nil
 }
 
 // FromArgs implements memdb.Indexer.

@@ -14,16 +14,16 @@ import (
 func (s *Store) SetLegacy(legacy bool) { s.legacy = legacy }
 
 // Legacy reports whether t is a write transaction that behaves as in release 0.1.0; see Store.SetLegacy.
-func (t *Txn) Legacy() bool { return t.writes != nil && t.writes.legacy }
+func (t *Txn) Legacy() bool { return t.tracked && t.store.legacy }
 
 // legacyRows returns the rows that a search finds in release 0.1.0, or nil if an ordinary search finds the same. With
 // first, a whole key of a unique index must match exactly, as in Txn.First.
 func (t *Txn) legacyRows(table, index string, first bool, args []any) (Iterator, error) {
-	if !t.Legacy() || len(args) == 0 || t.writes.schema.Tables[table] == nil {
+	if !t.Legacy() || len(args) == 0 || t.store.schema.Tables[table] == nil {
 		return nil, nil
 	}
 	index, isPrefix := strings.CutSuffix(index, "_prefix")
-	indexes := t.writes.schema.Tables[table].Indexes
+	indexes := t.store.schema.Tables[table].Indexes
 	schema := indexes[index]
 	if schema == nil || !escapes(schema.Indexer) {
 		return nil, nil
@@ -42,9 +42,9 @@ func (t *Txn) legacyRows(table, index string, first bool, args []any) (Iterator,
 			return nil, nil
 		}
 		// nameEnd and escapedZero differ only in their last byte.
-		return t.tx.Get(table, index+"_prefix", encodedPrefix(key[:len(key)-1]))
+		return t.get(table, index+"_prefix", encodedPrefix(key[:len(key)-1]))
 	}
-	rows, err := t.tx.Get(table, index)
+	rows, err := t.get(table, index)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,6 @@
-// Package store is the in-memory MVCC store for a server's replicated state: tables on hashicorp/go-memdb, read
-// through immutable snapshots, written by one transaction at a time, watched through sets of channels. The
-// store is independent of the domain packages (kv, catalog, session, ...), which define their
+// Package store is the in-memory MVCC store for a server's replicated state: tables with schemas of
+// hashicorp/go-memdb, read through immutable snapshots, written by one transaction at a time, watched through sets of
+// channels. The store is independent of the domain packages (kv, catalog, session, ...), which define their
 // tables and operate on them through a [Txn].
 //
 // The store has one table of its own, "index". It holds the index of the last change under a
@@ -13,9 +13,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/hashicorp/go-memdb"
+
+	"tribune/impl/store/internal/radix"
 )
 
 // WatchSet collects channels; one of them closes when data that was read changes.
@@ -33,9 +36,24 @@ type tableIndex struct {
 	derived atomic.Value // see Derive
 }
 
+// nameIndexer is the index "id" of the table "index". A key is the name and a zero byte.
+type nameIndexer struct{}
+
+func (nameIndexer) FromObject(row any) (bool, []byte, error) {
+	name := row.(*tableIndex).Table
+	return name != "", []byte(name + "\x00"), nil
+}
+
+func (nameIndexer) FromArgs(args ...any) ([]byte, error) {
+	return []byte(args[0].(string) + "\x00"), nil
+}
+
 // Store holds the tables.
 type Store struct {
 	schema  *memdb.DBSchema
+	tables  map[string]*table
+	trees   int // number of indexes of all tables
+	indexes int // the tree of the table "index"
 	state   atomic.Pointer[state]
 	watched atomic.Int64
 	tallies *tallies
@@ -44,8 +62,27 @@ type Store struct {
 
 // state is replaced by Restore in one step.
 type state struct {
-	db      *memdb.MemDB
+	roots   atomic.Pointer[[]*radix.Node] // the committed trees; see index.tree
 	abandon chan struct{}
+
+	writeMu sync.Mutex // held by the open write transaction
+	writer  *radix.Writer
+}
+
+func (s *Store) newState() *state {
+	roots := make([]*radix.Node, s.trees)
+	for i := range roots {
+		roots[i] = new(radix.Node)
+	}
+	st := &state{abandon: make(chan struct{}), writer: radix.NewWriter()}
+	st.roots.Store(&roots)
+	return st
+}
+
+// begin opens a write transaction on a state.
+func (s *Store) begin(st *state) *Txn {
+	st.writeMu.Lock()
+	return &Txn{store: s, roots: slices.Clone(*st.roots.Load()), state: st, writer: st.writer, open: true}
 }
 
 // New returns a store with the given tables, all empty. It returns an error for an invalid schema.
@@ -54,7 +91,7 @@ func New(tables ...*memdb.TableSchema) (*Store, error) {
 		indexTable: {
 			Name: indexTable,
 			Indexes: map[string]*memdb.IndexSchema{
-				"id": {Name: "id", Unique: true, Indexer: &memdb.StringFieldIndex{Field: "Table"}},
+				"id": {Name: "id", Unique: true, Indexer: nameIndexer{}},
 			},
 		},
 	}}}
@@ -64,11 +101,12 @@ func New(tables ...*memdb.TableSchema) (*Store, error) {
 		}
 		s.schema.Tables[t.Name] = t
 	}
-	db, err := memdb.NewMemDB(s.schema)
-	if err != nil {
+	if err := s.schema.Validate(); err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}
-	s.state.Store(&state{db, make(chan struct{})})
+	s.tables, s.trees = layOut(s.schema)
+	s.indexes = s.tables[indexTable].id.tree
+	s.state.Store(s.newState())
 	return s, nil
 }
 
@@ -76,14 +114,14 @@ func New(tables ...*memdb.TableSchema) (*Store, error) {
 func (s *Store) Tables() []string { return slices.Sorted(maps.Keys(s.schema.Tables)) }
 
 // Read returns a read transaction on the current state; it needs no Abort.
-func (s *Store) Read() *Txn { return &Txn{tx: s.state.Load().db.Txn(false), readOnly: true} }
+func (s *Store) Read() *Txn { return &Txn{store: s, roots: *s.state.Load().roots.Load()} }
 
 // Write returns a write transaction, which must end with Commit or Abort. It blocks while another write
 // transaction is open.
 func (s *Store) Write() *Txn {
-	tx := s.state.Load().db.Txn(true)
-	tx.TrackChanges()
-	return &Txn{tx: tx, tallies: s.tallies, writes: s}
+	tx := s.begin(s.state.Load())
+	tx.tracked = true
+	return tx
 }
 
 // Abandoned returns a channel that closes when Restore replaces the state: rows of the old state
@@ -93,11 +131,8 @@ func (s *Store) Abandoned() <-chan struct{} { return s.state.Load().abandon }
 // Restore replaces the whole state with the rows that fill inserts into an empty one. If fill fails,
 // the old state stays.
 func (s *Store) Restore(fill func(*Txn) error) error {
-	db, err := memdb.NewMemDB(s.schema)
-	if err != nil {
-		return fmt.Errorf("store: %w", err)
-	}
-	tx := &Txn{tx: db.Txn(true)}
+	restored := s.newState()
+	tx := s.begin(restored)
 	if err := fill(tx); err != nil {
 		tx.Abort()
 		return err
@@ -105,7 +140,7 @@ func (s *Store) Restore(fill func(*Txn) error) error {
 	tx.Commit()
 	s.tallies.mu.Lock()
 	defer s.tallies.mu.Unlock()
-	old := s.state.Swap(&state{db, make(chan struct{})})
+	old := s.state.Swap(restored)
 	for _, t := range s.tallies.list {
 		t.recount(s.Read())
 	}
@@ -126,40 +161,60 @@ func (s *Store) Watched() int { return int(s.watched.Load()) }
 
 // Txn is a transaction: a consistent view of the state that includes the transaction's own changes.
 type Txn struct {
-	tx       *memdb.Txn
-	readOnly bool     // the transaction sees only committed data
-	tallies  *tallies // nil unless the transaction is from Store.Write
-	writes   *Store   // likewise
+	store *Store
+	roots []*radix.Node
+
+	// The other fields are zero in a read transaction.
+	state   *state
+	writer  *radix.Writer
+	open    bool // the transaction holds state.writeMu
+	tracked bool // it is from Store.Write, and lists its changes
+	changes []change
 }
 
 // Commit makes all changes visible at once and wakes their watchers.
 func (t *Txn) Commit() {
-	if t.tallies == nil {
-		t.tx.Commit()
+	if !t.open {
 		return
 	}
-	t.tallies.commit(t.tx)
-	t.tallies = nil
+	t.writer.Freeze()
+	t.store.tallies.mu.Lock()
+	t.store.tallies.count(t.changes)
+	t.state.roots.Store(new(t.roots))
+	t.store.tallies.mu.Unlock()
+	t.writer.Notify()
+	t.open = false
+	t.state.writeMu.Unlock()
 }
-
-// Changes lists the rows that a transaction from Store.Write has changed so far, each once.
-func (t *Txn) Changes() memdb.Changes { return t.tx.Changes() }
 
 // Abort discards the changes. It has no effect after Commit.
 func (t *Txn) Abort() {
-	t.tx.Abort()
-	t.tallies = nil
+	if !t.open {
+		return
+	}
+	t.writer.Discard()
+	t.open, t.changes = false, nil
+	t.state.writeMu.Unlock()
 }
 
 // First returns the first row found by an index of a table, nil if there is none, and a channel
-// that closes when that changes.
+// that closes when that changes. In a write transaction, all channels are closed from the start.
 func (t *Txn) First(table, index string, args ...any) (<-chan struct{}, any, error) {
 	if rows, err := t.legacyRows(table, index, true, args); err != nil {
 		return nil, nil, err
 	} else if rows != nil {
 		return rows.WatchCh(), rows.Next(), nil
 	}
-	return t.tx.FirstWatch(table, index, args...)
+	s, err := t.search(table, index, args)
+	if err != nil {
+		return nil, nil, err
+	}
+	if s.unique && s.whole {
+		row, changed := s.root.Get(s.key)
+		return t.channel(changed), row, nil
+	}
+	found, changed := s.root.WithPrefix(s.key)
+	return t.channel(changed), found.Next(), nil
 }
 
 // Get iterates over the rows found by an index of a table, in its order. An index name with the
@@ -168,12 +223,16 @@ func (t *Txn) Get(table, index string, args ...any) (Iterator, error) {
 	if rows, err := t.legacyRows(table, index, false, args); rows != nil || err != nil {
 		return rows, err
 	}
-	return t.tx.Get(table, index, args...)
+	return t.get(table, index, args...)
 }
 
 // From iterates over the rows whose key in an index of a table is at least that of the arguments, in the index's order.
 func (t *Txn) From(table, index string, args ...any) (Iterator, error) {
-	return t.tx.LowerBound(table, index, args...)
+	s, err := t.search(table, index, args)
+	if err != nil {
+		return nil, err
+	}
+	return t.iterate(s.root.From(s.key), nil), nil
 }
 
 // Count returns the number of rows of a table, in linear time.
@@ -192,19 +251,26 @@ func (t *Txn) Count(table string) (int, error) {
 // LongestPrefix returns the row of a unique index with the longest key that is a prefix of the
 // arguments' key, nil if there is none.
 func (t *Txn) LongestPrefix(table, index string, args ...any) (any, error) {
-	return t.tx.LongestPrefix(table, index+"_prefix", args...)
+	s, err := t.search(table, index+"_prefix", args)
+	if err != nil {
+		return nil, err
+	}
+	if !s.unique {
+		return nil, fmt.Errorf("index '%s' is not unique", index)
+	}
+	return s.root.LongestPrefix(s.key), nil
 }
 
 // Insert adds or replaces a row. The row must not be changed afterwards.
-func (t *Txn) Insert(table string, row any) error { return t.tx.Insert(table, row) }
+func (t *Txn) Insert(table string, row any) error { return t.replace(table, row, false) }
 
 // Delete removes a row.
-func (t *Txn) Delete(table string, row any) error { return t.tx.Delete(table, row) }
+func (t *Txn) Delete(table string, row any) error { return t.replace(table, row, true) }
 
 // DeletePrefix removes the rows whose key in the index "id" begins with prefix, and reports whether there
 // were any.
 func (t *Txn) DeletePrefix(table, prefix string) (bool, error) {
-	return t.tx.DeletePrefix(table, "id_prefix", prefix)
+	return t.deleteAll(table, "id_prefix", prefix)
 }
 
 // Index returns the highest index that SetIndex recorded for one of the names, 0 if there is none.
@@ -215,25 +281,31 @@ func (t *Txn) Index(names ...string) (uint64, error) { return t.Watch(nil, names
 func (t *Txn) Watch(ws WatchSet, names ...string) (uint64, error) {
 	var highest uint64
 	for _, name := range names {
-		watch, row, err := t.First(indexTable, "id", name)
-		if err != nil {
-			return 0, fmt.Errorf("store: index of %s: %w", name, err)
+		row, changed := t.findIndex(name)
+		if ws != nil {
+			ws.Add(t.channel(changed))
 		}
-		ws.Add(watch)
 		if row != nil {
-			highest = max(highest, row.(*tableIndex).Index)
+			highest = max(highest, row.Index)
 		}
 	}
 	return highest, nil
+}
+
+// findIndex is a search in the table "index" that does not allocate. Each request and each command makes several.
+func (t *Txn) findIndex(name string) (*tableIndex, *radix.Signal) {
+	found, changed := t.roots[t.store.indexes].Get(append(append(make([]byte, 0, 64), name...), 0))
+	row, _ := found.(*tableIndex)
+	return row, changed
 }
 
 // DropIndex removes the index that SetIndex recorded under a name.
 func (t *Txn) DropIndex(name string) error {
 	var err error
 	if t.Legacy() {
-		_, err = t.tx.DeleteAll(indexTable, "id", name) // also the names that continue with a zero byte
+		_, err = t.deleteAll(indexTable, "id", name) // also the names that continue with a zero byte
 	} else {
-		err = t.tx.Delete(indexTable, &tableIndex{Table: name})
+		err = t.Delete(indexTable, &tableIndex{Table: name})
 	}
 	if err != nil && !errors.Is(err, memdb.ErrNotFound) {
 		return fmt.Errorf("store: index of %s: %w", name, err)
@@ -247,7 +319,7 @@ func (t *Txn) SetIndex(name string, index uint64) error {
 	if err != nil || current >= index {
 		return err
 	}
-	if err := t.tx.Insert(indexTable, &tableIndex{Table: name, Index: index}); err != nil {
+	if err := t.Insert(indexTable, &tableIndex{Table: name, Index: index}); err != nil {
 		return fmt.Errorf("store: index of %s: %w", name, err)
 	}
 	return nil
@@ -257,13 +329,8 @@ func (t *Txn) SetIndex(name string, index uint64) error {
 // Until the index advances, read transactions may share one cached result. So all calls with one name must
 // compute the same thing, and must not change the result without synchronization.
 func Derive[Result any](t *Txn, name string, compute func() (Result, error)) (Result, error) {
-	_, found, err := t.First(indexTable, "id", name)
-	if err != nil {
-		var none Result
-		return none, fmt.Errorf("store: index of %s: %w", name, err)
-	}
-	row, _ := found.(*tableIndex)
-	if row == nil || !t.readOnly {
+	row, _ := t.findIndex(name)
+	if row == nil || t.writer != nil {
 		return compute()
 	}
 	if cached := row.derived.Load(); cached != nil {

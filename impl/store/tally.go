@@ -79,19 +79,14 @@ func (t *Tally) add(row any, delta int) {
 	}
 }
 
-// commit commits a transaction that tracks its changes, and counts them.
-func (ts *tallies) commit(tx *memdb.Txn) {
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
-	if len(ts.list) > 0 {
-		for _, c := range tx.Changes() {
-			for _, t := range ts.list {
-				if t.table == c.Table {
-					t.add(c.After, 1)
-					t.add(c.Before, -1)
-				}
+// count counts the changes of a transaction. The caller holds mu.
+func (ts *tallies) count(changes []change) {
+	for _, c := range changes {
+		for _, t := range ts.list {
+			if t.table == c.Table {
+				t.add(c.After, 1)
+				t.add(c.Before, -1)
 			}
 		}
 	}
-	tx.Commit()
 }

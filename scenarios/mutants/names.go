@@ -17,7 +17,7 @@ func nameMutants() []Mutant {
 			"index-dropped-by-prefix", "blocking queries", "catalog-model.yaml",
 			"removing a service also removes the index of one whose name continues with a zero byte",
 			"in the seeds that were tried, no response showed the missing index",
-			"store/store.go", "	if t.Legacy() {\n		_, err = t.tx.DeleteAll(", "	if true {\n		_, err = t.tx.DeleteAll(",
+			"store/store.go", "	if t.Legacy() {\n		_, err = t.deleteAll(", "	if true {\n		_, err = t.deleteAll(",
 		},
 		{
 			"backup-with-two-spellings", "backup", "catalog-model.yaml",
