@@ -18,7 +18,9 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
 
+	"tribune/impl/api"
 	"tribune/impl/internal/feature"
+	"tribune/impl/internal/kvpack"
 	"tribune/impl/internal/since"
 	"tribune/impl/pack"
 	"tribune/impl/store"
@@ -78,6 +80,11 @@ func (f *FSM) Store() *store.Store { return f.store }
 
 // Encode encodes a request as a command of type t.
 func (f *FSM) Encode(t Type, request any) ([]byte, error) {
+	if r, ok := request.(*api.KVApplyRequest); ok && r != nil {
+		const overhead = 160 // usually enough for the other fields
+		command := append(make([]byte, 0, overhead+len(r.Entry.Key)+len(r.Entry.Value)), byte(t))
+		return kvpack.AppendWrite(command, r), nil
+	}
 	body, err := f.coders.Encode(request)
 	if err != nil {
 		return nil, fmt.Errorf("encode a command of type %d: %w", t, err)
@@ -86,6 +93,9 @@ func (f *FSM) Encode(t Type, request any) ([]byte, error) {
 }
 
 func (f *FSM) decode(body []byte, request any) error {
+	if kvpack.Decode(body, request) > 0 {
+		return nil
+	}
 	return f.coders.Decode(body, request)
 }
 

@@ -1,12 +1,13 @@
 package fsm
 
 import (
-	"compress/gzip"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/klauspost/compress/gzip"
 
 	"tribune/impl/internal/acl"
 	"tribune/impl/internal/backup/restore"

@@ -12,6 +12,7 @@ import (
 
 	"tribune/impl/internal/feature"
 	"tribune/impl/internal/since"
+	"tribune/impl/pack"
 	"tribune/impl/store"
 )
 
@@ -21,6 +22,8 @@ const (
 	snapshotHeader = "tribune state %d\n"
 	newestFormat   = 3
 )
+
+const bufferSize = 64 << 10
 
 type snapshot struct {
 	tx     *store.Txn
@@ -54,11 +57,11 @@ func dump(to io.Writer, tx *store.Txn, handle *codec.MsgpackHandle) error {
 }
 
 func (s *State) encode(to io.Writer, handle *codec.MsgpackHandle) error {
-	w := bufio.NewWriter(to)
+	w := bufio.NewWriterSize(to, bufferSize)
 	if _, err := fmt.Fprintf(w, snapshotHeader, s.format()); err != nil {
 		return err
 	}
-	if err := codec.NewEncoder(w, handle).Encode(s); err != nil {
+	if err := writeState(w, *s, pack.New(handle)); err != nil {
 		return err
 	}
 	return w.Flush()
@@ -68,7 +71,7 @@ func (s *State) encode(to io.Writer, handle *codec.MsgpackHandle) error {
 func ReadState(from io.Reader) (*State, error) { return decodeState(from, newHandle()) }
 
 func decodeState(from io.Reader, handle *codec.MsgpackHandle) (*State, error) {
-	r := bufio.NewReader(from)
+	r := bufio.NewReaderSize(from, bufferSize)
 	header, err := r.ReadSlice('\n')
 	if err != nil {
 		return nil, fmt.Errorf("read the header: %w", err)
@@ -77,14 +80,14 @@ func decodeState(from io.Reader, handle *codec.MsgpackHandle) (*State, error) {
 	if _, err := fmt.Sscanf(string(header), snapshotHeader, &format); err != nil || format < 1 || format > newestFormat {
 		return nil, fmt.Errorf("unexpected header %.32q: not a snapshot, or one of a newer release", header)
 	}
-	var s State
-	if err := codec.NewDecoder(r, handle).Decode(&s); err != nil {
+	s, err := readState(r, pack.New(handle))
+	if err != nil {
 		return nil, fmt.Errorf("decode the content: %w", err)
 	}
 	if s.Feature > feature.Newest {
 		return nil, fmt.Errorf("the state uses feature %d of a newer release: this server must be upgraded", s.Feature)
 	}
-	return &s, nil
+	return s, nil
 }
 
 // load fills an empty store. Lock-delays restart, since their elapsed time is unknown.

@@ -11,6 +11,7 @@ import (
 	"tribune/impl/authority"
 	"tribune/impl/fsm"
 	"tribune/impl/internal/backup/archive"
+	"tribune/impl/internal/kvpack"
 	"tribune/impl/kv"
 	"tribune/impl/pack"
 )
@@ -139,7 +140,12 @@ type Record struct {
 	codec *pack.Codec
 }
 
-func (r Record) decode(v any) error { return r.codec.Decode(r.raw, v) }
+func (r Record) decode(v any) error {
+	if kvpack.Decode(r.raw, v) > 0 {
+		return nil
+	}
+	return r.codec.Decode(r.raw, v)
+}
 
 // Scan calls visit with the header and then with every record of a snapshot.
 func Scan(source archive.Source, visit func(Record) error) (archive.Meta, error) {

@@ -65,7 +65,9 @@ func Load(source archive.Source) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.State.Load(); err != nil {
+	trial := *s.State
+	trial.KV.Entries = nil // there may be many, and any that Read accepts can be stored
+	if _, err := trial.Load(); err != nil {
 		return nil, fmt.Errorf("the snapshot cannot be loaded: %w", err)
 	}
 	return s, nil

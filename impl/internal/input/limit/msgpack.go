@@ -17,19 +17,31 @@ type Msgpack struct {
 
 // Check returns an error if the value at the start of b is incomplete or exceeds m.
 func (m Msgpack) Check(b []byte) error {
-	_, err := m.walk(func() []byte { return b }, func(n int64) error {
-		if n > int64(len(b)) {
+	_, _, err := m.measure(b)
+	return err
+}
+
+// measure is like Check, and also returns the size of the value and how many values it contains.
+func (m Msgpack) measure(b []byte) (size int, values int64, err error) {
+	values, err = m.walk(func() []byte { return b[size:] }, func(n int64) error {
+		if n > int64(len(b)-size) {
 			return io.ErrUnexpectedEOF
 		}
-		b = b[n:]
+		size += int(n)
 		return nil
 	})
-	return err
+	return size, values, err
 }
 
 // Copy copies one value from src to dst, and returns how many values it contains. It stops with an error as soon as
 // a declared length exceeds m.
 func (m Msgpack) Copy(dst *bytes.Buffer, src *bufio.Reader) (values int64, err error) {
+	buffered, _ := src.Peek(src.Buffered())
+	if size, values, err := m.measure(buffered); err == nil { // most values are small
+		dst.Write(buffered[:size])
+		_, _ = src.Discard(size)
+		return values, nil
+	}
 	peek := func() []byte {
 		b, _ := src.Peek(maxHead) // reading on reports the error
 		return b
