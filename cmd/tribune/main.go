@@ -1,7 +1,7 @@
 // Command tribune is the agent and its command line: service discovery and configuration with
 // Consul's API. `tribune agent` runs an agent; most other commands send requests to one. Package
 // cli has all commands; this package handles the process: its streams, its signals, its exit
-// status, and running as a service.
+// status, its garbage collector, and running as a service.
 package main
 
 import (
@@ -16,6 +16,7 @@ import (
 )
 
 func main() {
+	keepHeadroom()
 	env := cli.Env{
 		Program: os.Args[0], Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Alone: true,
 		Signals: signals, Stops: stops, Hangups: hangups, MetricsDumps: metricsDumps, OutliveReaders: catchSIGPIPE,

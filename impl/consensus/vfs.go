@@ -53,10 +53,14 @@ func (vfs) OpenReader(dir, name string) (types.ReadableFile, error) {
 }
 
 func (vfs) OpenWriter(dir, name string) (types.WritableFile, error) {
-	return os.OpenFile(path.Join(dir, name), os.O_RDWR, 0)
+	f, err := os.OpenFile(path.Join(dir, name), os.O_RDWR, 0)
+	if err != nil {
+		return nil, err
+	}
+	return &segmentFile{File: f, dir: dir, dirSynced: true}, nil
 }
 
-// segmentFile is a new file of the log. Its name becomes durable at its first Sync, and is not
+// segmentFile is a writable file of the log. The name of a new one becomes durable at its first Sync, and is not
 // relied on before.
 type segmentFile struct {
 	*os.File
@@ -67,7 +71,7 @@ type segmentFile struct {
 }
 
 func (s *segmentFile) Sync() error {
-	if err := s.File.Sync(); err != nil {
+	if err := system.SyncData(s.File); err != nil {
 		return err
 	}
 	s.mu.Lock()

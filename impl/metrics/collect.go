@@ -18,6 +18,7 @@ import (
 type process struct {
 	registry  *prometheus.Registry
 	libraries *gometrics.InmemSink // metrics of libraries, for Summary
+	pending   *buffer              // values of libraries on their way to the sinks
 	host      string               // see Push.HostName
 	dogstatsd *dogStatsd
 }
@@ -62,7 +63,8 @@ func (r *Registry) CollectProcess(push Push) error {
 	settings.BlockedPrefixes = blockedPrefixes()
 	settings.EnableHostname = false
 	settings.EnableRuntimeMetrics = false // Registry.Process adds them
-	all := gometrics.FanoutSink{byPeer(peers, libraries), p.libraries}
+	p.pending = newBuffer(gometrics.FanoutSink{byPeer(peers, libraries), p.libraries})
+	all := gometrics.FanoutSink{p.pending}
 	if len(sinks) > 0 {
 		all = append(all, r.withoutAgentMetrics(gometrics.FanoutSink(sinks)))
 	}
@@ -91,6 +93,7 @@ func (r *Registry) gather() ([]*dto.MetricFamily, error) {
 	if err != nil || p == nil {
 		return families, err
 	}
+	p.pending.flush()
 	processFamilies, err := p.registry.Gather()
 	for _, f := range processFamilies {
 		if !r.defines(f.GetName()) {
@@ -117,6 +120,7 @@ func (r *Registry) addLibraries(s *Summary) error {
 	if p == nil {
 		return nil
 	}
+	p.pending.flush()
 	display, err := p.libraries.DisplayMetrics(nil, nil)
 	if err != nil {
 		return fmt.Errorf("gathering library metrics: %w", err)

@@ -16,7 +16,7 @@
 //   - compatible.go exports durations as Consul does, for existing dashboards.
 //   - collect.go collects the metrics of the whole process.
 //   - push.go and dogstatsd.go send metrics to statsd, statsite and DogStatsD.
-//   - sinks.go filters and routes the metrics of libraries.
+//   - sinks.go filters and routes the metrics of libraries; buffer.go batches them.
 package metrics
 
 import (

@@ -23,6 +23,10 @@ const (
 // all clients of an agent share one connection.
 const maxStreams = 1 << 16
 
+// streamWorkers is the number of goroutines that are reused for requests, since a new one has to grow its stack
+// several times. While all are busy, each request gets a new one.
+const streamWorkers = 4
+
 // Fixed flow-control windows turn off gRPC's bandwidth-delay estimation, which sends many pings
 // when messages are small.
 const (
@@ -92,6 +96,7 @@ func Serve(p *Port, methods ...Method) *Server {
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: keepaliveTime, Timeout: keepaliveTimeout}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: anyPingRate, PermitWithoutStream: true}),
 		grpc.WaitForHandlers(true),
+		grpc.NumStreamWorkers(streamWorkers),
 	)}
 	desc := grpc.ServiceDesc{ServiceName: service, HandlerType: (*any)(nil)}
 	for _, m := range methods {
