@@ -226,6 +226,12 @@ func ImplicitPolicies(g api.ACLGrants) []api.ACLPolicy {
 	return policies
 }
 
+// ValidPolicyName reports whether name is a valid name, or two of them with a slash in between.
+func ValidPolicyName(name string) bool {
+	first, second, slash := strings.Cut(name, "/")
+	return ValidName(first) && (!slash || ValidName(second))
+}
+
 // ValidName reports whether name consists of one or more letters, digits, '-' and '_', as those of roles do.
 func ValidName(name string) bool {
 	return name != "" && strings.Trim(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_") == ""

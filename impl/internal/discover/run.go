@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -94,7 +93,10 @@ func isAddress(word string) bool {
 	if _, err := netip.ParseAddrPort(word); err == nil {
 		return true
 	}
-	return regexp.MustCompile(`^[\w.-]+:\d{1,5}$`).MatchString(word)
+	const digits = "0123456789"
+	const nameBytes = digits + "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_.-"
+	host, port, _ := strings.Cut(word, ":")
+	return host != "" && strings.Trim(host, nameBytes) == "" && port != "" && len(port) <= 5 && strings.Trim(port, digits) == ""
 }
 
 // buffer collects output up to a limit.

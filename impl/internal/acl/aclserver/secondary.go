@@ -177,11 +177,7 @@ func (s *Service) RelayWrite(ctx context.Context, c *request.Call, confirm func(
 		// A deposed leader may not know a new local token, and must not report it as deleted.
 		err = cmp.Or(confirm(), err)
 	}
-	if err != nil {
-		return true, err
-	}
-	s.finishRelay(ctx, c, resp)
-	return true, nil
+	return true, s.finishRelay(ctx, c, resp, err)
 }
 
 // RelayLogout is like RelayWrite, for a logout.
@@ -198,19 +194,19 @@ func (s *Service) RelayLogout(ctx context.Context, c *request.Call, confirm func
 	if acl.IsNotFound(err) {
 		err = cmp.Or(confirm(), err)
 	}
-	if err != nil {
-		return true, err
-	}
-	s.finishRelay(ctx, c, resp)
-	return true, nil
+	return true, s.finishRelay(ctx, c, resp, err)
 }
 
-// finishRelay responds to a relayed write, and waits up to replicaWait for its replication.
-func (s *Service) finishRelay(ctx context.Context, c *request.Call, resp api.ACLApplyResponse) {
+// finishRelay responds to a relayed write and, unless it failed, waits up to replicaWait for its replication.
+func (s *Service) finishRelay(ctx context.Context, c *request.Call, resp api.ACLApplyResponse, err error) error {
+	if err != nil {
+		return err
+	}
 	*c.Response.(*api.ACLApplyResponse) = resp
 	ctx, cancel := context.WithTimeout(ctx, replicaWait)
 	defer cancel()
 	s.replicator.Await(ctx, resp.Index)
+	return nil
 }
 
 func writesLocalToken(tx *store.Txn, r api.ACLApplyRequest) bool {

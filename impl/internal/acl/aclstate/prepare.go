@@ -97,15 +97,14 @@ func preparePolicy(tx *store.Txn, p *api.ACLPolicy, op api.ACLOp) error {
 	if row := policies.get(tx, p.ID); row != nil {
 		old = row.ACLPolicy
 	}
-	first, second, slash := strings.Cut(p.Name, "/")
 	switch {
 	case p.Name == "":
 		return invalid("Invalid Policy: no Name is set")
 	case len(p.Name) > maxPolicyName:
 		return invalid("Invalid Policy: invalid Name. Length must be at most %d", maxPolicyName)
-	case !acl.ValidName(first) || slash && !acl.ValidName(second):
+	case !acl.ValidPolicyName(p.Name):
 		return invalid("Invalid Policy: invalid Name. Only alphanumeric characters, a single '/', '-' and '_' are allowed")
-	case slash && first == "builtin" && p.Name != old.Name:
+	case strings.HasPrefix(p.Name, "builtin/") && p.Name != old.Name:
 		return invalid("Invalid Policy: invalid Name. Names cannot be prefixed with 'builtin/'")
 	}
 	if p.Rules != old.Rules { // a Consul policy with unknown keywords can still be renamed

@@ -50,7 +50,7 @@ func (r *Rule) Name(c Claims) (string, error) {
 	case api.ACLBindRole:
 		valid = acl.ValidName
 	case api.ACLBindPolicy:
-		valid = validPolicyName
+		valid = acl.ValidPolicyName
 	case api.ACLBindTemplate:
 		switch template, ok := acl.FindTemplate(r.BindName); {
 		case !ok:
@@ -72,11 +72,6 @@ func (r *Rule) Name(c Claims) (string, error) {
 		return "", fmt.Errorf("invalid bind name: %q", name)
 	}
 	return name, nil
-}
-
-func validPolicyName(name string) bool {
-	first, second, slash := strings.Cut(name, "/")
-	return acl.ValidName(first) && (!slash || acl.ValidName(second))
 }
 
 // maxName is the length of the longest name that anything can be bound to.
