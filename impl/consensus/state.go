@@ -104,6 +104,19 @@ func (n *Node) Capture(f func(index uint64)) {
 	f(n.state.index.Load())
 }
 
+// CaptureAt is like Capture, but calls f only if the last applied entry has the given index. It does not wait for a
+// state machine that is behind, which may be busy for long.
+func (n *Node) CaptureAt(index uint64, f func()) {
+	if n.state.index.Load() != index {
+		return
+	}
+	n.Capture(func(applied uint64) {
+		if applied == index {
+			f()
+		}
+	})
+}
+
 // hasApplied reports whether the state machine has applied everything up to an index. Raft's internal entries
 // do not change the state machine, and count as applied once raft has processed them.
 func (n *Node) hasApplied(index uint64) bool {
@@ -120,6 +133,12 @@ func (n *Node) hasApplied(index uint64) bool {
 		}
 	}
 	return true
+}
+
+// IsIdleFollower reports whether this server follows a leader and has applied its whole log.
+func (n *Node) IsIdleFollower() bool {
+	_, leader := n.Leader()
+	return leader != "" && n.raft.State() == raft.Follower && !n.Closed() && n.hasApplied(n.raft.LastIndex())
 }
 
 // Fresh returns a moment of this server's clock such that every write acknowledged before it, by

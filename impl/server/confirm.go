@@ -28,44 +28,14 @@ type termResponse struct {
 	Behind bool // the server may lack writes that were acknowledged before it started
 }
 
-// round is one leadership confirmation by a majority. It is shared by the calls of confirm that arrive
-// before it begins.
-type round struct {
-	done chan struct{}
-	term uint64 // term confirmed by a majority; 0: none
-}
-
-// roundBatcher batches concurrent calls of confirm into rounds.
-type roundBatcher struct {
-	mu         sync.Mutex
-	next       *round
-	kick       chan struct{}
-	responsive []string // servers that confirmed the last successful round; used only by runQuorumRounds
+// quorum holds the confirmations of leadership. The result of a round is the term that a majority confirmed, or 0.
+type quorum struct {
+	*rounds[uint64]
+	responsive []string // servers that confirmed the last successful round; used only by confirmTerm
 }
 
 // hedgeDelay is how long a round waits for the first servers before it also queries the rest.
 const hedgeDelay = 50 * time.Millisecond
-
-func (b *roundBatcher) join() *round {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.next == nil {
-		b.next = &round{done: make(chan struct{})}
-	}
-	select {
-	case b.kick <- struct{}{}:
-	default:
-	}
-	return b.next
-}
-
-func (b *roundBatcher) take() *round {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	r := b.next
-	b.next = nil
-	return r
-}
 
 // confirm returns nil only if a majority confirms, after the call began, that this server is still the leader.
 // The channel ended identifies the leadership term to confirm, and closes when that term ends.
@@ -78,27 +48,12 @@ func (s *Server) confirm(ctx context.Context, ended <-chan struct{}) error {
 	case <-ctx.Done():
 		return fault.Wrap(fault.Unknown, ctx.Err())
 	}
-	if isClosed(r.done) && r.term != 0 {
-		if term, current := s.leadership.currentTerm(); current == ended && term == r.term {
+	if isClosed(r.done) && r.result != 0 {
+		if term, current := s.leadership.currentTerm(); current == ended && term == r.result {
 			return nil
 		}
 	}
 	return fault.New(fault.NotLeader, "%w", consensus.ErrNotLeader)
-}
-
-// runQuorumRounds runs the requested rounds, one at a time, until the server closes.
-func (s *Server) runQuorumRounds() {
-	for {
-		select {
-		case <-s.ctx.Done():
-			return
-		case <-s.quorum.kick:
-		}
-		if r := s.quorum.take(); r != nil {
-			r.term = s.confirmTerm()
-			close(r.done)
-		}
-	}
 }
 
 // confirmTerm returns the term in which this server leads if a majority reports no later term, else 0.

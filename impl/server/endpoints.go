@@ -17,6 +17,7 @@ import (
 const (
 	methodGroup    = "Raft.Group"
 	methodTerm     = "Raft.Term"
+	methodIndex    = "Raft.Index"
 	methodIdentity = "Raft.Claim"
 	methodProgress = "Raft.Progress"
 )
@@ -34,17 +35,17 @@ func (s *Server) table() []endpoint {
 	return append(s.aclTable(),
 		handle(request.Register(), mayRegister, s.register, s.prepareRegister),
 		handle(request.Deregister(), authz.Deregister, s.deregister, prepareDeregister),
-		handle(request.Nodes(), perItem, s.nodes),
-		handle(request.Services(), perItem, s.services),
-		handle(request.ServiceNodes(), perItem, s.serviceNodes),
-		handle(request.NodeServices(), perItem, s.nodeServices),
-		handle(request.NodeChecks(), perItem, s.nodeChecks),
-		handle(request.ServiceChecks(), perItem, s.serviceChecks),
-		handle(request.ChecksInState(), perItem, s.checksInState),
-		handle(request.HealthOfService(), perItem, s.healthOfService),
+		handle(request.Nodes(), perItem, s.nodes).onFollowers(),
+		handle(request.Services(), perItem, s.services).onFollowers(),
+		handle(request.ServiceNodes(), perItem, s.serviceNodes).onFollowers(),
+		handle(request.NodeServices(), perItem, s.nodeServices).onFollowers(),
+		handle(request.NodeChecks(), perItem, s.nodeChecks).onFollowers(),
+		handle(request.ServiceChecks(), perItem, s.serviceChecks).onFollowers(),
+		handle(request.ChecksInState(), perItem, s.checksInState).onFollowers(),
+		handle(request.HealthOfService(), perItem, s.healthOfService).onFollowers(),
 
-		handle(request.KVGet(), s.mayGetKeys, s.kvGet),
-		handle(request.KVKeys(), s.mayListKeys, s.kvKeys),
+		handle(request.KVGet(), s.mayGetKeys, s.kvGet).onFollowers(),
+		handle(request.KVKeys(), s.mayListKeys, s.kvKeys).onFollowers(),
 		handle(request.KVApply(), authz.KV, s.kvApply, s.prepareKV, checkKeyLimit),
 		handle(request.TxnApply(), perItem, s.txnApply, prepareTxn),
 		handle(request.TxnRead(), perItem, s.txnRead, prepareTxnRead),
@@ -96,6 +97,7 @@ func (s *Server) table() []endpoint {
 
 		public(peerMethod[empty, []consensus.Server](methodGroup), s.group).duringStart(),
 		public(peerMethod[empty, termResponse](methodTerm), s.term).duringStart(),
+		public(peerMethod[indexRequest, uint64](methodIndex), s.stateIndex),
 		public(peerMethod[identity, identity](methodIdentity), s.handleIdentity).duringStart(),
 		public(peerMethod[empty, progress](methodProgress), s.progress).duringStart(),
 	)
@@ -105,6 +107,7 @@ func (s *Server) table() []endpoint {
 type endpoint struct {
 	request.Spec
 	servesDuringStart bool // served while the server is still starting
+	mirrored          bool // see onFollowers
 	prepare           func(*call) error
 	relay             aclserver.Relay                // used only in a secondary datacenter; may be nil
 	secret            func(*store.Txn, *call) string // returns the token secret that authorizes the request
@@ -169,6 +172,13 @@ func (e endpoint) actingAs(secret func(*store.Txn, *call) string) endpoint {
 
 func (e endpoint) relayedBy(r aclserver.Relay) endpoint {
 	e.relay = r
+	return e
+}
+
+// onFollowers lets a follower that has the leader's state handle the read (mirror.go). Its result must depend on the
+// replicated state alone.
+func (e endpoint) onFollowers() endpoint {
+	e.mirrored = true
 	return e
 }
 

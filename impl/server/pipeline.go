@@ -6,6 +6,7 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/internal/acl/aclserver"
 	"tribune/impl/internal/request"
+	"tribune/impl/store"
 )
 
 // origin says where a request comes from. It bounds how far the request may be forwarded, so that
@@ -38,6 +39,8 @@ type call struct {
 	origin   origin
 	// ended is closed when this server stops leading. It is nil unless the handler runs as the leader.
 	ended <-chan struct{}
+	// leaderState is the state that the leader would read. It is nil unless the handler runs on a follower in its place.
+	leaderState *store.Txn
 	// Principal is the resolved token; Server.authorize sets it.
 	aclserver.Principal
 }
@@ -73,6 +76,9 @@ func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) er
 	}
 	if !c.Writes() && c.Query != nil && c.Query.AllowStale {
 		return s.readStale(ctx, c)
+	}
+	if s.readMirrored(ctx, c) {
+		return nil
 	}
 	return s.forwardToLeader(ctx, c)
 }

@@ -150,7 +150,7 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		}
 		abandoned := s.fsm.Store().Abandoned()
 		ws := store.WatchSet{}
-		tx := s.fsm.Store().Read()
+		tx := cmp.Or(c.leaderState, s.fsm.Store().Read())
 		previous := c.Permissions
 		if err := s.authorize(ctx, c, tx, ws); err != nil {
 			return err
@@ -168,7 +168,7 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 			return err
 		}
 		meta.Index = max(index, 1) // zero would make a client's next read return at once, forever
-		s.setMeta(opts, ended, age, meta)
+		s.setMeta(opts, ended == nil && c.leaderState == nil, age, meta)
 		if !found && absent {
 			minIndex = max(minIndex, meta.Index) // still missing: an unrelated change moved the index
 		}
@@ -206,12 +206,12 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
-func (s *Server) setMeta(opts api.QueryOptions, ended <-chan struct{}, age time.Duration, meta *api.QueryMeta) {
+func (s *Server) setMeta(opts api.QueryOptions, stale bool, age time.Duration, meta *api.QueryMeta) {
 	_, address := s.Raft().Leader()
 	meta.KnownLeader = address != ""
 	meta.LastContact = 0
 	switch {
-	case ended == nil:
+	case stale:
 		meta.ConsistencyLevel, meta.LastContact = "stale", age
 	case opts.RequireConsistent:
 		meta.ConsistencyLevel = "consistent"

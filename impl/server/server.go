@@ -15,7 +15,8 @@
 //   - commit.go appends commands to the log; features.go decides which ones all servers can apply.
 //   - limits.go and zerobytes.go refuse requests that would cost too much or be misapplied.
 //   - read.go implements reads: the three consistency modes and blocking queries;
-//     confirm.go confirms the leadership for consistent reads.
+//     confirm.go confirms the leadership for consistent reads; mirror.go lets a follower serve reads in
+//     place of the leader. Both batch their requests with rounds.go.
 //   - addresses.go tracks the addresses of the other servers.
 //   - metrics.go defines the server's metrics.
 package server
@@ -138,7 +139,8 @@ type Server struct {
 	listSlots chan struct{} // semaphore for recursive KV reads and overview queries
 
 	leadership leadership
-	quorum     roundBatcher
+	quorum     quorum
+	mirror     mirror
 	// lastLeaderRead is the time of the last stale read that the leader served while this server was
 	// catching up or lacked the read's ACL token; nil: none, or this server's state is at least as new.
 	lastLeaderRead atomic.Pointer[time.Time]
@@ -181,7 +183,8 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	c.Limits.MaxValueSize = cmp.Or(c.Limits.MaxValueSize, DefaultMaxValueSize)
 	c.Times.SessionTTLMin = cmp.Or(c.Times.SessionTTLMin, api.MinSessionTTL)
 	s := &Server{
-		config: c, log: c.Logger, quorum: roundBatcher{kick: make(chan struct{}, 1)},
+		config: c, log: c.Logger, quorum: quorum{rounds: newRounds[uint64]()},
+		mirror:      mirror{plain: newRounds[*store.Txn](), consistent: newRounds[*store.Txn]()},
 		addressBook: addressBook{log: c.Logger}, raft: raftState{failed: make(chan error, 1)},
 	}
 	s.Stubs = request.NewStubs(s)
@@ -201,7 +204,9 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.raft.supervisor.Go(s.superviseRaft)
 	s.wg.Go(s.watchMembers)
 	s.wg.Go(s.watchLeadership)
-	s.wg.Go(s.runQuorumRounds)
+	s.wg.Go(func() { s.quorum.run(s.ctx, s.confirmTerm) })
+	s.wg.Go(func() { s.mirror.plain.run(s.ctx, func() *store.Txn { return s.fetchLeaderState(false) }) })
+	s.wg.Go(func() { s.mirror.consistent.run(s.ctx, func() *store.Txn { return s.fetchLeaderState(true) }) })
 	s.wg.Go(s.commitCoordinates)
 	s.wg.Go(func() { s.acl.RefreshKeys(s.ctx) })
 	s.wg.Go(func() { away.Record(s.ctx, c.DataDir, s.log) })

@@ -145,5 +145,5 @@ func written() []Mutant {
 		snapshotAheadOfItsIndex(),
 		snapshotOfADeposedLeader(),
 	}, wanMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants(), removalMutants(),
-		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants())
+		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants())
 }

@@ -57,6 +57,23 @@ func trustedVerifyLeader() Mutant {
 	}
 }
 
+// sharedReadMutants returns bugs in the exchanges that several reads share.
+func sharedReadMutants() []Mutant {
+	return fromEdits([]edit{
+		{
+			"follower-serves-older-state", "consistent reads", "partition.yaml",
+			"a follower serves a read itself although the leader's state is newer",
+			"server/mirror.go", "node.CaptureAt(index, func() {", "node.CaptureAt(min(index, node.Status().Applied), func() {",
+		},
+		{
+			"read-joins-running-round", "consistent reads", "leader-naps.yaml",
+			"a read shares a confirmation of leadership that began before the read arrived",
+			"server/rounds.go", "		r := b.take()\n		r.result = exchange()\n",
+			"		result := exchange()\n		r := b.take()\n		r.result = result\n",
+		},
+	})
+}
+
 func endlessLease() Mutant {
 	return Mutant{
 		Name:     "endless-lease",
@@ -108,9 +125,9 @@ func sleepsThroughDeletes() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "sleeps-through-deletes",
 			Why:  "the query's client does not learn of the deletion",
-			File: "github.com/hashicorp/go-immutable-radix/iradix.go",
-			Old:  "		// Remove the leaf node\n		nc := t.writeNode(n, true)\n",
-			New:  "		// Remove the leaf node\n		nc := t.writeNode(n, false)\n",
+			File: "tribune/impl/store/internal/radix/radix.go",
+			Old:  "	w.setLeaf(n, nil)\n",
+			New:  "	n.leaf = nil\n",
 		}},
 	}
 }
