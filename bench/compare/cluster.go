@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -30,6 +31,7 @@ type cluster struct {
 	stop      context.CancelCauseFunc
 	processes []*exec.Cmd
 	wg        sync.WaitGroup // waits for the processes to exit
+	next      atomic.Int64   // number of the next request that load.repeat sends
 }
 
 // gracePeriod is the time that a server has to exit before it is killed.
@@ -39,24 +41,32 @@ const gracePeriod = 10 * time.Second
 // when ctx is canceled, and when this process dies.
 func start(ctx context.Context, s system, count int, dir string) (*cluster, error) {
 	c := &cluster{system: s}
-	c.ctx, c.stop = context.WithCancelCause(ctx)
 	for i := range count {
 		// Server addresses begin at 127.0.0.2, so that their ports cannot collide with the clients' on 127.0.0.1.
 		srv := server{name: fmt.Sprintf("server-%d", i), ip: netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 2)})}
 		srv.dir = filepath.Join(dir, srv.name)
 		if err := errors.Join(srv.choosePorts(), os.Mkdir(srv.dir, 0o700)); err != nil {
-			c.close()
 			return nil, err
 		}
 		c.servers = append(c.servers, srv)
 	}
+	if err := c.launchAll(ctx); err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// launchAll starts the servers of a new or closed cluster.
+func (c *cluster) launchAll(ctx context.Context) error {
+	c.ctx, c.stop = context.WithCancelCause(ctx)
+	c.processes = nil
 	for i := range c.servers {
 		if err := c.launch(i); err != nil {
 			c.close()
-			return nil, err
+			return err
 		}
 	}
-	return c, nil
+	return nil
 }
 
 func (c *cluster) launch(i int) error {

@@ -50,7 +50,7 @@ func (f fakeSystem) connect(srv server) (client, error) {
 		return err
 	}
 	return client{
-		requests: map[operation]request{kvWrite: send, registration: send},
+		requests: map[operation]request{kvWrite: send, registration: send, leadership: send},
 		close: func() error {
 			h.transport.CloseIdleConnections()
 			return nil
@@ -60,7 +60,7 @@ func (f fakeSystem) connect(srv server) (client, error) {
 
 func TestStudyWritesReport(t *testing.T) {
 	s := study{
-		options: options{rounds: 1, duration: 20 * time.Millisecond}, dir: t.TempDir(), results: results{},
+		options: options{rounds: 1, duration: 20 * time.Millisecond, part: partAll}, dir: t.TempDir(), results: results{},
 		systems: []system{fakeSystem{base, "serve"}, fakeSystem{"Other", "serve"}}, versions: []string{"1", "2"},
 		missing: []string{"Third was not measured."},
 	}
@@ -75,6 +75,9 @@ func TestStudyWritesReport(t *testing.T) {
 		if m := s.results.median(key{base, servers, "", memory}); !(m > 1<<20) {
 			t.Errorf("servers=%d: memory = %v bytes, want more than 1 MiB", servers, m)
 		}
+	}
+	if values := s.results[key{"Other", pathServers, paths()[0].name, throughput}]; len(values) != turnsPerRound {
+		t.Errorf("throughput of %q = %v, want %d values", paths()[0].name, values, turnsPerRound)
 	}
 	dir := t.TempDir()
 	if err := s.report("test").Write(dir); err != nil {
@@ -121,15 +124,27 @@ func TestTribuneAcceptsAllRequests(t *testing.T) {
 		"tribune/cmd/tribune").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
+	protection, err := newProtection(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := study{options: options{part: partAll}, dir: t.TempDir(), systems: systems(program, "")[:1],
+		protection: protection, results: results{}}
 	for _, protect := range []bool{false, true} {
 		t.Run(fmt.Sprint("protect=", protect), func(t *testing.T) {
-			all, err := systems(program, t.TempDir(), protect)
-			if err != nil {
-				t.Fatal(err)
-			}
-			sendAllRequests(t, all[0])
+			sendAllRequests(t, s.variants(protect)[0])
 		})
 	}
+	t.Run("recovery", func(t *testing.T) {
+		if err := s.measureRecovery(t.Context(), s.systems[0], compactionThreshold); err != nil {
+			t.Fatal(err)
+		}
+		for _, op := range s.selectedRecoveries() {
+			if m := s.results.median(key{base, 1, op, peakMemory}); !(m > 1<<20) {
+				t.Errorf("%s: peak memory = %v bytes, want more than 1 MiB", op, m)
+			}
+		}
+	})
 }
 
 func sendAllRequests(t *testing.T, s system) {

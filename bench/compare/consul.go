@@ -21,7 +21,7 @@ type consul struct {
 	label       string
 	program     string
 	installHint string      // the error text if program is empty
-	protection  *protection // nil without -protect
+	protection  *protection // nil: no ACLs or encryption
 }
 
 // Indexes into server.ports.
@@ -60,6 +60,10 @@ func (c consul) command(cluster []server, i int) []string {
 		// The shortest election timeout, as recommended for production; no update check, WAN gossip or plaintext gRPC.
 		"-hcl", "performance { raft_multiplier = 1 } disable_update_check = true ports { serf_wan = -1 grpc = -1 }",
 	}
+	if s.compact {
+		args = append(args, "-hcl",
+			fmt.Sprintf(`raft_snapshot_threshold = %d raft_snapshot_interval = "200ms"`, compactionThreshold))
+	}
 	if c.protection == nil {
 		return append(args, "-http-port", port(portHTTP))
 	}
@@ -96,9 +100,17 @@ func (c consul) connect(srv server) (client, error) {
 			return err
 		}
 	}
+	var backup []byte
 	return client{
 		requests: map[operation]request{
 			preparation: setUp,
+			leadership: func(ctx context.Context, _ int) error {
+				leader, err := h.do(ctx, http.MethodGet, "/v1/status/leader", nil)
+				if err == nil && !bytes.Contains(leader, []byte(srv.addr(portServer))) {
+					err = fmt.Errorf("the leader is %s", leader)
+				}
+				return err
+			},
 			kvWrite: func(ctx context.Context, n int) error {
 				_, err := h.do(ctx, http.MethodPut, key(n), value(n))
 				return err
@@ -110,6 +122,22 @@ func (c consul) connect(srv server) (client, error) {
 			dnsQuery:      dnsRequest(udp),
 			registration:  put(func(int) string { return "/v1/catalog/register" }, catalogEntry),
 			agentRegister: put(func(int) string { return "/v1/agent/service/register" }, agentEntry),
+
+			bulkWrite: h.writeBatch,
+			bulkRead: func(ctx context.Context, n int) error {
+				_, err := h.do(ctx, http.MethodGet, "/v1/kv/"+bulkKey((n+1)*batchSize-1)+"?consistent", nil)
+				return err
+			},
+			compaction: h.checkCompacted,
+			saveBackup: func(ctx context.Context, _ int) error {
+				response, err := h.do(ctx, http.MethodGet, "/v1/snapshot", nil)
+				backup = bytes.Clone(response)
+				return err
+			},
+			restoreBackup: func(ctx context.Context, _ int) error {
+				_, err := h.do(ctx, http.MethodPut, "/v1/snapshot", backup)
+				return err
+			},
 		},
 		close: func() error {
 			h.transport.CloseIdleConnections()
@@ -189,6 +217,40 @@ func (h *httpClient) queryHealthy(ctx context.Context, n int) error {
 	response, err := h.do(ctx, http.MethodGet, fmt.Sprintf("/v1/health/service/service-%d?passing", n%services), nil)
 	if found := bytes.Count(response, []byte(`"Checks":`)); err == nil && found != instances {
 		err = fmt.Errorf("got %d instances, want %d", found, instances)
+	}
+	return err
+}
+
+func bulkKey(n int) string { return fmt.Sprintf("bulk/%d/key-%d", n%100, n) }
+
+// writeBatch writes batch n of the bulk keys.
+func (h *httpClient) writeBatch(ctx context.Context, n int) error {
+	var ops []object
+	for i := n * batchSize; i < (n+1)*batchSize; i++ {
+		ops = append(ops, object{"KV": object{"Verb": "set", "Key": bulkKey(i), "Value": value(i)}})
+	}
+	text, err := json.Marshal(ops)
+	if err == nil {
+		_, err = h.do(ctx, http.MethodPut, "/v1/txn", text)
+	}
+	return err
+}
+
+// checkCompacted returns an error unless the server's last raft snapshot covers at least the given number of entries.
+func (h *httpClient) checkCompacted(ctx context.Context, entries int) error {
+	response, err := h.do(ctx, http.MethodGet, "/v1/agent/self", nil)
+	if err != nil {
+		return err
+	}
+	var self struct {
+		Stats struct {
+			Raft struct {
+				Snapshot int `json:"last_snapshot_index,string"`
+			}
+		}
+	}
+	if err = json.Unmarshal(response, &self); err == nil && self.Stats.Raft.Snapshot < entries {
+		err = fmt.Errorf("the last snapshot has index %d, want at least %d", self.Stats.Raft.Snapshot, entries)
 	}
 	return err
 }

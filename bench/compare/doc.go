@@ -5,8 +5,9 @@
 // after an interrupt. It reads their processor time and memory from /proc, so it needs Linux.
 //
 //   - system.go: the interface of a system, and the operations; consul.go, etcd.go, etcdwire.go: the systems.
-//   - protection.go: ACLs and encryption, for -protect.
+//   - protection.go: ACLs and encryption.
 //   - cluster.go: server processes; load.go: clients that measure them.
+//   - paths.go: requests at the leader or through a follower; recovery.go: restarts and restores.
 //   - study.go: the rounds, each of which measures every system.
 //   - results.go: ratios and their confidence intervals; report.go: the page.
 package main

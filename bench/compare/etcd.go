@@ -64,6 +64,7 @@ func (etcd) connect(srv server) (client, error) {
 	}
 	return client{
 		requests: map[operation]request{
+			leadership: func(ctx context.Context, _ int) error { return api.checkLeader(ctx) },
 			kvWrite: func(ctx context.Context, n int) error {
 				return api.put(ctx, key(n), value(n), 0)
 			},

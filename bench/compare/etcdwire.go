@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 )
 
-// etcdAPI makes the three calls that the benchmark needs. Their messages are those of etcd's rpc.proto. The
+// etcdAPI makes the calls that the benchmark needs. Their messages are those of etcd's rpc.proto. The
 // generated client would make etcd's API a requirement of every module that uses Tribune.
 type etcdAPI struct{ conn grpc.ClientConnInterface }
 
@@ -44,6 +44,23 @@ func (e etcdAPI) grant(ctx context.Context, seconds uint64) (lease uint64, err e
 	return lease, err
 }
 
+// checkLeader returns an error unless the server is the leader.
+func (e etcdAPI) checkLeader(ctx context.Context) error {
+	const method, headerField, leaderField, memberField = "/etcdserverpb.Maintenance/Status", 1, 4, 2
+	var member, leader uint64
+	var headerErr error
+	err := errors.Join(
+		e.call(ctx, method, nil, leaderField, func(value []byte) { leader, _ = protowire.ConsumeVarint(value) }),
+		e.call(ctx, method, nil, headerField, func(value []byte) {
+			header, _ := protowire.ConsumeBytes(value)
+			headerErr = visitField(header, memberField, func(value []byte) { member, _ = protowire.ConsumeVarint(value) })
+		}))
+	if err = errors.Join(err, headerErr); err == nil && (leader == 0 || leader != member) {
+		err = fmt.Errorf("member %x is not the leader, %x", member, leader)
+	}
+	return err
+}
+
 // call calls a method, and passes each encoded value of one field of the response to visit.
 func (e etcdAPI) call(ctx context.Context, method string, request message, field protowire.Number,
 	visit func([]byte)) error {
@@ -51,10 +68,18 @@ func (e etcdAPI) call(ctx context.Context, method string, request message, field
 	if err := e.conn.Invoke(ctx, method, request.proto(), &response); err != nil {
 		return err
 	}
-	for rest := response.ProtoReflect().GetUnknown(); len(rest) > 0; {
+	if err := visitField(response.ProtoReflect().GetUnknown(), field, visit); err != nil {
+		return fmt.Errorf("response to %s: %w", method, err)
+	}
+	return nil
+}
+
+// visitField passes each encoded value of one field of a message to visit.
+func visitField(encoded []byte, field protowire.Number, visit func([]byte)) error {
+	for rest := encoded; len(rest) > 0; {
 		number, _, size := protowire.ConsumeField(rest)
 		if size < 0 {
-			return fmt.Errorf("response to %s: %w", method, protowire.ParseError(size))
+			return protowire.ParseError(size)
 		}
 		if number == field {
 			visit(rest[protowire.SizeTag(number):size])

@@ -3,12 +3,10 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -21,21 +19,25 @@ const throughputClients = 16
 // retryTimeout is how long load.retry repeats a failing request.
 const retryTimeout = 5 * time.Minute
 
-// load is a set of clients, assigned round-robin to the servers of a cluster.
+// load is a set of clients of a cluster.
 type load struct {
 	cluster *cluster
 	clients []client
-	next    atomic.Int64 // number of the next request that repeat sends
 }
 
+// connect returns throughputClients clients, assigned round-robin to the servers.
 func (c *cluster) connect() (*load, error) {
+	return c.connectClients(throughputClients, func(client int) int { return client % len(c.servers) })
+}
+
+func (c *cluster) connectClients(count int, serverOf func(client int) int) (*load, error) {
 	l := &load{cluster: c}
-	for i := range throughputClients {
-		cl, err := c.system.connect(c.servers[i%len(c.servers)])
+	for i := range count {
+		cl, err := c.system.connect(c.servers[serverOf(i)])
 		if err != nil {
 			return nil, err
 		}
-		cl.server = i % len(c.servers)
+		cl.server = serverOf(i)
 		l.clients = append(l.clients, cl)
 	}
 	return l, nil
@@ -73,6 +75,7 @@ func (l *load) fill(ctx context.Context) error {
 			return err
 		}
 	}
+	l.cluster.next.Store(keys) // so that no write repeats a stored value
 	return nil
 }
 
@@ -116,7 +119,7 @@ func (l *load) repeat(ctx context.Context, op operation, clients []client, runni
 	for i, c := range clients {
 		wg.Go(func() {
 			for first := true; (first || running()) && ctx.Err() == nil; first = false {
-				n := int(l.next.Add(1) - 1)
+				n := int(l.cluster.next.Add(1) - 1)
 				started := time.Now()
 				if err := c.requests[op](ctx, n); err != nil {
 					perClient[i].failed++
@@ -138,24 +141,48 @@ func (l *load) repeat(ctx context.Context, op operation, clients []client, runni
 	return total
 }
 
-// measure measures an operation for the given duration with one client, and then again with all clients.
-func (l *load) measure(ctx context.Context, op operation, duration time.Duration) (map[metric]float64, error) {
+// await returns once the operation has succeeded for each client. A follower may not have the data at first.
+func (l *load) await(ctx context.Context, op operation) error {
 	for _, c := range l.clients {
-		if err := l.retry(ctx, c, op, 0); err != nil { // a follower may not have the data yet
-			return nil, err
+		if err := l.retry(ctx, c, op, 0); err != nil {
+			return err
 		}
 	}
-	startTimer := func() func() bool {
-		end := time.Now().Add(duration)
-		return func() bool { return time.Now().Before(end) }
+	return nil
+}
+
+// until returns a function that reports true for the given duration.
+func until(duration time.Duration) func() bool {
+	end := time.Now().Add(duration)
+	return func() bool { return time.Now().Before(end) }
+}
+
+// measure measures an operation for the given duration with one client, and then again with all clients.
+func (l *load) measure(ctx context.Context, op operation, duration time.Duration) (map[metric]float64, error) {
+	if err := l.await(ctx, op); err != nil {
+		return nil, err
 	}
-	single := l.repeat(ctx, op, l.clients[:1], startTimer())
+	single := l.repeat(ctx, op, l.clients[:1], until(duration))
+	metrics, err := l.measureAll(ctx, op, duration)
+	if err != nil {
+		return nil, err
+	}
+	if len(single.latencies) == 0 {
+		return nil, fmt.Errorf("%s: all requests of a single client failed: %w", op, single.err)
+	}
+	metrics[median], metrics[p90], metrics[p99] = single.quantile(.5), single.quantile(.9), single.quantile(.99)
+	metrics[failures] += float64(single.failed)
+	return metrics, nil
+}
+
+// measureAll measures an operation for the given duration with all clients at once.
+func (l *load) measureAll(ctx context.Context, op operation, duration time.Duration) (map[metric]float64, error) {
 	before, err := l.cluster.usage()
 	if err != nil {
 		return nil, err
 	}
 	started := time.Now()
-	concurrent := l.repeat(ctx, op, l.clients, startTimer())
+	concurrent := l.repeat(ctx, op, l.clients, until(duration))
 	seconds := time.Since(started).Seconds()
 	after, err := l.cluster.usage()
 	if err != nil {
@@ -165,14 +192,14 @@ func (l *load) measure(ctx context.Context, op operation, duration time.Duration
 		return nil, context.Cause(ctx)
 	}
 	count := float64(len(concurrent.latencies))
-	if count == 0 || len(single.latencies) == 0 {
-		return nil, fmt.Errorf("%s: all requests of one measurement failed: %w", op, cmp.Or(concurrent.err, single.err))
+	if count == 0 {
+		return nil, fmt.Errorf("%s: all requests of one measurement failed: %w", op, concurrent.err)
 	}
 	return map[metric]float64{
 		throughput: count / seconds, cpuTime: (after.cpuSeconds - before.cpuSeconds) / count,
-		median: single.quantile(.5), p90: single.quantile(.9), p99: single.quantile(.99),
 		concurrentMedian: concurrent.quantile(.5), concurrentP99: concurrent.quantile(.99),
-		failures:      float64(single.failed + concurrent.failed),
+		peakMemory:    after.peakMemory,
+		failures:      float64(concurrent.failed),
 		backgroundCPU: (after.otherCPU - before.otherCPU) / seconds,
 	}, nil
 }

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+	"text/tabwriter"
 	"time"
 
 	"tribune/sim/progress"
@@ -25,6 +26,8 @@ type options struct {
 	dir      string        // parent directory of the servers' data
 	rounds   int           // how many times each system is measured
 	duration time.Duration // how long an operation is measured with one client, and again with 16
+	part     string        // partAll, or the only part to measure
+	baseline string        // another build of Tribune to compare with; may be empty
 	only     string        // selects operations by a substring of their names
 	protect  bool          // ACLs, TLS and gossip encryption
 }
@@ -38,9 +41,13 @@ func main() {
 		"number of times each system is measured; with fewer than 6 the confidence is below 95 %")
 	flag.DurationVar(&o.duration, "time", time.Second, "time for each operation with one client, and again with 16")
 	flag.StringVar(&o.only, "only", "", "measure only operations whose names contain `TEXT`, such as write or DNS")
-	flag.BoolVar(&o.protect, "protect", false, "enable ACLs, HTTPS, TLS between servers and gossip encryption; omits etcd")
+	flag.StringVar(&o.part, "part", partAll, "measure only one `PART`: operations (each one, with clients at all servers) or\n"+
+		"paths (writes at the leader, reads through a follower, protected reads, restart and restore)")
+	flag.StringVar(&o.baseline, "baseline", "", "also measure `PROGRAM`, another build of Tribune")
+	flag.BoolVar(&o.protect, "protect", false,
+		"measure the part operations with ACLs, HTTPS, TLS between servers and gossip encryption, and without etcd")
 	flag.Parse()
-	if flag.NArg() > 0 || o.rounds < 1 || o.duration <= 0 || len((&study{options: o}).selectedOperations()) == 0 {
+	if flag.NArg() > 0 || o.rounds < 1 || o.duration <= 0 || (&study{options: o}).selectsNothing() {
 		flag.Usage()
 		os.Exit(2)
 	}
@@ -73,11 +80,10 @@ func compare(ctx context.Context, o options) (err error) {
 		return err
 	}
 	s := study{options: o, dir: dir, fsyncLatency: fsyncLatency, results: results{}}
-	candidates, err := systems(tribune, dir, o.protect)
-	if err != nil {
+	if s.protection, err = newProtection(dir); err != nil {
 		return err
 	}
-	for _, candidate := range candidates {
+	for _, candidate := range systems(tribune, o.baseline) {
 		version, err := candidate.version(ctx)
 		if err != nil {
 			fmt.Printf("skipping %s: %v\n", candidate.name(), err)
@@ -94,22 +100,35 @@ func compare(ctx context.Context, o options) (err error) {
 	if err := page.Write(o.report); err != nil {
 		return err
 	}
-	fmt.Println(strings.Join(s.summary(), "\n"))
+	out := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
+	for _, t := range s.pathSection().Tables {
+		for _, row := range append([][]string{t.Head}, t.Rows...) {
+			fmt.Fprintln(out, strings.Join(row, "\t"))
+		}
+		fmt.Fprintln(out)
+	}
+	if err := out.Flush(); err != nil {
+		return err
+	}
+	for _, sentence := range s.summary() {
+		fmt.Println(sentence)
+	}
 	fmt.Println(filepath.Join(o.report, "index.html"))
 	return nil
 }
 
 // systems returns the systems to compare, whether or not they are installed.
-func systems(tribune, dir string, protect bool) (_ []system, err error) {
-	tribuneSystem := consul{label: base, program: tribune}
-	consulSystem := consul{
-		label: "Consul", program: os.Getenv("CONSUL"),
-		installHint: "install it, for example from conda-forge, and set CONSUL to the program's path",
+func systems(tribune, baseline string) []system {
+	all := []system{
+		consul{label: base, program: tribune},
+		consul{
+			label: "Consul", program: os.Getenv("CONSUL"),
+			installHint: "install it, for example from conda-forge, and set CONSUL to the program's path",
+		},
+		etcd{program: cmp.Or(os.Getenv("ETCD"), "etcd")},
 	}
-	if !protect {
-		return []system{tribuneSystem, consulSystem, etcd{program: cmp.Or(os.Getenv("ETCD"), "etcd")}}, nil
+	if baseline != "" {
+		all = append(all, consul{label: "baseline", program: baseline})
 	}
-	tribuneSystem.protection, err = newProtection(dir)
-	consulSystem.protection = tribuneSystem.protection
-	return []system{tribuneSystem, consulSystem}, err
+	return all
 }

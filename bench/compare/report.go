@@ -23,15 +23,22 @@ show how many times better Tribune is: above 1 it is faster, or uses fewer resou
 rounds. Brackets hold the confidence interval of the median.</p>`
 
 func (s *study) report(command string) paper.Report {
-	sections := []paper.Section{s.comparison()}
-	for _, servers := range clusterSizes() {
-		sections = append(sections, s.values(servers))
+	var sections []paper.Section
+	if len(s.selectedOperations()) > 0 {
+		sections = append(sections, s.comparison())
+		for _, servers := range clusterSizes() {
+			sections = append(sections, s.values(servers))
+		}
+		sections = append(sections, s.memory())
+	}
+	if paths := s.pathSection(); len(paths.Tables) > 0 {
+		sections = append(sections, paths)
 	}
 	return paper.Report{
 		Title:    "Tribune, Consul and etcd under load",
 		Abstract: abstract,
 		Command:  command,
-		Sections: append(sections, s.memory(), s.method()),
+		Sections: append(sections, s.method()),
 	}
 }
 
@@ -65,6 +72,9 @@ func serverCount(servers int) string {
 // interval excludes 1), and the systems that were not measured.
 func (s *study) summary() (sentences []string) {
 	for _, other := range s.competitors() {
+		if len(s.results[key{other, clusterSizes()[0], "", memory}]) == 0 {
+			continue // its operations were not measured
+		}
 		var slower, faster []string
 		for _, op := range s.selectedOperations() {
 			for _, servers := range clusterSizes() {
@@ -119,7 +129,7 @@ func (s *study) comparison() paper.Section {
 						row = append(row, "")
 						continue
 					}
-					row = append(row, fmt.Sprintf("%.2f [%.2f, %.2f]", r.median, r.low, r.high))
+					row = append(row, r.String())
 					offset := (float64(k) - float64(len(s.competitors())-1)/2) * .3
 					figures[i].Lines[k].Add(r.median, float64(len(table.Rows))+offset, r.low, r.high)
 				}
@@ -187,6 +197,9 @@ func (s *study) memory() paper.Section {
 	}
 	for _, servers := range clusterSizes() {
 		for _, sys := range s.systems {
+			if len(s.results[key{sys.name(), servers, "", memory}]) == 0 {
+				continue
+			}
 			row := []string{fmt.Sprint(servers), sys.name()}
 			for _, m := range []metric{memory, peakMemory} {
 				row = append(row, fmt.Sprintf("%.0f", s.results.median(key{sys.name(), servers, "", m})/(1<<20)))
@@ -195,6 +208,65 @@ func (s *study) memory() paper.Section {
 		}
 	}
 	return paper.Section{Name: "memory", Title: "Memory", Tables: []paper.Table{t}}
+}
+
+// column is a metric in a table, with the factor that converts it to the unit of the title.
+type column struct {
+	metric
+	title  string
+	factor float64
+}
+
+// pathSection returns the section on the paths and the recoveries. It has no tables if none were measured.
+func (s *study) pathSection() paper.Section {
+	var names []operation
+	for _, p := range slices.Concat(s.selectedPaths(false), s.selectedPaths(true)) {
+		names = append(names, p.name)
+	}
+	peak := column{peakMemory, "peak memory (MiB)", 1. / (1 << 20)}
+	tables := []paper.Table{
+		s.pathTable("paths", "Three servers", pathServers, names,
+			column{throughput, "requests / s", 1}, column{cpuTime, "processor time (µs)", 1e6}, peak),
+		s.pathTable("recovery", fmt.Sprintf("One server with %d keys", bulkKeys), 1, s.selectedRecoveries(),
+			column{cpuTime, "processor time (ms)", 1e3}, peak),
+	}
+	return paper.Section{
+		Name: "paths", Title: "Replication, forwarding and recovery",
+		Method: []string{
+			fmt.Sprintf("All clients of a path connect to the leader, to one follower, or else round-robin to all servers. The "+
+				"clusters of all systems run side by side, and take %d turns of %v under load; a ratio compares the values of "+
+				"one turn. Peak memory is that of all servers since their start.",
+				s.rounds*turnsPerRound, (s.duration / turnsPerRound).Round(time.Millisecond)),
+			fmt.Sprintf("For the recoveries, the keys are written in transactions of %d. A restart lasts from the start of the "+
+				"process until %v after a consistent read has returned the last key; a restore likewise from its request.",
+				batchSize, settleTime),
+		},
+		Tables: slices.DeleteFunc(tables, func(t paper.Table) bool { return len(t.Rows) == 0 }),
+	}
+}
+
+// pathTable returns a table with a row for each operation and system, with each value and its ratio.
+func (s *study) pathTable(name, title string, servers int, ops []operation, columns ...column) paper.Table {
+	t := paper.Table{Name: name, Title: title, Head: []string{"operation", "system"}}
+	for _, c := range columns {
+		t.Head = append(t.Head, c.title, "ratio")
+	}
+	for _, op := range ops {
+		for _, sys := range s.systems {
+			if len(s.results[key{sys.name(), servers, op, cpuTime}]) == 0 {
+				continue
+			}
+			row := []string{string(op), sys.name()}
+			for _, c := range columns {
+				row = append(row, fmt.Sprintf("%.0f", c.factor*s.results.median(key{sys.name(), servers, op, c.metric})), "")
+				if r, ok := s.results.ratio(key{base, servers, op, c.metric}, sys.name()); ok && sys.name() != base {
+					row[len(row)-1] = r.String()
+				}
+			}
+			t.Rows = append(t.Rows, row)
+		}
+	}
+	return t
 }
 
 func (s *study) method() paper.Section {
@@ -207,7 +279,7 @@ func (s *study) method() paper.Section {
 		[]string{"machine", describeCPU()},
 		[]string{"used by other programs", fmt.Sprintf("%.1f cores", s.backgroundLoad())},
 		[]string{"fsync", s.fsyncLatency.Round(time.Microsecond).String()},
-		[]string{"ACLs, TLS and gossip encryption", map[bool]string{false: "off", true: "on"}[s.protect]},
+		[]string{"ACLs, TLS and gossip encryption, unless stated", map[bool]string{false: "off", true: "on"}[s.protect]},
 		[]string{"rounds", fmt.Sprint(s.rounds)},
 		[]string{"confidence level of the intervals", fmt.Sprintf("%.0f %%", 100*coverage(s.rounds))},
 	)

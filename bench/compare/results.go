@@ -3,6 +3,7 @@
 package main
 
 import (
+	"fmt"
 	"math"
 	"slices"
 
@@ -14,13 +15,13 @@ type metric string
 
 // The metrics. Times are in seconds.
 const (
-	throughput       metric = "requests per second, 16 clients"
+	throughput       metric = "requests per second"
 	cpuTime          metric = "processor time of all servers per request"
 	median           metric = "median latency, 1 client"
 	p90              metric = "90th percentile, 1 client"
 	p99              metric = "99th percentile, 1 client"
-	concurrentMedian metric = "median latency, 16 clients"
-	concurrentP99    metric = "99th percentile, 16 clients"
+	concurrentMedian metric = "median latency, all clients"
+	concurrentP99    metric = "99th percentile, all clients"
 	failures         metric = "failed requests"
 	backgroundCPU    metric = "cores used by other programs"
 
@@ -39,6 +40,14 @@ type key struct {
 // results are the measured values, one for each round.
 type results map[key][]float64
 
+// add adds the values of one round.
+func (r results) add(sys system, servers int, op operation, values map[metric]float64) {
+	for m, value := range values {
+		k := key{sys.name(), servers, op, m}
+		r[k] = append(r[k], value)
+	}
+}
+
 // median returns the median over the rounds, or NaN without values.
 func (r results) median(k key) float64 {
 	if len(r[k]) == 0 {
@@ -53,6 +62,8 @@ func medianOfSorted(sorted []float64) float64 {
 
 // ratio is how many times better a system is than another one, with a confidence interval.
 type ratio struct{ median, low, high float64 }
+
+func (r ratio) String() string { return fmt.Sprintf("%.2f [%.2f, %.2f]", r.median, r.low, r.high) }
 
 // ratio compares k with the same value of another system. It pairs the values by round, since the
 // background load of the machine changes between rounds. It returns false if values are missing or zero.

@@ -22,6 +22,7 @@ type study struct {
 	options
 	dir          string // parent directory of the servers' data
 	systems      []system
+	protection   *protection   // for the systems that support it
 	versions     []string      // versions[i] is the version of systems[i]
 	missing      []string      // sentences about systems that were not measured
 	fsyncLatency time.Duration // median time of a small write and its fsync
@@ -31,35 +32,99 @@ type study struct {
 // clusterSizes returns the numbers of servers to measure with.
 func clusterSizes() []int { return []int{1, 3} }
 
+// The parts of a study.
+const (
+	partAll        = "all"
+	partOperations = "operations" // each operation, with clients at all servers
+	partPaths      = "paths"      // see paths.go and recovery.go
+)
+
+// selects reports whether the options select an operation of a part.
+func (o options) selects(part string, op operation) bool {
+	return (o.part == partAll || o.part == part) && strings.Contains(strings.ToLower(string(op)), strings.ToLower(o.only))
+}
+
 // selectedOperations returns the operations to measure.
 func (s *study) selectedOperations() []operation {
-	return slices.DeleteFunc(operations(), func(op operation) bool {
-		return !strings.Contains(strings.ToLower(string(op)), strings.ToLower(s.only))
-	})
+	return slices.DeleteFunc(operations(), func(op operation) bool { return !s.selects(partOperations, op) })
+}
+
+func (s *study) selectsNothing() bool {
+	return len(s.trials())+len(s.selectedPaths(false))+len(s.selectedPaths(true)) == 0
+}
+
+// A trial starts a cluster of each of its systems in turn, and measures it.
+type trial struct {
+	systems []system
+	measure func(context.Context, system) error
+}
+
+// trials returns the trials of a round.
+func (s *study) trials() (trials []trial) {
+	if len(s.selectedOperations()) > 0 {
+		for _, servers := range clusterSizes() {
+			trials = append(trials, trial{s.variants(s.protect), func(ctx context.Context, sys system) error {
+				return s.measure(ctx, sys, servers)
+			}})
+		}
+	}
+	if len(s.selectedRecoveries()) > 0 {
+		trials = append(trials, trial{s.systems, func(ctx context.Context, sys system) error {
+			return s.measureRecovery(ctx, sys, bulkKeys/batchSize)
+		}})
+	}
+	return trials
+}
+
+// variants returns the systems as they are, or those that can be protected, with protection.
+func (s *study) variants(protected bool) (variants []system) {
+	if !protected {
+		return s.systems
+	}
+	for _, sys := range s.systems {
+		if c, ok := sys.(consul); ok {
+			c.protection = s.protection
+			variants = append(variants, c)
+		}
+	}
+	return variants
 }
 
 func (s *study) run(ctx context.Context, line *progress.Line) error {
 	defer line.Clear()
-	started, done, total := time.Now(), 0, s.rounds*len(clusterSizes())*len(s.systems)
+	started, done, total := time.Now(), 0, len(s.selectedPaths(false))+len(s.selectedPaths(true))
+	for _, t := range s.trials() {
+		total += s.rounds * len(t.systems)
+	}
+	advance := func() {
+		done++
+		line.Show(func() string {
+			return fmt.Sprintf("  %d of %d measurements, %s", done, total, progress.Left(time.Since(started), done, total))
+		})
+	}
+	for _, protected := range []bool{false, true} {
+		if paths := s.selectedPaths(protected); len(paths) > 0 {
+			if err := s.measurePaths(ctx, s.variants(protected), paths, nil, advance); err != nil {
+				return err
+			}
+		}
+	}
 	for round := range s.rounds {
-		for _, servers := range clusterSizes() {
-			for i := range s.systems {
-				sys := s.systems[(i+round)%len(s.systems)] // rotate the order in each round
-				if err := s.measure(ctx, sys, servers); err != nil {
+		for _, t := range s.trials() {
+			for i := range t.systems {
+				sys := t.systems[(i+round)%len(t.systems)] // rotate the order in each round
+				if err := t.measure(ctx, sys); err != nil {
 					return err
 				}
-				done++
-				line.Show(func() string {
-					return fmt.Sprintf("  %d of %d clusters, %s", done, total, progress.Left(time.Since(started), done, total))
-				})
+				advance()
 			}
 		}
 	}
 	return nil
 }
 
-// measure starts a cluster, measures the selected operations that the system supports, and stops the cluster.
-func (s *study) measure(ctx context.Context, sys system, servers int) (err error) {
+// withCluster starts a cluster, loads the data, calls f with the cluster's context and clients, and stops the cluster.
+func (s *study) withCluster(ctx context.Context, sys system, servers int, f func(context.Context, *load) error) (err error) {
 	dir, err := os.MkdirTemp(s.dir, "cluster-")
 	if err != nil {
 		return err
@@ -70,40 +135,38 @@ func (s *study) measure(ctx context.Context, sys system, servers int) (err error
 		return err
 	}
 	defer c.close()
-	ctx = c.ctx
 	l, err := c.connect()
 	if err != nil {
 		return err
 	}
 	defer l.close()
-	if err := l.fill(ctx); err != nil {
+	if err := l.fill(c.ctx); err != nil {
 		return err
 	}
-	record := func(op operation, m metric, value float64) {
-		k := key{sys.name(), servers, op, m}
-		s.results[k] = append(s.results[k], value)
-	}
-	usage, err := c.usage()
-	if err != nil {
-		return err
-	}
-	record("", memory, usage.memory)
-	for _, op := range s.selectedOperations() {
-		if l.clients[0].requests[op] == nil {
-			continue
-		}
-		metrics, err := l.measure(ctx, op, s.duration)
+	return f(c.ctx, l)
+}
+
+// measure starts a cluster, measures the selected operations that the system supports, and stops the cluster.
+func (s *study) measure(ctx context.Context, sys system, servers int) error {
+	return s.withCluster(ctx, sys, servers, func(ctx context.Context, l *load) error {
+		loaded, err := l.cluster.usage()
 		if err != nil {
 			return err
 		}
-		for m, value := range metrics {
-			record(op, m, value)
+		for _, op := range s.selectedOperations() {
+			if l.clients[0].requests[op] == nil {
+				continue
+			}
+			metrics, err := l.measure(ctx, op, s.duration)
+			if err != nil {
+				return err
+			}
+			s.results.add(sys, servers, op, metrics)
 		}
-	}
-	if usage, err = c.usage(); err == nil {
-		record("", peakMemory, usage.peakMemory)
-	}
-	return err
+		last, err := l.cluster.usage()
+		s.results.add(sys, servers, "", map[metric]float64{memory: loaded.memory, peakMemory: last.peakMemory})
+		return err
+	})
 }
 
 // measureFsyncLatency measures the median time of a small write to a preallocated file and its fsync.

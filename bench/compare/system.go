@@ -26,6 +26,9 @@ const (
 // preparation is an optional request that must succeed once before all others. It is not measured.
 const preparation operation = "preparation"
 
+// leadership is a request that succeeds only at the leader. It is not measured.
+const leadership operation = "leadership"
+
 func operations() []operation {
 	return []operation{kvWrite, kvRead, kvStale, kvConsistent, serviceQuery, dnsQuery, registration, agentRegister}
 }
@@ -70,6 +73,8 @@ type server struct {
 	ip    netip.Addr
 	ports [4]uint16
 	dir   string
+
+	compact bool // the server replaces its log with a snapshot at once
 }
 
 // addr returns the server's address with the port of the given index.
