@@ -22,7 +22,7 @@ import (
 func openLog(dir string, segmentSize int, logger hclog.Logger) (*wal.WAL, error) {
 	return wal.Open(dir,
 		wal.WithMetaStore(&metaStore{}),
-		wal.WithSegmentFiler(filer{segment.NewFiler(dir, vfs{})}),
+		wal.WithSegmentFiler(filer{segment.NewFiler(dir, vfs{}), dir}),
 		wal.WithSegmentSize(segmentSize),
 		wal.WithLogger(logger))
 }
@@ -30,14 +30,34 @@ func openLog(dir string, segmentSize int, logger hclog.Logger) (*wal.WAL, error)
 // filer opens segments that are sealed but lack an index. When raft-wal truncates the last segment,
 // it marks the segment as sealed without writing an index, and refuses it at the next start. filer
 // reads such a segment entry by entry.
-type filer struct{ *segment.Filer }
+type filer struct {
+	*segment.Filer
+	dir string
+}
 
 // Open implements types.SegmentFiler.
 func (f filer) Open(info types.SegmentInfo) (types.SegmentReader, error) {
 	if info.IndexStart == 0 {
 		return f.RecoverTail(info)
 	}
-	return f.Filer.Open(info)
+	r, err := f.Filer.Open(info)
+	if err != nil {
+		return nil, err
+	}
+	return f.openSmall(info, r)
+}
+
+// RecoverTail implements types.SegmentFiler.
+func (f filer) RecoverTail(info types.SegmentInfo) (types.SegmentWriter, error) {
+	w, err := f.Filer.RecoverTail(info)
+	if err != nil {
+		return nil, err
+	}
+	r, err := f.openSmall(info, w)
+	if err != nil {
+		return nil, err
+	}
+	return smallTail{w, r}, nil
 }
 
 // repair rewrites the last segment without the remains of an interrupted batch, and returns the result
