@@ -114,7 +114,7 @@ bench:
 bench-agent:
 	go test -run '^$$' -bench '$(ONLY)' -count $(COUNT) -timeout 1h ./bench/agent
 
-# Benchmarks Tribune, etcd and Consul under the same load, in about 15 minutes (bench/README.md).
+# Benchmarks Tribune, etcd and Consul under the same load, in about half an hour (bench/README.md).
 # As root on Debian without systemd, as in a container, it installs etcd. Set CONSUL to the path of
 # the consul binary to include Consul.
 bench-report:

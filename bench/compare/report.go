@@ -286,10 +286,10 @@ func (s *study) method() paper.Section {
 	return paper.Section{
 		Name: "method", Title: "Method",
 		Method: []string{
-			"Each system runs alone, as processes on loopback addresses with new data directories on the same disk. " +
+			"Only one system is under load at a time. It runs as processes on loopback addresses with new data directories on the same disk. " +
 				"A round measures one cluster of each system and size in turn; a ratio compares the values of one round. " +
 				"Each server syncs a log entry to disk before it acknowledges the entry.",
-			fmt.Sprintf("Each operation is repeated for %v by one client, and then by 16 clients at once. A client uses one "+
+			fmt.Sprintf("In the part \"operations\", each one is repeated for %v by one client, and then by 16 clients at once. A client uses one "+
 				"connection and sends its next request after the response. The clients are assigned round-robin to the "+
 				"servers, so that followers forward some of the requests.", s.duration),
 			"Consul and Tribune are accessed over HTTP and DNS, etcd over gRPC. etcd has no services: an instance is a " +
