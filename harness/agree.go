@@ -20,9 +20,18 @@ type responses [][]linearizability.Op
 // comparisonState is the state of the comparison after the last fault.
 type comparisonState struct {
 	start  time.Duration // when it begins
+	timer  *time.Timer   // fires then; nil if the run has no such comparison
 	active bool
 	done   chan struct{} // nil if the run has no such comparison
 	writes int           // operations in progress that may write
+}
+
+// move changes the start of a comparison. If it differs from the old one, both are later than now.
+func (c *comparisonState) move(start, now time.Duration) {
+	if start != c.start && c.timer != nil {
+		c.timer.Reset(start - now)
+	}
+	c.start = start
 }
 
 // lastFaultEnd returns the time at which the last fault ends, or the end of the fault phase if that is earlier or if a
@@ -61,7 +70,8 @@ func (r *run) scheduleComparison() {
 	c := &r.comparison
 	c.done = make(chan struct{})
 	go func() {
-		time.Sleep(c.start)
+		c.timer = time.NewTimer(c.start)
+		<-c.timer.C
 		c.active = true
 		for waited := time.Duration(0); c.writes > 0 && waited <= r.system.Timeout; waited += pollInterval {
 			time.Sleep(pollInterval)

@@ -46,9 +46,11 @@ func (all Systems) debug(ctx context.Context, c Case, commands string, in io.Rea
 	if len(events) == 0 {
 		return rerr
 	}
+	viewer := runs.NewViewer(spec)
+	defer viewer.Close()
 	run := debugger.Run{Events: events, Faults: r.Faults, Passages: r.hits}
-	run.Look = func(ctx context.Context, at look.Stop) (look.Snapshot, error) {
-		return runs.LookAt(ctx, spec, at, runs.Listener[any]{})
+	run.Look = func(ctx context.Context, stop look.Stop) (look.Snapshot, error) {
+		return viewer.LookAt(ctx, stop, events[stop.Event].At)
 	}
 	for _, iv := range r.Roles {
 		run.Terms = append(run.Terms, debugger.Term{At: iv.At, Role: iv.Role, Node: iv.Node, Number: iv.Term})

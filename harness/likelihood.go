@@ -22,12 +22,19 @@ func (all Systems) likelihood(ctx context.Context, r Result, futures int) (likel
 			end = min(end, time.Duration(f.At)+time.Second)
 		}
 	}
+	copies, err := all.copies(r.Case, runs.Options{})
+	if err != nil {
+		return nil, err
+	}
+	defer copies.Close()
 	line, begin, done := status.New(os.Stderr), time.Now(), 0
 	defer line.Clear()
 	return likelihood.Estimate(ctx, likelihood.Options{
 		End: end, Futures: futures, Parallel: runtime.NumCPU(),
 		Fails: func(ctx context.Context, at time.Duration, seed uint64) (bool, error) {
+			copies.Keep(ctx, at)
 			c := r.Case
+			c.copies, c.shared = copies, at
 			c.Branches = nemesis.Reseeded(c.Branches, at, seed)
 			future, _, err := all.run(ctx, c, runs.Options{})
 			return signature(future.Problem) == signature(r.Problem), err

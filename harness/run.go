@@ -67,6 +67,12 @@ func newRun(w *sim.World, s System, c Case, injections []nemesis.Injection) *run
 	return r
 }
 
+// adopt makes the run follow another case, which differs from its own only in later branches.
+func (r *run) adopt(c Case, injections []nemesis.Injection) {
+	r.c = c
+	r.comparison.move(c.lastFaultEnd(injections), r.world.Now())
+}
+
 // Nemesis implements runs.System.
 func (r *run) Nemesis() *nemesis.Nemesis { return r.nemesis }
 

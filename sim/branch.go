@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"tribune/sim/detrt"
+	"tribune/sim/event"
 	"tribune/sim/trace"
 )
 
@@ -15,12 +16,14 @@ type Branch struct {
 	Seed uint64        // replaces Options.Seed
 }
 
-// scheduleBranches adds the branches to the event queue. Doing so consumes no random number, so the run is unchanged
-// until the first branch.
-func (w *World) scheduleBranches() {
+// scheduleBranches puts the branches from a time on into the event queue. Doing so consumes no random number, so the
+// run is unchanged until the first branch.
+func (w *World) scheduleBranches(from time.Duration) {
+	var items []event.Item
 	for _, b := range w.options.Branches {
-		w.After(b.At, func() { w.reseed(b.Seed) })
+		items = append(items, event.Item{At: b.At, Do: func() { w.reseed(b.Seed) }})
 	}
+	w.branches.Set(items, from)
 }
 
 // reseed reseeds all random streams. Streams that are created later derive from the new seed too.

@@ -188,10 +188,11 @@ type Features = detrt.Features
 
 // World is a simulated world.
 type World struct {
-	options Options
-	loop    *event.Loop
-	net     *simnet.Network
-	seed    atomic.Uint64 // seed of all random streams; a branch changes it
+	options  Options
+	loop     *event.Loop
+	net      *simnet.Network
+	seed     atomic.Uint64 // seed of all random streams; a branch changes it
+	branches *event.Agenda
 
 	mu             detrt.Mutex
 	trace          *trace.Recording
@@ -248,7 +249,8 @@ func Run(o Options, f func(*World)) error {
 		w.net = simnet.New(w.loop, w, o.Seed, o.Model)
 		ctx, cancel := context.WithCancel(context.Background())
 		w.tick()
-		w.scheduleBranches()
+		w.branches = w.NewAgenda()
+		w.scheduleBranches(0)
 		ended := make(chan struct{})
 		go func() {
 			detrt.NoVariables()
@@ -342,8 +344,7 @@ func (w *World) Record(e trace.Event) {
 func (w *World) OutOfBand(f func()) { detrt.OutOfBand(f) }
 
 // Observe calls f for each event of the trace as it happens, and for each log line of nodes at or
-// above a level, even if the trace does not record the line. Call Observe before the first node
-// starts.
+// above a level, even if the trace does not record the line.
 //
 // f runs on the goroutine that causes the event, which may belong to a node and may hold locks of
 // the network and of the node's disk. So f must neither block nor call the network or a disk; After
@@ -353,9 +354,12 @@ func (w *World) Observe(minLevel slog.Level, f func(trace.Event)) {
 }
 
 // ObserveDisks calls f for each operation of programs on the disks of all nodes, like a
-// simdisk.Observer. Call it before the first node is added.
+// simdisk.Observer.
 func (w *World) ObserveDisks(f func(*Node, simdisk.Operation) (hold <-chan struct{})) {
 	w.diskObservers = append(w.diskObservers, f)
+	for _, n := range w.Nodes() {
+		n.observeDisk(f)
+	}
 }
 
 // minLogLevel returns the lowest level of log lines that the trace or an observer needs.
@@ -406,6 +410,9 @@ func (w *World) Now() time.Duration { return w.loop.Now() }
 
 // After schedules f to run after d, on the goroutine of the event queue. f must not block.
 func (w *World) After(d time.Duration, f func()) { w.loop.After(d, f) }
+
+// NewAgenda returns an empty list of events of the event queue, which can be replaced during the run.
+func (w *World) NewAgenda() *event.Agenda { return w.loop.NewAgenda() }
 
 // Go runs f in a new goroutine, like a go statement. The goroutine ends with the world at the latest.
 func (w *World) Go(f func()) { go f() }

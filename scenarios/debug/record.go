@@ -62,17 +62,19 @@ func Open(dir string) (Recorded, error) {
 	return Recorded{Made: inputs, Result: r, Events: events}, nil
 }
 
-// New begins a session at the first event of a run. It writes to out.
+// New begins a session at the first event of a run. It writes to out. The caller must close the session.
 func New(r Recorded, out io.Writer) *debugger.Session { return debugger.New(r.run(), agents(), out) }
 
 // run returns the run for the debugger, which replays it to inspect a moment.
 func (r Recorded) run() debugger.Run {
+	viewer := runner.NewViewer(r.Binary, r.Order)
 	run := debugger.Run{
+		Close:    viewer.Close,
 		Events:   r.Events,
 		Faults:   r.Result.Faults,
 		Passages: r.Result.Passages,
 		Look: func(ctx context.Context, stop look.Stop) (look.Snapshot, error) {
-			return runner.LookAt(ctx, r.Binary, r.Order, stop, nil)
+			return viewer.LookAt(ctx, stop, r.Events[stop.Event].At)
 		},
 	}
 	for _, l := range r.Result.Leaders {

@@ -86,6 +86,10 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 		New: func(w *sim.World) runs.System {
 			return &run{order: o, plan: p, out: out, cluster: cluster.New(w, p)}
 		},
+		Adopt: func(s runs.System) {
+			r := s.(*run)
+			r.order, r.plan, r.cluster.Plan = o, p, p
+		},
 	}, nil
 }
 

@@ -3,6 +3,7 @@
 //
 //   - runner.go: the specification of a run (Order), and Run, which executes it and computes the verdicts.
 //   - run.go: the agents and clients of a run, in its process.
+//   - copies.go: runs that continue from a copy of another one.
 package runner
 
 import (
@@ -57,6 +58,7 @@ func Children() map[string]launch.Main { return map[string]launch.Main{child: ru
 
 // runSpec converts the order to a runs.Spec. binary is the executable for the run, or "" for the current one.
 func (o Order) runSpec(binary string) runs.Spec {
+	o.Unchecked = o.Unchecked || o.Unjudged
 	return runs.Spec{
 		Name:    o.Scenario.Name,
 		Seed:    o.Seed,
@@ -71,10 +73,13 @@ func (o Order) runSpec(binary string) runs.Spec {
 // If the process ends without a result, the error is an *ExitError. An error of the listener, such as a full disk
 // for the trace, also ends the run.
 func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l Listener) (verdict.Result, error) {
-	o.Unchecked = o.Unchecked || o.Unjudged
-	var r verdict.Result
 	runSpec := o.runSpec(binary)
 	runSpec.Perturb = perturb
+	return o.run(ctx, runSpec, l)
+}
+
+func (o Order) run(ctx context.Context, runSpec runs.Spec, l Listener) (verdict.Result, error) {
+	var r verdict.Result
 	facts, err := runs.Run(ctx, runSpec, l, &r)
 	if err != nil {
 		return r, err
@@ -91,7 +96,7 @@ func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l 
 	r.Blocks = facts.Blocks
 	r.Violations = facts.Violations
 	r.Figures.Turns = facts.Turns
-	if !o.Unchecked {
+	if !o.Unchecked && !o.Unjudged {
 		s := draw.Plan(o.Scenario, o.Seed).Scenario
 		r.Check(s.Checks)
 		r.CheckExercised(s)
@@ -105,8 +110,13 @@ func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l 
 // LookAt executes an order up to a moment, in a process of its own, and returns a snapshot of the world.
 // If the run ends earlier, the snapshot shows its end.
 func LookAt(ctx context.Context, binary string, o Order, at look.Stop, progress func(Progress)) (look.Snapshot, error) {
+	return runs.LookAt(ctx, o.lookSpec(binary), at, Listener{Progress: progress})
+}
+
+// lookSpec is like runSpec, for a run that only takes a snapshot.
+func (o Order) lookSpec(binary string) runs.Spec {
 	o.Unchecked = true
 	runSpec := o.runSpec(binary)
 	runSpec.Trace = false
-	return runs.LookAt(ctx, runSpec, at, Listener{Progress: progress})
+	return runSpec
 }

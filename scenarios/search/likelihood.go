@@ -33,10 +33,14 @@ func Likelihood(ctx context.Context, binary string, s spec.Scenario, seed uint64
 		return nil, ErrPasses
 	}
 	o.End = firstFinding(r, lastProgress) + time.Second
+	futures := runner.NewFutures(binary, runner.Order{Scenario: s, Seed: seed})
+	defer futures.Close()
 	o.Fails = func(ctx context.Context, at time.Duration, seed uint64) (bool, error) {
 		future := s
 		future.Branches = nemesis.Reseeded(s.Branches, at, seed)
-		return Shrinking{Binary: binary}.fails(ctx, future, signature)
+		return failsWith(ctx, signature, func(ctx context.Context, l runner.Listener) (verdict.Result, error) {
+			return futures.Run(ctx, future, at, l)
+		})
 	}
 	return likelihood.Estimate(ctx, o)
 }

@@ -162,13 +162,21 @@ func (o Shrinking) truncate(ctx context.Context, s spec.Scenario, r verdict.Resu
 	return reduced, nil
 }
 
-// fails reports whether a scenario fails with a signature that overlaps wanted. The run ends early if its progress
-// already shows that. It reports false if ctx ends. An error means that the run could not be executed.
+// fails reports whether a scenario fails with a signature that overlaps wanted; see failsWith.
 func (o Shrinking) fails(ctx context.Context, s spec.Scenario, wanted []string) (bool, error) {
+	return failsWith(ctx, wanted, func(ctx context.Context, l runner.Listener) (verdict.Result, error) {
+		return runner.Run(ctx, o.Binary, runner.Order{Scenario: s, Seed: s.Seed}, launch.Perturb{}, l)
+	})
+}
+
+// failsWith reports whether a run fails with a signature that overlaps wanted. The run ends early if its progress
+// already shows that. It reports false if ctx ends. An error means that the run could not be executed.
+func failsWith(ctx context.Context, wanted []string,
+	run func(context.Context, runner.Listener) (verdict.Result, error)) (bool, error) {
 	runCtx, stop := context.WithCancel(ctx)
 	defer stop()
 	failedEarly := false
-	r, err := runner.Run(runCtx, o.Binary, runner.Order{Scenario: s, Seed: s.Seed}, launch.Perturb{}, runner.Listener{
+	r, err := run(runCtx, runner.Listener{
 		Progress: func(p runner.Progress) {
 			if !failedEarly && (overlap(p.Violated, wanted) || overlap(recoveryParts(p.Missing), wanted)) {
 				failedEarly = true

@@ -6,8 +6,9 @@
 //   - inspect.go: replaying to a position; node.go and machine.go: the commands that show the world.
 //   - goroutine.go: a dump of goroutines, parsed and grouped.
 //
-// Moving only reads the trace. An inspection replays the run up to the position, in a process that then exits,
-// so it never changes later events. Comparing fingerprints confirms that the replay matches the recording.
+// Moving only reads the trace. An inspection replays the run up to the position, usually from a paused copy
+// shortly before it, in a process that then exits. So it never changes later events.
+// Comparing fingerprints confirms that the replay matches the recording.
 //
 // The debugger does not depend on the nodes' program, which reports named parts of its state through
 // package look. A [Program] adds the commands that print those parts.
@@ -42,6 +43,8 @@ type Run struct {
 	Terms    []Term        // sorted by At
 	// Look replays the run up to a moment, and returns the state of the world there.
 	Look func(context.Context, look.Stop) (look.Snapshot, error)
+	// Close, if not nil, releases what Look keeps between its calls. Session.Close calls it.
+	Close func()
 }
 
 // Term is the beginning of a period in which a node has a role, such as a leadership term.
@@ -107,6 +110,13 @@ func New(r Run, p Program, out io.Writer) *Session {
 		s.triggers = append(s.triggers, t.Name)
 	}
 	return s
+}
+
+// Close ends the processes that the session keeps for inspections.
+func (s *Session) Close() {
+	if s.run.Close != nil {
+		s.run.Close()
+	}
 }
 
 // trimDigits returns a name without its trailing digits.

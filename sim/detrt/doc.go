@@ -15,7 +15,8 @@
 // stream of random numbers, which other nodes do not advance. And it can be paused or killed.
 //
 // A Schedule decides the order in which the goroutines of a node run; its documentation describes
-// the kinds. TurnStats summarizes the interleavings of a run.
+// the kinds. TurnStats summarizes the interleavings of a run. Fork copies the process of a run, so that
+// several futures can continue from one moment.
 //
 // Without the overlay (plain go build, go test) the package compiles, but Run returns an error,
 // goroutines of a Node are plain goroutines, and clocks cannot be changed.

@@ -98,6 +98,12 @@ func (l *Loop) After(d time.Duration, f func()) *Event {
 	defer l.mu.Unlock()
 	l.seq++
 	e.seq = l.seq
+	l.add(e, now)
+	return e
+}
+
+// add puts an event into the queue. The caller holds l.mu.
+func (l *Loop) add(e *Event, now time.Duration) {
 	l.queue.add(e)
 	if e.index == 0 && e.at < l.wakeAt {
 		// Use detrt.OutOfBand, since the timer belongs to the world and not to the calling node.
@@ -105,7 +111,6 @@ func (l *Loop) After(d time.Duration, f func()) *Event {
 		l.wait = e.at - now
 		detrt.OutOfBand(l.reset)
 	}
-	return e
 }
 
 // Run runs events at their times until the context ends. After each event it calls afterEach, if that

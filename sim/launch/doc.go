@@ -13,4 +13,6 @@
 // output to file descriptor 4, both by blocking system calls, since the runtime's network poller depends
 // on real time. The parent handles the terminal, signals and files. In the child, ChildMain calls the
 // function that Spec.Main names.
+//
+// A child can Pause. The parent then starts further children as copies of it, which continue from that moment.
 package launch

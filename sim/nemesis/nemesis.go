@@ -9,6 +9,7 @@ import (
 
 	"tribune/sim"
 	"tribune/sim/detrt"
+	"tribune/sim/event"
 	"tribune/sim/simdisk"
 	"tribune/sim/trace"
 )
@@ -41,6 +42,7 @@ type Nemesis struct {
 	topology Topology
 	cluster  Cluster
 	triggers *triggers       // nil before Arm
+	timed    *event.Agenda   // nil before Schedule
 	active   map[int]func()  // injections in progress, with functions that end them
 	next     int             // the next key of active
 	repairs  []chan struct{} // closed when done
@@ -63,18 +65,26 @@ func New(w *sim.World, c Topology, cluster Cluster) *Nemesis {
 // Schedule arranges for the injections that have no trigger to begin at their times, unless a branch cancels
 // them. Call it at virtual time 0, once all nodes of the topology exist.
 func (n *Nemesis) Schedule(injections []Injection) {
+	n.timed = n.world.NewAgenda()
+	n.schedule(injections, 0)
+}
+
+// schedule replaces the pending timed injections by those that begin at the time from or later.
+func (n *Nemesis) schedule(injections []Injection, from time.Duration) {
+	var items []event.Item
 	for _, s := range injections {
 		if s.On != "" {
 			continue
 		}
 		// A goroutine that slept until then would change the run from its start. With an event, a run stays the same
 		// until the first fault that a branch adds or that shrinking removes.
-		n.world.After(s.Begin-n.world.Now(), func() {
+		items = append(items, event.Item{At: s.Begin, Do: func() {
 			if s.From > 0 || !s.cancelled() {
 				n.world.Go(func() { n.Inject(s) })
 			}
-		})
+		}})
 	}
+	n.timed.Set(items, from)
 }
 
 // Inject starts a fault now and ends it after its duration. It does nothing after Heal. It skips the injection

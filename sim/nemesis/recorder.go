@@ -23,9 +23,10 @@ type Hit struct {
 // Recorder records the hits of triggers. The hits show which states a run reached (Reached), and let
 // triggers replace the fixed times of faults (Anchors).
 type Recorder struct {
-	nodes   []string
-	watches []*Watch
-	limit   int
+	nodes    []string
+	watches  []*Watch
+	limit    int
+	attached bool
 
 	mu     detrt.Mutex
 	counts [][]int // by watch and node
@@ -48,6 +49,7 @@ func NewRecorder(c Topology, limit int) *Recorder {
 
 // Attach connects the recorder to a world. Call it before the first node is added.
 func (r *Recorder) Attach(w *sim.World) {
+	r.attached = true
 	w.Observe(slog.LevelDebug, r.event)
 	w.ObserveDisks(func(n *sim.Node, o simdisk.Operation) <-chan struct{} {
 		if n.Running() {

@@ -47,48 +47,74 @@ type armedFault struct {
 	nodes   []string    // the nodes whose hits count
 	role    string      // if set, hits count only from a node with this role
 	waiting []Injection // pending injections in order, with a copy for each interval between branches
+	fired   []int       // the Injection.Turn of those that no longer wait
 	hits    int
+	listed  bool // it is in triggers.all
 }
 
 // triggers holds all triggered faults. Nodes and faults report their events to it.
 type triggers struct {
 	nemesis *Nemesis
 	mu      detrt.Mutex
-	all     []*armedFault
+	all     []*armedFault // in the order of their injections
+	byFault map[string]*armedFault
+
+	events, debugLines, disks bool // what it observes
 }
 
 // Arm arms the injections with a trigger. It observes the trace and the disks only if a trigger needs them.
 // Call it once, before the first node is added.
 func (n *Nemesis) Arm(injections []Injection) {
-	t := &triggers{nemesis: n}
-	byFault := map[string]*armedFault{}
-	level := slog.LevelInfo
-	events := false
-	disks := false
+	n.triggers = &triggers{nemesis: n, byFault: map[string]*armedFault{}}
+	n.world.OutOfBand(func() { n.triggers.arm(injections) }) // a fault must not affect the run before it begins
+}
+
+// arm replaces the armed injections. A fault that was armed before keeps its hits. It returns the other faults.
+func (t *triggers) arm(injections []Injection) (added []*armedFault) {
+	for _, m := range t.all {
+		m.waiting, m.listed = nil, false
+	}
+	t.all = nil
 	for _, s := range injections {
 		if s.On == "" {
 			continue
 		}
-		m := byFault[s.ID]
+		m := t.byFault[s.ID]
 		if m == nil {
-			n.world.OutOfBand(func() { m = n.topology.arm(s) }) // a fault must not affect the run before it begins
-			byFault[s.ID] = m
-			t.all = append(t.all, m)
-			p := m.watch.trigger
-			disks = disks || p.Disk.Op != ""
-			events = events || p.Event.Kind != trace.KindNone && !p.World
-			if p.Event.Debug {
-				level = slog.LevelDebug
-			}
+			m = t.nemesis.topology.arm(s)
+			t.byFault[s.ID] = m
+			t.observeFor(m.watch.trigger)
+			added = append(added, m)
 		}
-		m.waiting = append(m.waiting, s)
+		if !m.listed {
+			m.listed = true
+			t.all = append(t.all, m)
+		}
+		if !slices.Contains(m.fired, s.Turn) {
+			m.waiting = append(m.waiting, s)
+		}
 	}
-	n.triggers = t
-	if events {
-		n.world.Observe(level, t.event)
+	return added
+}
+
+// observeFor begins to observe what a trigger needs.
+func (t *triggers) observeFor(p Trigger) {
+	w := t.nemesis.world
+	if p.Event.Kind != trace.KindNone && !p.World && !t.events {
+		t.events = true
+		w.Observe(slog.LevelInfo, func(e trace.Event) {
+			if !t.debugLines {
+				t.event(e)
+			}
+		})
 	}
-	if disks {
-		n.world.ObserveDisks(t.operation)
+	if p.Event.Debug && !t.debugLines {
+		t.debugLines = true
+		w.Observe(slog.LevelDebug, t.event) // takes over from the observer above
+	}
+	if p.Disk.Op != "" && !t.disks {
+		t.disks = true
+		w.ObserveDisks(t.operation)
 	}
 }
 
@@ -214,6 +240,7 @@ func (t *triggers) hit(m *armedFault, node, peerName string) (s Injection, due b
 		return s, false
 	}
 	m.waiting = slices.DeleteFunc(m.waiting, func(other Injection) bool { return other.Turn == s.Turn })
+	m.fired = append(m.fired, s.Turn)
 	return s, true
 }
 

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"syscall"
+	"time"
 
 	"tribune/sim/look"
 )
@@ -16,6 +17,8 @@ import (
 type input struct {
 	Options
 	Input json.RawMessage // the system's input
+	// PauseBefore, if positive, makes the process pause shortly before that time, for Copies.
+	PauseBefore time.Duration `json:",omitempty"`
 }
 
 // The kinds of frames in a run's output. A frame consists of its kind (1 byte), the length of its payload
@@ -28,6 +31,8 @@ const (
 	frameResult          = 'r' // the system's result; after it the run is complete
 	frameSnapshot        = 's' // a look.Snapshot, instead of a result
 	frameUnsupportedCall = 'x' // a program made a system call that is not simulated
+	framePause           = 'w' // a pause, instead of a result
+	frameRefusal         = 'n' // why a copy cannot continue as the run that was asked for
 )
 
 // Output is the output of a run's process. It is used by one goroutine at a time.
@@ -73,6 +78,9 @@ func (o *Output) json(kind byte, v any) error {
 // errNoResult reports that a run's process ended before it had a result.
 var errNoResult = errors.New("the run ended without a result")
 
+// errPaused reports that a run's process has paused, as its input has asked.
+var errPaused = errors.New("the run has paused")
+
 // unsupportedCallError is the error of a run in which a program made a system call that is not simulated.
 type unsupportedCallError struct{ text string }
 
@@ -86,6 +94,8 @@ type Listener[P any] struct {
 	Trace    io.Writer
 
 	onSnapshot func(look.Snapshot)
+	onPause    func(pause)
+	traceSoFar []byte // of the run that has been copied; it is passed on once the copy has not refused
 }
 
 // receive reads a run's output to its end, or until the first error.
@@ -105,6 +115,12 @@ func receive[P any](r io.Reader, l Listener[P], result any) (f Facts, err error)
 		if _, err := io.ReadFull(r, b); err != nil {
 			return f, fmt.Errorf("%w: %w", errNoResult, err)
 		}
+		if len(l.traceSoFar) > 0 && header[0] != frameRefusal {
+			if err := l.dispatch(frameTrace, l.traceSoFar); err != nil {
+				return f, err
+			}
+			l.traceSoFar = nil
+		}
 		switch header[0] {
 		case frameFacts:
 			err = json.Unmarshal(b, &f)
@@ -117,6 +133,14 @@ func receive[P any](r io.Reader, l Listener[P], result any) (f Facts, err error)
 			if err = json.Unmarshal(b, &s); err == nil {
 				l.onSnapshot(s)
 			}
+		case framePause:
+			var p pause
+			if err = json.Unmarshal(b, &p); err == nil {
+				l.onPause(p)
+				err = errPaused
+			}
+		case frameRefusal:
+			err = &refusalError{string(b)}
 		default:
 			err = l.dispatch(header[0], b)
 		}

@@ -3,6 +3,7 @@
 //   - runs.go: starts the process and receives its output.
 //   - system.go: the run itself, in its process, and the interface of the system.
 //   - message.go: the input and output of that process.
+//   - copies.go: paused copies of that process, from which other runs continue; resume.go: their side.
 //
 // A run has two phases. In the first one faults are injected. Then all faults end, and the system must
 // recover. A [System] defines the programs of the nodes, the work of their clients, and the content
@@ -35,6 +36,11 @@ type Spec struct {
 	Input   any    // sent as JSON to the plan function of func Child
 	Perturb launch.Perturb
 	Watch   time.Duration // maximum real time without progress of virtual time; 0: a minute
+
+	// Copies, if not nil, are copies of a run that is the same as this one before the time Shared. The two may differ in
+	// their branches, faults and duration from then on (see Plan.Adopt), and in Options.Look.
+	Copies *Copies
+	Shared time.Duration
 
 	Options
 }
@@ -97,39 +103,70 @@ func Run[P any](ctx context.Context, spec Spec, l Listener[P], result any) (Fact
 	if spec.Look != nil && l.onSnapshot == nil {
 		return Facts{}, fmt.Errorf("%s, seed %d: a run with Spec.Look has no result; use LookAt", spec.Name, spec.Seed)
 	}
-	in := input{Options: spec.Options}
+	if c := spec.Copies; c != nil {
+		_, facts, err := execute(spec, 0, func(s launch.Spec) (*launch.Child, *pausedRun, error) {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			return c.start(ctx, s, spec.Shared)
+		}, l, result)
+		if !isRefusal(err) {
+			return facts, err
+		}
+	}
+	_, facts, err := execute(spec, 0, func(s launch.Spec) (*launch.Child, *pausedRun, error) {
+		child, err := launch.Spawn(ctx, s)
+		return child, nil, err
+	}, l, result)
+	return facts, err
+}
+
+// A starter starts the process of a run. If that is a copy, it also returns the original.
+type starter func(launch.Spec) (*launch.Child, *pausedRun, error)
+
+// execute executes a run to its end or, if pauseBefore is positive, until it pauses. Then it returns the paused process.
+func execute[P any](spec Spec, pauseBefore time.Duration, start starter, l Listener[P],
+	result any) (*launch.Paused, Facts, error) {
+	in := input{Options: spec.Options, PauseBefore: pauseBefore}
 	var err error
 	if in.Input, err = json.Marshal(spec.Input); err != nil {
-		return Facts{}, err
+		return nil, Facts{}, err
 	}
 	encoded, err := json.Marshal(in)
 	if err != nil {
-		return Facts{}, err
+		return nil, Facts{}, err
 	}
 	var stderr bytes.Buffer
-	child, err := launch.Spawn(ctx, launch.Spec{Binary: spec.Binary, Main: spec.Child, Input: encoded,
+	child, original, err := start(launch.Spec{Binary: spec.Binary, Main: spec.Child, Input: encoded,
 		Perturb: spec.Perturb, Stderr: &stderr, Watch: spec.Watch})
 	if err != nil {
-		return Facts{}, err
+		return nil, Facts{}, err
+	}
+	var earlierStderr string
+	if original != nil {
+		earlierStderr, l.traceSoFar = original.stderr, original.trace
 	}
 	facts, err := receive(child, l, result)
-	if err != nil {
+	switch {
+	case errors.Is(err, errPaused):
+		process := child.Paused()
+		return process, Facts{Stderr: earlierStderr + stderr.String()}, nil
+	case err != nil:
 		child.Kill()
 	}
 	werr := child.Wait()
-	facts.Stderr = strings.TrimSpace(stderr.String())
+	facts.Stderr = strings.TrimSpace(earlierStderr + stderr.String())
 	unsupported := (*unsupportedCallError)(nil)
 	switch {
 	case errors.As(err, &unsupported):
 	case err != nil && !errors.Is(err, errNoResult): // the reason why the child was killed
-		return facts, fmt.Errorf("%s, seed %d: %w", spec.Name, spec.Seed, err)
+		return nil, facts, fmt.Errorf("%s, seed %d: %w", spec.Name, spec.Seed, err)
 	case werr != nil:
 		err = werr
 	}
 	if err != nil {
-		return facts, &ExitError{spec.Name, spec.Seed, err, facts.Stderr}
+		return nil, facts, &ExitError{spec.Name, spec.Seed, err, facts.Stderr}
 	}
-	return facts, nil
+	return nil, facts, nil
 }
 
 // LookAt executes a run up to a moment, and returns a snapshot of the world. Up to that moment the run is the

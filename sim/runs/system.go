@@ -42,7 +42,7 @@ type Finisher interface {
 
 // Plan describes a run before its world exists.
 type Plan struct {
-	World    sim.Options         // the run sets Trace and Refused, and may set Stop and Sample
+	World    sim.Options         // the run sets Trace, Refused, Stop and Sample
 	Cast     nemesis.Topology    // the topology, whose trigger hits the run may record (Options.Passages)
 	Faults   []nemesis.Fault     // the run reports those that were never injected
 	Branches []nemesis.Branch    // the branches, whose faults are reported too
@@ -50,99 +50,132 @@ type Plan struct {
 	Duration time.Duration       // length of the fault phase
 	// New creates the Nemesis and arms its triggers (Nemesis.Arm), and then adds the nodes.
 	New func(*sim.World) System
+	// Adopt makes a running System, which another plan has created, follow this one. The plans differ only in Faults,
+	// Branches, Strikes, Duration and World.Branches, and not before the current time. Adopt must neither block nor
+	// start goroutines. If it is nil, only a run with the same input can continue from Copies.
+	Adopt func(System)
 }
 
 // Child returns a function for the table of launch.ChildMain. It executes the run that plan describes for a Spec's
 // Input. The function plan may retain the Output, to send progress and log lines during the run.
 func Child(plan func(in []byte, out *Output) (Plan, error)) launch.Main {
 	return func(encoded []byte, w io.Writer) {
-		out := &Output{w}
-		var in input
-		err := json.Unmarshal(encoded, &in)
+		r := &run{makePlan: plan, out: &Output{w}}
+		err := json.Unmarshal(encoded, &r.in)
 		if err == nil {
-			var p Plan
-			if p, err = plan(in.Input, out); err == nil {
-				err = (&run{plan: p, options: in.Options, out: out}).main()
+			if r.plan, err = plan(r.in.Input, r.out); err == nil {
+				err = r.main()
 			}
 		}
 		if err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
+			exit(err)
 		}
 	}
 }
 
+// exit ends the process of a run with an error.
+func exit(err error) {
+	fmt.Fprintln(os.Stderr, err)
+	os.Exit(1)
+}
+
 // run is a run in its own process.
 type run struct {
+	makePlan  func(in []byte, out *Output) (Plan, error)
+	in        input
 	plan      Plan
-	options   Options
 	out       *Output
 	recording *trace.Recording
+	recorder  *nemesis.Recorder
+	timeline  *coverage.Timeline // nil without Options.Blocks
 	world     *sim.World
 	system    System // nil until Plan.New has returned
 	facts     Facts
 	result    any
+
+	faultsBegan time.Duration
+	endOfFaults *time.Timer
 }
 
 func (r *run) main() error {
-	recorder := nemesis.NewRecorder(r.plan.Cast, r.options.Passages)
+	r.recorder = nemesis.NewRecorder(r.plan.Cast, r.in.Passages)
 	var traceOut io.Writer
-	if r.options.Trace {
+	if r.in.Trace {
 		traceOut = r.out.writer(frameTrace)
 	}
 	r.recording = trace.NewRecording(traceOut, 0)
 	options := r.plan.World
 	options.Trace = r.recording
 	options.Refused = r.onUnsupportedCall
-	if stop := r.options.Look; stop != nil {
-		options.Stop = &sim.Stop{Event: stop.Event, After: stop.After, Do: r.sendSnapshot}
-	}
-	var timeline *coverage.Timeline
-	if r.options.Blocks {
+	options.Stop = r.stop()
+	options.Sample = r.onPulse
+	if r.in.Blocks {
 		var err error
-		if timeline, err = coverage.NewTimeline(); err != nil {
+		if r.timeline, err = coverage.NewTimeline(); err != nil {
 			return err
 		}
-		options.Sample = timeline.Sample
 	}
 	err := sim.Run(options, func(w *sim.World) {
 		r.world = w
-		if r.options.Passages > 0 {
-			recorder.Attach(w)
+		if r.in.Passages > 0 {
+			r.recorder.Attach(w)
 		}
 		r.system = r.plan.New(w)
 		r.runPhases()
-		r.facts.Passages = recorder.Hits()
-		if r.options.Look != nil {
+		if r.in.Look != nil {
 			w.Settle()
 			r.sendSnapshot()
 		}
-		r.facts.Fingerprint = w.Fingerprint()
-		r.facts.Virtual = w.Now()
-		r.facts.Events = w.Events()
-		r.facts.Carried = w.DeliveredBytes()
-		r.facts.Turns = w.Turns()
-		w.OutOfBand(func() { r.facts.Missed = r.system.Nemesis().Missed(r.plan.Faults, r.plan.Branches) })
+		r.collectFacts()
 		r.result = r.system.Result()
 	})
 	if err != nil {
 		return err
 	}
+	return r.sendResult()
+}
+
+// onPulse is the world's Options.Sample.
+func (r *run) onPulse(now time.Duration) {
+	if r.timeline != nil {
+		r.timeline.Sample(now)
+	}
+	r.pauseIfDue(now)
+}
+
+func (r *run) collectFacts() {
+	w, n := r.world, r.system.Nemesis()
+	r.facts.Faults = n.Log()
+	r.facts.Violations = w.Violations()
+	r.facts.Passages = r.recorder.Hits()
+	r.facts.Fingerprint = w.Fingerprint()
+	r.facts.Virtual = w.Now()
+	r.facts.Events = w.Events()
+	r.facts.Carried = w.DeliveredBytes()
+	r.facts.Turns = w.Turns()
+	w.OutOfBand(func() { r.facts.Missed = n.Missed(r.plan.Faults, r.plan.Branches) })
+}
+
+func (r *run) sendResult() error {
 	if err := r.recording.Flush(); err != nil {
 		return err
 	}
-	if timeline != nil {
-		timeline.Sample(r.facts.Virtual)
-		r.facts.Blocks = timeline.Moments()
+	if r.timeline != nil {
+		r.timeline.Sample(r.facts.Virtual)
+		r.facts.Blocks = r.timeline.Moments()
 	}
-	var usage syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err == nil {
-		r.facts.PeakMemory = uint64(usage.Maxrss) << 10
-	}
+	r.facts.PeakMemory = peakMemory()
 	if err := r.out.json(frameFacts, r.facts); err != nil {
 		return err
 	}
 	return r.out.json(frameResult, r.result)
+}
+
+// peakMemory returns the peak RSS of this process in bytes.
+func peakMemory() uint64 {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // fails only for invalid arguments
+	return uint64(usage.Maxrss) << 10
 }
 
 // runPhases executes a fault phase, and a phase in which the system must recover.
@@ -155,8 +188,6 @@ func (r *run) runPhases() {
 	n.Heal()
 	r.facts.Healed = r.world.Now()
 	r.system.Recover(r.facts.Healed)
-	r.facts.Faults = n.Log()
-	r.facts.Violations = r.world.Violations()
 }
 
 func (r *run) awaitEndOfFaults() {
@@ -164,13 +195,14 @@ func (r *run) awaitEndOfFaults() {
 	if f, ok := r.system.(Finisher); ok {
 		finished = f.Finished()
 	}
+	r.faultsBegan, r.endOfFaults = r.world.Now(), time.NewTimer(r.plan.Duration)
 	if finished == nil {
-		time.Sleep(r.plan.Duration) // a select would draw a random number, and so change recorded runs
+		<-r.endOfFaults.C // a select would draw a random number, and so change recorded runs
 		return
 	}
 	select {
 	case <-finished:
-	case <-time.After(r.plan.Duration):
+	case <-r.endOfFaults.C:
 	}
 }
 
@@ -182,8 +214,7 @@ func (r *run) sendSnapshot() {
 	snapshot.Events = events
 	snapshot.Fingerprint = fingerprint
 	if err := r.out.json(frameSnapshot, snapshot); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
+		exit(err)
 	}
 	os.Exit(0)
 }

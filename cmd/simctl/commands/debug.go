@@ -62,6 +62,7 @@ or else from the standard input; the command "help" lists them.
 		return err
 	}
 	s := debug.New(recorded, c.Out)
+	defer s.Close()
 	if o.until != "" {
 		if err := s.Until(o.until); err != nil {
 			return fmt.Errorf("%w: -until: %w", cmdline.ErrInput, err)
