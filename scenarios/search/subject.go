@@ -148,6 +148,11 @@ const maxVaryAttempts = 10
 // that could not start is an error.
 func (s Subject) Run(ctx context.Context, c spec.Scenario) (explore.Outcome, error) {
 	r, err := s.run(ctx, c)
+	return s.outcome(ctx, c, r, err)
+}
+
+// outcome returns the outcome of the run of c, which has returned r and err.
+func (s Subject) outcome(ctx context.Context, c spec.Scenario, r verdict.Result, err error) (explore.Outcome, error) {
 	if ctx.Err() != nil {
 		return explore.Outcome{}, ctx.Err()
 	}

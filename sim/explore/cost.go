@@ -2,8 +2,10 @@ package explore
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"syscall"
 	"time"
 
@@ -23,6 +25,25 @@ func Measure(search func() (cases int, found bool, err error)) (Cost, error) {
 	begin := processorTime()
 	cases, found, err := search()
 	return Cost{cases, processorTime() - begin, found}, err
+}
+
+// WithinProcessorTime returns a context that ends once the processor time that Measure counts has grown by limit.
+// The caller must call stop.
+func WithinProcessorTime(ctx context.Context, limit time.Duration) (_ context.Context, stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	end := processorTime() + limit
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		defer cancel()
+		for tick := time.Tick(100 * time.Millisecond); processorTime() < end; {
+			select {
+			case <-tick:
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
+	return ctx, func() { cancel(); watcher.Wait() }
 }
 
 func processorTime() (total time.Duration) {

@@ -9,6 +9,7 @@ import (
 	"tribune/cmd/simctl/internal/scoring"
 	"tribune/scenarios/draw"
 	"tribune/scenarios/mutants"
+	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 )
 
@@ -42,6 +43,29 @@ func affinity(dir string, all []mutants.Mutant, storms []scoring.Run) (func(n in
 		}
 		return shared / math.Sqrt(total)
 	}, nil
+}
+
+// closestFocus returns the focus whose storms most resemble the scenario that was written for a mutant.
+func closestFocus(dir string, m mutants.Mutant, storm spec.Scenario) (string, error) {
+	const seeds = 200 // five for each focus
+	storm.Focus = spec.FocusEach
+	storms := make([]scoring.Run, seeds)
+	for i := range storms {
+		storms[i].Order = runner.Order{Scenario: storm, Seed: uint64(i + 1)}
+	}
+	suits, err := affinity(dir, []mutants.Mutant{m}, storms)
+	if err != nil {
+		return "", err
+	}
+	best, total := "", map[string]float64{}
+	for _, r := range storms {
+		if focus := draw.Scenario(storm, r.Order.Seed).Focus; focus != spec.FocusBroad {
+			if total[focus] += suits(0, r); total[focus] > total[best] {
+				best = focus
+			}
+		}
+	}
+	return best, nil
 }
 
 // traits returns the kinds of clients, faults and settings that a scenario has, each once.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -31,6 +32,8 @@ type compareOptions struct {
 	plain, guided bool
 	starts        int
 	storm         string
+	focused       bool
+	limit         time.Duration
 	guide         cmdline.Guide
 }
 
@@ -40,6 +43,8 @@ func (o *compareOptions) define(f *flag.FlagSet) {
 	f.BoolVar(&o.guided, "guided", false, "measure the guided search")
 	f.IntVar(&o.starts, "starts", 3, "`N` independent searches of each kind")
 	f.StringVar(&o.storm, "from", "", "`FILE`: the scenario to search (default: "+stormFile+")")
+	f.BoolVar(&o.focused, "focused", false, "give the storm the focus that most resembles each mutant's own scenario")
+	f.DurationVar(&o.limit, "cpu", 0, "`TIME`: processor time after which a search gives up (default: no limit)")
 	o.guide.Define(f)
 }
 
@@ -47,6 +52,8 @@ func (o compareOptions) check() error {
 	switch {
 	case o.starts < 1 || o.bound > startSpacing:
 		return fmt.Errorf("%w: -starts must be at least 1, and -bound at most %d", cmdline.ErrInput, startSpacing)
+	case o.limit < 0:
+		return fmt.Errorf("%w: -cpu must not be negative", cmdline.ErrInput)
 	case !o.plain && !o.guided:
 		return fmt.Errorf("%w: give -plain, -guided or both", cmdline.ErrInput)
 	case o.guide.AnySet() && !o.guided:
@@ -61,6 +68,7 @@ type comparison struct {
 	options  compareOptions
 	scenario spec.Scenario
 	line     *progress.Line
+	programs *programs
 }
 
 func (o *compareOptions) run(ctx context.Context, c *console, names []string) error {
@@ -76,10 +84,24 @@ func (o *compareOptions) run(ctx context.Context, c *console, names []string) er
 		return err
 	}
 	cmdline.EnsureRuntime()
-	x := comparison{c, *o, *all[0], progress.New(c.err)}
+	if o.focused && !all[0].Storm {
+		return fmt.Errorf("%w: -focused needs a storm, and %s is none", cmdline.ErrInput, all[0].Name)
+	}
+	x := comparison{console: c, options: *o, scenario: *all[0], line: progress.New(c.err)}
+	if len(wanted) > 1 { // one build then serves for all
+		if x.programs, err = newPrograms(ctx, x.line); err != nil {
+			return err
+		}
+	}
 	for _, m := range wanted {
-		c.printf("%s: processor time until found, in at most %s of %s\n", m.Name, text.Count(o.bound, "case"),
-			x.scenario.Name)
+		name := x.scenario.Name
+		if o.focused {
+			if x.scenario.Focus, err = closestFocus(o.dir, m, *all[0]); err != nil {
+				return err
+			}
+			name += " with the focus " + x.scenario.Focus
+		}
+		c.printf("%s: processor time until found, in at most %s of %s\n", m.Name, text.Count(o.bound, "case"), name)
 		if err := x.measureMutant(ctx, m); err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
@@ -136,7 +158,12 @@ func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, 
 	if guided {
 		guide = x.options.guide
 	}
-	subject, err := guide.Subject(x.scenario, m.Name, first, x.err)
+	subject, err := guide.Subject(x.scenario, "", first, x.err)
+	if err == nil && guide.Coverage {
+		subject, err = guide.Subject(x.scenario, m.Name, first, x.err)
+	} else if err == nil {
+		ctx, subject.Binary, err = x.programs.program(ctx, m, x.scenario)
+	}
 	if err != nil {
 		return explore.Cost{}, err
 	}
@@ -158,7 +185,9 @@ func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, 
 		for i, s := range subject.Related {
 			e.Seed(stormCase{first + 2*uint64(i) + 1, s}) // the explorer runs these as every second case
 		}
-		err = errors.Join(e.Explore(ctx), ctx.Err())
+		limited, stop := explore.WithinProcessorTime(ctx, cmp.Or(x.options.limit, math.MaxInt64/2))
+		defer stop()
+		err = errors.Join(e.Explore(limited), ctx.Err())
 		return cases, found, err
 	})
 }

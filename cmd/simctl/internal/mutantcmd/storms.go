@@ -122,6 +122,32 @@ func (s *stormSubject) Branch(number uint64, parent stormCase, at time.Duration)
 	return stormCase{number, s.inner.Branch(number, parent.Scenario, at)}
 }
 
+// Fork implements explore.Forker.
+func (s *stormSubject) Fork(parent stormCase, m explore.Moment) explore.Futures[stormCase] {
+	return &stormFutures{s, s.inner.Fork(parent.Scenario, m)}
+}
+
+type stormFutures struct {
+	subject *stormSubject
+	explore.Futures[spec.Scenario]
+}
+
+func (f *stormFutures) Case(number uint64) stormCase {
+	return stormCase{number, f.Futures.Case(number)}
+}
+
+func (f *stormFutures) Run(ctx context.Context, number uint64, c stormCase) (explore.Outcome, error) {
+	outcome, err := f.Futures.Run(ctx, number, c.Scenario)
+	if err != nil || outcome.Failure == "" {
+		return outcome, err
+	}
+	control, _, err := f.subject.run(ctx, search.Subject{From: f.subject.inner.From}, c)
+	if control.Failure != "" {
+		outcome.Failure = ""
+	}
+	return outcome, err
+}
+
 // Run implements explore.Subject. With a mutant, it skips the cases after one that caught it.
 func (s *stormSubject) Run(ctx context.Context, c stormCase) (explore.Outcome, error) {
 	s.mu.Lock()
