@@ -5,6 +5,7 @@ package detrt
 import (
 	"errors"
 	"os"
+	"runtime"
 	"syscall"
 	_ "unsafe" // for go:linkname
 )
@@ -27,6 +28,13 @@ func Fork() (pid int, err error) {
 	r, errno := simFork(syscall.SYS_CLONE, syscall.CLONE_PARENT|uintptr(syscall.SIGCHLD))
 	if errno != 0 {
 		return 0, os.NewSyscallError("clone", syscall.Errno(errno))
+	}
+	if r == 0 {
+		// The first LockOSThread starts a thread, as it has in the original before the run. That draws a random number.
+		OutOfBand(func() {
+			runtime.LockOSThread()
+			runtime.UnlockOSThread()
+		})
 	}
 	return int(r), nil
 }

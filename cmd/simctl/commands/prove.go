@@ -10,9 +10,14 @@ import (
 
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/impl/text"
+	"tribune/scenarios/draw"
 	"tribune/scenarios/runner"
+	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+	"tribune/sim"
 	"tribune/sim/launch"
+	"tribune/sim/nemesis"
 	"tribune/sim/progress"
 )
 
@@ -38,7 +43,8 @@ func perturbations() []perturbation {
 func (c *Console) prove(ctx context.Context, args []string) error {
 	f := cmdline.Flags("prove", "[options] FILE", `Runs the same seeds undisturbed, under CPU load, with a larger environment,
 with a real-time ticker, with heap ballast, with more garbage collections, and
-as on a CPU without AES instructions. The fingerprints must be equal; if not,
+as on a CPU without AES instructions. It also runs a branch of each seed from the
+start, and from a copy of the process. The fingerprints must be equal; if not,
 the first event that differs is named.`)
 	o := runOptions{Console: c}
 	f.StringVar(&o.seeds, "seeds", "1..50", "`A..B`: the seeds")
@@ -71,7 +77,7 @@ the first event that differs is named.`)
 	seen := map[string]bool{}
 	p := proof{Console: c, binary: o.binary, perturbations: perturbations(), line: progress.New(c.Err),
 		started: time.Now()}
-	p.runs = len(all) * len(seeds) * len(p.perturbations)
+	p.runs = len(all) * len(seeds) * (len(p.perturbations) + 2)
 	for _, s := range all {
 		for _, seed := range seeds {
 			equal, fingerprint, err := p.checkSeed(ctx, *s, seed)
@@ -79,14 +85,18 @@ the first event that differs is named.`)
 				return err
 			}
 			seen[fingerprint] = true
-			if !equal {
+			copyEqual, err := p.checkCopy(ctx, *s, seed)
+			if err != nil {
+				return err
+			}
+			if !equal || !copyEqual {
 				diverged++
 			}
 		}
 	}
 	n := len(all) * len(seeds)
 	p.line.Clear()
-	c.printf("%d of %d seeds gave the same run in all %d environments; %s in total\n", n-diverged, n,
+	c.printf("%d of %d seeds gave the same run in all %d environments, and from a copy; %s in total\n", n-diverged, n,
 		len(perturbations()), text.Count(len(seen), "distinct run"))
 	if diverged > 0 {
 		return cmdline.ErrFailed
@@ -148,6 +158,49 @@ func (p *proof) checkSeed(ctx context.Context, s spec.Scenario, seed uint64) (bo
 		p.printf("%s, seed %d: %s\n", s.Name, seed, want)
 	}
 	return equal, want, nil
+}
+
+// checkCopy reports whether a branch of a seed's run is the same from the start and from a copy of that run's process.
+func (p *proof) checkCopy(ctx context.Context, s spec.Scenario, seed uint64) (bool, error) {
+	subject := search.Subject{From: s}
+	parent := draw.Plan(s, seed).Scenario
+	parent.Storm, parent.Seed = false, seed
+	at := (time.Millisecond + time.Duration(sim.Stream(seed, "prove").Int64N(int64(parent.End())))).Truncate(time.Millisecond)
+	future := subject.Branch(seed, parent, at)
+	if n := len(future.Branches); n == 0 || future.Branches[n-1].At.Duration != at { // no valid branch with faults
+		future = parent
+		future.Branches = nemesis.Reseeded(parent.Branches, at, seed+1)
+	}
+	order := runner.Order{Scenario: parent, Seed: seed, Trace: true, Unchecked: true, Passages: 1}
+	futures := runner.NewFutures(p.binary, order)
+	defer futures.Close()
+	order.Scenario = future
+	var traces [2]*os.File
+	var fingerprints [2]string
+	for i, run := range []func(runner.Listener) (verdict.Result, error){
+		func(l runner.Listener) (verdict.Result, error) {
+			return runner.Run(ctx, p.binary, order, launch.Perturb{}, l)
+		},
+		func(l runner.Listener) (verdict.Result, error) { return futures.Run(ctx, future, at, l) },
+	} {
+		file, err := unlinkedTempFile()
+		if err != nil {
+			return false, err
+		}
+		defer func() { _ = file.Close() }() // already unlinked
+		r, err := run(runner.Listener{Trace: file, Progress: func(runner.Progress) { p.showProgress() }})
+		if err != nil {
+			return false, cmp.Or(ctx.Err(), err)
+		}
+		traces[i], fingerprints[i] = file, r.Fingerprint
+		p.done++
+	}
+	if fingerprints[0] == fingerprints[1] {
+		return true, nil
+	}
+	p.line.Clear()
+	p.printf("%s, seed %d, a branch at %v from a copy: the run diverged\n", s.Name, seed, at)
+	return false, p.printDifference(traces[0], traces[1])
 }
 
 func (p *proof) runPerturbed(ctx context.Context, s spec.Scenario, seed uint64, pert perturbation,
