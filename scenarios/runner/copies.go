@@ -26,14 +26,9 @@ func NewFutures(binary string, o Order) *Futures {
 // Run is like func Run, for the order with the scenario s. That may differ from the order's own only in its branches,
 // from the time at on.
 func (f *Futures) Run(ctx context.Context, s spec.Scenario, at time.Duration, l Listener) (verdict.Result, error) {
-	return f.RunUntil(ctx, s, at, 0, l)
-}
-
-// RunUntil is like Run, with cut as Order.Cut.
-func (f *Futures) RunUntil(ctx context.Context, s spec.Scenario, at, cut time.Duration, l Listener) (verdict.Result, error) {
 	f.copies.Keep(ctx, at)
 	o := f.order
-	o.Scenario, o.Cut = s, cut
+	o.Scenario = s
 	runSpec := o.runSpec(f.binary)
 	runSpec.Copies, runSpec.Shared = f.copies, at
 	return o.run(ctx, runSpec, l)

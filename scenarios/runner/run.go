@@ -76,17 +76,13 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 			out.Line(fmt.Sprintf("%12.6f %-8s %s", at.Seconds(), node, line))
 		}
 	}
-	end := p.Scenario.End()
-	if o.Cut > 0 {
-		end = min(end, o.Cut)
-	}
 	return runs.Plan{
 		World:    world,
 		Cast:     p.Scenario.FaultTopology(),
 		Faults:   p.Scenario.Faults,
 		Branches: p.Scenario.Branches,
 		Strikes:  p.Strikes,
-		Duration: end,
+		Duration: p.Scenario.End(),
 		New: func(w *sim.World) runs.System {
 			return &run{order: o, plan: p, out: out, cluster: cluster.New(w, p)}
 		},
@@ -135,16 +131,9 @@ func (r *run) Calm() { r.clients.Calm() }
 
 // Recover implements runs.System.
 func (r *run) Recover(healed time.Duration) {
-	if r.order.Cut > 0 {
-		const aftermath = 4 * time.Second // for restarts and an election
-		time.Sleep(aftermath)
-		r.clients.Interrupt()
-		r.monitor.Poll()
-	} else {
-		r.recover(healed + r.clients.EndRestores())
-	}
+	r.recover(healed + r.clients.EndRestores())
 	r.clients.Report(&r.result)
-	if r.order.Cut == 0 && !r.plan.Scenario.Upgrades() { // the resource usage of two releases is not comparable
+	if !r.plan.Scenario.Upgrades() { // the resource usage of two releases is not comparable
 		r.result.Figures.Levels = r.monitor.Levels()
 	}
 	r.cluster.Close()

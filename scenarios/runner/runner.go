@@ -29,9 +29,6 @@ type Order struct {
 	Passages int
 	// Blocks records the time at which each basic block first ran. The program must have coverage counters.
 	Blocks bool `json:",omitempty"`
-	// Cut, if positive, is the latest end of the fault phase. The run then ends a few seconds after that phase, without
-	// a recovery, so only its checks of safety mean anything.
-	Cut time.Duration `json:",omitempty"`
 
 	// Deprecated: Use Unchecked.
 	Unjudged bool `json:"-"`

@@ -20,18 +20,6 @@ var _ explore.Brancher[spec.Scenario] = Subject{}
 // Branch implements explore.Brancher. If the scenario that parent descends from is draw.Sensitive, the branch only
 // reseeds the run's random streams. If the branched scenario is invalid, Branch returns a Fresh case.
 func (s Subject) Branch(number uint64, parent spec.Scenario, at time.Duration) spec.Scenario {
-	c, valid := s.branch(parent, at, func(m nemesis.Mix, limit int) spec.Branch {
-		return nemesis.Future(sim.Stream(number, "branch"), at, parent.Duration.Duration, m, limit)
-	})
-	if !valid {
-		return s.withOrigin(parent).Fresh(number)
-	}
-	return c
-}
-
-// branch returns parent with a generated branch at the time at, in place of its later ones.
-func (s Subject) branch(parent spec.Scenario, at time.Duration,
-	generate func(m nemesis.Mix, limit int) spec.Branch) (_ spec.Scenario, valid bool) {
 	s = s.withOrigin(parent)
 	c := parent
 	c.Branches = nemesis.Before(c.Branches, at)
@@ -40,13 +28,15 @@ func (s Subject) branch(parent spec.Scenario, at time.Duration,
 	if bounds := s.From.Explore.Faults; len(bounds) == 2 {
 		limit = bounds[1] - len(c.AllFaults())
 	}
-	b := generate(draw.Mix(c, s.From), limit)
+	b := nemesis.Future(sim.Stream(number, "branch"), at, c.Duration.Duration, draw.Mix(c, s.From), limit)
 	b.Faults = format.ValidFaults(c, b.Faults)
 	if draw.Sensitive(s.From) {
 		b = spec.Branch{At: b.At, Seed: b.Seed}
 	}
-	c.Branches = append(c.Branches, b)
-	return c, format.Check(c) == nil
+	if c.Branches = append(c.Branches, b); format.Check(c) != nil {
+		return s.Fresh(number)
+	}
+	return c
 }
 
 // withOrigin returns a copy of s whose From is the scenario that c descends from: the first of From and Related with

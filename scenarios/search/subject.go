@@ -3,7 +3,6 @@
 package search
 
 import (
-	"cmp"
 	"context"
 	"math/rand/v2"
 	"slices"
@@ -14,7 +13,6 @@ import (
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
-	"tribune/sim/coverage"
 	"tribune/sim/explore"
 	"tribune/sim/launch"
 	"tribune/sim/nemesis"
@@ -27,7 +25,7 @@ type Subject struct {
 	Binary string
 	// Judged, if not nil, is called with the result of each completed run. It may be called concurrently.
 	Judged func(spec.Scenario, verdict.Result)
-	// Counters indicates that Binary has coverage counters, which then also guide the search.
+	// Deprecated: It has no effect, since coverage counters found the agent's bugs no sooner.
 	Counters bool
 	// Related are further scenarios that the exploration starts from; see Seeds. Their variations and branches use
 	// the bounds of their own files, not those of From.
@@ -147,12 +145,8 @@ const maxVaryAttempts = 10
 // Run implements explore.Subject. A run that ends without a result has failed. A run
 // that could not start is an error.
 func (s Subject) Run(ctx context.Context, c spec.Scenario) (explore.Outcome, error) {
-	r, err := s.run(ctx, c)
-	return s.outcome(ctx, c, r, err)
-}
-
-// outcome returns the outcome of the run of c, which has returned r and err.
-func (s Subject) outcome(ctx context.Context, c spec.Scenario, r verdict.Result, err error) (explore.Outcome, error) {
+	order := runner.Order{Scenario: c, Seed: c.Seed, Passages: maxHits}
+	r, err := runner.Run(ctx, s.Binary, order, launch.Perturb{}, runner.Listener{})
 	if ctx.Err() != nil {
 		return explore.Outcome{}, ctx.Err()
 	}
@@ -166,18 +160,5 @@ func (s Subject) outcome(ctx context.Context, c spec.Scenario, r verdict.Result,
 	}
 	return explore.Outcome{Features: nemesis.Reached(r.Passages, r.Faults), Failure: formatSignature(signature),
 		Cause: cause, Fingerprint: r.Fingerprint, Seen: r.Figures.Turns.Windows,
-		Moments: append(nemesis.Moments(r.Passages, r.Faults), r.Blocks...), Cutoff: c.End(), Horizon: c.End()}, nil
-}
-
-func (s Subject) run(ctx context.Context, c spec.Scenario) (r verdict.Result, err error) {
-	run := func(ctx context.Context) {
-		order := runner.Order{Scenario: c, Seed: c.Seed, Passages: maxHits, Blocks: s.Counters}
-		r, err = runner.Run(ctx, s.Binary, order, launch.Perturb{}, runner.Listener{})
-	}
-	if !s.Counters {
-		run(ctx)
-		return r, err
-	}
-	cleanupErr := coverage.Discard(ctx, run)
-	return r, cmp.Or(cleanupErr, err)
+		Moments: nemesis.Moments(r.Passages, r.Faults), Cutoff: c.End(), Horizon: c.End()}, nil
 }

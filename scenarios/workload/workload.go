@@ -200,9 +200,6 @@ func (s *Set) StopWriters(r *verdict.Recovered) {
 	s.StopClients(s.writers)
 }
 
-// Interrupt stops the writers that Workload.Start returned, in a run that ends without Workload.Settle.
-func (s *Set) Interrupt() { s.StopClients(s.writers) }
-
 // Settle calls Workload.Settle for the workloads that do not need running writers.
 func (s *Set) Settle(r *verdict.Recovered) { s.settle(r, false) }
 

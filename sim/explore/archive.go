@@ -2,7 +2,6 @@ package explore
 
 import (
 	"cmp"
-	"context"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -15,27 +14,9 @@ type Brancher[C any] interface {
 	Branch(number uint64, parent C, at time.Duration) C
 }
 
-// A Forker is a Brancher that can try many short futures of a moment for little more than the price of one branch.
-// Options.Branch then uses Fork in place of Branch.
-type Forker[C any] interface {
-	// Fork returns the futures of parent's run from a moment on. It is called from one goroutine.
-	Fork(parent C, m Moment) Futures[C]
-}
-
-// Futures are cases that have the same run up to a moment.
-type Futures[C any] interface {
-	// Case generates one of the cases.
-	Case(number uint64) C
-	// Run runs that case. It may end a run early if that has not failed.
-	Run(ctx context.Context, number uint64, c C) (Outcome, error)
-	// Close is called after the last Run.
-	Close()
-}
-
 // A Moment lists the states that a run first reached at, or shortly before, the time At.
 type Moment struct {
 	At       time.Duration
-	Node     string   `json:",omitempty"` // where it happened, if that is known
 	Features []string `json:",omitempty"` // a subset of Outcome.Features
 	// Blocks identifies basic blocks by their coverage counters. A block has the same number in all runs.
 	Blocks []uint32 `json:",omitempty"`
@@ -45,7 +26,6 @@ type Moment struct {
 type origin[C any] struct {
 	c    C
 	at   time.Duration
-	node string
 	late bool // at or after Outcome.Cutoff
 }
 

@@ -81,8 +81,6 @@ type Run[C any] struct {
 	Kept bool
 	// Differs reports whether a second run of the case had a different fingerprint; see Options.Again.
 	Differs bool
-
-	futures Futures[C] // nil unless a Forker has generated the case
 }
 
 // Explorer holds the state of an exploration.
@@ -96,7 +94,6 @@ type Explorer[C any] struct {
 	seen   []byte         // union of Outcome.Seen
 	seeds  []C            // cases passed to Seed that have not run yet
 
-	rounds   int
 	features archive[string, C]
 	blocks   archive[uint32, C]
 }
@@ -116,9 +113,6 @@ const freshOneIn = 3
 // Once there is a moment to branch from, about one in varyOneIn of the other generated cases is a variation, and
 // the rest are branches.
 const varyOneIn = 4
-
-// perFork is the number of futures that are tried together. They count as one case of their round.
-const perFork = 8
 
 // New returns an Explorer. Its method Explore passes completed cases to report, in the order of their numbers, on its
 // caller's goroutine.
@@ -170,14 +164,7 @@ func (e *Explorer[C]) generate(number uint64) []*Run[C] {
 	var round []*Run[C]
 	byBlocks := e.blocks.sampler(true)
 	origins := e.origins()
-	size := perRound
-	forker, forks := e.subject.(Forker[C])
-	if forks && e.options.Branch {
-		size = min(size, 2<<e.rounds) // so that forks begin early
-		e.rounds = min(e.rounds+1, perRound)
-	}
-	within := func() bool { return e.options.Last == 0 || number <= e.options.Last }
-	for ; size > 0 && within(); size, number = size-1, number+1 {
+	for ; len(round) < perRound && (e.options.Last == 0 || number <= e.options.Last); number++ {
 		r := &Run[C]{Number: number}
 		rng := rand.New(rand.NewPCG(number, uint64(len(e.corpus))))
 		switch {
@@ -188,14 +175,6 @@ func (e *Explorer[C]) generate(number uint64) []*Run[C] {
 			r.Case = e.subject.Fresh(number)
 		case !origins.empty() && rng.IntN(varyOneIn) != 0:
 			o := origins.sample(rng)
-			if forks {
-				futures := forker.Fork(o.c, Moment{At: o.at, Node: o.node})
-				for i := 0; i < perFork && within(); i, number = i+1, number+1 {
-					round = append(round, &Run[C]{Number: number, Case: futures.Case(number), Branched: true, futures: futures})
-				}
-				number--
-				continue
-			}
 			r.Branched = true
 			r.Case = e.subject.(Brancher[C]).Branch(number, o.c, o.at)
 		case !byBlocks.empty() && rng.IntN(2) == 0:
@@ -254,24 +233,14 @@ func (e *Explorer[C]) runAll(ctx context.Context, round []*Run[C]) (stop bool, e
 	defer cancel()
 	wg.Go(func() {
 		slots := make(chan struct{}, e.options.Parallel)
-		for from, to := 0, 0; from < len(round); from = to {
-			futures := round[from].futures
-			for to = from + 1; futures != nil && to < len(round) && round[to].futures == futures; {
-				to++
-			}
+		for i, r := range round {
 			select {
 			case slots <- struct{}{}:
 			case <-ctx.Done():
 				return
 			}
-			batch, done := round[from:to], done[from:to]
 			wg.Go(func() {
-				for i, r := range batch {
-					done[i] <- e.runOne(ctx, r)
-				}
-				if futures != nil {
-					futures.Close()
-				}
+				done[i] <- e.runOne(ctx, r)
 				<-slots
 			})
 		}
@@ -295,18 +264,14 @@ func (e *Explorer[C]) runAll(ctx context.Context, round []*Run[C]) (stop bool, e
 }
 
 func (e *Explorer[C]) runOne(ctx context.Context, r *Run[C]) error {
-	run := e.subject.Run
-	if r.futures != nil {
-		run = func(ctx context.Context, c C) (Outcome, error) { return r.futures.Run(ctx, r.Number, c) }
-	}
 	var err error
-	if r.Outcome, err = run(ctx, r.Case); err != nil {
+	if r.Outcome, err = e.subject.Run(ctx, r.Case); err != nil {
 		return err
 	}
 	if n := e.options.Again; n == 0 || r.Number != e.options.First && r.Number%n != 0 {
 		return nil
 	}
-	rerun, err := run(ctx, r.Case)
+	rerun, err := e.subject.Run(ctx, r.Case)
 	r.Differs = err == nil && rerun.Fingerprint != r.Outcome.Fingerprint
 	return err
 }
@@ -322,7 +287,7 @@ func (e *Explorer[C]) record(r *Run[C]) {
 	for _, m := range r.Outcome.Moments {
 		var o *origin[C]
 		if r.Outcome.Failure == "" {
-			o = &origin[C]{r.Case, m.At, m.Node, m.At >= cmp.Or(r.Outcome.Cutoff, r.Outcome.Horizon)}
+			o = &origin[C]{r.Case, m.At, m.At >= cmp.Or(r.Outcome.Cutoff, r.Outcome.Horizon)}
 		}
 		e.features.add(m.Features, o)
 		r.NewBlocks += e.blocks.add(m.Blocks, o)

@@ -41,38 +41,3 @@ func Future(r *rand.Rand, at, duration time.Duration, m Mix, limit int) Branch {
 	}
 	return b
 }
-
-// ShortFuture generates a branch of a few seconds with up to min(limit, 2) faults from the mix. The first one strikes
-// at once or soon, and usually the given node, if that is not "". The second one follows, or waits for a trigger.
-func ShortFuture(r *rand.Rand, at, duration time.Duration, node string, m Mix, limit int) Branch {
-	b := Branch{At: Duration{Duration: at}, Seed: uint64(r.Uint32()), Replace: r.IntN(2) == 0}
-	startup := max(min(earliestFault, duration/2)-at, 0)
-	span := LogUniform(r, 2*time.Second, 10*time.Second)
-	b.For.Duration = min((startup + span).Truncate(time.Millisecond), duration-at)
-	if len(m.Kinds) == 0 || limit <= 0 {
-		return b
-	}
-	for i, f := range RandomN(r, 1+r.IntN(min(limit, 2)), duration, m) {
-		f.At.Duration, f.Every.Duration, f.Jitter.Duration = startup, 0, 0
-		f.For.Duration = min(f.For.Duration, LogUniform(r, span/20, span))
-		switch {
-		case i > 0 && f.On != "":
-			f.Nth = 1
-		case i > 0:
-			f.At.Duration += time.Duration(r.Int64N(int64(span / 2)))
-		default:
-			if f.Aim = (Aim{}); f.Target == here || f.Target == peer {
-				f.Target = "random"
-			}
-			if f.Target != "" && node != "" && r.IntN(4) > 0 {
-				f.Target = node
-			}
-			if r.IntN(3) > 0 {
-				f.At.Duration += LogUniform(r, 100*time.Microsecond, time.Second)
-			}
-		}
-		f.At.Duration = f.At.Truncate(time.Microsecond)
-		b.Faults = append(b.Faults, f)
-	}
-	return b
-}

@@ -31,14 +31,13 @@ func Reached(hits []Hit, injected []FaultRecord) []string {
 func Moments(hits []Hit, injected []FaultRecord) []explore.Moment {
 	var all []explore.Moment
 	known := map[string]bool{}
-	var node string // of the current hit
 	reach := func(at time.Duration, state string) {
 		if known[state] {
 			return
 		}
 		known[state] = true
 		if at += time.Nanosecond; len(all) == 0 || all[len(all)-1].At != at {
-			all = append(all, explore.Moment{At: at, Node: node})
+			all = append(all, explore.Moment{At: at})
 		}
 		last := &all[len(all)-1]
 		last.Features = append(last.Features, state)
@@ -54,7 +53,6 @@ func Moments(hits []Hit, injected []FaultRecord) []explore.Moment {
 		countOccurrence(f.At, "fault "+f.label())
 	}
 	for i, h := range hits {
-		node = h.Node
 		countOccurrence(h.At, h.Point)
 		for _, f := range injected {
 			if f.At <= h.At && (h.At <= f.Until || f.Until == 0) {

@@ -30,7 +30,7 @@ func (o runOptions) buildProgram(all []*spec.Scenario) (binary string, err error
 	if o.cover == "" {
 		return cmdline.Build(o.mutant, all...)
 	}
-	return cmdline.BuildWithCoverage(progress.New(o.Err), "", all...)
+	return cmdline.BuildWithCoverage(progress.New(o.Err), all...)
 }
 
 // runFunc executes runs and returns their summaries.

@@ -88,9 +88,13 @@ command that repeats it.`)
 		return err
 	}
 	cmdline.EnsureRuntime()
+	o.guide.WarnIgnored(c.Err)
 	var failed bool
 	for _, s := range all {
-		subject, err := o.guide.Subject(*s, o.mutant, first, c.Err)
+		subject, err := o.guide.Subject(*s, first)
+		if err == nil {
+			subject.Binary, err = cmdline.Build(o.mutant, s)
+		}
 		if err != nil {
 			return err
 		}
@@ -150,9 +154,8 @@ type exploration struct {
 // exploreStats holds the counters in the status line of an exploration.
 type exploreStats struct {
 	runs             int // completed cases; a second run to check determinism does not count
-	kept             int // passing cases that reached new states or blocks of code
+	kept             int // passing cases that reached new states
 	reached          int // distinct states reached that the loaded corpus did not have
-	blocks           int // distinct blocks of code reached
 	failures         int
 	newInterleavings int // interleavings first seen in the last run
 }
@@ -174,7 +177,7 @@ func (x *exploration) run(ctx context.Context, first, last uint64) (err error) {
 	}
 	x.explorer = explore.New(x.subject, explore.Options{
 		First: first, Last: last, Parallel: o.parallel, Unguided: o.unguided, Again: o.repeatEvery,
-		KeepGoing: o.keepGoing, Branch: o.guide.Branch,
+		KeepGoing: o.keepGoing,
 	}, x.record)
 	if o.corpus != "" {
 		if err := x.loadCorpus(); err != nil {
@@ -219,9 +222,6 @@ func (x *exploration) loadCorpus() error {
 			return // the case derives from a shipped scenario, whose bounds are only loaded with -shipped
 		}
 		x.explorer.Add(s, reached)
-		if x.options.guide.Branch || x.options.guide.Coverage { // the corpus stores neither branch points nor coverage
-			x.explorer.Seed(s)
-		}
 	})
 	if err != nil {
 		return errors.Join(err, c.file.Close())
@@ -234,11 +234,10 @@ func (x *exploration) loadCorpus() error {
 func (x *exploration) record(r explore.Run[spec.Scenario]) {
 	x.runs++
 	x.reached += len(r.New)
-	x.blocks += r.NewBlocks
 	x.newInterleavings = r.Novel
 	if r.Kept {
 		x.kept++
-		if x.corpus != nil && (!r.Seeded || len(r.New) > 0) { // skip a case from Seed that reached only new blocks
+		if x.corpus != nil {
 			x.err = errors.Join(x.err, x.corpus.add(x.scenario.Name, r.Case, r.Outcome.Features))
 		}
 	}
@@ -299,11 +298,7 @@ func writeUnique(dir, name string, text []byte) (file string, err error) {
 
 // locateDivergence runs the nondeterministic case two more times, with traces, to find the first event that differs.
 func (x *exploration) locateDivergence(ctx context.Context) error {
-	binary, err := cmdline.Build(x.options.mutant, &x.scenario) // a build without coverage counters
-	if err != nil {
-		return err
-	}
-	p := proof{Console: x.Console, binary: binary,
+	p := proof{Console: x.Console, binary: x.subject.Binary,
 		perturbations: []perturbation{{name: "first run"}, {name: "second run"}},
 		line:          x.line, started: time.Now(), runs: 2}
 	equal, _, err := p.checkSeed(ctx, *x.divergent, x.divergent.Seed)
@@ -317,13 +312,9 @@ func (x *exploration) status() string {
 	took := time.Since(x.begin).Seconds()
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	reached := fmt.Sprintf("%d fault and event combinations", x.reached)
-	if x.blocks > 0 {
-		reached += fmt.Sprintf(", %d blocks of code", x.blocks)
-	}
-	return fmt.Sprintf("%s, %.1f per second, %.0f times real time; %s, %s kept, %d "+
-		"interleavings (%d new in the last run); %s",
-		text.Count(x.runs, "run"), float64(x.runs)/took, x.virtual.Seconds()/took, reached, text.Count(x.kept, "case"),
+	return fmt.Sprintf("%s, %.1f per second, %.0f times real time; %d fault and event combinations, %s kept, "+
+		"%d interleavings (%d new in the last run); %s",
+		text.Count(x.runs, "run"), float64(x.runs)/took, x.virtual.Seconds()/took, x.reached, text.Count(x.kept, "case"),
 		x.explorer.Seen(), x.newInterleavings, text.Count(x.failures, "failure"))
 }
 

@@ -23,9 +23,9 @@ func Build(mutant string, all ...*spec.Scenario) (binary string, err error) {
 	return build(o, mutant, all)
 }
 
-// BuildWithCoverage is like Build, but adds coverage counters to AgentPackages.
-func BuildWithCoverage(line *progress.Line, mutant string, all ...*spec.Scenario) (binary string, err error) {
-	return build(launch.Options{Package: Package, Cover: []string{AgentPackages}, Progress: line}, mutant, all)
+// BuildWithCoverage is like Build without a mutant, but adds coverage counters to AgentPackages.
+func BuildWithCoverage(line *progress.Line, all ...*spec.Scenario) (binary string, err error) {
+	return build(launch.Options{Package: Package, Cover: []string{AgentPackages}, Progress: line}, "", all)
 }
 
 func build(o launch.Options, mutant string, all []*spec.Scenario) (binary string, err error) {

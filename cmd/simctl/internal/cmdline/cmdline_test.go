@@ -2,11 +2,9 @@ package cmdline
 
 import (
 	"errors"
-	"io"
+	"flag"
 	"strings"
 	"testing"
-
-	"tribune/scenarios/spec"
 )
 
 func TestInvocation(t *testing.T) {
@@ -28,9 +26,18 @@ func TestUnknownGeneratedMutant(t *testing.T) {
 		if _, err := Build(name); !errors.Is(err, ErrInput) {
 			t.Errorf("Build(%q) = %v, want ErrInput", name, err)
 		}
-		_, err := Guide{Coverage: true}.Subject(spec.Scenario{}, name, 1, io.Discard)
-		if !errors.Is(err, ErrInput) || !strings.Contains(err.Error(), "no generated mutant") {
-			t.Errorf("Subject(%q) with -coverage = %v, want ErrInput with %q", name, err, "no generated mutant")
+	}
+}
+
+func TestOptionsWithoutEffectAreAccepted(t *testing.T) {
+	for option, warns := range map[string]bool{"-branch": true, "-coverage": true, "-shipped": false} {
+		var g Guide
+		f := flag.NewFlagSet("explore", flag.ContinueOnError)
+		g.Define(f)
+		err := f.Parse([]string{option})
+		var warning strings.Builder
+		if g.WarnIgnored(&warning); err != nil || strings.Contains(warning.String(), option) != warns {
+			t.Errorf("with %s: error %v, warning %q; want no error, and a warning: %t", option, err, &warning, warns)
 		}
 	}
 }

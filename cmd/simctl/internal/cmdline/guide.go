@@ -8,21 +8,19 @@ import (
 	"tribune/scenarios"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
-	"tribune/sim/progress"
 )
 
 // Guide has the options that select what guides a search, besides the states that runs reach.
 type Guide struct {
-	Branch   bool
-	Coverage bool
-	Shipped  bool
+	Shipped bool
+
+	branch, coverage bool // accepted for older scripts; see WarnIgnored
 }
 
 // Define defines the options in f.
 func (o *Guide) Define(f *flag.FlagSet) {
-	f.BoolVar(&o.Branch, "branch", false, "return to the moments at which runs reached rare states, and try "+
-		"short branches from there")
-	f.BoolVar(&o.Coverage, "coverage", false, "count the agent's covered code blocks as states; needs a separate build")
+	f.BoolVar(&o.branch, "branch", false, "has no effect")
+	f.BoolVar(&o.coverage, "coverage", false, "has no effect")
 	f.BoolVar(&o.Shipped, "shipped", false, "also start from the scenarios that come with simctl, except "+
 		"storms, upgrades and the canary")
 }
@@ -30,23 +28,24 @@ func (o *Guide) Define(f *flag.FlagSet) {
 // AnySet reports whether any of the options is set.
 func (o Guide) AnySet() bool { return o != Guide{} }
 
-// Subject returns the search subject for a scenario. With a mutant, an earlier release or -coverage it builds the
-// program that executes the runs. The progress of a build for -coverage goes to w. seed shuffles the scenarios that
-// -shipped adds, and is their default seed.
-func (o Guide) Subject(from spec.Scenario, mutant string, seed uint64, w io.Writer) (search.Subject, error) {
-	s := search.Subject{From: from, Counters: o.Coverage}
-	var err error
+// WarnIgnored prints a warning if an option without effect is set.
+func (o Guide) WarnIgnored(w io.Writer) {
+	if o.branch || o.coverage {
+		fmt.Fprintln(w, "warning: -branch and -coverage have no effect, since they found the agent's bugs no sooner "+
+			"(docs/search.md)")
+	}
+}
+
+// Subject returns the search subject for a scenario, without its Binary. seed shuffles the scenarios that -shipped
+// adds, and is their default seed.
+func (o Guide) Subject(from spec.Scenario, seed uint64) (s search.Subject, err error) {
+	s.From = from
 	if o.Shipped {
 		if s.Related, err = search.Seeds(scenarios.Shipped(), seed); err != nil {
 			return s, fmt.Errorf("-shipped: %w", err)
 		}
 	}
-	if o.Coverage {
-		s.Binary, err = BuildWithCoverage(progress.New(w), mutant, &from)
-	} else {
-		s.Binary, err = Build(mutant, &from)
-	}
-	return s, err
+	return s, nil
 }
 
 // AgentPackages is the pattern of the packages that -cover measures.

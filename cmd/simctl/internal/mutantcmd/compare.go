@@ -83,10 +83,11 @@ func (o *compareOptions) run(ctx context.Context, c *console, names []string) er
 	if err != nil {
 		return err
 	}
-	cmdline.EnsureRuntime()
-	if o.focused && !all[0].Storm {
-		return fmt.Errorf("%w: -focused needs a storm, and %s is none", cmdline.ErrInput, all[0].Name)
+	if o.focused && (!all[0].Storm || all[0].Focus == "") {
+		return fmt.Errorf("%w: -focused needs a storm with the key focus, unlike %s", cmdline.ErrInput, all[0].Name)
 	}
+	cmdline.EnsureRuntime()
+	o.guide.WarnIgnored(c.err)
 	x := comparison{console: c, options: *o, scenario: *all[0], line: progress.New(c.err)}
 	if len(wanted) > 1 { // one build then serves for all
 		if x.programs, err = newPrograms(ctx, x.line); err != nil {
@@ -158,10 +159,8 @@ func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, 
 	if guided {
 		guide = x.options.guide
 	}
-	subject, err := guide.Subject(x.scenario, "", first, x.err)
-	if err == nil && guide.Coverage {
-		subject, err = guide.Subject(x.scenario, m.Name, first, x.err)
-	} else if err == nil {
+	subject, err := guide.Subject(x.scenario, first)
+	if err == nil {
 		ctx, subject.Binary, err = x.programs.program(ctx, m, x.scenario)
 	}
 	if err != nil {
@@ -173,7 +172,7 @@ func (x comparison) search(ctx context.Context, m mutants.Mutant, first uint64, 
 	bound, begin := x.options.bound, time.Now()
 	return explore.Measure(func() (cases int, found bool, err error) {
 		options := explore.Options{First: first, Last: first + uint64(bound) - 1, Parallel: x.options.parallel,
-			Unguided: !guided, Branch: guide.Branch}
+			Unguided: !guided}
 		e := explore.New(newStormSubject(subject, func(time.Duration) {}), options, func(r explore.Run[stormCase]) {
 			cases++
 			found = r.Outcome.Failure != ""

@@ -47,6 +47,7 @@ func TestBadInput(t *testing.T) {
 		"generate -results run.go/x":          "-results",
 		"compare blind-cas":                   "give -plain, -guided or both",
 		"compare -starts -1 -plain blind-cas": "-starts must be at least 1",
+		"compare -plain -cpu -1s blind-cas":   "must not be negative",
 		"compare -plain -shipped blind-cas":   "require -guided",
 		"-sample 5":                           "-sample does not apply to simctl mutants run",
 		"-guided -branch blind-cas":           "-branch does not apply",

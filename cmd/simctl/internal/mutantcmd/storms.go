@@ -98,10 +98,7 @@ type stormSubject struct {
 	trials map[uint64]mutants.Trial
 }
 
-var (
-	_ explore.Subject[stormCase]  = (*stormSubject)(nil)
-	_ explore.Brancher[stormCase] = (*stormSubject)(nil)
-)
+var _ explore.Subject[stormCase] = (*stormSubject)(nil)
 
 func newStormSubject(inner search.Subject, onRun func(virtual time.Duration)) *stormSubject {
 	return &stormSubject{inner: inner, onRun: onRun, trials: map[uint64]mutants.Trial{}}
@@ -115,37 +112,6 @@ func (s *stormSubject) Fresh(number uint64) stormCase {
 // Vary implements explore.Subject.
 func (s *stormSubject) Vary(number uint64, parent, other stormCase) stormCase {
 	return stormCase{number, s.inner.Vary(number, parent.Scenario, other.Scenario)}
-}
-
-// Branch implements explore.Brancher.
-func (s *stormSubject) Branch(number uint64, parent stormCase, at time.Duration) stormCase {
-	return stormCase{number, s.inner.Branch(number, parent.Scenario, at)}
-}
-
-// Fork implements explore.Forker.
-func (s *stormSubject) Fork(parent stormCase, m explore.Moment) explore.Futures[stormCase] {
-	return &stormFutures{s, s.inner.Fork(parent.Scenario, m)}
-}
-
-type stormFutures struct {
-	subject *stormSubject
-	explore.Futures[spec.Scenario]
-}
-
-func (f *stormFutures) Case(number uint64) stormCase {
-	return stormCase{number, f.Futures.Case(number)}
-}
-
-func (f *stormFutures) Run(ctx context.Context, number uint64, c stormCase) (explore.Outcome, error) {
-	outcome, err := f.Futures.Run(ctx, number, c.Scenario)
-	if err != nil || outcome.Failure == "" {
-		return outcome, err
-	}
-	control, _, err := f.subject.run(ctx, search.Subject{From: f.subject.inner.From}, c)
-	if control.Failure != "" {
-		outcome.Failure = ""
-	}
-	return outcome, err
 }
 
 // Run implements explore.Subject. With a mutant, it skips the cases after one that caught it.
