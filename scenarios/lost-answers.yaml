@@ -5,7 +5,7 @@ topology: {servers: 3, clients: 4}
 agent: {raft_snapshot_threshold: 50, raft_trailing_logs: 5}
 workload: {rate: 4, keys: 3, mix: {get: 30, put: 70}}
 duration: 38s
-seed: 2
+seed: 3
 faults:
   - {kind: partition, shape: isolate, target: random, at: 8s, for: 20s}
   - {kind: gray, target: peer, on: snapshot-sent, at: 28s, for: 8500ms, size: 900}
