@@ -51,13 +51,18 @@ func (nameIndexer) FromArgs(args ...any) ([]byte, error) {
 // Store holds the tables.
 type Store struct {
 	schema  *memdb.DBSchema
-	tables  map[string]*table
-	trees   int // number of indexes of all tables
-	indexes int // the tree of the table "index"
+	*layout // a pointer, so that Store stays comparable
 	state   atomic.Pointer[state]
 	watched atomic.Int64
 	tallies *tallies
 	legacy  bool // see SetLegacy
+}
+
+// layout assigns the indexes of the tables to trees.
+type layout struct {
+	tables  map[string]*table
+	trees   int // number of indexes of all tables
+	indexes int // the tree of the table "index"
 }
 
 // state is replaced by Restore in one step.
@@ -82,7 +87,8 @@ func (s *Store) newState() *state {
 // begin opens a write transaction on a state.
 func (s *Store) begin(st *state) *Txn {
 	st.writeMu.Lock()
-	return &Txn{store: s, roots: slices.Clone(*st.roots.Load()), state: st, writer: st.writer, open: true}
+	return &Txn{store: s, roots: new(slices.Clone(*st.roots.Load())), state: st, writer: st.writer, open: true,
+		changes: new([]change)}
 }
 
 // New returns a store with the given tables, all empty. It returns an error for an invalid schema.
@@ -104,6 +110,7 @@ func New(tables ...*memdb.TableSchema) (*Store, error) {
 	if err := s.schema.Validate(); err != nil {
 		return nil, fmt.Errorf("store: %w", err)
 	}
+	s.layout = &layout{}
 	s.tables, s.trees = layOut(s.schema)
 	s.indexes = s.tables[indexTable].id.tree
 	s.state.Store(s.newState())
@@ -114,7 +121,7 @@ func New(tables ...*memdb.TableSchema) (*Store, error) {
 func (s *Store) Tables() []string { return slices.Sorted(maps.Keys(s.schema.Tables)) }
 
 // Read returns a read transaction on the current state; it needs no Abort.
-func (s *Store) Read() *Txn { return &Txn{store: s, roots: *s.state.Load().roots.Load()} }
+func (s *Store) Read() *Txn { return &Txn{store: s, roots: s.state.Load().roots.Load()} }
 
 // Write returns a write transaction, which must end with Commit or Abort. It blocks while another write
 // transaction is open.
@@ -162,14 +169,14 @@ func (s *Store) Watched() int { return int(s.watched.Load()) }
 // Txn is a transaction: a consistent view of the state that includes the transaction's own changes.
 type Txn struct {
 	store *Store
-	roots []*radix.Node
+	roots *[]*radix.Node
 
 	// The other fields are zero in a read transaction.
 	state   *state
 	writer  *radix.Writer
-	open    bool // the transaction holds state.writeMu
-	tracked bool // it is from Store.Write, and lists its changes
-	changes []change
+	open    bool      // the transaction holds state.writeMu
+	tracked bool      // it is from Store.Write, and lists its changes
+	changes *[]change // a pointer, so that Txn stays comparable
 }
 
 // Commit makes all changes visible at once and wakes their watchers.
@@ -179,8 +186,8 @@ func (t *Txn) Commit() {
 	}
 	t.writer.Freeze()
 	t.store.tallies.mu.Lock()
-	t.store.tallies.count(t.changes)
-	t.state.roots.Store(new(t.roots))
+	t.store.tallies.count(*t.changes)
+	t.state.roots.Store(t.roots)
 	t.store.tallies.mu.Unlock()
 	t.writer.Notify()
 	t.open = false
@@ -193,7 +200,7 @@ func (t *Txn) Abort() {
 		return
 	}
 	t.writer.Discard()
-	t.open, t.changes = false, nil
+	t.open, *t.changes = false, nil
 	t.state.writeMu.Unlock()
 }
 
@@ -294,7 +301,7 @@ func (t *Txn) Watch(ws WatchSet, names ...string) (uint64, error) {
 
 // findIndex is a search in the table "index" that does not allocate. Each request and each command makes several.
 func (t *Txn) findIndex(name string) (*tableIndex, *radix.Signal) {
-	found, changed := t.roots[t.store.indexes].Get(append(append(make([]byte, 0, 64), name...), 0))
+	found, changed := (*t.roots)[t.store.indexes].Get(append(append(make([]byte, 0, 64), name...), 0))
 	row, _ := found.(*tableIndex)
 	return row, changed
 }

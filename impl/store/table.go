@@ -125,7 +125,7 @@ func (t *Txn) search(tableName, indexName string, args []any) (s search, err err
 		}
 		x = table.others[i]
 	}
-	s = search{root: t.roots[x.tree], unique: x.Unique}
+	s = search{root: (*t.roots)[x.tree], unique: x.Unique}
 	switch prefixer, hasPrefixes := x.Indexer.(memdb.PrefixIndexer); {
 	case len(args) == 0:
 	case !isPrefix:
@@ -205,7 +205,7 @@ func (t *Txn) replace(tableName string, row any, remove bool) error {
 	}
 	var old any
 	var newKeys []treeKey
-	if primary := &t.roots[table.id.tree]; remove {
+	if primary := &(*t.roots)[table.id.tree]; remove {
 		if old, _ = (*primary).Get(key); old == nil {
 			return memdb.ErrNotFound
 		}
@@ -220,14 +220,14 @@ func (t *Txn) replace(tableName string, row any, remove bool) error {
 	for i, k := range oldKeys {
 		// Deleting a key that stays would only wake the watchers of its neighbors.
 		if stays := i < len(newKeys) && newKeys[i].tree == k.tree && bytes.Equal(newKeys[i].key, k.key); !stays {
-			t.roots[k.tree] = t.writer.Delete(t.roots[k.tree], k.key)
+			(*t.roots)[k.tree] = t.writer.Delete((*t.roots)[k.tree], k.key)
 		}
 	}
 	for _, k := range newKeys {
-		t.roots[k.tree], _ = t.writer.Insert(t.roots[k.tree], k.key, row)
+		(*t.roots)[k.tree], _ = t.writer.Insert((*t.roots)[k.tree], k.key, row)
 	}
 	if t.tracked {
-		t.changes = append(t.changes, change{memdb.Change{Table: tableName, Before: old, After: row}, key})
+		*t.changes = append(*t.changes, change{memdb.Change{Table: tableName, Before: old, After: row}, key})
 	}
 	return nil
 }
@@ -252,9 +252,12 @@ func (t *Txn) Changes() memdb.Changes { return t.ChangesOf(func(any) bool { retu
 
 // ChangesOf is like Changes, but considers only the changes whose old or new row satisfies relevant.
 func (t *Txn) ChangesOf(relevant func(row any) bool) (merged memdb.Changes) {
+	if !t.tracked {
+		return nil
+	}
 	type rowID struct{ table, key string }
 	positions := map[rowID]int{}
-	for _, c := range t.changes {
+	for _, c := range *t.changes {
 		if !(c.Before != nil && relevant(c.Before) || c.After != nil && relevant(c.After)) {
 			continue
 		}

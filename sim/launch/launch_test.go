@@ -149,7 +149,7 @@ func TestContextKillsChild(t *testing.T) {
 func TestBuildAppliesPatch(t *testing.T) {
 	binary, err := launch.Build(launch.Options{Package: "tribune/sim/launch", Test: true, Patches: []overlay.Patch{{
 		Name: "error-text", Why: "shows that the module can be patched",
-		File: "tribune/sim/launch/child.go", Old: `no function %q`, New: `patched: no function %q`,
+		File: "tribune/sim/launch/childmain.go", Old: `no function %q`, New: `patched: no function %q`,
 	}}})
 	if err != nil {
 		t.Fatal(err)
