@@ -279,7 +279,7 @@ func TestCopiesOfUnusualRuns(t *testing.T) {
 			if c.unrecorded {
 				spec.Passages = 0
 			}
-			const at = 9 * time.Second
+			const at = 8900*time.Millisecond + time.Microsecond // no write comes between the copy and the branch
 			copies := runs.NewCopies(spec)
 			defer copies.Close()
 			copies.Keep(t.Context(), at/2)
@@ -290,6 +290,9 @@ func TestCopiesOfUnusualRuns(t *testing.T) {
 				future.Passages = spec.Passages
 				if skipped := compareWithRepetition(t, future); skipped == c.repeated {
 					t.Errorf("future %d continued from a copy: %t, want %t", seed, skipped, !c.repeated)
+				}
+				if injected := run(t, future).facts.Faults; len(injected) != len(c.faults) {
+					t.Errorf("future %d injected %v, want %d faults", seed, injected, len(c.faults))
 				}
 			}
 		})
