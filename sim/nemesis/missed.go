@@ -88,10 +88,8 @@ func (t *triggers) hits(fault string) int {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, m := range t.all {
-		if m.fault == fault {
-			return m.hits
-		}
+	if m := t.byFault[fault]; m != nil {
+		return m.hits
 	}
 	return 0
 }

@@ -49,14 +49,13 @@ type armedFault struct {
 	waiting []Injection // pending injections in order, with a copy for each interval between branches
 	fired   []int       // the Injection.Turn of those that no longer wait
 	hits    int
-	listed  bool // it is in triggers.all
 }
 
 // triggers holds all triggered faults. Nodes and faults report their events to it.
 type triggers struct {
 	nemesis *Nemesis
 	mu      detrt.Mutex
-	all     []*armedFault // in the order of their injections
+	all     []*armedFault // those that waited when they were armed, in the order of their injections
 	byFault map[string]*armedFault
 
 	events, debugLines, disks bool // what it observes
@@ -72,7 +71,7 @@ func (n *Nemesis) Arm(injections []Injection) {
 // arm replaces the armed injections. A fault that was armed before keeps its hits. It returns the other faults.
 func (t *triggers) arm(injections []Injection) (added []*armedFault) {
 	for _, m := range t.all {
-		m.waiting, m.listed = nil, false
+		m.waiting = nil
 	}
 	t.all = nil
 	for _, s := range injections {
@@ -86,13 +85,13 @@ func (t *triggers) arm(injections []Injection) (added []*armedFault) {
 			t.observeFor(m.watch.trigger)
 			added = append(added, m)
 		}
-		if !m.listed {
-			m.listed = true
+		if slices.Contains(m.fired, s.Turn) {
+			continue
+		}
+		if len(m.waiting) == 0 {
 			t.all = append(t.all, m)
 		}
-		if !slices.Contains(m.fired, s.Turn) {
-			m.waiting = append(m.waiting, s)
-		}
+		m.waiting = append(m.waiting, s)
 	}
 	return added
 }
