@@ -144,7 +144,6 @@ func (w *World) WaitIdle() {
 // buffers. No virtual time passes. Call it on a goroutine of the world, before any
 // Settle.
 func (w *World) Live() (bytes uint64) {
-	detrt.DropStoppedTimers()
 	done := make(chan struct{})
 	w.loop.After(0, func() { w.sinceGC.Store(math.MaxUint64 >> 1) })
 	w.loop.After(0, func() { close(done) }) // the collection runs between these two events

@@ -19,3 +19,6 @@ func Taken() Turns { return TurnStats() }
 
 // Deprecated: Use [Call.Buffer].
 func (c Call) Room(arg int, n uintptr) []byte { return c.Buffer(arg, n) }
+
+// Deprecated: The runtime releases a timer when it is stopped, so DropStoppedTimers does nothing.
+func DropStoppedTimers() {}

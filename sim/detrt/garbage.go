@@ -44,6 +44,29 @@ var garbage = []overlay.Patch{{
 	Old:  "	if poolcleanup != nil {\n",
 	New:  "	if poolcleanup != nil && !simGarbage.silent {\n",
 }, {
+	Name: "pool-put",
+	Why:  "after OutOfBand a node would reuse an object instead of creating one, which may draw random numbers",
+	File: "sync/pool.go",
+	Old: `func (p *Pool) Put(x any) {
+	if x == nil {
+`,
+	New: `func (p *Pool) Put(x any) {
+	if x == nil || simIsOutOfBand() {
+`,
+}, {
+	Name: "pool-get",
+	Why:  "OutOfBand would take objects that a node would otherwise reuse",
+	File: "sync/pool.go",
+	Old:  "func (p *Pool) Get() any {\n",
+	New: `func (p *Pool) Get() any {
+	if simIsOutOfBand() {
+		if p.New == nil {
+			return nil
+		}
+		return p.New()
+	}
+`,
+}, {
 	Name: "garbage-weak",
 	Why:  "a silent collection would clear weak pointers",
 	File: "runtime/mgcmark.go",

@@ -92,6 +92,9 @@ func simPoint()
 
 //go:linkname simMask runtime.simMask
 func simMask(d int32)
+
+//go:linkname simIsOutOfBand runtime.simIsOutOfBand
+func simIsOutOfBand() bool
 `,
 }, {
 	Name: "point-once",

@@ -12,9 +12,8 @@ import (
 )
 
 // Copies keeps paused copies of the process of a run. Another run that is the same up to some moment (Spec.Shared)
-// continues from the latest copy before it, instead of repeating the beginning, and should have the same fingerprint either
-// way (docs/search.md has an exception). If a process cannot be copied (see detrt.Fork and
-// kernel.Process.Unshare), runs start from the beginning.
+// continues from the latest copy before it, instead of repeating the beginning, and has the same fingerprint either
+// way. If a process cannot be copied (see detrt.Fork and kernel.Process.Unshare), runs start from the beginning.
 //
 // Its methods may be called concurrently.
 type Copies struct {

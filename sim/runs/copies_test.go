@@ -14,6 +14,7 @@ import (
 	"reflect"
 	"runtime"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -51,6 +52,9 @@ func topology() nemesis.Topology {
 	}}
 }
 
+// Planning uses these pools, as it may use those of libraries. A copy plans again in the middle of the run.
+var filled, emptied sync.Pool
+
 // quirks are things that the nodes do besides, for the whole run.
 func quirks() map[string]func(*slog.Logger) {
 	return map[string]func(*slog.Logger){
@@ -62,6 +66,17 @@ func quirks() map[string]func(*slog.Logger) {
 			for range time.Tick(time.Second) {
 				log.Info("locked")
 			}
+		},
+		"pool that planning fills": func(log *slog.Logger) {
+			for filled.Get() != nil { // what planning has left before the run
+			}
+			time.Sleep(duration * 3 / 4)
+			log.Info("pool", "object", filled.Get())
+		},
+		"pool that planning empties": func(log *slog.Logger) {
+			emptied.Put("reused")
+			time.Sleep(duration * 3 / 4)
+			log.Info("pool", "object", emptied.Get())
 		},
 		"late thread": func(log *slog.Logger) {
 			time.Sleep(duration * 3 / 4)
@@ -112,6 +127,8 @@ type system struct {
 func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 	var t toy
 	err := json.Unmarshal(in, &t)
+	filled.Put("reused")
+	emptied.Get()
 	injections := topology().GenerateInjections(t.Faults, t.Seed, duration, t.Branches)
 	return runs.Plan{
 		World: sim.Options{Seed: t.Seed, Model: netmodel.LAN(), Schedule: sim.ScheduleOf(t.Seed),
@@ -264,6 +281,8 @@ func TestCopiesOfUnusualRuns(t *testing.T) {
 		{name: "shared mapping"},
 		{name: "private mapping", repeated: true},
 		{name: "locked thread", repeated: true},
+		{name: "pool that planning fills"},
+		{name: "pool that planning empties"},
 		{name: "late thread"},
 		{name: "early panic"},
 		{name: "trigger that compares", faults: on("digit-changed")},

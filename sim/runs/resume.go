@@ -21,10 +21,7 @@ type pause struct {
 // where the run then follows the input of that copy.
 func (r *run) pauseIfDue(now time.Duration) {
 	for r.in.PauseBefore > 0 && now > 0 && r.world.LastPulseBefore(r.in.PauseBefore) {
-		// Not json.Marshal: it would leave an encoder in its pool, and the next node to need one would not create a map,
-		// which draws a random number.
-		frame := fmt.Appendf(nil, `{"At":%d,"Memory":%d}`, now, peakMemory())
-		if _, err := r.out.write(framePause, frame); err != nil {
+		if err := r.out.json(framePause, pause{now, peakMemory()}); err != nil {
 			exit(err)
 		}
 		if err := r.resume(launch.Pause()); err != nil {

@@ -156,6 +156,23 @@ func TestTimersFollowRateChanges(t *testing.T) {
 	}
 }
 
+// A branch differs from its parent in timers that are not yet due, and a copy of a run resets such timers.
+func TestLaterTimersDoNotChangeARun(t *testing.T) {
+	var outputs [2][]string
+	for i, name := range []string{"timers-alone", "timers-among-others"} {
+		out, err := launch.Output(t.Context(), launch.Spec{Binary: build(t), Main: name, Input: input(1, detrt.Schedule{})})
+		if err != nil {
+			t.Fatal(err)
+		}
+		outputs[i] = append(strings.Split(string(out), "\n"), "the end")
+	}
+	for i, want := range outputs[0] {
+		if got := outputs[1][i]; got != want {
+			t.Fatalf("line %d of the output among later timers = %q, want %q as without them", i+1, got, want)
+		}
+	}
+}
+
 // TestWatchdogNamesStuckNode tests that an endless computation is reported with its stack and its
 // node.
 func TestWatchdogNamesStuckNode(t *testing.T) {
@@ -274,6 +291,7 @@ var neededBy = map[string]string{
 	"new-timer":                   "clocks",
 	"reset-timer":                 "clocks",
 	"idle-timer":                  "rate-change",
+	"timer-stop timer-unblock":    "timers-among-others",
 	"node-inherit":                "clocks",
 	"node-header":                 "stuck",
 	"panic":                       "panic",
