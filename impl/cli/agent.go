@@ -102,6 +102,7 @@ func (c agentCall) run(args []string) (err error) {
 		if err := a.Metrics().CollectProcess(c.metricsSinks(s.Telemetry, log)); err != nil {
 			return errors.Join(err, a.Close())
 		}
+		defer a.Metrics().Close()
 	}
 	log.Info("Consul agent running!") // test libraries wait for this line
 	return c.supervise(ctx, a, c.notifier(log), signal, hangups)

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"context"
 	"sync"
 	"time"
 
@@ -16,8 +17,10 @@ const (
 
 // buffer is a sink that delays values for at most bufferDelay. Callers must not change keys or labels afterwards.
 type buffer struct {
-	sink  gometrics.MetricSink
-	timer *time.Timer // calls flush
+	sink    gometrics.MetricSink
+	begun   chan struct{} // receives when the first value is added
+	cancel  context.CancelFunc
+	flusher sync.WaitGroup
 
 	flushMu sync.Mutex // keeps the values in order
 	spare   []value    // guarded by flushMu
@@ -34,11 +37,28 @@ type value struct {
 	labels []gometrics.Label
 }
 
+// newBuffer returns an empty buffer. The caller must close it.
 func newBuffer(sink gometrics.MetricSink) *buffer {
-	b := &buffer{sink: sink}
-	b.timer = time.AfterFunc(time.Hour, b.flush)
-	b.timer.Stop()
+	ctx, cancel := context.WithCancel(context.Background())
+	b := &buffer{sink: sink, begun: make(chan struct{}, 1), cancel: cancel}
+	b.flusher.Go(func() {
+		for {
+			select {
+			case <-b.begun:
+				time.Sleep(bufferDelay)
+				b.flush()
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
 	return b
+}
+
+// close ends the timed flushes. Later values stay until the buffer is full or flush is called.
+func (b *buffer) close() {
+	b.cancel()
+	b.flusher.Wait()
 }
 
 func (b *buffer) add(v value) {
@@ -48,7 +68,10 @@ func (b *buffer) add(v value) {
 	b.mu.Unlock()
 	switch {
 	case n == 1:
-		b.timer.Reset(bufferDelay)
+		select {
+		case b.begun <- struct{}{}:
+		default: // a flush is already due
+		}
 	case n >= maxBuffered:
 		b.flush()
 	}

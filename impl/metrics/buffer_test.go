@@ -28,6 +28,7 @@ func TestBufferPassesAllValuesOnInOrder(t *testing.T) {
 		var log gaugeLog
 		var want []float32
 		b := newBuffer(&log)
+		defer b.close()
 		for _, count := range []int{1, 3, maxBuffered, 2*maxBuffered + 1} {
 			for range count {
 				want = append(want, float32(len(want)))

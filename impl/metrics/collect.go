@@ -27,6 +27,7 @@ type process struct {
 // of raft, serf and memberlist. These belong to the whole process, so only a process with a single
 // agent may call it.
 // From then on the metrics of the agent and of the libraries are also sent to the addresses in push.
+// If it succeeds, call Close when the agent has stopped.
 func (r *Registry) CollectProcess(push Push) error {
 	dogstatsd := &dogStatsd{push: push}
 	sinks, err := push.sinks(dogstatsd)
@@ -69,17 +70,26 @@ func (r *Registry) CollectProcess(push Push) error {
 		all = append(all, r.withoutAgentMetrics(gometrics.FanoutSink(sinks)))
 	}
 	if _, err := gometrics.NewGlobal(settings, all); err != nil {
+		p.pending.close()
 		return fmt.Errorf("collecting library metrics: %w", err)
 	}
 	r.process.Store(p)
 	if len(sinks) > 0 {
 		pusher, err := gometrics.New(settings, gometrics.FanoutSink(sinks))
 		if err != nil {
+			r.Close()
 			return fmt.Errorf("sending metrics: %w", err)
 		}
 		r.pusher.Store(pusher)
 	}
 	return nil
+}
+
+// Close ends the goroutine with which CollectProcess batches the metrics of libraries. The registry stays usable.
+func (r *Registry) Close() {
+	if p := r.process.Load(); p != nil {
+		p.pending.close()
+	}
 }
 
 // gather returns all metrics, sorted by name. A metric of the agent hides a library's metric
