@@ -47,7 +47,7 @@ varies those that reached states no run had reached before. The file's explore k
 the bounds (docs/scenario-reference.md). Each failure is printed with its cause and the
 command that repeats it.`)
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: numbers of the cases (default: from 1, with no upper limit)")
-	timeVar(f, &o.limit, "for", "`TIME`, such as 10m: real time for each file")
+	cmdline.TimeVar(f, &o.limit, "for", "`TIME`, such as 10m: real time for each file")
 	cmdline.ParallelVar(f, &o.parallel)
 	f.BoolVar(&o.unguided, "unguided", false, "generate every case from scratch")
 	o.guide.Define(f)

@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"errors"
 	"flag"
 	"fmt"
 	"strconv"
@@ -55,32 +54,9 @@ func (c *Console) warnLateFaults(files []string, all []*spec.Scenario) {
 	}
 }
 
-// timeVar defines a flag for a non-negative duration. Its error message points out that a unit is required.
-func timeVar(f *flag.FlagSet, t *time.Duration, name, usage string) {
-	f.Var((*timeValue)(t), name, usage)
-}
-
-type timeValue time.Duration
-
-// String implements flag.Value.
-func (t *timeValue) String() string { return time.Duration(*t).String() }
-
-// Set implements flag.Value.
-func (t *timeValue) Set(text string) error {
-	d, err := time.ParseDuration(text)
-	if err != nil {
-		return errors.New("give a duration with a unit, such as 12.5s or 10m")
-	}
-	if d < 0 {
-		return errors.New("the time must not be negative")
-	}
-	*t = timeValue(d)
-	return nil
-}
-
 // durationVar defines the option -duration of run, explain, prove and debug.
 func durationVar(f *flag.FlagSet, d *time.Duration) {
-	timeVar(f, d, "duration", "`TIME`, such as 30s: virtual duration of the fault phase (default: the file's); "+
+	cmdline.TimeVar(f, d, "duration", "`TIME`, such as 30s: virtual duration of the fault phase (default: the file's); "+
 		"storms are then broad")
 }
 

@@ -23,7 +23,7 @@ faults, nodes and operations, a shorter duration, and rounder numbers. The
 result is a scenario file that describes the failure.`)
 	seed := f.Uint64("seed", 0, "`N`: the seed of the run that fails (default: the file's, or 1)")
 	limit := 10 * time.Minute
-	timeVar(f, &limit, "for", "`TIME`, such as 90s: real-time limit; the smallest scenario so far is then written")
+	cmdline.TimeVar(f, &limit, "for", "`TIME`, such as 90s: real-time limit; the smallest scenario so far is then written")
 	var parallel int
 	cmdline.ParallelVar(f, &parallel)
 	var focus, mutant string

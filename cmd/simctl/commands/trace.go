@@ -24,8 +24,8 @@ func (c *Console) trace(ctx context.Context, args []string) error {
 	var filter trace.Filter
 	nodes := f.String("node", "", "`NAME,...`: only events that involve these nodes; - selects events without a node")
 	kinds := f.String("kind", "", "`KIND,...`: only events of these kinds")
-	timeVar(f, &filter.From, "from", "`TIME`, such as 12.5s: only events from this virtual time on")
-	timeVar(f, &filter.To, "to", "`TIME`: only events before this virtual time")
+	cmdline.TimeVar(f, &filter.From, "from", "`TIME`, such as 12.5s: only events from this virtual time on")
+	cmdline.TimeVar(f, &filter.To, "to", "`TIME`: only events before this virtual time")
 	asJSON := f.Bool("json", false, "print JSON Lines, for programs")
 	where := f.String("where", "", "`PREDICATE`: only matching events; simctl debug -h explains the language")
 	rest, err := cmdline.Parse(f, args)

@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"time"
 
 	"tribune/impl/text"
 	"tribune/sim/launch"
@@ -96,3 +97,26 @@ func Invocation(arg0 string) string {
 
 // goRunBinary matches a binary in the go command's work directory or in its cache.
 var goRunBinary = regexp.MustCompile(`/(go-build\d+/b\d+/exe|[0-9a-f]{64}-d)/[^/]+$`)
+
+// TimeVar defines a flag for a non-negative duration. Its error message points out that a unit is required.
+func TimeVar(f *flag.FlagSet, t *time.Duration, name, usage string) {
+	f.Var((*timeValue)(t), name, usage)
+}
+
+type timeValue time.Duration
+
+// String implements flag.Value.
+func (t *timeValue) String() string { return time.Duration(*t).String() }
+
+// Set implements flag.Value.
+func (t *timeValue) Set(text string) error {
+	d, err := time.ParseDuration(text)
+	if err != nil {
+		return errors.New("give a duration with a unit, such as 12.5s or 10m")
+	}
+	if d < 0 {
+		return errors.New("the time must not be negative")
+	}
+	*t = timeValue(d)
+	return nil
+}

@@ -44,7 +44,7 @@ func (o *compareOptions) define(f *flag.FlagSet) {
 	f.IntVar(&o.starts, "starts", 3, "`N` independent searches of each kind")
 	f.StringVar(&o.storm, "from", "", "`FILE`: the scenario to search (default: "+stormFile+")")
 	f.BoolVar(&o.focused, "focused", false, "give the storm the focus that most resembles each mutant's own scenario")
-	f.DurationVar(&o.limit, "cpu", 0, "`TIME`: processor time after which a search gives up (default: no limit)")
+	cmdline.TimeVar(f, &o.limit, "cpu", "`TIME`: processor time after which a search gives up (default: no limit)")
 	o.guide.Define(f)
 }
 
@@ -52,8 +52,6 @@ func (o compareOptions) check() error {
 	switch {
 	case o.starts < 1 || o.bound > startSpacing:
 		return fmt.Errorf("%w: -starts must be at least 1, and -bound at most %d", cmdline.ErrInput, startSpacing)
-	case o.limit < 0:
-		return fmt.Errorf("%w: -cpu must not be negative", cmdline.ErrInput)
 	case !o.plain && !o.guided:
 		return fmt.Errorf("%w: give -plain, -guided or both", cmdline.ErrInput)
 	case o.guide.AnySet() && !o.guided:
