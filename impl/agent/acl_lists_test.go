@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -205,5 +206,40 @@ func TestWhenResultsAreMarkedAsFiltered(t *testing.T) {
 		s.expect(token, "GET /v1/query/"+nameless, http.StatusOK, nameless)
 		s.expectDenied(token, "GET /v1/query/"+nameless+"/explain", "'acl:write'")
 		s.expect(root, "GET /v1/query/"+nameless+"/explain", http.StatusOK, nameless)
+	})
+}
+
+// Rules are case-sensitive and the catalog is not, so a write that changes no service can hide or reveal one.
+func TestRespelledNodeWakesListsOfServices(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		s := w.server(1)
+		s.admin(`PUT /v1/catalog/register {"Node":"ext","Address":"10.1.1.1","Service":{"Service":"web"}}`)
+		const services, nodes = `service_prefix "" { policy = "read" } `, `node_prefix "" { policy = "read" } `
+		for i, c := range []struct {
+			rules, spelling string
+			wakes, visible  bool
+		}{
+			{services + `node "ext" { policy = "read" }`, "EXT", true, false},
+			{services + `node_prefix "e" { policy = "read" }`, "eXT", true, true},
+			{services + nodes + `node "Ext" { policy = "deny" }`, "Ext", true, false},
+			{services + nodes + `node "ext" { policy = "write" }`, "ext", false, true},
+		} {
+			secret := s.grant(fmt.Sprint("p", i), c.rules).SecretID
+			time.Sleep(time.Minute) // until the agent's own node is up to date
+			index := s.expect(secret, "GET /v1/catalog/services", 200, "").header.Get("X-Consul-Index")
+			var wg sync.WaitGroup
+			wg.Go(func() {
+				time.Sleep(time.Second)
+				s.admin(`PUT /v1/catalog/register {"Node":%q,"Address":"10.1.2.%d"}`, c.spelling, i+1)
+			})
+			start := time.Now()
+			r := s.expect(secret, "GET /v1/catalog/services?wait=10s&index="+index, 200, "")
+			woke := time.Since(start) < 10*time.Second
+			if woke != c.wakes || strings.Contains(r.body, "web") != c.visible {
+				w.Errorf("%s: after the node became %s, the query returned %s after %v; want it woken: %t, with web: %t",
+					c.rules, c.spelling, r.body, time.Since(start), c.wakes, c.visible)
+			}
+			wg.Wait()
+		}
 	})
 }

@@ -20,9 +20,12 @@ func Nodes(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64, []
 	return nodesBy(tx, ws, meta, "id_prefix")
 }
 
+// WatchNodes returns the index of Nodes, without listing them.
+func WatchNodes(tx *store.Txn, ws store.WatchSet) (uint64, error) { return tx.Watch(ws, nodes) }
+
 func nodesBy(tx *store.Txn, ws store.WatchSet, meta map[string]string,
 	tableIndex string, args ...any) (uint64, []api.Node, error) {
-	index, err := tx.Watch(ws, nodes)
+	index, err := WatchNodes(tx, ws)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -55,6 +58,7 @@ func Services(tx *store.Txn, ws store.WatchSet, meta map[string]string) (uint64,
 }
 
 // ServicesWhere is like Services, but counts only the instances for whose node and service names keep is true.
+// The index need not advance when only the spelling of a node's name changes; see WatchNodes.
 func ServicesWhere(tx *store.Txn, ws store.WatchSet, meta map[string]string,
 	keep func(node, service string) bool) (uint64, map[string][]string, error) {
 	names := []string{services}

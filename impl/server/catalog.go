@@ -203,6 +203,12 @@ func (s *Server) services(ctx context.Context, c *call, r api.CatalogRequest) (a
 			if r.Filter == "" && r.Address == "" {
 				visible := authz.InstanceFilter(c.Permissions, &resp.QueryMeta)
 				index, resp.Services, err = catalog.ServicesWhere(tx, ws, r.NodeMeta, visible)
+				if err == nil && !c.Permissions.AllowsAll(acl.Node, acl.Read, "") {
+					// Rules are case-sensitive, so a new spelling of a node's name can hide or reveal its services.
+					var nodesIndex uint64
+					nodesIndex, err = catalog.WatchNodes(tx, ws)
+					index = max(index, nodesIndex)
+				}
 				return index, len(resp.Services) > 0, err
 			}
 			var all []api.CatalogService

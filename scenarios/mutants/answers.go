@@ -13,6 +13,11 @@ func answerMutants() []Mutant {
 				"internal/acl/authz/read.go", "visible := a.Allows(acl.Node, acl.Read, node) && ", "visible := ",
 			},
 			{
+				"respelled-node-wakes-nobody", "access control", "catalog-model.yaml",
+				"the index of `/v1/catalog/services` stays when a new spelling of a node hides or reveals its services",
+				"server/catalog.go", "index = max(index, nodesIndex)", "index = max(index, min(nodesIndex, 1))",
+			},
+			{
 				"nameless-query-explained", "access control", "catalog-model.yaml",
 				"explaining a prepared query without a name needs no permission",
 				"server/query.go", "authz.CheckQueryExplain(", "authz.CheckQueryRead(",

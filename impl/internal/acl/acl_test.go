@@ -115,11 +115,16 @@ func TestAgainstModel(t *testing.T) {
 				}
 			}
 			for _, root := range names {
-				want := !slices.ContainsFunc(keys, func(key string) bool {
-					return strings.HasPrefix(key, root) && !modelAllows(rules, allow, Write, key)
-				})
-				if err := a.CheckTree(root); (err == nil) != want {
-					t.Fatalf("%q: CheckTree(%q) = %v, want allowed = %v", policies, root, err, want)
+				for _, need := range []Level{Read, List, Write} {
+					want := !slices.ContainsFunc(keys, func(key string) bool {
+						return strings.HasPrefix(key, root) && !modelAllows(rules, allow, need, key)
+					})
+					if got := a.AllowsAll(Key, need, root); got != want {
+						t.Fatalf("%q: AllowsAll(key:%v, %q) = %v, want %v", policies, need, root, got, want)
+					}
+					if err := a.CheckTree(root); need == Write && (err == nil) != want {
+						t.Fatalf("%q: CheckTree(%q) = %v, want allowed = %v", policies, root, err, want)
+					}
 				}
 			}
 		}

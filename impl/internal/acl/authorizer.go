@@ -114,9 +114,15 @@ func (a *Authorizer) Check(r Resource, need Level, name string) error {
 	return a.denied(r, need, name)
 }
 
+// AllowsAll reports whether the token has a permission for every possible name that begins with prefix.
+func (a *Authorizer) AllowsAll(r Resource, need Level, prefix string) bool {
+	return a.unrestricted ||
+		a.decide(r, a.rules.longestPrefix(r, prefix).level, need) && !a.rules.restrictsBelow(r, need, prefix)
+}
+
 // CheckTree checks the permission to write every possible key that begins with root.
 func (a *Authorizer) CheckTree(root string) error {
-	if a.unrestricted || a.decide(Key, a.rules.longestPrefix(Key, root).level, Write) && !a.rules.restrictsBelow(root) {
+	if a.AllowsAll(Key, Write, root) {
 		return nil
 	}
 	return a.denied(Key, Write, root)

@@ -180,16 +180,16 @@ func (set ruleSet) match(r Resource, name string) rule {
 	return set.longestPrefix(r, name)
 }
 
-// restrictsBelow reports whether a merged key rule whose name begins with root grants less than Write.
-func (set ruleSet) restrictsBelow(root string) bool {
+// restrictsBelow reports whether a merged rule whose name begins with root grants less than need.
+func (set ruleSet) restrictsBelow(r Resource, need Level, root string) bool {
 	restricted := false
 	for _, p := range set {
-		for s, tree := range p.trees[Key] {
+		for s, tree := range p.trees[r] {
 			if tree == nil || restricted {
 				continue
 			}
 			tree.WalkPrefix(root, func(name string, _ any) (stop bool) {
-				restricted = set.get(Key, scope(s), name).level != Write
+				restricted = !set.get(r, scope(s), name).level.grants(need)
 				return restricted
 			})
 		}

@@ -128,10 +128,12 @@ func (g *Generator) NextOnCatalog() Request {
 	case g.features.ACLs && g.oneIn(3+8*len(g.issued)):
 		return Request{request: g.manageCaller()}
 	case g.oneIn(2):
-		return g.withMode(g.choose(choice{12, g.readCatalog}, choice{1, g.readSessions}, choice{3, g.executeQuery}))
+		return g.withMode(g.choose(choice{12, g.readCatalog}, choice{2, listServices}, choice{1, g.readSessions},
+			choice{3, g.executeQuery}))
 	}
 	return g.withCaller(g.choose(
 		choice{12, g.register},
+		choice{3, g.respellNode},
 		choice{2, g.deregister},
 		choice{6, func() request { return g.asWrite(g.catalogOp(pick(g, "set", "cas", "delete", "delete-cas"))) }},
 		choice{weightIf(g.last != nil, 5), g.again},
@@ -345,11 +347,11 @@ func (g *Generator) unique() string {
 
 func (g *Generator) oneIn(n int) bool { return g.rng.IntN(n) == 0 }
 
-// anyCase sometimes converts a name to upper case, except for NodePrefix, to test case-insensitive lookups.
-func (g *Generator) anyCase(name string) string {
-	if !g.oneIn(10) {
-		return name
-	}
+// anyCase sometimes converts a name to upper case, to test case-insensitive lookups.
+func (g *Generator) anyCase(name string) string { return rarely(g, 10, upperCase(name), name) }
+
+// upperCase converts a name to upper case, except for NodePrefix.
+func upperCase(name string) string {
 	return strings.Replace(strings.ToUpper(name), strings.ToUpper(NodePrefix), NodePrefix, 1)
 }
 

@@ -155,6 +155,17 @@ func (g *Generator) register() request {
 	return g.repeatable(r)
 }
 
+// respellNode gives a node a new address, and so the spelling of this request. ACL rules are case-sensitive, so that
+// changes who may see its services, although none of them changes.
+func (g *Generator) respellNode() request {
+	n := g.node()
+	g.serial++
+	return register{ID: n.ID, Node: pick(g, n.Node, upperCase(n.Node)), Address: fmt.Sprint("198.51.100.", g.serial%256),
+		TaggedAddresses: n.TaggedAddresses, NodeMeta: n.Meta}
+}
+
+func listServices() request { return catalogRead{route: "catalog/services"} }
+
 func (g *Generator) deregister() request {
 	node, service, check := g.nodeName(), g.serviceID(), g.anyCase(g.checkID())
 	return g.repeatable(pick(g, deregister{node, "", ""}, deregister{node, service, ""},
