@@ -15,7 +15,7 @@ var runtimeTimers string
 // is not yet due, such as that of a later fault, would change the run.
 var timerHeap = []overlay.Patch{{
 	Name: "runtime-timers",
-	Why:  "the functions that move and remove a timer",
+	Why:  "the functions that order, move and remove timers",
 	File: "runtime/tribune_timers.go",
 	New:  runtimeTimers,
 }, {
