@@ -28,6 +28,7 @@ func TestSeriesOfConsulsDashboard(t *testing.T) {
 		if err := s.agent.Metrics().CollectProcess(metrics.Push{}); err != nil {
 			w.Fatal(err)
 		}
+		defer s.agent.Metrics().Close()
 		s.admin("PUT /v1/kv/a 1")
 		s.admin(`PUT /v1/txn [{"KV":{"Verb":"delete","Key":"a"}}]`)
 		s.admin("PUT /v1/acl/token {}")

@@ -1,7 +1,6 @@
 package metrics
 
 import (
-	"context"
 	"sync"
 	"time"
 
@@ -17,16 +16,15 @@ const (
 
 // buffer is a sink that delays values for at most bufferDelay. Callers must not change keys or labels afterwards.
 type buffer struct {
-	sink    gometrics.MetricSink
-	begun   chan struct{} // receives when the first value is added
-	cancel  context.CancelFunc
-	flusher sync.WaitGroup
+	sink     gometrics.MetricSink
+	flushers sync.WaitGroup // each flushes once, after bufferDelay
 
 	flushMu sync.Mutex // keeps the values in order
 	spare   []value    // guarded by flushMu
 
 	mu     sync.Mutex
 	values []value
+	closed bool
 }
 
 // value is a call of a sink.
@@ -37,42 +35,26 @@ type value struct {
 	labels []gometrics.Label
 }
 
-// newBuffer returns an empty buffer. The caller must close it.
-func newBuffer(sink gometrics.MetricSink) *buffer {
-	ctx, cancel := context.WithCancel(context.Background())
-	b := &buffer{sink: sink, begun: make(chan struct{}, 1), cancel: cancel}
-	b.flusher.Go(func() {
-		for {
-			select {
-			case <-b.begun:
-				time.Sleep(bufferDelay)
-				b.flush()
-			case <-ctx.Done():
-				return
-			}
-		}
-	})
-	return b
-}
-
-// close ends the timed flushes. Later values stay until the buffer is full or flush is called.
+// close waits for the delayed flushes. Later values stay until the buffer is full or flush is called.
 func (b *buffer) close() {
-	b.cancel()
-	b.flusher.Wait()
+	b.mu.Lock()
+	b.closed = true
+	b.mu.Unlock()
+	b.flushers.Wait()
 }
 
 func (b *buffer) add(v value) {
 	b.mu.Lock()
 	b.values = append(b.values, v)
 	n := len(b.values)
+	if n == 1 && !b.closed {
+		b.flushers.Go(func() {
+			time.Sleep(bufferDelay)
+			b.flush()
+		})
+	}
 	b.mu.Unlock()
-	switch {
-	case n == 1:
-		select {
-		case b.begun <- struct{}{}:
-		default: // a flush is already due
-		}
-	case n >= maxBuffered:
+	if n >= maxBuffered {
 		b.flush()
 	}
 }

@@ -27,8 +27,7 @@ func TestBufferPassesAllValuesOnInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log gaugeLog
 		var want []float32
-		b := newBuffer(&log)
-		defer b.close()
+		b := &buffer{sink: &log}
 		for _, count := range []int{1, 3, maxBuffered, 2*maxBuffered + 1} {
 			for range count {
 				want = append(want, float32(len(want)))
@@ -39,6 +38,10 @@ func TestBufferPassesAllValuesOnInOrder(t *testing.T) {
 			if !slices.Equal(log.values, want) {
 				t.Fatalf("%v after %d more values the sink has %d, want %d in order", bufferDelay, count, len(log.values), len(want))
 			}
+		}
+		b.SetGauge([]string{"a"}, -1)
+		if b.close(); len(log.values) != len(want)+1 {
+			t.Errorf("after close the sink has %d values, want all %d", len(log.values), len(want)+1)
 		}
 	})
 }

@@ -27,7 +27,7 @@ type process struct {
 // of raft, serf and memberlist. These belong to the whole process, so only a process with a single
 // agent may call it.
 // From then on the metrics of the agent and of the libraries are also sent to the addresses in push.
-// If it succeeds, call Close when the agent has stopped.
+// Call Close when the agent has stopped.
 func (r *Registry) CollectProcess(push Push) error {
 	dogstatsd := &dogStatsd{push: push}
 	sinks, err := push.sinks(dogstatsd)
@@ -64,20 +64,18 @@ func (r *Registry) CollectProcess(push Push) error {
 	settings.BlockedPrefixes = blockedPrefixes()
 	settings.EnableHostname = false
 	settings.EnableRuntimeMetrics = false // Registry.Process adds them
-	p.pending = newBuffer(gometrics.FanoutSink{byPeer(peers, libraries), p.libraries})
+	p.pending = &buffer{sink: gometrics.FanoutSink{byPeer(peers, libraries), p.libraries}}
 	all := gometrics.FanoutSink{p.pending}
 	if len(sinks) > 0 {
 		all = append(all, r.withoutAgentMetrics(gometrics.FanoutSink(sinks)))
 	}
 	if _, err := gometrics.NewGlobal(settings, all); err != nil {
-		p.pending.close()
 		return fmt.Errorf("collecting library metrics: %w", err)
 	}
 	r.process.Store(p)
 	if len(sinks) > 0 {
 		pusher, err := gometrics.New(settings, gometrics.FanoutSink(sinks))
 		if err != nil {
-			r.Close()
 			return fmt.Errorf("sending metrics: %w", err)
 		}
 		r.pusher.Store(pusher)
@@ -85,7 +83,7 @@ func (r *Registry) CollectProcess(push Push) error {
 	return nil
 }
 
-// Close ends the goroutine with which CollectProcess batches the metrics of libraries. The registry stays usable.
+// Close waits for the goroutines with which CollectProcess batches the metrics of libraries. The registry stays usable.
 func (r *Registry) Close() {
 	if p := r.process.Load(); p != nil {
 		p.pending.close()
