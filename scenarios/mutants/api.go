@@ -30,8 +30,9 @@ func apiMutants() []Mutant {
 		{
 			"template-outlives-update", "prepared queries", "api-model.yaml",
 			"a query template that is updated to a plain query still matches prefixes",
-			"query/query.go", "return false, nil, nil // no key",
-			`return false, []byte("=" + strings.ToLower(q.Name)), nil // no key`,
+			"store/table.go", "k.key); !stays {",
+			`k.key); !stays && (remove || !bytes.HasPrefix(k.key, []byte("=")) ||
+			slices.ContainsFunc(newKeys, func(n treeKey) bool { return n.tree == k.tree })) {`,
 		},
 		{
 			"node-id-unwatched", "blocking queries", "api-model.yaml",
