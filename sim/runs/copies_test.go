@@ -74,7 +74,7 @@ func quirks() map[string]func(*slog.Logger) {
 			log.Info("pool", "object", filled.Get())
 		},
 		"pool that planning empties": func(log *slog.Logger) {
-			emptied.Put("reused")
+			emptied.Put(errors.New("reused"))
 			time.Sleep(duration * 3 / 4)
 			log.Info("pool", "object", emptied.Get())
 		},
@@ -127,7 +127,7 @@ type system struct {
 func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 	var t toy
 	err := json.Unmarshal(in, &t)
-	filled.Put("reused")
+	filled.Put(errors.New("reused"))
 	emptied.Get()
 	injections := topology().GenerateInjections(t.Faults, t.Seed, duration, t.Branches)
 	return runs.Plan{
