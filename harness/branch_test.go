@@ -94,7 +94,7 @@ func TestLikelihoodRisesAtTheCause(t *testing.T) {
 		t.Fatalf("Find = %v, %v; want a finding", f, err)
 	}
 	var page bytes.Buffer
-	r, err := systems().Replay(t.Context(), f.Found, harness.ReplayOptions{Page: &page, Futures: 8})
+	r, err := systems().Replay(t.Context(), f.Found, harness.ReplayOptions{Page: &page, Futures: 20})
 	if err != nil || r.Problem == "" {
 		t.Fatalf("Replay: problem %q, error %v; want a problem", r.Problem, err)
 	}

@@ -55,16 +55,27 @@ func TestZeroLockDelay(t *testing.T) {
 topology: {servers: 3, agents: 3, clients: 1}
 workload: {rate: 1, contenders: 3, sessions: health, lock_delay: 0s}
 duration: 120s
-checks: {bounds: holds, exclusive: violated} # without a lock-delay, a former holder may still write
+checks: {bounds: holds, exclusive: violated}
 `))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, v := range run(t, *s, 1, launch.Perturb{}).Verdicts {
-		if !v.OK {
-			t.Errorf("%s is %s, want %s: %s", v.Check, v.Got, v.Expected, v.Text)
+	// Without a lock-delay a former holder may still write, but not every run has such a write.
+	const seeds = 12
+	for seed := range uint64(seeds) {
+		overlapped := true
+		for _, v := range run(t, *s, seed+1, launch.Perturb{}).Verdicts {
+			if !v.OK && v.Check == "exclusive" {
+				overlapped = false
+			} else if !v.OK {
+				t.Fatalf("seed %d: %s is %s, want %s: %s", seed+1, v.Check, v.Got, v.Expected, v.Text)
+			}
+		}
+		if overlapped {
+			return
 		}
 	}
+	t.Errorf("exclusive holds with all %d seeds, want a violation", seeds)
 }
 
 // TestMemoryAfterLeaderChange checks that the leak check measures a server's memory even if stopped timers refer to it.

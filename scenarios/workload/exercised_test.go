@@ -57,6 +57,7 @@ func usageOfAll(w *sim.World) usage {
 		s.Workload.Groups = s.Workload.Groups.With(g.Key, 1)
 	}
 	s.Workload.Groups = s.Workload.Groups.With(spec.Restorers, 0).With("recoverers", 0).With(spec.Fuzzers, 8)
+	s.Duration.Duration *= 2 // so that the fuzzers complete their cycles of rare requests
 	return usageOf(w, s)
 }
 
