@@ -10,14 +10,18 @@ import (
 	"tribune/evaluate/paper"
 )
 
-// TestLongClaims runs the quick version of each study of package evaluate with one seed. It can catch a library
+// TestLongClaims runs the quick version of each study of package evaluate. It can catch a library
 // upgrade that makes gossip slower or coordinates less accurate.
 func TestLongClaims(t *testing.T) {
 	skipUnlessLong(t)
 	for _, s := range evaluate.Studies() {
 		t.Run(s.Name, func(t *testing.T) {
+			seeds := []uint64{1}
+			if s.Name == "dissemination" { // the error of one seed's mean is as large as the tolerance
+				seeds = []uint64{1, 2, 3, 4, 5}
+			}
 			sections, err := evaluate.Run(t.Context(), []evaluate.Study{s}, evaluate.Options{
-				Quick: true, Seeds: []uint64{1}, Parallel: 2,
+				Quick: true, Seeds: seeds, Parallel: 2,
 			})
 			if err != nil {
 				t.Fatal(err)
