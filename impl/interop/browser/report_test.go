@@ -234,19 +234,32 @@ func TestReportOfACrash(t *testing.T) {
 
 // TestPageOfAHarnessRun opens the page that package harness writes.
 func TestPageOfAHarnessRun(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "split.html")
-	out, err := goCommand("test", "tribune/examples/register", "-harness.case", "testdata/split.yaml",
-		"-harness.page", file)
-	if _, statErr := os.Stat(file); statErr != nil {
-		t.Fatalf("go test -harness.page wrote no page: %v (exit: %v)\n%s", statErr, err, out)
+	dir := t.TempDir()
+	file, caseFile := filepath.Join(dir, "split.html"), filepath.Join(dir, "split.yaml")
+	text, err := os.ReadFile("../../../examples/register/testdata/split.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed := 1; ; seed++ { // not every run reads the stale value
+		seeded := strings.Replace(string(text), "seed: 1", fmt.Sprint("seed: ", seed), 1)
+		if err := os.WriteFile(caseFile, []byte(seeded), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		out, err := goCommand("test", "tribune/examples/register", "-harness.case", caseFile, "-harness.page", file)
+		if _, statErr := os.Stat(file); statErr != nil {
+			t.Fatalf("go test -harness.page wrote no page: %v (exit: %v)\n%s", statErr, err, out)
+		}
+		if err != nil || seed == 10 {
+			break
+		}
 	}
 	b := open(t, file)
 	if got := b.text("#outcome"); got != "1 of 1 checks failed" {
-		t.Errorf("outcome = %q, want 1 of 1 checks failed", got)
+		t.Fatalf("outcome = %q, want 1 of 1 checks failed", got)
 	}
 	b.do(chromedp.Click(chromedp.CSS("[data-finding]")))
 	if got := b.text("#details"); !strings.Contains(got, "was overwritten by") || !strings.Contains(got,
-		"simctl trace testdata/split.trace -from") || !strings.Contains(got, "-harness.debug 'goto ") ||
+		"simctl trace "+filepath.Join(dir, "split.trace")+" -from") || !strings.Contains(got, "-harness.debug 'goto ") ||
 		strings.Contains(got, "goto 0s") {
 		t.Errorf("details = %q, want the overwriting write, and commands for the trace and the debugger", got)
 	}
