@@ -18,6 +18,9 @@ type release struct {
 // releases lists the supported releases, the newest last.
 var releases = []release{go126, go127}
 
+// NewestGo returns the newest version of Go with which the patches are tested, such as "go1.27.5".
+func NewestGo() string { return releases[len(releases)-1].newest }
+
 // supported returns the release of a version such as "go1.26.8" or "go1.27.1 X:jsonv2".
 func supported(goVersion string) (release, error) {
 	plain, _, _ := strings.Cut(goVersion, " ")
@@ -28,8 +31,7 @@ func supported(goVersion string) (release, error) {
 		}
 		languages = append(languages, "Go "+strings.TrimPrefix(r.language, "go"))
 	}
-	newest := releases[len(releases)-1].newest
 	return release{}, fmt.Errorf("the deterministic runtime works with %s, not with %s; to get a supported version, "+
 		"run: export GOTOOLCHAIN=%s",
-		strings.Join(languages, " and "), goVersion, newest)
+		strings.Join(languages, " and "), goVersion, NewestGo())
 }

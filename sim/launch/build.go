@@ -79,7 +79,7 @@ func build(ctx context.Context, o Options) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	tool, err := findTool(module)
+	tool, err := selectTool(module, o.Patches, os.Stderr)
 	if err != nil {
 		return "", err
 	}

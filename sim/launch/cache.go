@@ -90,6 +90,32 @@ func sweep(cache string) {
 	}
 }
 
+// Clean empties the cache of builds, and writes a line about it to w. It waits for running builds to end.
+func Clean(ctx context.Context, w io.Writer) error {
+	cache, err := cacheDir()
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(cache, 0o755); err != nil {
+		return err
+	}
+	line := progress.New(w)
+	unlock, err := awaitLock(ctx, line, cache, syscall.LOCK_EX)
+	line.Clear()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	_, size := usage(cache)
+	for _, name := range glob(cache, "*") { // the directory itself stays, since it is the lock
+		if err := os.RemoveAll(name); err != nil {
+			return err
+		}
+	}
+	_, err = fmt.Fprintf(w, "removed %d MiB from %s\n", size>>20, cache)
+	return err
+}
+
 // glob returns the paths in dir that match a well-formed pattern. Unlike filepath.Glob, it takes dir literally, even
 // if it contains brackets.
 func glob(dir, pattern string) []string {
@@ -102,6 +128,7 @@ func glob(dir, pattern string) []string {
 
 // usage returns the time of a directory's last use, and its size in bytes.
 func usage(dir string) (lastUsed time.Time, bytes int64) {
+	counted := map[uint64]bool{} // by inode, because of hard links
 	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return nil // removed meanwhile
@@ -110,7 +137,8 @@ func usage(dir string) (lastUsed time.Time, bytes int64) {
 			if info.ModTime().After(lastUsed) {
 				lastUsed = info.ModTime()
 			}
-			if info.Mode().IsRegular() {
+			if inode := info.Sys().(*syscall.Stat_t).Ino; info.Mode().IsRegular() && !counted[inode] {
+				counted[inode] = true
 				bytes += info.Size()
 			}
 		}
@@ -129,7 +157,7 @@ func markUsed(binary string) {
 	_ = os.Chtimes(binary, now, now) // if it is missing, starting it reports the error
 }
 
-// storeBinary copies the binary at output to a path in dir that depends on its content, and removes the binaries in dir
+// storeBinary gives the binary at output a second path in dir that depends on its content, and removes the binaries in dir
 // that were not used for minRetention. It returns the path, and reports whether the binary is new.
 func storeBinary(dir, output string) (stored string, isNew bool, err error) {
 	hash, err := digest(output)
@@ -146,6 +174,10 @@ func storeBinary(dir, output string) (stored string, isNew bool, err error) {
 	now := time.Now() // mark an existing one as used
 	if err := os.Chtimes(stored, now, now); err == nil {
 		return stored, false, nil
+	}
+	// A hard link is safe, since the go command replaces its output and never writes into it.
+	if os.MkdirAll(filepath.Dir(stored), 0o755) == nil && os.Link(output, stored) == nil {
+		return stored, true, nil
 	}
 	return stored, true, copyFile(stored, output)
 }

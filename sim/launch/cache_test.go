@@ -1,10 +1,14 @@
 package launch
 
 import (
+	"context"
+	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -26,6 +30,7 @@ func TestStoreBinaryRemovesOnlyUnusedBinaries(t *testing.T) {
 	store := func(content string) (stored string) {
 		t.Helper()
 		output := filepath.Join(dir, "program")
+		_ = os.Remove(output) // as the go command does
 		if err := os.WriteFile(output, []byte(content), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -104,5 +109,37 @@ func TestSweepRemovesLeastRecentlyUsed(t *testing.T) {
 	sweep(cache)
 	if got, want := remaining(), []string{"now", "yesterday", "last-week"}; !slices.Equal(got, want) {
 		t.Errorf("sweep() left %v, want %v", got, want)
+	}
+}
+
+func TestClean(t *testing.T) {
+	home := bracketDir(t)
+	t.Setenv("XDG_CACHE_HOME", home)
+	cache := filepath.Join(home, "tribune")
+	bin := filepath.Join(cache, "bin", "key")
+	endBuild, err := lockBuildDirs(t.Context(), nil, cache, bin)
+	if err != nil {
+		t.Fatal(err)
+	}
+	output := filepath.Join(bin, "program")
+	if err := os.WriteFile(output, make([]byte, 1<<20), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := storeBinary(bin, output); err != nil {
+		t.Fatal(err)
+	}
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := Clean(canceled, io.Discard); !errors.Is(err, context.Canceled) {
+		t.Errorf("Clean() during a build = %v, want it to wait until it is canceled", err)
+	}
+	endBuild()
+	var out strings.Builder
+	want := "removed 1 MiB from " + cache + "\n"
+	if err := Clean(t.Context(), &out); err != nil || out.String() != want {
+		t.Errorf("Clean() = %v and printed %q, want %q", err, &out, want)
+	}
+	if left := glob(cache, "*"); len(left) > 0 {
+		t.Errorf("Clean() left %q, want nothing", left)
 	}
 }

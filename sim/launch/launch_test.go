@@ -180,19 +180,9 @@ func TestConcurrentBuildsGiveTheSameBinary(t *testing.T) {
 	}
 }
 
-func TestUnsupportedOrMissingGoCommandIsReported(t *testing.T) {
-	fake := filepath.Join(t.TempDir(), "go")
-	output := `{"GOVERSION":"go1.31.2","GOROOT":"/old","GOMOD":"/x/go.mod"}`
-	if err := os.WriteFile(fake, []byte("#!/bin/sh\necho '"+output+"'\n"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("PATH", filepath.Dir(fake)+":/bin:/usr/bin")
-	_, err := launch.Build(launch.Options{Package: "tribune/sim/detrt/canary"})
-	if err == nil || !strings.Contains(err.Error(), "not with go1.31.2") {
-		t.Errorf("Build() with an unsupported Go version = %v, want an error that names go1.31.2", err)
-	}
+func TestMissingGoCommandIsReported(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	_, err = launch.Build(launch.Options{Package: "tribune/sim/detrt/canary"})
+	_, err := launch.Build(launch.Options{Package: "tribune/sim/detrt/canary"})
 	if err == nil || !strings.Contains(err.Error(), "go command is needed") {
 		t.Errorf("Build() without a go command = %v, want an error that says it is needed", err)
 	}

@@ -15,28 +15,30 @@ import (
 
 // tool is the go command with its settings in a module.
 type tool struct {
-	path       string
-	env        []string // additions to this process's environment
-	module     module   // the go command runs in module.dir
-	Version    string   `json:"GOVERSION"`
-	GOROOT     string
-	GOMODCACHE string
-	GOFLAGS    string
-	GOWORK     string              // the file of a workspace; "" or "off": none
-	modfile    string              // a temporary go.mod to use, which the go command may update; "": none
-	listed     map[string][]string // by import path: the package's directory, its module's path and directory
+	path        string
+	env         []string // additions to this process's environment
+	module      module   // the go command runs in module.dir
+	Version     string   `json:"GOVERSION"`
+	GOROOT      string
+	GOMODCACHE  string
+	GOFLAGS     string
+	GOTOOLCHAIN string
+	GOWORK      string              // the file of a workspace; "" or "off": none
+	modfile     string              // a temporary go.mod to use, which the go command may update; "": none
+	listed      map[string][]string // by import path: the package's directory, its module's path and directory
 }
 
 var errNoTool = errors.New("the go command is needed to build this program with the deterministic runtime, " +
 	"and is not in PATH; install Go from https://go.dev/dl")
 
-func findTool(m module) (*tool, error) {
-	t := &tool{module: m, listed: map[string][]string{}}
+// findTool returns the go command in PATH, with env added to its environment.
+func findTool(m module, env ...string) (*tool, error) {
+	t := &tool{module: m, env: env, listed: map[string][]string{}}
 	var err error
 	if t.path, err = exec.LookPath("go"); err != nil {
 		return nil, errNoTool
 	}
-	out, err := t.run("env", "-json", "GOVERSION", "GOROOT", "GOMODCACHE", "GOFLAGS", "GOWORK")
+	out, err := t.run("env", "-json", "GOVERSION", "GOROOT", "GOMODCACHE", "GOFLAGS", "GOWORK", "GOTOOLCHAIN")
 	if err != nil {
 		return nil, err
 	}
