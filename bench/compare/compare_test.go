@@ -4,14 +4,17 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -136,7 +139,7 @@ func TestTribuneAcceptsAllRequests(t *testing.T) {
 		})
 	}
 	t.Run("recovery", func(t *testing.T) {
-		if err := s.measureRecovery(t.Context(), s.systems[0], compactionThreshold); err != nil {
+		if err := s.measureRecovery(t.Context(), s.systems[0], 100); err != nil {
 			t.Fatal(err)
 		}
 		for _, op := range s.selectedRecoveries() {
@@ -173,6 +176,22 @@ func sendAllRequests(t *testing.T, s system) {
 		if err := l.retry(c.ctx, l.clients[0], op, 1); err != nil {
 			t.Errorf("retry(%s) = %v, want nil", op, err)
 		}
+	}
+}
+
+func TestRetryEndsAtPermanentError(t *testing.T) {
+	var requests atomic.Int32
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1) == 1 {
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+		_, _ = io.WriteString(w, `{"Stats": {"Raft": {"last_snapshot_index": "65", "last_log_index": "70"}}}`)
+	}))
+	defer srv.Close()
+	h := &httpClient{base: srv.URL, transport: &http.Transport{}}
+	c := client{requests: map[operation]request{compaction: h.checkCompacted}}
+	if err := new(load).retry(t.Context(), c, compaction, 100); !errors.Is(err, errPermanent) || requests.Load() != 2 {
+		t.Errorf("retry() = %v after %d requests, want a permanent error after 2", err, requests.Load())
 	}
 }
 

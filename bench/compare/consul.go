@@ -61,8 +61,9 @@ func (c consul) command(cluster []server, i int) []string {
 		"-hcl", "performance { raft_multiplier = 1 } disable_update_check = true ports { serf_wan = -1 grpc = -1 }",
 	}
 	if s.compact {
+		// With a higher threshold, a snapshot during the replay of the log could be the last one.
 		args = append(args, "-hcl",
-			fmt.Sprintf(`raft_snapshot_threshold = %d raft_snapshot_interval = "200ms"`, compactionThreshold))
+			`raft_snapshot_threshold = 1 raft_snapshot_interval = "200ms"`)
 	}
 	if c.protection == nil {
 		return append(args, "-http-port", port(portHTTP))
@@ -206,10 +207,13 @@ func (h *httpClient) do(ctx context.Context, method, path string, body []byte) (
 	if _, err := h.response.ReadFrom(response.Body); err != nil {
 		return nil, err
 	}
-	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s %s: %s: %s", method, path, response.Status, h.response.Bytes())
+	switch response.StatusCode {
+	case http.StatusOK:
+		return h.response.Bytes(), nil
+	case http.StatusBadRequest, http.StatusMethodNotAllowed, http.StatusRequestEntityTooLarge:
+		return nil, fmt.Errorf("%s %s: %w: %s: %s", method, path, errPermanent, response.Status, h.response.Bytes())
 	}
-	return h.response.Bytes(), nil
+	return nil, fmt.Errorf("%s %s: %s: %s", method, path, response.Status, h.response.Bytes())
 }
 
 // queryHealthy queries the passing instances of a service.
@@ -246,13 +250,21 @@ func (h *httpClient) checkCompacted(ctx context.Context, entries int) error {
 		Stats struct {
 			Raft struct {
 				Snapshot int `json:"last_snapshot_index,string"`
+				Log      int `json:"last_log_index,string"`
 			}
 		}
 	}
-	if err = json.Unmarshal(response, &self); err == nil && self.Stats.Raft.Snapshot < entries {
-		err = fmt.Errorf("the last snapshot has index %d, want at least %d", self.Stats.Raft.Snapshot, entries)
+	if err := json.Unmarshal(response, &self); err != nil {
+		return err
 	}
-	return err
+	switch raft := self.Stats.Raft; {
+	case raft.Snapshot >= entries:
+		return nil
+	case raft.Log < entries:
+		return fmt.Errorf("%w: the log ends at index %d, want at least %d", errPermanent, raft.Log, entries)
+	default:
+		return fmt.Errorf("the last snapshot has index %d, want at least %d", raft.Snapshot, entries)
+	}
 }
 
 // dnsRequest returns a request that queries the instances of a service by DNS.

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -79,13 +80,19 @@ func (l *load) fill(ctx context.Context) error {
 	return nil
 }
 
-// retry repeats a request until it succeeds, retryTimeout expires or ctx is canceled.
+// errPermanent marks the error of a request that no retry can make succeed.
+var errPermanent = errors.New("permanent error")
+
+// retry repeats a request until it succeeds or fails permanently, retryTimeout expires or ctx is canceled.
 func (l *load) retry(ctx context.Context, c client, op operation, n int) error {
 	deadline := time.After(retryTimeout)
 	for {
 		err := c.requests[op](ctx, n)
 		if err == nil {
 			return nil
+		}
+		if errors.Is(err, errPermanent) {
+			return fmt.Errorf("%s: %w", op, err)
 		}
 		select {
 		case <-time.After(50 * time.Millisecond):

@@ -28,8 +28,6 @@ const (
 const (
 	bulkKeys  = 200_000
 	batchSize = 64 // the most that Consul 1.7 accepts in a transaction
-	// compactionThreshold is the number of log entries for which a server with server.compact takes a snapshot.
-	compactionThreshold = 100
 	// settleTime is how long the processor time of a step is counted beyond its end, for work in the background.
 	settleTime = 300 * time.Millisecond
 )
