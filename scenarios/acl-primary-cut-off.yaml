@@ -2,6 +2,7 @@ about: >
   Tokens are revoked while the primary datacenter is cut off. The secondary must not lose its
   replicated tokens, must still revoke its local ones, and must replicate the other revocations when the
   link recovers.
+topics: [access, datacenters]
 topology: {servers: 3, clients: 1}
 datacenters:
   - {region: us-east-1}

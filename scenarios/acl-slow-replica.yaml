@@ -1,6 +1,7 @@
 about: >
   New tokens are used in a secondary datacenter that has just restarted, and has not replicated them
   yet. A request that waits for its token to be replicated must also see the token's policies.
+topics: [access, datacenters]
 topology: {servers: 3, clients: 1}
 datacenters:
   - {region: us-east-1}

@@ -2,6 +2,7 @@ about: >
   Servers restart one after the other while services are resolved through the DNS of client agents. No
   answer may omit an instance that has long been healthy, so a restarted server must not respond from its
   own state before it has caught up.
+topics: [discovery]
 topology: {servers: 3, agents: 6, clients: 2}
 workload: {rate: 40, keys: 8}
 duration: 100s

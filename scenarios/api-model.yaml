@@ -2,6 +2,7 @@ about: >
   Fuzzers send random API requests, and a reference model checks each response. At first only clocks
   fail, so that all timing guarantees apply; then servers restart from snapshots, lag so far that they
   need the leader's snapshot, and lose their leadership.
+topics: [clocks, raft]
 topology: {servers: 3, agents: 1, clients: 1}
 agent: {raft_snapshot_threshold: 60, raft_trailing_logs: 40}
 workload: {rate: 2, keys: 1, fuzzers: 3, tenants: 1}

@@ -2,6 +2,7 @@ about: >
   A server is killed after it has stored the leader's snapshot, but before it has replaced its old log.
   After the restart it must continue from the snapshot, and not append to the old log, which would leave
   a gap.
+topics: [raft]
 topology: {servers: 3, clients: 3}
 agent: {raft_snapshot_threshold: 400, raft_trailing_logs: 20}
 # The leader must take one snapshot during the partition, and no second one, which would repair s2.

@@ -1,6 +1,7 @@
 about: >
   Bits flip on the disks of servers that also lose power. A server that refuses to start from its
   damaged disk gets an empty one.
+topics: [disks]
 seed: 2
 agent: {raft_snapshot_threshold: 300, raft_trailing_logs: 100}
 workload: {rate: 60}

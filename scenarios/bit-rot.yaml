@@ -1,6 +1,7 @@
 about: >
   Bits flip on the disk of one server after another. The server must not serve the corrupted data. If it
   refuses to start, it rejoins as a new server with an empty disk.
+topics: [disks]
 agent: {raft_snapshot_threshold: 300, raft_trailing_logs: 100}
 workload: {rate: 60}
 duration: 100s

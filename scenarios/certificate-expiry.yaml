@@ -2,6 +2,7 @@ about: >
   Some certificates expire within seconds, and skewed clocks make them expired or not yet valid for peers.
   Servers must reject a certificate outside its validity period, and the cluster must recover once the
   agents reload valid ones.
+topics: [clocks, access]
 topology: {servers: 3, agents: 2, clients: 3}
 agent: {encryption: expiring}
 clocks: {skew: 20s}

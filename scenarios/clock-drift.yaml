@@ -1,5 +1,6 @@
 about: >
   The servers' clocks run at changing rates between 0.8 and 1.25.
+topics: [clocks]
 clocks: {rates: [0.8, 1.25]}
 duration: 60s
 faults:

@@ -1,5 +1,6 @@
 about: >
   The servers' clocks start up to ten minutes off, and jump by minutes.
+topics: [clocks]
 clocks: {skew: 10m}
 duration: 60s
 faults:

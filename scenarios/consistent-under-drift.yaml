@@ -1,6 +1,7 @@
 about: >
   The same faults as in stale-lease.yaml, but with consistent reads. A leader that is cut off must not
   serve these reads, because it first has to confirm its leadership with a majority.
+topics: [clocks, raft]
 clocks: {rates: [1.0, 1.25]}
 topology: {servers: 5, clients: 10}
 workload: {rate: 150, keys: 1, reads: consistent, mix: {get: 97, put: 3}, stick: true, timeout: 400ms}

@@ -1,6 +1,7 @@
 about: >
   New leaders are cut off from the other servers: in both directions when they are elected, or in one
   direction up to 21 ms later. They must not acknowledge a write before a majority has stored it.
+topics: [network, raft]
 workload: {rate: 60, keys: 3}
 duration: 80s
 faults:

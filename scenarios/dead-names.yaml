@@ -2,6 +2,7 @@ about: >
   A client agent is down for a while, and external nodes take its name, even from each other.
   The agent gets its name back. A renamed node leaves no service under its old name, unless another node
   has taken that name from it.
+topics: [discovery]
 topology: {servers: 3, agents: 2, clients: 1}
 workload: {rate: 5, renamers: 4}
 duration: 70s

@@ -1,6 +1,7 @@
 about: >
   Default reads while the leader is cut off. They may be stale, as Consul documents, but by at most two
   seconds: the leader must notice that it has lost its majority.
+topics: [network, raft]
 topology: {servers: 5, clients: 8}
 workload: {rate: 150, keys: 2, reads: default, mix: {get: 85, put: 15}, stick: true, timeout: 600ms}
 duration: 80s

@@ -1,6 +1,7 @@
 about: >
   Client agents find the servers through a program, which at first fails, or prints nothing or an outdated
   address. Two of them leave and return. Afterwards all are members, and the catalog has their services.
+topics: [discovery]
 agent: {discovery: true}
 topology: {servers: 3, agents: 5, clients: 1}
 workload: {rate: 5, registrars: 1}

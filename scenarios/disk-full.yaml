@@ -1,5 +1,6 @@
 about: >
   The disk of a random server is full, then that of the leader; this repeats every 25 s.
+topics: [disks]
 duration: 70s
 agent: {raft_snapshot_threshold: 200, raft_trailing_logs: 50}
 faults:

@@ -1,6 +1,7 @@
 about: >
   A server returns with an empty disk after it has acknowledged writes. It must not help elect a
   server that lacks these writes.
+topics: [disks, raft]
 topology: {servers: 3, clients: 3}
 workload: {rate: 20}
 duration: 50s

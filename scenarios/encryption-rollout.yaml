@@ -2,6 +2,7 @@ about: >
   Gossip encryption and TLS are turned on in three rolling restarts under packet loss, and agents lose
   power while they write keyring files. Writes may pause for at most 20 seconds, and afterwards all agents
   must see each other as alive.
+topics: [access, upgrades]
 topology: {servers: 3, agents: 2, clients: 3}
 agent: {encryption: rollout}
 disk: {sync: 2ms}

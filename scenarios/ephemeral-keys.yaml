@@ -1,6 +1,7 @@
 about: >
   Clients lock keys with sessions that are destroyed, expire or lose a check. The reference model
   checks that a key is released or deleted exactly when its session ends.
+topics: [locks]
 topology: {servers: 5, clients: 2}
 workload: {rate: 5, keepers: 6}
 duration: 120s

@@ -1,6 +1,7 @@
 about: >
   The servers' disks fail one after the other under heavy load. A follower whose disk fails rejects
   entries, exits and restarts. It must then receive all missing entries.
+topics: [disks, raft]
 topology: {servers: 5, clients: 16}
 disk: {sync: 8ms}
 workload: {rate: 300, keys: 20, mix: {get: 20, put: 80}}

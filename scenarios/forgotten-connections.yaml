@@ -1,6 +1,7 @@
 about: >
   A firewall silently drops its state for a server's connections: packets of existing connections are
   lost, while new connections work.
+topics: [network]
 duration: 80s
 workload: {watchers: 2}
 faults:

@@ -1,6 +1,7 @@
 about: >
   All servers and client agents fail within seconds of each other, twice, and restart without addresses
   to join. They must find each other through their saved member lists.
+topics: [raft, discovery]
 agent: {join_once: true}
 topology: {servers: 3, agents: 4, clients: 2}
 workload: {rate: 5, registrars: 2}

@@ -1,6 +1,7 @@
 about: >
   Servers crash or lose power at several steps of taking, sending and installing a snapshot. Each
   must return with the old or the new snapshot, and with a log that continues from it.
+topics: [disks, raft]
 agent: {raft_snapshot_threshold: 60, raft_trailing_logs: 10}
 disk: {sync: 4ms}
 workload: {rate: 60, keys: 4, watchers: 2, mix: {get: 30, put: 50, cas: 15, delete: 5}}

@@ -1,6 +1,7 @@
 about: >
   Servers crash or lose power at several steps of writing and sending a vote, or after writing a term.
   No server may vote twice in a term.
+topics: [disks, raft]
 disk: {sync: 3ms}
 workload: {rate: 40, keys: 3}
 duration: 90s

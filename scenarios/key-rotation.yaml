@@ -3,6 +3,7 @@ about: >
   power after they write, sync or rename a keyring file. The newest key that all agents have listed must stay
   on all of them, a reload with a damaged file must change nothing, and afterwards all agents must see each
   other as alive.
+topics: [access]
 topology: {servers: 3, agents: 2, clients: 2}
 agent: {encryption: rotating}
 disk: {sync: 3ms}

@@ -2,6 +2,7 @@ about: >
   The leader is repeatedly paused and then isolated, while its clock runs at a tenth of true time. When it
   resumes, another server may lead, but old responses from its followers can still be in its buffers. It must
   not take them as confirmation of its leadership when it serves reads.
+topics: [clocks, raft]
 topology: {servers: 5, clients: 60}
 network: {model: lan, latency: 50ms}
 workload: {rate: 24, keys: 1, mix: {get: 70, put: 30}, timeout: 4s}

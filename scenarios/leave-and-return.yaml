@@ -1,6 +1,7 @@
 about: >
   Several agents at a time leave the cluster, stop and restart within seconds. Afterwards all members
   see them alive, and the catalog has all their services.
+topics: [discovery]
 topology: {servers: 3, agents: 6, clients: 1}
 workload: {rate: 5, registrars: 2}
 duration: 110s

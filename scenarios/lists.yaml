@@ -1,6 +1,7 @@
 about: >
   Clients write and list keys while the leader and links fail. Each list must match the reference
   model. Throttled links delay and drop replication traffic.
+topics: [raft]
 topology: {servers: 5, clients: 2}
 workload: {rate: 5, listers: 4}
 duration: 70s

@@ -2,6 +2,7 @@ about: >
   Clients contend for a lock during crashes and partitions, while an operator destroys the holders' sessions. A
   holder that does not notice may continue to write for up to about the session's TTL. The lock-delay is
   longer, so two holders never write at the same time.
+topics: [locks]
 workload: {rate: 20, contenders: 4, lock_delay: 12s}
 duration: 180s
 faults:

@@ -1,6 +1,7 @@
 about: >
   Servers resolve the name of a key server while their disks stall, and then lose their power. A lookup must not wait
   for the disk: the simulated processes share Go's resolver, so one that died in a lookup would block all later ones.
+topics: [disks, access]
 seed: 4
 seeds: 1
 topology: {servers: 3, clients: 1}

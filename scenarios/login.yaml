@@ -2,6 +2,7 @@ about: >
   Clients log in with valid and invalid JWTs, while their key servers rotate keys and fail, the servers' clocks are
   wrong, and leaders change. A model predicts each login and what its token may do. A withdrawn key must stop
   working, and no token may outlive its logout or its auth method.
+topics: [access]
 topology: {servers: 3, agents: 1, clients: 1}
 agent: {raft_snapshot_threshold: 100, raft_trailing_logs: 30}
 disk: {sync: 5ms}

@@ -1,6 +1,7 @@
 about: >
   A follower installs a delayed snapshot after the leader's request has timed out, so its response is lost. When the
   leader sends the snapshot again, the follower must acknowledge that it already has it.
+topics: [network, raft]
 topology: {servers: 3, clients: 4}
 agent: {raft_snapshot_threshold: 50, raft_trailing_logs: 5}
 workload: {rate: 4, keys: 3, mix: {get: 30, put: 70}}

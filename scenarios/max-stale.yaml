@@ -2,6 +2,7 @@ about: >
   Stale reads with max_stale of one second, while servers are paused, cut off, killed or behind slow links.
   A server with older data must forward the read to the leader. The same applies to the DNS of client agents
   (dns_config.max_stale).
+topics: [network, raft]
 topology: {servers: 5, agents: 4, clients: 10}
 workload: {rate: 150, keys: 3, reads: stale, max_stale: 1s, mix: {get: 80, put: 15, cas: 3, delete: 2}}
 agent: {raft_snapshot_threshold: 200, raft_trailing_logs: 50}

@@ -1,6 +1,7 @@
 about: >
   Leaders are killed repeatedly while disks are slow and clients read. A new leader must not serve consistent reads
   before it has applied all writes that its predecessor acknowledged.
+topics: [raft]
 disk: {sync: 120ms}
 topology: {servers: 3, clients: 12}
 workload: {rate: 240, keys: 2, mix: {get: 80, put: 20}, stick: true, timeout: 1s}

@@ -1,6 +1,7 @@
 about: >
   A restarted server becomes the leader before it has learned of all members through gossip. It must not
   deregister nodes that it does not know yet, since their services, sessions and locks would be lost.
+topics: [raft, discovery]
 topology: {servers: 3, agents: 5, clients: 2}
 workload: {rate: 10, registrars: 3}
 duration: 120s

@@ -2,6 +2,7 @@ about: >
   Three of five servers fail one after the other for a long time. Writes continue, because the first
   two are removed from the raft group in time. The group must not shrink below three voters, a
   majority of the original five.
+topics: [raft]
 topology: {servers: 5, clients: 3}
 workload: {rate: 10}
 duration: 190s

@@ -1,6 +1,7 @@
 about: >
   The servers' disks stall in turn, sometimes just before a follower takes a snapshot. If a later snapshot
   from the leader has arrived when the disk resumes, both are written at the same time.
+topics: [disks, raft]
 topology: {servers: 3, clients: 5}
 network: {latency: 15ms}
 agent: {raft_snapshot_threshold: 10, raft_trailing_logs: 5}

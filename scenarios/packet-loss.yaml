@@ -1,5 +1,6 @@
 about: >
   Twice, for 22 s, all links lose a fifth of their packets, duplicate some and deliver many out of order.
+topics: [network]
 duration: 60s
 recovery: {leader: 30s, write: 30s, converge: 60s}
 faults:

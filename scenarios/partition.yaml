@@ -2,6 +2,7 @@ name: partition
 about: >
   The network repeatedly splits the servers into two random halves. The minority must refuse consistent
   reads and writes.
+topics: [network, raft]
 topology: {servers: 5, clients: 5}
 workload: {rate: 50, keys: 5}
 duration: 60s

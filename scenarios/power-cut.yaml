@@ -2,6 +2,7 @@ about: >
   All servers lose power while their disks are slow, just after the leader has synced an entry and
   sent it. The old leader returns last, so the other servers must elect a leader without it, and must
   not lose any write that it acknowledged.
+topics: [disks]
 disk: {sync: 60ms}
 workload: {rate: 25, keys: 3, mix: {get: 70, put: 30}}
 duration: 80s

@@ -1,6 +1,7 @@
 about: >
   Clients restore a Consul snapshot, and then save and restore their own. Leaders crash and disks
   fill in the middle of restores. Each restore must take effect on all servers or on none.
+topics: [disks, raft]
 topology: {servers: 3, clients: 2}
 agent: {raft_snapshot_threshold: 40, raft_trailing_logs: 30}
 disk: {sync: 2ms}

@@ -1,6 +1,7 @@
 about: >
   One server is isolated for longer than its election timeout, and another one is down for a long time.
   When they return they must not disturb the leader.
+topics: [network, raft]
 topology: {servers: 5, clients: 3}
 workload: {rate: 30}
 duration: 110s

@@ -1,6 +1,7 @@
 about: >
   Servers can be rolled back until the last one is upgraded. After that, a server that is rolled back stops, and the
   cluster works without it until it is upgraded again.
+topics: [upgrades]
 upgrade: {from: 2b44eed}
 topology: {servers: 3, clients: 3}
 agent: {raft_snapshot_threshold: 100, raft_trailing_logs: 50}

@@ -1,5 +1,6 @@
 about: >
   The servers are stopped and restarted one after the other, as in an upgrade.
+topics: [raft, upgrades]
 duration: 80s
 faults:
   - {kind: restart, target: s1, at: 6s, every: 35s, for: 4s}

@@ -2,6 +2,7 @@ about: >
   Services on client agents fail and recover, and clients register further services, during crashes,
   power failures and partitions. Afterwards the catalog must agree with every agent, and every agent with
   the real state of its services.
+topics: [discovery]
 topology: {servers: 3, agents: 5, clients: 2}
 workload: {rate: 5, registrars: 3}
 duration: 120s

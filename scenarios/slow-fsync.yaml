@@ -1,5 +1,6 @@
 about: >
   Disk syncs are slow on a majority of the servers and on the leader in turn. At times a server's disk stalls.
+topics: [disks]
 disk: {sync: 2ms}
 duration: 70s
 faults:

@@ -2,6 +2,7 @@ about: >
   Stale reads from all servers, some of them cut off, paused or killed. The age of a read must not
   exceed the X-Consul-LastContact of its response plus checks.lag. Once a server has caught up with a
   leader, its reads do not go backwards until it restarts.
+topics: [network, raft]
 topology: {servers: 5, clients: 10}
 workload: {rate: 150, keys: 3, reads: stale, mix: {get: 80, put: 15, cas: 3, delete: 2}, stick: true}
 agent: {raft_snapshot_threshold: 200, raft_trailing_logs: 50}

@@ -1,6 +1,7 @@
 about: >
   Clients use client agents, which forward requests to servers, during crashes, pauses and partitions.
   Reads and writes are linearizable, and a write without a response does not take effect twice.
+topics: [network]
 topology: {servers: 3, agents: 4, clients: 4}
 workload: {via: agents, rate: 60, keys: 3, watchers: 3, mix: {get: 45, put: 25, cas: 25, delete: 5}}
 duration: 90s

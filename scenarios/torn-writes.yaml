@@ -1,6 +1,7 @@
 about: >
   Power failures of one server, a majority or all servers lose part of the unsynced data, while
   syncs are slow. No acknowledged write may be lost.
+topics: [disks]
 disk: {sync: 8ms}
 agent: {raft_snapshot_threshold: 150, raft_trailing_logs: 40}
 workload: {rate: 80, keys: 4, mix: {get: 30, put: 50, cas: 15, delete: 5}}

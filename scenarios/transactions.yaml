@@ -2,6 +2,7 @@ about: >
   Clients transfer money between accounts with transactions during crashes, partitions and
   snapshots. Each transaction is executed completely or not at all, in a serial order, and the total
   amount stays the same.
+topics: [raft]
 agent: {raft_snapshot_threshold: 300, raft_trailing_logs: 50}
 workload: {rate: 5, bank_clients: 8, timeout: 3s}
 duration: 90s

@@ -1,6 +1,7 @@
 about: >
   The leader loses power between writing log entries and their fsync; servers lose power between the
   fsync and their acknowledgement. No acknowledged write may be lost.
+topics: [disks, raft]
 disk: {sync: 4ms}
 workload: {rate: 80, keys: 4, mix: {get: 30, put: 50, cas: 15, delete: 5}}
 duration: 70s

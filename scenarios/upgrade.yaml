@@ -1,6 +1,7 @@
 about: >
   Storms of rolling upgrades from an earlier revision, which -from selects. The seed chooses the cluster, the order, the
   faults, and whether the upgrade is completed, stopped half-way or rolled back.
+topics: [upgrades]
 storm: true
 focus: upgrade
 upgrade: {from: 2b44eed}

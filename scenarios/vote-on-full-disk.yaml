@@ -1,6 +1,7 @@
 about: >
   A server is asked for its vote while its disk is full, and the next leader is killed 150 ms after its election.
   The server must not grant a vote that it cannot store, since it could vote again in that term.
+topics: [disks, raft]
 topology: {servers: 3, clients: 1}
 workload: {rate: 2, keys: 1}
 schedule: {kind: pct, depth: 1}

@@ -1,5 +1,6 @@
 about: >
   Servers are killed several times a second on a slow network, so that elections keep restarting.
+topics: [raft]
 network: {model: wan}
 topology: {servers: 5, clients: 3}
 workload: {rate: 12, keys: 6, mix: {get: 50, put: 50}, timeout: 1500ms}

@@ -1,6 +1,7 @@
 about: >
   The datacenter nearest to dc1 becomes unreachable, and later the next one loses power. DNS must keep
   resolving prepared queries in time, from the nearest reachable datacenter that has a healthy instance.
+topics: [discovery, datacenters]
 topology: {servers: 1, agents: 1, clients: 1}
 datacenters:
   - {region: europe-west1}

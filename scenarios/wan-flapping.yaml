@@ -1,6 +1,7 @@
 about: >
   The link between two datacenters flaps and loses packets, and connections are reset with requests in
   flight. No write may be applied twice, even if its response is lost.
+topics: [network, datacenters]
 topology: {servers: 3, clients: 1}
 datacenters:
   - {region: us-west-2}

@@ -2,6 +2,7 @@ about: >
   Of three datacenters, first one link fails, and then one datacenter is isolated. Local operations must
   be unaffected. Remote ones must fail quickly once their link has been dead for 10 s, recover soon,
   and be linearizable together with the local ones.
+topics: [network, datacenters]
 topology: {servers: 3, clients: 1}
 datacenters:
   - {region: us-east-1}

@@ -3,6 +3,7 @@ about: >
   default consistency mode must wake up after an acknowledged write to its key, and every watcher
   must see the last value. Many writes come in pairs, so that the second one can land between two
   queries of a watcher.
+topics: [raft]
 agent: {raft_snapshot_threshold: 100, raft_trailing_logs: 20}
 workload: {rate: 20, twice: 0.5, keys: 20, watchers: 12, mix: {get: 40, put: 40, cas: 10, delete: 10}}
 duration: 120s

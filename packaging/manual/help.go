@@ -41,6 +41,8 @@ var (
 	subcommandUsage = regexp.MustCompile(`^COMMAND\b|<(sub)?command>`)
 	// A row of the list of subcommands: the name, then the usage, the summary or both.
 	listRow = regexp.MustCompile(`^ {2,4}([a-z][a-z0-9-]*) +(\S.*)$`)
+	// The heading of a group of such rows, and the start of its first row.
+	groupHeading = regexp.MustCompile(`\n[A-Z].*:\n(  [a-z])`)
 
 	// Go's flag package prints an option in this form. Its description follows a tab, on this line or the next.
 	optionRow = regexp.MustCompile(`^  (-\S+)(?: (\S+))?(?:\t(.*))?$`)
@@ -68,7 +70,7 @@ func read(help func(args ...string) (string, error), words ...string) (command, 
 	}
 	intro, list, found := cutLine(rest, "Available commands are:", "Subcommands:")
 	if !found {
-		intro, list = "", rest
+		intro, list = "", groupHeading.ReplaceAllString(rest, "$1")
 	}
 	var footer strings.Builder
 	for line := range strings.Lines(list) {

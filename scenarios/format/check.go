@@ -78,6 +78,9 @@ func (c *checker) probability(path string, p float64) {
 func (c *checker) check() {
 	s := c.scenario
 	c.name()
+	for _, topic := range s.Topics {
+		c.oneOf("topics", topic, spec.Topics())
+	}
 	c.focus()
 	c.between("topology.servers", s.Topology.Servers, 1, 21)
 	c.between("topology.clients", s.Topology.Clients, 1, 100)

@@ -186,6 +186,7 @@ func (r *run) progress() {
 		Missing: r.result.Recovery.Missing(),
 	}
 	p.Ops, p.Failed = r.clients.Operations()
+	p.Unknown = r.clients.UnknownOperations()
 	for _, v := range r.cluster.World.Violations() {
 		if !slices.Contains(p.Violated, v.Invariant) {
 			p.Violated = append(p.Violated, v.Invariant)

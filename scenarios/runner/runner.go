@@ -39,6 +39,7 @@ type Progress struct {
 	At       time.Duration
 	Ops      int // number of completed operations on keys
 	Failed   int // number of those that returned an error
+	Unknown  int // number of the failed ones that may have taken effect
 	Faults   int // number of active faults
 	Leader   string
 	Violated []string // names of the invariants violated so far

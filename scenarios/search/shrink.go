@@ -40,7 +40,7 @@ type Shrinking struct {
 func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, verdict.Result, error) {
 	s = draw.Plan(s, s.Seed).Scenario
 	s.Storm = false
-	s.About, s.Focus = "", "" // these may not fit the smaller scenario
+	s.About, s.Topics, s.Focus = "", nil, "" // these may not fit the smaller scenario
 	firstCtx, cancelFirst := withoutDeadline(ctx)
 	defer cancelFirst()
 	r, err := o.run(firstCtx, s, 0)

@@ -17,6 +17,7 @@ import (
 type Scenario struct {
 	Name        string         `yaml:"name" example:"partition"`
 	About       string         `yaml:"about"`
+	Topics      []string       `yaml:"topics" json:",omitempty"`             // see Topics
 	Storm       bool           `yaml:"storm"`                                // the seed chooses the nodes, the faults and more (package draw)
 	Focus       string         `yaml:"focus" takes:"word" json:",omitempty"` // see FocusEach
 	Topology    Topology       `yaml:"topology"`
@@ -39,6 +40,11 @@ type Scenario struct {
 	Strict      bool           `yaml:"strict"` // warnings fail a run
 	Seeds       int            `yaml:"seeds"`  // number of seeds to test: one by `go test`, the rest by `make test-long`
 	Seed        uint64         `yaml:"seed"`   // default seed for `simctl run`
+}
+
+// Topics returns the values of Scenario.Topics, by which simctl selects scenarios. They do not affect a run.
+func Topics() []string {
+	return []string{"network", "clocks", "disks", "raft", "locks", "discovery", "access", "datacenters", "upgrades"}
 }
 
 // Scenario.Focus of a storm is one of these values, or the name of a focus: one or two features, to which the storm

@@ -181,6 +181,9 @@ func (s *Set) Start() {
 // Operations returns the numbers of operations on keys so far, and of those that did not succeed.
 func (s *Set) Operations() (all, failed int) { return len(s.env.History), s.env.FailedOps }
 
+// UnknownOperations returns how many of the failed Operations may have taken effect.
+func (s *Set) UnknownOperations() int { return s.env.UnknownOps }
+
 // Audited returns a channel that is closed when the last audit has ended, or nil if the scenario has no audits.
 func (s *Set) Audited() <-chan struct{} { return find[*audit.Runner](s).Done() }
 

@@ -41,36 +41,56 @@ func (c *Console) print(args ...any)                 { _, _ = fmt.Fprint(c.Out, 
 
 // command is an entry of the table of commands.
 type command struct {
-	name, usage, description string
-	run                      func(c *Console, ctx context.Context, args []string) error
+	name, description string
+	run               func(c *Console, ctx context.Context, args []string) error
 }
 
-func commands() []command {
-	return []command{
-		{"run", "[options] FILE...", "run scenarios and check the clients' histories", (*Console).run},
-		{"list", "[DIR...]", "list the scenarios, or those in a directory", (*Console).list},
-		{"explain", "[options] FILE", "describe the run of a scenario in words", (*Console).explain},
-		{"kinds", "", "list the kinds of faults, with their keys", (*Console).kinds},
-		{"triggers", "", "list the triggers of faults", (*Console).triggers},
-		{"replay", "[options] REPORT", "replay a reported run and name the first event that differs",
-			(*Console).replay},
-		{"trace", "[options] FILE", "print the trace of a reported run, or parts of it", (*Console).trace},
-		{"debug", "[options] FILE|REPORT", "step through a run, back and forth, and inspect its world",
-			(*Console).debug},
-		{"prove", "[options] FILE", "test that runs are deterministic: the same seeds under perturbations",
-			(*Console).prove},
-		{"explore", "[options] FILE...", "search for runs that fail, guided by the states reached", (*Console).explore},
-		{"campaign", "[options] FILE|TEST", "run a resumable search that other machines can join",
-			(*Console).runCampaign},
-		{"shrink", "[options] FILE", "shrink a failing scenario while it still fails", (*Console).shrink},
-		{"mutants", mutantcmd.Usage, "build agents with deliberate bugs and check that scenarios catch them",
-			(*Console).mutants},
-		{"evaluate", "[options] [STUDY...]", "measure what papers claim about gossip, coordinates and elections",
-			withoutConsole(runEvaluate)},
-		{"test", "[options] [PKG...]", "run any Go package's own tests in virtual time, under seeds", (*Console).test},
-		{"new", "[-o FILE] [DIR]", "write a first test for a program of your own", withoutConsole(newCommand)},
-		{"build", "[-o FILE]", "build simctl itself with the deterministic runtime", (*Console).build},
+// A task is a group of commands in the help.
+type task struct {
+	title    string
+	commands []command
+}
+
+func tasks() []task {
+	return []task{
+		{"Run scenarios", []command{
+			{"run", "run scenarios and check the clients' histories", (*Console).run},
+			{"list", "list the scenarios, or those of a topic or directory", (*Console).list},
+			{"explain", "describe the run of a scenario in words", (*Console).explain},
+			{"kinds", "list the kinds of faults, with their keys", (*Console).kinds},
+			{"triggers", "list the triggers of faults", (*Console).triggers},
+		}},
+		{"Test your own code", []command{
+			{"test", "run any Go package's own tests in virtual time, under seeds", (*Console).test},
+			{"new", "write a first test for a program of your own", withoutConsole(newCommand)},
+		}},
+		{"Search for failures", []command{
+			{"explore", "search for runs that fail, guided by the states reached", (*Console).explore},
+			{"campaign", "run a resumable search that other machines can join", (*Console).runCampaign},
+		}},
+		{"Understand a failure", []command{
+			{"shrink", "shrink a failing scenario while it still fails", (*Console).shrink},
+			{"debug", "step through a run, back and forth, and inspect its world", (*Console).debug},
+			{"trace", "print the trace of a reported run, or parts of it", (*Console).trace},
+			{"replay", "replay a reported run and name the first event that differs", (*Console).replay},
+		}},
+		{"Measure the protocols and the simulator", []command{
+			{"evaluate", "measure what papers claim about gossip, coordinates and elections", withoutConsole(runEvaluate)},
+			{"mutants", "build agents with deliberate bugs and check that scenarios catch them", (*Console).mutants},
+			{"prove", "test that runs are deterministic: the same seeds under perturbations", (*Console).prove},
+		}},
+		{"Manage builds", []command{
+			{"build", "build simctl itself with the deterministic runtime", (*Console).build},
+			{"clean", "empty the cache of builds", (*Console).clean},
+		}},
 	}
+}
+
+func commands() (all []command) {
+	for _, t := range tasks() {
+		all = append(all, t.commands...)
+	}
+	return all
 }
 
 func (c *Console) mutants(ctx context.Context, args []string) error {
@@ -179,10 +199,12 @@ func (c *Console) usage() {
 crashes), injects faults, and checks their clients' histories.
 
 Usage: simctl COMMAND [options] [arguments]
-
 `)
-	for _, cmd := range commands() {
-		c.printf("  %-8s %-21s %s\n", cmd.name, cmd.usage, cmd.description)
+	for _, t := range tasks() {
+		c.printf("\n%s:\n", t.title)
+		for _, cmd := range t.commands {
+			c.printf("  %-9s %s\n", cmd.name, cmd.description)
+		}
 	}
 	c.print(`
 simctl help COMMAND explains a command. Exit status: 0 all as expected,

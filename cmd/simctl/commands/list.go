@@ -15,8 +15,9 @@ import (
 )
 
 func (c *Console) list(_ context.Context, args []string) error {
-	f := cmdline.Flags("list", "[DIR...]", "Lists the scenarios that can be run by name, each in one sentence: those in\n"+
+	f := cmdline.Flags("list", "[options] [DIR...]", "Lists the scenarios that can be run by name, each in one sentence: those in\n"+
 		"./scenarios and those that come with simctl. With DIR: the scenario files there.")
+	topics := topicVar(f)
 	dirs, err := cmdline.Parse(f, args)
 	if err != nil {
 		return err
@@ -34,6 +35,9 @@ func (c *Console) list(_ context.Context, args []string) error {
 			files = append(files, filepath.Join(dir, name))
 		}
 	}
+	if files, err = selectTopics(files, *topics); err != nil {
+		return err
+	}
 	all, err := cmdline.Load(files, 0)
 	if err != nil {
 		return err
@@ -42,6 +46,9 @@ func (c *Console) list(_ context.Context, args []string) error {
 		if _, err := fmt.Fprintf(c.Out, "%-36s %s\n", files[i], firstSentence(s.About)); err != nil {
 			return err
 		}
+	}
+	if len(dirs)+len(*topics) == 0 { // not on standard output, which has a line for each scenario
+		c.printError("\nlist and run select with -topic: %s", strings.Join(spec.Topics(), ", "))
 	}
 	return nil
 }

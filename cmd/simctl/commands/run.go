@@ -50,6 +50,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	f.Uint64Var(&o.seed, "seed", 0, "`N`: the random seed; the same seed gives the same run "+
 		"(default: the file's, or 1)")
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: run all seeds from A to B")
+	topics := topicVar(f)
 	durationVar(f, &o.duration)
 	focusVar(f, &o.focus)
 	cmdline.FromVar(f, &o.from)
@@ -70,6 +71,9 @@ and writes a report when a check fails or when -report is given without -brief.`
 	cmdline.ParallelVar(f, &o.parallel)
 	files, err := cmdline.Parse(f, args)
 	if err != nil {
+		return err
+	}
+	if files, err = selectTopics(files, *topics); err != nil {
 		return err
 	}
 	if len(files) == 0 {
@@ -245,8 +249,8 @@ func (d *display) progress(p runner.Progress) {
 			phase = fmt.Sprintf("%3.0f %%", 100*p.At.Seconds()/end.Seconds())
 		}
 		leader := cmp.Or(p.Leader, "no server")
-		return d.position + fmt.Sprintf("  %s  virtual %v  %s active  %s, %d failed  %s leads", phase,
-			p.At.Round(time.Second), text.Count(p.Faults, "fault"), text.Count(p.Ops, "operation"), p.Failed, leader)
+		return d.position + fmt.Sprintf("  %s  virtual %v  %s active  %d done, %d failed, %d unknown  %s leads", phase,
+			p.At.Round(time.Second), text.Count(p.Faults, "fault"), p.Ops-p.Failed, p.Failed-p.Unknown, p.Unknown, leader)
 	})
 }
 

@@ -177,6 +177,9 @@ func (c *Client) Operate(ctx context.Context, o linearizability.Op) linearizabil
 	if err != nil {
 		o.Error = err.Error()
 		c.FailedOps++
+		if o.Outcome == linearizability.Unknown {
+			c.UnknownOps++
+		}
 		if !c.Plan.Scenario.Workload.Stick {
 			c.Switch()
 		}

@@ -38,6 +38,7 @@ type Env struct {
 
 	History         []linearizability.Op // KV operations, in the order in which they returned
 	FailedOps       int                  // operations in the history that returned an error
+	UnknownOps      int                  // those of them with an unknown outcome
 	Healed          time.Duration        // when the faults and restores ended, or 0 until then
 	AdminSecret     string               // secret of the ACL management token; empty until it is known
 	RestoresPending int                  // number of workloads and audits that may still undo writes by a restore
