@@ -23,11 +23,11 @@ docs:
 test:
 	go test ./...
 
-# Runs the long tests, which `go test ./...` skips: more seeds of the scenarios, long searches, and
-# slow builds. Their names begin with TestLong.
+# Runs the long tests, which `go test ./...` skips: more seeds of the scenarios, long searches, slow
+# builds, and clusters in real time. Their names begin with TestLong.
 test-long:
 	TRIBUNE_LONG=1 go test -timeout 1h -run '^TestLong' \
-		$$(grep -rl --include='*_test.go' TRIBUNE_LONG . | xargs dirname | sort -u)
+		$$(grep -rl --include='*_test.go' --exclude-dir=testdata '^func TestLong' . | xargs dirname | sort -u)
 
 check:
 	./.ci/run

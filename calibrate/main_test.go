@@ -12,17 +12,21 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/netmodel"
 	"tribune/sim/launch"
 )
 
 func TestMain(m *testing.M) {
 	launch.ChildMain(children())
-	launch.Ensure("tribune/calibrate", true)
+	if testenv.IsLong() { // the other tests start no run
+		launch.Ensure("tribune/calibrate", true)
+	}
 	os.Exit(m.Run())
 }
 
-func TestSimulationIsCompleteAndDeterministic(t *testing.T) {
+func TestLongSimulationIsCompleteAndDeterministic(t *testing.T) {
+	testenv.Long(t)
 	plan := Plan{
 		"test", Link{Delay: 5 * time.Millisecond, Jitter: time.Millisecond},
 		map[Measurement]int{Ask: 5, Put: 5, Get: 5, Election: 2, Detection: 2},

@@ -8,16 +8,20 @@ import (
 
 	"tribune/evaluate"
 	"tribune/evaluate/paper"
+	"tribune/internal/testenv"
 	"tribune/sim/launch"
 )
 
 func TestMain(m *testing.M) {
 	launch.ChildMain(evaluate.Children())
-	launch.Ensure("tribune/evaluate", true)
+	if testenv.IsLong() { // the other tests start no run
+		launch.Ensure("tribune/evaluate", true)
+	}
 	os.Exit(m.Run())
 }
 
-func TestSameSeedSameNumbers(t *testing.T) {
+func TestLongSameSeedSameNumbers(t *testing.T) {
+	testenv.Long(t)
 	study := evaluate.Studies()[0]
 	cases := study.Cases
 	study.Cases = func(quick bool) []evaluate.Case { return cases(quick)[len(cases(quick))-3:] }

@@ -9,11 +9,13 @@ import (
 
 	"tribune/evaluate"
 	"tribune/evaluate/paper"
+	"tribune/internal/testenv"
 )
 
-// TestResumeFromJournal resumes from a truncated journal and from that of another build. It also checks that a corrupt
+// TestLongResumeFromJournal resumes from a truncated journal and from that of another build. It also checks that a corrupt
 // journal or one with another -quick setting is rejected, and that a new journal renames the old one.
-func TestResumeFromJournal(t *testing.T) {
+func TestLongResumeFromJournal(t *testing.T) {
+	testenv.Long(t)
 	dir := t.TempDir()
 	file := filepath.Join(dir, "runs.jsonl")
 	study := evaluate.Studies()[0]

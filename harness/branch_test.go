@@ -12,6 +12,7 @@ import (
 
 	"tribune/harness"
 	"tribune/impl/host"
+	"tribune/internal/testenv"
 	"tribune/sim/trace"
 )
 
@@ -88,7 +89,8 @@ func randomPanic(s *harness.System) {
 	})
 }
 
-func TestLikelihoodRisesAtTheCause(t *testing.T) {
+func TestLongLikelihoodRisesAtTheCause(t *testing.T) {
+	testenv.Long(t)
 	f, err := systems().Find(t.Context(), "random-panic", harness.Search{Last: 300, Shrink: -1})
 	if err != nil || f == nil {
 		t.Fatalf("Find = %v, %v; want a finding", f, err)

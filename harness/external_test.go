@@ -6,14 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"tribune/internal/testenv"
 )
 
 // TestLongExternalModuleUsesHarness runs the examples of release 0.1.0, which must keep working as they are.
 // It copies them into a new module that requires this one, as a user's project would.
 func TestLongExternalModuleUsesHarness(t *testing.T) {
-	if os.Getenv("TRIBUNE_LONG") == "" {
-		t.Skip("long test; run make test-long")
-	}
+	testenv.Long(t)
 	root, err := filepath.Abs("..")
 	if err != nil {
 		t.Fatal(err)

@@ -2,13 +2,13 @@ package harness_test
 
 import (
 	"context"
-	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"tribune/harness"
 	"tribune/harness/testdata/planted"
+	"tribune/internal/testenv"
 	"tribune/linearizability"
 	"tribune/sim"
 	"tribune/sim/explore"
@@ -88,9 +88,7 @@ func BenchmarkSearch(b *testing.B) {
 
 // The shrunk case must also fail in the binary without coverage counters.
 func TestLongBranchesAndCoverageFindADeepBug(t *testing.T) {
-	if os.Getenv("TRIBUNE_LONG") == "" {
-		t.Skip("long test; run make test-long")
-	}
+	testenv.Long(t)
 	// Whether a branch or another case finds the bug first is a matter of chance, and can change with the runtime.
 	const searches, maxCases = 30, 200
 	for i := range uint64(searches) {

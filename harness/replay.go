@@ -212,7 +212,7 @@ func (r Result) stack() string {
 
 // replayCommand is the command that runs the case in a file.
 func replayCommand(file string) string {
-	return fmt.Sprintf("%s -v %s -%s %s", launch.TestCommand(), launch.TestPackage(), caseFlag, file)
+	return fmt.Sprintf("%s -v %s -%s %s", launch.TestCommand(), launch.TestPackage(), caseFlag, text.ShellQuote(file))
 }
 
 // checkDeterminism runs a case twice. If the runs differ, the error wraps ErrDiverged and names the

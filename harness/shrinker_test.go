@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tribune/harness"
+	"tribune/internal/testenv"
 	"tribune/linearizability"
 	"tribune/sim/nemesis"
 )
@@ -23,7 +24,8 @@ func unluckyLoss(history []linearizability.Op) string {
 	return ""
 }
 
-func TestShrinkingRemovesFaultsThatOnlyChangeTiming(t *testing.T) {
+func TestLongShrinkingRemovesFaultsThatOnlyChangeTiming(t *testing.T) {
+	testenv.Long(t)
 	f, err := systems().Find(t.Context(), "unlucky", harness.Search{Last: 30})
 	if f == nil || err != nil {
 		t.Fatalf("Find(unlucky) = %v, %v; want a finding", f, err)

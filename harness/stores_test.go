@@ -56,7 +56,10 @@ func (s *fileStore) save(key string, value []byte) error {
 		return err
 	}
 	_, err = f.Write(value)
-	if err := errors.Join(err, f.Sync(), os.Rename(f.Name(), filepath.Join(s.dir, key))); err != nil {
+	if err = errors.Join(err, f.Sync()); err == nil {
+		err = os.Rename(f.Name(), filepath.Join(s.dir, key))
+	}
+	if err != nil {
 		return errors.Join(err, f.Close())
 	}
 	if s.bug == "syncs only the file" {

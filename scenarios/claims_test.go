@@ -8,12 +8,13 @@ import (
 
 	"tribune/evaluate"
 	"tribune/evaluate/paper"
+	"tribune/internal/testenv"
 )
 
 // TestLongClaims runs the quick version of each study of package evaluate. It can catch a library
 // upgrade that makes gossip slower or coordinates less accurate.
 func TestLongClaims(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	for _, s := range evaluate.Studies() {
 		t.Run(s.Name, func(t *testing.T) {
 			seeds := []uint64{1}

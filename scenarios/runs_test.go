@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/scenarios/format"
 	"tribune/scenarios/levels"
 	"tribune/scenarios/runner"
@@ -14,9 +15,10 @@ import (
 	"tribune/sim/launch"
 )
 
-// TestLogReplayIncludesLastEntries checks that the monitor can replay the whole committed log, in a run
+// TestLongLogReplayIncludesLastEntries checks that the monitor can replay the whole committed log, in a run
 // with a commit just before the servers converge.
-func TestLogReplayIncludesLastEntries(t *testing.T) {
+func TestLongLogReplayIncludesLastEntries(t *testing.T) {
+	testenv.Long(t)
 	t.Parallel()
 	if r := run(t, load(t, "newborn-leader.yaml"), 3, launch.Perturb{}); r.Figures.Unreplayed != "" {
 		t.Errorf("Unreplayed = %q, want empty in a run without compaction", r.Figures.Unreplayed)
@@ -48,8 +50,9 @@ func TestMonitorSeesLeaderWithStalledDisk(t *testing.T) {
 	}
 }
 
-// TestZeroLockDelay checks that with lock_delay: 0s the sessions do not get the agent's default lock-delay.
-func TestZeroLockDelay(t *testing.T) {
+// TestLongZeroLockDelay checks that with lock_delay: 0s the sessions do not get the agent's default lock-delay.
+func TestLongZeroLockDelay(t *testing.T) {
+	testenv.Long(t)
 	t.Parallel()
 	s, err := format.Parse("zero.yaml", []byte(`
 topology: {servers: 3, agents: 3, clients: 1}
@@ -110,7 +113,8 @@ func TestEarlyRestartIsNotALeak(t *testing.T) {
 	}
 }
 
-func TestBankClientsAndPrefixWatchersWorkThroughAgents(t *testing.T) {
+func TestLongBankClientsAndPrefixWatchersWorkThroughAgents(t *testing.T) {
+	testenv.Long(t)
 	t.Parallel()
 	s := load(t, "transactions.yaml")
 	s.Topology.Servers = 3
@@ -153,7 +157,7 @@ func TestSameSeedGivesSameFingerprint(t *testing.T) {
 }
 
 func TestLongPerturbationsDoNotChangeARun(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Parallel()
 	s := load(t, "storm.yaml")
 	s.Duration.Duration = 20 * time.Second
@@ -174,7 +178,8 @@ func TestLongPerturbationsDoNotChangeARun(t *testing.T) {
 	}
 }
 
-func TestSeedsGiveDifferentFingerprints(t *testing.T) {
+func TestLongSeedsGiveDifferentFingerprints(t *testing.T) {
+	testenv.Long(t)
 	t.Parallel()
 	s := load(t, "partition.yaml")
 	s.Duration.Duration = 2 * time.Second
@@ -186,5 +191,25 @@ func TestSeedsGiveDifferentFingerprints(t *testing.T) {
 	}
 	if len(seen) != seeds {
 		t.Errorf("%d seeds gave %d different fingerprints, want %d", seeds, len(seen), seeds)
+	}
+}
+
+func TestProgressCountsLikeTheResult(t *testing.T) {
+	t.Parallel()
+	s, err := format.Parse("paused.yaml", []byte(`
+topology: {servers: 1}
+workload: {rate: 10, timeout: 1s}
+duration: 20s
+faults: [{kind: pause, target: all, at: 6s, for: 4s}]
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var last runner.Progress
+	r, err := runner.Run(t.Context(), "", runner.Order{Scenario: *s, Seed: 1}, launch.Perturb{},
+		runner.Listener{Progress: func(p runner.Progress) { last = p }})
+	// The end of the run may cancel one more operation of each client.
+	if err != nil || last.Unknown == 0 || r.Ops.Unknown-last.Unknown > s.Topology.Clients || last.Failed-last.Unknown > r.Ops.Failed {
+		t.Errorf("Run() = %+v, %v after the progress %+v; want the same unknown outcomes in both", r.Ops, err, last)
 	}
 }

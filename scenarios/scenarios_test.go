@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"tribune/evaluate"
+	"tribune/internal/testenv"
 	"tribune/linearizability"
 	"tribune/scenarios"
 	"tribune/scenarios/internal/suite"
@@ -21,6 +22,7 @@ func TestMain(m *testing.M) {
 	children := scenarios.Children()
 	maps.Copy(children, evaluate.Children())
 	launch.ChildMain(children)
+	testenv.ExitIfShort()
 	launch.Ensure("tribune/scenarios", true)
 	os.Exit(m.Run())
 }
@@ -53,15 +55,8 @@ func load(t *testing.T, name string) spec.Scenario {
 	return *s
 }
 
-func skipUnlessLong(t *testing.T) {
-	t.Helper()
-	if os.Getenv("TRIBUNE_LONG") == "" {
-		t.Skip("long test; run make test-long")
-	}
-}
-
 func TestLongAdditionalSeeds(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	for _, s := range suite.Scenarios(t) {
 		for i := 1; i < s.Seeds; i++ {
 			suite.TestSeed(t, s, i)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/scenarios/format"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
@@ -15,7 +16,7 @@ import (
 )
 
 func TestLongRecordingTriggersDoesNotChangeARun(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Parallel()
 	s := load(t, "storm.yaml")
 	s.Duration.Duration = 20 * time.Second
@@ -64,7 +65,7 @@ faults:
 
 // TestLongEachTriggerIsHit fails if a library changes a log line or a file name that a trigger depends on.
 func TestLongEachTriggerIsHit(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Parallel()
 	s, err := format.Parse("everything.yaml", []byte(manyFaultsScenario))
 	if err != nil {

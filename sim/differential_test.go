@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"tribune/internal/testenv"
 	"tribune/netmodel"
 	"tribune/sim"
 	"tribune/sim/launch"
@@ -39,9 +40,7 @@ func families() map[string]func(*sequence) {
 func TestRandomCallsEqualLinux(t *testing.T) { compareWithLinux(t, *firstSequence, 30) }
 
 func TestLongRandomCallsEqualLinux(t *testing.T) {
-	if os.Getenv("TRIBUNE_LONG") == "" {
-		t.Skip("set TRIBUNE_LONG=1")
-	}
+	testenv.Long(t)
 	compareWithLinux(t, *firstSequence+30, 500)
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"tribune/internal/testenv"
 	"tribune/netmodel"
 	"tribune/sim"
 	"tribune/sim/launch"
@@ -132,10 +133,19 @@ func runCase(t *testing.T, name string, seed uint64, p launch.Perturb) string {
 }
 
 func TestWorld(t *testing.T) {
+	testWorld(t, 1)
+}
+
+func TestLongWorld(t *testing.T) {
+	testenv.Long(t)
+	testWorld(t, 2, 3)
+}
+
+func testWorld(t *testing.T, seeds ...uint64) {
 	for name := range testCases() {
 		t.Run(name, func(t *testing.T) {
-			for seed := range uint64(3) {
-				runCase(t, name, seed+1, launch.Perturb{})
+			for _, seed := range seeds {
+				runCase(t, name, seed, launch.Perturb{})
 			}
 		})
 	}

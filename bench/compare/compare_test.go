@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/sim/progress"
 )
 
@@ -61,7 +62,8 @@ func (f fakeSystem) connect(srv server) (client, error) {
 	}, nil
 }
 
-func TestStudyWritesReport(t *testing.T) {
+func TestLongStudyWritesReport(t *testing.T) {
+	testenv.Long(t)
 	s := study{
 		options: options{rounds: 1, duration: 20 * time.Millisecond, part: partAll}, dir: t.TempDir(), results: results{},
 		systems: []system{fakeSystem{base, "serve"}, fakeSystem{"Other", "serve"}}, versions: []string{"1", "2"},
@@ -96,7 +98,8 @@ func TestStudyWritesReport(t *testing.T) {
 	}
 }
 
-func TestErrorNamesExitedServer(t *testing.T) {
+func TestLongErrorNamesExitedServer(t *testing.T) {
+	testenv.Long(t)
 	s := study{options: options{rounds: 1, duration: time.Millisecond}, dir: t.TempDir(), results: results{}}
 	err := s.measure(t.Context(), fakeSystem{"Broken", "fail"}, 1)
 	if err == nil || !strings.Contains(err.Error(), "Broken, server-0") || !strings.Contains(err.Error(), "no disk") {
@@ -104,7 +107,8 @@ func TestErrorNamesExitedServer(t *testing.T) {
 	}
 }
 
-func TestInterruptStopsTheServers(t *testing.T) {
+func TestLongInterruptStopsTheServers(t *testing.T) {
+	testenv.Long(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	c, err := start(ctx, fakeSystem{"Other", "serve"}, 2, t.TempDir())
 	if err != nil {
@@ -120,8 +124,9 @@ func TestInterruptStopsTheServers(t *testing.T) {
 	}
 }
 
-// TestTribuneAcceptsAllRequests sends each request to a real server.
-func TestTribuneAcceptsAllRequests(t *testing.T) {
+// TestLongTribuneAcceptsAllRequests sends each request to a real server.
+func TestLongTribuneAcceptsAllRequests(t *testing.T) {
+	testenv.Long(t)
 	program := filepath.Join(t.TempDir(), "tribune")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-w", "-o", program,
 		"tribune/cmd/tribune").CombinedOutput(); err != nil {

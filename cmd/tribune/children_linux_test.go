@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"tribune/harness/lab"
+	"tribune/internal/testenv"
 )
 
 // output collects the output of a command and its child.
@@ -39,10 +40,8 @@ const (
 	trapsOnce   = `trap 'trap "" TERM; echo terminated; kill -9 $! 2>/dev/null; exit 3' TERM; sleep 300 & echo up; wait`
 )
 
-func TestSignalsTerminateChild(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a real process")
-	}
+func TestLongSignalsTerminateChild(t *testing.T) {
+	testenv.Long(t)
 	// The tests may have been started with some signals ignored, which child processes inherit. A signal that is
 	// handled here has its default action in them.
 	caught := make(chan os.Signal, 1)
@@ -109,10 +108,8 @@ func openTerminal(t *testing.T) (master, slave *os.File) {
 	return master, slave
 }
 
-func TestChildKeepsTerminal(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a real process")
-	}
+func TestLongChildKeepsTerminal(t *testing.T) {
+	testenv.Long(t)
 	server := startServer(t)
 	for _, c := range []struct {
 		name     string

@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/harness/lab"
+	"tribune/internal/testenv"
 )
 
 // process is a server of a real cluster on loopback.
@@ -134,10 +135,8 @@ func leader(t *testing.T, all []*process) *process {
 	return found
 }
 
-func TestKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts real processes")
-	}
+func TestLongKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
+	testenv.Long(t)
 	all := startCluster(t)
 	eventually(t, "the first write", func() error {
 		_, err := all[0].client(t).KV().Put(&api.KVPair{Key: "first", Value: []byte("x")}, nil)

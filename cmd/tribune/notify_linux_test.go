@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"tribune/harness/lab"
+	"tribune/internal/testenv"
 )
 
 // nextMessage returns the next datagram that the agent sends to the fake systemd socket.
@@ -28,10 +29,8 @@ func nextMessage(t *testing.T, systemd *net.UnixConn) string {
 	return string(b[:n])
 }
 
-func TestSystemdNotificationsAndExitStatus(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a real process")
-	}
+func TestLongSystemdNotificationsAndExitStatus(t *testing.T) {
+	testenv.Long(t)
 	binary := build(t)
 	for _, c := range []struct {
 		socket           string

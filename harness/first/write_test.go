@@ -8,11 +8,13 @@ import (
 	"strings"
 	"testing"
 
+	"tribune/internal/testenv"
 	"tribune/sim/launch"
 )
 
-// TestWrittenTestCompiles runs go vet on the generated test of each workload, in a module outside this repository.
-func TestWrittenTestCompiles(t *testing.T) {
+// TestLongWrittenTestCompiles runs go vet on the generated test of each workload, in a module outside this repository.
+func TestLongWrittenTestCompiles(t *testing.T) {
+	testenv.Long(t)
 	sources, err := launch.Sources()
 	if err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/harness/lab"
 	"tribune/impl/api"
 )
 
@@ -16,7 +17,9 @@ func runUDPProbe(t *testing.T, ctx context.Context, address string) result {
 	return Config{}.udp(api.CheckDefinition{UDP: address})(ctx)
 }
 
-func TestUDP(t *testing.T) {
+func TestUDP(t *testing.T) { lab.Test(t, testUDP) }
+
+func testUDP(t *testing.T, _ *lab.Lab) {
 	p, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 	"tribune/impl/config"
 	"tribune/impl/gossip"
 	"tribune/impl/host"
+	"tribune/internal/testenv"
 	"tribune/linearizability/raftsafety"
 	"tribune/scenarios/canary"
 	"tribune/scenarios/spec"
@@ -33,6 +34,7 @@ func TestMain(m *testing.M) {
 		},
 		"deaths": func(_ []byte, out io.Writer) { canary.World(out, detectionStats) },
 	})
+	testenv.ExitIfShort()
 	launch.Ensure("tribune/scenarios/cluster", true)
 	os.Exit(m.Run())
 }

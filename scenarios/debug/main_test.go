@@ -3,23 +3,16 @@ package debug
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
 
+	"tribune/internal/testsim"
 	"tribune/scenarios/format"
 	"tribune/scenarios/runner"
 	"tribune/sim/debugger"
 	"tribune/sim/launch"
 )
-
-// TestMain rebuilds the test binary with the deterministic runtime. Each run and each inspection is a child process.
-func TestMain(m *testing.M) {
-	launch.ChildMain(runner.Children())
-	launch.Ensure("tribune/scenarios/debug", true)
-	os.Exit(m.Run())
-}
 
 // recordRun returns a run in which the leader is paused, and then a disk stalls.
 func recordRun(t *testing.T) Recorded {
@@ -37,7 +30,7 @@ faults:
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := Record(t.Context(), "", runner.Order{Scenario: *s, Seed: 1}, runner.Listener{})
+	r, err := Record(t.Context(), testsim.Binary(t), runner.Order{Scenario: *s, Seed: 1}, runner.Listener{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +61,7 @@ func TestInspection(t *testing.T) {
 		o := r.Order
 		o.Passages = 0
 		o.Trace = false
-		plain, err := runner.Run(t.Context(), "", o, launch.Perturb{}, runner.Listener{})
+		plain, err := runner.Run(t.Context(), testsim.Binary(t), o, launch.Perturb{}, runner.Listener{})
 		if err != nil || plain.Fingerprint != r.Result.Fingerprint || len(r.Result.Passages) == 0 ||
 			len(plain.Passages) > 0 {
 			t.Errorf("Run() = fingerprint %s, %d trigger hits, %v; want the recorded %s, and hits only in the recording (%d)",

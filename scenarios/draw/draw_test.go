@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"tribune/internal/testenv"
 	"tribune/scenarios/draw"
 	"tribune/scenarios/format"
 	"tribune/scenarios/spec"
@@ -210,7 +211,8 @@ func TestGeneratedDefaultReadsNeedNotBeLinearizable(t *testing.T) {
 	}
 }
 
-func TestRemovingABoundKeepsOtherValues(t *testing.T) {
+func TestLongRemovingABoundKeepsOtherValues(t *testing.T) {
+	testenv.Long(t)
 	for bound, remove := range removals() {
 		clearAffected := clearFuncs()[bound]
 		if clearAffected == nil {

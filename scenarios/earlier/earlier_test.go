@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"tribune/internal/testenv"
+	"tribune/internal/testsim"
 	"tribune/scenarios"
 	"tribune/scenarios/earlier"
 	"tribune/scenarios/spec"
@@ -15,15 +17,6 @@ import (
 	"tribune/sim/launch"
 	"tribune/sim/overlay"
 )
-
-const self = "tribune/scenarios/earlier"
-
-// TestMain rebuilds the test binary with the deterministic runtime.
-func TestMain(m *testing.M) {
-	launch.ChildMain(scenarios.Children())
-	launch.Ensure(self, true)
-	os.Exit(m.Run())
-}
 
 func load(t *testing.T, name, from string) spec.Scenario {
 	t.Helper()
@@ -59,41 +52,48 @@ func mustPass(t *testing.T, binary string, s spec.Scenario, seed uint64) {
 // TestUpgradeFromCurrent runs everything but the code of an earlier release.
 func TestUpgradeFromCurrent(t *testing.T) {
 	for seed := range uint64(2) {
-		mustPass(t, "", load(t, "upgrade", sim.CurrentRelease), seed+1)
+		mustPass(t, testsim.Binary(t), load(t, "upgrade", sim.CurrentRelease), seed+1)
 	}
 }
 
-func TestLongUpgradeFromLastRelease(t *testing.T) {
-	if os.Getenv("TRIBUNE_LONG") == "" {
-		t.Skip("long test; run make test-long")
+func TestLongUpgradeFromEarlierReleases(t *testing.T) {
+	testenv.Long(t)
+	for commit, names := range map[string][]string{
+		"2b44eed682e4108127508b933d2c3de5bd8c4127": {"rollback", "upgrade"},
+		"2852a42a8a17f5d2e9f4ecd1ed912158691b63c9": {"upgrade"}, // rollback needs a release with an older format
+	} {
+		t.Run(commit[:8], func(t *testing.T) { testUpgradeFrom(t, commit, names) })
 	}
-	const commit = "2b44eed682e4108127508b933d2c3de5bd8c4127"
+}
+
+func testUpgradeFrom(t *testing.T, commit string, names []string) {
 	if exec.Command("git", "cat-file", "-e", commit).Run() != nil {
 		if out, err := exec.Command("git", "fetch", "--depth", "1", "origin", commit).CombinedOutput(); err != nil {
 			t.Fatalf("commit %s is neither in this clone nor at its origin; use a clone with the full history: %v\n%s",
 				commit, err, out)
 		}
 	}
-	from := commit[:7]
+	from := commit[:8]
 	patches, err := earlier.Patches(from)
 	if err != nil {
 		t.Fatal(err)
 	}
-	binary, err := launch.Build(launch.Options{Package: self, Test: true, Patches: patches})
+	binary, err := launch.Build(launch.Options{Package: testsim.Package, KeepFlags: true, Patches: patches})
 	if err != nil {
 		t.Fatal(err)
 	}
-	mustPass(t, binary, load(t, "rollback", from), 1)
-	storm := load(t, "upgrade", from)
-	for seed := range uint64(storm.Seeds) {
-		mustPass(t, binary, storm, seed+1)
+	for _, name := range names {
+		s := load(t, name, from)
+		for seed := range uint64(s.Seeds) {
+			mustPass(t, binary, s, seed+1)
+		}
 	}
 }
 
 func TestRunNeedsTheRevision(t *testing.T) {
 	s := load(t, "rollback", sim.CurrentRelease)
 	s.Upgrade.From = "v0.1.0"
-	_, err := scenarios.Run(t.Context(), "", scenarios.Order{Scenario: s, Seed: 1}, launch.Perturb{}, scenarios.Listener{})
+	_, err := scenarios.Run(t.Context(), testsim.Binary(t), scenarios.Order{Scenario: s, Seed: 1}, launch.Perturb{}, scenarios.Listener{})
 	if want := `revision "v0.1.0" is not linked`; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("Run() = %v, want an error with %q", err, want)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testsim"
 	"tribune/scenarios"
 	"tribune/scenarios/draw"
 	"tribune/scenarios/format"
@@ -36,7 +37,7 @@ func TestBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
 			t.Fatal(err)
 		}
 		var b bytes.Buffer
-		r, err := runner.Run(t.Context(), "", runner.Order{Scenario: *s, Seed: 1, Trace: true}, launch.Perturb{},
+		r, err := runner.Run(t.Context(), testsim.Binary(t), runner.Order{Scenario: *s, Seed: 1, Trace: true}, launch.Perturb{},
 			runner.Listener{Trace: &b})
 		if err != nil || !r.OK() {
 			t.Fatalf("Run(%s) = verdicts %v, error %v; want all checks to pass", text, r.Verdicts, err)

@@ -3,10 +3,11 @@ package search_test
 import (
 	"context"
 	"errors"
-	"os"
 	"slices"
 	"testing"
 
+	"tribune/internal/testenv"
+	"tribune/internal/testsim"
 	"tribune/scenarios/format"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/search"
@@ -14,12 +15,6 @@ import (
 	"tribune/sim/explore"
 	"tribune/sim/launch"
 )
-
-func TestMain(m *testing.M) {
-	launch.ChildMain(runner.Children())
-	launch.Ensure("tribune/scenarios/search", true)
-	os.Exit(m.Run())
-}
 
 // lateWrite can violate the check "exclusive": with a short lock-delay, a lock holder still writes to the protected
 // resource after its session was destroyed.
@@ -41,16 +36,14 @@ explore:
 // TestLongFoundFailureShrinksToAFileThatFails is an end-to-end test: it finds a failure, writes it to a file, shrinks
 // it, and runs the new file.
 func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
-	if os.Getenv("TRIBUNE_LONG") == "" {
-		t.Skip("long test; run make test-long")
-	}
+	testenv.Long(t)
 	ctx := t.Context()
 	from, err := format.Parse("late-write", []byte(lateWrite))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var found *spec.Scenario
-	e := explore.New(search.Subject{From: *from}, explore.Options{First: 1, Last: 20, Parallel: 2},
+	e := explore.New(search.Subject{From: *from, Binary: testsim.Binary(t)}, explore.Options{First: 1, Last: 20, Parallel: 2},
 		func(r explore.Run[spec.Scenario]) {
 			if r.Outcome.Failure != "" && found == nil {
 				found = &r.Case
@@ -70,7 +63,8 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 	}
 	original := roundTrip(*found, "")
 	candidates := 0
-	smallest, r, err := search.Shrinking{Parallel: 2, Tried: func(string, bool) { candidates++ }}.Shrink(ctx, original)
+	smallest, r, err := search.Shrinking{Binary: testsim.Binary(t), Parallel: 2,
+		Tried: func(string, bool) { candidates++ }}.Shrink(ctx, original)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +76,7 @@ func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
 		t.Errorf("Shrink() =\n%swant at most the original duration and rate", format.Write(smallest, ""))
 	}
 	reloaded := roundTrip(smallest, search.Describe(r))
-	rerun, err := runner.Run(ctx, "", runner.Order{Scenario: reloaded, Seed: reloaded.Seed}, launch.Perturb{},
+	rerun, err := runner.Run(ctx, testsim.Binary(t), runner.Order{Scenario: reloaded, Seed: reloaded.Seed}, launch.Perturb{},
 		runner.Listener{})
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +95,7 @@ func checkEachFaultIsNeeded(t *testing.T, s spec.Scenario, signature []string) {
 	for i, f := range s.Faults {
 		reduced := s
 		reduced.Faults = slices.Delete(slices.Clone(s.Faults), i, i+1)
-		result, err := runner.Run(t.Context(), "", runner.Order{Scenario: reduced, Seed: reduced.Seed}, launch.Perturb{},
+		result, err := runner.Run(t.Context(), testsim.Binary(t), runner.Order{Scenario: reduced, Seed: reduced.Seed}, launch.Perturb{},
 			runner.Listener{})
 		if err != nil {
 			t.Fatal(err)
@@ -120,14 +114,14 @@ func TestShrinkingStopsWhenItsContextEnds(t *testing.T) {
 	}
 	cancelledCtx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, _, err := (search.Shrinking{}).Shrink(cancelledCtx, *s); !errors.Is(err, context.Canceled) ||
+	if _, _, err := (search.Shrinking{Binary: testsim.Binary(t)}).Shrink(cancelledCtx, *s); !errors.Is(err, context.Canceled) ||
 		errors.Is(err, search.ErrPasses) {
 		t.Errorf("Shrink() with a cancelled context = %v, want context.Canceled and not ErrPasses", err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 0)
 	defer cancel()
 	for s.Seed = 1; s.Seed <= 20; s.Seed++ {
-		smallest, r, err := search.Shrinking{}.Shrink(ctx, *s)
+		smallest, r, err := search.Shrinking{Binary: testsim.Binary(t)}.Shrink(ctx, *s)
 		if errors.Is(err, search.ErrPasses) {
 			continue
 		}

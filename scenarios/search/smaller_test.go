@@ -3,7 +3,6 @@ package search_test
 import (
 	"context"
 	"fmt"
-	"os"
 	"reflect"
 	"slices"
 	"testing"
@@ -11,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"tribune/internal/testenv"
 	"tribune/scenarios/draw"
 	"tribune/scenarios/format"
 	"tribune/scenarios/search"
@@ -175,7 +175,16 @@ func size(t interface{ Fatal(...any) }, s spec.Scenario) []float64 {
 }
 
 func TestSmaller(t *testing.T) {
-	for seed := range 10 {
+	testSmaller(t, 0, 0)
+}
+
+func TestLongSmaller(t *testing.T) {
+	testenv.Long(t)
+	testSmaller(t, 1, 9)
+}
+
+func testSmaller(t *testing.T, first, last int) {
+	for seed := first; seed <= last; seed++ {
 		s := rapid.Custom(anyScenario).Example(seed)
 		checkSmaller(t, s)
 		checkSmallestScenario(t, s)
@@ -183,9 +192,7 @@ func TestSmaller(t *testing.T) {
 }
 
 func TestLongSmaller(t *testing.T) {
-	if os.Getenv("TRIBUNE_LONG") == "" {
-		t.Skip("long test; run make test-long")
-	}
+	testenv.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		s := anyScenario(t)
 		checkSmaller(t, s)
@@ -237,8 +244,9 @@ func checkSmallestScenario(t rapid.TB, s spec.Scenario) {
 	}
 }
 
-// TestWorkloadFieldsShrinkIndependently also checks that its scenarios cover every field of a workload.
-func TestWorkloadFieldsShrinkIndependently(t *testing.T) {
+// TestLongWorkloadFieldsShrinkIndependently also checks that its scenarios cover every field of a workload.
+func TestLongWorkloadFieldsShrinkIndependently(t *testing.T) {
+	testenv.Long(t)
 	defaults := defaultScenario(t).Workload
 	generated := map[string]bool{}
 	check := func(t rapid.TB, s spec.Scenario) {

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"tribune/internal/testenv"
 	"tribune/scenarios/format"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
@@ -112,8 +113,9 @@ func anyBounds(t *rapid.T) spec.Explore {
 	return e
 }
 
-// TestGeneratedAndVariedCasesAreWithinTheBounds tries the shipped scenario files with random bounds.
-func TestGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
+// TestLongGeneratedAndVariedCasesAreWithinTheBounds tries the shipped scenario files with random bounds.
+func TestLongGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
+	testenv.Long(t)
 	files, err := filepath.Glob("../*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("Glob(../*.yaml) = %v, %v; want the scenario files", files, err)

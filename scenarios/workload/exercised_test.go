@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"tribune/impl/fsm"
+	"tribune/internal/testenv"
 	"tribune/scenarios/canary"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/spec"
@@ -21,10 +22,11 @@ import (
 // usage records for each RPC method of the servers, and for each table of their store, whether a run used it.
 type usage map[string]bool
 
-// TestEachRequestAndTableIsExercised checks that the workloads together call every RPC method but two, and add
+// TestLongEachRequestAndTableIsExercised checks that the workloads together call every RPC method but two, and add
 // a row to every table. The clients that restore snapshots get a separate run, because a restore replaces the state
 // that the other workloads rely on.
-func TestEachRequestAndTableIsExercised(t *testing.T) {
+func TestLongEachRequestAndTableIsExercised(t *testing.T) {
+	testenv.Long(t)
 	used := usage{}
 	for _, program := range []string{"usage", "usage with restores"} {
 		found, err := canary.Result[usage](t.Context(), program)

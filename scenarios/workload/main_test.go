@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"tribune/internal/testenv"
 	"tribune/scenarios/canary"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/machine"
@@ -32,6 +33,7 @@ func TestMain(m *testing.M) {
 		"usage":               func(_ []byte, out io.Writer) { canary.World(out, usageOfAll) },
 		"usage with restores": func(_ []byte, out io.Writer) { canary.World(out, usageWithRestores) },
 	})
+	testenv.ExitIfShort()
 	launch.Ensure("tribune/scenarios/workload", true)
 	os.Exit(m.Run())
 }

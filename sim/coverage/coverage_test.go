@@ -3,11 +3,11 @@ package coverage
 import (
 	"context"
 	"errors"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"tribune/internal/testenv"
 	"tribune/sim/launch"
 	"tribune/sim/overlay"
 )
@@ -23,9 +23,7 @@ func TestSummarize(t *testing.T) {
 }
 
 func TestLongCountersOfPatchedProgram(t *testing.T) {
-	if os.Getenv("TRIBUNE_LONG") == "" {
-		t.Skip("builds a program; set TRIBUNE_LONG=1")
-	}
+	testenv.Long(t)
 	const program = "tribune/sim/coverage/testdata/program"
 	binary, err := launch.Build(launch.Options{Package: program, Cover: []string{program + "/counted"},
 		Patches: []overlay.Patch{{Name: "double", Why: "a test", File: program + "/counted/counted.go", Old: "+= 1",

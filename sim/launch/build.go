@@ -36,6 +36,8 @@ type Options struct {
 	Dir string
 	// Flags are additional flags of the go command.
 	Flags []string
+	// KeepFlags gives another package the build flags of the running program, except -cover.
+	KeepFlags bool
 	// Variables are the values that the linker gives to variables of type string, by their qualified names.
 	Variables map[string]string
 	// StockLibraries leaves out the patches of sim/libraries.

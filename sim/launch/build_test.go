@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/sim/progress"
 )
 
@@ -161,9 +162,10 @@ func TestCompiledPackage(t *testing.T) {
 	}
 }
 
-// TestSignalEndsBuild checks that SIGINT ends a build with all its processes. It uses a fake go command that waits
+// TestLongSignalEndsBuild checks that SIGINT ends a build with all its processes. It uses a fake go command that waits
 // for a background process.
-func TestSignalEndsBuild(t *testing.T) {
+func TestLongSignalEndsBuild(t *testing.T) {
+	testenv.Long(t)
 	if dir := os.Getenv("TRIBUNE_TEST_BUILD"); dir != "" {
 		_, s, err := buildUntilSignal(Options{Package: "tribune/sim/detrt/canary", Output: filepath.Join(dir, "out")},
 			testTimeout([]string{"x.test", "-test.v"}))
@@ -189,7 +191,7 @@ esac
 	if err := os.WriteFile(filepath.Join(dir, "go"), []byte(fake), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), self, "-test.run", "^TestSignalEndsBuild$")
+	cmd := exec.CommandContext(t.Context(), self, "-test.run", "^TestLongSignalEndsBuild$")
 	cmd.Env = append(os.Environ(), "TRIBUNE_TEST_BUILD="+dir, "XDG_CACHE_HOME="+dir, "PATH="+dir+":"+os.Getenv("PATH"))
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &output, &output

@@ -20,9 +20,14 @@ const tags = detrt.Tag + ",netgo,osusergo"
 // builds itself keeps its flags; otherwise `go test -race`, for example, would find no race.
 func (t *tool) flags(o Options) ([]string, error) {
 	info, _ := debug.ReadBuildInfo() // nil in a binary without build information
-	// The path of a test binary may have the suffix .test.
-	if info == nil || info.Path != o.Package && (!o.Test || info.Path != o.Package+".test") {
-		info = &debug.BuildInfo{} // another program: no flags to keep
+	switch {
+	case info == nil:
+		info = &debug.BuildInfo{}
+	case info.Path == o.Package, o.Test && info.Path == o.Package+".test":
+	case o.KeepFlags:
+		info.Settings = slices.DeleteFunc(info.Settings, func(s debug.BuildSetting) bool { return s.Key == "-cover" })
+	default:
+		info.Settings = nil
 	}
 	if o.Tags != "" {
 		info.Settings = append(info.Settings, debug.BuildSetting{Key: "-tags", Value: o.Tags})

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/sim/detrt"
 	"tribune/sim/launch"
 	"tribune/sim/overlay"
@@ -145,8 +146,9 @@ func TestContextKillsChild(t *testing.T) {
 	}
 }
 
-// TestBuildAppliesPatch builds with a patch of the module and checks its effect.
-func TestBuildAppliesPatch(t *testing.T) {
+// TestLongBuildAppliesPatch builds with a patch of the module and checks its effect.
+func TestLongBuildAppliesPatch(t *testing.T) {
+	testenv.Long(t)
 	binary, err := launch.Build(launch.Options{Package: "tribune/sim/launch", Test: true, Patches: []overlay.Patch{{
 		Name: "error-text", Why: "shows that the module can be patched",
 		File: "tribune/sim/launch/childmain.go", Old: `no function %q`, New: `patched: no function %q`,
@@ -161,7 +163,8 @@ func TestBuildAppliesPatch(t *testing.T) {
 	}
 }
 
-func TestConcurrentBuildsGiveTheSameBinary(t *testing.T) {
+func TestLongConcurrentBuildsGiveTheSameBinary(t *testing.T) {
+	testenv.Long(t)
 	var wg sync.WaitGroup
 	binaries := make([]string, 3)
 	for i := range binaries {

@@ -7,13 +7,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"tribune/internal/testsim"
 )
 
 func TestBriefRunPrintsOnlyFailures(t *testing.T) {
-	binary, err := buildSimctl()
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary := testsim.Binary(t)
 	jsonFile := filepath.Join(t.TempDir(), "runs.json")
 	out, err := exec.CommandContext(t.Context(), binary, "run", "-brief", "-seeds", "1..2", "-duration", "15s",
 		"-report", t.TempDir(), "-json", jsonFile,

@@ -38,6 +38,7 @@ func TestBadInputStatus(t *testing.T) {
 		{"mutants", "-rates", "x"},
 		{"mutants", "-rate", "5", "-update"},
 		{"build", "x"},
+		{"clean", "x"},
 		{"test", "-seeds", "0"},
 		{"test", "-date", "1999-01-01"},
 		{"test", "-cover"},

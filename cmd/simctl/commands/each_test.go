@@ -7,23 +7,16 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
-	"tribune/sim/launch"
+	"tribune/internal/testenv"
+	"tribune/internal/testsim"
 )
-
-var buildSimctl = sync.OnceValues(func() (string, error) {
-	return launch.Build(launch.Options{Package: "tribune/cmd/simctl"})
-})
 
 // runProcess runs "simctl run" as a process in an empty directory, and returns its standard output.
 func runProcess(t *testing.T, wantStatus int, args string) string {
 	t.Helper()
-	binary, err := buildSimctl()
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary := testsim.Binary(t)
 	var stderr strings.Builder
 	cmd := exec.CommandContext(t.Context(), binary)
 	cmd.Args, cmd.Dir, cmd.Stderr = strings.Fields("simctl run "+args), t.TempDir(), &stderr
@@ -74,7 +67,8 @@ func TestRunOutput(t *testing.T) {
 	}
 }
 
-func TestParallelRunsPrintInOrder(t *testing.T) {
+func TestLongParallelRunsPrintInOrder(t *testing.T) {
+	testenv.Long(t)
 	const args = "-details -seeds 1..3 -duration 10s partition -parallel "
 	stable := regexp.MustCompile(`(?m)^(partition, seed|  outage|  fingerprint) .*`)
 	want := stable.FindAllString(runProcess(t, exitOK, args+"1"), -1)

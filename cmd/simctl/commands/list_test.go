@@ -29,3 +29,27 @@ func TestListShowsLocalScenarios(t *testing.T) {
 		t.Errorf("simctl list printed\n%s\nwant no shipped storm.yaml, which scenarios/storm.yaml overrides", got)
 	}
 }
+
+func TestListSelectsTopics(t *testing.T) {
+	dir := t.TempDir()
+	for name, topics := range map[string]string{"a": "disks", "b": "raft, locks", "c": ""} {
+		text := "about: " + name + "\ntopics: [" + topics + "]\n"
+		if err := os.WriteFile(filepath.Join(dir, name+".yaml"), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Chdir(dir)
+	for topics, want := range map[string]string{"locks": "b.yaml b", "Raft, disks": "a.yaml a b.yaml b"} {
+		if got := strings.Join(strings.Fields(mustRun(t, []string{"list", "-topic", topics, "."})), " "); got != want {
+			t.Errorf("simctl list -topic %q printed %q, want %q", topics, got, want)
+		}
+	}
+	for args, want := range map[string]string{
+		"list -topic disk":        `did you mean "disks"`,
+		"run -topic locks a.yaml": "none of these scenarios has locks",
+	} {
+		if _, got, status := simctl(strings.Fields(args)...); status != exitInput || !strings.Contains(got, want) {
+			t.Errorf("simctl %s: status %d and %q, want %d and %q", args, status, got, exitInput, want)
+		}
+	}
+}

@@ -1,15 +1,15 @@
 // Package suite tests the scenarios that come with simctl.
 //
-// Its subdirectories each run a part of them, since go test applies its timeout to a whole package, and all scenarios
-// together would come near it on a busy machine.
+// Each subdirectory runs those of a few topics, since go test applies its timeout to a whole package, and all scenarios
+// together would exceed it on a busy machine.
 package suite
 
 import (
 	"fmt"
 	"io/fs"
-	"os"
 	"testing"
 
+	"tribune/internal/testsim"
 	"tribune/scenarios"
 	"tribune/scenarios/draw"
 	"tribune/scenarios/runner"
@@ -18,22 +18,29 @@ import (
 	"tribune/sim/launch"
 )
 
-// parts is the number of subdirectories. Add one when a part takes more than a minute on two cores.
-const parts = 5
-
-// Main is the TestMain of a part. It rebuilds the test binary with the deterministic runtime.
-func Main(m *testing.M) {
-	launch.ChildMain(scenarios.Children())
-	launch.Ensure(launch.TestPackage(), true)
-	os.Exit(m.Run())
-}
-
-// TestPart runs the first seed of each scenario in a part. The parts, numbered from 1, take the scenarios in turn.
-func TestPart(t *testing.T, part int) {
-	for i, s := range Scenarios(t) {
-		if i%parts+1 == part {
+// TestPackage runs the first seed of each scenario that belongs to the named subdirectory.
+func TestPackage(t *testing.T, name string) {
+	for _, s := range Scenarios(t) {
+		if packageOf(s) == name {
 			TestSeed(t, s, 0)
 		}
+	}
+}
+
+// packageOf returns the subdirectory that runs a scenario, by its first topic.
+func packageOf(s Scenario) string {
+	if len(s.Topics) == 0 {
+		return "raft"
+	}
+	switch topic := s.Topics[0]; topic {
+	case "clocks":
+		return "locks"
+	case "access", "datacenters":
+		return "discovery"
+	case "upgrades":
+		return "raft"
+	default:
+		return topic
 	}
 }
 
@@ -71,33 +78,46 @@ func Scenarios(t *testing.T) []Scenario {
 	return all
 }
 
-// TestSeed runs a scenario's i'th seed as a parallel subtest.
+// maxSeeds is the number of seeds in one of which a scenario must inject all its faults.
+const maxSeeds = 20
+
+// TestSeed runs a scenario's i'th seed as a parallel subtest. If the first seed leaves something unexercised, such as a
+// trigger, the following ones run until one does not. Additional seeds are for variety, and need not fire each trigger.
 func TestSeed(t *testing.T, s Scenario, i int) {
 	seed := max(s.Seed, 1) + uint64(i)
 	s.Plain = i%2 == 1 // the checks must also pass when clients use package net
 	t.Run(fmt.Sprintf("%s/seed=%d", s.Name, seed), func(t *testing.T) {
 		t.Parallel()
-		r, err := runner.Run(t.Context(), "", runner.Order{Scenario: s.Scenario, Seed: seed}, launch.Perturb{}, runner.Listener{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, v := range r.Verdicts {
-			if !v.OK {
-				t.Errorf("%s is %s, want %s: %s", v.Check, v.Got, v.Expected, v.Text)
+		var warnings []string
+		for n := range uint64(maxSeeds) {
+			if warnings = mustPass(t, s, seed+n); len(warnings) == 0 || i > 0 || s.Storm {
+				return
 			}
 		}
-		if r.Figures.Unreplayed != "" && draw.Plan(s.Scenario, seed).Scenario.Agent.SnapshotThreshold == 0 {
-			t.Errorf("Unreplayed = %q, want empty with the default snapshot threshold", r.Figures.Unreplayed)
-		}
-		// Additional seeds are for variety, and need not fire each trigger.
-		if warnings := r.Exercised.Texts(exercise.Warning); len(warnings) > 0 && i == 0 && !s.Storm {
-			t.Errorf("warnings of the check exercised = %q, want none", warnings)
-		}
-		if r.Ops.OK < 20 {
-			t.Errorf("%d operations succeeded, want at least 20", r.Ops.OK)
-		}
-		if t.Failed() {
-			t.Logf("to reproduce: go run ./cmd/simctl run -plain=%t -seed %d scenarios/%s", s.Plain, seed, s.File)
-		}
+		t.Errorf("the check exercised warns under each of %d seeds, want one without warnings; the last: %q", maxSeeds, warnings)
 	})
+}
+
+// mustPass runs a scenario, and returns the warnings of the check exercised.
+func mustPass(t *testing.T, s Scenario, seed uint64) (warnings []string) {
+	order := runner.Order{Scenario: s.Scenario, Seed: seed}
+	r, err := runner.Run(t.Context(), testsim.Binary(t), order, launch.Perturb{}, runner.Listener{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, v := range r.Verdicts {
+		if !v.OK {
+			t.Errorf("%s is %s, want %s: %s", v.Check, v.Got, v.Expected, v.Text)
+		}
+	}
+	if r.Figures.Unreplayed != "" && draw.Plan(s.Scenario, seed).Scenario.Agent.SnapshotThreshold == 0 {
+		t.Errorf("Unreplayed = %q, want empty with the default snapshot threshold", r.Figures.Unreplayed)
+	}
+	if r.Ops.OK < 20 {
+		t.Errorf("%d operations succeeded, want at least 20", r.Ops.OK)
+	}
+	if t.Failed() {
+		t.Fatalf("to reproduce: go run ./cmd/simctl run -plain=%t -seed %d scenarios/%s", s.Plain, seed, s.File)
+	}
+	return r.Exercised.Texts(exercise.Warning)
 }

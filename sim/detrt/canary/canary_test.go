@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/sim/detrt"
 	"tribune/sim/launch"
 )
@@ -79,8 +80,9 @@ func runPerturbed(t *testing.T, binary, name string, seed uint64, schedule detrt
 	return outcomes
 }
 
-// TestCanariesAreEqualUnderPerturbations tests the determinism of the patched runtime.
-func TestCanariesAreEqualUnderPerturbations(t *testing.T) {
+// TestLongCanariesAreEqualUnderPerturbations tests the determinism of the patched runtime.
+func TestLongCanariesAreEqualUnderPerturbations(t *testing.T) {
+	testenv.Long(t)
 	binary := build(t)
 	stop := loadCPU()
 	defer stop()
@@ -173,9 +175,10 @@ func TestLaterTimersDoNotChangeARun(t *testing.T) {
 	}
 }
 
-// TestWatchdogNamesStuckNode tests that an endless computation is reported with its stack and its
+// TestLongWatchdogNamesStuckNode tests that an endless computation is reported with its stack and its
 // node.
-func TestWatchdogNamesStuckNode(t *testing.T) {
+func TestLongWatchdogNamesStuckNode(t *testing.T) {
+	testenv.Long(t)
 	var stderr bytes.Buffer
 	_, err := launch.Output(t.Context(), launch.Spec{
 		Binary: build(t), Main: "stuck", Input: input(1, detrt.Schedule{}), Stderr: &stderr, Watch: time.Second,
@@ -190,8 +193,9 @@ func TestWatchdogNamesStuckNode(t *testing.T) {
 	}
 }
 
-// TestWatchdogEndsIdleRun tests that a run does not wait forever for an event outside the world.
-func TestWatchdogEndsIdleRun(t *testing.T) {
+// TestLongWatchdogEndsIdleRun tests that a run does not wait forever for an event outside the world.
+func TestLongWatchdogEndsIdleRun(t *testing.T) {
+	testenv.Long(t)
 	var stderr bytes.Buffer
 	_, err := launch.Output(t.Context(), launch.Spec{
 		Binary: build(t), Main: "idle", Input: input(1, detrt.Schedule{}), Stderr: &stderr, Watch: time.Second,
@@ -201,8 +205,9 @@ func TestWatchdogEndsIdleRun(t *testing.T) {
 	}
 }
 
-// TestWatchdogIgnoresTimeWhileStopped tests that Ctrl-Z and fg do not count as a hang.
-func TestWatchdogIgnoresTimeWhileStopped(t *testing.T) {
+// TestLongWatchdogIgnoresTimeWhileStopped tests that Ctrl-Z and fg do not count as a hang.
+func TestLongWatchdogIgnoresTimeWhileStopped(t *testing.T) {
+	testenv.Long(t)
 	const hangTimeout = 3 * time.Second
 	binary := build(t)
 	var stderr bytes.Buffer
@@ -313,9 +318,7 @@ var neededBy = map[string]string{
 // test tries only two. TRIBUNE_CANARIES selects others: "all" for all of neededBy, or a comma-separated list
 // of its keys.
 func TestLongPatchesAreNeeded(t *testing.T) {
-	if os.Getenv("TRIBUNE_LONG") == "" {
-		t.Skip("long test; run make test-long")
-	}
+	testenv.Long(t)
 	names := []string{"rand", "mutex-clock"}
 	switch v := os.Getenv("TRIBUNE_CANARIES"); v {
 	case "":

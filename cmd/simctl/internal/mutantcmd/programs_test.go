@@ -2,11 +2,11 @@ package mutantcmd
 
 import (
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 
+	"tribune/internal/testenv"
 	"tribune/sim/launch"
 	"tribune/sim/overlay"
 )
@@ -14,9 +14,7 @@ import (
 // TestLongMutantsCompile compiles the patched packages. It does not check that the scenarios catch the mutants;
 // `simctl mutants` does.
 func TestLongMutantsCompile(t *testing.T) {
-	if os.Getenv("TRIBUNE_LONG") == "" {
-		t.Skip("long test; run make test-long")
-	}
+	testenv.Long(t)
 	p, err := newPrograms(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)

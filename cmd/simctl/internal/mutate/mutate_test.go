@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"tribune/internal/testenv"
 	"tribune/scenarios/mutants"
 	"tribune/sim/overlay"
 )
@@ -140,7 +141,8 @@ func TestEachMutantTypeChecks(t *testing.T) {
 	}
 }
 
-func TestSchemataOfAgentTypeCheck(t *testing.T) {
+func TestLongSchemataOfAgentTypeCheck(t *testing.T) {
+	testenv.Long(t)
 	all := load(t, ".", mutants.Population()...)
 	if err := typeChecker(t, mutants.Population()...)(Schemata(all)); err != nil {
 		t.Errorf("Schemata(%d mutants of the agent): %v", len(all), err)
@@ -218,9 +220,7 @@ func TestDiff(t *testing.T) {
 }
 
 func TestLongSwitchSelectsAndCounts(t *testing.T) {
-	if os.Getenv("TRIBUNE_LONG") == "" {
-		t.Skip("long test; run make test-long")
-	}
+	testenv.Long(t)
 	root, err := filepath.Abs("../../../..")
 	if err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/scenarios/canary"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/spec"
@@ -20,6 +21,7 @@ func TestMain(m *testing.M) {
 	launch.ChildMain(map[string]launch.Main{
 		"canaries": plant(canaries()),
 	})
+	testenv.ExitIfShort()
 	launch.Ensure("tribune/scenarios/workload/internal/audit", true)
 	os.Exit(m.Run())
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/scenarios/canary"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/aclmodel"
@@ -20,6 +21,7 @@ import (
 // TestMain rebuilds the test binary with the deterministic runtime.
 func TestMain(m *testing.M) {
 	launch.ChildMain(map[string]launch.Main{"canaries": plant(canaries()), "controls": plant(controls())})
+	testenv.ExitIfShort()
 	launch.Ensure("tribune/scenarios/workload/internal/logins", true)
 	os.Exit(m.Run())
 }

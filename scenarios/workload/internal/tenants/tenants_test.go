@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
+	"tribune/internal/testenv"
 	"tribune/scenarios/canary"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/aclmodel"
@@ -25,6 +26,7 @@ func TestMain(m *testing.M) {
 		"canaries": plant(canaries()),
 		"controls": plant(controls()),
 	})
+	testenv.ExitIfShort()
 	launch.Ensure("tribune/scenarios/workload/internal/tenants", true)
 	os.Exit(m.Run())
 }

@@ -1,7 +1,7 @@
 # not linearizable: each of the two takes the other for dead
 system: register
 seed: 1
-clients: 2
-duration: 8s
+clients: 6
+duration: 12s
 faults:
-  - {kind: partition, shape: isolate, target: b, at: 5s, for: 2s}
+  - {kind: partition, shape: isolate, target: b, at: 5s, for: 6s}

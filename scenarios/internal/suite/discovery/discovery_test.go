@@ -1,0 +1,9 @@
+package discovery
+
+import (
+	"testing"
+
+	"tribune/scenarios/internal/suite"
+)
+
+func TestEachScenario(t *testing.T) { suite.TestPackage(t, "discovery") }

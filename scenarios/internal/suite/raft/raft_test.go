@@ -1,0 +1,9 @@
+package raft
+
+import (
+	"testing"
+
+	"tribune/scenarios/internal/suite"
+)
+
+func TestEachScenario(t *testing.T) { suite.TestPackage(t, "raft") }
