@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"io/fs"
 	"net/netip"
-	"os"
 	"path"
 	"strings"
 
 	"github.com/hashicorp/go-uuid"
 
 	"tribune/impl/system"
+	"tribune/impl/text"
 )
 
 // resolveNodeID sets the node's ID: the configured ID, else the one stored in the data directory, else a
@@ -21,7 +21,7 @@ import (
 // generated a random one.
 func (a *Agent) resolveNodeID() (generated bool, err error) {
 	file := path.Join(a.config.DataDir, "node-id")
-	b, err := os.ReadFile(file)
+	b, err := text.ReadFile(file)
 	stored := strings.TrimSpace(string(b))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

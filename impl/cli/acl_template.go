@@ -53,7 +53,7 @@ func defineTemplateFlags(f *flag.FlagSet, prefix string, variables *capi.ACLTemp
 
 func (t *templateFlags) load(c *call) (all []*capi.ACLTemplatedPolicy, err error) {
 	if t.file != "" {
-		src, err := c.input("@" + t.file)
+		src, err := c.textInput("@" + t.file)
 		if err != nil {
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"tribune/impl/api"
+	"tribune/impl/text"
 )
 
 // LoadServices returns the services defined in files and directories, which it reads as [Load]
@@ -35,9 +36,10 @@ func LoadServiceIDs(names []string) ([]string, error) {
 func loadServices(names []string, check func([]api.ServiceDefinition) error) ([]api.ServiceDefinition, error) {
 	c := Default()
 	l := commandLine{files: names}
-	err := l.read(func(name string, text []byte) error {
+	err := l.read(func(name string, data []byte) error {
 		start := len(c.Services)
-		if err := c.merge(name, text, formatOf(name) == "json" || json.Valid(text)); err != nil {
+		plain, _ := text.Decode(data) // merge reports the error
+		if err := c.merge(name, data, formatOf(name) == "json" || json.Valid(plain)); err != nil {
 			return err
 		}
 		if err := check(c.Services[start:]); err != nil {

@@ -18,6 +18,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/system"
+	"tribune/impl/text"
 )
 
 // The subdirectories of Config.Dir. Each file is named by the SHA-256 of its service or check ID, since an
@@ -153,7 +154,7 @@ func readAll[Record any, Pointer interface {
 		}
 		var r Record
 		name := path.Join(dirPath, e.Name())
-		b, err := os.ReadFile(name)
+		b, err := text.ReadFile(name)
 		if err == nil {
 			err = json.Unmarshal(b, &r)
 		}

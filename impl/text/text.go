@@ -1,11 +1,13 @@
 // Package text decodes text in the encodings that common editors write, and suggests corrections for
-// misspelled words and flags. It also formats counts and quotes words for the shell. The agent's
-// configuration files go through Decode before they are parsed.
+// misspelled words and flags. It also formats counts and quotes words for the shell. Every text file that a user
+// may have saved goes through Decode before it is parsed, or through DecodePEM if it holds keys or certificates.
 package text
 
 import (
 	"bytes"
 	"fmt"
+	"os"
+	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
@@ -31,6 +33,32 @@ func Decode(b []byte) ([]byte, error) {
 	}
 	decoded, _, err := transform.Bytes(unicode.UTF16(order, unicode.UseBOM).NewDecoder(), b)
 	return decoded, err
+}
+
+// ReadFile returns the content of a file, decoded by [Decode].
+func ReadFile(name string) ([]byte, error) {
+	b, err := os.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	if b, err = Decode(b); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return b, nil
+}
+
+// DecodePEM returns PEM text in the form that package pem reads: without byte order marks or indentation, and with LF
+// line ends. Unlike Decode, it accepts concatenated files of different encodings, and any bytes outside the blocks.
+func DecodePEM(b []byte) []byte {
+	const begin, dashes = "-----BEGIN ", "-----"
+	// PEM is ASCII, so dropping zero bytes decodes UTF-16. In JSON, the mark of UTF-16 has become U+FFFD.
+	s := strings.NewReplacer("\x00", "", "\ufeff", "", "\xff\xfe", "", "\xfe\xff", "", "\ufffd", "").Replace(string(b))
+	s = strings.ReplaceAll(s, dashes+begin, dashes+"\n"+begin) // a file may lack its final line end
+	lines := bytes.Split(NormalizeNewlines([]byte(s)), []byte("\n"))
+	for i, line := range lines {
+		lines[i] = bytes.TrimSpace(line)
+	}
+	return bytes.Join(lines, []byte("\n"))
 }
 
 // checkUTF8 returns a UTF-8 text unchanged, or an error that names the first invalid line.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"tribune/impl/system"
+	"tribune/impl/text"
 )
 
 // The limits of one run of a program.
@@ -58,7 +59,8 @@ func (s Source) run(ctx context.Context) (string, error) {
 	case stdout.overflowed:
 		return "", fmt.Errorf("the output is longer than %d KiB", maxStdout>>10)
 	case err == nil && status == 0:
-		return string(stdout.data), nil
+		plain, err := text.Decode(stdout.data) // the program may print a file
+		return string(plain), err
 	case err == nil:
 		err = fmt.Errorf("exit status %d", status)
 	}

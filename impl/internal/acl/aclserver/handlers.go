@@ -55,12 +55,9 @@ func (s *Service) Bootstrap(ctx context.Context, _ Principal, r api.ACLBootstrap
 
 // readResetIndex returns the number in a reset file, or 0 if there is no such file.
 func readResetIndex(file string) (uint64, error) {
-	data, err := os.ReadFile(file)
+	data, err := text.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
-	}
-	if err == nil {
-		data, err = text.Decode(data)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("read %s: %w", resetFile, err)

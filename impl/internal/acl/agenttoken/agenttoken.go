@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -76,11 +75,8 @@ func Open(file string) (*Store, error) {
 }
 
 func (s *Store) load() error {
-	data, err := os.ReadFile(s.file)
+	data, err := text.ReadFile(s.file)
 	if err != nil {
-		return err
-	}
-	if data, err = text.Decode(data); err != nil {
 		return err
 	}
 	var saved map[string]string

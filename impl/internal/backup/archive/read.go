@@ -18,6 +18,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	"github.com/klauspost/compress/gzip"
+
+	"tribune/impl/text"
 )
 
 // A Source passes the state of a snapshot to consume, and returns the snapshot's metadata. An archive's
@@ -49,7 +51,7 @@ func File(f *os.File) Source {
 	}
 	return func(consume func(io.Reader) error) (Meta, error) {
 		name := filepath.Join(filepath.Dir(f.Name()), MetaFile)
-		b, err := os.ReadFile(name)
+		b, err := text.ReadFile(name)
 		if err != nil {
 			return Meta{}, err
 		}
@@ -109,14 +111,18 @@ func readTar(r io.Reader, consume func(io.Reader)) (Meta, error) {
 		}
 		sums[name] = hex.EncodeToString(sum.Sum(nil))
 	}
-	if err := checkSums(list.String(), sums); err != nil {
+	if err := checkSums(list.Bytes(), sums); err != nil {
 		return Meta{}, fmt.Errorf("failed checking integrity of snapshot: %w", err)
 	}
 	if err := checkPadding(r); err != nil {
 		return Meta{}, err
 	}
 	var meta Meta
-	if err := json.Unmarshal(metaJSON.Bytes(), &meta); err != nil {
+	plain, err := text.Decode(metaJSON.Bytes())
+	if err == nil {
+		err = json.Unmarshal(plain, &meta)
+	}
+	if err != nil {
 		return Meta{}, fmt.Errorf("failed to decode snapshot metadata: %w", err)
 	}
 	if meta.Version > raft.SnapshotVersionMax {
@@ -126,9 +132,13 @@ func readTar(r io.Reader, consume func(io.Reader)) (Meta, error) {
 }
 
 // checkSums compares the actual hashes of MetaFile and StateFile with a list in the format of sha256sum.
-func checkSums(list string, actual map[string]string) error {
+func checkSums(list []byte, actual map[string]string) error {
+	list, err := text.Decode(list)
+	if err != nil {
+		return fmt.Errorf("%s: %w", sumsFile, err)
+	}
 	listed := map[string]string{}
-	for line := range strings.Lines(strings.TrimPrefix(list, "\uFEFF")) {
+	for line := range strings.Lines(string(list)) {
 		if fields := strings.Fields(line); len(fields) == 2 {
 			listed[path.Clean(strings.TrimPrefix(fields[1], "*"))] = fields[0]
 		}

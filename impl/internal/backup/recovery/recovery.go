@@ -22,6 +22,7 @@ import (
 	"tribune/impl/fsm"
 	"tribune/impl/internal/backup/snapshot"
 	"tribune/impl/system"
+	"tribune/impl/text"
 )
 
 // Survivor is the data directory of a stopped server.
@@ -54,7 +55,7 @@ func inspect(dir string, state raft.FSM) (Survivor, error) {
 		return Survivor{}, err
 	}
 	if disk.ID == "" {
-		id, err := os.ReadFile(path.Join(dir, "node-id"))
+		id, err := text.ReadFile(path.Join(dir, "node-id"))
 		if err != nil {
 			return Survivor{}, err
 		}

@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"tribune/impl/text"
 )
 
 // Reader reads certificates and keys from PEM files. It skips what it cannot use, as long as something usable
@@ -184,7 +186,7 @@ func isDER(data []byte) bool {
 
 // readBlocks returns the blocks of a file. Text outside them is ignored, whatever its encoding (RFC 7468, section 2).
 func readBlocks(file string) ([]block, error) {
-	const begin, dashes = "-----BEGIN ", "-----"
+	const begin = "-----BEGIN "
 	if strings.Contains(file, begin) { // the error of ReadFile would echo the argument, which may be a private key
 		return nil, errors.New("got PEM text where the name of a file is expected")
 	}
@@ -195,15 +197,10 @@ func readBlocks(file string) ([]block, error) {
 	if isDER(data) {
 		return nil, fmt.Errorf("%s is binary (DER or PKCS #12): convert it to PEM", file)
 	}
-	// PEM is ASCII, so dropping byte order marks and zero bytes decodes it, even if files in UTF-8 and UTF-16 were
-	// concatenated. The first of them may lack its final line end.
-	text := strings.NewReplacer("\x00", "", "\ufeff", "", "\xff\xfe", "", "\xfe\xff", "").Replace(string(data))
-	text = strings.NewReplacer("\r\n", "\n", "\r", "\n", dashes+begin, dashes+"\n"+begin).Replace(text)
-	lines := strings.Split(text, "\n")
+	lines := strings.Split(string(text.DecodePEM(data)), "\n")
 	var blocks []block
 	for i, line := range lines {
-		lines[i] = strings.TrimSpace(line)
-		if label, ok := strings.CutPrefix(lines[i], begin); ok {
+		if label, ok := strings.CutPrefix(line, begin); ok {
 			kind, _, _ := strings.Cut(label, "-")
 			blocks = append(blocks, block{kind: kind, line: i + 1})
 		}

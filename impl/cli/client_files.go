@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"cmp"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	capi "github.com/hashicorp/consul/api"
+
+	"tribune/impl/internal/encryption/tlsconfig"
+	"tribune/impl/text"
+)
+
+// newClient is like capi.NewClient, but reads files as an agent does.
+func newClient(config *capi.Config) (*capi.Client, error) {
+	if err := loadClientFiles(config); err != nil {
+		return nil, err
+	}
+	return capi.NewClient(config)
+}
+
+// loadClientFiles reads the files that config names, since Consul's client understands only plain UTF-8.
+func loadClientFiles(config *capi.Config) error {
+	return errors.Join(loadClientTLS(config), loadClientToken(config))
+}
+
+// loadClientToken sets config.Token from config.TokenFile. As in Consul, -token overrides CONSUL_HTTP_TOKEN_FILE, and
+// an empty file has no effect.
+func loadClientToken(config *capi.Config) error {
+	tokenFromFlag := config.Token != "" && config.Token != os.Getenv(capi.HTTPTokenEnvName)
+	if config.TokenFile == "" || tokenFromFlag && config.TokenFile == os.Getenv(capi.HTTPTokenFileEnvName) {
+		return nil
+	}
+	b, err := text.ReadFile(config.TokenFile)
+	if err != nil {
+		return fmt.Errorf("error loading token file %s : %w", config.TokenFile, err)
+	}
+	config.Token = cmp.Or(strings.TrimSpace(string(b)), config.Token)
+	config.TokenFile = os.DevNull // without a name, Consul's client would fall back on the environment's file
+	return nil
+}
+
+// loadClientTLS configures config.Transport from the files that config names. Consul's client then ignores them.
+func loadClientTLS(config *capi.Config) error {
+	files := config.TLSConfig
+	c, err := capi.SetupTLSConfig(&capi.TLSConfig{Address: files.Address, InsecureSkipVerify: files.InsecureSkipVerify})
+	if err != nil {
+		return err
+	}
+	var r tlsconfig.Reader
+	cas, err := r.CAs(files.CAFile, files.CAPath)
+	if err != nil {
+		return err
+	}
+	if cas != nil {
+		c.RootCAs = tlsconfig.NewPool(cas)
+	}
+	if (files.CertFile == "") != (files.KeyFile == "") {
+		return errors.New("both client cert and client key must be provided")
+	}
+	if files.CertFile != "" {
+		pair, err := r.KeyPair(files.CertFile, files.KeyFile)
+		if err != nil {
+			return err
+		}
+		c.Certificates = []tls.Certificate{*pair}
+	}
+	config.Transport.TLSClientConfig = c
+	return nil
+}
