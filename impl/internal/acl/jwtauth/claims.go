@@ -15,7 +15,6 @@ import (
 	josejson "github.com/go-jose/go-jose/v4/json"
 	"github.com/go-jose/go-jose/v4/jwt"
 
-	"tribune/impl/api"
 	"tribune/impl/internal/acl/binding"
 )
 
@@ -26,11 +25,11 @@ const (
 )
 
 // leeway returns the effective value of a setting: 0 means the default, and a negative one none.
-func leeway(setting api.Duration, byDefault time.Duration) time.Duration {
+func leeway(setting, byDefault time.Duration) time.Duration {
 	if setting == 0 {
 		return byDefault
 	}
-	return max(time.Duration(setting), 0)
+	return max(setting, 0)
 }
 
 // claims checks the payload of a JWT whose signature is valid, and returns its mapped claims.
@@ -53,9 +52,9 @@ func (c *Config) claims(payload []byte, now time.Time) (binding.Claims, error) {
 	return c.mapClaims(all)
 }
 
-// validate checks the issuer, the period of validity and the audience. At least one of the times must be set.
-func (c *Config) validate(claims jwt.Claims, now time.Time) error {
-	seconds := func(setting api.Duration) jwt.NumericDate {
+// completePeriod sets the limits of validity that a JWT leaves open. At least one of its times must be set.
+func (c *Config) completePeriod(claims *jwt.Claims) {
+	seconds := func(setting time.Duration) jwt.NumericDate {
 		return jwt.NumericDate(leeway(setting, defaultValidity) / time.Second)
 	}
 	if claims.NotBefore == nil || claims.IssuedAt != nil && *claims.IssuedAt > *claims.NotBefore {
@@ -66,6 +65,18 @@ func (c *Config) validate(claims jwt.Claims, now time.Time) error {
 		claims.NotBefore = new(*claims.Expiry - seconds(c.NotBeforeLeeway))
 	case claims.Expiry == nil:
 		claims.Expiry = new(*claims.NotBefore + seconds(c.ExpirationLeeway))
+	}
+}
+
+// validate checks the issuer, the period of validity and the audience. At least one of the times must be set.
+func (c *Config) validate(claims jwt.Claims, now time.Time) error {
+	switch {
+	case c.OIDCDiscoveryURL == "":
+		c.completePeriod(&claims)
+	case claims.Expiry == nil: // OpenID Connect Core 1.0, section 2
+		return errors.New("the JWT has no exp claim, which an auth method with OIDCDiscoveryURL requires")
+	default:
+		claims.IssuedAt = nil // only nbf delays an ID token
 	}
 	expected := jwt.Expected{Issuer: c.BoundIssuer, Time: now}
 	if err := claims.ValidateWithLeeway(expected, leeway(c.ClockSkewLeeway, defaultClockSkew)); err != nil {
@@ -104,12 +115,15 @@ func (c *Config) mapClaims(all map[string]any) (binding.Claims, error) {
 		if !isList {
 			elements = []any{value}
 		}
-		texts := make([]string, len(elements))
-		for i, element := range elements {
-			var ok bool
-			if texts[i], ok = scalarText(element); !ok {
+		texts := make([]string, 0, len(elements))
+		for _, element := range elements {
+			text, ok := scalarText(element)
+			if !ok {
 				return binding.Claims{}, fmt.Errorf("error converting claim '%s' to a list of strings: an element is "+
 					"not a string, number or boolean", claim)
+			}
+			if text != "" { // some issuers write "" for an empty list
+				texts = append(texts, text)
 			}
 		}
 		mapped.Lists[c.ListClaimMappings[claim]] = texts

@@ -1,6 +1,6 @@
 // Package jwtauth verifies the JWTs of logins (RFC 7519). The cryptography is that of go-jose.
 //
-//   - config.go parses the Config of an auth method.
+//   - config.go validates the Config of an auth method, which settings.go decodes.
 //   - verifier.go checks signatures, and keeps the keys of each method current; keys.go fetches and parses them.
 //   - claims.go checks the registered claims, and extracts the mapped ones.
 //
@@ -8,10 +8,8 @@
 package jwtauth
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -21,37 +19,8 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"tribune/impl/api"
+	"tribune/impl/text"
 )
-
-// settings are the keys of the Config of an auth method.
-type settings struct {
-	JWKSURL              string
-	JWKSCACert           string
-	OIDCDiscoveryURL     string
-	OIDCDiscoveryCACert  string
-	JWTValidationPubKeys stringList
-
-	JWTSupportedAlgs stringList
-	BoundAudiences   stringList
-	BoundIssuer      string
-	ExpirationLeeway api.Duration
-	NotBeforeLeeway  api.Duration
-	ClockSkewLeeway  api.Duration
-
-	ClaimMappings     map[string]string
-	ListClaimMappings map[string]string
-}
-
-// A stringList may be written as a single string, as in Consul.
-type stringList []string
-
-// UnmarshalJSON implements json.Unmarshaler.
-func (l *stringList) UnmarshalJSON(b []byte) error {
-	if bytes.HasPrefix(b, []byte(`"`)) {
-		b = slices.Concat([]byte("["), b, []byte("]"))
-	}
-	return json.Unmarshal(b, (*[]string)(l))
-}
 
 // Config is the valid configuration of an auth method.
 type Config struct {
@@ -69,12 +38,8 @@ func Parse(m api.ACLAuthMethod) (*Config, error) {
 		return nil, fmt.Errorf("the type %.64q is not supported: use %s (see docs/login.md)", m.Type, api.ACLAuthMethodJWT)
 	}
 	var c Config
-	if len(m.Config) > 0 {
-		d := json.NewDecoder(bytes.NewReader(m.Config))
-		d.DisallowUnknownFields()
-		if err := d.Decode(&c.settings); err != nil {
-			return nil, fmt.Errorf("error decoding config: %w", err)
-		}
+	if err := c.decode(m.Config); err != nil {
+		return nil, fmt.Errorf("error decoding config: %w", err)
 	}
 	err := cmp.Or(c.parseSource(), c.parseAlgorithms(),
 		checkMappings("ClaimMappings", c.ClaimMappings), checkMappings("ListClaimMappings", c.ListClaimMappings))
@@ -87,6 +52,18 @@ func Parse(m api.ACLAuthMethod) (*Config, error) {
 
 // Mapped returns the names that ClaimMappings gives to claims. The caller must not modify them.
 func (c *Config) Mapped() []string { return c.mapped }
+
+// CheckMigrated returns an error if Consul accepts the usual JWTs of the method's issuer, and this package refuses them.
+func (c *Config) CheckMigrated() error {
+	switch {
+	case c.OIDCDiscoveryURL == "":
+	case len(c.BoundAudiences) == 0:
+		return errors.New("a JWT with an aud claim needs BoundAudiences, also with OIDCDiscoveryURL; set them")
+	case c.BoundIssuer != "" && c.BoundIssuer != c.OIDCDiscoveryURL:
+		return errors.New("BoundIssuer differs from OIDCDiscoveryURL, and the iss claim must equal both; remove it")
+	}
+	return nil
+}
 
 func (c *Config) parseSource() error {
 	sources := 0
@@ -111,7 +88,7 @@ func (c *Config) parseSource() error {
 		return fmt.Errorf("error checking %sURL: not a URL that begins with http:// or https://", c.sourceName())
 	}
 	if ca := cmp.Or(c.JWKSCACert, c.OIDCDiscoveryCACert); ca != "" {
-		if c.roots = x509.NewCertPool(); !c.roots.AppendCertsFromPEM([]byte(ca)) {
+		if c.roots = x509.NewCertPool(); !c.roots.AppendCertsFromPEM(text.DecodePEM([]byte(ca))) {
 			return fmt.Errorf("error checking %sCACert: could not parse CA PEM value successfully", c.sourceName())
 		}
 	}
@@ -130,8 +107,8 @@ func (c *Config) parseStaticKeys() error {
 	if n := len(c.JWTValidationPubKeys); n > maxKeys {
 		return fmt.Errorf("JWTValidationPubKeys has %d keys, more than the limit of %d", n, maxKeys)
 	}
-	for i, text := range c.JWTValidationPubKeys {
-		key, err := parsePEM(text)
+	for i, encoded := range c.JWTValidationPubKeys {
+		key, err := parsePEM(encoded)
 		if err != nil {
 			return fmt.Errorf("error parsing public key %d of JWTValidationPubKeys: %w", i+1, err)
 		}

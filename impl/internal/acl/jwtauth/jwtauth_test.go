@@ -9,6 +9,8 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +18,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/acl/binding"
 	"tribune/impl/internal/acl/jwttest"
 )
 
@@ -73,8 +76,25 @@ func parse(t testing.TB, settings string) *Config {
 	return c
 }
 
+func TestLooseTypesInConfig(t *testing.T) {
+	for loose, exact := range map[string]string{
+		`"ClockSkewLeeway":"-1"`:              `"ClockSkewLeeway":-1`,
+		`"ClockSkewLeeway":""`:                `"ClockSkewLeeway":0`,
+		`"NotBeforeLeeway":3e10`:              `"NotBeforeLeeway":"30s"`,
+		`"BoundIssuer":7`:                     `"BoundIssuer":"7"`,
+		`"BoundAudiences":123456789012`:       `"BoundAudiences":["123456789012"]`,
+		`"ClaimMappings":[]`:                  `"ClaimMappings":{}`,
+		`"ClaimMappings":[{"a":"x"},{"b":1}]`: `"ClaimMappings":{"a":"x","b":"1"}`,
+	} {
+		if got, want := parse(t, ","+loose).settings, parse(t, ","+exact).settings; !reflect.DeepEqual(got, want) {
+			t.Errorf("Parse({%s}) = %+v, want %+v", loose, got, want)
+		}
+	}
+}
+
 func TestRegisteredClaims(t *testing.T) {
 	const bound = `,"BoundAudiences":["a","b"],"BoundIssuer":"i"`
+	const discovery, iss = `,"JWKSURL":"","OIDCDiscoveryURL":"https://i"`, `"iss":"https://i",`
 	for _, c := range []struct{ settings, claims, want string }{ // the time is 1000
 		{``, `"iat":900,"exp":940`, accepted},
 		{``, `"iat":900,"exp":939`, "expired"},
@@ -98,6 +118,11 @@ func TestRegisteredClaims(t *testing.T) {
 		{`,"NotBeforeLeeway":"1h"`, `"exp":4000`, accepted},
 		{``, `"iat":1000,"iss":"anybody"`, accepted},
 		{``, `"iat":1000,"aud":"a"`, "no BoundAudiences"},
+		{discovery, iss + `"exp":9000`, accepted},
+		{discovery, iss + `"iat":2000,"exp":9000`, accepted},
+		{discovery, iss + `"nbf":1061,"exp":9000`, "not valid yet"},
+		{discovery, iss + `"exp":939`, "expired"},
+		{discovery, iss + `"iat":1000,"nbf":1000`, "no exp claim"},
 		{bound, `"iat":1000,"iss":"i","aud":"b"`, accepted},
 		{bound, `"iat":1000,"iss":"i","aud":["x","a"]`, accepted},
 		{bound, `"iat":1000,"iss":"i","aud":"A"`, "aud claim does not match"},
@@ -119,6 +144,8 @@ func TestMappedClaims(t *testing.T) {
 		`"other":{}`:               "map[] map[]",
 		`"v":null,"l":null`:        "map[] map[]",
 		`"v":"","l":[]`:            "map[v:] map[l:[]]",
+		`"l":""`:                   "map[] map[l:[]]",
+		`"l":["","a",""]`:          "map[] map[l:[a]]",
 		`"v":"Web","l":"one"`:      "map[v:Web] map[l:[one]]",
 		`"v":9007199254740993`:     "map[v:9007199254740993] map[]",
 		`"l":[7.9,-0.5,15e1,true]`: "map[] map[l:[7 0 150 true]]",
@@ -137,6 +164,18 @@ func TestMappedClaims(t *testing.T) {
 		}
 		if !strings.HasPrefix(got, want) {
 			t.Errorf("claims({%s}) = %s, want %s", claims, got, want)
+		}
+	}
+}
+
+func TestEmptyClaimsSelectNothing(t *testing.T) {
+	rule := binding.Compile(api.ACLBindingRule{Selector: `list.l is not empty or "" in list.l or value.v is not empty`})
+	for claims, want := range map[string]bool{
+		`"l":"a"`: true, `"l":""`: false, `"l":[""]`: false, `"l":[]`: false, `"l":null`: false, `"v":""`: false,
+	} {
+		mapped, err := parse(t, mappings).claims([]byte(`{"iat":1000,`+claims+"}"), time.Unix(1000, 0))
+		if got := rule.Selects(mapped); err != nil || got != want {
+			t.Errorf("Selects({%s}) = %t, %v; want %t", claims, got, err, want)
 		}
 	}
 }
@@ -188,16 +227,22 @@ const wellKnown = "/.well-known/openid-configuration"
 
 func TestSignaturesWithEachSourceOfKeys(t *testing.T) {
 	a, e, d := jwttest.NewKey(t, "a", jose.RS256), jwttest.NewKey(t, "e", jose.ES256), jwttest.NewKey(t, "d", jose.EdDSA)
-	url, ca := issuer(t, true, map[string]string{"/keys": jwttest.Set(a, e, d), wellKnown: `{"issuer":"URL","jwks_uri":"URL/keys"}`})
+	url, ca := issuer(t, true, map[string]string{
+		"/keys":   jwttest.Set(a, e, d),
+		"/padded": "\ufeff" + regexp.MustCompile(`"[nxy]":"[^"]*`).ReplaceAllString(jwttest.Set(a, e, d), "$0="),
+		wellKnown: `{"issuer":"URL","jwks_uri":"URL/keys"}`,
+	})
+	untidy := func(pem string) string { return "\ufeff  " + strings.ReplaceAll(pem, "\n", "\r\n  ") }
 	claims := fmt.Sprintf(`{"iat":now,"exp":now+3600,"iss":%q}`, url)
 	pss := a
 	pss.Algorithm = jose.PS512
 	parts, encode := strings.Split(a.Sign(claims), "."), base64.RawURLEncoding.EncodeToString
 	const refused = "failed to verify id token signature"
 	for name, source := range map[string]string{
-		"JWKSURL":   fmt.Sprintf(`"JWKSURL":"%s/keys","JWKSCACert":%q`, url, ca),
-		"discovery": fmt.Sprintf(`"OIDCDiscoveryURL":%q,"OIDCDiscoveryCACert":%q`, url, ca),
-		"static":    fmt.Sprintf(`"JWTValidationPubKeys":[%q,%q,%q]`, a.PEM(), e.PEM(), d.PEM()),
+		"JWKSURL":          fmt.Sprintf(`"JWKSURL":"%s/keys","JWKSCACert":%q`, url, ca),
+		"discovery":        fmt.Sprintf(`"OIDCDiscoveryURL":%q,"OIDCDiscoveryCACert":%q`, url, ca),
+		"saved on Windows": fmt.Sprintf(`"JWKSURL":"%s/padded","JWKSCACert":%q`, url, untidy(ca)),
+		"static":           fmt.Sprintf(`"JWTValidationPubKeys":[%q,%q,%q]`, a.PEM(), untidy(e.PEM()), d.PEM()),
 	} {
 		v := newVerifier(t)
 		wrongID, wrongIssuer := refused, accepted
@@ -209,6 +254,8 @@ func TestSignaturesWithEachSourceOfKeys(t *testing.T) {
 		}
 		for _, c := range []struct{ about, algorithms, token, want string }{
 			{"RS256", `"RS256"`, a.Sign(claims), accepted},
+			{"white space", "", "\ufeff " + strings.Join(parts, "\n\t.") + " \r\n", accepted},
+			{"padding", "", a.Sign(claims) + "==", accepted},
 			{"no kid", `"RS256"`, a.Named("").Sign(claims), accepted},
 			{"the kid of another key", "", a.Named("e").Sign(claims), wrongID},
 			{"another issuer", "", a.Sign(`{"iat":now,"exp":now+3600,"iss":"x"}`), wrongIssuer},

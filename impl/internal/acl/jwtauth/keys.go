@@ -17,6 +17,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"tribune/impl/system"
+	"tribune/impl/text"
 )
 
 // Limits on a source of keys.
@@ -29,8 +30,8 @@ const (
 )
 
 // parsePEM returns the public key in a PEM block with a key or a certificate.
-func parsePEM(text string) (key jose.JSONWebKey, err error) {
-	switch block, _ := pem.Decode([]byte(text)); {
+func parsePEM(encoded string) (key jose.JSONWebKey, err error) {
+	switch block, _ := pem.Decode(text.DecodePEM([]byte(encoded))); {
 	case block == nil:
 		return key, errors.New("not in PEM format")
 	case block.Type == "CERTIFICATE":
@@ -64,11 +65,27 @@ func parseKeySet(document []byte) ([]jose.JSONWebKey, error) {
 	var keys []jose.JSONWebKey
 	for _, raw := range *set.Keys {
 		var key jose.JSONWebKey
-		if key.UnmarshalJSON(raw) == nil && key.IsPublic() && (key.Use == "" || key.Use == "sig") {
+		if key.UnmarshalJSON(withoutPadding(raw)) == nil && key.IsPublic() && (key.Use == "" || key.Use == "sig") {
 			keys = append(keys, key)
 		}
 	}
 	return keys, nil
+}
+
+// withoutPadding removes the padding from the base64url members of a public JWK. RFC 7515 forbids it and go-jose
+// refuses it, but some issuers write it.
+func withoutPadding(jwk json.RawMessage) json.RawMessage {
+	var members map[string]any
+	if json.Unmarshal(jwk, &members) != nil {
+		return jwk
+	}
+	for _, name := range []string{"n", "e", "x", "y", "x5t", "x5t#S256"} {
+		if value, ok := members[name].(string); ok {
+			members[name] = strings.TrimRight(value, "=")
+		}
+	}
+	jwk, _ = json.Marshal(members) // what was decoded can be encoded
+	return jwk
 }
 
 // fetchKeys returns the keys that c.source publishes now. Clients without a token may see its errors, so these
@@ -156,5 +173,8 @@ func get(ctx context.Context, client *http.Client, location *url.URL) (body []by
 	if body, err = io.ReadAll(io.LimitReader(resp.Body, maxResponse+1)); len(body) > maxResponse {
 		return nil, fmt.Errorf("the response is larger than the limit of %d bytes", maxResponse)
 	}
-	return body, err
+	if err != nil {
+		return nil, err
+	}
+	return text.Decode(body) // it may be a static file
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"strings"
 	"sync"
 	"time"
 
@@ -185,7 +186,7 @@ func (v *Verifier) Verify(ctx context.Context, stored api.ACLAuthMethod, token s
 	if err != nil {
 		return binding.Claims{}, fmt.Errorf("the auth method %q cannot be used: %w", stored.Name, err)
 	}
-	signed, err := jose.ParseSignedCompact(token, m.algorithms)
+	signed, err := jose.ParseSignedCompact(compact(token), m.algorithms)
 	if unexpected, ok := errors.AsType[*jose.ErrUnexpectedSignatureAlgorithm](err); ok {
 		return binding.Claims{}, fmt.Errorf("error verifying token: %w: its algorithm %.8q is not one of %s",
 			errSignature, unexpected.Got, m.algorithms)
@@ -198,6 +199,15 @@ func (v *Verifier) Verify(ctx context.Context, stored api.ACLAuthMethod, token s
 		return binding.Claims{}, fmt.Errorf("error verifying token: %w", err)
 	}
 	return m.claims(payload, time.Now())
+}
+
+// compact returns a JWT without what shells, editors and encoders add: white space, a byte order mark and padding.
+func compact(token string) string {
+	parts := strings.Split(strings.Join(strings.Fields(strings.TrimPrefix(token, "\ufeff")), ""), ".")
+	for i, part := range parts {
+		parts[i] = strings.TrimRight(part, "=")
+	}
+	return strings.Join(parts, ".")
 }
 
 // verifySignature returns the payload of a JWT. If no cached key has signed it, it fetches the keys again.

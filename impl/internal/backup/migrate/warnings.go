@@ -12,7 +12,9 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fsm"
 	"tribune/impl/internal/acl"
+	"tribune/impl/internal/acl/binding"
 	"tribune/impl/internal/acl/jwtauth"
+	"tribune/impl/internal/names"
 )
 
 // Encryption is what is known about the encryption of Consul's gossip.
@@ -47,7 +49,7 @@ func EncryptionOfDataDir(dir string) Encryption {
 }
 
 // Warnings describes what Consul's agents keep in their data directories. No load moves it, so the operator must.
-// It also names the policies whose rules are ambiguous, and the auth methods through which nobody could log in.
+// It also names the policies whose rules are ambiguous, and the auth methods and binding rules that will not work.
 func Warnings(s *fsm.State, gossip Encryption) []string {
 	const keys = "its current keys are in serf/local.keyring of each data directory; after a key rotation, the one " +
 		"in encrypt is stale. Copy that file to the new servers before their first start, or client agents cannot join."
@@ -75,9 +77,28 @@ func Warnings(s *fsm.State, gossip Encryption) []string {
 		}
 	}
 	for _, m := range s.ACL.AuthMethods {
-		if _, err := jwtauth.Parse(m); err != nil {
-			warnings = append(warnings, fmt.Sprintf("The auth method %q is moved and its tokens stay valid, but new "+
-				"logins will fail: %v.", m.Name, err))
+		warnings = append(warnings, loginWarnings(m, s.ACL.BindingRules)...)
+	}
+	return warnings
+}
+
+// loginWarnings describes what will not work of an auth method and of those rules that belong to it.
+func loginWarnings(m api.ACLAuthMethod, rules []api.ACLBindingRule) (warnings []string) {
+	const failing = "The auth method %q is moved and its tokens stay valid, but new logins will fail: %v."
+	config, err := jwtauth.Parse(m)
+	if err != nil {
+		return []string{fmt.Sprintf(failing, m.Name, err)}
+	}
+	if err := config.CheckMigrated(); err != nil {
+		warnings = append(warnings, fmt.Sprintf(failing, m.Name, err))
+	}
+	for _, r := range rules {
+		if !names.Equal(r.AuthMethod, m.Name) {
+			continue
+		}
+		if err := binding.Check(r, config.Mapped()); err != nil {
+			warnings = append(warnings, fmt.Sprintf("The binding rule %q of the auth method %q is moved, but will not "+
+				"work: %v.", r.ID, m.Name, err))
 		}
 	}
 	return warnings

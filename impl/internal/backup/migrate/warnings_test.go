@@ -78,3 +78,28 @@ func TestWarningsNamePoliciesWithRepeatedArguments(t *testing.T) {
 		t.Errorf("Warnings() = %q, want one that names the policy auditor, and none for plain", got)
 	}
 }
+
+func TestWarningsNameLoginsThatWillFail(t *testing.T) {
+	const method, rule, audience = `The auth method "m"`, `The binding rule "r" of the auth method "m"`, `,"BoundAudiences":"a"`
+	for _, c := range []struct{ settings, selector, bindName, want string }{
+		{audience, "", "${value.env}", ""},
+		{"", "", "web", method},
+		{audience + `,"BoundIssuer":"other"`, "", "web", method},
+		{audience, "", `${value.env == "prod" ? "web" : "test"}`, rule},
+		{audience, "", "${value.unmapped}", rule},
+		{audience, "value.env ==", "web", rule},
+	} {
+		var s fsm.State
+		s.ACL.AuthMethods = []api.ACLAuthMethod{{
+			Name: "m", Type: "jwt", Config: []byte(`{"OIDCDiscoveryURL":"https://i","ClaimMappings":{"e":"env"}` + c.settings + "}"),
+		}}
+		s.ACL.BindingRules = []api.ACLBindingRule{
+			{ID: "r", AuthMethod: "M", Selector: c.selector, BindType: api.ACLBindService, BindName: c.bindName},
+			{ID: "invalid", AuthMethod: "other"},
+		}
+		got := migrate.Warnings(&s, migrate.Unencrypted)
+		if len(got) != min(len(c.want), 1) || !strings.HasPrefix(strings.Join(got, ""), c.want) {
+			t.Errorf("Warnings() for %+v = %q, want only %q", c, got, c.want)
+		}
+	}
+}

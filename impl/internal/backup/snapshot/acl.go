@@ -8,6 +8,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/internal/acl"
+	"tribune/impl/internal/acl/jwtauth"
 )
 
 // storedToken is the value of an ACLToken record.
@@ -52,6 +53,7 @@ func (w *writer) methods(all []api.ACLAuthMethod) {
 	for _, m := range all {
 		stored := storedMethod{ACLAuthMethod: m}
 		w.err = cmp.Or(w.err, json.Unmarshal(m.Config, &stored.Config))
+		jwtauth.UseNanoseconds(stored.Config)
 		w.record(typeACLMethod, stored)
 	}
 }
