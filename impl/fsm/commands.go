@@ -40,6 +40,7 @@ const (
 
 	RestoreType    Type = 80 // restore.Command; returns nil or error
 	WriteRulesType Type = 81 // struct{}; enables the write rules of release 0.2.0 for all later commands
+	ACLIndexesType Type = 82 // struct{}; also gives each list of ACL objects its own index
 )
 
 // IgnoreUnknown, set as a flag in a type, lets servers skip the command if they do not know the type.
@@ -67,6 +68,7 @@ func commands() map[Type]command {
 		GuardedType:      row("guarded", feature.ACL, nil, nil, describeGuarded), // FSM.apply unwraps it
 		RestoreType:      row("restore", feature.Restore, (*FSM).applyRestore, authorizeRestore, describeRestore).alone(),
 		WriteRulesType:   enabling("write rules", feature.WriteRules),
+		ACLIndexesType:   row("acl indexes", feature.ACLIndexes, simple(aclstate.SplitIndex), nil, nil),
 	}
 }
 

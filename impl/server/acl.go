@@ -75,20 +75,21 @@ func (s *Server) aclTable() []endpoint {
 		return nil
 	}
 	checkLogin := func(_ *call, r *api.ACLLoginRequest) error { return aclserver.CheckLogin(*r) }
+	identityLists := []aclstate.List{aclstate.TokenList, aclstate.RoleList, aclstate.PolicyList}
 	table := []endpoint{
 		public(request.ACLBootstrap(), withPrincipal(a.Bootstrap)),
 		public(request.ACLReplication(), withPrincipal(a.Replication)),
-		handle(request.ACLResolve(), perItem, readACLs(s, a.Identity), onlyPrimaryIfGlobal),
-		handle(request.ACLChanges(), mayReplicate, readACLs(s, a.Changes), onlyPrimary),
+		handle(request.ACLResolve(), perItem, readACLs(s, a.Identity, identityLists...), onlyPrimaryIfGlobal),
+		handle(request.ACLChanges(), mayReplicate, s.aclChanges, onlyPrimary),
 		handle(request.ACLApply(), authz.ACL, withPrincipal(a.Apply)).relayedBy(a.RelayWrite),
-		handle(request.ACLTokens(), aclRead, readACLs(s, a.Tokens)).relayedBy(a.RelayTokenRead),
-		handle(request.ACLExpand(), aclRead, readACLs(s, a.Expand)).relayedBy(a.RelayTokenRead),
-		handle(request.ACLPolicies(), aclRead, readACLs(s, a.Policies)).relayedBy(a.RelayRead),
-		handle(request.ACLRoles(), aclRead, readACLs(s, a.Roles)).relayedBy(a.RelayRead),
+		handle(request.ACLTokens(), aclRead, readACLs(s, a.Tokens, aclstate.TokenList)).relayedBy(a.RelayTokenRead),
+		handle(request.ACLExpand(), aclRead, readACLs(s, a.Expand, identityLists...)).relayedBy(a.RelayTokenRead),
+		handle(request.ACLPolicies(), aclRead, readACLs(s, a.Policies, aclstate.PolicyList)).relayedBy(a.RelayRead),
+		handle(request.ACLRoles(), aclRead, readACLs(s, a.Roles, aclstate.RoleList)).relayedBy(a.RelayRead),
 
 		handle(request.ACLMethodApply(), authz.AuthMethod, confirmingRefusals(s, a.ApplyMethod)),
-		handle(request.ACLAuthMethods(), aclRead, readACLs(s, a.AuthMethods)),
-		handle(request.ACLBindingRules(), aclRead, readACLs(s, a.BindingRules)),
+		handle(request.ACLAuthMethods(), aclRead, readACLs(s, a.AuthMethods, aclstate.MethodList)),
+		handle(request.ACLBindingRules(), aclRead, readACLs(s, a.BindingRules, aclstate.RuleList)),
 		public(request.ACLLogin(), confirmingRefusals(s, a.Login), checkLogin),
 		handle(request.ACLLogout(), perItem, withPrincipal(a.Logout)).relayedBy(a.RelayLogout),
 	}
@@ -96,6 +97,11 @@ func (s *Server) aclTable() []endpoint {
 		table[i].prepare = func(c *call) error { return cmp.Or(a.CheckAvailable(), e.prepare(c)) }
 	}
 	return table
+}
+
+// aclChanges handles the blocking query of a secondary datacenter, which only a change that it replicates ends.
+func (s *Server) aclChanges(ctx context.Context, c *call, r api.ACLChangesRequest) (api.ACLChangesResponse, error) {
+	return readACLs(s, s.acl.Changes, aclstate.ReplicatedLists(r)...)(ctx, c, r)
 }
 
 // withPrincipal adapts a handler that needs only the resolved token of a call.
@@ -125,13 +131,13 @@ type readResponse[Resp any] interface {
 	AsQueryMeta() *api.QueryMeta
 }
 
-// readACLs returns the handler of a blocking read that depends on all ACL objects.
+// readACLs returns the handler of a blocking read that depends on some lists of ACL objects.
 func readACLs[Req, Resp any, P readResponse[Resp]](
-	s *Server, read func(*store.Txn, aclserver.Principal, Req) (Resp, error),
+	s *Server, read func(*store.Txn, aclserver.Principal, Req) (Resp, error), lists ...aclstate.List,
 ) func(context.Context, *call, Req) (Resp, error) {
 	return func(ctx context.Context, c *call, r Req) (resp Resp, err error) {
 		err = s.run(ctx, c, P(&resp).AsQueryMeta(), func(tx *store.Txn, ws store.WatchSet) (uint64, bool, error) {
-			index, err := aclstate.Index(tx, ws)
+			index, err := aclstate.Index(tx, ws, lists...)
 			if err == nil {
 				resp, err = read(tx, c.Principal, r)
 			}

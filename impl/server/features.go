@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -19,11 +20,11 @@ import (
 
 const upgradeRetryInterval = time.Second
 
-// completeUpgrade enables the write rules of this release as soon as all servers have them, unless ctx ends first.
+// completeUpgrade enables the features of this release as soon as all servers have them, unless ctx ends first.
 func (s *Server) completeUpgrade(ctx context.Context) {
 	lastLogged := ""
 	for {
-		err := s.enableWriteRules(ctx)
+		err := s.enableFeatures(ctx)
 		if err == nil || ctx.Err() != nil {
 			return
 		}
@@ -39,15 +40,25 @@ func (s *Server) completeUpgrade(ctx context.Context) {
 	}
 }
 
-func (s *Server) enableWriteRules(ctx context.Context) error {
-	if feature.WriteRules.Enabled(s.fsm.Store().Read()) {
+// enableFeatures enables the features that all servers have, and returns an error unless those are all that this server
+// uses. A cluster without ACLs has no use for their indexes, and so can still be rolled back to release 0.2.0.
+func (s *Server) enableFeatures(ctx context.Context) error {
+	var err error
+	if s.config.ACL.Enabled {
+		err = s.enable(ctx, feature.ACLIndexes, fsm.ACLIndexesType) // and with it all lower ones
+	}
+	return cmp.Or(s.enable(ctx, feature.WriteRules, fsm.WriteRulesType), err)
+}
+
+// enable commits the command that enables a feature, unless it is enabled.
+func (s *Server) enable(ctx context.Context, f feature.Feature, command fsm.Type) error {
+	if f.Enabled(s.fsm.Store().Read()) {
 		return nil
 	}
-	if _, _, err := s.commit(ctx, fsm.WriteRulesType, struct{}{}); err != nil {
+	if _, _, err := s.commit(ctx, command, struct{}{}); err != nil {
 		return err
 	}
-	s.log.Info("enabled a feature that all servers support; earlier releases can no longer serve this cluster",
-		"feature", feature.WriteRules)
+	s.log.Info("enabled a feature that all servers support; earlier releases can no longer serve this cluster", "feature", f)
 	return nil
 }
 
@@ -57,7 +68,10 @@ func (s *Server) enableLogin(ctx context.Context) error {
 	if err := s.requireFeature(feature.Login); err != nil {
 		return fault.New(fault.Invalid, "auth methods need release 0.2.0 on all servers: %w", err)
 	}
-	return s.enableWriteRules(ctx)
+	if err := s.enableFeatures(ctx); !feature.Login.Enabled(s.fsm.Store().Read()) {
+		return err
+	}
+	return nil
 }
 
 // requireFeature returns an error unless all servers have a feature. That goes without asking if the state already

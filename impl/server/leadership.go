@@ -144,8 +144,8 @@ func (s *Server) establish(ctx context.Context) bool {
 		err := s.withStallWatch(func() error { return s.Raft().Barrier(barrierCtx) })
 		cancel()
 		if st := s.Raft().Status(); err == nil && st.Leader && st.Term == term {
-			_ = s.enableWriteRules(ctx) // so that a new cluster has them from its first request; completeUpgrade retries
-			_ = s.acl.Activate(ctx)     // so that the first request finds its token; Lead retries and logs
+			_ = s.enableFeatures(ctx) // so that a new cluster has them from its first request; completeUpgrade retries
+			_ = s.acl.Activate(ctx)   // so that the first request finds its token; Lead retries and logs
 			s.duties.Begin()
 			return s.leadership.begin(ctx, term)
 		}

@@ -39,7 +39,7 @@ func (c *Cluster) enableACLs(s *config.Config) {
 // replicationWatches returns the number of watch channels that a server needs without any client: the
 // leader of the primary datacenter serves one blocking query for each secondary datacenter.
 func (c *Cluster) replicationWatches(server string) int {
-	const perQuery = 5 // the token, its policy, the ACL index, the store and the leader's term
+	const perQuery = 7 // the token, its policy, the indexes of three ACL lists, the store and the leader's term
 	if s := &c.Plan.Scenario; s.HasACLs() && len(s.Datacenters) > 0 && server == c.Leader() {
 		return perQuery * (len(s.Datacenters) - 1)
 	}

@@ -77,7 +77,7 @@ func compareRestored(saved, restored *store.Txn, normalize func(*fsm.State)) err
 // the state of the cluster that restores it, and the spelling by which a service refers to its node.
 func dropUnarchived(s *fsm.State) {
 	var zero fsm.State
-	s.Catalog.Indexes, s.ACL.Index = nil, 0
+	s.Catalog.Indexes, s.ACL.Index, s.ACL.ListIndexes = nil, 0, nil
 	s.Coordinates = coordinate.Dump{Coordinates: s.Coordinates.Coordinates}
 	s.Feature, s.Restore = zero.Feature, zero.Restore
 	for i, v := range s.Catalog.Services {

@@ -21,8 +21,10 @@ const (
 	WriteRules Feature = 3
 	// Login came with the same release, so it shares that number, and the command that enables it.
 	Login = WriteRules
+	// ACLIndexes, of release 0.3.0, gives each list of ACL objects an index of its own.
+	ACLIndexes Feature = 4
 
-	Newest = WriteRules
+	Newest = ACLIndexes
 )
 
 // info returns the gossip tag of a feature, and its description in messages.
@@ -34,6 +36,8 @@ func (f Feature) info() (tag, description string) {
 		return "ft_acl", "ACLs"
 	case WriteRules:
 		return "ft_rules", "the write rules of release 0.2.0"
+	case ACLIndexes:
+		return "ft_aclidx", "the ACL indexes of release 0.3.0"
 	}
 	return "", "unknown features"
 }

@@ -177,7 +177,7 @@ func (s *Service) RelayWrite(ctx context.Context, c *request.Call, confirm func(
 		// A deposed leader may not know a new local token, and must not report it as deleted.
 		err = cmp.Or(confirm(), err)
 	}
-	return true, s.finishRelay(ctx, c, resp, err)
+	return true, s.finishRelay(ctx, c, r.ACLToken == nil || s.config.TokenReplication, resp, err)
 }
 
 // RelayLogout is like RelayWrite, for a logout.
@@ -194,15 +194,18 @@ func (s *Service) RelayLogout(ctx context.Context, c *request.Call, confirm func
 	if acl.IsNotFound(err) {
 		err = cmp.Or(confirm(), err)
 	}
-	return true, s.finishRelay(ctx, c, resp, err)
+	return true, s.finishRelay(ctx, c, s.config.TokenReplication, resp, err)
 }
 
-// finishRelay responds to a relayed write and, unless it failed, waits up to replicaWait for its replication.
-func (s *Service) finishRelay(ctx context.Context, c *request.Call, resp api.ACLApplyResponse, err error) error {
+// finishRelay responds to a relayed write and, if it will be replicated, waits up to replicaWait for that.
+func (s *Service) finishRelay(ctx context.Context, c *request.Call, replicated bool, resp api.ACLApplyResponse, err error) error {
 	if err != nil {
 		return err
 	}
 	*c.Response.(*api.ACLApplyResponse) = resp
+	if !replicated {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, replicaWait)
 	defer cancel()
 	s.replicator.Await(ctx, resp.Index)

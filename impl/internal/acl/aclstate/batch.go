@@ -31,6 +31,13 @@ func ApplyBatch(tx *store.Txn, index uint64, b Batch) error {
 	if err := tokens.remove(tx, index, b.DeleteTokens...); err != nil {
 		return err
 	}
+	// Unlike an object that a client creates, one of a batch may have existed before, and links to it may remain.
+	if slices.ContainsFunc(b.Policies, func(p api.ACLPolicy) bool { return policies.get(tx, p.ID) == nil }) ||
+		slices.ContainsFunc(b.Roles, func(r api.ACLRole) bool { return roles.get(tx, r.ID) == nil }) {
+		if err := raise(tx, index, RoleList, TokenList); err != nil {
+			return err
+		}
+	}
 	for _, p := range b.Policies {
 		if err := putPolicy(tx, index, p); err != nil {
 			return err
@@ -60,6 +67,14 @@ func ApplyBatch(tx *store.Txn, index uint64, b Batch) error {
 		}
 	}
 	return errors.Join(roles.remove(tx, index, b.DeleteRoles...), policies.remove(tx, index, b.DeletePolicies...))
+}
+
+// ReplicatedLists returns the lists on which the result of Changes depends.
+func ReplicatedLists(r api.ACLChangesRequest) []List {
+	if r.Tokens {
+		return []List{PolicyList, RoleList, GlobalTokenList}
+	}
+	return []List{PolicyList, RoleList}
 }
 
 // Changes returns the hashes of all replicated objects, and the full objects that were modified after

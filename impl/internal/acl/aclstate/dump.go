@@ -20,6 +20,7 @@ type Dump struct {
 
 	AuthMethods  []api.ACLAuthMethod  `codec:",omitempty"`
 	BindingRules []api.ACLBindingRule `codec:",omitempty"`
+	ListIndexes  map[List]uint64      `codec:",omitempty"`
 }
 
 // Empty reports whether d has no tokens, policies or roles.
@@ -46,13 +47,16 @@ func Export(tx *store.Txn) (d Dump, err error) {
 	if d.BootstrapIndex, err = ResetIndex(tx); err != nil {
 		return d, err
 	}
-	d.Index, err = Index(tx, nil)
+	if d.ListIndexes, err = exportIndexes(tx); err != nil {
+		return d, err
+	}
+	d.Index, err = tx.Index(changeIndex)
 	return d, err
 }
 
 // Import fills empty tables with a Dump.
 func Import(tx *store.Txn, d Dump) error {
-	errs := []error{tx.SetIndex(changeIndex, d.Index), tx.SetIndex(bootstrapIndex, d.BootstrapIndex)}
+	errs := []error{importIndexes(tx, d)}
 	for _, t := range d.Tokens {
 		errs = append(errs, insertToken(tx, t))
 	}

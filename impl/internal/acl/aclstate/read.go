@@ -12,9 +12,6 @@ import (
 	"tribune/impl/store"
 )
 
-// Index returns the index of the last change of any ACL object, and watches it in ws.
-func Index(tx *store.Txn, ws store.WatchSet) (uint64, error) { return tx.Watch(ws, changeIndex) }
-
 // Tokens lists the tokens that match r and have not expired.
 func Tokens(tx *store.Txn, r api.ACLRequest, now time.Time) []api.ACLToken {
 	var found []api.ACLToken

@@ -32,13 +32,6 @@ const (
 	bindingRules  table[binding.Rule]      = "acl-binding-rules"
 )
 
-// Names in the store's index table. The tables share one index because links show the current names
-// of their targets: renaming a policy changes the result of reading a token.
-const (
-	changeIndex    = "acl"
-	bootstrapIndex = "acl-bootstrap"
-)
-
 // Token is a stored token. It must not be modified.
 type Token struct {
 	api.ACLToken
@@ -166,7 +159,7 @@ func (t table[Row]) insert(tx *store.Txn, index uint64, row *Row) error {
 	if err := tx.Insert(string(t), row); err != nil {
 		return fmt.Errorf("write %s: %w", string(t), err)
 	}
-	return recordChange(tx, index)
+	return t.recordChange(tx, index, row)
 }
 
 // remove deletes the rows with the given IDs, and skips missing ones.
@@ -176,18 +169,12 @@ func (t table[Row]) remove(tx *store.Txn, index uint64, ids ...string) error {
 		if row == nil {
 			continue
 		}
-		if err := errors.Join(tx.Delete(string(t), row), recordChange(tx, index)); err != nil {
+		err := errors.Join(tx.Delete(string(t), row), t.recordChange(tx, index, row), t.recordLinkChange(tx, index))
+		if err != nil {
 			return fmt.Errorf("delete from %s: %w", string(t), err)
 		}
 	}
 	return nil
-}
-
-// recordChange raises the change index. It replaces the index's row even if the number stays the same,
-// to discard the memo of Resolve.
-func recordChange(tx *store.Txn, index uint64) error {
-	last, err := tx.Index(changeIndex)
-	return errors.Join(err, tx.DropIndex(changeIndex), tx.SetIndex(changeIndex, max(last, index)))
 }
 
 // The insert functions store an object without changing its CreateIndex and ModifyIndex. They compute its hash
@@ -240,16 +227,24 @@ func putToken(tx *store.Txn, index uint64, t api.ACLToken) error {
 
 func putPolicy(tx *store.Txn, index uint64, p api.ACLPolicy) error {
 	p.CreateIndex, p.ModifyIndex = index, index
-	if old := policies.get(tx, p.ID); old != nil {
+	old := policies.get(tx, p.ID)
+	if old != nil {
 		p.CreateIndex = old.CreateIndex
 	}
-	return insertPolicy(tx, p)
+	if err := insertPolicy(tx, p); err != nil || old == nil || old.Name == p.Name {
+		return err
+	}
+	return policies.recordLinkChange(tx, index)
 }
 
 func putRole(tx *store.Txn, index uint64, r api.ACLRole) error {
 	r.CreateIndex, r.ModifyIndex = index, index
-	if old := roles.get(tx, r.ID); old != nil {
+	old := roles.get(tx, r.ID)
+	if old != nil {
 		r.CreateIndex = old.CreateIndex
 	}
-	return insertRole(tx, r)
+	if err := insertRole(tx, r); err != nil || old == nil || old.Name == r.Name {
+		return err
+	}
+	return roles.recordLinkChange(tx, index)
 }
