@@ -249,3 +249,6 @@ type NodeServicesResponse struct {
 	Services []NodeService
 	QueryMeta
 }
+
+// Rows returns the number of services.
+func (r NodeServicesResponse) Rows() int { return len(r.Services) }

@@ -115,6 +115,9 @@ type QueryExecuteResponse struct {
 	QueryMeta
 }
 
+// Rows returns the number of instances.
+func (r QueryExecuteResponse) Rows() int { return len(r.Nodes) }
+
 // QueryExplainResponse has the query for a name, with its template expanded.
 type QueryExplainResponse struct {
 	Query PreparedQuery

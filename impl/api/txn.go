@@ -134,3 +134,6 @@ type TxnReadResponse struct {
 	TxnResponse
 	QueryMeta
 }
+
+// Rows returns the number of results.
+func (r TxnReadResponse) Rows() int { return len(r.Results) }

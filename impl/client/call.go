@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/internal/request"
 )
@@ -35,9 +34,6 @@ func (k *Client) Do(ctx context.Context, c *request.Call) error {
 	var deadline time.Time
 	for {
 		err := k.send(ctx, c)
-		if resp, ok := c.Response.(*api.KVResponse); ok && err == nil {
-			return k.budget.reserve(ctx, resp.Entries)
-		}
 		if !c.Retryable(err) {
 			return err
 		}

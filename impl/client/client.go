@@ -4,7 +4,6 @@
 //   - client.go starts and stops the client, and exposes its gossip pool.
 //   - servers.go keeps the list of servers and chooses one.
 //   - call.go sends a request to a server, and to another one after a retryable error.
-//   - budget.go limits the memory of large KV responses.
 //   - enroll.go requests the agent's TLS certificate.
 //   - authority.go and operator.go forward the requests for the certificate authority and for operators.
 package client
@@ -75,7 +74,6 @@ type Client struct {
 	requests metrics.Counter
 	failed   metrics.Counter
 	exceeded metrics.Counter
-	budget   responseBudget
 
 	ctx  context.Context // ends when the client closes
 	stop context.CancelFunc

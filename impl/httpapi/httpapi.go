@@ -30,6 +30,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/memory"
 	"tribune/impl/internal/request"
 	"tribune/impl/metrics"
 )
@@ -86,6 +87,7 @@ type server struct {
 	latency func(methodAndPath ...string) metrics.Times
 
 	encodeSem chan struct{} // semaphore that limits how many chunks of long lists are encoded at once
+	budget    memory.Budget
 }
 
 type endpoint struct {
@@ -238,6 +240,11 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.Logger.Debug("Request finished", "method", r.Method, "url", loggedPath(r), "from", r.RemoteAddr, "latency",
 			time.Since(started))
 	}(time.Now())
+	if r.Method == http.MethodGet || e.path == txnPath {
+		ctx, release := s.budget.Open(r.Context())
+		defer release()
+		r = r.WithContext(ctx)
+	}
 	v, err := s.serveAuthorized(e, w, r, q)
 	if err != nil {
 		s.fail(w, r, err)

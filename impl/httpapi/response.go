@@ -6,8 +6,10 @@ import (
 	"io"
 	"net/http"
 	"reflect"
+	"strings"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/memory"
 )
 
 // statusResponse is a handler's result that is sent with the given status code instead of 200.
@@ -16,7 +18,7 @@ type statusResponse struct {
 	value  any
 }
 
-// A response that is a list of more than longList items is encoded and written in chunks of about chunkSize
+// A list of more than longList items or memory.Large bytes is encoded and written in chunks of about chunkSize
 // bytes. A slow client then pins only one chunk of JSON in memory, and encoding stops when it stops reading.
 // Otherwise many slow readers of long lists could keep a leader busy.
 const (
@@ -34,12 +36,8 @@ func (s *server) writeJSON(w http.ResponseWriter, r *http.Request, v any) {
 		resp = statusResponse{http.StatusOK, v}
 	}
 	pretty := s.Pretty || r.URL.Query().Has("pretty")
-	if list := reflect.ValueOf(resp.value); list.Kind() == reflect.Slice && list.Len() > longList &&
-		list.Type().Elem().Kind() != reflect.Uint8 {
-		s.writeList(w, r, resp.status, list, pretty)
-		return
-	}
-	b, err := encodeJSON(resp.value, pretty, "")
+	frame, list := cutLongList(resp.value)
+	b, err := encodeJSON(frame, pretty, "")
 	if err != nil {
 		s.fail(w, r, err)
 		return
@@ -49,7 +47,46 @@ func (s *server) writeJSON(w http.ResponseWriter, r *http.Request, v any) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(resp.status)
+	if list.IsValid() {
+		s.writeList(w, r, b, list, pretty)
+		return
+	}
 	_, _ = w.Write(b) // an error means that the client has gone
+}
+
+// cutLongList returns the long list that v is or begins with, and v with an empty list in its place. If there is none,
+// it returns v and the zero Value.
+func cutLongList(v any) (frame any, list reflect.Value) {
+	frame, items := []struct{}{}, v
+	switch resp := v.(type) {
+	case api.TxnResponse:
+		items, resp.Results = resp.Results, []api.TxnResult{}
+		frame = resp
+	case txnReadResponse:
+		items, resp.Results = resp.Results, []api.TxnResult{}
+		frame = resp
+	}
+	list = reflect.ValueOf(items)
+	if list.Kind() == reflect.Slice && list.Type().Elem().Kind() != reflect.Uint8 &&
+		(list.Len() > longList || list.Len() > 1 && listSize(items) > memory.Large) {
+		return frame, list
+	}
+	return v, reflect.Value{}
+}
+
+// listSize is like memory.Size, but much faster for instances whose JSON is cached.
+func listSize(list any) (size int) {
+	instances, ok := list.([]api.CheckServiceNode)
+	if !ok {
+		return memory.Size(list)
+	}
+	for _, instance := range instances {
+		if instance.JSON == nil || instance.JSON.Load() == nil {
+			return memory.Size(list)
+		}
+		size += len(*instance.JSON.Load())
+	}
+	return size
 }
 
 // encodeJSON returns the JSON of a value. In pretty JSON, each line except the first begins with
@@ -76,20 +113,18 @@ func marshal(v any) ([]byte, error) {
 	return json.Marshal(v)
 }
 
-// writeList sends a long list in chunks.
-func (s *server) writeList(w http.ResponseWriter, r *http.Request, status int, list reflect.Value, pretty bool) {
-	opening, sep, closing := "[", ",", "]"
+// writeList sends the JSON text frame, and in place of its first empty list a long one, in chunks.
+func (s *server) writeList(w http.ResponseWriter, r *http.Request, frame []byte, list reflect.Value, pretty bool) {
+	before, after, _ := strings.Cut(string(frame), "[]")
+	opening, closing, margin := before+"[", "]"+after, ""
 	if pretty {
-		opening = "[\n" + indent
-		sep = ",\n" + indent
-		closing = "\n]\n"
+		outer := strings.Repeat(indent, strings.Count(before, "{"))
+		closing, margin = "\n"+outer+closing, outer+indent
 	}
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(status)
 	chunk := bytes.NewBufferString(opening)
 	for next := 0; next < list.Len(); {
 		var err error
-		if next, err = s.fillChunk(chunk, list, next, sep, pretty); err != nil {
+		if next, err = s.fillChunk(chunk, list, next, margin, pretty); err != nil {
 			s.Logger.Error("could not encode a response", "url", r.URL.Path, "error", err)
 			panic(http.ErrAbortHandler) // the client must not mistake a truncated list for a complete one
 		}
@@ -103,16 +138,19 @@ func (s *server) writeList(w http.ResponseWriter, r *http.Request, status int, l
 
 // fillChunk adds items from index i on until chunk is full or the list ends, and returns the next index.
 // The semaphore s.encodeSem limits concurrent calls, so that encoding cannot starve the rest of the process.
-func (s *server) fillChunk(chunk *bytes.Buffer, list reflect.Value, i int, sep string, pretty bool) (int, error) {
+func (s *server) fillChunk(chunk *bytes.Buffer, list reflect.Value, i int, margin string, pretty bool) (int, error) {
 	s.encodeSem <- struct{}{}
 	defer func() { <-s.encodeSem }()
 	for ; i < list.Len() && chunk.Len() < chunkSize; i++ {
-		item, err := encodeJSON(list.Index(i).Interface(), pretty, indent)
+		item, err := encodeJSON(list.Index(i).Interface(), pretty, margin)
 		if err != nil {
 			return i, err
 		}
 		if i > 0 {
-			chunk.WriteString(sep)
+			chunk.WriteByte(',')
+		}
+		if pretty {
+			chunk.WriteString("\n" + margin)
 		}
 		chunk.Write(item)
 	}

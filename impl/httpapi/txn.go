@@ -9,8 +9,11 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/internal/input/limit"
+	"tribune/impl/internal/memory"
 	"tribune/impl/internal/request"
 )
+
+const txnPath = "/v1/txn"
 
 // txnAPI has the endpoint for transactions.
 type txnAPI struct {
@@ -20,7 +23,7 @@ type txnAPI struct {
 }
 
 func (s txnAPI) endpoints() []endpoint {
-	return []endpoint{{"/v1/txn", []string{"PUT"}, byServers, s.txn}}
+	return []endpoint{{txnPath, []string{"PUT"}, byServers, s.txn}}
 }
 
 func (s txnAPI) txn(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -36,7 +39,7 @@ func (s txnAPI) txn(w http.ResponseWriter, r *http.Request) (any, error) {
 		return s.read(w, r, ops)
 	}
 	q := r.URL.Query()
-	resp, err := request.TxnApply().Do(r.Context(), s.backend,
+	resp, err := request.TxnApply().Do(memory.Exempt(r.Context()), s.backend,
 		api.TxnRequest{Ops: ops, WriteOptions: api.WriteOptions{Datacenter: datacenter(q), Token: token(r, q)}})
 	if err != nil {
 		return nil, err

@@ -20,20 +20,31 @@ func New(h *codec.MsgpackHandle) *Codec {
 	return c
 }
 
-// encoder is a codec.Encoder with a buffer, which grows to the size of the longest message.
+// maxPooled is the size of the largest buffer that is reused. A pool that is in use never frees one.
+const maxPooled = 1 << 20
+
+// encoder is a codec.Encoder with its buffer.
 type encoder struct {
 	*codec.Encoder
 	message []byte
 }
 
 // Encode returns the msgpack encoding of v, or an error if v cannot be encoded.
-func (c *Codec) Encode(v any) ([]byte, error) {
+func (c *Codec) Encode(v any) ([]byte, error) { return c.EncodeSized(v, 0) }
+
+// EncodeSized is like Encode, given an estimate of the result's size. Growing a large buffer in steps would
+// allocate several times as much.
+func (c *Codec) EncodeSized(v any, size int) ([]byte, error) {
 	e := c.encoders.Get().(*encoder)
-	defer c.encoders.Put(e)
+	e.message = slices.Grow(e.message[:0], size)
 	e.ResetBytes(&e.message)
 	if err := e.Encode(v); err != nil {
 		return nil, err
 	}
+	if cap(e.message) > maxPooled {
+		return e.message, nil
+	}
+	defer c.encoders.Put(e)
 	return slices.Clone(e.message), nil
 }
 

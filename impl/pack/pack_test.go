@@ -70,3 +70,13 @@ func TestConcurrentUse(t *testing.T) {
 	}
 	wg.Wait()
 }
+
+func TestPoolKeepsNoLargeBuffer(t *testing.T) {
+	c := New(&codec.MsgpackHandle{})
+	if _, err := c.Encode(make([]byte, 2*maxPooled)); err != nil {
+		t.Fatal(err)
+	}
+	if got := cap(c.encoders.Get().(*encoder).message); got > maxPooled {
+		t.Errorf("the pool has a buffer of %d bytes, want at most %d", got, maxPooled)
+	}
+}

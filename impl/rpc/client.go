@@ -18,6 +18,7 @@ import (
 
 	"tribune/impl/fault"
 	"tribune/impl/internal/encryption/tlsconfig"
+	"tribune/impl/internal/memory"
 )
 
 // Client sends requests to servers. It keeps one connection to each, and reconnects if it is lost.
@@ -118,7 +119,7 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 // set by the server. If gRPC itself fails, the kind is fault.TooLarge for a message over the size limit,
 // fault.Invalid for an unknown method, and otherwise fault.Unavailable if the request certainly did not reach the
 // server, or fault.Unknown if it may have. For a Stream, the kind is fault.Internal for an unknown method, and
-// fault.Unavailable in place of fault.Unknown.
+// fault.Unavailable in place of fault.Unknown. A response that exceeds the memory budget of ctx causes fault.Busy.
 func Call[Response any](ctx context.Context, c *Client, address, method string, request any) (Response, error) {
 	var resp Response
 	err := c.Invoke(ctx, address, method, request, &resp)
@@ -135,6 +136,8 @@ func (c *Client) Invoke(ctx context.Context, address, method string, request, re
 		return stream.open(ctx, conn, "/"+service+"/"+method, request)
 	}
 	var server peer.Peer // set once the request has a stream
-	err = conn.Invoke(ctx, "/"+service+"/"+method, request, response, grpc.Peer(&server))
-	return fromWire(err, server.Addr != nil)
+	if err := conn.Invoke(ctx, "/"+service+"/"+method, request, response, grpc.Peer(&server)); err != nil {
+		return fromWire(err, server.Addr != nil)
+	}
+	return memory.Charge(ctx, response)
 }

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/mem"
 
 	"tribune/impl/fault"
+	"tribune/impl/internal/memory"
 )
 
 // The rows of a large response are shared with the server's state, but encoding them takes memory
@@ -16,8 +17,14 @@ import (
 // busy until it loses its leadership. So a server encodes and sends only a few large responses at a time.
 // The others wait, and are refused after slotWait.
 
-// rowCounter is a response that may have many rows.
+// rowCounter is the response to a read that may have many rows, or large ones.
 type rowCounter interface{ Rows() int }
+
+// isLarge reports whether a response needs a slot.
+func isLarge(response any) bool {
+	c, ok := response.(rowCounter)
+	return ok && (c.Rows() > largeResponseRows || memory.Size(response) > memory.Large)
+}
 
 const (
 	largeResponseRows = 1000             // a response with more rows needs a slot
@@ -63,7 +70,7 @@ type largeResponse struct {
 // marshal encodes the response. The slot is freed when gRPC releases the bytes, or at once if encoding
 // fails or the result is too small for gRPC's buffer pooling.
 func (r *largeResponse) marshal(m msgpack) (mem.BufferSlice, error) {
-	b, err := m.Encode(r.response)
+	b, err := m.EncodeSized(r.response, min(memory.Size(r.response), maxResponseSize))
 	if err != nil || mem.IsBelowBufferPoolingThreshold(cap(b)) {
 		r.release()
 		return mem.BufferSlice{mem.SliceBuffer(b)}, err

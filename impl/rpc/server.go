@@ -64,7 +64,7 @@ func Handle[Request, Response any](name string, f func(context.Context, Request)
 		if err != nil {
 			return nil, toWire(err)
 		}
-		if c, ok := any(resp).(rowCounter); ok && c.Rows() > largeResponseRows {
+		if isLarge(&resp) {
 			release, err := server.(*Server).slots.take(ctx)
 			if err != nil {
 				return nil, toWire(err)
