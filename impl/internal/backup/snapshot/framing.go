@@ -4,9 +4,11 @@ import (
 	"bufio"
 	"bytes"
 	"errors"
+	"fmt"
 
 	"tribune/impl/internal/backup/archive"
 	"tribune/impl/internal/input/limit"
+	"tribune/impl/internal/memory"
 )
 
 // A few kilobytes of an archive can unpack to millions of empty records, or of empty elements of a list, and each
@@ -24,12 +26,31 @@ const (
 	spareRecords   = 1 << 16
 	meanRecordSize = 48
 
+	// Beyond spareMemory, decoded records may take maxExpansion times their encoded size. Real ones take about as much
+	// as their encoding, which repeats the names of their fields.
+	spareMemory  = 64 << 20
+	maxExpansion = 4
+
 	// The header lists lock-delays, which may be many. Beyond spareValues, each value must have this many bytes.
 	headerValueSize = 3
 	maxHeaderValues = 1 << 25 // over four million lock-delays
 )
 
 var errSparse = errors.New("the snapshot has too many empty records or values to be the state of a cluster")
+
+// expansion compares the memory of the decoded records with their encoded size.
+type expansion struct{ encoded, decoded int64 }
+
+// add counts a record and its value, and returns an error if the records so far exceed the limit.
+func (e *expansion) add(r Record, value any) error {
+	e.encoded += int64(len(r.raw))
+	e.decoded += int64(memory.Size(value))
+	if e.decoded > spareMemory+maxExpansion*e.encoded {
+		return fmt.Errorf("%w: its records take more memory than the limit of %d MiB plus %d times their size",
+			errSparse, spareMemory>>20, maxExpansion)
+	}
+	return nil
+}
 
 // framer splits state.bin into records, and enforces the limits.
 type framer struct {

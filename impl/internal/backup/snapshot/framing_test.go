@@ -24,6 +24,7 @@ func TestCraftedStatesAreRefused(t *testing.T) {
 		{"long text", header + "\x02\x81\xa3Key" + sized(0xdb, 70e6), "larger than the limit"},
 		{"long list in the header", "\x82" + header[1:] + "\xa7Tribune\x81\xa5Freed" + emptyMaps(7e6), errSparse.Error()},
 		{"several long lists", header + strings.Repeat("\x1f"+emptyMaps(1e6), 6), "more values than the limit"},
+		{"many medium lists", header + strings.Repeat("\x03\x81\xadServiceChecks"+emptyMaps(1e5), 60), "more memory than the limit"},
 		{"empty records", header + strings.Repeat("\x03\x80", 1e6), errSparse.Error()},
 		{"missing content", header + "\x02\x81\xa3Key" + sized(0xdb, 60e6), "unexpected EOF"},
 		{"deep nesting", header + "\x02\x81\xa1x" + strings.Repeat("\x91", 1e5) + "\x01", "depth"},

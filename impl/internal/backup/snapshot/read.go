@@ -46,6 +46,7 @@ type reader struct {
 	*Snapshot
 	lastIndex uint64          // from the header
 	nodes     map[string]bool // lower-case names of the nodes added so far
+	expansion expansion
 }
 
 func (r *reader) add(record Record) error {
@@ -93,6 +94,9 @@ func (r *reader) add(record Record) error {
 func decodeWith[T any](r *reader, record Record, add func(T) error) error {
 	var value T
 	if err := record.decode(&value); err != nil {
+		return err
+	}
+	if err := r.expansion.add(record, &value); err != nil {
 		return err
 	}
 	if !r.FromConsul {
