@@ -388,13 +388,13 @@ func member(m serf.Member) api.Member {
 	}
 }
 
-// Join contacts agents of the pool by "HOST", "HOST:PORT", or an IPv6 address in brackets; the port
-// defaults to this agent's. It returns how many of the agents were joined, and an error if none was,
+// Join contacts agents of the pool by "HOST", "HOST:PORT", or an IPv6 address in brackets, optionally after "NODE/";
+// the port defaults to this agent's. It returns how many of the agents were joined, and an error if none was,
 // unless addresses is empty. In a large pool, once one agent is joined, live members count as joined without
 // being contacted.
 func (p *Pool) Join(ctx context.Context, addresses []string) (int, error) {
 	var targets []string
-	var failures []error
+	var failures joinErrors
 	for _, a := range addresses {
 		found, err := p.resolve(ctx, a)
 		targets = append(targets, found...)
@@ -417,7 +417,7 @@ func (p *Pool) Join(ctx context.Context, addresses []string) (int, error) {
 	if n > 0 || len(addresses) == 0 {
 		return n, nil
 	}
-	return 0, fmt.Errorf("joining %s: %w", strings.Join(addresses, ", "), joinInOneLine(failures))
+	return 0, fmt.Errorf("joining %s: %w", abridge(addresses, ", "), failures)
 }
 
 // isLiveMember reports whether the agent with a gossip address is a live member.
@@ -427,23 +427,38 @@ func (p *Pool) isLiveMember(a string) bool {
 	})
 }
 
-// joinInOneLine is like errors.Join, but flattens serf's multierrors and separates the messages with "; ".
-func joinInOneLine(errs []error) error {
-	var all error
-	for _, err := range errs {
-		if list, ok := err.(interface{ WrappedErrors() []error }); ok {
-			err = joinInOneLine(list.WrappedErrors())
-		}
-		if all == nil {
-			all = err
-		} else {
-			all = fmt.Errorf("%w; %w", all, err)
-		}
+// maxListed is how many addresses, and how many failures, the error of a join lists. A program may find thousands.
+const maxListed = 10
+
+// abridge joins the first maxListed items, and counts the others.
+func abridge(items []string, separator string) string {
+	if len(items) <= maxListed {
+		return strings.Join(items, separator)
 	}
-	return all
+	return fmt.Sprintf("%s%sand %d more", strings.Join(items[:maxListed], separator), separator, len(items)-maxListed)
+}
+
+// joinErrors is like the result of errors.Join, but its message is one line, also with serf's multierrors.
+type joinErrors []error
+
+func (e joinErrors) Unwrap() []error { return e }
+
+func (e joinErrors) Error() string {
+	messages := make([]string, len(e))
+	for i, err := range e {
+		if list, ok := err.(interface{ WrappedErrors() []error }); ok {
+			err = joinErrors(list.WrappedErrors())
+		}
+		messages[i] = err.Error()
+	}
+	return abridge(messages, "; ")
 }
 
 func (p *Pool) resolve(ctx context.Context, address string) ([]string, error) {
+	// memberlist only passes a node's name on to the transport, which has no use for it.
+	if slash := strings.LastIndexByte(address, '/'); slash > 0 && !strings.Contains(address, "://") {
+		address = address[slash+1:]
+	}
 	name := address
 	port := strconv.Itoa(int(p.serf.LocalMember().Port))
 	if h, n, err := net.SplitHostPort(address); err == nil {

@@ -186,6 +186,26 @@ func TestJoinOfLargePoolContactsOneMember(t *testing.T) {
 	}
 }
 
+func TestJoinWithNodeName(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.start(1)
+		w.start(2)
+		if n, err := w.pool(1).Join(w.Context(), []string{"node02/10.0.0.2", "node02.dc1/10.0.0.2:8301"}); n != 2 || err != nil {
+			w.Errorf("Join() = %d, %v; want 2", n, err)
+		}
+	})
+}
+
+func TestErrorOfManyFailedJoinsIsShort(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.start(1)
+		_, err := w.pool(1).Join(w.Context(), slices.Repeat([]string{"10.0.0.1:1"}, 300))
+		if got := fmt.Sprint(err); len(got) > 2000 || !strings.HasSuffix(got, "; and 290 more") {
+			w.Errorf("Join() of 300 closed ports = %.3000s, want 10 failures and the number of the others", got)
+		}
+	})
+}
+
 func TestFailedJoin(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.start(1)
