@@ -118,9 +118,9 @@ func TestReloadRecursorTemplate(t *testing.T) {
 		if got := m.resolve(a, "example.com.", dns.TypeA); got.Rcode != dns.RcodeNameError {
 			w.Errorf("response after reloading with a reachable recursor = %v, want NXDOMAIN", got)
 		}
-		m.writeEtcFile("/etc/a.hcl", clientAddr+`recursors = ["{{ GetPublicIP }}"]`)
+		m.writeEtcFile("/etc/a.hcl", clientAddr+`recursors = ["{{ Nonsense }}"]`)
 		if err := a.Reload(); err == nil ||
-			!strings.Contains(err.Error(), `recursors: this host has no address for the template "{{ GetPublicIP }}"`) {
+			!strings.Contains(err.Error(), `recursors: template "{{ Nonsense }}"`) {
 			w.Errorf("Reload() = %v, want an error about the template", err)
 		}
 		m.writeEtcFile("/etc/a.hcl",

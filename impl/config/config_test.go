@@ -308,9 +308,6 @@ func checkAddressTemplates(t *testing.T) {
 		`bind_addr: this host has no address for the template "{{ GetPublicIP }}"`: func(c *config.Config) {
 			c.BindAddr = "{{ GetPublicIP }}"
 		},
-		`recursors: this host has no address for the template "{{ GetPublicIP }}"`: func(c *config.Config) {
-			c.DNS.Recursors = []string{"{{ GetPublicIP }}"}
-		},
 		`recursors: "10.0.0.7:dns" is neither an IP nor an IP with a`: func(c *config.Config) {
 			c.DNS.Recursors = []string{"{{ GetPrivateIP }}:dns"}
 		},

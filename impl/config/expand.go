@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,7 +21,7 @@ import (
 func (c *Config) Expand() error {
 	var errs []error
 	for _, a := range c.addresses() {
-		words, err := expand(a.key, *a.target)
+		words, err := c.expand(a.key, *a.target)
 		errs = append(errs, err)
 		*a.target = strings.Join(words, " ")
 	}
@@ -28,7 +29,7 @@ func (c *Config) Expand() error {
 		key    string
 		items  *[]string
 		expand func(key, item string) ([]string, error)
-	}{{"retry_join", &c.Join.Retry, c.expandJoin}, {"recursors", &c.DNS.Recursors, expand}} {
+	}{{"retry_join", &c.Join.Retry, c.expandJoin}, {"recursors", &c.DNS.Recursors, c.expand}} {
 		var all []string // not in place: another configuration may share the items
 		for _, item := range *list.items {
 			words, err := list.expand(list.key, item)
@@ -46,8 +47,9 @@ func (c *Config) Expand() error {
 	return errors.Join(c.validateAddresses(), c.validateDNS())
 }
 
-// expand returns the words of a template's result, or text unchanged if it is not a template.
-func expand(key, text string) ([]string, error) {
+// expand returns the words of a template's result, or text unchanged if it is not a template. A template that
+// finds no address leaves its setting or item empty, with a warning; only bind_addr needs one.
+func (c *Config) expand(key, text string) ([]string, error) {
 	if !isTemplate(text) {
 		return []string{text}, nil
 	}
@@ -55,9 +57,16 @@ func expand(key, text string) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: template %q: %w", key, text, err)
 	}
-	words := strings.Fields(expanded)
+	words := slices.DeleteFunc(strings.Fields(expanded), func(word string) bool {
+		host, _, err := net.SplitHostPort(word)
+		return word == "[]" || err == nil && host == "" // only the text around the template is left
+	})
 	if len(words) == 0 {
-		return nil, fmt.Errorf("%s: this host has no address for the template %q", key, text)
+		problem := fmt.Sprintf("%s: this host has no address for the template %q", key, text)
+		if key == "bind_addr" {
+			return nil, errors.New(problem)
+		}
+		c.Warnings = append(c.Warnings, problem+"; the entry is skipped")
 	}
 	return words, nil
 }

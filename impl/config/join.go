@@ -26,7 +26,7 @@ func (c *Config) validateJoin() error {
 // program again at each attempt.
 func (c *Config) expandJoin(key, entry string) ([]string, error) {
 	if !discover.Is(entry) {
-		return expand(key, entry)
+		return c.expand(key, entry)
 	}
 	source, err := discover.Parse(entry)
 	if err != nil {

@@ -266,6 +266,9 @@ func (l *commandLine) apply(c *Config) error {
 // the precedence of flags and files does not depend on their order on the command line; see [commandLine.apply].
 func defineSetting(fs *flag.FlagSet, s setting, l *commandLine) {
 	set := func(text string) error {
+		if s.ignores(text) {
+			return nil
+		}
 		var scratch Config
 		if err := assign(s.target(&scratch), text); err != nil {
 			return err

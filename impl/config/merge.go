@@ -146,7 +146,10 @@ func (m *merger) mergeObject(prefix string, path []string, tree map[string]any) 
 		value := tree[rawKey]
 		keyPath := append(path, rawKey)
 		if s, ok := m.settings[name]; ok {
-			if value != nil { // a JSON null is ignored
+			if list, ok := value.([]any); ok {
+				value = slices.DeleteFunc(list, s.ignores)
+			}
+			if value != nil && !s.ignores(value) { // a JSON null is ignored
 				m.config.markSet(name)
 				if err := assignValue(s.target(m.config), value); err != nil {
 					m.fail(keyPath, fmt.Errorf("%s: %w", name, redact(name, err)))

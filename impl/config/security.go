@@ -203,7 +203,7 @@ func (c *Config) expandSANs() {
 func (c *Config) usableNames(key string, items []string, check func(string) error) []string {
 	var usable []string
 	for _, item := range items {
-		words, err := expand(key, strings.TrimSpace(item))
+		words, err := c.expand(key, strings.TrimSpace(item))
 		if err != nil {
 			c.Warnings = append(c.Warnings, fmt.Sprintf("%v; the entry is skipped", err))
 		}

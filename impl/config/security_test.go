@@ -67,8 +67,8 @@ func TestUnusableSANsAreSkipped(t *testing.T) {
 	}
 	got := slices.Concat(c.AutoEncrypt.DNSSAN, c.AutoEncrypt.IPSAN)
 	want := []string{"a.example", "b.example", "10.0.0.1", "10.0.0.2", "::2"}
-	if !slices.Equal(got, want) || len(c.Warnings) != 6 {
-		t.Errorf("after Expand(), the names are %q and the warnings %q; want %q and 6 warnings", got, c.Warnings, want)
+	if !slices.Equal(got, want) || len(c.Warnings) != 4 {
+		t.Errorf("after Expand(), the names are %q and the warnings %q; want %q and 4 warnings", got, c.Warnings, want)
 	}
 }
 

@@ -47,7 +47,7 @@ func (c *Config) Validate() error {
 		"datacenter: %q may contain only ASCII letters, 0-9, _ and -, and must not be empty", rawDatacenter)
 	check(strings.ContainsAny(c.NodeName, "\"'`\t\r\n\x00"),
 		"node_name: %q must not contain quotation marks, tabs, line breaks or zero bytes", c.NodeName)
-	check(c.Syslog.FacilityNumber() < 0, "syslog_facility: %q is not a facility such as DAEMON or LOCAL0",
+	check(c.Syslog.Enabled && c.Syslog.FacilityNumber() < 0, "syslog_facility: %q is not a facility such as DAEMON or LOCAL0",
 		c.Syslog.Facility)
 	_, known := ParseLevel(c.LogLevel)
 	check(!known, "log_level: %q is not one of trace, debug, info, warn, error", c.LogLevel)

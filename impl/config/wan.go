@@ -96,12 +96,11 @@ func (c *Config) expandWAN() {
 // checkWAN expands c.WAN.Bind, and returns an error for the first invalid setting.
 func (c *Config) checkWAN() error {
 	w := &c.WAN
-	if w.Bind != "" {
-		words, err := expand("serf_wan", w.Bind)
-		if err != nil {
-			return err
-		}
-		w.Bind = strings.Join(words, " ")
+	words, err := c.expand("serf_wan", w.Bind)
+	if err != nil {
+		return err
+	}
+	if w.Bind = strings.Join(words, " "); w.Bind != "" {
 		if err := (address{key: "serf_wan", target: &w.Bind}).validate(); err != nil {
 			return fmt.Errorf("serf_wan: %w", err)
 		}
