@@ -67,6 +67,12 @@ func (c agentCall) run(args []string) (err error) {
 		return fmt.Errorf("log_file: %w", err)
 	}
 	defer closeLog()
+	defer func() {
+		// The caller prints the error too, but only to standard error.
+		if _, silent := err.(status); err != nil && !silent {
+			log.Error("the agent stops because of an error", "error", err)
+		}
+	}()
 	for _, w := range settings.Warnings {
 		log.Warn(w)
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net"
 	"os"
 	"regexp"
 	"strings"
@@ -297,6 +298,25 @@ func TestDevAgent(t *testing.T) {
 		files, err := disk.ReadDir(os.TempDir())
 		if err != nil || len(files) > 0 {
 			t.Errorf("files after the agent stopped = %v, %v; want none", files, err)
+		}
+	})
+}
+
+func TestFatalErrorIsLogged(t *testing.T) {
+	onMachine(t, func(t *testing.T, _ *lab.Machine) {
+		taken, err := net.Listen("tcp", "127.0.0.1:9000")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer taken.Close()
+		for flags, want := range map[string]string{
+			"-http-port 9000":                      "address already in use",
+			"-retry-join 127.0.0.1:1 -retry-max 1": "attempts: 1",
+		} {
+			status, _, _ := runAgent(cli.None, strings.Fields("-dev -log-file /log/a.log "+flags)...)
+			if log, err := os.ReadFile("/log/a.log"); status != 1 || !strings.Contains(string(log), want) {
+				t.Errorf("agent %s: status %d, log_file %q, %v; want 1 and %q", flags, status, log, err, want)
+			}
 		}
 	})
 }

@@ -1,7 +1,9 @@
 package cli
 
 import (
+	"bufio"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,11 +15,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"tribune/impl/config"
 	"tribune/impl/system"
 )
 
-// logFile writes to a file and to the console. When the file is too large or has been open too long, it is
+// logFile writes to a file and to the console. When the file is too large or too old, it is
 // rotated: the Unix time in nanoseconds is added to its name, and a new file is created (Consul
 // documentation: Agent Configuration, log_file).
 type logFile struct {
@@ -27,11 +31,11 @@ type logFile struct {
 	ext      string
 	console  io.Writer
 
-	mu       sync.Mutex
-	file     *os.File // nil if reopening failed; the next write retries
-	closed   bool
-	size     int
-	openedAt time.Time
+	mu     sync.Mutex
+	file   *os.File // nil if reopening failed; the next write retries
+	closed bool
+	size   int
+	begun  time.Time
 }
 
 // openLogFile opens a log file for appending. If s.Name ends with a slash, defaultName is appended to it.
@@ -46,7 +50,39 @@ func openLogFile(s config.LogFile, defaultName string, console io.Writer) (*logF
 	if err := os.MkdirAll(path.Dir(name), 0o755); err != nil {
 		return nil, err
 	}
-	return l, l.open()
+	if err := l.open(); err != nil {
+		return nil, err
+	}
+	// An agent that restarts often must rotate too. A device or a link, such as /dev/stdout, has no age.
+	if info, err := os.Lstat(name); err == nil && info.Mode().IsRegular() && info.Size() > 0 {
+		l.begun = cmp.Or(firstEntryTime(name), info.ModTime())
+	}
+	tidy := l.prune
+	if l.needsRotation() {
+		tidy = l.rotate
+	}
+	_ = tidy() // no reason to refuse the start; the next rotation tries again
+	return l, nil
+}
+
+// firstEntryTime returns the time of the first entry of a log in text or JSON, or the zero time. Not every system
+// records when a file was created.
+func firstEntryTime(name string) time.Time {
+	f, err := os.Open(name)
+	if err != nil {
+		return time.Time{}
+	}
+	defer f.Close()
+	lines := bufio.NewScanner(f)
+	lines.Scan()
+	var entry struct {
+		Time time.Time `json:"@timestamp"`
+	}
+	if json.Unmarshal(lines.Bytes(), &entry) != nil {
+		word, _, _ := strings.Cut(lines.Text(), " ")
+		entry.Time, _ = time.Parse(hclog.TimeFormat, word) // zero after an error
+	}
+	return entry.Time
 }
 
 func (l *logFile) open() error {
@@ -60,7 +96,7 @@ func (l *logFile) open() error {
 	}
 	l.file = f
 	l.size = int(info.Size())
-	l.openedAt = time.Now()
+	l.begun = time.Now()
 	return nil
 }
 
@@ -86,7 +122,7 @@ func (l *logFile) Write(b []byte) (int, error) {
 
 func (l *logFile) needsRotation() bool {
 	s := l.settings
-	return l.file == nil || s.Bytes > 0 && l.size >= s.Bytes || s.Age > 0 && time.Since(l.openedAt) >= s.Age
+	return l.file == nil || s.Bytes > 0 && l.size >= s.Bytes || s.Age > 0 && time.Since(l.begun) >= s.Age
 }
 
 // rotate starts a new file. If the old one cannot be renamed, it is reopened.

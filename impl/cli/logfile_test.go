@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
+	"log/slog"
+	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -13,6 +16,7 @@ import (
 	"tribune/harness/lab"
 	"tribune/impl/config"
 	"tribune/impl/host"
+	"tribune/impl/logging"
 	"tribune/sim/simdisk"
 )
 
@@ -65,6 +69,33 @@ func TestLogRotation(t *testing.T) {
 				}
 				if got := logContents(t, disk, "/log"); got != c.want || console.String() != "0123456" {
 					t.Errorf("log files = %s, console = %s; want %s and 0123456", got, console.String(), c.want)
+				}
+			})
+		})
+	}
+}
+
+// TestLogRotatesAcrossRestarts opens the log once an hour, for one entry.
+func TestLogRotatesAcrossRestarts(t *testing.T) {
+	for name, write := range map[string]func(io.Writer){
+		"text": func(w io.Writer) { slog.New(logging.Handler(w, logging.Trace)).Info("entry") },
+		"JSON": func(w io.Writer) { slog.New(logging.JSON(w, logging.Trace)).Info("entry") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			lab.Test(t, func(t *testing.T, _ *lab.Lab) {
+				for i, step := range []struct{ keep, wantFiles int }{{0, 1}, {0, 1}, {0, 2}, {0, 2}, {0, 3}, {1, 2}} {
+					l, err := openLogFile(config.LogFile{Name: "/log/a.log", Age: 90 * time.Minute, Others: step.keep}, "", io.Discard)
+					if err != nil {
+						t.Fatal(err)
+					}
+					if files, err := os.ReadDir("/log"); len(files) != step.wantFiles {
+						t.Errorf("files after start %d = %v, %v; want %d", i+1, files, err, step.wantFiles)
+					}
+					write(l)
+					if err := l.Close(); err != nil {
+						t.Error(err)
+					}
+					time.Sleep(time.Hour)
 				}
 			})
 		})
