@@ -142,7 +142,11 @@ func (r *request) queryRecursor(ctx context.Context, addr netip.AddrPort, query 
 		return nil, errors.Join(err, ctx.Err())
 	}
 	for {
-		resp, err := c.ReadMsg()
+		resp, err := c.ReadMsg() // after an error in a message, resp has what precedes it
+		if resp != nil && resp.Truncated && resp.Response && resp.Id == query.Id && (err != nil || !hasQuestion(resp)) {
+			// It may end anywhere. The client needs only the flag, to ask again over TCP (RFC 2181, section 9).
+			return &dns.Msg{MsgHdr: resp.MsgHdr, Question: query.Question}, nil
+		}
 		if err != nil {
 			return nil, errors.Join(err, ctx.Err())
 		}
@@ -151,6 +155,9 @@ func (r *request) queryRecursor(ctx context.Context, addr netip.AddrPort, query 
 		}
 	}
 }
+
+// hasQuestion reports whether m has a complete question. Package dns accepts a message that ends between its fields.
+func hasQuestion(m *dns.Msg) bool { return len(m.Question) > 0 && m.Question[0].Qclass != 0 }
 
 // isResponseTo reports whether m matches the ID and question of query.
 func isResponseTo(m, query *dns.Msg) bool {

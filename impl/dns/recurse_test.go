@@ -310,3 +310,33 @@ func TestUnknownReverseLookupIsForwarded(t *testing.T) {
 		}
 	})
 }
+
+// TestTruncatedResponseMayEndAnywhere cuts the response of a recursor at each byte after its header.
+func TestTruncatedResponseMayEndAnywhere(t *testing.T) {
+	inWorld(t, sampleCatalog(), recursors("10.0.5.1"), func(w *world) {
+		full := respondWith(miekg.RcodeSuccess, "example.com. 60 MX 1 mail.example.com.")(query("example.com", miekg.TypeMX))
+		full.Truncated = true
+		packed, err := full.Pack()
+		if err != nil {
+			w.Fatal(err)
+		}
+		socket, err := w.lab.Machine("recursor", "10.0.5.1").Stack().ListenPacket(w.Context(), "udp", ":53")
+		if err != nil {
+			w.Fatal(err)
+		}
+		defer socket.Close()
+		const idSize, headerSize = 2, 12
+		for size := headerSize; size <= len(packed); size++ {
+			go func() {
+				b := make([]byte, 512)
+				if _, from, err := socket.ReadFrom(b); err == nil {
+					_, _ = socket.WriteTo(append(b[:idSize], packed[idSize:size]...), from)
+				}
+			}()
+			m, _ := w.exchange(query("example.com", miekg.TypeMX), false)
+			if m.Rcode != miekg.RcodeSuccess || !m.Truncated || !slices.Equal(m.Question, full.Question) {
+				w.Errorf("with %d bytes from the recursor: response = %v, want NOERROR, TC and the question", size, m)
+			}
+		}
+	})
+}
