@@ -28,7 +28,7 @@ func (c Config) grpc(d api.CheckDefinition) probe {
 		dial := func(ctx context.Context, address string) (net.Conn, error) {
 			return system.Dial(ctx, "tcp", address)
 		}
-		client, err := grpc.NewClient("passthrough:///"+server, grpc.WithContextDialer(dial),
+		client, err := grpc.NewClient("passthrough:///"+withBrackets(server), grpc.WithContextDialer(dial),
 			grpc.WithTransportCredentials(creds))
 		if err != nil {
 			return result{api.HealthCritical, err.Error()}

@@ -50,7 +50,7 @@ func (c Config) http(d api.CheckDefinition) probe {
 
 func request(ctx context.Context, d api.CheckDefinition) (*http.Request, error) {
 	method := cmp.Or(d.Method, http.MethodGet)
-	r, err := http.NewRequestWithContext(ctx, method, d.HTTP, strings.NewReader(d.Body))
+	r, err := http.NewRequestWithContext(ctx, method, urlWithBrackets(d.HTTP), strings.NewReader(d.Body))
 	if err != nil {
 		return nil, err
 	}

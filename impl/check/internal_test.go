@@ -74,3 +74,18 @@ func TestTail(t *testing.T) {
 		}
 	})
 }
+
+func TestURLWithBrackets(t *testing.T) {
+	for url, want := range map[string]string{
+		"http://::1:8080/a::1:2":                 "http://[::1]:8080/a::1:2",
+		"https://u:p@fd00:0:0:0:0:0:0:7:44300?a": "https://u:p@[fd00:0:0:0:0:0:0:7]:44300?a",
+		"http://fd00::7/":                        "http://[fd00::7]/",
+		"http://[::1]:80/":                       "http://[::1]:80/",
+		"http://10.0.0.1:80":                     "http://10.0.0.1:80",
+		"web":                                    "web",
+	} {
+		if got := urlWithBrackets(url); got != want {
+			t.Errorf("urlWithBrackets(%q) = %q, want %q", url, got, want)
+		}
+	}
+}

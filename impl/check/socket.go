@@ -17,7 +17,7 @@ import (
 
 // connect opens a connection, with TLS unless t is nil.
 func (c Config) connect(ctx context.Context, address string, t *tls.Config) (net.Conn, error) {
-	conn, err := system.Dial(ctx, "tcp", address)
+	conn, err := system.Dial(ctx, "tcp", withBrackets(address))
 	if err != nil || t == nil {
 		return conn, err
 	}
@@ -30,7 +30,7 @@ func (c Config) connect(ctx context.Context, address string, t *tls.Config) (net
 }
 
 func hostOf(address string) string {
-	host, _, err := net.SplitHostPort(address)
+	host, _, err := net.SplitHostPort(withBrackets(address))
 	if err != nil {
 		return address // the dial will return the error
 	}
@@ -74,7 +74,7 @@ func (c Config) udp(d api.CheckDefinition) probe {
 }
 
 func (c Config) probeUDP(ctx context.Context, address string) error {
-	conn, err := system.Dial(ctx, "udp", address)
+	conn, err := system.Dial(ctx, "udp", withBrackets(address))
 	if err != nil {
 		return err
 	}
