@@ -31,7 +31,7 @@ type Watch struct {
 
 // Parse reads a watch from an agent's configuration: the settings of ParseQuery, and one of these handlers:
 //
-//   - "args": a command with its arguments.
+//   - "args": a command with its arguments, or the name of a program.
 //   - "handler": a command line for the shell.
 //   - "http_handler_config", if "handler_type" is "http": path, method (default POST), header,
 //     timeout (default 10s) and tls_skip_verify.
@@ -94,6 +94,9 @@ func (w *Watch) parseHandler(plan *plans.Plan) error {
 	case isHTTP:
 		w.http = config
 	case isCommand:
+		if program, ok := args.(string); ok && program != "" {
+			args = []any{program}
+		}
 		list, ok := args.([]any)
 		for _, a := range list {
 			text, isText := a.(string)

@@ -87,7 +87,7 @@ func TestWatchTypes(t *testing.T) {
 		`type = "event", name = "deploy"`:     "/v1/event/list?name=deploy ",
 	} {
 		withFakeAgent(t, func(a *fakeAgent) {
-			e := a.engine(a.parse(settings + "\n" + `args = ["h"]`))
+			e := a.engine(a.parse(settings + "\n" + `args = "h"`))
 			a.lab.Quiesce()
 			e.Close()
 			if !slices.Equal(a.requests, []string{want}) {
@@ -106,7 +106,7 @@ func TestInvalidWatches(t *testing.T) {
 		`{"type": "nodes"}`:                                        "a watch must define a handler",
 		`{"type": "nodes", "args": []}`:                            "watch args must be a non-empty list of strings",
 		`{"type": "nodes", "args": [1]}`:                           "watch args must be a non-empty list of strings",
-		`{"type": "nodes", "args": "h"}`:                           "watch args must be a non-empty list of strings",
+		`{"type": "nodes", "args": ""}`:                            "watch args must be a non-empty list of strings",
 		`{"type": "nodes", "handler": ["h"]}`:                      "watch handler must be a non-empty string",
 		`{"type": "nodes", "args": ["h"], "handler": "h"}`:         "only one watch handler allowed",
 		`{"type": "nodes", "handler_type": "mail", "args": ["h"]}`: "handler type 'mail' not recognized",
