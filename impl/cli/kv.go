@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path"
 	"strings"
 	"text/tabwriter"
 
@@ -158,6 +159,7 @@ func kvPutCommand() command {
 				if err != nil {
 					return err
 				}
+				c.noteUncleanKey(key)
 				pair := &capi.KVPair{Key: key, Flags: *flags, ModifyIndex: *index, Value: value, Session: *session}
 				if *acquire || *release {
 					return c.kvLock(pair, *release)
@@ -165,6 +167,13 @@ func kvPutCommand() command {
 				return c.kvPut(pair, *cas)
 			}
 		},
+	}
+}
+
+// noteUncleanKey warns if a key that is about to be written has the segment "." or "", which Consul would drop.
+func (c *call) noteUncleanKey(key string) {
+	if strings.Contains("/"+key+"/", "/./") || strings.Contains(key, "//") {
+		fmt.Fprintf(c.Stderr, "Note: the key %.200q is stored as written; Consul would shorten it to %.200q\n", key, path.Clean(key))
 	}
 }
 

@@ -99,6 +99,7 @@ func (c *call) kvImport(entries []importEntry) error {
 		return fmt.Errorf("nothing was imported: %w", err)
 	}
 	for _, e := range entries {
+		c.noteUncleanKey(e.Key)
 		if e.Key != strings.TrimSpace(e.Key) {
 			fmt.Fprintf(c.Stderr, "Note: %v begins or ends with white space\n", e)
 		}

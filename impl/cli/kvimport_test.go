@@ -64,5 +64,12 @@ func TestKVWithUnusualKeys(t *testing.T) {
 		a.wantOutput("kv get -recurse a//b/c", "a/b/c:1\n")
 		a.wantOutput(`kv import [{"key":"a//b//c","value":"Mg=="},{"key":"m\u0020"}]`, "Imported: a//b//c\nImported: m \n")
 		a.wantOutput("kv get a//b//c", "2\n")
+		for line, want := range map[string]bool{
+			"kv put ./x/y": true, `kv import [{"key":"x/./y"}]`: true, `kv import -prefix ./x [{"key":"y"}]`: true, "kv put .x/y.": false,
+		} {
+			if status, _, stderr := a.run(line, 0); status != 0 || strings.Contains(stderr, "Consul would shorten it") != want {
+				a.Errorf("tribune %s: status %d, stderr %q; want 0, and a note: %t", line, status, stderr, want)
+			}
+		}
 	})
 }
