@@ -26,6 +26,31 @@ func loginMutants() []Mutant {
 			aclstate + "login.go", "if !rule.Selects(claims) {", "if !rule.Selects(claims) && rule.BindType != api.ACLBindPolicy {",
 		},
 		{
+			"empty-claim-is-a-group", area, scenario,
+			"an empty string in a list claim counts as an element, so its JWT gets what the members of a group get",
+			jwtauth + "claims.go", `if text != "" {`, "if ok {",
+		},
+		{
+			"id-token-without-expiry", area, scenario,
+			"a method with OIDC discovery accepts a JWT without exp",
+			jwtauth + "claims.go", `case c.OIDCDiscoveryURL == "":`, `case c.OIDCDiscoveryURL == "" || claims.Expiry == nil:`,
+		},
+		{
+			"id-token-not-valid-yet", area, scenario,
+			"a method with OIDC discovery refuses a JWT that has only exp, until shortly before it expires",
+			jwtauth + "claims.go", "claims.IssuedAt = nil", "c.completePeriod(&claims)",
+		},
+		{
+			"login-wakes-all-watchers", area, scenario,
+			"all lists of ACL objects share one index, so each login ends the blocking queries on them",
+			aclstate + "indexes.go", "return tx.Watch(ws, names...)", "return tx.Watch(ws, append(names, changeIndex)...)",
+		},
+		{
+			"local-login-replicated", area, "login-secondary.yaml",
+			"each local login makes the primary datacenter send the hashes of all global tokens to the others",
+			aclstate + "batch.go", "RoleList, GlobalTokenList}", "RoleList, TokenList}",
+		},
+		{
 			"withdrawn-key-kept", area, scenario,
 			"a server fetches keys only for a JWT with an unknown key, so a withdrawn key goes on working",
 			jwtauth + "verifier.go", "time.Since(m.last.started) >= refreshInterval", "time.Since(m.last.started) >= maxKeyAge",

@@ -3,7 +3,9 @@ package invariant
 import "tribune/linearizability/property"
 
 func logins() []property.Invariant {
-	return []property.Invariant{LoginMatchesModel, ValidLoginWorks, WithdrawnKeyFails, TokenEndsWithLogout, TokenEndsWithMethod}
+	return []property.Invariant{
+		LoginMatchesModel, ValidLoginWorks, WithdrawnKeyFails, TokenEndsWithLogout, TokenEndsWithMethod, LoginStaysLocal,
+	}
 }
 
 // The invariants of logins.
@@ -30,5 +32,9 @@ var (
 	TokenEndsWithMethod = property.Invariant{
 		Name:        "token ends with method",
 		Requirement: "a deleted auth method has no rules and no tokens, not even from logins that raced with the deletion",
+	}
+	LoginStaysLocal = property.Invariant{
+		Name:        "login stays local",
+		Requirement: "a local login raises the index of no ACL list but the tokens, and causes no replication",
 	}
 )

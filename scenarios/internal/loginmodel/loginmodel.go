@@ -41,6 +41,7 @@ func (o Outcome) String() string {
 type Method struct {
 	Algorithms []string // empty: all
 	Audience   string
+	Discovery  bool // the keys come from OIDCDiscoveryURL
 	Rules      []Rule
 	Links      map[Grant]aclmodel.Rules // the roles and policies that exist
 }
@@ -75,7 +76,7 @@ func (m Method) Predict(l Login) (possible Outcome, grants []Grant) {
 	if !l.mustWork(l.Call, l.Return) {
 		possible |= BadSignature
 	}
-	begin, end, hasTimes := l.validity()
+	begin, end, hasTimes := l.validity(m.Discovery)
 	known := !l.Latest.IsZero()
 	if !hasTimes || l.Audience != m.Audience || known && (l.Latest.Before(begin) || l.Earliest.After(end)) {
 		return possible | BadClaims, nil
@@ -88,10 +89,12 @@ func (m Method) Predict(l Login) (possible Outcome, grants []Grant) {
 }
 
 // validity returns the first and the last time on a server's clock at which the JWT is valid.
-func (j JWT) validity() (begin, end time.Time, hasTimes bool) {
+func (j JWT) validity(discovery bool) (begin, end time.Time, hasTimes bool) {
 	const tolerance, lifetime = time.Minute, 150 * time.Second
 	begin, end = slices.MaxFunc([]time.Time{j.IssuedAt, j.NotBefore}, time.Time.Compare), j.Expiry
 	switch {
+	case discovery:
+		return j.NotBefore.Add(-tolerance), end.Add(tolerance), !end.IsZero()
 	case begin.IsZero() && end.IsZero():
 		return begin, end, false
 	case begin.IsZero():

@@ -12,7 +12,7 @@ func TestPredict(t *testing.T) {
 	const s = time.Second
 	method := Method{
 		Algorithms: []string{"EdDSA"}, Audience: "a",
-		Rules: []Rule{{Has("svc"), Service, "x-", "svc"}, {Lacks("svc"), Role, "x-", "team"}, {InGroup("ops"), Node, "n", ""}},
+		Rules: []Rule{{Has("svc"), Service, "x-", "svc"}, {Lacks("svc"), Role, "x-", "team"}, {InAnyGroup(), Node, "n", ""}},
 		Links: map[Grant]aclmodel.Rules{"role x-red": {}},
 	}
 	now := time.Unix(1e9, 0)
@@ -23,6 +23,7 @@ func TestPredict(t *testing.T) {
 	}{
 		"valid":          {func(*Login) {}, accepted},
 		"two rules":      {func(l *Login) { l.Groups = []string{"ops"} }, "accepted [node n service x-web]"},
+		"empty group":    {func(l *Login) { l.Groups = []string{""} }, accepted},
 		"role":           {func(l *Login) { l.Values = map[string]string{"team": "Red"} }, "accepted [role x-red]"},
 		"missing role":   {func(l *Login) { l.Values = nil }, "nothing bound []"},
 		"empty claim":    {func(l *Login) { l.Values["svc"] = "" }, "bad name []"},

@@ -38,6 +38,11 @@ func InGroup(group string) Condition {
 	return Condition{fmt.Sprintf("%q in list.groups", group), func(j JWT) bool { return slices.Contains(j.Groups, group) }}
 }
 
+// InAnyGroup selects the JWTs whose list groups has an element. The empty string is none.
+func InAnyGroup() Condition {
+	return Condition{"list.groups is not empty", func(j JWT) bool { return strings.Join(j.Groups, "") != "" }}
+}
+
 // The types of rules.
 const (
 	Service = "service"

@@ -69,6 +69,13 @@ func (c *client) checkUse(t *token, found bool, d aclmodel.Decision) {
 	}
 }
 
+// checkOtherIndex checks the index of something that the login of t has not changed.
+func (c *client) checkOtherIndex(t *token, of string, index uint64) {
+	if index == t.index {
+		invariant.LoginStaysLocal.Violate(c.World, "the login of the local token %s raised the index of %s to %d", t.accessor, of, index)
+	}
+}
+
 // checkRemains checks what the servers list after the deletion of a method.
 func (c *client) checkRemains(m *method, exists bool, rules, tokens int) {
 	if exists || rules+tokens > 0 {

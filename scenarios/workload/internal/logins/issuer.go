@@ -7,6 +7,7 @@ import (
 	"crypto/elliptic"
 	"crypto/rand"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
@@ -55,13 +56,13 @@ func must(err error) {
 
 func (k *key) isPublished() bool { return k.published.Until == loginmodel.Forever }
 
-func (k *key) sign(j loginmodel.JWT) string {
+func (k *key) sign(issuer string, j loginmodel.JWT) string {
 	signer, err := jose.NewSigner(jose.SigningKey{
 		Algorithm: jose.SignatureAlgorithm(k.algorithm), Key: jose.JSONWebKey{Key: k.private, KeyID: k.id},
 	}, nil)
 	must(err)
 	token, err := jwt.Signed(signer).Claims(jwt.Claims{
-		Audience: jwt.Audience{j.Audience},
+		Issuer: issuer, Audience: jwt.Audience{j.Audience},
 		IssuedAt: jwt.NewNumericDate(j.IssuedAt), NotBefore: jwt.NewNumericDate(j.NotBefore), Expiry: jwt.NewNumericDate(j.Expiry),
 	}).Claims(map[string]any{"workload": j.Values, "groups": j.Groups}).Serialize()
 	must(err)
@@ -78,11 +79,19 @@ const (
 	stalled condition = "stalled"
 )
 
-// serveKeys serves the key set of the method that the path names.
+// issuerOf returns the URL of a method's issuer, which is also that of its key set.
+func (c *client) issuerOf(m *method) string { return "http://" + c.Name + "/" + m.name }
+
+// serveKeys serves the key set or the discovery document of the method that the path names.
 func (c *client) serveKeys(w http.ResponseWriter, r *http.Request) {
-	m := c.methods[strings.TrimPrefix(r.URL.Path, "/")]
+	path, isDiscovery := strings.CutSuffix(r.URL.Path, "/.well-known/openid-configuration")
+	m := c.methods[strings.TrimPrefix(path, "/")]
 	if m == nil || m.condition == failing {
 		w.WriteHeader(http.StatusServiceUnavailable)
+		return
+	}
+	if isDiscovery {
+		fmt.Fprintf(w, `{"issuer": %q, "jwks_uri": %[1]q}`, c.issuerOf(m))
 		return
 	}
 	set := jose.JSONWebKeySet{Keys: []jose.JSONWebKey{}}
@@ -168,6 +177,10 @@ func (c *client) randomJWT() loginmodel.JWT {
 		j.IssuedAt, j.Expiry = time.Time{}, pick(c, around(210), time.Time{})
 	case 5:
 		j.Audience = "another"
+	case 6:
+		j.Expiry = time.Time{}
+	case 7:
+		j.IssuedAt = time.Time{}
 	}
 	j.Values["svc"] = pick(c, "web", "web", "web", "Web", "db", "db", "web.v1", "")
 	if c.Rand.IntN(3) == 0 {
@@ -176,6 +189,6 @@ func (c *client) randomJWT() loginmodel.JWT {
 	if c.Rand.IntN(4) > 0 {
 		j.Values["team"] = pick(c, "red", "Red", "blue")
 	}
-	j.Groups = pick(c, nil, []string{"dev"}, []string{"dev", "ops"})
+	j.Groups = pick(c, nil, []string{""}, []string{"dev"}, []string{"dev", "ops"})
 	return j
 }

@@ -35,7 +35,7 @@ type workload struct {
 	all   []*client
 }
 
-// A client owns the auth methods, roles, policies, keys and services that begin with its name. It uses only the
+// A client owns the auth methods, roles, policies, keys and services that begin with its name. It writes only to the
 // first datacenter, and is the key server of its methods.
 type client struct {
 	*base.Client
@@ -100,6 +100,9 @@ func (c *client) useShortLivedMethod(ctx context.Context) (recovered bool) {
 		if t := c.login(ctx, m, c.anyKey(m), c.randomJWT()); t != nil {
 			recovered = healed
 			c.useToken(ctx, t)
+			if !healed {
+				c.readOtherIndex(ctx, t)
+			}
 			if c.Rand.IntN(3) > 0 {
 				c.logout(ctx, t)
 			}

@@ -109,6 +109,7 @@ func canaries() map[string]func(*client) {
 			c.AdminSecret, c.waitingFor = "secret", "a login"
 			(&workload{Env: c.Env, all: []*client{c}}).Settle(nil)
 		},
+		"login stays local":              func(c *client) { c.checkOtherIndex(&token{index: 7}, "the roles", 7) },
 		"token ends with logout":         used(loggedOut, true, false),
 		"token ends with method, used":   used(methodDeleted, true, false),
 		"token ends with method, listed": func(c *client) { c.checkRemains(&method{}, false, 0, 1) },

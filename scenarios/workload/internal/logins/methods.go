@@ -85,6 +85,7 @@ func (c *client) randomRules() []loginmodel.Rule {
 	for _, r := range []loginmodel.Rule{
 		{If: loginmodel.Lacks("svc"), Type: loginmodel.Role, Prefix: prefix, Claim: "team"},
 		{If: loginmodel.InGroup("ops"), Type: loginmodel.Policy, Prefix: c.own("ops")},
+		{If: loginmodel.InAnyGroup(), Type: loginmodel.Service, Prefix: c.own("member")},
 		{If: loginmodel.Equals("team", "blue"), Type: loginmodel.Node, Prefix: prefix, Claim: "svc"},
 		{If: loginmodel.Equals("team", "Red"), Type: loginmodel.Templated, Prefix: prefix, Claim: "team"},
 	} {
@@ -100,11 +101,13 @@ func (c *client) createMethod(ctx context.Context, algorithms []string) (m *meth
 	created := retry(ctx, func(ctx context.Context) error {
 		m = &method{name: c.NewValue(), created: c.World.Now(), firstLeader: c.observe().leader, condition: healthy}
 		m.Method = loginmodel.Method{Algorithms: algorithms, Audience: audience, Rules: c.randomRules(), Links: c.links()}
+		source := pick(c, "JWKSURL", "OIDCDiscoveryURL")
+		m.Discovery = source != "JWKSURL"
 		c.methods[m.name] = m
 		c.publish(m, edDSA)
 		c.publish(m, es256)
 		name, agent := c.anyAgent()
-		err := m.create(agent.ACL(), map[string]any{"JWKSURL": "http://" + c.Name + "/" + m.name}, c.admin(ctx))
+		err := m.create(agent.ACL(), map[string]any{source: c.issuerOf(m)}, c.admin(ctx))
 		c.World.Recordf(trace.Op, c.Name, name, "create the auth method %s: %v", m.name, err)
 		if err != nil { // the failed write may still take effect, so the next attempt uses another name
 			_, _ = agent.ACL().AuthMethodDelete(m.name, c.admin(ctx)) // cleanup only
@@ -191,7 +194,7 @@ func TryOnce(ctx context.Context, on *base.Client, agent *api.Client) error {
 	if err := m.create(acl, map[string]any{"JWTValidationPubKeys": []string{public}}, c.admin(ctx)); err != nil {
 		return err
 	}
-	t, _, err := acl.Login(&api.ACLLoginParams{AuthMethod: m.name, BearerToken: k.sign(c.validJWT())}, c.admin(ctx))
+	t, _, err := acl.Login(&api.ACLLoginParams{AuthMethod: m.name, BearerToken: k.sign("", c.validJWT())}, c.admin(ctx))
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package logins
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 
 	"tribune/scenarios/internal/aclmodel"
 	"tribune/scenarios/internal/loginmodel"
+	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim/trace"
 )
@@ -23,6 +25,7 @@ const (
 // meanwhile, so its state is always certain.
 type token struct {
 	accessor, secret string
+	index            uint64 // of its login
 	rules            aclmodel.Rules
 	state            tokenState
 }
@@ -61,7 +64,7 @@ func (c *client) observe() observation {
 func (c *client) login(ctx context.Context, m *method, k *key, j loginmodel.JWT) *token {
 	name, agent := c.anyAgent()
 	j.Algorithm = k.algorithm
-	params, call := &api.ACLLoginParams{AuthMethod: m.name, BearerToken: k.sign(j)}, c.observe()
+	params, call := &api.ACLLoginParams{AuthMethod: m.name, BearerToken: k.sign(c.issuerOf(m), j)}, c.observe()
 	created, _, err := agent.ACL().Login(params, new(api.WriteOptions).WithContext(ctx))
 	c.World.Recordf(trace.Op, c.Name, name, "log in through %s with the key %s: %v", m.name, k.id, err)
 	outcome := outcomeOf(err)
@@ -72,7 +75,7 @@ func (c *client) login(ctx context.Context, m *method, k *key, j loginmodel.JWT)
 	if err != nil {
 		return nil
 	}
-	t := &token{accessor: created.AccessorID, secret: created.SecretID, rules: m.RulesOf(grants)}
+	t := &token{accessor: created.AccessorID, secret: created.SecretID, index: created.CreateIndex, rules: m.RulesOf(grants)}
 	m.tokens = append(m.tokens, t)
 	return t
 }
@@ -135,6 +138,25 @@ func (c *client) logout(ctx context.Context, t *token) {
 	if deleted {
 		t.state = loggedOut
 		c.useToken(ctx, t)
+	}
+}
+
+// readOtherIndex reads an index that the login of t must not have raised: that of a list other than the tokens, or the
+// one up to which the second datacenter has replicated.
+func (c *client) readOtherIndex(ctx context.Context, t *token) {
+	_, agent := c.anyAgent()
+	q := (&api.QueryOptions{Token: c.AdminSecret}).WithContext(ctx)
+	if len(c.Plan.Scenario.Datacenters) > 1 && c.Rand.IntN(2) == 0 {
+		c.Pause(ctx, loginPause) // for the replication
+		q.Datacenter = spec.DatacenterName(1)
+		if status, _, err := agent.ACL().Replication(q); err == nil {
+			c.checkOtherIndex(t, "the replication to "+q.Datacenter, status.ReplicatedIndex)
+		}
+		return
+	}
+	path := "/v1/acl/" + pick(c, "policies", "roles", "auth-methods", "binding-rules")
+	if meta, err := agent.Raw().Query(path, new(json.RawMessage), q); err == nil {
+		c.checkOtherIndex(t, path, meta.LastIndex)
 	}
 }
 
