@@ -4,7 +4,7 @@ import (
 	"context"
 	"crypto/subtle"
 	"net/http"
-	"path"
+	"path/filepath"
 
 	"tribune/impl/api"
 	"tribune/impl/config"
@@ -20,7 +20,7 @@ import (
 func (a *Agent) openTokens() (err error) {
 	file := ""
 	if c := a.config; c.ACL.Enabled && c.ACL.TokenPersistence {
-		file = path.Join(c.DataDir, "acl-tokens.json")
+		file = filepath.Join(c.DataDir, "acl-tokens.json")
 	}
 	if a.tokens, err = agenttoken.Open(file); err == nil {
 		a.configureTokens(a.config.ACL.Tokens)

@@ -33,7 +33,7 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -185,7 +185,7 @@ func (a *Agent) open(ctx context.Context) error {
 		return fmt.Errorf("data_dir: %w", err)
 	}
 	var err error
-	if a.lock, err = system.Lock(path.Join(c.DataDir, "lock")); err != nil {
+	if a.lock, err = system.Lock(filepath.Join(c.DataDir, "lock")); err != nil {
 		return fmt.Errorf("data_dir: %w", err)
 	}
 	if err := a.openTokens(); err != nil {

@@ -5,7 +5,7 @@ import (
 	"context"
 	"net"
 	"net/netip"
-	"path"
+	"path/filepath"
 	"strconv"
 
 	"tribune/impl/api"
@@ -98,7 +98,7 @@ func encryption(c *config.Config) gossip.Encryption {
 		SendPlaintext:   !c.Encrypt.VerifyOutgoing,
 	}
 	if !c.Encrypt.DisableKeyringFile {
-		e.Dir = path.Join(c.DataDir, "serf")
+		e.Dir = filepath.Join(c.DataDir, "serf")
 	}
 	return e
 }

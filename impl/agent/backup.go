@@ -3,7 +3,7 @@ package agent
 import (
 	"cmp"
 	"fmt"
-	"path"
+	"path/filepath"
 
 	"tribune/impl/internal/backup"
 )
@@ -16,7 +16,7 @@ func (a *Agent) scheduleSnapshots() error {
 		return nil
 	}
 	schedule, err := backup.New(backup.Config{
-		Dir:      cmp.Or(c.Snapshots.Path, path.Join(c.DataDir, "backups")),
+		Dir:      cmp.Or(c.Snapshots.Path, filepath.Join(c.DataDir, "backups")),
 		Name:     c.Datacenter + "-" + c.NodeName,
 		Interval: c.Snapshots.Interval,
 		Keep:     c.Snapshots.Keep,

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"path"
+	"path/filepath"
 
 	"tribune/impl/api"
 	"tribune/impl/config"
@@ -61,7 +61,7 @@ func (a *Agent) startWatches() error {
 	}
 	c := watch.Config{
 		Address: dialAddress(a.HTTPAddr()),
-		File:    path.Join(a.config.DataDir, "watches.json"), Logger: a.log,
+		File:    filepath.Join(a.config.DataDir, "watches.json"), Logger: a.log,
 	}
 	if a.web.pipe != nil {
 		c.Dialer = a.web.pipe

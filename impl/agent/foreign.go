@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -42,7 +42,7 @@ func takesOverFromConsul(dir string) bool {
 func existingFiles(dir string, names ...string) ([]string, error) {
 	var found []string
 	for _, name := range names {
-		_, err := os.Stat(path.Join(dir, name))
+		_, err := os.Stat(filepath.Join(dir, name))
 		if err == nil {
 			found = append(found, name)
 		} else if !errors.Is(err, fs.ErrNotExist) {

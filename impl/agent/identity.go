@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"net/netip"
 	"os"
-	"path"
+	"path/filepath"
 	"strings"
 
 	"github.com/hashicorp/go-uuid"
@@ -20,7 +20,7 @@ import (
 // new one, which is random or derived from the machine ID. It stores the ID, and reports whether it
 // generated a random one.
 func (a *Agent) resolveNodeID() (generated bool, err error) {
-	file := path.Join(a.config.DataDir, "node-id")
+	file := filepath.Join(a.config.DataDir, "node-id")
 	b, err := os.ReadFile(file)
 	stored := strings.TrimSpace(string(b))
 	switch {

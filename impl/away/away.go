@@ -10,7 +10,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"path"
+	"path/filepath"
 	"time"
 
 	"tribune/impl/system"
@@ -28,7 +28,7 @@ type lastRun struct {
 
 // LastRun returns the last time that [Record] wrote to a data directory; zero if that is unknown.
 func LastRun(dir string, log *slog.Logger) (time.Time, error) {
-	file := path.Join(dir, fileName)
+	file := filepath.Join(dir, fileName)
 	b, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return time.Time{}, nil
@@ -54,7 +54,7 @@ func Record(ctx context.Context, dir string, log *slog.Logger) {
 	for {
 		b, err := json.Marshal(lastRun{time.Now().Unix()})
 		if err == nil {
-			err = system.ReplaceFile(path.Join(dir, fileName), b)
+			err = system.ReplaceFile(filepath.Join(dir, fileName), b)
 		}
 		if err != nil {
 			log.Warn("could not record the time at which this server ran", "error", err)

@@ -57,9 +57,6 @@ func (c agentCall) run(args []string) (err error) {
 			}
 		}()
 	}
-	for _, name := range []*string{&settings.DataDir, &settings.LogFile.Name, &settings.PIDFile} {
-		*name = filepath.ToSlash(*name) // for Windows
-	}
 	out := &gatedWriter{out: c.Stdout}
 	defer out.open()
 	log, closeLog, err := c.openLog(settings, out)

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,13 +37,13 @@ type logFile struct {
 // openLogFile opens a log file for appending. If s.Name ends with a slash, defaultName is appended to it.
 func openLogFile(s config.LogFile, defaultName string, console io.Writer) (*logFile, error) {
 	name := s.Name
-	if strings.HasSuffix(name, "/") {
+	if strings.HasSuffix(filepath.ToSlash(name), "/") {
 		name += defaultName
 	}
-	ext := path.Ext(name)
+	ext := filepath.Ext(name)
 	l := &logFile{settings: s, name: name, stem: strings.TrimSuffix(name, ext),
 		ext: cmp.Or(ext, ".log"), console: console}
-	if err := os.MkdirAll(path.Dir(name), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return nil, err
 	}
 	return l, l.open()
@@ -110,7 +110,7 @@ func (l *logFile) prune() error {
 	if l.settings.Others == 0 {
 		return nil
 	}
-	dir, prefix := path.Dir(l.name), path.Base(l.stem+"-")
+	dir, prefix := filepath.Dir(l.name), filepath.Base(l.stem+"-")
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err

@@ -14,7 +14,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/netip"
-	"path"
+	"path/filepath"
 	"runtime"
 	"strconv"
 	"sync"
@@ -101,14 +101,14 @@ func New(ctx context.Context, c Config) (*Client, error) {
 	}
 	k.Stubs = request.NewStubs(k)
 	k.ctx, k.stop = context.WithCancel(context.Background())
-	dir := path.Join(c.DataDir, "serf")
+	dir := filepath.Join(c.DataDir, "serf")
 	err := system.MakeDir(dir, 0o700)
 	if err == nil {
 		k.pool, err = gossip.Start(ctx, gossip.Config{
 			Name: c.NodeName, Bind: c.LANBind, Advertise: c.LANAdvertise,
 			Tags:      gossip.Tags(c.Datacenter, c.NodeID, c.Build, c.LANAdvertise, ""),
 			Admit:     gossip.Only(c.Datacenter),
-			PeersFile: path.Join(dir, "lan-peers.json"), Logger: c.Logger, Events: c.Events, Metrics: c.Metrics,
+			PeersFile: filepath.Join(dir, "lan-peers.json"), Logger: c.Logger, Events: c.Events, Metrics: c.Metrics,
 			Settings: c.Gossip,
 		})
 	}

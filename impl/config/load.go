@@ -10,7 +10,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"path"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strconv"
@@ -319,7 +319,7 @@ func (l *commandLine) listFiles(name string) ([]string, error) {
 		if ext := formatOf(e.Name()); l.format == "" && ext != "json" && ext != "hcl" {
 			continue
 		}
-		file := path.Join(name, e.Name())
+		file := filepath.Join(name, e.Name())
 		info, err := os.Stat(file) // a symlink may point to a directory, such as ..data in a Kubernetes ConfigMap
 		if err != nil {
 			return nil, err
@@ -332,7 +332,9 @@ func (l *commandLine) listFiles(name string) ([]string, error) {
 }
 
 // formatOf returns a file's extension in lower case, without the dot.
-func formatOf(name string) string { return strings.ToLower(strings.TrimPrefix(path.Ext(name), ".")) }
+func formatOf(name string) string {
+	return strings.ToLower(strings.TrimPrefix(filepath.Ext(name), "."))
+}
 
 // read calls fn for each configuration file, and joins all errors. It skips unreadable files, and a
 // whole directory if listFiles fails for it.

@@ -18,7 +18,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"path"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -111,13 +111,13 @@ func Open(c Config) (*Node, error) {
 // of Fresh and CaughtUp.
 func open(c Config, previous *Node) (*Node, error) {
 	hc := logging.HCLog(c.Logger)
-	dir := path.Join(c.Dir, "wal")
+	dir := filepath.Join(c.Dir, "wal")
 	for _, d := range []string{c.Dir, dir} {
 		if err := system.MakeDir(d, 0o700); err != nil {
 			return nil, err
 		}
 	}
-	snapshots, err := openSnapshots(path.Join(c.Dir, "snapshots"), c.Logger)
+	snapshots, err := openSnapshots(filepath.Join(c.Dir, "snapshots"), c.Logger)
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,7 @@ package consensus
 
 import (
 	"fmt"
-	"path"
+	"path/filepath"
 
 	"github.com/hashicorp/raft"
 )
@@ -53,6 +53,6 @@ func (s *storage) checkRecordedEnd(dir string, newest raft.SnapshotMeta) error {
 	return fmt.Errorf("the raft log in %s ended at entry %d when the server stopped, and ends at entry %d now "+
 		"(missing or damaged entries: %d). "+
 		"Restore it from a backup. If other servers run, empty the data directory instead: they have all the data. "+
-		"If this is the only copy, write %s to continue without these entries", dir, end, last, end-last, path.Join(dir,
+		"If this is the only copy, write %s to continue without these entries", dir, end, last, end-last, filepath.Join(dir,
 		peersFile))
 }

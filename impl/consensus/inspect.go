@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"path"
+	"path/filepath"
 
 	"github.com/hashicorp/raft"
 
@@ -33,7 +33,7 @@ func Inspect(dir string, fsm raft.FSM) (_ Disk, err error) {
 		return Disk{}, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
-	if err := os.CopyFS(scratch, os.DirFS(path.Join(dir, "wal"))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.CopyFS(scratch, os.DirFS(filepath.Join(dir, "wal"))); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Disk{}, fmt.Errorf("copy the raft log in %s to %s: %w", dir, scratch, err)
 	}
 	discard := slog.New(slog.DiscardHandler)
@@ -42,7 +42,7 @@ func Inspect(dir string, fsm raft.FSM) (_ Disk, err error) {
 		return Disk{}, fmt.Errorf("open a copy of the raft log in %s: %w", dir, err)
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
-	s := storage{log: newGuard(log, dir), snapshots: &snapshotStore{dir: path.Join(dir, "snapshots"), log: discard}}
+	s := storage{log: newGuard(log, dir), snapshots: &snapshotStore{dir: filepath.Join(dir, "snapshots"), log: discard}}
 	return s.inspect(dir, fsm)
 }
 

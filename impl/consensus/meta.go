@@ -9,7 +9,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -44,7 +44,7 @@ var _ types.MetaStore = (*metaStore)(nil)
 func (m *metaStore) Load(dir string) (types.PersistentState, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.file = path.Join(dir, metaFile)
+	m.file = filepath.Join(dir, metaFile)
 	// The file's directory entry may not be durable: the previous process may have ended because a sync failed.
 	if err := system.SyncDir(dir); err != nil {
 		return types.PersistentState{}, err
@@ -74,7 +74,7 @@ func (m *metaStore) checkNoSegments(dir string) error {
 		return err
 	}
 	for _, e := range entries {
-		if path.Ext(e.Name()) == ".wal" {
+		if filepath.Ext(e.Name()) == ".wal" {
 			return fmt.Errorf("%s is missing, but %s exists", m.file, e.Name())
 		}
 	}
@@ -95,7 +95,7 @@ func (m *metaStore) recoverTail(dir string) error {
 	if !tail.SealTime.IsZero() {
 		return nil
 	}
-	contents, err := repair(path.Join(dir, segment.FileName(*tail)))
+	contents, err := repair(filepath.Join(dir, segment.FileName(*tail)))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // the previous process may have ended before it created the segment
 	}

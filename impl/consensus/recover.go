@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
+	"path/filepath"
 	"slices"
 
 	"github.com/hashicorp/raft"
@@ -23,7 +23,7 @@ const peersFile = "peers.json"
 // recover replaces the raft group with the one in peers.json, if that file exists, and removes the file.
 // All entries of the log then count as committed. Without the file, recover only runs checkComplete.
 func (s *storage) recover(c Config, settings *raft.Config, newest raft.SnapshotMeta, group []raft.Server) error {
-	file := path.Join(c.Dir, peersFile)
+	file := filepath.Join(c.Dir, peersFile)
 	b, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return s.checkComplete(c.Dir, newest)
@@ -72,8 +72,8 @@ func (s *storage) checkComplete(dir string, newest raft.SnapshotMeta) error {
 	return fmt.Errorf("%s has a snapshot up to entry %d and no log: what was written after it is missing, and so "+
 		"are the server's votes. "+
 		"Restore %s from a backup. If other servers run, empty the data directory instead: they have all the data. "+
-		"If this is the only copy, write %s to continue from the snapshot", dir, newest.Index, path.Join(dir, "wal"),
-		path.Join(dir, peersFile))
+		"If this is the only copy, write %s to continue from the snapshot", dir, newest.Index, filepath.Join(dir, "wal"),
+		filepath.Join(dir, peersFile))
 }
 
 // describe formats a list of servers for messages.
@@ -105,7 +105,7 @@ func WritePeers(dir string, group []Server) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	name := path.Join(dir, peersFile)
+	name := filepath.Join(dir, peersFile)
 	if err := system.ReplaceFile(name, append(b, '\n')); err != nil {
 		return "", err
 	}

@@ -8,7 +8,7 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
-	"path"
+	"path/filepath"
 
 	"github.com/hashicorp/go-hclog"
 	wal "github.com/hashicorp/raft-wal"
@@ -86,7 +86,7 @@ func repair(name string) (found batch, err error) {
 		return batch{}, err
 	}
 	// The process may have ended before the first sync of a new segment.
-	return found, system.SyncDir(path.Dir(name))
+	return found, system.SyncDir(filepath.Dir(name))
 }
 
 // readWritten returns the content of a segment, which is preallocated, without the 64 KiB chunks at its end that

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"os"
-	"path"
+	"path/filepath"
 
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
@@ -24,7 +24,7 @@ type smallReader struct {
 }
 
 func (f filer) openSmall(info types.SegmentInfo, r types.SegmentReader) (*smallReader, error) {
-	file, err := os.Open(path.Join(f.dir, segment.FileName(info)))
+	file, err := os.Open(filepath.Join(f.dir, segment.FileName(info)))
 	if err != nil {
 		return nil, errors.Join(err, r.Close())
 	}

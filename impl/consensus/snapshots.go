@@ -11,7 +11,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -54,7 +54,7 @@ func openSnapshots(dir string, log *slog.Logger) (*snapshotStore, error) {
 		return nil, err
 	}
 	for _, name := range names {
-		if err := os.Remove(path.Join(dir, name)); err != nil {
+		if err := os.Remove(filepath.Join(dir, name)); err != nil {
 			return nil, fmt.Errorf("remove an incomplete snapshot: %w", err)
 		}
 	}
@@ -90,7 +90,7 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 	if err != nil {
 		return nil, fmt.Errorf("encode snapshot metadata: %w", err)
 	}
-	name := path.Join(s.dir, meta.ID+snapshotTemp)
+	name := filepath.Join(s.dir, meta.ID+snapshotTemp)
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return nil, err
@@ -124,7 +124,7 @@ func (sink *snapshotSink) Write(p []byte) (int, error) {
 }
 
 func (sink *snapshotSink) path(suffix string) string {
-	return path.Join(sink.store.dir, sink.id+suffix)
+	return filepath.Join(sink.store.dir, sink.id+suffix)
 }
 
 // Close makes the snapshot durable and gives it its final name. After an error the temporary file is removed; if
@@ -192,7 +192,7 @@ func (sink *snapshotSink) Cancel() error {
 func (s *snapshotStore) reap() {
 	names, err := s.names(snapshotSuffix)
 	for _, name := range names[min(retainedSnapshots, len(names)):] {
-		err = errors.Join(err, os.Remove(path.Join(s.dir, name)))
+		err = errors.Join(err, os.Remove(filepath.Join(s.dir, name)))
 	}
 	if err != nil {
 		s.log.Warn("could not remove old snapshots", "error", err)
@@ -241,7 +241,7 @@ func (s *snapshotStore) check(first, last uint64) (intact raft.SnapshotMeta, err
 		}
 		corrupt = err
 		if _, err := fmt.Sscanf(name, "%x-%x", new(uint64), &corruptIndex); err != nil {
-			return intact, fmt.Errorf("%s: invalid snapshot name", path.Join(s.dir, name))
+			return intact, fmt.Errorf("%s: invalid snapshot name", filepath.Join(s.dir, name))
 		}
 	}
 	switch {
@@ -255,7 +255,7 @@ func (s *snapshotStore) check(first, last uint64) (intact raft.SnapshotMeta, err
 
 // Open implements raft.SnapshotStore. It verifies the whole file before it returns the first byte.
 func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
-	name := path.Join(s.dir, id+snapshotSuffix)
+	name := filepath.Join(s.dir, id+snapshotSuffix)
 	f, err := os.OpenFile(name, os.O_RDONLY, 0)
 	if err != nil {
 		return nil, nil, err

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path"
+	"path/filepath"
 	"syscall"
 
 	"github.com/hashicorp/raft"
@@ -28,7 +28,7 @@ func IsDiskFull(err error) bool {
 // full disk. The error of a failed log write does not always show that cause: if raft-wal fails to create its next
 // segment in the background, the next write gets a different error.
 func (n *Node) CheckFreeSpace() (err error) {
-	name := path.Join(n.config.Dir, spaceProbeFile)
+	name := filepath.Join(n.config.Dir, spaceProbeFile)
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return fmt.Errorf("test for free disk space: %w", err)

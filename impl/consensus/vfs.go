@@ -2,7 +2,7 @@ package consensus
 
 import (
 	"os"
-	"path"
+	"path/filepath"
 	"sync"
 
 	"github.com/hashicorp/raft-wal/types"
@@ -30,7 +30,7 @@ func (vfs) ListDir(dir string) ([]string, error) {
 }
 
 func (vfs) Create(dir, name string, size uint64) (types.WritableFile, error) {
-	f, err := os.OpenFile(path.Join(dir, name), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	f, err := os.OpenFile(filepath.Join(dir, name), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -42,18 +42,18 @@ func (vfs) Create(dir, name string, size uint64) (types.WritableFile, error) {
 }
 
 func (vfs) Delete(dir, name string) error {
-	if err := os.Remove(path.Join(dir, name)); err != nil {
+	if err := os.Remove(filepath.Join(dir, name)); err != nil {
 		return err
 	}
 	return system.SyncDir(dir)
 }
 
 func (vfs) OpenReader(dir, name string) (types.ReadableFile, error) {
-	return os.OpenFile(path.Join(dir, name), os.O_RDONLY, 0)
+	return os.OpenFile(filepath.Join(dir, name), os.O_RDONLY, 0)
 }
 
 func (vfs) OpenWriter(dir, name string) (types.WritableFile, error) {
-	f, err := os.OpenFile(path.Join(dir, name), os.O_RDWR, 0)
+	f, err := os.OpenFile(filepath.Join(dir, name), os.O_RDWR, 0)
 	if err != nil {
 		return nil, err
 	}

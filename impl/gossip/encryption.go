@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"path"
+	"path/filepath"
 
 	"github.com/hashicorp/memberlist"
 
@@ -42,7 +42,7 @@ func openKeyring(c Config) (*keyring.Keyring, error) {
 	if e.Dir == "" {
 		return keyring.Open("", initial)
 	}
-	file := path.Join(e.Dir, lanKeyringFile)
+	file := filepath.Join(e.Dir, lanKeyringFile)
 	if c.WAN {
 		// Keys are rotated in all pools together, so the LAN keyring is at least as current as the configured key.
 		lan, err := keyring.ReadFile(file)
@@ -52,7 +52,7 @@ func openKeyring(c Config) (*keyring.Keyring, error) {
 		if lan != nil {
 			initial = lan
 		}
-		return keyring.Open(path.Join(e.Dir, wanKeyringFile), initial)
+		return keyring.Open(filepath.Join(e.Dir, wanKeyringFile), initial)
 	}
 	ring, err := keyring.Open(file, initial)
 	if ring != nil && initial != nil && !ring.Has(initial[0]) {

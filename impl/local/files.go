@@ -10,7 +10,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -36,7 +36,7 @@ type files struct {
 
 func (f files) file(dir, id string) string {
 	sum := sha256.Sum256([]byte(id))
-	return path.Join(f.dir, dir, hex.EncodeToString(sum[:]))
+	return filepath.Join(f.dir, dir, hex.EncodeToString(sum[:]))
 }
 
 func (f files) saveService(d api.ServiceDefinition) error {
@@ -100,7 +100,7 @@ func (f files) deleteChecks(ids ...string) error {
 // the services directory, because the service's removal may not be durable yet: after a power failure the
 // service would come back without the check.
 func (f files) deleteObsoleteCheck(id string) error {
-	if err := system.SyncDir(path.Join(f.dir, servicesDir)); err != nil {
+	if err := system.SyncDir(filepath.Join(f.dir, servicesDir)); err != nil {
 		return fmt.Errorf("remove the check %q: %w", id, err)
 	}
 	return f.deleteChecks(id)
@@ -117,7 +117,7 @@ func (f files) remove(dir string, ids ...string) error {
 		}
 	}
 	// Sync even if no file existed, since an earlier removal may not be durable.
-	if err := system.SyncDir(path.Join(f.dir, dir)); err != nil {
+	if err := system.SyncDir(filepath.Join(f.dir, dir)); err != nil {
 		return fmt.Errorf("remove the file of %q: %w", ids[0], err)
 	}
 	return nil
@@ -125,7 +125,7 @@ func (f files) remove(dir string, ids ...string) error {
 
 // lacksService reports whether a service is known to have no file, under its SHA-256 name or the legacy MD5 name.
 func (f files) lacksService(id string) bool {
-	legacy := path.Join(f.dir, servicesDir, fmt.Sprintf("%x", md5.Sum([]byte(id))))
+	legacy := filepath.Join(f.dir, servicesDir, fmt.Sprintf("%x", md5.Sum([]byte(id))))
 	return !slices.ContainsFunc([]string{f.file(servicesDir, id), legacy}, func(name string) bool {
 		_, err := os.Stat(name)
 		return !errors.Is(err, fs.ErrNotExist)
@@ -138,7 +138,7 @@ func readAll[Record any, Pointer interface {
 	*Record
 	record
 }](f files, dir string) (found []Record, complete bool, err error) {
-	dirPath := path.Join(f.dir, dir)
+	dirPath := filepath.Join(f.dir, dir)
 	if err := system.MakeDir(dirPath, 0o700); err != nil {
 		return nil, false, err
 	}
@@ -152,7 +152,7 @@ func readAll[Record any, Pointer interface {
 			continue
 		}
 		var r Record
-		name := path.Join(dirPath, e.Name())
+		name := filepath.Join(dirPath, e.Name())
 		b, err := os.ReadFile(name)
 		if err == nil {
 			err = json.Unmarshal(b, &r)
@@ -194,5 +194,5 @@ func (f files) rename(legacy, current string) (newer bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	return newer, system.SyncDir(path.Dir(legacy))
+	return newer, system.SyncDir(filepath.Dir(legacy))
 }

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"os"
-	"path"
+	"path/filepath"
 	"strings"
 )
 
@@ -14,8 +14,8 @@ const scriptPrefix = "rexec-"
 // scriptCommand writes a script to a file and returns the command to run it; the caller must call cleanup after
 // it exits.
 func (r *Runner) scriptCommand(call Call, script []byte) (args []string, cleanup func(), err error) {
-	file := path.Join(r.config.Dir, scriptPrefix+call.Session)
-	if !path.IsAbs(file) {
+	file := filepath.Join(r.config.Dir, scriptPrefix+call.Session)
+	if !filepath.IsAbs(file) {
 		file = "./" + file // otherwise it could be looked up in PATH, or taken for an option
 	}
 	cleanup = func() {
@@ -61,7 +61,7 @@ func (r *Runner) removeScripts() error {
 	entries, err := os.ReadDir(r.config.Dir)
 	for _, f := range entries {
 		if strings.HasPrefix(f.Name(), scriptPrefix) {
-			err = errors.Join(err, os.Remove(path.Join(r.config.Dir, f.Name())))
+			err = errors.Join(err, os.Remove(filepath.Join(r.config.Dir, f.Name())))
 		}
 	}
 	return err

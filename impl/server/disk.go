@@ -2,7 +2,7 @@ package server
 
 import (
 	"context"
-	"path"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -31,7 +31,7 @@ func (s *Server) openRaft(ctx context.Context) error {
 	c := s.config
 	for logged := false; ; logged = true {
 		node, err := consensus.Open(consensus.Config{
-			ID: c.NodeID, NewID: c.Raft.NewID, Dir: path.Join(c.DataDir, "raft"), FSM: s.fsm,
+			ID: c.NodeID, NewID: c.Raft.NewID, Dir: filepath.Join(c.DataDir, "raft"), FSM: s.fsm,
 			Stream:  s.port.Raft(),
 			Address: s.addressBook.lookup, Admit: s.addressBook.admit, Logger: s.log, Multiplier: c.Raft.Multiplier,
 			Alone: c.Raft.Alone, Compaction: c.Raft.Compaction,

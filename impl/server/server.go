@@ -27,7 +27,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/netip"
-	"path"
+	"path/filepath"
 	"runtime"
 	"strconv"
 	"sync"
@@ -239,7 +239,7 @@ func (s *Server) open(ctx context.Context) error {
 		return err
 	}
 	s.port.MuteRaft(false)
-	if err := system.MakeDir(path.Join(c.DataDir, "serf"), 0o700); err != nil {
+	if err := system.MakeDir(filepath.Join(c.DataDir, "serf"), 0o700); err != nil {
 		return err
 	}
 	tags := c.tags(s.Raft().ID())
@@ -247,7 +247,7 @@ func (s *Server) open(ctx context.Context) error {
 	s.pool, err = gossip.Start(ctx, gossip.Config{
 		Name: c.NodeName, Bind: c.LAN.Bind, Advertise: c.LAN.Advertise, Tags: tags,
 		Admit: gossip.Only(c.Datacenter), Events: c.Events, Logger: s.log, Metrics: s.config.Metrics, Settings: c.Gossip,
-		PeersFile: path.Join(c.DataDir, "serf", "lan-peers.json"), ServerRemoved: s.removeFromWAN,
+		PeersFile: filepath.Join(c.DataDir, "serf", "lan-peers.json"), ServerRemoved: s.removeFromWAN,
 	})
 	if err == nil && s.wan.err == nil {
 		s.startRouter()

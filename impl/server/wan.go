@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"path"
+	"path/filepath"
 
 	"tribune/impl/api"
 	"tribune/impl/event"
@@ -48,7 +48,7 @@ func (s *Server) openWANPool(ctx context.Context, lanTags map[string]string) {
 	pool, err := gossip.Start(ctx, gossip.Config{
 		Name: wan.MemberName(c.NodeName, c.Datacenter), Bind: c.WAN.Bind.String(), Advertise: c.WAN.Advertise,
 		WAN: true, Tags: tags, Admit: gossip.OnlyWAN, Settings: settings,
-		PeersFile: path.Join(c.DataDir, "serf", "wan-peers.json"),
+		PeersFile: filepath.Join(c.DataDir, "serf", "wan-peers.json"),
 		Logger:    logging.Component(s.log, "wan"), Metrics: c.Metrics,
 	})
 	if err != nil {

@@ -11,13 +11,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
+	"path/filepath"
 )
 
 // MakeDir creates a directory and its missing parents, durably unless it lacks permission to sync a parent.
 func MakeDir(name string, perm fs.FileMode) error {
-	parent := path.Dir(name)
-	if _, err := os.Stat(parent); errors.Is(err, fs.ErrNotExist) {
+	parent := filepath.Dir(name)
+	if _, err := os.Stat(parent); errors.Is(err, fs.ErrNotExist) && parent != name { // a drive can be missing
 		if err := MakeDir(parent, perm); err != nil {
 			return err
 		}
@@ -45,7 +45,7 @@ func ReplaceFile(name string, data []byte) error {
 		_ = os.Remove(temp)
 		return fmt.Errorf("writing %s: %w", name, err)
 	}
-	if err := SyncDir(path.Dir(name)); err != nil {
+	if err := SyncDir(filepath.Dir(name)); err != nil {
 		return fmt.Errorf("writing %s: %w", name, err)
 	}
 	return nil

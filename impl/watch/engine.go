@@ -8,8 +8,9 @@ import (
 	"maps"
 	"net"
 	"net/http"
-	"path"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 
 	capi "github.com/hashicorp/consul/api"
@@ -66,7 +67,7 @@ func (c Config) dial(ctx context.Context, network, _ string) (net.Conn, error) {
 	if c.Dialer != nil {
 		return c.Dialer.Dial(ctx)
 	}
-	if path.IsAbs(c.Address) {
+	if strings.Contains(filepath.ToSlash(c.Address), "/") {
 		network = "unix"
 	}
 	return system.Dial(ctx, network, c.Address)

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/netip"
-	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -79,7 +79,8 @@ func Generate(o Options) (files []File, instructions string, err error) {
 		return nil, "", err
 	}
 	c.templates = template.Must(template.New("").Funcs(template.FuncMap{
-		"hcl": strconv.Quote, "sh": text.ShellQuote, "join": path.Join,
+		"hcl": strconv.Quote, "sh": text.ShellQuote,
+		"join": func(dir, name string) string { return filepath.ToSlash(filepath.Join(dir, name)) },
 	}).Parse(templates))
 	if c.ca, err = pki.NewCA(pki.CAOptions{}, time.Now(), 5*year); err != nil {
 		return nil, "", err
@@ -188,7 +189,7 @@ func (c *cluster) addCertificate(dir string, id pki.Identity) error {
 // addText renders the template named after the file's base name, and adds the result as that file.
 func (c *cluster) addText(name string, data any) error {
 	var text strings.Builder
-	err := c.templates.ExecuteTemplate(&text, path.Base(name), data)
+	err := c.templates.ExecuteTemplate(&text, filepath.Base(name), data)
 	c.files = append(c.files, File{name, text.String(), 0o600})
 	return err
 }

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -33,7 +33,7 @@ func (s *Service) Bootstrap(ctx context.Context, _ Principal, r api.ACLBootstrap
 	if err := s.Activate(ctx); err != nil {
 		return none, err
 	}
-	file := path.Join(s.config.DataDir, resetFile)
+	file := filepath.Join(s.config.DataDir, resetFile)
 	resetIndex, err := readResetIndex(file)
 	if err != nil {
 		return none, err

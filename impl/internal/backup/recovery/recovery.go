@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -34,14 +34,14 @@ type Survivor struct {
 func Inspect(dir string) (Survivor, error) { return inspect(dir, nil) }
 
 func inspect(dir string, state raft.FSM) (Survivor, error) {
-	if _, err := os.Stat(path.Join(dir, "raft", "snapshots")); err != nil {
+	if _, err := os.Stat(filepath.Join(dir, "raft", "snapshots")); err != nil {
 		return Survivor{}, fmt.Errorf("%s is unreadable or not the data directory of a server: %w", dir, err)
 	}
 	if exists(dir, "raft", "peers.info") && !exists(dir, "raft", "wal", "meta.json") {
 		return Survivor{}, fmt.Errorf("%s belongs to a Consul server: see 'tribune migrate -h'", dir)
 	}
 	if exists(dir, "lock") { // do not create it: a lock file owned by root would keep the agent from starting
-		lock, err := system.Lock(path.Join(dir, "lock"))
+		lock, err := system.Lock(filepath.Join(dir, "lock"))
 		switch {
 		case err == nil:
 			defer lock.Close()
@@ -49,12 +49,12 @@ func inspect(dir string, state raft.FSM) (Survivor, error) {
 			return Survivor{}, fmt.Errorf("cannot lock the data directory (the server must be stopped): %w", err)
 		}
 	}
-	disk, err := consensus.Inspect(path.Join(dir, "raft"), state)
+	disk, err := consensus.Inspect(filepath.Join(dir, "raft"), state)
 	if err != nil {
 		return Survivor{}, err
 	}
 	if disk.ID == "" {
-		id, err := os.ReadFile(path.Join(dir, "node-id"))
+		id, err := os.ReadFile(filepath.Join(dir, "node-id"))
 		if err != nil {
 			return Survivor{}, err
 		}
@@ -64,7 +64,7 @@ func inspect(dir string, state raft.FSM) (Survivor, error) {
 }
 
 func exists(elem ...string) bool {
-	_, err := os.Stat(path.Join(elem...))
+	_, err := os.Stat(filepath.Join(elem...))
 	return err == nil
 }
 
@@ -89,7 +89,7 @@ func (s Survivor) WritePeers() (string, error) {
 			"use -save and restore the snapshot to a new cluster", s.Dir)
 	}
 	self.Voter = true
-	return consensus.WritePeers(path.Join(s.Dir, "raft"), []consensus.Server{self})
+	return consensus.WritePeers(filepath.Join(s.Dir, "raft"), []consensus.Server{self})
 }
 
 func (s Survivor) member(id string) (consensus.Server, bool) {
