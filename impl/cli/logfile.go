@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"tribune/impl/config"
-	"tribune/impl/system"
 )
 
 // logFile writes to a file and to the console. When the file is too large or has been open too long, it is
@@ -93,8 +92,9 @@ func (l *logFile) needsRotation() bool {
 func (l *logFile) rotate() error {
 	var errs []error
 	if l.file != nil {
+		// Not system.Rename, which would block all logging while a program on Windows follows the file.
 		errs = append(errs, l.file.Close(),
-			system.Rename(l.name, fmt.Sprintf("%s-%d%s", l.stem, time.Now().UnixNano(), l.ext)))
+			os.Rename(l.name, fmt.Sprintf("%s-%d%s", l.stem, time.Now().UnixNano(), l.ext)))
 	}
 	l.file = nil
 	return errors.Join(append(errs, l.open(), l.prune())...)

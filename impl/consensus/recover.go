@@ -56,7 +56,7 @@ func (s *storage) recover(c Config, settings *raft.Config, newest raft.SnapshotM
 	}
 	c.Logger.Warn("recovered the raft group from peers.json: all entries of this server's log count as committed",
 		"group", describe(next.Servers))
-	return errors.Join(os.Remove(file), system.SyncDir(c.Dir))
+	return errors.Join(system.Remove(file), system.SyncDir(c.Dir))
 }
 
 // checkComplete returns an error if there is a snapshot but no log, or if checkRecordedEnd fails.

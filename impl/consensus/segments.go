@@ -66,7 +66,7 @@ func (f filer) RecoverTail(info types.SegmentInfo) (types.SegmentWriter, error) 
 // may then exist only in the page cache, marked as clean, and another sync would not write it to the
 // disk (Rebello et al., Can Applications Recover from fsync Failures?, 2020).
 func repair(name string) (found batch, err error) {
-	f, err := os.OpenFile(name, os.O_RDWR, 0)
+	f, err := system.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {
 		return batch{}, err
 	}

@@ -54,7 +54,7 @@ func openSnapshots(dir string, log *slog.Logger) (*snapshotStore, error) {
 		return nil, err
 	}
 	for _, name := range names {
-		if err := os.Remove(filepath.Join(dir, name)); err != nil {
+		if err := system.Remove(filepath.Join(dir, name)); err != nil {
 			return nil, fmt.Errorf("remove an incomplete snapshot: %w", err)
 		}
 	}
@@ -91,7 +91,7 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 		return nil, fmt.Errorf("encode snapshot metadata: %w", err)
 	}
 	name := filepath.Join(s.dir, meta.ID+snapshotTemp)
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	f, err := system.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -256,7 +256,7 @@ func (s *snapshotStore) check(first, last uint64) (intact raft.SnapshotMeta, err
 // Open implements raft.SnapshotStore. It verifies the whole file before it returns the first byte.
 func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	name := filepath.Join(s.dir, id+snapshotSuffix)
-	f, err := os.OpenFile(name, os.O_RDONLY, 0)
+	f, err := system.OpenFile(name, os.O_RDONLY, 0)
 	if err != nil {
 		return nil, nil, err
 	}

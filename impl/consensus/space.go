@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"github.com/hashicorp/raft"
+
+	"tribune/impl/system"
 )
 
 // A full disk loses no data: the log ends with the last complete write, as after a crash, and the
@@ -20,20 +21,18 @@ const (
 )
 
 // IsDiskFull reports whether an error means a full disk.
-func IsDiskFull(err error) bool {
-	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
-}
+func IsDiskFull(err error) bool { return system.IsDiskFull(err) }
 
 // CheckFreeSpace writes a probe file, and returns an error if that fails. Pass the error to IsDiskFull to detect a
 // full disk. The error of a failed log write does not always show that cause: if raft-wal fails to create its next
 // segment in the background, the next write gets a different error.
 func (n *Node) CheckFreeSpace() (err error) {
 	name := filepath.Join(n.config.Dir, spaceProbeFile)
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	f, err := system.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return fmt.Errorf("test for free disk space: %w", err)
 	}
-	defer func() { err = errors.Join(err, f.Close(), os.Remove(name)) }()
+	defer func() { err = errors.Join(err, f.Close(), system.Remove(name)) }()
 	if _, err := f.Write(make([]byte, minFreeBytes)); err != nil {
 		return fmt.Errorf("test for free disk space: %w", err)
 	}

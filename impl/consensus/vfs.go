@@ -30,7 +30,7 @@ func (vfs) ListDir(dir string) ([]string, error) {
 }
 
 func (vfs) Create(dir, name string, size uint64) (types.WritableFile, error) {
-	f, err := os.OpenFile(filepath.Join(dir, name), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	f, err := system.OpenFile(filepath.Join(dir, name), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -49,11 +49,11 @@ func (vfs) Delete(dir, name string) error {
 }
 
 func (vfs) OpenReader(dir, name string) (types.ReadableFile, error) {
-	return os.OpenFile(filepath.Join(dir, name), os.O_RDONLY, 0)
+	return system.OpenFile(filepath.Join(dir, name), os.O_RDONLY, 0)
 }
 
 func (vfs) OpenWriter(dir, name string) (types.WritableFile, error) {
-	f, err := os.OpenFile(filepath.Join(dir, name), os.O_RDWR, 0)
+	f, err := system.OpenFile(filepath.Join(dir, name), os.O_RDWR, 0)
 	if err != nil {
 		return nil, err
 	}

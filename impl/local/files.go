@@ -112,7 +112,7 @@ func (f files) remove(dir string, ids ...string) error {
 		return nil
 	}
 	for _, id := range ids {
-		if err := os.Remove(f.file(dir, id)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := system.Remove(f.file(dir, id)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("remove the file of %q: %w", id, err)
 		}
 	}
@@ -187,7 +187,7 @@ func (f files) rename(legacy, current string) (newer bool, err error) {
 		newer = true
 	}
 	if newer {
-		err = os.Remove(legacy)
+		err = system.Remove(legacy)
 	} else {
 		err = system.Rename(legacy, current)
 	}

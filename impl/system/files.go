@@ -4,6 +4,9 @@
 // Written bytes are durable after a successful Sync of their file. A created, renamed or removed directory entry
 // is durable after a successful [SyncDir], except for a removal on Windows. Before that, any subset of the changes
 // may survive a crash.
+//
+// On Windows, a program that has a file open, such as a virus scanner, can keep others from writing, renaming or
+// removing it. [OpenFile], [Rename] and [Remove] wait up to a minute for it to close the file.
 package system
 
 import (
@@ -32,6 +35,20 @@ func MakeDir(name string, perm fs.FileMode) error {
 	return nil
 }
 
+// OpenFile is like os.OpenFile, but waits for a file that is in use.
+func OpenFile(name string, flag int, perm fs.FileMode) (f *os.File, err error) {
+	err = retryInUse(func() error {
+		f, err = os.OpenFile(name, flag, perm)
+		return err
+	})
+	return f, err
+}
+
+// Remove is like os.Remove, but waits for a file that is in use.
+func Remove(name string) error {
+	return retryInUse(func() error { return os.Remove(name) })
+}
+
 // ReplaceFile replaces the content of a file durably and atomically: a crash leaves either the old
 // content or the new one. It writes name+".tmp" first; if a crash leaves that file behind, the
 // next call overwrites it. Calls for the same file must not run concurrently.
@@ -52,7 +69,7 @@ func ReplaceFile(name string, data []byte) error {
 }
 
 func writeSynced(name string, data []byte) error {
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	f, err := OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}

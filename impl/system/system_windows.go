@@ -91,6 +91,10 @@ func exited(p *os.ProcessState) bool {
 
 // Rename moves a file or directory, replacing an existing file, and returns once the new name is on the disk.
 func Rename(oldName, newName string) error {
+	return retryInUse(func() error { return moveFile(oldName, newName) })
+}
+
+func moveFile(oldName, newName string) error {
 	from, err := windows.UTF16PtrFromString(oldName)
 	if err != nil {
 		return &os.LinkError{Op: "rename", Old: oldName, New: newName, Err: err}
@@ -120,7 +124,7 @@ func SyncDir(name string) error {
 // Lock takes an exclusive lock named by a file, held until Close or until the process exits (LockFileEx).
 // If another process holds it, Lock returns an error at once.
 func Lock(name string) (io.Closer, error) {
-	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
 	}

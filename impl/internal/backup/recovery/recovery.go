@@ -13,7 +13,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -45,7 +44,7 @@ func inspect(dir string, state raft.FSM) (Survivor, error) {
 		switch {
 		case err == nil:
 			defer lock.Close()
-		case !errors.Is(err, syscall.EROFS):
+		case !system.IsReadOnly(err):
 			return Survivor{}, fmt.Errorf("cannot lock the data directory (the server must be stopped): %w", err)
 		}
 	}
