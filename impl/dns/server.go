@@ -5,13 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/netip"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/miekg/dns"
+	"golang.org/x/time/rate"
 
 	"tribune/impl/metrics"
 	"tribune/impl/system"
@@ -23,7 +26,7 @@ const (
 	idleTimeout       = 10 * time.Second      // between queries (RFC 7766, 6.2.3)
 	writeTimeout      = 5 * time.Second       // to send a response over TCP
 	lookupTimeout     = 5 * time.Second       // to answer a query that is not forwarded to a recursor
-	acceptPause       = 50 * time.Millisecond // after a failed Accept
+	readPause         = 50 * time.Millisecond // after a failed read of the UDP socket
 	queryMaxSize      = 4096                  // largest query over UDP, in bytes, as announced in our OPT records
 )
 
@@ -100,8 +103,8 @@ func (s *Server) start(ctx context.Context) error {
 	}
 	for _, sock := range s.sockets {
 		for _, d := range []*dns.Server{
-			{PacketConn: sock.udp, Handler: transport{s, false}, UDPSize: queryMaxSize},
-			{Listener: listener{sock.tcp, s.ctx}, Handler: transport{s, true}},
+			{PacketConn: sock.udp, Handler: transport{s, false}, UDPSize: queryMaxSize, DecorateReader: s.retryReads},
+			{Listener: listener{system.RetryAccept(sock.tcp, s.config.Logger), s.ctx}, Handler: transport{s, true}},
 		} {
 			d.ReadTimeout = firstQueryTimeout
 			d.IdleTimeout = func() time.Duration { return idleTimeout }
@@ -247,23 +250,42 @@ func ignoreClosed(err error) error {
 	return err
 }
 
+// retryReader keeps the errors of a UDP socket from miekg/dns, which stops at any that is not temporary.
+type retryReader struct {
+	dns.Reader
+	log      *slog.Logger
+	failures rate.Sometimes
+}
+
+func (s *Server) retryReads(r dns.Reader) dns.Reader {
+	return &retryReader{Reader: r, log: s.config.Logger, failures: rate.Sometimes{Interval: 10 * time.Second}}
+}
+
+// ReadUDP fails only if the socket is closed or its deadline has passed, which is how Shutdown interrupts it.
+func (r *retryReader) ReadUDP(conn *net.UDPConn, timeout time.Duration) ([]byte, *dns.SessionUDP, error) {
+	for {
+		query, session, err := r.Reader.ReadUDP(conn, timeout)
+		if err == nil || errors.Is(err, net.ErrClosed) || errors.Is(err, os.ErrDeadlineExceeded) {
+			return query, session, err
+		}
+		if system.IsDatagramTooLong(err) {
+			continue // a pause would let any sender delay the queries of others
+		}
+		r.failures.Do(func() { r.log.Error("could not read a DNS query", "error", err) })
+		time.Sleep(readPause)
+	}
+}
+
 // listener accepts TCP connections that have a write timeout and are closed when ctx is canceled.
 type listener struct {
 	net.Listener
 	ctx context.Context
 }
 
-// Accept pauses after an error, because miekg/dns retries at once and would spin while the process is out
-// of file descriptors. After the server is closed, Accept returns net.ErrClosed, which stops the retries.
+// Accept implements net.Listener.
 func (l listener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if err != nil {
-		pause, cancel := context.WithTimeout(l.ctx, acceptPause)
-		defer cancel()
-		<-pause.Done()
-		if l.ctx.Err() != nil {
-			return nil, net.ErrClosed
-		}
 		return nil, err
 	}
 	return &tcpConn{c, context.AfterFunc(l.ctx, func() { _ = c.Close() })}, nil
