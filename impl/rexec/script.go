@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 )
 
@@ -14,16 +15,18 @@ const scriptPrefix = "rexec-"
 // scriptCommand writes a script to a file and returns the command to run it; the caller must call cleanup after
 // it exits.
 func (r *Runner) scriptCommand(call Call, script []byte) (args []string, cleanup func(), err error) {
-	file := filepath.Join(r.config.Dir, scriptPrefix+call.Session)
-	if !filepath.IsAbs(file) {
-		file = "./" + file // otherwise it could be looked up in PATH, or taken for an option
+	program, ext := interpreter(runtime.GOOS, script)
+	// A relative name could be looked up in PATH, or taken for an option.
+	file, err := filepath.Abs(filepath.Join(r.config.Dir, scriptPrefix+call.Session+ext))
+	if err != nil {
+		return nil, nil, err
 	}
 	cleanup = func() {
 		if err := os.Remove(file); err != nil {
 			r.config.Logger.Warn("could not remove a script", "file", file, "error", err)
 		}
 	}
-	return scriptArgs(file, script), cleanup, r.writeScript(file, script)
+	return append(program, file), cleanup, r.writeScript(file, script)
 }
 
 func (r *Runner) writeScript(file string, script []byte) error {
@@ -38,22 +41,35 @@ func (r *Runner) writeScript(file string, script []byte) error {
 	return err
 }
 
-// scriptArgs returns the command to run a script file: with the interpreter named in its first
-// line, as the system would, or with the shell. A script is not executed directly, since the data
-// directory may be mounted with noexec; only a binary is.
-func scriptArgs(file string, script []byte) []string {
+// interpreter returns the arguments that precede the name of a script's file, and the extension that the name needs.
+// The interpreter is the one in the script's first line, as on Unix, or else the shell. A script is not executed
+// directly, since the data directory may be mounted with noexec; only a binary is.
+func interpreter(goos string, script []byte) (args []string, ext string) {
 	first, _, _ := bytes.Cut(script, []byte("\n"))
 	line, hasShebang := strings.CutPrefix(string(first), "#!")
-	interpreter, option, _ := strings.Cut(strings.ReplaceAll(strings.Trim(line, " \t"), "\t", " "), " ")
-	switch option = strings.Trim(option, " "); {
-	case bytes.ContainsRune(first, 0):
-		return []string{file}
-	case !hasShebang || interpreter == "":
-		return []string{"/bin/sh", file}
-	case option == "":
-		return []string{interpreter, file}
+	program, option, _ := strings.Cut(strings.ReplaceAll(strings.TrimSpace(line), "\t", " "), " ")
+	isBinary, forShell := bytes.ContainsRune(first, 0), !hasShebang || program == ""
+	switch {
+	case isBinary && goos == "windows":
+		return nil, ".exe"
+	case isBinary:
+		return nil, ""
+	case forShell && goos == "windows":
+		return []string{"cmd.exe", "/Q", "/C", "call"}, ".cmd" // without call, it may strip the quotes of the name
+	case forShell:
+		return []string{"/bin/sh"}, ""
 	}
-	return []string{interpreter, option, file}
+	args = []string{program}
+	if option != "" {
+		args = append(args, strings.TrimSpace(option))
+	}
+	switch strings.TrimSuffix(strings.ToLower(filepath.Base(program)), ".exe") {
+	case "cmd":
+		ext = ".cmd"
+	case "powershell", "pwsh":
+		ext = ".ps1"
+	}
+	return args, ext
 }
 
 // removeScripts removes all script files. None may be running.
