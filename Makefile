@@ -1,6 +1,6 @@
 # The targets are shortcuts for go commands and scripts. Building and `go test ./...` do not need make.
 
-.PHONY: all dist docs test test-long check interop client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
+.PHONY: all dist docs test test-long check interop platforms client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
 all: bin/tribune bin/simctl
 
 bin/tribune: FORCE
@@ -11,7 +11,7 @@ bin/tribune: FORCE
 bin/simctl: FORCE
 	go run ./cmd/simctl build -o $@
 
-# Builds archives and packages for Linux on amd64 and arm64, in the directory dist (docs/install.md).
+# Builds packages for Linux, and archives for Linux, macOS and Windows, in the directory dist (docs/install.md).
 dist:
 	packaging/build
 
@@ -41,6 +41,14 @@ interop:
 		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $(INTEROP); fi
 	go test -tags interop -count 1 -timeout 30m -v ./impl/interop
 	go test -tags interop -count 1 -timeout 30m -v -run 'Dig|Unbound|Template|Prometheus|HAProxy|Patroni|Python|JavaScript|Nomad|Vault' ./impl/interop -secure
+
+# Tests the agent's Windows build under Wine, and its arm64 build under QEMU; ONLY=Windows or ONLY=ARM64
+# selects one. Installs the emulators under the same conditions as interop, and fails without them.
+EMULATORS = wine64 qemu-user-static
+platforms:
+	@if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null && [ ! -d /run/systemd/system ] && ! dpkg -s iproute2 $(EMULATORS) >/dev/null 2>&1; then \
+		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends iproute2 $(EMULATORS); fi
+	go test -tags platforms -count 1 -timeout 1h -parallel 8 -run '$(ONLY)' -v ./packaging/platforms
 
 # Runs the test suite of Consul's Go client, copied unmodified from the module cache, against
 # the agent installed as "consul". impl/interop/suite.txt lists the exceptions.
