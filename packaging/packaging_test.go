@@ -7,8 +7,11 @@ import (
 	"flag"
 	"os"
 	"os/exec"
+	"path"
 	"reflect"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 
 	"tribune/impl/config"
@@ -38,6 +41,27 @@ func TestAgentAcceptsPackagedFlags(t *testing.T) {
 				t.Errorf("%s uses -%s, want only flags that config.Flags defines", file, f[1])
 			}
 		}
+	}
+}
+
+func TestLaunchdJobCanLogAndFindPrograms(t *testing.T) {
+	find := func(file, pattern string) string {
+		text, err := os.ReadFile(file)
+		match := regexp.MustCompile(pattern).FindSubmatch(text)
+		if match == nil {
+			t.Fatalf("%s: no match for %q (error: %v), want one", file, pattern, err)
+		}
+		return string(match[1])
+	}
+	value := func(key string) string { return find("macos/tribune.plist", `<key>`+key+`</key>\s*<string>(.*)<`) }
+	owned := strings.Fields(find("../docs/install.md", `install -d -o `+value("UserName")+` (.*)`))
+	for _, key := range []string{"StandardOutPath", "StandardErrorPath"} {
+		if !slices.Contains(owned, path.Dir(value(key))) {
+			t.Errorf("%s = %s, want it in a directory that docs/install.md gives to the user: %q", key, value(key), owned)
+		}
+	}
+	if got := value("PATH"); !slices.Contains(strings.Split(got, ":"), "/usr/local/bin") {
+		t.Errorf("PATH = %s, want /usr/local/bin in it", got)
 	}
 }
 

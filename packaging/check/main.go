@@ -70,7 +70,7 @@ func checkDockerfile(text []byte) error {
 func checkPlist(text []byte) error {
 	known := map[string]any{
 		"Label": "", "UserName": "", "StandardOutPath": "", "StandardErrorPath": "",
-		"RunAtLoad": true, "ExitTimeOut": uint64(0),
+		"RunAtLoad": true, "ExitTimeOut": uint64(0), "EnvironmentVariables": map[string]any{},
 		"ProgramArguments": []any{}, "KeepAlive": map[string]any{}, "SoftResourceLimits": map[string]any{},
 	}
 	var job map[string]any
