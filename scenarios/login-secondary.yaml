@@ -1,5 +1,6 @@
 about: >
   Clients log in at the primary datacenter. Their tokens are local, so the secondary one must have nothing to replicate.
+topics: [access, datacenters]
 seeds: 1
 topology: {servers: 1, clients: 1}
 datacenters:

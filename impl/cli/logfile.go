@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,7 +18,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"tribune/impl/config"
-	"tribune/impl/system"
 )
 
 // logFile writes to a file and to the console. When the file is too large or too old, it is
@@ -41,13 +40,13 @@ type logFile struct {
 // openLogFile opens a log file for appending. If s.Name ends with a slash, defaultName is appended to it.
 func openLogFile(s config.LogFile, defaultName string, console io.Writer) (*logFile, error) {
 	name := s.Name
-	if strings.HasSuffix(name, "/") {
+	if strings.HasSuffix(filepath.ToSlash(name), "/") {
 		name += defaultName
 	}
-	ext := path.Ext(name)
+	ext := filepath.Ext(name)
 	l := &logFile{settings: s, name: name, stem: strings.TrimSuffix(name, ext),
 		ext: cmp.Or(ext, ".log"), console: console}
-	if err := os.MkdirAll(path.Dir(name), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return nil, err
 	}
 	if err := l.open(); err != nil {
@@ -129,8 +128,9 @@ func (l *logFile) needsRotation() bool {
 func (l *logFile) rotate() error {
 	var errs []error
 	if l.file != nil {
+		// Not system.Rename, which would block all logging while a program on Windows follows the file.
 		errs = append(errs, l.file.Close(),
-			system.Rename(l.name, fmt.Sprintf("%s-%d%s", l.stem, time.Now().UnixNano(), l.ext)))
+			os.Rename(l.name, fmt.Sprintf("%s-%d%s", l.stem, time.Now().UnixNano(), l.ext)))
 	}
 	l.file = nil
 	return errors.Join(append(errs, l.open(), l.prune())...)
@@ -146,7 +146,7 @@ func (l *logFile) prune() error {
 	if l.settings.Others == 0 {
 		return nil
 	}
-	dir, prefix := path.Dir(l.name), path.Base(l.stem+"-")
+	dir, prefix := filepath.Dir(l.name), filepath.Base(l.stem+"-")
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err

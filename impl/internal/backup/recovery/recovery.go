@@ -10,10 +10,9 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path"
+	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -35,27 +34,27 @@ type Survivor struct {
 func Inspect(dir string) (Survivor, error) { return inspect(dir, nil) }
 
 func inspect(dir string, state raft.FSM) (Survivor, error) {
-	if _, err := os.Stat(path.Join(dir, "raft", "snapshots")); err != nil {
+	if _, err := os.Stat(filepath.Join(dir, "raft", "snapshots")); err != nil {
 		return Survivor{}, fmt.Errorf("%s is unreadable or not the data directory of a server: %w", dir, err)
 	}
 	if exists(dir, "raft", "peers.info") && !exists(dir, "raft", "wal", "meta.json") {
 		return Survivor{}, fmt.Errorf("%s belongs to a Consul server: see 'tribune migrate -h'", dir)
 	}
 	if exists(dir, "lock") { // do not create it: a lock file owned by root would keep the agent from starting
-		lock, err := system.Lock(path.Join(dir, "lock"))
+		lock, err := system.Lock(filepath.Join(dir, "lock"))
 		switch {
 		case err == nil:
 			defer lock.Close()
-		case !errors.Is(err, syscall.EROFS):
+		case !system.IsReadOnly(err):
 			return Survivor{}, fmt.Errorf("cannot lock the data directory (the server must be stopped): %w", err)
 		}
 	}
-	disk, err := consensus.Inspect(path.Join(dir, "raft"), state)
+	disk, err := consensus.Inspect(filepath.Join(dir, "raft"), state)
 	if err != nil {
 		return Survivor{}, err
 	}
 	if disk.ID == "" {
-		id, err := text.ReadFile(path.Join(dir, "node-id"))
+		id, err := text.ReadFile(filepath.Join(dir, "node-id"))
 		if err != nil {
 			return Survivor{}, err
 		}
@@ -65,7 +64,7 @@ func inspect(dir string, state raft.FSM) (Survivor, error) {
 }
 
 func exists(elem ...string) bool {
-	_, err := os.Stat(path.Join(elem...))
+	_, err := os.Stat(filepath.Join(elem...))
 	return err == nil
 }
 
@@ -90,7 +89,7 @@ func (s Survivor) WritePeers() (string, error) {
 			"use -save and restore the snapshot to a new cluster", s.Dir)
 	}
 	self.Voter = true
-	return consensus.WritePeers(path.Join(s.Dir, "raft"), []consensus.Server{self})
+	return consensus.WritePeers(filepath.Join(s.Dir, "raft"), []consensus.Server{self})
 }
 
 func (s Survivor) member(id string) (consensus.Server, bool) {
