@@ -175,16 +175,7 @@ func size(t interface{ Fatal(...any) }, s spec.Scenario) []float64 {
 }
 
 func TestSmaller(t *testing.T) {
-	testSmaller(t, 0, 0)
-}
-
-func TestLongSmaller(t *testing.T) {
-	testenv.Long(t)
-	testSmaller(t, 1, 9)
-}
-
-func testSmaller(t *testing.T, first, last int) {
-	for seed := first; seed <= last; seed++ {
+	for seed := range 2 {
 		s := rapid.Custom(anyScenario).Example(seed)
 		checkSmaller(t, s)
 		checkSmallestScenario(t, s)
