@@ -50,12 +50,9 @@ func TestRegression(t *testing.T) {
 	}
 	for system, wantProblem := range map[string]bool{"notes": true, "synced": false} {
 		c.System = system
-		// Another build gives other runs, in some of which the note is written again before it is read.
-		var r harness.Result
-		for c.Seed = 1; c.Seed <= 20 && r.Problem == ""; c.Seed++ {
-			if r, err = systems().Run(t.Context(), c); err != nil {
-				t.Fatal(err)
-			}
+		r, err := systems().Run(t.Context(), c)
+		if err != nil {
+			t.Fatal(err)
 		}
 		if failed := r.Problem != ""; failed != wantProblem {
 			t.Errorf("Run(%s): problem %q, want a problem: %t", system, r.Problem, wantProblem)

@@ -48,12 +48,9 @@ func TestStoredCaseStillFails(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A seed gives the same run only with the same build, and not every run reads the stale value, so try several.
-	var r harness.Result
-	for ; r.Problem == "" && c.Seed <= 10; c.Seed++ {
-		if r, err = systems().Run(t.Context(), c); err != nil {
-			t.Fatal(err)
-		}
+	r, err := systems().Run(t.Context(), c)
+	if err != nil {
+		t.Fatal(err)
 	}
 	if !strings.HasPrefix(r.Problem, "not linearizable") {
 		t.Errorf("Run() = %q, want a history that is not linearizable", r.Problem)

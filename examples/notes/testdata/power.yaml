@@ -1,6 +1,6 @@
 system: notes
 seed: 2
-clients: 1
-duration: 6s
+clients: 4
+duration: 11s
 faults:
-  - {kind: power, at: 5s, for: 10ms, target: b}
+  - {kind: power, at: 5s, every: 300ms, for: 10ms, target: b}

@@ -235,23 +235,10 @@ func TestReportOfACrash(t *testing.T) {
 // TestPageOfAHarnessRun opens the page that package harness writes.
 func TestPageOfAHarnessRun(t *testing.T) {
 	dir := t.TempDir()
-	file, caseFile := filepath.Join(dir, "split.html"), filepath.Join(dir, "split.yaml")
-	text, err := os.ReadFile("../../../examples/register/testdata/split.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for seed := 1; ; seed++ { // not every run reads the stale value
-		seeded := strings.Replace(string(text), "seed: 1", fmt.Sprint("seed: ", seed), 1)
-		if err := os.WriteFile(caseFile, []byte(seeded), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		out, err := goCommand("test", "tribune/examples/register", "-harness.case", caseFile, "-harness.page", file)
-		if _, statErr := os.Stat(file); statErr != nil {
-			t.Fatalf("go test -harness.page wrote no page: %v (exit: %v)\n%s", statErr, err, out)
-		}
-		if err != nil || seed == 10 {
-			break
-		}
+	file := filepath.Join(dir, "split.html")
+	out, err := goCommand("test", "tribune/examples/register", "-harness.case", "testdata/split.yaml", "-harness.page", file)
+	if _, statErr := os.Stat(file); statErr != nil {
+		t.Fatalf("go test -harness.page wrote no page: %v (exit: %v)\n%s", statErr, err, out)
 	}
 	b := open(t, file)
 	if got := b.text("#outcome"); got != "1 of 1 checks failed" {

@@ -1,7 +1,7 @@
 # not linearizable: each of the two takes the other for dead
 system: register
 seed: 1
-clients: 6
-duration: 12s
-faults:
-  - {kind: partition, shape: isolate, target: b, at: 5s, for: 6s}
+clients: 3
+duration: 40s
+faults: # repeated, since a client sees the split in only half of the partitions
+  - {kind: partition, shape: isolate, target: random, at: 2s, every: 2s, for: 1500ms}
