@@ -29,4 +29,19 @@ var go126 = release{language: "go1.26", newest: "go1.26.8", patches: []overlay.P
 	File: "syscall/syscall_linux_amd64.go",
 	Old:  "//go:noescape\nfunc gettimeofday(tv *Timeval) (err Errno)\n",
 	New:  "// gettimeofday is in tribune_sim.go\n",
+}, {
+	Name: "old-timers",
+	Why:  "see OldTimers",
+	File: "time/sleep.go",
+	Old:  "func syncTimer(c chan Time) unsafe.Pointer {\n",
+	New: `var simOldTimers string
+
+//go:linkname simKernelNode runtime.simKernelNode
+func simKernelNode() unsafe.Pointer
+
+func syncTimer(c chan Time) unsafe.Pointer {
+	if simOldTimers != "" && simKernelNode() != nil && asynctimerchan.Value() == "" {
+		return nil
+	}
+`,
 }}}

@@ -13,12 +13,25 @@ func simSetNotice(notice func(function string))
 //go:linkname simSetPace runtime.simSetPace
 func simSetPace(seed uint64, step, stallEvery uint32, maxStall int64)
 
+//go:linkname simLabel runtime.simLabel
+func simLabel() string
+
+//go:linkname simRevealMemStats runtime.simRevealMemStats
+func simRevealMemStats()
+
+// Label returns the text that a patch has passed to runtime.simSetLabel on the running goroutine. A goroutine inherits
+// it from its creator.
+func Label() string { return simLabel() }
+
+// RevealMemStats makes runtime.ReadMemStats give nodes the statistics of the real process, which no seed repeats.
+func RevealMemStats() { simRevealMemStats() }
+
 // Host makes the runtime call host, which must not return, in place of the program's func main. Call it from
 // an init function.
 func Host(host func(main func())) { simSetHost(host) }
 
-// Notice calls f, as OutOfBand does, when a node calls C code ("cgo"), or a function that has no effect on a node:
-// "runtime.GC" or "runtime.ReadMemStats". Other patches can report more through runtime.simNotify.
+// Notice calls f, as OutOfBand does, when a node calls C code ("cgo"), or a function that does not work on a node,
+// such as "runtime.GC" or "runtime.StartTrace". Other patches can report more through runtime.simNotify.
 func Notice(f func(function string)) { simSetNotice(f) }
 
 // SetPace sets the pace of all nodes.

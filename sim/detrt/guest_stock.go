@@ -2,6 +2,12 @@
 
 package detrt
 
+// Label returns "" without the overlay.
+func Label() string { return "" }
+
+// RevealMemStats does nothing without the overlay.
+func RevealMemStats() {}
+
 // Host does nothing without the overlay.
 func Host(host func(main func())) {}
 

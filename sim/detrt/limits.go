@@ -12,7 +12,19 @@ var limits = []overlay.Patch{{
 `,
 	New: `func GOMAXPROCS(n int) int {
 	if simOn {
-		return 1
+		return simMaxProcs(n)
+	}
+`,
+}, {
+	Name: "limit-default-cpus",
+	Why:  "see limit-cpus",
+	File: "runtime/debug.go",
+	Old: `func SetDefaultGOMAXPROCS() {
+`,
+	New: `func SetDefaultGOMAXPROCS() {
+	if simOn {
+		simMaxProcs(1)
+		return
 	}
 `,
 }, {
@@ -45,7 +57,7 @@ var limits = []overlay.Patch{{
 `,
 	New: `func GC() {
 	if simOn && getg().simNode != nil && !sim.collecting {
-		simNotify("runtime.GC")
+		simRequestGC()
 		return
 	}
 `,

@@ -12,7 +12,7 @@ var statistics = []overlay.Patch{{
 	Old: `func ReadMemStats(m *MemStats) {
 `,
 	New: `func ReadMemStats(m *MemStats) {
-	if simOn && getg().simNode != nil {
+	if simOn && getg().simNode != nil && !simProcess.memStats {
 		simNotify("runtime.ReadMemStats")
 		*m = MemStats{}
 		return

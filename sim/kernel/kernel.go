@@ -59,6 +59,8 @@ type Machine struct {
 	// CallTime returns the time that the system call with a number takes after it has had its effect; nil: none.
 	// Other goroutines run meanwhile, as they would on other cores.
 	CallTime func(number uintptr) time.Duration
+	// Missing, if not nil, is told the paths in /proc, /sys and /dev that the program uses and the machine lacks.
+	Missing func(name string)
 }
 
 // MaxMachines is the number of machines that can open descriptors: each has its own range of them, and a

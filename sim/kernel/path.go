@@ -114,6 +114,7 @@ func (p *Process) resolve(base *simdisk.File, name string, policy followPolicy) 
 		l.slash = l.slash || final && strings.HasSuffix(target, "/")
 		components = slices.Concat(split(target), components)
 	}
+	p.reportMissing(l.name)
 	if l.slash && policy != entry {
 		return l, p.checkDirectory(l.name)
 	}

@@ -53,6 +53,17 @@ func (p *Process) syntheticFile(name string) object {
 	return o
 }
 
+// reportMissing calls Machine.Missing if name is a file that Linux might generate, and this kernel does not.
+func (p *Process) reportMissing(name string) {
+	if p.Missing == nil || name == "/proc/self/exe" {
+		return
+	}
+	top, _, _ := strings.Cut(name[1:], "/")
+	if (top == "proc" || top == "sys" || top == "dev") && p.synthesize(name) == nil && p.view.Peek(name) == nil {
+		p.Missing(name)
+	}
+}
+
 func (p *Process) synthesize(name string) object {
 	switch name {
 	case "/dev/null", "/dev/zero", "/dev/random", "/dev/urandom":

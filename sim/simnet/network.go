@@ -17,6 +17,9 @@ import (
 // loopbackLatency is the latency of packets within a host.
 const loopbackLatency = 15 * time.Microsecond
 
+// loopbackSendBuffer is the size to which Linux lets a send buffer grow (tcp_wmem). On loopback it does so at once.
+const loopbackSendBuffer = 4 << 20
+
 // mtu is the maximum size of an IP packet on every link. Larger datagrams are fragmented, and lost
 // if any fragment is.
 const mtu = 1500
@@ -61,7 +64,8 @@ func New(s event.Scheduler, rec trace.Recorder, seed uint64, model netmodel.Mode
 	}
 }
 
-// SetLoopback sets the latency of packets within a host. They stay in order, as on Linux.
+// SetLoopback sets the latency of packets within a host. As on Linux, they stay in order, and streams within a host
+// get send buffers of 4 MiB.
 func (n *Network) SetLoopback(latency netmodel.Dist) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

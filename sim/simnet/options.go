@@ -65,7 +65,13 @@ func (e *Endpoint) SetOptions(o Options) {
 	}
 }
 
-func (c *conn) sendBuffer() int { return cmp.Or(c.options.SendBuffer, bufferSize) }
+func (c *conn) sendBuffer() int {
+	if c.stack == c.peer && c.stack.net.loopback != nil {
+		return cmp.Or(c.options.SendBuffer, loopbackSendBuffer)
+	}
+	return cmp.Or(c.options.SendBuffer, bufferSize)
+}
+
 func (c *conn) receiveBuffer() int {
 	return min(cmp.Or(c.options.ReceiveBuffer, bufferSize), bufferSize)
 }
