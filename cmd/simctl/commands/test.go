@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -35,7 +36,8 @@ type testOptions struct {
 }
 
 func (c *Console) test(ctx context.Context, args []string) error {
-	o, err := parseTestOptions(args)
+	goFlags, _ := gotest.GoFlags(ctx) // Load reports a go command that does not work, and -help needs none
+	o, err := parseTestOptions(args, goFlags)
 	if err != nil {
 		return err
 	}
@@ -91,11 +93,11 @@ func (c *Console) inspectTest(ctx context.Context, suite *gotest.Suite, o testOp
 	return nil
 }
 
-func parseTestOptions(args []string) (o testOptions, err error) {
+func parseTestOptions(args, goFlags []string) (o testOptions, err error) {
 	f := cmdline.Flags("test", "[options] [PACKAGE...] [-args ARG...]", testAbout)
 	seeds := f.String("seeds", "1..10", "`A..B`: the seeds, or a single one")
 	date := f.String("date", "", "`DATE` on the machine's clock, such as 2030-01-31 (default: tomorrow)")
-	f.BoolVar(&o.Stress, "stress", false, "add the pauses and slow disks of a crowded machine")
+	f.BoolVar(&o.Stress, "stress", false, "add the pauses and slow disks of a crowded machine, other times of day, and tests that share a process")
 	f.BoolVar(&o.debug, "debug", false, "open one test under one seed in the debugger")
 	f.StringVar(&o.do, "do", "", "`COMMANDS`: like -debug, but run these, separated by semicolons, and exit")
 	f.StringVar(&o.report, "report", "", "write the report page of one test under one seed to `FILE`")
@@ -104,23 +106,32 @@ func parseTestOptions(args []string) (o testOptions, err error) {
 
 	f.StringVar(&o.Run, "run", "", "run only the tests that match `REGEXP`")
 	f.StringVar(&o.Skip, "skip", "", "do not run the tests that match `REGEXP`")
+	f.StringVar(&o.With, "with", "", "run the tests that match `REGEXP` in the process of each selected test")
+	f.StringVar(&o.Shuffle, "shuffle", "", "`MODE` on, or a number: also run each package's tests in one process, in random order")
 	f.BoolVar(&o.Verbose, "v", false, "print the output of all tests, each for one seed")
 	f.BoolVar(&o.JSON, "json", false, "print the events of go test -json")
-	f.BoolVar(&o.FailFast, "failfast", false, "stop after the first test that fails")
+	f.BoolVar(&o.FailFast, "failfast", false, "stop at the first seed that fails")
 	f.DurationVar(&o.Timeout, "timeout", 10*time.Minute,
 		"`DURATION` of virtual time after which a test hangs; if not given, a test that mostly sleeps may take longer")
-	short := f.Bool("short", false, "tell long tests to shorten their run")
+	f.Bool("fullpath", false, "show full file names in messages")
+	f.Bool("short", false, "tell long tests to shorten their run")
 	count := f.Uint("count", 1, "run each test `N` times under each seed, in one process")
-	parallel := f.Uint("parallel", 8, "run up to `N` parallel subtests at a time")
+	parallel := f.Uint("parallel", gotest.DefaultParallel, "run up to `N` parallel subtests at a time")
 	f.BoolVar(&o.Race, "race", false, "enable the race detector")
-	f.StringVar(&o.Tags, "tags", tagsOfGOFLAGS(), "build `TAGS`, separated by commas")
-	buildFlags := []string{"gcflags", "ldflags", "mod", "modfile"}
+	f.StringVar(&o.Tags, "tags", "", "build `TAGS`, separated by commas")
+	buildFlags := []string{"asmflags", "gcflags", "ldflags", "mod", "modfile", "pgo"}
 	for _, name := range buildFlags {
 		f.String(name, "", "`VALUE` as for go build")
 	}
+	for _, name := range []string{"buildvcs", "modcacherw", "trimpath"} {
+		f.Var(new(buildSwitch), name, "as for go build")
+		buildFlags = append(buildFlags, name)
+	}
 	f.String("vet", "", "`LIST` is ignored, since go vet does not run")
-	f.String("shuffle", "", "`MODE` is ignored, since each test has a process of its own")
 
+	if err := applyGoFlags(f, goFlags); err != nil {
+		return o, err
+	}
 	if i := slices.IndexFunc(args, func(arg string) bool { return arg == "-args" || arg == "--args" }); i >= 0 {
 		args, o.Trailer, o.Args = args[:i], args[i:], args[i+1:]
 	}
@@ -139,22 +150,26 @@ func parseTestOptions(args []string) (o testOptions, err error) {
 	if o.Workers < 1 || *count < 1 || *parallel < 1 || o.Timeout < 0 {
 		return o, fmt.Errorf("%w: -p, -count and -parallel must be positive, and -timeout must not be negative", cmdline.ErrInput)
 	}
+	if _, err := strconv.ParseInt(o.Shuffle, 10, 64); err != nil && !slices.Contains([]string{"", "on", "off"}, o.Shuffle) {
+		return o, fmt.Errorf("%w: -shuffle %q: give on, off or a number", cmdline.ErrInput, o.Shuffle)
+	}
 	o.Program = cmdline.Invocation(os.Args[0])
 	o.Tags = strings.Join(strings.Fields(o.Tags), ",")
-	o.Args = append([]string{fmt.Sprint("-test.short=", *short), fmt.Sprint("-test.count=", *count),
-		fmt.Sprint("-test.parallel=", *parallel)}, o.Args...)
 	o.Overtime = true
 	f.Visit(func(given *flag.Flag) {
 		o.Overtime = o.Overtime && given.Name != "timeout"
 		value := given.Value.String()
-		if given.Name == "modfile" { // builds run in the module's root
+		if given.Name == "modfile" || given.Name == "pgo" && value != "auto" && value != "off" { // builds run in the module's root
 			value, err = filepath.Abs(value)
 		}
 		word := "-" + given.Name + "=" + value
 		switch {
 		case slices.Contains(buildFlags, given.Name):
 			o.BuildFlags, o.Flags = append(o.BuildFlags, word), append(o.Flags, word)
-		case slices.Contains([]string{"stress", "timeout", "short", "count", "parallel", "race", "tags"}, given.Name):
+		case slices.Contains([]string{"short", "count", "parallel", "fullpath"}, given.Name):
+			o.Args = append([]string{"-test." + word[1:]}, o.Args...)
+			fallthrough
+		case slices.Contains([]string{"stress", "timeout", "race", "tags"}, given.Name):
 			o.Flags = append(o.Flags, strings.TrimSuffix(word, "=true"))
 		}
 	})
@@ -177,26 +192,49 @@ func parseTestDate(text string) (time.Time, error) {
 	return date, nil
 }
 
-// tagsOfGOFLAGS returns the build tags in GOFLAGS, which the simulator's own tags would override.
-func tagsOfGOFLAGS() (tags string) {
-	for word := range strings.FieldsSeq(os.Getenv("GOFLAGS")) {
-		if value, ok := strings.CutPrefix(strings.TrimLeft(word, "-"), "tags="); ok {
-			tags = value
+// buildSwitch is a flag of the go command that needs no value. That command checks the value, such as -buildvcs=auto.
+type buildSwitch string
+
+func (b *buildSwitch) IsBoolFlag() bool { return true }
+func (b *buildSwitch) String() string   { return string(*b) }
+
+func (b *buildSwitch) Set(value string) error {
+	*b = buildSwitch(value)
+	return nil
+}
+
+// applyGoFlags sets the flags among the words of GOFLAGS that simctl handles in place of the go command.
+func applyGoFlags(f *flag.FlagSet, words []string) error {
+	handled := strings.Fields("count failfast fullpath json p parallel race run short shuffle skip tags timeout v")
+	for _, word := range words {
+		name, value, hasValue := strings.Cut(strings.TrimPrefix(strings.TrimLeft(word, "-"), "test."), "=")
+		if !slices.Contains(handled, name) {
+			continue
+		}
+		if !hasValue {
+			value = "true"
+		}
+		if err := f.Set(name, value); err != nil {
+			return fmt.Errorf("%w: %s in GOFLAGS: %w", cmdline.ErrInput, word, err)
 		}
 	}
-	return tags
+	return nil
 }
 
 // explainTestFlag adds advice to the error for an unknown flag, which go test might have accepted.
 func explainTestFlag(err error) error {
 	_, name, unknown := strings.Cut(err.Error(), "flag provided but not defined: -")
+	name, _, _ = strings.Cut(name, " ")
+	others := strings.Fields("C a artifacts asan buildmode c compiler exec gccgoflags installsuffix linkshared list msan n o " +
+		"outputdir overlay pkgdir toolexec work x")
 	measures := func(word string) bool { return strings.Contains(name, word) }
 	switch {
 	case !unknown:
 		return err
 	case slices.ContainsFunc([]string{"bench", "cover", "cpu", "fuzz", "profile", "trace"}, measures):
-		name, _, _ = strings.Cut(name, " ")
 		return fmt.Errorf("%w: -%s does not work in the simulation; use go test", cmdline.ErrInput, name)
+	case slices.Contains(others, name):
+		return fmt.Errorf("%w: simctl test does not have the flag -%s of go test; leave it out", cmdline.ErrInput, name)
 	}
 	return fmt.Errorf("%w; flags of the test itself go after -args", err)
 }

@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"tribune"
@@ -17,13 +18,19 @@ import (
 // its workspace. Packages below cmd can import the copies of golang.org/x/sys and x/term that come with Go.
 const root = "cmd/tribune/"
 
-// build builds the test binary of a package.
+// DefaultParallel is the default of -test.parallel.
+const DefaultParallel = 8
+
+// build builds the test binary of a package, unless it has one.
 func (s *Suite) build(p *pkg) (string, error) {
+	if p.binary != "" {
+		return p.binary, nil
+	}
 	patches, err := simulatorPatches()
 	if err != nil {
 		return "", err
 	}
-	// Virtual time does not work with the timers of Go 1.22, which are the default of older modules.
+	// The simulator itself does not work with the timers of Go 1.22, which are the default of older modules.
 	godebug := slices.DeleteFunc(strings.Split(p.godebug, ","), func(setting string) bool {
 		return strings.HasPrefix(setting, "asynctimerchan=")
 	})
@@ -33,6 +40,9 @@ func (s *Suite) build(p *pkg) (string, error) {
 			detrt.EagerRoots: detrt.StandardRoots, "runtime.godebugDefault": strings.Join(godebug, ","),
 		},
 		Patches: append(patches, testingPatches...), StockLibraries: true, Progress: s.line,
+	}
+	if strings.Contains(p.godebug, "asynctimerchan=1") {
+		o.Variables[detrt.OldTimers] = "1"
 	}
 	if p.inMain { // the root of a workspace need not be in a module
 		o.Dir = p.dir
@@ -69,11 +79,13 @@ func simulatorPatches() (patches []overlay.Patch, err error) {
 	add("cmd/simctl/start/start.go", `package start
 
 import (
+	"testing"
+
 	"`+root+`cmd/simctl/internal/testbed"
 	"`+root+`sim/detrt"
 )
 
-func init() { detrt.Host(testbed.Host) }
+func init() { detrt.Host(func(main func()) { testbed.Host(main, testing.SimOmit) }) }
 `)
 	return append(patches, overlay.Patch{
 		Name: "share-nothing", Why: "the test's libraries are initialized only in its process, see detrt.EagerRoots",
@@ -89,7 +101,46 @@ var testingPatches = []overlay.Patch{
 	},
 	declareNotify("testing"),
 	declareNotify("testing/synctest"),
-	notify("testing/testing.go", "func (c *common) Fail() {\n", "testing.Fail"),
+	{
+		Name: "begin", Why: "labels the goroutines of each test, and skips those of testbed.Spec.Omitted",
+		File: "testing/tribune_begin.go", New: `package testing
+
+import _ "unsafe"
+
+//go:linkname simSetLabel runtime.simSetLabel
+func simSetLabel(label string)
+
+var simOmitted map[string]string
+
+func SimOmit(reasons map[string]string) { simOmitted = reasons }
+
+func simBegin(t *T) {
+	simSetLabel(t.name)
+	simNotify("testing.tRunner " + t.name)
+	if reason, ok := simOmitted[t.name]; ok {
+		t.Output().Write([]byte("not simulated: " + reason + "\n"))
+		t.SkipNow()
+	}
+}
+`,
+	},
+	{
+		Name: "testing.tRunner", Why: "see begin", File: "testing/testing.go",
+		Old: "\n\tfn(t)\n", New: "\n\tsimBegin(t)\n\tfn(t)\n",
+	},
+	{
+		Name: "testing.Fail", Why: "see detrt.Notice", File: "testing/testing.go",
+		Old: "func (c *common) Fail() {\n", New: "func (c *common) Fail() {\n\tsimNotify(\"testing.Fail \" + c.name)\n",
+	},
+	{
+		Name: "parallel", Why: "with one CPU no tests would run in parallel, and Ginkgo refuses the flag",
+		File: "testing/testing.go", Old: `"test.parallel", runtime.GOMAXPROCS(0)`,
+		New: `"test.parallel", ` + strconv.Itoa(DefaultParallel),
+	},
+	{
+		Name: "alarm", Why: "-test.timeout only sets the deadline; package testbed decides when a test hangs",
+		File: "testing/testing.go", Old: "\t})\n\treturn deadline\n", New: "\t})\n\tm.timer.Stop()\n\treturn deadline\n",
+	},
 	notify("testing/allocs.go", "func AllocsPerRun(runs int, f func()) (avg float64) {\n", "testing.AllocsPerRun"),
 	notify("testing/benchmark.go", "func Benchmark(f func(b *B)) BenchmarkResult {\n", "testing.Benchmark"),
 	notify("testing/synctest/synctest.go", "func Test(t *testing.T, f func(*testing.T)) {\n", "synctest.Test"),

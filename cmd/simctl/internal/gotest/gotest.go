@@ -2,16 +2,17 @@
 //
 //   - packages.go, pattern.go: the packages and their tests; build.go: a test binary that contains the simulator.
 //   - run.go: one test under one seed, in a process of its own (package testbed); output.go: parsing what it prints.
-//   - gotest.go: all tests under all seeds; verdict.go: the result of a test.
+//   - gotest.go: all tests under all seeds; together.go: in one process.
+//   - judge.go: the result of a run; confirm.go: whether a failure counts; verdict.go: the result of a test.
 //   - text.go, json.go: the reports; inspect.go: the debugger and the report page.
 package gotest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -26,6 +27,8 @@ type Options struct {
 	Packages []string // patterns of the go command
 	Run      string   // as for go test
 	Skip     string
+	Shuffle  string
+	With     string // a pattern of tests that run in the process of each selected test
 
 	Tags       string
 	Race       bool
@@ -54,6 +57,7 @@ var ErrFailed = errors.New("a test failed")
 // A reporter prints results in the order of the packages and of their tests.
 type reporter interface {
 	beginPackage(p *pkg)
+	firstFailure(p *pkg, o *outcome) // of a test, while its other seeds still run
 	test(v *verdict)
 	endPackage(p *pkg, t tally, elapsed time.Duration)
 	summary(all []*verdict)
@@ -85,9 +89,40 @@ func Load(ctx context.Context, o Options, line *progress.Line) (*Suite, error) {
 
 // batch is the work on one package.
 type batch struct {
-	built    chan struct{} // closed when pkg.binary or pkg.err is set
-	start    time.Time
-	verdicts []*verdict
+	pkg        *pkg
+	built      chan struct{} // closed when pkg.binary or pkg.err is set
+	start      time.Time
+	verdicts   []*verdict
+	failures   chan *outcome // the first of each test; it has room for all
+	shared     []uint64      // see sharedSeeds
+	sharedDone chan struct{} // closed after their runs
+}
+
+func (s *Suite) newBatch(p *pkg) *batch {
+	b := &batch{
+		pkg: p, built: make(chan struct{}), failures: make(chan *outcome, len(p.tests)),
+		shared: s.sharedSeeds(p), sharedDone: make(chan struct{}),
+	}
+	for _, t := range p.tests {
+		b.verdicts = append(b.verdicts, newVerdict(p, t, len(s.o.Seeds)))
+	}
+	return b
+}
+
+func (s *Suite) runsOf(b *batch) int64 { return int64(len(b.verdicts)*len(s.o.Seeds) + len(b.shared)) }
+
+func (b *batch) record(v *verdict, o *outcome) {
+	if v.add(o) {
+		b.failures <- o
+	}
+}
+
+// final returns a channel that is closed when a verdict can no longer change.
+func (b *batch) final(v *verdict) <-chan struct{} {
+	if len(b.shared) > 0 {
+		return b.sharedDone
+	}
+	return v.done
 }
 
 // Run runs all tests under all seeds, and writes the report to out.
@@ -101,50 +136,78 @@ func (s *Suite) Run(ctx context.Context, out io.Writer) error {
 func (s *Suite) reportTo(ctx context.Context, r reporter) error {
 	batches := make([]*batch, len(s.packages))
 	for i, p := range s.packages {
-		batches[i] = &batch{built: make(chan struct{})}
-		for _, t := range p.tests {
-			batches[i].verdicts = append(batches[i].verdicts, newVerdict(p, t, len(s.o.Seeds)))
-		}
-		s.runs.Add(int64(len(p.tests) * len(s.o.Seeds)))
+		batches[i] = s.newBatch(p)
+		s.runs.Add(s.runsOf(batches[i]))
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	var dispatcher sync.WaitGroup
-	defer dispatcher.Wait()
-	defer cancel()
-	dispatcher.Go(func() { s.dispatch(ctx, batches) })
-	return s.collect(ctx, r, batches)
+	running, cancel := context.WithCancel(ctx)
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		s.dispatch(running, batches)
+	}()
+	err := s.collect(r, batches, cancel, ended)
+	cancel()
+	<-ended
+	return cmp.Or(ctx.Err(), err)
 }
 
-// dispatch builds each package, and starts its runs.
+// dispatch builds each package, and makes its runs.
 func (s *Suite) dispatch(ctx context.Context, batches []*batch) {
 	var workers errgroup.Group
 	workers.SetLimit(s.o.Workers)
-	defer func() { _ = workers.Wait() }() // they return no errors
-	for i, b := range batches {
-		p := s.packages[i]
-		if p.err == nil && len(p.tests) > 0 && p.refused == "" {
-			p.binary, p.err = s.build(p)
-		}
-		b.start = time.Now()
-		close(b.built)
-		for _, v := range b.verdicts {
-			for _, seed := range s.o.Seeds {
-				switch {
-				case ctx.Err() != nil:
-					return
-				case p.err != nil:
-					s.runs.Add(-1)
-					continue
-				}
+	wait := func() { _ = workers.Wait() } // they return no errors
+	defer wait()
+	for _, b := range batches {
+		p := b.pkg
+		start := func(seeds []uint64, run func(seed uint64)) {
+			for i := 0; i < len(seeds) && ctx.Err() == nil; i++ {
 				workers.Go(func() error {
-					if o := s.run(ctx, p, v.test, seed); ctx.Err() == nil {
-						v.add(o)
-						s.showProgress(p)
-					}
+					run(seeds[i])
+					s.showProgress(p)
 					return nil
 				})
 			}
 		}
+		if p.err == nil && len(p.tests) > 0 && p.refused == "" && ctx.Err() == nil {
+			p.binary, p.err = s.build(p)
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		b.start = time.Now()
+		close(b.built)
+		if p.err != nil {
+			s.runs.Add(-s.runsOf(b))
+			continue
+		}
+		for _, v := range b.verdicts {
+			start(s.o.Seeds, func(seed uint64) { s.runAlone(ctx, b, v, seed) })
+		}
+		if len(b.shared) == 0 {
+			continue
+		}
+		if wait(); ctx.Err() != nil {
+			return
+		}
+		all, members := s.group(b)
+		start(b.shared, func(seed uint64) { s.runTogether(ctx, b, all, members, seed) })
+		wait()
+		close(b.sharedDone)
+	}
+}
+
+// runAlone runs a test under a seed, and records the outcome.
+func (s *Suite) runAlone(ctx context.Context, b *batch, v *verdict, seed uint64) {
+	o := s.run(ctx, b.pkg, v.test, seed)
+	if ctx.Err() != nil {
+		return
+	}
+	if o.status == failed {
+		o = s.confirm(ctx, b, v, o)
+	}
+	if o != nil {
+		b.record(v, o)
+		v.countSeed()
 	}
 }
 
@@ -153,49 +216,65 @@ func (s *Suite) showProgress(p *pkg) {
 	s.line.Show(func() string { return fmt.Sprintf("%d of %d runs, in %s", finished, s.runs.Load(), p.path) })
 }
 
-// collect passes the results to r as they become known.
-func (s *Suite) collect(ctx context.Context, r reporter, batches []*batch) error {
-	await := func(done <-chan struct{}) error {
-		select {
-		case <-done:
-			return nil
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
+// collect passes the results to r as they become known. stop interrupts the runs, and ended is closed after the last
+// one. Of the tests that an interruption leaves unfinished, those that have failed are reported.
+func (s *Suite) collect(r reporter, batches []*batch, stop func(), ended <-chan struct{}) (err error) {
 	var all []*verdict
-	var result error
-	defer func() { // also after an interruption
-		s.line.Clear()
-		r.summary(all)
-	}()
-	for i, b := range batches {
-		p := s.packages[i]
-		if err := await(b.built); err != nil {
-			return err
+	for _, b := range batches {
+		select {
+		case <-b.built:
+		case <-ended:
 		}
-		r.beginPackage(p)
+		if b.start.IsZero() {
+			break
+		}
+		r.beginPackage(b.pkg)
 		var t tally
+		complete := true
 		for _, v := range b.verdicts {
-			if p.err != nil || s.o.FailFast && t[failed] > 0 {
+			if b.pkg.err != nil {
 				break
 			}
-			if err := await(v.done); err != nil {
-				return err
+			s.await(r, b, v, stop, ended)
+			if v.ran < v.seeds && len(v.failures) == 0 {
+				complete = false
+				continue
 			}
-			s.settle(ctx, v)
 			r.test(v)
 			t[v.shown.status]++
 			v.shown.events = nil // only the summary is left to print
 			all = append(all, v)
 		}
 		s.line.Clear()
-		r.endPackage(p, t, time.Since(b.start))
-		if p.err != nil || t[failed] > 0 {
-			if result = ErrFailed; s.o.FailFast {
+		hasFailed := b.pkg.err != nil || t[failed] > 0
+		if complete || hasFailed {
+			r.endPackage(b.pkg, t, time.Since(b.start))
+		}
+		if hasFailed {
+			if err = ErrFailed; s.o.FailFast {
 				break
 			}
 		}
 	}
-	return result
+	s.line.Clear()
+	r.summary(all)
+	return err
+}
+
+// await waits until a verdict is final, and meanwhile handles the first failures of the package's tests.
+func (s *Suite) await(r reporter, b *batch, v *verdict, stop func(), ended <-chan struct{}) {
+	for final := false; !final || len(b.failures) > 0; {
+		select {
+		case o := <-b.failures:
+			if s.o.FailFast {
+				stop()
+			} else if len(s.o.Seeds) > 1 {
+				r.firstFailure(b.pkg, o)
+			}
+		case <-b.final(v):
+			final = true
+		case <-ended:
+			final = true
+		}
+	}
 }

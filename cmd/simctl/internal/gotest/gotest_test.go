@@ -18,7 +18,7 @@ import (
 func options(n uint64, packages ...string) Options {
 	o := Options{
 		Packages: packages, Date: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), Timeout: 10 * time.Minute,
-		Overtime: true, Args: []string{"-test.parallel=8"}, Workers: 2, Program: "simctl",
+		Overtime: true, Workers: 2, Program: "simctl",
 	}
 	for seed := range n {
 		o.Seeds = append(o.Seeds, seed+1)
@@ -61,8 +61,9 @@ func skipUnlessLong(t *testing.T) {
 	}
 }
 
-// TestFailures uses only package bad, so that one small build is enough.
-func TestFailures(t *testing.T) {
+// TestLongFailures uses only package bad, so that one small build is enough.
+func TestLongFailures(t *testing.T) {
+	skipUnlessLong(t)
 	t.Chdir("testdata/sample")
 	text, failed := report(t, options(10, "./bad"))
 	if !failed {
@@ -141,7 +142,7 @@ func TestLongMachine(t *testing.T) {
 	o := options(4, "./good")
 	o.Tags, o.Args = "extra", append(o.Args, "-test.short")
 	text, _ := report(t, o)
-	wantMatches(t, text, `^ok  \tsample/good\t`, `Tests under seeds 1..4: 12 passed, 1 skipped\n$`)
+	wantMatches(t, text, `^ok  \tsample/good\t`, `Tests under seeds 1..4: 18 passed, 1 skipped\n$`)
 	for _, name := range []string{"go.mod", "good/testdata/greeting.txt"} {
 		if b, err := os.ReadFile(name); len(b) == 0 {
 			t.Errorf("after the tests, ReadFile(%s) = %q, %v; want its old content", name, b, err)
@@ -180,7 +181,7 @@ func TestLongRaceDetector(t *testing.T) {
 	skipUnlessLong(t)
 	t.Chdir("testdata/sample")
 	o := options(2, "./bad", "./good")
-	o.Race, o.Skip = true, "Lost|Subtest|Deadlock|Panic|Exit"
+	o.Race, o.Skip = true, "Lost|Subtest|Deadlock|Panic|Exit|ManyLocks"
 	text, _ := report(t, o)
 	wantMatches(t, text, `TestDataRace: all 2 seeds\n +data race: \w+ at bad_test.go:\d+, previous \w+ at bad_test.go:\d+`,
 		`ok  \tsample/good`, ` 1 failed\n$`)

@@ -54,6 +54,10 @@ func (s *Suite) Record(ctx context.Context) (*Recording, error) {
 	spec.Trace = true
 	start := time.Now()
 	r.outcome, r.trace = execute(ctx, r.pkg, r.test, spec)
+	if o := lookFurther(ctx, r.pkg, r.test, r.outcome); o != r.outcome {
+		r.outcome, r.trace = execute(ctx, r.pkg, r.test, o.spec)
+	}
+	r.outcome.spec.Trace = false // replays need none
 	r.took = time.Since(start)
 	return r, ctx.Err()
 }
@@ -75,7 +79,7 @@ func (r *Recording) Debugger(out io.Writer) (*debugger.Session, error) {
 		return nil, err
 	}
 	replay := func(ctx context.Context, at look.Stop) (look.Snapshot, error) {
-		spec := r.suite.spec(r.pkg, r.test, r.outcome.seed)
+		spec := r.outcome.spec
 		spec.Look = &at
 		o, _ := execute(ctx, r.pkg, r.test, spec)
 		if o.result.Snapshot == nil {

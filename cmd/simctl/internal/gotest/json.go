@@ -46,6 +46,10 @@ func (r *jsonReporter) beginPackage(p *pkg) {
 	r.emit(jsonEvent{Action: "start", Package: p.path})
 }
 
+func (r *jsonReporter) firstFailure(p *pkg, o *outcome) {
+	r.emit(jsonEvent{Action: "output", Package: p.path, Output: failureLine(o)})
+}
+
 func (r *jsonReporter) test(v *verdict) {
 	for _, e := range r.suite.annotatedEvents(v) {
 		output := jsonEvent{Action: "output", Package: v.pkg.path, Test: e.test, Output: e.text + "\n"}

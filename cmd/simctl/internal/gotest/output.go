@@ -2,7 +2,9 @@ package gotest
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"io"
 	"path"
 	"regexp"
@@ -23,10 +25,50 @@ type event struct {
 
 // transcript is the parsed output of a run.
 type transcript struct {
-	events  []event
-	message string          // the first failure, in one line
-	failure int             // the index in events at which it shows
-	result  *testbed.Result // nil if the process died
+	events   []event
+	message  string          // the first failure, in one line
+	failure  int             // the index in events at which it shows
+	failedIn string          // the test or subtest that it belongs to
+	lacks    []lack          // before the first failure
+	running  []string        // the tests and subtests that have begun, and neither pause nor have ended
+	result   *testbed.Result // nil if the process died
+}
+
+// suspects returns the innermost running tests for which a goroutine of the named test may work; "" stands for any test.
+func (t *transcript) suspects(name string) (tests []string) {
+	for _, test := range t.running {
+		isChild := func(other string) bool { return other != test && within(other, test) }
+		if (name == "" || within(test, name)) && !slices.ContainsFunc(t.running, isChild) {
+			tests = append(tests, test)
+		}
+	}
+	if tests == nil {
+		return []string{name}
+	}
+	return tests
+}
+
+// focus leaves only the events of one top-level test. It gets the lines that belong to no test, and those of the first
+// failure if no failing subtest has them: the runtime prints a race or a panic amid the output of any test.
+func (t *transcript) focus(name string) {
+	if rest := t.events[t.failure:]; len(rest) > 0 {
+		owner := rest[0].test
+		if action := finalAction(t.events, owner); action == "pass" || action == "skip" || !within(owner, name) {
+			for i := 0; i < len(rest) && rest[i].action == "" && rest[i].test == owner; i++ {
+				rest[i].test = name
+			}
+		}
+	}
+	kept, failure := t.events[:0], 0
+	for i, e := range t.events {
+		if e.test = cmp.Or(e.test, name); within(e.test, name) {
+			kept = append(kept, e)
+		}
+		if i < t.failure {
+			failure = len(kept)
+		}
+	}
+	t.events, t.failure = kept, failure
 }
 
 // marker begins the lines of package testing with -test.v=test2json, even in the middle of another line.
@@ -38,13 +80,13 @@ const maxEvents = 200_000
 var (
 	progressLine = regexp.MustCompile(`^=== (RUN|PAUSE|CONT|NAME) *(.*)`)
 	resultLine   = regexp.MustCompile(`^ *--- (PASS|FAIL|SKIP): (\S+) \(([\d.]+)s\)`)
-	logLine      = regexp.MustCompile(`^    \S+\.go:\d+: `)
+	logLine      = regexp.MustCompile(`    \S+\.go:\d+: .*`) // it may follow output without a line break
 	raceLocation = regexp.MustCompile(`^      (\S+\.go:\d+)`)
 )
 
-// parse reads the output of a run of the top-level test name, to its end.
-func parse(r io.Reader, name string) transcript {
-	p := parser{name: name, current: name}
+// parse reads the output of a run to its end.
+func parse(r io.Reader) transcript {
+	var p parser
 	for lines := bufio.NewReader(r); ; {
 		line, err := lines.ReadString('\n')
 		text, framed, isFramed := strings.Cut(strings.TrimSuffix(line, "\n"), marker)
@@ -59,7 +101,7 @@ func parse(r io.Reader, name string) transcript {
 		}
 	}
 	if p.failed {
-		p.message = describeFailure(p.events, p.failure)
+		p.message = describeFailure(p.events, p.failure, p.failedIn)
 	} else {
 		p.failure = len(p.events)
 	}
@@ -68,14 +110,14 @@ func parse(r io.Reader, name string) transcript {
 
 type parser struct {
 	transcript
-	name, current string // the top-level test, and the test that prints
-	failed        bool   // failure is set
-	forgotten     int    // the number of events that maxEvents does not count
+	current   string // the test that prints
+	failed    bool   // failure is set
+	forgotten int    // the number of events that maxEvents does not count
 }
 
-func (p *parser) fail() {
+func (p *parser) fail(test string) {
 	if !p.failed {
-		p.failed, p.failure = true, len(p.events)
+		p.failed, p.failure, p.failedIn = true, len(p.events), test
 	}
 }
 
@@ -83,11 +125,11 @@ func (p *parser) fail() {
 func (p *parser) output(text string) {
 	if value, ok := strings.CutPrefix(text, "tribune: node "+testbed.Node+" panics: "); ok {
 		text = "panic: " + value
-		p.fail()
+		p.fail(p.current)
 	}
 	if text == "WARNING: DATA RACE" || strings.HasPrefix(text, "fatal error: ") ||
 		strings.HasPrefix(text, "tribune: ") && !strings.HasPrefix(text, "tribune: busy loop") {
-		p.fail()
+		p.fail(p.current)
 	}
 	if len(p.events)-p.forgotten >= maxEvents {
 		p.forget()
@@ -120,25 +162,41 @@ func (p *parser) forget() {
 func (p *parser) framing(text string) {
 	if encoded, ok := strings.CutPrefix(marker+text, testbed.ResultLine); ok {
 		_ = json.Unmarshal([]byte(encoded), &p.result) // a line that is cut off leaves it nil
-	} else if marker+text == testbed.FailureLine {
-		p.fail()
-	} else if m := progressLine.FindStringSubmatch(text); m != nil {
-		if p.current = m[2]; p.current == "" {
-			p.current = p.name
+	} else if test, ok := strings.CutPrefix(marker+text, testbed.FailureLine); ok {
+		p.fail(cmp.Or(strings.TrimSpace(test), p.current))
+	} else if l, ok := parseLack(marker + text); ok {
+		if !p.failed && len(p.lacks) < maxEvents {
+			p.lacks = append(p.lacks, lack{l, p.suspects(l.Test)})
 		}
+	} else if m := progressLine.FindStringSubmatch(text); m != nil {
+		p.current = m[2]
 		if m[1] != "NAME" {
+			p.setRunning(m[2], m[1] != "PAUSE")
 			p.events = append(p.events, event{test: p.current, text: text, action: strings.ToLower(m[1])})
 		}
 	} else if m := resultLine.FindStringSubmatch(text); m != nil {
 		elapsed, _ := strconv.ParseFloat(m[3], 64) // 0 is as good as any other value
-		p.current = m[2]
+		p.current = topLevel(m[2])
+		p.setRunning(m[2], false)
 		p.events = append(p.events, event{m[2], text, strings.ToLower(m[1]), elapsed})
 		if m[1] == "FAIL" { // an example fails without a call of Fail
-			p.fail()
+			p.fail(m[2])
 		}
 	} else if text != "PASS" && text != "FAIL" { // the reports have their own last line
 		p.output(text)
 	}
+}
+
+func (p *parser) setRunning(test string, running bool) {
+	p.running = slices.DeleteFunc(p.running, func(name string) bool { return name == test })
+	if running {
+		p.running = append(p.running, test)
+	}
+}
+
+func parseLack(line string) (l testbed.Lack, ok bool) {
+	_, err := fmt.Sscanf(line, testbed.LackLine, &l.Kind, &l.Name, &l.Test)
+	return l, err == nil
 }
 
 // finalAction returns the last of the actions run, pass, fail and skip of a test; "" if there is none.
@@ -151,8 +209,8 @@ func finalAction(events []event, test string) string {
 	return ""
 }
 
-// describeFailure returns a message for a failure that showed just before events[at], or in it.
-func describeFailure(events []event, at int) string {
+// describeFailure returns a message for a failure of a test that showed just before events[at], or in it.
+func describeFailure(events []event, at int, test string) string {
 	var after []string
 	for _, e := range events[at:min(at+200, len(events))] {
 		if e.action == "" {
@@ -172,12 +230,16 @@ func describeFailure(events []event, at int) string {
 	}
 	var message []string
 	for _, e := range slices.Backward(events[:at]) {
-		message = slices.Insert(message, 0, e.text)
-		if logLine.MatchString(e.text) {
+		switch first := logLine.FindString(e.text); {
+		case e.test != test:
+		case strings.HasPrefix(e.text, "        "): // the continuation of a message
+			message = append(message, e.text)
+		case first != "":
+			message = append(message, first)
+			slices.Reverse(message)
 			return oneLine(message)
-		}
-		if !strings.HasPrefix(e.text, "        ") { // no continuation of a message
-			break
+		default: // other goroutines print between a message and its failure
+			message = nil
 		}
 	}
 	return "failed without a message"

@@ -30,14 +30,52 @@ func TestJudge(t *testing.T) {
 		{run + fail + "got:\na\nwant:\nb\n" + exit, failed, "got: a want: b"},
 		{run + `^=== RESULT {"Refused":"runs ls"}`, notSimulated, "runs ls"},
 		{run + "    a.go:2: wrong\n" + failure + `^=== RESULT {"Refused":"runs ls"}`, failed, "a.go:2: wrong"},
-		{run + pass + `^=== RESULT {"Lacked":"a host"}`, passed, ""},
+		{run + `^=== LACK 0 "a.com" ""` + "\n" + pass + ok, passed, ""},
+		{run + "no line break    a.go:2: wrong\n" + failure + fail + exit, failed, "a.go:2: wrong"},
+		{run + "    a.go:2: wrong\nanother goroutine\n" + failure + fail + exit, failed, "a.go:2: wrong"},
 		{run + strings.Repeat("noise\n", maxEvents+1) + "    a.go:2: late\n" + failure + fail + exit, failed, "a.go:2: late"},
 	} {
-		transcript := parse(strings.NewReader(strings.ReplaceAll(c.output, "^", marker)), "T")
+		transcript := parse(strings.NewReader(strings.ReplaceAll(c.output, "^", marker)))
 		o := judge(transcript, "T", errors.New("signal: killed"))
 		if o.status != c.status || o.message != c.message || len(o.events) > maxEvents {
 			t.Errorf("output %.300q: status %d, message %q, %d events; want %d, %q",
 				c.output, o.status, o.message, len(o.events), c.status, c.message)
+		}
+	}
+}
+
+// judgeLines judges the test T, which prints lines and fails.
+func judgeLines(lines ...string) *outcome {
+	output := "^=== RUN   T\n" + strings.Join(lines, "\n") + "\n^--- FAIL: T (0.10s)\n^=== RESULT {}\n"
+	return judge(parse(strings.NewReader(strings.ReplaceAll(output, "^", marker))), "T", nil)
+}
+
+func TestRaceNearPassingSubtestIsShown(t *testing.T) {
+	const run, pass, race = "^=== RUN   T/a", "^--- PASS: T/a (0.00s)", "WARNING: DATA RACE\nRead at 0x1"
+	for _, lines := range [][]string{{run, pass, race}, {run, race, pass}} {
+		o := judgeLines(lines...)
+		wantMatches(t, failureOutput(o.events, o.failure), race)
+	}
+}
+
+func TestExcuses(t *testing.T) {
+	const host, reserved = `^=== LACK 0 "a.com" ""`, `^=== LACK 0 "a.invalid" ""`
+	const a, passA, b, failure = "^=== RUN   T/a", "^--- PASS: T/a (0.00s)", "^=== RUN   T/b", "^=== FAILURE"
+	for _, c := range []struct {
+		lines []string
+		want  bool
+	}{
+		{[]string{host, failure}, true},
+		{[]string{failure, host}, false},
+		{[]string{host, a, failure}, true},
+		{[]string{a, host, passA, b, failure}, false},
+		{[]string{a, b, `^=== LACK 0 "a.com" "T/a"`, failure + " T/b"}, false},
+		{[]string{reserved, failure}, false},
+		{[]string{reserved, "    a.go:1: lookup a.invalid", failure}, true},
+		{[]string{host, "WARNING: DATA RACE"}, false},
+	} {
+		if got := judgeLines(c.lines...).excuse; (got != nil) != c.want {
+			t.Errorf("output %q: excuse = %v, want one: %v", c.lines, got, c.want)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,12 +16,12 @@ import (
 
 // pkg is a package whose tests are to run.
 type pkg struct {
-	path, dir string
-	moduleDir string // "" for the standard library
-	inMain    bool   // it belongs to a main module, not to a dependency
-	godebug   string // the test binary's default for GODEBUG
-	hasFiles  bool   // it has test files
-	tests     []test // those that the options select
+	path, dir  string
+	repository string // the directory whose files its tests can read; "" for the standard library
+	inMain     bool   // it belongs to a main module, not to a dependency
+	godebug    string // the test binary's default for GODEBUG
+	hasFiles   bool   // it has test files
+	tests      []test // those that the options select
 
 	refused string // why none of its tests can be simulated
 	err     error  // why it does not build
@@ -58,6 +59,9 @@ func listPackages(ctx context.Context, o Options) ([]*pkg, error) {
 	if err != nil {
 		return nil, err
 	}
+	if _, err := parsePattern("with", o.With); err != nil {
+		return nil, err
+	}
 	var skip pattern
 	if o.Skip != "" {
 		if skip, err = parsePattern("skip", o.Skip); err != nil {
@@ -78,13 +82,18 @@ func listPackages(ctx context.Context, o Options) ([]*pkg, error) {
 		}
 		p := &pkg{path: l.ImportPath, dir: l.Dir, hasFiles: len(l.TestGoFiles)+len(l.XTestGoFiles) > 0, err: l.err()}
 		if l.Module != nil {
-			p.moduleDir, p.inMain = l.Module.Dir, l.Module.Main
+			p.repository, p.inMain = repositoryOf(l.Module.Dir), l.Module.Main
 		}
 		i := slices.IndexFunc(all, func(main listed) bool { return main.ImportPath == l.ImportPath+".test" })
 		if i >= 0 && p.err == nil {
 			var names []string
 			names, p.err = testNames(all[i])
 			p.tests, p.godebug = selectTests(names, run, skip), all[i].DefaultGODEBUG
+			if o.With != "" {
+				for j, t := range p.tests {
+					p.tests[j] = t.joined(o.With, o.Skip, o.Shuffle)
+				}
+			}
 			if slices.Contains(all[i].Deps, "tribune/sim/launch") {
 				p.refused = "its package starts simulations of its own; run it with go test"
 			}
@@ -96,6 +105,37 @@ func listPackages(ctx context.Context, o Options) ([]*pkg, error) {
 	}
 	return packages, nil
 }
+
+// repositoryOf returns the root of the repository that contains a module, or else that of the outermost module or
+// workspace. It stays below the directories that are empty on the simulated machine.
+func repositoryOf(module string) string {
+	root := module
+	limits := []string{"/", ".", "", filepath.Clean(os.Getenv("HOME")), filepath.Clean(os.TempDir())}
+	for dir := module; !slices.Contains(limits, dir); dir = filepath.Dir(dir) {
+		has := func(name string) bool {
+			_, err := os.Stat(filepath.Join(dir, name))
+			return err == nil
+		}
+		switch {
+		case slices.ContainsFunc([]string{".git/HEAD", ".hg", ".jj", ".svn", ".bzr"}, has):
+			return dir
+		case slices.ContainsFunc([]string{".git", "go.mod", "go.work"}, has): // a submodule has a file .git
+			root = dir
+		}
+	}
+	return root
+}
+
+// GoFlags returns the words of the go command's setting GOFLAGS.
+func GoFlags(ctx context.Context) (words []string, err error) {
+	out, err := goCommand(ctx, "env", "GOFLAGS")
+	for _, m := range quotedWord.FindAllStringSubmatch(string(out), -1) {
+		words = append(words, m[1]+m[2]+m[3])
+	}
+	return words, err
+}
+
+var quotedWord = regexp.MustCompile(`'([^']*)'|"([^"]*)"|(\S+)`)
 
 func isGoFile(name string) bool {
 	info, err := os.Stat(name)

@@ -76,7 +76,44 @@ func (p pattern) narrow(name string) (text string, whole bool) {
 type test struct {
 	name      string
 	run, skip string // patterns for the test binary
+	// with is a pattern of the tests that run in the same process, if any, and shuffle the value of -test.shuffle.
+	with, shuffle string
 }
+
+// joined returns t in a process with the tests that with matches, unless skip matches them.
+func (t test) joined(with, skip, shuffle string) test {
+	t.with, t.skip, t.shuffle = with, skip, shuffle
+	return t
+}
+
+// selection returns the value of -test.run. It is the same for all tests that t.with matches, and so is the run.
+func (t test) selection() string {
+	if t.with == "" {
+		return t.run
+	}
+	with, _ := parsePattern("with", t.with) // listPackages has checked the user's patterns
+	if own, _ := with.narrow(t.name); own != "" {
+		return t.with
+	}
+	return either(t.with, t.run)
+}
+
+// either returns a pattern with the alternatives of a and b, each of which may be empty.
+func either(a, b string) string {
+	if a == "" || b == "" {
+		return a + b
+	}
+	return a + "|" + b
+}
+
+// topLevel returns the top-level test of a test or subtest.
+func topLevel(name string) string {
+	top, _, _ := strings.Cut(name, "/")
+	return top
+}
+
+// within reports whether name is the test parent, or one of its subtests at any depth.
+func within(name, parent string) bool { return name == parent || strings.HasPrefix(name, parent+"/") }
 
 // selectTests returns the tests that run matches, unless skip matches them.
 func selectTests(names []string, run, skip pattern) (tests []test) {

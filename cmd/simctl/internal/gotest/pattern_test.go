@@ -11,11 +11,11 @@ func TestSelectTests(t *testing.T) {
 		run, skip string
 		want      []test
 	}{
-		{"", "AB", []test{{"TestA", "^TestA$", ""}, {"Example", "^Example$", ""}}},
-		{"A$/x/y", "none", []test{{"TestA", "^TestA$/x/y", ""}}},
-		{"AB/x|Ex|AB/y", "none", []test{{"TestAB", "^TestAB$/x|^TestAB$/y", ""}, {"Example", "^Example$", ""}}},
-		{"AB/x|B", "/slow", []test{{"TestAB", "^TestAB$", "^TestAB$/slow"}}},
-		{`(B|/)$/[/|]\|`, "none", []test{{"TestAB", `^TestAB$/[/|]\|`, ""}}},
+		{"", "AB", []test{{name: "TestA", run: "^TestA$"}, {"Example", "^Example$", ""}}},
+		{"A$/x/y", "none", []test{{name: "TestA", run: "^TestA$/x/y"}}},
+		{"AB/x|Ex|AB/y", "none", []test{{name: "TestAB", run: "^TestAB$/x|^TestAB$/y"}, {"Example", "^Example$", ""}}},
+		{"AB/x|B", "/slow", []test{{name: "TestAB", run: "^TestAB$", skip: "^TestAB$/slow"}}},
+		{`(B|/)$/[/|]\|`, "none", []test{{name: "TestAB", run: `^TestAB$/[/|]\|`}}},
 	} {
 		run, errRun := parsePattern("run", c.run)
 		skip, errSkip := parsePattern("skip", c.skip)

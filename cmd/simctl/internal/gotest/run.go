@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -54,37 +54,71 @@ func directories(names []string) []string {
 
 // outcome is the result of one test under one seed.
 type outcome struct {
+	test    test
+	spec    testbed.Spec // repeats the run
 	seed    uint64
 	status  status
 	message string // the first failure, or why the test is not simulated
 	events  []event
 	failure int // the index in events at which the first failure shows
 	result  testbed.Result
+
+	excuse   *lack    // what may have caused the failure
+	hindered []string // the tests or subtests that met a refusal, or have the excuse
 }
 
 // spec describes a run. Whatever simctl prints, the test binary is verbose, since printing changes a run.
 func (s *Suite) spec(p *pkg, t test, seed uint64) testbed.Spec {
-	args := []string{"-test.v=test2json", "-test.paniconexit0", "-test.run=" + t.run, "-test.skip=" + t.skip}
-	if !s.o.Overtime { // for t.Deadline; the machine's own timeout comes first
-		args = append(args, "-test.timeout="+s.o.Timeout.String())
+	deadline := s.o.Timeout
+	if t.with != "" { // all tests share it
+		deadline = testbed.MaxTimeout
+	}
+	args := []string{"-test.v=test2json", "-test.paniconexit0", "-test.timeout=" + deadline.String(), "-test.run=" + t.selection()}
+	if t.skip != "" {
+		args = append(args, "-test.skip="+t.skip)
+	}
+	if t.shuffle != "" {
+		args = append(args, "-test.shuffle="+t.shuffle)
 	}
 	return testbed.Spec{
 		Seed: seed, Date: s.o.Date, Stress: s.o.Stress, Timeout: s.o.Timeout, Overtime: s.o.Overtime,
 		Program: "/bin/" + path.Base(p.path) + ".test", Args: append(args, s.o.Args...), Env: s.machine.env, Dir: p.dir,
-		Mirrors: append(directories([]string{p.moduleDir, p.dir}), s.machine.mirrors...), Empty: s.machine.empty,
+		Mirrors: append(directories([]string{p.repository, p.dir}), s.machine.mirrors...), Empty: s.machine.empty,
 	}
 }
 
-// run runs a test under a seed.
+// run runs a test under a seed. A subtest that cannot be simulated must not hide the failure of another, so the test
+// then runs again without it.
 func (s *Suite) run(ctx context.Context, p *pkg, t test, seed uint64) *outcome {
 	if p.refused != "" {
-		return &outcome{seed: seed, status: notSimulated, message: p.refused}
+		return &outcome{test: t, seed: seed, status: notSimulated, message: p.refused}
 	}
-	o, _ := execute(ctx, p, t, s.spec(p, t, seed))
-	return o
+	first, _ := execute(ctx, p, t, s.spec(p, t, seed))
+	return lookFurther(ctx, p, t, first)
 }
 
-// execute runs a test in a process of its own, and also returns its trace.
+// lookFurther omits hindered subtests until a run fails without an excuse, and returns that run, or else the first.
+func lookFurther(ctx context.Context, p *pkg, t test, first *outcome) *outcome {
+	for o := first; ; {
+		spec := o.spec
+		spec.Omitted = map[string]string{}
+		maps.Copy(spec.Omitted, o.spec.Omitted)
+		for _, name := range o.hindered {
+			if name != topLevel(name) {
+				spec.Omitted[name] = o.message
+			}
+		}
+		if len(spec.Omitted) == len(o.spec.Omitted) {
+			return first
+		}
+		if o, _ = execute(ctx, p, t, spec); o.status == failed && o.excuse == nil {
+			return o
+		}
+	}
+}
+
+// execute runs a test in a process of its own, and also returns its trace. If t has no name, the outcome is that of
+// the test of t.with that fails first.
 func execute(ctx context.Context, p *pkg, t test, spec testbed.Spec) (*outcome, []byte) {
 	limit := max(spec.Timeout, 10*time.Minute) // a short timeout must not make the result depend on the load
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the test still computes after %v of real time", limit))
@@ -92,41 +126,16 @@ func execute(ctx context.Context, p *pkg, t test, spec testbed.Spec) (*outcome, 
 	input, _ := json.Marshal(spec) // it has only strings and numbers
 	r, w := io.Pipe()
 	parsed := make(chan transcript)
-	go func() { parsed <- parse(r, t.name) }()
+	go func() { parsed <- parse(r) }()
 	trace, err := launch.Output(ctx, launch.Spec{Binary: p.binary, Main: testbed.Child, Input: input, Stderr: w})
 	_ = w.Close() // never fails
-	o := judge(<-parsed, t.name, cmp.Or(context.Cause(ctx), err))
-	o.seed = spec.Seed
+	output := <-parsed
+	if t.name == "" {
+		t.name = output.culprit()
+	}
+	o := judge(output, t.name, cmp.Or(context.Cause(ctx), err))
+	o.test, o.spec, o.seed = t, spec, spec.Seed
 	return o, trace
-}
-
-// judge derives the outcome of a run from its transcript, and from the error of its process.
-func judge(t transcript, name string, err error) *outcome {
-	o := &outcome{status: failed, message: t.message, events: t.events, failure: t.failure}
-	if t.result != nil {
-		o.result = *t.result
-	}
-	action := finalAction(t.events, name)
-	switch r := o.result; {
-	case t.result == nil:
-		o.explain(name, cmp.Or(err, errors.New("the run ended without a result")).Error())
-	case r.Refused != "" && t.message == "":
-		o.status, o.message = notSimulated, r.Refused
-	case r.Refused != "": // it had already failed
-	case r.Waiting != "":
-		o.explainHang(name)
-	case r.Err != "" || action == "fail":
-		o.message = cmp.Or(o.message, lastWords(t.events, name)+cmp.Or(r.Err, "failed"))
-	case action == "pass":
-		o.status = passed
-	case action == "run":
-		o.explain(name, "the test binary exited during the test")
-	case r.Lacked != "":
-		o.status, o.message = notSimulated, r.Lacked+"; skipped"
-	default: // by the test, or by TestMain
-		o.status = skipped
-	}
-	return o
 }
 
 // explain adds lines to the output of a run. The first is its message, unless the test has already failed.
@@ -172,6 +181,12 @@ func (o *outcome) explainHang(name string) {
 func (s *Suite) command(p *pkg, t test, seed uint64, flags ...string) string {
 	words := slices.Concat([]string{"test"}, flags,
 		[]string{"-seeds", fmt.Sprint(seed), "-date", s.o.Date.Format(time.DateOnly)}, s.o.Flags, []string{"-run", t.run})
+	if t.with != "" {
+		words = append(words, "-with", t.with)
+	}
+	if t.shuffle != "" {
+		words = append(words, "-shuffle", t.shuffle)
+	}
 	if t.skip != "" {
 		words = append(words, "-skip", t.skip)
 	}

@@ -12,6 +12,7 @@ import (
 type collector struct{ all []*verdict }
 
 func (c *collector) beginPackage(*pkg)                     {}
+func (c *collector) firstFailure(*pkg, *outcome)           {}
 func (c *collector) test(*verdict)                         {}
 func (c *collector) endPackage(*pkg, tally, time.Duration) {}
 func (c *collector) summary(all []*verdict)                { c.all = all }

@@ -34,6 +34,12 @@ func buildOutput(p *pkg) string {
 	return "# " + p.path + "\n" + text
 }
 
+func (r *textReporter) firstFailure(_ *pkg, o *outcome) { r.printf("%s", failureLine(o)) }
+
+func failureLine(o *outcome) string {
+	return fmt.Sprintf("seed %d fails %s: %s\n", o.seed, o.test.name, o.message)
+}
+
 func (r *textReporter) test(v *verdict) {
 	switch {
 	case r.suite.o.Verbose:
@@ -123,7 +129,7 @@ func (r *textReporter) summary(all []*verdict) {
 	}
 	s := r.suite
 	var t tally
-	var some, always, refused []*verdict
+	var some, always, refused, dependent []*verdict
 	for _, v := range all {
 		t[v.shown.status]++
 		switch {
@@ -133,13 +139,18 @@ func (r *textReporter) summary(all []*verdict) {
 			always = append(always, v)
 		case len(v.failures) > 0:
 			some = append(some, v)
+		case v.needs != nil:
+			dependent = append(dependent, v)
 		}
 	}
+	r.listDependent(dependent)
 	r.listRefused(refused)
 	r.listFailures("Failed under all seeds", always)
 	r.listFailures("Failed under some seeds", some)
 	if t[failed] > 0 {
 		r.printf("\nAdd -v to such a command for the whole output, -debug for the debugger, or -report FILE for a page.\n")
+		r.printf("If go test never fails: here computation takes almost no time, and loopback has a delay.\n" +
+			"See \"The machine\" in docs/simctl-test.md for all differences.\n")
 	}
 	counts := []string{fmt.Sprint(t[passed], " passed")}
 	for st, text := range [...]string{skipped: " skipped", notSimulated: " not simulated", failed: " failed"} {
@@ -156,7 +167,6 @@ func (r *textReporter) summary(all []*verdict) {
 
 // listRefused lists the tests that are not simulated. Those of a package that have the same reason share an entry.
 func (r *textReporter) listRefused(all []*verdict) {
-	const maxNames = 3
 	if len(all) > 0 {
 		r.printf("\nNot simulated, and so not tested:\n")
 	}
@@ -170,10 +180,25 @@ func (r *textReporter) listRefused(all []*verdict) {
 			}
 			return same
 		})
-		if len(names) > maxNames+1 {
-			names = append(names[:maxNames], fmt.Sprintf("%d more", len(names)-maxNames))
-		}
-		r.printf("  %s%s\n      %s\n", strings.Join(names, ", "), r.packageOf(first), first.shown.message)
+		r.printf("  %s%s\n      %s\n", listNames(names), r.packageOf(first), first.shown.message)
+	}
+}
+
+// listNames joins the first few names, and counts the rest.
+func listNames(names []string) string {
+	const maxNames = 3
+	if len(names) > maxNames+1 {
+		return fmt.Sprintf("%s, %d more", strings.Join(names[:maxNames], ", "), len(names)-maxNames)
+	}
+	return strings.Join(names, ", ")
+}
+
+func (r *textReporter) listDependent(all []*verdict) {
+	if len(all) > 0 {
+		r.printf("\nPassed, but depend on other tests:\n")
+	}
+	for _, v := range all {
+		r.printf("  %s%s: %s\n", v.test.name, r.packageOf(v), strings.Join(v.notes(), "; "))
 	}
 }
 
@@ -182,8 +207,9 @@ func (r *textReporter) listFailures(heading string, all []*verdict) {
 		r.printf("\n%s:\n", heading)
 	}
 	for _, v := range all {
-		r.printf("  %s: %s\n      %s\n      %s\n", v.test.name, r.suite.describeSeeds(v), v.shown.message,
-			r.suite.command(v.pkg, v.test, v.shown.seed))
+		o := v.shown
+		lines := slices.Concat([]string{o.message}, v.notes(), []string{r.suite.command(v.pkg, o.test, o.seed)})
+		r.printf("  %s: %s\n      %s\n", v.test.name, r.suite.describeSeeds(v), strings.Join(lines, "\n      "))
 	}
 }
 
@@ -211,5 +237,5 @@ func (s *Suite) describeSeeds(v *verdict) string {
 	if len(v.failures) > maxSeeds {
 		seeds = append(seeds, "...")
 	}
-	return fmt.Sprintf("%d of %d seeds (%s)", len(v.failures), len(s.o.Seeds), strings.Join(seeds, ", "))
+	return fmt.Sprintf("%d of %d seeds (%s)", len(v.failures), v.ran, strings.Join(seeds, ", "))
 }

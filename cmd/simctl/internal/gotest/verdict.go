@@ -1,8 +1,8 @@
 package gotest
 
 import (
-	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -25,38 +25,51 @@ type tally [failed + 1]int
 type verdict struct {
 	pkg  *pkg
 	test test
-	done chan struct{} // closed after the last outcome
+	done chan struct{} // closed when the test has run under all seeds
 
-	mu      sync.Mutex
-	pending int
-	passed  bool // under some seed
-	// The outcomes to show: the first of those with the highest status, and the first doubtful one.
-	shown, doubtful *outcome
-	failures        []uint64 // seeds
-	doubts          []uint64
+	diagnosis sync.Once // at the first failure; it sets needs
+	needs     []test    // the tests without which it fails
+	doubt     sync.Once // at the first failure with an excuse; it sets excused
+	excused   bool      // it cannot pass without something that the machine lacks
+
+	mu         sync.Mutex
+	seeds, ran int      // the numbers of all seeds, and of those with an outcome
+	passed     bool     // under some seed
+	shown      *outcome // the first of those with the highest status
+	failures   []uint64 // seeds, in order
 }
 
 func newVerdict(p *pkg, t test, seeds int) *verdict {
-	return &verdict{pkg: p, test: t, done: make(chan struct{}), pending: seeds}
+	return &verdict{pkg: p, test: t, done: make(chan struct{}), seeds: seeds}
 }
 
-func (v *verdict) add(o *outcome) {
+// add records an outcome, and reports whether it is the first failure.
+func (v *verdict) add(o *outcome) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.passed = v.passed || o.status == passed
-	switch {
-	case o.status == failed && o.result.Lacked != "":
-		v.doubts = append(v.doubts, o.seed)
-		v.doubtful = worse(v.doubtful, o)
-	case o.status == failed:
-		v.failures = append(v.failures, o.seed)
-		fallthrough
-	default:
-		v.shown = worse(v.shown, o)
+	v.shown = worse(v.shown, o)
+	if o.status != failed {
+		return false
 	}
-	if v.pending--; v.pending == 0 {
+	i, _ := slices.BinarySearch(v.failures, o.seed)
+	v.failures = slices.Insert(v.failures, i, o.seed)
+	return len(v.failures) == 1
+}
+
+// countSeed notes that the test has run under another seed.
+func (v *verdict) countSeed() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.ran++; v.ran == v.seeds {
 		close(v.done)
 	}
+}
+
+func (v *verdict) hasPassed() bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.passed
 }
 
 // worse returns the outcome with the higher status, or else with the lower seed. Only a may be nil.
@@ -65,24 +78,6 @@ func worse(a, b *outcome) *outcome {
 		return b
 	}
 	return a
-}
-
-// settle decides about the doubtful runs of a test: those that failed and lacked something, such as an outside host.
-// If the test can pass without that, they are failures. Otherwise the test cannot be simulated.
-func (s *Suite) settle(ctx context.Context, v *verdict) {
-	const enoughSeeds = 10 // the command that repeats one seed must reach the same verdict as the default
-	if o := v.doubtful; o != nil {
-		for seed := uint64(1); seed <= enoughSeeds && !v.passed; seed++ {
-			v.passed = !slices.Contains(s.o.Seeds, seed) && s.run(ctx, v.pkg, v.test, seed).status == passed
-		}
-		if v.passed {
-			v.failures = append(v.failures, v.doubts...)
-		} else {
-			o.status, o.message = notSimulated, o.result.Lacked+"; "+o.message
-		}
-		v.shown, v.doubtful = worse(v.shown, o), nil
-	}
-	slices.Sort(v.failures)
 }
 
 // completeEvents returns the events of a verdict's run as those of a test that has ended with the verdict's status.
@@ -127,9 +122,30 @@ func (s *Suite) annotatedEvents(v *verdict) []event {
 	switch o := v.shown; o.status {
 	case failed:
 		note("    fails under " + s.describeSeeds(v))
-		note("    " + s.command(v.pkg, v.test, o.seed))
+		note("    " + s.command(v.pkg, o.test, o.seed))
 	case notSimulated:
 		note("    not simulated: " + o.message)
 	}
+	for _, text := range v.notes() {
+		note("    " + text)
+	}
 	return events
+}
+
+// notes returns the circumstances of a verdict that its message does not tell.
+func (v *verdict) notes() (notes []string) {
+	o := v.shown
+	if len(v.needs) > 0 {
+		var names []string
+		for _, t := range v.needs {
+			names = append(names, t.name)
+		}
+		notes = append(notes, "fails alone, so it ran with "+listNames(names))
+	} else if o.test.with != v.test.with {
+		notes = append(notes, "passed alone, and failed in one process with the other tests")
+	}
+	if omitted := slices.Sorted(maps.Keys(o.spec.Omitted)); len(omitted) > 0 {
+		notes = append(notes, "ran without "+listNames(omitted)+", which cannot be simulated")
+	}
+	return notes
 }

@@ -1,7 +1,6 @@
 package testbed
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +9,7 @@ import (
 	"path"
 	"runtime"
 	"strings"
+	"syscall"
 
 	"tribune/sim"
 	"tribune/sim/detrt"
@@ -22,12 +22,54 @@ import (
 
 // refuse ends the run.
 func (r *run) refuse(what string) {
-	r.result.Refused = what
+	r.result.Refused, r.result.RefusedIn = what, detrt.Label()
 	r.finish()
 }
 
-// lack records the first thing that the test did not get.
-func (r *run) lack(what string) { r.result.Lacked = cmp.Or(r.result.Lacked, what) }
+// A Lack is something that a test did not get, but may not need.
+type Lack struct {
+	Kind LackKind
+	Name string // of the host, file or function
+	Test string // the test or subtest whose goroutine asked for it, if known
+}
+
+// LackKind classifies a Lack.
+type LackKind int
+
+// The kinds of Lack.
+const (
+	OutsideHost LackKind = iota
+	SystemFile
+	MemStats
+)
+
+// String describes the lack as a predicate of the test.
+func (l Lack) String() string {
+	switch l.Kind {
+	case OutsideHost:
+		return "needs the outside host " + l.Name
+	case SystemFile:
+		return "needs the file " + l.Name
+	}
+	return "calls " + l.Name + ", which here returns zeros"
+}
+
+// lack reports a Lack at its place in the output.
+func (r *run) lack(kind LackKind, name string) {
+	if l := (Lack{kind, name, detrt.Label()}); l != r.lastLack {
+		r.lastLack = l
+		detrt.OutOfBand(func() { writeLine(fmt.Sprintf(LackLine, l.Kind, l.Name, l.Test)) })
+	}
+}
+
+// lackFile reports a missing file, unless the real machine lacks it too. The numbers of processes and descriptors
+// differ there.
+func (r *run) lackFile(name string) {
+	numbered := strings.HasPrefix(name, "/proc/") || strings.HasPrefix(name, "/dev/fd/")
+	if numbered && strings.ContainsAny(name, "0123456789") || syscall.Access(name, syscall.F_OK) == nil {
+		r.lack(SystemFile, name)
+	}
+}
 
 // refuseCall ends the run at a system call that is not simulated.
 func (r *run) refuseCall(err error) {
@@ -45,14 +87,20 @@ func (r *run) refuseCall(err error) {
 	r.refuse(what)
 }
 
-// notice is the function for detrt.Notice. Package gotest patches the functions of package testing to call it.
-func (r *run) notice(function string) {
-	switch function {
+// notice is the function for detrt.Notice. Package gotest patches the functions of package testing to call it,
+// some with the name of a test after their own.
+func (r *run) notice(call string) {
+	switch function, test, _ := strings.Cut(call, " "); function {
+	case "testing.tRunner":
+		r.lastLack = Lack{}
+		if !strings.Contains(test, "/") {
+			r.began = r.world.Now()
+		}
 	case "testing.Fail":
-		if r.result.FailedAt == 0 {
+		if r.result.FailedAt == 0 && test != "" { // tests of assertions let a T without a name fail
 			r.result.FailedAt = r.world.Now()
 			r.world.Recordf(trace.Check, Node, "", "the test fails")
-			writeLine(FailureLine)
+			writeLine(FailureLine + " " + test)
 		}
 	case "cgo":
 		name, _, _ := strings.Cut(caller().Function, "._C")
@@ -61,14 +109,17 @@ func (r *run) notice(function string) {
 		r.refuse("uses testing/synctest, whose virtual time cannot run within the simulator's")
 	case "testing.AllocsPerRun", "testing.Benchmark":
 		r.refuse("measures with " + function)
+	case "runtime.SetCPUProfileRate":
+		r.refuse("uses the CPU profiler")
+	case "runtime.StartTrace":
+		r.refuse("uses the execution tracer")
+	case "runtime.goroutineLeakGC":
+		r.refuse("uses the profile of leaked goroutines")
 	case "runtime.GC":
-		if calledByTest() {
-			r.world.After(0, detrt.Collect)
-			r.lack("calls runtime.GC, which here collects only when the caller next waits")
-		}
+		r.world.After(0, detrt.Collect)
 	case "runtime.ReadMemStats":
 		if calledByTest() { // libraries call it for their metrics, which rarely matter
-			r.lack("calls runtime.ReadMemStats, which here returns zeros")
+			r.lack(MemStats, function)
 		}
 	}
 }
@@ -93,7 +144,7 @@ func caller() runtime.Frame {
 // watchForOutsideHosts notices the addresses and names of other machines. It adds a name server that knows no names.
 func (r *run) watchForOutsideHosts(machine *sim.Node) {
 	const address = "10.255.255.253"
-	r.world.Net().OnUnknownAddress(func(to netip.AddrPort) { r.lack("needs the outside host " + to.String()) })
+	r.world.Net().OnUnknownAddress(func(to netip.AddrPort) { r.lack(OutsideHost, to.String()) })
 	view := simdisk.ViewOf(machine.Disk())
 	server := r.world.AddNode(sim.NodeConfig{Name: "nameserver", Addrs: []netip.Addr{netip.MustParseAddr(address)}})
 	conn, err := server.Stack().ListenPacket(context.Background(), "udp", ":53")
@@ -113,7 +164,7 @@ func (r *run) serveNames(conn net.PacketConn) {
 			return
 		}
 		if name, response := nameError(b[:n]); response != nil {
-			r.lack("needs the outside host " + name)
+			r.lack(OutsideHost, name)
 			_, _ = conn.WriteTo(response, from) // the client retries
 		}
 	}

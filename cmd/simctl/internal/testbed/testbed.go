@@ -34,16 +34,18 @@ const (
 	// ResultLine begins the line with the Result, in JSON. Package testing marks its own lines with the same
 	// control character.
 	ResultLine = "\x16=== RESULT "
-	// FailureLine follows the message of the first failure.
+	// FailureLine follows the message of the first failure. After a space it has the name of the test or subtest.
 	FailureLine = "\x16=== FAILURE"
+	// LackLine is the format of a line with the fields of a Lack.
+	LackLine = "\x16=== LACK %d %q %q"
 )
 
 // Spec describes a run.
 type Spec struct {
 	Seed    uint64
-	Date    time.Time // the seed chooses a start within an hour of it
+	Date    time.Time // the seed chooses a start within an hour of it, or with Stress within a day
 	Stress  bool
-	Timeout time.Duration // of virtual time
+	Timeout time.Duration // of virtual time, for each top-level test
 	// Overtime lets a test go on after Timeout while that costs little, so that it can sleep for a day.
 	Overtime bool
 
@@ -52,6 +54,9 @@ type Spec struct {
 	Dir       string   // the working directory
 	Mirrors   []string // real directories that the machine can read
 	Empty     []string // other directories that it has
+
+	Omitted  map[string]string // subtests to skip, with the reasons
+	MemStats bool              // see detrt.RevealMemStats
 
 	Trace bool
 	Look  *look.Stop // ends the run early, with a snapshot
@@ -65,18 +70,18 @@ type Result struct {
 	Err         string // the error of the test binary, such as "exit status 1"; empty if it succeeded
 	Waiting     string // a dump of all goroutines at Spec.Timeout, if the test never ended
 	// Refused is what the test tried to do, if the run ended since that cannot be simulated.
-	Refused string
-	// Lacked is the first thing that the test did not get, but may not need, such as a connection to the Internet.
-	Lacked   string
-	Snapshot *look.Snapshot // with Spec.Look
+	Refused   string
+	RefusedIn string         // the test or subtest whose goroutine tried it, if known
+	Snapshot  *look.Snapshot // with Spec.Look
 }
 
-// Host is a function for detrt.Host: it runs main as a Spec from the parent process says.
-func Host(main func()) {
+// Host runs main, which it gets from detrt.Host, as a Spec from the parent process says. It passes Spec.Omitted to omit.
+func Host(main func(), omit func(map[string]string)) {
 	launch.ChildMain(map[string]launch.Main{Child: func(in []byte, out io.Writer) {
 		var r run
 		err := json.Unmarshal(in, &r.spec)
 		if err == nil {
+			omit(r.spec.Omitted)
 			err = r.simulate(main, out)
 		}
 		fmt.Fprintln(os.Stderr, err)
@@ -92,6 +97,8 @@ type run struct {
 	world     *sim.World
 	recording *trace.Recording
 	result    Result
+	began     time.Duration // when the latest top-level test began
+	lastLack  Lack          // since the latest test or subtest began
 }
 
 // simulate runs main, and exits. It returns only if it cannot start.
@@ -103,12 +110,14 @@ func (r *run) simulate(main func(), traceOut io.Writer) error {
 	r.recording = trace.NewRecording(traceOut, 0)
 	o := sim.Options{
 		Seed: s.Seed, Schedule: sim.ScheduleOf(s.Seed), Pace: pace(s), Model: netmodel.LAN(), Trace: r.recording,
-		Start: s.Date.Add(time.Duration(sim.Stream(s.Seed, "start").Int64N(int64(time.Hour)))),
-		Mains: true, Pulse: MaxTimeout, Refused: r.refuseCall,
+		Start: s.Date.Add(timeOfDay(s)), Mains: true, Pulse: MaxTimeout, Refused: r.refuseCall,
 		Log: func(_ time.Duration, _, line string) { writeLine(line) },
 	}
 	if s.Look != nil {
 		o.Stop = &sim.Stop{Event: s.Look.Event, After: s.Look.After, Do: r.finishWithSnapshot}
+	}
+	if s.MemStats {
+		detrt.RevealMemStats()
 	}
 	detrt.NoVariables() // this goroutine will only fire timers; swapping the variables for it took a third of a run
 	return sim.Run(o, func(w *sim.World) {
@@ -142,7 +151,7 @@ func (r *run) end() {
 func (r *run) addMachine() *sim.Node {
 	machine := r.world.AddNode(sim.NodeConfig{
 		Name: Node, Addrs: []netip.Addr{netip.MustParseAddr("10.255.255.254")}, Disk: disk(r.spec),
-		Strict: true, CallTime: callTime(r.spec),
+		Strict: true, CallTime: callTime(r.spec), Missing: r.lackFile,
 	})
 	view := simdisk.ViewOf(machine.Disk())
 	for _, dir := range r.spec.Empty {

@@ -22,14 +22,22 @@ func (r *run) watch() {
 			w.Reap()
 		}
 	}
-	sleepUntil(r.spec.Timeout, func() bool { return false })
-	waiting := goroutines()
-	w.Recordf(trace.Check, Node, "", "the test has not ended after %v", r.spec.Timeout)
-	if start := processorTime(); r.spec.Overtime {
-		sleepUntil(MaxTimeout, func() bool { return processorTime()-start > grace })
+	for {
+		began := r.began
+		nextTest := func() bool { return r.began != began }
+		if sleepUntil(began+r.spec.Timeout, nextTest); nextTest() {
+			continue
+		}
+		waiting := goroutines()
+		w.Recordf(trace.Check, Node, "", "the test has not ended after %v", r.spec.Timeout)
+		if start := processorTime(); r.spec.Overtime {
+			sleepUntil(began+MaxTimeout, func() bool { return nextTest() || processorTime()-start > grace })
+		}
+		if !nextTest() {
+			r.result.Waiting = waiting
+			r.end()
+		}
 	}
-	r.result.Waiting = waiting
-	r.end()
 }
 
 func processorTime() time.Duration {

@@ -11,6 +11,21 @@ import (
 	"tribune/sim/simdisk"
 )
 
+// timeOfDay returns the time at which a run begins. Under stress any 24 consecutive seeds cover all hours, and some
+// begin just before the next hour.
+func timeOfDay(s Spec) time.Duration {
+	const stride = 7 // coprime to 24
+	rng := sim.Stream(s.Seed, "start")
+	within := time.Duration(rng.Int64N(int64(time.Hour)))
+	if !s.Stress {
+		return within
+	}
+	if rng.IntN(4) == 0 {
+		within = time.Hour - 10*time.Second>>rng.IntN(11)
+	}
+	return time.Duration(s.Seed%24*stride%24)*time.Hour + within
+}
+
 // disk returns the latencies of a local SSD, or under stress those of a shared network disk.
 func disk(s Spec) simdisk.Options {
 	if s.Stress {

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -76,13 +75,6 @@ func TestParallel(t *testing.T) {
 	meet := make(chan bool)
 	t.Run("send", func(t *testing.T) { t.Parallel(); meet <- true })
 	t.Run("receive", func(t *testing.T) { t.Parallel(); <-meet })
-}
-
-func TestSeesOnlyItsGoroutines(t *testing.T) {
-	b := make([]byte, 1<<20)
-	if dump := string(b[:runtime.Stack(b, true)]); strings.Contains(dump, "event.(*Loop)") {
-		t.Errorf("the dump has the simulator's goroutines:\n%s", dump)
-	}
 }
 
 func TestUnknownName(t *testing.T) {

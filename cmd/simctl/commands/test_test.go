@@ -1,0 +1,27 @@
+package commands
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestFlagsOfGoTest(t *testing.T) {
+	for _, c := range []struct{ args, goFlags, binary, build, err string }{
+		{},
+		{args: "-parallel 2 -args -x", binary: "-test.parallel=2 -x"},
+		{goFlags: "-short -mod=mod --test.count=2", binary: "-test.short=true -test.count=2"},
+		{args: "-short=false", goFlags: "-short", binary: "-test.short=false"},
+		{args: "-trimpath -buildvcs=auto .", build: "-buildvcs=auto -trimpath=true"},
+		{goFlags: "-count=x", err: "-count=x in GOFLAGS"},
+		{args: "-shuffle yes", err: "give on, off or a number"},
+		{args: "-exec sudo", err: "does not have the flag -exec of go test"},
+		{args: "-update", err: "after -args"},
+	} {
+		o, err := parseTestOptions(strings.Fields(c.args), strings.Fields(c.goFlags))
+		if (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) ||
+			strings.Join(o.Args, " ") != c.binary || strings.Join(o.BuildFlags, " ") != c.build {
+			t.Errorf("GOFLAGS=%q simctl test %s: arguments %q, build flags %q, error %v; want %q, %q, %q",
+				c.goFlags, c.args, o.Args, o.BuildFlags, err, c.binary, c.build, c.err)
+		}
+	}
+}

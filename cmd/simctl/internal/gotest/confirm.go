@@ -1,0 +1,115 @@
+package gotest
+
+import (
+	"context"
+	"slices"
+
+	"tribune/cmd/simctl/internal/testbed"
+)
+
+// This file tells the failures of a test from those that only its isolation causes.
+
+// enoughSeeds is the number of seeds under which a test must fail to count as unable to pass. They are the default
+// ones, so that the command that repeats one seed reaches the same verdict.
+const enoughSeeds = 10
+
+// confirm returns the outcome that counts in place of the failure o. It returns nil if an interruption leaves that
+// in doubt.
+func (s *Suite) confirm(ctx context.Context, b *batch, v *verdict, o *outcome) *outcome {
+	if o.excuse == nil {
+		v.diagnosis.Do(func() { v.needs = s.findNeeds(ctx, b, v, o) })
+		if v.needs != nil {
+			if again := s.run(ctx, v.pkg, s.after(v.needs, v.test), o.seed); ctx.Err() == nil {
+				return again
+			}
+			return nil
+		}
+		return o
+	}
+	v.doubt.Do(func() { v.excused = !s.canPass(ctx, v, o, enoughSeeds) && excuseHolds(ctx, v.pkg, o) })
+	if ctx.Err() != nil {
+		return nil
+	}
+	if v.excused {
+		o.status, o.message = notSimulated, o.excuse.String()+"; "+o.message
+	}
+	return o
+}
+
+// canPass reports whether a test with a failure has passed, or does so under one of the seeds 1 to n.
+func (s *Suite) canPass(ctx context.Context, v *verdict, failure *outcome, n uint64) bool {
+	for seed := uint64(1); seed <= n && !v.hasPassed(); seed++ {
+		if seed != failure.seed && s.run(ctx, v.pkg, v.test, seed).status == passed {
+			return true
+		}
+	}
+	return v.hasPassed()
+}
+
+// excuseHolds reports whether a failure goes away if the test gets what it lacked, or that cannot be tried.
+func excuseHolds(ctx context.Context, p *pkg, o *outcome) bool {
+	if o.excuse.Kind != testbed.MemStats {
+		return true
+	}
+	spec := o.spec
+	spec.MemStats = true
+	again, _ := execute(ctx, p, o.test, spec)
+	return again.status != failed || again.excuse != nil
+}
+
+// findNeeds returns some tests with which a test passes that never passes alone; nil if there are none.
+func (s *Suite) findNeeds(ctx context.Context, b *batch, v *verdict, failure *outcome) []test {
+	if v.test.with != "" || v.hasPassed() {
+		return nil
+	}
+	passes := func(others []test, seed uint64) bool {
+		return s.run(ctx, v.pkg, s.after(others, v.test), seed).status == passed
+	}
+	// The cheap trials come first: most failures are flakes, or have nothing to do with other tests.
+	needs := predecessors(ctx, b, v, failure)
+	if len(needs) == 0 || s.canPass(ctx, v, failure, 2) || !passes(needs, 1) || s.canPass(ctx, v, failure, enoughSeeds) {
+		return nil
+	}
+	for size := len(needs) / 2; size > 0; size /= 2 {
+		for i := 0; i < len(needs) && size < len(needs); {
+			if fewer := slices.Concat(needs[:i], needs[min(i+size, len(needs)):]); passes(fewer, 1) {
+				needs = fewer
+			} else {
+				i += size
+			}
+		}
+	}
+	if !passes(needs, 2) && !passes(needs, 3) { // it was luck
+		return nil
+	}
+	return needs
+}
+
+// predecessors returns the selected tests that go test would begin before a test continues, except those that are known
+// not to pass.
+func predecessors(ctx context.Context, b *batch, v *verdict, o *outcome) (tests []test) {
+	i := slices.Index(b.verdicts, v)
+	for _, earlier := range b.verdicts[:i] {
+		select {
+		case <-earlier.done: // all its runs have begun, so this cannot deadlock
+		case <-ctx.Done():
+			return nil
+		}
+		if earlier.hasPassed() {
+			tests = append(tests, earlier.test)
+		}
+	}
+	if slices.ContainsFunc(o.events, func(e event) bool { return e.test == v.test.name && e.action == "pause" }) {
+		tests = append(tests, v.pkg.tests[i+1:]...)
+	}
+	return tests
+}
+
+// after returns t in a process with other tests, in the order of the source.
+func (s *Suite) after(others []test, t test) test {
+	with := ""
+	for _, other := range others {
+		with = either(with, other.run)
+	}
+	return t.joined(with, s.o.Skip, "")
+}

@@ -1,0 +1,108 @@
+// Package mixed has tests whose verdicts take more than one run.
+package mixed
+
+import (
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"runtime"
+	"runtime/pprof"
+	"runtime/trace"
+	"testing"
+	"time"
+)
+
+func wrong(t *testing.T) { t.Fatal("wrong result") }
+
+func command(*testing.T) { _ = exec.Command("true").Run() }
+
+func descriptors(t *testing.T) {
+	if open, _ := os.ReadDir("/proc/self/fd"); len(open) == 0 {
+		t.Fatal("no descriptors")
+	}
+}
+
+func TestWrongAfterGC(t *testing.T) {
+	runtime.GC()
+	wrong(t)
+}
+
+func TestWrongAfterMemStats(t *testing.T) {
+	runtime.ReadMemStats(new(runtime.MemStats))
+	wrong(t)
+}
+
+func TestWrongAfterLookup(t *testing.T) {
+	_, _ = net.LookupHost("nothing.invalid")
+	wrong(t)
+}
+
+func TestWrongAfterSiblings(t *testing.T) {
+	t.Run("command", command)
+	t.Run("descriptors", descriptors)
+	t.Run("plain", wrong)
+}
+
+func TestWrongBesideSibling(t *testing.T) {
+	t.Run("command", func(t *testing.T) { t.Parallel(); go command(t); time.Sleep(time.Second) })
+	t.Run("plain", func(t *testing.T) { t.Parallel(); time.Sleep(time.Second); wrong(t) })
+}
+
+func TestLacksCommand(t *testing.T) {
+	t.Run("command", command)
+	t.Run("plain", func(*testing.T) {})
+}
+
+func TestLacksProc(t *testing.T) { descriptors(t) }
+
+func TestLacksProfiler(t *testing.T) { _ = pprof.StartCPUProfile(io.Discard) }
+
+func TestLacksTracer(t *testing.T) { _ = trace.Start(io.Discard) }
+
+func TestLacksMemStats(t *testing.T) {
+	var m runtime.MemStats
+	if runtime.ReadMemStats(&m); m.HeapAlloc == 0 {
+		t.Fatal("no heap")
+	}
+}
+
+var created, updated bool
+
+func TestOrderCreate(t *testing.T) { created = true }
+
+func TestOrderUnrelated(t *testing.T) {}
+
+func TestOrderUpdate(t *testing.T) {
+	if updated = created; !created {
+		t.Fatal("not created")
+	}
+}
+
+func TestOrderRead(t *testing.T) {
+	if !updated {
+		t.Fatal("not updated")
+	}
+}
+
+var owner string
+
+func own(t *testing.T) {
+	t.Parallel()
+	owner = t.Name()
+	if time.Sleep(time.Hour); owner != t.Name() {
+		t.Fatalf("disturbed at %d", time.Now().UnixNano())
+	}
+}
+
+func TestNeighborA(t *testing.T) { own(t) }
+
+func TestNeighborB(t *testing.T) { own(t) }
+
+var started = time.Now()
+
+func TestEvening(t *testing.T) {
+	if started.UTC().Hour() >= 22 {
+		t.Fatal("closed")
+	}
+}
