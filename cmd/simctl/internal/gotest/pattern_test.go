@@ -11,9 +11,9 @@ func TestSelectTests(t *testing.T) {
 		run, skip string
 		want      []test
 	}{
-		{"", "AB", []test{{name: "TestA", run: "^TestA$"}, {"Example", "^Example$", ""}}},
+		{"", "AB", []test{{name: "TestA", run: "^TestA$"}, {name: "Example", run: "^Example$"}}},
 		{"A$/x/y", "none", []test{{name: "TestA", run: "^TestA$/x/y"}}},
-		{"AB/x|Ex|AB/y", "none", []test{{name: "TestAB", run: "^TestAB$/x|^TestAB$/y"}, {"Example", "^Example$", ""}}},
+		{"AB/x|Ex|AB/y", "none", []test{{name: "TestAB", run: "^TestAB$/x|^TestAB$/y"}, {name: "Example", run: "^Example$"}}},
 		{"AB/x|B", "/slow", []test{{name: "TestAB", run: "^TestAB$", skip: "^TestAB$/slow"}}},
 		{`(B|/)$/[/|]\|`, "none", []test{{name: "TestAB", run: `^TestAB$/[/|]\|`}}},
 	} {
