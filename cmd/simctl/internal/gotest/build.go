@@ -138,6 +138,11 @@ func simBegin(t *T) {
 		New: `"test.parallel", ` + strconv.Itoa(DefaultParallel),
 	},
 	{
+		Name: "parallel-start", Why: "parallel tests print one after the other as they continue, so short ones would never overlap",
+		File: "testing/testing.go", Old: continues,
+		New: continues + "\t\ttime.Sleep(time.Until(time.Now().Truncate(time.Millisecond).Add(time.Millisecond)))\n",
+	},
+	{
 		Name: "alarm", Why: "-test.timeout only sets the deadline; package testbed decides when a test hangs",
 		File: "testing/testing.go", Old: "\t})\n\treturn deadline\n", New: "\t})\n\tm.timer.Stop()\n\treturn deadline\n",
 	},
@@ -145,6 +150,9 @@ func simBegin(t *T) {
 	notify("testing/benchmark.go", "func Benchmark(f func(b *B)) BenchmarkResult {\n", "testing.Benchmark"),
 	notify("testing/synctest/synctest.go", "func Test(t *testing.T, f func(*testing.T)) {\n", "synctest.Test"),
 }
+
+// continues is the statement with which T.Parallel reports that a test continues.
+const continues = `t.chatty.Updatef(t.name, "=== CONT  %s\n", t.name)` + "\n"
 
 func declareNotify(pkg string) overlay.Patch {
 	return overlay.Patch{

@@ -38,7 +38,7 @@ func judge(t transcript, name string, err error) *outcome {
 		if action == "" {
 			name = ""
 		}
-		if l := t.excuse(name, describeFailure(t.events, len(t.events), name)); l != nil {
+		if l, _ := t.lackOf(name, describeFailure(t.events, len(t.events), name)); l != nil {
 			o.status, o.message = notSimulated, l.String()+"; skipped"
 		}
 	}
@@ -47,8 +47,10 @@ func judge(t transcript, name string, err error) *outcome {
 		if test != "" && !within(test, name) {
 			o.message = test + ": " + o.message
 		}
-		if o.excuse = t.excuse(test, o.message); o.excuse != nil {
-			o.hindered = []string{test}
+		if l, evident := t.lackOf(test, o.message); evident {
+			o.excuse, o.hindered = l, []string{test}
+		} else {
+			o.lacked = l
 		}
 	}
 	return o
@@ -69,24 +71,33 @@ type lack struct {
 	tests []string
 }
 
-// reservedHost matches the hosts that no real machine reaches either (RFC 2606, RFC 3849, RFC 5737).
-var reservedHost = regexp.MustCompile(`(^|\.)(invalid|test|example)$|^(192\.0\.2|198\.51\.100|203\.0\.113)\.|^\[2001:db8:`)
+// symptoms match the messages of failures that each kind of lack causes.
+var symptoms = [...]*regexp.Regexp{
+	testbed.OutsideHost: regexp.MustCompile(`no such host|no route to host|unreachable|i/o timeout|deadline exceeded|dial (tcp|udp)`),
+	testbed.SystemFile:  regexp.MustCompile(`no such file or directory`),
+	testbed.MemStats:    regexp.MustCompile(``), // any, since excuseHolds can check it
+}
 
-// excuse returns a lack that may explain why a test or subtest has ended with a message, or nil: one that the message
-// names, or else one that the test or a parent would not have on a real machine.
-func (t *transcript) excuse(test, message string) *lack {
-	if strings.HasPrefix(message, "data race") {
-		return nil
+func (l lack) concerns(test string) bool {
+	return slices.ContainsFunc(l.tests, func(parent string) bool { return within(test, parent) })
+}
+
+// namedIn reports whether a message has the name as packages net and os put it into their errors.
+func (l lack) namedIn(message string) bool {
+	return strings.Contains(message, "lookup "+l.Name) ||
+		strings.Contains(message, l.Name+": ") && symptoms[l.Kind].MatchString(message)
+}
+
+// lackOf returns a lack that may be why a test or subtest has ended with a message, or nil. It reports whether the
+// message shows that.
+func (t *transcript) lackOf(test, message string) (first *lack, evident bool) {
+	for _, l := range t.lacks {
+		if l.namedIn(message) || l.concerns(test) && symptoms[l.Kind].MatchString(message) {
+			return &l, true
+		}
+		if first == nil && l.concerns(test) {
+			first = &l
+		}
 	}
-	i := slices.IndexFunc(t.lacks, func(l lack) bool { return strings.Contains(message, l.Name) })
-	if i < 0 {
-		i = slices.IndexFunc(t.lacks, func(l lack) bool {
-			return !reservedHost.MatchString(l.Name) &&
-				slices.ContainsFunc(l.tests, func(parent string) bool { return within(test, parent) })
-		})
-	}
-	if i < 0 {
-		return nil
-	}
-	return new(t.lacks[i])
+	return first, false
 }

@@ -127,7 +127,7 @@ func (p *parser) output(text string) {
 		text = "panic: " + value
 		p.fail(p.current)
 	}
-	if text == "WARNING: DATA RACE" || strings.HasPrefix(text, "fatal error: ") ||
+	if text == "WARNING: DATA RACE" || strings.HasPrefix(text, "fatal error: ") || specFailed.MatchString(text) ||
 		strings.HasPrefix(text, "tribune: ") && !strings.HasPrefix(text, "tribune: busy loop") {
 		p.fail(p.current)
 	}
@@ -225,6 +225,8 @@ func describeFailure(events []event, at int, test string) string {
 		return oneLine([]string{first})
 	case strings.HasPrefix(first, "tribune: "):
 		return strings.TrimPrefix(first, "tribune: ")
+	case specFailed.MatchString(first):
+		return describeSpec(after)
 	case first == "got:":
 		return oneLine(after)
 	}

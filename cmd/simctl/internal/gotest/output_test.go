@@ -26,11 +26,13 @@ func TestJudge(t *testing.T) {
 			failed, "a.go:2: got more"},
 		{run + "    a.go:2: \n        \tError Trace:\t/a.go:2\n        \tError: \tNot equal\n" + failure + fail + exit,
 			failed, "a.go:2: Not equal"},
+		{run + "\x1b[38;5;9m• [FAILED] [0.1 seconds]\nspec\n  [FAILED] Expected\n    1\x1b[0m\n  In [It] at: /a/a.go:2 @ now\n" +
+			`^=== RESULT {"Refused":"runs ls"}`, failed, "a.go:2: Expected 1"},
 		{run + failure + fail + exit, failed, "failed without a message"},
 		{run + fail + "got:\na\nwant:\nb\n" + exit, failed, "got: a want: b"},
 		{run + `^=== RESULT {"Refused":"runs ls"}`, notSimulated, "runs ls"},
 		{run + "    a.go:2: wrong\n" + failure + `^=== RESULT {"Refused":"runs ls"}`, failed, "a.go:2: wrong"},
-		{run + `^=== LACK 0 "a.com" ""` + "\n" + pass + ok, passed, ""},
+		{run + `^=== LACK 0 "a.test" ""` + "\n" + pass + ok, passed, ""},
 		{run + "no line break    a.go:2: wrong\n" + failure + fail + exit, failed, "a.go:2: wrong"},
 		{run + "    a.go:2: wrong\nanother goroutine\n" + failure + fail + exit, failed, "a.go:2: wrong"},
 		{run + strings.Repeat("noise\n", maxEvents+1) + "    a.go:2: late\n" + failure + fail + exit, failed, "a.go:2: late"},
@@ -59,8 +61,8 @@ func TestRaceNearPassingSubtestIsShown(t *testing.T) {
 }
 
 func TestExcuses(t *testing.T) {
-	const host, reserved = `^=== LACK 0 "a.com" ""`, `^=== LACK 0 "a.invalid" ""`
-	const a, passA, b, failure = "^=== RUN   T/a", "^--- PASS: T/a (0.00s)", "^=== RUN   T/b", "^=== FAILURE"
+	const host, failure = `^=== LACK 0 "a.test" ""`, "    a.go:1: no such host\n^=== FAILURE"
+	const a, passA, b = "^=== RUN   T/a", "^--- PASS: T/a (0.00s)", "^=== RUN   T/b"
 	for _, c := range []struct {
 		lines []string
 		want  bool
@@ -69,9 +71,9 @@ func TestExcuses(t *testing.T) {
 		{[]string{failure, host}, false},
 		{[]string{host, a, failure}, true},
 		{[]string{a, host, passA, b, failure}, false},
-		{[]string{a, b, `^=== LACK 0 "a.com" "T/a"`, failure + " T/b"}, false},
-		{[]string{reserved, failure}, false},
-		{[]string{reserved, "    a.go:1: lookup a.invalid", failure}, true},
+		{[]string{a, b, `^=== LACK 0 "a.test" "T/a"`, failure + " T/b"}, false},
+		{[]string{host, "    a.go:1: a.test: wrong", "^=== FAILURE"}, false},
+		{[]string{a, host, passA, b, "    a.go:1: lookup a.test", "^=== FAILURE"}, true},
 		{[]string{host, "WARNING: DATA RACE"}, false},
 	} {
 		if got := judgeLines(c.lines...).excuse; (got != nil) != c.want {

@@ -63,7 +63,8 @@ type outcome struct {
 	failure int // the index in events at which the first failure shows
 	result  testbed.Result
 
-	excuse   *lack    // what may have caused the failure
+	excuse   *lack    // what the message of the failure points to
+	lacked   *lack    // what the failed test lacked, if that is no excuse
 	hindered []string // the tests or subtests that met a refusal, or have the excuse
 }
 
@@ -111,7 +112,8 @@ func lookFurther(ctx context.Context, p *pkg, t test, first *outcome) *outcome {
 		if len(spec.Omitted) == len(o.spec.Omitted) {
 			return first
 		}
-		if o, _ = execute(ctx, p, t, spec); o.status == failed && o.excuse == nil {
+		if o, _ = execute(ctx, p, t, spec); o.status == failed && (o.excuse == nil || !excuseHolds(ctx, p, o)) {
+			o.excuse = nil
 			return o
 		}
 	}

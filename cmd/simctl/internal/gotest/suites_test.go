@@ -24,7 +24,7 @@ func TestReleasedSuites(t *testing.T) {
 		t.Skip("downloads modules, and runs for minutes; set TRIBUNE_SUITES=1")
 	}
 	t.Chdir("../../../../examples/suites")
-	const serf = "github.com/hashicorp/serf/"
+	const serf, ginkgo = "github.com/hashicorp/serf/", "github.com/onsi/ginkgo/v2/"
 	for _, c := range []struct {
 		name         string
 		packages     []string
@@ -37,6 +37,8 @@ func TestReleasedSuites(t *testing.T) {
 		{"dns", []string{"github.com/miekg/dns"}, 0, nil},
 		{"miniredis", []string{"github.com/alicebob/miniredis/v2"}, 2, nil},
 		{"websocket", []string{"github.com/gorilla/websocket"}, 0, []string{"TestPreparedMessage"}},
+		{"coder-websocket", []string{"github.com/coder/websocket"}, 8, nil},
+		{"ginkgo", []string{ginkgo + "formatter", ginkgo + "types"}, 0, nil},
 		{"retryablehttp", []string{"github.com/hashicorp/go-retryablehttp"}, 0, nil},
 		{"lumberjack", []string{"gopkg.in/natefinch/lumberjack.v2"}, 0, nil},
 	} {

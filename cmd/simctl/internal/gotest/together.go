@@ -12,7 +12,7 @@ func (o Options) shuffles() bool { return o.Shuffle != "" && o.Shuffle != "off" 
 
 // sharedSeeds returns the seeds under which the tests of a package also run together.
 func (s *Suite) sharedSeeds(p *pkg) []uint64 {
-	const oneIn = 4 // with Stress
+	const oneIn = 3 // with Stress; coprime to the periods in which seeds take their schedules
 	if len(p.tests) < 2 || s.o.With != "" {
 		return nil
 	}

@@ -144,6 +144,9 @@ func (v *verdict) notes() (notes []string) {
 	} else if o.test.with != v.test.with {
 		notes = append(notes, "passed alone, and failed in one process with the other tests")
 	}
+	if o.lacked != nil {
+		notes = append(notes, "perhaps it "+o.lacked.String()+", which is not simulated; then leave it out with -skip")
+	}
 	if omitted := slices.Sorted(maps.Keys(o.spec.Omitted)); len(omitted) > 0 {
 		notes = append(notes, "ran without "+listNames(omitted)+", which cannot be simulated")
 	}

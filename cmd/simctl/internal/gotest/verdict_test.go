@@ -47,7 +47,7 @@ func TestLongVerdicts(t *testing.T) {
 		{"no excuse", "Wrong", 1, nil, ErrFailed, []string{
 			`(  TestWrong\w+: seed 1\n +mixed_test.go:\d+: wrong result\n(      .*\n)+){5}`,
 			`ran without TestWrongAfterSiblings/command, TestWrongAfterSiblings/descriptors, which`,
-			`docs/simctl-test.md`,
+			`perhaps it needs the outside host nothing.invalid`, `docs/simctl-test.md`,
 		}},
 		{"not simulated", "Lacks", 1, nil, nil, []string{
 			`needs the file /proc/self/fd`, `uses the CPU profiler`, `: 0 passed, 5 not simulated\n$`,

@@ -18,8 +18,8 @@ func wrong(t *testing.T) { t.Fatal("wrong result") }
 func command(*testing.T) { _ = exec.Command("true").Run() }
 
 func descriptors(t *testing.T) {
-	if open, _ := os.ReadDir("/proc/self/fd"); len(open) == 0 {
-		t.Fatal("no descriptors")
+	if _, err := os.ReadDir("/proc/self/fd"); err != nil {
+		t.Fatal(err)
 	}
 }
 
@@ -35,6 +35,7 @@ func TestWrongAfterMemStats(t *testing.T) {
 
 func TestWrongAfterLookup(t *testing.T) {
 	_, _ = net.LookupHost("nothing.invalid")
+	_, _ = os.ReadFile("/proc/self/status")
 	wrong(t)
 }
 
