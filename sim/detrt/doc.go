@@ -16,7 +16,8 @@
 //
 // A Schedule decides the order in which the goroutines of a node run; its documentation describes
 // the kinds. TurnStats summarizes the interleavings of a run. Fork copies the process of a run, so that
-// several futures can continue from one moment.
+// several futures can continue from one moment. A run with a [Pace] can [Record] the scheduler's decisions, and
+// [Follow] some of them.
 //
 // Without the overlay (plain go build, go test) the package compiles, but Run returns an error,
 // goroutines of a Node are plain goroutines, and clocks cannot be changed.

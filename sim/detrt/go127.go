@@ -31,4 +31,11 @@ func memHash64Fallback(k uint64, seed uintptr) uintptr {
 	File: "syscall/syscall_linux_amd64.go",
 	Old:  "//go:noescape\n//go:linkname gettimeofday\nfunc gettimeofday(tv *Timeval) (err Errno)\n",
 	New:  "// gettimeofday is in tribune_sim.go\n",
+}, {
+	Name:  "point-atomic-names",
+	Why:   "point-atomic-functions gives these functions other link names",
+	File:  "sync/atomic/doc.go",
+	Old:   "//go:linknamestd ",
+	New:   "// ",
+	Times: 3,
 }}}

@@ -10,12 +10,20 @@ import (
 //go:embed runtime_guest.go.txt
 var runtimeGuest string
 
+//go:embed runtime_pace.go.txt
+var runtimePace string
+
 // guest has the patches for a program that was not written for the simulator, such as the test binary of any package.
 var guest = []overlay.Patch{{
 	Name: "guest",
-	Why:  "the functions behind Host, Notice and SetPace",
+	Why:  "the functions behind Host and Notice",
 	File: "runtime/tribune_guest.go",
 	New:  runtimeGuest,
+}, {
+	Name: "pace",
+	Why:  "the functions behind SetPace",
+	File: "runtime/tribune_pace.go",
+	New:  runtimePace,
 }, {
 	Name: "guest-main",
 	Why:  "func main would run outside the simulation",
@@ -50,4 +58,10 @@ type Pace struct {
 	// processor. 0: never.
 	StallEvery int
 	MaxStall   time.Duration
+	// A goroutine is late at one in LateEvery points that the program's own code reaches for the first time, and
+	// less often at later visits. In any period these delays add up to at most MaxLate and 1/16 of the period. 0: never.
+	LateEvery int
+	MaxLate   time.Duration
+	// Timers lets a timer that is due preempt at a scheduling point. Otherwise it fires at the end of the turn.
+	Timers bool
 }

@@ -11,7 +11,7 @@ func simSetHost(host func(main func()))
 func simSetNotice(notice func(function string))
 
 //go:linkname simSetPace runtime.simSetPace
-func simSetPace(seed uint64, step, stallEvery uint32, maxStall int64)
+func simSetPace(seed uint64, step, stallEvery, lateEvery uint32, maxStall, maxLate int64, timers bool)
 
 //go:linkname simLabel runtime.simLabel
 func simLabel() string
@@ -35,4 +35,6 @@ func Host(host func(main func())) { simSetHost(host) }
 func Notice(f func(function string)) { simSetNotice(f) }
 
 // SetPace sets the pace of all nodes.
-func SetPace(p Pace) { simSetPace(p.Seed, uint32(p.Step), uint32(p.StallEvery), int64(p.MaxStall)) }
+func SetPace(p Pace) {
+	simSetPace(p.Seed, uint32(p.Step), uint32(p.StallEvery), uint32(p.LateEvery), int64(p.MaxStall), int64(p.MaxLate), p.Timers)
+}

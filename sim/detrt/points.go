@@ -11,7 +11,7 @@ var points = []overlay.Patch{{
 	Old: `func chansend(c *hchan, ep unsafe.Pointer, block bool, callerpc uintptr) bool {
 `,
 	New: `func chansend(c *hchan, ep unsafe.Pointer, block bool, callerpc uintptr) bool {
-	simPoint()
+	simPoint(uintptr(unsafe.Pointer(c)))
 `,
 }, {
 	Name: "point-receive",
@@ -25,7 +25,7 @@ var points = []overlay.Patch{{
 	New: `	// raceenabled: don't need to check ep, as it is always on the stack
 	// or is new memory allocated by reflect.
 
-	simPoint()
+	simPoint(uintptr(unsafe.Pointer(c)))
 	if debugChan {
 		print("chanrecv`,
 }, {
@@ -37,7 +37,7 @@ var points = []overlay.Patch{{
 `,
 	New: `		fatal("close of synctest channel from outside bubble")
 	}
-	simPoint()
+	simPoint(uintptr(unsafe.Pointer(c)))
 `,
 }, {
 	Name: "point-select",
@@ -46,7 +46,7 @@ var points = []overlay.Patch{{
 	Old: `	gp := getg()
 	if debugSelect {
 		print("select: `,
-	New: `	simPoint()
+	New: `	simPoint(0)
 	gp := getg()
 	if debugSelect {
 		print("select: `,
@@ -60,7 +60,7 @@ var points = []overlay.Patch{{
 `,
 	New: `func (m *Mutex) Lock() {
 	if simPoints {
-		simPoint()
+		simLocking(simAddress(m))
 	}
 	m.mu.Lock()
 }
@@ -73,7 +73,7 @@ var points = []overlay.Patch{{
 `,
 	New: `func (rw *RWMutex) RLock() {
 	if simPoints {
-		simPoint()
+		simLocking(simAddress(rw))
 	}
 `,
 }, {
@@ -87,8 +87,33 @@ var points = []overlay.Patch{{
 //go:linkname simPoints runtime.simPoints
 var simPoints bool
 
-//go:linkname simPoint runtime.simPoint
-func simPoint()
+//go:linkname simLocking runtime.simLocking
+func simLocking(addr uintptr)
+
+//go:linkname simLocked runtime.simLocked
+func simLocked(addr uintptr, shared bool)
+
+//go:linkname simUnlocked runtime.simUnlocked
+func simUnlocked(addr uintptr, shared bool)
+
+//go:linkname simBeforeSync runtime.simBeforeSync
+func simBeforeSync(addr uintptr)
+
+//go:linkname simBeforeUnlock runtime.simBeforeUnlock
+func simBeforeUnlock(addr uintptr)
+
+//go:linkname simAfterSync runtime.simAfterSync
+func simAfterSync()
+
+//go:linkname simOnceHasPoints runtime.simOnceHasPoints
+func simOnceHasPoints() bool
+
+func simAddress[T any](p *T) uintptr { return uintptr(unsafe.Pointer(p)) }
+
+func simAt[T any](p *T) *T {
+	simBeforeSync(uintptr(unsafe.Pointer(p)))
+	return p
+}
 
 //go:linkname simMask runtime.simMask
 func simMask(d int32)
@@ -98,13 +123,15 @@ func simIsOutOfBand() bool
 `,
 }, {
 	Name: "point-once",
-	Why:  "a Once may already have run outside the bubble, so running it must not add scheduling points",
+	Why:  "a library's Once may already have run outside the bubble, so running it must not add scheduling points",
 	File: "sync/once.go",
 	Old: `	o.m.Lock()
 `,
-	New: `	simMask(1)
-	defer simMask(-1)
-	o.m.mu.Lock()
+	New: `	if !simOnceHasPoints() {
+		simMask(1)
+		defer simMask(-1)
+	}
+	o.m.Lock()
 `,
 }, {
 	Name: "point-pool",

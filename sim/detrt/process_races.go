@@ -28,6 +28,9 @@ func simRaceVars()      {}
 func simRaceSwap()      {}
 func simRaceHide() bool { return false }
 func simRaceShow(bool)  {}
+
+func racefuncenter(uintptr) {}
+func racefuncexit()         {}
 `,
 }, {
 	Name:  "race-locks",

@@ -19,16 +19,7 @@ var races = []overlay.Patch{{
 // simIsSimulatorPC reports whether the function at pc belongs to the simulator.
 func simIsSimulatorPC(pc uintptr) bool {
 	f := findfunc(pc)
-	if !f.valid() {
-		return false
-	}
-	name := funcname(f)
-	for _, prefix := range []string{"tribune/sim", "tribune/harness", "tribune/linearizability", "tribune/scenarios"} {
-		if len(name) > len(prefix) && name[:len(prefix)] == prefix {
-			return true
-		}
-	}
-	return false
+	return f.valid() && simIsSimulator(funcname(f))
 }
 `,
 }, {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,9 +29,10 @@ type Options struct {
 // 10,000 clock reads and yields, each further one advances virtual time by 1 µs, and preempts if possible.
 //
 // In the other kinds a goroutine can lose its turn at any scheduling point: before it locks a mutex, sends,
-// receives, closes, selects or makes a simulated system call, even if it would not have to wait. Between two
-// points or waits no other goroutine runs, so plain and atomic memory accesses are not interleaved;
-// the race detector checks the plain ones. With "walk" each point preempts with a probability of 1/2.
+// receives, closes, selects or makes a simulated system call, even if it would not have to wait. Go, Sync, Atomic and Wake
+// add points, in code outside the standard library. Between two points or waits no other goroutine runs, so every order
+// is sequentially consistent, and plain memory accesses are not interleaved; the race detector checks these.
+// With "walk" each point preempts with a probability of 1/2.
 //
 // "pct" is the scheduler of Burckhardt, Kothari, Musuvathi and Nagarakatti, A Randomized Scheduler
 // with Probabilistic Guarantees of Finding Bugs, ASPLOS 2010. Each goroutine has a random priority,
@@ -53,6 +55,31 @@ type Schedule struct {
 	Kind   string `yaml:"kind"`   // shuffle, walk or pct
 	Depth  int    `yaml:"depth"`  // for pct, 1 to 16; 1 has no change points; 0 means 3
 	Window int    `yaml:"window"` // for pct, in steps; 0: a random size for each node
+
+	Go     bool `yaml:"go" json:",omitzero"`     // also switch after a go statement
+	Sync   bool `yaml:"sync" json:",omitzero"`   // also before all operations of package sync, and within Once.Do
+	Atomic bool `yaml:"atomic" json:",omitzero"` // also before the methods of the types of package sync/atomic
+	Wake   bool `yaml:"wake" json:",omitzero"`   // also after a channel operation, an unlock or a signal
+}
+
+// pointClass is a class of optional scheduling points.
+type pointClass struct {
+	name    string
+	enabled *bool
+}
+
+// classes lists the classes, in the order of the runtime's bits.
+func (s *Schedule) classes() []pointClass {
+	return []pointClass{{"go", &s.Go}, {"sync", &s.Sync}, {"atomic", &s.Atomic}, {"wake", &s.Wake}}
+}
+
+// WithRandomPoints returns s with a random subset of the optional points. All of them together would hide those bugs
+// that need a goroutine to get far without a switch.
+func (s Schedule) WithRandomPoints(rng *rand.Rand) Schedule {
+	for _, c := range s.classes() {
+		*c.enabled = rng.IntN(2) == 0
+	}
+	return s
 }
 
 // Limits of a Schedule.
@@ -89,10 +116,19 @@ func (s Schedule) depth() int {
 	return s.Depth
 }
 
-// ParseSchedule parses the output of String: shuffle, walk, pct, pct:DEPTH or pct:DEPTH:WINDOW.
+// ParseSchedule parses the output of String: shuffle, walk, pct, pct:DEPTH or pct:DEPTH:WINDOW, followed by any of
+// +go, +sync, +atomic and +wake.
 func ParseSchedule(text string) (Schedule, error) {
-	parts := strings.Split(text, ":")
+	terms := strings.Split(text, "+")
+	parts := strings.Split(terms[0], ":")
 	s := Schedule{Kind: parts[0]}
+	for _, name := range terms[1:] {
+		i := slices.IndexFunc(s.classes(), func(c pointClass) bool { return c.name == name })
+		if i < 0 {
+			return s, fmt.Errorf("schedule %q: %q is not one of go, sync, atomic, wake", text, name)
+		}
+		*s.classes()[i].enabled = true
+	}
 	numbers := []*int{&s.Depth, &s.Window}
 	if len(parts) > 1+len(numbers) {
 		return s, fmt.Errorf("schedule %q: want a kind or pct:DEPTH:WINDOW", text)
@@ -121,6 +157,11 @@ func (s Schedule) String() string {
 	}
 	if s.Window > 0 {
 		text += fmt.Sprintf(":%d", s.Window)
+	}
+	for _, c := range s.classes() {
+		if *c.enabled {
+			text += "+" + c.name
+		}
 	}
 	return text
 }

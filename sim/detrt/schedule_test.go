@@ -9,7 +9,8 @@ import (
 )
 
 func TestScheduleTextRoundTrip(t *testing.T) {
-	for _, text := range []string{"shuffle", "walk", "pct", "pct:1", "pct:16", "pct:2:64", "pct:3:1000000"} {
+	for _, text := range []string{"shuffle", "walk", "pct", "pct:1", "pct:16", "pct:2:64", "pct:3:1000000",
+		"walk+atomic", "pct:2:64+go+sync+atomic+wake"} {
 		s, err := detrt.ParseSchedule(text)
 		if err != nil || s.String() != text {
 			t.Errorf("ParseSchedule(%q) = %v, %v; want %[1]s", text, s, err)
@@ -29,6 +30,7 @@ func TestParseScheduleErrors(t *testing.T) {
 	for text, wantErr := range map[string]string{
 		"":               "not one of shuffle, walk, pct",
 		"random":         "not one of shuffle, walk, pct",
+		"walk+map":       "not one of go, sync, atomic, wake",
 		"walk:2":         "only pct",
 		"pct:0":          "not a positive integer",
 		"pct:x":          "not a positive integer",

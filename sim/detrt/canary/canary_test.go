@@ -84,7 +84,7 @@ func TestCanariesAreEqualUnderPerturbations(t *testing.T) {
 	binary := build(t)
 	stop := loadCPU()
 	defer stop()
-	schedules := []detrt.Schedule{{}, {Kind: "pct", Window: 64}, {Kind: "walk"}}
+	schedules := []detrt.Schedule{{}, {Kind: "pct", Window: 64}, {Kind: "walk", Go: true, Sync: true, Atomic: true, Wake: true}}
 	for _, c := range append(canaries(), canary{name: "race-check-then-act"}) {
 		if c.name == "stuck" || c.name == "idle" {
 			continue
@@ -137,6 +137,21 @@ func TestSeedsExploreSchedules(t *testing.T) {
 	}
 	if len(orders) < 195 {
 		t.Errorf("%d seeds gave %d orders, want at least 195", seeds, len(orders))
+	}
+}
+
+func TestOptionalPointsInterleave(t *testing.T) {
+	for _, c := range optionalCanaries() {
+		for text, want := range map[string]bool{"walk": false, "walk+" + strings.Split(c.name, "-")[1]: true} {
+			schedule, err := detrt.ParseSchedule(text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			out, err := launch.Output(t.Context(), launch.Spec{Binary: build(t), Main: c.name, Input: input(1, schedule)})
+			if turns := slices.Compact(bytes.TrimSpace(out)); err != nil || (len(turns) > 3) != want {
+				t.Errorf("%s under %s: turns = %s, %v; want them interleaved: %v", c.name, text, turns, err, want)
+			}
+		}
 	}
 }
 

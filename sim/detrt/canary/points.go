@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"tribune/sim/detrt"
@@ -75,6 +76,20 @@ func pointCanaries() []canary {
 				run(out)
 			}
 		}},
+	}
+}
+
+// optionalCanaries returns the canaries for the points that a schedule may add. Their names are "optional-CLASS-...".
+func optionalCanaries() []canary {
+	repeat := func(do func()) func(io.Writer) { return points(func() func() { return do }) }
+	return []canary{
+		{"optional-go-statement", repeat(func() { go func() {}() })},
+		{"optional-sync-map", repeat(func() { new(sync.Map).Load(1) })},
+		{"optional-sync-group", repeat(func() { new(sync.WaitGroup).Wait() })},
+		{"optional-sync-once", repeat(func() { new(sync.Once).Do(func() { close(make(chan int)) }) })},
+		{"optional-atomic-integer", repeat(func() { new(atomic.Int64).Add(1) })},
+		{"optional-atomic-value", repeat(func() { new(atomic.Value).Store(1) })},
+		{"optional-wake-signal", repeat(func() { sync.NewCond(nil).Signal() })},
 	}
 }
 

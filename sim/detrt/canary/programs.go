@@ -39,7 +39,7 @@ func canaries() []canary {
 		{"mutex-idle", mutexIdle},
 		{"mutex-clock", mutexClock},
 		{"finalizers", finalizers},
-	}, slices.Concat(nodeCanaries(), timerCanaries(), libraryCanaries(), pointCanaries(), callCanaries())...)
+	}, slices.Concat(nodeCanaries(), timerCanaries(), libraryCanaries(), pointCanaries(), optionalCanaries(), callCanaries())...)
 }
 
 // preexisting is created before the run, so its hash seed comes from the process, not from the run's seed.
