@@ -69,6 +69,7 @@ type Result struct {
 	Violations []sim.Violation
 	Ends       []End          // processes that ended with an error
 	Recoveries []sim.Recovery // panics that nodes recovered and logged
+	Deadlocks  []string       // goroutines that were stuck on locks, which may explain a problem
 	Said       string         // standard error of the run, which Stderr returns
 	// Likelihood shows how likely the problem was over time; see ReplayOptions.Futures.
 	Likelihood likelihood.Curve
@@ -166,7 +167,7 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, t
 		Violations: facts.Violations, Ends: result.Ends, Said: facts.Stderr, hits: facts.Passages,
 		afterFaults: result.AfterFaults, atEnd: result.AtEnd, health: result.Health, missed: facts.Missed,
 		loopback: result.Loopback, blocks: facts.Blocks, realTime: time.Since(start),
-		Recoveries: result.Recoveries, unstarted: result.Unstarted, lostNames: result.LostNames,
+		Recoveries: result.Recoveries, Deadlocks: facts.Deadlocks, unstarted: result.Unstarted, lostNames: result.LostNames,
 	}
 	switch {
 	case err != nil:

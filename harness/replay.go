@@ -171,7 +171,7 @@ const maxAnomalies = 3
 const orderedHint = "note: a power failure undid a change of a directory that was not synced, as POSIX allows. " +
 	"ext4 keeps such a change once a file is synced; to rely on that, set Disk.Ordered in the System"
 
-// Describe describes the problem, with the first few anomalies of the history; "" if there is no problem.
+// Describe describes the problem, with the first few anomalies of the history and deadlocks; "" if there is no problem.
 func (r Result) Describe() string {
 	if r.Problem == "" {
 		return ""
@@ -189,6 +189,9 @@ func (r Result) Describe() string {
 	}
 	if r.firstPanic() >= 0 && strings.HasPrefix(r.Problem, panicProblem) {
 		fmt.Fprintln(&b, r.stack())
+	}
+	for _, text := range r.Deadlocks[:min(len(r.Deadlocks), maxAnomalies)] {
+		fmt.Fprintln(&b, text)
 	}
 	if r.lostNames {
 		fmt.Fprintln(&b, orderedHint)

@@ -45,6 +45,8 @@ type Main struct {
 	// Inherited is like Env, which overrides it, for the environment of a real process. Entries that the program
 	// does not read do not change the run.
 	Inherited []string
+	// Exiting, if not nil, is called within os.Exit. The other goroutines of the process run until it returns.
+	Exiting func(status int)
 }
 
 // ExitError is the error of a process that exited with a non-zero status.
@@ -78,7 +80,7 @@ func (n *Node) Exec(m Main) {
 	simdisk.ViewOf(n.disk).Provide(m.Dir)
 	n.provide(m)
 	p := n.begin(func(line string) { n.print(line) })
-	p.isMain = true
+	p.isMain, p.exiting = true, m.Exiting
 	p.kernel.Enter(m.Dir, m.name())
 	n.run(p, func() error {
 		detrt.InitProcess(environmentInits)
@@ -143,6 +145,9 @@ func (n *Node) machine() kernel.Machine {
 func (n *Node) effects(p *process, print func(string)) kernel.Effects {
 	return kernel.Effects{
 		Exit: func(status int) {
+			if p.exiting != nil {
+				p.exiting(status)
+			}
 			var err error
 			if status != 0 {
 				err = &ExitError{status, n.lastLine}

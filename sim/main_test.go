@@ -97,7 +97,7 @@ func testCases() map[string]testCase {
 		"failed syncs": failedSyncs, "mmap on a full disk": mmapOnFullDisk, "mmap across a crash": mmapAcrossCrash,
 		"raw clocks": rawClocks, "half open": halfOpen, "unbound read": unboundRead,
 		"shared port": sharedPort, "misc flags": miscFlags,
-		"finalizers": finalizers, "recovered panics": recoveredPanics,
+		"finalizers": finalizers, "recovered panics": recoveredPanics, "deadlocks": deadlocks,
 		"invalid mmap access": invalidMmapAccess,
 		"random activity":     randomActivity(false), "extra random numbers": randomActivity(true),
 	}

@@ -200,6 +200,7 @@ type World struct {
 	violations     []Violation
 	violated       map[string]bool
 	recoveries     []Recovery
+	deadlocks      []string      // of processes that have ended
 	sinceGC        atomic.Uint64 // events since the last garbage collection, see also startWeight and Live
 	deliveredBytes atomic.Uint64 // bytes that the network has delivered
 	bytesAtLastGC  uint64        // deliveredBytes at the last garbage collection

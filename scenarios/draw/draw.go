@@ -53,7 +53,7 @@ func storm(s spec.Scenario, seed uint64) spec.Scenario {
 	s = focus.Resolve(s, seed)
 	if f, ok := focus.Named(s.Focus); ok {
 		if s.Schedule.Kind == "" {
-			s.Schedule = randomSchedule(seed)
+			s.Schedule = randomSchedule(seed, true)
 		}
 		return f.Generate(s, seed)
 	}
@@ -256,7 +256,7 @@ func (d *generator) generate() spec.Scenario {
 		d.s = WithoutAgents(d.s)
 	}
 	if d.s.Schedule.Kind == "" && (d.s.Storm || !Sensitive(d.base)) {
-		d.s.Schedule = randomSchedule(d.seed)
+		d.s.Schedule = randomSchedule(d.seed, d.s.Storm)
 	}
 	d.acls()
 	d.faults()
@@ -486,15 +486,19 @@ func Mix(s, base spec.Scenario) nemesis.Mix {
 	return m
 }
 
-// randomSchedule chooses the order in which goroutines run: each kind of schedule finds different bugs.
-func randomSchedule(seed uint64) spec.Schedule {
+// randomSchedule chooses the order in which goroutines run: each kind of schedule finds different bugs. Half of
+// the storms that preempt goroutines do so at further points.
+func randomSchedule(seed uint64, storm bool) spec.Schedule {
 	r := sim.Stream(seed, "schedule")
-	depth := 1 + r.IntN(4)
+	s := spec.Schedule{Kind: "pct", Depth: 1 + r.IntN(4)}
 	switch r.IntN(10) {
 	case 0, 1, 2, 3:
 		return spec.Schedule{Kind: "shuffle"}
 	case 4, 5:
-		return spec.Schedule{Kind: "walk"}
+		s = spec.Schedule{Kind: "walk"}
 	}
-	return spec.Schedule{Kind: "pct", Depth: depth}
+	if storm && r.IntN(2) == 0 {
+		return s.WithRandomPoints(r)
+	}
+	return s
 }

@@ -28,6 +28,9 @@ func Text(run Run, d page.Data) string {
 			fmt.Fprintf(&b, "          %s: %s\n", f.Kind, f.Text)
 		}
 	}
+	if len(r.Deadlocks) > 0 && !r.OK() {
+		fmt.Fprintf(&b, "\nStuck goroutines\n  %s\n", strings.ReplaceAll(strings.Join(r.Deadlocks, "\n"), "\n", "\n  "))
+	}
 	if c := run.Likelihood; len(c) > 0 {
 		fmt.Fprintf(&b, "\nHow likely the failure was\n%s  %s\n", c.Table(), c.Summary())
 	}

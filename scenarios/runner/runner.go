@@ -92,6 +92,7 @@ func (o Order) run(ctx context.Context, runSpec runs.Spec, l Listener) (verdict.
 	r.PeakMemory = facts.PeakMemory
 	r.Faults = facts.Faults
 	r.Missed = facts.Missed
+	r.Deadlocks = facts.Deadlocks
 	r.Passages = facts.Passages
 	r.Blocks = facts.Blocks
 	r.Violations = facts.Violations

@@ -38,6 +38,7 @@ type Result struct {
 	Verdicts     []Verdict
 	Faults       []Fault
 	Missed       []nemesis.Miss   `json:",omitempty"` // faults that were never injected
+	Deadlocks    []string         `json:",omitempty"` // goroutines that were stuck on locks
 	Requests     []Requests       `json:",omitempty"` // request counts by client group
 	Exercised    exercise.Summary `json:",omitzero"`
 	Passages     []nemesis.Hit    // hits of triggers, if runner.Order requests them

@@ -66,6 +66,9 @@ func parseDump(dump string) []goroutine {
 			if n := len(g.frames); n > 0 {
 				location, _, _ = strings.Cut(location, " +0x")
 				g.frames[n-1].file = path.Join(path.Base(path.Dir(location)), path.Base(location))
+				if strings.Contains(location, "_test.go:") { // the path of its module may look like a standard one
+					g.frames[n-1].stdlib = false
+				}
 			}
 			continue
 		}

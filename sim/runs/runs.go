@@ -63,6 +63,7 @@ type Facts struct {
 	PeakMemory  uint64        // peak RSS in bytes of the run's process, or of its parent before the run if higher
 	Faults      []nemesis.FaultRecord
 	Missed      []nemesis.Miss   // faults that were never injected
+	Deadlocks   []string         // see sim.World.Deadlocks
 	Passages    []nemesis.Hit    // hits of triggers
 	Blocks      []explore.Moment `json:",omitempty"` // with Options.Blocks
 	Violations  []sim.Violation

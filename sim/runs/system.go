@@ -147,6 +147,7 @@ func (r *run) collectFacts() {
 	w, n := r.world, r.system.Nemesis()
 	r.facts.Faults = n.Log()
 	r.facts.Violations = w.Violations()
+	r.facts.Deadlocks = w.Deadlocks()
 	r.facts.Passages = r.recorder.Hits()
 	r.facts.Fingerprint = w.Fingerprint()
 	r.facts.Virtual = w.Now()

@@ -46,6 +46,9 @@ func (o runOptions) printResult(run report.Run) {
 		o.printRow(label, outcome)
 		o.printFindings(report.Findings(r, v))
 	}
+	if len(r.Deadlocks) > 0 && !r.OK() { // the report lists them all
+		o.printf("  stuck        %s\n", strings.ReplaceAll(r.Deadlocks[0], "\n", "\n"+findingIndent))
+	}
 	o.printf("  operations   %d done, %d failed, %d with unknown outcome; %s, %s\n",
 		r.Ops.OK, r.Ops.Failed, r.Ops.Unknown,
 		text.Count(len(r.Faults), "fault"), text.Count(len(r.Leaders), "election"))

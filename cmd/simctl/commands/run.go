@@ -143,7 +143,7 @@ func (c *Console) warn(files []string, all []*spec.Scenario) {
 // scheduleVar defines the options -schedule and -plain of run, prove and explain.
 func scheduleVar(f *flag.FlagSet, o *runOptions) {
 	f.StringVar(&o.schedule, "schedule", "", "`KIND`: the goroutine schedule: shuffle, walk, pct:DEPTH or "+
-		"pct:DEPTH:WINDOW, instead of the file's")
+		"pct:DEPTH:WINDOW, with any of +go, +sync, +atomic and +wake, instead of the file's")
 	f.BoolVar(&o.plain, "plain", false,
 		"clients use packages net and os, as the agents always do (changes the fingerprint)")
 }
