@@ -31,8 +31,8 @@ is reported as not simulated.`
 
 type testOptions struct {
 	gotest.Options
-	debug      bool
-	do, report string
+	debug, explain bool
+	do, report     string
 }
 
 func (c *Console) test(ctx context.Context, args []string) error {
@@ -49,7 +49,7 @@ func (c *Console) test(ctx context.Context, args []string) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", cmdline.ErrInput, err)
 	}
-	if o.debug || o.do != "" || o.report != "" {
+	if o.explain || o.debug || o.do != "" || o.report != "" {
 		err = c.inspectTest(ctx, suite, o)
 	} else {
 		err = suite.Run(ctx, c.Out)
@@ -63,11 +63,16 @@ func (c *Console) test(ctx context.Context, args []string) error {
 	return err
 }
 
-// inspectTest writes the report page of a run, opens it in the debugger, or both.
+// inspectTest explains a run, writes its report page and opens it in the debugger, as far as o asks for these.
 func (c *Console) inspectTest(ctx context.Context, suite *gotest.Suite, o testOptions) error {
 	r, err := suite.Record(ctx)
 	if err != nil {
 		return err
+	}
+	if o.explain && r.Failed() {
+		if err := r.Explain(ctx, time.Minute); err != nil {
+			return err
+		}
 	}
 	c.println(r)
 	if o.report != "" {
@@ -98,6 +103,8 @@ func parseTestOptions(args, goFlags []string) (o testOptions, err error) {
 	seeds := f.String("seeds", "1..10", "`A..B`: the seeds, or a single one")
 	date := f.String("date", "", "`DATE` on the machine's clock, such as 2030-01-31 (default: tomorrow)")
 	f.BoolVar(&o.Stress, "stress", false, "add the pauses and slow disks of a crowded machine, other times of day, and tests that share a process")
+	f.BoolVar(&o.Strict, "strict", false, "fail a test that leaves a deadlock, a stuck goroutine or a panic behind")
+	f.BoolVar(&o.explain, "explain", false, "show the smallest interleaving with which one test fails under one seed")
 	f.BoolVar(&o.debug, "debug", false, "open one test under one seed in the debugger")
 	f.StringVar(&o.do, "do", "", "`COMMANDS`: like -debug, but run these, separated by semicolons, and exit")
 	f.StringVar(&o.report, "report", "", "write the report page of one test under one seed to `FILE`")
@@ -169,7 +176,7 @@ func parseTestOptions(args, goFlags []string) (o testOptions, err error) {
 		case slices.Contains([]string{"short", "count", "parallel", "fullpath"}, given.Name):
 			o.Args = append([]string{"-test." + word[1:]}, o.Args...)
 			fallthrough
-		case slices.Contains([]string{"stress", "timeout", "race", "tags"}, given.Name):
+		case slices.Contains([]string{"stress", "strict", "timeout", "race", "tags"}, given.Name):
 			o.Flags = append(o.Flags, strings.TrimSuffix(word, "=true"))
 		}
 	})

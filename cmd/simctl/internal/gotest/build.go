@@ -21,6 +21,9 @@ const root = "cmd/tribune/"
 // DefaultParallel is the default of -test.parallel.
 const DefaultParallel = 8
 
+// compilerFlags make all atomic operations scheduling points. Like go test, they omit debug information.
+var compilerFlags = []string{"-gcflags=all=-dwarf=false " + detrt.NoIntrinsics, "-gcflags=std=-dwarf=false", "-ldflags=-w"}
+
 // build builds the test binary of a package, unless it has one.
 func (s *Suite) build(p *pkg) (string, error) {
 	if p.binary != "" {
@@ -35,7 +38,7 @@ func (s *Suite) build(p *pkg) (string, error) {
 		return strings.HasPrefix(setting, "asynctimerchan=")
 	})
 	o := launch.Options{
-		Package: p.path, Test: true, Tags: s.o.Tags, Flags: slices.Clone(s.o.BuildFlags),
+		Package: p.path, Test: true, Tags: s.o.Tags, Flags: slices.Concat(compilerFlags, s.o.BuildFlags),
 		Variables: map[string]string{
 			detrt.EagerRoots: detrt.StandardRoots, "runtime.godebugDefault": strings.Join(godebug, ","),
 		},
@@ -131,6 +134,10 @@ func simBegin(t *T) {
 	{
 		Name: "testing.Fail", Why: "see detrt.Notice", File: "testing/testing.go",
 		Old: "func (c *common) Fail() {\n", New: "func (c *common) Fail() {\n\tsimNotify(\"testing.Fail \" + c.name)\n",
+	},
+	{
+		Name: "late-log", Why: "T.Log would panic in a process that runs on, but does not while go test runs further tests",
+		File: "testing/testing.go", Old: "\t\tif !parent.done {\n", New: "\t\tif !parent.done || parent.parent == nil {\n",
 	},
 	{
 		Name: "parallel", Why: "with one CPU no tests would run in parallel, and Ginkgo refuses the flag",

@@ -16,6 +16,9 @@ const enoughSeeds = 10
 // confirm returns the outcome that counts in place of the failure o. It returns nil if an interruption leaves that
 // in doubt.
 func (s *Suite) confirm(ctx context.Context, b *batch, v *verdict, o *outcome) *outcome {
+	if o.failedAfterwards() {
+		return o
+	}
 	if o.excuse == nil {
 		v.diagnosis.Do(func() { v.needs = s.findNeeds(ctx, b, v, o) })
 		if v.needs != nil {

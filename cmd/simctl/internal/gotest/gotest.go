@@ -5,6 +5,7 @@
 //   - gotest.go: all tests under all seeds; together.go: in one process.
 //   - judge.go: the result of a run; confirm.go: whether a failure counts; verdict.go: the result of a test.
 //   - text.go, json.go: the reports; inspect.go: the debugger and the report page.
+//   - findings.go: what goes wrong after a test; explain.go, switches.go: the smallest interleaving that fails.
 package gotest
 
 import (
@@ -37,6 +38,7 @@ type Options struct {
 	Seeds    []uint64 // consecutive
 	Date     time.Time
 	Stress   bool
+	Strict   bool          // findings after a test fail it
 	Timeout  time.Duration // of each run, in virtual time; 0: the longest possible
 	Overtime bool          // see testbed.Spec
 	Args     []string      // for the test binary

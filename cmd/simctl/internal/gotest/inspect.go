@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"tribune/cmd/simctl/internal/interleaving"
+	"tribune/cmd/simctl/internal/testbed"
 	"tribune/page"
 	"tribune/sim/debugger"
 	"tribune/sim/look"
@@ -26,6 +28,8 @@ type Recording struct {
 	outcome *outcome
 	trace   []byte
 	took    time.Duration
+
+	explanation *interleaving.Explanation // after Explain
 }
 
 // Record runs the suite's only test under its only seed.
@@ -51,7 +55,7 @@ func (s *Suite) Record(ctx context.Context) (*Recording, error) {
 		return nil, err
 	}
 	spec := s.spec(r.pkg, r.test, s.o.Seeds[0])
-	spec.Trace = true
+	spec.Trace, spec.RunOn = true, spec.Strict
 	start := time.Now()
 	r.outcome, r.trace = execute(ctx, r.pkg, r.test, spec)
 	if o := lookFurther(ctx, r.pkg, r.test, r.outcome); o != r.outcome {
@@ -67,6 +71,9 @@ func (r *Recording) Failed() bool { return r.outcome.status == failed }
 
 // String describes the outcome.
 func (r *Recording) String() string {
+	if r.explanation != nil {
+		return r.explanation.String()
+	}
 	o := r.outcome
 	text := [...]string{skipped: "skipped", passed: "passed", notSimulated: "not simulated: ", failed: "failed: "}[o.status]
 	return fmt.Sprintf("%s, seed %d, %v: %s%s", r.test.name, o.seed, o.result.Virtual.Round(time.Microsecond), text, o.message)
@@ -78,15 +85,10 @@ func (r *Recording) Debugger(out io.Writer) (*debugger.Session, error) {
 	if len(events) == 0 { // the trace of a process that died ends abruptly, and is still useful
 		return nil, err
 	}
-	replay := func(ctx context.Context, at look.Stop) (look.Snapshot, error) {
-		spec := r.outcome.spec
-		spec.Look = &at
-		o, _ := execute(ctx, r.pkg, r.test, spec)
-		if o.result.Snapshot == nil {
-			return look.Snapshot{}, fmt.Errorf("the replay ended before this moment: %s", o.message)
-		}
-		return *o.result.Snapshot, nil
+	if r.explanation != nil {
+		return r.debugTurns(events, out)
 	}
+	replay := func(ctx context.Context, at look.Stop) (look.Snapshot, error) { return r.look(ctx, r.outcome.spec, at) }
 	session := debugger.New(debugger.Run{Events: events, Look: replay}, debugger.Program{}, out)
 	if slices.ContainsFunc(events, func(e trace.Event) bool { return e.Kind == trace.Check }) {
 		return session, session.Until("kind=check")
@@ -94,8 +96,21 @@ func (r *Recording) Debugger(out io.Writer) (*debugger.Session, error) {
 	return session, nil
 }
 
+// look runs a spec up to a moment.
+func (r *Recording) look(ctx context.Context, spec testbed.Spec, at look.Stop) (look.Snapshot, error) {
+	spec.Look = &at
+	o, _ := execute(ctx, r.pkg, r.test, spec)
+	if o.result.Snapshot == nil {
+		return look.Snapshot{}, fmt.Errorf("the replay ended before this moment: %s", o.message)
+	}
+	return *o.result.Snapshot, nil
+}
+
 // WritePage writes the report page.
 func (r *Recording) WritePage(w io.Writer) error {
+	if r.explanation != nil {
+		return r.explanation.WritePage(w)
+	}
 	o := r.outcome
 	v := page.Verdict{
 		Check: r.test.name, Means: "The test passes.", Expected: "holds", Got: "holds", OK: o.status <= passed,

@@ -58,6 +58,9 @@ func judge(t transcript, name string, err error) *outcome {
 
 // culprit returns the top-level test to blame if a run of several tests has failed; "" if none has begun.
 func (t *transcript) culprit() string {
+	if r := t.result; r != nil && r.Waiting == "" && len(r.Findings) > 0 && r.Findings[0].Label != "" {
+		return topLevel(r.Findings[0].Label)
+	}
 	last := ""
 	for _, e := range t.events {
 		last = cmp.Or(e.test, last)

@@ -86,19 +86,26 @@ var (
 
 // parse reads the output of a run to its end.
 func parse(r io.Reader) transcript {
-	var p parser
+	var p, late parser // late gets the lines after the first result
 	for lines := bufio.NewReader(r); ; {
 		line, err := lines.ReadString('\n')
 		text, framed, isFramed := strings.Cut(strings.TrimSuffix(line, "\n"), marker)
+		current := &p
+		if p.result != nil {
+			current = &late
+		}
 		if text != "" || !isFramed && err == nil {
-			p.output(text)
+			current.output(text)
 		}
 		if isFramed {
-			p.framing(framed)
+			current.framing(framed)
 		}
 		if err != nil {
 			break
 		}
+	}
+	if p.result = cmp.Or(late.result, p.result); p.result != nil {
+		p.result.Findings = append(late.crash(), p.result.Findings...)
 	}
 	if p.failed {
 		p.message = describeFailure(p.events, p.failure, p.failedIn)

@@ -83,6 +83,7 @@ func (s *Suite) spec(p *pkg, t test, seed uint64) testbed.Spec {
 	}
 	return testbed.Spec{
 		Seed: seed, Date: s.o.Date, Stress: s.o.Stress, Timeout: s.o.Timeout, Overtime: s.o.Overtime,
+		RunOn: true, ListIdle: s.o.Verbose, Strict: s.o.Strict,
 		Program: "/bin/" + path.Base(p.path) + ".test", Args: append(args, s.o.Args...), Env: s.machine.env, Dir: p.dir,
 		Mirrors: append(directories([]string{p.repository, p.dir}), s.machine.mirrors...), Empty: s.machine.empty,
 	}
@@ -137,6 +138,9 @@ func execute(ctx context.Context, p *pkg, t test, spec testbed.Spec) (*outcome, 
 	}
 	o := judge(output, t.name, cmp.Or(context.Cause(ctx), err))
 	o.test, o.spec, o.seed = t, spec, spec.Seed
+	if spec.Strict {
+		o.failOnDefects()
+	}
 	return o, trace
 }
 
@@ -174,6 +178,9 @@ func (o *outcome) explainHang(name string) {
 			}
 		}
 		fmt.Fprintf(b, "%d in %s since %s:\n%s", w.Count, w.State, w.Since, innerFrames.ReplaceAllString(w.Stack, ""))
+	}
+	for _, f := range o.result.Findings {
+		where += "\n" + f.String()
 	}
 	o.explain(name, fmt.Sprintf("hangs for %v of virtual time%s\ngoroutines:\n%s%s",
 		o.result.Virtual.Round(time.Millisecond), where, &tests, &others))

@@ -143,12 +143,17 @@ func (r *textReporter) summary(all []*verdict) {
 			dependent = append(dependent, v)
 		}
 	}
+	r.listFindings("Left waiting for something that cannot come, perhaps just for work", all, true)
+	r.listFindings("Found after tests had passed (failures with -strict)", all, false)
 	r.listDependent(dependent)
 	r.listRefused(refused)
 	r.listFailures("Failed under all seeds", always)
 	r.listFailures("Failed under some seeds", some)
 	if t[failed] > 0 {
-		r.printf("\nAdd -v to such a command for the whole output, -debug for the debugger, or -report FILE for a page.\n")
+		first := slices.Concat(some, always)[0]
+		r.printf("\nAdd -v to such a command for the whole output, -debug for the debugger, -report FILE for a page,\n"+
+			"or -explain for the smallest interleaving that fails:\n  %s\n",
+			s.command(first.pkg, first.shown.test, first.shown.seed, "-explain"))
 		r.printf("If go test never fails: here computation takes almost no time, and loopback has a delay.\n" +
 			"See \"The machine\" in docs/simctl-test.md for all differences.\n")
 	}
@@ -208,7 +213,7 @@ func (r *textReporter) listFailures(heading string, all []*verdict) {
 	}
 	for _, v := range all {
 		o := v.shown
-		lines := slices.Concat([]string{o.message}, v.notes(), []string{r.suite.command(v.pkg, o.test, o.seed)})
+		lines := slices.Concat([]string{o.message}, o.details(), v.notes(), []string{r.suite.command(v.pkg, o.test, o.seed)})
 		r.printf("  %s: %s\n      %s\n", v.test.name, r.suite.describeSeeds(v), strings.Join(lines, "\n      "))
 	}
 }

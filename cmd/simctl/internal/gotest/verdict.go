@@ -37,6 +37,7 @@ type verdict struct {
 	passed     bool     // under some seed
 	shown      *outcome // the first of those with the highest status
 	failures   []uint64 // seeds, in order
+	sightings  []sighting
 }
 
 func newVerdict(p *pkg, t test, seeds int) *verdict {
@@ -49,6 +50,7 @@ func (v *verdict) add(o *outcome) bool {
 	defer v.mu.Unlock()
 	v.passed = v.passed || o.status == passed
 	v.shown = worse(v.shown, o)
+	v.sight(o)
 	if o.status != failed {
 		return false
 	}
@@ -125,6 +127,11 @@ func (s *Suite) annotatedEvents(v *verdict) []event {
 		note("    " + s.command(v.pkg, o.test, o.seed))
 	case notSimulated:
 		note("    not simulated: " + o.message)
+	}
+	for _, found := range v.sightings {
+		for line := range strings.SplitSeq(fmt.Sprintf("seed %d, %s%v", found.seed, afterTheTest, found.Finding), "\n") {
+			note("    " + line)
+		}
 	}
 	for _, text := range v.notes() {
 		note("    " + text)

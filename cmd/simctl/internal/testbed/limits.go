@@ -22,7 +22,9 @@ import (
 
 // refuse ends the run.
 func (r *run) refuse(what string) {
-	r.result.Refused, r.result.RefusedIn = what, detrt.Label()
+	if !r.exited {
+		r.result.Refused, r.result.RefusedIn = what, detrt.Label()
+	}
 	r.finish()
 }
 
@@ -98,6 +100,7 @@ func (r *run) notice(call string) {
 		}
 	case "testing.Fail":
 		if r.result.FailedAt == 0 && test != "" { // tests of assertions let a T without a name fail
+			detrt.EndRecording()
 			r.result.FailedAt = r.world.Now()
 			r.world.Recordf(trace.Check, Node, "", "the test fails")
 			writeLine(FailureLine + " " + test)

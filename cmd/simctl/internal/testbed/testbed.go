@@ -2,6 +2,7 @@
 // binary; package gotest builds and starts it.
 //
 // The process writes the output of the tests to its standard error, and ends it with a line that has the [Result].
+// If it runs on after the tests, the runtime's report of a crash and a more complete Result may follow.
 // The output of its launch.Main is the trace.
 package testbed
 
@@ -16,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"tribune/internal/deadlock"
 	"tribune/netmodel"
 	"tribune/sim"
 	"tribune/sim/detrt"
@@ -58,9 +60,17 @@ type Spec struct {
 	Omitted  map[string]string // subtests to skip, with the reasons
 	MemStats bool              // see detrt.RevealMemStats
 
+	// RunOn lets the process continue after its tests have passed, for Result.Findings. Only with ListIdle do these
+	// include goroutines that may just lack work. With Strict the parent counts the others as a failure.
+	RunOn, ListIdle, Strict bool
+
+	Steer Steering
 	Trace bool
 	Look  *look.Stop // ends the run early, with a snapshot
 }
+
+// Start returns the time on the machine's clock at the beginning of the run.
+func (s Spec) Start() time.Time { return s.Date.Add(timeOfDay(s)) }
 
 // Result describes the end of a run.
 type Result struct {
@@ -73,6 +83,10 @@ type Result struct {
 	Refused   string
 	RefusedIn string         // the test or subtest whose goroutine tried it, if known
 	Snapshot  *look.Snapshot // with Spec.Look
+
+	Findings  []deadlock.Finding // if the test hangs, or with Spec.RunOn
+	Decisions []detrt.Decision   // see Steering
+	Steps     []detrt.Step
 }
 
 // Host runs main, which it gets from detrt.Host, as a Spec from the parent process says. It passes Spec.Omitted to omit.
@@ -98,6 +112,7 @@ type run struct {
 	recording *trace.Recording
 	result    Result
 	began     time.Duration // when the latest top-level test began
+	exited    bool          // the tests have passed, and the process runs on
 	lastLack  Lack          // since the latest test or subtest began
 }
 
@@ -109,9 +124,13 @@ func (r *run) simulate(main func(), traceOut io.Writer) error {
 	}
 	r.recording = trace.NewRecording(traceOut, 0)
 	o := sim.Options{
-		Seed: s.Seed, Schedule: sim.ScheduleOf(s.Seed), Pace: pace(s), Model: netmodel.LAN(), Trace: r.recording,
-		Start: s.Date.Add(timeOfDay(s)), Mains: true, Pulse: MaxTimeout, Refused: r.refuseCall,
-		Log: func(_ time.Duration, _, line string) { writeLine(line) },
+		Seed: s.Seed, Schedule: schedule(s), Pace: withLateness(pace(s), s), Model: netmodel.LAN(), Trace: r.recording,
+		Start: s.Start(), Mains: true, Pulse: MaxTimeout, Refused: r.refuseCall,
+		Log: func(_ time.Duration, _, line string) {
+			if !r.exited {
+				writeLine(line)
+			}
+		},
 	}
 	if s.Look != nil {
 		o.Stop = &sim.Stop{Event: s.Look.Event, After: s.Look.After, Do: r.finishWithSnapshot}
@@ -119,6 +138,7 @@ func (r *run) simulate(main func(), traceOut io.Writer) error {
 	if s.MemStats {
 		detrt.RevealMemStats()
 	}
+	s.Steer.apply()
 	detrt.NoVariables() // this goroutine will only fire timers; swapping the variables for it took a third of a run
 	return sim.Run(o, func(w *sim.World) {
 		r.world = w
@@ -127,12 +147,16 @@ func (r *run) simulate(main func(), traceOut io.Writer) error {
 		detrt.Notice(r.notice)
 		w.Net().SetLoopback(loopback())
 		if s.Stress {
-			w.Go(func() { pauseForever(w, machine) })
+			w.Go(func() { // even without pauses, since it changes the lineage of later goroutines
+				if !s.Steer.NoPauses {
+					pauseForever(w, machine)
+				}
+			})
 		}
 		w.Go(r.watch)
-		machine.Exec(sim.Main{Func: main, Name: s.Program, Args: s.Args, Inherited: s.Env, Dir: s.Dir})
+		machine.Exec(sim.Main{Func: main, Name: s.Program, Args: s.Args, Inherited: s.Env, Dir: s.Dir, Exiting: r.exiting})
 		machine.Wait()
-		if err := machine.Err(); err != nil {
+		if err := machine.Err(); err != nil && !r.exited {
 			r.result.Err, _, _ = strings.Cut(err.Error(), ", after: ")
 		}
 		r.end()
@@ -151,7 +175,7 @@ func (r *run) end() {
 func (r *run) addMachine() *sim.Node {
 	machine := r.world.AddNode(sim.NodeConfig{
 		Name: Node, Addrs: []netip.Addr{netip.MustParseAddr("10.255.255.254")}, Disk: disk(r.spec),
-		Strict: true, CallTime: callTime(r.spec), Missing: r.lackFile,
+		Strict: true, CallTime: callTime(), Missing: r.lackFile,
 	})
 	view := simdisk.ViewOf(machine.Disk())
 	for _, dir := range r.spec.Empty {
@@ -174,8 +198,16 @@ func (r *run) finishWithSnapshot() {
 
 // finish writes the result, and ends the process. Any goroutine may call it.
 func (r *run) finish() {
+	r.writeResult()
+	detrt.OutOfBand(func() { syscall.Exit(0) })
+}
+
+func (r *run) writeResult() {
 	detrt.OutOfBand(func() {
-		r.result.Virtual, r.result.Fingerprint = r.world.Now(), r.world.Fingerprint()
+		if !r.exited || r.spec.Trace {
+			r.result.Virtual, r.result.Fingerprint = r.world.Now(), r.world.Fingerprint()
+		}
+		r.result.Decisions, r.result.Steps = r.spec.Steer.recorded()
 		if r.result.Waiting != "" {
 			r.result.Virtual = r.spec.Timeout // the end of the overtime depends on the real machine
 		}
@@ -183,7 +215,6 @@ func (r *run) finish() {
 		_ = r.recording.Flush()           // fails only if the parent has ended
 		text, _ := json.Marshal(r.result) // it has only strings and numbers
 		writeLine(ResultLine + string(text))
-		syscall.Exit(0)
 	})
 }
 

@@ -22,19 +22,19 @@ func (r *run) watch() {
 			w.Reap()
 		}
 	}
-	for {
+	for !r.exited {
 		began := r.began
-		nextTest := func() bool { return r.began != began }
+		nextTest := func() bool { return r.began != began || r.exited }
 		if sleepUntil(began+r.spec.Timeout, nextTest); nextTest() {
 			continue
 		}
-		waiting := goroutines()
+		waiting, deadlocks := goroutines(), r.deadlocks()
 		w.Recordf(trace.Check, Node, "", "the test has not ended after %v", r.spec.Timeout)
 		if start := processorTime(); r.spec.Overtime {
 			sleepUntil(began+MaxTimeout, func() bool { return nextTest() || processorTime()-start > grace })
 		}
 		if !nextTest() {
-			r.result.Waiting = waiting
+			r.result.Waiting, r.result.Findings = waiting, deadlocks
 			r.end()
 		}
 	}

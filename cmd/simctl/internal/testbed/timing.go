@@ -1,6 +1,7 @@
 package testbed
 
 import (
+	"math/rand/v2"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -37,8 +38,8 @@ func disk(s Spec) simdisk.Options {
 }
 
 // callTime returns the durations of system calls. Those that may change a directory take longer.
-func callTime(s Spec) func(number uintptr) time.Duration {
-	rng := sim.Stream(s.Seed, "system calls")
+func callTime() func(number uintptr) time.Duration {
+	rng := rand.New(detrt.Timing)
 	short := netmodel.Between(time.Microsecond, 10*time.Microsecond)
 	long := netmodel.Between(20*time.Microsecond, 200*time.Microsecond)
 	return func(number uintptr) time.Duration {
