@@ -33,7 +33,7 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -55,7 +55,7 @@ import (
 )
 
 // Version is the version of this program.
-const Version = "0.2.0"
+const Version = "0.3.0"
 
 // Agent is a running agent.
 type Agent struct {
@@ -185,7 +185,7 @@ func (a *Agent) open(ctx context.Context) error {
 		return fmt.Errorf("data_dir: %w", err)
 	}
 	var err error
-	if a.lock, err = system.Lock(path.Join(c.DataDir, "lock")); err != nil {
+	if a.lock, err = system.Lock(filepath.Join(c.DataDir, "lock")); err != nil {
 		return fmt.Errorf("data_dir: %w", err)
 	}
 	if err := a.openTokens(); err != nil {

@@ -4,7 +4,6 @@
 //   - client.go starts and stops the client, and exposes its gossip pool.
 //   - servers.go keeps the list of servers and chooses one.
 //   - call.go sends a request to a server, and to another one after a retryable error.
-//   - budget.go limits the memory of large KV responses.
 //   - enroll.go requests the agent's TLS certificate.
 //   - authority.go and operator.go forward the requests for the certificate authority and for operators.
 package client
@@ -14,7 +13,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/netip"
-	"path"
+	"path/filepath"
 	"runtime"
 	"strconv"
 	"sync"
@@ -75,7 +74,6 @@ type Client struct {
 	requests metrics.Counter
 	failed   metrics.Counter
 	exceeded metrics.Counter
-	budget   responseBudget
 
 	ctx  context.Context // ends when the client closes
 	stop context.CancelFunc
@@ -101,14 +99,14 @@ func New(ctx context.Context, c Config) (*Client, error) {
 	}
 	k.Stubs = request.NewStubs(k)
 	k.ctx, k.stop = context.WithCancel(context.Background())
-	dir := path.Join(c.DataDir, "serf")
+	dir := filepath.Join(c.DataDir, "serf")
 	err := system.MakeDir(dir, 0o700)
 	if err == nil {
 		k.pool, err = gossip.Start(ctx, gossip.Config{
 			Name: c.NodeName, Bind: c.LANBind, Advertise: c.LANAdvertise,
 			Tags:      gossip.Tags(c.Datacenter, c.NodeID, c.Build, c.LANAdvertise, ""),
 			Admit:     gossip.Only(c.Datacenter),
-			PeersFile: path.Join(dir, "lan-peers.json"), Logger: c.Logger, Events: c.Events, Metrics: c.Metrics,
+			PeersFile: filepath.Join(dir, "lan-peers.json"), Logger: c.Logger, Events: c.Events, Metrics: c.Metrics,
 			Settings: c.Gossip,
 		})
 	}

@@ -4,6 +4,9 @@
 // Written bytes are durable after a successful Sync of their file. A created, renamed or removed directory entry
 // is durable after a successful [SyncDir], except for a removal on Windows. Before that, any subset of the changes
 // may survive a crash.
+//
+// On Windows, a program that has a file open, such as a virus scanner, can keep others from writing, renaming or
+// removing it. [OpenFile], [Rename] and [Remove] wait up to a minute for it to close the file.
 package system
 
 import (
@@ -11,13 +14,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path"
+	"path/filepath"
 )
 
 // MakeDir creates a directory and its missing parents, durably unless it lacks permission to sync a parent.
 func MakeDir(name string, perm fs.FileMode) error {
-	parent := path.Dir(name)
-	if _, err := os.Stat(parent); errors.Is(err, fs.ErrNotExist) {
+	parent := filepath.Dir(name)
+	if _, err := os.Stat(parent); errors.Is(err, fs.ErrNotExist) && parent != name { // a drive can be missing
 		if err := MakeDir(parent, perm); err != nil {
 			return err
 		}
@@ -30,6 +33,20 @@ func MakeDir(name string, perm fs.FileMode) error {
 		return fmt.Errorf("creating %s: %w", name, err)
 	}
 	return nil
+}
+
+// OpenFile is like os.OpenFile, but waits for a file that is in use.
+func OpenFile(name string, flag int, perm fs.FileMode) (f *os.File, err error) {
+	err = retryInUse(func() error {
+		f, err = os.OpenFile(name, flag, perm)
+		return err
+	})
+	return f, err
+}
+
+// Remove is like os.Remove, but waits for a file that is in use.
+func Remove(name string) error {
+	return retryInUse(func() error { return os.Remove(name) })
 }
 
 // ReplaceFile replaces the content of a file durably and atomically: a crash leaves either the old
@@ -45,14 +62,14 @@ func ReplaceFile(name string, data []byte) error {
 		_ = os.Remove(temp)
 		return fmt.Errorf("writing %s: %w", name, err)
 	}
-	if err := SyncDir(path.Dir(name)); err != nil {
+	if err := SyncDir(filepath.Dir(name)); err != nil {
 		return fmt.Errorf("writing %s: %w", name, err)
 	}
 	return nil
 }
 
 func writeSynced(name string, data []byte) error {
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	f, err := OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/scenarios/canary"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/aclmodel"
@@ -20,6 +21,7 @@ import (
 // TestMain rebuilds the test binary with the deterministic runtime.
 func TestMain(m *testing.M) {
 	launch.ChildMain(map[string]launch.Main{"canaries": plant(canaries()), "controls": plant(controls())})
+	testenv.ExitIfShort()
 	launch.Ensure("tribune/scenarios/workload/internal/logins", true)
 	os.Exit(m.Run())
 }
@@ -109,6 +111,7 @@ func canaries() map[string]func(*client) {
 			c.AdminSecret, c.waitingFor = "secret", "a login"
 			(&workload{Env: c.Env, all: []*client{c}}).Settle(nil)
 		},
+		"login stays local":              func(c *client) { c.checkOtherIndex(&token{index: 7}, "the roles", 7) },
 		"token ends with logout":         used(loggedOut, true, false),
 		"token ends with method, used":   used(methodDeleted, true, false),
 		"token ends with method, listed": func(c *client) { c.checkRemains(&method{}, false, 0, 1) },
