@@ -53,6 +53,9 @@ func TestReleasedSuites(t *testing.T) {
 			most := 0
 			for _, v := range results.all {
 				count[v.shown.status]++
+				for _, found := range v.sightings {
+					t.Logf("after %s: %v", v.test.name, found.Finding)
+				}
 				if v.shown.status >= notSimulated {
 					t.Logf("%s fails under seeds %v: %s", v.test.name, v.failures, v.shown.message)
 				}

@@ -26,7 +26,7 @@ func withLateness(p detrt.Pace, s Spec) detrt.Pace {
 	rng := sim.Stream(s.Seed, "lateness")
 	p.Timers = rng.IntN(2) == 0
 	if rng.IntN(2) == 0 || sim.ScheduleOf(s.Seed).Kind == "shuffle" { // which would otherwise be plain too
-		p.LateEvery, p.MaxLate = 4<<rng.IntN(3), 2*time.Millisecond
+		p.LateEvery, p.MaxLate = 2<<rng.IntN(5), 2*time.Millisecond
 		if s.Stress && rng.IntN(2) == 0 {
 			p.MaxLate = 50 * time.Millisecond
 		}
