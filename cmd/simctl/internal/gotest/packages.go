@@ -128,7 +128,7 @@ func repositoryOf(module string) string {
 
 // GoFlags returns the words of the go command's setting GOFLAGS.
 func GoFlags(ctx context.Context) (words []string, err error) {
-	out, err := goCommand(ctx, "env", "GOFLAGS")
+	out, err := goCommand(ctx, "env", "-json=false", "GOFLAGS") // GOFLAGS itself may have -json
 	for _, m := range quotedWord.FindAllStringSubmatch(string(out), -1) {
 		words = append(words, m[1]+m[2]+m[3])
 	}

@@ -28,7 +28,7 @@ type machine struct {
 }
 
 func describeMachine(ctx context.Context) (machine, error) {
-	out, err := goCommand(ctx, "env", "GOROOT", "GOMODCACHE", "GOWORK")
+	out, err := goCommand(ctx, "env", "-json=false", "GOROOT", "GOMODCACHE", "GOWORK")
 	if err != nil {
 		return machine{}, err
 	}
