@@ -4,17 +4,21 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/sim/progress"
 )
 
@@ -58,7 +62,8 @@ func (f fakeSystem) connect(srv server) (client, error) {
 	}, nil
 }
 
-func TestStudyWritesReport(t *testing.T) {
+func TestLongStudyWritesReport(t *testing.T) {
+	testenv.Long(t)
 	s := study{
 		options: options{rounds: 1, duration: 20 * time.Millisecond, part: partAll}, dir: t.TempDir(), results: results{},
 		systems: []system{fakeSystem{base, "serve"}, fakeSystem{"Other", "serve"}}, versions: []string{"1", "2"},
@@ -93,7 +98,8 @@ func TestStudyWritesReport(t *testing.T) {
 	}
 }
 
-func TestErrorNamesExitedServer(t *testing.T) {
+func TestLongErrorNamesExitedServer(t *testing.T) {
+	testenv.Long(t)
 	s := study{options: options{rounds: 1, duration: time.Millisecond}, dir: t.TempDir(), results: results{}}
 	err := s.measure(t.Context(), fakeSystem{"Broken", "fail"}, 1)
 	if err == nil || !strings.Contains(err.Error(), "Broken, server-0") || !strings.Contains(err.Error(), "no disk") {
@@ -101,7 +107,8 @@ func TestErrorNamesExitedServer(t *testing.T) {
 	}
 }
 
-func TestInterruptStopsTheServers(t *testing.T) {
+func TestLongInterruptStopsTheServers(t *testing.T) {
+	testenv.Long(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	c, err := start(ctx, fakeSystem{"Other", "serve"}, 2, t.TempDir())
 	if err != nil {
@@ -117,8 +124,9 @@ func TestInterruptStopsTheServers(t *testing.T) {
 	}
 }
 
-// TestTribuneAcceptsAllRequests sends each request to a real server.
-func TestTribuneAcceptsAllRequests(t *testing.T) {
+// TestLongTribuneAcceptsAllRequests sends each request to a real server.
+func TestLongTribuneAcceptsAllRequests(t *testing.T) {
+	testenv.Long(t)
 	program := filepath.Join(t.TempDir(), "tribune")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-w", "-o", program,
 		"tribune/cmd/tribune").CombinedOutput(); err != nil {
@@ -136,7 +144,7 @@ func TestTribuneAcceptsAllRequests(t *testing.T) {
 		})
 	}
 	t.Run("recovery", func(t *testing.T) {
-		if err := s.measureRecovery(t.Context(), s.systems[0], compactionThreshold); err != nil {
+		if err := s.measureRecovery(t.Context(), s.systems[0], 100); err != nil {
 			t.Fatal(err)
 		}
 		for _, op := range s.selectedRecoveries() {
@@ -173,6 +181,22 @@ func sendAllRequests(t *testing.T, s system) {
 		if err := l.retry(c.ctx, l.clients[0], op, 1); err != nil {
 			t.Errorf("retry(%s) = %v, want nil", op, err)
 		}
+	}
+}
+
+func TestRetryEndsAtPermanentError(t *testing.T) {
+	var requests atomic.Int32
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1) == 1 {
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+		_, _ = io.WriteString(w, `{"Stats": {"Raft": {"last_snapshot_index": "65", "last_log_index": "70"}}}`)
+	}))
+	defer srv.Close()
+	h := &httpClient{base: srv.URL, transport: &http.Transport{}}
+	c := client{requests: map[operation]request{compaction: h.checkCompacted}}
+	if err := new(load).retry(t.Context(), c, compaction, 100); !errors.Is(err, errPermanent) || requests.Load() != 2 {
+		t.Errorf("retry() = %v after %d requests, want a permanent error after 2", err, requests.Load())
 	}
 }
 

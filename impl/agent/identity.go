@@ -7,21 +7,21 @@ import (
 	"fmt"
 	"io/fs"
 	"net/netip"
-	"os"
-	"path"
+	"path/filepath"
 	"strings"
 
 	"github.com/hashicorp/go-uuid"
 
 	"tribune/impl/system"
+	"tribune/impl/text"
 )
 
 // resolveNodeID sets the node's ID: the configured ID, else the one stored in the data directory, else a
 // new one, which is random or derived from the machine ID. It stores the ID, and reports whether it
 // generated a random one.
 func (a *Agent) resolveNodeID() (generated bool, err error) {
-	file := path.Join(a.config.DataDir, "node-id")
-	b, err := os.ReadFile(file)
+	file := filepath.Join(a.config.DataDir, "node-id")
+	b, err := text.ReadFile(file)
 	stored := strings.TrimSpace(string(b))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

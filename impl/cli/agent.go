@@ -57,9 +57,6 @@ func (c agentCall) run(args []string) (err error) {
 			}
 		}()
 	}
-	for _, name := range []*string{&settings.DataDir, &settings.LogFile.Name, &settings.PIDFile} {
-		*name = filepath.ToSlash(*name) // for Windows
-	}
 	out := &gatedWriter{out: c.Stdout}
 	defer out.open()
 	log, closeLog, err := c.openLog(settings, out)
@@ -67,6 +64,12 @@ func (c agentCall) run(args []string) (err error) {
 		return fmt.Errorf("log_file: %w", err)
 	}
 	defer closeLog()
+	defer func() {
+		// The caller prints the error too, but only to standard error.
+		if _, silent := err.(status); err != nil && !silent {
+			log.Error("the agent stops because of an error", "error", err)
+		}
+	}()
 	for _, w := range settings.Warnings {
 		log.Warn(w)
 	}

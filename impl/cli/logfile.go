@@ -1,23 +1,26 @@
 package cli
 
 import (
+	"bufio"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"tribune/impl/config"
-	"tribune/impl/system"
 )
 
-// logFile writes to a file and to the console. When the file is too large or has been open too long, it is
+// logFile writes to a file and to the console. When the file is too large or too old, it is
 // rotated: the Unix time in nanoseconds is added to its name, and a new file is created (Consul
 // documentation: Agent Configuration, log_file).
 type logFile struct {
@@ -27,26 +30,58 @@ type logFile struct {
 	ext      string
 	console  io.Writer
 
-	mu       sync.Mutex
-	file     *os.File // nil if reopening failed; the next write retries
-	closed   bool
-	size     int
-	openedAt time.Time
+	mu     sync.Mutex
+	file   *os.File // nil if reopening failed; the next write retries
+	closed bool
+	size   int
+	begun  time.Time
 }
 
 // openLogFile opens a log file for appending. If s.Name ends with a slash, defaultName is appended to it.
 func openLogFile(s config.LogFile, defaultName string, console io.Writer) (*logFile, error) {
 	name := s.Name
-	if strings.HasSuffix(name, "/") {
+	if strings.HasSuffix(filepath.ToSlash(name), "/") {
 		name += defaultName
 	}
-	ext := path.Ext(name)
+	ext := filepath.Ext(name)
 	l := &logFile{settings: s, name: name, stem: strings.TrimSuffix(name, ext),
 		ext: cmp.Or(ext, ".log"), console: console}
-	if err := os.MkdirAll(path.Dir(name), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return nil, err
 	}
-	return l, l.open()
+	if err := l.open(); err != nil {
+		return nil, err
+	}
+	// An agent that restarts often must rotate too. A device or a link, such as /dev/stdout, has no age.
+	if info, err := os.Lstat(name); err == nil && info.Mode().IsRegular() && info.Size() > 0 {
+		l.begun = cmp.Or(firstEntryTime(name), info.ModTime())
+	}
+	tidy := l.prune
+	if l.needsRotation() {
+		tidy = l.rotate
+	}
+	_ = tidy() // no reason to refuse the start; the next rotation tries again
+	return l, nil
+}
+
+// firstEntryTime returns the time of the first entry of a log in text or JSON, or the zero time. Not every system
+// records when a file was created.
+func firstEntryTime(name string) time.Time {
+	f, err := os.Open(name)
+	if err != nil {
+		return time.Time{}
+	}
+	defer f.Close()
+	lines := bufio.NewScanner(f)
+	lines.Scan()
+	var entry struct {
+		Time time.Time `json:"@timestamp"`
+	}
+	if json.Unmarshal(lines.Bytes(), &entry) != nil {
+		word, _, _ := strings.Cut(lines.Text(), " ")
+		entry.Time, _ = time.Parse(hclog.TimeFormat, word) // zero after an error
+	}
+	return entry.Time
 }
 
 func (l *logFile) open() error {
@@ -60,7 +95,7 @@ func (l *logFile) open() error {
 	}
 	l.file = f
 	l.size = int(info.Size())
-	l.openedAt = time.Now()
+	l.begun = time.Now()
 	return nil
 }
 
@@ -86,15 +121,16 @@ func (l *logFile) Write(b []byte) (int, error) {
 
 func (l *logFile) needsRotation() bool {
 	s := l.settings
-	return l.file == nil || s.Bytes > 0 && l.size >= s.Bytes || s.Age > 0 && time.Since(l.openedAt) >= s.Age
+	return l.file == nil || s.Bytes > 0 && l.size >= s.Bytes || s.Age > 0 && time.Since(l.begun) >= s.Age
 }
 
 // rotate starts a new file. If the old one cannot be renamed, it is reopened.
 func (l *logFile) rotate() error {
 	var errs []error
 	if l.file != nil {
+		// Not system.Rename, which would block all logging while a program on Windows follows the file.
 		errs = append(errs, l.file.Close(),
-			system.Rename(l.name, fmt.Sprintf("%s-%d%s", l.stem, time.Now().UnixNano(), l.ext)))
+			os.Rename(l.name, fmt.Sprintf("%s-%d%s", l.stem, time.Now().UnixNano(), l.ext)))
 	}
 	l.file = nil
 	return errors.Join(append(errs, l.open(), l.prune())...)
@@ -110,7 +146,7 @@ func (l *logFile) prune() error {
 	if l.settings.Others == 0 {
 		return nil
 	}
-	dir, prefix := path.Dir(l.name), path.Base(l.stem+"-")
+	dir, prefix := filepath.Dir(l.name), filepath.Base(l.stem+"-")
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
-	"path"
+	"path/filepath"
 
 	"github.com/hashicorp/go-hclog"
 	wal "github.com/hashicorp/raft-wal"
@@ -66,7 +66,7 @@ func (f filer) RecoverTail(info types.SegmentInfo) (types.SegmentWriter, error) 
 // may then exist only in the page cache, marked as clean, and another sync would not write it to the
 // disk (Rebello et al., Can Applications Recover from fsync Failures?, 2020).
 func repair(name string) (found batch, err error) {
-	f, err := os.OpenFile(name, os.O_RDWR, 0)
+	f, err := system.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {
 		return batch{}, err
 	}
@@ -86,7 +86,7 @@ func repair(name string) (found batch, err error) {
 		return batch{}, err
 	}
 	// The process may have ended before the first sync of a new segment.
-	return found, system.SyncDir(path.Dir(name))
+	return found, system.SyncDir(filepath.Dir(name))
 }
 
 // readWritten returns the content of a segment, which is preallocated, without the 64 KiB chunks at its end that

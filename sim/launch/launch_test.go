@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/sim/detrt"
 	"tribune/sim/launch"
 	"tribune/sim/overlay"
@@ -145,8 +146,9 @@ func TestContextKillsChild(t *testing.T) {
 	}
 }
 
-// TestBuildAppliesPatch builds with a patch of the module and checks its effect.
-func TestBuildAppliesPatch(t *testing.T) {
+// TestLongBuildAppliesPatch builds with a patch of the module and checks its effect.
+func TestLongBuildAppliesPatch(t *testing.T) {
+	testenv.Long(t)
 	binary, err := launch.Build(launch.Options{Package: "tribune/sim/launch", Test: true, Patches: []overlay.Patch{{
 		Name: "error-text", Why: "shows that the module can be patched",
 		File: "tribune/sim/launch/childmain.go", Old: `no function %q`, New: `patched: no function %q`,
@@ -161,7 +163,8 @@ func TestBuildAppliesPatch(t *testing.T) {
 	}
 }
 
-func TestConcurrentBuildsGiveTheSameBinary(t *testing.T) {
+func TestLongConcurrentBuildsGiveTheSameBinary(t *testing.T) {
+	testenv.Long(t)
 	var wg sync.WaitGroup
 	binaries := make([]string, 3)
 	for i := range binaries {
@@ -180,19 +183,9 @@ func TestConcurrentBuildsGiveTheSameBinary(t *testing.T) {
 	}
 }
 
-func TestUnsupportedOrMissingGoCommandIsReported(t *testing.T) {
-	fake := filepath.Join(t.TempDir(), "go")
-	output := `{"GOVERSION":"go1.31.2","GOROOT":"/old","GOMOD":"/x/go.mod"}`
-	if err := os.WriteFile(fake, []byte("#!/bin/sh\necho '"+output+"'\n"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("PATH", filepath.Dir(fake)+":/bin:/usr/bin")
-	_, err := launch.Build(launch.Options{Package: "tribune/sim/detrt/canary"})
-	if err == nil || !strings.Contains(err.Error(), "not with go1.31.2") {
-		t.Errorf("Build() with an unsupported Go version = %v, want an error that names go1.31.2", err)
-	}
+func TestMissingGoCommandIsReported(t *testing.T) {
 	t.Setenv("PATH", t.TempDir())
-	_, err = launch.Build(launch.Options{Package: "tribune/sim/detrt/canary"})
+	_, err := launch.Build(launch.Options{Package: "tribune/sim/detrt/canary"})
 	if err == nil || !strings.Contains(err.Error(), "go command is needed") {
 		t.Errorf("Build() without a go command = %v, want an error that says it is needed", err)
 	}

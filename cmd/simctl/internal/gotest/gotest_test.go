@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/sim/progress"
 )
 
@@ -55,15 +56,9 @@ func wantMatches(t *testing.T, text string, patterns ...string) {
 	}
 }
 
-func skipUnlessLong(t *testing.T) {
-	if os.Getenv("TRIBUNE_LONG") == "" {
-		t.Skip("builds several test binaries; set TRIBUNE_LONG=1")
-	}
-}
-
 // TestLongFailures uses only package bad, so that one small build is enough.
 func TestLongFailures(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Chdir("testdata/sample")
 	text, failed := report(t, options(10, "./bad"))
 	if !failed {
@@ -136,7 +131,7 @@ func TestLongFailures(t *testing.T) {
 }
 
 func TestLongMachine(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Chdir("testdata/sample")
 	t.Setenv("TMPDIR", t.TempDir())
 	o := options(4, "./good")
@@ -151,7 +146,7 @@ func TestLongMachine(t *testing.T) {
 }
 
 func TestLongNotSimulated(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Chdir("testdata/sample")
 	text, failed := report(t, options(2, "./outside", "./native"))
 	if failed {
@@ -168,7 +163,7 @@ func TestLongNotSimulated(t *testing.T) {
 }
 
 func TestLongBuildFailure(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Chdir("testdata/sample")
 	text, failed := report(t, options(1, "./broken", "./missing"))
 	if !failed {
@@ -178,7 +173,7 @@ func TestLongBuildFailure(t *testing.T) {
 }
 
 func TestLongRaceDetector(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Chdir("testdata/sample")
 	o := options(2, "./bad", "./good")
 	o.Race, o.Skip = true, "Lost|Subtest|Deadlock|Panic|Exit|ManyLocks"

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"tribune/internal/testenv"
 )
 
 // interrupter is a textReporter that interrupts the suite at the first failing seed.
@@ -19,7 +21,7 @@ func (r *interrupter) firstFailure(p *pkg, o *outcome) {
 }
 
 func TestLongVerdicts(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Chdir("testdata/sample")
 	built := load(t, options(1, "./mixed"))
 	binary, err := built.build(built.packages[0])
