@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"tribune/internal/testenv"
 )
 
 func TestSignature(t *testing.T) {
@@ -26,7 +28,7 @@ func TestSignature(t *testing.T) {
 }
 
 func TestLongFindings(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Chdir("testdata/sample")
 	o := options(4, "./orders")
 	o.Run, o.Verbose = "Leaves|Sound", true
@@ -47,7 +49,7 @@ func TestLongFindings(t *testing.T) {
 }
 
 func TestLongExplain(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Chdir("testdata/sample")
 	s := load(t, options(1, "./orders"))
 	p := s.packages[0]
