@@ -44,7 +44,12 @@ func TestSimulatorSourcesAreComplete(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, spec := range f.Imports {
-			if pkg := strings.Trim(spec.Path.Value, `"`); strings.HasPrefix(pkg, root) && !embedded[pkg] {
+			pkg := strings.Trim(spec.Path.Value, `"`)
+			if strings.Contains(pkg, ".") && !strings.HasPrefix(pkg, "golang.org/x/sys/") && pkg != "golang.org/x/term" &&
+				pkg != "golang.org/x/sync/errgroup" && !strings.HasPrefix(pkg, "golang.org/x/mod/") {
+				t.Errorf("%s imports %s, want only libraries that GOROOT/src/cmd/vendor has", p.File, pkg)
+			}
+			if strings.HasPrefix(pkg, root) && !embedded[pkg] {
 				t.Errorf("%s imports %s, want that package among those that sources.go in the module's root embeds", p.File, pkg)
 			}
 		}
