@@ -60,9 +60,9 @@ type Pace struct {
 	MaxStall   time.Duration
 	// A goroutine is late at one in LateEvery points that the program's own code reaches for the first time, and
 	// less often at later visits or while nothing else happens; 0: never. In any period these delays add up to at most
-	// MaxLate and an eighth of the period.
-	LateEvery int
-	MaxLate   time.Duration
+	// LateBudget and an eighth of the period.
+	LateEvery           int
+	MaxLate, LateBudget time.Duration
 	// Timers lets a timer that is due preempt at a scheduling point. Otherwise it fires at the end of the turn.
 	Timers bool
 }

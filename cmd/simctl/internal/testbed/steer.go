@@ -18,18 +18,23 @@ func schedule(s Spec) sim.Schedule {
 	return sim.ScheduleOf(s.Seed).WithRandomPoints(sim.Stream(s.Seed, "points"))
 }
 
-// withLateness lets timers compete, and goroutines be late, each under about half of the seeds.
+// withLateness lets timers compete under half of the seeds, and goroutines be late under most.
 func withLateness(p detrt.Pace, s Spec) detrt.Pace {
 	if isPlain(s.Seed) {
 		return p
 	}
 	rng := sim.Stream(s.Seed, "lateness")
 	p.Timers = rng.IntN(2) == 0
-	if rng.IntN(2) == 0 || sim.ScheduleOf(s.Seed).Kind == "shuffle" { // which would otherwise be plain too
-		p.LateEvery, p.MaxLate = 2<<rng.IntN(5), 2*time.Millisecond
+	p.LateBudget = 2 * time.Millisecond
+	switch mode := rng.IntN(5); {
+	case mode == 0 && sim.ScheduleOf(s.Seed).Kind != "shuffle": // which would otherwise be plain too
+	case mode <= 2: // a few long delays
 		if s.Stress && rng.IntN(2) == 0 {
-			p.MaxLate = 50 * time.Millisecond
+			p.LateBudget = 50 * time.Millisecond
 		}
+		p.LateEvery, p.MaxLate = 2<<rng.IntN(4), p.LateBudget
+	default: // many short ones, which last until late in a test
+		p.LateEvery, p.MaxLate = 4<<rng.IntN(3), 200*time.Microsecond
 	}
 	return p
 }
