@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"tribune"
@@ -17,22 +18,34 @@ import (
 // its workspace. Packages below cmd can import the copies of golang.org/x/sys and x/term that come with Go.
 const root = "cmd/tribune/"
 
-// build builds the test binary of a package.
+// DefaultParallel is the default of -test.parallel.
+const DefaultParallel = 8
+
+// compilerFlags make all atomic operations scheduling points. Like go test, they omit debug information.
+var compilerFlags = []string{"-gcflags=all=-dwarf=false " + detrt.NoIntrinsics, "-gcflags=std=-dwarf=false", "-ldflags=-w"}
+
+// build builds the test binary of a package, unless it has one.
 func (s *Suite) build(p *pkg) (string, error) {
+	if p.binary != "" {
+		return p.binary, nil
+	}
 	patches, err := simulatorPatches()
 	if err != nil {
 		return "", err
 	}
-	// Virtual time does not work with the timers of Go 1.22, which are the default of older modules.
+	// The simulator itself does not work with the timers of Go 1.22, which are the default of older modules.
 	godebug := slices.DeleteFunc(strings.Split(p.godebug, ","), func(setting string) bool {
 		return strings.HasPrefix(setting, "asynctimerchan=")
 	})
 	o := launch.Options{
-		Package: p.path, Test: true, Tags: s.o.Tags, Flags: slices.Clone(s.o.BuildFlags),
+		Package: p.path, Test: true, Tags: s.o.Tags, Flags: slices.Concat(compilerFlags, s.o.BuildFlags),
 		Variables: map[string]string{
 			detrt.EagerRoots: detrt.StandardRoots, "runtime.godebugDefault": strings.Join(godebug, ","),
 		},
 		Patches: append(patches, testingPatches...), StockLibraries: true, Progress: s.line,
+	}
+	if strings.Contains(p.godebug, "asynctimerchan=1") {
+		o.Variables[detrt.OldTimers] = "1"
 	}
 	if p.inMain { // the root of a workspace need not be in a module
 		o.Dir = p.dir
@@ -52,8 +65,9 @@ func simulatorPatches() (patches []overlay.Patch, err error) {
 	}
 	sources := tribune.SimulatorSources()
 	err = fs.WalkDir(sources, ".", func(name string, d fs.DirEntry, err error) error {
-		// The real network needs libraries, and only host.Real uses it.
-		if err != nil || d.IsDir() || strings.HasSuffix(name, "_test.go") || name == "impl/system/network.go" {
+		// The real network needs libraries, and only host.Real and the agent use it.
+		network := name == "impl/system/network.go" || name == "impl/system/accept.go"
+		if err != nil || d.IsDir() || strings.HasSuffix(name, "_test.go") || network {
 			return err
 		}
 		b, err := fs.ReadFile(sources, name)
@@ -69,11 +83,13 @@ func simulatorPatches() (patches []overlay.Patch, err error) {
 	add("cmd/simctl/start/start.go", `package start
 
 import (
+	"testing"
+
 	"`+root+`cmd/simctl/internal/testbed"
 	"`+root+`sim/detrt"
 )
 
-func init() { detrt.Host(testbed.Host) }
+func init() { detrt.Host(func(main func()) { testbed.Host(main, testing.SimOmit) }) }
 `)
 	return append(patches, overlay.Patch{
 		Name: "share-nothing", Why: "the test's libraries are initialized only in its process, see detrt.EagerRoots",
@@ -89,11 +105,62 @@ var testingPatches = []overlay.Patch{
 	},
 	declareNotify("testing"),
 	declareNotify("testing/synctest"),
-	notify("testing/testing.go", "func (c *common) Fail() {\n", "testing.Fail"),
+	{
+		Name: "begin", Why: "labels the goroutines of each test, and skips those of testbed.Spec.Omitted",
+		File: "testing/tribune_begin.go", New: `package testing
+
+import _ "unsafe"
+
+//go:linkname simSetLabel runtime.simSetLabel
+func simSetLabel(label string)
+
+var simOmitted map[string]string
+
+func SimOmit(reasons map[string]string) { simOmitted = reasons }
+
+func simBegin(t *T) {
+	simSetLabel(t.name)
+	simNotify("testing.tRunner " + t.name)
+	if reason, ok := simOmitted[t.name]; ok {
+		t.Output().Write([]byte("not simulated: " + reason + "\n"))
+		t.SkipNow()
+	}
+}
+`,
+	},
+	{
+		Name: "testing.tRunner", Why: "see begin", File: "testing/testing.go",
+		Old: "\n\tfn(t)\n", New: "\n\tsimBegin(t)\n\tfn(t)\n",
+	},
+	{
+		Name: "testing.Fail", Why: "see detrt.Notice", File: "testing/testing.go",
+		Old: "func (c *common) Fail() {\n", New: "func (c *common) Fail() {\n\tsimNotify(\"testing.Fail \" + c.name)\n",
+	},
+	{
+		Name: "late-log", Why: "T.Log would panic in a process that runs on, but does not while go test runs further tests",
+		File: "testing/testing.go", Old: "\t\tif !parent.done {\n", New: "\t\tif !parent.done || parent.parent == nil {\n",
+	},
+	{
+		Name: "parallel", Why: "with one CPU no tests would run in parallel, and Ginkgo refuses the flag",
+		File: "testing/testing.go", Old: `"test.parallel", runtime.GOMAXPROCS(0)`,
+		New: `"test.parallel", ` + strconv.Itoa(DefaultParallel),
+	},
+	{
+		Name: "parallel-start", Why: "parallel tests print one after the other as they continue, so short ones would never overlap",
+		File: "testing/testing.go", Old: continues,
+		New: continues + "\t\ttime.Sleep(time.Until(time.Now().Truncate(time.Millisecond).Add(time.Millisecond)))\n",
+	},
+	{
+		Name: "alarm", Why: "-test.timeout only sets the deadline; package testbed decides when a test hangs",
+		File: "testing/testing.go", Old: "\t})\n\treturn deadline\n", New: "\t})\n\tm.timer.Stop()\n\treturn deadline\n",
+	},
 	notify("testing/allocs.go", "func AllocsPerRun(runs int, f func()) (avg float64) {\n", "testing.AllocsPerRun"),
 	notify("testing/benchmark.go", "func Benchmark(f func(b *B)) BenchmarkResult {\n", "testing.Benchmark"),
 	notify("testing/synctest/synctest.go", "func Test(t *testing.T, f func(*testing.T)) {\n", "synctest.Test"),
 }
+
+// continues is the statement with which T.Parallel reports that a test continues.
+const continues = `t.chatty.Updatef(t.name, "=== CONT  %s\n", t.name)` + "\n"
 
 func declareNotify(pkg string) overlay.Patch {
 	return overlay.Patch{

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/sim/progress"
 )
 
@@ -18,7 +19,7 @@ import (
 func options(n uint64, packages ...string) Options {
 	o := Options{
 		Packages: packages, Date: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), Timeout: 10 * time.Minute,
-		Overtime: true, Args: []string{"-test.parallel=8"}, Workers: 2, Program: "simctl",
+		Overtime: true, Workers: 2, Program: "simctl",
 	}
 	for seed := range n {
 		o.Seeds = append(o.Seeds, seed+1)
@@ -55,14 +56,9 @@ func wantMatches(t *testing.T, text string, patterns ...string) {
 	}
 }
 
-func skipUnlessLong(t *testing.T) {
-	if os.Getenv("TRIBUNE_LONG") == "" {
-		t.Skip("builds several test binaries; set TRIBUNE_LONG=1")
-	}
-}
-
-// TestFailures uses only package bad, so that one small build is enough.
-func TestFailures(t *testing.T) {
+// TestLongFailures uses only package bad, so that one small build is enough.
+func TestLongFailures(t *testing.T) {
+	testenv.Long(t)
 	t.Chdir("testdata/sample")
 	text, failed := report(t, options(10, "./bad"))
 	if !failed {
@@ -135,13 +131,13 @@ func TestFailures(t *testing.T) {
 }
 
 func TestLongMachine(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Chdir("testdata/sample")
 	t.Setenv("TMPDIR", t.TempDir())
 	o := options(4, "./good")
 	o.Tags, o.Args = "extra", append(o.Args, "-test.short")
 	text, _ := report(t, o)
-	wantMatches(t, text, `^ok  \tsample/good\t`, `Tests under seeds 1..4: 12 passed, 1 skipped\n$`)
+	wantMatches(t, text, `^ok  \tsample/good\t`, `Tests under seeds 1..4: 18 passed, 1 skipped\n$`)
 	for _, name := range []string{"go.mod", "good/testdata/greeting.txt"} {
 		if b, err := os.ReadFile(name); len(b) == 0 {
 			t.Errorf("after the tests, ReadFile(%s) = %q, %v; want its old content", name, b, err)
@@ -150,7 +146,7 @@ func TestLongMachine(t *testing.T) {
 }
 
 func TestLongNotSimulated(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Chdir("testdata/sample")
 	text, failed := report(t, options(2, "./outside", "./native"))
 	if failed {
@@ -167,7 +163,7 @@ func TestLongNotSimulated(t *testing.T) {
 }
 
 func TestLongBuildFailure(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Chdir("testdata/sample")
 	text, failed := report(t, options(1, "./broken", "./missing"))
 	if !failed {
@@ -177,10 +173,10 @@ func TestLongBuildFailure(t *testing.T) {
 }
 
 func TestLongRaceDetector(t *testing.T) {
-	skipUnlessLong(t)
+	testenv.Long(t)
 	t.Chdir("testdata/sample")
 	o := options(2, "./bad", "./good")
-	o.Race, o.Skip = true, "Lost|Subtest|Deadlock|Panic|Exit"
+	o.Race, o.Skip = true, "Lost|Subtest|Deadlock|Panic|Exit|ManyLocks"
 	text, _ := report(t, o)
 	wantMatches(t, text, `TestDataRace: all 2 seeds\n +data race: \w+ at bad_test.go:\d+, previous \w+ at bad_test.go:\d+`,
 		`ok  \tsample/good`, ` 1 failed\n$`)

@@ -12,6 +12,7 @@ import (
 type collector struct{ all []*verdict }
 
 func (c *collector) beginPackage(*pkg)                     {}
+func (c *collector) firstFailure(*pkg, *outcome)           {}
 func (c *collector) test(*verdict)                         {}
 func (c *collector) endPackage(*pkg, tally, time.Duration) {}
 func (c *collector) summary(all []*verdict)                { c.all = all }
@@ -23,7 +24,7 @@ func TestReleasedSuites(t *testing.T) {
 		t.Skip("downloads modules, and runs for minutes; set TRIBUNE_SUITES=1")
 	}
 	t.Chdir("../../../../examples/suites")
-	const serf = "github.com/hashicorp/serf/"
+	const serf, ginkgo = "github.com/hashicorp/serf/", "github.com/onsi/ginkgo/v2/"
 	for _, c := range []struct {
 		name         string
 		packages     []string
@@ -36,6 +37,8 @@ func TestReleasedSuites(t *testing.T) {
 		{"dns", []string{"github.com/miekg/dns"}, 0, nil},
 		{"miniredis", []string{"github.com/alicebob/miniredis/v2"}, 2, nil},
 		{"websocket", []string{"github.com/gorilla/websocket"}, 0, []string{"TestPreparedMessage"}},
+		{"coder-websocket", []string{"github.com/coder/websocket"}, 8, nil},
+		{"ginkgo", []string{ginkgo + "formatter", ginkgo + "types"}, 0, nil},
 		{"retryablehttp", []string{"github.com/hashicorp/go-retryablehttp"}, 0, nil},
 		{"lumberjack", []string{"gopkg.in/natefinch/lumberjack.v2"}, 0, nil},
 	} {
@@ -50,6 +53,9 @@ func TestReleasedSuites(t *testing.T) {
 			most := 0
 			for _, v := range results.all {
 				count[v.shown.status]++
+				for _, found := range v.sightings {
+					t.Logf("after %s: %v", v.test.name, found.Finding)
+				}
 				if v.shown.status >= notSimulated {
 					t.Logf("%s fails under seeds %v: %s", v.test.name, v.failures, v.shown.message)
 				}
