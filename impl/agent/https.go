@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"tribune/impl/system"
+	"tribune/impl/internal/accept"
 )
 
 // listenHTTPS does nothing unless HTTPS is enabled. It opens the HTTPS listeners and, if there is no plain HTTP one,
@@ -38,10 +38,10 @@ func (a *Agent) listenHTTPS() error {
 func (a *Agent) listeners() []net.Listener {
 	var all []net.Listener
 	for _, l := range a.web.plain {
-		all = append(all, a.web.limit.Listener(system.RetryAccept(l, a.log)))
+		all = append(all, a.web.limit.Listener(accept.Retry(l, a.log)))
 	}
 	for _, l := range a.web.secure {
-		all = append(all, tls.NewListener(a.web.limit.Listener(system.RetryAccept(l, a.log)), a.tls.HTTPS()))
+		all = append(all, tls.NewListener(a.web.limit.Listener(accept.Retry(l, a.log)), a.tls.HTTPS()))
 	}
 	if a.web.pipe != nil {
 		all = append(all, a.web.pipe)

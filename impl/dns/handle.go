@@ -36,9 +36,9 @@ type request struct {
 	recursorsFailed bool     // all recursors failed, so they are not asked for further host names
 }
 
-// accept accepts, rejects or ignores a message by its header. Responses are ignored, so that two servers cannot
+// acceptMessage accepts, rejects or ignores a message by its header. Responses are ignored, so that two servers cannot
 // send messages to each other forever.
-func accept(h dns.Header) dns.MsgAcceptAction {
+func acceptMessage(h dns.Header) dns.MsgAcceptAction {
 	const responseBit, opcodeMask = 1 << 15, 0xf << 11
 	switch {
 	case h.Bits&responseBit != 0:

@@ -16,6 +16,7 @@ import (
 	"github.com/miekg/dns"
 	"golang.org/x/time/rate"
 
+	"tribune/impl/internal/accept"
 	"tribune/impl/metrics"
 	"tribune/impl/system"
 )
@@ -104,11 +105,11 @@ func (s *Server) start(ctx context.Context) error {
 	for _, sock := range s.sockets {
 		for _, d := range []*dns.Server{
 			{PacketConn: sock.udp, Handler: transport{s, false}, UDPSize: queryMaxSize, DecorateReader: s.retryReads},
-			{Listener: listener{system.RetryAccept(sock.tcp, s.config.Logger), s.ctx}, Handler: transport{s, true}},
+			{Listener: listener{accept.Retry(sock.tcp, s.config.Logger), s.ctx}, Handler: transport{s, true}},
 		} {
 			d.ReadTimeout = firstQueryTimeout
 			d.IdleTimeout = func() time.Duration { return idleTimeout }
-			d.MsgAcceptFunc = accept
+			d.MsgAcceptFunc = acceptMessage
 			if err := s.serve(d); err != nil {
 				return err
 			}

@@ -65,9 +65,8 @@ func simulatorPatches() (patches []overlay.Patch, err error) {
 	}
 	sources := tribune.SimulatorSources()
 	err = fs.WalkDir(sources, ".", func(name string, d fs.DirEntry, err error) error {
-		// The real network needs libraries, and only host.Real and the agent use it.
-		network := name == "impl/system/network.go" || name == "impl/system/accept.go"
-		if err != nil || d.IsDir() || strings.HasSuffix(name, "_test.go") || network {
+		// The real network needs libraries, and only host.Real uses it.
+		if err != nil || d.IsDir() || strings.HasSuffix(name, "_test.go") || name == "impl/system/network.go" {
 			return err
 		}
 		b, err := fs.ReadFile(sources, name)

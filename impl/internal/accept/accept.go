@@ -1,4 +1,5 @@
-package system
+// Package accept keeps the agent's listeners serving after errors.
+package accept
 
 import (
 	"errors"
@@ -9,13 +10,13 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// acceptPause follows a failed Accept: if file descriptors or buffers ran out, other connections must close first.
-const acceptPause = 50 * time.Millisecond
+// pause follows a failed Accept: if file descriptors or buffers ran out, other connections must close first.
+const pause = 50 * time.Millisecond
 
-// RetryAccept returns a listener whose Accept fails only once it is closed, and logs other errors. The servers of
+// Retry returns a listener whose Accept fails only once it is closed, and logs other errors. The servers of
 // net/http and miekg/dns stop at any error that package net does not call temporary. That includes ENOBUFS, the
 // network errors of a single connection (accept(2)), and nearly all errors of Windows.
-func RetryAccept(l net.Listener, log *slog.Logger) net.Listener {
+func Retry(l net.Listener, log *slog.Logger) net.Listener {
 	return &retryListener{Listener: l, log: log, failures: rate.Sometimes{Interval: 10 * time.Second}}
 }
 
@@ -33,6 +34,6 @@ func (l *retryListener) Accept() (net.Conn, error) {
 			return c, err
 		}
 		l.failures.Do(func() { l.log.Error("could not accept a connection", "error", err) })
-		time.Sleep(acceptPause)
+		time.Sleep(pause)
 	}
 }

@@ -1,4 +1,4 @@
-package system
+package accept
 
 import (
 	"errors"
@@ -23,15 +23,15 @@ func (l *scriptedListener) Accept() (net.Conn, error) {
 	return nil, err
 }
 
-func TestRetryAccept(t *testing.T) {
+func TestRetry(t *testing.T) {
 	for _, want := range []error{nil, net.ErrClosed} {
 		synctest.Test(t, func(t *testing.T) {
 			var log strings.Builder
 			inner := &scriptedListener{errs: []error{syscall.EMFILE, syscall.ENOBUFS, syscall.EPROTO, want}}
 			start := time.Now()
-			_, err := RetryAccept(inner, slog.New(slog.NewTextHandler(&log, nil))).Accept()
-			if took := time.Since(start); !errors.Is(err, want) || took != 3*acceptPause {
-				t.Errorf("Accept() = %v after %v, want %v after %v", err, took, want, 3*acceptPause)
+			_, err := Retry(inner, slog.New(slog.NewTextHandler(&log, nil))).Accept()
+			if took := time.Since(start); !errors.Is(err, want) || took != 3*pause {
+				t.Errorf("Accept() = %v after %v, want %v after %v", err, took, want, 3*pause)
 			}
 			if strings.Count(log.String(), "\n") != 1 {
 				t.Errorf("log = %q, want one line", &log)
