@@ -3,6 +3,7 @@ package draw_test
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -30,7 +31,9 @@ func TestScheduleChangesNothingElse(t *testing.T) {
 	for seed := range uint64(40) {
 		s := load(t, "storm.yaml")
 		plan := draw.Plan(s, seed)
-		generated[plan.Scenario.Schedule.String()] = true
+		for term := range strings.SplitSeq(plan.Scenario.Schedule.String(), "+") {
+			generated[term] = true
+		}
 		s.Schedule = spec.Schedule{Kind: "pct", Depth: 9}
 		explicit := draw.Plan(s, seed)
 		if explicit.Scenario.Schedule != s.Schedule {
@@ -41,7 +44,7 @@ func TestScheduleChangesNothingElse(t *testing.T) {
 			t.Errorf("seed %d: Plan() with an explicit schedule differs in more than the schedule", seed)
 		}
 	}
-	for _, want := range []string{"shuffle", "walk", "pct:1", "pct:2", "pct:3", "pct:4"} {
+	for _, want := range []string{"shuffle", "walk", "pct:1", "pct:2", "pct:3", "pct:4", "go", "sync", "atomic", "wake"} {
 		if !generated[want] {
 			t.Errorf("none of 40 storms has the schedule %s", want)
 		}
