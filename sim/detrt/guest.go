@@ -63,6 +63,8 @@ type Pace struct {
 	// LateBudget and an eighth of the period.
 	LateEvery           int
 	MaxLate, LateBudget time.Duration
+	// LateStart raises that chance to a half at the first operation of a goroutine, even if the Schedule has no point there.
+	LateStart bool
 	// Timers lets a timer that is due preempt at a scheduling point. Otherwise it fires at the end of the turn.
 	Timers bool
 }

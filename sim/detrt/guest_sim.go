@@ -11,7 +11,7 @@ func simSetHost(host func(main func()))
 func simSetNotice(notice func(function string))
 
 //go:linkname simSetPace runtime.simSetPace
-func simSetPace(seed uint64, step, stallEvery, lateEvery uint32, maxStall, maxLate, budget int64, timers bool)
+func simSetPace(seed uint64, step, stallEvery, lateEvery uint32, maxStall, maxLate, budget int64, timers, lateStart bool)
 
 //go:linkname simLabel runtime.simLabel
 func simLabel() string
@@ -37,5 +37,5 @@ func Notice(f func(function string)) { simSetNotice(f) }
 // SetPace sets the pace of all nodes.
 func SetPace(p Pace) {
 	simSetPace(p.Seed, uint32(p.Step), uint32(p.StallEvery), uint32(p.LateEvery),
-		int64(p.MaxStall), int64(p.MaxLate), int64(p.LateBudget), p.Timers)
+		int64(p.MaxStall), int64(p.MaxLate), int64(p.LateBudget), p.Timers, p.LateStart)
 }

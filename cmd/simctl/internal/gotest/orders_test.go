@@ -48,6 +48,18 @@ func TestLongFindings(t *testing.T) {
 	wantMatches(t, text, `(?s)(TestLeaves\w+: all 4 seeds\n +after the test: .*){5}: 2 passed, 5 failed\n$`)
 }
 
+func TestLongOnlyStressDelaysAStartForLong(t *testing.T) {
+	testenv.Long(t)
+	t.Chdir("testdata/sample")
+	for stress, seeds := range map[bool]uint64{false: 20, true: 400} {
+		o := options(seeds, "./orders")
+		o.Run, o.Stress, o.FailFast = "SlowStart", stress, true
+		if text, failed := report(t, o); failed != stress {
+			t.Errorf("stress %v: the test fails: %v, want %v:\n%s", stress, failed, stress, text)
+		}
+	}
+}
+
 func TestLongExplain(t *testing.T) {
 	testenv.Long(t)
 	t.Chdir("testdata/sample")

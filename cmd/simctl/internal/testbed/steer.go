@@ -30,7 +30,7 @@ func withLateness(p detrt.Pace, s Spec) detrt.Pace {
 	case mode == 0 && sim.ScheduleOf(s.Seed).Kind != "shuffle": // which would otherwise be plain too
 	case mode <= 2: // a few long delays
 		if s.Stress && rng.IntN(2) == 0 {
-			p.LateBudget = 50 * time.Millisecond
+			p.LateBudget, p.LateStart = 50*time.Millisecond, true
 		}
 		p.LateEvery, p.MaxLate = 2<<rng.IntN(4), p.LateBudget
 	default: // many short ones, which last until late in a test

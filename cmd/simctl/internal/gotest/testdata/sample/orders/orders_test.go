@@ -158,3 +158,12 @@ func TestSoundPolling(t *testing.T) {
 		}
 	}()
 }
+
+func TestSlowStart(t *testing.T) {
+	var started atomic.Bool
+	go started.Store(true)
+	time.Sleep(5 * time.Millisecond)
+	if !started.Load() {
+		t.Error("not started")
+	}
+}
