@@ -17,7 +17,7 @@ func (s stack) layer(pkg string) int {
 var moduleLayers = stack{
 	{"impl"},
 	{"netmodel"},
-	{"sim", "linearizability", "internal/deadlock"},
+	{"sim", "linearizability", "internal"},
 	{"page", "evaluate", "harness"},
 	{"scenarios", "examples"},
 	{".", "cmd", "bench", "calibrate", "packaging"},
