@@ -137,6 +137,8 @@ func (s *redisServer) serve(c net.Conn) {
 		case words[0] == "DEL":
 			delete(s.values, key)
 			reply = ":1"
+		case s.bug == "keeps its lock" && found:
+			return
 		case s.bug == "caches" && cache[key] != "":
 			reply, cache[key] = cache[key], ""
 		case found:

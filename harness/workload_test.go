@@ -38,7 +38,7 @@ func workloadSystems() harness.Systems {
 	s.Disk.Ordered = true
 	add("library on ext4", s)
 
-	for _, bug := range []string{"", "caches"} {
+	for _, bug := range []string{"", "caches", "keeps its lock"} {
 		add("redis "+bug, harness.System{
 			Nodes:    []string{"a"},
 			Main:     func(string) sim.Main { return sim.Main{Func: (&redisServer{bug: bug}).main} },
@@ -99,6 +99,7 @@ func TestWorkloadsFindPlantedBugs(t *testing.T) {
 		{system: "redis", fault: "pause"},
 		{system: "redis", fault: "kill", want: "lost write: "},
 		{system: "redis caches", want: "was overwritten by "},
+		{system: "redis keeps its lock", want: "the lock taken at stores_test.go:"},
 		{system: "replicas", fault: "kill"},
 		{system: "replicas as one copy", want: "stale read: "},
 		{system: "replicas keeps its own", want: "the nodes disagree in the end: "},
@@ -110,8 +111,15 @@ func TestWorkloadsFindPlantedBugs(t *testing.T) {
 		{system: "replicas wrong port", want: "a node never starts: b waits for a:81, where nothing listens"},
 		{system: "replicas too late", want: "a node never starts: the run ends within the Delay of b, 1h"},
 	} {
-		r, err := systems().Run(t.Context(), harness.Case{System: "kv " + c.system, Seed: 1, Faults: faultsOf(c.fault)})
-		got := r.Describe()
+		var got string
+		var err error
+		for seed := range uint64(10) { // not every run shows a bug
+			var r harness.Result
+			r, err = systems().Run(t.Context(), harness.Case{System: "kv " + c.system, Seed: seed + 1, Faults: faultsOf(c.fault)})
+			if got = r.Describe(); err != nil || strings.Contains(got, c.want) {
+				break
+			}
+		}
 		if err != nil || !strings.Contains(got, c.want) || c.want == "" && got != "" ||
 			strings.Contains(got, "Disk.Ordered") != c.hint {
 			t.Errorf("Run(%s) with the fault %q = %q, %v; want %q, and a hint: %t", c.system, c.fault, got, err, c.want, c.hint)
