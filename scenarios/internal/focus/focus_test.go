@@ -88,7 +88,7 @@ func TestEverythingIsInAFocus(t *testing.T) {
 	}
 	// These keys say how to run a scenario or what to expect of it, not what happens in it.
 	exempt := []string{
-		".About", ".Storm", ".Plain", ".Schedule.Window", ".Branches", ".Explore.", ".Allow.", ".Strict", ".Seeds",
+		".About", ".Topics", ".Storm", ".Plain", ".Schedule.Window", ".Branches", ".Explore.", ".Allow.", ".Strict", ".Seeds",
 		".Recovery.", ".Checks.Sequential", ".Checks.Staleness", ".Checks.Durable", ".Checks.Leaks",
 		".Checks.Transactions", ".Checks.Locks", ".Checks.Invariants", ".Checks.Recovery", ".Checks.Exclusive",
 	}
