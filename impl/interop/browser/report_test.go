@@ -235,8 +235,11 @@ func TestReportOfACrash(t *testing.T) {
 // TestPageOfAHarnessRun opens the page that package harness writes.
 func TestPageOfAHarnessRun(t *testing.T) {
 	dir := t.TempDir()
-	file := filepath.Join(dir, "split.html")
-	out, err := goCommand("test", "tribune/examples/register", "-harness.case", "testdata/split.yaml", "-harness.page", file)
+	if err := os.CopyFS(dir, os.DirFS("../../../examples/register/testdata")); err != nil { // the trace is written there
+		t.Fatal(err)
+	}
+	file, caseFile := filepath.Join(dir, "split.html"), filepath.Join(dir, "split.yaml")
+	out, err := goCommand("test", "tribune/examples/register", "-harness.case", caseFile, "-harness.page", file)
 	if _, statErr := os.Stat(file); statErr != nil {
 		t.Fatalf("go test -harness.page wrote no page: %v (exit: %v)\n%s", statErr, err, out)
 	}
