@@ -81,7 +81,11 @@ func TestPatchStandardLibraryAndModule(t *testing.T) {
 		"go/src/runtime/new.go":  "package runtime\n\nfunc c() {}\n",
 		"main/kv/kv.go":          "package kv\n\nconst x = 2\n",
 	} {
-		if text := got[filepath.Join(filepath.Dir(out), name)]; text != want {
+		file := filepath.Join(filepath.Dir(out), name)
+		if strings.HasPrefix(name, "go/") { // the build cache must tell it from the same file of another GOROOT
+			want += fmt.Sprintf("\n// Overlay of %q.\n", file)
+		}
+		if text := got[file]; text != want {
 			t.Errorf("Write() replaced %s with %q, want %q", name, text, want)
 		}
 	}

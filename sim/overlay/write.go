@@ -181,6 +181,11 @@ func (w *writer) write() (Result, error) {
 				out = filepath.Join(to, rel)
 			}
 		}
+		if strings.HasPrefix(file, filepath.Join(w.roots.GOROOT, "src")+string(filepath.Separator)) {
+			// The build cache ignores where GOROOT is, but the compiler records the full path of an overlaid file. Without
+			// this line, a program could get some files of the standard library under the path of an earlier GOROOT.
+			text += fmt.Sprintf("\n// Overlay of %q.\n", file)
+		}
 		if err := writeFile(out, text); err != nil {
 			return Result{}, err
 		}
