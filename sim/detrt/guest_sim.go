@@ -23,7 +23,8 @@ func simRevealMemStats()
 // it from its creator.
 func Label() string { return simLabel() }
 
-// RevealMemStats makes runtime.ReadMemStats give nodes the statistics of the real process, which no seed repeats.
+// RevealMemStats makes runtime.ReadMemStats and similar functions give nodes the statistics of the real process,
+// which no seed repeats.
 func RevealMemStats() { simRevealMemStats() }
 
 // Host makes the runtime call host, which must not return, in place of the program's func main. Call it from

@@ -12,8 +12,7 @@ var statistics = []overlay.Patch{{
 	Old: `func ReadMemStats(m *MemStats) {
 `,
 	New: `func ReadMemStats(m *MemStats) {
-	if simOn && getg().simNode != nil && !simProcess.memStats {
-		simNotify("runtime.ReadMemStats")
+	if simHidesStatistics("runtime.ReadMemStats") {
 		*m = MemStats{}
 		return
 	}
@@ -25,7 +24,7 @@ var statistics = []overlay.Patch{{
 	Old: `func readGCStats(pauses *[]uint64) {
 `,
 	New: `func readGCStats(pauses *[]uint64) {
-	if simOn && getg().simNode != nil {
+	if simHidesStatistics("runtime/debug.ReadGCStats") {
 		*pauses = (*pauses)[:3] // time of the last collection, number of collections, total pause time
 		clear(*pauses)
 		return
@@ -39,10 +38,10 @@ var statistics = []overlay.Patch{{
 	metricsUnlock()
 `,
 	New: `	readMetricsLocked(samplesp, len, cap)
-	if simOn && getg().simNode != nil {
+	metricsUnlock()
+	if simHidesStatistics("runtime/metrics.Read") {
 		simClearMetrics(unsafe.Slice((*metricSample)(samplesp), len))
 	}
-	metricsUnlock()
 `,
 }, {
 	Name: "statistics-threads",
@@ -51,7 +50,7 @@ var statistics = []overlay.Patch{{
 	Old: `func ThreadCreateProfile(p []StackRecord) (n int, ok bool) {
 `,
 	New: `func ThreadCreateProfile(p []StackRecord) (n int, ok bool) {
-	if simOn && getg().simNode != nil {
+	if simHidesStatistics("runtime.ThreadCreateProfile") {
 		return 0, true
 	}
 `,
