@@ -37,7 +37,7 @@ func Build(r Run, traceFile io.Reader) (Data, error) {
 	b := &builder{run: r, nodes: map[string]int{}, texts: map[string]int{}}
 	b.data = Data{
 		Version: Version, Run: r.Facts, Nodes: []Node{}, Faults: []Fault{}, Reigns: []RoleInterval{}, Texts: []string{},
-		Died: r.Died, Settings: r.Settings, Plan: r.Plan, Replay: append([]Command{}, r.Replay...),
+		Died: r.Died, Settings: r.Settings, Plan: r.Plan, Steps: r.Steps, Replay: append([]Command{}, r.Replay...),
 		Likelihood: likelihoodOf(r.Likelihood),
 	}
 	if err := b.read(traceFile); err != nil {

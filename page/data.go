@@ -23,6 +23,7 @@ type Data struct {
 	Texts       []string        `json:"texts"`
 	Settings    string          `json:"settings"` // the scenario or case that reproduces the run, as YAML
 	Plan        string          `json:"plan"`     // a description of the run, with the planned faults
+	Steps       string          `json:"steps,omitempty"`
 	Replay      []Command       `json:"replay"`
 	Picture     string          `json:"picture,omitempty"`      // porcupine's HTML page
 	PictureFile string          `json:"picture_file,omitempty"` // its file name, if it is too large for the page

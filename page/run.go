@@ -26,6 +26,7 @@ type Run struct {
 
 	Settings string // the text of a scenario or case file that reproduces the run
 	Plan     string // a description of the run; may be empty
+	Steps    string // the steps of the run as lines for the shell; may be empty
 	// Replay has commands for further analysis. The page adapts the first "simctl trace" command and the first
 	// "simctl debug" command (or else the "goto 0s" of a -harness.debug option) to the selected time.
 	Replay  []Command

@@ -305,9 +305,12 @@ func hashData(e Entry) uint64 {
 
 // Committed returns the committed entries from index 1 to the given one. It returns an error if an
 // entry was never observed as committed, for example because it was compacted first.
-func (m *Monitor) Committed(to uint64) ([]Entry, error) {
-	all := make([]Entry, 0, to)
-	for i := uint64(1); i <= to; i++ {
+func (m *Monitor) Committed(to uint64) ([]Entry, error) { return m.CommittedAfter(0, to) }
+
+// CommittedAfter is like Committed, but omits the entries up to the index after.
+func (m *Monitor) CommittedAfter(after, to uint64) ([]Entry, error) {
+	all := make([]Entry, 0, max(to, after)-after)
+	for i := after + 1; i <= to; i++ {
 		e, ok := m.entries[i]
 		if !ok {
 			return nil, fmt.Errorf("entry %d was never observed as committed", i)

@@ -111,6 +111,7 @@ function writeMore(app) {
     diagramFrame(run.picture));
   if (run.picture_file) addSection("Porcupine's diagram", false,
     make("p", {}, `It is too large for this page: ${run.picture_file}, in the same directory.`));
+  if (run.steps) addSection("Steps", true, make("pre", {}, run.steps));
   addSection("Replay", true, make("div", { class: "commands" }, ...run.replay.map((c) => make("div", {}, make("code", {}, c.line), make("span", {}, c.about))),
     run.run.fingerprint ? make("div", {}, "Fingerprint ", make("code", {}, run.run.fingerprint)) : ""));
   if (run.faults.length > 0) addSection(`Faults (${run.faults.length})`, false, faultTable(app));

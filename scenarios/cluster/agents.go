@@ -79,6 +79,15 @@ func (c *Cluster) AddAgent(i int, commands func(context.Context, host.Command) (
 		Commands: c.withDiscovery(name, commands)})
 }
 
+// load returns the configuration of an agent's new process.
+func (c *Cluster) load(name string) (*config.Config, error) {
+	if c.Load != nil {
+		return c.Load(name)
+	}
+	s := c.settings(name)
+	return s, c.Secrets.Provision(s)
+}
+
 func (c *Cluster) settings(name string) *config.Config {
 	s := config.Default()
 	s.NodeName = name
@@ -133,8 +142,8 @@ func (c *Cluster) joinAddresses(name string) []string {
 func (c *Cluster) program(name string) sim.Program {
 	current := c.upgraded(name)
 	return func(ctx context.Context, _ host.Host, log *slog.Logger) error {
-		settings := c.settings(name)
-		if err := c.Secrets.Provision(settings); err != nil {
+		settings, err := c.load(name)
+		if err != nil {
 			return err
 		}
 		a, err := c.newAgent(ctx, current, settings, log)

@@ -38,6 +38,8 @@ type Cluster struct {
 	Lock Lock
 	// Notify, if not nil, is called when the process of an agent starts, and when it is found not to be running.
 	Notify func(agent string, running bool)
+	// Load, if not nil, returns the configuration of an agent in place of the scenario. It runs in the agent's process.
+	Load func(agent string) (*config.Config, error)
 
 	processes map[string]release.Agent        // the running agents that have finished starting
 	agents    map[string]*agent.Agent         // those of the current release

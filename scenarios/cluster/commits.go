@@ -22,3 +22,9 @@ func (c Commits) By(at time.Duration) uint64 {
 	}
 	return c[i-1].index
 }
+
+// When returns the time at which an entry was first observed as committed. It must have been.
+func (c Commits) When(index uint64) time.Duration {
+	i, _ := slices.BinarySearchFunc(c, index, func(c commit, index uint64) int { return cmp.Compare(c.index, index) })
+	return c[i].at
+}

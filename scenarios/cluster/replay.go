@@ -87,9 +87,14 @@ func Replay(entries []raftsafety.Entry, onCommand func(index uint64, f *fsm.FSM)
 
 // Entries returns the entries committed so far in the first datacenter; nil if the monitor has not seen all.
 func (m *Monitor) Entries() []raftsafety.Entry {
-	m.checkRaft()
-	entries, _ := m.raft.Committed(m.commits.By(m.cluster.World.Now())) // Replay reports a missing entry
+	entries, _ := m.EntriesAfter(0) // Replay reports a missing entry
 	return entries
+}
+
+// EntriesAfter is like Entries, but omits those up to an index, and returns an error for a missing one.
+func (m *Monitor) EntriesAfter(index uint64) ([]raftsafety.Entry, error) {
+	m.checkRaft()
+	return m.raft.CommittedAfter(index, m.commits.By(m.cluster.World.Now()))
 }
 
 // Commits returns the commit indexes that the monitor saw.

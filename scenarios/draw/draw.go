@@ -158,7 +158,7 @@ func nearbyBounds(s spec.Scenario) spec.Explore {
 
 // Sensitive reports whether a scenario must not be varied freely, because its expected results depend on its clients
 // and on the timing of its faults. That is so if it expects a violation or checks time bounds or a stable leader, if
-// it has audits, clients that rename nodes or an earlier release, if it has a fault that a cluster survives only a few
+// it has audits, steps, clients that rename nodes or an earlier release, if it has a fault that a cluster survives only a few
 // times, or if a focus has shortened its recovery.write to suit its faults.
 func Sensitive(s spec.Scenario) bool {
 	if s.Upgrades() || s.Focused() && s.Recovery.Write.Duration < spec.Defaults().Recovery.Write.Duration {
@@ -175,7 +175,7 @@ func Sensitive(s spec.Scenario) bool {
 		c.Transactions, c.Locks, c.Invariants, c.Recovery, c.Exclusive,
 	}
 	return slices.Contains(expected, spec.Violated) || s.Workload.Groups[spec.Renamers] > 0 ||
-		len(s.Workload.Audits) > 0 ||
+		len(s.Workload.Audits) > 0 || s.IsStepwise() ||
 		c.Bounds != "" || c.Reigns != "" || c.Outage.Duration > 0 || c.Behind.Duration > 0
 }
 

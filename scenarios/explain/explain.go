@@ -2,12 +2,14 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
 
 	"tribune/impl/text"
 	"tribune/scenarios/internal/focus"
+	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"
 	"tribune/sim/nemesis"
@@ -25,6 +27,9 @@ func Plan(p spec.Plan) string {
 		fmt.Fprintf(&b, "\nIts focus is %s: %s.", f.Name, f.About)
 	} else if s.Focus == spec.FocusBroad {
 		b.WriteString("\nIts focus is broad: a random mix of all features and faults.")
+	}
+	if s.IsStepwise() {
+		return b.String() + stepsOf(s)
 	}
 	fmt.Fprintf(&b, "\n\n%s and %s on the network %q, raft multiplier %d.\n",
 		text.Count(s.Topology.Servers, "server"), text.Count(s.Topology.Clients, "client"),
@@ -127,6 +132,22 @@ func checks(s spec.Scenario) string {
 	}
 	if c.Behind.Duration > 0 {
 		fmt.Fprintf(&b, "No default read is older than %v.\n", c.Behind)
+	}
+	return b.String()
+}
+
+// stepsOf describes a stepwise run.
+func stepsOf(s spec.Scenario) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "\n\n%s and %s take one step at a time, up to the first wrong one.\n",
+		text.Count(s.Topology.Servers, "server"), text.Count(s.Topology.Agents, "client agent"))
+	b.WriteString(settings(s))
+	for i, step := range s.Steps {
+		fmt.Fprintf(&b, "%4d  %s\n", i+1, steps.Describe(step))
+	}
+	if n := s.Stepwise.Generate; n > 0 {
+		fmt.Fprintf(&b, "The seed generates %s of these kinds: %s.\n", text.Count(n, "step"),
+			cmp.Or(strings.Join(s.Stepwise.Kinds, ", "), "all"))
 	}
 	return b.String()
 }

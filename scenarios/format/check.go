@@ -108,6 +108,7 @@ func (c *checker) check() {
 	c.workload()
 	c.groups()
 	c.audits()
+	c.steps()
 	c.durations()
 	c.clocks()
 	if err := s.Schedule.Check(); err != nil {

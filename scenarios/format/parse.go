@@ -2,8 +2,8 @@
 //
 //   - parse.go: reading and writing.
 //   - groups.go: the current and older keys of client groups.
-//   - check.go: validation, with errors that name the line; acl.go, audits.go, branches.go, datacenters.go and
-//     upgrade.go validate those parts of a scenario.
+//   - check.go: validation, with errors that name the line; acl.go, audits.go, branches.go, datacenters.go,
+//     steps.go and upgrade.go validate those parts of a scenario.
 package format
 
 import (

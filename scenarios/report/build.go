@@ -1,6 +1,7 @@
 package report
 
 import (
+	"fmt"
 	"io"
 	"slices"
 	"strconv"
@@ -23,7 +24,7 @@ func Build(r Run, dir string, recording io.Reader) (page.Data, error) {
 	p := page.Run{
 		Facts: facts(r), Verdicts: verdicts(result), Ops: ops(r), Role: r.Plan.Role,
 		Settings: scenarioYAML(r.Plan), Plan: explain.Plan(r.Plan), Replay: commands(r, dir), Picture: result.Picture,
-		Likelihood: r.Likelihood,
+		Likelihood: r.Likelihood, Steps: stepLines(result),
 	}
 	if all := r.Plan.Scenario.Datacenters; len(all) > 0 {
 		p.Group = func(node string) string {
@@ -46,6 +47,19 @@ func Build(r Run, dir string, recording io.Reader) (page.Data, error) {
 		p.Died = &page.Death{Cause: d.Cause(), End: d.Err.Error(), Output: headAndTail(d.Output)}
 	}
 	return page.Build(p, recording)
+}
+
+// stepLines returns the last steps of a stepwise run, as lines for the shell.
+func stepLines(r verdict.Result) string {
+	if r.Stepped == nil {
+		return ""
+	}
+	lines := r.Stepped.Shell
+	if omitted := len(r.Stepped.Steps) - len(lines); omitted > 0 {
+		note := fmt.Sprintf("# after %s; simctl shrink finds those that a failure needs", text.Count(omitted, "step"))
+		lines = slices.Concat([]string{note}, lines)
+	}
+	return strings.Join(lines, "\n")
 }
 
 func facts(run Run) page.Facts {

@@ -49,7 +49,7 @@ func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 	case v.Check == "invariants":
 		for _, violation := range r.Violations {
 			text := violation.Text
-			if meaning := workload.Meaning(violation.Invariant); meaning != "" {
+			if meaning := workload.Meaning(violation.Invariant); meaning != "" && !strings.Contains(text, "\n") {
 				text += " (" + meaning + ")"
 			}
 			all = append(all, page.Finding{Kind: violation.Invariant,

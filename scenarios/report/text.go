@@ -44,6 +44,9 @@ func Text(run Run, d page.Data) string {
 	if d.Died == nil {
 		b.WriteString(statistics(run))
 	}
+	if d.Steps != "" {
+		fmt.Fprintf(&b, "\nSteps\n%s\n", d.Steps)
+	}
 	b.WriteString("\nFaults\n")
 	for _, f := range r.Faults {
 		fmt.Fprintf(&b, "  %9.3fs to %9.3fs  %s\n", f.At.Seconds(), f.Until.Seconds(), f.Description())

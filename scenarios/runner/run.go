@@ -76,22 +76,29 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 			out.Line(fmt.Sprintf("%12.6f %-8s %s", at.Seconds(), node, line))
 		}
 	}
+	duration := p.Scenario.End()
+	if p.Scenario.IsStepwise() {
+		duration = endless
+	}
 	return runs.Plan{
 		World:    world,
 		Cast:     p.Scenario.FaultTopology(),
 		Faults:   p.Scenario.Faults,
 		Branches: p.Scenario.Branches,
 		Strikes:  p.Strikes,
-		Duration: p.Scenario.End(),
+		Duration: duration,
 		New: func(w *sim.World) runs.System {
-			return &run{order: o, plan: p, out: out, cluster: cluster.New(w, p)}
+			r := &run{order: o, plan: p, out: out, cluster: cluster.New(w, p)}
+			if p.Scenario.IsStepwise() {
+				return &stepRun{run: r}
+			}
+			return r
 		},
-		Adopt: func(s runs.System) {
-			r := s.(*run)
-			r.order, r.plan, r.cluster.Plan = o, p, p
-		},
+		Adopt: func(s runs.System) { s.(interface{ adopt(Order, spec.Plan) }).adopt(o, p) },
 	}, nil
 }
+
+func (r *run) adopt(o Order, p spec.Plan) { r.order, r.plan, r.cluster.Plan = o, p, p }
 
 // Nemesis implements runs.System.
 func (r *run) Nemesis() *nemesis.Nemesis { return r.cluster.Nemesis }
@@ -179,14 +186,15 @@ func (r *run) recover(healed time.Duration) {
 }
 
 func (r *run) progress() {
-	p := Progress{
-		At:      r.cluster.World.Now(),
-		Faults:  r.cluster.Nemesis.Active(),
-		Leader:  r.cluster.Leader(),
-		Missing: r.result.Recovery.Missing(),
-	}
+	p := Progress{Unknown: r.clients.UnknownOperations()}
 	p.Ops, p.Failed = r.clients.Operations()
-	p.Unknown = r.clients.UnknownOperations()
+	r.report(p)
+}
+
+// report completes the progress of the clients with that of the cluster, and sends it.
+func (r *run) report(p Progress) {
+	p.At, p.Faults, p.Leader = r.cluster.World.Now(), r.cluster.Nemesis.Active(), r.cluster.Leader()
+	p.Missing = r.result.Recovery.Missing()
 	for _, v := range r.cluster.World.Violations() {
 		if !slices.Contains(p.Violated, v.Invariant) {
 			p.Violated = append(p.Violated, v.Invariant)

@@ -2,7 +2,7 @@
 // the agents to package runs, which implements the phases of a run and manages its process.
 //
 //   - runner.go: the specification of a run (Order), and Run, which executes it and computes the verdicts.
-//   - run.go: the agents and clients of a run, in its process.
+//   - run.go: the agents and clients of a run, in its process; steps.go: those of a stepwise run.
 //   - copies.go: runs that continue from a copy of another one.
 package runner
 
@@ -41,6 +41,7 @@ type Progress struct {
 	Failed   int // number of those that returned an error
 	Unknown  int // number of the failed ones that may have taken effect
 	Faults   int // number of active faults
+	Steps    int `json:",omitempty"` // number of steps that a stepwise run has taken
 	Leader   string
 	Violated []string // names of the invariants violated so far
 	Missing  []string // recovery conditions that the cluster did not reach in time
@@ -100,8 +101,12 @@ func (o Order) run(ctx context.Context, runSpec runs.Spec, l Listener) (verdict.
 	r.Figures.Turns = facts.Turns
 	if !o.Unchecked && !o.Unjudged {
 		s := draw.Plan(o.Scenario, o.Seed).Scenario
-		r.Check(s.Checks)
-		r.CheckExercised(s)
+		if r.Stepped != nil {
+			r.CheckSteps(s.Checks)
+		} else {
+			r.Check(s.Checks)
+			r.CheckExercised(s)
+		}
 	}
 	if l.Line != nil && facts.Stderr != "" {
 		l.Line(facts.Stderr)

@@ -134,6 +134,9 @@ func (o Shrinking) anchor(ctx context.Context, s spec.Scenario, wanted []string)
 // scenario still fails then.
 func (o Shrinking) truncate(ctx context.Context, s spec.Scenario, r verdict.Result,
 	wanted []string) (spec.Scenario, error) {
+	if s.IsStepwise() {
+		return o.writeOut(ctx, s, r, wanted)
+	}
 	first := s.Duration.Duration
 	for _, v := range r.Violations {
 		first = min(first, v.At)

@@ -21,6 +21,13 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 	l := list{shrink.List[spec.Scenario]{From: s, Valid: valid,
 		Seed: func(s *spec.Scenario) *uint64 { return &s.Seed }}}
 	l.branches()
+	if s.IsStepwise() {
+		l.fewerSteps()
+		l.withoutParts()
+		l.fewerServers()
+		l.Defaults(spec.Defaults(), defaultParts())
+		return l.All
+	}
 	if len(s.Faults) >= manyFaults {
 		l.Seeds = largeStepSeeds
 	}
@@ -122,8 +129,7 @@ func (l *list) withoutParts() {
 	}
 }
 
-// fewerNodes adds scenarios with fewer servers, client agents or clients.
-func (l *list) fewerNodes() {
+func (l *list) fewerServers() {
 	for _, n := range []int{1, 3, 5} {
 		if n < l.From.Topology.Servers {
 			l.Add(fmt.Sprintf("a %d-server cluster", n), func(s *spec.Scenario) {
@@ -132,6 +138,11 @@ func (l *list) fewerNodes() {
 			})
 		}
 	}
+}
+
+// fewerNodes adds scenarios with fewer servers, client agents or clients.
+func (l *list) fewerNodes() {
+	l.fewerServers()
 	l.Halves("client agents", 1, func(s *spec.Scenario) *int { return &s.Topology.Agents })
 	l.Halves("clients", 1, func(s *spec.Scenario) *int { return &s.Topology.Clients })
 	for _, g := range workload.Groups() {

@@ -9,5 +9,6 @@ const Logins = "logins"
 
 // HasACLs reports whether the agents enforce ACLs.
 func (s Scenario) HasACLs() bool {
-	return s.Workload.Groups[Tenants] > 0 || s.Workload.Groups[Logins] > 0 || s.HasAudit(AuditAgentPermissions)
+	return s.Workload.Groups[Tenants] > 0 || s.Workload.Groups[Logins] > 0 || s.HasAudit(AuditAgentPermissions) ||
+		s.Stepwise.ACLs
 }

@@ -24,6 +24,9 @@ func numbered(prefix string, n int) []string {
 	return names
 }
 
+// AgentNames returns the names of the client agents.
+func (s Scenario) AgentNames() []string { return agentNames(s.Topology.Agents) }
+
 // ServerNames returns the names of the servers of the first datacenter. The caller must not change the slice.
 func (p *Plan) ServerNames() []string { return p.serverNames }
 

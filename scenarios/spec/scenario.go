@@ -1,7 +1,7 @@
 // Package spec defines the content of a scenario file, and the plan of a run.
 //
 //   - scenario.go: the keys of a file; defaults.go: their defaults; groups.go: the numbers of clients.
-//   - acl.go, audits.go, datacenters.go, encryption.go, upgrade.go: the settings of these features.
+//   - acl.go, audits.go, datacenters.go, encryption.go, steps.go, upgrade.go: the settings of these features.
 //   - plan.go: the clocks and fault injections that a seed generates; names.go: the names of the nodes.
 package spec
 
@@ -40,6 +40,8 @@ type Scenario struct {
 	Strict      bool           `yaml:"strict"` // warnings fail a run
 	Seeds       int            `yaml:"seeds"`  // number of seeds to test: one by `go test`, the rest by `make test-long`
 	Seed        uint64         `yaml:"seed"`   // default seed for `simctl run`
+	Stepwise    Stepwise       `yaml:"stepwise" json:",omitzero"`
+	Steps       []Step         `yaml:"steps" json:",omitempty"`
 }
 
 // Topics returns the values of Scenario.Topics, by which simctl selects scenarios. They do not affect a run.

@@ -2,7 +2,7 @@
 //
 //   - result.go: the result, as a run's process sends it and a report keeps it.
 //   - check.go: the checks; history.go: the checks of operation histories; verdict.go: their verdicts.
-//   - exercised.go: what the run exercised, and what it did not.
+//   - exercised.go: what the run exercised, and what it did not; steps.go: the result of a stepwise run.
 //   - invariants.go: the invariants of raft and of the cluster as a whole, and the names of violated ones.
 //
 // docs/checks.md lists all checks with their sources. To add one:
@@ -46,7 +46,8 @@ type Result struct {
 	Leaders      []Leader         `json:"Reigns"`
 	Recovery     Recovered
 	Violations   []Violation
-	Unread       string // the error of the final reads of keys and bank accounts, if they failed
+	Unread       string   // the error of the final reads of keys and bank accounts, if they failed
+	Stepped      *Stepped `json:",omitempty"`
 	Lock         *Locking
 	History      []linearizability.Op
 	Transactions []linearizability.Txn // those of the bank clients; nil if there are no such clients

@@ -5,15 +5,11 @@ import (
 	"math"
 	"net/http"
 	"slices"
-	"sort"
 	"time"
 
+	"tribune/scenarios/internal/modellog"
 	"tribune/scenarios/workload/internal/base"
 
-	"github.com/hashicorp/go-msgpack/v2/codec"
-
-	"tribune/impl/fsm"
-	"tribune/linearizability/raftsafety"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/apimodel"
 	"tribune/scenarios/internal/invariant"
@@ -32,7 +28,7 @@ func (w *fuzzers) Report(r *verdict.Result) {
 	}}
 	h.Disturbed, h.Stalled = w.disturbances()
 	var err error
-	if h.Log, err = w.log(); err == nil {
+	if h.Log, err = modellog.Read(w.Monitor, 0, w.Plan.Scenario.Workload.Groups[spec.Restorers] > 0); err == nil {
 		err = w.check(h)
 	}
 	if err != nil {
@@ -62,51 +58,6 @@ func (w *fuzzers) violate(v apimodel.Violation) {
 	case apimodel.Available:
 		invariant.ResponseWithoutFaults.Violate(w.World, "%s", v.Text)
 	}
-}
-
-// log returns the committed entries.
-func (w *fuzzers) log() ([]apimodel.Entry, error) {
-	entries, commits := w.Monitor.Entries(), w.Monitor.Commits()
-	if entries == nil {
-		return nil, errors.New("a committed entry was never observed, perhaps because it was compacted first")
-	}
-	log := make([]apimodel.Entry, len(entries))
-	for i, e := range entries {
-		index := uint64(i + 1)
-		committed := sort.Search(int(w.World.Now()), func(t int) bool { return commits.By(time.Duration(t)) >= index })
-		if log[i] = (apimodel.Entry{Index: index, Term: e.Term, Committed: time.Duration(committed)}); e.Command {
-			log[i].Command = e.Data
-		}
-	}
-	if w.Plan.Scenario.Workload.Groups[spec.Restorers] == 0 {
-		return log, nil
-	}
-	return log, markRestores(log, entries)
-}
-
-// markRestores finds the entries that complete a restore, and the indexes that clients see after them.
-func markRestores(log []apimodel.Entry, entries []raftsafety.Entry) error {
-	lastRestoreID := ""
-	_, err := cluster.Replay(entries, func(index uint64, f *fsm.FSM) error {
-		e := &log[index-1]
-		if e.Index = f.StateIndex(index); fsm.Type(e.Command[0]) != fsm.RestoreType {
-			return nil
-		}
-		state, err := fsm.Export(f.Store().Read())
-		if err != nil || state.Restore.Last.ID == lastRestoreID {
-			return err
-		}
-		lastRestoreID = state.Restore.Last.ID
-		var command struct{ Index uint64 }
-		if err := codec.NewDecoderBytes(e.Command[1:], &codec.MsgpackHandle{}).Decode(&command); err != nil {
-			return err
-		}
-		if e.Restored = &command.Index; command.Index == base.ConsulSnapshotIndex {
-			e.Restored = new(uint64) // consul.snap has none of the model's objects, like the state at index 0
-		}
-		return nil
-	})
-	return err
 }
 
 // clocks bounds the errors of the servers' clocks over the whole run.

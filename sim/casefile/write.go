@@ -100,6 +100,9 @@ func flowStyle(v, defaults reflect.Value) string {
 
 // quoteIfNeeded quotes a string unless it is a simple word or path that YAML reads as a string.
 func quoteIfNeeded(s string) string {
+	if strings.Contains(s, `"`) && !strings.ContainsFunc(s, func(r rune) bool { return r == '\'' || !strconv.IsPrint(r) }) {
+		return "'" + s + "'" // keeps JSON readable
+	}
 	plain := regexp.MustCompile(`^[A-Za-z/_][\w/.-]*$`)
 	keyword := regexp.MustCompile(`^(?i:null|true|false|yes|no|on|off|y|n|nan|inf)$`)
 	if plain.MatchString(s) && !keyword.MatchString(s) {

@@ -157,13 +157,17 @@ func (o runOptions) finish(ctx context.Context, e *execution, position string) (
 	size := text.Count(s.Topology.Servers+len(e.run.Plan.RemoteServers()), "server")
 	if n := len(s.Datacenters); n > 0 {
 		size += " in " + text.Count(n, "datacenter")
-	} else {
+	} else if !s.IsStepwise() {
 		size += ", " + text.Count(s.Topology.Clients, "client")
 	}
 	if s.Focus != "" {
 		size = "focus " + s.Focus + "; " + size
 	}
-	o.printf("%s, seed %d: %s, %v with faults\n", s.Name, seed, size, s.End())
+	length := fmt.Sprint(s.End(), " with faults")
+	if s.IsStepwise() {
+		length = text.Count(s.StepCount(), "step")
+	}
+	o.printf("%s, seed %d: %s, %s\n", s.Name, seed, size, length)
 	e.wait(o.newDisplay(e.run.Plan, position))
 	run, err := e.run, e.err
 	switch {

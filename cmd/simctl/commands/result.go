@@ -39,7 +39,7 @@ func (o runOptions) printResult(run report.Run) {
 			outcome += ", as expected"
 		}
 		// Without -details, the text of a check that holds as expected is omitted unless it fits on the line.
-		if full := outcome + ": " + v.Text; v.Text != "" &&
+		if full := outcome + ": " + v.Text; v.Text != "" && (v.Check != "invariants" || !strings.Contains(v.Text, "\n")) &&
 			(o.details || !v.OK || v.Got != "holds" || len(label+full) <= columns) {
 			outcome = full
 		}
@@ -104,7 +104,11 @@ const findingIndent = "           "
 func (o runOptions) printFindings(all []page.Finding) {
 	const maxFindings = 3
 	for _, f := range all[:min(len(all), maxFindings)] {
-		o.printRow(fmt.Sprintf("%s%s: ", findingIndent, f.Kind), f.Text)
+		first, rest, _ := strings.Cut(f.Text, "\n")
+		o.printRow(fmt.Sprintf("%s%s: ", findingIndent, f.Kind), first)
+		for line := range strings.Lines(rest) { // of a step
+			o.println(findingIndent + "  " + strings.TrimSpace(line))
+		}
 	}
 	if len(all) > maxFindings {
 		o.printf("%sand %d more\n", findingIndent, len(all)-maxFindings)

@@ -74,9 +74,14 @@ result is a scenario file that describes the failure.`)
 	if err := c.writeShrunk(*out, format.Write(smallest, summary)); err != nil {
 		return err
 	}
-	c.printf("%s, %s, %s, %v, after %s\n\n%s\n  simctl run%s %s\n", text.Count(len(smallest.AllFaults()), "fault"),
-		text.Count(smallest.Topology.Servers, "server"), text.Count(smallest.Topology.Clients, "client"),
-		smallest.End(), text.Count(tracker.done, "candidate"), summary, cmdline.MutantOption(mutant), *out)
+	servers := text.Count(smallest.Topology.Servers, "server")
+	size := fmt.Sprintf("%s, %s, %s, %v", text.Count(len(smallest.AllFaults()), "fault"), servers,
+		text.Count(smallest.Topology.Clients, "client"), smallest.End())
+	if smallest.IsStepwise() {
+		size = text.Count(smallest.StepCount(), "step") + ", " + servers
+	}
+	c.printf("%s, after %s\n\n%s\n  simctl run%s %s\n", size, text.Count(tracker.done, "candidate"), summary,
+		cmdline.MutantOption(mutant), *out)
 	if stopped {
 		reason := "Shrinking ended early"
 		switch {

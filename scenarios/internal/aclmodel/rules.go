@@ -4,7 +4,9 @@ package aclmodel
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -68,6 +70,25 @@ func (rules Rules) String() string {
 		}
 	}
 	return strings.Join(blocks, " ")
+}
+
+var ruleSyntax = regexp.MustCompile(`([a-z]+)(_prefix)? (?:("(?:[^"\\]|\\.)*") \{ policy )?= "(\w+)"`)
+
+// Parse is the inverse of [Rules.String]. It reports false for any other text.
+func Parse(text string) (rules Rules, ok bool) {
+	for _, m := range ruleSyntax.FindAllStringSubmatch(text, -1) {
+		name, _ := strconv.Unquote(m[3]) // empty if there is none
+		rules = append(rules, Rule{m[1], name, m[2] != "", ParseLevel(m[4])})
+	}
+	return rules, rules.String() == text
+}
+
+// ParseLevel returns the level with a name, or else Deny.
+func ParseLevel(name string) (l Level) {
+	for l < Deny && l.String() != name {
+		l++
+	}
+	return l
 }
 
 // The names of templated policies. Service and node identities have the rules of the first two.

@@ -1,95 +1,77 @@
 package agentmodel
 
 import (
-	"cmp"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"net/http"
-	"net/netip"
 	"net/url"
 	"slices"
+
+	"tribune/scenarios/internal/outside"
 )
 
 const (
-	marker             = "own-" // is part of the IDs of the model's services and checks
-	nodeMaintenance    = "_node_maintenance"
-	serviceMaintenance = "_service_maintenance:"
-	endlessTTL         = "87600h"
+	marker     = "own-" // is part of the IDs of the model's services and checks
+	endlessTTL = "87600h"
 )
 
-// A Change is a PUT request with its expected status and effect.
-type Change struct {
-	Path   string
-	Body   []byte
-	Status int
-	// Delayed is the ID of a check of which only the output changes, so that the catalog may get it late.
-	Delayed string
+// A Generator generates changes of an agent, valid or not.
+type Generator struct {
+	Rand *rand.Rand
+	// NodeChecks allows checks and the maintenance mode of the node, which affect the health of others' services.
+	NodeChecks bool
+	// Node is the name of the agent. If it is set, checks are of all types, and TTLs expire; only an Agent models that.
+	Node string
 
-	after   Registry
-	updated string // the ID of the check that gets a result
-}
-
-func (c Change) String() string {
-	if len(c.Body) == 0 {
-		return "PUT " + c.Path
-	}
-	return fmt.Sprintf("PUT %s %s", c.Path, c.Body)
-}
-
-// object is a JSON object.
-type object = map[string]any
-
-// generator builds one change. It applies the effect to the registry Change.after.
-type generator struct {
-	Change
-	rng        *rand.Rand
-	nodeChecks bool
+	registry Registry
+	serial   int
+	last     Change // the last registration
+	file     file
 }
 
 func pick[T any](rng *rand.Rand, values ...T) T { return values[rng.IntN(len(values))] }
 
-// Next returns a random change, valid or not. Only with nodeChecks may it add a check or the maintenance mode of the
-// node, which affect the health of others' services.
-func (m *Model) Next(rng *rand.Rand, nodeChecks bool) Change {
-	g := &generator{Change{after: m.clone()}, rng, nodeChecks}
-	pick(rng, g.addService, g.addService, g.addService, g.removeService, g.addCheck, g.addCheck, g.removeCheck,
-		g.update, g.update, g.update, g.serviceMaintenance, g.nodeMaintenance)()
-	g.after.link()
-	return g.Change
+func (g *Generator) oneIn(n int) bool { return g.Rand.IntN(n) == 0 }
+
+// Next returns a random change of a registry.
+func (g *Generator) Next(r Registry) Change {
+	if g.registry = r; g.last.Path != "" && g.oneIn(15) {
+		return r.Interpret(g.last.Path, g.last.Body)
+	}
+	return pick(g.Rand, g.addService, g.addService, g.addService, g.removeService, g.addCheck, g.addCheck, g.removeCheck,
+		g.update, g.update, g.update, g.maintenance, g.maintenance)()
+}
+
+// NextFile returns a configuration file with services and checks. It keeps some of those in the last one.
+func (g *Generator) NextFile(r Registry) string {
+	g.registry = r
+	s, c := g.service(), g.check()
+	c.Name = marker + pick(g.Rand, "disk", "file")
+	f := &g.file
+	f.Services = slices.DeleteFunc(f.Services, func(old serviceSpec) bool { return old.id() == s.id() || g.oneIn(3) })
+	f.Checks = slices.DeleteFunc(f.Checks, func(old checkSpec) bool { return old.Name == c.Name || old.ServiceID != "" || g.oneIn(2) })
+	if !g.oneIn(4) {
+		f.Services, c.ServiceID = append(f.Services, s), pick(g.Rand, "", s.id())
+	}
+	if g.oneIn(2) {
+		f.Checks = append(f.Checks, c)
+	}
+	return string(f.text())
 }
 
 // RemoveNodeCheck returns a change that removes one of the node's checks, and reports whether there is any.
-func (m *Model) RemoveNodeCheck() (Change, bool) {
-	for _, id := range slices.Sorted(maps.Keys(m.Checks)) {
-		if m.Checks[id].ServiceID == "" {
-			g := &generator{Change: Change{after: m.clone()}}
-			g.deregisterCheck(id)
-			return g.Change, true
+func (r Registry) RemoveNodeCheck() (Change, bool) {
+	for _, id := range slices.Sorted(maps.Keys(r.Checks)) {
+		if r.Checks[id].ServiceID == "" {
+			return r.Interpret("/v1/agent/check/deregister/"+url.PathEscape(id), nil), true
 		}
 	}
 	return Change{}, false
 }
 
-// put sets the request, and reports whether its status is 200.
-func (g *generator) put(status int, path string, body object) bool {
-	g.Path, g.Status = "/v1/agent/"+path, status
-	if body != nil {
-		g.Body, _ = json.Marshal(body) // all values are plain data
-	}
-	return status == http.StatusOK
+func (g *Generator) put(path string, body []byte) Change {
+	return g.registry.Interpret("/v1/agent/"+path, body)
 }
-
-// found returns the status of a valid request for an object.
-func found(exists bool) int {
-	if exists {
-		return http.StatusOK
-	}
-	return http.StatusNotFound
-}
-
-func (g *generator) oneIn(n int) bool { return g.rng.IntN(n) == 0 }
 
 // Services have one of three IDs. With the second, files and URLs need escapes; the third is also a name.
 const (
@@ -102,57 +84,40 @@ func serviceID(rng *rand.Rand) string { return pick(rng, plainID, awkwardID, nam
 
 func serviceName(rng *rand.Rand) string { return pick(rng, namedID, marker+"y") }
 
-// checkID returns the ID of an existing check, or one that no check has.
-func (g *generator) checkID() string {
-	return pick(g.rng, append(slices.Sorted(maps.Keys(g.after.Checks)), marker+"missing")...)
+// checkID returns the ID of an existing check, or one that no check has, as a part of a path.
+func (g *Generator) checkID() string {
+	return url.PathEscape(pick(g.Rand, append(slices.Sorted(maps.Keys(g.registry.Checks)), marker+"missing")...))
 }
 
-func (g *generator) status() string { return pick(g.rng, passing, passing, warning, critical) }
+func (g *Generator) status() string { return pick(g.Rand, passing, passing, warning, critical) }
 
-func (g *generator) addService() {
-	r, id := g.rng, serviceID(g.rng)
+func (g *Generator) service() serviceSpec {
+	r, id := g.Rand, serviceID(g.Rand)
 	s := Service{
 		Service: serviceName(r), Address: pick(r, "", "192.0.2.1", "2001:db8::1", "db.example.com"), Port: pick(r, 0, 1, 65535),
 		Tags:    pick(r, nil, []string{"a"}, []string{"b", "a"}, []string{"a", "b"}),
 		Meta:    pick(r, nil, map[string]string{"k": "v"}, map[string]string{"k": ""}),
-		Weights: pick(r, weights{1, 1}, weights{3, 1}, weights{3, 0}),
+		Weights: pick(r, weights{}, weights{3, 1}, weights{3, 0}),
 		TaggedAddresses: pick(r, nil, nil, map[string]address{"lan_ipv4": {"192.0.2.2", 2}},
 			map[string]address{"wan": {"192.0.2.3", 3}}),
 	}
-	if g.after.hasService(id) && g.oneIn(2) {
-		s = varied(r, g.after.Services[id], s)
+	if g.registry.hasService(id) && g.oneIn(2) {
+		s = varied(r, g.registry.Services[id], s)
 	}
-	if id == plainID {
-		s.EnableTagOverride, s.Tags = true, []string{"fixed"} // a full sync could undo a change of these tags
+	d := serviceSpec{
+		ID: id, Name: s.Service, Address: s.Address, Port: s.Port, Tags: s.Tags, Meta: s.Meta, Weights: s.Weights,
+		TaggedAddresses: s.TaggedAddresses,
 	}
-	body := object{
-		"ID": id, "Name": s.Service, "Address": s.Address, "Port": s.Port, "Tags": s.Tags, "Meta": s.Meta,
-		"TaggedAddresses": s.TaggedAddresses, "EnableTagOverride": s.EnableTagOverride,
+	switch id {
+	case plainID:
+		d.EnableTagOverride, d.Tags = true, []string{"fixed"} // a full sync could undo a change of these tags
+	case d.Name:
+		d.ID = ""
 	}
-	if s.Weights != (weights{1, 1}) {
-		body["Weights"] = s.Weights
+	for range r.IntN(3) {
+		d.Checks = append(d.Checks, g.check())
 	}
-	if id == s.Service {
-		delete(body, "ID")
-	}
-	if g.oneIn(10) {
-		maps.Copy(body, pick(r, object{"Name": ""}, object{"Address": "0.0.0.0"}, object{"Port": 65536},
-			object{"Weights": weights{0, 1}}, object{"Meta": object{"consul-k": "v"}}, object{"Meta": object{"bad key": "v"}},
-			object{"Checks": []object{{"TTL": endlessTTL}, {"TTL": endlessTTL, "Status": "fine"}}}))
-		g.put(http.StatusBadRequest, "service/register?replace-existing-checks", body)
-		return
-	}
-	s.TaggedAddresses = withDefaultAddresses(s)
-	g.after.Services[id] = s
-	named := g.embedChecks(id, body)
-	query := pick(r, "", "=false", "=true", "=")
-	if query == "=true" || query == "=" {
-		maps.DeleteFunc(g.after.Checks, func(checkID string, c Check) bool { return c.ServiceID == id && !named[checkID] })
-	}
-	if query != "" {
-		query = "?replace-existing-checks" + query
-	}
-	g.put(http.StatusOK, "service/register"+query, body)
+	return d
 }
 
 // varied returns a service with at most one field from another, so that an agent must notice a change in each field.
@@ -170,137 +135,118 @@ func varied(rng *rand.Rand, s, other Service) Service {
 	return s
 }
 
-// withDefaultAddresses returns the tagged addresses of a service. Its IP address is the default of those of its family.
-func withDefaultAddresses(s Service) map[string]address {
-	all := map[string]address{}
-	if ip, err := netip.ParseAddr(s.Address); err == nil {
-		family := "_ipv6"
-		if ip.Is4() {
-			family = "_ipv4"
+func (g *Generator) check() checkSpec {
+	r := g.Rand
+	c := checkSpec{Name: pick(r, "", "", "probe"), Notes: pick(r, "", "note"), Status: pick(r, "", g.status())}
+	switch g.serial++; {
+	case g.Node == "" || g.oneIn(4):
+		c.TTL = endlessTTL
+	case g.oneIn(3):
+		c.TTL, c.Notes = pick(r, "7s", "20s"), fmt.Sprint("note ", g.serial) // no two are equal, so each starts a timer
+	default:
+		g.addProbe(&c)
+	}
+	return c
+}
+
+// addProbe makes a check probe a service of package outside. Its name there is unique.
+func (g *Generator) addProbe(c *checkSpec) {
+	r, name := g.Rand, fmt.Sprint("p", g.serial)
+	kind := pick(r, "http", pick(r, outside.Kinds()...), pick(r, outside.Kinds()...))
+	useTLS := kind != "udp" && kind != "script" && g.oneIn(5)
+	address := outside.Address(kind, useTLS)
+	c.Interval, c.Timeout, c.TLSSkipVerify = pick(r, "2s", "3s"), pick(r, "300ms", "700ms"), useTLS
+	switch kind {
+	case "tcp":
+		c.TCP, c.TCPUseTLS, c.TLSSkipVerify = address, useTLS, useTLS && g.oneIn(2)
+	case "udp":
+		c.UDP = address
+	case "h2ping":
+		c.H2PING, c.H2PingUseTLS = address, &useTLS
+	case "grpc":
+		c.GRPC, c.GRPCUseTLS = address+"/"+name, useTLS
+	case "script":
+		c.Args = append([]string{outside.ProbeCommand, name}, pick(r, nil, []string{"two words", "$HOME"})...)
+	case "http":
+		if c.HTTP = "http://"; useTLS {
+			c.HTTP, c.TLSServerName = "https://", pick(r, "", "web.example.com")
 		}
-		all["lan"+family], all["wan"+family] = address{s.Address, s.Port}, address{s.Address, s.Port}
+		c.HTTP += address + "/" + name + pick(r, "", "?a=b%20c")
+		c.Method, c.DisableRedirects, c.OutputMaxSize = pick(r, "", "", "POST", "PUT"), g.oneIn(3), pick(r, 0, 0, 4)
+		c.Body = pick(r, "", "ping")
+		c.Header = pick(r, nil, map[string][]string{"x-probe": {"1", "2"}}, map[string][]string{"host": {"vhost"}, "accept": {"a/b"}})
 	}
-	maps.Copy(all, s.TaggedAddresses)
-	return all
-}
-
-// embedChecks adds checks to the registration of a service, and returns their IDs.
-func (g *generator) embedChecks(service string, body object) map[string]bool {
-	named := map[string]bool{}
-	var list []object
-	for i, n := 0, g.rng.IntN(3); i < n; i++ {
-		id, status := "service:"+service, pick(g.rng, "", g.status())
-		if n > 1 {
-			id += fmt.Sprint(":", i+1)
-		}
-		d := definition{Name: pick(g.rng, "", "", "probe"), Notes: pick(g.rng, "", "note"), ServiceID: service, Type: "ttl"}
-		c := object{"TTL": endlessTTL, "Name": d.Name, "Notes": d.Notes, "Status": status}
-		if i == 0 && g.oneIn(5) {
-			id = marker + "id" // which may belong to another service or the node
-			c["CheckID"] = id
-		}
-		if i == 0 && g.oneIn(2) {
-			body["Check"] = c
-		} else {
-			list = append(list, c)
-		}
-		d.Name = cmp.Or(d.Name, "Service '"+g.after.Services[service].Service+"' check")
-		g.define(id, d, status)
-		named[id] = true
-	}
-	body["Checks"] = list
-	return named
-}
-
-// define adds or replaces a check. An existing check keeps its result.
-func (g *generator) define(id string, d definition, initial string) {
-	g.after.Checks[id] = Check{
-		definition: d, result: cmp.Or(g.after.Checks[id].result, result{Status: cmp.Or(initial, critical)}),
+	if c.probeName() != "" && g.oneIn(2) {
+		c.SuccessBeforePassing, c.FailuresBeforeCritical = r.IntN(4), r.IntN(4)
+		c.FailuresBeforeWarning = r.IntN(c.FailuresBeforeCritical + 1)
 	}
 }
 
-func (g *generator) removeService() {
-	if id := serviceID(g.rng); g.put(found(g.after.hasService(id)), "service/deregister/"+url.PathEscape(id), nil) {
-		delete(g.after.Services, id)
-		maps.DeleteFunc(g.after.Checks, func(_ string, c Check) bool { return c.ServiceID == id })
+func (g *Generator) addService() Change {
+	s := g.service()
+	if len(s.Checks) > 0 && g.oneIn(5) {
+		s.Checks[0].CheckID = marker + "id" // which may belong to another service or the node
 	}
+	if len(s.Checks) > 0 && g.oneIn(2) {
+		s.Check, s.Checks = &s.Checks[0], s.Checks[1:]
+	}
+	if g.oneIn(10) {
+		pick(g.Rand,
+			func() { s.ID, s.Name = s.id(), "" },
+			func() { s.Address = "0.0.0.0" },
+			func() { s.Port = 65536 },
+			func() { s.Weights = weights{0, 1} },
+			func() { s.Meta = map[string]string{pick(g.Rand, "consul-k", "bad key"): "v"} },
+			func() { s.Checks = append(s.Checks, checkSpec{TTL: endlessTTL, Status: "fine"}) },
+		)()
+	}
+	const replace = "?replace-existing-checks="
+	g.last = g.put("service/register"+pick(g.Rand, "", replace, replace+"true", replace+"false"), marshal(s))
+	return g.last
 }
 
-func (g *generator) addCheck() {
-	id, status := pick(g.rng, "", marker+"id"), pick(g.rng, "", g.status())
-	d := definition{Name: marker + pick(g.rng, "disk", "load"), Notes: pick(g.rng, "", "note"), Type: "ttl"}
-	if !g.nodeChecks || !g.oneIn(3) {
-		d.ServiceID = serviceID(g.rng)
-	}
-	body := object{"ID": id, "Name": d.Name, "Notes": d.Notes, "ServiceID": d.ServiceID, "TTL": endlessTTL, "Status": status}
-	if g.oneIn(8) {
-		delete(body, "ServiceID")
-		maps.Copy(body, pick(g.rng, object{"Name": ""}, object{"Status": "fine"}, object{"TTL": ""}))
-		g.put(http.StatusBadRequest, "check/register", body)
-	} else if g.put(found(d.ServiceID == "" || g.after.hasService(d.ServiceID)), "check/register", body) {
-		g.define(cmp.Or(id, d.Name), d, status)
-	}
+func (g *Generator) removeService() Change {
+	return g.put("service/deregister/"+url.PathEscape(serviceID(g.Rand)), nil)
 }
 
-func (g *generator) removeCheck() { g.deregisterCheck(g.checkID()) }
-
-func (g *generator) deregisterCheck(id string) {
-	g.put(found(g.after.hasCheck(id)), "check/deregister/"+url.PathEscape(id), nil)
-	delete(g.after.Checks, id)
+func (g *Generator) addCheck() Change {
+	c := g.check()
+	c.ID, c.Name = pick(g.Rand, "", marker+"id"), marker+pick(g.Rand, "disk", "load")
+	switch {
+	case g.oneIn(8):
+		c = pick(g.Rand, checkSpec{ID: c.Name, TTL: endlessTTL}, checkSpec{Name: c.Name, TTL: endlessTTL, Status: "fine"},
+			checkSpec{Name: c.Name})
+	case g.Node != "" && g.oneIn(4): // there is one alias at most, so none is part of a cycle
+		c = checkSpec{Name: marker + "alias", ServiceID: namedID, AliasService: plainID, AliasNode: pick(g.Rand, "", g.Node)}
+	case !g.NodeChecks || !g.oneIn(3):
+		c.ServiceID = serviceID(g.Rand)
+	}
+	g.last = g.put("check/register", marshal(c))
+	return g.last
 }
 
-// update sets the result of a TTL check.
-func (g *generator) update() {
-	id := g.checkID()
-	c, next := g.after.Checks[id], result{g.status(), pick(g.rng, "", "fine", "two\nlines & more")}
-	status := found(g.after.hasCheck(id))
-	if c.Type == maintenance {
-		status = http.StatusInternalServerError
-	}
-	path, body := "check/update/"+url.PathEscape(id), object{"Status": next.Status, "Output": next.Output}
+func (g *Generator) removeCheck() Change { return g.put("check/deregister/"+g.checkID(), nil) }
+
+func (g *Generator) update() Change {
+	next := result{Status: g.status(), Output: pick(g.Rand, "", "fine", "two\nlines & more")}
 	if g.oneIn(2) {
 		verb := map[string]string{passing: "pass", warning: "warn", critical: "fail"}[next.Status]
-		path, body = fmt.Sprintf("check/%s/%s?note=%s", verb, url.PathEscape(id), url.QueryEscape(next.Output)), nil
-	} else if status == http.StatusOK && g.oneIn(10) {
-		body["Status"], status = pick(g.rng, "", maintenance), http.StatusBadRequest
+		return g.put(fmt.Sprintf("check/%s/%s?note=%s", verb, g.checkID(), url.QueryEscape(next.Output)), nil)
 	}
-	if !g.put(status, path, body) {
-		return
+	c := g.put("check/update/"+g.checkID(), marshal(next))
+	if next.Status = pick(g.Rand, "", maintenance); c.updated != "" && g.oneIn(10) {
+		return g.registry.Interpret(c.Path, marshal(next))
 	}
-	if next.Status == c.Status && next.Output != c.Output {
-		g.Delayed = id
-	}
-	c.result = next
-	g.after.Checks[id], g.updated = c, id
+	return c
 }
 
-func (g *generator) serviceMaintenance() {
-	id := serviceID(g.rng)
-	g.setMaintenance(g.oneIn(2), "service/maintenance/"+url.PathEscape(id), serviceMaintenance+id,
-		definition{Name: "Service Maintenance Mode", ServiceID: id})
-}
-
-func (g *generator) nodeMaintenance() {
-	g.setMaintenance(g.nodeChecks && g.oneIn(3), "maintenance", nodeMaintenance, definition{Name: "Node Maintenance Mode"})
-}
-
-// setMaintenance turns a maintenance mode on or off. Turning it on again keeps the first reason.
-func (g *generator) setMaintenance(on bool, path, id string, d definition) {
-	reason, subject := pick(g.rng, "", "upgrade", "repair"), "node"
-	if d.ServiceID != "" {
-		subject = "service"
+func (g *Generator) maintenance() Change {
+	path, on := "service/maintenance/"+url.PathEscape(serviceID(g.Rand)), g.oneIn(2)
+	if g.oneIn(2) {
+		path, on = "maintenance", g.NodeChecks && g.oneIn(3)
 	}
-	d.Type = maintenance
-	d.Notes = cmp.Or(reason,
-		"Maintenance mode is enabled for this "+subject+", but no reason was provided. This is a default message.")
-	status := found(d.ServiceID == "" || g.after.hasService(d.ServiceID))
-	switch {
-	case g.oneIn(10):
-		g.put(http.StatusBadRequest, path+pick(g.rng, "", "?enable=perhaps"), nil)
-	case !g.put(status, fmt.Sprintf("%s?enable=%t&reason=%s", path, on, reason), nil):
-	case !on:
-		delete(g.after.Checks, id)
-	case !g.after.hasCheck(id):
-		g.define(id, d, critical)
+	if g.oneIn(10) {
+		return g.put(path+pick(g.Rand, "", "?enable=perhaps"), nil)
 	}
+	return g.put(fmt.Sprintf("%s?enable=%t&reason=%s", path, on, pick(g.Rand, "", "upgrade", "repair")), nil)
 }

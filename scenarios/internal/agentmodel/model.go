@@ -3,7 +3,8 @@
 // time, and ignores the registrations of others.
 //
 //   - model.go: the state, and what unknown outcomes and restarts may do to it.
-//   - generate.go: random changes with their effects.
+//   - generate.go: random changes; definition.go: their bodies; change.go: their effects.
+//   - agent.go: the exact model, with time and configuration files; probe.go: its periodic checks.
 //   - read.go: the responses to reads, and their comparison.
 package agentmodel
 
@@ -31,6 +32,8 @@ type Service struct {
 	Weights           weights
 	TaggedAddresses   map[string]address
 	EnableTagOverride bool
+
+	fromFile bool
 }
 
 type weights struct{ Passing, Warning int }
@@ -46,11 +49,18 @@ type Check struct {
 	result
 	ServiceName string
 	ServiceTags []string
+
+	spec     *checkSpec
+	run      *run // nil until an Agent has started the check
+	fromFile bool
 }
 
 type definition struct{ Name, Notes, ServiceID, Type string }
 
-type result struct{ Status, Output string }
+type result struct {
+	Status, Output string
+	anyOutput      bool // the model does not predict Output
+}
 
 // A Registry holds services and checks by ID.
 type Registry struct {

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/url"
+	"path"
 	"reflect"
 	"slices"
 	"strings"
@@ -19,16 +20,21 @@ type ListedCheck struct {
 	Check
 }
 
+// IsOwn reports whether a text mentions a service or check of the model.
+func IsOwn(text string) bool {
+	return strings.Contains(text, marker) || strings.Contains(text, nodeMaintenance)
+}
+
 // Own returns the services and checks of a response that belong to the model.
 func Own(services map[string]Service, checks []ListedCheck) Registry {
 	r := Registry{map[string]Service{}, map[string]Check{}}
 	for id, s := range services {
-		if strings.Contains(id, marker) {
+		if IsOwn(id) {
 			r.Services[id] = s
 		}
 	}
 	for _, c := range checks {
-		if strings.Contains(c.CheckID, marker) || c.CheckID == nodeMaintenance {
+		if IsOwn(c.CheckID) {
 			r.Checks[c.CheckID] = c.Check
 		}
 	}
@@ -44,7 +50,7 @@ func (r Registry) Compare(got Registry, anyOutput []string) error {
 	}
 	for _, id := range keys(r.Checks, got.Checks) {
 		want := r.Checks[id]
-		if slices.Contains(anyOutput, id) {
+		if want.anyOutput || slices.Contains(anyOutput, id) {
 			want.Output = got.Checks[id].Output
 		}
 		if d := describe(got.Checks[id], want, got.hasCheck(id), r.hasCheck(id)); d != "" {
@@ -58,9 +64,9 @@ func (r Registry) Compare(got Registry, anyOutput []string) error {
 func describe[T Service | Check](got, want T, exists, expected bool) string {
 	switch {
 	case exists && !expected:
-		return fmt.Sprintf("exists as %+v, want none", got)
+		return "exists, want none"
 	case expected && !exists:
-		return fmt.Sprintf("is missing, want %+v", want)
+		return "is missing, want it to exist"
 	}
 	return difference(got, want)
 }
@@ -69,7 +75,7 @@ func describe[T Service | Check](got, want T, exists, expected bool) string {
 func difference[T Service | Check](got, want T) string {
 	a, b := reflect.ValueOf(got), reflect.ValueOf(want)
 	for _, f := range reflect.VisibleFields(a.Type()) {
-		if f.Anonymous {
+		if f.Anonymous || !f.IsExported() {
 			continue
 		}
 		x, y := a.FieldByIndex(f.Index), b.FieldByIndex(f.Index)
@@ -81,27 +87,28 @@ func difference[T Service | Check](got, want T) string {
 	return ""
 }
 
-// A Read is a GET request about single services, with the check of its response.
-type Read struct {
-	Path  string
-	Check func(status int, body []byte) error
+// NextRead returns the path of a random read of a service or its health.
+func NextRead(rng *rand.Rand) string {
+	id := url.PathEscape(serviceID(rng))
+	return "/v1/agent/" + pick(rng, "service/"+id, "health/service/id/"+id, "health/service/name/"+serviceName(rng))
 }
 
-// NextRead returns a random read of a service or its health.
-func (r Registry) NextRead(rng *rand.Rand) Read {
-	id, name := serviceID(rng), serviceName(rng)
-	withID := func(other string, _ Service) bool { return other == id }
-	withName := func(_ string, s Service) bool { return s.Service == name }
-	return pick(rng,
-		Read{"/v1/agent/service/" + url.PathEscape(id), func(status int, body []byte) error {
-			return r.checkService(id, status, body)
-		}},
-		Read{"/v1/agent/health/service/id/" + url.PathEscape(id), func(status int, body []byte) error {
-			return r.checkHealth(withID, status, slices.Concat([]byte("["), body, []byte("]")))
-		}},
-		Read{"/v1/agent/health/service/name/" + name, func(status int, body []byte) error {
-			return r.checkHealth(withName, status, body)
-		}})
+// Read returns the check of the response to a read from NextRead, or nil for any other path.
+func (r Registry) Read(target string) func(status int, body []byte) error {
+	route, escaped := path.Split(strings.TrimPrefix(target, "/v1/agent/"))
+	name, err := url.PathUnescape(escaped)
+	if err != nil || !IsOwn(name) || strings.Contains(target, "?") {
+		return nil
+	}
+	return map[string]func(int, []byte) error{
+		"service/": func(status int, body []byte) error { return r.checkService(name, status, body) },
+		"health/service/id/": func(status int, body []byte) error {
+			return r.checkHealth(func(id string, _ Service) bool { return id == name }, status, fmt.Appendf(nil, "[%s]", body))
+		},
+		"health/service/name/": func(status int, body []byte) error {
+			return r.checkHealth(func(_ string, s Service) bool { return s.Service == name }, status, body)
+		},
+	}[route]
 }
 
 func checkStatus(got, want int) error {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/internal/jsondiff"
 )
 
 // A caller is a token with few permissions. Its accessor and secret are fixed, although the token is changed, deleted
@@ -55,7 +56,7 @@ func (a access) String() string {
 	if a.unknown {
 		return "the token does not exist"
 	}
-	return "the token's rules are [" + abbreviate(a.rules.String()) + "]"
+	return "the token's rules are [" + jsondiff.Abbreviate(a.rules.String()) + "]"
 }
 
 // resolveSecret returns the access of a secret at a time. The empty secret is that of the management token.

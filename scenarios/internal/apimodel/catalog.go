@@ -87,6 +87,13 @@ type duration time.Duration
 // MarshalJSON implements json.Marshaler.
 func (d duration) MarshalJSON() ([]byte, error) { return marshal(time.Duration(d).String()), nil }
 
+// UnmarshalJSON implements json.Unmarshaler.
+func (d *duration) UnmarshalJSON(text []byte) error {
+	parsed, err := time.ParseDuration(strings.Trim(string(text), `"`))
+	*d = duration(parsed)
+	return err
+}
+
 // withDefaults returns the check with the defaults of a registration.
 func (c check) withDefaults() check {
 	c.CheckID = cmp.Or(c.CheckID, c.Name)

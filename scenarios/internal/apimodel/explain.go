@@ -2,9 +2,10 @@ package apimodel
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
+
+	"tribune/scenarios/internal/jsondiff"
 )
 
 // explainAt describes how a response differs from the model's at each version from oldest to newest. Of versions
@@ -59,71 +60,17 @@ func (o *observation) diff(r response) string {
 	if o.matchesBody(r) {
 		return fmt.Sprintf("%s is %t, want %t", filteredHeader, o.filtered, r.filtered)
 	}
-	gotValue, isJSON := parse([]byte(o.body))
-	wantValue, _ := parse([]byte(want))
+	gotValue, isJSON := jsondiff.Parse([]byte(o.body))
+	wantValue, _ := jsondiff.Parse([]byte(want))
 	if r.bodies == nil || !isJSON {
 		return fmt.Sprintf("the body is %s, want %s", show(string(o.Body)), show(want))
 	}
-	return diffJSON("", gotValue, wantValue)
+	return jsondiff.Describe(gotValue, wantValue)
 }
 
 func show(body string) string {
 	if body == "" {
 		return "no body"
 	}
-	return "`" + abbreviate(body) + "`"
-}
-
-// diffJSON describes the first difference between two JSON values at a path, or returns "".
-func diffJSON(path string, got, want any) string {
-	gotObject, _ := got.(map[string]any)
-	wantObject, _ := want.(map[string]any)
-	gotList, _ := got.([]any)
-	wantList, _ := want.([]any)
-	subject := "the body"
-	if path != "" {
-		subject = "field " + strings.TrimPrefix(path, ".")
-	}
-	switch {
-	case showJSON(got) == showJSON(want):
-		return ""
-	case gotObject != nil && wantObject != nil:
-		for _, name := range slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(gotObject)),
-			maps.Keys(wantObject)))) {
-			if d := diffJSON(path+"."+name, gotObject[name], wantObject[name]); d != "" {
-				return d
-			}
-		}
-	case len(gotList) != len(wantList):
-		for _, item := range gotList {
-			if len(gotList) > len(wantList) && !containsJSON(wantList, item) {
-				return fmt.Sprintf("%s has the unexpected item %s", subject, abbreviate(showJSON(item)))
-			}
-		}
-		for _, item := range wantList {
-			if !containsJSON(gotList, item) {
-				return fmt.Sprintf("%s lacks the item %s", subject, abbreviate(showJSON(item)))
-			}
-		}
-	case len(gotList) > 0:
-		for i := range gotList {
-			if d := diffJSON(fmt.Sprintf("%s[%d]", path, i), gotList[i], wantList[i]); d != "" {
-				return d
-			}
-		}
-	}
-	return fmt.Sprintf("%s is %s, want %s", subject, abbreviate(showJSON(got)), abbreviate(showJSON(want)))
-}
-
-func containsJSON(list []any, item any) bool {
-	text := showJSON(item)
-	return slices.ContainsFunc(list, func(other any) bool { return showJSON(other) == text })
-}
-
-// showJSON returns a value of a canonical form, in which a zero or empty field is missing.
-func showJSON(v any) string {
-	if v == nil {
-		return "empty"
-	}
-	return string(marshal(v))
+	return "`" + jsondiff.Abbreviate(body) + "`"
 }

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"unicode"
 )
 
 // Features selects the optional parts of the API that a [Generator] uses.
@@ -142,6 +141,17 @@ func (g *Generator) NextOnCatalog() Request {
 	))
 }
 
+// NextOnACLs is like Next, but generates only requests about tokens, policies, roles and permissions.
+func (g *Generator) NextOnACLs() Request {
+	switch g.rng.IntN(4) {
+	case 0:
+		return Request{request: g.manageCaller()}
+	case 1:
+		return g.withMode(g.readACL())
+	}
+	return g.withCaller(g.choose(choice{6, g.writeACL}, choice{1, g.authorize}, choice{1, g.protected}))
+}
+
 func (g *Generator) repeatable(write request) request {
 	g.last = write
 	return write
@@ -187,7 +197,7 @@ func (g *Generator) withCaller(r request) Request {
 	if _, isStateless := r.(stateless); isStateless || m.token != "" {
 		return Request{request: r}
 	}
-	if m.method != http.MethodDelete && strings.ContainsFunc(m.path, func(c rune) bool { return !unicode.IsPrint(c) }) {
+	if m.isUnprintable() {
 		return Request{request: unprintable{r}}
 	}
 	return Request{request: r, caller: g.caller()}
@@ -195,24 +205,32 @@ func (g *Generator) withCaller(r request) Request {
 
 // FinalReads returns consistent reads that list all of the model's objects, except for the autopilot configuration.
 func (g *Generator) FinalReads() []Request {
+	var nodes []string
+	for _, name := range distinct(nodeNames) {
+		for _, suffix := range distinct(g.suffixesOf(nodeKind, name)) {
+			nodes = append(nodes, NodePrefix+name+suffix)
+		}
+	}
+	var all []Request
+	for _, r := range listsOf(nodes, g.features) {
+		all = append(all, Request{request: r, mode: Consistent})
+	}
+	return all
+}
+
+// listsOf returns the reads that list a state with at most these nodes.
+func listsOf(nodes []string, f Features) []request {
 	reads := []request{
 		kvRead{key: KeyPrefix, form: "recurse"}, sessionRead{}, queryRead{}, coordinateRead{},
 		catalogRead{route: "catalog/nodes"}, catalogRead{route: "health/state/", name: "any"},
 	}
-	for _, name := range distinct(nodeNames) {
-		for _, suffix := range distinct(g.suffixesOf(nodeKind, name)) {
-			reads = append(reads, catalogRead{route: "catalog/node-services/", name: NodePrefix + name + suffix})
-		}
+	for _, name := range nodes {
+		reads = append(reads, catalogRead{route: "catalog/node-services/", name: name})
 	}
-	if g.features.ACLs {
-		reads = append(reads, aclList{collection: "policies"}, aclList{collection: "roles"},
-			aclList{collection: "tokens"})
+	if f.ACLs {
+		reads = append(reads, aclList{collection: "policies"}, aclList{collection: "roles"}, aclList{collection: "tokens"})
 	}
-	var all []Request
-	for _, r := range reads {
-		all = append(all, Request{request: r, mode: Consistent})
-	}
-	return all
+	return reads
 }
 
 // Learn takes IDs and indexes from the response to an operation, so that later requests can refer to them.

@@ -148,6 +148,12 @@ func (g *Generator) authorize() request {
 }
 
 func (g *Generator) protected() request {
+	all := protectedRequests(g.features.ACLs)
+	g.nextProtected++
+	return all[g.nextProtected%len(all)]
+}
+
+func protectedRequests(acls bool) []protected {
 	read := func(path string) stateless { return stateless{method: "GET", target: "/v1/" + path, status: 200} }
 	all := []protected{
 		{read("operator/raft/configuration"), toRead("operator", ""), false},
@@ -158,11 +164,10 @@ func (g *Generator) protected() request {
 			toWrite("operator", ""), false},
 		{read("agent/connect/ca/leaf/" + serviceNames[0]), toWrite("service", serviceNames[0]), true},
 	}
-	if g.features.ACLs {
+	if acls {
 		all = append(all,
 			protected{read("snapshot"), toWrite("acl", ""), false},
 			protected{read("acl/templated-policies"), toRead("acl", ""), true})
 	}
-	g.nextProtected++
-	return all[g.nextProtected%len(all)]
+	return all
 }

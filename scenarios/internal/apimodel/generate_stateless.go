@@ -5,6 +5,12 @@ import "strings"
 // stateless returns an invalid request, or a read of which only the status is compared. It cycles through them, to
 // cover them evenly.
 func (g *Generator) stateless() request {
+	all := statelessRequests(g.features.ACLs)
+	g.nextStateless++
+	return all[g.nextStateless%len(all)]
+}
+
+func statelessRequests(acls bool) []stateless {
 	const key = "/v1/kv/" + KeyPrefix + "a"
 	const node = `"Node":"` + NodePrefix + `a"`
 	all := []stateless{
@@ -40,7 +46,7 @@ func (g *Generator) stateless() request {
 	} {
 		all = append(all, stateless{method: "GET", target: "/v1/" + path, status: 200})
 	}
-	if g.features.ACLs {
+	if acls {
 		all = append(all,
 			stateless{method: "GET", target: "/v1/acl/replication", status: 200},
 			stateless{"PUT", "/v1/acl/policy", `{"Name":"` + Marker + ` p"}`, 500, "invalid Name"},
@@ -48,6 +54,5 @@ func (g *Generator) stateless() request {
 			stateless{"DELETE", "/v1/acl/token/00000000-0000-0000-0000-000000000002", "", 500, "not permitted"},
 		)
 	}
-	g.nextStateless++
-	return all[g.nextStateless%len(all)]
+	return all
 }

@@ -8,12 +8,16 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
+
+	"github.com/hashicorp/go-msgpack/v2/codec"
+
+	"tribune/scenarios/internal/jsondiff"
 )
 
 // Consistency modes of reads.
@@ -93,17 +97,7 @@ func (r Request) String() string {
 	if len(m.body) == 0 {
 		return r.caller.sign(m.method + " " + u.String())
 	}
-	return r.caller.sign(m.method + " " + u.String() + " " + abbreviate(canonical(m.body)))
-}
-
-// maxShown is the maximum number of bytes of a body that a violation's text shows.
-const maxShown = 500
-
-func abbreviate(text string) string {
-	if len(text) > maxShown {
-		return strings.ToValidUTF8(text[:maxShown], "") + "..."
-	}
-	return text
+	return r.caller.sign(m.method + " " + u.String() + " " + jsondiff.Abbreviate(canonical(m.body)))
 }
 
 // Op is a request with its outcome.
@@ -128,9 +122,14 @@ func (o *Op) Receive(r *http.Response) error {
 	if err = errors.Join(err, r.Body.Close()); err != nil {
 		return err
 	}
-	o.Status, o.Body, o.Filtered = r.StatusCode, body, r.Header.Get(filteredHeader) == "true"
-	o.Index, _ = strconv.ParseUint(r.Header.Get("X-Consul-Index"), 10, 64) // 0 if there is none
+	o.SetResponse(r.StatusCode, r.Header, body)
 	return nil
+}
+
+// SetResponse records the response to o.
+func (o *Op) SetResponse(status int, h http.Header, body []byte) {
+	o.Status, o.Body, o.Filtered = status, body, h.Get(filteredHeader) == "true"
+	o.Index, _ = strconv.ParseUint(h.Get("X-Consul-Index"), 10, 64) // 0 if there is none
 }
 
 // String describes the client, the agent, the times and the request.
@@ -214,15 +213,21 @@ type checker struct {
 	versions   []version
 	ops        []*observation
 	violations []Violation
+	handle     *codec.MsgpackHandle
+	lookBack   int // how many earlier versions indexMismatch examines at most
+}
+
+func newChecker(h History) *checker {
+	return &checker{History: h, handle: &codec.MsgpackHandle{WriteExt: true}, lookBack: math.MaxInt}
 }
 
 // Check returns the first violation of each property; it skips the timing checks if Responses is violated. An error
 // means that a part of the history could not be checked.
 func (h History) Check() ([]Violation, error) {
-	c := &checker{History: h}
+	c := newChecker(h)
 	c.addElections()
 	for _, o := range h.Ops {
-		c.observe(o)
+		c.ops = append(c.ops, c.observe(o, !o.Disturbed && c.faultFree(o.Call, o.Return)))
 	}
 	if err := c.replay(); err != nil {
 		return nil, err

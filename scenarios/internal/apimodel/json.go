@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"tribune/scenarios/internal/jsondiff"
 )
 
 // canonical returns JSON with sorted keys, normalized by prune. Other text is returned as is.
@@ -14,7 +16,7 @@ func canonical(text []byte) string { return message{}.canonical(text) }
 // canonical returns the canonical form of the part of a response that the model describes: it drops m.ignored and,
 // if m.shared is set, the objects of other clients.
 func (m message) canonical(text []byte) string {
-	v, isJSON := parse(text)
+	v, isJSON := jsondiff.Parse(text)
 	if !isJSON {
 		return string(text)
 	}
@@ -32,13 +34,6 @@ func (m message) canonical(text []byte) string {
 		v = nil
 	}
 	return string(marshal(v))
-}
-
-func parse(text []byte) (v any, isJSON bool) {
-	d := json.NewDecoder(bytes.NewReader(text))
-	d.UseNumber()
-	err := d.Decode(&v)
-	return v, err == nil && !d.More()
 }
 
 // errorField is the error of an operation in a transaction. A denial is reduced to textDenied.

@@ -95,33 +95,40 @@ func (c *checker) replay() error {
 			writes[o.signature] = append(writes[o.signature], o)
 		}
 	}
-	handle := &codec.MsgpackHandle{WriteExt: true}
 	c.versions = []version{{state: state{}.clone()}}
 	for _, e := range c.Log {
-		kind, cmd, err := decode(e.Command, handle)
-		if err != nil {
-			return fmt.Errorf("decode the entry at index %d: %w", e.Index, err)
+		if err := c.applyEntry(e, writes); err != nil {
+			return err
 		}
-		if cmd == nil && e.Restored == nil {
-			continue
-		}
-		last := &c.versions[len(c.versions)-1]
-		s := &step{state: last.clone(), inputs: inputs{index: e.Index}}
-		next := version{index: e.Index, notBefore: last.notBefore, committed: e.Committed}
-		if e.Restored != nil {
-			s.restore(c.versions[c.versionAt(*e.Restored)].state)
-		} else if requests := writes[callerWith(cmd.Accessor).sign(cmd.identify(kind, &s.inputs))]; len(requests) > 0 {
-			s.access, s.logged = c.accessAtCommit(last.state, cmd.guard, requests), true
-			next.outcome = outcome{requests[0].signature, s.execute(requests[0].request)}
-			next.notBefore = earliestCommit(requests, last.notBefore)
-		} else {
-			next.expiredSession = c.applyUnmatched(s, kind, cmd, e, writes)
-		}
-		if next.state = s.state; s.changed {
-			c.versions = append(c.versions, next)
-		} else if next.signature != "" {
-			last.noOps = append(last.noOps, next.outcome)
-		}
+	}
+	return nil
+}
+
+// applyEntry applies the next entry of the log. writes has the requests that it may come from, by signature.
+func (c *checker) applyEntry(e Entry, writes map[string][]*observation) error {
+	kind, cmd, err := decode(e.Command, c.handle)
+	if err != nil {
+		return fmt.Errorf("decode the entry at index %d: %w", e.Index, err)
+	}
+	if cmd == nil && e.Restored == nil {
+		return nil
+	}
+	last := &c.versions[len(c.versions)-1]
+	s := &step{state: last.clone(), inputs: inputs{index: e.Index}}
+	next := version{index: e.Index, notBefore: last.notBefore, committed: e.Committed}
+	if e.Restored != nil {
+		s.restore(c.versions[c.versionAt(*e.Restored)].state)
+	} else if requests := writes[callerWith(cmd.Accessor).sign(cmd.identify(kind, &s.inputs))]; len(requests) > 0 {
+		s.access, s.logged = c.accessAtCommit(last.state, cmd.guard, requests), true
+		next.outcome = outcome{requests[0].signature, s.execute(requests[0].request)}
+		next.notBefore = earliestCommit(requests, last.notBefore)
+	} else {
+		next.expiredSession = c.applyUnmatched(s, kind, cmd, e, writes)
+	}
+	if next.state = s.state; s.changed {
+		c.versions = append(c.versions, next)
+	} else if next.signature != "" {
+		last.noOps = append(last.noOps, next.outcome)
 	}
 	return nil
 }

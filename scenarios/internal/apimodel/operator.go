@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
+	"unicode"
 )
 
 // autopilot has the settings that the model may change without affecting the cluster. The others keep their defaults.
@@ -119,3 +121,7 @@ func (r stateless) apply(*step) response { return response{status: r.status, tex
 type unprintable struct{ request }
 
 func (unprintable) apply(*step) response { return response{status: http.StatusBadRequest} }
+
+func (m message) isUnprintable() bool {
+	return m.method != http.MethodDelete && strings.ContainsFunc(m.path, func(c rune) bool { return !unicode.IsPrint(c) })
+}

@@ -8,6 +8,8 @@ import (
 	"sort"
 
 	"github.com/anishathalye/porcupine"
+
+	"tribune/scenarios/internal/jsondiff"
 )
 
 // An event is the input of a porcupine operation. The state of the porcupine model is an index into checker.versions.
@@ -144,7 +146,7 @@ func (c *checker) explain(history []porcupine.Operation, orders [][]int) {
 	switch {
 	case stuck == nil:
 		c.violate(Responses, "the log contains a write more often than it was sent, at index %d: %s",
-			c.versions[ver+1].index, abbreviate(c.versions[ver+1].signature))
+			c.versions[ver+1].index, jsondiff.Abbreviate(c.versions[ver+1].signature))
 	case ver+1 < len(c.versions) && stuck.signature != "" && stuck.signature == c.versions[ver+1].signature:
 		c.violate(Responses, "%v: wrong response for the write at index %d: %s", stuck, c.versions[ver+1].index,
 			stuck.diff(c.versions[ver+1].response))

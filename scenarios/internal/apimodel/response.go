@@ -25,9 +25,8 @@ type observation struct {
 	mismatches map[int]*mismatch // caches checker.mismatch, by version
 }
 
-func (c *checker) observe(op Op) {
-	o := &observation{Op: op, message: op.request.encode(), mismatches: map[int]*mismatch{}}
-	o.faultFree = !o.Disturbed && c.faultFree(o.Call, o.Return)
+func (c *checker) observe(op Op, faultFree bool) *observation {
+	o := &observation{Op: op, message: op.request.encode(), mismatches: map[int]*mismatch{}, faultFree: faultFree}
 	o.filtered = o.Filtered || bytes.Contains(o.Body, []byte(`"ResultsFilteredByACLs":true`))
 	if w, isWrite := o.request.(write); isWrite && o.message.cached {
 		o.signature = w.signature() // the log does not name the token
@@ -59,7 +58,7 @@ func (c *checker) observe(op Op) {
 	default:
 		o.ordered = o.mode == Consistent || o.mode == Default && o.faultFree
 	}
-	c.ops = append(c.ops, o)
+	return o
 }
 
 // matches reports whether the operation got the response r, apart from its index.
@@ -191,7 +190,7 @@ func (c *checker) indexMismatch(o *observation, ver int, in inputs, r response) 
 		}
 		return fmt.Sprintf("X-Consul-Index is %d, want %d", o.Index, max(r.index, v.restoreIndex))
 	}
-	for i := ver; i > c.versionAt(max(o.Index, v.reapIndex)); i-- {
+	for i := ver; i > max(c.versionAt(max(o.Index, v.reapIndex)), ver-c.lookBack); i-- {
 		if earlier, _ := c.evaluate(o, i-1, in); !earlier.equal(r) {
 			return fmt.Sprintf("X-Consul-Index is %d, but the result changed at index %d", o.Index, c.versions[i].index)
 		}

@@ -13,7 +13,7 @@ const latency = 2 * time.Second
 // checkTimes checks the timing properties. A lock-delay that lasts too long and the expiry of a token show in
 // responses, so checkOrder covers them.
 func (c *checker) checkTimes() {
-	c.checkLockDelays()
+	c.checkLockDelays(0)
 	if c.versions[len(c.versions)-1].restoreIndex > 0 {
 		return // a restore ends all blocking queries, and may start a grace period for sessions
 	}
@@ -121,9 +121,11 @@ func (c *checker) checkSession(n session, versions []version) {
 	}
 }
 
-// checkLockDelays checks that no key is locked during its lock-delay. It skips delays that span a restore.
-func (c *checker) checkLockDelays() {
-	for i, v := range c.versions[1:] {
+// checkLockDelays checks that no key is locked during its lock-delay, after the given version. It skips delays that
+// span a restore.
+func (c *checker) checkLockDelays(after int) {
+	for i := after; i+1 < len(c.versions); i++ {
+		v := &c.versions[i+1]
 		for _, e := range rows(v.keys, keepAll) {
 			l, found := c.versions[i].lockDelays[e.Key]
 			if !found || l.delayEnded || !v.lockDelays[e.Key].delayEnded || e.Session == "" ||

@@ -14,7 +14,7 @@ type txn []txnOp
 // txnWrite is a transaction that writes. Its first operation names a unique key, which identifies it in the log.
 type txnWrite struct{ txn }
 
-func (t txnWrite) signature() string { return "txn " + t.txn[0].KV.Key }
+func (t txnWrite) signature() string { return "txn " + cmp.Or(t.txn[0].KV, &kvWrite{}).Key }
 
 // txnOp has exactly one field set.
 type txnOp struct {

@@ -84,7 +84,7 @@ func (v view) reply() reply {
 	case ofQuery:
 		return v.queryReply()
 	case ofAddress:
-		return reply{entries: addressEntries(v.name, v.qtype, v.ip.String(), v.Settings.NodeTTL)}
+		return reply{entries: addressEntries(v.name, v.qtype, v.ip.String(), int(v.Settings.NodeTTL))}
 	case ofDomain:
 		return v.domainReply()
 	case reverse:
@@ -326,7 +326,7 @@ func (n *node) metadata(owner string, ttl int) (all []record) {
 }
 
 func (v view) nodeReply() (r reply) {
-	n, ttl := v.findNode(v.first, v.subject), v.Settings.NodeTTL
+	n, ttl := v.findNode(v.first, v.subject), int(v.Settings.NodeTTL)
 	if n == nil {
 		return reply{rcode: dns.RcodeNameError}
 	}
@@ -409,8 +409,8 @@ func (v view) domainReply() reply {
 	}
 	for _, server := range slices.Sorted(maps.Keys(v.Servers)) {
 		name := v.fullName(server, "node")
-		e := single(newRecord(v.domain, v.Settings.NodeTTL, dns.TypeNS, name))
-		e.extra = addressRecords(name, dns.TypeANY, v.Servers[server], v.Settings.NodeTTL)
+		e := single(newRecord(v.domain, int(v.Settings.NodeTTL), dns.TypeNS, name))
+		e.extra = addressRecords(name, dns.TypeANY, v.Servers[server], int(v.Settings.NodeTTL))
 		r.entries = append(r.entries, e)
 	}
 	return r

@@ -52,7 +52,7 @@ func TestCheck(t *testing.T) {
 		},
 	} {
 		conditions := &Conditions{Writes: writes, Known: len(writes),
-			Settings: Settings{DisableCompression: true, ServiceTTL: map[string]int{"*": 9, "d*": 5}}}
+			Settings: Settings{Answers: Answers{DisableCompression: true, ServiceTTL: map[string]seconds{"*": 9, "d*": 5}}}}
 		if c.change != nil {
 			c.change(conditions)
 		}

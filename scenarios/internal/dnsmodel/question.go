@@ -32,7 +32,7 @@ const (
 	subnetBits = 24
 )
 
-// A Question is a query together with its meaning, so that the model need not parse names.
+// A Question is a query together with its meaning.
 type Question struct {
 	TCP bool
 
@@ -48,18 +48,6 @@ type Question struct {
 	tags      []string
 	ip        netip.Addr
 	elsewhere bool // about a datacenter that does not exist
-}
-
-func (q Question) String() string {
-	transport := "UDP"
-	if q.TCP {
-		transport = "TCP"
-	}
-	text := fmt.Sprintf("%s %v %v over %s", q.name, dns.Class(q.class), dns.Type(q.qtype), transport)
-	if q.size > 0 {
-		text += fmt.Sprintf(" with EDNS%d for %d bytes", q.version, q.size)
-	}
-	return text
 }
 
 // Msg returns the query.

@@ -1,29 +1,74 @@
 package dnsmodel
 
 import (
+	"encoding/json"
+	"fmt"
 	"math/rand/v2"
 	"net"
 	"strings"
+	"time"
 
 	"github.com/miekg/dns"
 
 	"tribune/scenarios/internal/aclmodel"
 )
 
-// Settings are the settings of an agent that change its answers. Times are in seconds.
+// Settings are the settings of an agent that change its answers. Their JSON is a configuration file.
 type Settings struct {
-	Domain, AltDomain string // one of them is "consul."; AltDomain may be empty
+	Domain    string     `json:"domain"` // this or AltDomain is "consul."
+	AltDomain string     `json:"alt_domain,omitempty"`
+	Recursors []Recursor `json:"recursors,omitempty"`
+	Answers   `json:"dns_config"`
+}
 
-	NodeTTL                        int
-	ServiceTTL                     map[string]int
-	Refresh, Retry, Expire, MinTTL uint32
+// Answers are the settings below dns_config.
+type Answers struct {
+	NodeTTL            seconds            `json:"node_ttl,omitempty"`
+	ServiceTTL         map[string]seconds `json:"service_ttl,omitempty"`
+	SOA                `json:"soa"`
+	AllowStale         bool   `json:"allow_stale"`
+	OnlyPassing        bool   `json:"only_passing,omitempty"`
+	SeveralTags        bool   `json:"several_tags,omitempty"`
+	NodeMetaTXT        bool   `json:"enable_additional_node_meta_txt"`
+	EnableTruncate     bool   `json:"enable_truncate,omitempty"`
+	DisableCompression bool   `json:"disable_compression,omitempty"`
+	UDPAnswerLimit     int    `json:"udp_answer_limit"`
+	ARecordLimit       int    `json:"a_record_limit,omitempty"`
+	RecursorStrategy   string `json:"recursor_strategy"`
+}
 
-	AllowStale, OnlyPassing, SeveralTags, NodeMetaTXT bool
-	EnableTruncate, DisableCompression                bool
-	UDPAnswerLimit, ARecordLimit                      int
+// SOA has the times of the SOA record, in seconds.
+type SOA struct {
+	Refresh uint32 `json:"refresh"`
+	Retry   uint32 `json:"retry"`
+	Expire  uint32 `json:"expire"`
+	MinTTL  uint32 `json:"min_ttl"`
+}
 
-	Recursors       []Recursor
-	RandomRecursors bool
+// seconds is a duration that a configuration file writes as "7s".
+type seconds int
+
+// MarshalText implements encoding.TextMarshaler.
+func (s seconds) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%ds", s), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (s *seconds) UnmarshalText(text []byte) error {
+	d, err := time.ParseDuration(string(text))
+	*s = seconds(d.Seconds())
+	return err
+}
+
+// DefaultSettings returns the settings of an agent that has configured none.
+func DefaultSettings() Settings {
+	return Settings{Domain: "consul.", Answers: Answers{
+		SOA: SOA{Refresh: 3600, Retry: 600, Expire: 86400}, AllowStale: true, NodeMetaTXT: true, UDPAnswerLimit: 3,
+	}}
+}
+
+// File returns the settings as a configuration file in JSON.
+func (s Settings) File() []byte {
+	text, _ := json.Marshal(s) // all values are plain data
+	return text
 }
 
 // NewSettings returns random settings for the agent with this number.
@@ -31,24 +76,26 @@ func NewSettings(rng *rand.Rand, agent int) Settings {
 	coin := func() bool { return rng.IntN(2) == 0 }
 	s := Settings{
 		Domain: "consul.", AltDomain: pick(rng, "", "alt.consul.", "discovery.test."),
-		NodeTTL: pick(rng, 0, 7, 7), ServiceTTL: map[string]int{},
-		Refresh: 100 + rng.Uint32N(9), Retry: 200 + rng.Uint32N(9), Expire: 300 + rng.Uint32N(9), MinTTL: rng.Uint32N(4),
-		AllowStale: coin(), OnlyPassing: coin(), SeveralTags: coin(), NodeMetaTXT: rng.IntN(3) > 0,
-		EnableTruncate: coin(), DisableCompression: coin(),
-		UDPAnswerLimit: pick(rng, 0, 1, 2, 3), ARecordLimit: pick(rng, 0, 1, 2),
-		Recursors:       pick(rng, nil, nil, []Recursor{Working}, []Recursor{Failing, Working}, []Recursor{Failing}),
-		RandomRecursors: coin(),
+		Recursors: pick(rng, nil, nil, []Recursor{Working}, []Recursor{Failing, Working}, []Recursor{Failing}),
+		Answers: Answers{
+			NodeTTL: pick[seconds](rng, 0, 7, 7), ServiceTTL: map[string]seconds{},
+			SOA:        SOA{100 + rng.Uint32N(9), 200 + rng.Uint32N(9), 300 + rng.Uint32N(9), rng.Uint32N(4)},
+			AllowStale: coin(), OnlyPassing: coin(), SeveralTags: coin(), NodeMetaTXT: rng.IntN(3) > 0,
+			EnableTruncate: coin(), DisableCompression: coin(),
+			UDPAnswerLimit: pick(rng, 0, 1, 2, 3), ARecordLimit: pick(rng, 0, 1, 2),
+			RecursorStrategy: pick(rng, "sequential", "random"),
+		},
 	}
 	if s.AltDomain != "" && coin() {
 		s.Domain, s.AltDomain = s.AltDomain, s.Domain
 	}
 	for i, pattern := range []string{"*", "z*", "zdb*", "zdbx*", "zapi*"} {
 		if coin() {
-			s.ServiceTTL[pattern] = 10 * i
+			s.ServiceTTL[pattern] = seconds(10 * i)
 		}
 	}
 	for n := range 8 {
-		s.ServiceTTL[strings.ToLower(pick(rng, serviceNames(zoneID(agent, n))...))] = pick(rng, 0, 55)
+		s.ServiceTTL[strings.ToLower(pick(rng, serviceNames(zoneID(agent, n))...))] = pick[seconds](rng, 0, 55)
 	}
 	return s
 }
@@ -57,11 +104,11 @@ func NewSettings(rng *rand.Rand, agent int) Settings {
 func (s Settings) serviceTTL(name string) int {
 	name = strings.ToLower(name)
 	if ttl, ok := s.ServiceTTL[name]; ok {
-		return ttl
+		return int(ttl)
 	}
 	for n := len(name); n >= 0; n-- {
 		if ttl, ok := s.ServiceTTL[name[:n]+"*"]; ok {
-			return ttl
+			return int(ttl)
 		}
 	}
 	return 0

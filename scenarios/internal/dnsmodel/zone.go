@@ -6,7 +6,7 @@
 // of a zone, however stale, is a prefix of its writes.
 //
 //   - zone.go: zones; settings.go: the settings and the token of the agent, and its recursors.
-//   - question.go: random questions.
+//   - question.go: random questions; text.go: their text, and its meaning.
 //   - answer.go: the possible responses to a question; check.go: their comparison with a response.
 package dnsmodel
 
@@ -38,7 +38,12 @@ type (
 		TaggedAddresses      map[string]struct{ Address string }
 		Weights              struct{ Passing, Warning int }
 	}
-	check struct{ CheckID, Name, ServiceID, Status string }
+	check        struct{ CheckID, Name, ServiceID, Status string }
+	registration struct {
+		node
+		Service *service `json:",omitempty"`
+		Check   *check   `json:",omitempty"`
+	}
 	query struct {
 		Name     string
 		Template struct{ Type string }
@@ -67,11 +72,7 @@ func (w Write) Request() (method, path string, body []byte) {
 		body, _ = json.Marshal(w.query) // all values are plain data
 		return "POST", "/v1/query", body
 	}
-	body, _ = json.Marshal(struct {
-		node
-		Service *service `json:",omitempty"`
-		Check   *check   `json:",omitempty"`
-	}{*w.node, w.service, w.check})
+	body, _ = json.Marshal(registration{*w.node, w.service, w.check})
 	return "PUT", "/v1/catalog/register", body
 }
 

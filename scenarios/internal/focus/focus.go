@@ -5,7 +5,7 @@
 //   - focus.go: the table of focuses, and the choice of one for a seed.
 //   - storm.go: the storm under construction, and its timeline.
 //   - episodes.go: short sequences of faults that several focuses use.
-//   - raft.go, data.go, agents.go, security.go, datacenters.go, audits.go, upgrade.go: the focuses.
+//   - raft.go, data.go, agents.go, security.go, datacenters.go, audits.go, steps.go, upgrade.go: the focuses.
 package focus
 
 import (
@@ -24,30 +24,42 @@ type Focus struct {
 }
 
 // All lists the focuses in the order in which seeds take them. Neighbours differ as much as possible, so that the
-// first few seeds already reach many features. With more than 32 rows, 40 seeds no longer reach them all.
+// first few seeds already reach many features. With more than 39 rows, 40 seeds no longer reach them all.
 func All() []Focus {
 	return []Focus{
 		{"api", "random requests and sessions in a calm cluster, with clock faults and restarts from snapshots", api},
+		{"steps-agent", "stepwise: services, checks of all types, watches and reloads of a client agent",
+			oneServer(700, false, "registrations", "outside", "files", "keys")},
 		{"health", "health checks, DNS, sessions and the web UI notice dead services and nodes in time", health},
 		{"power", "power failures while the log is written", power},
+		{"steps-acl", "stepwise: all requests, with tokens that have few permissions",
+			oneServer(1500, true, "acls", "api")},
 		{"acl-revocation", "tokens and default reads while leaders are cut off", aclRevocation},
 		{"anti-entropy", "services of client agents that crash or are cut off, then an idle catalog", antiEntropy},
 		{"watches", "blocking queries and lists while servers fail", watches},
+		{"steps-cluster", "stepwise: all requests, at three or five servers", stepsInCluster},
 		{"locks", "a lock whose holder loses its session, while servers restart from snapshots", locks},
 		{"failover", "requests and prepared queries across dead links between datacenters", failover},
 		{"snapshots", "followers that fall behind and fail while they install a snapshot", snapshots},
+		{"steps-locks", "stepwise: keys, transactions, sessions and locks",
+			oneServer(1800, false, "keys", "sessions", "api")},
 		{"certificates", "rotation of gossip keys and certificates, with power failures and clock jumps", certificates},
 		{"restores", "restores of snapshots that are interrupted", restores},
 		{"agent-audits", "the audits of a client agent", agentAudits},
 		{"leases", "consistent reads at a deposed leader whose clock is slow", leases},
+		{"steps-dns", "stepwise: DNS and the configuration of a client agent, with ACLs",
+			oneServer(1200, true, "dns", "registrations", "outside", "files")},
 		{"catalog", "many requests about the catalog, and nodes that change their names while agents die", catalog},
 		{"acl-datacenters", "replication of tokens to a datacenter that is cut off or loses power", aclDatacenters},
 		{"disks", "full, failing, slow and stalled disks; writes must resume in time", disks},
 		{"elections", "crashes and partitions during elections", elections},
+		{"steps-catalog", "stepwise: the catalog and what depends on it, with ACLs",
+			oneServer(1500, true, "catalog", "sessions", "api")},
 		{"forwarding", "transactions, locks and semaphores through client agents that lose connections", forwarding},
 		{"backups", "backups and recoveries while a follower lags; the leader must stay", backups},
 		{"leader-audits", "the audits of the leader's tasks and of servers", leaderAudits},
 		{"rejoin", "user events and the catalog after all agents have stopped", rejoin},
+		{"steps-wan", "stepwise: all requests, from two datacenters", stepsInDatacenters},
 		{"new-leaders", "reads and the ACL bootstrap at new leaders with slow disks", newLeaders},
 		{"stale-reads", "the age of stale reads and DNS answers in partitions", staleReads},
 		{"rollout", "encryption is turned on by restarts, with power failures", rollout},
@@ -81,8 +93,8 @@ func Named(name string) (Focus, bool) {
 }
 
 const (
-	broadOneIn    = 5 // the share of seeds whose storm is broad
-	thoroughOneIn = 4 // the share of storms whose recovery is not brief
+	broadOneIn    = 40 // the share of seeds whose storm is broad
+	thoroughOneIn = 4  // the share of storms whose recovery is not brief
 )
 
 // Resolve returns the storm s with the focus that a seed gives it: spec.FocusEach becomes spec.FocusBroad or a name

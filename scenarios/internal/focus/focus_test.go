@@ -89,7 +89,7 @@ func TestEverythingIsInAFocus(t *testing.T) {
 	// These keys say how to run a scenario or what to expect of it, not what happens in it.
 	exempt := []string{
 		".About", ".Topics", ".Storm", ".Plain", ".Schedule.Window", ".Branches", ".Explore.", ".Allow.", ".Strict", ".Seeds",
-		".Recovery.", ".Checks.Sequential", ".Checks.Staleness", ".Checks.Durable", ".Checks.Leaks",
+		".Steps", ".Stepwise.Models", ".Recovery.", ".Checks.Sequential", ".Checks.Staleness", ".Checks.Durable", ".Checks.Leaks",
 		".Checks.Transactions", ".Checks.Locks", ".Checks.Invariants", ".Checks.Recovery", ".Checks.Exclusive",
 	}
 	for name, ok := range used {
@@ -110,8 +110,8 @@ func TestFortySeedsReachEveryFocus(t *testing.T) {
 				brief++
 			}
 		}
-		if len(seen) != len(focus.All())+1 || seen[spec.FocusBroad] != 8 {
-			t.Errorf("40 seeds from %d have the focuses %v, want all of them, and 8 broad storms", first, seen)
+		if len(seen) != len(focus.All())+1 || seen[spec.FocusBroad] != 1 {
+			t.Errorf("40 seeds from %d have the focuses %v, want all of them, and one broad storm", first, seen)
 		}
 		if brief < 20 || brief == 40 {
 			t.Errorf("%d of 40 seeds from %d have a brief recovery, want most but not all", brief, first)

@@ -64,7 +64,7 @@ func newStorm(base spec.Scenario, r *rand.Rand) *storm {
 
 // finish varies the settings that the focus has left alone, and returns the scenario.
 func (s *storm) finish() spec.Scenario {
-	if len(s.Workload.Audits) == 0 {
+	if len(s.Workload.Audits) == 0 && !s.IsStepwise() {
 		if s.Disk.Sync.Duration == 0 {
 			s.Disk.Sync.Duration = s.between(100*time.Microsecond, 5*ms)
 		}
@@ -98,8 +98,16 @@ func (s *storm) between(low, high time.Duration) time.Duration {
 
 func pick[T any](s *storm, values ...T) T { return values[s.r.IntN(len(values))] }
 
-// nodes sets the numbers of servers and client agents.
-func (s *storm) nodes(servers, agents int) { s.Topology.Servers, s.Topology.Agents = servers, agents }
+// nodes sets the usual numbers of servers and client agents. Some storms get two servers or one agent more.
+func (s *storm) nodes(servers, agents int) {
+	if servers < 5 && s.oneIn(5) {
+		servers += 2
+	}
+	if agents > 0 && s.oneIn(5) {
+		agents++
+	}
+	s.Topology.Servers, s.Topology.Agents = servers, agents
+}
 
 // kv sets the number of KV clients, their operations per second and the number of their keys.
 func (s *storm) kv(clients int, rate float64, keys int) {

@@ -5,10 +5,11 @@ import "tribune/linearizability/property"
 func models() []property.Invariant {
 	return []property.Invariant{
 		ReferenceModel, WaitOfBlockingQuery, Expiry, ResponseWithoutFaults, ModelOfDNS, ModelOfAgent, Audit,
+		Step, NeutralStep, SameAnswer, WatcherWakes,
 	}
 }
 
-// The invariants of the reference model and of audits.
+// The invariants of the reference models, of audits and of stepwise runs.
 var (
 	ReferenceModel = property.Invariant{
 		Name: "reference model",
@@ -34,7 +35,7 @@ var (
 	}
 	ModelOfDNS = property.Invariant{
 		Name: "model of DNS",
-		Requirement: "each DNS response to an agent fuzzer has the code, flags and records that the model computes " +
+		Requirement: "each DNS response has the code, flags and records that the model computes " +
 			"from the agent's settings and token, and from a state that the servers may have",
 		Source: "Consul, \"DNS\"; RFC 2308, 2782, 6891 and 7871",
 	}
@@ -47,5 +48,21 @@ var (
 	Audit = property.Invariant{
 		Name:        "audit",
 		Requirement: "each audit in `workload.audits` gets the documented results, within the documented times",
+	}
+	Step = property.Invariant{
+		Name:        "step",
+		Requirement: "each step succeeds, or gets the `status` and `want` that it states",
+	}
+	NeutralStep = property.Invariant{
+		Name:        "neutral step",
+		Requirement: "a restart, an unchanged or refused reload, a compaction, a change of leaders and a clock jump change no response",
+	}
+	SameAnswer = property.Invariant{
+		Name:        "same answer",
+		Requirement: "in a settled cluster, a read has one result at every agent, in every mode, from the cache and from another datacenter",
+	}
+	WatcherWakes = property.Invariant{
+		Name:        "watcher wakes",
+		Requirement: "after a step, each blocking query and each handler of a watch has got the current result, once",
 	}
 )

@@ -72,6 +72,9 @@ func closestFocus(dir string, m mutants.Mutant, storm spec.Scenario) (string, er
 func traits(s spec.Scenario) []string {
 	all := append([]string{"encryption " + s.Agent.Encryption, "reads " + s.Workload.Reads, "via " + s.Workload.Via},
 		s.AuditNames()...)
+	if s.IsStepwise() { // its steps are those of the fuzzers
+		all = append(slices.Concat(all, s.Stepwise.Kinds), "steps", spec.Fuzzers)
+	}
 	for group, size := range s.Workload.Groups {
 		if size > 0 {
 			all = append(all, group)

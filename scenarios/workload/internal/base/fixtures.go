@@ -4,6 +4,8 @@ import (
 	_ "embed"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
+
+	"tribune/scenarios/internal/modellog"
 )
 
 const (
@@ -23,7 +25,7 @@ var ConsulSnapshot []byte
 
 // The content of ConsulSnapshot.
 const (
-	ConsulSnapshotIndex = 1011
+	ConsulSnapshotIndex = modellog.ConsulSnapshotIndex
 	ConsulKeyPrefix     = "imported/" // prefix of its keys
 	ConsulKeyCount      = 3           // number of those keys
 )

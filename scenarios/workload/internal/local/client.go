@@ -5,7 +5,7 @@
 //
 //   - client.go: requests, and what the faults so far allow.
 //   - registrar.go: services, checks and maintenance modes (package agentmodel).
-//   - resolver.go: DNS (package dnsmodel); exchange.go: one query, and the recursors.
+//   - resolver.go: DNS (package dnsmodel).
 package local
 
 import (

@@ -37,13 +37,14 @@ type Registrar struct {
 	// PowerFailed tells of a power failure that is not in the log of faults.
 	PowerFailed bool
 
-	model    *agentmodel.Model
-	last     string        // the last change or restart
-	lastAt   time.Duration // when it began
-	observed time.Duration // when the agent last matched the model
-	followed bool          // the catalog has matched since the last change or restart
-	limit    time.Duration // the calm time after which it must
-	lag      error         // how the catalog differed when it was last read
+	generator agentmodel.Generator
+	model     *agentmodel.Model
+	last      string        // the last change or restart
+	lastAt    time.Duration // when it began
+	observed  time.Duration // when the agent last matched the model
+	followed  bool          // the catalog has matched since the last change or restart
+	limit     time.Duration // the calm time after which it must
+	lag       error         // how the catalog differed when it was last read
 
 	delayed map[string]time.Duration // by check: when only its output last changed
 }
@@ -69,7 +70,8 @@ func (r *Registrar) Step() error {
 			return err
 		}
 	}
-	return r.apply(r.model.Next(r.rng, r.NodeChecks))
+	r.generator.Rand, r.generator.NodeChecks = r.rng, r.NodeChecks
+	return r.apply(r.generator.Next(r.model.Registry))
 }
 
 // Finish is a step that removes a check of the node. It returns "" when none is left and the catalog has followed,
@@ -141,10 +143,10 @@ func (r *Registrar) apply(c agentmodel.Change) error {
 	if ok, err := r.checkAgent(); !ok {
 		return err
 	}
-	read, call := r.model.NextRead(r.rng), r.World.Now()
-	if resp := r.send(http.MethodGet, read.Path, nil); r.calm(call) || !mayFail(resp) {
-		if err := read.Check(resp.status, resp.body); err != nil {
-			return fmt.Errorf("GET %s after %s: %w", read.Path, r.last, err)
+	path, call := agentmodel.NextRead(r.rng), r.World.Now()
+	if resp := r.send(http.MethodGet, path, nil); r.calm(call) || !mayFail(resp) {
+		if err := r.model.Read(path)(resp.status, resp.body); err != nil {
+			return fmt.Errorf("GET %s after %s: %w", path, r.last, err)
 		}
 	}
 	return r.checkCatalog()

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"tribune/impl/config"
-	"tribune/impl/dns"
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/dnsclient"
 	"tribune/scenarios/internal/dnsmodel"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim/nemesis"
@@ -41,10 +41,11 @@ type Resolver struct {
 
 	zones   int // how many were begun
 	zone    *dnsmodel.Zone
-	acked   []time.Duration // when each write of the zone was acknowledged
-	asked   int             // the number of questions since then
-	token   dnsmodel.Token  // the meaning of secret
-	garbage []request       // remove what the zone has created
+	acked   []time.Duration  // when each write of the zone was acknowledged
+	asked   int              // the number of questions since then
+	token   dnsmodel.Token   // the meaning of secret
+	garbage []request        // remove what the zone has created
+	lost    []dnsmodel.Token // set by requests without a response, which may take effect even after a later one
 }
 
 type request struct {
@@ -80,21 +81,8 @@ func (r *Resolver) configure(rng *rand.Rand, c *config.Config) {
 	s.AllowStale = s.AllowStale || scenario.Workload.MaxStale.Duration > 0
 	r.settings, r.settingsOf = s, r.agent.Starts()
 
-	c.Domain, c.AltDomain = s.Domain, s.AltDomain
-	d := &c.DNS
-	d.NodeTTL, d.ServiceTTL = time.Duration(s.NodeTTL)*time.Second, map[string]time.Duration{}
-	for name, ttl := range s.ServiceTTL {
-		d.ServiceTTL[name] = time.Duration(ttl) * time.Second
-	}
-	d.SOA = dns.SOA{Refresh: s.Refresh, Retry: s.Retry, Expire: s.Expire, MinTTL: s.MinTTL}
-	d.AllowStale, d.OnlyPassing, d.SeveralTags, d.NodeMetaTXT = s.AllowStale, s.OnlyPassing, s.SeveralTags, s.NodeMetaTXT
-	d.EnableTruncate, d.DisableCompression = s.EnableTruncate, s.DisableCompression
-	d.UDPAnswerLimit, d.ARecordLimit = s.UDPAnswerLimit, s.ARecordLimit
-	for _, address := range s.Recursors {
-		d.Recursors = append(d.Recursors, string(address))
-	}
-	if s.RandomRecursors {
-		d.RecursorStrategy = dns.Random
+	if err := c.Merge(s.File(), true); err != nil {
+		panic(err) // ends the agent's process, which the run reports
 	}
 }
 
@@ -132,7 +120,7 @@ func (r *Resolver) Finish() (waitsFor string, err error) {
 
 func (r *Resolver) catchUp() {
 	if r.restarted() {
-		r.secret, r.token = "", dnsmodel.Token{} // tokens are not persisted
+		r.secret, r.token, r.lost = "", dnsmodel.Token{}, nil // tokens are not persisted
 	}
 }
 
@@ -205,12 +193,14 @@ func (r *Resolver) create(kind string, object, result any) bool {
 
 // setToken sets the agent's dns token, and reports whether it has succeeded.
 func (r *Resolver) setToken(secret string, t dnsmodel.Token) bool {
-	if secret == r.secret {
+	if secret == r.secret && r.lost == nil {
 		return true
 	}
 	resp := r.send(http.MethodPut, r.asAdmin("/v1/agent/token/dns"), fmt.Appendf(nil, `{"Token": %q}`, secret))
 	if resp.status != http.StatusOK {
-		r.secret = lostSecret
+		if r.secret = lostSecret; resp.status == 0 && !resp.unsent {
+			r.lost = append(r.lost, t)
+		}
 		time.Sleep(pollInterval)
 		return false
 	}
@@ -227,7 +217,7 @@ func (r *Resolver) ask() error {
 	q := r.zone.NewQuestion(r.rng, settings)
 	var response []byte
 	var err error
-	if !r.do(func() { response, err = exchange(r.agent.Host().Network(), q, settings.Recursors) }) {
+	if !r.do(func() { response, err = dnsclient.Exchange(r.agent.Host().Network(), q, settings.Recursors) }) {
 		return nil
 	}
 	calm, faults := r.calmSince(call), r.FaultLog().Faults
@@ -238,11 +228,16 @@ func (r *Resolver) ask() error {
 			Servers: r.servers, ServersHealthy: calm && len(faults) == 0, Disturbed: !calm,
 		}
 		err = c.Check(q, response)
+		for _, c.Token = range r.lost {
+			if c.Check(q, response) == nil {
+				return nil
+			}
+		}
 	} else if !calm {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("%v: %w. The settings are %+v, and the token is %+v", q, err, settings, r.token)
+		return fmt.Errorf("%v: %w. The settings are %s, and the token is %+v", q, err, settings.File(), r.token)
 	}
 	return nil
 }

@@ -1,4 +1,5 @@
-package local
+// Package dnsclient asks an agent the questions of package dnsmodel, and plays its recursors.
+package dnsclient
 
 import (
 	"context"
@@ -18,8 +19,8 @@ const (
 	dnsTimeout = 10 * time.Second // longer than an agent tries to answer
 )
 
-// exchange sends a question to the agent of this machine, and returns its response. The recursors run meanwhile.
-func exchange(n host.Network, q dnsmodel.Question, recursors []dnsmodel.Recursor) ([]byte, error) {
+// Exchange sends a question to the agent of this machine, and returns its response. The recursors run meanwhile.
+func Exchange(n host.Network, q dnsmodel.Question, recursors []dnsmodel.Recursor) ([]byte, error) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	network, listen := "udp", listenUDP

@@ -1,0 +1,72 @@
+package format
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+
+	"tribune/scenarios/internal/steps"
+	"tribune/scenarios/internal/stepwise"
+	"tribune/scenarios/spec"
+)
+
+// maxGenerated limits stepwise.generate, since a run keeps each step and each state of its models.
+const maxGenerated = 100_000
+
+// steps validates the steps of a scenario, and that it has nothing that a stepwise run would ignore.
+func (c *checker) steps() {
+	s := c.scenario
+	c.between("stepwise.generate", s.Stepwise.Generate, 0, maxGenerated)
+	if !s.IsStepwise() {
+		if !reflect.ValueOf(s.Stepwise).IsZero() {
+			c.fail("stepwise", "stepwise: there are no steps; list them under steps, or set stepwise.generate")
+		}
+		return
+	}
+	var kinds []string
+	for _, k := range stepwise.Kinds() {
+		if kinds = append(kinds, k.Name); slices.Contains(s.Stepwise.Kinds, k.Name) && !k.Possible(s) {
+			c.fail("stepwise.kinds", "stepwise.kinds: %s needs %s", k.Name, k.Needs)
+		}
+	}
+	for _, name := range s.Stepwise.Kinds {
+		c.oneOf("stepwise.kinds", name, kinds)
+	}
+	if key := stepConflict(*s); key != "" {
+		c.fail(key, "%s: nothing but its steps happens in a stepwise run; remove this key", key)
+	}
+	if c.err == nil { // the topology is valid
+		if i, err := steps.Validate(*s); err != nil {
+			c.fail(fmt.Sprintf("steps[%d]", i), "step %d: %v", i+1, err)
+		}
+	}
+}
+
+// stepConflict returns a key that is set although a stepwise run has no use for it, or "".
+func stepConflict(s spec.Scenario) string {
+	defaults := spec.Defaults()
+	s.Agent.SnapshotThreshold, s.Agent.TrailingLogs, s.Agent.ACLKeyList = 0, 0, false
+	for field, value := range reflect.ValueOf(s.Agent).Fields() {
+		if !value.Equal(reflect.ValueOf(defaults.Agent).FieldByIndex(field.Index)) {
+			return "agent." + field.Tag.Get("yaml")
+		}
+	}
+	for _, key := range []struct {
+		name string
+		set  bool
+	}{
+		{"storm", s.Storm},
+		{"faults", len(s.AllFaults()) > 0},
+		{"workload", !reflect.DeepEqual(s.Workload, defaults.Workload)},
+		{"explore", !reflect.ValueOf(s.Explore).IsZero()},
+		{"upgrade", s.Upgrades()},
+		{"network", s.Network != defaults.Network},
+		{"disk", s.Disk != defaults.Disk},
+		{"clocks", s.Clocks.Skew.Duration != 0 || len(s.Clocks.Rates) > 0},
+	} {
+		if key.set {
+			return key.name
+		}
+	}
+	return ""
+}

@@ -1,0 +1,215 @@
+package agentmodel
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+// An Agent is the model of an agent to which nothing happens without the model's knowledge. So it also predicts what
+// depends on time, on the configuration and on the probed services. Times are those of the simulation.
+type Agent struct {
+	Registry
+	Offset time.Duration // by which the wall clock was set forward
+
+	file    file
+	discard bool              // discard_check_output
+	answers map[string]string // of the probed services, by the type of check
+	saved   map[string]update // by check
+	changed time.Duration     // the end of the last change, after which no removed check runs
+	settled time.Duration
+}
+
+// update is the last update of a TTL check, which survives a restart until a time on the wall clock.
+type update struct {
+	result
+	until time.Duration
+}
+
+// run is the state of a running check.
+type run struct {
+	started, expires    time.Duration
+	probed              time.Duration // the end of the last probe, or 0
+	successes, failures int           // consecutive ones
+	answer              string        // to the last probe, if the status reflects it
+}
+
+// NewAgent returns the model of an agent without registrations.
+func NewAgent() *Agent {
+	return &Agent{Registry: New().Registry, answers: map[string]string{}, saved: map[string]update{}}
+}
+
+// Commit records a change that was sent at call, and has now got its expected status.
+func (a *Agent) Commit(c Change, call, now time.Duration) {
+	a.Registry = c.after
+	if check, updated := a.Checks[c.updated]; updated {
+		check.run.expires = call + duration(check.spec.TTL)
+		a.saved[c.updated] = update{check.result, check.run.expires + a.Offset}
+		a.report(c.updated, check.result)
+	}
+	a.start(call, now)
+}
+
+func duration(text string) time.Duration {
+	d, _ := time.ParseDuration(text) // 0 if there is none
+	return d
+}
+
+// Configure sets the file with services and checks, and discard_check_output. Reload or Restart must follow.
+func (a *Agent) Configure(text string, discardOutput bool, now time.Duration) (err error) {
+	if a.discard != discardOutput {
+		a.discard = discardOutput
+		a.awaitProbes(now, func(Check) bool { return true })
+	}
+	a.file, err = parseFile(text)
+	return err
+}
+
+// Reload records a reload. The definitions in the file replace those of the last one, and any others with their IDs.
+func (a *Agent) Reload(call, now time.Duration) {
+	for id, s := range a.Services {
+		if s.fromFile && !slices.ContainsFunc(a.file.Services, func(d serviceSpec) bool { return d.id() == id }) {
+			a.removeService(id)
+		}
+	}
+	a.forgetRemoved()
+	defined := a.file.addTo(a.Registry)
+	for id, c := range a.Checks {
+		if slices.Contains(defined, id) {
+			c.fromFile = true
+			a.Checks[id] = c
+		} else if c.fromFile {
+			delete(a.Checks, id)
+		}
+	}
+	a.link()
+	a.start(call, now)
+}
+
+// addTo adds the definitions to a registry, and returns the IDs of the checks among them.
+func (f file) addTo(r Registry) (checks []string) {
+	for _, d := range f.Services {
+		checks = append(checks, r.addService(d, false)...)
+		s := r.Services[d.id()]
+		s.fromFile = true
+		r.Services[d.id()] = s
+	}
+	for _, d := range f.Checks {
+		r.addCheck(d)
+		checks = append(checks, d.id())
+	}
+	return checks
+}
+
+// Restart records that a new process started at a time. A check then has the result of its last update, if that has
+// not expired, or else the initial status from the file, or is critical.
+func (a *Agent) Restart(at time.Duration) {
+	a.Reload(at, at)
+	for id, c := range a.Checks {
+		if c.result, c.run = (result{Status: critical}), nil; c.fromFile {
+			c.Status = cmp.Or(c.spec.Status, critical)
+		}
+		a.Checks[id] = c
+		if u, found := a.saved[id]; found && c.Type == "ttl" && at+a.Offset < u.until {
+			a.report(id, u.result)
+		} else {
+			delete(a.saved, id)
+		}
+	}
+	a.start(at, at)
+}
+
+func (a *Agent) forgetRemoved() {
+	maps.DeleteFunc(a.saved, func(id string, _ update) bool { return !a.hasCheck(id) })
+}
+
+// start starts the new checks after a change.
+func (a *Agent) start(call, now time.Duration) {
+	a.changed = now
+	a.forgetRemoved()
+	a.awaitProbes(now, func(c Check) bool { return c.run == nil })
+	for id, c := range a.Checks {
+		if c.run == nil { // the counts are such that the first result takes effect
+			c.run = &run{started: call, expires: call + duration(c.spec.TTL), successes: c.spec.SuccessBeforePassing,
+				failures: c.spec.FailuresBeforeCritical}
+			a.Checks[id] = c
+		}
+	}
+}
+
+// report gives a check a result.
+func (a *Agent) report(id string, r result) {
+	c := a.Checks[id]
+	if c.result = r; a.discard && !r.anyOutput {
+		c.Output = ""
+	}
+	a.Checks[id] = c
+}
+
+// Advance lets the time pass until now. It returns an error if a check has missed a probe.
+func (a *Agent) Advance(now time.Duration) error {
+	ids := slices.Sorted(maps.Keys(a.Checks))
+	for _, id := range ids {
+		switch c := a.Checks[id]; {
+		case c.Type == "ttl" && now >= c.run.expires:
+			a.report(id, result{Status: critical, anyOutput: true})
+		case c.spec.Interval == "":
+		case c.spec.probeName() == "":
+			a.report(id, c.spec.resultOf(a.answers[c.Type]))
+		case now > max(c.run.started, c.run.probed)+c.spec.period():
+			return fmt.Errorf("the check %q has not probed for %v, want a probe every %s", id,
+				(now - max(c.run.started, c.run.probed)).Round(time.Millisecond), c.spec.Interval)
+		}
+	}
+	for _, id := range ids {
+		if c := a.Checks[id]; c.Type == "alias" {
+			a.report(id, result{Status: a.worstStatus(c.spec.AliasService), anyOutput: true})
+		}
+	}
+	return nil
+}
+
+// worstStatus returns the status of a service, as an alias shows it.
+func (a *Agent) worstStatus(service string) string {
+	if !a.hasService(service) {
+		return critical
+	}
+	var checks []ListedCheck
+	for _, c := range a.checksOf(service).Checks {
+		checks = append(checks, ListedCheck{Check: c})
+	}
+	return aggregate(checks)
+}
+
+// Deadlines returns the times, in any order, at which TTLs and saved updates expire.
+func (a *Agent) Deadlines() (all []time.Duration) {
+	for id, c := range a.Checks {
+		if c.Type == "ttl" {
+			all = append(all, c.run.expires)
+		}
+		if u, found := a.saved[id]; found {
+			all = append(all, u.until-a.Offset)
+		}
+	}
+	return all
+}
+
+// Digest returns a text that is the same at two times only if the agent had no reason to update the catalog.
+func (a *Agent) Digest(now time.Duration) string {
+	digest := string(marshal(a.Registry))
+	for _, id := range slices.Sorted(maps.Keys(a.Checks)) {
+		c := a.Checks[id]
+		digest += fmt.Sprint(c.run.started, c.anyOutput)
+		if c.spec.Interval != "" && c.Status == critical && c.anyOutput { // the error may name a random port
+			return now.String()
+		}
+	}
+	return digest
+}
+
+// ReadsCatalog reports whether a check depends on the servers.
+func (a *Agent) ReadsCatalog() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(a.Checks)), func(c Check) bool { return c.spec.AliasNode != "" })
+}

@@ -1,0 +1,60 @@
+// Package modellog gives package apimodel the committed log of a run.
+package modellog
+
+import (
+	"fmt"
+
+	"github.com/hashicorp/go-msgpack/v2/codec"
+
+	"tribune/impl/fsm"
+	"tribune/linearizability/raftsafety"
+	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/apimodel"
+)
+
+// ConsulSnapshotIndex is the index of the one snapshot from another cluster that runs restore.
+const ConsulSnapshotIndex = 1011
+
+// Read returns the entries that were committed after a raft index. If they may include restores, after must be 0.
+func Read(m *cluster.Monitor, after uint64, restores bool) ([]apimodel.Entry, error) {
+	entries, err := m.EntriesAfter(after)
+	if err != nil {
+		return nil, fmt.Errorf("%w, perhaps because it was compacted first", err)
+	}
+	log := make([]apimodel.Entry, len(entries))
+	for i, e := range entries {
+		index := after + uint64(i+1)
+		if log[i] = (apimodel.Entry{Index: index, Term: e.Term, Committed: m.Commits().When(index)}); e.Command {
+			log[i].Command = e.Data
+		}
+	}
+	if !restores {
+		return log, nil
+	}
+	return log, markRestores(log, entries)
+}
+
+// markRestores finds the entries that complete a restore, and the indexes that clients see after them.
+func markRestores(log []apimodel.Entry, entries []raftsafety.Entry) error {
+	lastRestoreID := ""
+	_, err := cluster.Replay(entries, func(index uint64, f *fsm.FSM) error {
+		e := &log[index-1]
+		if e.Index = f.StateIndex(index); fsm.Type(e.Command[0]) != fsm.RestoreType {
+			return nil
+		}
+		state, err := fsm.Export(f.Store().Read())
+		if err != nil || state.Restore.Last.ID == lastRestoreID {
+			return err
+		}
+		lastRestoreID = state.Restore.Last.ID
+		var command struct{ Index uint64 }
+		if err := codec.NewDecoderBytes(e.Command[1:], &codec.MsgpackHandle{}).Decode(&command); err != nil {
+			return err
+		}
+		if e.Restored = &command.Index; command.Index == ConsulSnapshotIndex {
+			e.Restored = new(uint64) // consul.snap has none of the model's objects, like the state at index 0
+		}
+		return nil
+	})
+	return err
+}

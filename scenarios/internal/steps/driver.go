@@ -1,0 +1,175 @@
+// Package steps takes the steps of a scenario or an audit, and checks the expectations that they state. It knows no
+// model; package stepwise adds those.
+//
+//   - driver.go: a step and its expectations; validate.go: the errors in a step; variables.go: {{name}}.
+//   - http.go: requests. acts.go: what an operator does; files.go: the agents' configuration files.
+//   - shell.go: a step as a line for the shell.
+package steps
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/dnsclient"
+	"tribune/scenarios/internal/dnsmodel"
+	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/spec"
+	"tribune/sim"
+	"tribune/sim/trace"
+)
+
+// The values of Step.At and Step.Cut, besides the names of agents.
+const (
+	Leader   = "leader" // the default
+	Follower = "follower"
+	Servers  = "servers"  // for acts: those of all datacenters
+	All      = "all"      // for reads: every agent, in every way
+	Lost     = "response" // for Cut: the servers' response to the client agent
+)
+
+// NoToken is the Step.Token of a request without one. The default is the management token.
+const NoToken = "none"
+
+// A Driver takes steps. Its methods run outside any machine, so that they see true time and can restart agents.
+type Driver struct {
+	*cluster.Cluster
+	Monitor *cluster.Monitor
+	Saved   map[string]Response // by Step.Save
+	// Requests is the number of requests that have got a response.
+	Requests int
+	// Started is when the last act started a process.
+	Started time.Duration
+
+	node    *sim.Node
+	conns   map[string]*Conn             // by agent
+	files   map[string]map[string]string // by agent and name
+	stopped map[string]bool
+	cuts    map[string]func() // by agent: heals its links
+	serial  int
+	tokens  map[string]string // by agent and kind: the accessor of the token that an act has set
+	key     string            // for gossip
+}
+
+// New returns a driver that sends its requests from a node, which must be running by then.
+func New(c *cluster.Cluster, m *cluster.Monitor, node *sim.Node) *Driver {
+	return &Driver{
+		Cluster: c, Monitor: m, Saved: map[string]Response{}, node: node, conns: map[string]*Conn{},
+		files: map[string]map[string]string{}, stopped: map[string]bool{}, cuts: map[string]func(){},
+		tokens: map[string]string{}, key: gossipKey(0),
+	}
+}
+
+// Names returns the names of all agents.
+func (d *Driver) Names() []string { return slices.Concat(d.Plan.MemberNames(), d.Plan.RemoteServers()) }
+
+// Resolve returns the agent that a value of Step.At stands for. A single server is its own follower.
+func (d *Driver) Resolve(at string) string {
+	if at != "" && at != Leader && at != Follower {
+		return at
+	}
+	servers := d.Plan.ServerNames()
+	i := max(slices.Index(servers, d.Leader()), 0)
+	if at == Follower {
+		i++
+	}
+	return servers[i%len(servers)]
+}
+
+// Take takes a step with http, dns, do or wait, whose variables are expanded.
+func (d *Driver) Take(s spec.Step) error {
+	switch {
+	case s.Do != "":
+		return acts()[s.Do].do(d, s)
+	case s.DNS != "":
+		return d.Eventually(s.Within.Duration, func() error { return d.lookUp(s) })
+	case s.HTTP != "":
+		return d.Eventually(s.Within.Duration, func() error { return d.Send(s).Meets(s) })
+	}
+	time.Sleep(s.Wait.Duration)
+	return nil
+}
+
+// Eventually repeats a check until it passes. It returns the error of the attempt at the end of the limit.
+func (d *Driver) Eventually(limit time.Duration, check func() error) error {
+	deadline := d.World.Now() + limit
+	for pause := 2 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+		isLast := d.World.Now() >= deadline
+		if err := check(); err == nil || isLast {
+			return err
+		}
+		time.Sleep(min(pause, deadline-d.World.Now()))
+	}
+}
+
+// Meets returns an error unless the response has the status and the content that a step wants.
+func (r Response) Meets(s spec.Step) error {
+	if want := cmp.Or(s.Status, http.StatusOK); r.Status != want {
+		return fmt.Errorf("%v, want status %d", r, want)
+	}
+	if s.Want == "" {
+		return nil
+	}
+	got, gotJSON := jsondiff.Parse(r.Body)
+	if want, wantsJSON := jsondiff.Parse([]byte(s.Want)); gotJSON && wantsJSON {
+		jsondiff.Keep(got, want)
+		if difference := jsondiff.Describe(got, want); difference != "" {
+			return errors.New(difference)
+		}
+	} else if !bytes.Contains(r.Body, []byte(s.Want)) {
+		return fmt.Errorf("%v, want a body with %q", r, s.Want)
+	}
+	return nil
+}
+
+// Ask sends the question of a step from the machine of its agent, which has these settings.
+func (d *Driver) Ask(s spec.Step, settings dnsmodel.Settings) (q dnsmodel.Question, response []byte, err error) {
+	if q, err = dnsmodel.ParseQuestion(s.DNS, settings); err != nil {
+		return q, nil, err
+	}
+	n := d.World.Node(d.Resolve(s.At))
+	if !n.Do(func() { response, err = dnsclient.Exchange(n.Host().Network(), q, settings.Recursors) }) {
+		err = fmt.Errorf("%s is down, want an answer", n.Name())
+	}
+	d.Requests++
+	d.World.Recordf(trace.Op, d.node.Name(), n.Name(), "DNS %s returns %d bytes: %v", s.DNS, len(response), err)
+	return q, response, err
+}
+
+// lookUp requires an answer with the words in Step.Want. Its text is the response code, followed by the records.
+func (d *Driver) lookUp(s spec.Step) error {
+	_, response, err := d.Ask(s, dnsmodel.DefaultSettings())
+	var m dns.Msg
+	if err = cmp.Or(err, m.Unpack(response)); err != nil {
+		return err
+	}
+	text := dns.RcodeToString[m.Rcode]
+	for _, record := range m.Answer {
+		text += " " + strings.Join(strings.Fields(record.String()), " ")
+	}
+	if want := cmp.Or(s.Want, "NOERROR"); !strings.Contains(" "+text+" ", " "+want+" ") {
+		return fmt.Errorf("%s, want an answer with %q", jsondiff.Abbreviate(text), want)
+	}
+	return nil
+}
+
+// Explain describes the failure of a step in three lines, after its number. An error of the form "A, want B" provides
+// the last two; otherwise the last one is the requirement.
+func Explain(number int, s spec.Step, err error, requirement string) string {
+	got, want, found := strings.Cut(strings.ReplaceAll(err.Error(), "\n", " "), ", want ")
+	if !found {
+		want = requirement
+	}
+	if s.Within.Duration > 0 {
+		want += fmt.Sprintf(", within %v", s.Within)
+	}
+	return fmt.Sprintf("step %d\nsent: %s\ngot:  %s\nwant: %s", number, Describe(s), got, want)
+}

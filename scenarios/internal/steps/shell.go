@@ -1,0 +1,81 @@
+package steps
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"tribune/impl/text"
+	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/spec"
+)
+
+// Describe describes a step in one line.
+func Describe(s spec.Step) string {
+	var words []string
+	add := func(format, value string) {
+		if value != "" && value != "0s" {
+			words = append(words, fmt.Sprintf(format, value))
+		}
+	}
+	add("%s", jsondiff.Abbreviate(s.HTTP)+s.Do)
+	add("DNS %s", s.DNS)
+	add("watch %s", s.Watch)
+	add("the service %s answers "+s.Answer, s.Serve)
+	add("wait %s", s.Wait.String())
+	add("at %s", s.At)
+	add("by %s", s.By.String())
+	add("with the token %s", s.Token)
+	add("with %s cut off", s.Cut)
+	add("with %s:", s.File)
+	add("%#q", jsondiff.Abbreviate(s.Body))
+	return strings.Join(words, " ")
+}
+
+// Shell returns a step as a line for the shell, on a machine that knows the agents by name. Its variables must be
+// expanded, and At resolved. A step that no command stands for is a comment.
+func Shell(s spec.Step, managementSecret string) string {
+	switch {
+	case s.DNS != "":
+		words := append([]string{"dig", "@" + s.At, "-p", "8600"}, strings.Fields(s.DNS)...)
+		if !strings.Contains(s.DNS, "+bufsize") {
+			words = append(words, "+noedns")
+		}
+		return quote(words...)
+	case s.Wait.Duration > 0:
+		return fmt.Sprint("sleep ", s.Wait.Seconds())
+	case s.HTTP == "":
+		return "# " + Describe(s)
+	}
+	method, target, _ := strings.Cut(s.HTTP, " ")
+	input, words := "", []string{"curl", "-X", method, s.At + httpPort + strings.ReplaceAll(target, " ", "%20")}
+	if token := cmp.Or(s.Token, managementSecret, NoToken); token != NoToken {
+		words = append(words, "-H", "X-Consul-Token: "+token)
+	}
+	if s.Header != "" {
+		words = append(words, "-H", s.Header)
+	}
+	switch isSnapshot := target == "/v1/snapshot"; {
+	case isSnapshot && method == "GET":
+		words = append(words, "-o", "saved.snap")
+	case isSnapshot:
+		words = append(words, "--data-binary", "@saved.snap")
+	case !utf8.ValidString(s.Body) || strings.ContainsFunc(s.Body, func(r rune) bool { return r < ' ' }):
+		var octal strings.Builder
+		for _, b := range []byte(s.Body) {
+			fmt.Fprintf(&octal, `\%03o`, b)
+		}
+		input, words = quote("printf", octal.String())+" | ", append(words, "--data-binary", "@-")
+	case s.Body != "":
+		words = append(words, "--data-raw", s.Body)
+	}
+	return input + quote(words...)
+}
+
+func quote(words ...string) string {
+	for i, word := range words {
+		words[i] = text.ShellQuote(word)
+	}
+	return strings.Join(words, " ")
+}

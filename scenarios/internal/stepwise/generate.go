@@ -1,0 +1,346 @@
+package stepwise
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/scenarios/internal/agentmodel"
+	"tribune/scenarios/internal/apimodel"
+	"tribune/scenarios/internal/dnsmodel"
+	"tribune/scenarios/internal/outside"
+	"tribune/scenarios/internal/steps"
+	"tribune/scenarios/spec"
+)
+
+// A Kind is a kind of generated steps.
+type Kind struct {
+	Name     string
+	weight   int
+	Needs    string // a key that the scenario must have, if any
+	generate func(*generator) spec.Step
+}
+
+// Possible reports whether a scenario has what the steps need.
+func (k Kind) Possible(s *spec.Scenario) bool {
+	return k.Needs == "" || k.Needs == agents && s.Topology.Agents > 0 || k.Needs == acls && s.HasACLs()
+}
+
+// The values of Kind.Needs.
+const agents, acls = "topology.agents", "stepwise.acls"
+
+// mainWeight is the weight of the kinds that make up most of a run. Each phase has one at least, if the scenario does.
+const mainWeight = 100
+
+// Kinds lists the values of stepwise.kinds.
+func Kinds() []Kind {
+	from := func(next func(*apimodel.Generator) apimodel.Request) func(*generator) spec.Step {
+		return func(g *generator) spec.Step { return g.request(next) }
+	}
+	return []Kind{
+		{"keys", mainWeight, "", from((*apimodel.Generator).NextOnKeys)},
+		{"sessions", mainWeight, "", from((*apimodel.Generator).NextOnSessions)},
+		{"catalog", mainWeight, "", from((*apimodel.Generator).NextOnCatalog)},
+		{"acls", mainWeight, acls, from((*apimodel.Generator).NextOnACLs)},
+		{"api", 2 * mainWeight, "", from((*apimodel.Generator).Next)},
+		{"registrations", mainWeight, agents, (*generator).registration},
+		{"dns", 2 * mainWeight, agents, (*generator).question},
+		{"routes", 15, "", (*generator).route},
+		{"ways", 10, "", (*generator).everyWay},
+		{"watchers", 5, "", (*generator).watcher},
+		{"outside", 12, agents, (*generator).serve},
+		{"files", 12, agents, (*generator).configure},
+		{"time", 5, "", (*generator).wait},
+		{"clocks", 2, "", (*generator).jump},
+		{"restarts", 3, "", (*generator).neutral},
+		{"restores", 2, "", (*generator).restore},
+		{"rotations", 1, "", (*generator).rotate},
+		{"links", 2, agents, (*generator).cut},
+	}
+}
+
+// phaseLength is the number of steps after which a run draws another subset of its kinds (Groce et al., Swarm Testing).
+const phaseLength = 100
+
+// generator generates steps. It reads the models of the run, to refer to what exists.
+type generator struct {
+	*Run
+	rng     *rand.Rand
+	api     *apimodel.Generator
+	local   agentmodel.Generator
+	enabled []Kind
+	queue   []spec.Step // to be taken next
+
+	zone      *dnsmodel.Zone
+	zones     int
+	unwritten []dnsmodel.Write
+	watches   watchList
+	serial    int
+	nextRoute int
+	// A restore would delete the tokens that agents were given since, so a run has only one of the two.
+	hasSnapshot, hasTokens bool
+}
+
+func newGenerator(r *Run) *generator {
+	rng := r.World.Stream("steps")
+	g := &generator{Run: r, rng: rng, local: agentmodel.Generator{Rand: rng, NodeChecks: true, Node: modelled}, nextRoute: rng.IntN(1000)}
+	if r.servers != nil {
+		g.api = apimodel.NewGenerator(rng, r.servers.features)
+	}
+	return g
+}
+
+func pick[T any](g *generator, values ...T) T { return values[g.rng.IntN(len(values))] }
+
+func (g *generator) oneIn(n int) bool { return g.rng.IntN(n) == 0 }
+
+func (g *generator) next() (s spec.Step) {
+	if g.enabled == nil || g.Taken()%phaseLength == 0 {
+		g.beginPhase()
+	}
+	if len(g.queue) > 0 {
+		s, g.queue = g.queue[0], g.queue[1:]
+		return s
+	}
+	for {
+		if k := pick(g, g.enabled...); g.rng.IntN(2*mainWeight) < k.weight {
+			return k.generate(g)
+		}
+	}
+}
+
+func (g *generator) beginPhase() {
+	s := &g.Plan.Scenario
+	allowed := slices.DeleteFunc(Kinds(), func(k Kind) bool {
+		return !k.Possible(s) || len(s.Stepwise.Kinds) > 0 && !slices.Contains(s.Stepwise.Kinds, k.Name)
+	})
+	isMain := func(k Kind) bool { return k.weight >= mainWeight }
+	for g.enabled = nil; len(g.enabled) == 0 || slices.ContainsFunc(allowed, isMain) && !slices.ContainsFunc(g.enabled, isMain); {
+		g.enabled = slices.DeleteFunc(slices.Clone(allowed), func(Kind) bool { return g.oneIn(2) })
+	}
+}
+
+// member picks an agent of the first datacenter.
+func (g *generator) member() string {
+	all := append([]string{""}, g.Plan.AgentNames()...)
+	if len(g.Plan.ServerNames()) > 1 {
+		all = append(all, steps.Follower, pick(g, g.Plan.ServerNames()...))
+	}
+	return pick(g, all...)
+}
+
+func (g *generator) request(next func(*apimodel.Generator) apimodel.Request) spec.Step {
+	r, needed := g.api.Follow(g.servers.Sequence)
+	if !needed {
+		r = next(g.api)
+	}
+	at := g.member()
+	if remote, possible := r.Remote(); r.UsesCachedToken() {
+		at = ""
+	} else if others := g.Plan.RemoteServers(); possible && len(others) > 0 && g.oneIn(4) {
+		r, at = remote, pick(g, others...)
+	}
+	t := r.Text()
+	return spec.Step{HTTP: t.Line, At: at, Token: t.Token, Body: t.Body}
+}
+
+// watchable generates a read that supports blocking, in the default mode.
+func (g *generator) watchable() (target, token string) {
+	if g.oneIn(4) {
+		return "/v1/" + pick(g, "health/service/own-x", "health/service/own-y?passing", "catalog/service/own-x?tag=a",
+			"health/node/"+modelled, "catalog/node-services/"+modelled, "health/overview/services", "health/overview/nodes",
+			"health/overview/problems", "health/overview/instances?service=model-web", "session/overview", "connect/ca/roots"), ""
+	}
+	for g.api.Follow(g.servers.Sequence); ; {
+		t := g.api.Watch().Text()
+		if !strings.Contains(t.Line, "stale") && !strings.Contains(t.Line, "consistent") && !strings.Contains(t.Line, "near=") {
+			return strings.TrimPrefix(t.Line, "GET "), t.Token
+		}
+	}
+}
+
+func (g *generator) everyWay() spec.Step {
+	target, token := g.watchable()
+	return spec.Step{HTTP: "GET " + target, At: steps.All, Token: token}
+}
+
+func (g *generator) watcher() spec.Step {
+	target, token := g.watchable()
+	switch others := g.Plan.RemoteServers(); {
+	case g.agent != nil && g.oneIn(8):
+		return spec.Step{Watch: pick(g, "/v1/agent/service/own-x", "/v1/event/list"), At: modelled}
+	case len(others) > 0 && token == "" && g.oneIn(3):
+		return spec.Step{Watch: withParam(target, "dc=dc1"), At: pick(g, others...)}
+	}
+	return spec.Step{Watch: withParam(target, pick(g, "", "", "stale", "consistent")), At: g.member(), Token: token}
+}
+
+func (g *generator) registration() spec.Step {
+	if g.oneIn(4) {
+		return spec.Step{HTTP: "GET " + agentmodel.NextRead(g.rng), At: modelled}
+	}
+	c := g.local.Next(g.agent.Registry)
+	return spec.Step{HTTP: "PUT " + c.Path, At: modelled, Body: string(c.Body)}
+}
+
+// question generates a question about a zone, or one of the writes that make it up.
+func (g *generator) question() spec.Step {
+	const maxZones = 6 // they stay, and make each list of the catalog longer
+	if g.zone == nil || len(g.unwritten) == 0 && g.zones < maxZones && g.oneIn(150) {
+		g.zone = dnsmodel.NewZone(g.rng, zonePrefix, 1, g.zones)
+		g.zones, g.unwritten = g.zones+1, g.zone.Writes
+	}
+	switch {
+	case len(g.unwritten) > 0 && g.oneIn(2):
+		method, path, body := g.unwritten[0].Request()
+		g.unwritten = g.unwritten[1:]
+		return spec.Step{HTTP: method + " " + path, Body: string(body)}
+	case g.oneIn(100) && g.mayGiveTokens():
+		return spec.Step{Do: steps.DNSToken, At: modelled, Body: g.zone.NewRules(g.rng).String()}
+	case g.oneIn(50):
+		return g.load(dnsFile, string(dnsmodel.NewSettings(g.rng, 1).File()))
+	}
+	return spec.Step{DNS: g.zone.NewQuestion(g.rng, g.agent.dns.Settings).String(), At: modelled}
+}
+
+func (g *generator) mayGiveTokens() bool {
+	g.hasTokens = g.Plan.Scenario.HasACLs() && !g.hasSnapshot
+	return g.hasTokens
+}
+
+func (g *generator) serve() spec.Step {
+	kinds := []string{pick(g, outside.Kinds()...)}
+	for _, c := range g.agent.Checks {
+		if slices.Contains(outside.Kinds(), c.Type) {
+			kinds = append(kinds, c.Type, c.Type)
+		}
+	}
+	slices.Sort(kinds)
+	kind := pick(g, kinds...)
+	return spec.Step{Serve: kind, Answer: pick(g, append(outside.Answers(kind), outside.Passing)...)}
+}
+
+func (g *generator) load(file, body string) spec.Step {
+	return spec.Step{Do: pick(g, steps.Reload, steps.Reload, steps.Restart), At: modelled, File: file, Body: body}
+}
+
+// configure generates a change of the agent's configuration.
+func (g *generator) configure() spec.Step {
+	s := spec.Step{Do: steps.Reload, At: modelled}
+	switch n := g.rng.IntN(12); {
+	case n < 5:
+		s.File, s.Body = servicesFile, g.local.NextFile(g.agent.Registry)
+	case n < 9:
+		return g.load(watchesFile, g.nextWatches())
+	case n < 11:
+		var lines []string
+		for _, s := range settings() {
+			if g.oneIn(3) {
+				lines = append(lines, s.line)
+			}
+		}
+		return g.load(settingsFile, strings.Join(lines, "\n"))
+	default:
+		s.File, s.Status = pick(g, servicesFile, watchesFile, dnsFile), http.StatusInternalServerError
+		s.Body = pick(g, `{"services": [`, `{"servises": []}`, `{"watches": [{"type": "key"}]}`, `{"check": {"name": "own-bad"}}`,
+			`{"node_meta": {"a": "b"}, "check": {"name": "own-bad", "ttl": "1s", "service_id": "none"}}`)
+	}
+	return s
+}
+
+// nextWatches returns a file with new watches, and some of the last one's.
+func (g *generator) nextWatches() string {
+	all := slices.DeleteFunc(g.watches.Watches, func(watch) bool { return g.oneIn(2) })
+	for range 2 {
+		service := pick(g, "own-x", "own-y", "model-web")
+		kinds := []watch{
+			{Type: "key", Key: apimodel.KeyPrefix + pick(g, "a", "a/b")},
+			{Type: "service", Service: service, Tag: pick(g, "", "a"), PassingOnly: g.oneIn(3)},
+			{Type: "keyprefix", Prefix: apimodel.KeyPrefix + pick(g, "", "a/")},
+			{Type: "checks", State: pick(g, "", "critical")}, {Type: "services"}, {Type: "event", Name: pick(g, "", "deploy")},
+			{Type: "checks", Service: service}, {Type: "nodes"}, {Type: "connect_roots"}, {Type: "connect_leaf", Service: service},
+		}
+		g.serial++
+		w, name := kinds[g.serial%len(kinds)], fmt.Sprint("w", g.serial)
+		pick(g,
+			func() { w.Args = []string{outside.HandlerCommand, name} },
+			func() { w.Handler = outside.HandlerCommand + " " + name },
+			func() { w.HandlerType, w.HTTP.Path = "http", outside.HandlerURL+name },
+		)()
+		all = append(all, w)
+	}
+	g.watches.Watches = all
+	text, _ := json.Marshal(g.watches) // all values are plain data
+	return string(text)
+}
+
+// wait goes on to just before or just after one of the models' next deadlines.
+func (g *generator) wait() spec.Step {
+	const margin, horizon = 400 * time.Millisecond, 70 * time.Second
+	now, all := g.World.Now(), g.servers.Deadlines()
+	if g.agent != nil {
+		all = append(all, g.agent.Deadlines()...)
+	}
+	all = slices.DeleteFunc(all, func(at time.Duration) bool { return at < now || at > now+horizon })
+	d := pick(g, time.Second, 6*time.Second)
+	if len(all) > 0 {
+		d = max(slices.Min(all)-now+pick(g, -margin, margin, 2*time.Second+margin), margin)
+	}
+	return spec.Step{Wait: spec.Duration{Duration: d.Round(margin / 4)}}
+}
+
+func (g *generator) jump() spec.Step {
+	by := pick(g, 5*time.Second, 40*time.Second, 10*time.Minute, 3*time.Hour) * pick[time.Duration](g, 1, -1)
+	return spec.Step{Do: steps.Jump, At: pick(g, append([]string{steps.Servers}, g.Plan.AgentNames()...)...), By: spec.Duration{Duration: by}}
+}
+
+func (g *generator) neutral() spec.Step {
+	s := spec.Step{Do: pick(g, steps.Restart, steps.Kill, steps.Reload), At: g.member()}
+	switch isClient := slices.Contains(g.Plan.AgentNames(), s.At); {
+	case len(g.Plan.ServerNames()) > 1 && g.oneIn(3):
+		return spec.Step{Do: steps.Transfer}
+	case isClient: // a power failure may lose the updates of its TTL checks
+	case g.oneIn(2):
+		g.queue = append(g.queue, spec.Step{Do: pick(g, steps.Restart, steps.Power), At: pick(g, s.At, steps.Servers)})
+		return spec.Step{Do: steps.Compact}
+	}
+	return s
+}
+
+func (g *generator) restore() spec.Step {
+	if g.hasSnapshot && !g.oneIn(3) {
+		return spec.Step{HTTP: "PUT /v1/snapshot", At: g.member(), Body: "{{snapshot}}"}
+	}
+	g.hasSnapshot = !g.hasTokens
+	return spec.Step{HTTP: "GET /v1/snapshot", At: g.member(), Save: "snapshot"}
+}
+
+func (g *generator) rotate() spec.Step {
+	if g.oneIn(2) && g.mayGiveTokens() {
+		return spec.Step{Do: steps.RotateToken, At: g.member()}
+	}
+	return spec.Step{Do: steps.RotateKey}
+}
+
+// cut generates a step under a fault after which the docs promise a definite result.
+func (g *generator) cut() spec.Step {
+	r := g.api.Next()
+	t := r.Text()
+	s := spec.Step{HTTP: t.Line, Token: t.Token, Body: t.Body, Cut: modelled}
+	switch {
+	case g.oneIn(2) && !r.UsesCachedToken() && !strings.Contains(t.Line, "/snapshot"):
+		s.At, s.Cut = modelled, steps.Lost
+	case len(g.Plan.ServerNames()) > 1:
+		s.Cut = steps.Follower
+	case g.oneIn(2) && !g.Plan.Scenario.HasACLs(): // with them, the agent would wait for the servers first
+		s = g.registration()
+		s.Cut = modelled
+	case g.oneIn(2):
+		return spec.Step{Wait: spec.Duration{Duration: pick(g, 2*time.Second, 15*time.Second)}, Cut: modelled}
+	}
+	return s
+}

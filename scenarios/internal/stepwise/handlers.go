@@ -1,0 +1,188 @@
+package stepwise
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/internal/outside"
+	"tribune/scenarios/spec"
+)
+
+// watchList is the content of watchesFile.
+type watchList struct {
+	Watches []watch `json:"watches,omitzero"`
+}
+
+// A watch is a watch in an agent's configuration, with a handler of package outside.
+type watch struct {
+	Type        string `json:"type"`
+	Key         string `json:"key,omitzero"`
+	Prefix      string `json:"prefix,omitzero"`
+	Service     string `json:"service,omitzero"`
+	Tag         string `json:"tag,omitzero"`
+	State       string `json:"state,omitzero"`
+	Name        string `json:"name,omitzero"`
+	PassingOnly bool   `json:"passingonly,omitzero"`
+
+	Args        []string `json:"args,omitzero"`
+	Handler     string   `json:"handler,omitzero"`
+	HandlerType string   `json:"handler_type,omitzero"`
+	HTTP        struct {
+		Path string `json:"path"`
+	} `json:"http_handler_config,omitzero"`
+}
+
+// handlerName returns the name in the watch's deliveries.
+func (w watch) handlerName() string {
+	return path.Base(strings.ReplaceAll(strings.Join(w.Args, " ")+w.Handler+w.HTTP.Path, " ", "/"))
+}
+
+// source returns the read whose result the handler gets, and a function that converts the result as Consul's client does.
+func (w watch) source() (target string, convert func([]byte) []byte) {
+	switch w.Type {
+	case "key":
+		return "/v1/kv/" + w.Key, last[api.KVPair]
+	case "keyprefix":
+		return "/v1/kv/" + w.Prefix + "?recurse", as[api.KVPairs]
+	case "services":
+		return "/v1/catalog/services", as[map[string][]string]
+	case "nodes":
+		return "/v1/catalog/nodes", as[[]api.Node]
+	case "service":
+		q := url.Values{"passing": {fmt.Sprint(w.PassingOnly)}, "tag": strings.Fields(w.Tag)}
+		return "/v1/health/service/" + w.Service + "?" + q.Encode(), as[[]*api.ServiceEntry]
+	case "checks":
+		if w.Service != "" {
+			return "/v1/health/checks/" + w.Service, as[api.HealthChecks]
+		}
+		return "/v1/health/state/" + cmp.Or(w.State, api.HealthAny), as[api.HealthChecks]
+	case "event":
+		return "/v1/event/list?name=" + w.Name, last[api.UserEvent]
+	case "connect_roots":
+		return "/v1/agent/connect/ca/roots", as[api.CARootList]
+	case "connect_leaf":
+		return "/v1/agent/connect/ca/leaf/" + w.Service, as[api.LeafCert]
+	}
+	return "", nil
+}
+
+// as encodes a body again as a T. A body that is no T gives the zero value, which the comparison then shows.
+func as[T any](body []byte) []byte {
+	var v T
+	_ = json.Unmarshal(body, &v)
+	text, _ := json.Marshal(v)
+	return text
+}
+
+// last is like as, for the last item of a list.
+func last[T any](body []byte) []byte {
+	var items []json.RawMessage
+	if json.Unmarshal(body, &items) != nil || len(items) == 0 {
+		return nil
+	}
+	return as[T](items[len(items)-1])
+}
+
+// A handler is the state of a configured watch.
+type handler struct {
+	watch
+	last    *outside.Delivery
+	checked uint64 // the commit index when it was last compared
+}
+
+// configureHandlers follows watchesFile. An unchanged watch keeps its state, also across a restart.
+func (r *Run) configureHandlers() error {
+	var list watchList
+	err := json.Unmarshal([]byte(cmp.Or(r.File(modelled, watchesFile), "{}")), &list)
+	old := r.agent.handlers
+	r.agent.handlers = map[string]*handler{}
+	for _, w := range list.Watches {
+		if target, _ := w.source(); target == "" {
+			return fmt.Errorf("no model knows watches of the type %q", w.Type)
+		}
+		r.agent.handlers[w.handlerName()] = cmp.Or(old[w.handlerName()], &handler{watch: w})
+	}
+	r.outside.Deliveries = slices.DeleteFunc(r.outside.Deliveries, func(d outside.Delivery) bool { return r.agent.handlers[d.Name] == nil })
+	return err
+}
+
+// checkHandlers requires that the handler of each configured watch has got the current result, once.
+func (r *Run) checkHandlers() error {
+	if r.agent == nil {
+		return nil
+	}
+	err := r.readDeliveries()
+	for _, name := range slices.Sorted(maps.Keys(r.agent.handlers)) {
+		h := r.agent.handlers[name]
+		if err != nil || h.checked == r.committed() && h.Type != "event" {
+			continue
+		}
+		h.checked = r.committed()
+		late := r.Eventually(r.wakeTime(), func() error {
+			if err = r.readDeliveries(); err != nil {
+				return nil
+			}
+			return r.compareHandler(h)
+		})
+		if late != nil {
+			err = fmt.Errorf("then in the handler %s of a %s watch, %w", name, h.Type, late)
+		}
+	}
+	return breaks(invariant.WatcherWakes, err)
+}
+
+func (r *Run) readDeliveries() error {
+	for _, d := range r.outside.Deliveries {
+		h := r.agent.handlers[d.Name]
+		if h == nil {
+			return fmt.Errorf("the handler %s ran, want no run of a removed watch", d.Name)
+		}
+		switch before := cmp.Or(h.last, &outside.Delivery{Index: "0"}); {
+		case string(d.Data) == string(before.Data):
+			return fmt.Errorf("the handler %s of a %s watch ran twice for one result, want once", d.Name, h.Type)
+		case d.Previous != before.Index:
+			return fmt.Errorf("the handler %s got the previous index %q, want %s", d.Name, d.Previous, before.Index)
+		}
+		h.last = &d
+	}
+	r.outside.Deliveries = nil
+	return nil
+}
+
+func (r *Run) compareHandler(h *handler) error {
+	if h.last == nil {
+		return errors.New("nothing has arrived, want a run for the first result")
+	}
+	target, convert := h.source()
+	current, data := r.Send(spec.Step{HTTP: "GET " + target, At: modelled}), h.last.Data
+	if current.Status != http.StatusOK && current.Status != http.StatusNotFound {
+		return fmt.Errorf("GET %s returns %v, want status 200 or 404", target, current)
+	}
+	converted := convert(current.Body)
+	if h.Type == "event" { // it gets only new events, and a restart empties the list
+		if data = convert(data); converted == nil {
+			return nil
+		}
+	}
+	if strings.TrimSpace(string(data)) == string(converted) {
+		return nil
+	}
+	got, _ := jsondiff.Parse(data)
+	want, _ := jsondiff.Parse(converted)
+	if d := jsondiff.Describe(got, want); d != "" {
+		return fmt.Errorf("%s, as in GET %s", d, target)
+	}
+	return nil
+}

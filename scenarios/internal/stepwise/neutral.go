@@ -1,0 +1,129 @@
+package stepwise
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"tribune/impl/httpapi"
+	"tribune/scenarios/internal/agentmodel"
+	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/internal/steps"
+	"tribune/scenarios/spec"
+)
+
+// volatile has the beginnings of the routes whose responses change by themselves, or describe a process.
+var volatile = []string{
+	"/v1/acl/replication", "/v1/agent/host", "/v1/agent/metrics", "/v1/agent/monitor", "/v1/agent/self", "/v1/coordinate/",
+	"/v1/event/list", "/v1/operator/autopilot/health", "/v1/operator/autopilot/state", "/v1/operator/raft/",
+	"/v1/snapshot", "/v1/status/leader",
+}
+
+func isVolatile(line string) bool {
+	return strings.Contains(line, "near=") || strings.Contains(line, "/execute") || // their order is not fixed
+		slices.ContainsFunc(volatile, func(route string) bool { return strings.HasPrefix(line, "GET "+route) })
+}
+
+// isNeutral reports whether a step must change nothing.
+func isNeutral(s spec.Step) bool {
+	return (restarts(s) || s.Do == steps.Reload) && (s.File == "" || s.Status > http.StatusOK) ||
+		slices.Contains([]string{steps.Compact, steps.Transfer, steps.Jump}, s.Do)
+}
+
+// remember adds a read to those of the next surveys, which know no names by themselves.
+func (r *Run) remember(line string) {
+	const kept = 10
+	if !slices.Contains(r.recent, line) && !strings.Contains(line, "stale") {
+		r.recent = append(r.recent[max(len(r.recent)+1-kept, 0):], line)
+	}
+}
+
+// survey reads each route of the agent's own table that needs no name, and repeats the recent reads.
+func (r *Run) survey(at string) map[string]steps.Response {
+	lines := slices.Clone(r.recent)
+	for path, methods := range httpapi.Routes() {
+		if slices.Contains(methods, http.MethodGet) && !strings.HasSuffix(path, "/") {
+			lines = append(lines, "GET "+path)
+		}
+	}
+	for _, name := range r.Plan.MemberNames() {
+		lines = append(lines, "GET /v1/catalog/node/"+name, "GET /v1/health/node/"+name)
+	}
+	responses := map[string]steps.Response{}
+	for _, line := range slices.Sorted(slices.Values(slices.DeleteFunc(lines, isVolatile))) {
+		responses[line] = r.Send(spec.Step{HTTP: line, At: at})
+	}
+	return responses
+}
+
+// predicted returns texts that change whenever the models predict a change of the servers' own objects, and of the
+// modelled agent's.
+func (r *Run) predicted() (servers, agent string, err error) {
+	if err = r.settle(); err == nil && r.agent != nil {
+		err = r.advanceAgent()
+		agent = r.agent.Digest(r.World.Now())
+	}
+	return fmt.Sprint(r.servers.Index(), r.servers.Expired(r.World.Now())), agent, err
+}
+
+// checkNeutral calls take. If the step is neutral, all routes must then respond as before. Time passes meanwhile, so
+// where a model predicts a change, such as the expiry of a session, the model decides instead.
+func (r *Run) checkNeutral(s spec.Step, take func() error) error {
+	if r.servers == nil || !isNeutral(s) || restarts(s) && r.agent != nil && r.agent.started != r.File(modelled, settingsFile) {
+		return take()
+	}
+	at := r.Targets(s.At)[0]
+	servers, agent, err := r.predicted()
+	if err != nil {
+		return err
+	}
+	before := r.survey(at)
+	if err := take(); err != nil {
+		return err
+	}
+	after := r.survey(at)
+	serversAfter, agentAfter, err := r.predicted()
+	if err != nil || servers != serversAfter {
+		return err
+	}
+	for _, line := range slices.Sorted(maps.Keys(before)) {
+		got, want := after[line], before[line]
+		if agent != agentAfter && showsAgent(line, got, want) {
+			continue
+		}
+		if d := difference(got, want); d != "" {
+			return breaks(invariant.NeutralStep, r.in(spec.Step{HTTP: line, At: at}, fmt.Errorf("%s, as before the step", d)))
+		}
+	}
+	return nil
+}
+
+// showsAgent reports whether one of two responses lists or counts the services or checks of the modelled agent.
+func showsAgent(line string, a, b steps.Response) bool {
+	return agentmodel.IsOwn(line+string(a.Body)+string(b.Body)) || strings.Contains(line, "/overview/") || strings.Contains(line, "/usage")
+}
+
+// varyingFields are the fields of responses that describe the moment or the way of the request.
+var varyingFields = []string{"Index", "LastContact", "KnownLeader", "ConsistencyLevel", "ResolvedByAgent"}
+
+// difference describes how a response differs from another one, or returns "". Errors need only have the same status.
+func difference(got, want steps.Response) string {
+	if got.Status == want.Status && (got.Status >= http.StatusBadRequest || string(got.Body) == string(want.Body)) {
+		return ""
+	}
+	a, aIsJSON := jsondiff.Parse(got.Body)
+	b, bIsJSON := jsondiff.Parse(want.Body)
+	if got.Status != want.Status || !aIsJSON || !bIsJSON {
+		return fmt.Sprintf("%v, want %v", got, want)
+	}
+	for _, v := range []any{a, b} {
+		object, _ := v.(map[string]any)
+		for _, name := range varyingFields {
+			delete(object, name)
+		}
+	}
+	return jsondiff.Describe(a, b)
+}

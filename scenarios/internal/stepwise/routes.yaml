@@ -1,0 +1,47 @@
+# Requests that no model describes. Each gets its response in any state, so that a run can take it at any time.
+steps:
+  - {http: PUT /v1/acl/bootstrap, status: 403}
+  - {http: GET /v1/acl/auth-methods, at: all, want: '[]'}
+  - {http: 'GET /v1/acl/binding-rules?authmethod=none', at: all, want: '[]'}
+  - {http: GET /v1/acl/templated-policy/name/builtin/dns, want: '{"TemplateName": "builtin/dns"}'}
+  - {http: POST /v1/acl/templated-policy/preview/builtin/service, body: '{"Name": "web"}', want: web-sidecar-proxy}
+  - {http: GET /v1/agent/self, at: a1, want: '{"Config": {"NodeName": "a1", "Server": false}}'}
+  - {http: GET /v1/agent/self, at: a1, token: anonymous, status: 403}
+  - {http: GET /v1/agent/services, at: a1, token: anonymous, want: '{"own-0": null, "own-x": null}'}
+  - {http: 'GET /v1/agent/checks?filter=Status==none', at: a1, want: '{"own-id": null, "own-disk": null}'}
+  - {http: PUT /v1/agent/service/register, at: a1, token: anonymous, body: '{"Name": "own-x"}', status: 403}
+  - {http: PUT /v1/agent/check/register, at: a1, token: anonymous, body: '{"Name": "own-id", "TTL": "1s"}', status: 403}
+  - {http: 'PUT /v1/agent/maintenance?enable=true', at: a1, token: anonymous, status: 403}
+  - {http: PUT /v1/agent/leave, token: anonymous, status: 403}
+  - {http: PUT /v1/agent/reload, token: anonymous, status: 403}
+  - {http: 'GET /v1/agent/health/service/id/none?format=text', status: 404}
+  - {http: GET /v1/agent/host}
+  - {http: GET /v1/agent/version, want: HumanVersion}
+  - {http: PUT /v1/agent/join/s1, at: a1}
+  - {http: 'PUT /v1/agent/force-leave/none?prune', status: 500}
+  - {http: 'GET /v1/agent/members?wan=1', want: s1.dc1}
+  - {http: 'GET /v1/agent/members?segment=_all&filter=Name==s1', want: '[{"Name": "s1", "Status": 1}]'}
+  - {http: 'GET /v1/agent/metrics?format=prometheus', want: consul_raft_apply}
+  - {http: GET /v1/agent/metrics, at: a1, want: Gauges}
+  - {http: 'GET /v1/agent/monitor?loglevel=loud&logjson', status: 400}
+  - {http: GET /v1/agent/connect/ca/leaf/web, at: a1, want: '{"Service": "web"}'}
+  - {http: 'GET /v1/connect/ca/roots?pem', at: all, want: BEGIN CERTIFICATE}
+  - {http: 'GET /v1/catalog/nodes?near=_agent&filter=Node==a1', at: a1, want: '[{"Node": "a1"}]'}
+  - {http: 'GET /v1/health/service/consul?near=_ip&filter=Node.Node==s1', want: '[{"Service": {"Port": 8300}}]'}
+  - {http: 'GET /v1/health/service/consul?peer=other', at: all, want: '[]'}
+  - {http: 'GET /v1/coordinate/nodes?segment=other', at: all, want: '[]'}
+  - {http: 'GET /v1/health/overview/nodes?search=model&offset=1&limit=2', at: all}
+  - {http: 'GET /v1/health/overview/instances?service=consul&node=s1&id=consul', at: all, want: s1}
+  - {http: 'GET /v1/kv/none/?keys&escaped&seperator=/', at: all, status: 404}
+  - {http: 'GET /v1/kv/none?dc=nowhere', status: 500, want: No path to datacenter}
+  - {http: 'GET /v1/query/none/execute?connect=true', at: all, status: 404}
+  - {http: 'PUT /v1/event/fire/unheard?node=none&service=none&tag=none', want: '{"Name": "unheard"}'}
+  - {http: PUT /v1/event/fire/deploy, token: anonymous, status: 403}
+  - {http: 'GET /v1/event/list?name=unheard&since-ltime=1', want: '[]'}
+  - {http: GET /v1/operator/autopilot/health, within: 30s, want: '{"Healthy": true}'}
+  - {http: 'DELETE /v1/operator/raft/peer?address=192.0.2.1:8300', status: 500}
+  - {http: 'GET /v1/operator/usage?global', want: dc1, within: 30s}
+  - {http: GET /v1/operator/keyring, token: anonymous, status: 403}
+  - {http: PUT /v1/snapshot, body: damaged, status: 500}
+  - {http: GET /v1/status/peers, at: all, want: '10.0.0.1:8300'}
+  - {http: GET /v1/config/service-defaults, want: '[]'}

@@ -1,0 +1,131 @@
+package stepwise
+
+import (
+	"fmt"
+	"time"
+
+	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/steps"
+	"tribune/scenarios/spec"
+)
+
+const (
+	maxWatchers = 5 // of a run with models, in which a further one replaces the oldest
+	watchTime   = 10 * time.Minute
+)
+
+// A watcher repeats a blocking query, as a client does.
+type watcher struct {
+	read     spec.Step
+	conn     *steps.Conn
+	last     steps.Response
+	done     chan struct{} // closed when it has stopped; nil if it does not run
+	needless int           // how often it has returned early without a change, since the last check
+	checked  uint64        // the commit index at that check
+}
+
+func (r *Run) addWatcher(s spec.Step) {
+	if len(r.watchers) == maxWatchers && r.servers != nil {
+		r.watchers[0].stop()
+		r.watchers = r.watchers[1:]
+	}
+	at := r.Resolve(s.At)
+	r.watchers = append(r.watchers, &watcher{read: spec.Step{HTTP: "GET " + s.Watch, At: at, Token: s.Token}, conn: r.NewConn(at)})
+}
+
+func (r *Run) closeWatchers() {
+	for _, w := range r.watchers {
+		w.stop()
+	}
+}
+
+// position returns the parameter with which a query waits for a change of a response, or "" if it cannot.
+func position(r steps.Response) string {
+	if hash := r.Header.Get("X-Consul-ContentHash"); hash != "" {
+		return "hash=" + hash
+	} else if r.Index > 0 {
+		return fmt.Sprint("index=", r.Index)
+	}
+	return ""
+}
+
+// run follows the result until an error.
+func (w *watcher) run(done chan<- struct{}) {
+	const maxNeedless = 10 // ends a busy loop
+	defer close(done)
+	for w.done != nil && position(w.last) != "" && w.needless < maxNeedless {
+		s, call := w.read, time.Now()
+		s.HTTP = withParam(s.HTTP, fmt.Sprint(position(w.last), "&wait=", watchTime))
+		next := w.conn.Send(s)
+		if position(next) == position(w.last) && difference(next, w.last) == "" && time.Since(call) < watchTime {
+			w.needless++
+		}
+		w.last = next
+	}
+}
+
+func (w *watcher) running() bool {
+	select {
+	case <-w.done:
+		return false
+	default:
+		return w.done != nil
+	}
+}
+
+func (w *watcher) stop() {
+	done := w.done
+	for w.done = nil; done != nil; {
+		w.conn.Close() // more than once if it is still connecting
+		select {
+		case <-done:
+			done = nil
+		case <-time.After(time.Millisecond):
+		}
+	}
+}
+
+// checkWatchers requires that each watcher has the current result, and starts those that do not run.
+func (r *Run) checkWatchers() error {
+	s := r.records[r.Taken()-1].expanded
+	for _, w := range r.watchers {
+		isIdle := s.HTTP != "" && !disrupts(s) && w.checked == r.committed() && w.running()
+		if isIdle || !r.Reachable(w.read.At) || r.Leader() == "" {
+			continue
+		}
+		w.checked = r.committed()
+		if err := r.checkWatcher(w); err != nil {
+			return breaks(invariant.WatcherWakes, err)
+		}
+	}
+	return nil
+}
+
+func (r *Run) checkWatcher(w *watcher) error {
+	var current steps.Response
+	var wrongRead error
+	disrupted := r.World.Now() < r.recovered
+	err := r.Eventually(r.wakeTime(), func() error {
+		current, wrongRead = r.look(w.read)
+		d := difference(w.last, current)
+		if wrongRead != nil || d == "" || w.done == nil || disrupted && !w.running() {
+			return nil
+		}
+		return fmt.Errorf("in the last response of its blocking query, %s, as in a new read", d)
+	})
+	switch {
+	case wrongRead != nil:
+		return wrongRead
+	case err == nil && w.needless > 0 && !disrupted && w.read.Token == "": // a change of its token also ends a query
+		err = fmt.Errorf("its blocking query returned early with the same result and %s, want it to wait", position(w.last))
+	}
+	if w.needless = 0; err == nil && !w.running() {
+		if w.last, w.done = current, nil; position(current) != "" {
+			done := make(chan struct{})
+			w.done = done
+			r.World.Go(func() { w.run(done) })
+			time.Sleep(10 * time.Millisecond) // until the query waits
+		}
+	}
+	return r.in(w.read, err)
+}
