@@ -1,6 +1,6 @@
 about: >
-  Servers resolve the name of a key server while their disks stall, and then lose their power. A lookup must not wait
-  for the disk: the simulated processes share Go's resolver, so one that died in a lookup would block all later ones.
+  Servers resolve the name of a key server while their disks stall, and then lose their power. A process that dies
+  in a lookup must not block the lookups of later ones.
 topics: [disks, access]
 seed: 4
 seeds: 1

@@ -97,7 +97,7 @@ func testCases() map[string]testCase {
 		"interleaved inotify events": interleavedEvents, "full descriptor table": fullDescriptorTable,
 		"failed syncs": failedSyncs, "mmap on a full disk": mmapOnFullDisk, "mmap across a crash": mmapAcrossCrash,
 		"raw clocks": rawClocks, "half open": halfOpen, "unbound read": unboundRead,
-		"shared port": sharedPort, "misc flags": miscFlags,
+		"shared port": sharedPort, "misc flags": miscFlags, "own resolvers": ownResolvers,
 		"finalizers": finalizers, "recovered panics": recoveredPanics, "deadlocks": deadlocks,
 		"invalid mmap access": invalidMmapAccess,
 		"random activity":     randomActivity(false), "extra random numbers": randomActivity(true),
