@@ -11,7 +11,7 @@ import (
 // explainAt describes how a response differs from the model's at each version from oldest to newest. Of versions
 // with the same difference it names the first.
 func (c *checker) explainAt(o *observation, oldest, newest int) string {
-	const maxListed = 4
+	const maxListed = 2
 	var reasons, lines []string
 	for ver := oldest; ver <= max(newest, oldest); ver++ {
 		m := c.mismatch(o, ver)

@@ -157,7 +157,8 @@ func (c *checker) explain(history []porcupine.Operation, orders [][]int) {
 
 // reportNoState reports an operation whose response is not explained by any version from oldest until its return.
 func (c *checker) reportNoState(o *observation, oldest int) {
-	c.violate(Responses, "%v: matches no state that it can have seen: %s", o, c.explainAt(o, oldest, c.newestAt(o.Return)))
+	c.violate(Responses, "a response matches no state that it can have seen: %s. The request: %v",
+		c.explainAt(o, oldest, c.newestAt(o.Return)), o)
 }
 
 // matchesAnyVersion reports whether a response matches any version that can have existed before its return and, without

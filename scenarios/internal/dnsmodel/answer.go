@@ -302,7 +302,7 @@ func wantsAddress(qtype uint16) bool {
 
 func (v view) findNode(writes []Write, name string) *node {
 	for _, w := range writes {
-		if w.addsNode() && w.node.Node == name && v.visible(w) {
+		if w.addsNode() && strings.EqualFold(w.node.Node, name) && v.visible(w) {
 			return w.node
 		}
 	}

@@ -41,6 +41,7 @@ func describe(path string, got, want any) string {
 				return d
 			}
 		}
+		return ""
 	case len(gotList) != len(wantList):
 		for _, item := range gotList {
 			if len(gotList) > len(wantList) && !contains(wantList, item) {
@@ -58,6 +59,7 @@ func describe(path string, got, want any) string {
 				return d
 			}
 		}
+		return ""
 	}
 	return fmt.Sprintf("%s is %s, want %s", subject, Abbreviate(Text(got)), Abbreviate(Text(want)))
 }

@@ -39,22 +39,41 @@ func markRestores(log []apimodel.Entry, entries []raftsafety.Entry) error {
 	lastRestoreID := ""
 	_, err := cluster.Replay(entries, func(index uint64, f *fsm.FSM) error {
 		e := &log[index-1]
-		if e.Index = f.StateIndex(index); fsm.Type(e.Command[0]) != fsm.RestoreType {
-			return nil
+		e.Index = f.StateIndex(index)
+		command, err := decodeRestore(e.Command)
+		if command == nil {
+			return err
 		}
 		state, err := fsm.Export(f.Store().Read())
 		if err != nil || state.Restore.Last.ID == lastRestoreID {
 			return err
 		}
 		lastRestoreID = state.Restore.Last.ID
-		var command struct{ Index uint64 }
-		if err := codec.NewDecoderBytes(e.Command[1:], &codec.MsgpackHandle{}).Decode(&command); err != nil {
-			return err
-		}
 		if e.Restored = &command.Index; command.Index == ConsulSnapshotIndex {
 			e.Restored = new(uint64) // consul.snap has none of the model's objects, like the state at index 0
 		}
 		return nil
 	})
 	return err
+}
+
+// restore is a command of a restore, or the wrapper that names the token of a command.
+type restore struct {
+	Index   uint64 // of the restored state
+	Command []byte // of a wrapper
+}
+
+// decodeRestore returns nil for the commands that are not part of a restore.
+func decodeRestore(data []byte) (*restore, error) {
+	kind, r := fsm.Type(data[0]), new(restore)
+	if kind != fsm.RestoreType && kind != fsm.GuardedType {
+		return nil, nil
+	}
+	if err := codec.NewDecoderBytes(data[1:], &codec.MsgpackHandle{}).Decode(r); err != nil {
+		return nil, err
+	}
+	if kind == fsm.GuardedType {
+		return decodeRestore(r.Command)
+	}
+	return r, nil
 }

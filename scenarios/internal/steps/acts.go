@@ -107,7 +107,7 @@ func (d *Driver) reload(s spec.Step) (err error) {
 
 func restart(end func(*sim.Node) error) func(*Driver, spec.Step) error {
 	return func(d *Driver, s spec.Step) (err error) {
-		d.closeConns()
+		d.CloseConns()
 		targets := d.Targets(s.At)
 		for _, name := range targets {
 			d.Down(name, func() { err = errors.Join(err, end(d.World.Node(name))) })
@@ -220,7 +220,7 @@ func (d *Driver) setToken(agent, kind, grants string) error {
 }
 
 func (d *Driver) stop(s spec.Step) error {
-	if d.closeConns(); !d.stopped[s.At] {
+	if d.CloseConns(); !d.stopped[s.At] {
 		d.stopped[s.At] = true
 		d.Down(s.At, d.World.Node(s.At).Kill)
 	}
@@ -271,7 +271,7 @@ func (d *Driver) WithCut(s spec.Step, take func() error) error {
 		})
 		err := take()
 		time.Sleep(2 * Downtime)
-		d.closeConns()
+		d.CloseConns()
 		return cmp.Or(err, d.AwaitReady())
 	}
 	return cmp.Or(d.cut(spec.Step{At: d.Resolve(s.Cut)}), take(), d.heal(s))

@@ -64,8 +64,8 @@ func (c *Conn) Close() {
 	}
 }
 
-// closeConns closes the connections of Send, which an act may have broken.
-func (d *Driver) closeConns() {
+// CloseConns closes the connections of Send, which an act may have broken.
+func (d *Driver) CloseConns() {
 	for _, name := range d.Names() {
 		if c := d.conns[name]; c != nil {
 			c.Close()

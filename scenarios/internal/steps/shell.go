@@ -29,7 +29,9 @@ func Describe(s spec.Step) string {
 	add("with the token %s", s.Token)
 	add("with %s cut off", s.Cut)
 	add("with %s:", s.File)
-	add("%#q", jsondiff.Abbreviate(s.Body))
+	if !strings.HasPrefix(s.HTTP, "PUT /v1/snapshot") {
+		add("%#q", jsondiff.Abbreviate(s.Body))
+	}
 	return strings.Join(words, " ")
 }
 

@@ -1,8 +1,9 @@
 // Package audit has the audits: scripted tests of single features in a cluster that nothing else disturbs.
 //
 //   - audit.go: the list of audits, and the workload that runs them; auditor.go: their client.
-//   - agent.go, registrations.go, events.go: audits of a client agent.
-//   - leader.go, expiry.go, servers.go, restore.go: audits of the servers.
+//   - files.go: the audits that are lists of steps, in the YAML files. A new one should be such a list.
+//   - registrations.go, events.go, leader.go, expiry.go, servers.go: those that look into raft's log, at disks or at
+//     sockets, or that depend on the size of the cluster.
 package audit
 
 import (
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload/internal/base"
@@ -33,7 +35,7 @@ type Audit struct {
 	//
 	// Deprecated: Use MaxDuration.
 	Takes time.Duration
-	run   func(*auditor)
+	run   func(*auditor) // nil for a list of steps
 }
 
 // A Requirement is a condition on a scenario. Every scenario meets the zero value.
@@ -111,9 +113,15 @@ func (w *Runner) Start() []*sim.Node {
 	w.node.Boot()
 	w.World.Go(func() {
 		time.Sleep(Start)
+		driver := steps.New(w.Cluster, w.Monitor, w.node)
 		for _, w.running = range w.Plan.Scenario.AuditNames() {
-			a := &auditor{Env: w.Env, node: w.node, rng: w.World.Stream("audit " + w.running)}
-			findAudit(w.running).run(a)
+			a := &auditor{Env: w.Env, node: w.node, driver: driver, rng: w.World.Stream("audit " + w.running)}
+			if run := findAudit(w.running).run; run != nil {
+				run(a)
+			} else {
+				a.err = a.runFile(w.running)
+			}
+			driver.CloseConns()
 			w.recordResult(a.err)
 		}
 		w.running = ""

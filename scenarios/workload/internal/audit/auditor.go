@@ -1,25 +1,21 @@
 package audit
 
 import (
-	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"maps"
 	"math/rand/v2"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
+	"tribune/scenarios/internal/steps"
+	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
-	"tribune/sim/trace"
 )
 
 const (
-	auditTimeout = 15 * time.Second // request timeout; longer than an agent waits in local.State.Flush
+	auditTimeout = 15 * time.Second // for a restart
 	auditPoll    = 500 * time.Millisecond
 	// resyncLimit is the longest wait for a task that runs once a minute, jitter included. Such tasks are the
 	// leader's repair of the catalog and, with up to 128 agents, anti-entropy.
@@ -32,9 +28,8 @@ type auditor struct {
 	*base.Env
 	node   *sim.Node
 	rng    *rand.Rand
-	token  string      // ACL token to send with each request, if any
-	header http.Header // extra headers to send with each request
-	err    error       // the first failure
+	driver *steps.Driver
+	err    error // the first failure
 }
 
 func (a *auditor) failf(format string, args ...any) {
@@ -50,15 +45,8 @@ func (a *auditor) equal(what string, got, want any) {
 	}
 }
 
-// auditResponse is an HTTP response. Its status is 0 if the request was not sent or got no complete response.
-type auditResponse struct {
-	status int
-	header http.Header
-	body   []byte
-}
-
 // try sends a request such as "GET /v1/kv/a". A body other than nil or a string is sent as JSON.
-func (a *auditor) try(agent, request string, body any) (r auditResponse) {
+func (a *auditor) try(agent, request string, body any) (r steps.Response) {
 	if a.err != nil {
 		return r
 	}
@@ -66,46 +54,24 @@ func (a *auditor) try(agent, request string, body any) (r auditResponse) {
 	if text, ok := body.(string); ok || body == nil {
 		content = []byte(text)
 	}
-	if err == nil {
-		a.node.Do(func() { r, err = a.roundTrip(agent, request, content) })
-	}
 	if err != nil {
-		r = auditResponse{body: []byte(err.Error())}
+		return steps.Response{Body: []byte(err.Error())}
 	}
-	a.World.Recordf(trace.Op, a.node.Name(), agent, "%s %.200q returns %d: %.200q", request, content, r.status, r.body)
-	return r
-}
-
-func (a *auditor) roundTrip(agent, request string, body []byte) (auditResponse, error) {
-	method, path, _ := strings.Cut(request, " ")
-	r, err := http.NewRequest(method, fmt.Sprintf("http://%s:%d%s", agent, base.HTTPPort, path), bytes.NewReader(body))
-	if err != nil {
-		return auditResponse{}, err
-	}
-	maps.Copy(r.Header, a.header)
-	if a.token != "" {
-		r.Header.Set("X-Consul-Token", a.token)
-	}
-	transport := &http.Transport{DialContext: a.node.Host().Network().Dial, DisableKeepAlives: true,
-		DisableCompression: true}
-	response, err := (&http.Client{Transport: transport, Timeout: auditTimeout}).Do(r)
-	if err != nil {
-		return auditResponse{}, err
-	}
-	content, err := io.ReadAll(response.Body)
-	return auditResponse{response.StatusCode, response.Header, content}, errors.Join(err, response.Body.Close())
+	conn := a.driver.NewConn(agent) // an audit may send several requests at once
+	defer conn.Close()
+	return conn.Send(spec.Step{HTTP: request, Body: string(content)})
 }
 
 // expect sends a request, and requires a status.
-func (a *auditor) expect(status int, agent, request string, body any) auditResponse {
+func (a *auditor) expect(status int, agent, request string, body any) steps.Response {
 	r := a.try(agent, request, body)
-	if r.status != status {
-		a.failf("%s on %s: status = %d (%.200s), want %d", request, agent, r.status, bytes.TrimSpace(r.body), status)
+	if r.Status != status {
+		a.failf("%s at %s: %v, want status %d", request, agent, r, status)
 	}
 	return r
 }
 
-func (a *auditor) put(agent, path string, body any) auditResponse {
+func (a *auditor) put(agent, path string, body any) steps.Response {
 	return a.expect(http.StatusOK, agent, "PUT "+path, body)
 }
 
@@ -114,9 +80,9 @@ func fetch[T any](a *auditor, agent, path string) T {
 	return decode[T](a, a.expect(http.StatusOK, agent, "GET "+path, nil))
 }
 
-func decode[T any](a *auditor, r auditResponse) (v T) {
-	if err := json.Unmarshal(r.body, &v); err != nil {
-		a.failf("decode the response %.200q: %v", r.body, err)
+func decode[T any](a *auditor, r steps.Response) (v T) {
+	if err := json.Unmarshal(r.Body, &v); err != nil {
+		a.failf("decode the response %.200q: %v", r.Body, err)
 	}
 	return v
 }
@@ -168,23 +134,8 @@ func (a *auditor) restart(agent string, stop func(*sim.Node)) {
 	}
 	a.Down(agent, func() { stop(a.World.Node(agent)) })
 	time.Sleep(auditPoll)
-	a.resume(agent)
-}
-
-// resume starts an agent that is down, and waits until it serves a consistent read.
-func (a *auditor) resume(agent string) {
 	a.Up(agent)
 	a.within(auditTimeout, agent+" serves a consistent read", func() bool {
-		return a.try(agent, "GET /v1/catalog/nodes?consistent", nil).status == http.StatusOK
+		return a.try(agent, "GET /v1/catalog/nodes?consistent", nil).Status == http.StatusOK
 	})
-}
-
-// transferLeadership transfers the leadership to another server.
-func (a *auditor) transferLeadership() {
-	former := a.Leader()
-	a.expect(http.StatusOK, "s1", "POST /v1/operator/raft/transfer-leader", nil)
-	a.sleep(2 * time.Second)
-	if a.Leader() == former {
-		a.failf("%s is still the leader after a leadership transfer", former)
-	}
 }

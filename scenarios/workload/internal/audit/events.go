@@ -88,7 +88,7 @@ func (a *auditor) auditEventList(agent string) {
 			fire(name)
 		}
 	})
-	got := a.payloads(agent, "name=first&wait=10s&index="+list.header.Get("X-Consul-Index"))
+	got := a.payloads(agent, "name=first&wait=10s&index="+list.Header.Get("X-Consul-Index"))
 	a.equal("events from a blocking query", got, []string{"0", "2"})
 	a.equal("duration of a blocking query", (a.World.Now() - start).Truncate(time.Second), 2*time.Second)
 	a.equal("events since the first", a.payloads(agent, fmt.Sprint("since-ltime=", first[0].LTime)), []string{"1", "2"})

@@ -12,35 +12,6 @@ import (
 	"tribune/scenarios/cluster"
 )
 
-var sessionsAudit = Audit{
-	Name: "sessions", Needs: needsServers, MaxDuration: 70 * time.Second, run: auditSessions,
-	Checks: "a session ends two TTLs after its last renewal (in any letter case of its ID) or the last change of " +
-		"leaders, whichever is later",
-}
-
-func auditSessions(a *auditor) {
-	const ttl, tolerance = 10 * time.Second, 3 * time.Second
-	expiry := func(what, id string, after time.Duration) expectation {
-		return expectation{what + " expired", after + 2*ttl, after + 2*ttl + tolerance, func() bool {
-			return len(fetch[[]api.SessionEntry](a, "s1", "/v1/session/info/"+id)) == 0
-		}}
-	}
-	create := func() string { return a.newSession(map[string]string{"TTL": ttl.String()}) }
-	start := a.World.Now()
-	idle, lower, upper := create(), create(), create()
-	a.sleep(ttl)
-	a.put("s2", "/v1/session/renew/"+lower, nil)
-	a.put("s3", "/v1/session/renew/"+strings.ToUpper(upper), nil)
-	a.await(start, expiry("a session without a renewal", idle, 0), expiry("a renewed session", lower, ttl),
-		expiry("a session that was renewed with an upper-case ID", upper, ttl))
-	a.expect(http.StatusNotFound, "s1", "PUT /v1/session/renew/"+idle, nil)
-
-	start, idle = a.World.Now(), create()
-	a.sleep(ttl)
-	a.transferLeadership()
-	a.await(start, expiry("a session of the former leader", idle, ttl))
-}
-
 func (a *auditor) newSession(fields map[string]string) string {
 	return decode[struct{ ID string }](a, a.put("s1", "/v1/session/create", fields)).ID
 }
@@ -58,7 +29,7 @@ func auditTombstones(a *auditor) {
 		prefix    = "audit/"
 	)
 	index := func() uint64 {
-		header := a.expect(http.StatusNotFound, "s1", "GET /v1/kv/"+prefix+"old?recurse", nil).header
+		header := a.expect(http.StatusNotFound, "s1", "GET /v1/kv/"+prefix+"old?recurse", nil).Header
 		index, _ := strconv.ParseUint(header.Get("X-Consul-Index"), 10, 64) // 0 if there is none
 		return index
 	}

@@ -18,7 +18,6 @@ var registrationsAudit = Audit{
 const (
 	auditedAgent = "a1"
 	stopTimeout  = 10 * time.Second
-	endlessTTL   = "87600h"
 )
 
 // auditRegistrations runs the registrar of an agent fuzzer, and restarts its agent in every way.

@@ -5,15 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"os"
 	"slices"
 	"time"
 
-	"github.com/hashicorp/consul/api"
-
 	"tribune/scenarios/spec"
-	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 )
 
@@ -80,92 +76,6 @@ func auditCompaction(a *auditor) {
 	if !slices.Equal(listed, keys) {
 		a.failf("%s lists %d keys after a restart, which are not the %d that were written", follower, len(listed), len(keys))
 	}
-}
-
-var translationAudit = Audit{
-	Name: spec.AuditTranslation, MaxDuration: 40 * time.Second, run: auditTranslation,
-	Needs: Requirement{"several datacenters", func(s spec.Scenario) bool { return len(s.Datacenters) > 1 }},
-	Checks: "with `translate_wan_addrs`, reads of another datacenter return WAN addresses, and reads of " +
-		"the local one LAN addresses",
-}
-
-// addresses holds the address and port of a service instance, and the address of its node.
-type addresses struct {
-	node, service string
-	port          int
-}
-
-func auditTranslation(a *auditor) {
-	remote := a.Plan.Scenario.ServersOf(1)[0]
-	a.within(30*time.Second, "dc1 reaches dc2", func() bool {
-		return a.try("s1", "GET /v1/catalog/nodes?dc=dc2", nil).status == http.StatusOK
-	})
-	lan := addresses{"192.0.2.1", "192.0.2.2", 1}
-	for _, c := range []struct {
-		tag string
-		wan addresses
-	}{
-		{"wan", addresses{"198.51.100.1", "198.51.100.2", 2}},
-		{"wan_ipv4", addresses{"198.51.100.3", "198.51.100.4", 3}},
-		{"other", lan},
-	} {
-		name := base.ExternalPrefix + c.tag
-		a.put(remote, "/v1/catalog/register", api.CatalogRegistration{
-			Node: name, Address: lan.node, TaggedAddresses: map[string]string{c.tag: c.wan.node},
-			Service: &api.AgentService{ID: name, Service: name, Address: lan.service, Port: lan.port,
-				TaggedAddresses: map[string]api.ServiceAddress{c.tag: {Address: c.wan.service, Port: c.wan.port}}},
-		})
-		query := api.PreparedQueryDefinition{Name: name, Service: api.ServiceQuery{Service: name}}
-		a.expect(http.StatusOK, remote, "POST /v1/query", query)
-		a.expectAddresses("s1", name, c.wan)
-		a.expectAddresses(remote, name, lan)
-
-		query.Service.Failover.Datacenters = []string{"dc2"}
-		a.expect(http.StatusOK, "s1", "POST /v1/query", query)
-		found := fetch[api.PreparedQueryExecuteResponse](a, "s1", "/v1/query/"+name+"/execute")
-		a.equal("instances of "+name+" after a failover", addressesOf(found.Nodes), []addresses{c.wan})
-	}
-}
-
-// expectAddresses reads a node of dc2 and its service of the same name through the health, query and catalog
-// endpoints, and requires each to return the addresses in want.
-func (a *auditor) expectAddresses(agent, name string, want addresses) {
-	expectAt := func(path string, read func(path string) []addresses) {
-		a.equal(fmt.Sprintf("addresses in %s on %s", path, agent), read(path+"?dc=dc2"), []addresses{want})
-	}
-	expectAt("/v1/health/service/"+name, func(path string) []addresses {
-		return addressesOf(fetch[[]api.ServiceEntry](a, agent, path))
-	})
-	expectAt("/v1/query/"+name+"/execute", func(path string) []addresses {
-		return addressesOf(fetch[api.PreparedQueryExecuteResponse](a, agent, path).Nodes)
-	})
-	expectAt("/v1/catalog/node/"+name, func(path string) []addresses {
-		found := fetch[api.CatalogNode](a, agent, path)
-		return addressesOf([]api.ServiceEntry{{Node: found.Node, Service: found.Services[name]}})
-	})
-	expectAt("/v1/catalog/service/"+name, func(path string) (all []addresses) {
-		for _, s := range fetch[[]api.CatalogService](a, agent, path) {
-			all = append(all, addresses{s.Address, s.ServiceAddress, s.ServicePort})
-		}
-		return all
-	})
-	expectAt("/v1/catalog/nodes", func(path string) (all []addresses) {
-		for _, n := range fetch[[]api.Node](a, agent, path) {
-			if n.Node == name {
-				all = append(all, addresses{n.Address, want.service, want.port})
-			}
-		}
-		return all
-	})
-}
-
-func addressesOf(instances []api.ServiceEntry) (all []addresses) {
-	for _, i := range instances {
-		if i.Node != nil && i.Service != nil {
-			all = append(all, addresses{i.Node.Address, i.Service.Address, i.Service.Port})
-		}
-	}
-	return all
 }
 
 var connectionsAudit = Audit{

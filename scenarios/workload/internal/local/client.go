@@ -19,6 +19,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strconv"
 	"time"
 
 	"tribune/scenarios/workload/internal/base"
@@ -42,7 +43,8 @@ type client struct {
 type response struct {
 	status int
 	body   []byte
-	unsent bool // the agent did not get the request
+	index  uint64 // X-Consul-Index
+	unsent bool   // the agent did not get the request
 }
 
 func (r response) String() string {
@@ -84,6 +86,7 @@ func (c *client) send(method, path string, body []byte) response {
 		content, err := io.ReadAll(resp.Body)
 		if err = errors.Join(err, resp.Body.Close()); err == nil {
 			r = response{status: resp.StatusCode, body: content}
+			r.index, _ = strconv.ParseUint(resp.Header.Get("X-Consul-Index"), 10, 64) // 0 if there is none
 		}
 		return resp, err
 	}))

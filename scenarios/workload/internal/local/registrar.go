@@ -1,12 +1,16 @@
 package local
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/http"
 	"slices"
 	"time"
 
+	"tribune/impl/api"
+	"tribune/impl/server"
+	"tribune/scenarios/cluster"
 	"tribune/scenarios/faults"
 	"tribune/scenarios/internal/agentmodel"
 	"tribune/scenarios/machine"
@@ -37,14 +41,15 @@ type Registrar struct {
 	// PowerFailed tells of a power failure that is not in the log of faults.
 	PowerFailed bool
 
-	generator agentmodel.Generator
-	model     *agentmodel.Model
-	last      string        // the last change or restart
-	lastAt    time.Duration // when it began
-	observed  time.Duration // when the agent last matched the model
-	followed  bool          // the catalog has matched since the last change or restart
-	limit     time.Duration // the calm time after which it must
-	lag       error         // how the catalog differed when it was last read
+	generator           agentmodel.Generator
+	model               *agentmodel.Model
+	last                string        // the last change or restart
+	lastAt              time.Duration // when it began
+	observed            time.Duration // when the agent last matched the model
+	followed            bool          // the catalog has matched since the last change or restart
+	limit               time.Duration // the calm time after which it must
+	lag                 error         // how the catalog differed when it was last read
+	lagIndex, committed uint64        // the index of that response, and the commit index before its request
 
 	delayed map[string]time.Duration // by check: when only its output last changed
 }
@@ -192,24 +197,38 @@ func (r *Registrar) checkCatalog() error {
 	r.followed = false
 	switch {
 	case r.limit == retryLimit && r.calm(r.lastAt) && r.last != restart:
-		return fmt.Errorf("in the catalog after the agent acknowledged %s, %w", r.last, r.lag)
+		return fmt.Errorf("in %s, %w, after the agent acknowledged %s", r.culprit(), r.lag, r.last)
 	case call-r.lastAt > r.limit && r.calm(call-r.limit) && len(r.Plan.MemberNames()) <= smallPool:
 		return fmt.Errorf("in the catalog %v after %s, and with no fault for %v, %w", call-r.lastAt, r.last, r.limit, r.lag)
 	}
 	return nil
 }
 
+// culprit tells a late sync from a stale read, by the index of the node on the leader.
+func (r *Registrar) culprit() string {
+	node, err := cluster.Query(r.Cluster, (*server.Server).NodeChecks, api.CatalogRequest{Node: r.agent.Name()})
+	if err == nil && r.lagIndex > 0 && r.lagIndex < node.Index && node.Index <= r.committed {
+		return fmt.Sprintf("a stale response to a consistent read (index %d, although %d was committed)", r.lagIndex, node.Index)
+	}
+	return "the catalog"
+}
+
 func (r *Registrar) compareCatalog(call time.Duration) error {
 	var node struct{ Services map[string]agentmodel.Service }
 	var checks []agentmodel.ListedCheck
+	if r.lagIndex = 0; r.Leader() != "" {
+		r.committed = r.Process(r.Leader()).Raft().Status().Committed
+	}
 	for _, read := range []struct {
 		path   string
 		result any
 	}{{"/v1/catalog/node/", &node}, {"/v1/health/node/", &checks}} {
 		path := read.path + r.agent.Name() + "?consistent"
-		if resp := r.send(http.MethodGet, path, nil); !resp.decode(read.result) {
+		resp := r.send(http.MethodGet, path, nil)
+		if !resp.decode(read.result) {
 			return fmt.Errorf("GET %s returned %v", path, resp)
 		}
+		r.lagIndex = cmp.Or(r.lagIndex, resp.index)
 	}
 	var anyOutput []string
 	for id, at := range r.delayed {

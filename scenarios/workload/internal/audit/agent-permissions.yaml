@@ -1,0 +1,98 @@
+steps:
+  - {http: PUT /v1/acl/policy, body: '{"Name": "red", "Rules": "service \"red\" { policy = \"write\" }"}'}
+  - {http: PUT /v1/acl/token, body: '{"Policies": [{"Name": "red"}]}', save: red}
+  - {http: PUT /v1/acl/policy, body: '{"Name": "blue", "Rules": "service \"blue\" { policy = \"write\" }"}'}
+  - {http: PUT /v1/acl/token, body: '{"Policies": [{"Name": "blue"}]}', save: blue}
+  - {http: PUT /v1/acl/policy, body: '{"Name": "node", "Rules": "node \"a1\" { policy = \"write\" }"}'}
+  - {http: PUT /v1/acl/token, body: '{"Policies": [{"Name": "node"}]}', save: node}
+
+  # Each request is refused, except with the token that may write all that it replaces.
+  - &r {http: 'PUT /v1/agent/service/register', at: a1, token: &blue '{{blue.SecretID}}', status: 403, body: '{"ID": "ri", "Name": "red", "Check": {"CheckID": "r-own", "TTL": "9000h"}}'}
+  - {<<: *r, token: &node '{{node.SecretID}}'}
+  - {<<: *r, token: &red '{{red.SecretID}}', status: 200}
+  - &r {http: 'PUT /v1/agent/service/register', at: a1, token: *red, status: 403, body: '{"ID": "", "Name": "blue", "Check": {"CheckID": "b-own", "TTL": "9000h"}}'}
+  - {<<: *r, token: *node}
+  - {<<: *r, token: *blue, status: 200}
+  - &r {http: 'PUT /v1/agent/check/register', at: a1, token: *blue, status: 403, body: '{"Name": "r-extra", "ServiceID": "ri", "TTL": "9000h"}'}
+  - {<<: *r, token: *node}
+  - {<<: *r, token: *red, status: 200}
+  - &r {http: 'PUT /v1/agent/check/register', at: a1, token: *red, status: 403, body: '{"Name": "n-own", "ServiceID": "", "TTL": "9000h"}'}
+  - {<<: *r, token: *blue}
+  - {<<: *r, token: *node, status: 200}
+  - &r {http: 'PUT /v1/agent/service/register', at: a1, token: *red, status: 403, body: '{"ID": "RI", "Name": "blue", "Check": {"CheckID": "b-extra", "TTL": "9000h"}}'}
+  - {<<: *r, token: *blue}
+  - {<<: *r, token: *node}
+  - &r {http: 'PUT /v1/agent/service/register', at: a1, token: *red, status: 403, body: '{"ID": "rİ", "Name": "blue", "Check": {"CheckID": "b-extra", "TTL": "9000h"}}'}
+  - {<<: *r, token: *blue}
+  - {<<: *r, token: *node}
+  - &r {http: 'PUT /v1/agent/service/register', at: a1, token: *red, status: 403, body: '{"ID": "consul", "Name": "blue", "Check": {"CheckID": "b-extra", "TTL": "9000h"}}'}
+  - {<<: *r, token: *blue}
+  - {<<: *r, token: *node}
+  - &r {http: 'PUT /v1/agent/service/register', at: a1, token: *red, status: 403, body: '{"ID": "b", "Name": "blue", "Check": {"CheckID": "R-OWN", "TTL": "9000h"}}'}
+  - {<<: *r, token: *blue}
+  - {<<: *r, token: *node}
+  - &r {http: 'PUT /v1/agent/service/register', at: a1, token: *red, status: 403, body: '{"ID": "b", "Name": "blue", "Check": {"CheckID": "n-own", "TTL": "9000h"}}'}
+  - {<<: *r, token: *blue}
+  - {<<: *r, token: *node}
+  - &r {http: 'PUT /v1/agent/check/register', at: a1, token: *red, status: 403, body: '{"Name": "r-extra", "ServiceID": "blue", "TTL": "9000h"}'}
+  - {<<: *r, token: *blue}
+  - {<<: *r, token: *node}
+  - &r {http: 'PUT /v1/agent/check/register', at: a1, token: *red, status: 403, body: '{"Name": "r-extra", "ServiceID": "", "TTL": "9000h"}'}
+  - {<<: *r, token: *blue}
+  - {<<: *r, token: *node}
+  - &r {http: 'PUT /v1/agent/check/register', at: a1, token: *red, status: 403, body: '{"Name": "serfHealth", "ServiceID": "ri", "TTL": "9000h"}'}
+  - {<<: *r, token: *blue}
+  - {<<: *r, token: *node}
+  - &r {http: 'PUT /v1/agent/check/register', at: a1, token: *red, status: 403, body: '{"Name": "_node_maintenance", "ServiceID": "ri", "TTL": "9000h"}'}
+  - {<<: *r, token: *blue}
+  - {<<: *r, token: *node}
+  - &r {http: 'PUT /v1/agent/check/register', at: a1, token: *red, status: 403, body: '{"Name": "_service_maintenance:blue", "ServiceID": "ri", "TTL": "9000h"}'}
+  - {<<: *r, token: *blue}
+  - {<<: *r, token: *node}
+  - &r {http: 'PUT /v1/agent/check/pass/r-own', at: a1, token: *blue, status: 403}
+  - {<<: *r, token: *node}
+  - {<<: *r, token: *red, status: 200}
+  - &r {http: 'PUT /v1/agent/check/pass/n-own', at: a1, token: *red, status: 403}
+  - {<<: *r, token: *blue}
+  - {<<: *r, token: *node, status: 200}
+  - &r {http: 'PUT /v1/agent/service/maintenance/ri?enable=true', at: a1, token: *blue, status: 403}
+  - {<<: *r, token: *node}
+  - {<<: *r, token: *red, status: 200}
+  - &r {http: 'PUT /v1/agent/maintenance?enable=false', at: a1, token: *red, status: 403}
+  - {<<: *r, token: *blue}
+  - {<<: *r, token: *node, status: 200}
+  - &catalog
+    http: GET /v1/health/node/a1?filter=CheckID matches "^[rbn]-|:ri$"
+    want: '[{"ServiceID": "ri"}, {"CheckID": "b-own"}, {"Status": "passing"}, {"CheckID": "r-extra"}, {"Status": "passing"}]'
+  - &r {http: 'PUT /v1/agent/check/deregister/r-extra', at: a1, token: *blue, status: 403}
+  - {<<: *r, token: *node}
+  - {<<: *r, token: *red, status: 200}
+  - &r {http: 'PUT /v1/agent/check/deregister/n-own', at: a1, token: *red, status: 403}
+  - {<<: *r, token: *blue}
+  - {<<: *r, token: *node, status: 200}
+  - &r {http: 'PUT /v1/agent/service/deregister/ri', at: a1, token: *blue, status: 403}
+  - {<<: *r, token: *node}
+  - {<<: *r, token: *red, status: 200}
+  - &r {http: 'PUT /v1/agent/service/deregister/blue', at: a1, token: *red, status: 403}
+  - {<<: *r, token: *node}
+  - {<<: *r, token: *blue, status: 200}
+  - {<<: *catalog, want: '[]'}
+
+  # Without a default token, the anonymous one applies. The agent's other tokens would fall back to it too.
+  - {http: PUT /v1/kv/audit/public, body: '1'}
+  - {http: PUT /v1/kv/audit/secret, body: '2'}
+  - {http: GET /v1/acl/token/self, save: admin}
+  - &set {http: PUT /v1/agent/token/agent, at: a1, body: '{"Token": "{{admin.SecretID}}"}'}
+  - {<<: *set, http: PUT /v1/agent/token/config_file_service_registration}
+  - {http: PUT /v1/agent/token/default, at: a1, body: '{"Token": ""}'}
+  - {http: GET /v1/kv/audit/public, at: a1, token: none, status: 403}
+  - {http: GET /v1/agent/self, at: a1, token: none, status: 403}
+  - http: PUT /v1/acl/policy
+    body: '{"Name": "public", "Rules": "key \"audit/public\" { policy = \"read\" } agent_prefix \"\" { policy = \"read\" }"}'
+  - {http: PUT /v1/acl/token/00000000-0000-0000-0000-000000000002, body: &public '{"Policies": [{"Name": "public"}]}'}
+  - {http: 'GET /v1/kv/audit/?keys', at: a1, token: none, want: '["audit/public"]'}
+  - {http: PUT /v1/kv/audit/public, at: a1, token: none, status: 403}
+  - {http: GET /v1/agent/self, at: a1, token: none, within: 5s} # the agent caches permissions for 3 s
+  - {http: DELETE /v1/acl/token/00000000-0000-0000-0000-000000000002, status: 500}
+  - {http: GET /v1/acl/token/00000000-0000-0000-0000-000000000002, want: *public}
+  - {<<: *set, http: PUT /v1/agent/token/default}

@@ -1,0 +1,14 @@
+steps:
+  - {http: PUT /v1/agent/force-leave/nobody, status: 500}
+  - {do: stop, at: a1}
+  - &health {http: 'GET /v1/health/node/a1?filter=CheckID==serfHealth', want: '[{"Status": "critical"}]', within: 46s}
+  - {wait: 2s} # until all servers have learned of the failure
+  - {http: PUT /v1/agent/force-leave/a1}
+  - {<<: *health, want: '[]', within: 1s}
+  - {http: GET /v1/catalog/node/a1, want: 'null'}
+  - {http: 'GET /v1/agent/members?filter=Name==a1', want: '[{"Status": 3}]'} # left
+  - {http: 'PUT /v1/agent/force-leave/a1?prune'}
+  - {http: 'GET /v1/agent/members?filter=Name==a1', want: '[]'}
+  - {wait: 2s}
+  - {do: start, at: a1}
+  - {<<: *health, want: '[{"Status": "passing"}]', within: 40s} # a push/pull sync may be needed

@@ -1,0 +1,15 @@
+steps:
+  - {http: PUT /v1/session/create, body: '{"LockDelay": "1s", "Behavior": "delete"}', save: session}
+  - &acquire {http: 'PUT /v1/kv/audit/lock?acquire={{session.ID}}', want: 'true'}
+  - &destroy {http: 'PUT /v1/session/destroy/{{session.ID}}'}
+  - {http: GET /v1/snapshot, save: snapshot}
+  - {wait: 2s}
+  - {http: PUT /v1/session/create, body: '{"LockDelay": "30s", "Behavior": "delete"}', save: session}
+  - *acquire
+  - *destroy
+  - {http: PUT /v1/snapshot, body: '{{snapshot}}'}
+  - {http: PUT /v1/session/create, save: session}
+  - {<<: *acquire, want: 'false'}
+  - {wait: 29s}
+  - {<<: *acquire, want: 'false'}
+  - {<<: *acquire, within: 3s}
