@@ -1,9 +1,11 @@
 package simdisk
 
 import (
+	"cmp"
 	"io/fs"
 	"path"
 	"slices"
+	"strings"
 	"syscall"
 )
 
@@ -13,7 +15,10 @@ import (
 // Mirror makes a directory of the real machine, other than the root, appear on the disk under its absolute name.
 // Files are copied when a program first opens them, and changes never reach the real ones. The copies are
 // durable, and their owner may read and write them. Call Mirror and Provide before the disk is used.
-func (v View) Mirror(dir string) {
+func (v View) Mirror(dir string) { v.MirrorAt(dir, dir) }
+
+// MirrorAt is like Mirror, but the real directory source appears as dir, even within another mirror.
+func (v View) MirrorAt(dir, source string) {
 	v.Provide(dir)
 	d := v.disk
 	d.mu.Lock()
@@ -23,7 +28,7 @@ func (v View) Mirror(dir string) {
 		n = n.live[name]
 	}
 	if n != d.root {
-		n.source = dir
+		n.source = source
 	}
 	d.symlinks++ // it may contain some
 }
@@ -45,27 +50,42 @@ func (t *tree) loadEntries(dir *inode) {
 			n.links = 1
 			dir.live[name], dir.durableEntries[name] = n, n
 		case old.isDir && n.isDir: // provided, or on the way to another mirror
-			old.source = n.source
+			old.source = cmp.Or(old.source, n.source)
 		}
 	}
 }
 
+// maxGeneratedSize limits the copy of a file in /proc or /sys. Such a file does not report its size, and may be endless.
+const maxGeneratedSize = 4 << 20
+
 // loadContent copies the content of its source to a mirrored file.
 func (d *Disk) loadContent(n *inode) error {
-	fd, err := syscall.Open(n.source, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
+	fd, err := syscall.Open(n.source, syscall.O_RDONLY|syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = syscall.Close(fd) }() // the file was only read
+	size, limit := int64(0), n.size
+	if strings.HasPrefix(n.source, "/proc/") || strings.HasPrefix(n.source, "/sys/") {
+		limit = maxGeneratedSize
+	}
 	pages := map[int64]*[pageSize]byte{}
-	for off := int64(0); off < n.size; off += pageSize {
-		page := new([pageSize]byte)
-		if _, err := syscall.Pread(fd, page[:min(pageSize, n.size-off)], off); err != nil {
+	for size < limit {
+		page, start := pages[size/pageSize], size%pageSize
+		if page == nil {
+			page = new([pageSize]byte)
+		}
+		count, err := syscall.Read(fd, page[start:min(pageSize, start+limit-size)])
+		if err != nil {
 			return err
 		}
-		pages[off/pageSize] = page
+		if count == 0 {
+			break
+		}
+		pages[size/pageSize] = page
+		size += int64(count)
 	}
-	n.source, n.pages = "", pages
+	n.source, n.pages, n.size, n.durableSize = "", pages, size, size
 	d.updateUsage(n, n.allocatedPages())
 	return nil
 }

@@ -29,7 +29,7 @@ func (s *Suite) confirm(ctx context.Context, b *batch, v *verdict, o *outcome) *
 		}
 		return o
 	}
-	v.doubt.Do(func() { v.excused = !s.canPass(ctx, v, o, enoughSeeds) && excuseHolds(ctx, v.pkg, o) })
+	v.doubt.Do(func() { v.excused = !s.canPass(ctx, v, o, enoughSeeds) })
 	if ctx.Err() != nil {
 		return nil
 	}
@@ -42,22 +42,49 @@ func (s *Suite) confirm(ctx context.Context, b *batch, v *verdict, o *outcome) *
 // canPass reports whether a test with a failure has passed, or does so under one of the seeds 1 to n.
 func (s *Suite) canPass(ctx context.Context, v *verdict, failure *outcome, n uint64) bool {
 	for seed := uint64(1); seed <= n && !v.hasPassed(); seed++ {
-		if seed != failure.seed && s.run(ctx, v.pkg, v.test, seed).status == passed {
+		if seed == failure.seed {
+			continue
+		}
+		if o, _ := execute(ctx, v.pkg, v.test, s.spec(v.pkg, v.test, seed)); o.status == passed {
 			return true
 		}
 	}
 	return v.hasPassed()
 }
 
-// excuseHolds reports whether a failure goes away if the test gets what it lacked, or that cannot be tried.
-func excuseHolds(ctx context.Context, p *pkg, o *outcome) bool {
-	if o.excuse.Kind != testbed.MemStats {
-		return true
+// checkExcuse grants or withdraws the excuse of a failure by experiment, unless its message settles the matter.
+// A library may swallow the error for a missing file, and zeros in statistics cause no error at all.
+func checkExcuse(ctx context.Context, p *pkg, o *outcome) {
+	settles := func(l lack) bool { return l.Kind == testbed.OutsideHost || l.namedIn(o.message) }
+	if o.revealable == nil || slices.ContainsFunc(o.excuse, settles) {
+		return
 	}
-	spec := o.spec
-	spec.MemStats = true
-	again, _ := execute(ctx, p, o.test, spec)
-	return again.status != failed || again.excuse != nil
+	o.excuse, o.hindered = nil, nil
+	if revealingHelps(ctx, p, o) {
+		o.excuse, o.hindered, o.lacked = o.revealable, []string{o.failedIn}, nil
+	}
+}
+
+// revealingHelps reports whether a failure goes away with testbed.Spec.Reveal, and not just with another seed: reading
+// more files also changes the order of goroutines.
+func revealingHelps(ctx context.Context, p *pkg, o *outcome) bool {
+	try := func(seed uint64, reveal bool) (fails, excused bool) {
+		spec := o.spec
+		spec.Seed, spec.Reveal, spec.RunOn, spec.Strict = seed, reveal, false, false
+		again, _ := execute(ctx, p, o.test, spec)
+		// The failure of another subtest is left to lookFurther.
+		elsewhere := o.failedIn != topLevel(o.failedIn) && finalAction(again.events, o.failedIn) == "pass"
+		return again.status == failed && !elsewhere, again.excuse != nil
+	}
+	if fails, excused := try(o.seed, true); fails && !excused {
+		return false
+	}
+	for _, seed := range []uint64{o.seed + 1, o.seed + 2} {
+		if fails, _ := try(seed, false); !fails {
+			return false
+		}
+	}
+	return true
 }
 
 // findNeeds returns some tests with which a test passes that never passes alone; nil if there are none.

@@ -47,8 +47,9 @@ func judge(t transcript, name string, err error) *outcome {
 		if test != "" && !within(test, name) {
 			o.message = test + ": " + o.message
 		}
+		o.failedIn, o.revealable = test, t.revealable()
 		if l, evident := t.lackOf(test, o.message); evident {
-			o.excuse, o.hindered = l, []string{test}
+			o.excuse, o.hindered = lacks{*l}, []string{test}
 		} else {
 			o.lacked = l
 		}
@@ -74,11 +75,31 @@ type lack struct {
 	tests []string
 }
 
-// symptoms match the messages of failures that each kind of lack causes.
+type lacks []lack
+
+func (all lacks) String() string {
+	var texts []string
+	for _, l := range all {
+		texts = append(texts, l.String())
+	}
+	return strings.Join(texts, ", or ")
+}
+
+// revealable returns the first lack of each kind that testbed.Spec.Reveal remedies. That of any test counts, since
+// libraries keep what they have read.
+func (t *transcript) revealable() (found lacks) {
+	for _, kind := range []testbed.LackKind{testbed.SystemFile, testbed.MemStats} {
+		if i := slices.IndexFunc(t.lacks, func(l lack) bool { return l.Kind == kind }); i >= 0 {
+			found = append(found, t.lacks[i])
+		}
+	}
+	return found
+}
+
+// symptoms match the messages of failures that a missing host or file causes.
 var symptoms = [...]*regexp.Regexp{
 	testbed.OutsideHost: regexp.MustCompile(`no such host|no route to host|unreachable|i/o timeout|deadline exceeded|dial (tcp|udp)`),
 	testbed.SystemFile:  regexp.MustCompile(`no such file or directory`),
-	testbed.MemStats:    regexp.MustCompile(``), // any, since excuseHolds can check it
 }
 
 func (l lack) concerns(test string) bool {
@@ -91,16 +112,20 @@ func (l lack) namedIn(message string) bool {
 		strings.Contains(message, l.Name+": ") && symptoms[l.Kind].MatchString(message)
 }
 
-// lackOf returns a lack that may be why a test or subtest has ended with a message, or nil. It reports whether the
-// message shows that.
-func (t *transcript) lackOf(test, message string) (first *lack, evident bool) {
+// lackOf returns a missing host or file that may be why a test or subtest has ended with a message, or nil. It reports
+// whether the message shows that.
+func (t *transcript) lackOf(test, message string) (best *lack, evident bool) {
 	for _, l := range t.lacks {
-		if l.namedIn(message) || l.concerns(test) && symptoms[l.Kind].MatchString(message) {
+		switch {
+		case l.Kind == testbed.MemStats:
+		case l.namedIn(message):
 			return &l, true
-		}
-		if first == nil && l.concerns(test) {
-			first = &l
+		case evident || !l.concerns(test):
+		case symptoms[l.Kind].MatchString(message):
+			best, evident = &l, true
+		case best == nil:
+			best = &l
 		}
 	}
-	return first, false
+	return best, evident
 }

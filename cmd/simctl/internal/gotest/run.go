@@ -63,9 +63,11 @@ type outcome struct {
 	failure int // the index in events at which the first failure shows
 	result  testbed.Result
 
-	excuse   *lack    // what the message of the failure points to
-	lacked   *lack    // what the failed test lacked, if that is no excuse
-	hindered []string // the tests or subtests that met a refusal, or have the excuse
+	failedIn   string   // the test or subtest of the failure
+	revealable lacks    // what the process lacked until then, and checkExcuse can give it
+	excuse     lacks    // what the message of the failure points to, or checkExcuse has found
+	lacked     *lack    // what the failed test lacked, if that is no excuse
+	hindered   []string // the tests or subtests that met a refusal, or have the excuse
 }
 
 // spec describes a run. Whatever simctl prints, the test binary is verbose, since printing changes a run.
@@ -96,6 +98,7 @@ func (s *Suite) run(ctx context.Context, p *pkg, t test, seed uint64) *outcome {
 		return &outcome{test: t, seed: seed, status: notSimulated, message: p.refused}
 	}
 	first, _ := execute(ctx, p, t, s.spec(p, t, seed))
+	checkExcuse(ctx, p, first)
 	return lookFurther(ctx, p, t, first)
 }
 
@@ -113,8 +116,8 @@ func lookFurther(ctx context.Context, p *pkg, t test, first *outcome) *outcome {
 		if len(spec.Omitted) == len(o.spec.Omitted) {
 			return first
 		}
-		if o, _ = execute(ctx, p, t, spec); o.status == failed && (o.excuse == nil || !excuseHolds(ctx, p, o)) {
-			o.excuse = nil
+		o, _ = execute(ctx, p, t, spec)
+		if checkExcuse(ctx, p, o); o.status == failed && o.excuse == nil {
 			return o
 		}
 	}

@@ -47,12 +47,14 @@ func TestLongVerdicts(t *testing.T) {
 		want      []string
 	}{
 		{"no excuse", "Wrong", 1, nil, ErrFailed, []string{
-			`(  TestWrong\w+: seed 1\n +mixed_test.go:\d+: wrong result\n(      .*\n)+){5}`,
+			`(  TestWrong\w+: seed 1\n +mixed_test.go:\d+: wrong result\n(      .*\n)+){6}`,
 			`ran without TestWrongAfterSiblings/command, TestWrongAfterSiblings/descriptors, which`,
 			`perhaps it needs the outside host nothing.invalid`, `docs/simctl-test.md`,
 		}},
+		{"another missing file", "MissingInput", 1, nil, ErrFailed, []string{`open input.txt: no such file`}},
 		{"not simulated", "Lacks", 1, nil, nil, []string{
-			`needs the file /proc/self/fd`, `uses the CPU profiler`, `: 0 passed, 5 not simulated\n$`,
+			`needs the file /proc/self/fd`, `uses the CPU profiler`, `: 0 passed, 8 not simulated\n$`,
+			`needs the file /proc/2/status; `, `calls runtime/metrics.Read, which here returns zeros; `,
 		}},
 		{"dependence", "Order", 4, stress, nil, []string{
 			`TestOrderUpdate: fails alone, so it ran with TestOrderCreate\n`,

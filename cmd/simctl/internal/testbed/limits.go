@@ -120,14 +120,13 @@ func (r *run) notice(call string) {
 		r.refuse("uses the profile of leaked goroutines")
 	case "runtime.GC":
 		r.world.After(0, detrt.Collect)
-	case "runtime.ReadMemStats":
-		if calledByTest() { // libraries call it for their metrics, which rarely matter
+	case "runtime.ReadMemStats", "runtime/metrics.Read", "runtime/debug.ReadGCStats", "runtime.ThreadCreateProfile":
+		if !r.gotZeros { // libraries poll them
+			r.gotZeros = true
 			r.lack(MemStats, function)
 		}
 	}
 }
-
-func calledByTest() bool { return strings.HasSuffix(caller().File, "_test.go") }
 
 // caller returns the innermost caller outside GOROOT, which holds the simulator too.
 func caller() runtime.Frame {

@@ -57,8 +57,10 @@ type Spec struct {
 	Mirrors   []string // real directories that the machine can read
 	Empty     []string // other directories that it has
 
-	Omitted  map[string]string // subtests to skip, with the reasons
-	MemStats bool              // see detrt.RevealMemStats
+	Omitted map[string]string // subtests to skip, with the reasons
+	// Reveal gives the process the runtime's real statistics, and copies of the real /proc and /sys. Such a run does
+	// not repeat.
+	Reveal bool
 
 	// RunOn lets the process continue after its tests have passed, for Result.Findings. Only with ListIdle do these
 	// include goroutines that may just lack work. With Strict the parent counts the others as a failure.
@@ -114,6 +116,7 @@ type run struct {
 	began     time.Duration // when the latest top-level test began
 	exited    bool          // the tests have passed, and the process runs on
 	lastLack  Lack          // since the latest test or subtest began
+	gotZeros  bool          // in place of statistics
 }
 
 // simulate runs main, and exits. It returns only if it cannot start.
@@ -135,7 +138,7 @@ func (r *run) simulate(main func(), traceOut io.Writer) error {
 	if s.Look != nil {
 		o.Stop = &sim.Stop{Event: s.Look.Event, After: s.Look.After, Do: r.finishWithSnapshot}
 	}
-	if s.MemStats {
+	if s.Reveal {
 		detrt.RevealMemStats()
 	}
 	s.Steer.apply()
@@ -183,6 +186,11 @@ func (r *run) addMachine() *sim.Node {
 	}
 	for _, dir := range r.spec.Mirrors {
 		view.Mirror(dir)
+	}
+	if r.spec.Reveal {
+		view.MirrorAt("/proc/2", "/proc/self") // the kernel's ID for the process
+		view.Mirror("/proc")
+		view.Mirror("/sys")
 	}
 	view.SetMode("/", 0o555)
 	return machine

@@ -39,6 +39,24 @@ func TestWrongAfterLookup(t *testing.T) {
 	wrong(t)
 }
 
+func require(t *testing.T, ok bool) {
+	if !ok {
+		t.Fatal("no metric")
+	}
+}
+
+func TestWrongAfterUsage(t *testing.T) {
+	t.Run("usage", func(t *testing.T) { require(t, hasResidentSize()) })
+	t.Run("plain", func(t *testing.T) { hasDescriptors(); hasHeap(); wrong(t) })
+}
+
+func TestMissingInput(t *testing.T) {
+	hasResidentSize()
+	if _, err := os.ReadFile("input.txt"); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestWrongAfterSiblings(t *testing.T) {
 	t.Run("command", command)
 	t.Run("descriptors", descriptors)
@@ -56,6 +74,12 @@ func TestLacksCommand(t *testing.T) {
 }
 
 func TestLacksProc(t *testing.T) { descriptors(t) }
+
+func TestLacksProcSilently(t *testing.T) { require(t, hasResidentSize() && hasDescriptors()) }
+
+func TestLacksMetrics(t *testing.T) { require(t, hasHeap()) }
+
+func TestLacksMetricsThenProc(t *testing.T) { require(t, hasHeap() && hasResidentSize()) }
 
 func TestLacksProfiler(t *testing.T) { _ = pprof.StartCPUProfile(io.Discard) }
 
@@ -75,6 +99,7 @@ func TestOrderCreate(t *testing.T) { created = true }
 func TestOrderUnrelated(t *testing.T) {}
 
 func TestOrderUpdate(t *testing.T) {
+	hasHeap() // must not hide the dependence
 	if updated = created; !created {
 		t.Fatal("not created")
 	}
