@@ -1,6 +1,7 @@
 package linearizability
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -98,14 +99,18 @@ func (r reduction) anomalies(key string, limit time.Duration, describe func(i in
 		}}
 	}
 	ops := append([]int{last}, slices.DeleteFunc(slices.Clone(set), func(i int) bool { return i == last })...)
-	const maxShown = 6
+	// A set is large if its writes cannot be removed. Then the latest ones have made the state that last contradicts.
+	const maxShown = 4
+	others := slices.SortedStableFunc(slices.Values(ops[1:]), func(a, b int) int {
+		return cmp.Compare(r.callTime(a), r.callTime(b))
+	})
+	omitted := max(len(others)-maxShown, 0)
 	var texts []string
-	for _, i := range ops[1:] {
-		if len(texts) == maxShown {
-			texts = append(texts, fmt.Sprintf("and %d more", len(ops)-1-maxShown))
-			break
-		}
+	for _, i := range others[omitted:] {
 		texts = append(texts, describe(i))
+	}
+	if omitted > 0 {
+		texts = append(texts, fmt.Sprintf("and %d earlier", omitted))
 	}
 	text := "no valid order exists for this: " + describe(last)
 	if len(texts) > 0 {

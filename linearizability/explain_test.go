@@ -429,3 +429,21 @@ func TestExplainLock(t *testing.T) {
 		})
 	}
 }
+
+func TestExplainWrongDeleteByLatestWrites(t *testing.T) {
+	var history []op
+	for i := range 20 {
+		at := time.Duration(10 * i)
+		history = append(history, put(1, fmt.Sprint("v", i), at, at+5))
+	}
+	wrong := op{Client: 2, Key: "x", Kind: linearizability.DeleteCAS, Index: 99, Done: true, Outcome: ok,
+		Call: 300 * ms, Return: 310 * ms}
+	history = assignIDs(append(history, read(1, "v19", 30, 200, 210), wrong))
+	got := linearizability.Explain(history, linearizability.Check(history, linearizability.DefaultBudget), time.Hour)
+	const want = "no valid order exists for this: client 2: delete if at index 99 → true, 0.300 s to 0.310 s; " +
+		"with client 1: put v17, 0.170 s to 0.175 s; client 1: put v18, 0.180 s to 0.185 s; " +
+		"client 1: put v19, 0.190 s to 0.195 s; client 1: get → v19 at 30, 0.200 s to 0.210 s; and 17 earlier"
+	if len(got) != 1 || got[0].Text != want {
+		t.Errorf("Explain() = %v, want %q", got, want)
+	}
+}
