@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"tribune/impl/fsm"
+	"tribune/linearizability/property"
 	"tribune/linearizability/raftsafety"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/verdict"
@@ -38,13 +39,13 @@ func (m *Monitor) Replay(r *verdict.Result) {
 // replay does the work of Replay for one raft group. commonState returns the servers' state.
 // The result is an error if the check was skipped because the monitor has not seen all committed entries.
 func (m *Monitor) replay(commonState func() (replica, error)) (gap error) {
+	var entries []raftsafety.Entry
 	done := m.cluster.Until(replayTimeout, func() (bool, string) {
 		servers, err := commonState()
 		if err != nil {
 			return false, fmt.Sprintf("cannot compare the servers' state with the replayed log: %v", err)
 		}
 		m.checkRaft() // entries that were committed since the last poll
-		var entries []raftsafety.Entry
 		if entries, gap = m.raft.Committed(servers.applied); gap != nil {
 			return true, ""
 		}
@@ -62,9 +63,29 @@ func (m *Monitor) replay(commonState func() (replica, error)) (gap error) {
 		return true, ""
 	})
 	if gap == nil && !done.OK {
-		invariant.ExactlyOnceApplication.Violate(m.cluster.World, "%s", done.Text)
+		violated, text := blame(done.Text, entries, checkRaftSnapshot)
+		violated.Violate(m.cluster.World, "%s", text)
 	}
 	return gap
+}
+
+// blame returns the invariant and the message for a mismatch between the servers and their log. If snapshots lose
+// data, servers differ from the log although they have applied each entry once. The final state may have no such
+// data, so blame also passes some earlier states to checkSnapshot.
+func blame(mismatch string, entries []raftsafety.Entry, checkSnapshot func(*fsm.FSM) error) (property.Invariant, string) {
+	const samples = 8
+	for i := samples; i > 0; i-- {
+		index := len(entries) * i / samples
+		f, err := Replay(entries[:index], nil)
+		if err != nil {
+			break
+		}
+		if err := checkSnapshot(f); err != nil {
+			return invariant.RestorableState,
+				fmt.Sprintf("a raft snapshot does not restore the state at index %d: %v; also, %s", index, err, mismatch)
+		}
+	}
+	return invariant.ExactlyOnceApplication, mismatch
 }
 
 // Replay returns a state machine that has applied entries, the first of which has index 1. It calls
