@@ -507,3 +507,15 @@ func TestReportFromTheTraceOfACrash(t *testing.T) {
 		t.Errorf("Summarize() = %+v, want a failure with the exit status and the panic", s)
 	}
 }
+
+func TestTextHasDeadlocksOfFailedRun(t *testing.T) {
+	const all = "\nStuck goroutines\n  s1: a waits\n  b holds\n  s2: c waits\n"
+	for _, ok := range []bool{false, true} {
+		r, events := tinyRun()
+		r.Result.Verdicts = []verdict.Verdict{{OK: ok}}
+		r.Result.Deadlocks = []string{"s1: a waits\nb holds", "s2: c waits"}
+		if got := report.Text(r, build(t, r, events)); strings.Contains(got, all) == ok {
+			t.Errorf("Text() with OK=%t:\n%s\nwant %q only after a failure", ok, got, all)
+		}
+	}
+}

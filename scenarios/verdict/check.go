@@ -58,36 +58,25 @@ func (r *Result) invariants(expected string) {
 	for _, v := range r.Violations {
 		texts = append(texts, fmt.Sprintf("at %v %s: %s", v.At, v.Invariant, v.Text))
 	}
-	got := spec.Holds
-	if len(texts) > 0 {
-		got = spec.Violated
-	}
-	if len(texts) > 3 {
-		texts = append(texts[:3], fmt.Sprintf("and %d more", len(texts)-3))
-	}
-	r.verdict("invariants", expected, got, strings.Join(texts, "; "))
+	r.problems("invariants", expected, "", texts)
 }
 
 func (r *Result) recovery(expected string) {
-	got := spec.Holds
-	var texts []string
+	var reached, missed []string
 	for _, condition := range r.Recovery.Parts() {
-		if !condition.Asked {
-			continue
+		switch took := condition.After.Round(time.Millisecond); {
+		case !condition.Asked:
+		case condition.OK:
+			reached = append(reached, fmt.Sprintf("%s after %v", condition.Name, took))
+		default:
+			reason := cmp.Or(condition.Text, fmt.Sprintf("it took %v", took))
+			missed = append(missed, fmt.Sprintf("no %s in time (%s)", condition.Name, reason))
 		}
-		if condition.OK {
-			texts = append(texts, fmt.Sprintf("%s after %v", condition.Name, condition.After.Round(time.Millisecond)))
-			continue
-		}
-		got = spec.Violated
-		reason := cmp.Or(condition.Text, fmt.Sprintf("it took %v", condition.After.Round(time.Millisecond)))
-		texts = append(texts, fmt.Sprintf("no %s in time (%s)", condition.Name, reason))
 	}
 	if r.Unread != "" {
-		got = spec.Violated
-		texts = append(texts, r.Unread)
+		missed = append(missed, r.Unread)
 	}
-	r.verdict("recovery", expected, got, strings.Join(texts, ", "))
+	r.problems("recovery", expected, strings.Join(reached, ", "), missed)
 }
 
 // leaks checks that the processes' resource usage at the end is within the limits that package levels defines.

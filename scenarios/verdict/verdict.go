@@ -32,15 +32,12 @@ func (r *Result) within(check string, got, limit time.Duration, text string) {
 	r.verdict(check, spec.Holds, verdict, text)
 }
 
-// problems adds a verdict that holds if there are no problems.
+// problems adds a verdict that holds if there are no problems. Otherwise the first one replaces text, which
+// would bury it.
 func (r *Result) problems(check, expected, text string, problems []string) {
 	got := spec.Holds
 	if n := len(problems); n > 0 {
-		got = spec.Violated
-		if text != "" {
-			text += "; "
-		}
-		text += problems[0]
+		got, text = spec.Violated, problems[0]
 		if n > 1 {
 			text += fmt.Sprintf("; and %d more", n-1)
 		}

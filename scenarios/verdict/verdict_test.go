@@ -157,3 +157,18 @@ func TestTransactionsAreCheckedUnlessNil(t *testing.T) {
 		t.Error("Check() with empty, non-nil Transactions added no transactions verdict, want one")
 	}
 }
+
+func TestViolatedVerdictHasOnlyItsFirstProblem(t *testing.T) {
+	r := Result{Unread: "k1 could not be read", Violations: []sim.Violation{
+		{At: time.Second, Invariant: "a", Text: "cause"}, {Invariant: "b", Text: "effect"}, {Invariant: "c"},
+	}}
+	r.Recovery.Leader = Reached{Asked: true, OK: true}
+	r.invariants(spec.Holds)
+	r.recovery(spec.Holds)
+	r.problems("durable", spec.Holds, "70 acknowledged writes", []string{"k1 is lost"})
+	for i, want := range []string{"at 1s a: cause; and 2 more", r.Unread, "k1 is lost"} {
+		if v := r.Verdicts[i]; v.OK || v.Text != want {
+			t.Errorf("%s = %s (%s), want violated (%s)", v.Check, v.Got, v.Text, want)
+		}
+	}
+}

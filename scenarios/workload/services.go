@@ -15,6 +15,7 @@ import (
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/faults"
+	"tribune/scenarios/internal/diff"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/release"
 	"tribune/scenarios/machine"
@@ -296,7 +297,7 @@ func (s *services) agrees(agents []*machine.Machine, withNodesAndDNS bool) (bool
 	}
 	want := slices.Clone(s.Plan.MemberNames())
 	if slices.Sort(want); !slices.Equal(found, want) {
-		return false, fmt.Sprintf("the catalog has the nodes %v, want %v", found, want)
+		return false, "the nodes differ: " + diff.Lists(found, "in the catalog", want, "in the cluster")
 	}
 	return s.dns.resolved()
 }
@@ -413,10 +414,7 @@ func (s *services) mismatch(m *machine.Machine, a release.Agent) string {
 	if !alive(checks.Items) {
 		return "the catalog does not show its node as alive"
 	}
-	if !slices.Equal(local, inCatalog) {
-		return fmt.Sprintf("the agent has %v, but the catalog has %v", local, inCatalog)
-	}
-	return ""
+	return diff.Lists(local, "on the agent", inCatalog, "in the leader's catalog")
 }
 
 func checkText(c api.HealthCheck) string {

@@ -11,6 +11,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/diff"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
@@ -124,8 +125,9 @@ func (p *prefixWatcher) observe(index uint64, list string) {
 			"%s (%s): X-Consul-Index of %s* went from %d to %d", p.Name, p.lastSource,
 			watchedPrefix, p.index, index)
 	case index == p.index && list != p.list:
-		invariant.OneResultPerIndex.Violate(p.World, "%s (%s): two results for %s* at index %d: %q, then %q", p.Name,
-			p.lastSource, watchedPrefix, index, p.list, list)
+		invariant.OneResultPerIndex.Violate(p.World, "%s (%s): two results for %s* at index %d: %s", p.Name,
+			p.lastSource, watchedPrefix, index,
+			diff.Lists(strings.Fields(p.list), "in the first", strings.Fields(list), "in the second"))
 	}
 	p.index = index
 	p.list = list
@@ -144,7 +146,8 @@ func (w *prefixWatchers) settled() (bool, string) {
 	}
 	for _, p := range w.all {
 		if p.list != b.String() {
-			return false, fmt.Sprintf("%s last saw %s, want %s", p.Name, p.list, b.String())
+			return false, fmt.Sprintf("%s has missed a change of %s*: %s", p.Name, watchedPrefix,
+				diff.Lists(strings.Fields(p.list), "in its last result", strings.Fields(b.String()), "on the leader"))
 		}
 	}
 	return true, ""

@@ -38,13 +38,15 @@ func (o runOptions) printResult(run report.Run) {
 		} else if v.Expected == "violated" {
 			outcome += ", as expected"
 		}
+		findings := report.Findings(r, v)
+		repeated := len(findings) > 0 && (v.Check == "invariants" || v.Check == "recovery") // by the first finding
 		// Without -details, the text of a check that holds as expected is omitted unless it fits on the line.
-		if full := outcome + ": " + v.Text; v.Text != "" && (v.Check != "invariants" || !strings.Contains(v.Text, "\n")) &&
+		if full := outcome + ": " + v.Text; v.Text != "" && !repeated &&
 			(o.details || !v.OK || v.Got != "holds" || len(label+full) <= columns) {
 			outcome = full
 		}
 		o.printRow(label, outcome)
-		o.printFindings(report.Findings(r, v))
+		o.printFindings(findings)
 	}
 	if len(r.Deadlocks) > 0 && !r.OK() { // the report lists them all
 		o.printf("  stuck        %s\n", strings.ReplaceAll(r.Deadlocks[0], "\n", "\n"+findingIndent))

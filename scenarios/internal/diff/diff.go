@@ -1,4 +1,4 @@
-// Package diff describes the first difference between two states by its table, row and field.
+// Package diff describes the first difference between two states by its table, row and field, or between two lists.
 package diff
 
 import (

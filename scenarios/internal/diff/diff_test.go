@@ -1,6 +1,7 @@
 package diff_test
 
 import (
+	"strings"
 	"testing"
 
 	"tribune/impl/api"
@@ -57,6 +58,21 @@ func TestFirst(t *testing.T) {
 		got := diff.First(diff.Side{Where: "on s1", State: state()}, diff.Side{Where: "on s3", State: changed})
 		if got != c.want {
 			t.Errorf("First() = %s\nwant      %s", got, c.want)
+		}
+	}
+}
+
+func TestLists(t *testing.T) {
+	for _, c := range []struct{ a, b, want string }{
+		{"a b", "a b", ""},
+		{"a b c", "a c", "b only here"},
+		{"", "a b c", "a and 2 more only there"},
+		{"a b=1 c", "a b=2 c", "b=1 only here, b=2 only there"},
+		{"a a", "a", "another a only here"},
+		{"a b c", "a c b", "position 2 has b here and c there"},
+	} {
+		if got := diff.Lists(strings.Fields(c.a), "here", strings.Fields(c.b), "there"); got != c.want {
+			t.Errorf("Lists(%q, %q) = %q, want %q", c.a, c.b, got, c.want)
 		}
 	}
 }

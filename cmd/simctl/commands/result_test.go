@@ -1,0 +1,37 @@
+package commands
+
+import (
+	"strings"
+	"testing"
+
+	"tribune/scenarios/report"
+	"tribune/scenarios/verdict"
+	"tribune/sim"
+)
+
+func printedResult(r verdict.Result) string {
+	var out strings.Builder
+	runOptions{Console: &Console{Out: &out}}.printResult(report.Run{Result: r})
+	return out.String()
+}
+
+func TestResultHasFirstDeadlockOfFailedRun(t *testing.T) {
+	const first = "  stuck        s1: a waits\n" + findingIndent + "b holds\n  operations"
+	for _, ok := range []bool{false, true} {
+		r := verdict.Result{Verdicts: []verdict.Verdict{{OK: ok}}}
+		r.Deadlocks = []string{"s1: a waits\nb holds", "s2: c waits"}
+		if got := printedResult(r); strings.Contains(got, first) == ok {
+			t.Errorf("printResult() with OK=%t:\n%s\nwant %q only after a failure", ok, got, first)
+		}
+	}
+}
+
+func TestResultHasViolationOnce(t *testing.T) {
+	got := printedResult(verdict.Result{
+		Violations: []sim.Violation{{Invariant: "a", Text: "the cause"}},
+		Verdicts:   []verdict.Verdict{{Check: "invariants", Expected: "holds", Got: "violated", Text: "at 0s a: the cause"}},
+	})
+	if strings.Count(got, "the cause") != 1 {
+		t.Errorf("printResult():\n%s\nwant the cause once", got)
+	}
+}
