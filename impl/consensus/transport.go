@@ -153,16 +153,38 @@ func (t serialTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAdd
 		t.verify(id, target, resp.RPCHeader))
 }
 
+// pastDeadConnections repeats a call that fails at once, until it must have had a new connection. raft pools idle
+// connections, also to peers that have restarted since, and sends each message of an election only once. So each dead
+// connection would cost an election timeout.
+func pastDeadConnections(call func() error) (err error) {
+	const atOnce = 500 * time.Millisecond
+	start := time.Now()
+	for range connectionPool + 1 {
+		if err = call(); err == nil || time.Since(start) > atOnce {
+			break
+		}
+	}
+	return err
+}
+
+// TimeoutNow asks a server to take over the leadership.
+func (t serialTransport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest,
+	resp *raft.TimeoutNowResponse) error {
+	return pastDeadConnections(func() error { return t.NetworkTransport.TimeoutNow(id, target, args, resp) })
+}
+
 // RequestVote asks a server for its vote.
 func (t serialTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest,
 	resp *raft.RequestVoteResponse) error {
-	return errors.Join(t.NetworkTransport.RequestVote(id, target, args, resp), t.verify(id, target, resp.RPCHeader))
+	err := pastDeadConnections(func() error { return t.NetworkTransport.RequestVote(id, target, args, resp) })
+	return errors.Join(err, t.verify(id, target, resp.RPCHeader))
 }
 
 // RequestPreVote asks a server whether it would grant its vote.
 func (t serialTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest,
 	resp *raft.RequestPreVoteResponse) error {
-	return errors.Join(t.NetworkTransport.RequestPreVote(id, target, args, resp), t.verify(id, target, resp.RPCHeader))
+	err := pastDeadConnections(func() error { return t.NetworkTransport.RequestPreVote(id, target, args, resp) })
+	return errors.Join(err, t.verify(id, target, resp.RPCHeader))
 }
 
 // leads reports whether this server is the leader in term and has the server id in its group.

@@ -104,7 +104,7 @@ func (f files) deleteObsoleteCheck(id string) error {
 	if err := system.SyncDir(filepath.Join(f.dir, servicesDir)); err != nil {
 		return fmt.Errorf("remove the check %q: %w", id, err)
 	}
-	return f.deleteChecks(id)
+	return f.remove(checksDir, id) // its TTL result still holds for a check of the configuration
 }
 
 // remove deletes files durably, if they exist.

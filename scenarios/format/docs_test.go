@@ -69,15 +69,6 @@ func TestDocumentedFileHasAllKeys(t *testing.T) {
 	}
 }
 
-func TestDocsListEachTrigger(t *testing.T) {
-	text := scenarioReference(t)
-	for _, trigger := range spec.Triggers() {
-		if row := fmt.Sprintf("\n| `%s` | %s |", trigger.Name, trigger.About); !strings.Contains(text, row) {
-			t.Errorf("docs/scenario-reference.md lacks%s", row)
-		}
-	}
-}
-
 func TestDocsListEachGroupOfClients(t *testing.T) {
 	text := scenarioReference(t)
 	nodes := map[string]string{"c": "clients", "s": "servers", "a": "agents"}

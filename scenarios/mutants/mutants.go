@@ -22,7 +22,7 @@
 //   - acl.go: access control.
 //   - login.go: auth methods and logins.
 //   - api.go: corner cases of the API.
-//   - audits.go: bugs that audits catch.
+//   - audits.go: bugs that audits catch; steps.go: those that stepwise runs catch.
 //   - backup.go: snapshots, restores and recoveries.
 //   - leaks.go: resources that are never released.
 //   - ui.go: the web UI.
@@ -145,5 +145,5 @@ func written() []Mutant {
 		snapshotAheadOfItsIndex(),
 		snapshotOfADeposedLeader(),
 	}, wanMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants(), removalMutants(),
-		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants())
+		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants())
 }

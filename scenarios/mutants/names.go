@@ -4,7 +4,6 @@ import "tribune/sim/overlay"
 
 // nameMutants returns bugs that need unusual names, rules or sizes in the stored data.
 func nameMutants() []Mutant {
-	const onlyASCII = "the audit spells no name with letters outside ASCII"
 	var all []Mutant
 	for _, m := range []struct{ name, area, scenario, bug, escapes, file, old, new string }{
 		{
@@ -27,7 +26,7 @@ func nameMutants() []Mutant {
 		},
 		{
 			"service-stolen-by-spelling", "access control", "audit-anti-entropy.yaml",
-			"a token may replace an agent's service `billing` by registering the ID `bİlling`", onlyASCII,
+			"a token may replace an agent's service `billing` by registering the ID `bİlling`", "",
 			"local/authorize.go", "names.Equal(id, d.ID)", "strings.EqualFold(id, d.ID)",
 		},
 		{

@@ -34,7 +34,7 @@ func (o Shrinking) writeOut(ctx context.Context, s spec.Scenario, r verdict.Resu
 
 // fewerSteps adds scenarios with fewer steps, and then with simpler ones. All keep the last step, which has failed.
 func (l *list) fewerSteps() {
-	const maxChunks = 64 // each candidate is a copy, so a long list is cut only coarsely
+	const maxChunks = 32 // each candidate is a copy, so a long list is cut only coarsely
 	l.Halves("generated steps", 1, func(s *spec.Scenario) *int { return &s.Stepwise.Generate })
 	all, n := l.From.Steps, len(l.From.Steps)-1
 	if n < 0 {
@@ -97,7 +97,9 @@ func (l *list) simplerSteps() {
 	for i, step := range l.From.Steps {
 		needsACLs = needsACLs || step.Token != "" || strings.Contains(step.HTTP+step.Watch, "/acl/")
 		simpler := step
-		simpler.Cut = ""
+		if simpler.Cut = ""; step.File != "" && step.Status == 0 {
+simpler.File, simpler.Body = "", ""
+}
 		if strings.HasPrefix(step.HTTP, "PUT ") && !strings.Contains(step.HTTP, "/agent/") && step.Status == 0 {
 			simpler.At, simpler.Token = "", ""
 		}

@@ -26,10 +26,10 @@ func oneServer(n int, acls bool, kinds ...string) func(*storm) {
 func stepsInCluster(s *storm) {
 	s.Topology.Servers = pick(s, 3, 3, 5)
 	s.smallLog(100)
-	s.steps(2400/s.Topology.Servers, s.oneIn(2), "api", "keys", "sessions", "catalog")
+	s.steps(4500/s.Topology.Servers, s.oneIn(2), "api", "keys", "sessions", "catalog")
 }
 
 func stepsInDatacenters(s *storm) {
 	s.datacenters(1, 1)
-	s.steps(700, s.oneIn(2), "api", "catalog")
+	s.steps(1200, s.oneIn(2), "api", "catalog")
 }

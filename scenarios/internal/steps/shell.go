@@ -27,12 +27,16 @@ func Describe(s spec.Step) string {
 	add("at %s", s.At)
 	add("by %s", s.By.String())
 	add("with the token %s", s.Token)
-	add("with %s cut off", s.Cut)
+	if s.Cut == Lost {
+add("with a lost %s", s.Cut)
+} else {
+add("with %s cut off", s.Cut)
+}
 	add("with %s:", s.File)
 	if !strings.HasPrefix(s.HTTP, "PUT /v1/snapshot") {
 		add("%#q", jsondiff.Abbreviate(s.Body))
 	}
-	return strings.Join(words, " ")
+	return strings.ReplaceAll(strings.Join(words, " "), "\n", " ")
 }
 
 // Shell returns a step as a line for the shell, on a machine that knows the agents by name. Its variables must be

@@ -246,7 +246,7 @@ func (g *generator) configure() spec.Step {
 		return g.load(settingsFile, strings.Join(lines, "\n"))
 	default:
 		s.File, s.Status = pick(g, servicesFile, watchesFile, dnsFile), http.StatusInternalServerError
-		s.Body = pick(g, `{"services": [`, `{"servises": []}`, `{"watches": [{"type": "key"}]}`, `{"check": {"name": "own-bad"}}`,
+		s.Body = pick(g, `{"services": [`, `{"servises": []}`, `{"watches": [{"type": "key"}]}`,
 			`{"node_meta": {"a": "b"}, "check": {"name": "own-bad", "ttl": "1s", "service_id": "none"}}`)
 	}
 	return s

@@ -1,6 +1,8 @@
 package stepwise
 
 import (
+	"strings"
+	"net/http"
 	"fmt"
 	"time"
 
@@ -43,7 +45,7 @@ func (r *Run) closeWatchers() {
 func position(r steps.Response) string {
 	if hash := r.Header.Get("X-Consul-ContentHash"); hash != "" {
 		return "hash=" + hash
-	} else if r.Index > 0 {
+	} else if r.Index > 0 && r.Status < http.StatusInternalServerError {
 		return fmt.Sprint("index=", r.Index)
 	}
 	return ""
@@ -89,7 +91,8 @@ func (w *watcher) stop() {
 func (r *Run) checkWatchers() error {
 	s := r.records[r.Taken()-1].expanded
 	for _, w := range r.watchers {
-		isIdle := s.HTTP != "" && !disrupts(s) && w.checked == r.committed() && w.running()
+		isIdle := s.HTTP != "" && !disrupts(s) && w.checked == r.committed() && w.running() &&
+!strings.Contains(s.HTTP, "/v1/event/") // events bypass the log
 		if isIdle || !r.Reachable(w.read.At) || r.Leader() == "" {
 			continue
 		}

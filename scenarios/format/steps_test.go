@@ -1,0 +1,62 @@
+package format_test
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"tribune/scenarios/format"
+	"tribune/scenarios/internal/stepwise"
+	"tribune/scenarios/spec"
+)
+
+func TestInvalidSteps(t *testing.T) {
+	const valid = "steps:\n  - {wait: 1s}\n"
+	for text, want := range map[string]string{
+		"  - {at: s1}":                           "x.yaml:3: step 2: a step needs one of the keys",
+		"  - {http: /v1/kv/a}":                   "http takes a method and a path",
+		"  - {http: GET /%zz}":                   "invalid URL escape",
+		"  - {http: GET /, dns: a}":              "a step with http cannot have dns",
+		"  - {http: PUT /, body: {Name: a}}":     "put JSON in single quotes",
+		"  - {http: PUT /, at: all}":             `at: "all" is not one of`,
+		"  - {http: GET /, at: a1}":              `at: "a1" is not one of`,
+		"  - {http: GET /, cut: response}":       "needs a request at a client agent",
+		"  - {http: 'GET /{{s.ID}}'}":            "{{s}} needs an earlier step with save: s",
+		"  - {do: restrat}":                      `did you mean "restart"`,
+		"  - {do: reload, file: ../a.hcl}":       "file takes a name",
+		"  - {do: jump}":                         "jump needs by",
+		"  - {do: rotate-token}":                 "needs stepwise: {acls: true}",
+		"  - {dns: a.consul SVR}":                `"SVR" is neither a type`,
+		"  - {serve: tcp, answer: warning}":      "is not one of passing, critical",
+		"  - {wait: 25h}":                        "may wait for 24h",
+		"  - {do: stop}\nstepwise: {models: on}": "cannot be combined with do: stop",
+		"faults: [{kind: kill, target: s1}]":     "faults: nothing but its steps",
+		"agent: {mixed: true}":                   "agent.mixed: nothing but its steps",
+		"stepwise: {kinds: [dns]}":               "dns needs topology.agents",
+		"stepwise: {kinds: [kyes]}":              `did you mean "keys"`,
+	} {
+		if _, err := format.Parse("x.yaml", []byte(valid+text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Parse(%q) = %v, want an error with %q", valid+text, err, want)
+		}
+	}
+}
+
+func TestStepsSurviveAFile(t *testing.T) {
+	s := spec.Defaults()
+	for _, body := range []string{`{"a": "b\n\\"}`, `it's "x"`, "a\r\n\x1b[0m", "<é\u2028\"\\", " ", "\"\u00a0\"", "007", "# \"a\": ["} {
+		s.Steps = append(s.Steps, spec.Step{HTTP: "PUT /v1/kv/a%20b?cas=0", Body: body})
+	}
+	text := format.Write(s, "")
+	if got, err := format.Parse("x.yaml", text); err != nil || !reflect.DeepEqual(got.Steps, s.Steps) {
+		t.Errorf("Parse(%s) = %+v, %v; want the steps %+v", text, got, err, s.Steps)
+	}
+}
+
+func TestDocsListEachKindOfStep(t *testing.T) {
+	_, text, _ := strings.Cut(scenarioReference(t), "\n## Steps\n")
+	for _, k := range stepwise.Kinds() {
+		if !strings.Contains(text, "`"+k.Name+"`") {
+			t.Errorf("docs/scenario-reference.md lacks the kind %s under Steps", k.Name)
+		}
+	}
+}

@@ -1,0 +1,66 @@
+package stepwise_test
+
+import (
+	"strings"
+	"testing"
+
+	"tribune/internal/testsim"
+	"tribune/scenarios/format"
+	"tribune/scenarios/runner"
+	"tribune/scenarios/search"
+	"tribune/scenarios/spec"
+	"tribune/sim/launch"
+)
+
+func parse(t *testing.T, text string) spec.Scenario {
+	t.Helper()
+	s, err := format.Parse("x.yaml", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return *s
+}
+
+const header = "topology: {servers: 1, agents: 1}\nstepwise: {models: true}\nseed: 1\nsteps:\n  - "
+
+// The canaries act behind the back of the models, or ask for what a correct agent does not promise.
+func TestEachCheckRejectsItsCanary(t *testing.T) {
+	for invariant, c := range map[string]struct {
+		steps []string
+		want  string
+	}{
+		"step": {[]string{"{http: GET /v1/kv/a}"}, "step 1\nsent: GET /v1/kv/a\ngot:  status 404\nwant: status 200"},
+		"reference model": {[]string{"{http: 'PUT /v1/kv/model/a?pretty'}"}, "then GET /v1/kv/model/?recurse= at s1: the status is 200"},
+		"model of an agent": {[]string{`{do: reload, at: a1, file: x.hcl, body: 'service { name = "own-x" }'}`}, `"own-x" exists`},
+		"model of DNS": {[]string{`{do: reload, at: a1, file: x.hcl, body: 'dns_config { soa { retry = 1 } }'}`,
+			"{dns: consul SOA, at: a1}"}, "3600 1 86400"},
+		"neutral step": {[]string{`{do: reload, file: x.hcl, body: 'http_config { block_endpoints = ["/v1/agent/version"] }'}`,
+			"{do: restart}"}, "then GET /v1/agent/version at s1: status 403"},
+		"same answer":   {[]string{"{http: GET /v1/agent/self, at: all}"}, "as at the leader"},
+		"watcher wakes": {[]string{"{watch: '/v1/kv/a?wait=1s'}", "{wait: 2s}"}, "returned early"},
+	} {
+		t.Run(invariant, func(t *testing.T) {
+			s := parse(t, header+strings.Join(append(c.steps, "{wait: 1s}"), "\n  - "))
+			r, err := runner.Run(t.Context(), testsim.Binary(t), runner.Order{Scenario: s, Seed: 1}, launch.Perturb{}, runner.Listener{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if v := r.Violations; r.OK() || len(v) != 1 || v[0].Invariant != invariant || !strings.Contains(v[0].Text, c.want) {
+				t.Errorf("violations = %+v, want one of this invariant with %q", v, c.want)
+			}
+			if got := len(r.Stepped.Steps); got != len(c.steps) {
+				t.Errorf("the run took %d steps, want it to stop at step %d", got, len(c.steps))
+			}
+		})
+	}
+}
+
+// The models do not know of the first step, so the first generated request for a key fails.
+func TestShrinkWritesOutGeneratedSteps(t *testing.T) {
+	s := parse(t, header+`{do: restart, at: a1, file: x.hcl, body: 'http_config { block_endpoints = ["/v1/kv/model/"] }'}`)
+	s.Stepwise.Generate, s.Stepwise.Kinds = 1000, []string{"sessions"}
+	small, r, err := search.Shrinking{Binary: testsim.Binary(t)}.Shrink(t.Context(), s)
+	if err != nil || r.OK() || small.StepCount() != 2 || !strings.Contains(small.Steps[1].HTTP, "/v1/kv/model/") {
+		t.Errorf("Shrink() = %v and\n%swant a failure in two written steps", err, format.Write(small, ""))
+	}
+}

@@ -1,0 +1,27 @@
+package mutants
+
+// stepMutants returns bugs that stepwise runs catch.
+func stepMutants() []Mutant {
+	return fromEdits([]edit{
+		{ // A storm found this one in the agent.
+			"overridden-check-forgets", "anti-entropy", "steps-overridden-check.yaml",
+			"a TTL check that is defined in a file and through the API loses its status in a restart",
+			"local/files.go", "return f.remove(checksDir, id) //", "return f.deleteChecks(id) //",
+		},
+		{ // A storm found this one in the agent.
+			"vote-on-dead-connection", "raft", "steps-dead-connections.yaml",
+			"a candidate loses an election for each idle connection that its peers have closed",
+			"consensus/transport.go", "for range connectionPool + 1 {", "for range 1 {",
+		},
+		{
+			"probe-without-body", "anti-entropy", "steps-agent.yaml",
+			"an HTTP check does not send its body",
+			"check/http.go", "strings.NewReader(d.Body)", `strings.NewReader("")`,
+		},
+		{
+			"handler-runs-again", "blocking queries", "steps-agent.yaml",
+			"the handler of a watch runs again after a restart, although its result is the same",
+			"watch/engine.go", "e.results.last(id), log", "e.results.last(w.kind), log",
+		},
+	})
+}
