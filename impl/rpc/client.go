@@ -88,10 +88,16 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 	if conn := c.conns[address]; conn != nil {
 		return conn, nil
 	}
+	var conn *grpc.ClientConn
 	conn, err := grpc.NewClient("passthrough:///"+address,
 		grpc.WithTransportCredentials(insecure.NewCredentials()), // the dialer adds TLS
 		grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
-			return c.dialer.dial(ctx, address, grpcByte)
+			socket, err := c.dialer.dial(ctx, address, grpcByte)
+			if err != nil {
+				return nil, err
+			}
+			limitUnacknowledged(socket)
+			return watchSilence(socket, func() { ping(conn) }), nil
 		}),
 		grpc.WithNoProxy(),
 		grpc.WithInitialWindowSize(streamWindow),
@@ -100,7 +106,7 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 		grpc.WithDisableRetry(), // the caller decides about retries
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(c.codec), grpc.MaxCallRecvMsgSize(maxResponseSize),
 			grpc.MaxCallSendMsgSize(maxRequestSize)),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: keepaliveTime, Timeout: keepaliveTimeout,
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: keepaliveTime, Timeout: noKeepaliveTimeout,
 			PermitWithoutStream: true}),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff: backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2,
@@ -113,6 +119,13 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 	}
 	c.conns[address] = conn
 	return conn, nil
+}
+
+// ping calls a method that no server has, since gRPC offers no way to send a ping. Any response will do.
+func ping(conn *grpc.ClientConn) {
+	ctx, cancel := context.WithTimeout(context.Background(), keepaliveTimeout)
+	defer cancel()
+	_ = conn.Invoke(ctx, "/keepalive/Ping", &struct{}{}, &struct{}{})
 }
 
 // Call sends a request to the server at address and returns its response. An error has the fault.Kind

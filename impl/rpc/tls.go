@@ -151,7 +151,7 @@ type portCredentials struct {
 }
 
 func (portCredentials) ServerHandshake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	return c, c.(acceptedConn), nil
+	return watchSilence(c, nil), c.(acceptedConn), nil
 }
 
 // AuthType implements credentials.AuthInfo.

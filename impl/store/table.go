@@ -1,6 +1,7 @@
 package store
 
 import (
+	"iter"
 	"bytes"
 	"errors"
 	"fmt"
@@ -249,6 +250,20 @@ func (t *Txn) deleteAll(table, index string, args ...any) (deleted bool, err err
 
 // Changes lists the rows that a transaction from Store.Write has changed so far, each once.
 func (t *Txn) Changes() memdb.Changes { return t.ChangesOf(func(any) bool { return true }) }
+
+// Writes is like Changes, but lists every write of a row, in order. It omits those that are made meanwhile.
+func (t *Txn) Writes() iter.Seq[memdb.Change] {
+	return func(yield func(memdb.Change) bool) {
+		if !t.tracked {
+			return
+		}
+		for _, c := range *t.changes {
+			if !yield(c.Change) {
+				return
+			}
+		}
+	}
+}
 
 // ChangesOf is like Changes, but considers only the changes whose old or new row satisfies relevant.
 func (t *Txn) ChangesOf(relevant func(row any) bool) (merged memdb.Changes) {

@@ -18,7 +18,7 @@ func (c *checker) steps() {
 	s := c.scenario
 	c.between("stepwise.generate", s.Stepwise.Generate, 0, maxGenerated)
 	if !s.IsStepwise() {
-		if !reflect.ValueOf(s.Stepwise).IsZero() {
+		if s.Stepwise.Models || s.Stepwise.ACLs || len(s.Stepwise.Kinds) > 0 {
 			c.fail("stepwise", "stepwise: there are no steps; list them under steps, or set stepwise.generate")
 		}
 		return

@@ -13,6 +13,16 @@ func stepMutants() []Mutant {
 			"a candidate loses an election for each idle connection that its peers have closed",
 			"consensus/transport.go", "for range connectionPool + 1 {", "for range 1 {",
 		},
+		{ // A storm found this one in the agent.
+			"keepalive-by-wall-clock", "forwarding", "steps-clock-set-back.yaml",
+			"a client agent drops its connections to the servers after its clock was set back",
+			"rpc/client.go", "Timeout: noKeepaliveTimeout", "Timeout: keepaliveTimeout",
+		},
+		{ // A storm found this one in the agent.
+			"flap-lost-in-replay", "state store", "steps-flapping-check.yaml",
+			"after a restart, the UI shows a check that failed briefly as having passed all along",
+			"internal/since/since.go", "for change := range tx.Writes() {", "for _, change := range tx.Changes() {",
+		},
 		{
 			"probe-without-body", "anti-entropy", "steps-agent.yaml",
 			"an HTTP check does not send its body",

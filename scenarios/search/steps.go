@@ -98,8 +98,8 @@ func (l *list) simplerSteps() {
 		needsACLs = needsACLs || step.Token != "" || strings.Contains(step.HTTP+step.Watch, "/acl/")
 		simpler := step
 		if simpler.Cut = ""; step.File != "" && step.Status == 0 {
-simpler.File, simpler.Body = "", ""
-}
+			simpler.File, simpler.Body = "", ""
+		}
 		if strings.HasPrefix(step.HTTP, "PUT ") && !strings.Contains(step.HTTP, "/agent/") && step.Status == 0 {
 			simpler.At, simpler.Token = "", ""
 		}

@@ -74,7 +74,7 @@ func stateOf(row any) state {
 
 // Record stores at as the time of the changes that tx has made. If at is zero, their time becomes unknown.
 func Record(tx *store.Txn, at time.Time) error {
-	for _, change := range tx.ChangesOf(func(row any) bool { return stateOf(row) != state{} }) {
+	for change := range tx.Writes() { // not merged: a batch may hold both a change and its reversal
 		before, after := stateOf(change.Before), stateOf(change.After)
 		var err error
 		switch {

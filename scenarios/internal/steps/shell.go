@@ -28,10 +28,10 @@ func Describe(s spec.Step) string {
 	add("by %s", s.By.String())
 	add("with the token %s", s.Token)
 	if s.Cut == Lost {
-add("with a lost %s", s.Cut)
-} else {
-add("with %s cut off", s.Cut)
-}
+		add("with a lost %s", s.Cut)
+	} else {
+		add("with %s cut off", s.Cut)
+	}
 	add("with %s:", s.File)
 	if !strings.HasPrefix(s.HTTP, "PUT /v1/snapshot") {
 		add("%#q", jsondiff.Abbreviate(s.Body))

@@ -3,6 +3,7 @@ package stepwise_test
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"maps"
 	"net/url"
 	"os"
@@ -184,8 +185,11 @@ func (in inputs) markRun(t *testing.T, s spec.Scenario) {
 	for _, step := range r.Stepped.Steps {
 		in.markStep(step)
 	}
-	for e, err := range trace.Read(&recording) {
-		if err != nil {
+	for events := trace.NewReader(&recording); ; {
+		e, err := events.Next()
+		if err == io.EOF {
+			return
+		} else if err != nil {
 			t.Fatal(err)
 		}
 		if e.Kind == trace.Op {

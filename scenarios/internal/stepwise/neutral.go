@@ -77,6 +77,9 @@ func (r *Run) checkNeutral(s spec.Step, take func() error) error {
 	}
 	at := r.Targets(s.At)[0]
 	servers, agent, err := r.predicted()
+	if err == nil {
+		err = r.checkAgent(s) // the catalog may lag behind a TTL that has just expired
+	}
 	if err != nil {
 		return err
 	}

@@ -1,14 +1,15 @@
 package stepwise
 
 import (
-	"strings"
-	"net/http"
 	"fmt"
+	"net/http"
+	"strings"
 	"time"
 
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"
+	"tribune/sim"
 )
 
 const (
@@ -23,7 +24,8 @@ type watcher struct {
 	last     steps.Response
 	done     chan struct{} // closed when it has stopped; nil if it does not run
 	needless int           // how often it has returned early without a change, since the last check
-	checked  uint64        // the commit index at that check
+	returned time.Duration // when it last did so, or failed
+	checked  uint64        // the commit index at the last check
 }
 
 func (r *Run) addWatcher(s spec.Step) {
@@ -45,14 +47,14 @@ func (r *Run) closeWatchers() {
 func position(r steps.Response) string {
 	if hash := r.Header.Get("X-Consul-ContentHash"); hash != "" {
 		return "hash=" + hash
-	} else if r.Index > 0 && r.Status < http.StatusInternalServerError {
+	} else if r.Index > 0 && (r.Status == http.StatusOK || r.Status == http.StatusNotFound) {
 		return fmt.Sprint("index=", r.Index)
 	}
 	return ""
 }
 
 // run follows the result until an error.
-func (w *watcher) run(done chan<- struct{}) {
+func (w *watcher) run(world *sim.World, done chan<- struct{}) {
 	const maxNeedless = 10 // ends a busy loop
 	defer close(done)
 	for w.done != nil && position(w.last) != "" && w.needless < maxNeedless {
@@ -60,7 +62,9 @@ func (w *watcher) run(done chan<- struct{}) {
 		s.HTTP = withParam(s.HTTP, fmt.Sprint(position(w.last), "&wait=", watchTime))
 		next := w.conn.Send(s)
 		if position(next) == position(w.last) && difference(next, w.last) == "" && time.Since(call) < watchTime {
-			w.needless++
+			w.needless, w.returned = w.needless+1, world.Now()
+		} else if position(next) == "" {
+			w.returned = world.Now()
 		}
 		w.last = next
 	}
@@ -92,7 +96,7 @@ func (r *Run) checkWatchers() error {
 	s := r.records[r.Taken()-1].expanded
 	for _, w := range r.watchers {
 		isIdle := s.HTTP != "" && !disrupts(s) && w.checked == r.committed() && w.running() &&
-!strings.Contains(s.HTTP, "/v1/event/") // events bypass the log
+			!strings.Contains(s.HTTP, "/v1/event/") // events bypass the log
 		if isIdle || !r.Reachable(w.read.At) || r.Leader() == "" {
 			continue
 		}
@@ -107,11 +111,10 @@ func (r *Run) checkWatchers() error {
 func (r *Run) checkWatcher(w *watcher) error {
 	var current steps.Response
 	var wrongRead error
-	disrupted := r.World.Now() < r.recovered
 	err := r.Eventually(r.wakeTime(), func() error {
 		current, wrongRead = r.look(w.read)
 		d := difference(w.last, current)
-		if wrongRead != nil || d == "" || w.done == nil || disrupted && !w.running() {
+		if wrongRead != nil || d == "" || w.done == nil || w.returned < r.recovered && !w.running() {
 			return nil
 		}
 		return fmt.Errorf("in the last response of its blocking query, %s, as in a new read", d)
@@ -119,14 +122,14 @@ func (r *Run) checkWatcher(w *watcher) error {
 	switch {
 	case wrongRead != nil:
 		return wrongRead
-	case err == nil && w.needless > 0 && !disrupted && w.read.Token == "": // a change of its token also ends a query
+	case err == nil && w.needless > 0 && w.returned >= r.recovered && w.read.Token == "": // a change of its token also ends a query
 		err = fmt.Errorf("its blocking query returned early with the same result and %s, want it to wait", position(w.last))
 	}
 	if w.needless = 0; err == nil && !w.running() {
 		if w.last, w.done = current, nil; position(current) != "" {
 			done := make(chan struct{})
 			w.done = done
-			r.World.Go(func() { w.run(done) })
+			r.World.Go(func() { w.run(r.World, done) })
 			time.Sleep(10 * time.Millisecond) // until the query waits
 		}
 	}

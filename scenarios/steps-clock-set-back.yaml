@@ -1,0 +1,14 @@
+about: >
+  The clocks of a client agent and of its server are set back. Their connection, and a blocking query on it, must stay.
+topics: [clocks]
+topology: {servers: 1, agents: 1}
+steps:
+  - {watch: /v1/kv/a, at: a1}
+  - {wait: 30s}
+  - {do: jump, at: a1, by: -1h}
+  - {http: GET /v1/kv/a, at: all, status: 404}
+  - {wait: 1m}
+  - {do: jump, at: s1, by: -1h}
+  - {http: GET /v1/kv/a, at: all, status: 404}
+  - {wait: 5m}
+  - {http: PUT /v1/kv/a, at: a1}
