@@ -104,7 +104,7 @@ func (r Registry) addService(d serviceSpec, removeOtherChecks bool) (checks []st
 	id := d.id()
 	s := Service{
 		Service: d.Name, Address: d.Address, Port: d.Port, Tags: d.Tags, Meta: d.Meta, Weights: cmp.Or(d.Weights, weights{1, 1}),
-		TaggedAddresses: d.TaggedAddresses, EnableTagOverride: d.EnableTagOverride,
+		TaggedAddresses: d.TaggedAddresses, EnableTagOverride: d.EnableTagOverride, placement: d.placement,
 	}
 	s.TaggedAddresses = withDefaultAddresses(s)
 	r.Services[id] = s

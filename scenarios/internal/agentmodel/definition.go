@@ -20,6 +20,7 @@ type serviceSpec struct {
 	EnableTagOverride bool               `json:",omitzero"`
 	Check             *checkSpec         `json:",omitzero"`
 	Checks            []checkSpec        `json:",omitzero"`
+	placement
 }
 
 func (s serviceSpec) id() string { return cmp.Or(s.ID, s.Name) }

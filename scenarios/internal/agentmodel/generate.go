@@ -108,6 +108,10 @@ func (g *Generator) service() serviceSpec {
 		ID: id, Name: s.Service, Address: s.Address, Port: s.Port, Tags: s.Tags, Meta: s.Meta, Weights: s.Weights,
 		TaggedAddresses: s.TaggedAddresses,
 	}
+	if g.Node != "" && d.Port == 0 { // earlier releases lack some of these
+		d.placement = pick(r, placement{SocketPath: "/run/a.sock"}, placement{Ports: []port{{"http", 80, true}}},
+			placement{Locality: locality{"north", "a"}})
+	}
 	switch id {
 	case plainID:
 		d.EnableTagOverride, d.Tags = true, []string{"fixed"} // a full sync could undo a change of these tags

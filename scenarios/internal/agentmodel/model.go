@@ -32,9 +32,25 @@ type Service struct {
 	Weights           weights
 	TaggedAddresses   map[string]address
 	EnableTagOverride bool
+	placement
 
 	fromFile bool
 }
+
+// placement has the fields of a service that an agent only passes on.
+type placement struct {
+	SocketPath string   `json:",omitzero"`
+	Ports      []port   `json:",omitzero"`
+	Locality   locality `json:",omitzero"`
+}
+
+type port struct {
+	Name    string
+	Port    int
+	Default bool
+}
+
+type locality struct{ Region, Zone string }
 
 type weights struct{ Passing, Warning int }
 

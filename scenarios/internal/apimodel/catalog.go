@@ -77,8 +77,11 @@ type check struct {
 }
 
 type definition struct {
-	HTTP, TCP, SessionName                   string
-	Interval, DeregisterCriticalServiceAfter duration `json:",omitzero"`
+	HTTP, TCP, SessionName                                               string
+	UDP, GRPC, H2PING, OSService, Method, Body, TLSServerName            string              `json:",omitzero"`
+	Header                                                               map[string][]string `json:",omitzero"`
+	TLSSkipVerify, DisableRedirects, TCPUseTLS, GRPCUseTLS, H2PingUseTLS bool                `json:",omitzero"`
+	Interval, Timeout, DeregisterCriticalServiceAfter                    duration            `json:",omitzero"`
 }
 
 // duration is a time.Duration that is encoded as a string in JSON, and as a number in the raft log.

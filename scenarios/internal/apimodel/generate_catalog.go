@@ -123,7 +123,10 @@ func (g *Generator) check() check {
 		c.ServiceID = pick(g, "", g.serviceID())
 	case n == 8:
 		c.Definition = pick(g, definition{}, definition{HTTP: "http://192.0.2.7/", Interval: duration(time.Second)},
-			definition{TCP: "192.0.2.7:80", DeregisterCriticalServiceAfter: duration(time.Hour)})
+			definition{TCP: "192.0.2.7:80", DeregisterCriticalServiceAfter: duration(time.Hour)},
+			definition{Method: "POST", Body: "b", Header: map[string][]string{"x": {"1"}}, DisableRedirects: true, Timeout: duration(time.Second)},
+			definition{UDP: "u:1", GRPC: "g:2", H2PING: "h:3", OSService: "s", TLSServerName: "n", TLSSkipVerify: g.oneIn(2),
+				TCPUseTLS: g.oneIn(2), GRPCUseTLS: g.oneIn(2), H2PingUseTLS: g.oneIn(2)})
 	case n == 9:
 		c.Type, c.Interval, c.Timeout = pick(g, "", "ttl"), pick(g, "", "5s"), pick(g, "", "1s")
 	case n == 10:

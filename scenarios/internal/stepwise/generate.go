@@ -304,6 +304,9 @@ func (g *generator) neutral() spec.Step {
 	case len(g.Plan.ServerNames()) > 1 && g.oneIn(3):
 		return spec.Step{Do: steps.Transfer}
 	case isClient: // a power failure may lose the updates of its TTL checks
+	case g.oneIn(6):
+		s.Do, s.File = steps.Restart, settingsFile
+		s.Body = strings.Join(slices.DeleteFunc(slices.Clone(serverSettings), func(string) bool { return g.oneIn(3) }), "\n")
 	case g.oneIn(2):
 		g.queue = append(g.queue, spec.Step{Do: pick(g, steps.Restart, steps.Power), At: pick(g, s.At, steps.Servers)})
 		return spec.Step{Do: steps.Compact}

@@ -173,7 +173,10 @@ func (r *Run) take(s spec.Step) error {
 	case s.Do != "" && r.agent != nil && s.At == modelled:
 		return r.actOnAgent(s)
 	case s.Do == steps.Jump && r.servers != nil && s.At == steps.Servers:
-		defer r.servers.Jump(s.By.Duration)
+		if err := r.advance(false); err != nil { // the entries so far belong to the old time
+			return err
+		}
+		r.servers.Jump(s.By.Duration)
 	}
 	return r.Take(s)
 }

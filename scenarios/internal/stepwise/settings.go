@@ -41,14 +41,18 @@ func settings() []setting {
 			spec.Step{HTTP: "DELETE /v1/kv/none", Header: "Origin: https://ops.example.com"}, status(http.StatusOK)},
 		{`limits { kv_max_value_size = 9000 }`, false, spec.Step{HTTP: "PUT /v1/kv/none?cas=1", Body: strings.Repeat("x", 9001)},
 			status(http.StatusRequestEntityTooLarge)},
-		{`ui_config { enabled = true }`, false, get("/"), func(r steps.Response) bool { return r.Header.Get("Location") != "" }},
+		{`ui_config { enabled = true, content_path = "/web/", dashboard_url_templates { service = "http://d/" } }`, false, get("/web/dc1/"),
+			status(http.StatusOK)},
+		{`http_config { merge_slashes = true }`, false, get("/v1/kv/a//b"), func(r steps.Response) bool { return r.Header.Get("Location") != "" }},
 	}
 	for line := range strings.Lines(discardOutput + `
 		acl { policy_ttl = "2s", role_ttl = "2s" }
+		acl { down_policy = "deny", token_ttl = "1s", tokens { agent_recovery = "recovery" } }
 		check_output_max_size = 100
 		default_query_time = "20s"
 		disable_remote_exec = false
 		dns_config { max_stale = "1s", recursor_timeout = "1s" }
+		enable_agent_tls_for_checks = true
 		enable_debug = true
 		enable_local_script_checks = true
 		gossip_lan { gossip_interval = "300ms", gossip_nodes = 2, retransmit_mult = 5 }
@@ -65,6 +69,17 @@ func settings() []setting {
 		all = append(all, setting{line: strings.TrimSpace(line)})
 	}
 	return all
+}
+
+// serverSettings are lines for the settingsFile of servers. They must change nothing that the models predict.
+var serverSettings = []string{
+	`gossip_wan { gossip_interval = "1s", gossip_nodes = 2, retransmit_mult = 5 }`,
+	`gossip_wan { probe_interval = "6s", probe_timeout = "4s", suspicion_mult = 7 }`,
+	`limits { request_limits { mode = "permissive", read_rate = 1, write_rate = 1 } }`,
+	`limits { rpc_handshake_timeout = "2s", rpc_max_conns_per_client = 50 }`,
+	`raft_snapshot_interval = "500ms", raft_snapshot_threshold = 150, raft_trailing_logs = 50`,
+	`reconnect_timeout_wan = "8h", server_rejoin_age_max = "1000h"`,
+	`snapshots { interval = "45s", keep = 2, path = "/backups" }`,
 }
 
 // checkSettings requires that exactly the settings that the modelled agent has applied show their effects.
