@@ -20,7 +20,7 @@ var routes = sync.OnceValue(func() []spec.Step { return steps.MustRead("routes.y
 func (g *generator) route() spec.Step {
 	possible := slices.DeleteFunc(slices.Clone(routes()), func(s spec.Step) bool {
 		needsACLs := strings.Contains(s.HTTP, "/v1/acl/") || s.Token != ""
-		return needsACLs && !g.Plan.Scenario.HasACLs() || s.At == modelled && g.agent == nil
+		return needsACLs && !g.Plan.Scenario.HasACLs() || s.At != "" && s.At != steps.All && g.World.Node(s.At) == nil
 	})
 	if g.oneIn(6) {
 		return spec.Step{HTTP: "PUT /v1/event/fire/" + pick(g, "deploy", "other"), At: g.member(), Body: "v2"}
