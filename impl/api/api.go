@@ -92,6 +92,9 @@ type QueryMeta struct {
 	// ResultsFilteredByACLs means that a part of the result was omitted because the token may not read it.
 	// It is not set for anonymous callers.
 	ResultsFilteredByACLs bool `codec:",omitempty" json:",omitempty"`
+	// Held is a lower bound on how long the server had held a blocking query when it read the result. Servers of
+	// earlier releases leave it 0.
+	Held time.Duration `codec:",omitempty" json:"-"`
 
 	Cache CacheMeta `codec:"-"`
 }

@@ -26,11 +26,16 @@ const (
 
 // Do sends a request to one server after another, as long as it may be retried. Retries start within holdTimeout,
 // which is counted from the first failure, since a blocking query may have waited a long time before it failed.
+// Equal blocking queries share one request.
 func (k *Client) Do(ctx context.Context, c *request.Call) error {
 	if !k.rate.Allow() {
 		k.exceeded.Inc()
 		return fault.New(fault.Busy, textRateLimited)
 	}
+	return k.queries.Do(ctx, c, func() error { return k.sendWithRetries(ctx, c) })
+}
+
+func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
 	var deadline time.Time
 	for {
 		err := k.send(ctx, c)

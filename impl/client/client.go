@@ -23,6 +23,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/coalesce"
 	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/internal/request"
 	"tribune/impl/metrics"
@@ -70,6 +71,7 @@ type Client struct {
 	pool     *gossip.Pool
 	rpc      *rpc.Client
 	servers  servers
+	queries  *coalesce.Group
 	rate     *rate.Limiter
 	requests metrics.Counter
 	failed   metrics.Counter
@@ -90,7 +92,8 @@ func New(ctx context.Context, c Config) (*Client, error) {
 	}
 	k := &Client{
 		config: c, log: c.Logger, rpc: rpc.NewTLSClient(c.TLS, c.Datacenter),
-		rate: rate.NewLimiter(c.RPC.limit(), c.RPC.Burst),
+		queries: coalesce.NewGroup(c.Datacenter, c.Query),
+		rate:    rate.NewLimiter(c.RPC.limit(), c.RPC.Burst),
 		exceeded: c.Metrics.Counter("client.rpc.exceeded",
 			"requests that this client agent did not send to servers: they were over limits.rpc_rate", nil),
 		requests: c.Metrics.Counter("client.rpc", "requests that this client agent sent to servers", nil),

@@ -94,6 +94,8 @@ type Node struct {
 	serial     serialTransport
 	state      *state
 	contact    contact
+	lastAppend atomic.Pointer[lastAppend]
+	waves      waves
 	lease      time.Duration
 
 	callsMu sync.Mutex     // guards config.Compaction, and prevents calls.Add after log.closing is closed
@@ -216,6 +218,7 @@ func (n *Node) settings(c Config) *raft.Config {
 	rc.LeaderLeaseTimeout = lease
 	n.lease = lease
 	rc.NotifyCh = n.leadership
+	rc.BatchApplyCh = true // the queue takes a whole wave before raft wakes up
 	rc.ShutdownOnRemove = false
 	rc.NoSnapshotRestoreOnStart = n.state.skipRestore
 	compact := c.Compaction.withDefaults()
@@ -276,7 +279,12 @@ func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, respons
 		return 0, nil, errClosed
 	}
 	defer n.calls.Done()
-	f := n.raft.Apply(command, remaining(ctx))
+	if err := n.log.awaitStalledWrite(remaining(ctx)); err != nil {
+		return 0, nil, wrapRaftError(err)
+	}
+	var f raft.ApplyFuture
+	n.waves.enter(func() { f = n.raft.Apply(command, remaining(ctx)) })
+	defer n.waves.leave()
 	if err := f.Error(); err != nil {
 		return 0, nil, wrapRaftError(err)
 	}
@@ -304,6 +312,9 @@ func (n *Node) Barrier(ctx context.Context) error {
 		return errClosed
 	}
 	defer n.calls.Done()
+	if err := n.log.awaitStalledWrite(remaining(ctx)); err != nil {
+		return wrapRaftError(err)
+	}
 	term := n.raft.CurrentTerm()
 	err := n.raft.Barrier(remaining(ctx)).Error()
 	if err == nil {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
@@ -22,7 +23,8 @@ type guard struct {
 	dir     string
 	failed  chan error
 	closing chan struct{}
-	running atomic.Bool // raft has started
+	running atomic.Bool              // raft has started
+	writing atomic.Pointer[logWrite] // nil between calls of StoreLogs
 
 	pendingVoteTerm uint64 // the stored value of voteTermKey; its candidate may not be written yet
 	vote            atomic.Pointer[Vote]
@@ -103,6 +105,7 @@ func (g *guard) StoreLogs(logs []*raft.Log) error {
 	if err := g.firstErr(); err != nil {
 		return err
 	}
+	defer g.beginWrite()()
 	checksummed := make([]*raft.Log, len(logs))
 	for i, l := range logs {
 		c := *l
@@ -110,6 +113,37 @@ func (g *guard) StoreLogs(logs []*raft.Log) error {
 		checksummed[i] = &c
 	}
 	return g.recordErr(g.WAL.StoreLogs(checksummed))
+}
+
+// logWrite is a running call of StoreLogs.
+type logWrite struct {
+	started time.Time
+	done    chan struct{}
+}
+
+func (g *guard) beginWrite() (end func()) {
+	w := &logWrite{time.Now(), make(chan struct{})}
+	g.writing.Store(w)
+	return func() {
+		g.writing.Store(nil)
+		close(w.done)
+	}
+}
+
+// awaitStalledWrite waits for the end of a write that has already taken unusually long, and fails after timeout. A
+// command in raft's queue cannot time out, so it would wait as long as the disk. A timeout of 0 accepts that.
+func (g *guard) awaitStalledWrite(timeout time.Duration) error {
+	const usual = 250 * time.Millisecond
+	w := g.writing.Load()
+	if w == nil || timeout == 0 || time.Since(w.started) < usual {
+		return nil
+	}
+	select {
+	case <-w.done:
+		return nil
+	case <-time.After(timeout):
+		return raft.ErrEnqueueTimeout
+	}
 }
 
 // Close implements io.Closer. Later reads of the log return an error.

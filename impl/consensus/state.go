@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"context"
 	"io"
 	"sync"
 	"sync/atomic"
@@ -15,6 +16,10 @@ type state struct {
 	raft.FSM
 	applyMu sync.Mutex    // held while the state machine and index disagree
 	index   atomic.Uint64 // index of the last applied entry, or of the restored snapshot
+	term    uint64        // term of that entry, or 0 after a restore; guarded by applyMu
+
+	waitMu  sync.Mutex
+	applied chan struct{} // closed after the next batch; nil if nobody waits
 
 	// skipRestore is set if raft restarts after a disk-full error and the state machine already covers the snapshot.
 	// raft then delivers the entries after the snapshot again; ApplyBatch skips duplicates.
@@ -48,8 +53,10 @@ func (s *state) ApplyBatch(logs []*raft.Log) []any {
 
 // apply passes new entries to the state machine.
 func (s *state) apply(logs []*raft.Log) []any {
+	defer s.notify()
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
+	s.term = logs[len(logs)-1].Term
 	defer s.index.Store(logs[len(logs)-1].Index)
 	if b, ok := s.FSM.(raft.BatchingFSM); ok {
 		return b.ApplyBatch(logs)
@@ -61,6 +68,36 @@ func (s *state) apply(logs []*raft.Log) []any {
 		}
 	}
 	return responses
+}
+
+// notify wakes the callers of await.
+func (s *state) notify() {
+	s.waitMu.Lock()
+	defer s.waitMu.Unlock()
+	if s.applied != nil {
+		close(s.applied)
+		s.applied = nil
+	}
+}
+
+// await waits until the entry at index has been applied, or ctx ends.
+func (s *state) await(ctx context.Context, index uint64) {
+	for {
+		s.waitMu.Lock()
+		if s.applied == nil {
+			s.applied = make(chan struct{})
+		}
+		applied := s.applied
+		s.waitMu.Unlock()
+		if s.index.Load() >= index {
+			return
+		}
+		select {
+		case <-applied:
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // Snapshot implements raft.FSM.
@@ -82,6 +119,7 @@ func (s *state) Restore(source io.ReadCloser) error {
 	if err := s.FSM.Restore(source); err != nil {
 		return err
 	}
+	s.term = 0
 	for {
 		switch r := source.(type) {
 		case *snapshotReader:

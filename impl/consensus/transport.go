@@ -70,6 +70,7 @@ func (t serialTransport) forward() {
 			}
 			select {
 			case t.inbox <- rpc:
+				t.node.recordAppend(rpc)
 			case <-t.stop:
 				return
 			}

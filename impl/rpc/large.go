@@ -20,10 +20,15 @@ import (
 // rowCounter is the response to a read that may have many rows, or large ones.
 type rowCounter interface{ Rows() int }
 
-// isLarge reports whether a response needs a slot.
-func isLarge(response any) bool {
+// isLarge reports whether a response needs a slot. It also returns the response's size, or 0 if the number of its rows
+// decides: measuring those is work that needs the slot.
+func isLarge(response any) (size int, large bool) {
 	c, ok := response.(rowCounter)
-	return ok && (c.Rows() > largeResponseRows || memory.Size(response) > memory.Large)
+	if !ok || c.Rows() > largeResponseRows {
+		return 0, ok
+	}
+	size = memory.Size(response)
+	return size, size > memory.Large
 }
 
 const (
@@ -64,13 +69,17 @@ func (s sendSlots) take(ctx context.Context) (release func(), err error) {
 // largeResponse is a large response with the function that frees its slot.
 type largeResponse struct {
 	response any
+	size     int // see isLarge
 	release  func()
 }
 
 // marshal encodes the response. The slot is freed when gRPC releases the bytes, or at once if encoding
 // fails or the result is too small for gRPC's buffer pooling.
 func (r *largeResponse) marshal(m msgpack) (mem.BufferSlice, error) {
-	b, err := m.EncodeSized(r.response, min(memory.Size(r.response), maxResponseSize))
+	if r.size == 0 {
+		r.size = memory.Size(r.response)
+	}
+	b, err := m.EncodeSized(r.response, min(r.size, maxResponseSize))
 	if err != nil || mem.IsBelowBufferPoolingThreshold(cap(b)) {
 		r.release()
 		return mem.BufferSlice{mem.SliceBuffer(b)}, err

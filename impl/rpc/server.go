@@ -57,12 +57,12 @@ func Handle[Request, Response any](name string, f func(context.Context, Request)
 		if err != nil {
 			return nil, toWire(err)
 		}
-		if isLarge(&resp) {
+		if size, large := isLarge(&resp); large {
 			release, err := server.(*Server).slots.take(ctx)
 			if err != nil {
 				return nil, toWire(err)
 			}
-			return &largeResponse{&resp, release}, nil
+			return &largeResponse{&resp, size, release}, nil
 		}
 		return &resp, nil
 	}

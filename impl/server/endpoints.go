@@ -18,6 +18,7 @@ const (
 	methodGroup    = "Raft.Group"
 	methodTerm     = "Raft.Term"
 	methodIndex    = "Raft.Index"
+	methodApplied  = "Raft.Applied"
 	methodIdentity = "Raft.Claim"
 	methodProgress = "Raft.Progress"
 )
@@ -98,6 +99,7 @@ func (s *Server) table() []endpoint {
 		public(peerMethod[empty, []consensus.Server](methodGroup), s.group).duringStart(),
 		public(peerMethod[empty, termResponse](methodTerm), s.term).duringStart(),
 		public(peerMethod[indexRequest, uint64](methodIndex), s.stateIndex),
+		public(peerMethod[indexRequest, consensus.EntryID](methodApplied), s.lastApplied),
 		public(peerMethod[identity, identity](methodIdentity), s.handleIdentity).duringStart(),
 		public(peerMethod[empty, progress](methodProgress), s.progress).duringStart(),
 	)

@@ -85,7 +85,7 @@ func (sm *serverMetrics) registerGauges(s *Server) {
 		return 0
 	})
 	r.Gauge("rpc.queries_blocking", "blocking queries that wait on this server", nil, func() float64 {
-		return float64(sm.blocking.Load())
+		return float64(sm.blocking.Load() + s.queries.Waiting() + s.forwardedQueries.Waiting())
 	})
 	r.Gauge("state.watched", "watch channels in use, counted once per waiter (not in Consul)", nil, func() float64 {
 		return float64(s.Watched())

@@ -17,15 +17,19 @@ import (
 // leader would have returned at that moment. (Ongaro's thesis, section 6.4.) All reads that are waiting share one
 // question, and no result crosses the network.
 //
-// A follower with any other index forwards the read. One that is behind would have to wait for the leader's next
-// message to learn of the commit. One that is ahead could return a write that the leader has committed but not
-// applied, and that a later read from the leader would miss.
+// A follower that is behind has usually received the missing entries, and applies them now that it knows them to be
+// committed. If it still has another index, it forwards the read. One that is ahead could return a write that the
+// leader has committed but not applied, and that a later read from the leader would miss.
 
 const (
 	// mirrorTimeout is how long a follower waits for the leader's index.
 	mirrorTimeout = 200 * time.Millisecond
-	// mirrorPause is how long it forwards all reads after a question that was of no use, such as one to an
-	// earlier release.
+	// catchUpTimeout is how long it then waits for its own state. With a slower disk, forwarding is faster.
+	catchUpTimeout = 5 * time.Millisecond
+	// maxMisses is how many rounds in a row may end with another index than the leader's.
+	maxMisses = 8
+	// mirrorPause is how long the follower forwards all reads after more misses, or after a question that failed,
+	// such as one to an earlier release.
 	mirrorPause = 200 * time.Millisecond
 )
 
@@ -33,7 +37,8 @@ const (
 // during the round, or nil.
 type mirror struct {
 	plain, consistent *rounds[*store.Txn]
-	failed            atomic.Pointer[time.Time] // when a round last had no result; may be nil
+	failed            atomic.Pointer[time.Time] // when the last pause began; may be nil
+	misses            atomic.Int64              // rounds since the last one with a result
 }
 
 // indexRequest asks the leader for the index of its state.
@@ -76,7 +81,10 @@ func (s *Server) readMirrored(ctx context.Context, c *call) bool {
 
 // mayMirror reports whether asking for the leader's index is likely to save c from being forwarded.
 func (s *Server) mayMirror(ctx context.Context, c call) bool {
-	if !c.endpoint.mirrored || c.Query.MinQueryIndex > 0 || c.origin == fromFollower || !s.Raft().IsIdleFollower() {
+	if !c.endpoint.mirrored || c.Query.MinQueryIndex > 0 || c.origin == fromFollower {
+		return false
+	}
+	if id, address := s.Raft().Leader(); address == "" || id == s.Raft().ID() || s.Raft().Closed() {
 		return false
 	}
 	if failed := s.mirror.failed.Load(); failed != nil && time.Since(*failed) < mirrorPause {
@@ -87,38 +95,49 @@ func (s *Server) mayMirror(ctx context.Context, c call) bool {
 		!s.acl.Secondary() && s.authorize(ctx, &c, s.fsm.Store().Read(), nil) == nil && c.Recheck.IsZero()
 }
 
-// fetchLeaderState asks for the leader's index, and returns this server's state if it has that index, or else nil.
+// fetchLeaderState asks for the leader's index, and returns this server's state if it reaches that index, or else nil.
 func (s *Server) fetchLeaderState(consistent bool) (state *store.Txn) {
 	ctx, cancel := context.WithTimeout(s.ctx, mirrorTimeout)
 	defer cancel()
 	node := s.Raft()
-	if _, address := node.Leader(); address != "" {
-		question := indexRequest{consistent, node.ID(), node.Status().Term, s.readRules()}
-		if index, err := rpc.Call[uint64](ctx, s.client, address, methodIndex, question); err == nil {
-			node.CaptureAt(index, func() { state = s.fsm.Store().Read() })
-		}
+	_, address := node.Leader()
+	if address == "" {
+		return nil
 	}
-	if state == nil {
+	question := indexRequest{consistent, node.ID(), node.Status().Term, s.readRules()}
+	applied, err := rpc.Call[consensus.EntryID](ctx, s.client, address, methodApplied, question)
+	if err == nil {
+		node.CatchUp(ctx, applied, catchUpTimeout)
+		node.CaptureAt(applied.Index, func() { state = s.fsm.Store().Read() })
+	}
+	if state != nil {
+		s.mirror.misses.Store(0)
+	} else if err != nil || s.mirror.misses.Add(1) > maxMisses {
 		s.mirror.failed.Store(new(time.Now()))
 	}
 	return state
 }
 
-// stateIndex returns the raft index of the state from which this leader would serve a read now.
-func (s *Server) stateIndex(ctx context.Context, _ *call, r indexRequest) (index uint64, err error) {
+// stateIndex is lastApplied for followers of earlier releases.
+func (s *Server) stateIndex(ctx context.Context, c *call, r indexRequest) (uint64, error) {
+	applied, err := s.lastApplied(ctx, c, r)
+	return applied.Index, err
+}
+
+// lastApplied returns the last entry of the state from which this leader would serve a read now.
+func (s *Server) lastApplied(ctx context.Context, _ *call, r indexRequest) (consensus.EntryID, error) {
 	ended, leads := s.leads()
 	switch {
 	case !leads:
-		return 0, fault.New(fault.NotLeader, "%w", consensus.ErrNotLeader)
+		return consensus.EntryID{}, fault.New(fault.NotLeader, "%w", consensus.ErrNotLeader)
 	case r.Rules != s.readRules():
-		return 0, fault.New(fault.Invalid, "the leader has other ACL settings")
+		return consensus.EntryID{}, fault.New(fault.Invalid, "the leader has other ACL settings")
 	case r.Consistent && !s.confirmedBy(r, ended):
 		if err := s.timedConfirm(ctx, ended); err != nil {
-			return 0, err
+			return consensus.EntryID{}, err
 		}
 	}
-	s.Raft().Capture(func(applied uint64) { index = applied })
-	return index, nil
+	return s.Raft().LastApplied(), nil
 }
 
 // confirmedBy reports whether a follower's question is itself a confirmation of the leadership that ended identifies,

@@ -3,6 +3,7 @@ package server_test
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -61,6 +62,41 @@ func TestFollowerServesReadsOnlyFromTheLeadersState(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestFollowerServesReadsBesideWrites(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		const reads = 50
+		handled := w.startMeasured(3, func(int, *server.Config) {})
+		leader, follower := w.leader(), w.follower()
+		for i := range reads {
+			w.mustPut(leader, "key", fmt.Sprint(i))
+			time.Sleep(10 * time.Millisecond) // the follower gets the entry, but raft does not report its commit yet
+			w.wantGet(follower, "key", api.QueryOptions{RequireConsistent: i%2 == 0}, fmt.Sprint(i))
+		}
+		if n := handled(follower); n != reads {
+			w.Errorf("the follower handled %d reads, want all %d", n, reads)
+		}
+	})
+}
+
+func TestEqualBlockingQueriesReachTheLeaderOnce(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		handled := w.startMeasured(3, func(int, *server.Config) {})
+		leader, follower := w.leader(), w.follower()
+		index, before := w.mustPut(leader, "key", "old"), handled(leader)
+		var wg sync.WaitGroup
+		for range 10 {
+			wg.Go(func() { w.wantGet(follower, "key", api.QueryOptions{MinQueryIndex: index}, "new") })
+			time.Sleep(10 * time.Millisecond)
+		}
+		time.Sleep(time.Second)
+		w.mustPut(leader, "key", "new")
+		wg.Wait()
+		if n := handled(leader) - before; n != 1 {
+			w.Errorf("the leader handled %d queries, want 1", n)
+		}
+	})
 }
 
 func TestFollowerWithOtherACLSettingsForwards(t *testing.T) {

@@ -74,6 +74,15 @@ func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) er
 	if err := s.quota.Take(c.Writes(), s.Raft().IsLeader); err != nil {
 		return err
 	}
+	queries := s.queries
+	if from == fromFollower {
+		queries = s.forwardedQueries
+	}
+	return queries.Do(ctx, rc, func() error { return s.route(ctx, c) })
+}
+
+// route handles c on this server if its consistency mode allows that, and otherwise on the leader.
+func (s *Server) route(ctx context.Context, c *call) error {
 	if !c.Writes() && c.Query != nil && c.Query.AllowStale {
 		return s.readStale(ctx, c)
 	}

@@ -135,7 +135,10 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 	}
 	minIndex := opts.MinQueryIndex
 	absent, replaced := false, false
-	for {
+	for arrived := time.Now(); ; {
+		if opts.MinQueryIndex > 0 {
+			meta.Held = time.Since(arrived)
+		}
 		age := time.Duration(0)
 		if opts.AllowStale {
 			age = s.age() // measured before the state is read, so it is an upper bound

@@ -40,6 +40,7 @@ import (
 	"tribune/impl/fsm"
 	"tribune/impl/gossip"
 	"tribune/impl/internal/acl/aclserver"
+	"tribune/impl/internal/coalesce"
 	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/internal/feature"
 	"tribune/impl/internal/request"
@@ -138,6 +139,9 @@ type Server struct {
 	quota     *quota.Quota
 	listSlots chan struct{} // semaphore for recursive KV reads and overview queries
 
+	// The blocking queries of followers have their own group, since they must not be forwarded again.
+	queries, forwardedQueries *coalesce.Group
+
 	leadership leadership
 	quorum     quorum
 	mirror     mirror
@@ -184,7 +188,8 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	c.Times.SessionTTLMin = cmp.Or(c.Times.SessionTTLMin, api.MinSessionTTL)
 	s := &Server{
 		config: c, log: c.Logger, quorum: quorum{rounds: newRounds[uint64]()},
-		mirror:      mirror{plain: newRounds[*store.Txn](), consistent: newRounds[*store.Txn]()},
+		mirror:  mirror{plain: newRounds[*store.Txn](), consistent: newRounds[*store.Txn]()},
+		queries: coalesce.NewGroup(c.Datacenter, c.Times.Query), forwardedQueries: coalesce.NewGroup(c.Datacenter, c.Times.Query),
 		addressBook: addressBook{log: c.Logger}, raft: raftState{failed: make(chan error, 1)},
 	}
 	s.Stubs = request.NewStubs(s)

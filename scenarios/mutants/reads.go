@@ -57,19 +57,40 @@ func trustedVerifyLeader() Mutant {
 	}
 }
 
-// sharedReadMutants returns bugs in the exchanges that several reads share.
+// sharedReadMutants returns bugs in the exchanges that several requests share.
 func sharedReadMutants() []Mutant {
 	return fromEdits([]edit{
 		{
 			"follower-serves-older-state", "consistent reads", "partition.yaml",
 			"a follower serves a read itself although the leader's state is newer",
-			"server/mirror.go", "node.CaptureAt(index, func() {", "node.CaptureAt(min(index, node.Status().Applied), func() {",
+			"server/mirror.go", "node.CatchUp(ctx, applied, catchUpTimeout)", "applied.Index = min(applied.Index, node.Status().Applied)",
 		},
 		{
 			"read-joins-running-round", "consistent reads", "leader-naps.yaml",
 			"a read shares a confirmation of leadership that began before the read arrived",
 			"server/rounds.go", "		r := b.take()\n		r.result = exchange()\n",
 			"		result := exchange()\n		r := b.take()\n		r.result = result\n",
+		},
+		{
+			"catch-up-beyond-the-commit", "raft", "follower-reads.yaml",
+			"for a read, a follower applies entries that the leader has stored but not committed",
+			"consensus/catchup.go", "EntryID{index, n.state.term}", "EntryID{max(index, n.raft.LastIndex()), n.state.term}",
+		},
+		{
+			"query-shared-across-tokens", "blocking queries", "audit-equal-queries.yaml",
+			"blocking queries on keys share a result although their tokens differ",
+			"internal/coalesce/messages.go", "	req := c.Request\n",
+			"	req := c.Request\n	if r, ok := req.(*api.KVRequest); ok {\n		anyone := *r\n		anyone.Token = \"\"\n		req = &anyone\n	}\n",
+		},
+		{
+			"query-shares-older-result", "blocking queries", "audit-equal-queries.yaml",
+			"a blocking query shares a result that was read before it arrived",
+			"internal/coalesce/coalesce.go", "max(arrived.Sub(f.started), 0)", "time.Duration(0)",
+		},
+		{
+			"wave-submits-twice", "raft", "follower-reads.yaml",
+			"the first of several commands that waited for a commit is appended to the log twice",
+			"consensus/waves.go", "range next.submits {", "range append(next.submits, next.submits[0]) {",
 		},
 	})
 }

@@ -5,6 +5,7 @@ import "slices"
 // The audits that change the configuration of the agents.
 const (
 	AuditAgentPermissions = "agent-permissions" // enables ACLs
+	AuditEqualQueries     = "equal-queries"     // enables ACLs
 	AuditExternalServices = "external-services" // enables reap_critical_services
 	AuditTranslation      = "translation"       // enables translate_wan_addrs
 )

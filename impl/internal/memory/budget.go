@@ -42,12 +42,27 @@ func Exempt(ctx context.Context) context.Context { return context.WithValue(ctx,
 // Charge charges a large response to the budget of ctx, if there is one, in place of an earlier response to the same
 // read. It returns an error of kind fault.Busy if the responses of other reads leave no room for it.
 func Charge(ctx context.Context, response any) error {
-	a, ok := ctx.Value(accountKey{}).(*account)
-	if !ok {
+	if ctx.Value(accountKey{}) == nil {
 		return nil
 	}
-	size := Size(response)
-	if size <= Large {
+	return ChargeSize(ctx, Size(response))
+}
+
+// Charged returns the size of the response that ctx is charged with, or 0.
+func Charged(ctx context.Context) int {
+	a, ok := ctx.Value(accountKey{}).(*account)
+	if !ok {
+		return 0
+	}
+	a.budget.mu.Lock()
+	defer a.budget.mu.Unlock()
+	return a.held
+}
+
+// ChargeSize is like Charge, given the Size of the response.
+func ChargeSize(ctx context.Context, size int) error {
+	a, ok := ctx.Value(accountKey{}).(*account)
+	if !ok || size <= Large {
 		return nil
 	}
 	b := a.budget

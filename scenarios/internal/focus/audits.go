@@ -29,7 +29,8 @@ func (s *storm) audits(clock string, names ...string) {
 
 func agentAudits(s *storm) {
 	s.nodes(1, 1)
-	s.audits("a1", "registrations", "event-filters", spec.AuditAgentPermissions, "anti-entropy", "force-leave")
+	s.audits("a1", "registrations", "event-filters", spec.AuditAgentPermissions, spec.AuditEqualQueries, "anti-entropy",
+		"force-leave")
 }
 
 func leaderAudits(s *storm) {

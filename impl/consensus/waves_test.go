@@ -1,0 +1,61 @@
+package consensus
+
+import (
+	"errors"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+func TestCommandsWaitForTheRunningCommit(t *testing.T) {
+	const ms = time.Millisecond
+	arrivals := []time.Duration{0, 1 * ms, 2 * ms, time.Minute}
+	for commit, want := range map[time.Duration][]time.Duration{
+		ms / 2:      arrivals,
+		3 * ms:      {0, 3 * ms, 3 * ms, time.Minute},
+		time.Second: {0, ms + maxHold, ms + maxHold, time.Minute},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var w waves
+			var wg sync.WaitGroup
+			var got []time.Duration
+			submitted, start := make(chan time.Duration, 2*len(arrivals)), time.Now()
+			for _, arrival := range arrivals {
+				wg.Go(func() {
+					time.Sleep(arrival)
+					w.enter(func() { submitted <- time.Since(start) })
+					time.Sleep(commit)
+					w.leave()
+				})
+			}
+			wg.Wait()
+			for len(submitted) > 0 {
+				got = append(got, <-submitted)
+			}
+			if !slices.Equal(got, want) {
+				t.Errorf("commits of %v: commands were submitted at %v, want %v", commit, got, want)
+			}
+		})
+	}
+}
+
+func TestCommandDoesNotQueueBehindAStalledWrite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var g guard
+		time.AfterFunc(time.Minute, g.beginWrite())
+		if err := g.awaitStalledWrite(time.Second); err != nil {
+			t.Errorf("awaitStalledWrite() at the start of a write = %v, want nil", err)
+		}
+		time.Sleep(time.Second)
+		if err := g.awaitStalledWrite(time.Second); !errors.Is(err, raft.ErrEnqueueTimeout) {
+			t.Errorf("awaitStalledWrite() during a stall = %v, want raft.ErrEnqueueTimeout", err)
+		}
+		if err := g.awaitStalledWrite(time.Hour); err != nil {
+			t.Errorf("awaitStalledWrite() beyond the stall's end = %v, want nil", err)
+		}
+	})
+}
