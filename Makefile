@@ -123,12 +123,9 @@ bench-agent:
 	go test -run '^$$' -bench '$(ONLY)' -count $(COUNT) -timeout 1h ./bench/agent
 
 # Benchmarks Tribune, etcd and Consul under the same load, in about half an hour (bench/README.md).
-# As root on Debian without systemd, as in a container, it installs etcd. Set CONSUL to the path of
-# the consul binary to include Consul.
+# PART=summary measures only what that page shows. Set CONSUL to the path of the consul binary to include Consul.
 bench-report:
-	@if ! command -v etcd >/dev/null && [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null && [ ! -d /run/systemd/system ]; then \
-		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends etcd-server; fi
-	go run ./bench/compare -report bench-report
+	go run ./bench/compare -report bench-report -part $(or $(PART),all)
 
 .PHONY: FORCE
 FORCE:

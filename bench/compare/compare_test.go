@@ -13,9 +13,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"tribune/internal/testenv"
@@ -136,13 +138,23 @@ func TestLongTribuneAcceptsAllRequests(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := study{options: options{part: partAll}, dir: t.TempDir(), systems: systems(program, "")[:1],
+	s := study{options: options{part: partAll}, dir: t.TempDir(), systems: systems(program, "", "")[:1],
 		protection: protection, results: results{}}
 	for _, protect := range []bool{false, true} {
 		t.Run(fmt.Sprint("protect=", protect), func(t *testing.T) {
 			sendAllRequests(t, s.variants(protect)[0])
 		})
 	}
+	t.Run("site", func(t *testing.T) {
+		s.rounds, s.duration, s.only = 1, 100*time.Millisecond, string(siteLoad)
+		defer func() { s.only = "" }()
+		if err := s.measureSite(t.Context(), s.variants(true)[0].(consul), siteSize{agents: 1, services: 10, watchers: 20}); err != nil {
+			t.Fatal(err)
+		}
+		if p50 := s.results.median(key{base, pathServers, siteLoad, concurrentMedian}); !(p50 > 0 && p50 < deliveryTimeout.Seconds()) {
+			t.Errorf("p50 to the last watcher = %v s, want the changes delivered", p50)
+		}
+	})
 	t.Run("recovery", func(t *testing.T) {
 		if err := s.measureRecovery(t.Context(), s.systems[0], 100); err != nil {
 			t.Fatal(err)
@@ -198,6 +210,36 @@ func TestRetryEndsAtPermanentError(t *testing.T) {
 	if err := new(load).retry(t.Context(), c, compaction, 100); !errors.Is(err, errPermanent) || requests.Load() != 2 {
 		t.Errorf("retry() = %v after %d requests, want a permanent error after 2", err, requests.Load())
 	}
+}
+
+func TestChangeLastsUntilItsLastWatcher(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log := newChangeLog(2)
+		log.add(0, time.Now(), 2)
+		log.add(1, time.Now(), 2)
+		for _, service := range []int{0, 1, 0} {
+			time.Sleep(time.Second)
+			log.see(service, 0)
+		}
+		if got := log.await(t.Context(), time.Minute); got.failed != 1 || !slices.Equal(got.latencies, []float64{3, 63}) {
+			t.Errorf("await() = %+v, want a change after 3 s, and one that has failed after 63 s", got)
+		}
+	})
+}
+
+func TestScheduleKeepsItsRate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start := time.Now()
+		var got []int64
+		err := schedule{start, time.Second, 10}.run(t.Context(), 1, 4, func(_ int, due time.Time) error {
+			got = append(got, due.Sub(start).Milliseconds())
+			time.Sleep(time.Second)
+			return nil
+		})
+		if want := []int64{100, 500, 900}; err != nil || !slices.Equal(got, want) {
+			t.Errorf("the requests of a slow client were due at %v ms, %v; want %v", got, err, want)
+		}
+	})
 }
 
 func TestRatio(t *testing.T) {

@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,6 +23,7 @@ type consul struct {
 	program     string
 	installHint string      // the error text if program is empty
 	protection  *protection // nil: no ACLs or encryption
+	join        *server     // if set, the processes are client agents of this server, with plain HTTP
 }
 
 // Indexes into server.ports.
@@ -52,23 +54,31 @@ func (c consul) command(cluster []server, i int) []string {
 	s := cluster[i]
 	port := func(n int) string { return strconv.Itoa(int(s.ports[n])) }
 	args := []string{
-		c.program, "agent", "-server", "-bootstrap-expect", strconv.Itoa(len(cluster)),
-		"-node", s.name, "-data-dir", s.dir, "-bind", s.ip.String(), "-client", s.ip.String(),
+		c.program, "agent", "-data-dir", s.dir, "-bind", s.ip.String(), "-client", s.ip.String(),
 		"-dns-port", port(portDNS),
 		"-server-port", port(portServer), "-serf-lan-port", port(portGossip),
-		"-retry-join", cluster[0].addr(portGossip), "-retry-interval", "1s", "-log-level", "warn",
+		"-retry-join", cmp.Or(c.join, &cluster[0]).addr(portGossip), "-retry-interval", "1s", "-log-level", "warn",
 		// The shortest election timeout, as recommended for production; no update check, WAN gossip or plaintext gRPC.
 		"-hcl", "performance { raft_multiplier = 1 } disable_update_check = true ports { serf_wan = -1 grpc = -1 }",
+		"-hcl", "limits { http_max_conns_per_client = 20000 }",
+	}
+	if c.join == nil {
+		args = append(args, "-node", s.name, "-server", "-bootstrap-expect", strconv.Itoa(len(cluster)))
+	} else {
+		args = append(args, "-node", fmt.Sprint("agent-", i), "-hcl", "leave_on_terminate = false")
 	}
 	if s.compact {
 		// With a higher threshold, a snapshot during the replay of the log could be the last one.
 		args = append(args, "-hcl",
 			`raft_snapshot_threshold = 1 raft_snapshot_interval = "200ms"`)
 	}
-	if c.protection == nil {
+	if c.protection != nil {
+		args = append(args, "-hcl", c.protection.config)
+	}
+	if c.protection == nil || c.join != nil {
 		return append(args, "-http-port", port(portHTTP))
 	}
-	return append(args, "-hcl", c.protection.config, "-hcl", "ports { http = -1 https = "+port(portHTTP)+" }")
+	return append(args, "-hcl", "ports { http = -1 https = "+port(portHTTP)+" }")
 }
 
 func (c consul) connect(srv server) (client, error) {
@@ -94,10 +104,7 @@ func (c consul) connect(srv server) (client, error) {
 	}
 	put := func(path func(int) string, body func(int) object) request {
 		return func(ctx context.Context, n int) error {
-			text, err := json.Marshal(body(n))
-			if err == nil {
-				_, err = h.do(ctx, http.MethodPut, path(n), text)
-			}
+			_, err := h.put(ctx, path(n), body(n))
 			return err
 		}
 	}
@@ -120,7 +127,7 @@ func (c consul) connect(srv server) (client, error) {
 			kvStale:       read("?stale"),
 			kvConsistent:  read("?consistent"),
 			serviceQuery:  h.queryHealthy,
-			dnsQuery:      dnsRequest(udp),
+			dnsQuery:      dnsRequest(udp, services),
 			registration:  put(func(int) string { return "/v1/catalog/register" }, catalogEntry),
 			agentRegister: put(func(int) string { return "/v1/agent/service/register" }, agentEntry),
 
@@ -153,17 +160,22 @@ type object map[string]any
 // catalogEntry returns the request body that registers an instance with a passing check. The request number n
 // selects the instance and its port.
 func catalogEntry(n int) object {
-	service := fmt.Sprintf("service-%d", n/instances%services)
-	node := n % instances
+	return instanceEntry(n/instances%services, n%instances, instancePort(n), passingOutput)
+}
+
+const passingOutput = "HTTP GET: 200 OK"
+
+func instanceEntry(serviceNumber, node, port int, output string) object {
+	service := fmt.Sprintf("service-%d", serviceNumber)
 	return object{
 		"Node":    fmt.Sprintf("node-%d", node),
 		"Address": fmt.Sprintf("10.0.0.%d", node+1),
 		"Service": object{
-			"ID": service, "Service": service, "Port": instancePort(n),
+			"ID": service, "Service": service, "Port": port,
 			"Tags": []string{"v1", "primary"}, "Meta": object{"version": "1.2.3"},
 		},
 		"Check": object{
-			"CheckID": service, "Name": "HTTP", "Status": "passing", "Output": "HTTP GET: 200 OK", "ServiceID": service,
+			"CheckID": service, "Name": "HTTP", "Status": "passing", "Output": output, "ServiceID": service,
 		},
 	}
 }
@@ -187,6 +199,16 @@ type httpClient struct {
 	token     string // ACL token, if any
 	transport *http.Transport
 	response  bytes.Buffer
+	index     string // X-Consul-Index of the last successful response
+}
+
+// put is like do, for a PUT of a JSON object.
+func (h *httpClient) put(ctx context.Context, path string, body object) ([]byte, error) {
+	text, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	return h.do(ctx, http.MethodPut, path, text)
 }
 
 // do sends a request and returns the response body, which is valid until the next request.
@@ -209,6 +231,7 @@ func (h *httpClient) do(ctx context.Context, method, path string, body []byte) (
 	}
 	switch response.StatusCode {
 	case http.StatusOK:
+		h.index = response.Header.Get("X-Consul-Index")
 		return h.response.Bytes(), nil
 	case http.StatusBadRequest, http.StatusMethodNotAllowed, http.StatusRequestEntityTooLarge:
 		return nil, fmt.Errorf("%s %s: %w: %s: %s", method, path, errPermanent, response.Status, h.response.Bytes())
@@ -267,8 +290,8 @@ func (h *httpClient) checkCompacted(ctx context.Context, entries int) error {
 	}
 }
 
-// dnsRequest returns a request that queries the instances of a service by DNS.
-func dnsRequest(udp *dns.Conn) request {
+// dnsRequest returns a request that queries the instances of one of the services by DNS.
+func dnsRequest(udp *dns.Conn, services int) request {
 	c := dns.Client{UDPSize: dns.DefaultMsgSize}
 	return func(ctx context.Context, n int) error {
 		name := fmt.Sprintf("service-%d.service.consul.", n%services)

@@ -26,7 +26,7 @@ func (etcd) name() string { return "etcd" }
 
 func (e etcd) version(ctx context.Context) (string, error) {
 	if _, err := exec.LookPath(e.program); err != nil {
-		return "", fmt.Errorf("%w: install Debian's package etcd-server, or set ETCD to the program's path", err)
+		return "", fmt.Errorf("%w: set ETCD to the program's path, or unset it to build bench/compare/etcd", err)
 	}
 	return firstLine(ctx, e.program, "--version")
 }
@@ -88,6 +88,6 @@ func (etcd) connect(srv server) (client, error) {
 					fmt.Appendf(nil, `{"Addr":"10.0.0.%d:%d","Metadata":{"version":"1.2.3"}}`, n%instances+1, instancePort(n)), lease)
 			},
 		},
-		close: conn.Close,
+		close: conn.Close, shareable: true,
 	}, nil
 }

@@ -17,7 +17,7 @@ import (
 // throughputClients is the number of clients that measure throughput, and latency under load.
 const throughputClients = 16
 
-// retryTimeout is how long load.retry repeats a failing request.
+// retryTimeout is how long cluster.retry repeats a failing request.
 const retryTimeout = 5 * time.Minute
 
 // load is a set of clients of a cluster.
@@ -42,6 +42,20 @@ func (c *cluster) connectClients(count int, serverOf func(client int) int) (*loa
 		l.clients = append(l.clients, cl)
 	}
 	return l, nil
+}
+
+// variants returns l and, if its clients can do that, the same load with one connection to each server. A system is
+// credited with the faster one. Only l must be closed.
+func (l *load) variants() []*load {
+	if len(l.clients) == 1 || !l.clients[0].shareable {
+		return []*load{l}
+	}
+	shared := &load{cluster: l.cluster}
+	for _, c := range l.clients {
+		first := slices.IndexFunc(l.clients, func(other client) bool { return other.server == c.server })
+		shared.clients = append(shared.clients, l.clients[first])
+	}
+	return []*load{l, shared}
 }
 
 func (l *load) close() {
@@ -83,11 +97,15 @@ func (l *load) fill(ctx context.Context) error {
 // errPermanent marks the error of a request that no retry can make succeed.
 var errPermanent = errors.New("permanent error")
 
-// retry repeats a request until it succeeds or fails permanently, retryTimeout expires or ctx is canceled.
 func (l *load) retry(ctx context.Context, c client, op operation, n int) error {
+	return l.cluster.retry(ctx, c.server, op, func() error { return c.requests[op](ctx, n) })
+}
+
+// retry repeats a request to a server until it succeeds or fails permanently, retryTimeout expires or ctx is canceled.
+func (c *cluster) retry(ctx context.Context, server int, op operation, send func() error) error {
 	deadline := time.After(retryTimeout)
 	for {
-		err := c.requests[op](ctx, n)
+		err := send()
 		if err == nil {
 			return nil
 		}
@@ -97,7 +115,7 @@ func (l *load) retry(ctx context.Context, c client, op operation, n int) error {
 		select {
 		case <-time.After(50 * time.Millisecond):
 		case <-deadline:
-			return l.cluster.withLog(c.server, fmt.Errorf("%s: %w", op, err))
+			return c.withLog(server, fmt.Errorf("%s: %w", op, err))
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -164,15 +182,47 @@ func until(duration time.Duration) func() bool {
 	return func() bool { return time.Now().Before(end) }
 }
 
+// A schedule has requests at a fixed rate per second.
+type schedule struct {
+	start    time.Time
+	duration time.Duration
+	rate     int
+}
+
+// run sends the share of one of several clients: each request when it is due, or at once if it is late.
+func (s schedule) run(ctx context.Context, client, clients int, send func(n int, due time.Time) error) error {
+	for n := client; ; n += clients {
+		offset := time.Duration(n) * time.Second / time.Duration(s.rate)
+		if offset >= s.duration {
+			return nil
+		}
+		due := s.start.Add(offset)
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-time.After(time.Until(due)):
+		}
+		if err := send(n, due); err != nil {
+			return err
+		}
+	}
+}
+
 // measure measures an operation for the given duration with one client, and then again with all clients.
 func (l *load) measure(ctx context.Context, op operation, duration time.Duration) (map[metric]float64, error) {
 	if err := l.await(ctx, op); err != nil {
 		return nil, err
 	}
 	single := l.repeat(ctx, op, l.clients[:1], until(duration))
-	metrics, err := l.measureAll(ctx, op, duration)
-	if err != nil {
-		return nil, err
+	var metrics map[metric]float64
+	for _, variant := range l.variants() {
+		measured, err := variant.measureAll(ctx, op, duration)
+		if err != nil {
+			return nil, err
+		}
+		if measured[throughput] > metrics[throughput] {
+			metrics = measured
+		}
 	}
 	if len(single.latencies) == 0 {
 		return nil, fmt.Errorf("%s: all requests of a single client failed: %w", op, single.err)

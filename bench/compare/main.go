@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -14,7 +13,6 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"text/tabwriter"
 	"time"
 
 	"tribune/sim/progress"
@@ -41,8 +39,10 @@ func main() {
 		"number of times each system is measured; with fewer than 6 the confidence is below 95 %")
 	flag.DurationVar(&o.duration, "time", time.Second, "time for each operation with one client, and again with 16")
 	flag.StringVar(&o.only, "only", "", "measure only operations whose names contain `TEXT`, such as write or DNS")
-	flag.StringVar(&o.part, "part", partAll, "measure only one `PART`: operations (each one, with clients at all servers) or\n"+
-		"paths (writes at the leader, reads through a follower, protected reads, restart and restore)")
+	flag.StringVar(&o.part, "part", partAll, "measure only one `PART`: operations (each one, with clients at all servers),\n"+
+		"paths (writes, reads through a follower, protected reads, restart and restore),\n"+
+		"site (client agents, watchers, DNS and changes at a fixed rate; the memory of blocking queries), or\n"+
+		"summary (paths and site, with one round of restart and restore)")
 	flag.StringVar(&o.baseline, "baseline", "", "also measure `PROGRAM`, another build of Tribune")
 	flag.BoolVar(&o.protect, "protect", false,
 		"measure the part operations with ACLs, HTTPS, TLS between servers and gossip encryption, and without etcd")
@@ -70,10 +70,15 @@ func compare(ctx context.Context, o options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	tribune := filepath.Join(dir, "tribune")
-	build := exec.CommandContext(ctx, "go", "build", "-o", tribune, "tribune/cmd/tribune")
-	if out, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("go build: %w\n%s", err, out)
+	tribune, etcdProgram := filepath.Join(dir, "tribune"), os.Getenv("ETCD")
+	if err := build(ctx, "cmd/tribune", tribune); err != nil {
+		return err
+	}
+	if etcdProgram == "" {
+		etcdProgram = filepath.Join(dir, "etcd")
+		if err := build(ctx, "bench/compare/etcd", etcdProgram); err != nil {
+			fmt.Fprintln(os.Stderr, err) // etcd is skipped below, for example if its modules cannot be downloaded
+		}
 	}
 	fsyncLatency, err := measureFsyncLatency(dir)
 	if err != nil {
@@ -83,7 +88,7 @@ func compare(ctx context.Context, o options) (err error) {
 	if s.protection, err = newProtection(dir); err != nil {
 		return err
 	}
-	for _, candidate := range systems(tribune, o.baseline) {
+	for _, candidate := range systems(tribune, etcdProgram, o.baseline) {
 		version, err := candidate.version(ctx)
 		if err != nil {
 			fmt.Printf("skipping %s: %v\n", candidate.name(), err)
@@ -93,21 +98,15 @@ func compare(ctx context.Context, o options) (err error) {
 		s.systems = append(s.systems, candidate)
 		s.versions = append(s.versions, version)
 	}
-	if err := s.run(ctx, progress.New(os.Stderr)); err != nil {
+	err = s.run(ctx, progress.New(os.Stderr))
+	for _, t := range append(s.overview(), s.method().Tables...) { // after an error, what was measured before it
+		writeMarkdown(os.Stdout, t)
+	}
+	if err != nil {
 		return err
 	}
 	page := s.report(strings.Join(append([]string{"go run ./bench/compare"}, os.Args[1:]...), " "))
 	if err := page.Write(o.report); err != nil {
-		return err
-	}
-	out := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	for _, t := range s.pathSection().Tables {
-		for _, row := range append([][]string{t.Head}, t.Rows...) {
-			fmt.Fprintln(out, strings.Join(row, "\t"))
-		}
-		fmt.Fprintln(out)
-	}
-	if err := out.Flush(); err != nil {
 		return err
 	}
 	for _, sentence := range s.summary() {
@@ -117,15 +116,27 @@ func compare(ctx context.Context, o options) (err error) {
 	return nil
 }
 
+// build builds the program in a directory of the repository.
+func build(ctx context.Context, dir, program string) error {
+	root, err := firstLine(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "tribune")
+	if err != nil {
+		return fmt.Errorf("find the module tribune: %w", err)
+	}
+	if out, err := exec.CommandContext(ctx, "go", "build", "-C", filepath.Join(root, dir), "-o", program).CombinedOutput(); err != nil {
+		return fmt.Errorf("build %s: %w\n%s", dir, err, out)
+	}
+	return nil
+}
+
 // systems returns the systems to compare, whether or not they are installed.
-func systems(tribune, baseline string) []system {
+func systems(tribune, etcdProgram, baseline string) []system {
 	all := []system{
 		consul{label: base, program: tribune},
 		consul{
 			label: "Consul", program: os.Getenv("CONSUL"),
 			installHint: "install it, for example from conda-forge, and set CONSUL to the program's path",
 		},
-		etcd{program: cmp.Or(os.Getenv("ETCD"), "etcd")},
+		etcd{program: etcdProgram},
 	}
 	if baseline != "" {
 		all = append(all, consul{label: "baseline", program: baseline})

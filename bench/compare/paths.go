@@ -5,7 +5,12 @@ package main
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // A path is the way that requests take through a cluster of three servers: an operation, and where its clients connect.
@@ -22,6 +27,13 @@ const (
 	turnsPerRound = 3 // each gives a value
 )
 
+// Two paths that are compared with each other. The writes go to all servers, and change the keys that are read.
+const (
+	followerRead     operation = "KV read through a follower, 16 clients"
+	readBesideWrites operation = followerRead + ", beside 100 writes / s"
+	writeRate                  = 100
+)
+
 // role selects the servers to which the clients of a path connect.
 type role int
 
@@ -36,7 +48,10 @@ func paths() []path {
 		{"KV write at the leader, 1 client", kvWrite, 1, viaLeader, false},
 		{"KV write at the leader, 16 clients", kvWrite, 16, viaLeader, false},
 		{"KV write at the leader, 64 clients", kvWrite, 64, viaLeader, false},
-		{"KV read through a follower, 16 clients", kvRead, 16, viaFollower, false},
+		{"KV write at all servers, 16 clients", kvWrite, 16, viaAll, false},
+		{"KV write at all servers, 64 clients", kvWrite, 64, viaAll, false},
+		{followerRead, kvRead, 16, viaFollower, false},
+		{readBesideWrites, kvRead, 16, viaFollower, false},
 		{"consistent KV read with ACLs and TLS, 16 clients", kvConsistent, 16, viaAll, true},
 	}
 }
@@ -54,40 +69,73 @@ func (s *study) measurePaths(ctx context.Context, systems []system, paths []path
 			return s.measurePaths(ctx, systems, paths, append(started, l), done)
 		})
 	}
+	var all []contender
 	for _, p := range paths {
-		if err := s.measurePath(ctx, p, started); err != nil {
-			return err
+		for _, l := range started {
+			if l.clients[0].requests[p.op] == nil {
+				continue
+			}
+			own, err := l.connectPath(ctx, p)
+			if err != nil {
+				return err
+			}
+			defer own.close()
+			for _, variant := range own.variants() {
+				variant.repeat(ctx, p.op, variant.clients, until(s.duration/turnsPerRound)) // warm up
+				all = append(all, contender{p, variant, l, results{}})
+			}
 		}
-		done()
+	}
+	for turn := range s.rounds * turnsPerRound {
+		for _, c := range all {
+			if err := c.takeTurn(ctx, s.duration/turnsPerRound); err != nil {
+				return err
+			}
+		}
+		slices.Reverse(all) // so that no system always follows the same one
+		if (turn+1)%turnsPerRound == 0 {
+			done()
+		}
+	}
+	for _, c := range all {
+		k := key{c.load.cluster.system.name(), pathServers, c.name, throughput}
+		if len(s.results[k]) == 0 || c.results.median(k) > s.results.median(k) {
+			maps.Copy(s.results, c.results)
+		}
 	}
 	return nil
 }
 
-// measurePath measures a path on those of the clusters that support it.
-func (s *study) measurePath(ctx context.Context, p path, clusters []*load) error {
-	var loads []*load
-	for _, l := range clusters {
-		if l.clients[0].requests[p.op] == nil {
-			continue
+// A contender is a path through the cluster of one system, with one variant of its load.
+type contender struct {
+	path
+	load    *load
+	writers *load // for readBesideWrites
+	results results
+}
+
+func (c contender) takeTurn(ctx context.Context, duration time.Duration) error {
+	var writers errgroup.Group
+	var failed atomic.Int64
+	if c.name == readBesideWrites {
+		writes := schedule{time.Now(), duration, writeRate}
+		for i, writer := range c.writers.clients {
+			writers.Go(func() error {
+				return writes.run(ctx, i, len(c.writers.clients), func(int, time.Time) error {
+					if writer.requests[kvWrite](ctx, int(c.load.cluster.next.Add(1)-1)) != nil {
+						failed.Add(1)
+					}
+					return nil
+				})
+			})
 		}
-		own, err := l.connectPath(ctx, p)
-		if err != nil {
-			return err
-		}
-		defer own.close()
-		own.repeat(ctx, p.op, own.clients, until(s.duration/turnsPerRound)) // warm up
-		loads = append(loads, own)
 	}
-	for turn := range s.rounds * turnsPerRound {
-		for i := range loads {
-			l := loads[(i+turn)%len(loads)]
-			metrics, err := l.measureAll(ctx, p.op, s.duration/turnsPerRound)
-			if err != nil {
-				return err
-			}
-			s.results.add(l.cluster.system, pathServers, p.name, metrics)
-		}
+	metrics, err := c.load.measureAll(ctx, c.op, duration)
+	if err := errors.Join(err, writers.Wait()); err != nil {
+		return err
 	}
+	metrics[failures] += float64(failed.Load())
+	c.results.add(c.load.cluster.system, pathServers, c.name, metrics)
 	return nil
 }
 

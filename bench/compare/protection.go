@@ -6,7 +6,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -75,23 +74,17 @@ func (p *protection) client(srv server, secret string) *httpClient {
 	}
 }
 
-// createToken creates the clients' token, with a policy for the keys, nodes and services of the load.
+// createToken creates the clients' token, with a policy for the keys, sessions, nodes and services of the load.
 func (p *protection) createToken(ctx context.Context, srv server) error {
 	h := p.client(srv, managementSecret)
 	defer h.transport.CloseIdleConnections()
-	put := func(path string, body object) error {
-		text, err := json.Marshal(body)
-		if err == nil {
-			_, err = h.do(ctx, http.MethodPut, path, text)
-		}
-		return err
-	}
-	policyErr := put("/v1/acl/policy", object{"Name": "load", "Rules": `
+	_, policyErr := h.put(ctx, "/v1/acl/policy", object{"Name": "load", "Rules": `
 		key_prefix "key-" { policy = "write" }
+		session_prefix "" { policy = "write" }
 		node_prefix "" { policy = "write" }
 		service_prefix "" { policy = "write" }`})
 	// An earlier attempt may have created the policy, so policyErr matters only if creating the token fails.
-	if err := put("/v1/acl/token", object{"SecretID": clientSecret, "Policies": []object{{"Name": "load"}}}); err != nil {
+	if _, err := h.put(ctx, "/v1/acl/token", object{"SecretID": clientSecret, "Policies": []object{{"Name": "load"}}}); err != nil {
 		return errors.Join(policyErr, err)
 	}
 	return nil

@@ -5,6 +5,7 @@ package main
 import (
 	"fmt"
 	"html/template"
+	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -24,6 +25,9 @@ rounds. Brackets hold the confidence interval of the median.</p>`
 
 func (s *study) report(command string) paper.Report {
 	var sections []paper.Section
+	if tables := s.overview(); len(tables) > 0 {
+		sections = append(sections, paper.Section{Name: "overview", Title: "Overview", Tables: tables})
+	}
 	if len(s.selectedOperations()) > 0 {
 		sections = append(sections, s.comparison())
 		for _, servers := range clusterSizes() {
@@ -296,6 +300,12 @@ func (s *study) method() paper.Section {
 				"key with a lease, which takes two writes, and a service query reads the keys of a service. Tribune and " +
 				"Consul also look up the node and the checks of each instance, and respond in JSON. A stale read is a " +
 				"serializable one in etcd, a consistent read a linearizable one.",
+			"etcd is measured with a connection for each client, and with one for each server that the clients share. The " +
+				"higher throughput counts.",
+			fmt.Sprintf("A site has three protected servers, %d client agents, and %d services with %d instances each. For %v, the "+
+				"client agents receive %d changes of checks, %d DNS queries and %d renewals of sessions per second. Each watcher "+
+				"follows the health of one service, in the default consistency mode; all have the same token.",
+				fullSite().agents, fullSite().services, instances, s.siteDuration(), changeRate, dnsRate, renewalRate),
 			"When a service is registered with an agent, both Tribune and Consul write it to the catalog before they respond.",
 		},
 		Tables: []paper.Table{t},
@@ -323,6 +333,9 @@ func (s *study) backgroundLoad() float64 {
 		if k.metric == backgroundCPU {
 			all = append(all, values...)
 		}
+	}
+	if len(all) == 0 {
+		return math.NaN()
 	}
 	slices.Sort(all)
 	return medianOfSorted(all)

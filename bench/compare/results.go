@@ -16,7 +16,7 @@ type metric string
 // The metrics. Times are in seconds.
 const (
 	throughput       metric = "requests per second"
-	cpuTime          metric = "processor time of all servers per request"
+	cpuTime          metric = "processor time of all servers per request" // of a site: per second
 	median           metric = "median latency, 1 client"
 	p90              metric = "90th percentile, 1 client"
 	p99              metric = "99th percentile, 1 client"
@@ -27,6 +27,9 @@ const (
 
 	memory     metric = "memory after loading the data"
 	peakMemory metric = "peak memory under load"
+
+	agentCPU    metric = "processor time of all client agents"
+	agentMemory metric = "peak memory of all client agents"
 )
 
 // key identifies a measured value. Metrics of a cluster have no operation.
@@ -63,24 +66,32 @@ func medianOfSorted(sorted []float64) float64 {
 // ratio is how many times better a system is than another one, with a confidence interval.
 type ratio struct{ median, low, high float64 }
 
-func (r ratio) String() string { return fmt.Sprintf("%.2f [%.2f, %.2f]", r.median, r.low, r.high) }
+func (r ratio) String() string {
+	if r.low == r.high { // a single measurement
+		return fmt.Sprintf("%.2f", r.median)
+	}
+	return fmt.Sprintf("%.2f [%.2f, %.2f]", r.median, r.low, r.high)
+}
 
 // ratio compares k with the same value of another system. It pairs the values by round, since the
 // background load of the machine changes between rounds. It returns false if values are missing or zero.
 func (r results) ratio(k key, other string) (ratio, bool) {
 	otherKey := k
 	otherKey.system = other
-	ours, theirs := r[k], r[otherKey]
-	if len(ours) == 0 || len(ours) != len(theirs) {
+	if k.metric == throughput {
+		return divide(r[k], r[otherKey])
+	}
+	return divide(r[otherKey], r[k])
+}
+
+// divide returns the ratio of paired values.
+func divide(dividends, divisors []float64) (ratio, bool) {
+	if len(dividends) == 0 || len(dividends) != len(divisors) {
 		return ratio{}, false
 	}
 	var ratios []float64
-	for i := range ours {
-		if k.metric == throughput {
-			ratios = append(ratios, ours[i]/theirs[i])
-		} else {
-			ratios = append(ratios, theirs[i]/ours[i])
-		}
+	for i := range dividends {
+		ratios = append(ratios, dividends[i]/divisors[i])
 	}
 	slices.Sort(ratios)
 	if !(ratios[0] > 0) || math.IsInf(ratios[len(ratios)-1], 0) {

@@ -37,11 +37,14 @@ const (
 	partAll        = "all"
 	partOperations = "operations" // each operation, with clients at all servers
 	partPaths      = "paths"      // see paths.go and recovery.go
+	partSite       = "site"       // see site.go
+	partSummary    = "summary"    // paths and site, with only one round of the recoveries
 )
 
 // selects reports whether the options select an operation of a part.
 func (o options) selects(part string, op operation) bool {
-	return (o.part == partAll || o.part == part) && strings.Contains(strings.ToLower(string(op)), strings.ToLower(o.only))
+	included := o.part == partAll || o.part == part || o.part == partSummary && part != partOperations
+	return included && strings.Contains(strings.ToLower(string(op)), strings.ToLower(o.only))
 }
 
 // selectedOperations returns the operations to measure.
@@ -56,21 +59,39 @@ func (s *study) selectsNothing() bool {
 // A trial starts a cluster of each of its systems in turn, and measures it.
 type trial struct {
 	systems []system
+	rounds  int
 	measure func(context.Context, system) error
 }
 
-// trials returns the trials of a round.
+// trials returns the selected trials.
 func (s *study) trials() (trials []trial) {
 	if len(s.selectedOperations()) > 0 {
 		for _, servers := range clusterSizes() {
-			trials = append(trials, trial{s.variants(s.protect), func(ctx context.Context, sys system) error {
+			trials = append(trials, trial{s.variants(s.protect), s.rounds, func(ctx context.Context, sys system) error {
 				return s.measure(ctx, sys, servers)
 			}})
 		}
 	}
 	if len(s.selectedRecoveries()) > 0 {
-		trials = append(trials, trial{s.systems, func(ctx context.Context, sys system) error {
+		rounds := s.rounds
+		if s.part == partSummary {
+			rounds = 1
+		}
+		trials = append(trials, trial{s.systems, rounds, func(ctx context.Context, sys system) error {
 			return s.measureRecovery(ctx, sys, bulkKeys/batchSize)
+		}})
+	}
+	if len(s.selectedSiteLoads()) > 0 {
+		trials = append(trials, trial{s.variants(true), 1, func(ctx context.Context, sys system) error {
+			return s.measureSite(ctx, sys.(consul), fullSite())
+		}})
+	}
+	if s.selects(partSite, waitingQueries) {
+		trials = append(trials, trial{s.systems, 1, func(ctx context.Context, sys system) error {
+			if c, ok := sys.(consul); ok {
+				return s.measureWaiting(ctx, c, fullSite())
+			}
+			return nil
 		}})
 	}
 	return trials
@@ -92,9 +113,9 @@ func (s *study) variants(protected bool) (variants []system) {
 
 func (s *study) run(ctx context.Context, line *progress.Line) error {
 	defer line.Clear()
-	started, done, total := time.Now(), 0, len(s.selectedPaths(false))+len(s.selectedPaths(true))
+	started, done, total := time.Now(), 0, s.rounds*(min(len(s.selectedPaths(false)), 1)+min(len(s.selectedPaths(true)), 1))
 	for _, t := range s.trials() {
-		total += s.rounds * len(t.systems)
+		total += t.rounds * len(t.systems)
 	}
 	advance := func() {
 		done++
@@ -111,6 +132,9 @@ func (s *study) run(ctx context.Context, line *progress.Line) error {
 	}
 	for round := range s.rounds {
 		for _, t := range s.trials() {
+			if round >= t.rounds {
+				continue
+			}
 			for i := range t.systems {
 				sys := t.systems[(i+round)%len(t.systems)] // rotate the order in each round
 				if err := t.measure(ctx, sys); err != nil {
@@ -123,8 +147,8 @@ func (s *study) run(ctx context.Context, line *progress.Line) error {
 	return nil
 }
 
-// withCluster starts a cluster, loads the data, calls f with the cluster's context and clients, and stops the cluster.
-func (s *study) withCluster(ctx context.Context, sys system, servers int, f func(context.Context, *load) error) (err error) {
+// withProcesses starts a cluster, calls f, and stops the cluster.
+func (s *study) withProcesses(ctx context.Context, sys system, servers int, f func(*cluster) error) (err error) {
 	dir, err := os.MkdirTemp(s.dir, "cluster-")
 	if err != nil {
 		return err
@@ -135,15 +159,22 @@ func (s *study) withCluster(ctx context.Context, sys system, servers int, f func
 		return err
 	}
 	defer c.close()
-	l, err := c.connect()
-	if err != nil {
-		return err
-	}
-	defer l.close()
-	if err := l.fill(c.ctx); err != nil {
-		return err
-	}
-	return f(c.ctx, l)
+	return f(c)
+}
+
+// withCluster is like withProcesses, but loads the data, and calls f with the cluster's context and clients.
+func (s *study) withCluster(ctx context.Context, sys system, servers int, f func(context.Context, *load) error) error {
+	return s.withProcesses(ctx, sys, servers, func(c *cluster) error {
+		l, err := c.connect()
+		if err != nil {
+			return err
+		}
+		defer l.close()
+		if err := l.fill(c.ctx); err != nil {
+			return err
+		}
+		return f(c.ctx, l)
+	})
 }
 
 // measure starts a cluster, measures the selected operations that the system supports, and stops the cluster.

@@ -50,9 +50,10 @@ type request func(ctx context.Context, n int) error
 
 // client holds dedicated connections to one server.
 type client struct {
-	requests map[operation]request // supported operations
-	close    func() error
-	server   int // index of its server in the cluster
+	requests  map[operation]request // supported operations
+	close     func() error
+	server    int  // index of its server in the cluster
+	shareable bool // its requests may run concurrently, on one connection
 }
 
 // system is a server program that can be measured.

@@ -1,0 +1,107 @@
+//go:build linux
+
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+)
+
+// changePrefix begins the output of a changed check. The number of the service's changes follows.
+const changePrefix = "change "
+
+// A watcher follows the health of a service with blocking queries.
+type watcher struct {
+	client  *httpClient
+	service int
+	changes *changeLog
+	seen    int // number of changes
+}
+
+// next sends one query, and records the changes that it reveals. The first query does not block.
+func (w *watcher) next(ctx context.Context) error {
+	path := fmt.Sprintf("/v1/health/service/service-%d?index=%s", w.service, cmp.Or(w.client.index, "0"))
+	response, err := w.client.do(ctx, http.MethodGet, path, nil)
+	_, rest, changed := bytes.Cut(response, []byte(changePrefix))
+	if !changed {
+		return err
+	}
+	number, _, _ := bytes.Cut(rest, []byte(`"`))
+	count, err := strconv.Atoi(string(number))
+	for ; w.seen < count; w.seen++ {
+		w.changes.see(w.service, w.seen)
+	}
+	return err
+}
+
+// changeLog measures the time from each change to the last watcher that sees it, or a later change of its service.
+type changeLog struct {
+	mu        sync.Mutex
+	byService [][]*change
+	recent    []*change // since the last call of await
+}
+
+type change struct {
+	due     time.Time // when it was to be sent, so that a late start counts
+	missing int       // watchers that have not seen it
+	latency time.Duration
+}
+
+func newChangeLog(services int) *changeLog { return &changeLog{byService: make([][]*change, services)} }
+
+func (l *changeLog) count(service int) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.byService[service])
+}
+
+// add records a change, and returns the output by which watchers recognize it.
+func (l *changeLog) add(service int, due time.Time, watchers int) (output string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c := &change{due: due, missing: watchers}
+	l.byService[service], l.recent = append(l.byService[service], c), append(l.recent, c)
+	return changePrefix + strconv.Itoa(len(l.byService[service]))
+}
+
+// see records that one more watcher has seen change i of a service.
+func (l *changeLog) see(service, i int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c := l.byService[service][i]
+	c.missing--
+	c.latency = time.Since(c.due)
+}
+
+func (l *changeLog) delivered() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return !slices.ContainsFunc(l.recent, func(c *change) bool { return c.missing > 0 })
+}
+
+// await waits until all watchers have seen the changes since its last call, and returns their latencies. A change that
+// is missing after timeout counts as failed, and with the time until then.
+func (l *changeLog) await(ctx context.Context, timeout time.Duration) (o outcome) {
+	for waiting := until(timeout); !l.delivered() && waiting() && ctx.Err() == nil; {
+		time.Sleep(10 * time.Millisecond)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, c := range l.recent {
+		if c.missing > 0 {
+			o.failed++
+			c.latency = time.Since(c.due)
+		}
+		o.latencies = append(o.latencies, c.latency.Seconds())
+	}
+	l.recent = nil
+	slices.Sort(o.latencies)
+	return o
+}
