@@ -4,8 +4,10 @@ package leaf
 
 import (
 	"context"
+	"maps"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"tribune/impl/api"
@@ -33,6 +35,8 @@ type cacheKey struct{ service, datacenter, token string }
 
 // cachedCert is the certificate of a service.
 type cachedCert struct {
+	users atomic.Int32 // requests that have the entry, and so may be about to fill it
+
 	mu   sync.Mutex // held while the certificate is renewed
 	leaf api.CALeaf
 	root string    // ID of the root that signed it
@@ -57,6 +61,7 @@ func (c *Certificates) Leaf(ctx context.Context, service string, o api.QueryOpti
 		key.datacenter, key.token = o.Datacenter, o.Token
 	}
 	cc := c.entry(key)
+	defer cc.users.Add(-1)
 	deadline := time.Now().Add(c.times.Wait(o.MaxQueryTime))
 	// After an error the root ID is empty, and a cached certificate stays in use.
 	roots, _ := c.authority.CARoots(ctx, api.QueryOptions{Datacenter: o.Datacenter, AllowStale: true})
@@ -77,26 +82,19 @@ func (c *Certificates) Leaf(ctx context.Context, service string, o api.QueryOpti
 	}
 }
 
-// entry returns the cache entry for key. When it adds one, it removes the entries that have no
-// valid certificate and are not locked.
+// entry returns the cache entry for key, with one more user. When it adds one, it removes the entries that have
+// neither a user nor a valid certificate.
 func (c *Certificates) entry(key cacheKey) *cachedCert {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	cc := c.certs[key]
-	if cc != nil {
-		return cc
+	if c.certs[key] == nil {
+		maps.DeleteFunc(c.certs, func(_ cacheKey, other *cachedCert) bool {
+			return other.users.Load() == 0 && time.Now().After(other.leaf.ValidBefore)
+		})
+		c.certs[key] = &cachedCert{}
 	}
-	for k, other := range c.certs {
-		if other.mu.TryLock() {
-			if time.Now().After(other.leaf.ValidBefore) {
-				delete(c.certs, k)
-			}
-			other.mu.Unlock()
-		}
-	}
-	cc = &cachedCert{}
-	c.certs[key] = cc
-	return cc
+	c.certs[key].users.Add(1)
+	return c.certs[key]
 }
 
 // current returns the certificate and the time of its next renewal. It renews the certificate if

@@ -1,10 +1,10 @@
 package store
 
 import (
-	"iter"
 	"bytes"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"

@@ -23,6 +23,11 @@ func stepMutants() []Mutant {
 			"after a restart, the UI shows a check that failed briefly as having passed all along",
 			"internal/since/since.go", "for change := range tx.Writes() {", "for _, change := range tx.Changes() {",
 		},
+		{ // A storm found this one in the agent.
+			"certificate-evicted-early", "blocking queries", "steps-first-certificates.yaml",
+			"a request for one service's certificate drops the entry that another request is about to fill",
+			"leaf/leaf.go", "other.users.Load() == 0 &&", "other.users.Load() >= 0 &&",
+		},
 		{
 			"probe-without-body", "anti-entropy", "steps-agent.yaml",
 			"an HTTP check does not send its body",

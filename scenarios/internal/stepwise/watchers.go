@@ -47,7 +47,7 @@ func (r *Run) closeWatchers() {
 func position(r steps.Response) string {
 	if hash := r.Header.Get("X-Consul-ContentHash"); hash != "" {
 		return "hash=" + hash
-	} else if r.Index > 0 && (r.Status == http.StatusOK || r.Status == http.StatusNotFound) {
+	} else if r.Index > 0 && (r.Status == http.StatusOK || r.Status == http.StatusNotFound && len(r.Body) == 0) {
 		return fmt.Sprint("index=", r.Index)
 	}
 	return ""
