@@ -135,7 +135,7 @@ func TestLongGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
 		if from.Storm {
 			from.Faults = nil
 		}
-		if len(from.Workload.Audits) == 0 { // a scenario with audits cannot have an explore section
+		if len(from.Workload.Audits) == 0 && !from.IsStepwise() { // a scenario with audits or steps cannot have an explore section
 			from.Explore = anyBounds(t)
 		}
 		// Widen the bounds on the number of faults. The maximum must allow for the file's faults of kinds that are not

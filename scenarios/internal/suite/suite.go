@@ -113,7 +113,7 @@ func mustPass(t *testing.T, s Scenario, seed uint64) (warnings []string) {
 	if r.Figures.Unreplayed != "" && draw.Plan(s.Scenario, seed).Scenario.Agent.SnapshotThreshold == 0 {
 		t.Errorf("Unreplayed = %q, want empty with the default snapshot threshold", r.Figures.Unreplayed)
 	}
-	if r.Ops.OK < 20 {
+	if r.Ops.OK < 20 && r.Stepped == nil {
 		t.Errorf("%d operations succeeded, want at least 20", r.Ops.OK)
 	}
 	if t.Failed() {
