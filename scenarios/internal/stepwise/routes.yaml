@@ -46,7 +46,7 @@ steps:
   - {http: GET /v1/status/peers, at: all, want: '10.0.0.1:8300'}
   - {http: GET /v1/config/service-defaults, want: '[]'}
   - {http: GET /v1/agent/connect/ca/leaf/web, at: dc2-s1, want: /dc/dc2/svc/web, within: 30s}
-  - {http: GET /v1/coordinate/datacenters, at: dc2-s1, want: '[{"Datacenter": "dc1"}, {"Datacenter": "dc2"}]'}
+  - {http: GET /v1/coordinate/datacenters, at: dc2-s1, want: '[{"Datacenter": "dc1"}, {"Datacenter": "dc2"}]', within: 1m}
   - {http: GET /v1/catalog/datacenters, at: dc2-s1, want: '["dc2", "dc1"]'}
   - {http: 'PUT /v1/agent/force-leave/none.dc2?wan=1', status: 500}
   - {http: PUT /v1/acl/token, body: '{"ServiceIdentities": [{"ServiceName": "No Name"}]}', status: 500}
