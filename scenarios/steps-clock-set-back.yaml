@@ -8,6 +8,9 @@ steps:
   - {do: jump, at: a1, by: -1h}
   - {http: GET /v1/kv/a, at: all, status: 404}
   - {wait: 1m}
+  - {do: jump, at: a1, by: -1h} # the agent retries a query after its first broken connection
+  - {http: GET /v1/kv/a, at: all, status: 404}
+  - {wait: 1m}
   - {do: jump, at: s1, by: -1h}
   - {http: GET /v1/kv/a, at: all, status: 404}
   - {wait: 5m}
