@@ -59,7 +59,6 @@ func stepConflict(s spec.Scenario) string {
 		{"faults", len(s.AllFaults()) > 0},
 		{"workload", !reflect.DeepEqual(s.Workload, defaults.Workload)},
 		{"explore", !reflect.ValueOf(s.Explore).IsZero()},
-		{"upgrade", s.Upgrades()},
 		{"network", s.Network != defaults.Network},
 		{"disk", s.Disk != defaults.Disk},
 		{"clocks", s.Clocks.Skew.Duration != 0 || len(s.Clocks.Rates) > 0},

@@ -3,6 +3,7 @@ package format
 import (
 	"slices"
 
+	"tribune/scenarios/internal/focus"
 	"tribune/scenarios/spec"
 )
 
@@ -10,14 +11,17 @@ import (
 func (c *checker) upgrade() {
 	s := c.scenario
 	u, groups := s.Upgrade, s.Workload.Groups
+	stepwise := s.IsStepwise() || s.Storm && focus.IsStepwise(s.Focus)
 	switch {
 	case !s.Upgrades() && (len(u.Upgraded) > 0 || s.Storm && s.Focus == spec.FocusUpgrade):
 		c.needsEarlierRelease("upgrade", "an upgrade")
 	case !s.Upgrades():
 		return
-	case s.Storm && (s.Focus != spec.FocusUpgrade || len(u.Upgraded) > 0):
+	case stepwise && len(u.Lacks) > 0:
+		c.fail("upgrade", "upgrade: a stepwise run needs release 0.2.0 or later, but revision %q has no %s", u.From, u.Lacks[0])
+	case s.Storm && (s.Focus != spec.FocusUpgrade && !stepwise || len(u.Upgraded) > 0):
 		c.fail("upgrade", "upgrade: a storm with an earlier release needs the focus %s, as in the scenario upgrade, "+
-			"and chooses upgrade.upgraded itself", spec.FocusUpgrade)
+			"or a stepwise one, and chooses upgrade.upgraded itself", spec.FocusUpgrade)
 	case len(s.Workload.Audits) > 0:
 		c.fail("workload.audits", "workload.audits: audits test only the current release, so they cannot be combined "+
 			"with an earlier one")

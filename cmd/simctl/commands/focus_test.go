@@ -11,7 +11,7 @@ func TestFocus(t *testing.T) {
 		fails      bool
 	}{
 		{"explain -seed 1 storm", "Its focus is api: ", false},
-		{"explain -seed 5 storm", "Its focus is broad: ", false},
+		{"explain -seed 40 storm", "Its focus is broad: ", false},
 		{"explain -seed 5 -focus locks storm", "Its focus is locks: ", false},
 		{"explain -seed 1 -duration 20s storm", "Its focus is broad: ", false},
 		{"explain -focus lokcs storm", `did you mean "locks"`, true},

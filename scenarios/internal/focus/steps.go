@@ -2,9 +2,13 @@ package focus
 
 import (
 	"slices"
+	"strings"
 
 	"tribune/scenarios/spec"
 )
+
+// IsStepwise reports whether the storms of a focus are stepwise runs.
+func IsStepwise(name string) bool { return strings.HasPrefix(name, "steps-") }
 
 // steps makes the storm a stepwise run, with n steps of these kinds and of those that suit any feature.
 func (s *storm) steps(n int, acls bool, kinds ...string) {

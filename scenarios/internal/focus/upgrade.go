@@ -14,6 +14,10 @@ func Upgrade() Focus {
 }
 
 func upgrade(s *storm) {
+	if len(s.Upgrade.Lacks) == 0 && s.oneIn(4) { // the models do not describe older releases
+		stepsInCluster(s)
+		return
+	}
 	s.nodes(pick(s, 3, 3, 3, 5), s.count(0, 2))
 	others := s.upgradedCluster()
 	servers := s.upgradeOrder()

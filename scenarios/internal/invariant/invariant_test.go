@@ -49,6 +49,9 @@ func TestAllListsExactlyTheCheckedInvariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	for _, name := range []string{invariant.Step.Name, invariant.NeutralStep.Name, invariant.SameAnswer.Name, invariant.WatcherWakes.Name} {
+		calls = append(calls, canary.Call{Check: name}) // package stepwise reports them through one call, and has their canaries
+	}
 	var listed []string
 	for _, i := range invariant.All() {
 		listed = append(listed, i.Name)

@@ -20,6 +20,7 @@ const (
 	Restart     = "restart"
 	Kill        = "kill"
 	Power       = "power"
+	Upgrade     = "upgrade"
 	Compact     = "compact"
 	Transfer    = "transfer"
 	Jump        = "jump"
@@ -54,6 +55,7 @@ func acts() map[string]act {
 		Restart:     {restart(func(n *sim.Node) error { return n.Stop(stopTimeout) }), withFile},
 		Kill:        {restart(func(n *sim.Node) error { n.Kill(); return nil }), withFile},
 		Power:       {restart(func(n *sim.Node) error { n.Crash(); return nil }), withFile},
+		Upgrade:     {each((*Driver).upgrade), at},
 		Compact:     {(*Driver).compact, nil},
 		Transfer:    {(*Driver).transfer, nil},
 		Jump:        {each((*Driver).jump), append(at, "by")},
@@ -97,6 +99,9 @@ func (d *Driver) Request(all ...spec.Step) error {
 
 // reload takes back a file that the agent must refuse, so that it can start again.
 func (d *Driver) reload(s spec.Step) (err error) {
+	if !d.AllUpgraded([]string{s.At}) {
+		return fmt.Errorf("%s runs the earlier release, which reads its files only at a start, want do: upgrade first", s.At)
+	}
 	if s.Status > http.StatusOK {
 		defer d.setFile(s.At, s.File, d.File(s.At, s.File))
 	}
@@ -126,6 +131,12 @@ func restart(end func(*sim.Node) error) func(*Driver, spec.Step) error {
 		}
 		return cmp.Or(err, d.AwaitReady())
 	}
+}
+
+func (d *Driver) upgrade(s spec.Step) error {
+	d.Install(s.At, true)
+	s.Do = Restart
+	return d.Take(s)
 }
 
 // Reachable reports whether an agent is neither stopped nor cut off.

@@ -129,6 +129,8 @@ func validateIn(scenario *spec.Scenario, s spec.Step) error {
 		return errors.New("this step needs three servers or more")
 	case (s.Do == RotateToken || s.Do == DNSToken) && !scenario.HasACLs():
 		return fmt.Errorf("%s needs stepwise: {acls: true}", s.Do)
+	case s.Do == Upgrade && !scenario.Upgrades():
+		return errors.New("upgrade needs an earlier release, such as upgrade: {from: v0.2.0}")
 	case s.Cut == Lost && !slices.Contains(clients, s.At):
 		return errors.New("cut: response needs a request at a client agent, such as at: a1")
 	case hasModels && (s.Do == Stop || s.Do == Cut):

@@ -99,6 +99,9 @@ func pick[T any](g *generator, values ...T) T { return values[g.rng.IntN(len(val
 func (g *generator) oneIn(n int) bool { return g.rng.IntN(n) == 0 }
 
 func (g *generator) next() (s spec.Step) {
+	if !g.AllUpgraded(g.Names()) {
+		return g.rollOut()
+	}
 	if g.enabled == nil || g.Taken()%phaseLength == 0 {
 		g.beginPhase()
 	}
@@ -111,6 +114,19 @@ func (g *generator) next() (s spec.Step) {
 			return k.generate(g)
 		}
 	}
+}
+
+// rollOut generates the steps of a cluster that still has agents of an earlier release: requests to the servers, and
+// now and then an upgrade.
+func (g *generator) rollOut() spec.Step {
+	switch {
+	case g.oneIn(60):
+		old := slices.DeleteFunc(g.Names(), func(name string) bool { return g.AllUpgraded([]string{name}) })
+		return spec.Step{Do: steps.Upgrade, At: pick(g, old...)}
+	case g.oneIn(30):
+		return g.watcher()
+	}
+	return g.request((*apimodel.Generator).Next)
 }
 
 func (g *generator) beginPhase() {

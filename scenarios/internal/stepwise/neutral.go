@@ -29,7 +29,7 @@ func isVolatile(line string) bool {
 
 // isNeutral reports whether a step must change nothing.
 func isNeutral(s spec.Step) bool {
-	return (restarts(s) || s.Do == steps.Reload) && (s.File == "" || s.Status > http.StatusOK) ||
+	return (restarts(s) && s.Do != steps.Upgrade || s.Do == steps.Reload) && (s.File == "" || s.Status > http.StatusOK) ||
 		slices.Contains([]string{steps.Compact, steps.Transfer, steps.Jump}, s.Do)
 }
 

@@ -182,7 +182,7 @@ func (r *Run) take(s spec.Step) error {
 }
 
 func restarts(s spec.Step) bool {
-	return slices.Contains([]string{steps.Restart, steps.Kill, steps.Power}, s.Do)
+	return slices.Contains([]string{steps.Restart, steps.Kill, steps.Power, steps.Upgrade}, s.Do)
 }
 
 func restores(s spec.Step) bool {
