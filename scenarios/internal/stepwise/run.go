@@ -138,7 +138,7 @@ func inOrder(all ...func() error) error {
 func (r *Run) step(written spec.Step) (spec.Step, error) {
 	s, err := r.Expand(written)
 	r.records = append(r.records, record{written: written, expanded: s, agent: r.Resolve(s.At)})
-	r.World.Recordf(trace.Check, r.node.Name(), "", "step %d", r.Taken())
+	r.World.Recordf(trace.Op, r.node.Name(), "", "step %d", r.Taken())
 	if err != nil && r.servers == nil { // the models also know the response to a wrong ID
 		return s, err
 	}
