@@ -44,7 +44,7 @@ func mustPass(t *testing.T, binary string, s spec.Scenario, seed uint64) {
 				v.Expected, v.Text)
 		}
 	}
-	if note := r.Verdicts[len(r.Verdicts)-1].Text; !strings.Contains(note, "weakened for nodes on "+s.Upgrade.From) {
+	if note := r.Verdicts[len(r.Verdicts)-1].Text; r.Stepped == nil && !strings.Contains(note, "weakened for nodes on "+s.Upgrade.From) {
 		t.Errorf("the last verdict is %q, want it to name the weakened checks", note)
 	}
 }

@@ -49,8 +49,12 @@ func TestAllListsExactlyTheCheckedInvariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{invariant.Step.Name, invariant.NeutralStep.Name, invariant.SameAnswer.Name, invariant.WatcherWakes.Name} {
-		calls = append(calls, canary.Call{Check: name}) // package stepwise reports them through one call, and has their canaries
+	// These are reported through a variable. Packages cluster and stepwise have their canaries.
+	for _, name := range []string{
+		invariant.ExactlyOnceApplication.Name, invariant.Step.Name, invariant.NeutralStep.Name, invariant.SameAnswer.Name,
+		invariant.WatcherWakes.Name,
+	} {
+		calls = append(calls, canary.Call{Check: name})
 	}
 	var listed []string
 	for _, i := range invariant.All() {
