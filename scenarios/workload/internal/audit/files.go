@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"embed"
 	"errors"
+	"sync"
 	"time"
 
 	"tribune/scenarios/internal/invariant"
@@ -29,8 +30,9 @@ func stepsOf(name string) ([]spec.Step, error) {
 func (a *auditor) runFile(name string) error {
 	all, err := stepsOf(name)
 	a.driver.Saved["consul"] = steps.Response{Body: base.ConsulSnapshot}
+	restored := sync.OnceFunc(func() { a.RestoresPending-- }) // lets the KV clients start
 	if restores(name) {
-		defer func() { a.RestoresPending-- }()
+		defer restored()
 	}
 	for i, written := range all {
 		if written.Do == steps.Stop {
@@ -39,6 +41,9 @@ func (a *auditor) runFile(name string) error {
 		s, err := a.driver.Expand(written)
 		if err = cmp.Or(err, a.driver.Take(s)); err != nil {
 			return errors.New(steps.Explain(i+1, s, err, invariant.Step.Requirement))
+		}
+		if s.HTTP == "PUT /v1/snapshot" {
+			restored()
 		}
 	}
 	return err
