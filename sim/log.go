@@ -31,7 +31,7 @@ func (h *handler) Handle(_ context.Context, r slog.Record) error {
 	at := w.Now()
 	w.recordLog(r.Level, trace.Event{At: at, Node: h.node.name, Kind: trace.Log, Text: b.String()})
 	if w.options.Log != nil && r.Level >= w.options.LogLevel {
-		w.options.Log(at, h.node.name, b.String())
+		w.OutOfBand(func() { w.options.Log(at, h.node.name, b.String()) }) // or its output would go to the node's kernel
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ type Options struct {
 	Stop *Stop
 	// LogLevel is the lowest level of the nodes' log lines that go into the trace.
 	LogLevel slog.Level
-	// Log, if not nil, also receives each of these lines.
+	// Log, if not nil, also receives each of these lines. It must not block; its system calls go to the real machine.
 	Log func(at time.Duration, node, line string)
 	// Refused receives the error when a node's program makes a system call that is not simulated,
 	// see package kernel. The run cannot continue: the OS process exits when Refused returns. If

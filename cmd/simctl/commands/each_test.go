@@ -67,6 +67,13 @@ func TestRunOutput(t *testing.T) {
 	}
 }
 
+func TestVerboseRunPrintsTheLogsOfAgents(t *testing.T) {
+	const args, want = "-v -duration 10s partition", `(?m)^ +\d+\.\d+ s1 +DEBUG `
+	if out := runProcess(t, exitOK, args); !regexp.MustCompile(want).MatchString(out) {
+		t.Errorf("simctl run %s printed\n%.2000s\nwant a match of %s", args, out, want)
+	}
+}
+
 func TestLongParallelRunsPrintInOrder(t *testing.T) {
 	testenv.Long(t)
 	const args = "-details -seeds 1..3 -duration 10s partition -parallel "
