@@ -34,6 +34,16 @@ func stepMutants() []Mutant {
 			"check/http.go", "strings.NewReader(d.Body)", `strings.NewReader("")`,
 		},
 		{
+			"altered-service-stays", "anti-entropy", "steps-drift.yaml",
+			"anti-entropy does not undo a change of its service in the catalog",
+			"local/diff.go", "n.synced = n.Same(r)", "n.synced = n.synced || n.Same(r)",
+		},
+		{
+			"overview-ignores-node", "catalog", "steps-drift.yaml",
+			"the UI shows the instances on a failing node as passing",
+			"internal/overview/model.go", "health.Worse(n.status, serviceChecks.Status)", "serviceChecks.Status",
+		},
+		{
 			"handler-runs-again", "blocking queries", "steps-agent.yaml",
 			"the handler of a watch runs again after a restart, although its result is the same",
 			"watch/engine.go", "e.results.last(id), log", "e.results.last(w.kind), log",

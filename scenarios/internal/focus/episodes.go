@@ -1,9 +1,12 @@
 package focus
 
 import (
+	"fmt"
+	"strings"
 	"time"
 
 	"tribune/scenarios/spec"
+	"tribune/sim/nemesis"
 )
 
 // snapshotTime is the time within which a server takes a snapshot that is due.
@@ -33,6 +36,20 @@ func split(s *storm) {
 		spec.Fault{Kind: "partition", Shape: "bridge", Target: anyOne},
 		spec.Fault{Kind: "partition", Shape: "one-way", Target: leader, Cuts: pick(s, "in", "out")},
 	), s.between(5*second, 9*second))
+}
+
+// cutOffMinorities cuts off each server in turn, within the largest minority and in the middle of a commit. So a leader
+// of five keeps a follower, and gives it entries that the majority overwrites.
+func cutOffMinorities(s *storm) {
+	n := s.Topology.Servers
+	for first := 0; first < n; first += n / 2 {
+		var minority []string
+		for i := range n / 2 {
+			minority = append(minority, fmt.Sprint("s", (first+i)%n+1))
+		}
+		s.inject(s.atCommit(spec.Fault{Kind: "partition", Groups: nemesis.Groups(strings.Join(minority, ", "))}), 2500*ms)
+		s.wait(1500 * ms)
+	}
 }
 
 // weakenLinks degrades the network without cutting it.

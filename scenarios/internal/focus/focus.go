@@ -29,7 +29,7 @@ func All() []Focus {
 	return []Focus{
 		{"api", "random requests and sessions in a calm cluster, with clock faults and restarts from snapshots", api},
 		{"steps-agent", "stepwise: services, checks of all types, watches and reloads of a client agent",
-			oneServer(1400, false, "registrations", "outside", "files", "keys")},
+			oneServer(1400, false, "registrations", "outside", "files", "drift", "keys")},
 		{"health", "health checks, DNS, sessions and the web UI notice dead services and nodes in time", health},
 		{"power", "power failures while the log is written", power},
 		{"steps-acl", "stepwise: all requests, with tokens that have few permissions",
@@ -48,7 +48,7 @@ func All() []Focus {
 		{"agent-audits", "the audits of a client agent", agentAudits},
 		{"leases", "consistent reads at a deposed leader whose clock is slow", leases},
 		{"steps-dns", "stepwise: DNS and the configuration of a client agent, with ACLs",
-			oneServer(1600, true, "dns", "registrations", "outside", "files")},
+			oneServer(1600, true, "dns", "registrations", "outside", "files", "drift")},
 		{"catalog", "many requests about the catalog, and nodes that change their names while agents die", catalog},
 		{"acl-datacenters", "replication of tokens to a datacenter that is cut off or loses power", aclDatacenters},
 		{"disks", "full, failing, slow and stalled disks; writes must resume in time", disks},

@@ -7,8 +7,8 @@ import (
 )
 
 func aclRevocation(s *storm) {
-	s.nodes(3, 1)
-	s.kv(6, 15, 1)
+	s.nodes(pick(s, 3, 5, 5), 1)
+	s.kv(2*s.Topology.Servers, 25, 1)
 	s.mostlyReads(85)
 	s.Workload.Reads = "default"
 	s.Checks.Linearizable = spec.Either
@@ -18,7 +18,7 @@ func aclRevocation(s *storm) {
 	s.clients(spec.Tenants, 3)
 	s.clients(spec.Fuzzers, 2)
 	s.wait(14 * second) // the checks of time apply until the first fault
-	s.play(3*second, isolateLeader, pick(s, isolateLeader, crashLeader))
+	s.play(3*second, isolateLeader, cutOffMinorities, pick(s, isolateLeader, crashLeader))
 }
 
 func aclOutage(s *storm) {

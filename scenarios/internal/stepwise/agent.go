@@ -193,22 +193,21 @@ func (r *Run) checkAgent(s spec.Step) error {
 }
 
 // fetch decodes the response to a read that must succeed.
-func fetch[T any](r *Run, at, target string) (v T, err error) {
-	s := spec.Step{HTTP: "GET " + target, At: at}
+func fetch[T any](r *Run, s spec.Step) (v T, err error) {
 	response := r.Send(s)
 	err = cmp.Or(response.Meets(s), json.Unmarshal(response.Body, &v))
 	return v, r.in(s, err)
 }
 
 func (r *Run) compareOwnLists() error {
-	services, err := fetch[map[string]agentmodel.Service](r, modelled, "/v1/agent/services")
-	checks, checksErr := fetch[map[string]agentmodel.ListedCheck](r, modelled, "/v1/agent/checks")
+	services, err := fetch[map[string]agentmodel.Service](r, spec.Step{HTTP: "GET /v1/agent/services", At: modelled})
+	checks, checksErr := fetch[map[string]agentmodel.ListedCheck](r, spec.Step{HTTP: "GET /v1/agent/checks", At: modelled})
 	return cmp.Or(err, checksErr, r.compareRegistry("on "+modelled, services, slices.Collect(maps.Values(checks))))
 }
 
 func (r *Run) compareCatalog() error {
-	node, err := fetch[struct{ Services map[string]agentmodel.Service }](r, "", "/v1/catalog/node/"+modelled)
-	checks, checksErr := fetch[[]agentmodel.ListedCheck](r, "", "/v1/health/node/"+modelled)
+	node, err := fetch[struct{ Services map[string]agentmodel.Service }](r, get("/v1/catalog/node/"+modelled))
+	checks, checksErr := fetch[[]agentmodel.ListedCheck](r, get("/v1/health/node/"+modelled))
 	return cmp.Or(err, checksErr, r.compareRegistry("in the catalog", node.Services, checks))
 }
 

@@ -54,10 +54,11 @@ func Kinds() []Kind {
 		{"watchers", 5, "", (*generator).watcher},
 		{"outside", 12, agents, (*generator).serve},
 		{"files", 12, agents, (*generator).configure},
-		{"time", 5, "", (*generator).wait},
-		{"clocks", 2, "", (*generator).jump},
-		{"restarts", 3, "", (*generator).neutral},
-		{"restores", 2, "", (*generator).restore},
+		{"drift", 2, agents, (*generator).drift},
+		{"time", 4, "", probed((*generator).wait)},
+		{"clocks", 2, "", probed((*generator).jump)},
+		{"restarts", 3, "", probed((*generator).neutral)},
+		{"restores", 2, "", probed((*generator).restore)},
 		{"rotations", 1, "", (*generator).rotate},
 		{"links", 2, agents, (*generator).cut},
 	}
@@ -73,7 +74,7 @@ type generator struct {
 	api     *apimodel.Generator
 	local   agentmodel.Generator
 	enabled []Kind
-	queue   []spec.Step // to be taken next
+	queue   []func() spec.Step // generate the next steps
 
 	zone      *dnsmodel.Zone
 	zones     int
@@ -98,7 +99,7 @@ func pick[T any](g *generator, values ...T) T { return values[g.rng.IntN(len(val
 
 func (g *generator) oneIn(n int) bool { return g.rng.IntN(n) == 0 }
 
-func (g *generator) next() (s spec.Step) {
+func (g *generator) next() spec.Step {
 	if !g.AllUpgraded(g.Names()) {
 		return g.rollOut()
 	}
@@ -106,13 +107,34 @@ func (g *generator) next() (s spec.Step) {
 		g.beginPhase()
 	}
 	if len(g.queue) > 0 {
-		s, g.queue = g.queue[0], g.queue[1:]
-		return s
+		generate := g.queue[0]
+		g.queue = g.queue[1:]
+		return generate()
 	}
 	for {
 		if k := pick(g, g.enabled...); g.rng.IntN(2*mainWeight) < k.weight {
 			return k.generate(g)
 		}
+	}
+}
+
+func (g *generator) enqueue(s spec.Step) { g.queue = append(g.queue, func() spec.Step { return s }) }
+
+// probed follows a step with others that show what it did to the state that no read shows, such as timers and caches:
+// the recent writes that were refused are sent again, and sometimes the next deadline comes.
+func probed(generate func(*generator) spec.Step) func(*generator) spec.Step {
+	const lookBack = 20 // steps
+	return func(g *generator) spec.Step {
+		s := generate(g)
+		for _, rec := range g.records[max(g.Taken()-lookBack, 0):] {
+			if rec.refused() {
+				g.enqueue(rec.written)
+			}
+		}
+		if s.Do != "" && g.oneIn(3) {
+			g.queue = append(g.queue, g.wait)
+		}
+		return s
 	}
 }
 
@@ -324,7 +346,7 @@ func (g *generator) neutral() spec.Step {
 		s.Do, s.File = steps.Restart, settingsFile
 		s.Body = strings.Join(slices.DeleteFunc(slices.Clone(serverSettings), func(string) bool { return g.oneIn(3) }), "\n")
 	case g.oneIn(2):
-		g.queue = append(g.queue, spec.Step{Do: pick(g, steps.Restart, steps.Power), At: pick(g, s.At, steps.Servers)})
+		g.enqueue(spec.Step{Do: pick(g, steps.Restart, steps.Power), At: pick(g, s.At, steps.Servers)})
 		return spec.Step{Do: steps.Compact}
 	}
 	return s

@@ -137,7 +137,7 @@ func (r *Run) checkHandlers() error {
 			return r.compareHandler(h)
 		})
 		if late != nil {
-			err = fmt.Errorf("then in the handler %s of a %s watch, %w", name, h.Type, late)
+			err = fmt.Errorf("then in the handler %s (watch type %s), %w", name, h.Type, late)
 		}
 	}
 	return breaks(invariant.WatcherWakes, err)
@@ -151,7 +151,7 @@ func (r *Run) readDeliveries() error {
 		}
 		switch before := cmp.Or(h.last, &outside.Delivery{Index: "0"}); {
 		case string(d.Data) == string(before.Data):
-			return fmt.Errorf("the handler %s of a %s watch ran twice for one result, want once", d.Name, h.Type)
+			return fmt.Errorf("the handler %s (watch type %s) ran twice for one result, want once", d.Name, h.Type)
 		case d.Previous != before.Index:
 			return fmt.Errorf("the handler %s got the previous index %q, want %s", d.Name, d.Previous, before.Index)
 		}

@@ -150,6 +150,8 @@ func (r *Run) send(s spec.Step) (_ steps.Response, modelled bool, _ error) {
 	return response, true, err
 }
 
+func get(target string) spec.Step { return spec.Step{HTTP: "GET " + target} }
+
 // look sends a read that is part of a check, not a step. Its error names the read.
 func (r *Run) look(s spec.Step) (steps.Response, error) {
 	response, _, err := r.send(s)

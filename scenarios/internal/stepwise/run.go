@@ -2,9 +2,9 @@
 // what can be seen with the one state that the reference models predict. The models read the text of a step, so a
 // generated step is checked like one from a file.
 //
-//   - run.go: the course of a run. generate.go, routes.go: random steps. transcript.go: the steps of a failure.
+//   - run.go: the course of a run. generate.go, routes.go, drift.go: random steps. transcript.go: the steps of a failure.
 //   - requests.go: the model of the servers. agent.go: the models of the first client agent. settings.go: its settings.
-//   - The checks that know no feature: neutral.go, ways.go, watchers.go and handlers.go.
+//   - The checks that know no feature: neutral.go, ways.go, watchers.go and handlers.go. summaries.go: counts against lists.
 package stepwise
 
 import (
@@ -189,9 +189,9 @@ func restores(s spec.Step) bool {
 	return strings.HasPrefix(s.HTTP, "PUT /v1/snapshot") && s.Status <= http.StatusOK
 }
 
-// disrupts reports whether a step may end or break the requests that are in progress.
+// disrupts reports whether a step may end or break the requests that are in progress, or is undone by anti-entropy.
 func disrupts(s spec.Step) bool {
-	return restarts(s) || restores(s) || s.Cut != "" ||
+	return restarts(s) || restores(s) || drifts(s) || s.Cut != "" ||
 		slices.Contains([]string{steps.Transfer, steps.Stop, steps.Start, steps.Heal}, s.Do)
 }
 

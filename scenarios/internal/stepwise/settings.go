@@ -21,7 +21,6 @@ type setting struct {
 }
 
 func settings() []setting {
-	get := func(path string) spec.Step { return spec.Step{HTTP: "GET " + path} }
 	status := func(code int) func(steps.Response) bool {
 		return func(r steps.Response) bool { return r.Status == code }
 	}

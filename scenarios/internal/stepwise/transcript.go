@@ -3,6 +3,7 @@ package stepwise
 import (
 	"cmp"
 	"fmt"
+	"net/http"
 	"regexp"
 	"strings"
 
@@ -16,6 +17,12 @@ type record struct {
 	written, expanded spec.Step
 	agent             string
 	response          steps.Response // to a write
+}
+
+// refused reports whether the step was a valid write whose condition or permission did not hold.
+func (rec record) refused() bool {
+	return rec.written.Cut == "" && (rec.response.Status == http.StatusConflict || rec.response.Status == http.StatusForbidden ||
+		strings.TrimSpace(string(rec.response.Body)) == "false")
 }
 
 // Report returns the result of the run.

@@ -52,7 +52,8 @@ func (r *Run) ways(s spec.Step) (all []spec.Step) {
 	return all
 }
 
-// askEveryWay takes a read at the leader, and requires the same answer in every other way.
+// askEveryWay takes a read at the leader, and requires the same answer in every other way. The summaries of the
+// catalog are one more way to read it.
 func (r *Run) askEveryWay(s spec.Step) error {
 	s.At = ""
 	if err := inOrder(func() error { return r.take(s) }, r.settle); err != nil {
@@ -77,6 +78,9 @@ func (r *Run) askEveryWay(s spec.Step) error {
 		if err != nil {
 			return breaks(invariant.SameAnswer, r.in(way, err))
 		}
+	}
+	if r.servers != nil && r.AllUpgraded(r.Names()) && (strings.Contains(s.HTTP, "/v1/catalog/") || strings.Contains(s.HTTP, "/v1/health/")) {
+		return r.checkSummaries(s.Token)
 	}
 	return nil
 }
