@@ -271,3 +271,12 @@ func TestMedianInterval(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedRequestsNameTheirLoad(t *testing.T) {
+	s := study{results: results{{"a", 3, "write", failures}: {1, 2}, {"a", 3, "read", failures}: {0}}}
+	for system, want := range map[string]string{"a": "3 (write; cluster of 3)", "b": "none"} {
+		if got := s.failedRequests(system); got != want {
+			t.Errorf("failedRequests(%q) = %q, want %q", system, got, want)
+		}
+	}
+}

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
 	"math"
@@ -276,7 +277,7 @@ func (s *study) pathTable(name, title string, servers int, ops []operation, colu
 func (s *study) method() paper.Section {
 	t := paper.Table{Name: "setting", Title: "Setup", Head: []string{"", ""}}
 	for i, sys := range s.systems {
-		t.Rows = append(t.Rows, []string{sys.name(), fmt.Sprintf("%s; failed requests: %.0f", s.versions[i],
+		t.Rows = append(t.Rows, []string{sys.name(), fmt.Sprintf("%s; failed requests: %s", s.versions[i],
 			s.failedRequests(sys.name()))})
 	}
 	t.Rows = append(t.Rows,
@@ -317,13 +318,16 @@ func (s *study) method() paper.Section {
 	}
 }
 
-func (s *study) failedRequests(system string) (sum float64) {
+// failedRequests says how many requests to a system failed under which load.
+func (s *study) failedRequests(system string) string {
+	var loads []string
 	for k, values := range s.results {
-		if k.system == system && k.metric == failures {
-			sum += floats.Sum(values)
+		if sum := floats.Sum(values); k.system == system && k.metric == failures && sum > 0 {
+			loads = append(loads, fmt.Sprintf("%.0f (%s; cluster of %d)", sum, k.operation, k.servers))
 		}
 	}
-	return sum
+	slices.Sort(loads)
+	return cmp.Or(strings.Join(loads, ", "), "none")
 }
 
 // backgroundLoad returns the median number of cores that other programs used during the measurements.
