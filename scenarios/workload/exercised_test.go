@@ -22,7 +22,7 @@ import (
 // usage records for each RPC method of the servers, and for each table of their store, whether a run used it.
 type usage map[string]bool
 
-// TestLongEachRequestAndTableIsExercised checks that the workloads together call every RPC method but two, and add
+// TestLongEachRequestAndTableIsExercised checks that the workloads together call every RPC method but three, and add
 // a row to every table. The clients that restore snapshots get a separate run, because a restore replaces the state
 // that the other workloads rely on.
 func TestLongEachRequestAndTableIsExercised(t *testing.T) {
@@ -41,6 +41,7 @@ func TestLongEachRequestAndTableIsExercised(t *testing.T) {
 		t.Fatalf("usage = %v, want true for \"request KV.Apply\" and \"table kvs\"", used)
 	}
 	delete(used, "request Raft.Claim") // sent only by a starting server whose address differs from the one in raft
+	delete(used, "request Raft.Index") // sent only by followers of 0.2.0, as in upgrade storms
 	// Sent only by a secondary datacenter whose built-in CA is in use. The tests of package agent cover it.
 	delete(used, "request ConnectCA.CrossSign")
 	for _, name := range slices.Sorted(maps.Keys(used)) {

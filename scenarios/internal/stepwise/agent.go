@@ -177,6 +177,11 @@ func (r *Run) checkAgent(s spec.Step) error {
 	if r.agent == nil || s.HTTP != "" && !strings.Contains(s.HTTP, "/v1/agent/") && !disrupts(s) {
 		return nil
 	}
+	if restores(s) { // the snapshot may have the node with earlier settings
+		if err := r.checkSettings(); err != nil {
+			return err
+		}
+	}
 	time.Sleep(r.agent.Settled() - r.World.Now())
 	limit := r.settleTime()
 	if disrupts(s) || !strings.HasPrefix(s.HTTP, "PUT ") { // only a request makes the agent retry at once

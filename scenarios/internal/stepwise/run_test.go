@@ -64,3 +64,33 @@ func TestShrinkWritesOutGeneratedSteps(t *testing.T) {
 		t.Errorf("Shrink() = %v and\n%swant a failure in two written steps", err, format.Write(small, ""))
 	}
 }
+
+// Storms found these false alarms.
+func TestCorrectAgentPasses(t *testing.T) {
+	const (
+		secret = "5e000001-0000-4000-8000-000000000000"
+		token  = `{http: PUT /v1/acl/token, body: '{"AccessorID": "ca000001-0000-4000-8000-000000000000", "SecretID": "` + secret +
+			`", "Description": "model-1", "ExpirationTTL": "1m0s", "ServiceIdentities": [{"ServiceName": "model-web"}]}'}`
+	)
+	for name, steps := range map[string][]string{
+		"token has expired by the client's clock": {token, "{do: jump, at: a1, by: 3h}",
+			"{http: GET /v1/catalog/services, at: all, token: " + secret + "}"},
+		"expired token is not deleted yet": {token, "{watch: /v1/acl/tokens}", "{wait: 1m}"},
+		"token changes while a query is retried": {token, "{watch: /v1/catalog/node/a1, at: a1, token: " + secret + "}",
+			"{do: kill}", `{http: PUT /v1/acl/token/ca000001-0000-4000-8000-000000000000, body: '{"Description": "model-2"}'}`},
+		"restore undoes a setting": {"{http: GET /v1/snapshot, save: s}",
+			`{do: reload, at: a1, file: settings.hcl, body: 'node_meta { row = "seven" }'}`,
+			"{http: PUT /v1/snapshot, body: '{{s}}'}", "{do: reload, at: a1}"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := parse(t, header+strings.Join(steps, "\n  - "))
+			s.Stepwise.ACLs = true
+			for seed := uint64(1); seed <= 3; seed++ {
+				r, err := runner.Run(t.Context(), testsim.Binary(t), runner.Order{Scenario: s, Seed: seed}, launch.Perturb{}, runner.Listener{})
+				if err != nil || !r.OK() {
+					t.Errorf("seed %d: Run() = %v with the violations %+v, want none", seed, err, r.Violations)
+				}
+			}
+		})
+	}
+}

@@ -15,6 +15,8 @@ import (
 const (
 	maxWatchers = 5 // of a run with models, in which a further one replaces the oldest
 	watchTime   = 10 * time.Minute
+	// reapTime is the time within which the leader deletes an expired token. Reads hide it at once, but only that wakes queries.
+	reapTime = time.Second
 )
 
 // A watcher repeats a blocking query, as a client does.
@@ -95,6 +97,9 @@ func (w *watcher) stop() {
 func (r *Run) checkWatchers() error {
 	s := r.records[r.Taken()-1].expanded
 	for _, w := range r.watchers {
+		if disrupts(s) && w.read.Token != "" {
+			w.stop() // its agent may be about to retry it, and only a query that waits notices a change of its token
+		}
 		isIdle := s.HTTP != "" && !disrupts(s) && w.checked == r.committed() && w.running() &&
 			!strings.Contains(s.HTTP, "/v1/event/") // events bypass the log
 		if isIdle || !r.Reachable(w.read.At) || r.Leader() == "" {
@@ -111,7 +116,11 @@ func (r *Run) checkWatchers() error {
 func (r *Run) checkWatcher(w *watcher) error {
 	var current steps.Response
 	var wrongRead error
-	err := r.Eventually(r.wakeTime(), func() error {
+	limit := r.wakeTime()
+	if strings.HasPrefix(w.read.HTTP, "GET /v1/acl/token") {
+		limit += reapTime
+	}
+	err := r.Eventually(limit, func() error {
 		current, wrongRead = r.look(w.read)
 		d := difference(w.last, current)
 		if wrongRead != nil || d == "" || w.done == nil || w.returned < r.recovered && !w.running() {

@@ -35,7 +35,8 @@ func (r *Run) ways(s spec.Step) (all []spec.Step) {
 			continue
 		case name == r.Leader():
 			add(name, "consistent")
-		case name == modelled:
+		case name == modelled && (s.Token == "" || r.World.Node(name).Clock().Skew <= r.World.Node("s1").Clock().Skew):
+			// The agent authorizes this read, so by a clock that is ahead the token may have expired.
 			add(name, "cached").Header = "Cache-Control: must-revalidate"
 			fallthrough
 		default:
