@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -139,7 +140,7 @@ func Call[Response any](ctx context.Context, c *Client, address, method string, 
 	return resp, err
 }
 
-// Invoke is like Call, but decodes the response into a pointer.
+// Invoke is like Call, but decodes the response into a pointer, whose earlier content it discards.
 func (c *Client) Invoke(ctx context.Context, address, method string, request, response any) error {
 	conn, err := c.conn(address)
 	if err != nil {
@@ -148,6 +149,8 @@ func (c *Client) Invoke(ctx context.Context, address, method string, request, re
 	if stream, ok := response.(*Stream); ok {
 		return stream.open(ctx, conn, "/"+service+"/"+method, request)
 	}
+	// A failed attempt may have received its response, and the decoder would merge the next one into that.
+	reflect.ValueOf(response).Elem().SetZero()
 	var server peer.Peer // set once the request has a stream
 	if err := conn.Invoke(ctx, "/"+service+"/"+method, request, response, grpc.Peer(&server)); err != nil {
 		return fromWire(err, server.Addr != nil)

@@ -147,6 +147,18 @@ func TestCall(t *testing.T) {
 	})
 }
 
+func TestInvokeReplacesTheResponse(t *testing.T) {
+	lab.Test(t, func(t *testing.T, l *lab.Lab) {
+		p := newPair(t, l)
+		defer p.close(t)
+		resp := struct{ Text, Omitted string }{"old", "old"}
+		err := p.client.Invoke(t.Context(), addrPort(1).String(), "Echo", EchoRequest{Text: "new"}, &resp)
+		if err != nil || resp.Text != "new" || resp.Omitted != "" {
+			t.Errorf("Invoke() = %v and %+v, want nothing of the old response", err, resp)
+		}
+	})
+}
+
 func TestErrorsKeepKindAndText(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		p := newPair(t, l)
