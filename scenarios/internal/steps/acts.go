@@ -39,7 +39,8 @@ const (
 
 	snapshotInterval = time.Second
 	stopTimeout      = 10 * time.Second
-	readyLimit       = 3 * time.Minute // members that have declared each other dead reconnect at random
+	suspicionTime    = 12 * time.Second // after a cut, in which gossip may still declare a member dead
+	readyLimit       = 3 * time.Minute  // members that have declared each other dead reconnect at random
 )
 
 // An act is something that an operator does.
@@ -285,5 +286,12 @@ func (d *Driver) WithCut(s spec.Step, take func() error) error {
 		d.CloseConns()
 		return cmp.Or(err, d.AwaitReady())
 	}
-	return cmp.Or(d.cut(spec.Step{At: d.Resolve(s.Cut)}), take(), d.heal(s))
+	start := d.World.Now()
+	err := cmp.Or(d.cut(spec.Step{At: d.Resolve(s.Cut)}), take())
+	suspected := d.World.Now()-start > 2*Downtime
+	if err = cmp.Or(err, d.heal(s)); err != nil || !suspected {
+		return err
+	}
+	time.Sleep(suspicionTime)
+	return d.AwaitReady()
 }

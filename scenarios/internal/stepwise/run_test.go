@@ -78,6 +78,7 @@ func TestCorrectAgentPasses(t *testing.T) {
 		"expired token is not deleted yet": {token, "{watch: /v1/acl/tokens}", "{wait: 1m}"},
 		"token changes while a query is retried": {token, "{watch: /v1/catalog/node/a1, at: a1, token: " + secret + "}",
 			"{do: kill}", `{http: PUT /v1/acl/token/ca000001-0000-4000-8000-000000000000, body: '{"Description": "model-2"}'}`},
+		"token expires in a clock jump": {token, "{watch: /v1/catalog/nodes, token: " + secret + "}", "{do: jump, at: servers, by: 3h}"},
 		"restore undoes a setting": {"{http: GET /v1/snapshot, save: s}",
 			`{do: reload, at: a1, file: settings.hcl, body: 'node_meta { row = "seven" }'}`,
 			"{http: PUT /v1/snapshot, body: '{{s}}'}", "{do: reload, at: a1}"},

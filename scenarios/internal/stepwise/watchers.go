@@ -97,8 +97,9 @@ func (w *watcher) stop() {
 func (r *Run) checkWatchers() error {
 	s := r.records[r.Taken()-1].expanded
 	for _, w := range r.watchers {
-		if disrupts(s) && w.read.Token != "" {
-			w.stop() // its agent may be about to retry it, and only a query that waits notices a change of its token
+		if (disrupts(s) || s.Do == steps.Jump) && w.read.Token != "" {
+			// A query notices no change of its token while it is being retried, and the expiry only when its timer ends.
+			w.stop()
 		}
 		isIdle := s.HTTP != "" && !disrupts(s) && w.checked == r.committed() && w.running() &&
 			!strings.Contains(s.HTTP, "/v1/event/") // events bypass the log
