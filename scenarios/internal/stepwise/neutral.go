@@ -110,7 +110,7 @@ func showsAgent(line string, a, b steps.Response) bool {
 }
 
 // varyingFields are the fields of responses that describe the moment or the way of the request.
-var varyingFields = []string{"Index", "LastContact", "KnownLeader", "ConsistencyLevel", "ResolvedByAgent"}
+var varyingFields = []string{"Index", "LastContact", "KnownLeader", "ConsistencyLevel", "ResolvedByAgent", "AgentACLDownPolicy"}
 
 // difference describes how a response differs from another one, or returns "". Errors need only have the same status.
 func difference(got, want steps.Response) string {

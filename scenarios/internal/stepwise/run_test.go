@@ -79,6 +79,8 @@ func TestCorrectAgentPasses(t *testing.T) {
 		"token changes while a query is retried": {token, "{watch: /v1/catalog/node/a1, at: a1, token: " + secret + "}",
 			"{do: kill}", `{http: PUT /v1/acl/token/ca000001-0000-4000-8000-000000000000, body: '{"Description": "model-2"}'}`},
 		"token expires in a clock jump": {token, "{watch: /v1/catalog/nodes, token: " + secret + "}", "{do: jump, at: servers, by: 3h}"},
+		"response names a setting of its agent": {`{do: restart, at: a1, file: settings.hcl, body: 'acl { down_policy = "deny" }'}`,
+			"{http: 'GET /v1/acl/token/00000000-0000-0000-0000-000000000002?expanded=true', at: all}"},
 		"restore undoes a setting": {"{http: GET /v1/snapshot, save: s}",
 			`{do: reload, at: a1, file: settings.hcl, body: 'node_meta { row = "seven" }'}`,
 			"{http: PUT /v1/snapshot, body: '{{s}}'}", "{do: reload, at: a1}"},
