@@ -119,6 +119,7 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 		f.store.SetLegacy(!feature.WriteRules.Enabled(b.tx))
 		if l.Type == raft.LogCommand {
 			responses[i] = f.apply(b, l)
+			f.recordTimes(b.tx) // now, because the next entry may reverse a change
 		}
 	}
 	f.commit(b.tx)
@@ -132,10 +133,14 @@ func (f *FSM) commit(tx *store.Txn) {
 		f.setLockDelay(c.key, c.delay)
 	}
 	f.delayChanges = nil
+	f.recordTimes(tx)
+	tx.Commit()
+}
+
+func (f *FSM) recordTimes(tx *store.Txn) {
 	if err := since.Record(tx, f.appendedAt); err != nil {
 		f.log.Error("could not record the times of changes", "error", err)
 	}
-	tx.Commit()
 }
 
 func (f *FSM) apply(b *batch, l *raft.Log) any {

@@ -77,3 +77,32 @@ func TestChangeTimestamps(t *testing.T) {
 		}
 	}
 }
+
+// A status that no read could see is no change, and the batches of a replay must not matter.
+func TestTimestampOfAReversedChange(t *testing.T) {
+	for _, test := range []struct {
+		entries [][]string // the statuses that each entry writes; the first is appended at second 1, the others at 2
+		want    int64
+	}{
+		{[][]string{{"passing"}, {"critical"}, {"passing"}}, 2},
+		{[][]string{{"passing"}, {"critical", "passing"}}, 1},
+	} {
+		f := newFSM(t)
+		var batch []*raft.Log
+		for i, statuses := range test.entries {
+			request := api.RegisterRequest{Node: "n", Address: "10.0.0.1"}
+			for _, status := range statuses {
+				request.Checks = append(request.Checks, api.HealthCheck{Node: "n", CheckID: "c", Status: status})
+			}
+			data, err := f.Encode(fsm.RegisterType, request)
+			if err != nil {
+				t.Fatal(err)
+			}
+			batch = append(batch, &raft.Log{Index: uint64(i + 1), Data: data, AppendedAt: time.Unix(int64(min(i+1, 2)), 0)})
+		}
+		f.ApplyBatch(batch)
+		if got := since.Check(f.Store().Read(), &api.HealthCheck{Node: "n", CheckID: "c"}).Unix(); got != test.want {
+			t.Errorf("after ApplyBatch(%v), since.Check() = second %d, want %d", test.entries, got, test.want)
+		}
+	}
+}

@@ -177,6 +177,7 @@ type Txn struct {
 	open    bool      // the transaction holds state.writeMu
 	tracked bool      // it is from Store.Write, and lists its changes
 	changes *[]change // a pointer, so that Txn stays comparable
+	listed  int       // how many of them NextChangesOf has considered
 }
 
 // Commit makes all changes visible at once and wakes their watchers.

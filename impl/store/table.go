@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -251,28 +250,28 @@ func (t *Txn) deleteAll(table, index string, args ...any) (deleted bool, err err
 // Changes lists the rows that a transaction from Store.Write has changed so far, each once.
 func (t *Txn) Changes() memdb.Changes { return t.ChangesOf(func(any) bool { return true }) }
 
-// Writes is like Changes, but lists every write of a row, in order. It omits those that are made meanwhile.
-func (t *Txn) Writes() iter.Seq[memdb.Change] {
-	return func(yield func(memdb.Change) bool) {
-		if !t.tracked {
-			return
-		}
-		for _, c := range *t.changes {
-			if !yield(c.Change) {
-				return
-			}
-		}
-	}
-}
-
 // ChangesOf is like Changes, but considers only the changes whose old or new row satisfies relevant.
-func (t *Txn) ChangesOf(relevant func(row any) bool) (merged memdb.Changes) {
+func (t *Txn) ChangesOf(relevant func(row any) bool) memdb.Changes {
 	if !t.tracked {
 		return nil
 	}
+	return mergeChanges(*t.changes, relevant)
+}
+
+// NextChangesOf is like ChangesOf, but considers only the changes since its previous call.
+func (t *Txn) NextChangesOf(relevant func(row any) bool) memdb.Changes {
+	if !t.tracked || !t.open {
+		return nil
+	}
+	next := (*t.changes)[t.listed:]
+	t.listed += len(next)
+	return mergeChanges(next, relevant)
+}
+
+func mergeChanges(changes []change, relevant func(row any) bool) (merged memdb.Changes) {
 	type rowID struct{ table, key string }
 	positions := map[rowID]int{}
-	for _, c := range *t.changes {
+	for _, c := range changes {
 		if !(c.Before != nil && relevant(c.Before) || c.After != nil && relevant(c.After)) {
 			continue
 		}

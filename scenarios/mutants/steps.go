@@ -21,7 +21,7 @@ func stepMutants() []Mutant {
 		{ // A storm found this one in the agent.
 			"flap-lost-in-replay", "state store", "steps-flapping-check.yaml",
 			"after a restart, the UI shows a check that failed briefly as having passed all along",
-			"internal/since/since.go", "for change := range tx.Writes() {", "for _, change := range tx.Changes() {",
+			"fsm/fsm.go", "f.recordTimes(b.tx)", "",
 		},
 		{ // A storm found this one in the agent.
 			"certificate-evicted-early", "blocking queries", "steps-first-certificates.yaml",

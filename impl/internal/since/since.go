@@ -72,9 +72,10 @@ func stateOf(row any) state {
 	return state{}
 }
 
-// Record stores at as the time of the changes that tx has made. If at is zero, their time becomes unknown.
+// Record stores at as the time of the changes that tx has made since the previous call. If at is zero, their time
+// becomes unknown.
 func Record(tx *store.Txn, at time.Time) error {
-	for change := range tx.Writes() { // not merged: a batch may hold both a change and its reversal
+	for _, change := range tx.NextChangesOf(func(row any) bool { return stateOf(row) != state{} }) {
 		before, after := stateOf(change.Before), stateOf(change.After)
 		var err error
 		switch {
