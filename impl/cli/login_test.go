@@ -22,8 +22,8 @@ func TestLoginCommands(t *testing.T) {
 		id := regexp.MustCompile(`[0-9a-f]{8}`).FindString(created)
 		const login, sink = "login -method ci -bearer-token-file /data/jwt -token-sink-file ", "/data/new/token"
 		for _, step := range []struct{ line, present, absent string }{
-			{"acl auth-method update -name ci -display-name CI", `CI kept 1h0m0s "sub":`, "Index"},
-			{"acl auth-method list -meta", "ci: jwt CI kept Index", "Config"},
+			{"acl auth-method update -name ci -display-name our_CI", `our_CI kept 1h0m0s "sub":`, "Index"},
+			{"acl auth-method list -meta", "ci: jwt our_CI kept Index", "Config"},
 			{"acl binding-rule update -id " + id + " -bind-type templated-policy -bind-name builtin/node -bind-vars name=${value.sub}",
 				"kept builtin/node ${value.sub}", ""},
 			{"acl binding-rule update -id " + id + " -selector value.sub==web", "value.sub==web BindVars", ""},
@@ -34,7 +34,7 @@ func TestLoginCommands(t *testing.T) {
 			{"acl token read -self -token-file " + sink, `{"job":"7"} web ci Expiration`, ""},
 			{"logout -token-file " + sink, "", "-"},
 			{"acl token list", "Bootstrap", "login"},
-			{"acl auth-method update -name ci -no-merge -config @/data/m.json", "jwt", "kept CI 1h0m0s"},
+			{"acl auth-method update -name ci -no-merge -config @/data/m.json", "jwt", "kept our_CI 1h0m0s"},
 			{"acl binding-rule delete -id " + id, "Binding rule deleted", ""},
 			{"acl auth-method delete -name ci", `Auth method "ci" deleted`, ""},
 		} {
