@@ -211,7 +211,15 @@ func (m message) parseQuery(id, action string) request {
 	return queryExecute{id, action == "explain", m.query.Has("limit")}
 }
 
+// isBuiltIn reports whether the end of a path names a token or policy that every cluster has, and the model has not.
+func isBuiltIn(id string) bool {
+	return strings.HasPrefix(id, "00000000-0000-0000-0000-") || id == "name/global-management" || strings.HasPrefix(id, "name/builtin/")
+}
+
 func (m message) parseACL(kind, id string) request {
+	if m.method == http.MethodGet && isBuiltIn(id) {
+		return nil
+	}
 	t := aclTarget{kind, id, m.number("cas")}
 	switch m.method + " " + kind {
 	case "GET policies", "GET roles", "GET tokens":

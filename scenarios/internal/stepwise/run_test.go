@@ -81,6 +81,8 @@ func TestCorrectAgentPasses(t *testing.T) {
 		"token expires in a clock jump": {token, "{watch: /v1/catalog/nodes, token: " + secret + "}", "{do: jump, at: servers, by: 3h}"},
 		"response names a setting of its agent": {`{do: restart, at: a1, file: settings.hcl, body: 'acl { down_policy = "deny" }'}`,
 			"{http: 'GET /v1/acl/token/00000000-0000-0000-0000-000000000002?expanded=true', at: all}"},
+		"built-in policies": {"{http: GET /v1/acl/policy/name/global-management}",
+			"{http: GET /v1/acl/policy/name/builtin/global-read-only}", "{http: GET /v1/acl/policy/00000000-0000-0000-0000-000000000001}"},
 		"restore undoes a setting": {"{http: GET /v1/snapshot, save: s}",
 			`{do: reload, at: a1, file: settings.hcl, body: 'node_meta { row = "seven" }'}`,
 			"{http: PUT /v1/snapshot, body: '{{s}}'}", "{do: reload, at: a1}"},
