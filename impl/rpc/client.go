@@ -150,7 +150,9 @@ func (c *Client) Invoke(ctx context.Context, address, method string, request, re
 		return stream.open(ctx, conn, "/"+service+"/"+method, request)
 	}
 	// A failed attempt may have received its response, and the decoder would merge the next one into that.
-	reflect.ValueOf(response).Elem().SetZero()
+	if v := reflect.Indirect(reflect.ValueOf(response)); v.CanSet() {
+		v.SetZero()
+	}
 	var server peer.Peer // set once the request has a stream
 	if err := conn.Invoke(ctx, "/"+service+"/"+method, request, response, grpc.Peer(&server)); err != nil {
 		return fromWire(err, server.Addr != nil)

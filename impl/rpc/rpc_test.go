@@ -156,6 +156,11 @@ func TestInvokeReplacesTheResponse(t *testing.T) {
 		if err != nil || resp.Text != "new" || resp.Omitted != "" {
 			t.Errorf("Invoke() = %v and %+v, want nothing of the old response", err, resp)
 		}
+		for _, invalid := range []any{nil, "no pointer"} {
+			if err := p.client.Invoke(t.Context(), addrPort(1).String(), "Echo", EchoRequest{}, invalid); err == nil {
+				t.Errorf("Invoke() into %#v = nil, want an error", invalid)
+			}
+		}
 	})
 }
 

@@ -31,7 +31,7 @@ func stepMutants() []Mutant {
 		{ // A storm found this one in the agent.
 			"retry-merges-responses", "forwarding", "steps-retried-query.yaml",
 			"a retried read returns parts of the failed attempt's result, such as a service that is gone",
-			"rpc/client.go", "reflect.ValueOf(response).Elem().SetZero()", "_ = reflect.ValueOf(response)",
+			"rpc/client.go", "v.SetZero()", "",
 		},
 		{
 			"probe-without-body", "anti-entropy", "steps-agent.yaml",
