@@ -12,7 +12,7 @@ import (
 
 	"tribune/impl/fsm"
 	"tribune/impl/host"
-	"tribune/scenarios/internal/apimodel"
+	"tribune/scenarios/internal/model/apimodel"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload/internal/base"

@@ -11,8 +11,8 @@ import (
 	"tribune/scenarios/workload/internal/base"
 
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/apimodel"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/model/apimodel"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 )

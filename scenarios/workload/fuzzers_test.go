@@ -1,6 +1,6 @@
 package workload
 
-import "tribune/scenarios/internal/apimodel"
+import "tribune/scenarios/internal/model/apimodel"
 
 // fuzzerCanaries only show that violations are reported. The histories that must be rejected are in the tests of
 // package apimodel.

@@ -11,7 +11,7 @@ import (
 	"github.com/miekg/dns"
 
 	"tribune/impl/host"
-	"tribune/scenarios/internal/dnsmodel"
+	"tribune/scenarios/internal/model/dnsmodel"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"tribune/impl/fsm"
 	"tribune/linearizability/raftsafety"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/apimodel"
+	"tribune/scenarios/internal/model/apimodel"
 )
 
 // ConsulSnapshotIndex is the index of the one snapshot from another cluster that runs restore.

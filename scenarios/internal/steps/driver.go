@@ -20,8 +20,8 @@ import (
 
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/dnsclient"
-	"tribune/scenarios/internal/dnsmodel"
 	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/internal/model/dnsmodel"
 	"tribune/scenarios/spec"
 	"tribune/sim"
 	"tribune/sim/trace"

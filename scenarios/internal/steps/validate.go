@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/internal/dnsmodel"
+	"tribune/scenarios/internal/model/dnsmodel"
 	"tribune/scenarios/internal/outside"
 	"tribune/scenarios/spec"
 	"tribune/sim/casefile"

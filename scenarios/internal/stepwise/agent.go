@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/aclmodel"
-	"tribune/scenarios/internal/agentmodel"
-	"tribune/scenarios/internal/dnsmodel"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/model/aclmodel"
+	"tribune/scenarios/internal/model/agentmodel"
+	"tribune/scenarios/internal/model/dnsmodel"
 	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"
 )

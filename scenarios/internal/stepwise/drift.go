@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/scenarios/internal/agentmodel"
+	"tribune/scenarios/internal/model/agentmodel"
 	"tribune/scenarios/spec"
 )
 

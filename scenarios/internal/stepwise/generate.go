@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/internal/agentmodel"
-	"tribune/scenarios/internal/apimodel"
-	"tribune/scenarios/internal/dnsmodel"
+	"tribune/scenarios/internal/model/agentmodel"
+	"tribune/scenarios/internal/model/apimodel"
+	"tribune/scenarios/internal/model/dnsmodel"
 	"tribune/scenarios/internal/outside"
 	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"

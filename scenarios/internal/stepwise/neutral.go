@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"tribune/impl/httpapi"
-	"tribune/scenarios/internal/agentmodel"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/internal/model/agentmodel"
 	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"
 )

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/apimodel"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/internal/model/apimodel"
 	"tribune/scenarios/internal/modellog"
 	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"

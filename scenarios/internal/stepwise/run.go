@@ -17,8 +17,8 @@ import (
 
 	"tribune/linearizability/property"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/apimodel"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/model/apimodel"
 	"tribune/scenarios/internal/outside"
 	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"

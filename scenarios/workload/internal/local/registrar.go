@@ -12,7 +12,7 @@ import (
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/faults"
-	"tribune/scenarios/internal/agentmodel"
+	"tribune/scenarios/internal/model/agentmodel"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"

@@ -13,7 +13,7 @@ import (
 	"tribune/impl/config"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/dnsclient"
-	"tribune/scenarios/internal/dnsmodel"
+	"tribune/scenarios/internal/model/dnsmodel"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"tribune/scenarios/internal/aclmodel"
 	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/internal/loginmodel"
+	"tribune/scenarios/internal/model/aclmodel"
+	"tribune/scenarios/internal/model/loginmodel"
 	"tribune/scenarios/workload/internal/base"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
-	"tribune/scenarios/internal/loginmodel"
+	"tribune/scenarios/internal/model/loginmodel"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim/trace"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"tribune/scenarios/internal/aclmodel"
-	"tribune/scenarios/internal/loginmodel"
+	"tribune/scenarios/internal/model/aclmodel"
+	"tribune/scenarios/internal/model/loginmodel"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim/trace"

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/aclmodel"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/model/aclmodel"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim/nemesis"

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/host"
-	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/internal/model/aclmodel"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload/internal/base"

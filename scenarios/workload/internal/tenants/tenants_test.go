@@ -12,7 +12,7 @@ import (
 	"tribune/internal/testenv"
 	"tribune/scenarios/canary"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/internal/model/aclmodel"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/internal/model/aclmodel"
 )
 
 // This file is the table "Required permissions" of docs/acl.md.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/internal/model/aclmodel"
 )
 
 // A Condition is a selector: its text, and its meaning.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/internal/model/aclmodel"
 )
 
 func TestCheck(t *testing.T) {

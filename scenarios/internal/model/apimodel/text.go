@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/internal/model/aclmodel"
 )
 
 // Text is a request as a client sends it.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/miekg/dns"
 
-	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/internal/model/aclmodel"
 )
 
 // Settings are the settings of an agent that change its answers. Their JSON is a configuration file.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/internal/model/aclmodel"
 )
 
 // caller picks the token of a request: half of the time the management token, else mostly one that exists.

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"tribune/scenarios/internal/aclmodel"
 	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/internal/model/aclmodel"
 )
 
 // A caller is a token with few permissions. Its accessor and secret are fixed, although the token is changed, deleted

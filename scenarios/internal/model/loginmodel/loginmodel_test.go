@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/internal/model/aclmodel"
 )
 
 func TestPredict(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/internal/model/aclmodel"
 )
 
 // An Outcome is the result of a login, or a set of possible results.

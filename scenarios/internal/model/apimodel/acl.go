@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/internal/aclmodel"
+	"tribune/scenarios/internal/model/aclmodel"
 )
 
 type policy struct {
