@@ -13,7 +13,7 @@ import (
 	"tribune/sim/overlay"
 )
 
-// TestTestingPatchesFit checks this toolchain, and those in TRIBUNE_GOROOTS (see docs/go-versions.md).
+// TestTestingPatchesFit checks this toolchain, and those in TRIBUNE_GOROOTS (see docs/install.md#go-versions).
 func TestTestingPatchesFit(t *testing.T) {
 	_, selected, err := launch.Toolchain()
 	if err != nil {
