@@ -24,6 +24,7 @@ import (
 	"tribune/linearizability/spread"
 	"tribune/linearizability/versions"
 	"tribune/scenarios/levels"
+	"tribune/scenarios/measure"
 	"tribune/scenarios/outage"
 	"tribune/sim"
 	"tribune/sim/exercise"
@@ -52,7 +53,8 @@ type Result struct {
 	History      []linearizability.Op
 	Transactions []linearizability.Txn // those of the bank clients; nil if there are no such clients
 	Figures      Figures
-	Picture      string // porcupine's HTML visualization; only if a history is not linearizable
+	Measures     measure.Results `json:",omitzero"`
+	Picture      string          // porcupine's HTML visualization; only if a history is not linearizable
 
 	Weakened []string `json:",omitempty"` // checks that were completed only in a weaker form
 	// ModelSkipped explains why the responses of fuzzers were not checked against the reference model.

@@ -1,0 +1,114 @@
+// Package measure defines what a run measures: how the cluster looked to applications, compared with the truth that
+// the simulator knows. The output of simctl, limits, plots and docs/measures.md are made from its [Table].
+//
+//   - measure.go: the table; unit.go: the units, and how amounts are written.
+//   - results.go: the values and time series of one run.
+//   - limit.go: upper bounds on values.
+package measure
+
+import "slices"
+
+// A Name identifies a measure in scenario files and in output.
+type Name string
+
+// The measures. For each of them, less is better.
+const (
+	WriteOutage       Name = "write_outage"
+	WriteLatency      Name = "write_latency"
+	ReadLatency       Name = "read_latency"
+	GossipConvergence Name = "gossip_convergence"
+	CoordinateError   Name = "coordinate_error"
+	Detection         Name = "detection"
+	FalseFailures     Name = "false_failures"
+	SessionsLost      Name = "sessions_lost"
+	DNSDead           Name = "dns_dead"
+	DNSMissing        Name = "dns_missing"
+	EventSpread       Name = "event_spread"
+	EventsMissed      Name = "events_missed"
+	Traffic           Name = "traffic"
+)
+
+// A Definition describes a measure.
+type Definition struct {
+	Name    Name
+	Unit    Unit
+	Meaning string
+	Needs   string // what a run must have for the measure to apply
+	ByZone  bool   // a run with zones also has a value for each zone
+
+	// Detail is the format in which Value.Detail is displayed, if the measure has one.
+	Detail     string
+	DetailUnit Unit
+}
+
+// Table lists the measures in the order of their display.
+func Table() []Definition {
+	return []Definition{
+		{
+			Name: WriteOutage, Unit: Seconds, ByZone: true, Needs: "writes",
+			Meaning: "the longest time in which writes were tried and none succeeded",
+		},
+		{
+			Name: WriteLatency, Unit: Seconds, ByZone: true, Needs: "writes",
+			Meaning: "the 99th percentile of the time that a write took",
+			Detail:  "p99; median %s", DetailUnit: Seconds,
+		},
+		{
+			Name: ReadLatency, Unit: Seconds, ByZone: true, Needs: "reads",
+			Meaning: "the 99th percentile of the time that a read took",
+			Detail:  "p99; median %s", DetailUnit: Seconds,
+		},
+		{
+			Name: GossipConvergence, Unit: Seconds, Needs: "at least two nodes",
+			Meaning: "the longest time from a join, a failure, a partition or its end until the members agreed with the truth",
+		},
+		{
+			Name: CoordinateError, Unit: Fraction, Needs: "at least two nodes with coordinates",
+			Meaning: "the median relative error of the round-trip times that the agents' coordinates predict, at the end",
+			Detail:  "median; %s", DetailUnit: Seconds,
+		},
+		{
+			Name: Detection, Unit: Seconds, Needs: "a node that dies or is cut off",
+			Meaning: "the longest time until the catalog showed a dead or cut-off node as failed",
+		},
+		{
+			Name: FalseFailures, Unit: Count, Needs: "at least two nodes, and a leader",
+			Meaning: "how often the catalog marked a node as failed that ran and could reach the majority",
+		},
+		{
+			Name: SessionsLost, Unit: Count, ByZone: true, Needs: "zones or contenders",
+			Meaning: "sessions that ended although their holder lived, renewed them and could reach the majority",
+		},
+		{
+			Name: DNSDead, Unit: Seconds, ByZone: true, Needs: "client agents",
+			Meaning: "the longest time for which DNS named a dead or unreachable instance",
+		},
+		{
+			Name: DNSMissing, Unit: Seconds, ByZone: true, Needs: "client agents",
+			Meaning: "the longest time for which DNS omitted a healthy instance, or failed",
+		},
+		{
+			Name: EventSpread, Unit: Seconds, Needs: "user events, such as those of event_senders",
+			Meaning: "the longest time until 99 % of the agents had a user event",
+		},
+		{
+			Name: EventsMissed, Unit: Fraction, Needs: "user events, such as those of event_senders",
+			Meaning: "the share of the deliveries of user events that never happened",
+		},
+		{
+			Name: Traffic, Unit: BytesPerSecond, Needs: "at least two nodes",
+			Meaning: "what an agent sent to other agents in the fault phase, on average",
+			Detail:  "%s between zones", DetailUnit: BytesPerSecond,
+		},
+	}
+}
+
+// Lookup returns the definition of a measure, and reports whether there is one.
+func Lookup(name Name) (Definition, bool) {
+	table := Table()
+	i := slices.IndexFunc(table, func(d Definition) bool { return d.Name == name })
+	if i < 0 {
+		return Definition{}, false
+	}
+	return table[i], true
+}
