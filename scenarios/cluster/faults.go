@@ -102,9 +102,18 @@ func (c *Cluster) Repair(node *sim.Node) {
 // Injected reports whether a fault of the given kind was injected into one of the nodes and lasted at least until the
 // given time.
 func (c *Cluster) Injected(kind string, until time.Duration, nodes ...string) bool {
+	return c.injected(func(f nemesis.FaultRecord) bool { return f.Kind == kind }, until, nodes)
+}
+
+// Affected is like Injected, for any kind of fault with one of the given effects.
+func (c *Cluster) Affected(by nemesis.Effects, until time.Duration, nodes ...string) bool {
+	return c.injected(func(f nemesis.FaultRecord) bool { return f.Effects.Any(by) }, until, nodes)
+}
+
+func (c *Cluster) injected(matches func(nemesis.FaultRecord) bool, until time.Duration, nodes []string) bool {
 	return slices.ContainsFunc(c.Nemesis.Log(), func(f nemesis.FaultRecord) bool {
 		lasted := f.Until == 0 || f.Until >= until
-		return f.Kind == kind && lasted && slices.ContainsFunc(f.Nodes,
+		return matches(f) && lasted && slices.ContainsFunc(f.Nodes,
 			func(n string) bool { return slices.Contains(nodes, n) })
 	})
 }

@@ -8,9 +8,9 @@ import (
 
 	"tribune/impl/consensus"
 	"tribune/linearizability/raftsafety"
-	"tribune/scenarios/faults"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/release"
+	"tribune/sim/nemesis"
 )
 
 // checkGroupSize reports a raft group that is smaller than a majority of its original servers: two such groups
@@ -46,7 +46,7 @@ func (m *Monitor) checkRemovals(o raftsafety.Observation) {
 			continue
 		}
 		c := m.cluster
-		if c.Injected(faults.Leave, 0, name) || c.Injected("bit-rot", 0, name) {
+		if c.Affected(nemesis.EndsMembership, 0, name) {
 			m.ids[name] = ""
 		} else if reason := m.mustKeepVoters(); reason != "" {
 			m.ids[name] = ""

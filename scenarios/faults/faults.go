@@ -47,9 +47,10 @@ func Kinds() []Kind {
 		},
 		{
 			Kind: nemesis.Kind{
-				Name:  Leave,
-				Takes: []string{"target!"},
-				Words: "%s leaves the cluster gracefully, exits, and rejoins later",
+				Name:    Leave,
+				Takes:   []string{"target!"},
+				Words:   "%s leaves the cluster gracefully, exits, and rejoins later",
+				Effects: nemesis.EndsProcess | nemesis.ShutsDown | nemesis.LeavesCluster,
 			},
 			Delicate: true,
 			Begin:    leave,

@@ -9,12 +9,12 @@ import (
 
 	"tribune/impl/host"
 	"tribune/linearizability"
-	"tribune/scenarios/faults"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
+	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )
 
@@ -262,7 +262,7 @@ func (c *contender) recordAlive(requested time.Time, virtualTime time.Duration) 
 // checkEnded reports a session that ended too early: before its TTL was over by the fastest clock, or
 // while its health checks passed. A session may end early if it is destroyed, or if its node leaves the cluster.
 func (c *contender) checkEnded() {
-	if c.Injected(faults.Leave, c.created, c.creator) {
+	if c.Affected(nemesis.EndsMembership, c.created, c.creator) {
 		return
 	}
 	if c.machine != nil {

@@ -22,6 +22,7 @@ import (
 	"tribune/scenarios/internal/secrets"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"
+	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )
 
@@ -218,7 +219,7 @@ func (e *encryption) probeValidity(ctx context.Context, h host.Host, _ *slog.Log
 		e.inAgent(name, func(*agent.Agent) { p.end = time.Now() })
 		e.World.Recordf(trace.Op, e.prober.Name(), name, "port %d with a certificate valid from %v to %v: %v", port.number,
 			p.notBefore.Sub(p.start).Round(time.Second), p.notAfter.Sub(p.start).Round(time.Second), err)
-		if !p.end.IsZero() && !e.Injected("clock-jump", start, name) {
+		if !p.end.IsZero() && !e.Affected(nemesis.SetsClock, start, name) {
 			e.checkValidity(p)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"tribune/scenarios/internal/model/apimodel"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/sim/nemesis"
 )
 
 // Report implements Workload.
@@ -93,16 +94,16 @@ func (w *fuzzers) disturbances() (disturbed, stalled []apimodel.Span) {
 		s.Workload.Groups[spec.Restorers] > 0 {
 		disturbed = wholeRun
 	}
-	nonStalling := []string{"partition", "flap", "loss", "slow-link", "gray", "reset", "forget", "kill", "power"}
 	for _, f := range faults.Faults {
-		if f.Kind == "clock-jump" || f.Kind == "clock-drift" {
+		if f.Effects.Only(nemesis.ChangesClock) {
 			continue
 		}
 		span := apimodel.Span{From: f.At, To: f.Until + s.Recovery.Write.Duration}
 		if f.Until == 0 {
 			span.To = math.MaxInt64
 		}
-		if disturbed = append(disturbed, span); !slices.Contains(nonStalling, f.Kind) {
+		disturbed = append(disturbed, span)
+		if f.Effects.Any(nemesis.BlocksProcess | nemesis.ShutsDown) {
 			stalled = append(stalled, span)
 		}
 	}

@@ -7,12 +7,12 @@ import (
 
 	"tribune/linearizability"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/faults"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
+	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )
 
@@ -209,7 +209,7 @@ func (l *lock) earliestEnd(session string) (end time.Duration) {
 			end = max(end, o.Call)
 		}
 	}
-	memberLeft := l.Injected(faults.Leave, 0, l.Plan.MemberNames()...)
+	memberLeft := l.Affected(nemesis.EndsMembership, 0, l.Plan.MemberNames()...)
 	if started, known := l.ttlStart[session]; known && !l.destroyed[session] && !memberLeft {
 		end = max(end, started+l.Plan.Scenario.Earliest(lockTTL))
 	}

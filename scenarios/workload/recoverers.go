@@ -17,6 +17,7 @@ import (
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
+	"tribune/sim/nemesis"
 	"tribune/sim/simdisk"
 )
 
@@ -157,7 +158,7 @@ func startRecovered(ctx context.Context, survivors []string, address string) (_ 
 // mayFailWith reports whether a recovery is allowed to fail with this error.
 func (r recoverer) mayFailWith(err error) bool {
 	return strings.Contains(err.Error(), "no data to recover") || strings.Contains(err.Error(), "not in its own raft group") ||
-		r.Injected("bit-rot", 0, r.Plan.ServerNames()...)
+		r.Affected(nemesis.LosesDisk, 0, r.Plan.ServerNames()...)
 }
 
 func (r recoverer) checkRecovered(survivors []string, output string, hasWrite bool, err error) {

@@ -8,7 +8,8 @@
 //
 //   - fault.go: a fault in a scenario file.
 //   - kinds.go: the table of the kinds of faults; kinds_network.go, kinds_process.go, kinds_clock.go
-//     and kinds_disk.go define the kinds; kinds_release.go: upgrades and downgrades.
+//     and kinds_disk.go define the kinds; kinds_release.go: upgrades and downgrades; effects.go: what they do
+//     to a program.
 //   - topology.go, check.go: the possible targets, and the validation of faults.
 //   - link.go: faults of a single link; groups.go: partitions with named sides; sites.go: groups of nodes.
 //   - draw.go: an Injection is a fault at one time. Its random targets and jitter are chosen in advance, from

@@ -24,6 +24,8 @@ type Kind struct {
 	// Restarts marks a fault that ends a process and restarts it when the fault ends, which is
 	// after 1 ms if it has no duration.
 	Restarts bool
+	// Effects are the ways in which the fault can disturb a program.
+	Effects Effects
 
 	// begin injects the fault into nodes and returns the function that ends the fault; nil for a custom
 	// kind, which Cluster.Begin injects.

@@ -12,6 +12,7 @@ const maxJump = 100 * 365 * 24 * time.Hour
 func clockJump() Kind {
 	return Kind{
 		Name: "clock-jump", Takes: []string{"target!", "by!"}, Instant: true,
+		Effects: SetsClock,
 		begin: onEach(func(_ *Nemesis, s Injection, node *sim.Node) func() {
 			node.Jump(s.By.Duration)
 			return func() {}
@@ -36,6 +37,7 @@ func clockJump() Kind {
 func clockDrift() Kind {
 	return Kind{
 		Name: "clock-drift", Takes: []string{"target!", "rate!"},
+		Effects: ChangesClockRate,
 		begin: onEach(func(_ *Nemesis, s Injection, node *sim.Node) func() {
 			c := sim.ClockAt(s.Rate)
 			return node.Drift(c.Num, c.Den)

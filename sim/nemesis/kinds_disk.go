@@ -16,6 +16,7 @@ const maxBits = 1_000_000 // the maximum number of bits that one bit-rot injecti
 func diskFull() Kind {
 	return Kind{
 		Name: "disk-full", Takes: []string{"target!"}, Words: "the disk of %s is full",
+		Effects: FailsDisk,
 		begin: onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() {
 			return node.Disk().Limit(node.Disk().Used() + 1)
 		}),
@@ -25,6 +26,7 @@ func diskFull() Kind {
 func diskSlow() Kind {
 	return Kind{
 		Name: "disk-slow", Takes: []string{"target!", "by!"},
+		Effects: DelaysDisk,
 		begin: onEach(func(_ *Nemesis, s Injection, node *sim.Node) func() {
 			return node.Disk().Slow(netmodel.LogNormal(s.By.Duration, 0.5))
 		}),
@@ -39,13 +41,15 @@ func diskSlow() Kind {
 func diskStall() Kind {
 	return Kind{
 		Name: "disk-stall", Takes: []string{"target!"}, Words: "the disk of %s stalls",
-		begin: onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() { return node.Disk().Stall() }),
+		Effects: DelaysDisk,
+		begin:   onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() { return node.Disk().Stall() }),
 	}
 }
 
 func diskError() Kind {
 	return Kind{
 		Name: "disk-error", Takes: []string{"target!", "rate!", "file"},
+		Effects: FailsDisk | LosesUnsynced,
 		begin: onEach(func(_ *Nemesis, s Injection, node *sim.Node) func() {
 			fail := func(name, op string) func() {
 				return node.Disk().Fail(simdisk.FailRule{Name: name, Op: op, Glob: s.File, Probability: s.Rate})
@@ -71,6 +75,7 @@ func diskError() Kind {
 func bitRot() Kind {
 	return Kind{
 		Name: "bit-rot", Takes: []string{"target!", "size!", "file"},
+		Effects: EndsProcess | LosesDisk,
 		begin: onEach(func(n *Nemesis, s Injection, node *sim.Node) func() {
 			// Flipped bits take effect when the file is read again, so the process is restarted.
 			n.cluster.Down(node.Name(), node.Kill)

@@ -106,6 +106,7 @@ func (s Injection) cut(targets, names []string) simnet.Match {
 func partition() Kind {
 	return Kind{
 		Name: "partition", Takes: []string{"shape!", "groups", "target", "with", "to", "cuts", "protocol"},
+		Effects: LosesMessages,
 		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
 			return []simnet.Rule{simnet.Block(s.name(), m.cut)}
 		}),
@@ -149,6 +150,7 @@ func (s Injection) describePartition(loc location) string {
 func flap() Kind {
 	return Kind{
 		Name: "flap", Takes: []string{"target!", "with", "to", "by!", "period!"},
+		Effects: LosesMessages,
 		begin: onNetwork(func(n *Nemesis, s Injection, m matchers) []simnet.Rule {
 			return []simnet.Rule{simnet.Flap(s.name(), m.links, n.world.Now(), s.By.Duration, s.Period.Duration)}
 		}),
@@ -172,6 +174,7 @@ func flap() Kind {
 func loss() Kind {
 	return Kind{
 		Name: "loss", Takes: []string{"rate", "duplicate", "reorder", "by", "protocol", "target", "with", "to"},
+		Effects: LosesMessages | DelaysMessages | ReachesClients,
 		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
 			spread := max(s.By.Duration, 10*time.Millisecond)
 			return []simnet.Rule{
@@ -212,6 +215,7 @@ func loss() Kind {
 func slowLink() Kind {
 	return Kind{
 		Name: "slow-link", Takes: []string{"target!", "with", "to", "by!"},
+		Effects: DelaysMessages,
 		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
 			return []simnet.Rule{simnet.Slow(s.name(), m.links, netmodel.LogNormal(s.By.Duration, 0.3))}
 		}),
@@ -227,6 +231,7 @@ func slowLink() Kind {
 func gray() Kind {
 	return Kind{
 		Name: "gray", Takes: []string{"target!", "with", "to", "size!"},
+		Effects: LosesMessages,
 		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
 			return []simnet.Rule{simnet.Gray(s.name(), m.links, s.Size)}
 		}),
@@ -251,6 +256,7 @@ const minBandwidth = 1000
 func throttle() Kind {
 	return Kind{
 		Name: "throttle", Takes: []string{"target!", "with", "to", "bandwidth!"},
+		Effects: LosesMessages | DelaysMessages,
 		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
 			return []simnet.Rule{simnet.Throttle(s.name(), m.links, s.Bandwidth)}
 		}),
@@ -271,6 +277,7 @@ func throttle() Kind {
 func reset() Kind {
 	return Kind{
 		Name: "reset", Takes: []string{"target!"}, Instant: true, Words: "all connections of %s are reset",
+		Effects: LosesMessages | ReachesClients,
 		begin: func(n *Nemesis, _ Injection, targets []string) func() {
 			for _, name := range targets {
 				n.world.Net().ResetConns(name)
@@ -285,6 +292,7 @@ func reset() Kind {
 func forget() Kind {
 	return Kind{
 		Name: "forget", Takes: []string{"target!"}, Words: "the network forgets the connections of %s: their packets are lost",
+		Effects: LosesMessages | ReachesClients,
 		begin: func(n *Nemesis, s Injection, targets []string) func() {
 			return n.world.Net().Add(simnet.Block(s.name(), n.world.Net().Streams(targets...)))
 		},

@@ -28,6 +28,7 @@ func onEach(begin func(*Nemesis, Injection, *sim.Node) (end func())) func(*Nemes
 func kill() Kind {
 	return Kind{
 		Name: "kill", Takes: []string{"target!"}, Restarts: true, Words: "kill -9 of %s",
+		Effects: EndsProcess,
 		begin: onEach(func(n *Nemesis, _ Injection, node *sim.Node) func() {
 			n.cluster.Down(node.Name(), node.Kill)
 			return func() { n.cluster.Up(node.Name()) }
@@ -38,6 +39,7 @@ func kill() Kind {
 func power() Kind {
 	return Kind{
 		Name: "power", Takes: []string{"target!"}, Restarts: true, Words: "power failure of %s",
+		Effects: EndsProcess | LosesUnsynced,
 		begin: onEach(func(n *Nemesis, _ Injection, node *sim.Node) func() {
 			n.cluster.Down(node.Name(), func() {
 				node.Crash()
@@ -51,6 +53,7 @@ func power() Kind {
 func restart() Kind {
 	return Kind{
 		Name: "restart", Takes: []string{"target!"}, Restarts: true, Words: "graceful restart of %s",
+		Effects: EndsProcess | ShutsDown,
 		begin: onEach(func(n *Nemesis, _ Injection, node *sim.Node) func() {
 			n.world.Go(func() {
 				n.cluster.Down(node.Name(), func() {
@@ -67,6 +70,7 @@ func restart() Kind {
 func pause() Kind {
 	return Kind{
 		Name: "pause", Takes: []string{"target!"}, Words: "%s is paused",
-		begin: onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() { return node.Pause() }),
+		Effects: PausesProcess,
+		begin:   onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() { return node.Pause() }),
 	}
 }

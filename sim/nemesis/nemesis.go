@@ -18,6 +18,7 @@ import (
 type FaultRecord struct {
 	At, Until time.Duration // Until is 0 while it lasts
 	Kind      string        // the fault's kind
+	Effects   Effects       `json:"-"`          // those of its kind, for checks during the run
 	Shape     string        `json:",omitempty"` // the shape of a partition
 	Nodes     []string      // the target nodes or a link's ends; for a bridge, the node that reaches both halves
 	Sites     []string      `json:",omitempty"` // the targets or a link's ends, if each is a Site (a group of nodes)
@@ -107,7 +108,7 @@ func (n *Nemesis) Inject(s Injection) {
 	entry := len(n.log)
 	n.log = append(n.log, FaultRecord{
 		At: n.world.Now(), Kind: s.Kind, Shape: s.Shape, Protocol: s.Protocol, Text: text,
-		Nodes: n.topology.expand(targets), Sites: n.topology.onlySites(targets),
+		Nodes: n.topology.expand(targets), Sites: n.topology.onlySites(targets), Effects: n.topology.EffectsOf(s.Fault),
 	})
 	id := n.next
 	n.next++

@@ -45,6 +45,11 @@ func (s *Env) FaultLog() FaultLog {
 // LastedUntil reports whether a fault had not ended before t.
 func LastedUntil(f nemesis.FaultRecord, t time.Duration) bool { return f.Until == 0 || f.Until >= t }
 
+// LeasesHold reports whether no fault can have kept a deposed leader from stepping down in time.
+func (l FaultLog) LeasesHold() bool {
+	return !slices.ContainsFunc(l.Faults, func(f nemesis.FaultRecord) bool { return f.Effects.Any(nemesis.DelaysTimers) })
+}
+
 // StartupTime returns the time by which a datacenter without faults works.
 func (l FaultLog) StartupTime() time.Duration {
 	return linkSettleTime * time.Duration(l.Scenario.Agent.RaftMultiplier)

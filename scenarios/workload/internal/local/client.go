@@ -18,7 +18,6 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
-	"slices"
 	"strconv"
 	"time"
 
@@ -114,9 +113,4 @@ func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { retur
 func (c *client) calmSince(t time.Duration) bool {
 	s := c.Plan.Scenario
 	return s.Agent.Encryption == "" && len(s.Workload.Audits) == 0 && c.FaultLog().DatacenterHealthy(0, t)
-}
-
-// leavesTimeAndDisks reports whether faults of a kind leave all clocks and disks alone, and let processes run.
-func leavesTimeAndDisks(kind string) bool {
-	return slices.Contains([]string{"partition", "flap", "loss", "slow-link", "gray", "reset", "forget", "kill"}, kind)
 }

@@ -111,8 +111,12 @@ func (r *Registrar) catchUp() (bool, error) {
 }
 
 func (r *Registrar) mayLoseUpdates(f nemesis.FaultRecord) bool {
-	orderly := f.Kind == "restart" || f.Kind == "pause" || f.Kind == faults.Leave
-	return !orderly && !leavesTimeAndDisks(f.Kind) && slices.Contains(f.Nodes, r.agent.Name()) &&
+	const (
+		unsaved = nemesis.DelaysDisk | nemesis.FailsDisk | nemesis.DeniesDescriptors
+		lost    = nemesis.LosesUnsynced | nemesis.LosesDisk
+		expired = nemesis.ChangesClock
+	)
+	return f.Effects.Any(unsaved|lost|expired) && slices.Contains(f.Nodes, r.agent.Name()) &&
 		base.LastedUntil(f, r.observed)
 }
 

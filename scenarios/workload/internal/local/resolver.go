@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"slices"
 	"sort"
 	"time"
 
@@ -15,7 +14,6 @@ import (
 	"tribune/scenarios/internal/dnsclient"
 	"tribune/scenarios/internal/model/dnsmodel"
 	"tribune/scenarios/workload/internal/base"
-	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )
 
@@ -245,8 +243,7 @@ func (r *Resolver) ask() error {
 // known returns how many writes of the zone the answer to a question that was sent at call must reflect.
 func (r *Resolver) known(call time.Duration) int {
 	faults := r.FaultLog().Faults
-	leaseHolds := base.HasTimingGuarantees(r.Plan.Scenario) &&
-		!slices.ContainsFunc(faults, func(f nemesis.FaultRecord) bool { return !leavesTimeAndDisks(f.Kind) })
+	leaseHolds := base.HasTimingGuarantees(r.Plan.Scenario) && r.FaultLog().LeasesHold()
 	var age time.Duration
 	switch stale := r.settings.AllowStale; {
 	case !stale && r.calmSince(call):

@@ -9,6 +9,7 @@ import (
 	"tribune/scenarios/internal/model/aclmodel"
 	"tribune/scenarios/internal/model/loginmodel"
 	"tribune/scenarios/workload/internal/base"
+	"tribune/sim/nemesis"
 )
 
 // circumstances returns what the model needs to know about a login between two observations.
@@ -24,8 +25,8 @@ func circumstances(faults base.FaultLog, m *method, k *key, j loginmodel.JWT, ca
 	}
 	clockKnown := hasLeader && call.leader == ret.leader
 	for _, f := range faults.Faults {
-		// These faults delay neither the timers of a running server nor its connections to clients.
-		if !slices.Contains([]string{"partition", "kill", "power", "restart", "clock-jump"}, f.Kind) {
+		// A server fetches keys on a timer, from a machine outside the cluster.
+		if f.Effects.Any(nemesis.DelaysTimers | nemesis.ReachesClients) {
 			l.Outages = append(l.Outages, loginmodel.Period{From: f.At, Until: cmp.Or(f.Until, loginmodel.Forever)})
 		}
 		clockKnown = clockKnown && f.At < call.at // a new fault may have moved the clock, or hidden another leader

@@ -88,7 +88,8 @@ func (l loginCase) check(c *client) {
 }
 
 func faultAt(at time.Duration, kind string) []nemesis.FaultRecord {
-	return []nemesis.FaultRecord{{At: at, Until: at + time.Second, Kind: kind}}
+	effects := nemesis.Topology{}.EffectsOf(nemesis.Fault{Kind: kind})
+	return []nemesis.FaultRecord{{At: at, Until: at + time.Second, Kind: kind, Effects: effects}}
 }
 
 func used(state tokenState, found, allowed bool) func(*client) {

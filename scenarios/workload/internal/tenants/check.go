@@ -2,7 +2,6 @@ package tenants
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/consul/api"
@@ -102,7 +101,7 @@ func (l faultLog) cutoff(u tokenUse) time.Duration {
 		return u.call - propagationTime
 	case current: // a secondary datacenter keeps what it had before the faults
 		return l.lastQuiet(u.call) - propagationTime
-	case u.inOtherDatacenter() || !l.leasesHold():
+	case u.inOtherDatacenter() || !l.LeasesHold():
 		return 0
 	}
 	stepDownTime := s.Latest(2 * s.Checks.Lag.Duration) // Lag is about one leader lease by default; 2 adds a margin
@@ -123,13 +122,6 @@ func (l faultLog) extendsCache() bool { return l.Scenario.Agent.ACLDownPolicy !=
 func (l faultLog) hasEncryptionOutages() bool {
 	e := l.Scenario.Agent.Encryption
 	return e == spec.EncryptionRollout || e == spec.EncryptionExpiring
-}
-
-// leasesHold reports whether no fault can have kept a deposed leader from stepping down in time.
-func (l faultLog) leasesHold() bool {
-	return !slices.ContainsFunc(l.Faults, func(f nemesis.FaultRecord) bool {
-		return f.Kind == "pause" || f.Kind == "clock-drift" || strings.HasPrefix(f.Kind, "disk-")
-	})
 }
 
 // quiet reports whether, between two times, all datacenters had started and recovered from all faults. It is
