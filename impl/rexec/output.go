@@ -2,6 +2,8 @@ package rexec
 
 import (
 	"context"
+	"fmt"
+	"sync"
 	"time"
 )
 
@@ -10,24 +12,60 @@ const (
 	chunkSize        = 4 << 10
 	flushDelay       = 500 * time.Millisecond
 	maxPendingWrites = 16              // writes of the command that may be queued
+	maxBacklog       = 256 << 10       // bytes; it becomes one chunk, which must fit into a value
 	defaultHeartbeat = 2 * time.Second // heartbeat interval of a job without Wait
 )
 
-// output receives the output of a command, and blocks the command while too many of its writes
-// are pending.
+// output receives the output of a command. While too many of its writes are pending, it blocks the command for up
+// to stallTime. After that the command runs on, and its output goes to a backlog.
 type output struct {
 	ctx     context.Context // done when the command is killed
 	pending chan []byte
+
+	mu      sync.Mutex
+	backlog []byte
+	dropped int // bytes that followed a full backlog
 }
 
 // Write implements io.Writer.
 func (o *output) Write(b []byte) (int, error) {
-	select {
-	case o.pending <- append([]byte(nil), b...):
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	stalled := len(o.backlog) > 0 && len(o.pending) == cap(o.pending)
+	if len(o.backlog) < maxBacklog {
+		o.backlog = append(o.backlog, b...)
+	} else {
+		o.dropped += len(b)
+	}
+	if stalled {
 		return len(b), nil
+	}
+	select {
+	case o.pending <- o.annotatedBacklog():
+		o.backlog = nil
+		o.dropped = 0
+	case <-time.After(stallTime):
 	case <-o.ctx.Done():
 		return 0, context.Cause(o.ctx)
 	}
+	return len(b), nil
+}
+
+func (o *output) annotatedBacklog() []byte {
+	if o.dropped == 0 {
+		return o.backlog
+	}
+	return fmt.Appendf(o.backlog, "\n[%d bytes of output were dropped while the servers did not respond]\n", o.dropped)
+}
+
+// close ends the output, once the command has exited.
+func (o *output) close() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if len(o.backlog) > 0 {
+		o.pending <- o.annotatedBacklog()
+	}
+	close(o.pending)
 }
 
 // forward passes the output to write, in chunks numbered from 0, until the command has ended or write fails.

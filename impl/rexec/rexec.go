@@ -11,11 +11,11 @@
 //	exit       the exit status, in decimal; 255 if the command could not run or died of a signal
 //
 // The session locks all these keys, which are deleted with it. Once the session has ended, writes
-// are refused, and the agent kills the command.
+// are refused, and the agent kills the command, unless the servers were away during the job.
 //
 //   - rexec.go handles calls and fetches jobs.
 //   - script.go keeps a script in a file while it runs.
-//   - output.go writes the output of a command.
+//   - output.go cuts the output of a command into chunks; report.go writes them, also across an outage.
 package rexec
 
 import (
@@ -133,11 +133,12 @@ func (r *Runner) run(ctx context.Context, payload []byte) error {
 	if err := r.write(ctx, call, AckKey, nil); err != nil {
 		return err
 	}
-	status, err := r.execute(ctx, call, job)
+	report := &reporter{runner: r, call: call}
+	status, err := r.execute(ctx, report, job)
 	if err != nil {
 		return err
 	}
-	return r.write(ctx, call, ExitKey, []byte(strconv.Itoa(status)))
+	return report.write(ctx, ExitKey, []byte(strconv.Itoa(status)))
 }
 
 // fetch reads a job. It tries a stale read first, to spread the load of all agents reading at once, and
@@ -180,10 +181,10 @@ func (r *Runner) write(ctx context.Context, call Call, name string, value []byte
 const failureStatus = 255
 
 // execute runs a job and writes its output. It returns an error only if a write to the key/value store fails.
-func (r *Runner) execute(ctx context.Context, call Call, job Job) (status int, err error) {
-	command, cleanup, err := r.command(call, job)
+func (r *Runner) execute(ctx context.Context, report *reporter, job Job) (status int, err error) {
+	command, cleanup, err := r.command(report.call, job)
 	if err != nil {
-		return failureStatus, r.write(ctx, call, outputKey(0), []byte(err.Error()))
+		return failureStatus, report.write(ctx, outputKey(0), []byte(err.Error()))
 	}
 	defer cleanup()
 	ctx, kill := context.WithCancel(ctx)
@@ -191,16 +192,18 @@ func (r *Runner) execute(ctx context.Context, call Call, job Job) (status int, e
 	out := &output{ctx: ctx, pending: make(chan []byte, maxPendingWrites)}
 	command.Stdout, command.Stderr = out, out
 	r.jobs.Go(func() {
-		defer close(out.pending)
+		defer out.close()
 		var runErr error
 		if status, runErr = system.Run(ctx, command); runErr != nil {
 			status = failureStatus
 			_, _ = io.WriteString(out, runErr.Error()) // if this fails, ctx has ended
 		}
 	})
-	err = out.forward(job.Wait, func(n int, chunk []byte) error { return r.write(ctx, call, outputKey(n), chunk) })
+	err = out.forward(job.Wait, func(n int, chunk []byte) error { return report.write(ctx, outputKey(n), chunk) })
 	if err != nil {
-		kill()
+		if !report.interrupted {
+			kill()
+		}
 		for range out.pending { // until the command has ended
 		}
 	}

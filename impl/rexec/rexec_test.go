@@ -18,6 +18,7 @@ import (
 
 	"tribune/harness/lab"
 	"tribune/impl/api"
+	"tribune/impl/fault"
 	"tribune/impl/host"
 	"tribune/impl/rexec"
 	"tribune/impl/system"
@@ -39,6 +40,7 @@ type store struct {
 	written      []string // "KEY VALUE", with KEY relative to p/SESSION/n1/
 	followersLag bool     // servers other than the leader have no data yet
 	sessionEnded bool
+	downUntil    time.Time // writes fail before this time
 	command      func(context.Context, system.Command) (int, error)
 	disk         *simdisk.Disk
 	runner       *rexec.Runner
@@ -58,6 +60,9 @@ func (s *store) KVApply(ctx context.Context, r api.KVApplyRequest) (api.KVApplyR
 	defer s.mu.Unlock()
 	if ctx.Err() != nil {
 		return api.KVApplyResponse{}, ctx.Err()
+	}
+	if time.Now().Before(s.downUntil) {
+		return api.KVApplyResponse{}, fault.New(fault.NoLeader, fault.TextNoLeader)
 	}
 	if r.Op != api.KVLock || r.Entry.Session != session {
 		s.Errorf("KVApply(%+v), want a lock by session %s", r, session)
@@ -292,6 +297,41 @@ func TestSessionEndOrCloseKillsCommand(t *testing.T) {
 				s.Errorf("%s: last write = %q, want no exit status", name, last)
 			}
 			s.checkWrites(s.deliver(validCall)[len(got):]) // a closed runner runs nothing
+		})
+	}
+}
+
+func TestCommandOutlastsOutage(t *testing.T) {
+	const outage = time.Minute
+	for _, sessionEnds := range []bool{false, true} {
+		withStore(t, rexec.Job{Command: "upgrade"}, func(s *store) {
+			s.command = func(ctx context.Context, c system.Command) (int, error) {
+				start := time.Now()
+				s.mu.Lock()
+				s.downUntil = start.Add(outage)
+				s.sessionEnded = sessionEnds
+				s.mu.Unlock()
+				for range 1000 {
+					fmt.Fprintf(c.Stdout, "%1000s", "")
+				}
+				if took := time.Since(start); took > time.Second {
+					s.Errorf("printing 1 MB during an outage took %v, want at most 1s", took)
+				}
+				time.Sleep(2 * outage)
+				if ctx.Err() != nil {
+					s.Errorf("the command was killed (session ended: %t), want it to finish", sessionEnds)
+				}
+				return 7, nil
+			}
+			written := s.deliver(validCall)
+			if sessionEnds {
+				s.checkWrites(written, "ack ")
+				return
+			}
+			got := strings.Join(strings.Fields(strings.Join(written, " ")), " ")
+			if !strings.Contains(got, "bytes of output were dropped") || !strings.HasSuffix(got, "exit 7") {
+				s.Errorf("Handle() wrote %q, want a note on dropped output, and exit 7", got)
+			}
 		})
 	}
 }
