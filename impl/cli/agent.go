@@ -59,6 +59,8 @@ func (c agentCall) run(args []string) (err error) {
 	}
 	out := &gatedWriter{out: c.Stdout}
 	defer out.open()
+	slowStart := time.AfterFunc(maxLogDelay, out.open)
+	defer slowStart.Stop()
 	log, closeLog, err := c.openLog(settings, out)
 	if err != nil {
 		return fmt.Errorf("log_file: %w", err)
@@ -207,6 +209,10 @@ func writePID(name string) error {
 	_, err = fmt.Fprintln(f, os.Getpid())
 	return errors.Join(err, f.Close())
 }
+
+// maxLogDelay is how long the log waits for the banner. An agent that takes longer to start may be waiting for
+// something, such as disk space, and its log says for what.
+const maxLogDelay = 3 * time.Second
 
 // gatedWriter buffers all writes until it is opened, so that the startup log appears after the
 // banner with the agent's settings.

@@ -320,3 +320,17 @@ func TestFatalErrorIsLogged(t *testing.T) {
 		}
 	})
 }
+
+func TestWaitingStartPrintsItsLog(t *testing.T) {
+	onMachine(t, func(t *testing.T, m *lab.Machine) {
+		args := []string{"-server", "-bootstrap", "-data-dir", "/data"}
+		runAgent(cli.Terminate, args...)
+		heal := m.Disk().Fail(simdisk.FailRule{Name: "full", Op: "write", Err: syscall.ENOSPC})
+		time.AfterFunc(30*time.Second, heal)
+		_, out, _ := runAgent(cli.Terminate, args...)
+		whileWaiting, _, started := strings.Cut(out, "==> Log data")
+		if !started || !strings.Contains(whileWaiting, "no space left") {
+			t.Errorf("tribune agent printed\n%s\nwant the full disk, and then the banner", out)
+		}
+	})
+}

@@ -80,19 +80,18 @@ func (c *call) exec(job rexec.Job, o execOptions) error {
 		return err
 	}
 	ctx := c.signalContext()
-	session, destroySession, err := c.keepSession(client, &capi.SessionEntry{Name: "Remote Exec",
-		TTL: capi.DefaultLockSessionTTL, Behavior: capi.SessionBehaviorDelete})
+	session, err := c.keepSession(client, &capi.SessionEntry{Name: "Remote Exec", Behavior: capi.SessionBehaviorDelete})
 	if err != nil {
 		return err
 	}
-	defer destroySession()
-	dir := path.Join(o.prefix, session) + "/"
+	defer session.destroy()
+	dir := path.Join(o.prefix, session.id) + "/"
 	defer func() {
 		if _, err := client.KV().DeleteTree(dir, nil); err != nil {
 			fmt.Fprintf(c.Stderr, "Failed to clean up %s: %v\n", dir, err)
 		}
 	}()
-	if err := c.startJob(ctx, client, job, o, session); err != nil {
+	if err := c.startJob(ctx, client, job, o, session.id); err != nil {
 		return err
 	}
 	r := results{call: c, kv: client.KV(), dir: dir, options: o, seen: map[string]bool{}}

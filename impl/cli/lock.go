@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"path"
 	"strings"
-	"sync"
 	"time"
 
 	capi "github.com/hashicorp/consul/api"
@@ -126,13 +125,12 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 		restoreSignals() // no child is running yet, so let a second signal kill the process
 		abort()
 	})
-	session, destroySession, err := c.keepSession(client, &capi.SessionEntry{Name: o.name, TTL: capi.DefaultLockSessionTTL,
-		Behavior: sessionBehavior(o.limit)})
+	session, err := c.keepSession(client, &capi.SessionEntry{Name: o.name, Behavior: sessionBehavior(o.limit)})
 	if err != nil {
 		return fmt.Errorf("lock acquisition failed: %w", err)
 	}
-	defer destroySession()
-	l, err := newLocker(client, prefix, session, o)
+	defer session.destroy()
+	l, err := newLocker(client, prefix, session.id, o)
 	if err != nil {
 		return fmt.Errorf("lock setup failed: %w", err)
 	}
@@ -147,7 +145,11 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	var failed bool
 	ran := stopWatching()
 	if ran {
-		failed = c.runChild(stopCtx, forceCtx, lost, child, o)
+		doubted, endWatch := session.watch(lost)
+		failed = c.runChild(stopCtx, forceCtx, doubted, child, o)
+		if err := endWatch(); err != nil {
+			return err // a request to release the lock would hang too
+		}
 		context.AfterFunc(stopCtx, restoreSignals) // the child has exited, so let a second signal kill the process
 	}
 	if err := l.release(); err != nil {
@@ -243,21 +245,4 @@ func (c *call) verbosef(verbose bool, format string, args ...any) {
 	if verbose {
 		printf(c.Stdout, format+"\n", args...)
 	}
-}
-
-// keepSession creates a session and renews it in the background. destroy ends the session.
-func (c *call) keepSession(client *capi.Client, s *capi.SessionEntry) (id string, destroy func(), err error) {
-	id, err = c.createSession(client, s)
-	if err != nil {
-		return "", nil, fmt.Errorf("failed to create session: %w", err)
-	}
-	done := make(chan struct{})
-	var renewer sync.WaitGroup
-	renewer.Go(func() {
-		_ = client.Session().RenewPeriodic(s.TTL, id, nil, done) // callers notice a lost session from its keys
-	})
-	return id, func() {
-		close(done)
-		renewer.Wait()
-	}, nil
 }

@@ -6,6 +6,8 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -399,4 +401,41 @@ func TestLockStopsWaitingAtSignal(t *testing.T) {
 			wg.Wait()
 		})
 	}
+}
+
+func TestLockStopsChildIfAgentHangs(t *testing.T) {
+	withLocalAgent(t, func(a *localAgent) {
+		freeze := time.Now().Add(time.Minute)
+		proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: localAddress + ":8500"})
+		proxy.Transport = &http.Transport{DisableKeepAlives: true}
+		proxy.ErrorHandler = func(http.ResponseWriter, *http.Request, error) {}
+		proxy.ModifyResponse = func(r *http.Response) error {
+			if time.Now().After(freeze) {
+				<-r.Request.Context().Done()
+			}
+			return nil
+		}
+		server := &http.Server{Addr: localAddress + ":9500", Handler: proxy}
+		go server.ListenAndServe()
+		defer server.Close()
+		time.Sleep(time.Second)
+
+		for _, holders := range []string{"1", "2"} {
+			var ranOn time.Duration
+			a.commands = func(ctx context.Context, _ system.Command) (int, error) {
+				<-ctx.Done()
+				ranOn = time.Since(freeze)
+				return 0, ctx.Err()
+			}
+			line := fmt.Sprintf("lock -http-addr %s -n %s app%[2]s child", server.Addr, holders)
+			status, _, stderr := a.run(line, 0)
+			if status != 1 || !strings.Contains(stderr, "could not be renewed") {
+				a.Errorf("%s: status %d, stderr %q; want 1 and the failed renewal", line, status, stderr)
+			}
+			if ranOn < 15*time.Second || ranOn > 25*time.Second {
+				a.Errorf("%s: the child was stopped %v after the agent froze, want 15s to 25s", line, ranOn)
+			}
+			freeze = time.Now().Add(time.Minute)
+		}
+	})
 }
