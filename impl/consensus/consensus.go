@@ -193,7 +193,8 @@ var errUnknownAddress = errors.New("address of the server is unknown")
 func (n *Node) startRaft(c Config) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("starting raft on %s: %v", c.Dir, r)
+			cause := cmp.Or(n.log.firstErr(), fmt.Errorf("%v", r)) // raft's panic does not wrap the disk's error
+			err = fmt.Errorf("starting raft on %s: %w", c.Dir, cause)
 		}
 	}()
 	if n.raft, err = raft.NewRaft(n.settings(c), n.state, n.entries, n.log, n.snapshots, n.serial); err != nil {

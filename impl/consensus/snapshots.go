@@ -9,6 +9,7 @@ import (
 	"hash"
 	"hash/crc32"
 	"io"
+	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -66,7 +67,7 @@ func openSnapshots(dir string, log *slog.Logger) (*snapshotStore, error) {
 // names lists the files with a suffix, newest first.
 func (s *snapshotStore) names(suffix string) ([]string, error) {
 	entries, err := os.ReadDir(s.dir)
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // Create restores the directory
 		return nil, err
 	}
 	var names []string
@@ -91,7 +92,11 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 		return nil, fmt.Errorf("encode snapshot metadata: %w", err)
 	}
 	name := filepath.Join(s.dir, meta.ID+snapshotTemp)
-	f, err := system.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	var f *os.File
+	err = system.InDir(s.dir, func() (err error) {
+		f, err = system.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -208,6 +213,9 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 	var list []*raft.SnapshotMeta
 	for _, name := range names {
 		meta, r, err := s.Open(strings.TrimSuffix(name, snapshotSuffix))
+		if system.IsOutOfDescriptors(err) {
+			return nil, err // says nothing about the file
+		}
 		if err != nil {
 			s.log.Error("ignoring an unreadable snapshot", "error", err)
 			continue
@@ -235,6 +243,9 @@ func (s *snapshotStore) check(first, last uint64) (intact raft.SnapshotMeta, err
 			_ = r.Close() // opened read-only
 			intact = *meta
 			break
+		}
+		if system.IsOutOfDescriptors(err) {
+			return intact, err
 		}
 		if corrupt != nil {
 			continue

@@ -7,13 +7,14 @@ import (
 	"path/filepath"
 
 	"github.com/hashicorp/raft"
+	wal "github.com/hashicorp/raft-wal"
 
 	"tribune/impl/system"
 )
 
 // A full disk loses no data: the log ends with the last complete write, as after a crash, and the
 // state machine keeps its state. So after a write that failed for lack of space, the Node is closed
-// and, once there is space, opened again in the same process.
+// and, once there is space, opened again in the same process. The same goes for a lack of file descriptors.
 
 const (
 	spaceProbeFile = "room"  // written to test for free space
@@ -22,6 +23,10 @@ const (
 
 // IsDiskFull reports whether an error means a full disk.
 func IsDiskFull(err error) bool { return system.IsDiskFull(err) }
+
+// IsRotationFailure reports whether a write failed because the log's next segment could not be created. That happens
+// in the background, and raft-wal only logs the cause, which may have passed since. Reopen completes the rotation.
+func IsRotationFailure(err error) bool { return errors.Is(err, wal.ErrSealed) }
 
 // CheckFreeSpace writes a probe file, and returns an error if that fails. Pass the error to IsDiskFull to detect a
 // full disk. The error of a failed log write does not always show that cause: if raft-wal fails to create its next

@@ -28,7 +28,7 @@ func (p *peers) save(addresses []string) error {
 	if err != nil || bytes.Equal(b, p.content) {
 		return err
 	}
-	if err := system.ReplaceFile(p.file, b); err != nil {
+	if err := system.SaveFile(p.file, b); err != nil {
 		return err
 	}
 	p.content = b
@@ -88,7 +88,7 @@ func parsePeers(b []byte) ([]string, error) {
 // forget moves the addresses, if any, to the file with leftSuffix, and leaves an empty list in their place.
 func (p *peers) forget() error {
 	if p.content != nil && string(p.content) != noPeers {
-		if err := system.ReplaceFile(p.file+leftSuffix, p.content); err != nil {
+		if err := system.SaveFile(p.file+leftSuffix, p.content); err != nil {
 			return err
 		}
 	}

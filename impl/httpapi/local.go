@@ -33,7 +33,7 @@ type Local interface {
 	// Changed returns a channel that is closed at the next change of a service or a check.
 	Changed() <-chan struct{}
 	// Flush waits until the catalog has received all changes except delayed check outputs, or an attempt has
-	// failed. It gives up after ten seconds, when the context is done, or when anti-entropy has stopped.
+	// failed. It gives up when the servers do not respond, after ten seconds, or when the context is done.
 	Flush(context.Context)
 }
 

@@ -65,7 +65,7 @@ func (f files) saveChecks(checks []api.CheckDefinition) error {
 func (f files) save(dir, id string, v any) error {
 	b, err := json.Marshal(v)
 	if err == nil {
-		err = system.ReplaceFile(f.file(dir, id), b)
+		err = system.SaveFile(f.file(dir, id), b)
 	}
 	if err != nil {
 		return fmt.Errorf("save the registration of %q: %w", id, err)
@@ -80,11 +80,8 @@ func (f files) saveTTLResult(result ttlResult) error {
 	if err != nil {
 		return err
 	}
-	file, err := os.OpenFile(f.file(ttlResultsDir, result.ID), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err == nil {
-		_, err = file.Write(b)
-		err = errors.Join(err, file.Close())
-	}
+	name := f.file(ttlResultsDir, result.ID)
+	err = system.InDir(filepath.Dir(name), func() error { return os.WriteFile(name, b, 0o600) })
 	if err != nil {
 		return fmt.Errorf("save the result of check %q: %w", result.ID, err)
 	}
@@ -101,7 +98,7 @@ func (f files) deleteChecks(ids ...string) error {
 // the services directory, because the service's removal may not be durable yet: after a power failure the
 // service would come back without the check.
 func (f files) deleteObsoleteCheck(id string) error {
-	if err := system.SyncDir(filepath.Join(f.dir, servicesDir)); err != nil {
+	if err := f.syncDir(servicesDir); err != nil {
 		return fmt.Errorf("remove the check %q: %w", id, err)
 	}
 	return f.remove(checksDir, id) // its TTL result still holds for a check of the configuration
@@ -118,10 +115,15 @@ func (f files) remove(dir string, ids ...string) error {
 		}
 	}
 	// Sync even if no file existed, since an earlier removal may not be durable.
-	if err := system.SyncDir(filepath.Join(f.dir, dir)); err != nil {
+	if err := f.syncDir(dir); err != nil {
 		return fmt.Errorf("remove the file of %q: %w", ids[0], err)
 	}
 	return nil
+}
+
+func (f files) syncDir(dir string) error {
+	name := filepath.Join(f.dir, dir)
+	return system.InDir(name, func() error { return system.SyncDir(name) })
 }
 
 // lacksService reports whether a service is known to have no file, under its SHA-256 name or the legacy MD5 name.

@@ -8,7 +8,7 @@
 //   - authorize.go checks a token's permission to change a registration.
 //   - update.go handles the results of checks.
 //   - table.go holds the state; read.go serves queries about it.
-//   - sync.go schedules anti-entropy; diff.go finds differences, push.go writes them.
+//   - sync.go schedules anti-entropy; diff.go finds differences, push.go writes them, flush.go waits for that.
 //   - files.go keeps registrations across restarts; stored.go decodes them, also in Consul's format.
 //
 // A running check is a Probe. The Prober that creates probes is passed in.
@@ -162,8 +162,8 @@ func (s *State) SetDiscardOutput(discard bool) {
 func (s *State) Sync() { trigger(s.sync.fullSyncNow) }
 
 // Flush waits until all changes except delayed outputs (Config.OutputDelay) have been pushed to the catalog, or
-// an attempt has failed. It gives up after ten seconds, when ctx is done, or when anti-entropy stops. It lets the
-// HTTP API write a change to the catalog before responding, as Consul does.
+// an attempt has failed. It gives up when the servers do not respond, after ten seconds, when ctx is done, or when
+// anti-entropy stops. It lets the HTTP API write a change to the catalog before responding, as Consul does.
 func (s *State) Flush(ctx context.Context) { s.sync.flush(ctx) }
 
 // push wakes the syncer to write pending changes to the catalog. It does not wait.

@@ -281,6 +281,7 @@ func (s *syncer) finish(err error, done func()) error {
 	if err != nil && !denied {
 		return err
 	}
+	s.progress.record()
 	if denied {
 		s.log.Warn("the catalog denied a write of this agent", "error", err,
 			"hint", "a service needs a token with service:write, and the node needs an agent token with its node "+

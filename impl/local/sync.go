@@ -23,9 +23,6 @@ const (
 	maxRetryDelay = 15 * time.Second
 	// syncTimeout bounds one sync, including its reads of the catalog and all its pushes.
 	syncTimeout = 30 * time.Second
-	// flushTimeout bounds the wait for a change to reach the catalog. It exceeds the time for which
-	// a request waits for a leader election.
-	flushTimeout = 10 * time.Second
 )
 
 // syncer keeps the catalog in sync with a table.
@@ -36,42 +33,12 @@ type syncer struct {
 	pushNow     chan struct{} // push pending changes now
 	fullSyncNow chan struct{} // run a full sync now
 	// flushes receives channels that run closes after the next sync, whether or not it succeeds.
-	flushes chan chan struct{}
-	done    chan struct{} // closed when run has ended
+	flushes  chan chan struct{}
+	done     chan struct{} // closed when run has ended
+	progress progress
 
 	nodeLogged bool // the node has been logged as synced
 	tookOver   bool // see Config.Takeover
-}
-
-// flush is State.Flush.
-func (s *syncer) flush(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
-	defer cancel()
-	pushed := make(chan struct{})
-	select {
-	case s.flushes <- pushed:
-	case <-s.done:
-		return
-	case <-ctx.Done():
-		return
-	}
-	select {
-	case <-pushed:
-	case <-s.done:
-	case <-ctx.Done():
-	}
-}
-
-// pendingFlushes returns the channels of concurrent flushes.
-func (s *syncer) pendingFlushes() (all []chan struct{}) {
-	for {
-		select {
-		case pushed := <-s.flushes:
-			all = append(all, pushed)
-		default:
-			return all
-		}
-	}
 }
 
 // scaledInterval returns the time between full syncs for a cluster of the given size.
@@ -141,6 +108,7 @@ func (s *syncer) sync(ctx context.Context, full bool) error {
 		case err != nil:
 			return err
 		}
+		s.progress.record()
 	}
 	return s.pushAll(ctx)
 }

@@ -79,7 +79,7 @@ func TestFlushWaitsForCatalog(t *testing.T) {
 			a.Flush(a.Context())
 			return time.Since(start)
 		}
-		a.catalog.latency = time.Second
+		a.catalog.latency = 400 * time.Millisecond
 		a.must(a.AddService(web(ttl("alive")), false))
 		a.settle()
 		a.must(a.AddCheck(api.CheckDefinition{Name: "x", TTL: time.Minute})) // while the service is written
@@ -99,8 +99,10 @@ func TestFlushWaitsForCatalog(t *testing.T) {
 		timeFlush()
 		a.catalog.latency = time.Minute
 		a.must(a.RemoveService("web1"))
-		if d := timeFlush(); d != 10*time.Second {
-			t.Errorf("Flush() with a catalog that does not respond took %v, want 10s", d)
+		for _, want := range []time.Duration{time.Second, 200 * time.Millisecond} {
+			if d := timeFlush(); d != want {
+				t.Errorf("Flush() with a catalog that does not respond took %v, want %v", d, want)
+			}
 		}
 		a.StopSync()
 		if d := timeFlush(); d != 0 {

@@ -2,6 +2,7 @@ package server
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -53,6 +54,27 @@ func (s *Server) tryBootstrap() (done bool) {
 		return false // more servers than expected: the initial voters bootstrap, and add this one
 	}
 	return s.createGroup(group)
+}
+
+// whyNoGroup tells the operator what a server without a raft group waits for.
+func (s *Server) whyNoGroup() string {
+	expect := s.config.BootstrapExpect
+	if s.config.Bootstrap {
+		expect = 1
+	}
+	if expect == 0 {
+		return "this server waits to be added to a cluster; join it to one, or set bootstrap_expect to start a new one"
+	}
+	group, _, conflict := initialVoters(s.servers(), s.Raft().ID(), expect)
+	switch {
+	case conflict != "":
+		return fmt.Sprintf("bootstrap_expect is %d here, but not on %s; give all servers the same value", expect, conflict)
+	case len(group) < expect:
+		return fmt.Sprintf("bootstrap_expect is %d, and this server sees %d, itself included; start the others, "+
+			"and check retry_join", expect, len(group))
+	}
+	return fmt.Sprintf("the %d servers of bootstrap_expect have joined, but this one is in no raft group yet; "+
+		"check that they reach each other's server ports", expect)
 }
 
 // initialVoters returns the members of the first group: up to expect live servers, those with the

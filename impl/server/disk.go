@@ -10,20 +10,22 @@ import (
 
 	"tribune/impl/consensus"
 	"tribune/impl/fault"
+	"tribune/impl/system"
 )
 
-// raftState holds the server's raft node and related state. If the node fails on a full disk, it is closed: the
+// raftState holds the server's raft node and related state. If the node fails in a shortage, it is closed: the
 // server refuses all requests that need a leader, and stale reads return the last state. The node is reopened
-// once there is free space.
+// once the shortage is over.
 type raftState struct {
 	node       atomic.Pointer[consensus.Node]
-	failed     chan error     // receives the error that stops the server
-	supervisor sync.WaitGroup // waits for superviseRaft, the only writer of node after the start
+	shortage   atomic.Pointer[shortage] // why node was last closed
+	failed     chan error               // receives the error that stops the server
+	supervisor sync.WaitGroup           // waits for superviseRaft, the only writer of node after the start
 	health     healthHistory
 	lastRun    time.Time // when the server last ran before this start; zero: unknown
 }
 
-// diskPollInterval is the time between checks for free space on a full disk.
+// diskPollInterval is the time between attempts to open the raft node in a shortage.
 const diskPollInterval = 2 * time.Second
 
 // openRaft opens the server's raft node. On a full disk it waits for free space.
@@ -54,7 +56,7 @@ func (s *Server) openRaft(ctx context.Context) error {
 	}
 }
 
-// superviseRaft reopens the raft node if it fails while the disk is full. Any other raft failure stops the server.
+// superviseRaft reopens the raft node if it fails because of a shortage. Any other raft failure stops the server.
 func (s *Server) superviseRaft() {
 	for {
 		var err error
@@ -63,25 +65,32 @@ func (s *Server) superviseRaft() {
 			return
 		case err = <-s.Raft().Failed():
 		}
-		if !consensus.IsDiskFull(err) && !consensus.IsDiskFull(s.Raft().CheckFreeSpace()) {
+		lack := shortageOf(err)
+		if lack == nil {
+			lack = shortageOf(s.Raft().CheckFreeSpace())
+		}
+		if lack == nil && consensus.IsRotationFailure(err) {
+			lack = &shortage{"this server could not create a file of its raft log", "a retry succeeds"}
+		}
+		if lack == nil {
 			s.raft.failed <- err
 			return
 		}
-		s.log.Error("the disk is full: this server refuses writes and takes no part in the raft group until there "+
-			"is free space", "error", err)
+		s.raft.shortage.Store(lack)
+		s.log.Error(lack.cause+": it refuses writes and takes no part in the raft group until "+lack.until, "error", err)
 		if err := s.Raft().Close(); err != nil {
-			s.log.Debug("closing the raft log on a full disk", "error", err)
+			s.log.Debug("closing the failed raft log", "error", err)
 		}
-		if err := s.awaitDiskSpace(); err != nil {
+		if err := s.reopenRaft(); err != nil {
 			s.raft.failed <- err
 			return
 		}
 	}
 }
 
-// awaitDiskSpace retries reopening the raft node while the disk is full. It returns nil on success or when the
+// reopenRaft retries reopening the raft node while there is a shortage. It returns nil on success or when the
 // server closes.
-func (s *Server) awaitDiskSpace() error {
+func (s *Server) reopenRaft() error {
 	for {
 		select {
 		case <-s.ctx.Done():
@@ -91,19 +100,38 @@ func (s *Server) awaitDiskSpace() error {
 		node, err := s.Raft().Reopen(s.port.Raft())
 		if err == nil {
 			s.raft.node.Store(node)
-			s.log.Info("the disk has free space: this server takes part in the raft group again")
+			s.log.Info("the raft log can be written: this server takes part in the raft group again")
 			return nil
 		}
-		if !consensus.IsDiskFull(err) {
+		lack := shortageOf(err)
+		if lack == nil {
 			return err
 		}
+		s.raft.shortage.Store(lack)
 	}
 }
 
-// errDiskFull returns the error for requests that need a leader while the disk is full.
-func errDiskFull() error {
-	return fault.New(fault.Unavailable,
-		"the disk of this server is full: it serves only stale reads until there is free space")
+// A shortage keeps a server from writing its log for a while, but damages nothing.
+type shortage struct{ cause, until string }
+
+// shortageOf returns the shortage that caused err, or nil.
+func shortageOf(err error) *shortage {
+	switch {
+	case consensus.IsDiskFull(err):
+		return &shortage{"the disk of this server is full", "there is free space"}
+	case system.IsOutOfDescriptors(err):
+		return &shortage{"this server has too many open files", "connections close or its limit (ulimit -n) is raised"}
+	}
+	return nil
+}
+
+// errRaftClosed returns the error for requests that need a leader while the raft node is closed.
+func (s *Server) errRaftClosed() error {
+	lack := s.raft.shortage.Load()
+	if lack == nil {
+		return fault.New(fault.Unavailable, "this server is shutting down")
+	}
+	return fault.New(fault.Unavailable, "%s: it serves only stale reads until %s", lack.cause, lack.until)
 }
 
 // A leader with a stalled disk still sends heartbeats, since raft writes its log in one goroutine

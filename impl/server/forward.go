@@ -67,7 +67,7 @@ func (s *Server) tryLeader(ctx context.Context, c *call, wait time.Duration) err
 		return fault.New(fault.NotLeader, "this server is not the leader")
 	}
 	if s.Raft().Closed() && s.ctx.Err() == nil {
-		return errDiskFull()
+		return s.errRaftClosed()
 	}
 	id, address := s.Raft().Leader()
 	if address == "" || id == s.Raft().ID() {

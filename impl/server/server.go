@@ -285,9 +285,14 @@ func (s *Server) watchMembers() {
 	s.acl.MembersChanged()
 	s.duties.MembersChanged(s.pool.Members())
 	done := s.tryBootstrap()
+	logged := ""
 	for {
 		var retry <-chan time.Time
 		if !done {
+			if reason := s.whyNoGroup(); reason != logged {
+				s.log.Info("cannot bootstrap yet", "reason", reason)
+				logged = reason
+			}
 			retry = time.After(bootstrapRetryInterval)
 		}
 		select {

@@ -80,6 +80,9 @@ func (s *Server) explainNoLeader(err error) error {
 	if fault.Of(err) != fault.NoLeader || groupErr != nil {
 		return err
 	}
+	if len(group) == 0 {
+		return fmt.Errorf("%w: %s", err, s.whyNoGroup())
+	}
 	known := s.servers()
 	voters, alive := 0, 0
 	for _, m := range group {

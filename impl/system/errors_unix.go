@@ -12,6 +12,11 @@ func IsDiskFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
+// IsOutOfDescriptors reports whether an error means that the process or the machine can open no more files.
+func IsOutOfDescriptors(err error) bool {
+	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
+}
+
 // IsReadOnly reports whether an error means a read-only file system.
 func IsReadOnly(err error) bool { return errors.Is(err, syscall.EROFS) }
 

@@ -17,6 +17,11 @@ func IsDiskFull(err error) bool {
 		errors.Is(err, windows.ERROR_DISK_QUOTA_EXCEEDED)
 }
 
+// IsOutOfDescriptors reports whether an error means that the process or the machine can open no more files.
+func IsOutOfDescriptors(err error) bool {
+	return errors.Is(err, windows.ERROR_TOO_MANY_OPEN_FILES) || errors.Is(err, windows.ERROR_NO_SYSTEM_RESOURCES)
+}
+
 // IsReadOnly reports whether an error means a read-only file system.
 func IsReadOnly(err error) bool { return errors.Is(err, windows.ERROR_WRITE_PROTECT) }
 

@@ -35,6 +35,23 @@ func MakeDir(name string, perm fs.FileMode) error {
 	return nil
 }
 
+// InDir calls op, which needs the directory dir. If that is missing, InDir creates it for its owner alone, and calls
+// op again: cleaners of temporary files remove empty directories, also those of a running program.
+func InDir(dir string, op func() error) error {
+	if err := op(); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := MakeDir(dir, 0o700); err != nil {
+		return err
+	}
+	return op()
+}
+
+// SaveFile is like ReplaceFile, but creates the file's directory if it is missing.
+func SaveFile(name string, data []byte) error {
+	return InDir(filepath.Dir(name), func() error { return ReplaceFile(name, data) })
+}
+
 // OpenFile is like os.OpenFile, but waits for a file that is in use.
 func OpenFile(name string, flag int, perm fs.FileMode) (f *os.File, err error) {
 	err = retryInUse(func() error {

@@ -47,8 +47,8 @@ func unsyncedKeyring() Mutant {
 			Name: "unsynced-keyring",
 			Why:  "a power failure leaves old keys, or none",
 			File: "tribune/impl/internal/encryption/keyring/keyring.go",
-			Old:  "	return system.ReplaceFile(file, data)\n",
-			New:  "	_ = system.ReplaceFile\n	return os.WriteFile(file, data, 0o600)\n",
+			Old:  "	return system.SaveFile(file, data)\n",
+			New:  "	_ = system.SaveFile\n	return os.WriteFile(file, data, 0o600)\n",
 		}},
 	}
 }

@@ -85,7 +85,7 @@ func (s *Schedule) Run(ctx context.Context) {
 		case <-time.After(wait):
 		}
 		wait = c.Interval
-		if err := s.save(); err != nil {
+		if err := system.InDir(c.Dir, s.save); err != nil {
 			s.failures.Inc()
 			c.Logger.Error("scheduled snapshot failed", "error", err, "retry_in", shortDelay)
 			wait = shortDelay

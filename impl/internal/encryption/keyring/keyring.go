@@ -131,7 +131,7 @@ func writeFile(file string, keys [][]byte) error {
 	if err != nil {
 		return err
 	}
-	return system.ReplaceFile(file, data)
+	return system.SaveFile(file, data)
 }
 
 // Memberlist returns the keyring for memberlist's configuration.
