@@ -366,7 +366,8 @@ func (m *Monitor) checkDeposed(next verdict.Leader) {
 		return
 	}
 	last := m.leaders[len(m.leaders)-1]
-	if !slices.ContainsFunc(scenario.AllFaults(), func(f spec.Fault) bool { return f.Target == last.Server }) {
+	topology := scenario.FaultTopology()
+	if !slices.ContainsFunc(scenario.AllFaults(), func(f spec.Fault) bool { return topology.Names(f, last.Server) }) {
 		invariant.UndisturbedLeader.Violate(m.cluster.World,
 			"%s was the leader in term %d and no fault targeted it by name, but %s is the leader in term %d",
 			last.Server, last.Term, next.Server, next.Term)

@@ -120,6 +120,7 @@ func (c *checker) check() {
 	if c.err != nil {
 		return // FaultTopology lists every node, so it needs valid node counts
 	}
+	c.zones()
 	c.upgrade()
 	topology := s.FaultTopology()
 	for i, f := range s.Faults {
@@ -399,7 +400,7 @@ func (c *checker) targets() []string {
 	}
 	targets := []string{"random", faults.Leader, nemesis.Follower().Name, "minority", "majority", "all", faults.Holder,
 		faults.Agent, Link}
-	return append(targets, largest.FaultTopology().Servers...)
+	return slices.Concat(targets, largest.ServersOf(0), largest.ZoneNames())
 }
 
 // bounds checks a pair of a minimum and a maximum.

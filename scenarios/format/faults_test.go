@@ -15,7 +15,7 @@ func TestErrorsIncludeHints(t *testing.T) {
 		"faults: [{kind: kill, until: 5s}]":      `unknown key "until"; did you mean "for"?`,
 		"faults: [{kind: kill, duration: 5s}]":   `unknown key "duration"; did you mean "for"?`,
 		"faults: [{kind: kill, trigger: x}]":     `unknown key "trigger"; did you mean "on"?`,
-		"topology: {machines: 3}":                `unknown key "machines" (valid here: servers, agents, clients)`,
+		"topology: {machines: 3}":                `unknown key "machines" (valid here: servers, agents, clients, zones)`,
 		"faults: [{kind: partition}]":            `or groups such as [[a, b], [c]]`,
 		"faults: [{kind: partition, groups: 2}]": `groups takes lists of nodes, such as [[a, b], [c]], not "2"`,
 		"clocks: {start: tomorrow}":              `clocks.start: "tomorrow" is not a date or a time, such as 2038-01-19`,

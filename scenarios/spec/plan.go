@@ -65,6 +65,8 @@ func (s Scenario) FaultTopology() nemesis.Topology {
 		Others:  agentNames(s.Topology.Agents),
 		Other:   faults.Agent,
 		Sites:   s.sites(),
+		Zones:   s.zoneSites(),
+		ZoneOf:  s.ZoneOf,
 		Roles:   faults.Roles(),
 		Points:  faults.Triggers(),
 	}

@@ -1,7 +1,7 @@
 // Package spec defines the content of a scenario file, and the plan of a run.
 //
 //   - scenario.go: the keys of a file; defaults.go: their defaults; groups.go: the numbers of clients.
-//   - acl.go, audits.go, datacenters.go, encryption.go, steps.go, upgrade.go: the settings of these features.
+//   - acl.go, audits.go, datacenters.go, encryption.go, steps.go, upgrade.go, zones.go: the settings of these features.
 //   - plan.go: the clocks and fault injections that a seed generates; names.go: the names of the nodes.
 package spec
 
@@ -78,6 +78,8 @@ type Topology struct {
 	Servers int `yaml:"servers" example:"5"` // in the first datacenter
 	Agents  int `yaml:"agents"`              // client agents, each with services
 	Clients int `yaml:"clients" example:"5"` // KV clients
+	// Zones divides the first datacenter. It is a pointer so that a Topology is comparable; see Scenario.Zones.
+	Zones *[]Zone `yaml:"zones" json:",omitempty" accepts:"a list, such as [east, west] or [{name: east, servers: 3, agents: 40}, west]"`
 }
 
 // Explore holds the bounds from which `simctl explore` and storms generate scenarios. A pair is the minimum

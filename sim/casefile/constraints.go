@@ -14,6 +14,7 @@ const (
 	fraction = "share"
 	factor   = "factor"
 	positive = "positive"
+	nameList = "names"
 )
 
 // displayName returns the name of a value for messages, such as workload.rate. For faults[2].rate it is

@@ -73,6 +73,13 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 	if _, null := n.(*ast.NullNode); (null || n == nil) && path != "" {
 		return nil // a key without a value keeps the default
 	}
+	if into.Kind() == reflect.Pointer {
+		into.Set(reflect.New(into.Type().Elem()))
+		into = into.Elem()
+	}
+	if list, ok := n.(*ast.SequenceNode); ok && takes == nameList {
+		return d.names(path, list, into)
+	}
 	invalid := func() error {
 		return errorAt(unresolved,
 			fmt.Sprintf("%s takes %s, not %s", displayName(path), describeValid(into.Type(), tag), describeNode(n)))
@@ -86,6 +93,9 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 	switch into.Kind() {
 	case reflect.Struct:
 		m, ok := n.(ast.MapNode)
+		if short, has := shortField(into.Type()); has && !ok {
+			return d.value(path, n, into.FieldByIndex(short.Index), short.Tag)
+		}
 		if !ok {
 			return invalid()
 		}
@@ -122,6 +132,29 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 		}
 	}
 	return nil
+}
+
+// names reads a list into a string, with commas between the entries.
+func (d *decoder) names(path string, list *ast.SequenceNode, into reflect.Value) error {
+	var names []string
+	if err := d.elements(path, list, reflect.ValueOf(&names).Elem(), ""); err != nil {
+		return err
+	}
+	if len(names) == 0 {
+		return errorAt(list, displayName(path)+" takes at least one name, not an empty list")
+	}
+	into.SetString(strings.Join(names, ", "))
+	return nil
+}
+
+// shortField returns the field of a struct that has the tag "short".
+func shortField(t reflect.Type) (reflect.StructField, bool) {
+	for f := range t.Fields() {
+		if f.Tag.Get("short") != "" {
+			return f, true
+		}
+	}
+	return reflect.StructField{}, false
 }
 
 // applyFactorTags calls convertSignedPercent for each field of struct v whose tag factor:"KEY=VALUE" matches the

@@ -27,6 +27,10 @@ import (
 //   - share: a fraction, written as a number or as a percentage such as 5%
 //   - factor: the same, but a signed percentage is relative to 1: +10% is 1.1
 //   - positive: above zero, if the file gives a value
+//   - names: a string, or a list whose entries are then joined by commas
+//
+// A pointer stays nil unless the file gives a value. In place of a struct, a file may give only the value of its
+// field with the tag short:"true".
 //
 // A share field with the tag factor:"KEY=VALUE" is read as a factor if the struct's key KEY has the value VALUE. The
 // tag "alias" gives an older key that is still accepted. The fields of an inlined struct count as keys of the enclosing
@@ -82,7 +86,7 @@ func (e *lineError) Error() string { return e.text }
 
 // keys lists the paths of all valid keys in v, such as workload.rate.
 func keys(parent string, v reflect.Value) []string {
-	if v.Kind() == reflect.Slice {
+	for v.Kind() == reflect.Slice || v.Kind() == reflect.Pointer {
 		v = reflect.Zero(v.Type().Elem())
 	}
 	if v.Kind() != reflect.Struct || v.Type() == reflect.TypeFor[Duration]() {

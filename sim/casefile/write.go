@@ -76,10 +76,20 @@ func flowStyle(v, defaults reflect.Value) string {
 	}
 	var parts []string
 	switch v.Kind() {
+	case reflect.Pointer:
+		if v.IsNil() {
+			return "null"
+		}
+		return flowStyle(v.Elem(), reflect.Zero(v.Type().Elem()))
 	case reflect.Struct:
 		eachField(v, defaults, func(key string, v, defaults reflect.Value) {
 			parts = append(parts, key+": "+flowStyle(v, defaults))
 		})
+		if short, ok := shortField(v.Type()); ok && len(parts) == 1 {
+			if value := v.FieldByIndex(short.Index); !value.IsZero() {
+				return flowStyle(value, reflect.Zero(short.Type))
+			}
+		}
 		return "{" + strings.Join(parts, ", ") + "}"
 	case reflect.Map:
 		for _, key := range v.MapKeys() {

@@ -140,6 +140,9 @@ func (c Topology) GenerateInjections(faults []Fault, seed uint64, duration time.
 
 // regenerate chooses new nodes and new jitter for an injection that has not begun before the time at.
 func (c Topology) regenerate(s Injection, at time.Duration, r *rand.Rand) Injection {
+	if s.Stagger.Duration > 0 {
+		return s // its turns keep their order and distance
+	}
 	c.pickNodes(&s, r)
 	jitter := s.Jitter.Duration
 	due := s.At.Duration + time.Duration(s.Turn)*s.Every.Duration

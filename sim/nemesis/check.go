@@ -77,7 +77,7 @@ func (c *checker) checkFault(end time.Duration) {
 		if (f.Shape == "isolate" || f.Shape == "one-way" || f.Shape == "bridge") && f.Target == "" {
 			c.fail("", "a partition of shape %q needs target", f.Shape)
 		}
-		if f.Shape == "bridge" && c.topology.isSite(f.Target) {
+		if f.Shape == "bridge" && c.topology.isPlace(f.Target) {
 			c.fail("target", "target: a bridge is one node, but %s is a group of nodes", f.Target)
 		}
 		if f.dividesAll() && f.Target != "" {
@@ -91,7 +91,7 @@ func (c *checker) checkFault(end time.Duration) {
 		}
 	}
 	c.groups()
-	c.target()
+	c.targets()
 	c.link()
 	if f.Protocol != "" {
 		c.oneOf("protocol", "protocol", f.Protocol, []string{"tcp", "udp"})
@@ -100,6 +100,7 @@ func (c *checker) checkFault(end time.Duration) {
 		kind.check(c)
 	}
 	c.times(end)
+	c.stagger(end)
 }
 
 // Limits on the fields of a fault.
@@ -114,7 +115,7 @@ func (c *checker) times(end time.Duration) {
 	for _, t := range []struct {
 		field string
 		Duration
-	}{{"at", f.At}, {"for", f.For}, {"every", f.Every}, {"jitter", f.Jitter}} {
+	}{{"at", f.At}, {"for", f.For}, {"every", f.Every}, {"jitter", f.Jitter}, {"stagger", f.Stagger}} {
 		if t.Duration.Duration < 0 {
 			c.fail(t.field, "%s: %v is negative", t.field, t.Duration)
 		}
@@ -166,18 +167,15 @@ func (c *checker) delay() {
 	}
 }
 
-func (c *checker) target() {
-	target := c.fault.Target
-	if target == "" {
-		return
-	}
+// target checks an entry of the target that is no share.
+func (c *checker) target(target string) {
 	var keywords []string
 	for _, r := range c.topology.Roles {
 		if !r.Outside {
 			keywords = append(keywords, r.Name)
 		}
 	}
-	for _, s := range c.topology.Sites {
+	for _, s := range c.topology.places() {
 		keywords = append(keywords, s.Name)
 	}
 	if n := len(c.topology.Servers); c.topology.isMinority(target) && n < 3 {

@@ -105,6 +105,10 @@ func (c Topology) Describe(s Injection, targets []string) string {
 
 func (c Topology) location(s Injection, targets []string) location {
 	loc := location{targets: targets, target: c.targetName(strings.Join(targets, ", "))}
+	const maxNames = 12
+	if len(targets) > maxNames && !s.dividesAll() {
+		loc.target = fmt.Sprintf("%s and %d more", strings.Join(targets[:maxNames/2], ", "), len(targets)-maxNames/2)
+	}
 	if s.otherEnd() == "" {
 		loc.links = "the links of " + loc.target
 		loc.packets = "to and from " + loc.target

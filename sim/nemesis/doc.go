@@ -11,7 +11,8 @@
 //     and kinds_disk.go define the kinds; kinds_release.go: upgrades and downgrades; effects.go: what they do
 //     to a program.
 //   - topology.go, check.go: the possible targets, and the validation of faults.
-//   - link.go: faults of a single link; groups.go: partitions with named sides; sites.go: groups of nodes.
+//   - link.go: faults of a single link; groups.go: partitions with named sides; sites.go, zones.go: groups of nodes.
+//   - targets.go: lists and shares of nodes as targets, at once or one after another.
 //   - draw.go: an Injection is a fault at one time. Its random targets and jitter are chosen in advance, from
 //     random streams named after the fault; random.go: the generation of random faults.
 //   - watch.go: the triggers, and the detection of their hits; trigger.go: faults that wait for one.

@@ -93,13 +93,16 @@ func (c Topology) injections(id string, f Fault, r *rand.Rand, end time.Duration
 	}
 	var all []Injection
 	for at := f.At.Duration; at <= end; at += f.Every.Duration {
-		s := Injection{Fault: f, Begin: at, For: c.duration(f), ID: id, Turn: len(all)}
+		s := Injection{Fault: f, Begin: at, For: c.duration(f), ID: id}
 		c.pickNodes(&s, r)
 		if f.Jitter.Duration > 0 {
 			s.Begin = saturatingAdd(at, time.Duration(r.Int64N(int64(f.Jitter.Duration))))
 		}
-		if s.Begin < end {
-			all = append(all, s)
+		for _, turn := range c.staggered(s) {
+			if turn.Begin < end {
+				turn.Turn = len(all)
+				all = append(all, turn)
+			}
 		}
 		if f.Every.Duration <= 0 || f.Every.Duration > end-at { // at+Every may overflow
 			break
@@ -134,7 +137,7 @@ func (c Topology) triggeredInjections(id string, f Fault, r *rand.Rand) []Inject
 
 // pickNodes chooses the nodes of an injection.
 func (c Topology) pickNodes(s *Injection, r *rand.Rand) {
-	for _, name := range s.nodeFields() {
+	for _, name := range append(c.entries(s.Target), s.otherEnd()) {
 		if role, _ := c.role(name); role.ComplementOf != "" {
 			s.Candidates = shuffle(c.Servers, r)
 		}
@@ -143,7 +146,7 @@ func (c Topology) pickNodes(s *Injection, r *rand.Rand) {
 		s.Hits, s.Spare = c.ends(s.Fault, r)
 		return
 	}
-	s.Hits = c.chooseTargets(s.Fault, r)
+	s.Hits = c.chooseEntries(s.Fault, r)
 	s.Order = c.order(s.Fault, r)
 }
 
@@ -161,12 +164,15 @@ func shuffle(names []string, r *rand.Rand) []string {
 	return names
 }
 
-// chooseTargets chooses the target nodes of a fault.
+// chooseTargets chooses the target nodes of a fault whose target is no list.
 func (c Topology) chooseTargets(f Fault, r *rand.Rand) []string {
 	shuffled := shuffle(c.Servers, r)
 	kind, _ := c.kind(f.Kind)
 	_, isRole := c.role(f.Target)
+	fraction, isShare := c.share(f.Target)
 	switch {
+	case isShare:
+		return c.chooseShare(fraction, r)
 	case f.Groups != "":
 		return slices.Concat(f.Groups.sideNames()...)
 	case f.dividesAll():

@@ -23,7 +23,11 @@ type Fault struct {
 	Optional bool `yaml:"optional"`
 	// Target is a node, "random", "minority", "majority" or "all", or a role or other name that the Topology defines.
 	// With a trigger it may also be "here", the node that hit the trigger, or "peer", the other node of that event.
-	Target string `yaml:"target" example:"random" hint:"node,nodes,targets,server,servers"`
+	// It may also be a share of Topology.Others, such as "30%", or a list of targets, such as "s1, s2".
+	Target string `yaml:"target" takes:"names" example:"random" hint:"node,nodes,targets,server,servers,zone"`
+	// Stagger injects the fault into one node of the target after another, this far apart. Sites and zones that are
+	// entries of a list take their turns as a whole.
+	Stagger Duration `yaml:"stagger" takes:"positive" hint:"rolling,apart,gap" json:",omitzero"`
 	// With and To name the other end of a single link, for link faults: With affects both
 	// directions, To only packets from the target.
 	With  string `yaml:"with"`
@@ -52,7 +56,7 @@ type Fault struct {
 // isCommonKey reports whether faults of all kinds accept a key. Kind.Takes lists the other keys of a kind, except
 // for the keys of TriggerCondition, which are checked separately.
 func isCommonKey(key string) bool {
-	return slices.Contains([]string{"kind", "at", "for", "every", "jitter", "optional"}, key)
+	return slices.Contains([]string{"kind", "at", "for", "every", "jitter", "stagger", "optional"}, key)
 }
 
 // kindFields returns the keys of the fields that only some kinds accept, and whether the fault has a value

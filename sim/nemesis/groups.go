@@ -87,7 +87,7 @@ func (c *checker) groups() {
 		c.fail("groups", "groups: cannot be combined with 'shape', 'target', 'with' or 'to'")
 	}
 	known := c.topology.members()
-	for _, s := range c.topology.Sites {
+	for _, s := range c.topology.places() {
 		known = append(known, s.Name)
 	}
 	var seen []string
@@ -100,12 +100,12 @@ func (c *checker) groups() {
 				c.fail("groups", "groups: there is no node %q; there are %s%s", name, strings.Join(known, ", "),
 					casefile.DidYouMean(name, known))
 			}
-		}
-		for _, node := range c.topology.expand(side) {
-			if slices.Contains(seen, node) {
-				c.fail("groups", "groups: %s is named twice", node)
+			for _, node := range c.topology.expand([]string{name}) {
+				if slices.Contains(seen, node) {
+					c.fail("groups", "groups: %s is named twice", node)
+				}
+				seen = append(seen, node)
 			}
-			seen = append(seen, node)
 		}
 	}
 	if len(c.topology.sides(f.Groups)) < 2 {

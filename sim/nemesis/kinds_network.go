@@ -3,6 +3,7 @@ package nemesis
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,7 +25,7 @@ func Shapes() []string {
 const maxPacketSize = 1 << 16 // bytes
 
 // matchers holds the ways in which a network fault can select the packets that it affects. If the target is a
-// Site, links omits the packets within it.
+// Site or a zone, links omits the packets within it.
 type matchers struct {
 	links      simnet.Match // packets between the target and the topology's nodes, or on the fault's single link
 	linksOrAll simnet.Match // like links, but all packets if the target is empty or "all"
@@ -35,7 +36,8 @@ type matchers struct {
 func onNetwork(rules func(*Nemesis, Injection, matchers) []simnet.Rule) func(*Nemesis, Injection, []string) func() {
 	return func(n *Nemesis, s Injection, targets []string) func() {
 		var removes []func()
-		for _, r := range rules(n, s, s.matchers(n.topology, targets)) {
+		topology := n.topology.withClients(n.clientsOfZones(s))
+		for _, r := range rules(n, s, s.matchers(topology, targets)) {
 			removes = append(removes, n.world.Net().Add(r))
 		}
 		return func() {
@@ -48,8 +50,15 @@ func onNetwork(rules func(*Nemesis, Injection, matchers) []simnet.Rule) func(*Ne
 
 func (s Injection) matchers(c Topology, targets []string) matchers {
 	names := c.members()
+	if s.otherEnd() == "" {
+		for _, name := range s.Hits {
+			if c.isZone(name) {
+				targets = c.expand(append(slices.Clone(targets), name)) // adds the zone's clients
+			}
+		}
+	}
 	m := matchers{links: simnet.Between(targets, names), cut: s.cut(targets, names)}
-	if c.isSite(s.Target) {
+	if slices.ContainsFunc(s.Hits, c.isPlace) {
 		m.links = simnet.Between(targets, except(names, targets))
 	}
 	if s.Groups != "" {

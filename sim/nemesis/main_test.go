@@ -26,6 +26,7 @@ import (
 
 // A testCase is a cluster of three nodes that run the same program, with faults. It runs in its own process.
 type testCase struct {
+	topology *nemesis.Topology // default: topology()
 	faults   []nemesis.Fault
 	recorded bool        // record the hits of triggers
 	program  sim.Program // default: count
@@ -282,11 +283,15 @@ func childMain(test testCase) launch.Main {
 		err = sim.Run(sim.Options{Seed: seed, Schedule: schedule, Model: netmodel.LAN(), Trace: recording},
 			func(w *sim.World) {
 				s := &fixture{World: w, cluster: &cluster{w, map[string]int{}, program}, out: out}
-				s.nemesis = nemesis.New(w, topology(), s.cluster)
+				cast := topology()
+				if test.topology != nil {
+					cast = *test.topology
+				}
+				s.nemesis = nemesis.New(w, cast, s.cluster)
 				if test.recorded {
 					recorder.Attach(w)
 				}
-				injections := topology().Draw(test.faults, seed, 8*time.Second)
+				injections := cast.Draw(test.faults, seed, 8*time.Second)
 				s.nemesis.Arm(injections)
 				for i, name := range topology().Servers {
 					addr := netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)})

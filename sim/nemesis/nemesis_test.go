@@ -46,6 +46,7 @@ func testCases() map[string]testCase {
 	all := observerCases()
 	maps.Copy(all, linkCases())
 	maps.Copy(all, targetCases())
+	maps.Copy(all, zoneCases())
 	maps.Copy(all, injectionCases())
 	maps.Copy(all, correlatedCases())
 	maps.Copy(all, effectCases())

@@ -14,14 +14,20 @@ func (c Topology) isSite(name string) bool {
 	return slices.ContainsFunc(c.Sites, func(s Site) bool { return s.Name == name })
 }
 
-// expand replaces the names of sites by their nodes.
+// places lists the sites and the zones.
+func (c Topology) places() []Site { return slices.Concat(c.Sites, c.Zones) }
+
+func (c Topology) isPlace(name string) bool { return c.isSite(name) || c.isZone(name) }
+
+// expand replaces the names of sites and zones by their nodes. It returns each node once.
 func (c Topology) expand(names []string) (nodes []string) {
+	places := c.places()
 	for _, name := range names {
-		if i := slices.IndexFunc(c.Sites, func(s Site) bool { return s.Name == name }); i >= 0 {
-			nodes = append(nodes, c.Sites[i].Nodes...)
-		} else {
-			nodes = append(nodes, name)
+		found := []string{name}
+		if i := slices.IndexFunc(places, func(s Site) bool { return s.Name == name }); i >= 0 {
+			found = places[i].Nodes
 		}
+		nodes = append(nodes, except(found, nodes)...)
 	}
 	return nodes
 }

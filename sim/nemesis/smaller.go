@@ -42,7 +42,7 @@ func FewerKinds(faults []Fault) []shrink.Candidate[[]Fault] {
 	return s.all
 }
 
-// Fewer lists variations with fewer faults, and variations that split a periodic fault into single
+// Fewer lists variations with fewer faults or targets, and variations that split a periodic fault into single
 // ones, each of which can be removed later.
 func (c Topology) Fewer(faults []Fault, seed uint64, end time.Duration) []shrink.Candidate[[]Fault] {
 	s := reductions{faults: faults}
@@ -50,6 +50,12 @@ func (c Topology) Fewer(faults []Fault, seed uint64, end time.Duration) []shrink
 		s.add(fmt.Sprintf("%d of %d faults", len(rest), len(faults)), rest)
 	}
 	s.splitPeriodic(c.Draw(faults, seed, end))
+	for i, f := range faults {
+		for _, rest := range shrink.Without(c.entries(f.Target))[1:] { // the first one is empty
+			f.Target = strings.Join(rest, ", ")
+			s.change(i, f, "of "+f.Target)
+		}
+	}
 	return s.all
 }
 
@@ -81,10 +87,10 @@ func (s *reductions) change(i int, f Fault, what string) {
 	s.add(f.Kind+" "+what, faults)
 }
 
-// splitPeriodic adds, for each periodic fault, a variation that has one fault per injection instead.
+// splitPeriodic adds, for each periodic or staggered fault, a variation that has one fault per injection instead.
 func (s *reductions) splitPeriodic(injections []Injection) {
 	for i, id := range IDs(s.faults) {
-		if s.faults[i].Every.Duration <= 0 {
+		if s.faults[i].Every.Duration <= 0 && s.faults[i].Stagger.Duration <= 0 {
 			continue
 		}
 		var single []Fault
@@ -106,6 +112,7 @@ func (s Injection) Once() Fault {
 	f.At.Duration = s.Begin
 	f.Every.Duration = 0
 	f.Jitter.Duration = 0
+	f.Stagger.Duration = 0
 	if f.Shape == "one-way" {
 		f.Cuts = s.blockedDirection()
 	}

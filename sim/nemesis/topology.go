@@ -17,6 +17,12 @@ type Topology struct {
 	Roles   []Role
 	Kinds   []Kind    // custom kinds of faults, which Cluster.Begin injects
 	Points  []Trigger // custom triggers
+
+	// Zones are groups of Servers and Others. Faults treat a zone like a Site, except that a link fault also affects the
+	// zones' other nodes, such as clients.
+	Zones []Site
+	// ZoneOf returns the zone of any node of the world, or "". It may be nil.
+	ZoneOf func(node string) string `json:"-"`
 }
 
 // Role is a temporary role of a node, such as leader.
@@ -94,19 +100,25 @@ func (c Topology) isMinority(target string) bool {
 	return target == minority && !role && !slices.Contains(c.members(), target)
 }
 
-// targetNames lists all valid targets, and "servers".
+// targetNames lists all valid targets but shares and lists, and "servers".
 func (c Topology) targetNames() []string {
 	names := slices.Concat([]string{"random", minority, "majority", "all", here, peer, servers}, c.members())
 	for _, r := range c.Roles {
 		names = append(names, r.Name)
 	}
-	for _, s := range c.Sites {
+	for _, s := range c.places() {
 		names = append(names, s.Name)
 	}
 	if len(c.Others) > 0 {
 		names = append(names, c.Other)
 	}
 	return names
+}
+
+// Reserved reports whether a name, as the target of a fault, means something other than a zone.
+func (c Topology) Reserved(name string) bool {
+	c.Zones = nil
+	return name == c.Other || name == c.allOthers() || slices.Contains(c.targetNames(), name)
 }
 
 func (c Topology) triggerNames() []string {

@@ -140,7 +140,7 @@ func (c Topology) nodesOf(of string) (nodes []string, role string) {
 	case of == c.Other:
 		return c.Others, ""
 	}
-	return []string{of}, ""
+	return c.expand([]string{of}), ""
 }
 
 // event handles a trace event, if it belongs to a node. It does not block the node, which may hold locks.

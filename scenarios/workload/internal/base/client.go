@@ -66,7 +66,7 @@ func (s *Env) QueryTimeout(wait time.Duration) time.Duration {
 // NewClient returns a client that waits for a response for up to timeout. number identifies the client in
 // the histories, and may be 0 if it records no operations.
 func (s *Env) NewClient(number int, name string, n host.Network, timeout time.Duration) (*Client, error) {
-	return s.NewClientOf(s.Plan.Endpoints(), number, name, n, timeout)
+	return s.NewClientOf(s.Plan.EndpointsOf(name), number, name, n, timeout)
 }
 
 // NewPlainClient returns a client without API clients, for a workload that sends its requests by other means.
