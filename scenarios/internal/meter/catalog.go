@@ -1,0 +1,70 @@
+package meter
+
+import (
+	"time"
+
+	"tribune/scenarios/measure"
+)
+
+// A Listing is what the catalog says about a member.
+type Listing int
+
+// The listings.
+const (
+	Unlisted Listing = iota
+	Alive
+	Failed
+)
+
+// catalogEntry follows a member in the leader's catalog.
+type catalogEntry struct {
+	listing         Listing
+	undetectedSince time.Duration // since when it has been lost but listed as alive, or never
+}
+
+// SetListing records what the leader's catalog says about a member.
+func (m *Meter) SetListing(now time.Duration, member int, listing Listing) {
+	entry := &m.catalog[member]
+	if entry.listing == listing || len(m.members) == 1 {
+		return
+	}
+	entry.listing = listing
+	m.keepWorst(measure.Value{Name: measure.FalseFailures})
+	if listing != Alive {
+		m.endDetection(now, member, finished)
+	}
+	if listing == Failed && m.truth.blameless(member, now) {
+		m.count(key{name: measure.FalseFailures}, now, member)
+	}
+}
+
+// followDetections begins to wait for the members that are newly lost, and gives up on those that have returned.
+func (m *Meter) followDetections(now time.Duration) {
+	for member := range m.catalog {
+		entry := &m.catalog[member]
+		if !m.truth.lost(member) {
+			m.endDetection(now, member, unfinished)
+		} else if entry.listing == Alive && entry.undetectedSince == never {
+			entry.undetectedSince = now
+		}
+	}
+}
+
+func (m *Meter) endDetection(now time.Duration, member int, e ending) {
+	entry := &m.catalog[member]
+	if entry.undetectedSince != never {
+		m.keepWorst(period(measure.Detection, m.members[member].Name, entry.undetectedSince, now, e))
+		entry.undetectedSince = never
+	}
+}
+
+// catalogIsRight reports whether the catalog lists no lost member as alive, and no running one as failed.
+func (m *Meter) catalogIsRight() bool {
+	for member, entry := range m.catalog {
+		wronglyFailed := entry.listing == Failed && m.truth.states[member].up()
+		if wronglyFailed || entry.undetectedSince != never {
+			return false
+		}
+	}
+	return true
+}

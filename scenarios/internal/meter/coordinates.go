@@ -1,0 +1,49 @@
+package meter
+
+import (
+	"slices"
+	"time"
+
+	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/stat"
+
+	"tribune/linearizability/spread"
+	"tribune/scenarios/measure"
+)
+
+// CoordinateInterval is the interval at which a meter expects calls of SetEstimates.
+const CoordinateInterval = 2 * time.Second
+
+// An Estimate is the round-trip time from a member to another one, as their coordinates predict it.
+type Estimate struct {
+	Member          int
+	Predicted, True time.Duration
+}
+
+// SetEstimates records the error of the coordinates. The last call with any estimates gives coordinate_error.
+func (m *Meter) SetEstimates(now time.Duration, estimates []Estimate) {
+	if len(estimates) == 0 {
+		return
+	}
+	absolute := make([]time.Duration, len(estimates))
+	relative := make([]float64, len(estimates))
+	for i, e := range estimates {
+		absolute[i] = (e.Predicted - e.True).Abs()
+		relative[i] = absolute[i].Seconds() / e.True.Seconds()
+	}
+	worst := estimates[floats.MaxIdx(relative)]
+	slices.Sort(relative)
+	median := stat.Quantile(0.5, stat.Empirical, relative, nil)
+	m.coordinates = append(m.coordinates, measure.Point{At: now, Amount: median})
+	m.set(measure.Value{
+		Name:   measure.CoordinateError,
+		Amount: median,
+		Detail: spread.Of(absolute).P50.Seconds(),
+		At:     now,
+		Node:   m.members[worst.Member].Name,
+	})
+}
+
+func (m *Meter) coordinateSeries() measure.Series {
+	return measure.Series{Plot: measure.CoordinatePlot, Label: "members", Interval: CoordinateInterval, Points: m.coordinates}
+}

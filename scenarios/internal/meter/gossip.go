@@ -1,0 +1,135 @@
+package meter
+
+import (
+	"slices"
+	"time"
+
+	"tribune/scenarios/measure"
+)
+
+// agreementInterval is the interval of the plot of agreement.
+const agreementInterval = time.Second
+
+// gossip follows the members' views of each other. The change of a member has converged when all others are right
+// about that member, and a change of the network when all are right about all.
+type gossip struct {
+	views    [][]bool // by observer and subject: the subject seems alive
+	outdated bool     // views or the truth have changed since the last comparison
+
+	memberChanges []change // by member
+	networkChange change
+
+	unanimous bool    // all members that are up agree with the truth
+	share     float64 // of those that do
+	shares    []measure.Point
+}
+
+// A change is a change of the truth that some member has not learned yet.
+type change struct {
+	at      time.Duration // never if there is none
+	laggard int           // the last member that was found to be wrong, or Nobody
+}
+
+func noChange() change { return change{at: never, laggard: Nobody} }
+
+func newGossip(n int) gossip {
+	return gossip{views: square(n), memberChanges: slices.Repeat([]change{noChange()}, n), networkChange: noChange()}
+}
+
+// See records whether one member now regards another one as alive.
+func (m *Meter) See(observer, subject int, alive bool) {
+	m.gossip.views[observer][subject] = alive
+	m.gossip.outdated = true
+}
+
+// awaitMember begins to wait for agreement about a member. Its previous change can no longer converge.
+func (m *Meter) awaitMember(now time.Duration, member int) {
+	c := &m.gossip.memberChanges[member]
+	m.endChange(now, c, unfinished)
+	c.at = now
+}
+
+// awaitNetwork begins to wait for agreement about all members, in place of all earlier changes.
+func (m *Meter) awaitNetwork(now time.Duration) {
+	m.abandonConvergence(now)
+	m.gossip.networkChange.at = now
+}
+
+func (m *Meter) abandonConvergence(now time.Duration) {
+	m.endChange(now, &m.gossip.networkChange, unfinished)
+	for i := range m.members {
+		m.endChange(now, &m.gossip.memberChanges[i], unfinished)
+	}
+}
+
+func (m *Meter) endChange(now time.Duration, c *change, e ending) {
+	if c.at != never && len(m.members) > 1 {
+		node := ""
+		if c.laggard != Nobody {
+			node = m.members[c.laggard].Name
+		}
+		m.keepWorst(period(measure.GossipConvergence, node, c.at, now, e))
+	}
+	*c = noChange()
+}
+
+// compareViews ends the changes that have converged, and samples the share of members that agree.
+func (m *Meter) compareViews(now time.Duration) {
+	g := &m.gossip
+	if g.outdated {
+		g.outdated = false
+		for subject, disputed := range m.findDisputes() {
+			if !disputed {
+				m.endChange(now, &g.memberChanges[subject], finished)
+			}
+		}
+		if g.unanimous {
+			m.endChange(now, &g.networkChange, finished)
+		}
+	}
+	due := len(g.shares) == 0 || now-g.shares[len(g.shares)-1].At >= agreementInterval
+	if due && len(m.members) > 1 {
+		g.shares = append(g.shares, measure.Point{At: now, Amount: g.share})
+	}
+}
+
+// findDisputes reports, for each member, whether another one is wrong about it. It updates the laggards and the share.
+func (m *Meter) findDisputes() []bool {
+	g := &m.gossip
+	disputed := make([]bool, len(m.members))
+	var observers, agreeing int
+	for observer := range m.members {
+		if !m.truth.states[observer].up() {
+			continue
+		}
+		observers++
+		agrees := true
+		for subject := range m.members {
+			if subject != observer && m.isWrong(observer, subject) {
+				agrees = false
+				disputed[subject] = true
+				g.memberChanges[subject].laggard = observer
+				g.networkChange.laggard = observer
+			}
+		}
+		if agrees {
+			agreeing++
+		}
+	}
+	g.unanimous = agreeing == observers
+	g.share = float64(agreeing) / float64(max(observers, 1))
+	return disputed
+}
+
+// isWrong reports whether a member's view of another one contradicts the truth. About a member that it reaches only
+// through others, either view is right.
+func (m *Meter) isWrong(observer, subject int) bool {
+	if m.gossip.views[observer][subject] {
+		return m.truth.states[subject].side != m.truth.states[observer].side
+	}
+	return m.truth.reaches(observer, subject)
+}
+
+func (m *Meter) agreementSeries() measure.Series {
+	return measure.Series{Plot: measure.AgreementPlot, Label: "members", Interval: agreementInterval, Points: m.gossip.shares}
+}

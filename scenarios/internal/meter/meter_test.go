@@ -1,0 +1,311 @@
+package meter_test
+
+import (
+	"math"
+	"slices"
+	"testing"
+	"time"
+
+	"tribune/scenarios/internal/meter"
+	"tribune/scenarios/measure"
+)
+
+const (
+	sec = time.Second
+	ms  = time.Millisecond
+)
+
+// The members of a site. s1 and a1 are in the zone east, the others in west.
+const (
+	s1 = iota
+	s2
+	s3
+	a1
+	a2
+	size
+)
+
+// site scripts the observations of a run.
+type site struct {
+	*meter.Meter
+	now time.Duration
+}
+
+// newSite returns a site at 10 s, whose members have known each other since 1 s.
+func newSite() *site {
+	s := &site{Meter: meter.New([]meter.Member{
+		{Name: "s1", Zone: "east", Server: true},
+		{Name: "s2", Zone: "west", Server: true},
+		{Name: "s3", Zone: "west", Server: true},
+		{Name: "a1", Zone: "east"},
+		{Name: "a2", Zone: "west"},
+	}, []string{"east", "west"})}
+	for i := range size {
+		s.Start(0, i)
+	}
+	s.until(1 * sec)
+	for i := range size {
+		s.allSee(i, true)
+		s.SetListing(s.now, i, meter.Alive)
+	}
+	s.until(10 * sec)
+	return s
+}
+
+// until evaluates the observations of the current time, and moves on.
+func (s *site) until(t time.Duration) {
+	s.Advance(s.now)
+	s.now = t
+}
+
+func (s *site) allSee(subject int, alive bool) {
+	for observer := range size {
+		s.See(observer, subject, alive)
+	}
+}
+
+// isolate cuts members off from the others, and ends all other cuts.
+func (s *site) isolate(members ...int) {
+	s.SetCuts(s.now, func(a, b int) bool { return slices.Contains(members, a) != slices.Contains(members, b) })
+}
+
+// write adds a write for each second from from to before to, each of which takes 10 ms.
+func (s *site) write(member int, from, to time.Duration, ok bool) {
+	for at := from; at < to; at += sec {
+		s.AddRequest(meter.Request{Member: member, Local: true, Write: true, OK: ok, Call: at, Return: at + 10*ms})
+	}
+}
+
+// resolve looks up on a2, each second until the given time, a service whose only instance is on a1.
+func (s *site) resolve(until time.Duration, instance meter.Instance, failed bool) {
+	instance.Member = a1
+	for s.now < until {
+		s.AddLookup(meter.Lookup{Member: a2, Sent: s.now, Received: s.now, Failed: failed, Instances: []meter.Instance{instance}})
+		s.until(s.now + sec)
+	}
+}
+
+// finish ends the fault phase at 90 s, and the run at 100 s.
+func (s *site) finish() measure.Results {
+	s.until(90 * sec)
+	s.Heal(s.now)
+	return s.Finish(100 * sec)
+}
+
+func TestKnownValues(t *testing.T) {
+	right := meter.Instance{Works: true, Named: true}
+	tests := []struct {
+		name   string
+		script func(*site)
+		want   []measure.Value
+		absent []measure.Name
+	}{
+		{
+			name:   "nothing happens",
+			script: func(*site) {},
+			want:   []measure.Value{{Name: measure.GossipConvergence, Amount: 1, Node: "a2"}, {Name: measure.FalseFailures}},
+			absent: []measure.Name{
+				measure.WriteOutage, measure.WriteLatency, measure.ReadLatency, measure.CoordinateError, measure.Detection,
+				measure.SessionsLost, measure.DNSDead, measure.DNSMissing, measure.EventSpread, measure.EventsMissed,
+			},
+		},
+		{
+			name: "a death",
+			script: func(s *site) {
+				s.SetRunning(s.now, a1, false)
+				s.until(16 * sec)
+				s.allSee(a1, false)
+				s.See(s3, a1, true)
+				s.SetListing(s.now, a1, meter.Failed)
+				s.until(19 * sec)
+				s.See(s3, a1, false)
+			},
+			want: []measure.Value{
+				{Name: measure.GossipConvergence, Amount: 9, At: 10 * sec, Node: "s3"},
+				{Name: measure.Detection, Amount: 6, At: 10 * sec, Node: "a1"},
+				{Name: measure.FalseFailures},
+			},
+		},
+		{
+			name:   "a death that nobody notices",
+			script: func(s *site) { s.SetRunning(s.now, a1, false) },
+			want: []measure.Value{
+				{Name: measure.GossipConvergence, Amount: 90, AtLeast: true, At: 10 * sec, Node: "a2"},
+				{Name: measure.Detection, Amount: 90, AtLeast: true, At: 10 * sec, Node: "a1"},
+			},
+		},
+		{
+			name:   "a graceful leave",
+			script: func(s *site) { s.Leave(s.now, a1) },
+			absent: []measure.Name{measure.Detection},
+		},
+		{
+			name: "a cut link that others bridge",
+			script: func(s *site) {
+				s.SetCuts(s.now, func(a, b int) bool { return a >= a1 && b >= a1 })
+				s.See(a1, a2, false)
+			},
+			want:   []measure.Value{{Name: measure.GossipConvergence, Amount: 1, Node: "a2"}},
+			absent: []measure.Name{measure.Detection},
+		},
+		{
+			name: "the verdicts of a minority spread after a partition",
+			script: func(s *site) {
+				s.SessionCreated(a1)
+				s.SessionCreated(a2)
+				s.isolate(s1, a1)
+				s.until(15 * sec)
+				s.SetListing(s.now, a1, meter.Failed)
+				s.See(s1, a2, false)
+				s.until(20 * sec)
+				s.isolate()
+				s.until(21 * sec)
+				s.SetListing(s.now, s1, meter.Failed) // late, but not false
+				s.SetListing(s.now, a2, meter.Failed)
+				s.SetListing(s.now, a2, meter.Alive)
+				s.SetListing(s.now, a2, meter.Failed)
+				s.until(45 * sec)
+				s.SessionEnded(s.now, a1, 9*sec)
+				s.SessionEnded(s.now, a2, 19*sec)
+				s.See(s1, a2, true)
+			},
+			want: []measure.Value{
+				{Name: measure.GossipConvergence, Amount: 25, At: 20 * sec, Node: "s1"},
+				{Name: measure.Detection, Amount: 10, AtLeast: true, At: 10 * sec, Node: "s1"},
+				{Name: measure.FalseFailures, Amount: 2, At: 21 * sec, Node: "a2"},
+				{Name: measure.SessionsLost, Amount: 1, At: 45 * sec, Node: "a2"},
+				{Name: measure.SessionsLost, Zone: "east"},
+				{Name: measure.SessionsLost, Zone: "west", Amount: 1, At: 45 * sec, Node: "a2"},
+			},
+		},
+		{
+			name: "outages by zone, after a slow first election",
+			script: func(s *site) {
+				s.FirstFault(40 * sec)
+				s.write(a1, 0, 30*sec, false)
+				s.write(a1, 30*sec, 40*sec, true)
+				s.write(a1, 40*sec, 95*sec, false)
+				s.write(a2, 30*sec, 40*sec, true)
+				s.write(a2, 40*sec, 44*sec, false)
+				s.write(a2, 44*sec, 95*sec, true)
+			},
+			want: []measure.Value{
+				{Name: measure.WriteOutage, Amount: 4.01, At: 40 * sec, Node: "a1"},
+				{Name: measure.WriteOutage, Zone: "east", Amount: 54.01, AtLeast: true, At: 40 * sec, Node: "a1"},
+				{Name: measure.WriteOutage, Zone: "west", Amount: 4.01, At: 40 * sec, Node: "a2"},
+				{Name: measure.WriteLatency, Zone: "east", Amount: 0.01, Detail: 0.01, AtLeast: true, At: 31 * sec, Node: "a1"},
+			},
+		},
+		{
+			name: "an outage from before the first write until after the fault phase",
+			script: func(s *site) {
+				s.FirstFault(5 * sec)
+				s.write(a1, 0, 93*sec, false)
+				s.write(a1, 93*sec, 95*sec, true)
+			},
+			want: []measure.Value{{Name: measure.WriteOutage, Amount: 88.01, At: 5 * sec, Node: "a1"}},
+		},
+		{
+			name: "reads of 1 to 100 ms",
+			script: func(s *site) {
+				s.AddRequest(meter.Request{Member: s2, OK: true, Return: 9 * sec})
+				for took := ms; took <= 100*ms; took += ms {
+					s.AddRequest(meter.Request{Member: s2, OK: true, Call: s.now, Return: s.now + took})
+				}
+			},
+			want:   []measure.Value{{Name: measure.ReadLatency, Amount: 0.099, Detail: 0.05, At: 10 * sec, Node: "s2"}},
+			absent: []measure.Name{measure.WriteOutage, measure.WriteLatency},
+		},
+		{
+			name: "DNS names an unreachable instance, then fails and omits it",
+			script: func(s *site) {
+				s.resolve(30*sec, meter.Instance{Works: true}, true) // the cluster starts
+				s.resolve(40*sec, right, false)
+				s.isolate(a1)
+				s.resolve(47*sec, right, false)
+				s.resolve(60*sec, meter.Instance{Works: true}, false)
+				s.isolate()
+				s.resolve(62*sec, meter.Instance{Works: true}, true)
+				s.resolve(65*sec, meter.Instance{Works: true}, false)
+				s.resolve(70*sec, right, false)
+			},
+			want: []measure.Value{
+				{Name: measure.DNSDead, Amount: 7, At: 40 * sec, Node: "a2"},
+				{Name: measure.DNSMissing, Zone: "west", Amount: 5, At: 60 * sec, Node: "a2"},
+			},
+		},
+		{
+			name: "DNS names a dead service to the end",
+			script: func(s *site) {
+				s.resolve(80*sec, right, false)
+				s.resolve(85*sec, meter.Instance{Named: true}, false)
+			},
+			want: []measure.Value{
+				{Name: measure.DNSDead, Amount: 20, AtLeast: true, At: 80 * sec, Node: "a2"},
+				{Name: measure.DNSMissing},
+			},
+		},
+		{
+			name: "an event reaches all that live",
+			script: func(s *site) {
+				for member := range a2 {
+					s.HasEvent(s.now, member, "e")
+					s.until(s.now + sec)
+				}
+				s.SetRunning(s.now, a2, false)
+			},
+			want: []measure.Value{{Name: measure.EventSpread, Amount: 3, At: 10 * sec, Node: "a1"}, {Name: measure.EventsMissed}},
+		},
+		{
+			name: "an event misses one of five",
+			script: func(s *site) {
+				for member := range a2 {
+					s.HasEvent(s.now, member, "e")
+				}
+			},
+			want: []measure.Value{
+				{Name: measure.EventSpread, Amount: 90, AtLeast: true, At: 10 * sec, Node: "a2"},
+				{Name: measure.EventsMissed, Amount: 0.2, At: 10 * sec, Node: "a2"},
+			},
+		},
+		{
+			name: "coordinates",
+			script: func(s *site) {
+				s.SetEstimates(8*sec, []meter.Estimate{{Member: s1, True: ms}})
+				s.SetEstimates(s.now, []meter.Estimate{
+					{Member: s1, Predicted: 101 * ms, True: 100 * ms},
+					{Member: s2, Predicted: 20 * ms, True: 10 * ms},
+					{Member: s3, Predicted: 36 * ms, True: 40 * ms},
+				})
+			},
+			want: []measure.Value{{Name: measure.CoordinateError, Amount: 0.1, Detail: 0.004, At: 10 * sec, Node: "s2"}},
+		},
+		{
+			name: "traffic",
+			script: func(s *site) {
+				sent := map[[2]int]uint64{{s2, s3}: 4000, {s2, s1}: 1000}
+				s.SetTraffic(s.now, func(from, to int) uint64 { return sent[[2]int{from, to}] })
+			},
+			want: []measure.Value{{Name: measure.Traffic, Amount: 100, Detail: 20, At: 10 * sec, Node: "s2"}},
+		},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			s := newSite()
+			test.script(s)
+			results := s.finish()
+			for _, want := range test.want {
+				got, _ := results.Get(want.Name, want.Zone)
+				got.Amount = math.Round(got.Amount*1e6) / 1e6
+				if got != want {
+					t.Errorf("Get(%s, %q) =\n%#v, want\n%#v", want.Name, want.Zone, got, want)
+				}
+			}
+			for _, name := range test.absent {
+				if got, ok := results.Get(name, ""); ok {
+					t.Errorf("Get(%s) = %v, want no value", name, got)
+				}
+			}
+		})
+	}
+}
