@@ -25,6 +25,14 @@ type coordinateSender interface {
 	CoordinateUpdate(context.Context, api.CoordinateUpdate) (api.WriteResponse, error)
 }
 
+// Coordinate returns the agent's position in the LAN pool, or nil if coordinates are disabled.
+func (a *Agent) Coordinate() *api.Coordinate {
+	if a.config.DisableCoordinates {
+		return nil
+	}
+	return a.backend.Coordinate()
+}
+
 // sendCoordinates sends a node's coordinate to the servers periodically, until ctx ends.
 func sendCoordinates(ctx context.Context, node string, sender coordinateSender, token func() string, log *slog.Logger) {
 	for {

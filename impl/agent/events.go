@@ -21,6 +21,9 @@ type eventHandlers struct {
 	watches *watch.Engine // nil if there is no HTTP listener and HTTPS is disabled
 }
 
+// Events returns the agent's user events.
+func (a *Agent) Events() *event.Events { return a.handlers.events }
+
 // handleEvents starts the handling of events from gossip.
 func (a *Agent) handleEvents(events <-chan api.RawEvent) {
 	c := a.config

@@ -25,9 +25,7 @@ func (a httpAgent) Self() api.AgentSelf {
 		Meta:        a.local.Node().Meta,
 	}
 	self.Stats["agent"] = a.registrationStats()
-	if !c.DisableCoordinates {
-		self.Coord = a.backend.Coordinate()
-	}
+	self.Coord = a.Coordinate()
 	for _, m := range a.Members() {
 		if m.Name == c.NodeName {
 			self.Member = m

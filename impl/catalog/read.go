@@ -321,6 +321,9 @@ func ChecksOfService(tx *store.Txn, ws store.WatchSet, name string,
 	return index, found, err
 }
 
+// WatchChecks returns the index of the checks, and adds its channel to ws.
+func WatchChecks(tx *store.Txn, ws store.WatchSet) (uint64, error) { return tx.Watch(ws, checks) }
+
 // ChecksInState lists the checks with a status (all checks for api.HealthAny) on nodes that match meta.
 func ChecksInState(tx *store.Txn, ws store.WatchSet, state string,
 	meta map[string]string) (uint64, []api.HealthCheck, error) {

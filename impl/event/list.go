@@ -56,6 +56,11 @@ func (l *list) snapshot(keep func(api.UserEvent) bool) ([]api.UserEvent, <-chan 
 	return found, l.changed
 }
 
+// Recent returns the events that the agent keeps, oldest first, and a channel that is closed at the next one.
+func (e *Events) Recent() ([]api.UserEvent, <-chan struct{}) {
+	return e.list.snapshot(func(api.UserEvent) bool { return true })
+}
+
 // Index returns the index of a list whose last event has the given ID. As in Consul's client, it is the XOR
 // of the UUID's halves. An invalid UUID yields 1, which is also the index of an empty list.
 func Index(id string) uint64 {

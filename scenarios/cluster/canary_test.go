@@ -32,7 +32,6 @@ func TestMain(m *testing.M) {
 		"canaries": func(_ []byte, out io.Writer) {
 			canary.World(out, func(w *sim.World) map[string][]string { return canary.Plant(w, canaries(w)) })
 		},
-		"deaths": func(_ []byte, out io.Writer) { canary.World(out, detectionStats) },
 	})
 	testenv.ExitIfShort()
 	launch.Ensure("tribune/scenarios/cluster", true)
@@ -57,30 +56,6 @@ func TestEachInvariantRejectsItsCanary(t *testing.T) {
 	if n := len(found["no panic, of an agent"]); n != 1 {
 		t.Errorf("canary with a panicking agent: %d violations, want 1", n)
 	}
-}
-
-func TestDetectionTime(t *testing.T) {
-	got, err := canary.Result[verdict.Detection](t.Context(), "deaths")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got.Time.Count != 1 || got.Time.Max != 4*time.Second || got.Missed != 0 {
-		t.Errorf("detection = %+v, want one death detected after 4s and none missed", got)
-	}
-}
-
-// detectionStats returns the statistics for a member whose death is detected after 4 s, and which then dies again
-// before it was seen alive. The second death must not count.
-func detectionStats(w *sim.World) verdict.Detection {
-	m := newMembers(idleCluster(w))
-	s1 := &member{undetected: true, diedAt: w.Now()}
-	m.observe(s1, gossip.StatusAlive)
-	time.Sleep(4 * time.Second)
-	m.observe(s1, gossip.StatusFailed)
-	m.observe(s1, gossip.StatusFailed)
-	*s1 = member{undetected: true, diedAt: w.Now()}
-	m.observe(s1, gossip.StatusFailed)
-	return m.result()
 }
 
 // idleCluster returns a cluster of three servers that do not run.

@@ -87,6 +87,7 @@ func (c *checker) check() {
 	c.between("topology.agents", s.Topology.Agents, 0, spec.MaxAgents)
 	c.datacenters()
 	c.acls()
+	c.limits()
 	if _, err := netmodel.Named(s.Network.Model); err != nil {
 		c.fail("network.model", "network.model: %v", err)
 	}

@@ -11,6 +11,14 @@ import "slices"
 // A Name identifies a measure in scenario files and in output.
 type Name string
 
+// In returns the name of the measure's value in a zone, or in the whole site if zone is empty.
+func (n Name) In(zone string) string {
+	if zone == "" {
+		return string(n)
+	}
+	return string(n) + " in " + zone
+}
+
 // The measures. For each of them, less is better.
 const (
 	WriteOutage       Name = "write_outage"

@@ -62,16 +62,15 @@ func Longest(attempts []Span, successes []time.Duration, end time.Duration) Span
 		first = slices.Min(beforeEnd)
 	}
 	worst := Span{first, first}
+	pending := slices.SortedFunc(slices.Values(attempts), func(a, b Span) int { return cmp.Compare(a.From, b.From) })
 	for _, s := range Between(beforeEnd, end) {
-		if s.From < first || s.To-s.From <= worst.To-worst.From {
+		for len(pending) > 0 && pending[0].To <= s.From {
+			pending = pending[1:]
+		}
+		if s.From < first || len(pending) == 0 {
 			continue
 		}
-		begin := s.To
-		for _, w := range attempts {
-			if w.To > s.From {
-				begin = min(begin, max(w.From, s.From))
-			}
-		}
+		begin := max(pending[0].From, s.From)
 		if s.To-begin > worst.To-worst.From {
 			worst = Span{begin, s.To}
 		}

@@ -8,13 +8,19 @@ import (
 
 	"tribune/linearizability"
 	"tribune/page"
+	"tribune/scenarios/measure"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload"
 )
 
 // describeCheck returns the meaning of a check, or "" for an unknown check.
 func describeCheck(check string) string {
+	name, _, _ := strings.Cut(check, " in ")
+	if d, ok := measure.Lookup(measure.Name(name)); ok {
+		return "The scenario limits " + d.Meaning + "."
+	}
 	return map[string]string{
+		verdict.Limits: "The run measured everything that the scenario limits.",
 		verdict.Run:    "The run completes with a result.",
 		"linearizable": "Each operation on a key, except a read in stale mode, takes effect at one moment between its call and its return.",
 		"sequential": "Reads never go backwards: stale and default reads on one process of a server, consistent " +

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"tribune/page"
+	"tribune/scenarios/measure"
 	"tribune/scenarios/runner"
 	"tribune/sim/exercise"
 )
@@ -37,6 +38,12 @@ type Summary struct {
 	Report      string         `json:"report,omitempty"`     // the report's directory
 	Unreported  string         `json:"unreported,omitempty"` // the error if the report could not be written
 	Replay      string         `json:"replay"`               // the command that repeats the run
+
+	// Measures has the amounts of the whole site, in seconds, counts, fractions and bytes a second. Zones has those of
+	// each zone. AtLeast names the amounts that are lower bounds, as limits do.
+	Measures map[measure.Name]float64            `json:"measures,omitempty"`
+	Zones    map[string]map[measure.Name]float64 `json:"zones,omitempty"`
+	AtLeast  []string                            `json:"at_least,omitempty"`
 }
 
 // Summarize returns the summary of a run. dir is the directory of its report, or "". err, if not nil, is
@@ -52,6 +59,7 @@ func Summarize(r Run, dir string, err error) Summary {
 		Fingerprint: result.Fingerprint, Report: dir, Warnings: result.Exercised.Texts(exercise.Warning),
 		Replay: r.rerunCommand(),
 	}
+	s.addMeasures(result.Measures)
 	if err != nil {
 		s.Error = err.Error()
 	}
@@ -62,6 +70,22 @@ func Summarize(r Run, dir string, err error) Summary {
 		}
 	}
 	return s
+}
+
+func (s *Summary) addMeasures(results measure.Results) {
+	if len(results.Values) == 0 {
+		return
+	}
+	s.Measures = results.Amounts("")
+	s.Zones = map[string]map[measure.Name]float64{}
+	for _, zone := range results.Zones {
+		s.Zones[zone] = results.Amounts(zone)
+	}
+	for _, v := range results.Values {
+		if v.AtLeast {
+			s.AtLeast = append(s.AtLeast, v.Name.In(v.Zone))
+		}
+	}
 }
 
 // WriteJSON writes runs as JSON Lines, with an object for each run.

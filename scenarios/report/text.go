@@ -28,6 +28,9 @@ func Text(run Run, d page.Data) string {
 			fmt.Fprintf(&b, "          %s: %s\n", f.Kind, f.Text)
 		}
 	}
+	if lines := r.Measures.Lines(); len(lines) > 0 {
+		fmt.Fprintf(&b, "\nMeasures\n  %s\n", strings.Join(lines, "\n  "))
+	}
 	if len(r.Deadlocks) > 0 && !r.OK() {
 		fmt.Fprintf(&b, "\nStuck goroutines\n  %s\n", strings.ReplaceAll(strings.Join(r.Deadlocks, "\n"), "\n", "\n  "))
 	}

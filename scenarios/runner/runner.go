@@ -8,6 +8,7 @@ package runner
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"tribune/scenarios/draw"
@@ -104,7 +105,12 @@ func (o Order) run(ctx context.Context, runSpec runs.Spec, l Listener) (verdict.
 		if r.Stepped != nil {
 			r.CheckSteps(s.Checks)
 		} else {
+			limits, err := s.Limits.Parse()
+			if err != nil {
+				return r, fmt.Errorf("limits: %w", err)
+			}
 			r.Check(s.Checks)
+			r.CheckLimits(limits)
 			r.CheckExercised(s)
 		}
 	}

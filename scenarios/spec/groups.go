@@ -34,12 +34,13 @@ func with[M ~map[string]V, V any](m M, group string, v V, remove bool) M {
 
 // The keys of some client groups. Package workload lists all groups.
 const (
-	Contenders  = "contenders" // compete for a lock
-	Fuzzers     = "fuzzers"    // send random requests; a reference model checks the responses
-	BankClients = "tellers"    // transfer money with transactions
-	Restorers   = "restorers"  // restore snapshots; they exclude all other groups but fuzzers
-	Renamers    = "renamers"   // rename nodes in the catalog
-	Viewers     = "viewers"    // watch the web UI
+	Contenders   = "contenders" // compete for a lock
+	Fuzzers      = "fuzzers"    // send random requests; a reference model checks the responses
+	BankClients  = "tellers"    // transfer money with transactions
+	Restorers    = "restorers"  // restore snapshots; they exclude all other groups but fuzzers
+	Renamers     = "renamers"   // rename nodes in the catalog
+	EventSenders = "heralds"    // fire user events
+	Viewers      = "viewers"    // watch the web UI
 )
 
 // FileKey returns the documented key of a group in scenario files. Two groups have been renamed: Sizes and
@@ -48,7 +49,7 @@ func FileKey(group string) string {
 	switch group {
 	case BankClients:
 		return "bank_clients"
-	case "heralds":
+	case EventSenders:
 		return "event_senders"
 	}
 	return group

@@ -36,6 +36,7 @@ type Scenario struct {
 	Explore     Explore        `yaml:"explore"` // bounds for `simctl explore` and storms
 	Recovery    Recovery       `yaml:"recovery"`
 	Checks      Checks         `yaml:"checks"`
+	Limits      Limits         `yaml:"limits" example:"{write_outage: 30s}" json:",omitempty"`
 	Allow       exercise.Allow `yaml:"allow"`  // what a run need not exercise
 	Strict      bool           `yaml:"strict"` // warnings fail a run
 	Seeds       int            `yaml:"seeds"`  // number of seeds to test: one by `go test`, the rest by `make test-long`

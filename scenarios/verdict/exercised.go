@@ -48,6 +48,7 @@ func (r *Result) CheckExercised(s spec.Scenario) {
 		e.Add(exercise.Warning, s.Allow.Weakened, "the check %s was weakened: its search reached its limit, and was "+
 			"repeated without refused operations", check)
 	}
+	r.warnOfEarlyOutage(s.Checks.Outage.Duration)
 	if s.Checks.Linearizable == spec.Either {
 		e.Add(exercise.Note, true, "not checked: linearizable, which is set to %q", spec.Either)
 	}

@@ -170,10 +170,11 @@ type Locking struct {
 	History []linearizability.LockOp
 }
 
-// Detection summarizes the times from the death of a member until a server first saw it as failed.
+// Detection summarizes the times from the death of a member until the catalog showed it as failed. The longest
+// is the measure detection.
 type Detection struct {
 	Time   spread.Spread `json:"time"`
-	Missed int           `json:"missed"` // deaths that no server detected before the member restarted
+	Missed int           `json:"missed"` // deaths that were not detected before the member returned
 }
 
 // Figures are the metrics of a run.
@@ -189,6 +190,8 @@ type Figures struct {
 }
 
 // Outage describes in one line how long the cluster was unavailable.
+//
+// Deprecated: Use Result.Measures.
 func (f Figures) Outage() string {
 	if len(f.Outages) == 0 {
 		return "no fault was injected"
@@ -205,12 +208,6 @@ func (f Figures) Text() string {
 	for _, mode := range slices.Sorted(maps.Keys(f.Staleness)) {
 		fmt.Fprintf(&b, "  %-12s %v\n", mode, f.Staleness[mode])
 	}
-	fmt.Fprintf(&b, "\nLongest times without a leader, and without a successful write, per fault\n")
-	for _, o := range f.Outages {
-		fmt.Fprintf(&b, "  %-12s %3d  leader: %v; write: %v\n", o.Kind, o.Leaderless.Count, o.Leaderless, o.Writeless)
-	}
-	fmt.Fprintf(&b, "\nTime to detect a dead member (%d detected): %v; %d restarted before detection\n",
-		f.Detection.Time.Count, f.Detection.Time, f.Detection.Missed)
 	if len(f.Memory.Held) > 0 {
 		fmt.Fprintf(&b, "Memory at the end, without large objects: %v\n", f.Memory)
 	}

@@ -111,6 +111,7 @@ func (c *contender) iterate(ctx context.Context) error {
 		return err
 	}
 	c.session = id
+	c.Observer.Meter.SessionCreated(c.member())
 	c.recordAlive(requested, c.created)
 	c.World.Recordf(trace.Op, c.Name, "", "lock: session %s", id)
 	token, err := c.acquire(ctx)
@@ -183,6 +184,7 @@ func (c *contender) acquire(ctx context.Context) (uint64, error) {
 		})
 		if op.Gone {
 			c.checkEnded()
+			c.countIfLost()
 		}
 		if err != nil {
 			return 0, err
@@ -242,6 +244,7 @@ func (c *contender) renew(ctx context.Context) bool {
 			c.Switch()
 		case !alive:
 			c.checkEnded()
+			c.countIfLost()
 			return false
 		default:
 			c.recordAlive(requested, virtualTime)
@@ -287,6 +290,24 @@ func (c *contender) checkEndedWhileHealthy() {
 	if bounds && m.Healthy(c.World.Now(), age+machine.Detection) && !c.lock.destroyed[c.session] {
 		invariant.SessionHealth.Violate(c.World, "the session of %s, last seen %v ago, has ended, although %s and its "+
 			"service job are healthy: %s", c.Name, age, m.Agent, c.session)
+	}
+}
+
+// member returns the meter's index of the node that owns the session.
+func (c *contender) member() int {
+	i, _ := c.Observer.Meter.Index(c.creator)
+	return i
+}
+
+// countIfLost passes the end of the session to the meter, unless the session was destroyed, its service failed, or the
+// contender did not ask in time, as after a pause.
+func (c *contender) countIfLost() {
+	now := c.World.Now()
+	age := time.Since(c.confirmedAt)
+	askedInTime := age < c.validFor
+	serviceFailed := c.machine != nil && !c.machine.Healthy(now, age+machine.Detection)
+	if askedInTime && !serviceFailed && !c.lock.destroyed[c.session] {
+		c.Observer.Meter.SessionEnded(now, c.member(), now-age)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"tribune/impl/host"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
@@ -19,7 +20,7 @@ import (
 )
 
 var eventSendersGroup = Group{
-	Key: "heralds", Nodes: "e", Most: 2, // "heralds" is the old name of event_senders; see spec.FileKey
+	Key: spec.EventSenders, Nodes: "e", Most: 2,
 	Does: "fire user events on any agent of the first datacenter",
 }
 
@@ -27,7 +28,8 @@ const (
 	eventName   = "deploy"
 	sendEvery   = 2 * time.Second
 	listEvery   = 3 * time.Second
-	finalEvents = 3 // how many events, sent during Settle, must reach every agent of the first datacenter
+	maxListed   = 20 // agents in one round of the listener
+	finalEvents = 3  // how many events, sent during Settle, must reach every agent of the first datacenter
 )
 
 // events is the workload of clients that send user events through agents, and of a listener that polls the agents'
@@ -109,8 +111,11 @@ func (e *events) listen(ctx context.Context, h host.Host, _ *slog.Logger) error 
 	if err != nil {
 		return err
 	}
-	for {
+	for round := 0; ; round++ {
 		for agentIndex, member := range members {
+			if !e.due(agentIndex, round) {
+				continue
+			}
 			incarnation := e.World.Node(member).Starts()
 			events, _, err := c.APIs[agentIndex].Event().List("", (&api.QueryOptions{}).WithContext(ctx))
 			if err != nil || incarnation != e.World.Node(member).Starts() {
@@ -127,6 +132,27 @@ func (e *events) listen(ctx context.Context, h host.Host, _ *slog.Logger) error 
 		case <-time.After(listEvery):
 		}
 	}
+}
+
+// due reports whether the listener asks a member in a round. The members of a large cluster take turns, except for
+// those whose last list lacks one of the final events.
+func (e *events) due(index, round int) bool {
+	members := e.Plan.MemberNames()
+	if len(e.final) == finalEvents && e.missingOn(members[index]) != "" {
+		return true
+	}
+	turns := (len(members) + maxListed - 1) / maxListed
+	return index%turns == round%turns
+}
+
+// missingOn returns a final event that is not in the last list of a member, or "".
+func (e *events) missingOn(member string) string {
+	for _, payload := range e.final {
+		if !e.received[member][payload] {
+			return payload
+		}
+	}
+	return ""
 }
 
 // recordEvents records an agent's list of events, and checks the invariant "each event once".
@@ -159,10 +185,8 @@ func (e *events) settled() (bool, string) {
 		return false, fmt.Sprintf("only %d of the %d final events could be sent", len(e.final), finalEvents)
 	}
 	for _, member := range e.Plan.MemberNames() {
-		for _, payload := range e.final {
-			if !e.received[member][payload] {
-				return false, fmt.Sprintf("the last event list received from %s lacks the event %s", member, payload)
-			}
+		if payload := e.missingOn(member); payload != "" {
+			return false, fmt.Sprintf("the last event list received from %s lacks the event %s", member, payload)
 		}
 	}
 	return true, ""

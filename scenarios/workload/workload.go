@@ -27,6 +27,7 @@
 //   - fuzzers.go: random requests; fuzzers_check.go checks the responses against package apimodel.
 //   - upgrade.go: requests that need the newest features, in scenarios with an earlier release.
 //   - agent_fuzzers.go: random requests to the own API and the DNS server of client agents (internal/local).
+//   - residents.go, resident.go: applications on the agents' machines, for the measures.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 
@@ -100,6 +101,7 @@ func table() []row {
 		{new: newFeatureProbe, describe: describeUpgrade, needsWriters: true},
 		{new: newLoginProbe, needsWriters: true},
 		{new: logins.New, groups: []Group{logins.Group}, needsWriters: true},
+		{new: newResidents, describe: describeResidents, needsWriters: true},
 	}
 }
 
@@ -190,6 +192,7 @@ func (s *Set) Audited() <-chan struct{} { return find[*audit.Runner](s).Done() }
 // Calm marks the end of the fault phase: the simulated services stop going down and up. If sessions depend on health
 // checks, it also brings up the service that they depend on.
 func (s *Set) Calm() {
+	s.env.Observer.Heal()
 	s.env.Machines.Calm = true
 	if s.Plan.Scenario.Workload.Sessions == spec.SessionsHealth {
 		s.env.Machines.JobsUp()

@@ -22,10 +22,19 @@ func (d *Duration) UnmarshalYAML(node ast.Node) error {
 	case ast.MapNode, *ast.SequenceNode:
 		return errUnit
 	}
-	v, err := time.ParseDuration(strings.ToLower(strings.Join(strings.Fields(nodeText(node)), "")))
+	v, err := ParseDuration(nodeText(node))
 	if err != nil {
-		return errUnit
+		return err
 	}
 	d.Duration = v
 	return nil
+}
+
+// ParseDuration parses the text of a Duration.
+func ParseDuration(text string) (time.Duration, error) {
+	d, err := time.ParseDuration(strings.ToLower(strings.Join(strings.Fields(text), "")))
+	if err != nil {
+		return 0, errUnit
+	}
+	return d, nil
 }

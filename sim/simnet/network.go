@@ -53,6 +53,7 @@ type link struct {
 	source     rand.PCG
 	rng        rand.Rand // draws from source
 	bottleneck bottleneck
+	sent       uint64                        // bytes
 	rules      map[*installedRule]*ruleState // nil until the first rule applies
 }
 
@@ -121,6 +122,19 @@ func (n *Network) Add(rule Rule) (remove func()) {
 	}
 }
 
+// Model returns the model of the links.
+func (n *Network) Model() netmodel.Model { return n.model }
+
+// Sent returns the bytes that one host has sent to another one, including headers and lost packets.
+func (n *Network) Sent(from, to string) uint64 {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if l := n.links[ends{n.hosts[from], n.hosts[to]}]; l != nil {
+		return l.sent
+	}
+	return 0
+}
+
 func (n *Network) link(from, to *Stack) *link {
 	key := ends{from, to}
 	l := n.links[key]
@@ -160,6 +174,7 @@ func (n *Network) decide(from, to *Stack, p *Packet, sum uint64, lastArrival *ti
 		return delivery{delay: loopbackLatency}, true
 	}
 	l := n.link(from, to)
+	l.sent += uint64(p.Size)
 	now := n.sched.Now()
 	// Sample the link's latency and loss even if a rule drops the packet, so that the samples do not depend on rules.
 	latency := l.Latency.Draw(&l.rng)

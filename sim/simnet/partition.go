@@ -4,15 +4,24 @@ import "slices"
 
 // Between matches packets between two sets of hosts, in both directions.
 func Between(a, b []string) Match {
-	return func(p *Packet) bool {
-		return slices.Contains(a, p.From) && slices.Contains(b, p.To) ||
-			slices.Contains(b, p.From) && slices.Contains(a, p.To)
-	}
+	forth := OneWay(a, b)
+	back := OneWay(b, a)
+	return func(p *Packet) bool { return forth(p) || back(p) }
 }
 
 // OneWay matches packets from one set of hosts to another.
 func OneWay(from, to []string) Match {
-	return func(p *Packet) bool { return slices.Contains(from, p.From) && slices.Contains(to, p.To) }
+	senders := setOf(from)
+	receivers := setOf(to)
+	return func(p *Packet) bool { return senders[p.From] && receivers[p.To] }
+}
+
+func setOf(hosts []string) map[string]bool {
+	set := make(map[string]bool, len(hosts))
+	for _, host := range hosts {
+		set[host] = true
+	}
+	return set
 }
 
 // Groups matches packets between hosts of different groups, which are the packets that a partition

@@ -50,6 +50,9 @@ type Rule struct {
 	Each bool
 	// Start is called once for each link direction, at its first matching packet, and returns its Decide function.
 	Start func() Decide
+
+	// dropsAll, if not nil, reports whether the rule drops every matching packet at a time; see Cuts.
+	dropsAll func(now time.Duration) bool
 }
 
 // Decide returns the verdict on a packet: Pass, Drop, Delay or Copy. The generator belongs to this
@@ -130,27 +133,32 @@ func (r *installedRule) abortOnPanic(p *Packet) {
 
 func stateless(d Decide) func() Decide { return func() Decide { return d } }
 
+// cut returns a rule that drops all matching packets at the times for which isDown is true.
+func cut(name string, m Match, isDown func(now time.Duration) bool) Rule {
+	decide := func(_ *Packet, now time.Duration, _ *rand.Rand) Verdict {
+		if isDown(now) {
+			return Drop()
+		}
+		return Pass()
+	}
+	return Rule{Name: name, Match: m, Start: stateless(decide), dropsAll: isDown}
+}
+
 // Block drops all matching packets.
 func Block(name string, m Match) Rule {
-	return Rule{Name: name, Match: m, Start: stateless(func(*Packet, time.Duration, *rand.Rand) Verdict {
-		return Drop()
-	})}
+	return cut(name, m, func(time.Duration) bool { return true })
 }
 
 // Flap drops matching packets for the duration down at the start of every period. The first period begins at
 // since, a virtual time that must not be in the future.
 func Flap(name string, m Match, since, down, period time.Duration) Rule {
-	return Rule{Name: name, Match: m, Start: stateless(func(_ *Packet, now time.Duration, _ *rand.Rand) Verdict {
-		if (now-since)%period < down {
-			return Drop()
-		}
-		return Pass()
-	})}
+	return cut(name, m, func(now time.Duration) bool { return (now-since)%period < down })
 }
 
 // Lose drops packets according to a loss model. A fragmented datagram is lost if any fragment is.
 func Lose(name string, m Match, loss netmodel.Loss) Rule {
-	return Rule{Name: name, Match: m, Each: true, Start: func() Decide {
+	total := func(time.Duration) bool { return loss == netmodel.Bernoulli(1) }
+	return Rule{Name: name, Match: m, Each: true, dropsAll: total, Start: func() Decide {
 		chain := loss.Start()
 		return func(p *Packet, _ time.Duration, r *rand.Rand) Verdict {
 			v := Pass()

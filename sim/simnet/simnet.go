@@ -8,7 +8,7 @@
 // process is paused, and outlive it while they finish closing.
 //
 //   - network.go: hosts, links, and the path of every packet.
-//   - rules.go, partition.go: rules on packets, from which network faults are built.
+//   - rules.go, partition.go: rules on packets, from which network faults are built; cuts.go: the hosts that they separate.
 //   - stack.go: a host's sockets, and the host.Network of its programs.
 //   - endpoint.go, options.go: non-blocking sockets behind file descriptors, and socket options.
 //   - udp.go: datagrams.

@@ -11,6 +11,7 @@ import (
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/impl/text"
 	"tribune/page"
+	"tribune/scenarios/measure"
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/verdict"
@@ -51,12 +52,12 @@ func (o runOptions) printResult(run report.Run) {
 	if len(r.Deadlocks) > 0 && !r.OK() { // the report lists them all
 		o.printf("  stuck        %s\n", strings.ReplaceAll(r.Deadlocks[0], "\n", "\n"+findingIndent))
 	}
+	o.printMeasures(r.Measures)
 	o.printf("  operations   %d done, %d failed, %d with unknown outcome; %s, %s\n",
 		r.Ops.OK, r.Ops.Failed, r.Ops.Unknown,
 		text.Count(len(r.Faults), "fault"), text.Count(len(r.Leaders), "election"))
 	took, turns := run.Took.Seconds(), r.Figures.Turns
 	if o.details {
-		o.printf("  outage       %s\n", r.Figures.Outage())
 		o.printf("  schedule     %v: %d turns of goroutines, %d preemptions; "+
 			"about %.0f distinct sequences of two turns and %.0f of four\n",
 			run.Plan.Scenario.Schedule, turns.Count, turns.Preempted, turns.Pairs.Estimate(), turns.Windows.Estimate())
@@ -65,6 +66,15 @@ func (o runOptions) printResult(run report.Run) {
 		r.Virtual.Round(time.Second), run.Took.Round(time.Millisecond),
 		r.Virtual.Seconds()/took, float64(r.Events)/took)
 	o.printf("  fingerprint  %s\n", r.Fingerprint)
+}
+
+// printMeasures prints the table of a run's measures, if it has any.
+func (o runOptions) printMeasures(results measure.Results) {
+	label := "measures"
+	for _, line := range results.Lines() {
+		o.printf("  %-12s %s\n", label, line)
+		label = ""
+	}
 }
 
 // printExercised prints what a run exercised, and below it what it did not.

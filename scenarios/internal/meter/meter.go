@@ -36,6 +36,8 @@ type Meter struct {
 	truth       truth
 	gossip      gossip
 	catalog     []catalogEntry // by member
+	detections  []time.Duration
+	undetected  int
 	resolvers   []*resolver
 	events      events
 	requests    []Request

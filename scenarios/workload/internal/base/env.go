@@ -13,6 +13,7 @@ import (
 
 	"tribune/linearizability"
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/observer"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
@@ -35,6 +36,7 @@ type Env struct {
 	*cluster.Cluster
 	Monitor  *cluster.Monitor
 	Machines *machine.Set
+	Observer *observer.Observer
 
 	History         []linearizability.Op // KV operations, in the order in which they returned
 	FailedOps       int                  // operations in the history that returned an error
@@ -54,7 +56,7 @@ type Env struct {
 
 // New returns the shared state of a run. It counts the requests of the clients in groups.
 func New(c *cluster.Cluster, m *cluster.Monitor, groups []Group) *Env {
-	s := &Env{Cluster: c, Monitor: m, Machines: machine.New(c), Removed: map[string]bool{}}
+	s := &Env{Cluster: c, Monitor: m, Machines: machine.New(c), Observer: observer.New(c), Removed: map[string]bool{}}
 	s.AdminSecret = c.ManagementSecret()
 	s.initRequestCounters(groups)
 	return s

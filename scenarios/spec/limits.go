@@ -1,0 +1,28 @@
+package spec
+
+import (
+	"maps"
+	"slices"
+
+	"tribune/scenarios/measure"
+)
+
+// Limits bounds the measures of a run. Its keys and values are as in the file; see measure.ParseLimit.
+type Limits map[string]string
+
+// Parse returns the limits, sorted by key.
+func (l Limits) Parse() ([]measure.Limit, error) {
+	var all []measure.Limit
+	for _, key := range slices.Sorted(maps.Keys(l)) {
+		limit, err := measure.ParseLimit(key, l[key])
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, limit)
+	}
+	return all, nil
+}
+
+// IsSite reports whether a run has applications in each zone, which give it the measures by zone. The zones of a storm
+// are only targets for faults.
+func (s Scenario) IsSite() bool { return len(s.Zones()) > 0 && s.Focus == "" }

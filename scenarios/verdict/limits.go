@@ -1,0 +1,49 @@
+package verdict
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"tribune/scenarios/measure"
+	"tribune/scenarios/spec"
+	"tribune/sim/exercise"
+)
+
+// Limits is the name of the check that each limit has something to bound. It differs from the names of the limits'
+// own checks, so that shrinking does not take a run without the measure for one that exceeds the limit.
+const Limits = "limits"
+
+// CheckLimits adds a verdict for each limit, under the limit's key. Call it before CheckExercised.
+func (r *Result) CheckLimits(limits []measure.Limit) {
+	var unmeasured []string
+	for _, limit := range limits {
+		v, measured := r.Measures.Get(limit.Name, limit.Zone)
+		bound := limit.Unit.Format(limit.Max)
+		switch {
+		case !measured:
+			unmeasured = append(unmeasured,
+				fmt.Sprintf("%s has a limit but was not measured: it needs %s", limit.Key(), limit.Needs))
+		case v.Amount > limit.Max:
+			r.verdict(limit.Key(), spec.Holds, spec.Violated, fmt.Sprintf("%v, above the limit of %s: %s", v, bound, v.Where()))
+		default:
+			r.verdict(limit.Key(), spec.Holds, spec.Holds, fmt.Sprintf("%v, limit %s", v, bound))
+		}
+	}
+	if len(unmeasured) > 0 {
+		r.problems(Limits, spec.Holds, "", unmeasured)
+	}
+}
+
+// warnOfEarlyOutage warns if an outage exceeded checks.outage, but before the first successful write, where that check
+// begins.
+func (r *Result) warnOfEarlyOutage(limit time.Duration) {
+	v, measured := r.Measures.Get(measure.WriteOutage, "")
+	if limit == 0 || !measured || v.Amount <= limit.Seconds() {
+		return
+	}
+	if successes := r.writes(); len(successes) > 0 && v.At < slices.Min(successes) {
+		r.Exercised.Add(exercise.Warning, false, "not checked: an outage of %v before the first successful write; "+
+			"limits.write_outage counts it, unlike checks.outage", v)
+	}
+}
