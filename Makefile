@@ -18,7 +18,7 @@ dist:
 # Rewrites the generated pages in docs.
 docs:
 	go test ./impl/httpapi ./packaging/manual -run Reference -update
-	go test ./scenarios/mutants ./scenarios/internal/invariant -run PageIsCurrent -update
+	go test ./scenarios/mutants ./scenarios/measure ./scenarios/internal/invariant -run PageIsCurrent -update
 
 test:
 	go test ./...

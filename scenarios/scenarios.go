@@ -9,7 +9,7 @@
 // Its subpackages, from the lowest layer up:
 //
 //   - faults, spec: the agent-specific faults and triggers; the content of a scenario file, and the plan of a run.
-//   - verdict: the result of a run and its checks; outage measures unavailability; levels detects resource leaks.
+//   - verdict: the result of a run and its checks; measure and outage: what it measures; levels detects resource leaks.
 //   - cluster: the agents in the simulated world, and a monitor of their invariants.
 //   - workload: the clients; machine: the services of client agents.
 //   - format, draw: reading and writing files; generating scenarios from a seed.

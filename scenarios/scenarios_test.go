@@ -64,6 +64,13 @@ func TestLongAdditionalSeeds(t *testing.T) {
 	}
 }
 
+func TestLongSites(t *testing.T) {
+	testenv.Long(t)
+	for _, s := range suite.Sites(t) {
+		suite.TestSeed(t, s, 0)
+	}
+}
+
 func TestStaleReadsAreNotLinearizable(t *testing.T) {
 	s := load(t, "canary.yaml")
 	r := run(t, s, 1, launch.Perturb{})

@@ -264,6 +264,7 @@ func (d *generator) generate() spec.Scenario {
 	d.acls()
 	d.faults()
 	d.adjustChecks()
+	d.s.Limits = measurableLimits(d.s)
 	d.s.Allow.MissedFaults = true // generated faults, times and nodes need not fit each other
 	return d.s
 }

@@ -59,7 +59,7 @@ func (s Subject) withOrigin(c spec.Scenario) Subject {
 const Canary = "canary"
 
 // Seeds reads the scenario files of a directory, for use as an exploration's initial cases and as Subject.Related. It
-// omits storms and the canary. Files without a seed get the given one. The seed also shuffles the result, since a
+// omits storms, sites and the canary. Files without a seed get the given one. The seed also shuffles the result, since a
 // short exploration does not reach all files.
 func Seeds(dir fs.FS, seed uint64) ([]spec.Scenario, error) {
 	names, err := fs.Glob(dir, "*.yaml")
@@ -76,7 +76,8 @@ func Seeds(dir fs.FS, seed uint64) ([]spec.Scenario, error) {
 		if err != nil {
 			return nil, err
 		}
-		if s.Seed = cmp.Or(s.Seed, seed); !s.Storm && !s.Upgrades() && s.Name != Canary {
+		s.Seed = cmp.Or(s.Seed, seed)
+		if !s.Storm && !s.Upgrades() && !s.IsSite() && s.Name != Canary {
 			all = append(all, *s)
 		}
 	}

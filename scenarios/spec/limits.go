@@ -26,3 +26,16 @@ func (l Limits) Parse() ([]measure.Limit, error) {
 // IsSite reports whether a run has applications in each zone, which give it the measures by zone. The zones of a storm
 // are only targets for faults.
 func (s Scenario) IsSite() bool { return len(s.Zones()) > 0 && s.Focus == "" }
+
+// MayMeasure reports false if the scenario lacks the clients that a measure needs. The rest shows only in a run.
+func (s Scenario) MayMeasure(name measure.Name) bool {
+	switch name {
+	case measure.DNSDead, measure.DNSMissing:
+		return s.Topology.Agents > 0
+	case measure.SessionsLost:
+		return s.IsSite() || s.Workload.Groups[Contenders] > 0
+	case measure.EventSpread, measure.EventsMissed:
+		return s.Workload.Groups[EventSenders] > 0
+	}
+	return true
+}

@@ -2,6 +2,7 @@
 //
 //   - result.go: the result, as a run's process sends it and a report keeps it.
 //   - check.go: the checks; history.go: the checks of operation histories; verdict.go: their verdicts.
+//   - limits.go: the limits on measures.
 //   - exercised.go: what the run exercised, and what it did not; steps.go: the result of a stepwise run.
 //   - invariants.go: the invariants of raft and of the cluster as a whole, and the names of violated ones.
 //

@@ -7,6 +7,7 @@ package suite
 import (
 	"fmt"
 	"io/fs"
+	"slices"
 	"testing"
 
 	"tribune/internal/testsim"
@@ -50,9 +51,23 @@ type Scenario struct {
 	File string
 }
 
-// Scenarios returns the scenarios in the order of their files. It omits the canary, which must fail, and those with an
-// earlier release, which package earlier tests.
+// Scenarios returns the scenarios in the order of their files. It omits the canary, which must fail, those with an
+// earlier release, which package earlier tests, and the Sites.
 func Scenarios(t *testing.T) []Scenario {
+	return slices.DeleteFunc(shipped(t), isSite)
+}
+
+// maxAgents is the size above which a site runs only as a benchmark.
+const maxAgents = 100
+
+// Sites returns the scenarios of the topic sites, which are for long tests.
+func Sites(t *testing.T) []Scenario {
+	return slices.DeleteFunc(shipped(t), func(s Scenario) bool { return !isSite(s) || s.Topology.Agents > maxAgents })
+}
+
+func isSite(s Scenario) bool { return slices.Contains(s.Topics, "sites") }
+
+func shipped(t *testing.T) []Scenario {
 	t.Helper()
 	files, err := fs.Glob(scenarios.Shipped(), "*.yaml")
 	if err != nil || len(files) == 0 {

@@ -1,0 +1,85 @@
+package scenarios_test
+
+import (
+	"strings"
+	"testing"
+
+	"tribune/internal/testenv"
+	"tribune/scenarios/format"
+	"tribune/scenarios/measure"
+	"tribune/scenarios/verdict"
+	"tribune/sim/launch"
+)
+
+func runText(t *testing.T, text string) verdict.Result {
+	t.Helper()
+	s, err := format.Parse("test.yaml", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return run(t, *s, 1, launch.Perturb{})
+}
+
+// TestLongMeasuresOfAKnownSite checks the measures of complete agents against the ranges that follow from the
+// construction of a site: a zone without servers, at a round trip of about 20 ms, is cut off for 40 s.
+func TestLongMeasuresOfAKnownSite(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	r := runText(t, `
+topology: {servers: 3, agents: 6, clients: 1, zones: [main, {name: edge, servers: 0, agents: 2}]}
+network: {latency: 10ms}
+workload: {rate: 5, event_senders: 1}
+duration: 120s
+faults: [{kind: partition, shape: isolate, target: edge, at: 30s, for: 40s}]
+recovery: {brief: true}
+`)
+	for _, want := range []struct {
+		name      measure.Name
+		zone      string
+		low, high float64
+	}{
+		{measure.WriteOutage, "edge", 39, 120},     // the cut, and the time to reconnect
+		{measure.WriteOutage, "main", 0.04, 0.3},   // the slowest write
+		{measure.WriteLatency, "main", 0.04, 0.3},  // two or three round trips, and fsyncs
+		{measure.ReadLatency, "main", 0.02, 0.3},   // at least one round trip
+		{measure.Detection, "", 4, 40},             // at least memberlist's shortest suspicion
+		{measure.GossipConvergence, "", 4, 120},    // likewise
+		{measure.DNSMissing, "edge", 38, 120},      // no server can be asked
+		{measure.DNSDead, "main", 0.9, 41},         // at most the cut
+		{measure.SessionsLost, "edge", 0, 0},       // they ended, but their holders were cut off
+		{measure.CoordinateError, "", 0.001, 0.25}, // half or twice the truth would give 0.5 or 1
+		{measure.EventSpread, "", 20, 300},         // events from the start of the cut
+		{measure.Traffic, "", 100, 20e3},           // at least a ping and an ack a second
+	} {
+		got, ok := r.Measures.Get(want.name, want.zone)
+		if !ok || got.Amount < want.low || got.Amount > want.high {
+			t.Errorf("%s = %v, measured: %t; want %v to %v", want.name.In(want.zone), got.Amount, ok, want.low, want.high)
+		}
+	}
+}
+
+// TestOutageBeforeTheFirstWrite checks the verdicts of limits, for servers that are dead from 0.1 s to 8.1 s.
+func TestOutageBeforeTheFirstWrite(t *testing.T) {
+	t.Parallel()
+	r := runText(t, `
+topology: {servers: 3, clients: 1}
+duration: 15s
+faults: [{kind: kill, target: all, at: 100ms, for: 8s}]
+checks: {outage: 5s}
+limits: {write_outage: 5s, false_failures: 0, detection: 1m}
+`)
+	verdicts := map[string]verdict.Verdict{}
+	for _, v := range r.Verdicts {
+		verdicts[v.Check] = v
+	}
+	for _, want := range []verdict.Verdict{
+		{Check: "write_outage", Text: "above the limit of 5 s: s"},
+		{Check: "false_failures", OK: true, Text: "0, limit 0"},
+		{Check: verdict.Limits, Text: "detection has a limit but was not measured"},
+		{Check: verdict.Exercised, OK: true, Text: "before the first successful write"},
+	} {
+		if got := verdicts[want.Check]; got.OK != want.OK || !strings.Contains(got.Text, want.Text) {
+			t.Errorf("verdict %s = %+v, want OK = %t and a text with %q", want.Check, got, want.OK, want.Text)
+		}
+	}
+}
