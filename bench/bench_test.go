@@ -96,6 +96,15 @@ func BenchmarkAgents(b *testing.B) {
 	}
 }
 
+// BenchmarkLargeSite runs the largest site that comes with simctl, with its checks and measures.
+func BenchmarkLargeSite(b *testing.B) {
+	text, err := os.ReadFile("../scenarios/site-300-agents.yaml")
+	if err != nil {
+		b.Fatal(err)
+	}
+	benchmarkChecked(b, string(text), false)
+}
+
 // BenchmarkPlain compares the processor time of the scenario of BenchmarkFiveLoadedServers with clients that use the
 // simulated network directly, and with clients that use package net.
 func BenchmarkPlain(b *testing.B) {

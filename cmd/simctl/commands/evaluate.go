@@ -52,7 +52,7 @@ func runEvaluate(ctx context.Context, args []string) error {
 		return fmt.Errorf("%w: -continue needs the -report of the earlier runs", cmdline.ErrInput)
 	}
 	cmdline.EnsureRuntime()
-	sections, err := measure(ctx, studies, o, *dir, *resume)
+	sections, err := measureEach(ctx, studies, o, *dir, *resume)
 	if err != nil {
 		return err
 	}
@@ -73,8 +73,8 @@ func runEvaluate(ctx context.Context, args []string) error {
 	return nil
 }
 
-// measure executes the runs of the studies. If dir is set, finished runs are saved in a journal there.
-func measure(ctx context.Context, studies []evaluate.Study, o evaluate.Options, dir string, resume bool) (
+// measureEach executes the runs of the studies. If dir is set, finished runs are saved in a journal there.
+func measureEach(ctx context.Context, studies []evaluate.Study, o evaluate.Options, dir string, resume bool) (
 	[]paper.Section, error) {
 	if dir != "" {
 		journal, err := evaluate.OpenJournal(dir, o.Quick, resume)

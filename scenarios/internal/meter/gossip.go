@@ -11,7 +11,7 @@ import (
 const agreementInterval = time.Second
 
 // gossip follows the members' views of each other. The change of a member has converged when all others are right
-// about that member, and a change of the network when all are right about all.
+// about that member, and the end of a cut when all are right about all.
 type gossip struct {
 	views    [][]bool // by observer and subject: the subject seems alive
 	outdated bool     // views or the truth have changed since the last comparison
@@ -49,12 +49,7 @@ func (m *Meter) awaitMember(now time.Duration, member int) {
 	c.at = now
 }
 
-// awaitNetwork begins to wait for agreement about all members, in place of all earlier changes.
-func (m *Meter) awaitNetwork(now time.Duration) {
-	m.abandonConvergence(now)
-	m.gossip.networkChange.at = now
-}
-
+// abandonConvergence stops waiting for all changes so far.
 func (m *Meter) abandonConvergence(now time.Duration) {
 	m.endChange(now, &m.gossip.networkChange, unfinished)
 	for i := range m.members {

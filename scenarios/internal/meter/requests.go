@@ -149,8 +149,8 @@ func (m *Meter) requestSeries() []measure.Series {
 func overTime(plot measure.PlotName, label string, requests []Request, summarize func([]Request) float64) measure.Series {
 	byInterval := map[time.Duration][]Request{}
 	for _, r := range requests {
-		middle := r.Call.Truncate(requestInterval) + requestInterval/2
-		byInterval[middle] = append(byInterval[middle], r)
+		end := r.Call.Truncate(requestInterval) + requestInterval
+		byInterval[end] = append(byInterval[end], r)
 	}
 	s := measure.Series{Plot: plot, Label: label, Interval: requestInterval}
 	for _, at := range slices.Sorted(maps.Keys(byInterval)) {
