@@ -18,12 +18,12 @@ const (
 
 // progress tracks whether the catalog responds to a syncer.
 type progress struct {
-	responses atomic.Uint64
-	stalled   atomic.Bool // a flush has given up since the last response
+	last    atomic.Pointer[time.Time] // of a response
+	stalled atomic.Bool               // a flush has given up since the last response
 }
 
 func (p *progress) record() {
-	p.responses.Add(1)
+	p.last.Store(new(time.Now()))
 	p.stalled.Store(false)
 }
 
@@ -38,7 +38,7 @@ func (p *progress) timeout() time.Duration {
 func (s *syncer) flush(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
-	seen := s.progress.responses.Load()
+	seen := s.progress.last.Load()
 	silence := time.NewTimer(s.progress.timeout())
 	defer silence.Stop()
 	pushed := make(chan struct{})
@@ -48,13 +48,13 @@ func (s *syncer) flush(ctx context.Context) {
 		case flushes <- pushed:
 			flushes = nil
 		case <-silence.C:
-			responses := s.progress.responses.Load()
-			if responses == seen {
+			last := s.progress.last.Load()
+			if last == seen {
 				s.progress.stalled.Store(true)
 				return
 			}
-			seen = responses
-			silence.Reset(silenceTimeout)
+			seen = last
+			silence.Reset(silenceTimeout - time.Since(*last))
 		case <-pushed:
 			return
 		case <-s.done:
