@@ -146,12 +146,12 @@ func TestLongTribuneAcceptsAllRequests(t *testing.T) {
 		})
 	}
 	t.Run("site", func(t *testing.T) {
-		s.rounds, s.duration, s.only = 1, 100*time.Millisecond, string(siteLoad)
-		defer func() { s.only = "" }()
-		if err := s.measureSite(t.Context(), s.variants(true)[0].(consul), siteSize{agents: 1, services: 10, watchers: 20}); err != nil {
+		s.rounds, s.duration = 1, 100*time.Millisecond
+		size := siteSize{agents: 1, services: 10, watchers: 20, changeRate: 50, stale: true, routers: 1}
+		if err := s.measureSite(t.Context(), s.variants(true)[0].(consul), routerLoad, size); err != nil {
 			t.Fatal(err)
 		}
-		if p50 := s.results.median(key{base, pathServers, siteLoad, concurrentMedian}); !(p50 > 0 && p50 < deliveryTimeout.Seconds()) {
+		if p50 := s.results.median(key{base, pathServers, routerLoad, concurrentMedian}); !(p50 > 0 && p50 < deliveryTimeout.Seconds()) {
 			t.Errorf("p50 to the last watcher = %v s, want the changes delivered", p50)
 		}
 	})
@@ -278,5 +278,18 @@ func TestFailedRequestsNameTheirLoad(t *testing.T) {
 		if got := s.failedRequests(system); got != want {
 			t.Errorf("failedRequests(%q) = %q, want %q", system, got, want)
 		}
+	}
+}
+
+func TestFailuresAreGroupedByCause(t *testing.T) {
+	var log failureLog
+	for _, text := range []string{"udp 127.0.0.1:4001: timeout", "udp 127.0.0.2:977: timeout", "No cluster leader"} {
+		log.add("query", errors.New(text))
+	}
+	var out strings.Builder
+	log.print(&out, "A")
+	const want = "A: 1 failed, such as query: No cluster leader\nA: 2 failed, such as query: udp 127.0.0.2:977: timeout\n"
+	if out.String() != want || log.total() != 3 {
+		t.Errorf("print(), total() = %q, %d; want %q, 3", &out, log.total(), want)
 	}
 }

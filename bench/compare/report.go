@@ -303,10 +303,7 @@ func (s *study) method() paper.Section {
 				"serializable one in etcd, a consistent read a linearizable one.",
 			"etcd is measured with a connection for each client, and with one for each server that the clients share. The " +
 				"higher throughput counts.",
-			fmt.Sprintf("A site has three protected servers, %d client agents, and %d services with %d instances each. For %v, the "+
-				"client agents receive %d changes of checks, %d DNS queries and %d renewals of sessions per second. Each watcher "+
-				"follows the health of one service, in the default consistency mode; all have the same token.",
-				fullSite().agents, fullSite().services, instances, s.siteDuration(), changeRate, dnsRate, renewalRate),
+			s.describeSites(),
 			"When a service is registered with an agent, both Tribune and Consul write it to the catalog before they respond.",
 		},
 		Tables: []paper.Table{t},

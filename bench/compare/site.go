@@ -8,9 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/miekg/dns"
@@ -19,19 +19,34 @@ import (
 
 // The measurements of the part "site".
 const (
+	staleLoad      operation = "site, 500 stale watchers"
+	routerLoad     operation = "site, 500 stale watchers and 4 routers"
 	siteLoad       operation = "site, 1,000 watchers"
 	tenfoldLoad    operation = "site, 10,000 watchers"
 	waitingQueries operation = "10,000 blocking queries"
 )
 
-// siteSize is the size of a site. Each service has the usual number of instances, and there are as many nodes as services.
-type siteSize struct{ agents, services, watchers int }
+// siteSize is the size of a site and of its load. Each service has the usual number of instances, and there are as many
+// nodes as services.
+type siteSize struct {
+	agents, services, watchers int
+	changeRate                 int  // per second
+	stale                      bool // the watchers ask as templates do: for passing instances, with ?stale and a token each
+	routers                    int  // programs that watch all checks and the list of services
+}
 
-func fullSite() siteSize { return siteSize{agents: 10, services: 200, watchers: 1000} }
+// sizeOf returns the site on which a load is measured.
+func sizeOf(load operation) siteSize {
+	return map[operation]siteSize{
+		staleLoad:   {agents: 4, services: 100, watchers: 500, changeRate: 20, stale: true},
+		routerLoad:  {agents: 4, services: 100, watchers: 500, changeRate: 10, stale: true, routers: 4},
+		siteLoad:    {agents: 10, services: 200, watchers: 1000, changeRate: 50},
+		tenfoldLoad: {agents: 10, services: 200, watchers: 10000, changeRate: 50},
+	}[load]
+}
 
-// The requests per second of a site.
+// The requests per second of every site.
 const (
-	changeRate  = 50
 	dnsRate     = 100
 	renewalRate = 20
 )
@@ -47,19 +62,35 @@ func (o options) siteDuration() time.Duration { return time.Duration(2*o.rounds)
 
 // selectedSiteLoads returns the loads of a site to measure.
 func (s *study) selectedSiteLoads() []operation {
-	return slices.DeleteFunc([]operation{siteLoad, tenfoldLoad}, func(op operation) bool { return !s.selects(partSite, op) })
+	loads := []operation{staleLoad, routerLoad, siteLoad, tenfoldLoad}
+	return slices.DeleteFunc(loads, func(op operation) bool { return !s.selects(partSite, op) })
 }
 
-// site sends the requests of a site's applications to its agents, over plain HTTP with the agents' default token.
+// describeSites returns the method of the selected loads, for the report.
+func (s *study) describeSites() string {
+	text := fmt.Sprintf("A site has three protected servers, and services with %d instances each. For %v, its client agents "+
+		"receive changes of checks, and %d DNS queries and %d renewals of sessions per second. Each watcher follows the "+
+		"health of one service. Stale watchers have a token each; the others share one, and use the default consistency "+
+		"mode. A router follows all checks and the list of services.", instances, s.siteDuration(), dnsRate, renewalRate)
+	for _, load := range s.selectedSiteLoads() {
+		size := sizeOf(load)
+		text += fmt.Sprintf(" The load %q has %d client agents, %d services and %d changes per second.",
+			load, size.agents, size.services, size.changeRate)
+	}
+	return text
+}
+
+// site sends the requests of a site's applications to its agents, over plain HTTP.
 type site struct {
 	siteSize
 	entry   *cluster // the agents that receive the requests
 	changes *changeLog
-	failed  atomic.Int64 // requests
+	tokens  []string // of the stale watchers; all other clients use the agents' default token
+	failed  failureLog
 }
 
-// measureSite starts three servers and the client agents, and measures the selected loads.
-func (s *study) measureSite(ctx context.Context, sys consul, size siteSize) error {
+// measureSite starts three servers and the client agents, and measures one load.
+func (s *study) measureSite(ctx context.Context, sys consul, load operation, size siteSize) error {
 	return s.withProcesses(ctx, sys, pathServers, func(servers *cluster) error {
 		first := &servers.servers[0]
 		err := servers.retry(servers.ctx, 0, preparation, func() error { return sys.protection.createToken(ctx, *first) })
@@ -75,24 +106,22 @@ func (s *study) measureSite(ctx context.Context, sys consul, size siteSize) erro
 			if err := t.fill(agents.ctx); err != nil {
 				return err
 			}
-			for _, op := range s.selectedSiteLoads() {
-				if op == tenfoldLoad {
-					t.watchers *= 10
-				}
-				metrics, err := t.measure(agents.ctx, servers, s.siteDuration())
-				if err != nil {
-					return err
-				}
-				s.results.add(sys, pathServers, op, metrics)
+			if err := t.createTokens(agents.ctx); err != nil {
+				return err
 			}
+			metrics, err := t.measure(agents.ctx, servers, s.siteDuration())
+			t.failed.print(os.Stderr, fmt.Sprintf("%s, %s", sys.name(), load))
+			if err != nil {
+				return err
+			}
+			s.results.add(sys, pathServers, load, metrics)
 			return nil
 		})
 	})
 }
 
-// measureWaiting measures the memory of one server, on which ten times a site's watchers wait.
+// measureWaiting measures the memory of one server, on which a site's watchers wait.
 func (s *study) measureWaiting(ctx context.Context, sys consul, size siteSize) error {
-	size.watchers *= 10
 	return s.withProcesses(ctx, sys, 1, func(c *cluster) error {
 		t := &site{siteSize: size, entry: c, changes: newChangeLog(size.services)}
 		if err := t.fill(c.ctx); err != nil {
@@ -124,7 +153,7 @@ func (t *site) retry(ctx context.Context, n int, op operation, send func() error
 	return t.entry.retry(ctx, t.agent(n), op, func() error {
 		err := send()
 		if err != nil && ctx.Err() == nil {
-			t.failed.Add(1)
+			t.failed.add(op, err)
 		}
 		return err
 	})
@@ -185,7 +214,7 @@ func (t *site) measure(ctx context.Context, servers *cluster, duration time.Dura
 		return nil, err
 	}
 	err = t.withWatchers(ctx, func() error {
-		t.failed.Store(0)
+		t.failed.reset()
 		before, err := servers.usage()
 		agentsBefore, agentsErr := t.entry.usage()
 		if err := errors.Join(err, agentsErr); err != nil {
@@ -196,6 +225,9 @@ func (t *site) measure(ctx context.Context, servers *cluster, duration time.Dura
 			return err
 		}
 		delivery := t.changes.await(ctx, deliveryTimeout)
+		for range delivery.failed {
+			t.failed.add("change", fmt.Errorf("a watcher has not seen it after %v", deliveryTimeout))
+		}
 		after, err := servers.usage()
 		agentsAfter, agentsErr := t.entry.usage()
 		agentSeconds := agentsAfter.cpuSeconds - agentsBefore.cpuSeconds
@@ -203,7 +235,7 @@ func (t *site) measure(ctx context.Context, servers *cluster, duration time.Dura
 			cpuTime: (after.cpuSeconds - before.cpuSeconds) / duration.Seconds(), peakMemory: after.peakMemory,
 			agentCPU: agentSeconds / duration.Seconds(), agentMemory: agentsAfter.peakMemory,
 			concurrentMedian: delivery.quantile(.5), concurrentP99: delivery.quantile(.99),
-			failures:      float64(t.failed.Load()) + float64(delivery.failed),
+			failures:      float64(t.failed.total()),
 			backgroundCPU: (after.otherCPU - before.otherCPU - agentSeconds) / time.Since(started).Seconds(),
 		}
 		return errors.Join(err, agentsErr)
@@ -239,7 +271,7 @@ func (t *site) offer(ctx context.Context, duration time.Duration, sessions []str
 		group.Go(func() error {
 			h := t.connect(service)
 			defer h.transport.CloseIdleConnections()
-			return schedule{start, duration, changeRate}.run(ctx, service, t.services, func(_ int, due time.Time) error {
+			return schedule{start, duration, t.changeRate}.run(ctx, service, t.services, func(_ int, due time.Time) error {
 				output := t.changes.add(service, due, t.watchers/t.services)
 				return t.retry(ctx, service, registration, func() error { return t.register(ctx, h, service, 0, output) })
 			})
@@ -251,7 +283,7 @@ func (t *site) offer(ctx context.Context, duration time.Duration, sessions []str
 			defer h.transport.CloseIdleConnections()
 			return schedule{start, duration, renewalRate}.run(ctx, i, len(sessions), func(int, time.Time) error {
 				if _, err := h.do(ctx, http.MethodPut, "/v1/session/renew/"+id, nil); err != nil {
-					t.failed.Add(1)
+					t.failed.add("renewal of a session", err)
 				}
 				return nil
 			})
@@ -266,8 +298,8 @@ func (t *site) offer(ctx context.Context, duration time.Duration, sessions []str
 			defer udp.Close()
 			query := dnsRequest(udp, t.services)
 			return schedule{start, duration, dnsRate}.run(ctx, i, dnsRate, func(n int, _ time.Time) error {
-				if query(ctx, n) != nil {
-					t.failed.Add(1)
+				if err := query(ctx, n); err != nil {
+					t.failed.add(dnsQuery, err)
 				}
 				return nil
 			})
@@ -276,7 +308,53 @@ func (t *site) offer(ctx context.Context, duration time.Duration, sessions []str
 	return group.Wait()
 }
 
-// withWatchers calls f while the watchers run. Those of one service are spread evenly over the agents.
+// createTokens gives each stale watcher a token with the policy of the load.
+func (t *site) createTokens(ctx context.Context) error {
+	if !t.stale {
+		return nil
+	}
+	h := t.connect(0)
+	h.token = managementSecret
+	defer h.transport.CloseIdleConnections()
+	for range t.watchers {
+		var created struct{ SecretID string }
+		if err := t.retry(ctx, 0, "creation of a token", func() error {
+			response, err := h.put(ctx, "/v1/acl/token", object{"Policies": []object{{"Name": "load"}}})
+			if err != nil {
+				return err
+			}
+			return json.Unmarshal(response, &created)
+		}); err != nil {
+			return err
+		}
+		t.tokens = append(t.tokens, created.SecretID)
+	}
+	return nil
+}
+
+// newWatchers returns the watchers of services, and two for each router. Those of one service are spread evenly over
+// the agents.
+func (t *site) newWatchers() (all []*watcher) {
+	for i := range t.watchers {
+		service := i % t.services
+		n := service + i/t.services
+		w := &watcher{number: n, client: t.connect(n), service: service, changes: t.changes}
+		w.path = fmt.Sprintf("/v1/health/service/service-%d?", service)
+		if t.stale {
+			w.path += "passing&stale&"
+			w.client.token = t.tokens[i]
+		}
+		all = append(all, w)
+	}
+	for n := range t.routers {
+		for _, path := range []string{"/v1/health/state/any?stale&", "/v1/catalog/services?stale&"} {
+			all = append(all, &watcher{number: n, client: t.connect(n), path: path})
+		}
+	}
+	return all
+}
+
+// withWatchers calls f while the watchers run.
 func (t *site) withWatchers(ctx context.Context, f func() error) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -284,11 +362,8 @@ func (t *site) withWatchers(ctx context.Context, f func() error) error {
 	defer stop(nil)
 	var starting errgroup.Group
 	starting.SetLimit(throughputClients)
-	for i := range t.watchers {
-		service := i % t.services
-		n := service + i/t.services
-		w := &watcher{client: t.connect(n), service: service, changes: t.changes, seen: t.changes.count(service)}
-		next := func() error { return t.retry(ctx, n, serviceQuery, func() error { return w.next(ctx) }) }
+	for _, w := range t.newWatchers() {
+		next := func() error { return t.retry(ctx, w.number, serviceQuery, func() error { return w.next(ctx) }) }
 		starting.Go(func() error {
 			err := next()
 			wg.Go(func() {

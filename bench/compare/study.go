@@ -81,15 +81,15 @@ func (s *study) trials() (trials []trial) {
 			return s.measureRecovery(ctx, sys, bulkKeys/batchSize)
 		}})
 	}
-	if len(s.selectedSiteLoads()) > 0 {
+	for _, load := range s.selectedSiteLoads() {
 		trials = append(trials, trial{s.variants(true), 1, func(ctx context.Context, sys system) error {
-			return s.measureSite(ctx, sys.(consul), fullSite())
+			return s.measureSite(ctx, sys.(consul), load, sizeOf(load))
 		}})
 	}
 	if s.selects(partSite, waitingQueries) {
 		trials = append(trials, trial{s.systems, 1, func(ctx context.Context, sys system) error {
 			if c, ok := sys.(consul); ok {
-				return s.measureWaiting(ctx, c, fullSite())
+				return s.measureWaiting(ctx, c, sizeOf(tenfoldLoad))
 			}
 			return nil
 		}})

@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
@@ -17,18 +16,23 @@ import (
 // changePrefix begins the output of a changed check. The number of the service's changes follows.
 const changePrefix = "change "
 
-// A watcher follows the health of a service with blocking queries.
+// A watcher follows a resource with blocking queries.
 type watcher struct {
+	number  int // of its client, which selects the agent
 	client  *httpClient
+	path    string // up to the parameter index
 	service int
-	changes *changeLog
-	seen    int // number of changes
+	changes *changeLog // nil for a router, whose latency is not measured
+	seen    int        // number of changes
 }
 
 // next sends one query, and records the changes that it reveals. The first query does not block.
 func (w *watcher) next(ctx context.Context) error {
-	path := fmt.Sprintf("/v1/health/service/service-%d?index=%s", w.service, cmp.Or(w.client.index, "0"))
+	path := w.path + "index=" + cmp.Or(w.client.index, "0")
 	response, err := w.client.do(ctx, http.MethodGet, path, nil)
+	if w.changes == nil {
+		return err
+	}
 	_, rest, changed := bytes.Cut(response, []byte(changePrefix))
 	if !changed {
 		return err
@@ -55,12 +59,6 @@ type change struct {
 }
 
 func newChangeLog(services int) *changeLog { return &changeLog{byService: make([][]*change, services)} }
-
-func (l *changeLog) count(service int) int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return len(l.byService[service])
-}
 
 // add records a change, and returns the output by which watchers recognize it.
 func (l *changeLog) add(service int, due time.Time, watchers int) (output string) {
