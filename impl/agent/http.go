@@ -18,6 +18,7 @@ import (
 	"tribune/impl/gossip"
 	"tribune/impl/httpapi"
 	"tribune/impl/internal/request"
+	"tribune/impl/internal/stall"
 	"tribune/impl/leaf"
 	"tribune/impl/logging"
 )
@@ -49,12 +50,13 @@ func (a *Agent) serve() {
 		reads = cachedCatalog{stubs, a.web.cache, acls}
 	}
 	a.web.limit = connlimit.New(connLimitSettings(a.config), a.log, a.metrics)
+	routes := httpapi.New(httpapi.Config{
+		Backend: servers, Catalog: reads, Agent: httpAgent{a}, Local: a.local, Events: a.handlers.events,
+		Authority: a.authority(), WAN: a.federation(),
+		Logger: a.log, Metrics: a.metrics, Settings: httpSettings(a.config), ACL: acls,
+	})
 	a.web.server = &http.Server{
-		Handler: connlimit.Handler(a.withUI(withSettings(a.config.HTTP, acls, httpapi.New(httpapi.Config{
-			Backend: servers, Catalog: reads, Agent: httpAgent{a}, Local: a.local, Events: a.handlers.events,
-			Authority: a.authority(), WAN: a.federation(),
-			Logger: a.log, Metrics: a.metrics, Settings: httpSettings(a.config), ACL: acls,
-		})))),
+		Handler:           connlimit.Handler(a.withUI(withSettings(a.config.HTTP, acls, stall.Handler(routes)))),
 		MaxHeaderBytes:    a.config.HTTP.MaxHeader,
 		ConnContext:       connlimit.ConnContext,
 		ReadHeaderTimeout: 10 * time.Second,

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"tribune/impl/internal/accept"
+	"tribune/impl/internal/stall"
 )
 
 // listenHTTPS does nothing unless HTTPS is enabled. It opens the HTTPS listeners and, if there is no plain HTTP one,
@@ -36,12 +37,13 @@ func (a *Agent) listenHTTPS() error {
 
 // listeners returns all listeners of the HTTP server. The connection limit applies before the TLS handshake.
 func (a *Agent) listeners() []net.Listener {
+	guard := func(l net.Listener) net.Listener { return a.web.limit.Listener(stall.Listener(accept.Retry(l, a.log))) }
 	var all []net.Listener
 	for _, l := range a.web.plain {
-		all = append(all, a.web.limit.Listener(accept.Retry(l, a.log)))
+		all = append(all, guard(l))
 	}
 	for _, l := range a.web.secure {
-		all = append(all, tls.NewListener(a.web.limit.Listener(accept.Retry(l, a.log)), a.tls.HTTPS()))
+		all = append(all, tls.NewListener(guard(l), a.tls.HTTPS()))
 	}
 	if a.web.pipe != nil {
 		all = append(all, a.web.pipe)

@@ -18,12 +18,13 @@ type statusResponse struct {
 	value  any
 }
 
-// A list of more than longList items or memory.Large bytes is encoded and written in chunks of about chunkSize
+// A list of more than longList items or longListSize bytes is encoded and written in chunks of about chunkSize
 // bytes. A slow client then pins only one chunk of JSON in memory, and encoding stops when it stops reading.
 // Otherwise many slow readers of long lists could keep a leader busy.
 const (
-	longList  = 500
-	chunkSize = 64 << 10
+	longList     = 500
+	longListSize = 256 << 10
+	chunkSize    = 64 << 10
 )
 
 // indent is the indentation of pretty JSON for each level.
@@ -68,7 +69,7 @@ func cutLongList(v any) (frame any, list reflect.Value) {
 	}
 	list = reflect.ValueOf(items)
 	if list.Kind() == reflect.Slice && list.Type().Elem().Kind() != reflect.Uint8 &&
-		(list.Len() > longList || list.Len() > 1 && listSize(items) > memory.Large) {
+		(list.Len() > longList || list.Len() > 1 && listSize(items) > longListSize) {
 		return frame, list
 	}
 	return v, reflect.Value{}

@@ -42,8 +42,8 @@ func (msgpack) Name() string { return "msgpack" }
 
 // Marshal implements encoding.CodecV2.
 func (m msgpack) Marshal(v any) (mem.BufferSlice, error) {
-	if large, ok := v.(*largeResponse); ok {
-		return large.marshal(m)
+	if encoded, ok := v.(mem.Buffer); ok {
+		return mem.BufferSlice{encoded}, nil
 	}
 	b, err := m.Encode(v)
 	if err != nil {

@@ -37,6 +37,7 @@ type ownedConn struct {
 	lastRead atomic.Pointer[time.Time] // last successful read; if incoming, initially its accept time
 	once     sync.Once
 	closeErr error
+	outbox   *connOutbox // nil if dialled
 
 	admission atomic.Pointer[admission] // nil until an incoming connection is admitted
 }
@@ -49,7 +50,7 @@ var errTooMany = errors.New("too many connections from this address")
 // net.ErrClosed if the port is closed. On an error, add closes c.
 func (s *connSet) add(c net.Conn, peer netip.Addr, limit int) (oc *ownedConn, dropped bool, err error) {
 	now := time.Now()
-	oc = &ownedConn{Conn: c, owner: s, peer: peer}
+	oc = &ownedConn{Conn: c, owner: s, peer: peer, outbox: newConnOutbox()}
 	oc.lastRead.Store(&now)
 	s.mu.Lock()
 	idlest, n := s.longestIdle(peer)
@@ -156,6 +157,9 @@ func (oc *ownedConn) Read(b []byte) (int, error) {
 func (oc *ownedConn) Close() error {
 	oc.once.Do(func() {
 		oc.closeErr = oc.Conn.Close()
+		if oc.outbox != nil {
+			oc.outbox.close()
+		}
 		oc.owner.mu.Lock()
 		defer oc.owner.mu.Unlock()
 		if i := slices.Index(oc.owner.open, oc); i >= 0 {

@@ -2,89 +2,151 @@ package rpc
 
 import (
 	"context"
+	"fmt"
 	"runtime"
-	"sync"
 	"time"
 
 	"google.golang.org/grpc/mem"
+	"google.golang.org/grpc/peer"
 
 	"tribune/impl/fault"
 	"tribune/impl/internal/memory"
 )
 
-// The rows of a large response are shared with the server's state, but encoding them takes memory
-// and time. A hundred clients that read 100,000 keys at once would use gigabytes, and keep a leader
-// busy until it loses its leadership. So a server encodes and sends only a few large responses at a time.
-// The others wait, and are refused after slotWait.
+// The rows of a response are shared with the server's state, but encoding them takes memory and time. A hundred clients
+// that read 100,000 keys at once would use gigabytes, and keep a leader busy until it loses its leadership. So a server
+// encodes only a few large responses at a time, and only while there is room for the bytes that it has not yet sent.
+// A response first waits for room on its own connection, so a peer that stops reading takes little from the others.
 
 // rowCounter is the response to a read that may have many rows, or large ones.
 type rowCounter interface{ Rows() int }
 
-// isLarge reports whether a response needs a slot. It also returns the response's size, or 0 if the number of its rows
-// decides: measuring those is work that needs the slot.
-func isLarge(response any) (size int, large bool) {
-	c, ok := response.(rowCounter)
-	if !ok || c.Rows() > largeResponseRows {
-		return 0, ok
-	}
-	size = memory.Size(response)
-	return size, size > memory.Large
-}
-
 const (
-	largeResponseRows = 1000             // a response with more rows needs a slot
-	slotWait          = 4 * time.Second  // maximum wait for a slot; less than the timeout of a forwarded read
-	slotTimeout       = 10 * time.Second // a slow reader loses its slot after this time
+	largeResponseRows = 1000 // measuring or encoding more rows needs a slot
 	minSlots          = 2
+
+	uncountedSize    = 4 << 10 // a response of this size takes less memory than its request did
+	maxUnsent        = 128 << 20
+	maxUnsentPerConn = connWindow
+
+	serverWait = 4 * time.Second  // for a slot, or for room on the server
+	connWait   = 30 * time.Second // for the earlier responses on a connection
+	// maxReservation ends a reservation whose buffer gRPC has dropped without releasing it.
+	maxReservation = time.Minute
 )
 
-// msgBusy is the error message for a refused large response.
-const msgBusy = "this server is sending too many large responses: try again later, or read less at a time"
+func errBusy(limit string) error {
+	return fault.New(fault.Busy, "this server is sending too many large responses (limit: %s): "+
+		"try again later, or read less at a time", limit)
+}
 
-// sendSlots is a semaphore that limits the large responses in flight.
-type sendSlots chan struct{}
+// A connOutbox limits the unsent responses of one connection. Small ones do not wait behind the others.
+type connOutbox struct {
+	small, other memory.Limit
+	open         context.Context // ends with the connection, whose buffers gRPC does not release
+	close        context.CancelFunc
+}
 
-func newSendSlots() sendSlots { return make(sendSlots, max(minSlots, runtime.GOMAXPROCS(0))) }
+func newConnOutbox() *connOutbox {
+	c := &connOutbox{small: memory.NewLimit(maxUnsentPerConn), other: memory.NewLimit(maxUnsentPerConn)}
+	c.open, c.close = context.WithCancel(context.Background())
+	return c
+}
 
-// take waits for a slot, and fails with fault.Busy after slotWait. The slot is freed by the returned
-// function, or after slotTimeout.
-func (s sendSlots) take(ctx context.Context) (release func(), err error) {
-	timeout := time.NewTimer(slotWait)
-	defer timeout.Stop()
-	select {
-	case s <- struct{}{}:
-	case <-timeout.C:
-		return nil, fault.New(fault.Busy, msgBusy)
-	case <-ctx.Done():
-		return nil, ctx.Err()
+// An outbox encodes the responses to a server's reads.
+type outbox struct {
+	codec  msgpack
+	slots  memory.Limit
+	unsent memory.Limit
+}
+
+func newOutbox(codec msgpack) outbox {
+	slots := max(minSlots, runtime.GOMAXPROCS(0))
+	return outbox{codec, memory.NewLimit(slots), memory.NewLimit(maxUnsent)}
+}
+
+// prepare returns the message for gRPC: the response itself if it is tiny, or else its encoding as a mem.Buffer.
+func (o outbox) prepare(ctx context.Context, response rowCounter) (message any, err error) {
+	manyRows := response.Rows() > largeResponseRows
+	freeSlot, err := o.takeSlot(ctx, manyRows)
+	if err != nil {
+		return nil, err
 	}
-	free := sync.OnceFunc(func() { <-s })
-	timer := time.AfterFunc(slotTimeout, free)
+	size := memory.Size(response)
+	freeSlot()
+	if size <= uncountedSize {
+		return response, nil
+	}
+
+	release, err := o.reserve(ctx, size)
+	if err != nil {
+		return nil, err
+	}
+	freeSlot, err = o.takeSlot(ctx, manyRows || size > memory.Large)
+	if err != nil {
+		release()
+		return nil, err
+	}
+	defer freeSlot()
+	b, err := o.codec.EncodeSized(response, min(size, maxResponseSize))
+	if err != nil || mem.IsBelowBufferPoolingThreshold(cap(b)) {
+		release()
+		return mem.SliceBuffer(b), err
+	}
+	return mem.NewBuffer(&b, releaseFunc(release)), nil
+}
+
+func (o outbox) takeSlot(ctx context.Context, needed bool) (release func(), err error) {
+	if !needed {
+		return func() {}, nil
+	}
+	release, ok := o.slots.Reserve(ctx, 1, inTime(ctx, serverWait))
+	if !ok {
+		return nil, errBusy("one encoding for each CPU")
+	}
+	return release, nil
+}
+
+// reserve makes room for a response until release is called, or the connection of ctx closes.
+func (o outbox) reserve(ctx context.Context, size int) (release func(), err error) {
+	caller, _ := peer.FromContext(ctx)
+	conn := caller.AuthInfo.(acceptedConn).owned.outbox
+	limit := conn.other
+	if size <= memory.Small {
+		limit = conn.small
+	}
+	freeConn, ok := limit.Reserve(ctx, size, inTime(ctx, connWait))
+	if !ok {
+		return nil, errBusy(fmt.Sprintf("%d MiB unsent to one agent", maxUnsentPerConn>>20))
+	}
+	freeServer := func() {}
+	if size > memory.Small {
+		share := min(size, maxUnsent/2) // no single response keeps out all others
+		if freeServer, ok = o.unsent.Reserve(ctx, share, inTime(ctx, serverWait)); !ok {
+			freeConn()
+			return nil, errBusy(fmt.Sprintf("%d MiB unsent", maxUnsent>>20))
+		}
+	}
+	free := func() {
+		freeServer()
+		freeConn()
+	}
+	held, cancel := context.WithTimeout(conn.open, maxReservation)
+	stop := context.AfterFunc(held, free)
 	return func() {
-		timer.Stop()
-		free()
+		if stop() {
+			free()
+		}
+		cancel()
 	}, nil
 }
 
-// largeResponse is a large response with the function that frees its slot.
-type largeResponse struct {
-	response any
-	size     int // see isLarge
-	release  func()
-}
-
-// marshal encodes the response. The slot is freed when gRPC releases the bytes, or at once if encoding
-// fails or the result is too small for gRPC's buffer pooling.
-func (r *largeResponse) marshal(m msgpack) (mem.BufferSlice, error) {
-	if r.size == 0 {
-		r.size = memory.Size(r.response)
+// inTime shortens a wait so that a refusal reaches the caller before its deadline. After a timeout it would retry.
+func inTime(ctx context.Context, wait time.Duration) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		return min(wait, time.Until(deadline)/5*4)
 	}
-	b, err := m.EncodeSized(r.response, min(r.size, maxResponseSize))
-	if err != nil || mem.IsBelowBufferPoolingThreshold(cap(b)) {
-		r.release()
-		return mem.BufferSlice{mem.SliceBuffer(b)}, err
-	}
-	return mem.BufferSlice{mem.NewBuffer(&b, releaseFunc(r.release))}, nil
+	return wait
 }
 
 // releaseFunc is a mem.BufferPool whose Put calls the function. gRPC calls Put once a message has been written to

@@ -1,6 +1,7 @@
 package rpc_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -12,52 +13,63 @@ import (
 	"tribune/impl/rpc"
 )
 
-// TestLargeResponsesWaitForSlots sends many large responses one after the other, and then some to a client
-// that cannot receive them. While those hold the slots, a further one is refused; later it succeeds.
-func TestLargeResponsesWaitForSlots(t *testing.T) {
-	t.Run("many rows", func(t *testing.T) { checkSlots(t, 2000) })
-	t.Run("many bytes", func(t *testing.T) { checkSlots(t, 1) })
+// stall makes a new machine send a request several times, and cuts it off before the responses.
+func stall(t *testing.T, l *lab.Lab, machine, count int, req EchoRequest) (closeClient func()) {
+	host := l.Machine(fmt.Sprint("slow", machine), addr(machine).String())
+	client := rpc.NewClient()
+	req.Wait = time.Second
+	for range count {
+		host.Do(func() {
+			go func() { _, _ = rpc.Call[EchoResponse](t.Context(), client, addrPort(1).String(), "Echo", req) }()
+		})
+	}
+	time.Sleep(req.Wait / 2)
+	host.Cut()
+	time.Sleep(req.Wait)
+	return func() { host.Do(func() { _ = client.Close() }) }
 }
 
-func checkSlots(t *testing.T, rows int) {
+func TestStalledPeerHarmsOnlyItself(t *testing.T) {
+	for name, req := range map[string]EchoRequest{
+		"many rows":   {Text: strings.Repeat("row ", 2000), Pad: 3 << 20},
+		"many bytes":  {Pad: 3 << 20},
+		"below large": {Pad: 1 << 20},
+	} {
+		t.Run(name, func(t *testing.T) {
+			lab.Test(t, func(t *testing.T, l *lab.Lab) {
+				p := newPair(t, l)
+				defer p.close(t)
+				defer stall(t, l, 3, 150, req)()
+				started := time.Now()
+				for range 10 {
+					if _, err := p.call(t.Context(), req); err != nil {
+						t.Fatalf("call() beside a stalled peer = %v, want nil", err)
+					}
+				}
+				if took := time.Since(started); took > time.Second {
+					t.Errorf("the calls took %v, want at most 1s: a response that is sent must free its room", took)
+				}
+			})
+		})
+	}
+}
+
+func TestUnsentResponsesAreLimited(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		p := newPair(t, l)
 		defer p.close(t)
-		large := EchoRequest{Text: strings.Repeat("row ", rows), Body: make([]byte, 3<<20)}
-		started := time.Now()
-		for range 20 {
-			if resp, err := p.call(t.Context(), large); err != nil || len(resp.List) != rows {
-				t.Fatalf("call() = %d rows, %v; want %d", len(resp.List), err, rows)
-			}
+		defer stall(t, l, 3, 1, EchoRequest{Pad: 64 << 20})()
+		defer stall(t, l, 4, 1, EchoRequest{Pad: 64 << 20})()
+		medium := EchoRequest{Pad: 1 << 20}
+		if _, err := p.call(t.Context(), medium); fault.Of(err) != fault.Busy || !strings.Contains(err.Error(), "128 MiB") {
+			t.Errorf("call() beside 128 MiB of unsent responses = %v, want fault.Busy with the limit", err)
 		}
-		if took := time.Since(started); took > time.Second {
-			t.Errorf("the calls took %v, want at most 1s: a response that is sent must free its slot", took)
+		if _, err := p.call(t.Context(), EchoRequest{Pad: 32 << 10}); err != nil {
+			t.Errorf("call() for a small response = %v, want nil", err)
 		}
-		slowHost := l.Machine("slow", addr(3).String())
-		slowClient := rpc.NewClient()
-		unread := large
-		unread.Wait = time.Second
-		for range 20 {
-			slowHost.Do(func() {
-				go func() {
-					_, _ = rpc.Call[EchoResponse](t.Context(), slowClient, addrPort(1).String(), "Echo", unread)
-				}()
-			})
-		}
-		time.Sleep(unread.Wait / 2)
-		slowHost.Cut()
-		time.Sleep(unread.Wait)
-		if _, err := p.call(t.Context(), large); fault.Of(err) != fault.Busy {
-			t.Errorf("call() while unread responses are pending = %v, want fault.Busy", err)
-		}
-		slowHost.Do(func() {
-			if err := slowClient.Close(); err != nil {
-				t.Error(err)
-			}
-		})
-		time.Sleep(time.Minute)
-		if _, err := p.call(t.Context(), large); err != nil {
-			t.Error(err)
+		time.Sleep(15 * time.Second)
+		if _, err := p.call(t.Context(), medium); err != nil {
+			t.Errorf("call() after the silent connections were closed = %v, want nil", err)
 		}
 	})
 }

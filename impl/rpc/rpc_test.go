@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -30,15 +31,17 @@ func TestMain(m *testing.M) {
 type EchoRequest struct {
 	Text string
 	Body []byte
+	Pad  int // bytes of padding in the response
 	Wait time.Duration
 	Fail fault.Kind // the kind of error to return; fault.Internal, the zero value, means success
 }
 
 // EchoResponse is the response of the method Echo.
 type EchoResponse struct {
-	Text string
-	Body []byte
-	List []string
+	Text    string
+	Body    []byte
+	List    []string
+	Padding [][]byte
 }
 
 func (r EchoResponse) Rows() int { return len(r.List) }
@@ -100,7 +103,12 @@ func (p *pair) echo(ctx context.Context, req EchoRequest) (EchoResponse, error) 
 	case <-ctx.Done():
 		return EchoResponse{}, ctx.Err()
 	}
-	return EchoResponse{req.Text, req.Body, strings.Fields(req.Text)}, nil
+	resp := EchoResponse{Text: req.Text, Body: req.Body, List: strings.Fields(req.Text)}
+	if req.Pad > 0 {
+		const block = 32 << 10
+		resp.Padding = slices.Repeat([][]byte{make([]byte, block)}, req.Pad/block)
+	}
+	return resp, nil
 }
 
 func (p *pair) call(ctx context.Context, req EchoRequest) (EchoResponse, error) {

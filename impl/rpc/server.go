@@ -7,6 +7,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
+
+	"tribune/impl/internal/memory"
 )
 
 const service = "tribune"
@@ -48,21 +50,25 @@ func Handle[Request, Response any](name string, f func(context.Context, Request)
 	if open, ok := any(f).(func(context.Context, Request) (Stream, error)); ok {
 		return handleStream(name, open)
 	}
+	_, hasRows := any(new(Response)).(rowCounter)
 	handler := func(server any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 		var r Request
 		if err := decode(&r); err != nil {
 			return nil, err
 		}
+		s := server.(*Server)
+		if hasRows {
+			var release func()
+			ctx, release = s.relayed.Open(ctx)
+			defer release()
+		}
 		resp, err := f(ctx, r)
 		if err != nil {
 			return nil, toWire(err)
 		}
-		if size, large := isLarge(&resp); large {
-			release, err := server.(*Server).slots.take(ctx)
-			if err != nil {
-				return nil, toWire(err)
-			}
-			return &largeResponse{&resp, size, release}, nil
+		if hasRows {
+			message, err := s.outbox.prepare(ctx, any(&resp).(rowCounter))
+			return message, toWire(err)
 		}
 		return &resp, nil
 	}
@@ -71,16 +77,18 @@ func Handle[Request, Response any](name string, f func(context.Context, Request)
 
 // Server serves requests that come in on a Port.
 type Server struct {
-	grpc  *grpc.Server
-	slots sendSlots
-	wg    sync.WaitGroup
+	grpc    *grpc.Server
+	outbox  outbox
+	relayed memory.Budget // responses of other servers that wait for room in the outbox
+	wg      sync.WaitGroup
 }
 
 // Serve serves the methods on a port in the background, until Close.
 func Serve(p *Port, methods ...Method) *Server {
-	s := &Server{slots: newSendSlots(), grpc: grpc.NewServer(
+	codec := newCodec()
+	s := &Server{outbox: newOutbox(codec), grpc: grpc.NewServer(
 		grpc.Creds(portCredentials{insecure.NewCredentials()}),
-		grpc.ForceServerCodecV2(serverCodec{newCodec()}),
+		grpc.ForceServerCodecV2(serverCodec{codec}),
 		grpc.MaxRecvMsgSize(maxRequestSize),
 		grpc.MaxSendMsgSize(maxResponseSize),
 		grpc.MaxConcurrentStreams(maxStreams),

@@ -49,7 +49,7 @@ type flight struct {
 
 	// These are set once done is closed.
 	response  response
-	size      int // what the response was charged to a memory budget
+	charged   *memory.Result // what the response was charged to a memory budget
 	err       error
 	abandoned bool // its context ended
 	timedOut  bool // the wait ended without a change
@@ -98,7 +98,7 @@ func (g *Group) Do(ctx context.Context, c *request.Call, execute func() error) e
 			own := c.Response.(response)
 			copyResponse(own, f.response)
 			own.AsQueryMeta().Held -= late // for a group on the agent that sent c
-			return memory.ChargeSize(ctx, f.size)
+			return memory.Share(ctx, f.charged)
 		}
 		c.Query.WaitUntil(deadline)
 	}
@@ -160,7 +160,8 @@ func (g *Group) finish(ctx context.Context, f *flight, c *request.Call, wait tim
 		return
 	}
 	if f.err == nil {
-		f.response, f.size = share(c.Response.(response)), memory.Charged(ctx)
+		f.response = share(c.Response.(response))
+		f.charged = memory.Charged(ctx)
 		f.timedOut = f.response.AsQueryMeta().Index <= c.Query.MinQueryIndex && time.Since(f.started) >= wait
 	}
 	close(done)

@@ -70,7 +70,7 @@ func (u *upstream) execute(ctx context.Context, o api.QueryOptions, resp *api.Li
 	if u.err != nil {
 		return u.err
 	}
-	return memory.ChargeSize(ctx, u.size)
+	return memory.Charge(ctx, make([]byte, u.size))
 }
 
 type result struct {
@@ -216,8 +216,8 @@ func TestSharedResponseIsCharged(t *testing.T) {
 		second, _ := budget.Open(t.Context())
 		u.query(first)
 		<-u.query(second)
-		if got := memory.Charged(second); got != u.size || u.requests != 1 {
-			t.Errorf("Charged() = %d after %d requests, want %d after 1", got, u.requests, u.size)
+		if got := memory.Charged(second); got == nil || got != memory.Charged(first) || u.requests != 1 {
+			t.Errorf("Charged() = %v after %d requests, want the result of the first query after 1", got, u.requests)
 		}
 	})
 }

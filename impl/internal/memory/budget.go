@@ -7,19 +7,27 @@ import (
 	"tribune/impl/fault"
 )
 
-const maxHeld = 512 << 20
+// Responses above Large have their own limit, so that a few of them do not keep out all others.
+const (
+	maxHeldLarge  = 512 << 20
+	maxHeldMedium = 256 << 20
+)
 
-// A Budget limits the memory of the large responses that an agent has received from servers, and that its clients have
+// A Budget limits the memory of the responses that an agent has received from servers, and that its clients have
 // not finished reading. The zero value is ready to use.
 type Budget struct {
-	mu   sync.Mutex
-	held int
+	mu            sync.Mutex
+	readers       map[*Result]int
+	large, medium int // bytes
 }
+
+// A Result stands for a response in memory. It counts once, however many reads share it.
+type Result struct{ size int }
 
 // An account is one client's share of a budget, whose mutex guards it.
 type account struct {
 	budget *Budget
-	held   int
+	result *Result
 	closed bool
 }
 
@@ -31,50 +39,91 @@ func (b *Budget) Open(ctx context.Context) (_ context.Context, release func()) {
 	return context.WithValue(ctx, accountKey{}, a), func() {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.held -= a.held
-		a.held, a.closed = 0, true
+		b.drop(a)
+		a.closed = true
+	}
+}
+
+// counter returns the sum that r counts toward, and its limit.
+func (b *Budget) counter(r *Result) (held *int, limit int) {
+	if r.size > Large {
+		return &b.large, maxHeldLarge
+	}
+	return &b.medium, maxHeldMedium
+}
+
+// hold charges an empty account with r.
+func (b *Budget) hold(a *account, r *Result) error {
+	if b.readers[r] == 0 {
+		held, limit := b.counter(r)
+		if *held > 0 && *held+r.size > limit {
+			return fault.New(fault.Busy, "this agent is buffering too many large responses for slow clients "+
+				"(limit: %d MiB): try again later, or read less at a time", limit>>20)
+		}
+		*held += r.size
+	}
+	if b.readers == nil {
+		b.readers = map[*Result]int{}
+	}
+	b.readers[r]++
+	a.result = r
+	return nil
+}
+
+// drop empties an account.
+func (b *Budget) drop(a *account) {
+	r := a.result
+	if r == nil {
+		return
+	}
+	a.result = nil
+	b.readers[r]--
+	if b.readers[r] == 0 {
+		delete(b.readers, r)
+		held, _ := b.counter(r)
+		*held -= r.size
 	}
 }
 
 // Exempt returns a context in which Charge has no effect. It is for writes, whose responses must not be refused.
 func Exempt(ctx context.Context) context.Context { return context.WithValue(ctx, accountKey{}, nil) }
 
-// Charge charges a large response to the budget of ctx, if there is one, in place of an earlier response to the same
-// read. It returns an error of kind fault.Busy if the responses of other reads leave no room for it.
+// Charge charges a response above Small to the budget of ctx, if there is one, in place of an earlier response to the
+// same read. It returns an error of kind fault.Busy if the responses of other reads leave no room for it.
 func Charge(ctx context.Context, response any) error {
 	if ctx.Value(accountKey{}) == nil {
 		return nil
 	}
-	return ChargeSize(ctx, Size(response))
+	size := Size(response)
+	if size <= Small {
+		return nil
+	}
+	return Share(ctx, &Result{size})
 }
 
-// Charged returns the size of the response that ctx is charged with, or 0.
-func Charged(ctx context.Context) int {
+// Charged returns the result that ctx is charged with, or nil.
+func Charged(ctx context.Context) *Result {
 	a, ok := ctx.Value(accountKey{}).(*account)
 	if !ok {
-		return 0
+		return nil
 	}
 	a.budget.mu.Lock()
 	defer a.budget.mu.Unlock()
-	return a.held
+	return a.result
 }
 
-// ChargeSize is like Charge, given the Size of the response.
-func ChargeSize(ctx context.Context, size int) error {
+// Share is like Charge, for what Charged has returned for another read.
+func Share(ctx context.Context, r *Result) error {
 	a, ok := ctx.Value(accountKey{}).(*account)
-	if !ok || size <= Large {
+	if !ok || r == nil {
 		return nil
 	}
 	b := a.budget
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	switch others := b.held - a.held; {
-	case a.closed: // a cache's fetch may outlive the read that began it
-	case others > 0 && others+size > maxHeld:
-		return fault.New(fault.Busy, "this agent is buffering too many large responses for slow clients: "+
-			"try again later, or read less at a time")
-	default:
-		b.held, a.held = others+size, size
+	if a.closed { // a cache's fetch may outlive the read that began it
+		return nil
 	}
-	return nil
+	b.drop(a)
+	return b.hold(a, r)
 }

@@ -50,3 +50,35 @@ func TestBudget(t *testing.T) {
 	charge(first, 300, false) // too late to count
 	charge(second, 300, false)
 }
+
+func TestSharedResultCountsOnceUntilItsLastReaderEnds(t *testing.T) {
+	var b Budget
+	shared := &Result{maxHeldLarge}
+	var releases []func()
+	for i := range 3 {
+		ctx, release := b.Open(t.Context())
+		releases = append(releases, release)
+		if err := Share(ctx, shared); err != nil {
+			t.Fatalf("Share() for reader %d = %v, want nil", i, err)
+		}
+	}
+	other, _ := b.Open(t.Context())
+	for i, release := range releases {
+		release()
+		left := len(releases) - 1 - i
+		if err := Share(other, &Result{2 * Large}); (err == nil) != (left == 0) {
+			t.Errorf("Share(another result) beside %d readers = %v, want an error only beside readers", left, err)
+		}
+	}
+}
+
+func TestMediumResultsAddUp(t *testing.T) {
+	var b Budget
+	const fitting = maxHeldMedium / Large
+	for i := range fitting + 1 {
+		ctx, _ := b.Open(t.Context())
+		if err := Share(ctx, &Result{Large}); (err == nil) != (i < fitting) {
+			t.Fatalf("Share() beside %d results = %v, want room for %d", i, err, fitting)
+		}
+	}
+}

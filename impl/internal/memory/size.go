@@ -1,10 +1,13 @@
-// Package memory estimates the memory of decoded values, and bounds what the responses to slow clients hold.
+// Package memory estimates the memory of decoded values, and bounds what queues and the responses to slow clients hold.
 package memory
 
 import "reflect"
 
 // Large is the Size above which a response is large, however few rows it has.
 const Large = 2 << 20
+
+// Small is the Size up to which a response is never refused because of other clients.
+const Small = 64 << 10
 
 // The allocations of a map, apart from its entries.
 const (

@@ -1,0 +1,52 @@
+package stall
+
+import (
+	"errors"
+	"net"
+	"os"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestWriteFollowsProgress(t *testing.T) {
+	const chunks = 10
+	message := make([]byte, chunks*chunkSize)
+	const pause = 19 * time.Second
+	for name, write := range map[string]func(net.Conn) (int, error){
+		"Write":       func(c net.Conn) (int, error) { return (&conn{Conn: c}).Write(message) },
+		"writeChunks": func(c net.Conn) (int, error) { return writeChunks(c, c.SetWriteDeadline, message) },
+	} {
+		for reads, wantErr := range map[int]error{0: os.ErrDeadlineExceeded, 3: os.ErrDeadlineExceeded, chunks: nil} {
+			synctest.Test(t, func(t *testing.T) {
+				client, server := net.Pipe()
+				go func() {
+					for range reads {
+						time.Sleep(pause)
+						_, _ = client.Read(make([]byte, chunkSize))
+					}
+				}()
+				lastRead := time.Now().Add(time.Duration(reads) * pause)
+				n, err := write(server)
+				if n != reads*chunkSize || !errors.Is(err, wantErr) {
+					t.Errorf("%s() with %d reads = %d, %v; want %d, %v", name, reads, n, err, reads*chunkSize, wantErr)
+				}
+				if idle := time.Since(lastRead); idle > timeout {
+					t.Errorf("%s() returned %v after the last of %d reads, want at most %v", name, idle, reads, timeout)
+				}
+			})
+		}
+	}
+}
+
+func TestWriteKeepsItsUsersDeadline(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, server := net.Pipe()
+		c := &conn{Conn: server}
+		deadline := time.Now().Add(time.Second)
+		_ = c.SetWriteDeadline(deadline)
+		if _, err := c.Write([]byte("a")); err == nil || !time.Now().Equal(deadline) {
+			t.Errorf("Write() = %v, %v after its deadline; want a timeout at the deadline", err, time.Since(deadline))
+		}
+	})
+}
