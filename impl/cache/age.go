@@ -13,6 +13,7 @@ type agingResult struct {
 	meta     api.QueryMeta
 	fetched  time.Time
 	lastRead time.Time
+	size     int
 }
 
 // readAging returns the cached result if it satisfies the request's cache options and index, and otherwise
@@ -66,16 +67,20 @@ func (c *Cache) lookup(id string, now time.Time) (agingResult, bool) {
 // store stores a result, unless a newer one is stored, and evicts the aging results that have not been read
 // for idleTTL.
 func (c *Cache) store(id string, e agingResult) {
+	e.size = entrySize(id, e.response)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for otherID, o := range c.aging {
 		if e.lastRead.Sub(o.lastRead) > idleTTL {
-			delete(c.aging, otherID)
+			c.drop(otherID)
 			c.evicted.Inc()
 		}
 	}
 	if current := c.aging[id]; current == nil || !current.fetched.After(e.fetched) {
+		c.drop(id)
 		c.aging[id] = &e
+		c.bytes += e.size
+		c.evict()
 	}
 }
 
@@ -83,5 +88,5 @@ func (c *Cache) store(id string, e agingResult) {
 func (c *Cache) remove(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	delete(c.aging, id)
+	c.drop(id)
 }

@@ -10,7 +10,8 @@
 //   - Aging results (Consul's simple caching): the agent stores a result, and fetches it again
 //     for a reader that wants a newer one. See age.go.
 //
-// Results are stored per request, with its token, and expire after three days without a reader.
+// Results are stored per request, with its token, and expire after three days without a reader, or earlier if the
+// cache is full (evict.go).
 // All fetches are stale reads: the stored result may be old anyway, and this takes load off the leader.
 package cache
 
@@ -50,6 +51,7 @@ type Cache struct {
 	mu        sync.Mutex
 	refreshed map[string]*refreshedResult
 	aging     map[string]*agingResult
+	bytes     int // sum of the results' sizes
 	closed    bool
 
 	ctx  context.Context // canceled when the cache closes

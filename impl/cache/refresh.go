@@ -23,6 +23,9 @@ type refreshedResult struct {
 	stopErr          error         // the error that ended refreshing, if any
 	changed          chan struct{} // closed at the first response, at a new index, and when refreshing ends
 	lastRead         time.Time
+	readers          int // calls of await
+	size             int
+	stop             context.CancelFunc // ends refreshing
 }
 
 func (e *refreshedResult) wake() {
@@ -42,12 +45,15 @@ func readRefreshed[Response any](ctx context.Context, c *Cache, kind string, r a
 	}
 	e := c.refreshed[id]
 	if e == nil {
-		e = &refreshedResult{changed: make(chan struct{})}
+		refreshCtx, stop := context.WithCancel(c.ctx)
+		e = &refreshedResult{changed: make(chan struct{}), stop: stop}
 		c.refreshed[id] = e
-		c.wg.Go(func() { refresh(c, id, e, r, f) })
+		c.wg.Go(func() { refresh(refreshCtx, c, id, e, r, f) })
 	}
 	e.lastRead = time.Now()
+	e.readers++
 	response, meta, err := c.await(ctx, e, r.QueryOptions)
+	e.readers--
 	c.mu.Unlock()
 	resp, _ := response.(Response)
 	return resp, meta, err
@@ -105,15 +111,16 @@ func isUnreachable(err error) bool {
 	return false
 }
 
-// refresh keeps a result current until the cache closes, the result goes unread for idleTTL, the first fetch
+// refresh keeps a result current until ctx ends, the result goes unread for idleTTL, the first fetch
 // fails, or a server rejects a later one. A retry after a failure is not a blocking query, so that the cache notices
 // at once when the servers are back.
-func refresh[Response any](c *Cache, id string, e *refreshedResult, r api.CatalogRequest, f fetchFunc[Response]) {
+func refresh[Response any](ctx context.Context, c *Cache, id string, e *refreshedResult, r api.CatalogRequest,
+	f fetchFunc[Response]) {
 	r.MinQueryIndex = 0
 	r.MaxQueryTime = api.MaxWait
 	backoff := minBackoff
 	for {
-		resp, meta, err := fetchOnce(c.ctx, c, r, f)
+		resp, meta, err := fetchOnce(ctx, c, r, f)
 		if err == nil {
 			r.MinQueryIndex = meta.Index
 			backoff = minBackoff
@@ -126,7 +133,7 @@ func refresh[Response any](c *Cache, id string, e *refreshedResult, r api.Catalo
 		}
 		r.MinQueryIndex = 0
 		select {
-		case <-c.ctx.Done():
+		case <-ctx.Done():
 		case <-time.After(backoff + rand.N(backoff)):
 		}
 		backoff = min(2*backoff, maxBackoff)
@@ -135,9 +142,12 @@ func refresh[Response any](c *Cache, id string, e *refreshedResult, r api.Catalo
 
 // recordFetch stores the outcome of a fetch and reports whether another one should follow.
 func (c *Cache) recordFetch(id string, e *refreshedResult, resp any, meta api.QueryMeta, err error) bool {
+	size := entrySize(id, resp)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
+	case c.refreshed[id] != e: // evicted
+		return false
 	case c.ctx.Err() != nil:
 		e.stopErr = c.ctx.Err()
 	case err != nil && (e.response == nil || !isUnreachable(err)):
@@ -149,17 +159,20 @@ func (c *Cache) recordFetch(id string, e *refreshedResult, resp any, meta api.Qu
 	default:
 		changed := e.response == nil || meta.Index != e.meta.Index
 		e.response, e.meta, e.unreachableSince = resp, meta, time.Time{}
+		c.bytes += size - e.size
+		e.size = size
 		if changed {
 			e.wake()
 		}
 	}
 	if e.stopErr == nil && time.Since(e.lastRead) <= idleTTL {
+		c.evict()
 		return true
 	}
 	if e.stopErr == nil {
 		c.evicted.Inc()
 	}
-	delete(c.refreshed, id)
+	c.drop(id)
 	e.wake()
 	return false
 }
