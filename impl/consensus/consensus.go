@@ -74,7 +74,6 @@ var (
 const (
 	baseTimeout    = time.Second
 	baseLease      = 500 * time.Millisecond
-	cachedEntries  = 512
 	segmentSize    = 16 << 20
 	connectionPool = 3
 	ioTimeout      = 10 * time.Second
@@ -96,6 +95,7 @@ type Node struct {
 	contact    contact
 	lastAppend atomic.Pointer[lastAppend]
 	waves      waves
+	backlog    backlog
 	lease      time.Duration
 
 	callsMu sync.Mutex     // guards config.Compaction, and prevents calls.Add after log.closing is closed
@@ -140,11 +140,8 @@ func open(c Config, previous *Node) (*Node, error) {
 }
 
 func (n *Node) start(c Config) error {
-	cache, err := raft.NewLogCache(cachedEntries, n.log)
-	if err != nil {
-		return err
-	}
-	n.entries = cache
+	n.entries = &logCache{LogStore: n.log}
+	n.backlog = newBacklog()
 	newest, group, err := n.load(c)
 	if err != nil {
 		return err
@@ -158,7 +155,7 @@ func (n *Node) start(c Config) error {
 	}
 	logger := logging.HCLog(c.Logger)
 	n.transport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: c.Stream, MaxPool: connectionPool, Timeout: ioTimeout, Logger: logger.Named("transport"),
+		Stream: pacedStream{c.Stream}, MaxPool: connectionPool, Timeout: ioTimeout, Logger: logger.Named("transport"),
 		// No pipeline. In raft 1.8 a sender may block forever on a pipeline that the reader of the
 		// responses has abandoned. That follower then gets no more entries, and the server cannot stop.
 		MaxRPCsInFlight:       1,
@@ -197,7 +194,8 @@ func (n *Node) startRaft(c Config) (err error) {
 			err = fmt.Errorf("starting raft on %s: %w", c.Dir, cause)
 		}
 	}()
-	if n.raft, err = raft.NewRaft(n.settings(c), n.state, n.entries, n.log, n.snapshots, n.serial); err != nil {
+	transport := splittingTransport{n.serial}
+	if n.raft, err = raft.NewRaft(n.settings(c), n.state, n.entries, n.log, n.snapshots, transport); err != nil {
 		return fmt.Errorf("starting raft on %s: %w", c.Dir, err)
 	}
 	n.log.running.Store(true)
@@ -274,8 +272,13 @@ func (n *Node) Leadership() <-chan bool { return n.leadership }
 
 // Apply commits a command and returns its raft index and the FSM's response. The context's deadline
 // bounds the wait for a slot in raft's queue. After that, Apply waits until the command is applied or
-// leadership is lost. Errors include ErrNotLeader, ErrUnknownOutcome and raft.ErrEnqueueTimeout.
+// leadership is lost. Errors include ErrNotLeader, ErrUnknownOutcome, ErrBacklog and raft.ErrEnqueueTimeout.
 func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, response any, err error) {
+	release, ok := n.backlog.admit(ctx, len(command))
+	if !ok {
+		return 0, nil, ErrBacklog
+	}
+	defer release()
 	if !n.beginCall() {
 		return 0, nil, errClosed
 	}

@@ -52,6 +52,8 @@ func (s *Server) commitGuarded(ctx context.Context, token *aclstate.Token, t fsm
 	switch {
 	case errors.Is(err, consensus.ErrNotLeader):
 		return 0, nil, fault.Wrap(fault.NotLeader, err)
+	case errors.Is(err, consensus.ErrBacklog):
+		return 0, nil, fault.Wrap(fault.Later, err)
 	case errors.Is(err, raft.ErrEnqueueTimeout):
 		return 0, nil, fault.Wrap(fault.Internal, err)
 	case err != nil:
