@@ -82,6 +82,7 @@ func tasks() []task {
 		{"Manage builds", []command{
 			{"build", "build simctl itself with the deterministic runtime", (*Console).build},
 			{"clean", "empty the cache of builds", (*Console).clean},
+			{"version", "print the release and the build", (*Console).version},
 		}},
 	}
 }
@@ -122,6 +123,9 @@ func Run(c Console, args []string) (status int) {
 	}
 	if args[0] == "points" { // former name of the triggers command
 		args = append([]string{"triggers"}, args[1:]...)
+	}
+	if args[0] == "-version" || args[0] == "--version" {
+		args = []string{"version"}
 	}
 	all := commands()
 	i := slices.IndexFunc(all, func(cmd command) bool { return cmd.name == args[0] })
