@@ -10,11 +10,12 @@ import (
 
 // Values of the tag "takes".
 const (
-	word     = "word"
-	fraction = "share"
-	factor   = "factor"
-	positive = "positive"
-	nameList = "names"
+	word      = "word"
+	fraction  = "share"
+	factor    = "factor"
+	positive  = "positive"
+	bandwidth = "bandwidth"
+	nameList  = "names"
 )
 
 // displayName returns the name of a value for messages, such as workload.rate. For faults[2].rate it is
@@ -38,6 +39,8 @@ func describeValid(t reflect.Type, tag reflect.StructTag) string {
 	switch {
 	case tag.Get("accepts") != "":
 		return tag.Get("accepts")
+	case takes == bandwidth:
+		return "bits per second, such as 64000, 100Mbit or 10MB/s"
 	case t == reflect.TypeFor[Duration]():
 		what = "a duration with a unit"
 	case t.Kind() == reflect.Bool:

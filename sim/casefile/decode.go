@@ -67,11 +67,14 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 		return err
 	}
 	defer d.leave()
+	if _, null := n.(*ast.NullNode); (null || n == nil) && path != "" {
+		if strings.HasSuffix(path, "]") && n != nil {
+			d.lines[path] = n.GetToken().Position.Line
+		}
+		return nil // a key without a value keeps the default, and counts as missing
+	}
 	if path != "" && unresolved != nil && unresolved.GetToken() != nil {
 		d.lines[path] = unresolved.GetToken().Position.Line
-	}
-	if _, null := n.(*ast.NullNode); (null || n == nil) && path != "" {
-		return nil // a key without a value keeps the default
 	}
 	if into.Kind() == reflect.Pointer {
 		into.Set(reflect.New(into.Type().Elem()))
@@ -80,9 +83,16 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 	if list, ok := n.(*ast.SequenceNode); ok && takes == nameList {
 		return d.names(path, list, into)
 	}
+	if raw, ok := into.Addr().Interface().(*JSON); ok {
+		*raw, err = d.json(path, n)
+		return err
+	}
 	invalid := func() error {
-		return errorAt(unresolved,
-			fmt.Sprintf("%s takes %s, not %s", displayName(path), describeValid(into.Type(), tag), describeNode(n)))
+		text := fmt.Sprintf("%s takes %s, not %s", displayName(path), describeValid(into.Type(), tag), describeNode(n))
+		if into.Kind() != reflect.Slice && hasCommaInNumber(nodeText(n)) {
+			text += "; " + commaAdvice
+		}
+		return errorAt(unresolved, text)
 	}
 	if custom, ok := into.Addr().Interface().(yaml.NodeUnmarshaler); ok {
 		if custom.UnmarshalYAML(n) != nil || takes == positive && !isPositive(into) {
@@ -398,8 +408,12 @@ func scalar(n ast.Node, into reflect.Value, takes string) bool {
 		return ok
 	case reflect.Int, reflect.Int64:
 		v, err := strconv.ParseInt(decimalDigits(n, value), 10, 64)
+		ok := err == nil
+		if !ok && takes == bandwidth {
+			v, ok = parseBandwidth(value)
+		}
 		into.SetInt(v)
-		return err == nil
+		return ok
 	case reflect.Uint64:
 		v, err := strconv.ParseUint(decimalDigits(n, value), 10, 64)
 		into.SetUint(v)

@@ -2,7 +2,6 @@ package casefile
 
 import (
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/goccy/go-yaml/ast"

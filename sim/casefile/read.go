@@ -4,6 +4,7 @@
 //   - text.go: encodings and line endings.
 //   - syntax.go: syntax errors and the limits of a file.
 //   - decode.go, constraints.go, duration.go: reading YAML into a struct, and the values that keys accept.
+//   - units.go: units and commas in numbers; json.go: values of any form.
 //   - suggest.go: "did you mean" suggestions for misspelled words and keys.
 //   - write.go: writing.
 //
@@ -27,6 +28,7 @@ import (
 //   - share: a fraction, written as a number or as a percentage such as 5%
 //   - factor: the same, but a signed percentage is relative to 1: +10% is 1.1
 //   - positive: above zero, if the file gives a value
+//   - bandwidth: bits per second, also with a unit such as Mbit
 //   - names: a string, or a list whose entries are then joined by commas
 //
 // A pointer stays nil unless the file gives a value. In place of a struct, a file may give only the value of its

@@ -28,7 +28,7 @@ func parse(text string) (ast.Node, error) {
 		return nil, &lineError{0, fmt.Sprintf("it has %d bytes; the limit is %d", len(text), maxBytes)}
 	}
 	tokens := lexer.Tokenize(text)
-	if err := cmp.Or(checkNesting(tokens), checkRepeatedHeaders(tokens)); err != nil {
+	if err := cmp.Or(checkNesting(tokens), checkRepeatedHeaders(tokens), checkCommas(tokens)); err != nil {
 		return nil, err
 	}
 	tree, err := parser.Parse(tokens, 0)

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// Write is the inverse of Read: it returns the text of a file for a struct with the tag "yaml" on
-// each field. It omits values equal to those in defaults, a struct of the same type, and zero entries of inlined maps.
+// Write is the inverse of Read: it returns the text of a file for the fields of a struct that have the
+// tag "yaml". It omits values equal to those in defaults, a struct of the same type, and zero entries of inlined maps.
 // A top-level list of structs has one element per line. The comment, of any number of lines, comes first.
 func Write(value, defaults any, comment string) []byte {
 	var b strings.Builder
@@ -50,6 +50,7 @@ func eachField(value, defaults reflect.Value, f func(key string, v, defaults ref
 		case !field.IsExported():
 		case option == "inline":
 			eachField(v, def, f)
+		case key == "":
 		case !reflect.DeepEqual(v.Interface(), def.Interface()):
 			f(key, v, def)
 		}
@@ -73,6 +74,9 @@ func flowStyle(v, defaults reflect.Value) string {
 			}
 		}
 		return text
+	}
+	if j, ok := v.Interface().(JSON); ok {
+		return j.flowStyle()
 	}
 	var parts []string
 	switch v.Kind() {

@@ -17,6 +17,10 @@ func (s *Summary) AddFaults(injected []nemesis.FaultRecord, missed []nemesis.Mis
 	}
 	var optional []Count
 	for _, m := range missed {
+		if m.Cause == nemesis.NoFile {
+			s.Add(Warning, m.Optional || allow.MissedFaults, "fault %d (%s) affected no file: %s", m.Number, m.Kind, m.Reason)
+			continue
+		}
 		if m.Optional || allow.MissedFaults {
 			optional = add(optional, Count{m.Kind, 1})
 			continue

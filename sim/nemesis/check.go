@@ -146,6 +146,8 @@ func (c *checker) fields(kind Kind) {
 		case !given[name] && required && name == "shape":
 			c.fail("", "a fault of kind %q needs shape (%s), or groups such as [[a, b], [c]]", f.Kind,
 				strings.Join(Shapes(), ", "))
+		case !given[name] && required && slices.Contains([]string{"rate", "by", "period", "size", "bandwidth"}, name):
+			c.fail("", "a fault of kind %q needs %s, with a value other than 0", f.Kind, name)
 		case !given[name] && required:
 			c.fail("", "a fault of kind %q needs %s", f.Kind, name)
 		}

@@ -21,5 +21,5 @@
 //   - anchor.go: replacing the times of faults by triggers.
 //   - branch.go, future.go, branch_smaller.go: branches of a run, their generation and their reduction.
 //   - describe.go: descriptions of injections.
-//   - nemesis.go: running and ending injections, and their log; missed.go: faults that were never injected.
+//   - nemesis.go: running and ending injections, and their log; missed.go, files.go: faults that were never injected.
 package nemesis

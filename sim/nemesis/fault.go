@@ -48,7 +48,7 @@ type Fault struct {
 	By        Duration `yaml:"by" hint:"delay,latency,offset"` // a delay, a clock's jump, or the down time of a flap
 	Period    Duration `yaml:"period"`                         // the length of one down-and-up cycle of a flap
 	Size      int      `yaml:"size"`                           // bytes; for bit-rot, bits
-	Bandwidth int64    `yaml:"bandwidth"`                      // bits per second of each link direction
+	Bandwidth int64    `yaml:"bandwidth" takes:"bandwidth"`    // bits per second of each link direction
 	Protocol  string   `yaml:"protocol" takes:"word"`          // tcp or udp
 	File      string   `yaml:"file"`                           // file name pattern (simdisk.Matches) of the fault and its trigger
 }

@@ -50,9 +50,14 @@ func diskError() Kind {
 	return Kind{
 		Name: "disk-error", Takes: []string{"target!", "rate!", "file"},
 		Effects: FailsDisk | LosesUnsynced,
-		begin: onEach(func(_ *Nemesis, s Injection, node *sim.Node) func() {
+		begin: onEach(func(n *Nemesis, s Injection, node *sim.Node) func() {
+			matched := n.fileMatched(s)
+			note := func(_, _ string) bool {
+				matched.Store(true)
+				return true
+			}
 			fail := func(name, op string) func() {
-				return node.Disk().Fail(simdisk.FailRule{Name: name, Op: op, Glob: s.File, Probability: s.Rate})
+				return node.Disk().Fail(simdisk.FailRule{Name: name, Op: op, Glob: s.File, Choose: note, Probability: s.Rate})
 			}
 			endFileErrors := fail(s.name(), "sync")
 			endDirErrors := fail(s.name()+" names", "syncdir")
@@ -80,6 +85,7 @@ func bitRot() Kind {
 			// Flipped bits take effect when the file is read again, so the process is restarted.
 			n.cluster.Down(node.Name(), node.Kill)
 			flipped := node.Disk().Rot(s.File, s.Size)
+			n.fileMatched(s).CompareAndSwap(false, flipped > 0)
 			n.world.Recordf(trace.Fault, "", "", "%s flipped in the files of %s", text.Count(flipped, "bit"), node.Name())
 			n.cluster.Up(node.Name())
 			return func() { n.repair(node) }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Miss describes a fault that was never injected.
+// Miss describes a fault that was never injected, or that found no file to affect.
 type Miss struct {
 	Number   int // 1-based position in AllFaults
 	Kind     string
@@ -24,6 +24,7 @@ const (
 	TooEarly  Cause = "too early"  // it targets a role at 0s only, before any node has that role
 	NoTrigger Cause = "no trigger" // too few hits of its trigger counted, or it was due after the fault phase
 	TooLate   Cause = "too late"   // its time is after the fault phase, or a branch cancelled it
+	NoFile    Cause = "no file"    // it was injected, but its pattern matched no file
 )
 
 // skip is an injection without a target.
@@ -47,7 +48,7 @@ func (n *Nemesis) Missed(faults []Fault, branches []Branch) []Miss {
 	}
 	var all []Miss
 	for i, f := range AllFaults(faults, branches) {
-		if !slices.Contains(n.faultIDs, ids[i]) {
+		if !slices.Contains(n.faultIDs, ids[i]) || n.matchedNoFile(ids[i], f) {
 			m := Miss{Number: i + 1, Kind: f.Kind, Optional: f.Optional || i < numOptional}
 			m.Cause, m.Reason = n.diagnose(ids[i], f)
 			all = append(all, m)
@@ -58,6 +59,9 @@ func (n *Nemesis) Missed(faults []Fault, branches []Branch) []Miss {
 
 // diagnose returns the reason why a fault was never injected.
 func (n *Nemesis) diagnose(id string, f Fault) (Cause, string) {
+	if n.matchedNoFile(id, f) {
+		return NoFile, fmt.Sprintf("nothing within its reach matched the pattern %q", f.File)
+	}
 	if i := slices.IndexFunc(n.skipped, func(s skip) bool { return s.fault == id }); i >= 0 {
 		s := n.skipped[i]
 		at := s.at.Round(time.Millisecond)
@@ -73,6 +77,9 @@ func (n *Nemesis) diagnose(id string, f Fault) (Cause, string) {
 		return TooLate, "its time is after the fault phase, or a branch cancelled it"
 	}
 	switch hits := n.triggers.hits(id); {
+	case hits == 0 && f.File != "":
+		return NoTrigger, fmt.Sprintf("its trigger %s never fired at a time and place that match the fault, whose file is %q",
+			f.On, f.File)
 	case hits == 0:
 		return NoTrigger, fmt.Sprintf("its trigger %s never fired at a time and place that match the fault", f.On)
 	case hits < f.Nth:

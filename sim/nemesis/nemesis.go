@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"tribune/sim"
@@ -50,7 +51,8 @@ type Nemesis struct {
 	log      []FaultRecord
 	faultIDs []string // for each entry of the log, the ID of its fault
 	skipped  []skip
-	ended    bool // Heal was called
+	matched  map[string]*atomic.Bool // by fault ID; see fileMatched
+	ended    bool                    // Heal was called
 }
 
 const (
@@ -60,7 +62,7 @@ const (
 
 // New returns a Nemesis without injections.
 func New(w *sim.World, c Topology, cluster Cluster) *Nemesis {
-	return &Nemesis{world: w, topology: c, cluster: cluster, active: map[int]func(){}}
+	return &Nemesis{world: w, topology: c, cluster: cluster, active: map[int]func(){}, matched: map[string]*atomic.Bool{}}
 }
 
 // Schedule arranges for the injections that have no trigger to begin at their times, unless a branch cancels
