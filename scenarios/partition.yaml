@@ -4,7 +4,8 @@ about: >
   reads and writes.
 topics: [network, raft]
 topology: {servers: 5, clients: 5}
-workload: {rate: 50, keys: 5}
+# Each server keeps one client, which gives up soon, so the minority gets many requests.
+workload: {rate: 50, keys: 5, stick: true, timeout: 500ms}
 duration: 60s
 faults:
   - {kind: partition, shape: halves, at: 8s, every: 18s, for: 9s, jitter: 3s}

@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	capi "github.com/hashicorp/consul/api"
@@ -26,9 +29,11 @@ import (
 )
 
 const (
-	dnsPort        = 8600
-	resolveEvery   = 2 * time.Second
-	resolveTimeout = 2 * time.Second // timeout of one query
+	dnsPort         = 8600
+	resolveEvery    = 2 * time.Second
+	resolveTimeout  = 2 * time.Second      // timeout of one query
+	resolveAttempts = 3                    // for a query that times out
+	resolveGap      = 5 * time.Millisecond // between the agents of a round
 	// After the first round, each round covers up to maxResolvedAgents agents, or 1/resolveDivisor of all agents if
 	// that is more.
 	maxResolvedAgents = 12
@@ -84,9 +89,19 @@ func (s *resolver) resolve(ctx context.Context, h host.Host, _ *slog.Logger) err
 	}
 	agents := s.Plan.AgentNames()
 	next, count := 0, len(agents) // the first round makes all agents connect to their servers
+	// Each agent has a goroutine, so that timeouts at one do not make the others seem silent.
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	busy := make([]atomic.Bool, len(agents))
 	for round := uint16(0); ; round++ {
 		for range count {
-			s.query(ctx, h.Network(), agents[next], round)
+			if i := next; busy[i].CompareAndSwap(false, true) {
+				wg.Go(func() {
+					defer busy[i].Store(false)
+					s.query(ctx, h.Network(), agents[i], round)
+				})
+				base.Sleep(ctx, resolveGap)
+			}
 			next = (next + 1) % len(agents)
 		}
 		count = s.perRound()
@@ -109,6 +124,10 @@ func (s *resolver) query(ctx context.Context, n host.Network, agent string, id u
 	for _, q := range questions(s.Machines.ByAgent[agent].Group) {
 		sent := s.World.Now()
 		found, err := lookup(ctx, n, agent, q.name, id)
+		for attempt := 1; attempt < resolveAttempts && os.IsTimeout(err) && ctx.Err() == nil; attempt++ {
+			sent = s.World.Now()
+			found, err = lookup(ctx, n, agent, q.name, id)
+		}
 		if err != nil {
 			continue // the agent returned an error, or no response arrived in time
 		}

@@ -69,6 +69,9 @@ func (k *keys) Report(r *verdict.Result) { r.History = k.History }
 // while a restore could still undo them.
 func (k *keys) work(ctx context.Context, c *base.Client) {
 	w := k.Plan.Scenario.Workload
+	if w.Stick && len(k.nodes) >= len(c.Endpoints) {
+		c.Current = (c.Ordinal - 1) % len(c.Endpoints) // so that each side of a partition has clients
+	}
 	mean := float64(len(k.nodes)) / w.Rate * float64(time.Second)
 	for {
 		// Uniformly distributed around the mean, so that clients do not run in lockstep.
