@@ -8,6 +8,7 @@
 //     Consul's keys that Tribune does not implement.
 //   - load.go reads flags and files; merge.go applies a file's settings; assign.go parses
 //     their values, and zero.go says which count as unset; lines.go finds the line numbers of keys.
+//   - parts.go is for tools that read a configuration piece by piece.
 //   - validate.go checks settings; expand.go expands address templates and resolves host names.
 //   - Files such as acl.go, security.go and wan.go hold the settings of one feature each.
 package config

@@ -113,7 +113,7 @@ func Load(args []string) (*Config, error) {
 	}
 	err := l.apply(c)
 	if !errors.As(err, new(unreadableError)) {
-		err = errors.Join(err, c.finish())
+		err = errors.Join(err, c.Finish())
 	}
 	if err != nil {
 		return nil, err
@@ -127,8 +127,8 @@ type unreadableError struct{ error }
 
 func (u unreadableError) Unwrap() error { return u.error }
 
-// finish completes and validates a configuration that has been read.
-func (c *Config) finish() error {
+// Finish completes and validates a configuration after the last call of Merge, as Load does.
+func (c *Config) Finish() error {
 	c.complete()
 	if err := c.Validate(); err != nil {
 		return err

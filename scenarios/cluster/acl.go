@@ -27,12 +27,17 @@ func (c *Cluster) enableACLs(s *config.Config) {
 		return
 	}
 	s.Primary = spec.DatacenterName(0)
-	s.ACL.Enabled, s.ACL.TokenReplication = true, true
-	s.ACL.TokenTTL, s.ACL.KeyListPolicy = TokenTTL, scenario.Agent.ACLKeyList
+	s.ACL.KeyListPolicy = s.ACL.KeyListPolicy || scenario.Agent.ACLKeyList
 	s.ACL.DownPolicy = cmp.Or(scenario.Agent.ACLDownPolicy, s.ACL.DownPolicy)
-	if secret := c.ManagementSecret(); secret != "" {
+	secret := c.ManagementSecret()
+	s.ACL.Tokens = config.ACLTokens{InitialManagement: secret, Default: secret, Replication: secret}
+	if scenario.Config != nil {
+		return // the rest is the operator's choice
+	}
+	s.ACL.Enabled, s.ACL.TokenReplication = true, true
+	s.ACL.TokenTTL = TokenTTL
+	if secret != "" {
 		s.ACL.DefaultPolicy = "deny"
-		s.ACL.Tokens = config.ACLTokens{InitialManagement: secret, Default: secret, Replication: secret}
 	}
 }
 

@@ -84,32 +84,35 @@ func (c *Cluster) load(name string) (*config.Config, error) {
 	if c.Load != nil {
 		return c.Load(name)
 	}
-	s := c.settings(name)
+	s, err := c.baseSettings(name)
+	if err != nil {
+		return nil, err
+	}
+	c.place(name, s)
 	return s, c.Secrets.Provision(s)
 }
 
-func (c *Cluster) settings(name string) *config.Config {
-	s := config.Default()
+// place completes the configuration of an agent with its place in the cluster, and with the section agent.
+func (c *Cluster) place(name string, s *config.Config) {
 	s.NodeName = name
-	s.UI.Enabled = c.Plan.Scenario.Workload.Groups[spec.Viewers] > 0
+	s.UI.Enabled = s.UI.Enabled || c.Plan.Scenario.Workload.Groups[spec.Viewers] > 0
 	s.DataDir = "/data"
 	s.ClientAddr = "0.0.0.0"
 	s.LogLevel = "trace" // the world filters the log
 	s.Join.Retry = c.joinAddresses(name)
-	s.Join.Interval = 2 * time.Second
 	c.enableACLs(s)
 	if configure := c.configure[name]; configure != nil {
 		if c.Plan.Scenario.Agent.Discovery {
 			s.Join.Retry = []string{"exec=" + discoveryProgram}
 		}
 		configure(s)
-		return s
+		return
 	}
 	scenario := c.Plan.Scenario
 	s.Server = true
 	c.federate(s)
-	s.ReapCriticalServices = scenario.HasAudit(spec.AuditExternalServices)
-	s.WAN.Translate = scenario.HasAudit(spec.AuditTranslation)
+	s.ReapCriticalServices = s.ReapCriticalServices || scenario.HasAudit(spec.AuditExternalServices)
+	s.WAN.Translate = s.WAN.Translate || scenario.HasAudit(spec.AuditTranslation)
 	s.Raft.Multiplier = scenario.Agent.RaftMultiplier
 	if scenario.Agent.SnapshotThreshold > 0 {
 		s.Raft.SnapshotThreshold = scenario.Agent.SnapshotThreshold
@@ -119,7 +122,6 @@ func (c *Cluster) settings(name string) *config.Config {
 	if scenario.Agent.Mixed {
 		mix(&s.Raft, sim.Stream(c.Plan.Seed, fmt.Sprint("settings of ", name, " ", c.World.Node(name).Starts())))
 	}
-	return s
 }
 
 // mix changes the raft settings of one process; see spec.Agent.Mixed.
@@ -160,6 +162,9 @@ func (c *Cluster) program(name string) sim.Program {
 				_ = a.Leave(ctx) // the process ends even after an error
 			}
 		}()
+		if c.Plan.LeavesOnStop(name) {
+			return runAndLeave(ctx, a)
+		}
 		return a.Run(ctx)
 	}
 }

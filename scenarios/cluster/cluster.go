@@ -2,7 +2,7 @@
 // them from outside.
 //
 //   - cluster.go: the cluster, and waiting for a condition.
-//   - agents.go: the processes of servers and client agents; acl.go: their ACL settings.
+//   - agents.go: the processes of servers and client agents; acl.go: their ACL settings; site.go: the operator's.
 //   - datacenters.go: the servers of further datacenters.
 //   - faults.go: the effects of faults; releases.go: upgrades and downgrades.
 //   - clients.go: the processes of clients.

@@ -33,7 +33,7 @@ func (c *Cluster) federate(s *config.Config) {
 	s.Datacenter = spec.DatacenterName(dc)
 	s.BootstrapExpect = len(servers)
 	if dc > 0 && s.NodeName == servers[0] {
-		s.WAN.Join = config.Join{Retry: slices.Clone(c.Plan.ServerNames()), Interval: 2 * time.Second}
+		s.WAN.Join.Retry = slices.Clone(c.Plan.ServerNames())
 	}
 }
 

@@ -100,13 +100,19 @@ func (c *Cluster) Repair(node *sim.Node) {
 }
 
 // Injected reports whether a fault of the given kind was injected into one of the nodes and lasted at least until the
-// given time.
+// given time. The restart of an agent with leave_on_terminate also counts as a leave.
 func (c *Cluster) Injected(kind string, until time.Duration, nodes ...string) bool {
+	if kind == faults.Leave && c.leftOnStop(until, nodes) {
+		return true
+	}
 	return c.injected(func(f nemesis.FaultRecord) bool { return f.Kind == kind }, until, nodes)
 }
 
 // Affected is like Injected, for any kind of fault with one of the given effects.
 func (c *Cluster) Affected(by nemesis.Effects, until time.Duration, nodes ...string) bool {
+	if by.Any(nemesis.EndsMembership) && c.leftOnStop(until, nodes) {
+		return true
+	}
 	return c.injected(func(f nemesis.FaultRecord) bool { return f.Effects.Any(by) }, until, nodes)
 }
 

@@ -224,6 +224,7 @@ func (d *generator) stream(name string) *rand.Rand { return sim.Stream(d.seed, "
 func (d *generator) generate() spec.Scenario {
 	d.datacenters()
 	d.encryption()
+	d.keepZones()
 	e, t, w := d.bounds, &d.s.Topology, &d.s.Workload
 	d.servers()
 	d.number("agents", e.Agents, &t.Agents)
@@ -262,6 +263,7 @@ func (d *generator) generate() spec.Scenario {
 		d.s.Schedule = randomSchedule(d.seed, d.s.Storm)
 	}
 	d.acls()
+	d.zones()
 	d.faults()
 	d.adjustChecks()
 	d.s.Limits = measurableLimits(d.s)
@@ -403,7 +405,7 @@ type candidate struct {
 	selected bool    // decides the selection if the number of faults is not bounded
 }
 
-// candidates generates at most three faults of each kind: for the servers, for the datacenters and for the client
+// candidates generates at most four faults of each kind: for the servers, the datacenters, the zones and the client
 // agents. If the number of faults is bounded, it repeats that ceil(upper bound / number of kinds) times.
 func (d *generator) candidates() []candidate {
 	var all []candidate
@@ -420,6 +422,7 @@ func (d *generator) candidates() []candidate {
 			}
 		}
 		all = append(all, d.wanCandidates(m.Kinds, round)...)
+		all = append(all, d.zoneCandidates(m.Kinds, round)...)
 		if d.s.Topology.Agents == 0 || len(d.bounds.Targets) > 0 && !slices.Contains(d.bounds.Targets, faults.Agent) {
 			continue
 		}

@@ -35,6 +35,8 @@ func Plan(p spec.Plan) string {
 		text.Count(s.Topology.Servers, "server"), text.Count(s.Topology.Clients, "client"),
 		s.Network.Model, s.Agent.RaftMultiplier)
 	b.WriteString(settings(s))
+	b.WriteString(zones(s))
+	b.WriteString(configuration(s))
 	b.WriteString(clocks(p))
 	b.WriteString(workload.Describe(s))
 	if s.Schedule.Kind != "" && s.Schedule.Kind != "shuffle" {
@@ -69,6 +71,8 @@ func settings(s spec.Scenario) string {
 	}
 	if s.Network.Loss > 0 {
 		fmt.Fprintf(&b, "%.3g %% of packets within a datacenter are lost.\n", 100*s.Network.Loss)
+	} else if s.Network.Lossless {
+		b.WriteString("No packets within a datacenter are lost.\n")
 	}
 	if s.Network.Bandwidth > 0 {
 		fmt.Fprintf(&b, "Each link within a datacenter carries at most %d bits per second.\n", s.Network.Bandwidth)

@@ -88,6 +88,7 @@ func (c *checker) check() {
 	c.datacenters()
 	c.acls()
 	c.limits()
+	c.config()
 	if _, err := netmodel.Named(s.Network.Model); err != nil {
 		c.fail("network.model", "network.model: %v", err)
 	}
@@ -122,6 +123,7 @@ func (c *checker) check() {
 		return // FaultTopology lists every node, so it needs valid node counts
 	}
 	c.zones()
+	c.roundTrips()
 	c.upgrade()
 	topology := s.FaultTopology()
 	for i, f := range s.Faults {

@@ -2,6 +2,7 @@
 //
 //   - parse.go: reading and writing.
 //   - groups.go: the current and older keys of client groups.
+//   - config.go, zones.go: the description of a site, and its files; zeros.go: keys with the value 0.
 //   - check.go: validation, with errors that name the line; acl.go, audits.go, branches.go, datacenters.go,
 //     steps.go and upgrade.go validate those parts of a scenario.
 package format
@@ -27,10 +28,10 @@ func Load(file string) (*spec.Scenario, error) {
 	return Parse(file, b)
 }
 
-// Parse parses and validates the text of a scenario file.
+// Parse parses and validates the text of a scenario file. It reads the files that the text names, relative to file;
+// the result no longer depends on them.
 func Parse(file string, text []byte) (*spec.Scenario, error) {
 	s := spec.Defaults()
-	s.Checks.Lag.Duration = 0
 	s.Recovery.Members.Duration = 0
 	s.Workload.Groups, s.Explore.Groups = allGroups[int](), allGroups[[]int]()
 	lines, err := casefile.Read(file, text, &s)
@@ -51,12 +52,16 @@ func Parse(file string, text []byte) (*spec.Scenario, error) {
 	for _, b := range s.Branches {
 		lowerNodes(b.Faults)
 	}
-	s.Checks.Lag.Duration = cmp.Or(s.Checks.Lag.Duration, spec.DefaultLag(s.Agent.RaftMultiplier))
+	c := checker{file: file, lines: lines, scenario: &s}
+	c.readZeros()
+	c.readConfig()
+	if !c.given("checks.lag") {
+		s.Checks.Lag.Duration = spec.DefaultLag(s.Agent.RaftMultiplier)
+	}
 	s.Recovery.Members.Duration = cmp.Or(s.Recovery.Members.Duration, spec.DefaultMembers(s.Topology))
 	if s.Name == "" {
 		s.Name = strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
 	}
-	c := checker{file: file, lines: lines, scenario: &s}
 	c.check()
 	if c.err != nil {
 		return nil, c.err
@@ -78,6 +83,9 @@ func lowerNodes(faults []spec.Fault) {
 // default values.
 func Write(s spec.Scenario, comment string) []byte {
 	defaults := spec.Defaults()
+	if s.Config != nil {
+		defaults.Agent.RaftMultiplier = s.Config.RaftMultiplier
+	}
 	defaults.Checks.Lag.Duration = spec.DefaultLag(s.Agent.RaftMultiplier)
 	defaults.Recovery.Members.Duration = spec.DefaultMembers(s.Topology)
 	s.Workload.Groups, s.Explore.Groups = withFileKeys(s.Workload.Groups), withFileKeys(s.Explore.Groups)

@@ -2,9 +2,11 @@ package format
 
 import (
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 
+	"tribune/scenarios/internal/rtt"
 	"tribune/scenarios/spec"
 )
 
@@ -57,4 +59,22 @@ func (c *checker) zoneSizes(kind string, total int, size func(spec.Zone) *int) {
 		c.fail("topology.zones", "topology.zones: the zones have %d %s in all, but topology.%s is %d", sum, kind, kind,
 			total)
 	}
+}
+
+// roundTrips checks network.rtt, and replaces a file or data set by its times. The zones must be valid.
+func (c *checker) roundTrips() {
+	s := c.scenario
+	if s.Network.RTT == "" || c.err != nil {
+		return
+	}
+	if len(s.Zones()) < 2 {
+		c.fail("network.rtt", "network.rtt has the times between zones, so it needs two or more in topology.zones")
+		return
+	}
+	matrix, err := rtt.Read(s.Network.RTT, filepath.Dir(c.file), s.ZoneNames())
+	if err != nil {
+		c.fail("network.rtt", "network.rtt: %v", err)
+		return
+	}
+	s.Network.RTT = matrix.Inline()
 }

@@ -105,15 +105,17 @@ func (s *Set) ServiceNames() (names []string) {
 func (s *Set) configure(m *Machine) func(*config.Config) {
 	return func(c *config.Config) {
 		c.Probing.LocalScripts = true
-		c.Probing.OutputInterval = outputInterval
+		if s.cluster.Plan.Scenario.Config == nil {
+			c.Probing.OutputInterval = outputInterval
+		}
 		c.DNS.MaxStale = cmp.Or(s.cluster.Plan.Scenario.Workload.MaxStale.Duration, c.DNS.MaxStale)
 		web := &api.CheckDefinition{HTTP: fmt.Sprintf("http://%s:80/", m.webAddress), Interval: checkInterval,
 			Timeout: checkTimeout}
 		job := &api.CheckDefinition{ScriptArgs: []string{"check-job"}, Interval: checkInterval, Timeout: checkTimeout}
-		c.Services = []api.ServiceDefinition{
+		c.Services = append(c.Services, []api.ServiceDefinition{
 			{ID: Web, Name: ServiceName(Web, m.Group), Port: 80, Tags: []string{m.Agent}, Check: web},
 			{ID: Job, Name: ServiceName(Job, m.Group), Check: job},
-		}
+		}...)
 		if m.Configure != nil {
 			m.Configure(c)
 		}

@@ -39,7 +39,11 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 	l.Seeds = 1
 	l.fewerNodes()
 	l.lessWork()
-	l.Defaults(spec.Defaults(), defaultParts())
+	defaults := spec.Defaults()
+	if s.Config != nil { // the operator's settings stay, since the question is about them
+		defaults.Agent.RaftMultiplier = s.Config.RaftMultiplier
+	}
+	l.Defaults(defaults, defaultParts())
 	l.faults(s.FaultTopology().Narrower(s.Faults))
 	l.faults(nemesis.Simpler(s.Faults))
 	return l.All
@@ -104,12 +108,18 @@ func (l *list) branches() {
 	}
 }
 
-// withoutParts adds scenarios that each lack one whole part: datacenters, the client agents, a client group, an
+// withoutParts adds scenarios that each lack one whole part: datacenters, zones, the client agents, a client group, an
 // audit, or the routing of clients through client agents.
 func (l *list) withoutParts() {
 	if n := len(l.From.Datacenters); n > 0 {
 		l.Add("one datacenter", func(s *spec.Scenario) { s.Datacenters = nil })
 		l.Fewer("datacenters", 2, n, func(s *spec.Scenario, n int) { s.Datacenters = s.Datacenters[:n] })
+	}
+	if l.From.Topology.Zones != nil {
+		l.Add("no zones", func(s *spec.Scenario) {
+			s.Topology.Zones = nil
+			s.Network.RTT = ""
+		})
 	}
 	if l.From.Topology.Agents > 0 {
 		l.Add("no client agents", func(s *spec.Scenario) { *s = draw.WithoutAgents(*s) })

@@ -10,5 +10,5 @@ const Logins = "logins"
 // HasACLs reports whether the agents enforce ACLs.
 func (s Scenario) HasACLs() bool {
 	return s.Workload.Groups[Tenants] > 0 || s.Workload.Groups[Logins] > 0 || s.HasAudit(AuditAgentPermissions) ||
-		s.HasAudit(AuditEqualQueries) || s.Stepwise.ACLs
+		s.HasAudit(AuditEqualQueries) || s.Stepwise.ACLs || s.Config != nil && s.Config.ACLs
 }

@@ -94,7 +94,7 @@ func (s Scenario) Cloud() *netmodel.Matrix {
 
 // Model returns the network model: Network within a datacenter, and the latency matrix of Cloud between datacenters.
 func (s Scenario) Model() (netmodel.Model, error) {
-	local, err := s.Network.Build()
+	local, err := s.localModel()
 	cloud := s.Cloud()
 	if err != nil || cloud == nil {
 		return local, err

@@ -1,13 +1,14 @@
 // Package spec defines the content of a scenario file, and the plan of a run.
 //
 //   - scenario.go: the keys of a file; defaults.go: their defaults; groups.go: the numbers of clients.
-//   - acl.go, audits.go, datacenters.go, encryption.go, steps.go, upgrade.go, zones.go: the settings of these features.
+//   - acl.go, audits.go, config.go, datacenters.go, encryption.go, steps.go, upgrade.go, zones.go: the settings of these features.
 //   - plan.go: the clocks and fault injections that a seed generates; names.go: the names of the nodes.
 package spec
 
 import (
 	"tribune/netmodel"
 	"tribune/sim"
+	"tribune/sim/casefile"
 	"tribune/sim/exercise"
 	"tribune/sim/nemesis"
 	"tribune/sim/simdisk"
@@ -25,6 +26,7 @@ type Scenario struct {
 	Upgrade     Upgrade        `yaml:"upgrade" json:",omitzero"`
 	Network     Network        `yaml:"network"`
 	Agent       Agent          `yaml:"agent"`
+	Config      *Config        `yaml:"config" json:",omitempty"` // nil: the simulator's own settings
 	Disk        Disk           `yaml:"disk"`
 	Clocks      Clocks         `yaml:"clocks"`
 	Workload    Workload       `yaml:"workload"`
@@ -112,9 +114,14 @@ type Explore struct {
 // Network names a model of package netmodel, with changes to it.
 type Network struct {
 	Model     string   `yaml:"model" takes:"word" example:"lan"`
-	Latency   Duration `yaml:"latency"`            // median one-way latency; 0 keeps the model's
-	Loss      float64  `yaml:"loss" takes:"share"` // packet loss probability; 0 keeps the model's
-	Bandwidth int64    `yaml:"bandwidth"`          // bits per second; 0 keeps the model's
+	Latency   Duration `yaml:"latency"`                     // median one-way latency; 0 keeps the model's
+	Loss      float64  `yaml:"loss" takes:"share"`          // packet loss probability; 0 keeps the model's
+	Bandwidth int64    `yaml:"bandwidth" takes:"bandwidth"` // bits per second; 0 keeps the model's
+	// Lossless removes the model's own loss. A file with "loss: 0" sets it.
+	Lossless bool `yaml:"lossless" json:",omitempty"`
+	// RTT has the round-trip times between zones, such as {"east": {"west": "2ms"}}. A file may name a CSV file or a
+	// data set instead, which package format reads.
+	RTT casefile.JSON `yaml:"rtt" json:",omitempty"`
 }
 
 // Build returns the model.
@@ -126,6 +133,9 @@ func (n Network) Build() (netmodel.Model, error) {
 	return netmodel.Altered{Model: base, Change: func(l netmodel.Link) netmodel.Link {
 		if n.Latency.Duration > 0 {
 			l.Latency = netmodel.LogNormal(n.Latency.Duration, 0.3)
+		}
+		if n.Lossless {
+			l.Loss = nil
 		}
 		if n.Loss > 0 {
 			l.Loss = netmodel.Bernoulli(n.Loss)

@@ -5,11 +5,13 @@ import (
 	"strconv"
 	"strings"
 
+	"tribune/netmodel"
+	"tribune/scenarios/internal/rtt"
 	"tribune/sim/nemesis"
 )
 
 // MaxZones is the largest number of zones in a scenario.
-const MaxZones = 100
+const MaxZones = 50
 
 // Zone is a part of the first datacenter that can fail as a whole, such as an availability zone or a rack. Nodes are
 // dealt to the zones in turn, skipping a zone that has its number. Zones without a number share the rest.
@@ -96,6 +98,16 @@ func (s Scenario) zoneSites() (all []nemesis.Site) {
 		all = append(all, nemesis.Site{Name: zone, Nodes: s.InZone(zone, members)})
 	}
 	return all
+}
+
+// localModel returns the network within a datacenter.
+func (s Scenario) localModel() (netmodel.Model, error) {
+	base, err := s.Network.Build()
+	if err != nil || s.Network.RTT == "" {
+		return base, err
+	}
+	matrix, err := rtt.ParseInline(s.Network.RTT, s.ZoneNames())
+	return rtt.Model{Model: base, Matrix: matrix, ZoneOf: s.ZoneOf}, err
 }
 
 // EndpointsOf returns the Endpoints of one client. A client of client agents stays in its zone, if that has any.

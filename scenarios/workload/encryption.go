@@ -46,7 +46,7 @@ type encryption struct {
 
 func newEncryption(s *base.Env) Workload {
 	e := &encryption{Env: s}
-	if s.Secrets != nil {
+	if s.Plan.Scenario.Agent.Encryption != "" {
 		e.rotator, e.prober = s.AddNode("key-rotator"), s.AddNode("tls-prober")
 	}
 	return e
@@ -54,7 +54,7 @@ func newEncryption(s *base.Env) Workload {
 
 // Start implements Workload.
 func (e *encryption) Start() []*sim.Node {
-	if e.Secrets == nil {
+	if e.rotator == nil {
 		return nil
 	}
 	e.World.Go(func() {

@@ -171,6 +171,9 @@ func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
 	if slices.ContainsFunc(s.Plan.Strikes, func(s spec.Injection) bool { return s.Kind == faults.Leave }) {
 		return
 	}
+	if s.Plan.Scenario.Config != nil {
+		return // leave_on_terminate and reconnect_timeout may remove nodes
+	}
 	byName := func(n api.Node, name string) int { return strings.Compare(n.Node, name) }
 	for _, name := range s.Plan.AgentNames() {
 		lastIndex, known := s.lastListed[name]
@@ -216,7 +219,8 @@ func (s *services) Settle(r *verdict.Recovered) {
 		return
 	}
 	r.Services = s.Until(s.Remaining(s.Plan.Scenario.Recovery.Services.Duration), s.settled)
-	if r.Services.OK && !s.Plan.Scenario.Recovery.Brief {
+	canRest := s.Plan.Scenario.Network.Loss <= maxQuietLoss
+	if r.Services.OK && canRest && !s.Plan.Scenario.Recovery.Brief {
 		time.Sleep(s.Remaining(s.falsePositiveWindow()))
 		s.Until(maxRepairTime, s.settledWithAddresses)
 		s.checkQuiescent(s.settledInGroups)
@@ -302,6 +306,10 @@ func (s *services) agrees(agents []*machine.Machine, withNodesAndDNS bool) (bool
 	return s.dns.resolved()
 }
 
+// maxQuietLoss is the highest steady packet loss at which the catalog must come to rest. Above it, HTTP checks of
+// healthy services time out now and then, and the agents are right to report that.
+const maxQuietLoss = 0.01
+
 // quiescentTime is how long checkQuiescent watches the catalog. It is longer than the interval of a full anti-entropy
 // sync, for up to 128 members.
 const quiescentTime = 70 * time.Second
@@ -342,7 +350,7 @@ func (s *services) commitIndex() uint64 {
 func (s *services) checkNoWrites(since uint64) {
 	name := s.Leader()
 	leader := s.Agents()[name]
-	if leader == nil || since == math.MaxUint64 {
+	if leader == nil || since == math.MaxUint64 || s.delaysOutputs() {
 		return
 	}
 	raft := leader.Server().Raft()
@@ -400,7 +408,7 @@ func (s *services) mismatch(m *machine.Machine, a release.Agent) string {
 		inCatalog = append(inCatalog, fmt.Sprintf("%s:%d %v", n.ID, n.Port, n.Weights))
 	}
 	for _, c := range localChecks {
-		local = append(local, checkText(c))
+		local = append(local, s.checkText(c))
 		simulated := c.ServiceID == machine.Web || c.ServiceID == machine.Job
 		if up := c.Status == api.HealthPassing; simulated && up != m.Up(c.ServiceID) {
 			return fmt.Sprintf("%s is %s, but its service has up=%t", c.CheckID, c.Status, !up)
@@ -408,7 +416,7 @@ func (s *services) mismatch(m *machine.Machine, a release.Agent) string {
 	}
 	for _, c := range checks.Items {
 		if c.CheckID != api.SerfCheckID {
-			inCatalog = append(inCatalog, checkText(c))
+			inCatalog = append(inCatalog, s.checkText(c))
 		}
 	}
 	if !alive(checks.Items) {
@@ -417,6 +425,13 @@ func (s *services) mismatch(m *machine.Machine, a release.Agent) string {
 	return diff.Lists(local, "on the agent", inCatalog, "in the leader's catalog")
 }
 
-func checkText(c api.HealthCheck) string {
+// delaysOutputs reports whether the output of a check may reach the catalog minutes after its status, as it does with the
+// agent's default check_update_interval.
+func (s *services) delaysOutputs() bool { return s.Plan.Scenario.Config != nil }
+
+func (s *services) checkText(c api.HealthCheck) string {
+	if s.delaysOutputs() {
+		return c.CheckID + "=" + c.Status
+	}
 	return fmt.Sprintf("%s=%s (%s)", c.CheckID, c.Status, c.Output)
 }

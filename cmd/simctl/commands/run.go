@@ -100,6 +100,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	}
 	cmdline.EnsureRuntime()
 	c.warn(files, all)
+	o.printNotes(files, all)
 	if o.binary, err = o.buildProgram(all); err != nil {
 		return err
 	}

@@ -52,29 +52,37 @@ type Store struct {
 	Names  []string // the keys of Agents, servers first
 
 	ca, otherCA pki.Pair
+	filesOnly   bool // the settings are the operator's
 }
 
 // New returns the secrets of a run, or nil if it has no encryption. Every second client agent gets
-// its RPC certificate from the servers by auto_encrypt.
+// its RPC certificate from the servers by auto_encrypt, unless the section config decides that.
 func New(p *spec.Plan) *Store {
 	stage := Enforced
+	site := p.Scenario.Config
 	switch p.Scenario.Agent.Encryption {
 	case "":
-		return nil
+		if site == nil || !site.TLS {
+			return nil
+		}
 	case spec.EncryptionRollout:
 		stage = Plaintext
 	}
 	newCA := func() pki.Pair { // both have one name, so that only their keys tell them apart
 		return must(pki.NewCA(pki.CAOptions{CommonName: "simulated CA"}, time.Now().Add(-margin), 2*margin))
 	}
-	s := &Store{Agents: map[string]*Agent{}, ca: newCA(), otherCA: newCA()}
+	s := &Store{Agents: map[string]*Agent{}, ca: newCA(), otherCA: newCA(), filesOnly: site != nil}
 	add := func(role pki.Role, names []string) {
 		for i, name := range names {
+			autoEncrypt := i%2 == 0
+			if site != nil {
+				autoEncrypt = site.AutoEncrypt
+			}
 			s.Names = append(s.Names, name)
 			s.Agents[name] = &Agent{
 				Stage:       stage,
 				identity:    role.Identity(spec.DatacenterName(spec.DatacenterOf(name)), "consul"),
-				autoEncrypt: role == pki.Client && i%2 == 0,
+				autoEncrypt: role == pki.Client && autoEncrypt,
 			}
 			s.Agents[name].Cert = s.Issue(name)
 		}
@@ -141,6 +149,9 @@ func (s *Store) Provision(c *config.Config) error {
 		return nil
 	}
 	a := s.Agents[c.NodeName]
+	if s.filesOnly {
+		return s.Write(a.Cert)
+	}
 	outgoing, incoming := a.Stage >= Outgoing, a.Stage >= Enforced
 	c.Encrypt = config.Encrypt{Key: GossipKey, VerifyOutgoing: outgoing, VerifyIncoming: incoming}
 	c.TLS.InternalRPC = config.TLSEndpoint{

@@ -1,0 +1,51 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"tribune/impl/config"
+	"tribune/scenarios/internal/release"
+	"tribune/scenarios/internal/siteconfig"
+	"tribune/sim/nemesis"
+)
+
+// baseSettings returns the configuration to which the run adds an agent's place in the cluster: that of the scenario's
+// section config, or else the simulator's own.
+func (c *Cluster) baseSettings(name string) (*config.Config, error) {
+	site := c.Plan.Scenario.Config
+	switch {
+	case site == nil:
+		s := config.Default()
+		s.Join.Interval = 2 * time.Second
+		s.WAN.Join.Interval = s.Join.Interval
+		return s, nil
+	case c.configure[name] != nil:
+		return siteconfig.Load(siteconfig.Client, site.Agents)
+	}
+	return siteconfig.Load(siteconfig.Server, site.Servers)
+}
+
+// runAndLeave runs an agent that leaves the cluster when ctx ends, as `tribune agent` does with leave_on_terminate.
+func runAndLeave(ctx context.Context, a release.Agent) error {
+	running := context.WithoutCancel(ctx)
+	left := make(chan error, 1)
+	stop := context.AfterFunc(ctx, func() { left <- a.Leave(running) })
+	err := a.Run(running)
+	if stop() {
+		return err
+	}
+	return errors.Join(err, <-left)
+}
+
+// leftOnStop is like Injected, for the graceful stops of agents that then leave the cluster.
+func (c *Cluster) leftOnStop(until time.Duration, nodes []string) bool {
+	stops := func(f nemesis.FaultRecord) bool {
+		return f.Kind == "restart" || f.Kind == nemesis.Upgrade || f.Kind == nemesis.Downgrade
+	}
+	return slices.ContainsFunc(nodes, func(node string) bool {
+		return c.Plan.LeavesOnStop(node) && c.injected(stops, until, []string{node})
+	})
+}

@@ -1,0 +1,180 @@
+package format_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"tribune/scenarios/draw"
+	"tribune/scenarios/explain"
+	"tribune/scenarios/format"
+	"tribune/scenarios/internal/siteconfig"
+	"tribune/scenarios/spec"
+)
+
+const siteFile = "../testdata/site/site.yaml"
+
+// parseSite parses a text as if it were beside siteFile.
+func parseSite(t *testing.T, text string) spec.Scenario {
+	t.Helper()
+	s, err := format.Parse(siteFile, []byte(text))
+	if err != nil {
+		t.Fatalf("Parse(%q): %v", text, err)
+	}
+	return *s
+}
+
+func TestNodesAreDealtToZones(t *testing.T) {
+	nodes := strings.Fields("s1 s2 s3 s4 s5 a1 a2 a3 a4 web2 c3 c6 probe dc2-s1")
+	for zones, want := range map[string]string{
+		"[x, Y, z]": "[x y z x y x y z x y z z  ]",
+		"[{name: x, servers: 4, agents: 0}, y, {name: z, agents: 1}]": "[x y x x x y z y y z y z  ]",
+	} {
+		s := parseSite(t, "topology: {servers: 5, agents: 4, zones: "+zones+"}")
+		var got []string
+		for _, node := range nodes {
+			got = append(got, s.ZoneOf(node))
+		}
+		if fmt.Sprint(got) != want {
+			t.Errorf("zones %s: ZoneOf(%v) = %v, want %s", zones, nodes, got, want)
+		}
+		if again := parseSite(t, string(format.Write(s, ""))); !reflect.DeepEqual(again, s) {
+			t.Errorf("Parse(%q) = %+v, want %+v", format.Write(s, ""), again, s)
+		}
+		for seed := range uint64(10) {
+			if err := format.Check(draw.Scenario(s, seed)); err != nil {
+				t.Errorf("zones %s: Check(variation %d) = %v, want nil", zones, seed, err)
+			}
+		}
+	}
+}
+
+func TestSiteNeedsNoFilesAndHasNoSecrets(t *testing.T) {
+	s := load(t, siteFile)
+	s.About = ""
+	written := format.Write(s, "")
+	if again, err := format.Parse("elsewhere.yaml", written); err != nil || !reflect.DeepEqual(*again, s) {
+		t.Errorf("Parse(%s) = %+v, %v; want %+v", written, again, err, s)
+	}
+	encoded, err := json.MarshalIndent(s, "", " ")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var decoded spec.Scenario
+	if err := json.Unmarshal(encoded, &decoded); err != nil || !reflect.DeepEqual(decoded, s) {
+		t.Errorf("json.Unmarshal(%s) = %+v, %v; want %+v", encoded, decoded, err, s)
+	}
+	if strings.Contains(string(encoded), "private") {
+		t.Errorf("Load(%s) = %s, want nothing private", siteFile, encoded)
+	}
+	for _, key := range []string{"acl.tokens.agent", "bind_addr", "checks", "encrypt", "key_file", "watches"} {
+		if !slices.Contains(s.Config.Replaced, key) {
+			t.Errorf("Config.Replaced = %q, want it to have %s", s.Config.Replaced, key)
+		}
+	}
+}
+
+func TestSiteKeepsItsSettings(t *testing.T) {
+	s := load(t, siteFile)
+	server, err := siteconfig.Load(siteconfig.Server, s.Config.Servers)
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := siteconfig.Load(siteconfig.Client, s.Config.Agents)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		what      string
+		got, want any
+	}{
+		{"raft multiplier of the last source", s.Agent.RaftMultiplier, 2},
+		{"default raft multiplier", parseSite(t, "config: {}").Agent.RaftMultiplier, 5},
+		{"overriding raft multiplier", parseSite(t, "config: {}\nagent: {raft_multiplier: 1}").Agent.RaftMultiplier, 1},
+		{"HasACLs with acl_datacenter", parseSite(t, "config: {all: {acl_datacenter: x}}").HasACLs(), true},
+		{"suspicion_mult", client.Gossip.Timing.SuspicionMult, 6},
+		{"gossip encryption", server.Encrypt.Key != "" && client.Encrypt.Key == server.Encrypt.Key, true},
+		{"verify_incoming", server.TLS.InternalRPC.VerifyIncoming, true},
+		{"HTTPS", server.ServesHTTPS(), true},
+		{"default_policy", client.ACL.DefaultPolicy, "deny"},
+		{"service_ttl", client.DNS.ServiceTTL["*"], 5 * time.Second},
+		{"name of the service", client.Services[0].Name, "site-web"},
+		{"interval of its check", client.Services[0].Checks[0].Interval, 10 * time.Second},
+	} {
+		if c.got != c.want {
+			t.Errorf("%s = %v, want %v", c.what, c.got, c.want)
+		}
+	}
+	text := explain.Plan(spec.NewPlan(s, 1))
+	for _, want := range []string{
+		"The zone east has s1 and 1 client agent. Round trips take 1.5ms to north, 20ms to west.",
+		"servers: performance.raft_multiplier = 2", "of the agent: connect", "37.000s  graceful restart of s2",
+	} {
+		if !strings.Contains(text, want) {
+			t.Errorf("explain.Plan() = %s\nwant it to have %q", text, want)
+		}
+	}
+}
+
+func TestInvalidSitesAndNumbers(t *testing.T) {
+	const zoned = "topology: {zones: [east, west]}\n"
+	for _, c := range []struct{ text, want string }{
+		{"topology: {zones: [a, A]}", "a is named twice"},
+		{"topology: {zones: [leader]}", "another meaning"},
+		{"topology: {zones: ['a, b']}", "is not a name"},
+		{"topology: {zones: 3}", "such as [east, west]"},
+		{"topology: {servers: 1, zones: [a, b]}", "b gets neither"},
+		{"topology: {zones: [{name: a, servers: 2}]}", "2 servers in all, but topology.servers is 5"},
+		{"network: {rtt: rtt.csv}", "two or more in topology.zones"},
+		{zoned + "network: {rtt: none.csv}", "relative to the scenario file"},
+		{zoned + "network: {rtt: aws}", `no region "east"`},
+		{zoned + "network: {rtt: {east: {west: 2}}}", "with units"},
+		{zoned + "network: {rtt: {east: {wets: 2ms}}}", `did you mean "west"?`},
+		{"config: {servers: none.hcl}", "relative to the scenario file"},
+		{"config: {servers: rtt.csv}", "ends in .hcl or .json"},
+		{"config: {agents: server.json}", "the other kind of agent"},
+		{"config: {agents: {dns_config: {max_stal: 1s}}}", `config.agents: unknown key "dns_config.max_stal"`},
+		{"config: {all: {performance: {raft_multiplier: 11}}}", "not between 1 and 10"},
+		{"topology: {agents: 1}\nconfig: {servers: {encrypt: x}}", "give it to both"},
+		{"config: {}\nworkload: {fuzzers: 1}", "remove it, or config"},
+		{"faults: [{kind: kill, target: []}]", "at least one name"},
+		{"faults: [{kind: kill, target: 30%}]", "there are none"},
+		{"faults: [{kind: loss, rate: 0,1, at: 5s}]", "the comma in 0,1"},
+		{"disk: {sync: 1,5ms}", "the comma in 1,5ms"},
+		{"network:\n  loss: 0,5%", "decimal point"},
+		{"faults: [{kind: loss, rate: 0%}]", "above 0"},
+		{"faults: [{kind: slow-link, target: s1, by: 0s}]", "other than 0"},
+		{"network: {latency: 0s}", "0 is not possible"},
+		{"checks: {outage: 0s}", "0 is not possible"},
+		{"network: {bandwidth: 10MB}", "100Mbit or 10MB/s"},
+	} {
+		if _, err := format.Parse(siteFile, []byte(c.text)); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("Parse(%q) = %v, want an error with %q", c.text, err, c.want)
+		}
+	}
+}
+
+func TestUnitsAndZeros(t *testing.T) {
+	for _, c := range []struct{ text, plain string }{
+		{"duration: 5min", "duration: 5m"},
+		{"duration: 1.5 Days 30 secs", "duration: 36h30s"},
+		{"network: {bandwidth: 100Mbit}", "network: {bandwidth: 100000000}"},
+		{"network: {bandwidth: 1.5 Gbps}", "network: {bandwidth: 1500000000}"},
+		{"faults: [{kind: throttle, target: s1, bandwidth: 8kB/s}]", "faults: [{kind: throttle, target: s1, bandwidth: 64000}]"},
+		{"network: {model: wan, loss: 0%}", "network: {model: wan, lossless: true}"},
+		{"network:\n  model: wan\n  loss:\n  latency:", "network: {model: wan}"},
+		{"explore: {servers: [3,5]}", "explore: {servers: [3, 5]}"},
+	} {
+		if got, want := parseSite(t, c.text), parseSite(t, c.plain); !reflect.DeepEqual(got, want) {
+			t.Errorf("Parse(%q) = %s, want %s", c.text, format.Write(got, ""), format.Write(want, ""))
+		}
+	}
+	model, err := parseSite(t, "network: {model: wan, loss: 0}").Model()
+	if err != nil || model.Link("s1", "s2").Loss != nil {
+		t.Errorf("Model() of wan with loss 0 = %v, %v; want links without loss", model, err)
+	}
+}

@@ -1,0 +1,237 @@
+package rtt
+
+import (
+	"cmp"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"tribune/sim/casefile"
+)
+
+var (
+	// cellForm matches a number with a decimal point or comma, and its unit if it has one.
+	cellForm = regexp.MustCompile(`^\+?((?:\d+[.,]?\d*|[.,]\d+)(?:[eE][+-]?\d+)?) *(\pL*)$`)
+	// groupedForm matches a number whose point or comma could also separate thousands.
+	groupedForm = regexp.MustCompile(`^[1-9]\d{0,2}[.,]\d{3}$`)
+	// hasQuantity matches a text with a time, such as "every 10 seconds", whose unit is not that of the table.
+	hasQuantity = regexp.MustCompile(`(?i)\d *([mµμnu]?s|[mu]?secs?|\pL*seconds)\b`)
+	// unitForm matches a unit in a title or heading. The short ones are also words, as in "us-east" and "Bob's".
+	unitForm = regexp.MustCompile(`(?:^|[\s(\[_/])((?i:[mµμn]s|[mu]?secs?|(?:milli|micro|nano)?seconds))(?:$|[\s)\].,:])|` +
+		`(?:^|[(\[_/]|\bin |(?i:rtt) )(us|s)(?:$|[)\].,:])`)
+)
+
+// row is a line of a table.
+type row struct {
+	line  int
+	cells []string
+}
+
+// table is a CSV file, split at one separator.
+type table struct {
+	zones     []string
+	separator rune
+	rows      []row
+}
+
+// ParseCSV reads a table with zones as the headings of its columns and rows, as spreadsheets save it. It skips titles,
+// notes and other zones. Times are in milliseconds, unless a cell, a heading or a title has a unit.
+func ParseCSV(data []byte, zones []string) (Matrix, error) {
+	text, err := casefile.Text(data)
+	if err != nil {
+		// Excel's plain CSV is in Windows-1252, which has the same letters and µ as Latin-1.
+		if text, err = casefile.Text(fromLatin1(data)); err != nil {
+			return nil, errors.New("it is not a text file; save the table as CSV")
+		}
+	}
+	var firstErr error
+	for _, separator := range "\t;|, " {
+		t, err := split(text, separator, zones)
+		if err != nil || !t.hasMatrix() {
+			continue
+		}
+		m, err := t.matrix()
+		if err == nil {
+			return m, nil
+		}
+		firstErr = cmp.Or(firstErr, err)
+	}
+	return nil, cmp.Or(firstErr, fmt.Errorf("found no table: it needs a line with the zones, such as %q, and below it "+
+		"a line for each zone that begins with its name", "ms,"+strings.Join(zones, ",")))
+}
+
+func fromLatin1(data []byte) []byte {
+	runes := make([]rune, len(data))
+	for i, b := range data {
+		runes[i] = rune(b)
+	}
+	return []byte(string(runes))
+}
+
+func split(text string, separator rune, zones []string) (table, error) {
+	t := table{zones: zones, separator: separator}
+	r := csv.NewReader(strings.NewReader(text))
+	r.Comma = separator
+	r.FieldsPerRecord = -1
+	r.LazyQuotes = true
+	r.TrimLeadingSpace = separator != '\t' // it would swallow empty cells
+	for {
+		cells, err := r.Read()
+		if errors.Is(err, io.EOF) {
+			return t, nil
+		}
+		if err != nil {
+			return t, err
+		}
+		for i := range cells {
+			cells[i] = strings.Trim(cells[i], " \t\n'‘’“”")
+		}
+		for len(cells) > 0 && cells[len(cells)-1] == "" {
+			cells = cells[:len(cells)-1]
+		}
+		line, _ := r.FieldPos(0)
+		t.rows = append(t.rows, row{line, cells})
+	}
+}
+
+// zone returns the zone that a heading such as "East (ms)" names, or "".
+func (t table) zone(cell string) string {
+	if i := strings.IndexAny(cell, "(["); i >= 0 {
+		cell = cell[:i]
+	}
+	name := strings.Join(strings.Fields(strings.ToLower(cell)), "-")
+	if !slices.Contains(t.zones, name) {
+		return ""
+	}
+	return name
+}
+
+// isHeader reports whether a row names several zones, and has no times.
+func (t table) isHeader(r row) bool {
+	named := 0
+	for _, cell := range r.cells {
+		if t.zone(cell) != "" {
+			named++
+		} else if _, err := t.duration(cell, time.Millisecond); err == nil && !isBlank(cell) {
+			return false
+		}
+	}
+	return named >= 2
+}
+
+// label returns the column with the zone of a row of times; -1 for any other row.
+func (t table) label(r row) int {
+	if t.isHeader(r) {
+		return -1
+	}
+	return slices.IndexFunc(r.cells, func(cell string) bool { return t.zone(cell) != "" })
+}
+
+// hasMatrix reports whether a row of times follows a header.
+func (t table) hasMatrix() bool {
+	header := slices.IndexFunc(t.rows, t.isHeader)
+	return header >= 0 && slices.ContainsFunc(t.rows[header:], func(r row) bool { return t.label(r) >= 0 })
+}
+
+// unit returns the unit of the cells that have none.
+func (t table) unit() (time.Duration, error) {
+	var unit time.Duration
+	for _, r := range t.rows {
+		for _, cell := range r.cells {
+			found := unitForm.FindStringSubmatch(cell)
+			if found == nil || hasQuantity.MatchString(cell) {
+				continue
+			}
+			named, err := casefile.ParseDuration("1" + found[1] + found[2])
+			if err != nil || unit != 0 && named != unit {
+				return 0, fmt.Errorf("line %d: %q names a second unit; use one, or write a unit in each cell", r.line, cell)
+			}
+			unit = named
+		}
+	}
+	return cmp.Or(unit, time.Millisecond), nil
+}
+
+func (t table) matrix() (Matrix, error) {
+	unit, err := t.unit()
+	if err != nil {
+		return nil, err
+	}
+	m := Matrix{}
+	var header []string
+	for _, r := range t.rows {
+		if t.isHeader(r) {
+			header = r.cells
+		} else if header != nil && t.label(r) >= 0 {
+			if err := t.readRow(m, header, r, unit); err != nil {
+				return nil, fmt.Errorf("line %d: %w", r.line, err)
+			}
+		}
+	}
+	return m, m.covers(t.zones)
+}
+
+func (t table) readRow(m Matrix, header []string, r row, unit time.Duration) error {
+	label := t.label(r)
+	if label == 0 && t.zone(header[0]) != "" { // the header has no corner
+		header = slices.Concat([]string{""}, header)
+	}
+	if len(r.cells) > len(header) {
+		return fmt.Errorf("it has %d cells, but the header has %d; a decimal comma needs quotation marks, or "+
+			"semicolons between the cells", len(r.cells), len(header))
+	}
+	from := t.zone(r.cells[label])
+	for column, cell := range r.cells {
+		to := t.zone(header[column])
+		if to == "" || isBlank(cell) {
+			continue
+		}
+		d, err := t.duration(cell, unit)
+		if err == nil {
+			err = m.set(from, to, d)
+		}
+		if err != nil {
+			return fmt.Errorf("%s to %s: %w", from, to, err)
+		}
+	}
+	return nil
+}
+
+func isBlank(cell string) bool {
+	return slices.Contains([]string{"", "-", "--", "–", "—", "x", "n/a", "na", "#n/a", "nan", "null"}, strings.ToLower(cell))
+}
+
+// duration reads a cell. unit applies if the cell has none.
+func (t table) duration(cell string, unit time.Duration) (time.Duration, error) {
+	errNoTime := fmt.Errorf("%q is not a time such as 1.5, 1,5 or 1.5 ms", cell)
+	parts := cellForm.FindStringSubmatch(cell)
+	if parts == nil {
+		return 0, errNoTime
+	}
+	digits := parts[1]
+	number, err := strconv.ParseFloat(strings.Replace(digits, ",", ".", 1), 64)
+	if err == nil && parts[2] != "" {
+		unit, err = casefile.ParseDuration("1" + parts[2])
+	}
+	if err != nil {
+		return 0, errNoTime
+	}
+	// Thousands are likely in small units. And a locale with decimal commas does not separate cells by commas.
+	mayGroup := unit < time.Millisecond || t.separator == ',' && strings.Contains(digits, ",")
+	if mayGroup && groupedForm.MatchString(digits) {
+		return 0, fmt.Errorf("%q may have decimals or thousands; write thousands without a separator, or another "+
+			"number of decimals", cell)
+	}
+	nanoseconds := math.Round(number * float64(unit))
+	if nanoseconds > float64(maxRoundTrip) {
+		return 0, fmt.Errorf("%q is more than %v", cell, maxRoundTrip)
+	}
+	return time.Duration(nanoseconds), nil
+}

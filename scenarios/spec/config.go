@@ -1,0 +1,35 @@
+package spec
+
+import "tribune/sim/casefile"
+
+// Config holds an operator's own configuration of the agents. In a file, each of Servers, Agents and All is a path,
+// a map of settings, or a list of those. Package format reads them, and leaves in Servers and Agents one map each,
+// without secrets and without anything that refers to real machines.
+type Config struct {
+	Servers casefile.JSON `yaml:"servers" example:"server.hcl" hint:"server"`
+	Agents  casefile.JSON `yaml:"agents" example:"client.hcl" hint:"agent,client,clients"`
+	All     casefile.JSON `yaml:"all" hint:"both,common"` // overrides the other two
+
+	Replaced []string `yaml:"replaced"` // the keys whose values the simulation replaces or omits
+	Ignored  []string `yaml:"ignored"`  // the keys that have no effect in the agent
+
+	// Package format derives the other fields from the settings.
+	RaftMultiplier int  // of the servers; the default of Agent.RaftMultiplier
+	ACLs           bool // the servers enforce ACLs
+	TLS            bool // some agents need certificates
+	AutoEncrypt    bool // client agents get theirs from the servers
+	ServersLeave   bool // leave_on_terminate of the servers
+	AgentsLeave    bool // and of the client agents
+}
+
+// LeavesOnStop reports whether an agent leaves the cluster when it is stopped gracefully, as by the fault restart.
+func (p *Plan) LeavesOnStop(agent string) bool {
+	c := p.Scenario.Config
+	if c == nil {
+		return false
+	}
+	if p.Role(agent) == "server" {
+		return c.ServersLeave
+	}
+	return c.AgentsLeave
+}
