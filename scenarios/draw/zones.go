@@ -25,11 +25,12 @@ func (d *generator) keepZones() {
 	}
 }
 
-// zones gives two or three zones to one in three of the storms that have one datacenter.
+// zones gives two or three zones to one in three of the broad storms that have one datacenter.
 func (d *generator) zones() {
 	zones := []spec.Zone{{Name: "east"}, {Name: "west"}, {Name: "north"}}
 	possible := d.s.Topology.Zones == nil && len(d.s.Datacenters) == 0 && d.s.Topology.Servers >= len(zones)
-	if r := d.stream("zones"); d.s.Storm && possible && r.IntN(3) == 0 {
+	broad := d.s.Storm && d.s.Focus == spec.FocusBroad // without a focus, zones would make it a site
+	if r := d.stream("zones"); broad && possible && r.IntN(3) == 0 {
 		zones = zones[:2+r.IntN(2)]
 		d.s.Topology.Zones = &zones
 	}

@@ -28,12 +28,3 @@ func (d *Duration) UnmarshalYAML(node ast.Node) error {
 	d.Duration = v
 	return nil
 }
-
-// ParseDuration parses the text of a Duration.
-func ParseDuration(text string) (time.Duration, error) {
-	d, err := time.ParseDuration(strings.ToLower(strings.Join(strings.Fields(text), "")))
-	if err != nil {
-		return 0, errUnit
-	}
-	return d, nil
-}

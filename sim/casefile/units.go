@@ -19,7 +19,7 @@ func ParseDuration(text string) (time.Duration, error) {
 		return d, nil
 	}
 	term := regexp.MustCompile(`([\d.]+)(\pL+)`)
-	return time.ParseDuration(term.ReplaceAllStringFunc(text, func(found string) string {
+	d, err := time.ParseDuration(term.ReplaceAllStringFunc(text, func(found string) string {
 		parts := term.FindStringSubmatch(found)
 		number, unit := parts[1], parts[2]
 		switch unit {
@@ -42,6 +42,10 @@ func ParseDuration(text string) (time.Duration, error) {
 		}
 		return found
 	}))
+	if err != nil {
+		return 0, errUnit
+	}
+	return d, nil
 }
 
 // parseBandwidth returns the bits per second of a text such as 100Mbit, 1.5 Gbps or 10MB/s. A capital B means bytes.
