@@ -22,9 +22,9 @@ import (
 
 // TestOpenDataOfEarlierVersions starts a server and a client agent on the data directories of earlier versions, and
 // compares their responses with the ones that these versions gave. Commit 7e239f6 wrote format-1, commit 48a2c50
-// format-1b, commit 2b44eed format-2, and commit 51c9d3e0 format-3.
+// format-1b, commit 2b44eed format-2, commit 51c9d3e0 format-3, and commit 1eac0f39 format-4.
 func TestOpenDataOfEarlierVersions(t *testing.T) {
-	for _, name := range []string{"format-1", "format-1b", "format-2", "format-3"} {
+	for _, name := range []string{"format-1", "format-1b", "format-2", "format-3", "format-4"} {
 		t.Run(name, func(t *testing.T) {
 			archive, err := os.ReadFile("testdata/stored/" + name + ".tar.gz")
 			if err != nil {
@@ -40,10 +40,10 @@ func TestOpenDataOfEarlierVersions(t *testing.T) {
 	}
 }
 
-// storedRoot is the management token of format-2 and format-3.
+// storedRoot is the management token from format-2 on.
 const storedRoot = "11111111-1111-4111-8111-111111111111"
 
-// protectedSettings are those of format-2 and format-3. Their agents' tokens and their current gossip keys are only in
+// protectedSettings are those from format-2 on. Their agents' tokens and their current gossip keys are only in
 // the data directories.
 const protectedSettings = `encrypt = "AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE="
 acl { enabled = true default_policy = "deny" enable_token_persistence = true }`
