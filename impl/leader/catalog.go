@@ -33,6 +33,7 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 	}
 	done = true
 	listedNames := foldedNames(listed)
+	liveIDs := liveNodeIDs(members)
 	hasSerfCheck := map[string]bool{} // nodes with the check serfHealth, by folded name
 	for _, c := range checks {
 		if c.CheckID != api.SerfCheckID {
@@ -40,11 +41,12 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 		}
 		hasSerfCheck[fold(c.Node)] = true
 		if !listedNames[fold(c.Node)] {
-			done = d.handleAbsence(ctx, c) && done
+			done = d.handleAbsence(ctx, c, liveIDs[nodes[fold(c.Node)].ID]) && done
 		}
 	}
+	members, clones := d.clones.split(members)
 	winners, excluded := resolveConflicts(members, nodes)
-	d.warnExcluded(excluded)
+	d.warnExcluded(append(excluded, clones...))
 	winnerNames := foldedNames(winners)
 	for _, m := range listed {
 		name := fold(m.Name)
@@ -77,6 +79,17 @@ func foldedNames(members []api.Member) map[string]bool {
 	return names
 }
 
+// liveNodeIDs returns the set of the live members' node IDs.
+func liveNodeIDs(members []api.Member) map[string]bool {
+	ids := make(map[string]bool, len(members))
+	for _, m := range members {
+		if id := m.Tags["id"]; id != "" && m.Status == gossip.StatusAlive {
+			ids[id] = true
+		}
+	}
+	return ids
+}
+
 // warnExcluded logs the live agents that are newly excluded from the catalog.
 func (d *Duties) warnExcluded(excluded []api.Member) {
 	alive := slices.DeleteFunc(slices.Clone(excluded), func(m api.Member) bool { return m.Status != gossip.StatusAlive })
@@ -90,10 +103,13 @@ func (d *Duties) warnExcluded(excluded []api.Member) {
 
 // handleAbsence handles the check serfHealth of a node that gossip does not list. It returns true if the
 // grace period of a restore protects the node, if the node is now deregistered, or if it is presumed dead and
-// its check was already critical.
-func (d *Duties) handleAbsence(ctx context.Context, c api.HealthCheck) (done bool) {
+// its check was already critical. renamed says that a live member has the node's ID.
+func (d *Duties) handleAbsence(ctx context.Context, c api.HealthCheck, renamed bool) (done bool) {
 	if c.CreateIndex < d.graceIndex() {
 		return true // its agent may not have moved to this cluster yet
+	}
+	if renamed && d.memberHistory.missingFor(c.Node) >= renamedAfterAbsence {
+		return d.deregister(ctx, c.Node)
 	}
 	switch d.memberHistory.absence(c.Node, time.Now()) {
 	case removed:
@@ -198,6 +214,9 @@ func (d *Duties) commitRegistration(ctx context.Context, r api.RegisterRequest) 
 			}
 		}
 	default:
+		if err := d.removeServerService(ctx, r); err != nil {
+			return err
+		}
 		if same, err := upToDate(d.State.Read(), r); same || err != nil {
 			return err
 		}
@@ -208,6 +227,19 @@ func (d *Duties) commitRegistration(ctx context.Context, r api.RegisterRequest) 
 		d.Logger.Info("member failed, marking health critical", "member", r.Node)
 	}
 	return d.commit(ctx, fsm.RegisterType, r)
+}
+
+// removeServerService removes the service that a node had as a server, if r registers it as a client agent.
+func (d *Duties) removeServerService(ctx context.Context, r api.RegisterRequest) error {
+	if r.Service != nil {
+		return nil
+	}
+	_, _, services, err := catalog.Node(d.State.Read(), nil, r.Node)
+	ofServer := func(s api.NodeService) bool { return s.ID == api.ServerServiceName && s.Meta["raft_version"] != "" }
+	if err != nil || !slices.ContainsFunc(services, ofServer) {
+		return err
+	}
+	return d.commit(ctx, fsm.DeregisterType, api.DeregisterRequest{Node: r.Node, ServiceID: api.ServerServiceName})
 }
 
 // findNode returns the node with a name, nil if there is none, and reports whether its agent is alive.
@@ -256,6 +288,9 @@ func upToDate(tx *store.Txn, r api.RegisterRequest) (bool, error) {
 	_, node, services, err := catalog.Node(tx, nil, r.Node)
 	if err != nil || node == nil || node.Node != r.Node || node.ID != r.ID || node.Address != r.Address {
 		return false, err
+	}
+	if node.Datacenter != "" && node.Datacenter != r.Datacenter {
+		return false, nil // the datacenter was renamed
 	}
 	found := r.Service == nil
 	for _, s := range services {

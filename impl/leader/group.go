@@ -2,10 +2,12 @@ package leader
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"tribune/impl/autopilot"
 	"tribune/impl/consensus"
+	"tribune/impl/gossip"
 )
 
 // groupSyncer syncs the raft group with the servers in gossip: it adds live ones, gives them a vote, and
@@ -35,7 +37,9 @@ func (g *groupSyncer) sync(ctx context.Context) (done bool) {
 		return false
 	}
 	want := wantedSize(g.Expect, settings)
-	plan := g.plan(members, g.Server.Servers(), g.RaftID, want, time.Now())
+	seen := g.Server.Servers()
+	g.lingering = g.findLingering(ctx, members, seen)
+	plan := g.plan(members, seen, g.RaftID, want, time.Now())
 	for _, c := range plan {
 		if ctx.Err() != nil {
 			return false
@@ -50,6 +54,26 @@ func (g *groupSyncer) sync(ctx context.Context) (done bool) {
 	}
 	allVoters := g.promote(ctx, time.Duration(settings.ServerStabilizationTime))
 	return allVoters && len(plan) == 0 && len(g.missing) == 0 && len(g.failed) < 2
+}
+
+// findLingering returns the IDs of the voters that have left but still respond, if several leave at once. Each runs
+// for some seconds more, and its vote may be needed to remove the others.
+func (g *groupSyncer) findLingering(ctx context.Context, members []consensus.Server, seen []gossip.Server) map[string]bool {
+	leaving := slices.DeleteFunc(slices.Clone(members), func(m consensus.Server) bool {
+		return !m.Voter || !slices.ContainsFunc(seen, func(s gossip.Server) bool {
+			return s.ID == m.ID && (s.Status == gossip.StatusLeft || s.Status == gossip.StatusLeaving)
+		})
+	})
+	if len(leaving) < 2 {
+		return nil
+	}
+	lingering := map[string]bool{}
+	for _, m := range leaving {
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		lingering[m.ID] = g.Server.CaughtUp(ctx, m)
+		cancel()
+	}
+	return lingering
 }
 
 func (g *groupSyncer) apply(c change) error {

@@ -7,6 +7,7 @@
 //     decides about the changes.
 //   - catalog.go syncs the catalog's nodes with the members in gossip; member_history.go distinguishes former
 //     members from nodes that this server has not seen yet; newcomers.go lets new members register themselves.
+//   - clones.go keeps a node ID with the agent that had it first.
 //   - sessions.go ends sessions that were not renewed.
 //   - services.go removes services that have been critical for too long.
 //   - restore.go ends the grace period of a restore, and discards an unfinished restore.
@@ -76,6 +77,7 @@ type Duties struct {
 	Config
 	memberHistory memberHistory
 	newcomers     newcomers
+	clones        clones
 	leases        leases
 
 	orphanedUpload string // ID of the restore that was unfinished when this term began
@@ -90,6 +92,7 @@ func New(c Config) *Duties {
 	return &Duties{
 		Config:        c,
 		memberHistory: newMemberHistory(c.Reconnect),
+		clones:        clones{originals: map[string]string{}},
 		leases:        leases{due: map[string]time.Time{}},
 		groupDue:      make(chan struct{}, 1),
 		catalogDue:    make(chan struct{}, 1),
@@ -168,6 +171,7 @@ func (d *Duties) commit(ctx context.Context, t fsm.Type, request any) error {
 // server calls it even as a follower, since a future leader must know the former members.
 func (d *Duties) MembersChanged(members []api.Member) {
 	d.memberHistory.record(members)
+	d.clones.record(d.State.Read(), members)
 	for _, due := range []chan struct{}{d.groupDue, d.catalogDue} {
 		select {
 		case due <- struct{}{}:

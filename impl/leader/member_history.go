@@ -36,6 +36,21 @@ const (
 // takes to send the member list to a new server. The node is removed when gossip would remove a failed member.
 const deadAfterAbsence = time.Minute
 
+// Such a node counts as renamed after renamedAfterAbsence if a live member has its ID. Until then the member may be a
+// clone that this server has merely seen first.
+const renamedAfterAbsence = 4 * time.Second
+
+// missingFor returns the time since absence first found a node missing that was never listed, or 0.
+func (c *memberHistory) missingFor(name string) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	since, known := c.missing[fold(name)]
+	if !known {
+		return 0
+	}
+	return time.Since(since)
+}
+
 // record records the listed members.
 func (c *memberHistory) record(members []api.Member) {
 	c.mu.Lock()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"tribune/impl/api"
@@ -19,6 +20,7 @@ type serverHistory struct {
 	missing   map[string]time.Time     // since when each server of the group that is not known has been missed, by ID
 	failed    map[string]time.Time     // when each failed voter was first seen as failed, by ID
 	caughtUp  map[string]time.Time     // since when each non-voter has been caught up, by ID
+	lingering map[string]bool          // voters that have left but still respond, by ID
 }
 
 func newServerHistory() serverHistory {
@@ -93,7 +95,7 @@ func (h *serverHistory) plan(group []consensus.Server, seen []gossip.Server, sel
 	for _, m := range group {
 		if m.Voter {
 			voters++
-			if isAlive[m.ID] {
+			if isAlive[m.ID] || h.lingering[m.ID] {
 				alive++
 			}
 		}
@@ -101,9 +103,13 @@ func (h *serverHistory) plan(group []consensus.Server, seen []gossip.Server, sel
 	dead := h.removableDead(group, byID, want, now)
 	for _, m := range group {
 		s, present := byID[m.ID]
+		othersAlive := alive
+		if h.lingering[m.ID] {
+			othersAlive--
+		}
 		reason := ""
 		switch {
-		case m.ID == self || isAlive[m.ID] || m.Voter && alive < (voters-1)/2+1:
+		case m.ID == self || isAlive[m.ID] || m.Voter && othersAlive < (voters-1)/2+1:
 			continue
 		case present && s.Status == gossip.StatusLeft:
 			reason = "it left"
@@ -122,6 +128,7 @@ func (h *serverHistory) plan(group []consensus.Server, seen []gossip.Server, sel
 		plan = append(plan, change{server: m, remove: true, name: s.Name, reason: reason})
 		if m.Voter {
 			voters--
+			alive = othersAlive
 		}
 	}
 	return plan
@@ -187,8 +194,9 @@ func (h *serverHistory) removableDead(group []consensus.Server, byID map[string]
 
 // additions returns the changes that add live servers under their addresses. No two servers of a
 // group may have one address. So if the group lists a live server's address for another server that is not
-// alive there, that other server is first given its new address or, unless it is self, removed. This happens, for
-// example, when a server loses its disk and returns with a new ID.
+// alive there, that other server is first given its new address. If it is down and a new server has taken its place, as
+// after the loss of a disk, it is removed. Otherwise servers of the group have exchanged addresses. Each must keep its
+// vote, which the majority may need, so the other server is given an alias.
 func additions(group []consensus.Server, seen []gossip.Server, byID map[string]gossip.Server, self string) []change {
 	var plan []change
 	group = slices.Clone(group)
@@ -201,7 +209,8 @@ func additions(group []consensus.Server, seen []gossip.Server, byID map[string]g
 	}
 	for progress := true; progress; {
 		progress = false
-		outdated := -1 // index in group of a server whose address now belongs to another
+		outdated := -1    // index in group of a server whose address now belongs to another
+		replaced := false // it is down, and the other one is new
 		for _, s := range live {
 			i := find(func(m consensus.Server) bool { return m.ID == s.ID })
 			if i >= 0 && group[i].Address == s.Address {
@@ -209,8 +218,9 @@ func additions(group []consensus.Server, seen []gossip.Server, byID map[string]g
 			}
 			if holder := find(func(m consensus.Server) bool { return m.Address == s.Address }); holder >= 0 {
 				h := byID[group[holder].ID]
-				if group[holder].ID != self && (h.Status != gossip.StatusAlive || h.Address != s.Address) {
+				if h.Status != gossip.StatusAlive || h.Address != s.Address {
 					outdated = holder
+					replaced = i < 0 && h.Status != gossip.StatusAlive && group[holder].ID != self
 				}
 				continue
 			}
@@ -223,16 +233,34 @@ func additions(group []consensus.Server, seen []gossip.Server, byID map[string]g
 			plan = append(plan, change{server: next, name: s.Name, reason: "it is alive"})
 			progress = true
 		}
-		if !progress && outdated >= 0 {
-			m := group[outdated]
-			group = slices.Delete(group, outdated, outdated+1)
-			plan = append(plan, change{
-				server: m, remove: true, name: byID[m.ID].Name, reason: "another server has its address",
-			})
-			progress = true
+		if progress || outdated < 0 {
+			continue
 		}
+		m := group[outdated]
+		if replaced {
+			group = slices.Delete(group, outdated, outdated+1)
+		} else {
+			if byID[m.ID].Status == gossip.StatusAlive {
+				m.Address = byID[m.ID].Address
+			}
+			m.Address = alias(m.Address, group)
+			group[outdated] = m
+		}
+		plan = append(plan, change{server: m, remove: replaced, name: byID[m.ID].Name, reason: "another server has its address"})
+		progress = true
 	}
 	return plan
+}
+
+// alias returns another spelling of an address, which no server of the group has: with zeros before the port.
+func alias(address string, group []consensus.Server) string {
+	port := strings.LastIndexByte(address, ':') + 1
+	for {
+		address = address[:port] + "0" + address[port:]
+		if !slices.ContainsFunc(group, func(m consensus.Server) bool { return m.Address == address }) {
+			return address
+		}
+	}
 }
 
 // disjoint reports whether two groups have no server in common; it returns false if either is empty.
