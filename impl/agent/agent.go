@@ -2,7 +2,7 @@
 // Many agents can run in one process.
 //
 //   - agent.go starts and stops all components.
-//   - join.go joins the cluster.
+//   - join.go joins the cluster; leave.go handles requests to leave it.
 //   - foreign.go refuses the data directory of a Consul server.
 //   - settings.go implements the settings of the HTTP API and the node's tagged addresses.
 //   - identity.go determines the agent's ID and address.
@@ -235,6 +235,7 @@ func (a *Agent) open(ctx context.Context) error {
 		a.wg.Go(func() { sendCoordinates(a.ctx, c.NodeName, a.backend, a.tokens.Source(agenttoken.Agent), a.log) })
 	}
 	a.wg.Go(a.reloader.retryUnverified)
+	a.wg.Go(a.syncWithNewServers)
 	if c.AutoReload {
 		a.wg.Go(a.reloader.reloadOnChange)
 	}

@@ -28,6 +28,7 @@ type backend interface {
 	Members() []api.Member
 	Join(ctx context.Context, addresses []string) (int, error)
 	ForceLeave(name string, prune bool) error
+	ForceLeaveUnlisted(api.Node) error
 	Leave(context.Context) error
 	Stats() map[string]map[string]string
 	Advertise() string
@@ -73,7 +74,7 @@ func (a *Agent) clientConfig(address netip.Addr) client.Config {
 		Build: api.ConsulVersion, Metrics: a.metrics,
 		LANBind:      net.JoinHostPort(cmp.Or(c.SerfLAN, c.BindAddr), strconv.Itoa(c.Ports.SerfLAN)),
 		LANAdvertise: netip.AddrPortFrom(address, uint16(c.Ports.SerfLAN)),
-		Query:        c.Query, RPC: rpcLimits(c), Gossip: gossipSettings(c),
+		Query:        c.Query, RPC: rpcLimits(c), Gossip: gossipSettings(c), RetryJoin: c.Join.Retry,
 	}
 }
 

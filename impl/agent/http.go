@@ -163,8 +163,3 @@ func (a httpAgent) Members() []api.Member {
 	}
 	return members
 }
-
-// ForceLeave implements httpapi.Agent.
-func (a httpAgent) ForceLeave(name string, prune bool) error {
-	return a.backend.ForceLeave(name, prune)
-}

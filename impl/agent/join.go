@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"tribune/impl/client"
 	"tribune/impl/internal/discover"
 )
 
@@ -18,7 +19,7 @@ func (a *Agent) retryJoin() {
 			a.log.Info("Join cluster completed. Synced with initial agents", "num_agents", n)
 			a.local.Sync() // instead of waiting for anti-entropy's next attempt
 			close(a.joined)
-			a.joinWhileAlone()
+			a.joinWhileIsolated()
 			return
 		}
 		if j.Max > 0 && attempt >= j.Max {
@@ -34,21 +35,58 @@ func (a *Agent) retryJoin() {
 	}
 }
 
-// joinWhileAlone repeats the join until the agent knows another member. Servers commonly list themselves in
-// retry_join, so the first join succeeds even if the network or DNS is not ready for the other addresses.
-func (a *Agent) joinWhileAlone() {
-	j := a.config.Join
-	for a.backend.Size() == 1 {
+// rejoinAfter is how long an agent that has lost its servers leaves it to gossip to find them. In a brief outage, all
+// agents would otherwise query DNS or a cloud's API, and transfer their member lists.
+const rejoinAfter = 30 * time.Second
+
+// joinWhileIsolated repeats the join whenever the agent is isolated, until it closes. The servers may return at addresses
+// that only retry_join leads to. They also commonly list themselves there, so their first join succeeds even if the
+// network or DNS is not ready for the other addresses.
+func (a *Agent) joinWhileIsolated() {
+	var connected time.Time // when the agent last had its servers
+	for {
 		select {
 		case <-a.ctx.Done():
 			return
-		case <-time.After(j.Interval):
+		case <-time.After(max(a.config.Join.Interval, time.Second)):
 		}
-		if a.backend.Size() > 1 {
-			return
+		if !a.lacksServers() {
+			connected = time.Now()
+		}
+		if time.Since(connected) < rejoinAfter {
+			continue
 		}
 		if _, err := a.joinLAN(); err != nil {
 			a.log.Debug("could not join another agent", "error", err)
+		}
+	}
+}
+
+// lacksServers reports whether this is a client agent without a live server, or a server that is alone, or that has neither a
+// leader nor enough live voters to elect one.
+func (a *Agent) lacksServers() bool {
+	if c, ok := a.backend.(*client.Client); ok {
+		return !c.HasServers()
+	}
+	if leader, _ := a.Server().Raft().Leader(); leader != "" {
+		return a.backend.Size() == 1
+	}
+	alive, total := countVoters(a.Server())
+	return alive <= total/2
+}
+
+// syncWithNewServers registers a client agent's services each time that it has moved to a new cluster, until it closes.
+func (a *Agent) syncWithNewServers() {
+	c, ok := a.backend.(*client.Client)
+	if !ok {
+		return
+	}
+	for {
+		select {
+		case <-a.ctx.Done():
+			return
+		case <-c.Replaced():
+			a.local.Sync()
 		}
 	}
 }

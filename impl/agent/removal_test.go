@@ -132,7 +132,7 @@ func TestForceLeaveOfMembersUnknownToLeader(t *testing.T) {
 		agents[1], agents[2] = w.startMember(1, true, keepDeadServers), w.startMember(2, true, keepDeadServers)
 		time.Sleep(2 * time.Minute)
 		agents[1].wantPeers(1, 2, 3)
-		agents[1].expect("PUT", "/v1/agent/force-leave/m3", "", http.StatusInternalServerError, "No node found")
+		agents[1].expect("PUT", "/v1/agent/force-leave/m9", "", http.StatusInternalServerError, "No node found")
 		for _, name := range []string{"m3", "m5"} {
 			agents[4].expect("GET", "/v1/catalog/node/"+name, "", http.StatusOK, name)
 			agents[4].expect("PUT", "/v1/agent/force-leave/"+name, "", http.StatusOK, "")

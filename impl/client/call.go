@@ -32,7 +32,7 @@ func (k *Client) Do(ctx context.Context, c *request.Call) error {
 		k.exceeded.Inc()
 		return fault.New(fault.Busy, textRateLimited)
 	}
-	return k.queries.Do(ctx, c, func() error { return k.sendWithRetries(ctx, c) })
+	return k.queries.Do(ctx, c, func() error { return k.sendInEpoch(ctx, c) })
 }
 
 func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
@@ -80,6 +80,9 @@ func (k *Client) send(ctx context.Context, c *request.Call) error {
 	}
 	k.requests.Inc()
 	err := k.rpc.Invoke(attemptCtx, address, c.Name, c.Request, c.Response)
+	if err == nil {
+		k.cluster.contact.Store(new(time.Now()))
+	}
 	if err != nil && !errors.Is(ctx.Err(), context.Canceled) { // a cancelled request is not the server's failure
 		k.failed.Inc()
 		switch fault.Of(err) {

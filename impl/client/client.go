@@ -3,6 +3,7 @@
 //
 //   - client.go starts and stops the client, and exposes its gossip pool.
 //   - servers.go keeps the list of servers and chooses one.
+//   - cluster.go ties the agent to one cluster, and affiliation.go remembers it across restarts.
 //   - call.go sends a request to a server, and to another one after a retryable error.
 //   - enroll.go requests the agent's TLS certificate.
 //   - authority.go and operator.go forward the requests for the certificate authority and for operators.
@@ -23,6 +24,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/clusterid"
 	"tribune/impl/internal/coalesce"
 	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/internal/request"
@@ -42,6 +44,7 @@ type Config struct {
 
 	LANBind      string         // "IP:PORT" of the gossip port
 	LANAdvertise netip.AddrPort // address for other agents
+	RetryJoin    []string       // the setting, whose change may move the agent to another cluster
 
 	Query  api.QueryTimes
 	RPC    RPCConfig
@@ -71,6 +74,7 @@ type Client struct {
 	pool     *gossip.Pool
 	rpc      *rpc.Client
 	servers  servers
+	cluster  clusterState
 	queries  *coalesce.Group
 	rate     *rate.Limiter
 	requests metrics.Counter
@@ -102,21 +106,30 @@ func New(ctx context.Context, c Config) (*Client, error) {
 	}
 	k.Stubs = request.NewStubs(k)
 	k.ctx, k.stop = context.WithCancel(context.Background())
+	k.cluster.serversChanged = make(chan struct{}, 1)
+	k.cluster.replaced = make(chan struct{}, 1)
+	k.cluster.epoch.Store(newEpoch())
+	saved, err := loadAffiliation(c)
+	if err != nil {
+		k.log.Warn("could not read the ID of the cluster; this agent will belong to the first that it joins", "error", err)
+	}
 	dir := filepath.Join(c.DataDir, "serf")
-	err := system.MakeDir(dir, 0o700)
+	err = system.MakeDir(dir, 0o700)
 	if err == nil {
 		k.pool, err = gossip.Start(ctx, gossip.Config{
 			Name: c.NodeName, Bind: c.LANBind, Advertise: c.LANAdvertise,
 			Tags:      gossip.Tags(c.Datacenter, c.NodeID, c.Build, c.LANAdvertise, ""),
 			Admit:     gossip.Only(c.Datacenter),
 			PeersFile: filepath.Join(dir, "lan-peers.json"), Logger: c.Logger, Events: c.Events, Metrics: c.Metrics,
-			Settings: c.Gossip,
+			Settings: c.Gossip, Cluster: saved.Cluster,
 		})
 	}
 	if err != nil {
 		return nil, errors.Join(err, k.Close())
 	}
+	k.rpc.ForCluster(k.pool.Cluster)
 	k.wait.Go(k.watchMembers)
+	k.wait.Go(func() { k.followCluster(saved) })
 	return k, nil
 }
 
@@ -137,6 +150,7 @@ func (k *Client) Limit(c RPCConfig) {
 func (k *Client) watchMembers() {
 	for {
 		k.updateServers()
+		signal(k.cluster.serversChanged)
 		select {
 		case <-k.ctx.Done():
 			return
@@ -150,7 +164,8 @@ func (k *Client) watchMembers() {
 func (k *Client) updateServers() {
 	var usable []string
 	for _, s := range k.pool.Servers(k.config.Datacenter) {
-		if s.Status == gossip.StatusAlive {
+		// A cluster with an ID has no server of an earlier release, which would accept requests for any cluster.
+		if s.Status == gossip.StatusAlive && (s.Identifies || k.pool.Cluster() == clusterid.None) {
 			usable = append(usable, s.Address)
 		}
 	}
@@ -176,7 +191,13 @@ func (k *Client) Close() error {
 }
 
 // Leave announces to the other agents that this one leaves permanently. Close must follow.
-func (k *Client) Leave(context.Context) error { return k.pool.Leave() }
+func (k *Client) Leave(context.Context) error {
+	k.cluster.left.Store(true)
+	return k.pool.Leave()
+}
+
+// HasServers reports whether gossip lists a live server of the agent's cluster.
+func (k *Client) HasServers() bool { return k.servers.count() > 0 }
 
 // Members lists the members of the LAN pool, sorted by name.
 func (k *Client) Members() []api.Member { return k.pool.Members() }
@@ -195,6 +216,9 @@ func (k *Client) Join(ctx context.Context, addresses []string) (int, error) {
 // ForceLeave removes a member that is down; see gossip.Pool.Remove.
 func (k *Client) ForceLeave(name string, prune bool) error { return k.pool.Remove(name, prune) }
 
+// ForceLeaveUnlisted is ForceLeave for an agent's node that only the catalog knows; see gossip.Pool.RemoveUnlisted.
+func (k *Client) ForceLeaveUnlisted(node api.Node) error { return k.pool.RemoveUnlisted(node) }
+
 // Fire sends a user event to all agents of the LAN pool.
 func (k *Client) Fire(name string, payload []byte) error { return k.pool.Fire(name, payload) }
 
@@ -208,7 +232,7 @@ func (k *Client) Failed() <-chan error { return nil }
 func (k *Client) Stats() map[string]map[string]string {
 	return map[string]map[string]string{
 		"build":    {"prerelease": "", "revision": "", "version": k.config.Build, "version_metadata": ""},
-		"consul":   {"server": "false", "known_servers": strconv.Itoa(k.servers.count())},
+		"consul":   {"server": "false", "known_servers": strconv.Itoa(k.servers.count()), "cluster_id": k.pool.Cluster().String()},
 		"serf_lan": k.pool.Stats(),
 		"runtime": {
 			"arch": runtime.GOARCH, "os": runtime.GOOS, "version": runtime.Version(),

@@ -47,8 +47,10 @@ type Config struct {
 	Address func(id string) string
 	// Admit returns an error if messages from a server with this ID at this address must be
 	// refused. If nil, all are accepted.
-	Admit  func(id, address string) error
-	Logger *slog.Logger
+	Admit func(id, address string) error
+	// Cluster keeps the requests of other clusters out; see envelope.go. It may be nil.
+	Cluster Cluster
+	Logger  *slog.Logger
 
 	// Multiplier scales raft's timing: 1 is a heartbeat timeout of one second,
 	// an election timeout of one second and a leader lease of half a second.
@@ -97,6 +99,11 @@ type Node struct {
 	waves      waves
 	backlog    backlog
 	lease      time.Duration
+
+	// See committed.go.
+	noteIntact bool // the file was intact at the start
+	noteLinked bool // its directory entry is durable
+	stopNotes  func()
 
 	callsMu sync.Mutex     // guards config.Compaction, and prevents calls.Add after log.closing is closed
 	calls   sync.WaitGroup // callers that wait for an entry
@@ -153,6 +160,9 @@ func (n *Node) start(c Config) error {
 	if err := n.log.clearEnd(); err != nil {
 		return err
 	}
+	if n.noteIntact, err = n.replay(newest); err != nil {
+		return fmt.Errorf("replay the raft log in %s: %w", c.Dir, err)
+	}
 	logger := logging.HCLog(c.Logger)
 	n.transport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: pacedStream{c.Stream}, MaxPool: connectionPool, Timeout: ioTimeout, Logger: logger.Named("transport"),
@@ -167,6 +177,7 @@ func (n *Node) start(c Config) error {
 		n.serial.close()
 		return err
 	}
+	n.stopNotes = n.startNotes()
 	return nil
 }
 
@@ -248,6 +259,7 @@ func (n *Node) Close() error {
 	err = errors.Join(err, n.raft.Shutdown().Error())
 	n.transport.CloseStreams() // transport.Close leaves the outgoing connections open
 	n.serial.close()
+	n.stopNotes()
 	return errors.Join(err, n.log.recordEnd(), n.log.Close())
 }
 

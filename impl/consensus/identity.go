@@ -2,9 +2,11 @@ package consensus
 
 import (
 	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/go-uuid"
 	"github.com/hashicorp/raft"
@@ -36,11 +38,25 @@ func (s *storage) initID(c Config, group []raft.Server) error {
 		if s.id, err = uuid.GenerateUUIDWithReader(rand.Reader); err != nil {
 			return fmt.Errorf("generate an ID for the raft log in %s: %w", c.Dir, err)
 		}
+		prefix := idPrefix(c.ID)
+		s.id = prefix + s.id[len(prefix):]
 	}
 	if err := s.log.Set([]byte(identityKey), []byte(s.id)); err != nil {
 		return fmt.Errorf("write the server's ID in %s: %w", c.Dir, err)
 	}
 	return nil
+}
+
+// idPrefix returns the first half of the IDs that initID generates for a node.
+func idPrefix(nodeID string) string {
+	sum := sha256.Sum256([]byte(strings.ToLower(nodeID)))
+	return fmt.Sprintf("%x-%x-%x-", sum[:4], sum[4:6], sum[6:8])
+}
+
+// IsServerOf reports whether an ID in the raft group is known to belong to the node with the given ID. That is unknown
+// for the IDs that releases before 0.4.0 generated.
+func IsServerOf(raftID, nodeID string) bool {
+	return strings.EqualFold(raftID, nodeID) || strings.HasPrefix(raftID, idPrefix(nodeID))
 }
 
 // formerID returns the ID of a server whose log does not record one. That is the node's ID or, if
@@ -78,12 +94,18 @@ func (serialTransport) verify(want raft.ServerID, target raft.ServerAddress, res
 // errUnexpectedServer is the error for a response from a server other than the addressed one.
 var errUnexpectedServer = errors.New("another server has this address")
 
-// admit returns an error if Config.Admit refuses the sender of an RPC.
+// admit takes a request out of its envelope, and returns an error if raft must not see it.
 func (t serialTransport) admit(rpc raft.RPC) error {
-	from, ok := rpc.Command.(raft.WithRPCHeader)
-	if !ok || t.node.config.Admit == nil {
+	h := headerOf(rpc)
+	if err := t.node.unwrap(h); err != nil {
+		return err
+	}
+	// raft records a vote by the candidate's address, and would grant it again to another server that has moved there.
+	if r, ok := rpc.Command.(*raft.RequestVoteRequest); ok && t.node.Vote() == (Vote{r.Term, string(h.Addr)}) {
+		return fmt.Errorf("this server has already voted in term %d", r.Term)
+	}
+	if t.node.config.Admit == nil {
 		return nil
 	}
-	h := from.GetRPCHeader()
 	return t.node.config.Admit(string(h.ID), string(h.Addr))
 }

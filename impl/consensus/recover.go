@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/raft"
 
@@ -35,6 +36,9 @@ func (s *storage) recover(c Config, settings *raft.Config, newest raft.SnapshotM
 	if err != nil {
 		return fmt.Errorf("%s: %w", file, err)
 	}
+	for i, m := range next.Servers {
+		next.Servers[i].ID = s.raftIDOf(m, c.ID, group)
+	}
 	if !slices.ContainsFunc(next.Servers, func(m raft.Server) bool { return string(m.ID) == s.id }) {
 		return fmt.Errorf("%s does not name this server, whose ID is %s; the group was %s", file, s.id, describe(group))
 	}
@@ -57,6 +61,25 @@ func (s *storage) recover(c Config, settings *raft.Config, newest raft.SnapshotM
 	c.Logger.Warn("recovered the raft group from peers.json: all entries of this server's log count as committed",
 		"group", describe(next.Servers))
 	return errors.Join(system.Remove(file), system.SyncDir(c.Dir))
+}
+
+// raftIDOf returns the raft ID for an entry of peers.json, which may have a node ID in its place: that is the ID that
+// operators see. nodeID is that of this server.
+func (s *storage) raftIDOf(entry raft.Server, nodeID string, group []raft.Server) raft.ServerID {
+	if strings.EqualFold(string(entry.ID), nodeID) {
+		return raft.ServerID(s.id)
+	}
+	i := slices.IndexFunc(group, func(m raft.Server) bool { return m.ID == entry.ID })
+	if i < 0 {
+		i = slices.IndexFunc(group, func(m raft.Server) bool { return IsServerOf(string(m.ID), string(entry.ID)) })
+	}
+	if i < 0 && !IsServerOf(s.id, nodeID) { // the group dates from an earlier release, so only the address can tell
+		i = slices.IndexFunc(group, func(m raft.Server) bool { return m.Address == entry.Address && string(m.ID) != s.id })
+	}
+	if i < 0 {
+		return entry.ID
+	}
+	return group[i].ID
 }
 
 // checkComplete returns an error if there is a snapshot but no log, or if checkRecordedEnd fails.
@@ -134,7 +157,7 @@ func parsePeers(b []byte, current []raft.Server) (raft.Configuration, error) {
 		return next, nil
 	}
 	if err := json.Unmarshal(b, &servers); err != nil {
-		return next, fmt.Errorf(`%w; the form is [{"id": "RAFT-ID", "address": "IP:PORT"}]`, err)
+		return next, fmt.Errorf(`%w; the form is [{"id": "NODE-ID", "address": "IP:PORT"}]`, err)
 	}
 	for _, s := range servers {
 		server := raft.Server{ID: raft.ServerID(s.ID), Address: raft.ServerAddress(s.Address)}

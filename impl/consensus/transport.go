@@ -17,7 +17,7 @@ import (
 //
 // serialTransport also carries the freshness promises of contact.go.
 type serialTransport struct {
-	*raft.NetworkTransport
+	envelopeTransport
 	node  *Node
 	inbox chan raft.RPC
 	stop  chan struct{}
@@ -26,7 +26,8 @@ type serialTransport struct {
 
 // newSerialTransport returns a serialTransport for the node. The caller must call close.
 func newSerialTransport(n *Node) serialTransport {
-	t := serialTransport{n.transport, n, make(chan raft.RPC), make(chan struct{}), &sync.WaitGroup{}}
+	envelopes := envelopeTransport{n.transport, n.config.Cluster}
+	t := serialTransport{envelopes, n, make(chan raft.RPC), make(chan struct{}), &sync.WaitGroup{}}
 	t.wg.Go(t.forward)
 	return t
 }
@@ -98,7 +99,7 @@ func (t serialTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 	n := t.node
 	p, ok := n.contact.next(id, args.Term)
 	if !ok || !n.log.running.Load() {
-		return errors.Join(t.NetworkTransport.AppendEntries(id, target, args, resp), t.verify(id, target, resp.RPCHeader))
+		return errors.Join(t.envelopeTransport.AppendEntries(id, target, args, resp), t.verify(id, target, resp.RPCHeader))
 	}
 	now := time.Now()
 	if since := n.majorityContact(args.Term, now, raft.ServerID(n.id), id); !since.IsZero() {
@@ -108,7 +109,7 @@ func (t serialTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 	message := *args // heartbeats reuse one request
 	//lint:ignore SA1019 raft ignores the field, see encode
 	message.Leader = p.encode()
-	if err := t.NetworkTransport.AppendEntries(id, target, &message, resp); err != nil {
+	if err := t.envelopeTransport.AppendEntries(id, target, &message, resp); err != nil {
 		return err
 	}
 	if err := t.verify(id, target, resp.RPCHeader); err != nil {
@@ -150,7 +151,7 @@ func (t serialTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAdd
 	if args.LastLogTerm > args.Term || !t.leads(id, args.Term) {
 		return errStaleSnapshotSender
 	}
-	return errors.Join(t.NetworkTransport.InstallSnapshot(id, target, args, resp, data),
+	return errors.Join(t.envelopeTransport.InstallSnapshot(id, target, args, resp, data),
 		t.verify(id, target, resp.RPCHeader))
 }
 
@@ -171,20 +172,20 @@ func pastDeadConnections(call func() error) (err error) {
 // TimeoutNow asks a server to take over the leadership.
 func (t serialTransport) TimeoutNow(id raft.ServerID, target raft.ServerAddress, args *raft.TimeoutNowRequest,
 	resp *raft.TimeoutNowResponse) error {
-	return pastDeadConnections(func() error { return t.NetworkTransport.TimeoutNow(id, target, args, resp) })
+	return pastDeadConnections(func() error { return t.envelopeTransport.TimeoutNow(id, target, args, resp) })
 }
 
 // RequestVote asks a server for its vote.
 func (t serialTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest,
 	resp *raft.RequestVoteResponse) error {
-	err := pastDeadConnections(func() error { return t.NetworkTransport.RequestVote(id, target, args, resp) })
+	err := pastDeadConnections(func() error { return t.envelopeTransport.RequestVote(id, target, args, resp) })
 	return errors.Join(err, t.verify(id, target, resp.RPCHeader))
 }
 
 // RequestPreVote asks a server whether it would grant its vote.
 func (t serialTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest,
 	resp *raft.RequestPreVoteResponse) error {
-	err := pastDeadConnections(func() error { return t.NetworkTransport.RequestPreVote(id, target, args, resp) })
+	err := pastDeadConnections(func() error { return t.envelopeTransport.RequestPreVote(id, target, args, resp) })
 	return errors.Join(err, t.verify(id, target, resp.RPCHeader))
 }
 

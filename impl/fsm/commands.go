@@ -10,6 +10,7 @@ import (
 	"tribune/impl/internal/acl"
 	"tribune/impl/internal/acl/aclstate"
 	"tribune/impl/internal/acl/authz"
+	"tribune/impl/internal/clusterid"
 	"tribune/impl/internal/feature"
 	"tribune/impl/store"
 )
@@ -41,6 +42,7 @@ const (
 	RestoreType    Type = 80 // restore.Command; returns nil or error
 	WriteRulesType Type = 81 // struct{}; enables the write rules of release 0.2.0 for all later commands
 	ACLIndexesType Type = 82 // struct{}; also gives each list of ACL objects its own index
+	ClusterIDType  Type = 83 // clusterid.ID; also gives the cluster its identity
 )
 
 // IgnoreUnknown, set as a flag in a type, lets servers skip the command if they do not know the type.
@@ -69,6 +71,7 @@ func commands() map[Type]command {
 		RestoreType:      row("restore", feature.Restore, (*FSM).applyRestore, authorizeRestore, describeRestore).alone(),
 		WriteRulesType:   enabling("write rules", feature.WriteRules),
 		ACLIndexesType:   row("acl indexes", feature.ACLIndexes, simple(aclstate.SplitIndex), nil, nil),
+		ClusterIDType:    row("cluster id", feature.ClusterID, simple(applyClusterID), nil, clusterid.ID.String),
 	}
 }
 

@@ -71,6 +71,7 @@ func (f *FSM) commitRestore(raftIndex uint64, c restore.Command) error {
 	index := max(f.StateIndex(raftIndex), c.Index+1)
 	next.Restore = restore.Status{Last: restore.Record{ID: c.ID, Index: index, Offset: index - raftIndex, Grace: c.Grace}}
 	next.Feature = old.Feature // it describes this cluster's servers, not the snapshot's
+	next.Cluster = old.Cluster
 	// The leader stamps each lock request with the index of the session table (AsOf), and a newer lock-delay record
 	// refuses the lock. Raise that index, so that the restore's records do not refuse requests stamped after it.
 	next.Sessions.Index = index

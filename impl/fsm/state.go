@@ -10,6 +10,7 @@ import (
 	"tribune/impl/coordinate"
 	"tribune/impl/internal/acl/aclstate"
 	"tribune/impl/internal/backup/restore"
+	"tribune/impl/internal/clusterid"
 	"tribune/impl/internal/feature"
 	"tribune/impl/internal/since"
 	"tribune/impl/kv"
@@ -31,6 +32,7 @@ type State struct {
 	Restore     restore.Status
 	ACL         aclstate.Dump
 	Feature     feature.Feature `codec:",omitempty"` // the newest enabled one
+	Cluster     clusterid.ID    `codec:",omitempty"`
 
 	// Since holds the times at which checks got their status, sessions were created and locks were acquired. It
 	// is set only in raft's snapshots: Export leaves it empty, because it may differ between servers.
@@ -68,6 +70,7 @@ func FeatureInUse(tx *store.Txn) (feature.Feature, error) {
 func (s *State) parts() []part {
 	return []part{
 		tables(noTables, &s.Feature, feature.Read, feature.Enable),
+		tables(noTables, &s.Cluster, ClusterID, importClusterID),
 		tables(catalog.Tables, &s.Catalog, catalog.Export, catalog.Import),
 		tables(coordinate.Tables, &s.Coordinates, coordinate.Export, coordinate.Import),
 		tables(session.Tables, &s.Sessions, session.Export, session.Import),

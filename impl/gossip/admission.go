@@ -2,8 +2,10 @@ package gossip
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/hashicorp/serf/serf"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/clusterid"
 	"tribune/impl/pack"
 )
 
@@ -22,6 +25,8 @@ type admission struct {
 	self  string                 // name of this agent
 	admit func(api.Member) error // may be nil
 	moves *moves
+
+	clusters clusters
 
 	listedAsLeft atomic.Bool // set if, during a join, a peer's member list says that this agent has left
 
@@ -53,6 +58,19 @@ func (a *admission) NotifyMerge(nodes []*memberlist.Node) error {
 			a.listedAsLeft.Store(true)
 		}
 	}
+	err := a.checkUncached(nodes)
+	if _, mismatch := errors.AsType[*clusterid.MismatchError](err); !mismatch {
+		return err
+	}
+	members, err := a.decode(nodes)
+	if err != nil {
+		return err
+	}
+	return a.clusters.verifyList(slices.DeleteFunc(members, func(m *serf.Member) bool { return m.Name == a.self }))
+}
+
+// checkUncached is like check, but uses the cache for a long list.
+func (a *admission) checkUncached(nodes []*memberlist.Node) error {
 	if len(nodes) <= largePool {
 		return a.check(nodes)
 	}
@@ -83,18 +101,30 @@ func (a *admission) isCached(n *memberlist.Node) bool {
 	return ok && bytes.Equal(tags, n.Meta)
 }
 
-// check returns an error if one of the members must be refused.
-func (a *admission) check(nodes []*memberlist.Node) error {
+// decode converts memberlist's nodes. Their status is serf.StatusAlive, or else serf.StatusNone.
+func (a *admission) decode(nodes []*memberlist.Node) ([]*serf.Member, error) {
 	members := make([]*serf.Member, len(nodes))
 	for i, n := range nodes {
 		if len(n.Addr) != net.IPv4len && len(n.Addr) != net.IPv6len {
-			return fmt.Errorf("member '%s' has an address of %d bytes", n.Name, len(n.Addr))
+			return nil, fmt.Errorf("member '%s' has an address of %d bytes", n.Name, len(n.Addr))
 		}
 		tags, err := a.decodeTags(n.Meta)
 		if err != nil {
-			return fmt.Errorf("tags of member '%s': %w", n.Name, err)
+			return nil, fmt.Errorf("tags of member '%s': %w", n.Name, err)
 		}
 		members[i] = &serf.Member{Name: n.Name, Addr: n.Addr, Port: n.Port, Tags: tags}
+		if n.State == memberlist.StateAlive {
+			members[i].Status = serf.StatusAlive
+		}
+	}
+	return members, nil
+}
+
+// check returns an error if one of the members must be refused. It checks their clusters last.
+func (a *admission) check(nodes []*memberlist.Node) error {
+	members, err := a.decode(nodes)
+	if err != nil {
+		return err
 	}
 	for _, m := range members {
 		if err := refuseConsul(m); err != nil {
@@ -104,6 +134,14 @@ func (a *admission) check(nodes []*memberlist.Node) error {
 			continue
 		}
 		if err := a.admit(member(*m)); err != nil {
+			return err
+		}
+	}
+	for _, m := range members {
+		if m.Name == a.self {
+			continue // memberlist must see outdated news about this agent, to refute them
+		}
+		if err := a.clusters.verify(m); err != nil {
 			return err
 		}
 	}

@@ -14,7 +14,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -31,6 +30,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/gossip/position"
+	"tribune/impl/internal/clusterid"
 	"tribune/impl/logging"
 	"tribune/impl/metrics"
 	"tribune/impl/pack"
@@ -46,6 +46,7 @@ type Config struct {
 	Transport memberlist.NodeAwareTransport // if nil, the pool listens on Bind
 	PeersFile string                        // file that saves members' addresses across restarts; may be empty
 	WAN       bool                          // the pool spans datacenters
+	Cluster   clusterid.ID                  // this agent's cluster, if it is known; see cluster.go
 	// Admit, if set, refuses an agent by returning an error with the reason. It may be called under
 	// memberlist's locks, so it must not call the Pool.
 	Admit func(api.Member) error
@@ -107,6 +108,7 @@ const (
 
 const (
 	leavePropagation = 3 * time.Second
+	strangerBuffer   = 8
 	eventBuffer      = 256
 	queueWarning     = 1000000 // queued messages; a large pool routinely exceeds serf's default of 128
 )
@@ -114,6 +116,7 @@ const (
 // Pool is the agent's membership in a gossip pool.
 type Pool struct {
 	serf           *serf.Serf
+	serfSettings   *serf.Config // in use by serf
 	codec          *pack.Codec
 	admission      *admission
 	keys           *keys
@@ -161,6 +164,10 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 		changed: make(chan struct{}, 1), serversChanged: make(chan struct{}, 1), wake: make(chan struct{}, 1),
 	}
 	p.admission = &admission{codec: p.codec, self: c.Name, admit: c.Admit, moves: newMoves(c.Tags[tagID], p.self)}
+	p.admission.clusters = clusters{
+		datacenter: c.Tags[tagDatacenter], strangers: make(chan Stranger, strangerBuffer), servers: map[string]liveServer{},
+	}
+	p.admission.clusters.own.Store(uint64(c.Cluster))
 	if c.WAN {
 		p.coordinates.byName = map[string]*api.Coordinate{}
 	}
@@ -172,6 +179,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 		return nil, errors.Join(err, t.Shutdown())
 	}
 	sc := p.serfConfig(c, t)
+	p.serfSettings = sc
 	if p.serf, err = serf.Create(sc); err != nil {
 		return nil, errors.Join(fmt.Errorf("start gossip on %s: %w", c.Bind, err), t.Shutdown())
 	}
@@ -188,7 +196,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 func (p *Pool) serfConfig(c Config, t memberlist.Transport) *serf.Config {
 	sc := serf.DefaultConfig()
 	sc.NodeName = c.Name
-	sc.Tags = maps.Clone(c.Tags)
+	sc.Tags = p.withCluster(c.Tags)
 	sc.EventCh = p.events
 	sc.Logger = logging.Std(c.Logger)
 	sc.LogOutput = nil
@@ -267,7 +275,7 @@ func (p *Pool) watch() {
 			case serf.MemberEvent:
 				p.forget(e)
 				p.admission.moves.record(e)
-				if slices.ContainsFunc(e.Members, func(m serf.Member) bool { return m.Tags[tagRole] == roleServer }) {
+				if p.admission.clusters.record(e) {
 					signal(p.serversChanged)
 				}
 				switch e.Type {
@@ -357,7 +365,7 @@ func (p *Pool) Members() []api.Member {
 
 // members is Members without the conversion to api.Member.
 func (p *Pool) members() []serf.Member {
-	members := p.serf.Members()
+	members := p.ownMembers()
 	slices.SortFunc(members, func(a, b serf.Member) int { return cmp.Compare(a.Name, b.Name) })
 	return members
 }
@@ -368,7 +376,7 @@ func (p *Pool) Size() int { return p.serf.NumNodes() }
 // Servers lists the known servers of a datacenter, in any state, sorted by name.
 func (p *Pool) Servers(datacenter string) []Server {
 	var servers []Server
-	for _, m := range p.serf.Members() {
+	for _, m := range p.ownMembers() {
 		if m.Tags[tagRole] != roleServer {
 			continue
 		}
@@ -393,6 +401,25 @@ func member(m serf.Member) api.Member {
 // unless addresses is empty. In a large pool, once one agent is joined, live members count as joined without
 // being contacted.
 func (p *Pool) Join(ctx context.Context, addresses []string) (int, error) {
+	// A client agent whose servers were replaced refuses the first join, finds that they are gone, and then moves to
+	// the new cluster. So a join that only met another cluster is repeated for a few seconds.
+	const attempts = 4
+	for attempt := 1; ; attempt++ {
+		refusals := p.admission.clusters.refusals.Load()
+		n, err := p.join(ctx, addresses)
+		if err == nil || attempt == attempts || p.admission.clusters.refusals.Load() == refusals {
+			return n, err
+		}
+		select {
+		case <-ctx.Done():
+			return n, err
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+// join is one attempt of Join.
+func (p *Pool) join(ctx context.Context, addresses []string) (int, error) {
 	var targets []string
 	var failures joinErrors
 	for _, a := range addresses {
@@ -402,13 +429,16 @@ func (p *Pool) Join(ctx context.Context, addresses []string) (int, error) {
 			failures = append(failures, err)
 		}
 	}
+	known := p.ownMembers()
 	n := 0
 	for _, a := range targets {
 		if n > 0 && p.Size() > largePool && p.isLiveMember(a) {
 			n++ // already a member; skip the join, whose full state transfer is costly in a large pool
 			continue
 		}
-		if _, err := p.serf.Join([]string{a}, true); err != nil {
+		// The past events of a pool that is new to this agent are ignored, but not those that it missed as a member.
+		isNew := !slices.ContainsFunc(known, func(m serf.Member) bool { return address(m) == a })
+		if _, err := p.serf.Join([]string{a}, isNew); err != nil {
 			failures = append(failures, err)
 			continue
 		}

@@ -13,7 +13,8 @@ import (
 
 // After a start, an agent tries to reach the members that it knew, at once and then at growing
 // intervals, until each of them is a member again or Settings.Reconnect has passed. Reaching one member is not
-// enough: after an outage of all agents, two groups that were started separately would never merge.
+// enough: after an outage of all agents, two groups that were started separately would never merge. A client agent
+// stops once it has found its servers, since the remaining addresses may be given to other machines.
 const (
 	minRejoinBackoff = time.Second
 	maxRejoinBackoff = 30 * time.Second // serf's own interval for failed members
@@ -81,7 +82,7 @@ func (p *Pool) maintain(ctx context.Context, missing []string) {
 				reannounce.Reset(age)
 			}
 		}
-		if time.Since(start) > p.reconnect {
+		if time.Since(start) > p.reconnect || p.reachesServers() {
 			missing = nil
 		}
 		members := p.members()
@@ -100,7 +101,7 @@ func (p *Pool) maintain(ctx context.Context, missing []string) {
 // joinMissing tries to join each of the missing members. It skips those that are in the member list by then.
 func (p *Pool) joinMissing(ctx context.Context, missing []string) {
 	for _, a := range missing {
-		if ctx.Err() != nil {
+		if ctx.Err() != nil || p.reachesServers() {
 			return
 		}
 		if a == p.self || slices.Contains(addresses(p.serf.Members()), a) {

@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -46,13 +47,16 @@ type removals struct {
 	unlisted map[string]removal // of members that this agent did not list, by name
 }
 
+// ErrUnknownMember is wrapped by the error of Remove for a name that this agent does not list. The text is Consul's.
+var ErrUnknownMember = errors.New("agent: No node found")
+
 // Remove moves a member that is down to "left"; with prune it removes the member. If the member is still listed as
 // alive, Remove pings it. One that responds stays; any other is removed in the background, as soon as gossip has
 // declared it failed. It is an error if the name is unknown.
 func (p *Pool) Remove(name string, prune bool) error {
 	m, listed := p.find(name)
 	if !listed {
-		return fmt.Errorf("agent: No node found with name '%s'", name)
+		return fmt.Errorf("%w with name '%s'", ErrUnknownMember, name)
 	}
 	if p.responds(m) {
 		p.log.Warn("not removing a member: it is alive", "member", name)
@@ -74,6 +78,15 @@ func (p *Pool) Remove(name string, prune bool) error {
 	return nil
 }
 
+// RemoveUnlisted asks the servers to remove the agent of a node that this agent does not list. They keep it if it is alive.
+func (p *Pool) RemoveUnlisted(node api.Node) error {
+	r := removal{Name: node.Node, Tags: map[string]string{tagDatacenter: p.admission.clusters.datacenter, tagID: node.ID}}
+	if err := p.announceRemoval(r); err != nil {
+		return fmt.Errorf("tell the servers to remove %s: %w", node.Node, err)
+	}
+	return nil
+}
+
 // RemoveLater is like Remove, but works entirely in the background and does not tell the servers.
 func (p *Pool) RemoveLater(name string, prune bool) {
 	if !p.removals.enqueue(removal{Name: name, Prune: prune}) {
@@ -89,7 +102,7 @@ func (p *Pool) Unlisted() []api.Member {
 	if len(p.removals.unlisted) == 0 {
 		return nil
 	}
-	for _, m := range p.serf.Members() {
+	for _, m := range p.ownMembers() {
 		delete(p.removals.unlisted, m.Name)
 	}
 	maps.DeleteFunc(p.removals.unlisted, func(_ string, r removal) bool { return time.Now().After(r.expires) })
@@ -188,7 +201,7 @@ func (p *Pool) markLeft(r removal) error {
 }
 
 func (p *Pool) find(name string) (m serf.Member, listed bool) {
-	for _, m := range p.serf.Members() {
+	for _, m := range p.ownMembers() {
 		if m.Name == name {
 			return m, true
 		}

@@ -12,6 +12,8 @@ import (
 	"github.com/hashicorp/serf/serf"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/clusterid"
+	"tribune/impl/internal/feature"
 )
 
 // The gossip tags of agents, and the values of the role tag. All of these except raft_id have Consul's names.
@@ -49,6 +51,9 @@ type Server struct {
 	Status  int    // such as StatusAlive
 	Expect  int    // its bootstrap_expect; 0: not set
 	Old     bool   // runs release 0.1.0
+
+	Identifies bool         // runs a release with cluster IDs
+	Cluster    clusterid.ID // clusterid.None if it does not know its cluster
 }
 
 // ServerOf returns a member as a server; ok is false unless it is a server of the datacenter.
@@ -66,6 +71,9 @@ func ServerOf(m api.Member, datacenter string) (s Server, ok bool) {
 		Status:  m.Status,
 		Expect:  expect,
 		Old:     !tagged,
+
+		Identifies: feature.ClusterID.AnnouncedIn(m.Tags),
+		Cluster:    clusterOf(m.Tags),
 	}, true
 }
 

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"tribune/impl/fault"
+	"tribune/impl/internal/clusterid"
 	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/internal/memory"
 )
@@ -28,6 +29,8 @@ type Client struct {
 	dialer dialer
 	ctx    context.Context // ends when the client closes
 	stop   context.CancelFunc
+
+	cluster func() clusterid.ID // see ForCluster; may be nil
 
 	mu     sync.Mutex
 	conns  map[string]*grpc.ClientConn
@@ -146,6 +149,7 @@ func (c *Client) Invoke(ctx context.Context, address, method string, request, re
 	if err != nil {
 		return err
 	}
+	ctx = c.withCluster(ctx)
 	if stream, ok := response.(*Stream); ok {
 		return stream.open(ctx, conn, "/"+service+"/"+method, request)
 	}

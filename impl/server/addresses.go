@@ -30,6 +30,7 @@ type addressEntry struct {
 	address string
 	alive   bool
 	legacy  bool // runs release 0.1.0
+	noID    bool // runs a release without cluster IDs
 }
 
 // init resets the book to the addresses in the raft group.
@@ -48,7 +49,7 @@ func (b *addressBook) update(servers []gossip.Server) []gossip.Server {
 	defer b.mu.Unlock()
 	byID := map[string]addressEntry{}
 	for _, s := range servers {
-		entry := addressEntry{s.Address, s.Status == gossip.StatusAlive, s.Old}
+		entry := addressEntry{s.Address, s.Status == gossip.StatusAlive, s.Old, !s.Identifies}
 		// A renamed server is listed twice for a while.
 		if known, listed := byID[s.ID]; !listed || entry.alive && (!known.alive || b.byID[s.ID].address == s.Address) {
 			byID[s.ID] = entry
@@ -83,6 +84,13 @@ func (b *addressBook) lookup(id string) string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.byID[id].address
+}
+
+// predatesClusterIDs reports whether the server with an ID is alive, and runs a release without cluster IDs.
+func (b *addressBook) predatesClusterIDs(id string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.byID[id].alive && b.byID[id].noID
 }
 
 // hasLegacy reports whether the server at ip runs release 0.1.0. For the zero ip it reports whether any

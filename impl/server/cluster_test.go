@@ -257,7 +257,10 @@ func TestClustersDoNotMerge(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		w.mustPut(1, "key", "one")
 		w.mustPut(2, "key", "two")
-		w.join(2, 1)
+		_, err := w.server(2).Join(w.Context(), []string{addr(1).String()})
+		if err == nil || !strings.Contains(err.Error(), "belongs to cluster") {
+			w.Errorf("Join() = %v, want \"belongs to cluster\"", err)
+		}
 		time.Sleep(2 * time.Minute)
 		w.wantGet(1, "key", consistent(), "one")
 		w.wantGet(2, "key", consistent(), "two")

@@ -34,7 +34,7 @@ func (s *Server) openRaft(ctx context.Context) error {
 	for logged := false; ; logged = true {
 		node, err := consensus.Open(consensus.Config{
 			ID: c.NodeID, NewID: c.Raft.NewID, Dir: filepath.Join(c.DataDir, "raft"), FSM: s.fsm,
-			Stream:  s.port.Raft(),
+			Stream: s.port.Raft(), Cluster: &s.cluster,
 			Address: s.addressBook.lookup, Admit: s.addressBook.admit, Logger: s.log, Multiplier: c.Raft.Multiplier,
 			Alone: c.Raft.Alone, Compaction: c.Raft.Compaction,
 		})

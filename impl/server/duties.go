@@ -54,7 +54,9 @@ func (d dutyServer) Servers() []gossip.Server {
 			removed = append(removed, s)
 		}
 	}
-	return append(removed, d.server.eligibleServers()...)
+	listed := append(removed, d.server.eligibleServers()...)
+	group, _ := d.Group() // after an error the group cannot be changed anyway
+	return append(listed, formerServers(group, listed, d.Members())...)
 }
 
 // Group implements leader.Server.

@@ -35,7 +35,7 @@ func (s *Server) queryFailover(ctx context.Context, c *call,
 	err := s.run(ctx, c, &resp.QueryMeta, func(tx *store.Txn, _ store.WatchSet) (index uint64, found bool, err error) {
 		// Do not sort by distance: LAN coordinates of two datacenters are not comparable.
 		resp.Items, err = matchingInstances(tx, c.Permissions, &resp.QueryMeta, r, api.Source{})
-		return 0, true, err
+		return 0, len(resp.Items) > 0, err
 	})
 	return resp, err
 }

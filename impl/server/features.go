@@ -40,22 +40,22 @@ func (s *Server) completeUpgrade(ctx context.Context) {
 	}
 }
 
-// enableFeatures enables the features that all servers have, and returns an error unless those are all that this server
-// uses. A cluster without ACLs has no use for their indexes, and so can still be rolled back to release 0.2.0.
+// enableFeatures enables the features that all servers have, and returns an error unless those are all of this release.
+// A cluster without ACLs has no use for their indexes alone, and so can still be rolled back to release 0.2.0.
 func (s *Server) enableFeatures(ctx context.Context) error {
-	var err error
+	err := s.enable(ctx, feature.ClusterID, fsm.ClusterIDType, s.proposeCluster()) // and with it all lower ones
 	if s.config.ACL.Enabled {
-		err = s.enable(ctx, feature.ACLIndexes, fsm.ACLIndexesType) // and with it all lower ones
+		err = cmp.Or(s.enable(ctx, feature.ACLIndexes, fsm.ACLIndexesType, struct{}{}), err)
 	}
-	return cmp.Or(s.enable(ctx, feature.WriteRules, fsm.WriteRulesType), err)
+	return cmp.Or(s.enable(ctx, feature.WriteRules, fsm.WriteRulesType, struct{}{}), err)
 }
 
 // enable commits the command that enables a feature, unless it is enabled.
-func (s *Server) enable(ctx context.Context, f feature.Feature, command fsm.Type) error {
+func (s *Server) enable(ctx context.Context, f feature.Feature, command fsm.Type, request any) error {
 	if f.Enabled(s.fsm.Store().Read()) {
 		return nil
 	}
-	if _, _, err := s.commit(ctx, command, struct{}{}); err != nil {
+	if _, _, err := s.commit(ctx, command, request); err != nil {
 		return err
 	}
 	s.log.Info("enabled a feature that all servers support; earlier releases can no longer serve this cluster", "feature", f)

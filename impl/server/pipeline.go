@@ -58,6 +58,9 @@ func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) er
 	if err := c.checkCaller(ctx); err != nil {
 		return err
 	}
+	if err := s.checkCluster(ctx, c); err != nil {
+		return err
+	}
 	if !s.started.Load() && !c.endpoint.servesDuringStart {
 		return fault.New(fault.Unavailable, "this server is starting")
 	}

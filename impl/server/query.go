@@ -121,6 +121,7 @@ func (s *Server) queryExecute(ctx context.Context, c *call,
 	})
 	if err == nil && len(resp.Nodes) == 0 {
 		s.failOver(ctx, match, &resp.QueryResult)
+		err = s.doubtAbsence(c, len(resp.Nodes) > 0, nil)
 	}
 	return resp, err
 }

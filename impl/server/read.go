@@ -20,15 +20,8 @@ type lookup func(tx *store.Txn, ws store.WatchSet) (index uint64, found bool, er
 // readStale handles a stale read from this server's state, or forwards it to the leader if this
 // server is catching up, or its state is too old or lacks the request's token.
 func (s *Server) readStale(ctx context.Context, c *call) error {
-	if s.catchingUp() {
-		err := s.forwardToLeader(ctx, c)
-		switch {
-		case err == nil:
-			s.recordLeaderRead(time.Now())
-		case c.retryable(err) && s.Raft().HadState() && c.origin != fromFollower:
-			return s.execute(ctx, c, nil) // no leader: a stale result is better than an error
-		}
-		return err
+	if !s.Raft().CaughtUp() {
+		return s.readBeforeCatchUp(ctx, c)
 	}
 	c.Attempt(s.config.Times.Query)
 	s.catchUpWithLeaderReads(ctx)
@@ -41,17 +34,6 @@ func (s *Server) readStale(ctx context.Context, c *call) error {
 		s.recordLeaderRead(time.Now()) // the client has now seen a state that this server lacks
 	}
 	return err
-}
-
-// catchingUp reports whether stale reads go to the leader because this server may lack writes that were
-// acknowledged before its start: healthy services would seem to be missing. It is false while no leader is
-// known, if the server started with state on its disk at least holdTimeout ago.
-func (s *Server) catchingUp() bool {
-	if s.Raft().CaughtUp() {
-		return false
-	}
-	_, leader := s.Raft().Leader()
-	return leader != "" || !s.Raft().HadState() || time.Since(s.Raft().Opened()) < holdTimeout
 }
 
 // recordLeaderRead records the time of a stale read that the leader served for this server. Of concurrent
@@ -164,6 +146,7 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		}
 		meta.ResultsFilteredByACLs = false
 		index, found, err := q(tx, ws)
+		err = s.doubtAbsence(c, found, err)
 		if err == nil {
 			index, err = indexAfterRestore(tx, c, index, found, replaced)
 		}

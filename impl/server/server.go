@@ -16,8 +16,9 @@
 //   - limits.go and zerobytes.go refuse requests that would cost too much or be misapplied.
 //   - read.go implements reads: the three consistency modes and blocking queries;
 //     confirm.go confirms the leadership for consistent reads; mirror.go lets a follower serve reads in
-//     place of the leader. Both batch their requests with rounds.go.
-//   - addresses.go tracks the addresses of the other servers.
+//     place of the leader. Both batch their requests with rounds.go. restarted.go handles stale reads after a start.
+//   - addresses.go tracks the addresses of the other servers, and departures.go those that leave; cluster.go keeps the
+//     cluster's identity.
 //   - metrics.go defines the server's metrics.
 package server
 
@@ -150,6 +151,7 @@ type Server struct {
 	lastLeaderRead atomic.Pointer[time.Time]
 
 	addressBook addressBook
+	cluster     clusterView
 	lockDelays  lockDelays
 	coordinates coordinateQueue
 	duties      *leader.Duties
@@ -192,6 +194,7 @@ func New(ctx context.Context, c Config) (*Server, error) {
 		queries: coalesce.NewGroup(c.Datacenter, c.Times.Query), forwardedQueries: coalesce.NewGroup(c.Datacenter, c.Times.Query),
 		addressBook: addressBook{log: c.Logger}, raft: raftState{failed: make(chan error, 1)},
 	}
+	s.cluster.book = &s.addressBook
 	s.Stubs = request.NewStubs(s)
 	s.deprecatedFields = newDeprecatedFields(s)
 	if c.Metrics == nil {
@@ -208,6 +211,7 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.metrics.registerGauges(s)
 	s.raft.supervisor.Go(s.superviseRaft)
 	s.wg.Go(s.watchMembers)
+	s.wg.Go(s.adoptCluster)
 	s.wg.Go(s.watchLeadership)
 	s.wg.Go(func() { s.quorum.run(s.ctx, s.confirmTerm) })
 	s.wg.Go(func() { s.mirror.plain.run(s.ctx, func() *store.Txn { return s.fetchLeaderState(false) }) })
@@ -229,9 +233,12 @@ func (s *Server) open(ctx context.Context) error {
 		return err
 	}
 	s.port.Limit(c.Limits.Port)
-	s.client = rpc.NewTLSClient(c.TLS, c.Datacenter)
+	s.client = rpc.NewTLSClient(c.TLS, c.Datacenter).ForCluster(s.cluster.ID)
 	s.port.MuteRaft(true) // until checkCopy has ruled out a copied data directory
 	if err := s.openRaft(ctx); err != nil {
+		return err
+	}
+	if err := s.loadCluster(); err != nil {
 		return err
 	}
 	s.duties = newDuties(s)
@@ -250,7 +257,7 @@ func (s *Server) open(ctx context.Context) error {
 	tags := c.tags(s.Raft().ID())
 	s.openWANPool(ctx, tags)
 	s.pool, err = gossip.Start(ctx, gossip.Config{
-		Name: c.NodeName, Bind: c.LAN.Bind, Advertise: c.LAN.Advertise, Tags: tags,
+		Name: c.NodeName, Bind: c.LAN.Bind, Advertise: c.LAN.Advertise, Tags: tags, Cluster: s.cluster.ID(),
 		Admit: gossip.Only(c.Datacenter), Events: c.Events, Logger: s.log, Metrics: s.config.Metrics, Settings: c.Gossip,
 		PeersFile: filepath.Join(c.DataDir, "serf", "lan-peers.json"), ServerRemoved: s.removeFromWAN,
 	})

@@ -52,6 +52,7 @@ func (s *Server) Stats() map[string]map[string]string {
 			"server": "true", "leader": strconv.FormatBool(leads), "leader_addr": leader,
 			"bootstrap": strconv.FormatBool(!s.config.Raft.Alone &&
 				(s.config.Bootstrap || s.config.BootstrapExpect == 1)),
+			"cluster_id":        s.cluster.ID().String(),
 			"acl":               acls,
 			"known_datacenters": strconv.Itoa(1 + len(s.otherDatacenters())),
 			"known_servers":     strconv.Itoa(len(s.servers())),

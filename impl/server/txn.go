@@ -117,7 +117,7 @@ func (s *Server) txnRead(ctx context.Context, c *call, r api.TxnReadRequest) (ap
 			}
 			resp.TxnResponse = s.fsm.ReadTxn(tx, r.Ops)
 			resp.Results = authz.Filter(c.Permissions, &resp.QueryMeta, resp.Results, authz.TxnResultVisible)
-			return 0, true, nil
+			return 0, len(resp.Results) > 0, nil
 		})
 	return resp, err
 }

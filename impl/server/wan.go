@@ -11,6 +11,7 @@ import (
 	"tribune/impl/event"
 	"tribune/impl/fault"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/clusterid"
 	"tribune/impl/internal/request"
 	"tribune/impl/internal/wan"
 	"tribune/impl/logging"
@@ -47,7 +48,7 @@ func (s *Server) openWANPool(ctx context.Context, lanTags map[string]string) {
 	settings.Encryption = c.Gossip.Encryption
 	pool, err := gossip.Start(ctx, gossip.Config{
 		Name: wan.MemberName(c.NodeName, c.Datacenter), Bind: c.WAN.Bind.String(), Advertise: c.WAN.Advertise,
-		WAN: true, Tags: tags, Admit: gossip.OnlyWAN, Settings: settings,
+		WAN: true, Tags: tags, Cluster: s.cluster.ID(), Admit: gossip.OnlyWAN, Settings: settings,
 		PeersFile: filepath.Join(c.DataDir, "serf", "wan-peers.json"),
 		Logger:    logging.Component(s.log, "wan"), Metrics: c.Metrics,
 	})
@@ -69,8 +70,10 @@ func (s *Server) startRouter() {
 		Address:    netip.AddrPortFrom(c.WAN.Advertise.Addr(), c.RPC.Advertise.Port()).String(),
 		Pool:       s.wan.pool,
 		LAN:        s.pool,
-		NewClient:  func(datacenter string) *rpc.Client { return rpc.NewTLSClient(c.TLS, datacenter) },
-		Logger:     logging.Component(s.log, "wan"),
+		NewClient: func(datacenter string) *rpc.Client {
+			return rpc.NewTLSClient(c.TLS, datacenter).ForCluster(func() clusterid.ID { return s.wan.pool.ClusterOf(datacenter) })
+		},
+		Logger: logging.Component(s.log, "wan"),
 	})
 }
 

@@ -80,6 +80,7 @@ func dropUnarchived(s *fsm.State) {
 	s.Catalog.Indexes, s.ACL.Index, s.ACL.ListIndexes = nil, 0, nil
 	s.Coordinates = coordinate.Dump{Coordinates: s.Coordinates.Coordinates}
 	s.Feature, s.Restore = zero.Feature, zero.Restore
+	s.Cluster = zero.Cluster
 	for i, v := range s.Catalog.Services {
 		s.Catalog.Services[i].Node = strings.ToLower(v.Node)
 	}

@@ -23,8 +23,10 @@ const (
 	Login = WriteRules
 	// ACLIndexes, of release 0.3.0, gives each list of ACL objects an index of its own.
 	ACLIndexes Feature = 4
+	// ClusterID, of release 0.4.0, gives the cluster an identity.
+	ClusterID Feature = 5
 
-	Newest = ACLIndexes
+	Newest = ClusterID
 )
 
 // info returns the gossip tag of a feature, and its description in messages.
@@ -38,6 +40,8 @@ func (f Feature) info() (tag, description string) {
 		return "ft_rules", "the write rules of release 0.2.0"
 	case ACLIndexes:
 		return "ft_aclidx", "the ACL indexes of release 0.3.0"
+	case ClusterID:
+		return "ft_cid", "the cluster ID of release 0.4.0"
 	}
 	return "", "unknown features"
 }

@@ -1,0 +1,57 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"tribune/impl/api"
+	"tribune/impl/catalog"
+	"tribune/impl/gossip"
+	"tribune/impl/internal/acl/agenttoken"
+)
+
+// Leave implements httpapi.Agent. Unlike a signal, an operator's request can be refused.
+func (a httpAgent) Leave(ctx context.Context) error {
+	if s := a.Server(); s != nil {
+		if err := s.CheckLeave(ctx); err != nil {
+			return err
+		}
+	}
+	return a.Agent.Leave(ctx)
+}
+
+// ForceLeave implements httpapi.Agent. Gossip does not tell an agent of the members that failed before its start, so
+// such a name is looked up in the catalog.
+func (a httpAgent) ForceLeave(name string, prune bool) error {
+	err := a.backend.ForceLeave(name, prune)
+	if !errors.Is(err, gossip.ErrUnknownMember) {
+		return err
+	}
+	node, checks, readErr := a.readNode(name)
+	hadAgent := slices.ContainsFunc(checks, func(c api.HealthCheck) bool { return c.CheckID == api.SerfCheckID })
+	if node == nil || node.Node != name || !hadAgent {
+		return errors.Join(err, readErr)
+	}
+	return a.backend.ForceLeaveUnlisted(*node)
+}
+
+// readNode returns a node of the catalog, or nil, and its checks. A client agent sees what its agent token may read.
+func (a *Agent) readNode(name string) (*api.Node, []api.HealthCheck, error) {
+	if s := a.Server(); s != nil {
+		tx := s.ReadState()
+		node, err := catalog.Find(tx, name)
+		if err != nil {
+			return nil, nil, err
+		}
+		_, checks, err := catalog.ChecksOfNode(tx, nil, name)
+		return node, checks, err
+	}
+	servers := a.withToken(agenttoken.Agent)
+	found, err := servers.NodeServices(a.ctx, api.CatalogRequest{Node: name})
+	if err != nil || found.Node == nil {
+		return nil, nil, err
+	}
+	checks, err := servers.NodeChecks(a.ctx, api.CatalogRequest{Node: name})
+	return found.Node, checks.Items, err
+}

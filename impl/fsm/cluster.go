@@ -1,0 +1,34 @@
+package fsm
+
+import (
+	"errors"
+
+	"tribune/impl/internal/acl/aclstate"
+	"tribune/impl/internal/clusterid"
+	"tribune/impl/internal/feature"
+	"tribune/impl/store"
+)
+
+// clusterIndex is the name under which the store's table of indexes holds the cluster's ID.
+const clusterIndex = "cluster"
+
+// ClusterID returns the cluster's ID, which is clusterid.None before the first command of ClusterIDType.
+func ClusterID(tx *store.Txn) (clusterid.ID, error) {
+	id, err := tx.Index(clusterIndex)
+	return clusterid.ID(id), err
+}
+
+func importClusterID(tx *store.Txn, id clusterid.ID) error {
+	return tx.SetIndex(clusterIndex, uint64(id))
+}
+
+// applyClusterID sets the cluster's ID, unless it has one, and enables the features up to feature.ClusterID.
+func applyClusterID(tx *store.Txn, index uint64, id clusterid.ID) error {
+	if feature.ClusterID.Enabled(tx) {
+		return nil
+	}
+	if err := aclstate.SplitIndex(tx, index, struct{}{}); err != nil {
+		return err
+	}
+	return errors.Join(feature.Enable(tx, feature.ClusterID), importClusterID(tx, id))
+}
