@@ -8,20 +8,15 @@ import (
 
 	"tribune/internal/testenv"
 	"tribune/linearizability"
-	"tribune/scenarios/format"
 	"tribune/scenarios/verdict"
 	"tribune/sim/exercise"
 	"tribune/sim/launch"
 )
 
-// runText runs the text of a scenario, which must pass.
-func runText(t *testing.T, text string) verdict.Result {
+// runPassing runs the text of a scenario, which must pass.
+func runPassing(t *testing.T, text string) verdict.Result {
 	t.Helper()
-	s, err := format.Parse("case.yaml", []byte(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := run(t, *s, 1, launch.Perturb{})
+	r := runText(t, text)
 	if !r.OK() {
 		t.Errorf("Run(%q) = %+v, want it to pass", text, r.Verdicts)
 	}
@@ -55,7 +50,7 @@ func TestSecuredSiteLosesAZone(t *testing.T) {
 
 func TestFaultsThatMatchNoFileGetWarnings(t *testing.T) {
 	t.Parallel()
-	r := runText(t, `
+	r := runPassing(t, `
 topology: {servers: 1, clients: 1}
 duration: 8s
 faults:
@@ -75,7 +70,7 @@ faults:
 func TestLongSteadyLossIsNoFailure(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
-	runText(t, "topology: {servers: 3, agents: 24, clients: 1}\nworkload: {rate: 2}\nnetwork: {loss: 5%}\nduration: 10s")
+	runPassing(t, "topology: {servers: 3, agents: 24, clients: 1}\nworkload: {rate: 2}\nnetwork: {loss: 5%}\nduration: 10s")
 }
 
 func TestLongPartitionAsksTheMinority(t *testing.T) {

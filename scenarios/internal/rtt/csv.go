@@ -175,7 +175,18 @@ func (t table) matrix() (Matrix, error) {
 			}
 		}
 	}
-	return m, m.covers(t.zones)
+	return m, cmp.Or(m.covers(t.zones), t.checkDiagonal(m))
+}
+
+// checkDiagonal requires a time within every zone or none. A single gap is the only sign of a misspelled heading in a
+// full table, since the other triangle has the remaining times.
+func (t table) checkDiagonal(m Matrix) error {
+	lacking := slices.DeleteFunc(slices.Clone(t.zones), func(zone string) bool { return m.Between(zone, zone) > 0 })
+	if len(lacking) == 0 || len(lacking) == len(t.zones) {
+		return nil
+	}
+	return fmt.Errorf("there is no time from %[1]s to %[1]s, although other zones have their own; check that cell, "+
+		"and the names of its line and column", lacking[0])
 }
 
 func (t table) readRow(m Matrix, header []string, r row, unit time.Duration) error {

@@ -43,16 +43,17 @@ func TestParseCSV(t *testing.T) {
 func TestParseCSVNamesTheCause(t *testing.T) {
 	const header = ",north,west\n"
 	for text, want := range map[string]string{
-		"":                                 "found no table",
-		"PK\x03\x04\x00":                   "save the table as CSV",
-		header + "east,1,2\n":              "between the zones north and west",
-		header + "east,1,5,20\n":           "line 2: it has 4 cells, but the header has 3",
-		header + "east,fast,2\n":           `line 2: east to north: "fast" is not a time`,
-		header + "east,-1,2\n":             `"-1" is not a time`,
-		header + "east,1e30,2\n":           "is more than 1m0s",
-		header + "east,\"1,200\",2\n":      "decimals or thousands",
-		header + "east,1,2\neast,3,2\n":    "line 3: east to north: it is given twice",
-		",north (ms),west (s)\neast,1,2\n": "second unit",
+		"":                       "found no table",
+		"PK\x03\x04\x00":         "save the table as CSV",
+		header + "east,1,2\n":    "between the zones north and west",
+		header + "east,1,5,20\n": "line 2: it has 4 cells, but the header has 3",
+		",east,north,west\neats,1,2,3\nnorth,2,1,4\nwest,3,4,1": "no time from east to east",
+		header + "east,fast,2\n":                                `line 2: east to north: "fast" is not a time`,
+		header + "east,-1,2\n":                                  `"-1" is not a time`,
+		header + "east,1e30,2\n":                                "is more than 1m0s",
+		header + "east,\"1,200\",2\n":                           "decimals or thousands",
+		header + "east,1,2\neast,3,2\n":                         "line 3: east to north: it is given twice",
+		",north (ms),west (s)\neast,1,2\n":                      "second unit",
 	} {
 		if _, err := ParseCSV([]byte(text), zones); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("ParseCSV(%q) = %v, want an error with %q", text, err, want)
