@@ -71,7 +71,7 @@ func (a *Agent) clientConfig(address netip.Addr) client.Config {
 	c := a.config
 	return client.Config{
 		Logger: a.log, NodeName: c.NodeName, NodeID: c.NodeID, Datacenter: c.Datacenter, DataDir: c.DataDir,
-		Build: api.ConsulVersion, Metrics: a.metrics,
+		Build: api.ConsulVersion, Release: Version, Metrics: a.metrics,
 		LANBind:      net.JoinHostPort(cmp.Or(c.SerfLAN, c.BindAddr), strconv.Itoa(c.Ports.SerfLAN)),
 		LANAdvertise: netip.AddrPortFrom(address, uint16(c.Ports.SerfLAN)),
 		Query:        c.Query, RPC: rpcLimits(c), Gossip: gossipSettings(c), RetryJoin: c.Join.Retry,
@@ -108,7 +108,7 @@ func (a *Agent) serverConfig(address netip.Addr) server.Config {
 	c := a.config
 	return server.Config{
 		Logger: a.log, NodeName: c.NodeName, NodeID: c.NodeID, Datacenter: c.Datacenter,
-		DataDir: c.DataDir, Build: api.ConsulVersion, Metrics: a.metrics,
+		DataDir: c.DataDir, Build: api.ConsulVersion, Release: Version, Metrics: a.metrics,
 		RPC: server.Addresses{
 			Bind:      net.JoinHostPort(c.BindAddr, strconv.Itoa(c.Ports.Server)),
 			Advertise: netip.AddrPortFrom(address, uint16(c.Ports.Server)),

@@ -332,7 +332,7 @@ func TestUIDuringOutage(t *testing.T) {
 		b := m.browser(a)
 		b.setCheck("db", "critical", "disk full")
 		time.Sleep(20 * time.Second)
-		b.open("/ui/dc1/cluster", "needs all its", "<b>leader</b>")
+		b.open("/ui/dc1/cluster", "needs all its", "<b>leader</b>", `"version">`+agent.Version)
 		next, stop := b.follow("/ui/dc1/")
 		defer stop()
 		next("disk full")

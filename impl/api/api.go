@@ -13,6 +13,9 @@ import (
 // version, such as schedulers, get this one.
 const ConsulVersion = "1.21.4"
 
+// ReleaseTag is the tag of a [Member] that holds its release of Tribune. Agents before 0.4.0 do not have it.
+const ReleaseTag = "tribune"
+
 // QueryOptions are the common parameters of reads (Consul API: Consistency Modes, Blocking Queries).
 type QueryOptions struct {
 	Datacenter string // empty means the agent's datacenter

@@ -40,7 +40,8 @@ type Config struct {
 	NodeID     string
 	Datacenter string
 	DataDir    string
-	Build      string // version, visible to other agents
+	Build      string // version of Consul's API, visible to other agents
+	Release    string // version of Tribune, visible to other agents
 
 	LANBind      string         // "IP:PORT" of the gossip port
 	LANAdvertise netip.AddrPort // address for other agents
@@ -116,9 +117,11 @@ func New(ctx context.Context, c Config) (*Client, error) {
 	dir := filepath.Join(c.DataDir, "serf")
 	err = system.MakeDir(dir, 0o700)
 	if err == nil {
+		tags := gossip.Tags(c.Datacenter, c.NodeID, c.Build, c.LANAdvertise, "")
+		tags[api.ReleaseTag] = c.Release
 		k.pool, err = gossip.Start(ctx, gossip.Config{
 			Name: c.NodeName, Bind: c.LANBind, Advertise: c.LANAdvertise,
-			Tags:      gossip.Tags(c.Datacenter, c.NodeID, c.Build, c.LANAdvertise, ""),
+			Tags:      tags,
 			Admit:     gossip.Only(c.Datacenter),
 			PeersFile: filepath.Join(dir, "lan-peers.json"), Logger: c.Logger, Events: c.Events, Metrics: c.Metrics,
 			Settings: c.Gossip, Cluster: saved.Cluster,

@@ -11,7 +11,9 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 
+	"tribune/impl/api"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/feature"
 	"tribune/impl/logging"
 )
 
@@ -107,6 +109,8 @@ func TestTagsFitInNodeMetadata(t *testing.T) {
 		gossip.SetServerID(w.tags, id)
 		w.tags["raft_vsn"] = "3"
 		w.tags["expect"] = "5"
+		w.tags[api.ReleaseTag] = "0.10.10"
+		feature.Announce(w.tags)
 		w.tags["bootstrap"] = "1"
 		w.start(1)
 	})

@@ -60,7 +60,8 @@ type Config struct {
 	NodeID     string
 	Datacenter string
 	DataDir    string
-	Build      string // version, visible to other agents
+	Build      string // version of Consul's API, visible to other agents
+	Release    string // version of Tribune, visible to other agents
 
 	RPC Addresses // server port, for RPC and raft
 	LAN Addresses // LAN gossip port
@@ -271,6 +272,7 @@ func (s *Server) open(ctx context.Context) error {
 func (c Config) tags(raftID string) map[string]string {
 	tags := gossip.Tags(c.Datacenter, c.NodeID, c.Build, c.LAN.Advertise, strconv.Itoa(int(c.RPC.Advertise.Port())))
 	feature.Announce(tags)
+	tags[api.ReleaseTag] = c.Release
 	tags["raft_vsn"] = "3"
 	aclserver.Announce(tags, c.ACL.Enabled)
 	if raftID != c.NodeID {

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/hashicorp/serf/serf"
 
@@ -63,10 +62,9 @@ func (v *visit) members(ctx context.Context) ([]member, error) {
 	slices.SortStableFunc(pool, func(a, b api.Member) int { return cmp.Compare(b.Status, a.Status) })
 	members := make([]member, len(pool))
 	for i, m := range pool {
-		version, _, _ := strings.Cut(m.Tags["build"], ":")
 		members[i] = member{
 			Name: m.Name, Address: net.JoinHostPort(m.Addr, strconv.Itoa(int(m.Port))), Role: "client",
-			Version: version, Status: serf.MemberStatus(m.Status).String(),
+			Version: cmp.Or(m.Tags[api.ReleaseTag], "before 0.4.0"), Status: serf.MemberStatus(m.Status).String(),
 		}
 		if m.Tags["role"] == api.ServerServiceName {
 			members[i].Role = "server"
