@@ -18,9 +18,11 @@ func systems() harness.Systems {
 	return harness.Systems{"leveldb": {
 		Nodes: []string{"a", "b"},
 		Workload: harness.Library[*leveldb.DB]{
-			Open:     func(dir string) (*leveldb.DB, error) { return leveldb.OpenFile(dir, nil) },
-			Get:      func(db *leveldb.DB, key []byte) ([]byte, error) { return db.Get(key, nil) },
-			Put:      func(db *leveldb.DB, key, value []byte) error { return db.Put(key, value, &opt.WriteOptions{Sync: true}) },
+			Open: func(dir string) (*leveldb.DB, error) { return leveldb.OpenFile(dir, nil) },
+			Get:  func(db *leveldb.DB, key []byte) ([]byte, error) { return db.Get(key, nil) },
+			Put: func(db *leveldb.DB, key, value []byte) error {
+				return db.Put(key, value, &opt.WriteOptions{Sync: true})
+			},
 			NotFound: leveldb.ErrNotFound,
 		},
 		Disk: simdisk.Options{Ordered: true},
