@@ -7,6 +7,7 @@
 //   - plan.go: what to measure, how often, and over which links.
 //   - measure.go: taking the measurements. The same code runs in reality and in the simulator. It
 //     uses a host.Network for requests to agents, and an interface to start and kill them.
+//     zone.go: those of the loss of a zone.
 //   - reality.go: namespaces and processes. router.go: the links between them.
 //   - simulated.go: the same nodes in package sim.
 //   - machine.go: measuring fsync latency and per-message overhead, as inputs for the simulator.
@@ -16,7 +17,7 @@
 // router in user space does the sampling. Each namespace is connected to the router by a TUN device, so
 // the real agents use the kernel's TCP and UDP.
 //
-// `make calibrate` runs it, as root, in about 15 minutes. The command exits with status 1 if a verdict is
+// `make calibrate` runs it, as root, in about 25 minutes. The command exits with status 1 if a verdict is
 // DIFFERS or an error ends the measurements. If it cannot create network namespaces or the kernel has no TUN devices,
 // it skips the calibration and exits with status 0, unless -known names a file of earlier real measurements.
 // docs/calibration.md has the results and explains the differences.

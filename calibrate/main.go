@@ -30,11 +30,17 @@ const (
 // options are the command's flags.
 type options struct {
 	scale   float64 // multiplies the number of measurements
+	only    string  // the name of the plan to measure; "": all
 	seeds   uint64  // number of simulations of each plan
 	noCosts bool    // simulate without the measured costs of fsyncs and messages
 	dir     string  // parent directory of the real agents' data
 	save    string  // file to write the real measurements to
 	load    string  // file to read real measurements from
+}
+
+// plans returns the plans that the options select.
+func (o options) plans() []Plan {
+	return slices.DeleteFunc(plans(o.scale), func(p Plan) bool { return o.only != "" && p.Name != o.only })
 }
 
 func main() {
@@ -54,8 +60,9 @@ func main() {
 	flag.StringVar(&o.save, "keep", "", "write the real measurements to `FILE`")
 	flag.StringVar(&o.load, "known", "",
 		"compare with the real measurements in `FILE` instead of taking them; needs no root")
+	flag.StringVar(&o.only, "only", "", "measure only the plan `NAME`: direct, delay, loss or zone")
 	flag.Parse()
-	if flag.NArg() > 0 || o.scale <= 0 || o.seeds == 0 {
+	if flag.NArg() > 0 || len(o.plans()) == 0 || o.scale <= 0 || o.seeds == 0 {
 		flag.Usage()
 		os.Exit(exitInput)
 	}
@@ -103,7 +110,7 @@ func calibrate(ctx context.Context, o options) (rows []comparison, err error) {
 		}
 		fmt.Printf("%s: simulated %v in %v\n", real.Plan.Link, virtual.Round(time.Second),
 			time.Since(started).Round(time.Second))
-		for _, kind := range slices.Concat(phases()...) {
+		for _, kind := range append(slices.Concat(phases()...), zoneMeasurements()...) {
 			if len(real.Samples[kind]) > 0 {
 				rows = append(rows, compare(real.Plan, kind, real.Samples[kind], simulated[kind]))
 			}
@@ -137,7 +144,7 @@ func loadOrMeasureReal(ctx context.Context, o options) (all []realResults, err e
 	if out, err := build.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("go build: %w\n%s", err, out)
 	}
-	for _, plan := range plans(o.scale) {
+	for _, plan := range o.plans() {
 		real, err := runReal(ctx, plan, program, dir)
 		if err != nil {
 			return nil, err

@@ -29,12 +29,16 @@ func TestLongSimulationIsCompleteAndDeterministic(t *testing.T) {
 	testenv.Long(t)
 	plan := Plan{
 		"test", Link{Delay: 5 * time.Millisecond, Jitter: time.Millisecond},
-		map[Measurement]int{Ask: 5, Put: 5, Get: 5, Election: 2, Detection: 2},
+		map[Measurement]int{
+			Ask: 5, Put: 5, Get: 5, Election: 2, Detection: 2,
+			ZoneWriteOutage: 2, ZoneDetection: 2, ZoneConvergence: 2,
+		},
 	}
 	// Lower bounds, from the latency of the links and the timeouts of raft and gossip.
 	minimum := map[Measurement]time.Duration{
 		Ask: 5 * time.Millisecond, Put: 10 * time.Millisecond, Get: 10 * time.Millisecond,
 		Election: 500 * time.Millisecond, Detection: 4 * time.Second,
+		ZoneWriteOutage: 900 * time.Millisecond, ZoneDetection: 4 * time.Second, ZoneConvergence: 4 * time.Second,
 	}
 	input := simInput{plan, 1, Machine{Sync: []time.Duration{time.Millisecond}}}
 	first, err := simulate(t.Context(), input)

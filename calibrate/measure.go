@@ -22,6 +22,8 @@ type nodeController interface {
 	Start(node string) error
 	// Kill kills a node's agent (kill -9), and waits until it has exited.
 	Kill(node string) error
+	// SetLink connects a node to the network, or disconnects it.
+	SetLink(node string, up bool) error
 	// MeasureCosts samples the overhead of a message to a node and the duration of an fsync; see Machine.
 	// In the simulator it does nothing.
 	MeasureCosts(ctx context.Context, node string) error
@@ -92,6 +94,12 @@ func measure(ctx context.Context, plan Plan, network host.Network, controller no
 				}
 			}
 		}
+	}
+	for i := range plan.Counts[ZoneWriteOutage] {
+		if err := p.loseZone(ctx, s); err != nil {
+			return nil, fmt.Errorf("loss of a zone: %w", err)
+		}
+		logf("loss of a zone: %d of %d", i+1, plan.Counts[ZoneWriteOutage])
 	}
 	return s, nil
 }

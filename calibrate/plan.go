@@ -53,10 +53,16 @@ const (
 	Election Measurement = "election"
 	// Detection is the time from killing a client agent until the catalog shows it as critical.
 	Detection Measurement = "detection"
+
+	// The times from the loss of a zone until a write succeeds, until the catalog shows none of its nodes as healthy,
+	// and until no other agent lists one as alive. They are taken together, as often as a plan asks for the first.
+	ZoneWriteOutage Measurement = "zone: write_outage"
+	ZoneDetection   Measurement = "zone: detection"
+	ZoneConvergence Measurement = "zone: gossip_convergence"
 )
 
-// phases lists the measurements in order. The measurements of one phase alternate, so that changes
-// of the machine's load affect them equally.
+// phases lists the measurements other than zoneMeasurements, in order. Those of one phase alternate, so that
+// changes of the machine's load affect them equally.
 func phases() [][]Measurement {
 	return [][]Measurement{{Ask, Put, Get}, {Bulk}, {Election}, {Detection}}
 }
@@ -85,6 +91,7 @@ func plans(scale float64) []Plan {
 			},
 		},
 		{"loss", lossy, map[Measurement]int{Ask: scaled(500), Put: scaled(1000), Get: scaled(1000), Bulk: scaled(60)}},
+		{"zone", link, map[Measurement]int{ZoneWriteOutage: scaled(30)}},
 	}
 }
 

@@ -260,6 +260,15 @@ func (r *realCluster) Kill(name string) error {
 	return nil
 }
 
+// SetLink implements nodeController.
+func (r *realCluster) SetLink(name string, up bool) error {
+	state := "down"
+	if up {
+		state = "up"
+	}
+	return ip("-n", r.Prefix+name, "link", "set", tunName, state)
+}
+
 // MeasureCosts implements nodeController.
 func (r *realCluster) MeasureCosts(ctx context.Context, name string) error {
 	for _, n := range nodes() {

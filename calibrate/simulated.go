@@ -20,6 +20,7 @@ import (
 	"tribune/sim"
 	"tribune/sim/launch"
 	"tribune/sim/simdisk"
+	"tribune/sim/simnet"
 )
 
 // simInput is the input of a simulation.
@@ -90,7 +91,7 @@ func probeWorld(w *sim.World, input simInput) (s Samples, err error) {
 	for _, n := range nodes() {
 		w.AddNode(sim.NodeConfig{Name: n.name, Addrs: []netip.Addr{netip.MustParseAddr(n.address)}, Disk: disk})
 	}
-	m := &simCluster{world: w, requests: make(chan func())}
+	m := &simCluster{world: w, requests: make(chan func()), reconnect: map[string]func(){}}
 	go m.serveRequests()
 	probeNode := w.AddNode(sim.NodeConfig{Name: prober, Addrs: []netip.Addr{netip.MustParseAddr(proberAddress)}})
 	probeNode.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
@@ -105,8 +106,9 @@ func probeWorld(w *sim.World, input simInput) (s Samples, err error) {
 // simCluster controls the nodes of a world. A goroutine of the world acts on the probe's requests,
 // so that nodes are started and killed outside the probe's process.
 type simCluster struct {
-	world    *sim.World
-	requests chan func()
+	world     *sim.World
+	requests  chan func()
+	reconnect map[string]func() // by disconnected node
 }
 
 var _ nodeController = (*simCluster)(nil)
@@ -135,6 +137,19 @@ func (m *simCluster) Start(name string) error {
 // Kill implements nodeController.
 func (m *simCluster) Kill(name string) error {
 	return m.do(func() { m.world.Node(name).Kill() })
+}
+
+// SetLink implements nodeController.
+func (m *simCluster) SetLink(name string, up bool) error {
+	if up {
+		return m.do(m.reconnect[name])
+	}
+	others := []string{prober}
+	for _, n := range survivors([]string{name}) {
+		others = append(others, n.name)
+	}
+	cut := simnet.Block("link of "+name, simnet.Between([]string{name}, others))
+	return m.do(func() { m.reconnect[name] = m.world.Net().Add(cut) })
 }
 
 // MeasureCosts implements nodeController. It does nothing: the costs come from simInput.Machine.

@@ -115,7 +115,7 @@ func explanations(rows []comparison) string {
 // reason returns the likely reason for a measurement's difference.
 func (c comparison) reason() string {
 	switch {
-	case c.kind == Election || c.kind == Detection:
+	case c.kind == Election, c.kind == Detection, slices.Contains(zoneMeasurements(), c.kind):
 		return "unknown: raft's and gossip's timers decide this in reality and in the simulator; " +
 			"first check the load of this machine"
 	case c.kind == Bulk:
