@@ -18,7 +18,7 @@ dist:
 # Rewrites the generated pages in docs.
 docs:
 	go test ./impl/httpapi ./packaging/manual -run Reference -update
-	go test ./scenarios/mutants ./scenarios/measure ./scenarios/internal/invariant -run PageIsCurrent -update
+	go test ./scenarios/mutants ./scenarios/measure ./scenarios/internal/invariant ./scenarios/format -run PageIsCurrent -update
 
 test:
 	go test ./...
@@ -56,7 +56,7 @@ client-suite:
 	go test -tags interop -count 1 -timeout 40m -run SuiteOfOfficialClient -v ./impl/interop
 
 # Compares the simulator with real agents in network namespaces (docs/calibration.md), in about
-# 15 minutes. It needs root and iproute2, which it installs on Debian. On a machine that lacks
+# 25 minutes. It needs root and iproute2, which it installs on Debian. On a machine that lacks
 # them, it skips the measurements.
 calibrate:
 	@if ! command -v ip >/dev/null && [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null; then \

@@ -6,17 +6,7 @@
 //	launch.ChildMain(scenarios.Children())
 //	launch.Ensure("example.com/this/package", false) // true in TestMain
 //
-// Its subpackages, from the lowest layer up:
-//
-//   - faults, spec: the agent-specific faults and triggers; the content of a scenario file, and the plan of a run.
-//   - verdict: the result of a run and its checks; measure and outage: what it measures; levels detects resource leaks.
-//   - cluster: the agents in the simulated world, and a monitor of their invariants.
-//   - workload: the clients; machine: the services of client agents.
-//   - format, draw: reading and writing files; generating scenarios from a seed.
-//   - runner: a run, from its start to its verdicts; explain describes it in advance; state inspects its agents.
-//   - earlier: links an earlier revision of the agent, for scenarios of upgrades.
-//   - report, search, debug: reports, the search for failing runs, and a debugger.
-//   - mutants, canary: deliberate bugs and invalid inputs that the checks must detect.
+// README.md lists the files and the subpackages.
 package scenarios
 
 import (
