@@ -30,7 +30,9 @@ func resolveGroups[V any](file, section string, values map[string]V, lines casef
 		switch line, olderLine := lines[section+"."+key], lines[section+"."+g.Key]; {
 		case line > 0 && olderLine > 0:
 			return fmt.Errorf("%s:%d: %q is an older name of %q; give only one of them", file, olderLine, g.Key, key)
-		case olderLine > 0:
+		case line < 0: // a setting overrides the file
+			values[g.Key] = values[key]
+		case olderLine != 0:
 			lines[section+"."+key] = olderLine
 		default:
 			values[g.Key] = values[key]

@@ -1,6 +1,6 @@
 // Package format reads, checks and writes scenario files.
 //
-//   - parse.go: reading and writing.
+//   - parse.go: reading and writing; set.go: settings from a command line.
 //   - groups.go: the current and older keys of client groups.
 //   - config.go, zones.go: the description of a site, and its files; zeros.go: keys with the value 0.
 //   - check.go: validation, with errors that name the line; acl.go, audits.go, branches.go, datacenters.go,
@@ -30,11 +30,14 @@ func Load(file string) (*spec.Scenario, error) {
 
 // Parse parses and validates the text of a scenario file. It reads the files that the text names, relative to file;
 // the result no longer depends on them.
-func Parse(file string, text []byte) (*spec.Scenario, error) {
+func Parse(file string, text []byte) (*spec.Scenario, error) { return ParseWith(file, text, nil) }
+
+// ParseWith is like [Parse] for the file as the settings change it.
+func ParseWith(file string, text []byte, settings []casefile.Setting) (*spec.Scenario, error) {
 	s := spec.Defaults()
 	s.Recovery.Members.Duration = 0
 	s.Workload.Groups, s.Explore.Groups = allGroups[int](), allGroups[[]int]()
-	lines, err := casefile.Read(file, text, &s)
+	lines, err := casefile.ReadWith(file, text, &s, layerAgentSettings(settings))
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@
 //   - syntax.go: syntax errors and the limits of a file.
 //   - decode.go, constraints.go, duration.go: reading YAML into a struct, and the values that keys accept.
 //   - units.go: units and commas in numbers; json.go: values of any form.
+//   - set.go: changing keys of a file from a command line.
 //   - suggest.go: "did you mean" suggestions for misspelled words and keys.
 //   - write.go: writing.
 //
@@ -41,7 +42,12 @@ import (
 // Three tags are for error messages: "example" is a valid value, "accepts" describes all of them, and "hint" lists the
 // words that people try instead of the key.
 func Read(file string, text []byte, into any) (Lines, error) {
-	lines, err := read(text, into)
+	return ReadWith(file, text, into, nil)
+}
+
+// ReadWith is like [Read] for the file as the settings change it, in their order.
+func ReadWith(file string, text []byte, into any, settings []Setting) (Lines, error) {
+	lines, err := read(text, into, settings)
 	var e *lineError
 	switch {
 	case errors.As(err, &e) && e.line > 0:
@@ -52,7 +58,7 @@ func Read(file string, text []byte, into any) (Lines, error) {
 	return lines, nil
 }
 
-func read(data []byte, into any) (Lines, error) {
+func read(data []byte, into any, settings []Setting) (Lines, error) {
 	text, err := Text(data)
 	if err != nil {
 		return nil, err
@@ -63,10 +69,15 @@ func read(data []byte, into any) (Lines, error) {
 	}
 	d := decoder{lines: Lines{}, anchors: findAnchors(document), signedPercent: map[string]bool{},
 		known: keys("", reflect.ValueOf(into).Elem())}
+	for _, s := range settings {
+		if document, err = d.apply(document, s); err != nil {
+			return nil, err
+		}
+	}
 	return d.lines, d.value("", document, reflect.ValueOf(into).Elem(), "")
 }
 
-// Lines maps paths, such as faults[0].kind, to line numbers.
+// Lines maps paths, such as faults[0].kind, to line numbers. That of a value from a [Setting] is negative.
 type Lines map[string]int
 
 // Of returns the line of a path or of its nearest parent in the file; 0 if there is none.

@@ -81,8 +81,8 @@ func NamedScenarios() []string {
 
 // Load reads scenarios, and replaces each name in files by the name of its file. A positive duration overrides the
 // length of the fault phase. It is then an error if a file lists faults and all are LateFaults: the run would prove
-// nothing.
-func Load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
+// nothing. The settings apply to each file.
+func Load(files []string, duration time.Duration, settings ...casefile.Setting) ([]*spec.Scenario, error) {
 	var all []*spec.Scenario
 	for i, name := range files {
 		file, text, err := readScenario(name)
@@ -90,7 +90,10 @@ func Load(files []string, duration time.Duration) ([]*spec.Scenario, error) {
 			return nil, fmt.Errorf("%w: %w", ErrInput, err)
 		}
 		files[i] = file
-		s, err := format.Parse(file, text)
+		s, err := format.ParseWith(file, text, settings)
+		if err != nil && len(settings) > 0 {
+			err = fmt.Errorf("%w (with %s)", err, strings.Join(SetOptions(settings), " "))
+		}
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrInput, err)
 		}
