@@ -38,7 +38,7 @@ func Build(r Run, traceFile io.Reader) (Data, error) {
 	b.data = Data{
 		Version: Version, Run: r.Facts, Nodes: []Node{}, Faults: []Fault{}, Reigns: []RoleInterval{}, Texts: []string{},
 		Died: r.Died, Settings: r.Settings, Plan: r.Plan, Steps: r.Steps, Replay: append([]Command{}, r.Replay...),
-		Likelihood: likelihoodOf(r.Likelihood),
+		Likelihood: likelihoodOf(r.Likelihood), Measures: r.Measures,
 	}
 	if err := b.read(traceFile); err != nil {
 		return Data{}, err
@@ -48,12 +48,17 @@ func Build(r Run, traceFile io.Reader) (Data, error) {
 	for _, f := range r.Faults {
 		until := int64(f.Until)
 		until = cmp.Or(until, r.Facts.Virtual)
+		var sides [][]int
+		for _, side := range f.Sides {
+			sides = append(sides, b.indexesOf(side))
+		}
 		b.data.Faults = append(b.data.Faults, Fault{
 			From:  int64(f.At),
 			Until: until,
 			Kind:  f.Kind,
 			Text:  f.Text,
 			Nodes: b.indexesOf(f.Nodes),
+			Sides: sides,
 		})
 	}
 	for _, l := range r.Reigns {

@@ -30,6 +30,7 @@ type Data struct {
 	Died        *Death          `json:"died,omitempty"`         // set if the run's process ended without a result
 
 	Likelihood *Likelihood `json:"likelihood,omitempty"` // set if the likelihood of the failure was measured
+	Measures   Measures    `json:"measures,omitzero"`
 }
 
 // Death describes a run whose process crashed or was killed before it had a result.
@@ -90,6 +91,8 @@ type Fault struct {
 	Kind  string `json:"kind"`
 	Text  string `json:"text"`
 	Nodes []int  `json:"nodes"`
+
+	Sides [][]int `json:"sides,omitempty"` // the groups of nodes that a partition separates
 }
 
 // StateInterval is an interval in which a node was in one state: up, paused or down.

@@ -6,6 +6,7 @@
 //
 //   - run.go: the input; build.go: its conversion.
 //   - data.go: the page's data, as JSON; likelihood.go: the probability of the failure over time.
+//   - measures.go: the table and the plots of what the run measured.
 //   - events.go: processes, clocks and events of the trace; sample.go: the sampling of long runs.
 //   - write.go, browser/: the page itself, which uses no JavaScript library.
 //

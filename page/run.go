@@ -34,6 +34,7 @@ type Run struct {
 	Died    *Death // set if the run's process ended without a result
 	// Likelihood shows how likely the failure was over time; it may be empty.
 	Likelihood likelihood.Curve
+	Measures   Measures // may be empty
 }
 
 // Op describes an operation of a client.
@@ -122,6 +123,7 @@ type Injection struct {
 	Kind      string
 	Nodes     []string
 	Text      string
+	Sides     [][]string // the groups of nodes that a partition separates
 }
 
 // Lead is an interval in which a node had a role, such as leader: the input for a [RoleInterval]. Term is 0

@@ -11,10 +11,11 @@ function load(text) {
   run.ops = decodeTable(raw.ops, { kind: lookup, key: lookup, outcome, what: lookup, answer: lookup, error: lookup }, "op");
   run.events = decodeTable(raw.events, { kind: lookup, text: lookup }, "event");
   run.messages = decodeTable(raw.messages, { protocol: lookup, fate: lookup }, "message");
-  run.faults = raw.faults.map((f, id) => ({ ...f, id, type: "fault", class: faultClass(f.kind) }));
+  run.faults = raw.faults.map((f, id) => ({ sides: [], ...f, id, type: "fault", class: faultClass(f.kind) }));
   run.states = raw.lives.map((s, id) => ({ ...s, id, type: "stateInterval" }));
   run.terms = raw.reigns.map((r, id) => ({ ...r, id, type: "roleInterval" }));
   run.findings = raw.verdicts.flatMap((v) => (v.findings || []).map((f) => ({ ops: [], ...f, type: "finding", check: v.check, expected: v.ok })));
+  run.measures = { zones: [], rows: [], plots: [], ...raw.measures };
   linkItems(run);
   return run;
 }
@@ -40,7 +41,7 @@ function linkItems(run) {
   assign("states", run.states);
   assign("terms", run.terms);
   assign("clocks", run.clocks);
-  run.faults.forEach((f) => f.nodes.forEach((n) => run.nodes[n].faults.push(f)));
+  run.faults.forEach((f) => new Set([...f.nodes, ...f.sides.flat()]).forEach((n) => run.nodes[n].faults.push(f)));
   run.findings.forEach((f, i) => {
     f.id = i;
     f.ops.forEach((op) => run.ops[op].findings.push(f));
@@ -56,6 +57,11 @@ function faultClass(kind) {
   if (["kill", "power", "restart", "pause", "leave", "upgrade", "downgrade"].includes(kind)) return "process";
   if (["partition", "flap", "loss", "slow-link", "throttle", "gray", "reset", "forget"].includes(kind)) return "network";
   return "other";
+}
+
+// sideName returns the name of a partition's side number i.
+function sideName(i) {
+  return `side ${i + 1}`;
 }
 
 // offsetAt returns the offset of a node's clock at a time, in nanoseconds; null if node.clocks has no

@@ -57,13 +57,25 @@ function bar(view, from, until, minWidth = 1) {
   return { x, width: Math.max(end - x, minWidth) };
 }
 
-// drawLabel draws a text within a width, shortened if necessary. It draws nothing if three characters do not fit.
-function drawLabel(ctx, text, x, y, width) {
-  if (width < 14) return;
-  const letters = Math.floor(width / 5.6);
-  if (letters < 3) return;
-  const fits = ctx.measureText(text).width <= width;
-  ctx.fillText(fits ? text : text.slice(0, letters - 1) + "…", x, y);
+// drawLabel draws a text within a width, shortened if necessary. It draws nothing if three characters do not fit,
+// or if another label is in the way.
+function drawLabel(scene, text, x, y, width) {
+  const { ctx } = scene;
+  let label = text;
+  for (let letters = Math.min(text.length - 1, Math.floor(width / 4)); ctx.measureText(label).width > width; letters--) {
+    if (letters < 3) return;
+    label = text.slice(0, letters) + "…";
+  }
+  if (claim(scene, x, y, ctx.measureText(label).width)) ctx.fillText(label, x, y);
+}
+
+// claim reserves the space of a label in the lane that is being drawn, and reports whether it was free.
+function claim(scene, x, y, width) {
+  const lineHeight = 12;
+  const gap = 4;
+  const taken = scene.labels.some((l) => Math.abs(l.y - y) < lineHeight && x < l.x + l.width + gap && l.x < x + width + gap);
+  if (!taken) scene.labels.push({ x, y, width });
+  return !taken;
 }
 
 // drawRecoveryPhase shades the part of the run after the fault phase.
@@ -82,9 +94,12 @@ function drawLane(scene, lane) {
   const { ctx, view, colors } = scene;
   ctx.fillStyle = colors.line;
   ctx.fillRect(0, lane.y + lane.height - 0.5, view.width, 0.5);
+  if (lane.kind === "plot") return drawPlot(scene, lane);
+  scene.labels = [];
   ctx.fillStyle = lane.node && lane.node.name === scene.filter.node ? colors.accent : colors.ink;
   ctx.textAlign = "left";
-  ctx.fillText(lane.label, 8, lane.y + (lane.kind === "server" ? 14 : lane.height / 2));
+  const labelWidth = (lane.kind === "group" ? view.width : view.left) - 10;
+  drawLabel(scene, lane.label, 8, lane.y + (lane.kind === "server" ? 14 : lane.height / 2), labelWidth);
   if (lane.kind === "group") {
     ctx.globalAlpha = 0.1;
     ctx.fillRect(0, lane.y, view.width, lane.height);
@@ -117,7 +132,7 @@ function drawFaults(scene, lane) {
     ctx.globalAlpha = 1;
     ctx.fillRect(b.x, y, 2.5, height);
     ctx.fillStyle = colors.ink;
-    drawLabel(ctx, faultLabel(scene, f, b.width - 8), b.x + 6, y + height / 2 + 0.5, b.width - 8);
+    drawLabel(scene, faultLabel(scene, f, b.width - 8), b.x + 6, y + height / 2 + 0.5, b.width - 8);
     addHitBox(scene, b.x, y, b.width, height, f);
   }
 }
@@ -148,10 +163,10 @@ function drawState(scene, lane, interval) {
     ctx.fillStyle = hatch(ctx, colors, interval.state, interval.state === "down" ? 3 : 6);
     ctx.fillRect(b.x, y, b.width, height);
     ctx.fillStyle = colors.ink;
-    if (b.width > 60) drawBadge(scene, interval.state, b.x + 6, lane.y + lane.height / 2);
+    if (b.width > 60) drawBadge(scene, interval.state, b.x + 6, lane.y + lane.height - 15);
   } else if (interval.release) {
     ctx.fillStyle = colors.ink;
-    drawLabel(ctx, interval.release, b.x + 6, lane.y + lane.height - 15, b.width - 8);
+    drawLabel(scene, interval.release, b.x + 6, lane.y + lane.height - 15, b.width - 8);
   }
   addHitBox(scene, b.x, y, b.width, height, interval);
 }
@@ -160,6 +175,7 @@ function drawState(scene, lane, interval) {
 function drawBadge(scene, text, x, y) {
   const { ctx, colors } = scene;
   const width = ctx.measureText(text).width + 8;
+  if (!claim(scene, x, y, width)) return;
   ctx.fillStyle = colors.card;
   ctx.fillRect(x, y - 8, width, 16);
   ctx.fillStyle = colors.ink;
@@ -167,21 +183,34 @@ function drawBadge(scene, text, x, y) {
 }
 
 // drawInjectedFaults shades a node's lane during its faults, with one stripe per fault class at the lower edge.
+// Each side of a partition has a colour of its own.
 function drawInjectedFaults(scene, lane) {
   const { ctx, view, colors } = scene;
   const order = ["network", "process", "disk", "clock", "other"];
   for (const f of lane.node.faults) {
     const b = f.shown && bar(view, f.from, f.until, 2);
     if (!b) continue;
-    ctx.fillStyle = colors[f.class];
-    ctx.globalAlpha = 0.13;
+    const side = f.sides.findIndex((nodes) => nodes.includes(lane.node.id));
+    ctx.fillStyle = side < 0 ? colors[f.class] : seriesColor(colors, side);
+    ctx.globalAlpha = side < 0 ? 0.13 : 0.2;
     ctx.fillRect(b.x, lane.y + 2, b.width, lane.height - 4);
     ctx.globalAlpha = 0.9;
     const y = lane.y + lane.height - 4 - 2.5 * order.indexOf(f.class);
     ctx.fillRect(b.x, y, b.width, 2);
     ctx.globalAlpha = 1;
+    if (side >= 0) drawSideLabel(scene, lane, side, b);
     addHitBox(scene, b.x, y - 2, b.width, 5, f);
   }
+}
+
+// drawSideLabel names a node's side at the end of a partition's bar b, so that sides can be told apart without colours.
+function drawSideLabel(scene, lane, side, b) {
+  const { ctx, colors } = scene;
+  const label = [sideName(side), String(side + 1)].find((text) => ctx.measureText(text).width + 8 <= b.width);
+  if (!label) return;
+  const { width } = ctx.measureText(label);
+  ctx.fillStyle = colors.soft;
+  drawLabel(scene, label, b.x + b.width - width - 4, lane.y + lane.height - 14, width);
 }
 
 function drawTerm(scene, lane, interval) {
@@ -194,7 +223,7 @@ function drawTerm(scene, lane, interval) {
   ctx.roundRect(b.x, y, b.width, 16, Math.min(4, b.width / 2));
   ctx.fill();
   ctx.fillStyle = colors["leader-ink"];
-  drawLabel(ctx, interval.term === 0 ? interval.role : b.width > 110 ? `${interval.role}, term ${interval.term}` : `term ${interval.term}`, b.x + 6, y + 8.5, b.width - 8);
+  drawLabel(scene, interval.term === 0 ? interval.role : b.width > 110 ? `${interval.role}, term ${interval.term}` : `term ${interval.term}`, b.x + 6, y + 8.5, b.width - 8);
   addHitBox(scene, b.x, y, b.width, 16, interval);
 }
 

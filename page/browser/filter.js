@@ -2,7 +2,7 @@
 
 // Outcomes of operations, and other groups of items that can be hidden.
 const OUTCOMES = ["done", "condition not met", "failed", "unknown"];
-const KINDS = ["faults", "leaders", "clocks", "disk errors", "logs", "other events"];
+const KINDS = ["faults", "plots", "leaders", "clocks", "disk errors", "logs", "other events"];
 
 // A Filter selects the visible operations, faults and events. It stores the result in their shown field, so that
 // texts are searched once per change of the filter and not once per frame.

@@ -19,7 +19,7 @@ class App {
 
   get scene() {
     const { run, view, filter, colors, selected, maxLatency, overviewOps } = this;
-    return { run, view, filter, colors, selected, maxLatency, overviewOps, layout: this.layout, ctx: this.chart.getContext("2d"), hits: [] };
+    return { run, view, filter, colors, selected, maxLatency, overviewOps, layout: this.layout, ctx: this.chart.getContext("2d"), hits: [], labels: [] };
   }
 
   // resize adapts the canvases to the page and the screen's resolution.
@@ -76,6 +76,7 @@ class App {
       if (item.at - from > 5 * SECOND) this.view.reveal(item.at - 0.2 * SECOND, until);
       else this.view.reveal(from, until);
       this.chart.scrollIntoView({ block: "nearest" });
+      if (ops.length > 0) this.scrollToLane(ops[0].node);
       return;
     }
     const at = startTime(item);
@@ -83,6 +84,14 @@ class App {
     const until = { op: item.end, fault: item.until, roleInterval: item.until, stateInterval: item.until }[item.type] || at;
     const half = Math.max(this.view.length / 2, (until - at) * 1.2);
     this.view.set(at - half, at + half);
+  }
+
+  // scrollToLane scrolls down to a node's lane, which may lie below the screen if the chart is taller than that.
+  scrollToLane(node) {
+    const lane = this.layout.byNode.get(node);
+    if (!lane) return;
+    const bottom = this.chart.getBoundingClientRect().top + lane.y + 2 * lane.height;
+    window.scrollBy(0, Math.max(bottom - window.innerHeight, 0));
   }
 
   // zoom zooms around the start of the selected item if that is in the window, and otherwise around the centre.
@@ -190,13 +199,13 @@ function trackPointer(element, down, move, end) {
   element.addEventListener("pointerup", up);
 }
 
-// hover shows a short description of the item under the pointer, or else the time there.
+// hover shows a short description of the item under the pointer, or else the time there, with the amounts of a plot.
 function hover(app, e) {
   const tip = document.getElementById("tip");
   const item = app.lastScene && itemAt(app.lastScene, e.offsetX, e.offsetY);
   app.chart.classList.toggle("pointing", Boolean(item));
   const time = e.offsetX > app.view.left ? formatSeconds(app.view.t(e.offsetX), 4) : "";
-  tip.textContent = item ? `${describeItem(app.run, item)}` : time;
+  tip.textContent = item ? `${describeItem(app.run, item)}` : [time, ...amountsAt(app, e.offsetX, e.offsetY)].join(" · ");
   tip.hidden = tip.textContent === "" || e.buttons > 0;
   const right = e.offsetX > app.view.width - 390;
   tip.style.left = right ? "" : e.offsetX + 14 + "px";
@@ -264,7 +273,7 @@ function bindControls(app) {
   addOptions("filter-key", [...new Set(run.ops.map((o) => o.key))].sort());
   for (const id of ["previous", "next"]) document.getElementById(id).disabled = run.findings.length === 0;
   addToggles(app, "outcomes", OUTCOMES, filter.outcomes);
-  addToggles(app, "kinds", KINDS, filter.kinds);
+  addToggles(app, "kinds", KINDS.filter((k) => k !== "plots" || run.measures.plots.length > 0), filter.kinds);
 }
 
 function addOptions(id, values) {
@@ -299,6 +308,7 @@ function main() {
   const run = load(document.getElementById("data").textContent);
   const app = new App(run);
   writeSummary(app);
+  writeMeasures(app);
   writeLikelihood(app);
   writeMore(app);
   writeSamplingNotice(app);

@@ -60,7 +60,7 @@ function drawOp(scene, lane, op) {
     ctx.fillStyle = op.outcome === "done" ? colors.card : colors.ink;
     const from = Math.max(x, view.left);
     const text = op.answer ? `${op.what} → ${op.answer}` : op.what;
-    if (op.outcome === "done") drawLabel(ctx, text, from + 4, middle + 0.5, end - from - 8);
+    if (op.outcome === "done") drawLabel(scene, text, from + 4, middle + 0.5, end - from - 8);
   }
   addHitBox(scene, x, lane.y + 1, body.width, lane.height - 2, op);
 }

@@ -13,6 +13,7 @@ function applyTheme(choice) {
     "up", "paused", "down", "network", "process", "disk", "clock", "other", "tcp", "udp", "select"]) {
     colors[name] = style.getPropertyValue("--" + name).trim();
   }
+  colors.series = [1, 2, 3, 4, 5, 6].map((n) => style.getPropertyValue("--series" + n).trim());
   colors.hatch = {};
   return colors;
 }
@@ -34,6 +35,11 @@ function hatch(ctx, colors, name, gap = 6) {
     colors.hatch[name] = ctx.createPattern(tile, "repeat");
   }
   return colors.hatch[name];
+}
+
+// seriesColor returns the colour of line number i of a plot, or of side number i of a partition.
+function seriesColor(colors, i) {
+  return colors.series[i % colors.series.length];
 }
 
 // outcomeColor returns the name of an outcome's colour.

@@ -24,7 +24,7 @@ func Build(r Run, dir string, recording io.Reader) (page.Data, error) {
 	p := page.Run{
 		Facts: facts(r), Verdicts: verdicts(result), Ops: ops(r), Role: r.Plan.Role,
 		Settings: scenarioYAML(r.Plan), Plan: explain.Plan(r.Plan), Replay: commands(r, dir), Picture: result.Picture,
-		Likelihood: r.Likelihood, Steps: stepLines(result),
+		Likelihood: r.Likelihood, Steps: stepLines(result), Measures: pageMeasures(result.Measures),
 	}
 	if all := r.Plan.Scenario.Datacenters; len(all) > 0 {
 		p.Group = func(node string) string {
@@ -34,7 +34,7 @@ func Build(r Run, dir string, recording io.Reader) (page.Data, error) {
 	}
 	for _, f := range result.Faults {
 		p.Faults = append(p.Faults, page.Injection{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes,
-			Text: f.Description()})
+			Sides: f.Sides, Text: f.Description()})
 	}
 	for _, l := range result.Leaders {
 		p.Reigns = append(p.Reigns, page.Lead{Node: l.Server, Role: "leader", At: l.At, Until: l.Until, Term: l.Term})

@@ -44,6 +44,7 @@ type Summary struct {
 	Measures map[measure.Name]float64            `json:"measures,omitempty"`
 	Zones    map[string]map[measure.Name]float64 `json:"zones,omitempty"`
 	AtLeast  []string                            `json:"at_least,omitempty"`
+	Values   []measure.Value                     `json:"-"` // for statistics over many runs
 }
 
 // Summarize returns the summary of a run. dir is the directory of its report, or "". err, if not nil, is
@@ -60,6 +61,7 @@ func Summarize(r Run, dir string, err error) Summary {
 		Replay: r.rerunCommand(),
 	}
 	s.addMeasures(result.Measures)
+	s.Values = result.Measures.Values
 	if err != nil {
 		s.Error = err.Error()
 	}

@@ -26,6 +26,8 @@ type FaultRecord struct {
 	Protocol  string        `json:",omitempty"` // the protocol to which the fault is limited
 	Text      string
 	Lost      []string `json:",omitempty"` // after a power failure: by node, what its disk lost
+
+	Sides [][]string `json:",omitempty"` // the groups of nodes that a partition separates; none for a ring
 }
 
 // Description describes the fault and its effects on disks.
@@ -112,6 +114,7 @@ func (n *Nemesis) Inject(s Injection) {
 		At: n.world.Now(), Kind: s.Kind, Shape: s.Shape, Protocol: s.Protocol, Text: text,
 		Nodes: n.topology.expand(targets), Sites: n.topology.onlySites(targets), Effects: n.topology.EffectsOf(s.Fault),
 	})
+	n.log[entry].Sides = n.topology.partitionSides(s, targets)
 	id := n.next
 	n.next++
 	end := n.begin(s, targets)

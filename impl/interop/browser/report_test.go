@@ -3,6 +3,7 @@ package browser
 import (
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -206,6 +207,47 @@ func TestThemesAndPrinting(t *testing.T) {
 	pdf, err := chromedp.Run(b.ctx, chromedp.PrintToPDF())
 	if err != nil || !strings.HasPrefix(string(pdf), "%PDF") {
 		t.Errorf("PrintToPDF() = %.20q, %v; want a PDF document", pdf, err)
+	}
+}
+
+// TestMeasuresAndLabels records the texts that the timeline draws.
+func TestMeasuresAndLabels(t *testing.T) {
+	b := open(t, runScenario(t, "partition", "-duration", "30s"))
+	if got := b.text("#measures"); !strings.Contains(got, "write_outage") {
+		t.Errorf("table of measures = %q, want write_outage", got)
+	}
+	type label struct {
+		Text           string
+		Left, Right, Y float64
+	}
+	labels := evaluate[[]label](b, `(() => {
+		const all = [], ctx = report.chart.getContext("2d");
+		ctx.fillText = (text, x, y) => {
+			const box = ctx.measureText(text);
+			all.push({ text, y, left: x - box.actualBoundingBoxLeft, right: x + box.actualBoundingBoxRight });
+		};
+		report.run.faults.push(...Array.from({ length: 20 }, () => ({ ...report.run.faults[0] }))); // more than there are rows
+		report.resize();
+		report.draw();
+		return all;
+	})()`)
+	drawn := map[string]bool{}
+	for i, l := range labels {
+		drawn[l.Text] = true
+		for _, other := range labels[:i] {
+			if math.Abs(l.Y-other.Y) < 10 && l.Left < other.Right && other.Left < l.Right {
+				t.Errorf("label %+v overprints %+v, want them apart", l, other)
+			}
+		}
+	}
+	titles := evaluate[[]string](b, "report.run.measures.plots.map((p) => p.title)")
+	if len(titles) != 4 {
+		t.Errorf("plots = %q, want four", titles)
+	}
+	for _, want := range append(titles, "side 1", "side 2") {
+		if !drawn[want] {
+			t.Errorf("the timeline has the labels %v, want %q among them", drawn, want)
+		}
 	}
 }
 
