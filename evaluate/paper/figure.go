@@ -18,8 +18,9 @@ type Figure struct {
 	Caption     string // what the plot shows
 	X, Y        string // the axes, with units
 	LogX, LogY  bool
+	FromZero    bool // the X axis, which must be linear, includes 0
 	// Rows, if set, names the values 0, 1, 2 and so on of the Y axis, from the top. Each Line is then
-	// drawn as points with horizontal error bars, unless its Model is set.
+	// drawn as points with horizontal error bars, unless its Model is set. Without Low and High, the points are rings.
 	Rows  []string
 	Lines []Line
 }
@@ -79,6 +80,9 @@ func (f Figure) SVG() ([]byte, error) {
 	}
 	if len(f.Rows) > 0 && f.LogX {
 		p.X.Min, p.X.Max = min(p.X.Min, .5), max(p.X.Max, 2)
+	}
+	if f.FromZero {
+		p.X.Min = min(p.X.Min, 0)
 	}
 	for a, log := range map[*plot.Axis]bool{&p.X: f.LogX, &p.Y: f.LogY} {
 		if log {

@@ -29,6 +29,9 @@ type intervals struct {
 
 // addPoints adds l to p as points with horizontal error bars, for a figure with named rows.
 func addPoints(p *plot.Plot, leg *legend, l Line) error {
+	if len(l.Low) == 0 {
+		return addRings(p, leg, l)
+	}
 	var points intervals
 	for i, x := range l.X {
 		points.XYs = append(points.XYs, plotter.XY{X: x, Y: l.Y[i]})
@@ -45,6 +48,22 @@ func addPoints(p *plot.Plot, leg *legend, l Line) error {
 	}
 	marks.GlyphStyle = draw.GlyphStyle{Color: palette(l.Colour), Radius: vg.Points(3.2), Shape: draw.CircleGlyph{}}
 	p.Add(bars, marks)
+	leg.add(l.Name, marks)
+	return nil
+}
+
+// addRings adds l to p as rings, which can be told apart where they overlap.
+func addRings(p *plot.Plot, leg *legend, l Line) error {
+	var points plotter.XYs
+	for i, x := range l.X {
+		points = append(points, plotter.XY{X: x, Y: l.Y[i]})
+	}
+	marks, err := plotter.NewScatter(points)
+	if err != nil {
+		return err
+	}
+	marks.GlyphStyle = draw.GlyphStyle{Color: palette(l.Colour), Radius: vg.Points(2.4), Shape: draw.RingGlyph{}}
+	p.Add(marks)
 	leg.add(l.Name, marks)
 	return nil
 }

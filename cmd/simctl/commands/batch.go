@@ -63,36 +63,43 @@ func (b *batch) run(ctx context.Context, jobs []job) ([]report.Summary, error) {
 		})
 	}
 	err := cmp.Or(group.Wait(), ctx.Err())
-	b.printSummary()
 	var all []report.Summary
 	for _, s := range b.summaries {
 		if s != nil {
 			all = append(all, *s)
 		}
 	}
+	b.line.Clear()
+	b.options.printDistributions(all)
+	b.printSummary()
 	return all, err
+}
+
+// runUntraced executes a run without a trace, and prints nothing.
+func (o runOptions) runUntraced(ctx context.Context, j job) report.Summary {
+	order := runner.Order{Scenario: j.scenario, Seed: j.seed, Verbose: o.verbose}
+	begin := time.Now()
+	r, err := runner.Run(ctx, o.binary, order, launch.Perturb{}, runner.Listener{})
+	return report.Summarize(report.Run{
+		Made: report.Made{Order: order, Mutant: o.mutant}, Plan: draw.Plan(j.scenario, j.seed),
+		File: j.file, Result: r, Took: time.Since(begin), Flags: o.flags(),
+	}, "", err)
 }
 
 // runJob executes a run without a trace. A failed run is repeated with a trace.
 func (b *batch) runJob(ctx context.Context, i int) {
 	j := b.jobs[i]
-	order := runner.Order{Scenario: j.scenario, Seed: j.seed, Verbose: b.options.verbose}
-	begin := time.Now()
-	r, err := runner.Run(ctx, b.options.binary, order, launch.Perturb{}, runner.Listener{})
+	summary := b.options.runUntraced(ctx, j)
 	if ctx.Err() != nil {
 		return
 	}
-	summary := report.Summarize(report.Run{
-		Made: report.Made{Order: order, Mutant: b.options.mutant}, Plan: draw.Plan(j.scenario, j.seed),
-		File: j.file, Result: r, Took: time.Since(begin), Flags: b.options.flags(),
-	}, "", err)
-	failed := err != nil || !summary.OK
+	failed := !summary.OK
 	if failed {
 		summary = b.rerun(ctx, j, summary)
 	}
 	b.mu.Lock()
 	b.done++
-	b.virtualTime += r.Virtual
+	b.virtualTime += summary.Virtual
 	if failed {
 		b.failed++
 	}
@@ -127,7 +134,7 @@ func reconcileRerun(first, rerun report.Summary, o runOptions, err error) (keep 
 	}
 	if rerun.Fingerprint != first.Fingerprint || (rerun.Error == "") != (first.Error == "") {
 		o.verbose = false // prove has no -v
-		prove := strings.Join(append([]string{"simctl prove" + cmdline.MutantOption(o.mutant)}, o.flags()...), " ")
+		prove := strings.TrimSpace("simctl prove" + cmdline.MutantOption(o.mutant) + " " + shellWords(o.flags()))
 		text := fmt.Sprintf("fingerprint %s, which failed with %s, became %s; a bug in the simulator: %s "+
 			"-seeds %d..%d %s names the first event that differs",
 			first.Fingerprint, firstFailure(first), rerun.Fingerprint, prove, first.Seed, first.Seed, first.File)
@@ -159,7 +166,6 @@ func (b *batch) progress() string {
 
 // printSummary prints the number of runs and of those that passed, and a confidence interval of the failure rate.
 func (b *batch) printSummary() {
-	b.line.Clear()
 	if b.done == 0 {
 		return
 	}

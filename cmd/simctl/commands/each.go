@@ -137,6 +137,7 @@ func (o runOptions) runEach(ctx context.Context, jobs []job) ([]report.Summary, 
 		all = append(all, summary)
 	}
 	if ctx.Err() == nil {
+		o.printDistributions(all)
 		o.printSummary(all)
 	}
 	return all, ctx.Err()

@@ -10,11 +10,13 @@ import (
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/scenarios/format"
 	"tribune/scenarios/spec"
+	"tribune/sim/casefile"
 )
 
 // loadFocused is like cmdline.Load, and applies the options -focus and -from, unless they are empty.
-func loadFocused(files []string, duration time.Duration, focus, from string) ([]*spec.Scenario, error) {
-	all, err := cmdline.Load(files, duration)
+func loadFocused(files []string, duration time.Duration, focus, from string, settings ...casefile.Setting) (
+	[]*spec.Scenario, error) {
+	all, err := cmdline.Load(files, duration, settings...)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +56,7 @@ func (c *Console) warnLateFaults(files []string, all []*spec.Scenario) {
 	}
 }
 
-// durationVar defines the option -duration of run, explain, prove and debug.
+// durationVar defines the option -duration of run, compare, explain, prove and debug.
 func durationVar(f *flag.FlagSet, d *time.Duration) {
 	cmdline.TimeVar(f, d, "duration", "`TIME`, such as 30s: virtual duration of the fault phase (default: the file's); "+
 		"storms are then broad")

@@ -96,6 +96,7 @@ func (c *Console) explain(_ context.Context, args []string) error {
 	seed := f.Uint64("seed", 0, "`N`: the seed from which the plan is generated (default: the file's, or 1)")
 	var o runOptions
 	durationVar(f, &o.duration)
+	cmdline.SetVar(f, &o.settings, cmdline.SetUsage)
 	focusVar(f, &o.focus)
 	cmdline.FromVar(f, &o.from)
 	scheduleVar(f, &o)

@@ -49,6 +49,7 @@ the first event that differs is named.`)
 	o := runOptions{Console: c}
 	f.StringVar(&o.seeds, "seeds", "1..50", "`A..B`: the seeds")
 	durationVar(f, &o.duration)
+	cmdline.SetVar(f, &o.settings, cmdline.SetUsage)
 	focusVar(f, &o.focus)
 	cmdline.FromVar(f, &o.from)
 	scheduleVar(f, &o)

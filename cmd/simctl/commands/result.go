@@ -187,7 +187,7 @@ func (o runOptions) printSummary(all []report.Summary) {
 	if o.mutant != "" {
 		args = append(args, "-mutant", o.mutant)
 	}
-	o.printf("For a report: %s %s %s\n", cmdline.Invocation(os.Args[0]), strings.Join(args, " "), text.ShellQuote(run.File))
+	o.printf("For a report: %s %s %s\n", cmdline.Invocation(os.Args[0]), shellWords(args), text.ShellQuote(run.File))
 }
 
 // countWarnings counts the warnings of runs.

@@ -16,6 +16,7 @@ import (
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
+	"tribune/sim/casefile"
 	"tribune/sim/launch"
 	"tribune/sim/progress"
 )
@@ -25,6 +26,7 @@ type runOptions struct {
 	seed     uint64
 	seeds    string
 	duration time.Duration
+	settings []casefile.Setting
 	focus    string
 	from     string
 	schedule string
@@ -49,9 +51,10 @@ func (c *Console) run(ctx context.Context, args []string) error {
 and writes a report when a check fails or when -report is given without -brief.`)
 	f.Uint64Var(&o.seed, "seed", 0, "`N`: the random seed; the same seed gives the same run "+
 		"(default: the file's, or 1)")
-	f.StringVar(&o.seeds, "seeds", "", "`A..B`: run all seeds from A to B")
+	f.StringVar(&o.seeds, "seeds", "", "`A..B`: run all seeds from A to B, and print the distribution of each measure")
 	topics := topicVar(f)
 	durationVar(f, &o.duration)
+	cmdline.SetVar(f, &o.settings, cmdline.SetUsage)
 	focusVar(f, &o.focus)
 	cmdline.FromVar(f, &o.from)
 	scheduleVar(f, &o)
@@ -155,7 +158,7 @@ func scheduleVar(f *flag.FlagSet, o *runOptions) {
 
 // load reads scenarios like loadFocused, and applies the options -schedule and -plain.
 func (o runOptions) load(files []string) ([]*spec.Scenario, error) {
-	all, err := loadFocused(files, o.duration, o.focus, o.from)
+	all, err := loadFocused(files, o.duration, o.focus, o.from, o.settings...)
 	if err != nil {
 		return nil, err
 	}
@@ -178,7 +181,7 @@ func (o runOptions) load(files []string) ([]*spec.Scenario, error) {
 // flags returns the options other than -seed and -mutant that affect the outcome of a run, for a command that
 // repeats it.
 func (o runOptions) flags() []string {
-	var all []string
+	all := cmdline.SetOptions(o.settings)
 	if o.duration > 0 {
 		all = append(all, "-duration", o.duration.String())
 	}

@@ -1,0 +1,222 @@
+package commands
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/cmd/simctl/internal/compare"
+	"tribune/impl/text"
+	"tribune/scenarios/report"
+	"tribune/scenarios/spec"
+	"tribune/sim/progress"
+)
+
+// A variant is one side of a comparison, with its runs.
+type variant struct {
+	compare.Variant
+	scenario *spec.Scenario
+	runs     []report.Summary // by seed
+}
+
+func (c *Console) compare(ctx context.Context, args []string) error {
+	o := runOptions{Console: c}
+	f := cmdline.Flags("compare", "[options] FILE...",
+		`Runs variants of a scenario on the same seeds, and compares the measures of each
+with those of the first. The variants are the files, each with every combination
+of the values of -set. Prints a table, and writes CSV files and a page with plots.`)
+	cmdline.SetVar(f, &o.settings,
+		"`KEY=A,B`, such as agent.raft_multiplier=1,5: the values of a key of the file; may be repeated")
+	f.StringVar(&o.seeds, "seeds", "1..10", "`A..B`: run each variant on all seeds from A to B")
+	f.StringVar(&o.report, "report", filepath.Join(cmdline.ReportDir, "compare"), "`DIR`: write the files there")
+	durationVar(f, &o.duration)
+	cmdline.ParallelVar(f, &o.parallel)
+	files, err := cmdline.Parse(f, args)
+	if err != nil {
+		return err
+	}
+	seeds, err := seedRange(o.seeds)
+	if err != nil {
+		return err
+	}
+	if err := cmdline.CheckWritableDir("-report", o.report); err != nil {
+		return err
+	}
+	variants, err := o.loadVariants(files)
+	if err != nil {
+		return err
+	}
+	cmdline.EnsureRuntime()
+	var all []*spec.Scenario
+	var names []string
+	for _, v := range variants {
+		all = append(all, v.scenario)
+		names = append(names, v.Name)
+	}
+	c.warn(names, all)
+	if o.binary, err = o.buildProgram(all); err != nil {
+		return err
+	}
+	c.printf("%d variants on %s, %d in parallel\n", len(variants), text.Count(len(seeds), "seed"), o.parallel)
+	o.runVariants(ctx, variants, seeds)
+	err = o.reportVariants(variants, "simctl compare "+shellWords(args))
+	return cmp.Or(ctx.Err(), err)
+}
+
+// loadVariants reads the scenario of each variant.
+func (o runOptions) loadVariants(files []string) ([]*variant, error) {
+	for _, s := range o.settings {
+		if s.Key == "seed" || s.Key == "seeds" {
+			return nil, fmt.Errorf("%w: -set %s: all variants run on the same seeds; give -seeds", cmdline.ErrInput, s.Key)
+		}
+	}
+	wanted, err := compare.Variants(files, o.settings)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", cmdline.ErrInput, err)
+	}
+	var variants []*variant
+	for _, v := range wanted {
+		o.settings = v.Settings
+		loaded, err := o.load([]string{v.File})
+		if err != nil {
+			return nil, err
+		}
+		if loaded[0].IsStepwise() {
+			return nil, fmt.Errorf("%w: %s has steps; only a run with a fault phase has measures", cmdline.ErrInput, v.File)
+		}
+		variants = append(variants, &variant{Variant: v, scenario: loaded[0]})
+	}
+	return variants, nil
+}
+
+// runVariants fills in the runs of the variants. It goes seed by seed, so that an interruption leaves pairs.
+func (o runOptions) runVariants(ctx context.Context, variants []*variant, seeds []uint64) {
+	line := progress.New(o.Err)
+	defer line.Clear()
+	started := time.Now()
+	total := len(variants) * len(seeds)
+	var (
+		mu   sync.Mutex // guards done, line and the runs
+		done int
+	)
+	status := func() string {
+		return fmt.Sprintf("  %d of %d runs %s", done, total, progress.Left(time.Since(started), done, total))
+	}
+	line.Show(status)
+	var group errgroup.Group
+	group.SetLimit(o.parallel)
+	for i := 0; i < total && ctx.Err() == nil; i++ {
+		v := variants[i%len(variants)]
+		options := o
+		options.settings = v.Settings
+		group.Go(func() error {
+			summary := options.runUntraced(ctx, job{*v.scenario, v.File, seeds[i/len(variants)]})
+			if ctx.Err() != nil {
+				return nil
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			v.runs = append(v.runs, summary)
+			done++
+			line.Show(status)
+			return nil
+		})
+	}
+	_ = group.Wait() // a run's error is in its summary
+	for _, v := range variants {
+		slices.SortFunc(v.runs, func(a, b report.Summary) int { return cmp.Compare(a.Seed, b.Seed) })
+	}
+}
+
+// reportVariants prints and writes the comparison. It returns cmdline.ErrFailed if a run failed.
+func (o runOptions) reportVariants(variants []*variant, command string) error {
+	var columns []compare.Column
+	var warnings []string
+	for i, v := range variants {
+		columns = append(columns, columnOf(v.Name, v.runs))
+		warnings = append(warnings, v.warnings(variants[:i])...)
+	}
+	comparison, measured := compare.New(columns)
+	if measured {
+		o.printf("\n%s\n", comparison)
+	}
+	for _, warning := range warnings {
+		o.println(warning)
+	}
+	if !measured {
+		return errors.New("no run measured anything")
+	}
+	if err := comparison.Write(o.report, command, warnings); err != nil {
+		return fmt.Errorf("write the comparison: %w", err)
+	}
+	o.printf("To see the plots: xdg-open %s (CSV files are beside it)\n", text.ShellQuote(filepath.Join(o.report, "index.html")))
+	if slices.ContainsFunc(variants, func(v *variant) bool { return len(v.failed()) > 0 }) {
+		return cmdline.ErrFailed
+	}
+	return nil
+}
+
+func (v *variant) failed() []report.Summary {
+	return slices.DeleteFunc(slices.Clone(v.runs), func(s report.Summary) bool { return s.OK })
+}
+
+// warnings returns what the table does not show: runs that failed or exercised too little, and a variant that ran
+// exactly as an earlier one.
+func (v *variant) warnings(earlier []*variant) []string {
+	var all []string
+	if failed := v.failed(); len(failed) > 0 {
+		all = append(all, fmt.Sprintf("FAILED %s: %d of %d runs, such as seed %d: %s.\n  For its report: %s",
+			v.Name, len(failed), len(v.runs), failed[0].Seed, firstFailure(failed[0]), failed[0].Replay))
+	}
+	if i := slices.IndexFunc(v.runs, func(s report.Summary) bool { return len(s.Warnings) > 0 }); i >= 0 {
+		all = append(all, fmt.Sprintf("WARNING %s, seed %d: %s", v.Name, v.runs[i].Seed, v.runs[i].Warnings[0]))
+	}
+	sameRun := func(a, b report.Summary) bool { return a.Fingerprint != "" && a.Fingerprint == b.Fingerprint }
+	for _, other := range earlier {
+		if len(v.runs) > 0 && slices.EqualFunc(v.runs, other.runs, sameRun) {
+			return append(all, fmt.Sprintf("WARNING %s ran exactly as %s: what differs is unused or overridden",
+				v.Name, other.Name))
+		}
+	}
+	return all
+}
+
+func columnOf(name string, runs []report.Summary) compare.Column {
+	c := compare.Column{Name: name}
+	for _, s := range runs {
+		c.Runs = append(c.Runs, compare.Run{Seed: s.Seed, Values: s.Values})
+	}
+	return c
+}
+
+// printDistributions prints the distributions of the measures, for each file with several runs.
+func (o runOptions) printDistributions(all []report.Summary) {
+	for len(all) > 0 {
+		n := slices.IndexFunc(all, func(s report.Summary) bool { return s.File != all[0].File })
+		if n < 0 {
+			n = len(all)
+		}
+		if table := compare.Distributions(columnOf(all[0].Scenario, all[:n])); n > 1 && table != "" {
+			o.printf("\n%s", table)
+		}
+		all = all[n:]
+	}
+}
+
+// shellWords returns arguments as they are typed in a shell.
+func shellWords(args []string) string {
+	words := make([]string, len(args))
+	for i, arg := range args {
+		words[i] = text.ShellQuote(arg)
+	}
+	return strings.Join(words, " ")
+}

@@ -1,0 +1,76 @@
+// Package compare summarizes the measures of many runs, and compares variants of a scenario that ran on the same seeds.
+//
+//   - variants.go: the variants that files and settings stand for.
+//   - sample.go: quantiles and their confidence intervals; difference.go: the test of two samples.
+//   - text.go, csv.go, page.go: the output.
+package compare
+
+import (
+	"slices"
+
+	"tribune/scenarios/measure"
+)
+
+// A Run holds what one seed measured.
+type Run struct {
+	Seed   uint64
+	Values []measure.Value // none if the run ended without a result
+}
+
+// A Column holds the runs of one variant.
+type Column struct {
+	Name string
+	Runs []Run
+}
+
+// A row holds the values of one measure, in one zone or in the whole site.
+type row struct {
+	measure.Definition
+	zone    string
+	samples []sample // by column
+}
+
+// rowsOf returns a row for everything that any run measured.
+func rowsOf(columns []Column) []row {
+	var rows []row
+	zones := zonesOf(columns)
+	for _, d := range measure.Table() {
+		for _, zone := range zones {
+			r := row{Definition: d, zone: zone}
+			for _, c := range columns {
+				r.samples = append(r.samples, sampleOf(c.Runs, d.Name, zone))
+			}
+			if slices.ContainsFunc(r.samples, func(s sample) bool { return len(s) > 0 }) {
+				rows = append(rows, r)
+			}
+		}
+	}
+	return rows
+}
+
+// zonesOf returns "", which stands for the whole site, and the zones of all runs.
+func zonesOf(columns []Column) []string {
+	zones := []string{""}
+	for _, c := range columns {
+		for _, run := range c.Runs {
+			for _, v := range run.Values {
+				if !slices.Contains(zones, v.Zone) {
+					zones = append(zones, v.Zone)
+				}
+			}
+		}
+	}
+	return zones
+}
+
+// A Comparison compares each column with the first.
+type Comparison struct {
+	columns []Column
+	rows    []row
+}
+
+// New returns the comparison of columns, and reports whether any run measured anything.
+func New(columns []Column) (Comparison, bool) {
+	rows := rowsOf(columns)
+	return Comparison{columns, rows}, len(rows) > 0
+}

@@ -1,0 +1,104 @@
+package compare
+
+import (
+	"errors"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"tribune/evaluate/paper"
+	"tribune/scenarios/measure"
+)
+
+// Write writes the page, its plots and the CSV files into a directory. The page names the command that made the
+// comparison, and begins with the warnings.
+func (c Comparison) Write(dir, command string, warnings []string) error {
+	cells := c.cells()
+	report := paper.Report{Title: "Comparison of variants", Command: command}
+	report.Sections = []paper.Section{{
+		Name: "result", Title: "Result", Findings: warnings,
+		Tables: []paper.Table{{
+			Name: "table", Title: "Each variant against the first",
+			Head: cells[0], Rows: cells[1:], Note: strings.Join(c.notes(), " "),
+		}},
+	}}
+	plots := paper.Section{Name: "plots", Title: "Distributions"}
+	for _, d := range measure.Table() {
+		// A plot of an earlier comparison must not pass for one of this.
+		if err := os.Remove(filepath.Join(dir, string(d.Name)+".svg")); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		rows := slices.DeleteFunc(slices.Clone(c.rows), func(r row) bool { return r.Name != d.Name })
+		if largest(rows) > 0 {
+			plots.Figures = append(plots.Figures, c.figure(d, rows))
+		}
+	}
+	report.Sections = append(report.Sections, plots)
+	if err := report.Write(dir); err != nil {
+		return err
+	}
+	return errors.Join(
+		writeCSV(filepath.Join(dir, "runs.csv"), c.runRecords()),
+		writeCSV(filepath.Join(dir, "summary.csv"), c.summaryRecords()),
+	)
+}
+
+// largest returns the largest amount in rows, or 0.
+func largest(rows []row) float64 {
+	amount := 0.0
+	for _, r := range rows {
+		for _, o := range slices.Concat(r.samples...) {
+			amount = max(amount, o.Amount)
+		}
+	}
+	return amount
+}
+
+// axisUnit returns the unit of an axis that reaches up to an amount, and the factor that converts amounts to it.
+func axisUnit(u measure.Unit, largest float64) (name string, factor float64) {
+	switch {
+	case u == measure.Fraction:
+		return "%", 100
+	case u == measure.Seconds && largest < 1:
+		return "milliseconds", 1000
+	}
+	return string(u), 1
+}
+
+// figure plots the rows of one measure: for each zone and variant the median, and below it the runs.
+func (c Comparison) figure(d measure.Definition, rows []row) paper.Figure {
+	const (
+		blue, red, grey = 0, 1, 6 // in the palette of package paper
+		offset          = 0.15    // from the middle of a row
+	)
+	unit, factor := axisUnit(d.Unit, largest(rows))
+	f := paper.Figure{
+		Name: string(d.Name), Title: string(d.Name), Caption: "Shows " + d.Meaning + ".",
+		X: string(d.Name) + " (" + unit + ")", FromZero: true,
+	}
+	medians := paper.Line{Name: "median, with its 95 % confidence interval", Colour: blue}
+	exact := paper.Line{Name: "a run", Colour: grey}
+	bounds := paper.Line{Name: "a run with at least this value", Colour: red}
+	for _, r := range rows {
+		for i, s := range r.samples {
+			y := float64(len(f.Rows))
+			f.Rows = append(f.Rows, strings.TrimPrefix(r.zone+": "+c.columns[i].Name, ": "))
+			for _, o := range s {
+				line := &exact
+				if o.AtLeast {
+					line = &bounds
+				}
+				line.X = append(line.X, factor*o.Amount)
+				line.Y = append(line.Y, y+offset)
+			}
+			if low, high, ok := s.interval(); ok && !math.IsInf(high, 1) {
+				medians.Add(factor*s.median().Amount, y-offset, factor*low, factor*high)
+			}
+		}
+	}
+	f.Lines = slices.DeleteFunc([]paper.Line{medians, exact, bounds}, func(l paper.Line) bool { return len(l.X) == 0 })
+	return f
+}

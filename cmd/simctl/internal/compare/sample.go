@@ -1,0 +1,102 @@
+package compare
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sort"
+
+	"gonum.org/v1/gonum/stat/distuv"
+
+	"tribune/scenarios/measure"
+)
+
+const (
+	// level is the significance level of a test, and the chance that a confidence interval misses.
+	level = 0.05
+	// minSeeds is the size of the smallest sample that can reach the level.
+	minSeeds = 6
+)
+
+// An observation is a value with the seed of its run.
+type observation struct {
+	measure.Value
+	seed uint64
+}
+
+// upper returns the most that the true amount can be.
+func (o observation) upper() float64 {
+	if o.AtLeast {
+		return math.Inf(1)
+	}
+	return o.Amount
+}
+
+// A sample holds the values of the runs that have a measure, in ascending order.
+type sample []observation
+
+func sampleOf(runs []Run, name measure.Name, zone string) sample {
+	var s sample
+	for _, run := range runs {
+		results := measure.Results{Values: run.Values}
+		if v, ok := results.Get(name, zone); ok {
+			s = append(s, observation{v, run.Seed})
+		}
+	}
+	slices.SortFunc(s, func(a, b observation) int {
+		return cmp.Or(cmp.Compare(a.Amount, b.Amount), cmp.Compare(a.upper(), b.upper()), cmp.Compare(b.seed, a.seed))
+	})
+	return s
+}
+
+// upper returns the most that the true amount of rank i can be: the amount that it has if all lower bounds stand
+// for something that never happens.
+func (s sample) upper(i int) float64 {
+	exact := s.exact()
+	if i >= len(exact) {
+		return math.Inf(1)
+	}
+	return exact[i]
+}
+
+// exact returns the amounts that are not lower bounds.
+func (s sample) exact() []float64 {
+	var amounts []float64
+	for _, o := range s {
+		if !o.AtLeast {
+			amounts = append(amounts, o.Amount)
+		}
+	}
+	return amounts
+}
+
+// lowerBounds counts the values that are lower bounds.
+func (s sample) lowerBounds() int { return len(s) - len(s.exact()) }
+
+// percentile returns the value of the nearest rank. It is a lower bound if the lower bounds in s could raise it.
+// The sample must not be empty.
+func (s sample) percentile(p int) observation {
+	i := (p*len(s) - 1) / 100
+	o := s[i]
+	o.AtLeast = s.upper(i) > o.Amount
+	return o
+}
+
+func (s sample) median() observation { return s.percentile(50) }
+func (s sample) worst() observation  { return s.percentile(100) }
+
+// interval returns the confidence interval of the median, from order statistics: it assumes no distribution.
+// Lower bounds can make high infinite. With fewer than minSeeds values there is no interval.
+func (s sample) interval() (low, high float64, ok bool) {
+	n := len(s)
+	outside := sort.Search(n, func(k int) bool { return twoTailed(k, n) > level }) - 1 // values on either side
+	if outside < 0 {
+		return 0, 0, false
+	}
+	return s[outside].Amount, s.upper(n - 1 - outside), true
+}
+
+// twoTailed returns the probability that n tosses of a coin show one of its sides at most k times.
+func twoTailed(k, n int) float64 {
+	return min(1, 2*distuv.Binomial{N: float64(n), P: 0.5}.CDF(float64(k)))
+}

@@ -1,0 +1,106 @@
+package compare
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"tribune/sim/casefile"
+)
+
+// maxVariants limits the columns of a comparison.
+const maxVariants = 32
+
+// A Variant is a scenario file with one value for each setting.
+type Variant struct {
+	Name     string // what distinguishes it from the others
+	File     string
+	Settings []casefile.Setting
+}
+
+// Variants returns each file with each combination of values. The value of a setting lists its alternatives,
+// separated by commas.
+func Variants(files []string, settings []casefile.Setting) ([]Variant, error) {
+	var all []Variant
+	for _, file := range files {
+		v := Variant{File: file}
+		if len(files) > 1 {
+			v.Name = file
+		}
+		all = append(all, v)
+	}
+	for _, s := range settings {
+		if len(all) > maxVariants {
+			break
+		}
+		all = vary(all, s, shortKey(s.Key, settings))
+	}
+	switch {
+	case len(all) < 2:
+		return nil, errors.New("give two scenario files, or one and several values, as in -set agent.raft_multiplier=1,5")
+	case len(all) > maxVariants:
+		return nil, fmt.Errorf("the files and values make more than %d variants; compare fewer at a time", maxVariants)
+	}
+	return all, nil
+}
+
+// vary returns each variant with each alternative of a setting, which their names call label.
+func vary(variants []Variant, s casefile.Setting, label string) []Variant {
+	var all []Variant
+	values := alternatives(s.Value)
+	for _, parent := range variants {
+		for _, value := range values {
+			v := parent
+			v.Settings = append(slices.Clone(v.Settings), casefile.Setting{Key: s.Key, Value: value})
+			if len(values) > 1 {
+				v.Name = strings.TrimSpace(v.Name + " " + label + "=" + value)
+			}
+			all = append(all, v)
+		}
+	}
+	return all
+}
+
+// shortKey returns the last part of a key, or the whole key if another one ends alike.
+func shortKey(key string, settings []casefile.Setting) string {
+	last := key[strings.LastIndex(key, ".")+1:]
+	for _, s := range settings {
+		if s.Key != key && strings.HasSuffix(s.Key, last) {
+			return key
+		}
+	}
+	return last
+}
+
+// alternatives splits a list of YAML values at the commas outside brackets and quotation marks.
+func alternatives(list string) []string {
+	var (
+		values  []string
+		start   int
+		depth   int
+		quote   rune // the open quotation mark
+		escaped bool
+	)
+	for i, r := range list {
+		switch {
+		case escaped:
+			escaped = false
+		case quote != 0:
+			escaped = quote == '"' && r == '\\'
+			if r == quote {
+				quote = 0
+			}
+		case r == '"' || r == '\'':
+			quote = r
+		case r == '[' || r == '{':
+			depth++
+		case r == ']' || r == '}':
+			depth--
+		case r == ',' && depth == 0:
+			values = append(values, strings.TrimSpace(list[start:i]))
+			start = i + 1
+		}
+	}
+	return append(values, strings.TrimSpace(list[start:]))
+}
