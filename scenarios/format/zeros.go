@@ -7,7 +7,7 @@ import (
 )
 
 // given reports whether the file has a value at a path.
-func (c *checker) given(path string) bool { return c.lines[path] > 0 }
+func (c *checker) given(path string) bool { return c.lines[path] != 0 }
 
 // readZeros handles the keys for which a Scenario cannot tell 0 from a missing value.
 func (c *checker) readZeros() {
