@@ -31,6 +31,8 @@ func Build(r Run, dir string, recording io.Reader) (page.Data, error) {
 			dc := spec.DatacenterOf(node)
 			return spec.DatacenterName(dc) + " · " + all[dc].Region
 		}
+	} else {
+		p.Group = r.Plan.Scenario.ZoneOf
 	}
 	for _, f := range result.Faults {
 		p.Faults = append(p.Faults, page.Injection{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes,
