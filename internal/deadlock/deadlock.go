@@ -18,7 +18,7 @@ type Kind int
 
 // The kinds of findings.
 const (
-	Crash Kind = iota // a panic, a fatal error or a data race; this package finds none itself
+	Crash Kind = iota // a panic, a fatal error, an exit or a data race; this package finds none itself
 	Lock              // a wait for a lock
 	Leak              // any other wait that is not one for work
 	Idle              // a wait to receive, or for a condition, like that of a worker without work
@@ -26,11 +26,13 @@ const (
 
 // A Finding is a defect at one place of a program.
 type Finding struct {
-	Kind    Kind
-	Place   string   // equal for the same defect in other goroutines and runs
-	Label   string   // of one of the goroutines, see detrt.Label
-	Summary string   // one line
-	Details []string // further lines
+	Kind      Kind
+	Place     string       // equal for the same defect in other goroutines and runs
+	Sites     []detrt.Site // those that Place stands for
+	Goroutine uint64       // the ID of one of those that wait
+	Label     string       // of that goroutine, see detrt.Label
+	Summary   string       // one line
+	Details   []string     // further lines
 }
 
 // String returns the summary, and the details on indented lines.
@@ -93,7 +95,8 @@ func Find(waiters []detrt.Waiter, proven []uint64) (all []Finding) {
 	for _, w := range waiters {
 		if kind, ok := KindOf(w); ok && kind != Lock && p.proven[w.ID] && !described[w.ID] && w.Site.File != "" {
 			all = append(all, Finding{
-				Kind: kind, Place: place(w.Site), Label: w.Label, Summary: fmt.Sprintf("%v waits forever %s", w.Goroutine, wait(w)),
+				Kind: kind, Place: place(w.Site), Sites: []detrt.Site{w.Site}, Goroutine: w.ID, Label: w.Label,
+				Summary: fmt.Sprintf("%v waits forever %s", w.Goroutine, wait(w)),
 			})
 		}
 	}
@@ -156,19 +159,23 @@ func (p process) isStuck(c cause) bool {
 
 func (p process) describe(c cause) Finding {
 	w, h := c[0].waiter, c[0].holder
-	f := Finding{Kind: Lock, Label: w.Label, Place: "held " + place(h.Site)}
+	f := Finding{Kind: Lock, Goroutine: w.ID, Label: w.Label, Place: "held " + place(h.Site), Sites: []detrt.Site{h.Site}}
 	var places, waits []string
+	var sites []detrt.Site
 	for _, l := range c {
 		f.Details = append(f.Details, p.describeLink(l))
+		sites = append(sites, l.waiter.Site)
 		places, waits = append(places, place(l.waiter.Site)), append(waits, l.waiter.Site.String())
 	}
 	switch holder, alive := p.byID[h.ID]; {
 	case c.isCycle():
 		slices.Sort(places)
 		slices.Sort(waits)
+		f.Sites = sites
 		f.Place = strings.Join(slices.Compact(places), " ")
 		f.Summary = "deadlock at " + strings.Join(slices.Compact(waits), " and ")
 	case h.ID == 0:
+		f.Sites = sites
 		f.Place, f.Summary = place(w.Site), fmt.Sprint("deadlock at ", w.Site)
 	case !alive:
 		f.Summary = fmt.Sprintf("the lock taken at %v is never released", h.Site)
