@@ -41,7 +41,7 @@ func TestBadInputStatus(t *testing.T) {
 		{"clean", "x"},
 		{"test", "-seeds", "0"},
 		{"test", "-date", "1999-01-01"},
-		{"test", "-cover"},
+		{"test", "-bench", "."},
 		{"test", "-run", "("},
 		{"test", "-p", "0"},
 		{"test", "test.go"},

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -26,8 +27,8 @@ const testAbout = `Runs the tests of Go packages, unmodified, in virtual time. E
 runs under each seed on a simulated machine of its own. The seed chooses the
 order of goroutines and small delays, and repeats a run exactly. The packages
 are those of go test, also of dependencies; arguments after -args go to the test
-binary. No file is changed. A test that needs a command, C code or another host
-is reported as not simulated.`
+binary. A test that needs a command, C code or another host is reported as not
+simulated, and runs only with -fallback.`
 
 type testOptions struct {
 	gotest.Options
@@ -104,6 +105,8 @@ func parseTestOptions(args, goFlags []string) (o testOptions, err error) {
 	date := f.String("date", "", "`DATE` on the machine's clock, such as 2030-01-31 (default: tomorrow)")
 	f.BoolVar(&o.Stress, "stress", false, "add the pauses and slow disks of a crowded machine, other times of day, and tests that share a process")
 	f.BoolVar(&o.Strict, "strict", false, "fail a test that leaves a deadlock, a stuck goroutine or a panic behind")
+	f.BoolVar(&o.Accept, "accept", false, "add what -strict would fail to "+gotest.AcceptedFile+" in the module's root")
+	f.BoolVar(&o.Fallback, "fallback", false, "run the tests that are not simulated once with go test, on the real machine")
 	f.BoolVar(&o.explain, "explain", false, "show the smallest interleaving with which one test fails under one seed")
 	f.BoolVar(&o.debug, "debug", false, "open one test under one seed in the debugger")
 	f.StringVar(&o.do, "do", "", "`COMMANDS`: like -debug, but run these, separated by semicolons, and exit")
@@ -124,6 +127,16 @@ func parseTestOptions(args, goFlags []string) (o testOptions, err error) {
 	f.Bool("short", false, "tell long tests to shorten their run")
 	count := f.Uint("count", 1, "run each test `N` times under each seed, in one process")
 	parallel := f.Uint("parallel", gotest.DefaultParallel, "run up to `N` parallel subtests at a time")
+	o.CPUs, _ = gotest.ParseCPUs(os.Getenv("GOMAXPROCS")) // Go ignores an invalid value too
+	f.Func("cpu", "`LIST` of the numbers of CPUs that tests see (default: $GOMAXPROCS, or else the seed chooses)",
+		func(list string) (err error) {
+			o.CPUs, err = gotest.ParseCPUs(list)
+			return err
+		})
+	cover := f.Bool("cover", false, "measure the coverage of all seeds together")
+	f.StringVar(&o.Cover.Mode, "covermode", "", "`MODE` of -cover: set, count or atomic")
+	f.StringVar(&o.Cover.Packages, "coverpkg", "", "measure the coverage of the packages that match `PATTERNS`, separated by commas")
+	f.StringVar(&o.Cover.Profile, "coverprofile", "", "write the coverage profile to `FILE`")
 	f.BoolVar(&o.Race, "race", false, "enable the race detector")
 	f.StringVar(&o.Tags, "tags", "", "build `TAGS`, separated by commas")
 	buildFlags := []string{"asmflags", "gcflags", "ldflags", "mod", "modfile", "pgo"}
@@ -142,7 +155,7 @@ func parseTestOptions(args, goFlags []string) (o testOptions, err error) {
 	if i := slices.IndexFunc(args, func(arg string) bool { return arg == "-args" || arg == "--args" }); i >= 0 {
 		args, o.Trailer, o.Args = args[:i], args[i:], args[i+1:]
 	}
-	if o.Packages, err = cmdline.Parse(f, args); err != nil {
+	if o.Packages, err = cmdline.Parse(f, withoutTestPrefix(args)); err != nil {
 		return o, explainTestFlag(err)
 	}
 	if !strings.Contains(*seeds, "..") {
@@ -160,6 +173,12 @@ func parseTestOptions(args, goFlags []string) (o testOptions, err error) {
 	if _, err := strconv.ParseInt(o.Shuffle, 10, 64); err != nil && !slices.Contains([]string{"", "on", "off"}, o.Shuffle) {
 		return o, fmt.Errorf("%w: -shuffle %q: give on, off or a number", cmdline.ErrInput, o.Shuffle)
 	}
+	if *cover || o.Cover != (gotest.Coverage{}) {
+		if o.Cover.Mode, err = coverMode(o.Cover.Mode, o.Race); err != nil {
+			return o, err
+		}
+		o.Flags = append(o.Flags, "-covermode="+o.Cover.Mode)
+	}
 	o.Program = cmdline.Invocation(os.Args[0])
 	o.Tags = strings.Join(strings.Fields(o.Tags), ",")
 	o.Overtime = true
@@ -176,11 +195,35 @@ func parseTestOptions(args, goFlags []string) (o testOptions, err error) {
 		case slices.Contains([]string{"short", "count", "parallel", "fullpath"}, given.Name):
 			o.Args = append([]string{"-test." + word[1:]}, o.Args...)
 			fallthrough
-		case slices.Contains([]string{"stress", "strict", "timeout", "race", "tags"}, given.Name):
+		case slices.Contains([]string{"stress", "strict", "timeout", "race", "tags", "coverpkg"}, given.Name):
 			o.Flags = append(o.Flags, strings.TrimSuffix(word, "=true"))
 		}
 	})
 	return o, err
+}
+
+// withoutTestPrefix turns flags such as -test.run, which go test accepts and tools use, into their short forms.
+func withoutTestPrefix(args []string) []string {
+	args = slices.Clone(args)
+	for i, arg := range args {
+		if strings.HasPrefix(arg, "-test.") || strings.HasPrefix(arg, "--test.") {
+			args[i] = strings.Replace(arg, "test.", "", 1)
+		}
+	}
+	return args
+}
+
+// coverMode checks -covermode, and applies the default of go test.
+func coverMode(mode string, race bool) (string, error) {
+	switch {
+	case !slices.Contains([]string{"", "set", "count", "atomic"}, mode):
+		return "", fmt.Errorf("%w: -covermode %q: give set, count or atomic", cmdline.ErrInput, mode)
+	case !race:
+		return cmp.Or(mode, "set"), nil
+	case mode == "set", mode == "count":
+		return "", fmt.Errorf("%w: -covermode must be atomic with -race", cmdline.ErrInput)
+	}
+	return "atomic", nil
 }
 
 // parseTestDate parses -date. The default is tomorrow, so that certificates that were made today are valid.
@@ -212,7 +255,8 @@ func (b *buildSwitch) Set(value string) error {
 
 // applyGoFlags sets the flags among the words of GOFLAGS that simctl handles in place of the go command.
 func applyGoFlags(f *flag.FlagSet, words []string) error {
-	handled := strings.Fields("count failfast fullpath json p parallel race run short shuffle skip tags timeout v")
+	handled := strings.Fields("count cover covermode coverpkg coverprofile cpu " +
+		"failfast fullpath json p parallel race run short shuffle skip tags timeout v")
 	for _, word := range words {
 		name, value, hasValue := strings.Cut(strings.TrimPrefix(strings.TrimLeft(word, "-"), "test."), "=")
 		if !slices.Contains(handled, name) {
@@ -238,7 +282,7 @@ func explainTestFlag(err error) error {
 	switch {
 	case !unknown:
 		return err
-	case slices.ContainsFunc([]string{"bench", "cover", "cpu", "fuzz", "profile", "trace"}, measures):
+	case slices.ContainsFunc([]string{"bench", "fuzz", "profile", "trace"}, measures):
 		return fmt.Errorf("%w: -%s does not work in the simulation; use go test", cmdline.ErrInput, name)
 	case slices.Contains(others, name):
 		return fmt.Errorf("%w: simctl test does not have the flag -%s of go test; leave it out", cmdline.ErrInput, name)

@@ -15,6 +15,11 @@ func TestFlagsOfGoTest(t *testing.T) {
 		{goFlags: "-count=x", err: "-count=x in GOFLAGS"},
 		{args: "-shuffle yes", err: "give on, off or a number"},
 		{args: "-exec sudo", err: "does not have the flag -exec of go test"},
+		{args: ". -test.short --test.count 2 .", binary: "-test.short=true -test.count=2"},
+		{args: "-cpu 1,0", err: "give numbers from 1"},
+		{args: "-covermode all", err: "give set, count or atomic"},
+		{args: "-race", goFlags: "-covermode=set", err: "must be atomic"},
+		{args: "-cpuprofile x", err: "does not work in the simulation"},
 		{args: "-update", err: "after -args"},
 	} {
 		o, err := parseTestOptions(strings.Fields(c.args), strings.Fields(c.goFlags))

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"tribune"
+	"tribune/cmd/simctl/internal/testrt"
 	"tribune/sim/detrt"
 	"tribune/sim/launch"
 	"tribune/sim/overlay"
@@ -38,16 +39,16 @@ func (s *Suite) build(p *pkg) (string, error) {
 		return strings.HasPrefix(setting, "asynctimerchan=")
 	})
 	o := launch.Options{
-		Package: p.path, Test: true, Tags: s.o.Tags, Flags: slices.Concat(compilerFlags, s.o.BuildFlags),
+		Package: p.path, Test: true, Tags: s.o.Tags, Flags: slices.Concat(compilerFlags, s.o.BuildFlags, s.coverFlags),
 		Variables: map[string]string{
 			detrt.EagerRoots: detrt.StandardRoots, "runtime.godebugDefault": strings.Join(godebug, ","),
 		},
-		Patches: append(patches, testingPatches...), StockLibraries: true, Progress: s.line,
+		Patches: slices.Concat(patches, testrt.Patches(), testingPatches), StockLibraries: true, Progress: s.line,
 	}
 	if strings.Contains(p.godebug, "asynctimerchan=1") {
 		o.Variables[detrt.OldTimers] = "1"
 	}
-	if p.inMain { // the root of a workspace need not be in a module
+	if p.mainModule != "" { // the root of a workspace need not be in a module
 		o.Dir = p.dir
 	}
 	if s.o.Race {
@@ -83,12 +84,23 @@ func simulatorPatches() (patches []overlay.Patch, err error) {
 
 import (
 	"testing"
+	_ "unsafe"
 
 	"`+root+`cmd/simctl/internal/testbed"
 	"`+root+`sim/detrt"
 )
 
-func init() { detrt.Host(func(main func()) { testbed.Host(main, testing.SimOmit) }) }
+//go:linkname simSetCPUs runtime.simSetCPUs
+func simSetCPUs(n int)
+
+func install(h testbed.Hooks) {
+	simSetCPUs(h.CPUs)
+	testing.SimOmitted = h.Omitted
+	testing.SimMayLogLate = h.MayLogLate
+	testing.SimCovered = h.Covered
+}
+
+func init() { detrt.Host(func(main func()) { testbed.Host(main, install) }) }
 `)
 	return append(patches, overlay.Patch{
 		Name: "share-nothing", Why: "the test's libraries are initialized only in its process, see detrt.EagerRoots",
@@ -102,25 +114,42 @@ var testingPatches = []overlay.Patch{
 		Name: "start", Why: "only the generated package main imports this package",
 		File: "testing/internal/testdeps/tribune.go", New: "package testdeps\n\nimport _ \"" + root + "cmd/simctl/start\"\n",
 	},
-	declareNotify("testing"),
-	declareNotify("testing/synctest"),
 	{
-		Name: "begin", Why: "labels the goroutines of each test, and skips those of testbed.Spec.Omitted",
-		File: "testing/tribune_begin.go", New: `package testing
+		Name: "hooks", Why: "the variables for testbed.Hooks, and the functions that the following patches call",
+		File: "testing/tribune.go", New: `package testing
 
-import _ "unsafe"
+import (
+	"os"
+	_ "unsafe"
+)
+
+//go:linkname simNotify runtime.simNotify
+func simNotify(function string)
 
 //go:linkname simSetLabel runtime.simSetLabel
 func simSetLabel(label string)
 
-var simOmitted map[string]string
+var (
+	SimOmitted    map[string]string
+	SimMayLogLate func() bool
+	SimCovered    func(profile []byte)
+)
 
-func SimOmit(reasons map[string]string) { simOmitted = reasons }
+func simReportCoverage() {
+	profile, err := os.ReadFile(*coverProfile)
+	if err != nil {
+		panic(err)
+	}
+	SimCovered(profile)
+}
 
 func simBegin(t *T) {
+	if t.isSynctest {
+		return
+	}
 	simSetLabel(t.name)
 	simNotify("testing.tRunner " + t.name)
-	if reason, ok := simOmitted[t.name]; ok {
+	if reason, ok := SimOmitted[t.name]; ok {
 		t.Output().Write([]byte("not simulated: " + reason + "\n"))
 		t.SkipNow()
 	}
@@ -128,8 +157,8 @@ func simBegin(t *T) {
 `,
 	},
 	{
-		Name: "testing.tRunner", Why: "see begin", File: "testing/testing.go",
-		Old: "\n\tfn(t)\n", New: "\n\tsimBegin(t)\n\tfn(t)\n",
+		Name: "testing.tRunner", Why: "labels the goroutines of each test, and skips those of testbed.Spec.Omitted",
+		File: "testing/testing.go", Old: "\n\tfn(t)\n", New: "\n\tsimBegin(t)\n\tfn(t)\n",
 	},
 	{
 		Name: "testing.Fail", Why: "see detrt.Notice", File: "testing/testing.go",
@@ -137,7 +166,16 @@ func simBegin(t *T) {
 	},
 	{
 		Name: "late-log", Why: "T.Log would panic in a process that runs on, but does not while go test runs further tests",
-		File: "testing/testing.go", Old: "\t\tif !parent.done {\n", New: "\t\tif !parent.done || parent.parent == nil {\n",
+		File: "testing/testing.go", Old: "\t\tif !parent.done {\n",
+		New: "\t\tif !parent.done || parent.parent == nil && SimMayLogLate() {\n",
+	},
+	{
+		Name: "coverage", Why: "the profile would stay on the simulated disk",
+		File: "testing/testing.go", Old: "\t\tcoverReport()\n", New: "\t\tcoverReport()\n\t\tsimReportCoverage()\n",
+	},
+	{
+		Name: "coverage-percent", Why: "only the coverage of all runs together is of interest",
+		File: "testing/internal/testdeps/deps.go", Old: "Covered, os.Stdout,", New: "Covered, io.Discard,",
 	},
 	{
 		Name: "parallel", Why: "with one CPU no tests would run in parallel, and Ginkgo refuses the flag",
@@ -155,24 +193,10 @@ func simBegin(t *T) {
 	},
 	notify("testing/allocs.go", "func AllocsPerRun(runs int, f func()) (avg float64) {\n", "testing.AllocsPerRun"),
 	notify("testing/benchmark.go", "func Benchmark(f func(b *B)) BenchmarkResult {\n", "testing.Benchmark"),
-	notify("testing/synctest/synctest.go", "func Test(t *testing.T, f func(*testing.T)) {\n", "synctest.Test"),
 }
 
 // continues is the statement with which T.Parallel reports that a test continues.
 const continues = `t.chatty.Updatef(t.name, "=== CONT  %s\n", t.name)` + "\n"
-
-func declareNotify(pkg string) overlay.Patch {
-	return overlay.Patch{
-		Name: "notify in " + pkg, Why: "gives the package the runtime's function", File: pkg + "/tribune.go",
-		New: "package " + path.Base(pkg) + `
-
-import _ "unsafe"
-
-//go:linkname simNotify runtime.simNotify
-func simNotify(function string)
-`,
-	}
-}
 
 // notify returns a patch that reports the calls of a function to package testbed.
 func notify(file, header, function string) overlay.Patch {

@@ -6,9 +6,12 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"tribune/cmd/simctl/internal/testrt"
+	"tribune/sim/detrt"
 	"tribune/sim/launch"
 	"tribune/sim/overlay"
 )
@@ -20,7 +23,17 @@ func TestTestingPatchesFit(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, goroot := range append(filepath.SplitList(os.Getenv("TRIBUNE_GOROOTS")), selected) {
-		if err := overlay.Fit(overlay.Roots{GoVersion: goroot, GOROOT: goroot}, testingPatches); err != nil {
+		text, err := os.ReadFile(filepath.Join(goroot, "VERSION"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		version, _, _ := strings.Cut(string(text), "\n")
+		patches, err := detrt.Patches(version)
+		if err != nil {
+			t.Fatal(err)
+		}
+		patches = slices.Concat(patches, testrt.Patches(), testingPatches)
+		if err := overlay.Fit(overlay.Roots{GoVersion: version, GOROOT: goroot}, patches); err != nil {
 			t.Error(err)
 		}
 	}

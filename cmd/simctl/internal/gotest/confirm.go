@@ -97,7 +97,10 @@ func (s *Suite) findNeeds(ctx context.Context, b *batch, v *verdict, failure *ou
 	}
 	// The cheap trials come first: most failures are flakes, or have nothing to do with other tests.
 	needs := predecessors(ctx, b, v, failure)
-	if len(needs) == 0 || s.canPass(ctx, v, failure, 2) || !passes(needs, 1) || s.canPass(ctx, v, failure, enoughSeeds) {
+	if len(needs) == 0 || !failure.hangsSlowly() && s.canPass(ctx, v, failure, 2) {
+		return nil
+	}
+	if !passes(needs, 1) || s.canPass(ctx, v, failure, enoughSeeds) {
 		return nil
 	}
 	for size := len(needs) / 2; size > 0; size /= 2 {

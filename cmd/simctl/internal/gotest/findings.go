@@ -25,9 +25,11 @@ func (p *parser) crash() []deadlock.Finding {
 	switch kind, _, _ := strings.Cut(f.Summary, ": "); kind {
 	case "data race":
 		f.Place = signature(f.Summary)
+		_, f.Sites = raceAccesses(p.events[p.failure:])
 	case "panic", "fatal error":
 		f.Place = f.Summary
 		if place := innermostCall(p.events[p.failure:]); place != "" {
+			f.Sites = []detrt.Site{parseSite(place)}
 			f.Place, f.Summary = "crash "+place, f.Summary+", at "+path.Base(place)
 		}
 	default: // a limit of the simulator

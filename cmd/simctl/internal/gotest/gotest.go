@@ -6,6 +6,7 @@
 //   - judge.go: the result of a run; confirm.go: whether a failure counts; verdict.go: the result of a test.
 //   - text.go, json.go: the reports; inspect.go: the debugger and the report page.
 //   - findings.go: what goes wrong after a test; explain.go, switches.go: the smallest interleaving that fails.
+//   - accept.go, functions.go: the findings that a module accepts; cover.go: coverage; fallback.go: the real go test.
 package gotest
 
 import (
@@ -14,6 +15,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -34,11 +37,15 @@ type Options struct {
 	Tags       string
 	Race       bool
 	BuildFlags []string // other flags of the go command
+	Cover      Coverage
 
 	Seeds    []uint64 // consecutive
 	Date     time.Time
 	Stress   bool
 	Strict   bool          // findings after a test fail it
+	Accept   bool          // add those findings to the AcceptedFile
+	Fallback bool          // go test runs the tests that are not simulated
+	CPUs     []int         // as -cpu of go test; nil: the seed chooses
 	Timeout  time.Duration // of each run, in virtual time; 0: the longest possible
 	Overtime bool          // see testbed.Spec
 	Args     []string      // for the test binary
@@ -47,11 +54,19 @@ type Options struct {
 	FailFast bool
 	Verbose  bool
 	JSON     bool
-	// A command that repeats a run begins with Program, has Flags apart from -seeds, -date and -run, and ends with the
+	// A command that repeats a run begins with Program, has Flags apart from -seeds, -date, -cpu and -run, and ends with the
 	// package and Trailer.
 	Program        string
 	Flags, Trailer []string
 }
+
+// goFlags returns the flags of the go command that select and compile the code.
+func (o Options) goFlags() []string {
+	return append([]string{"-tags=" + o.Tags, fmt.Sprint("-race=", o.Race)}, o.BuildFlags...)
+}
+
+// errSetup marks the failure of a test binary that runs no test.
+var errSetup = errors.New("an initializer or TestMain fails")
 
 // ErrFailed reports that a test failed or did not build. The report has the details.
 var ErrFailed = errors.New("a test failed")
@@ -62,15 +77,17 @@ type reporter interface {
 	firstFailure(p *pkg, o *outcome) // of a test, while its other seeds still run
 	test(v *verdict)
 	endPackage(p *pkg, t tally, elapsed time.Duration)
-	summary(all []*verdict)
+	summary(all []*verdict, remarks string)
 }
 
 // A Suite is a set of tests.
 type Suite struct {
-	o        Options
-	packages []*pkg
-	machine  machine
-	line     *progress.Line
+	o          Options
+	packages   []*pkg
+	machine    machine
+	line       *progress.Line
+	accepted   []*acceptList
+	coverFlags []string // for the go command
 
 	finished, runs atomic.Int64
 }
@@ -85,25 +102,33 @@ func Load(ctx context.Context, o Options, line *progress.Line) (*Suite, error) {
 	if s.packages, err = listPackages(ctx, o); err != nil {
 		return nil, err
 	}
+	if s.coverFlags, err = o.Cover.buildFlags(ctx, o.goFlags()); err != nil {
+		return nil, err
+	}
+	if err := s.writeProfile(); err != nil { // a wrong path must not show only after all runs
+		return nil, err
+	}
+	if err := s.loadAccepted(ctx); err != nil {
+		return nil, err
+	}
 	s.machine, err = describeMachine(ctx)
 	return s, err
 }
 
 // batch is the work on one package.
 type batch struct {
-	pkg        *pkg
-	built      chan struct{} // closed when pkg.binary or pkg.err is set
-	start      time.Time
-	verdicts   []*verdict
-	failures   chan *outcome // the first of each test; it has room for all
-	shared     []uint64      // see sharedSeeds
-	sharedDone chan struct{} // closed after their runs
+	pkg      *pkg
+	built    chan struct{} // closed when pkg.binary or pkg.err is set
+	start    time.Time
+	verdicts []*verdict
+	running  sync.WaitGroup
+	failures chan *outcome // the first of each test; it has room for all
+	settled  chan struct{} // closed when the verdicts can no longer change
 }
 
 func (s *Suite) newBatch(p *pkg) *batch {
 	b := &batch{
-		pkg: p, built: make(chan struct{}), failures: make(chan *outcome, len(p.tests)),
-		shared: s.sharedSeeds(p), sharedDone: make(chan struct{}),
+		pkg: p, built: make(chan struct{}), failures: make(chan *outcome, len(p.tests)), settled: make(chan struct{}),
 	}
 	for _, t := range p.tests {
 		b.verdicts = append(b.verdicts, newVerdict(p, t, len(s.o.Seeds)))
@@ -111,20 +136,12 @@ func (s *Suite) newBatch(p *pkg) *batch {
 	return b
 }
 
-func (s *Suite) runsOf(b *batch) int64 { return int64(len(b.verdicts)*len(s.o.Seeds) + len(b.shared)) }
+func (s *Suite) runsOf(b *batch) int64 { return int64(len(b.verdicts) * len(s.o.Seeds)) }
 
 func (b *batch) record(v *verdict, o *outcome) {
 	if v.add(o) {
 		b.failures <- o
 	}
-}
-
-// final returns a channel that is closed when a verdict can no longer change.
-func (b *batch) final(v *verdict) <-chan struct{} {
-	if len(b.shared) > 0 {
-		return b.sharedDone
-	}
-	return v.done
 }
 
 // Run runs all tests under all seeds, and writes the report to out.
@@ -150,28 +167,20 @@ func (s *Suite) reportTo(ctx context.Context, r reporter) error {
 	err := s.collect(r, batches, cancel, ended)
 	cancel()
 	<-ended
-	return cmp.Or(ctx.Err(), err)
+	return cmp.Or(ctx.Err(), s.writeProfile(), err)
 }
 
 // dispatch builds each package, and makes its runs.
 func (s *Suite) dispatch(ctx context.Context, batches []*batch) {
 	var workers errgroup.Group
 	workers.SetLimit(s.o.Workers)
-	wait := func() { _ = workers.Wait() } // they return no errors
-	defer wait()
+	defer func() { _ = workers.Wait() }() // they return no errors
+	var settling sync.WaitGroup
+	defer settling.Wait()
 	for _, b := range batches {
 		p := b.pkg
-		start := func(seeds []uint64, run func(seed uint64)) {
-			for i := 0; i < len(seeds) && ctx.Err() == nil; i++ {
-				workers.Go(func() error {
-					run(seeds[i])
-					s.showProgress(p)
-					return nil
-				})
-			}
-		}
-		if p.err == nil && len(p.tests) > 0 && p.refused == "" && ctx.Err() == nil {
-			p.binary, p.err = s.build(p)
+		if p.err == nil && p.refused == "" && ctx.Err() == nil {
+			p.err = s.prepare(ctx, p)
 		}
 		if ctx.Err() != nil {
 			return
@@ -180,26 +189,83 @@ func (s *Suite) dispatch(ctx context.Context, batches []*batch) {
 		close(b.built)
 		if p.err != nil {
 			s.runs.Add(-s.runsOf(b))
+			close(b.settled)
 			continue
 		}
 		for _, v := range b.verdicts {
-			start(s.o.Seeds, func(seed uint64) { s.runAlone(ctx, b, v, seed) })
+			s.start(ctx, &workers, b, s.o.Seeds, func(seed uint64) { s.runAlone(ctx, b, v, seed) })
 		}
-		if len(b.shared) == 0 {
-			continue
+		settling.Go(func() { s.settle(ctx, &workers, b) })
+	}
+}
+
+// prepare builds a package. As with go test, one without tests to run must compile too, and its TestMain must succeed.
+func (s *Suite) prepare(ctx context.Context, p *pkg) (err error) {
+	if !p.hasFiles { // go test only compiles it
+		output, err := s.goTest(ctx, p, append(s.o.goFlags(), "-json=false", p.path))
+		if err != nil {
+			diagnostics, _, _ := strings.Cut(output, "FAIL\t")
+			return fmt.Errorf("%w\n%s", err, diagnostics)
 		}
-		if wait(); ctx.Err() != nil {
+		return nil
+	}
+	if p.binary, err = s.build(p); err != nil || len(p.tests) > 0 {
+		return err
+	}
+	o := s.run(ctx, p, test{name: "TestMain", run: "^$"}, s.o.Seeds[0])
+	p.coverage.add(o.coverage)
+	if o.status == failed && o.excuse == nil {
+		return fmt.Errorf("%w: %s", errSetup, o.message)
+	}
+	return nil
+}
+
+// start begins a run for each seed, as workers become free.
+func (s *Suite) start(ctx context.Context, workers *errgroup.Group, b *batch, seeds []uint64, run func(seed uint64)) {
+	for _, seed := range seeds {
+		if ctx.Err() != nil {
 			return
 		}
-		all, members := s.group(b)
-		start(b.shared, func(seed uint64) { s.runTogether(ctx, b, all, members, seed) })
-		wait()
-		close(b.sharedDone)
+		b.running.Add(1)
+		workers.Go(func() error {
+			defer b.running.Done()
+			run(seed)
+			s.showProgress(b.pkg)
+			return nil
+		})
+	}
+}
+
+// settle makes the runs that follow those of each test alone.
+func (s *Suite) settle(ctx context.Context, workers *errgroup.Group, b *batch) {
+	then := func(seeds []uint64, run func(seed uint64)) {
+		s.runs.Add(int64(len(seeds)))
+		s.start(ctx, workers, b, seeds, run)
+		b.running.Wait()
+	}
+	together := func(seeds []uint64, shuffle string) {
+		all, members := s.group(b, shuffle)
+		then(seeds, func(seed uint64) { s.runTogether(ctx, b, all, members, seed) })
+	}
+	b.running.Wait()
+	if ctx.Err() != nil {
+		return
+	}
+	together(s.orderedSeeds(b), "")
+	together(s.shuffledSeeds(b.pkg), cmp.Or(s.o.Shuffle, "on"))
+	if s.o.Fallback {
+		then(s.o.Seeds[:1], func(uint64) { s.fallBack(ctx, b) })
+	}
+	if ctx.Err() == nil {
+		close(b.settled)
 	}
 }
 
 // runAlone runs a test under a seed, and records the outcome.
 func (s *Suite) runAlone(ctx context.Context, b *batch, v *verdict, seed uint64) {
+	if v.dropsSeed(seed) {
+		return
+	}
 	o := s.run(ctx, b.pkg, v.test, seed)
 	if ctx.Err() != nil {
 		return
@@ -208,6 +274,8 @@ func (s *Suite) runAlone(ctx context.Context, b *batch, v *verdict, seed uint64)
 		o = s.confirm(ctx, b, v, o)
 	}
 	if o != nil {
+		b.pkg.coverage.add(o.coverage)
+		o.coverage = ""
 		b.record(v, o)
 		v.countSeed()
 	}
@@ -222,6 +290,7 @@ func (s *Suite) showProgress(p *pkg) {
 // one. Of the tests that an interruption leaves unfinished, those that have failed are reported.
 func (s *Suite) collect(r reporter, batches []*batch, stop func(), ended <-chan struct{}) (err error) {
 	var all []*verdict
+	settled := 0
 	for _, b := range batches {
 		select {
 		case <-b.built:
@@ -232,14 +301,15 @@ func (s *Suite) collect(r reporter, batches []*batch, stop func(), ended <-chan 
 		}
 		r.beginPackage(b.pkg)
 		var t tally
-		complete := true
+		complete := s.await(r, b, stop, ended)
+		if complete && b.pkg.err == nil {
+			settled++
+		}
 		for _, v := range b.verdicts {
 			if b.pkg.err != nil {
 				break
 			}
-			s.await(r, b, v, stop, ended)
 			if v.ran < v.seeds && len(v.failures) == 0 {
-				complete = false
 				continue
 			}
 			r.test(v)
@@ -259,24 +329,37 @@ func (s *Suite) collect(r reporter, batches []*batch, stop func(), ended <-chan 
 		}
 	}
 	s.line.Clear()
-	r.summary(all)
+	remarks := ""
+	if settled == len(batches) {
+		var writeErr error
+		remarks, writeErr = s.reviewAccepted()
+		err = cmp.Or(writeErr, err)
+	}
+	r.summary(all, remarks)
 	return err
 }
 
-// await waits until a verdict is final, and meanwhile handles the first failures of the package's tests.
-func (s *Suite) await(r reporter, b *batch, v *verdict, stop func(), ended <-chan struct{}) {
+// await waits for the runs of a package, and meanwhile handles the first failures of its tests. It reports whether all
+// runs have ended without an interruption.
+func (s *Suite) await(r reporter, b *batch, stop func(), ended <-chan struct{}) bool {
 	for final := false; !final || len(b.failures) > 0; {
 		select {
 		case o := <-b.failures:
 			if s.o.FailFast {
 				stop()
-			} else if len(s.o.Seeds) > 1 {
+			} else if len(s.o.Seeds) > 1 || len(b.verdicts) > 1 {
 				r.firstFailure(b.pkg, o)
 			}
-		case <-b.final(v):
+		case <-b.settled:
 			final = true
 		case <-ended:
 			final = true
 		}
+	}
+	select {
+	case <-b.settled:
+		return true
+	default:
+		return false
 	}
 }

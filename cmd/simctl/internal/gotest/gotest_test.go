@@ -66,7 +66,7 @@ func TestLongFailures(t *testing.T) {
 	}
 	wantMatches(t, text,
 		`--- FAIL: TestSubtest .*\n    --- FAIL: TestSubtest/wrong .*\n +bad_test.go:\d+: first\n +bad_test.go:\d+: second\n`,
-		`TestSubtest: all 10 seeds\n +bad_test.go:\d+: first\n +simctl test -seeds 1 -date 2030-01-01 -run '\^TestSubtest\$' sample/bad\n`,
+		`TestSubtest: all 10 seeds\n +bad_test.go:\d+: first\n +simctl test -seeds 1 -date 2030-01-01 -cpu 4 -run '\^TestSubtest\$' sample/bad\n`,
 		`TestDeadlock: all 10 seeds\n +hangs for 10m0s of virtual time; bad_test.go:\d+ is in sync.Mutex.Lock`,
 		`TestPanic: all 10 seeds\n +panic: in the test\n`,
 		`TestPanicElsewhere: all 10 seeds\n +panic: in a goroutine\n`,
@@ -137,7 +137,7 @@ func TestLongMachine(t *testing.T) {
 	o := options(4, "./good")
 	o.Tags, o.Args = "extra", append(o.Args, "-test.short")
 	text, _ := report(t, o)
-	wantMatches(t, text, `^ok  \tsample/good\t`, `Tests under seeds 1..4: 18 passed, 1 skipped\n$`)
+	wantMatches(t, text, `^ok  \tsample/good\t`, `Tests under seeds 1..4: 19 passed, 1 skipped\n$`)
 	for _, name := range []string{"go.mod", "good/testdata/greeting.txt"} {
 		if b, err := os.ReadFile(name); len(b) == 0 {
 			t.Errorf("after the tests, ReadFile(%s) = %q, %v; want its old content", name, b, err)
@@ -159,7 +159,7 @@ func TestLongNotSimulated(t *testing.T) {
 		`TestAddress .*\n +needs the outside host 192.0.2.1:80; skipped`,
 		`TestAllocations .*\n +measures with testing.AllocsPerRun`,
 		`TestC .*\n +calls C code \(cgo\) in sample/native`,
-		`: 1 passed, 6 not simulated\n$`)
+		`: 1 passed, 6 not simulated; 6 tests did not run`)
 }
 
 func TestLongBuildFailure(t *testing.T) {

@@ -23,10 +23,11 @@ type jsonEvent struct {
 type jsonReporter struct {
 	encoder *json.Encoder
 	suite   *Suite
+	lastEnd *jsonEvent // of the last package, whose output includes the summary
 }
 
 func newJSONReporter(out io.Writer, s *Suite) *jsonReporter {
-	return &jsonReporter{json.NewEncoder(out), s}
+	return &jsonReporter{encoder: json.NewEncoder(out), suite: s}
 }
 
 func (r *jsonReporter) emit(e jsonEvent) {
@@ -72,7 +73,10 @@ func (r *jsonReporter) test(v *verdict) {
 }
 
 func (r *jsonReporter) endPackage(p *pkg, t tally, elapsed time.Duration) {
-	line := packageLine(p, t, elapsed)
+	if covered := p.coverage.describe(r.suite.o.Cover); covered != "" {
+		r.emit(jsonEvent{Action: "output", Package: p.path, Output: covered + "\n"})
+	}
+	line := r.suite.packageLine(p, t, elapsed)
 	end := jsonEvent{Action: "pass", Package: p.path, Elapsed: new(elapsed.Round(time.Millisecond).Seconds())}
 	switch {
 	case p.err != nil:
@@ -83,8 +87,20 @@ func (r *jsonReporter) endPackage(p *pkg, t tally, elapsed time.Duration) {
 		end.Action = "skip"
 	}
 	r.emit(jsonEvent{Action: "output", Package: p.path, Output: line + "\n"})
+	if p == r.suite.packages[len(r.suite.packages)-1] {
+		r.lastEnd = &end
+		return
+	}
 	r.emit(end)
 }
 
-// summary prints nothing: the output of each test has its seeds and its command.
-func (r *jsonReporter) summary([]*verdict) {}
+// summary prints only what belongs to no test: the output of each has its seeds and its command.
+func (r *jsonReporter) summary(all []*verdict, remarks string) {
+	if r.lastEnd == nil {
+		return
+	}
+	for line := range strings.Lines(remarks + r.suite.totals(all)) {
+		r.emit(jsonEvent{Action: "output", Package: r.lastEnd.Package, Output: line})
+	}
+	r.emit(*r.lastEnd)
+}

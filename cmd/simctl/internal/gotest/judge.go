@@ -10,16 +10,19 @@ import (
 	"tribune/cmd/simctl/internal/testbed"
 )
 
+var limitExceeded = regexp.MustCompile(`^(virtual time stands still|out of memory) at `)
+
 // judge derives the outcome of a run from its transcript, and from the error of its process.
 func judge(t transcript, name string, err error) *outcome {
 	t.focus(name)
-	o := &outcome{status: failed, message: t.message, events: t.events, failure: t.failure}
+	o := &outcome{status: failed, message: t.message, events: t.events, failure: t.failure, coverage: t.coverage}
 	if t.result != nil {
 		o.result = *t.result
 	}
 	action := finalAction(t.events, name)
 	switch r := o.result; {
 	case t.result == nil:
+		o.abandoned = t.message == "" && errors.Is(err, errStillComputes) || limitExceeded.MatchString(t.message)
 		o.explain(name, cmp.Or(err, errors.New("the run ended without a result")).Error())
 	case r.Refused != "" && t.message == "":
 		o.status, o.message = notSimulated, r.Refused
@@ -57,10 +60,16 @@ func judge(t transcript, name string, err error) *outcome {
 	return o
 }
 
+// lateCall matches the panic with which package testing refuses the use of a test that has ended.
+var lateCall = regexp.MustCompile(`^panic: .* after (\S+) has completed`)
+
 // culprit returns the top-level test to blame if a run of several tests has failed; "" if none has begun.
 func (t *transcript) culprit() string {
 	if r := t.result; r != nil && r.Waiting == "" && len(r.Findings) > 0 && r.Findings[0].Label != "" {
 		return topLevel(r.Findings[0].Label)
+	}
+	if m := lateCall.FindStringSubmatch(t.message); m != nil {
+		return topLevel(m[1])
 	}
 	last := ""
 	for _, e := range t.events {

@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"tribune/cmd/simctl/internal/testbed"
+	"tribune/cmd/simctl/internal/testrt"
+	"tribune/sim/detrt"
 )
 
 // event is a line that a test binary printed.
@@ -31,6 +33,7 @@ type transcript struct {
 	failedIn string          // the test or subtest that it belongs to
 	lacks    []lack          // before the first failure
 	running  []string        // the tests and subtests that have begun, and neither pause nor have ended
+	coverage string          // the profile
 	result   *testbed.Result // nil if the process died
 }
 
@@ -81,7 +84,7 @@ var (
 	progressLine = regexp.MustCompile(`^=== (RUN|PAUSE|CONT|NAME) *(.*)`)
 	resultLine   = regexp.MustCompile(`^ *--- (PASS|FAIL|SKIP): (\S+) \(([\d.]+)s\)`)
 	logLine      = regexp.MustCompile(`    \S+\.go:\d+: .*`) // it may follow output without a line break
-	raceLocation = regexp.MustCompile(`^      (\S+\.go:\d+)`)
+	raceLocation = regexp.MustCompile(`^      (\S.*\.go:\d+)`)
 )
 
 // parse reads the output of a run to its end.
@@ -123,14 +126,14 @@ type parser struct {
 }
 
 func (p *parser) fail(test string) {
-	if !p.failed {
+	if !p.failed && p.result == nil { // a crash after the findings comes too late to be one
 		p.failed, p.failure, p.failedIn = true, len(p.events), test
 	}
 }
 
 // output handles a line that does not come from package testing itself.
 func (p *parser) output(text string) {
-	if value, ok := strings.CutPrefix(text, "tribune: node "+testbed.Node+" panics: "); ok {
+	if value, ok := strings.CutPrefix(text, testrt.PanicLine); ok {
 		text = "panic: " + value
 		p.fail(p.current)
 	}
@@ -168,7 +171,12 @@ func (p *parser) forget() {
 // framing handles a line after a marker.
 func (p *parser) framing(text string) {
 	if encoded, ok := strings.CutPrefix(marker+text, testbed.ResultLine); ok {
-		_ = json.Unmarshal([]byte(encoded), &p.result) // a line that is cut off leaves it nil
+		var result testbed.Result
+		if json.Unmarshal([]byte(encoded), &result) == nil { // the line may be cut off
+			p.result = &result
+		}
+	} else if quoted, ok := strings.CutPrefix(marker+text, testbed.CoverageLine); ok {
+		p.coverage, _ = strconv.Unquote(quoted) // a line that is cut off leaves it empty
 	} else if test, ok := strings.CutPrefix(marker+text, testbed.FailureLine); ok {
 		p.fail(cmp.Or(strings.TrimSpace(test), p.current))
 	} else if l, ok := parseLack(marker + text); ok {
@@ -227,8 +235,10 @@ func describeFailure(events []event, at int, test string) string {
 	// Package testing reports a failure before it prints the panic of a test.
 	switch first := append(after, "")[0]; {
 	case first == "WARNING: DATA RACE":
-		return "data race: " + strings.Join(raceAccesses(after), ", ")
+		accesses, _ := raceAccesses(events[at:])
+		return "data race: " + strings.Join(accesses, ", ")
 	case strings.HasPrefix(first, "panic: "), strings.HasPrefix(first, "fatal error: "):
+		first, _, _ = strings.Cut(first, " [recovered") // by package testing
 		return oneLine([]string{first})
 	case strings.HasPrefix(first, "tribune: "):
 		return strings.TrimPrefix(first, "tribune: ")
@@ -254,18 +264,27 @@ func describeFailure(events []event, at int, test string) string {
 	return "failed without a message"
 }
 
-// raceAccesses returns the two accesses in a report of the race detector, such as "read at a.go:12".
-func raceAccesses(report []string) (accesses []string) {
+// raceAccesses returns the two accesses in a report of the race detector, such as "read at a.go:12", and their sites.
+func raceAccesses(report []event) (accesses []string, sites []detrt.Site) {
 	kind := ""
-	for _, line := range report {
+	for _, e := range report {
+		line := e.text
 		if before, _, ok := strings.Cut(line, " at 0x"); ok && len(accesses) < 2 {
 			kind = strings.ToLower(before)
 		}
 		if m := raceLocation.FindStringSubmatch(line); m != nil && kind != "" && !strings.Contains(m[1], "runtime/") {
+			sites = append(sites, parseSite(m[1]))
 			accesses, kind = append(accesses, kind+" at "+path.Base(m[1])), ""
 		}
 	}
-	return accesses
+	return accesses, sites
+}
+
+// parseSite parses a text that is known to have the form FILE:LINE.
+func parseSite(place string) detrt.Site {
+	colon := strings.LastIndexByte(place, ':')
+	line, _ := strconv.Atoi(place[colon+1:])
+	return detrt.Site{File: place[:colon], Line: line}
 }
 
 // lastWords returns the line that may explain an exit, with a separator; "" if there is none. After a test that has

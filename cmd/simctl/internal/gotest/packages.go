@@ -18,7 +18,7 @@ import (
 type pkg struct {
 	path, dir  string
 	repository string // the directory whose files its tests can read; "" for the standard library
-	inMain     bool   // it belongs to a main module, not to a dependency
+	mainModule string // the root of its module; "" for a dependency
 	godebug    string // the test binary's default for GODEBUG
 	hasFiles   bool   // it has test files
 	tests      []test // those that the options select
@@ -26,6 +26,9 @@ type pkg struct {
 	refused string // why none of its tests can be simulated
 	err     error  // why it does not build
 	binary  string
+
+	accepted *acceptList // nil if there is none
+	coverage profile
 }
 
 // listed is a package as go list prints it.
@@ -82,7 +85,10 @@ func listPackages(ctx context.Context, o Options) ([]*pkg, error) {
 		}
 		p := &pkg{path: l.ImportPath, dir: l.Dir, hasFiles: len(l.TestGoFiles)+len(l.XTestGoFiles) > 0, err: l.err()}
 		if l.Module != nil {
-			p.repository, p.inMain = repositoryOf(l.Module.Dir), l.Module.Main
+			p.repository = repositoryOf(l.Module.Dir)
+			if l.Module.Main {
+				p.mainModule = l.Module.Dir
+			}
 		}
 		i := slices.IndexFunc(all, func(main listed) bool { return main.ImportPath == l.ImportPath+".test" })
 		if i >= 0 && p.err == nil {
@@ -145,8 +151,8 @@ func isGoFile(name string) bool {
 // goList lists the packages, and those that go test generates for them.
 func goList(ctx context.Context, o Options) (all []listed, err error) {
 	const fields = "ImportPath,Dir,DefaultGODEBUG,Match,Deps,GoFiles,TestGoFiles,XTestGoFiles,Module,Error,DepsErrors"
-	args := []string{"list", "-e", "-test", "-json=" + fields, "-tags=" + o.Tags, fmt.Sprint("-race=", o.Race)}
-	out, err := goCommand(ctx, slices.Concat(args, o.BuildFlags, o.Packages)...)
+	args := []string{"list", "-e", "-test", "-json=" + fields, "-cover=false"}
+	out, err := goCommand(ctx, slices.Concat(args, o.goFlags(), o.Packages)...)
 	for d := json.NewDecoder(bytes.NewReader(out)); err == nil && d.More(); {
 		var l listed
 		err = d.Decode(&l)

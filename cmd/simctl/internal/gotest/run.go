@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -17,6 +18,7 @@ import (
 
 	"tribune/cmd/simctl/internal/testbed"
 	"tribune/impl/text"
+	"tribune/internal/deadlock"
 	"tribune/sim/debugger"
 	"tribune/sim/launch"
 )
@@ -63,12 +65,20 @@ type outcome struct {
 	failure int // the index in events at which the first failure shows
 	result  testbed.Result
 
+	coverage  string // the profile
+	whyReal   string // why the test is not simulated, if this is the outcome of go test
+	disturbs  bool   // after its end the test does something that may fail a process with further tests
+	abandoned bool   // the run has exceeded a limit of real time or memory
+
 	failedIn   string   // the test or subtest of the failure
 	revealable lacks    // what the process lacked until then, and checkExcuse can give it
 	excuse     lacks    // what the message of the failure points to, or checkExcuse has found
 	lacked     *lack    // what the failed test lacked, if that is no excuse
 	hindered   []string // the tests or subtests that met a refusal, or have the excuse
 }
+
+// hangsSlowly reports whether the run hangs, and has taken much real time to show that.
+func (o *outcome) hangsSlowly() bool { return o.result.Busy || o.abandoned }
 
 // spec describes a run. Whatever simctl prints, the test binary is verbose, since printing changes a run.
 func (s *Suite) spec(p *pkg, t test, seed uint64) testbed.Spec {
@@ -83,9 +93,17 @@ func (s *Suite) spec(p *pkg, t test, seed uint64) testbed.Spec {
 	if t.shuffle != "" {
 		args = append(args, "-test.shuffle="+t.shuffle)
 	}
+	cpus := s.o.cpusOf(seed)
+	if len(cpus) > 1 {
+		args = append(args, "-test.cpu="+formatCPUs(cpus))
+	}
+	if s.o.Cover.Mode != "" {
+		args = append(args, "-test.coverprofile=/tmp/simctl-cover.out") // on the simulated disk
+	}
 	return testbed.Spec{
 		Seed: seed, Date: s.o.Date, Stress: s.o.Stress, Timeout: s.o.Timeout, Overtime: s.o.Overtime,
-		RunOn: true, ListIdle: s.o.Verbose, Strict: s.o.Strict,
+		RunOn: true, ListIdle: s.o.Verbose, Strict: s.o.Strict && !s.o.Accept,
+		CPUs: slices.Max(cpus), Partial: t.name != "" && len(p.tests) > 1, Stacks: s.o.Verbose || s.o.JSON,
 		Program: "/bin/" + path.Base(p.path) + ".test", Args: append(args, s.o.Args...), Env: s.machine.env, Dir: p.dir,
 		Mirrors: append(directories([]string{p.repository, p.dir}), s.machine.mirrors...), Empty: s.machine.empty,
 	}
@@ -123,11 +141,13 @@ func lookFurther(ctx context.Context, p *pkg, t test, first *outcome) *outcome {
 	}
 }
 
+var errStillComputes = errors.New("the test still computes")
+
 // execute runs a test in a process of its own, and also returns its trace. If t has no name, the outcome is that of
 // the test of t.with that fails first.
 func execute(ctx context.Context, p *pkg, t test, spec testbed.Spec) (*outcome, []byte) {
 	limit := max(spec.Timeout, 10*time.Minute) // a short timeout must not make the result depend on the load
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the test still computes after %v of real time", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%w after %v of real time", errStillComputes, limit))
 	defer cancel()
 	input, _ := json.Marshal(spec) // it has only strings and numbers
 	r, w := io.Pipe()
@@ -141,6 +161,13 @@ func execute(ctx context.Context, p *pkg, t test, spec testbed.Spec) (*outcome, 
 	}
 	o := judge(output, t.name, cmp.Or(context.Cause(ctx), err))
 	o.test, o.spec, o.seed = t, spec, spec.Seed
+	crashes := slices.ContainsFunc(o.result.Findings, func(f deadlock.Finding) bool { return f.Kind == deadlock.Crash })
+	o.disturbs = crashes || o.result.LateLog
+	if p.accepted != nil && o.status <= passed {
+		o.result.Findings = slices.DeleteFunc(o.result.Findings, func(f deadlock.Finding) bool {
+			return p.accepted.accepts(f, p.path+"."+t.name)
+		})
+	}
 	if spec.Strict {
 		o.failOnDefects()
 	}
@@ -165,7 +192,8 @@ var (
 	innerFrames = regexp.MustCompile(`^(.*\n)*    (syscall\.simSyscall|poll\.simPoll|sync\.runtime_|sync\.\S+lockSlow).*\n`)
 )
 
-// explainHang lists the goroutines of a run that timed out, those of tests first.
+// explainHang lists the goroutines of a run that hangs: as Go does if it has their stacks, or else in groups, those of
+// tests first.
 func (o *outcome) explainHang(name string) {
 	var tests, others strings.Builder
 	where := ""
@@ -185,14 +213,25 @@ func (o *outcome) explainHang(name string) {
 	for _, f := range o.result.Findings {
 		where += "\n" + f.String()
 	}
-	o.explain(name, fmt.Sprintf("hangs for %v of virtual time%s\ngoroutines:\n%s%s",
-		o.result.Virtual.Round(time.Millisecond), where, &tests, &others))
+	duration := fmt.Sprintf("for %v of virtual time", o.result.Virtual.Round(time.Millisecond))
+	if o.result.Forever {
+		duration = "forever"
+	}
+	o.explain(name, "hangs "+duration+where)
+	if o.result.Stacks == "" {
+		o.explain(name, "goroutines:\n"+tests.String()+others.String())
+		return
+	}
+	for line := range strings.SplitSeq("\n"+o.result.Stacks, "\n") {
+		o.events = append(o.events, event{test: name, text: line})
+	}
 }
 
 // command returns a command line that repeats a run. flags are added to it.
 func (s *Suite) command(p *pkg, t test, seed uint64, flags ...string) string {
 	words := slices.Concat([]string{"test"}, flags,
-		[]string{"-seeds", fmt.Sprint(seed), "-date", s.o.Date.Format(time.DateOnly)}, s.o.Flags, []string{"-run", t.run})
+		[]string{"-seeds", fmt.Sprint(seed), "-date", s.o.Date.Format(time.DateOnly), "-cpu", formatCPUs(s.o.cpusOf(seed))},
+		s.o.Flags, []string{"-run", t.run})
 	if t.with != "" {
 		words = append(words, "-with", t.with)
 	}
@@ -203,6 +242,11 @@ func (s *Suite) command(p *pkg, t test, seed uint64, flags ...string) string {
 		words = append(words, "-skip", t.skip)
 	}
 	words = append(append(words, p.path), s.o.Trailer...)
+	return s.o.Program + " " + shellWords(words)
+}
+
+// shellWords quotes words in place, and joins them.
+func shellWords(words []string) string {
 	for i, word := range words {
 		if flag, value, ok := strings.Cut(word, "="); ok && flag == text.ShellQuote(flag) {
 			words[i] = flag + "=" + text.ShellQuote(value)
@@ -210,5 +254,5 @@ func (s *Suite) command(p *pkg, t test, seed uint64, flags ...string) string {
 			words[i] = text.ShellQuote(word)
 		}
 	}
-	return s.o.Program + " " + strings.Join(words, " ")
+	return strings.Join(words, " ")
 }

@@ -15,7 +15,7 @@ func (c *collector) beginPackage(*pkg)                     {}
 func (c *collector) firstFailure(*pkg, *outcome)           {}
 func (c *collector) test(*verdict)                         {}
 func (c *collector) endPackage(*pkg, tally, time.Duration) {}
-func (c *collector) summary(all []*verdict)                { c.all = all }
+func (c *collector) summary(all []*verdict, _ string)      { c.all = all }
 
 // TestReleasedSuites runs the tests of the modules in examples/suites, and logs the rows of the table in
 // docs/simctl-test.md. make examples runs it.

@@ -1,11 +1,14 @@
 package gotest
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 	"time"
+
+	"tribune/impl/text"
 )
 
 // textReporter prints what go test would, and a summary.
@@ -99,16 +102,21 @@ func failureOutput(events []event, failure int) string {
 }
 
 func (r *textReporter) endPackage(p *pkg, t tally, elapsed time.Duration) {
-	r.printf("%s\n", packageLine(p, t, elapsed))
+	r.printf("%s\n", r.suite.packageLine(p, t, elapsed))
 }
 
 // packageLine returns the last line about a package.
-func packageLine(p *pkg, t tally, elapsed time.Duration) string {
+func (s *Suite) packageLine(p *pkg, t tally, elapsed time.Duration) string {
 	line := fmt.Sprintf("\t%s\t%.3fs", p.path, elapsed.Seconds())
+	if covered := p.coverage.describe(s.o.Cover); covered != "" {
+		line += "\t" + covered
+	}
 	if t[notSimulated] > 0 {
 		line += fmt.Sprintf(" [%d not simulated]", t[notSimulated])
 	}
 	switch {
+	case errors.Is(p.err, errSetup):
+		return "FAIL\t" + p.path + " [setup failed]"
 	case p.err != nil:
 		return "FAIL\t" + p.path + " [build failed]"
 	case !p.hasFiles:
@@ -123,16 +131,13 @@ func packageLine(p *pkg, t tally, elapsed time.Duration) string {
 	return "ok  " + line
 }
 
-func (r *textReporter) summary(all []*verdict) {
-	if len(all) == 0 {
-		return
-	}
+func (r *textReporter) summary(all []*verdict, remarks string) {
 	s := r.suite
-	var t tally
-	var some, always, refused, dependent []*verdict
+	var some, always, refused, fellBack, dependent []*verdict
 	for _, v := range all {
-		t[v.shown.status]++
 		switch {
+		case v.shown.whyReal != "":
+			fellBack = append(fellBack, v)
 		case v.shown.status == notSimulated:
 			refused = append(refused, v)
 		case len(v.failures) == len(s.o.Seeds):
@@ -144,18 +149,36 @@ func (r *textReporter) summary(all []*verdict) {
 		}
 	}
 	r.listFindings("Left waiting for something that cannot come, perhaps just for work", all, true)
-	r.listFindings("Found after tests had passed (failures with -strict)", all, false)
+	r.listFindings("Found after tests had passed (failures with -strict, unless accepted with -accept)", all, false)
+	r.printf("%s", remarks)
 	r.listDependent(dependent)
 	r.listRefused(refused)
+	r.listReal(fellBack)
 	r.listFailures("Failed under all seeds", always)
 	r.listFailures("Failed under some seeds", some)
-	if t[failed] > 0 {
+	if len(some)+len(always) > 0 {
 		first := slices.Concat(some, always)[0]
 		r.printf("\nAdd -v to such a command for the whole output, -debug for the debugger, -report FILE for a page,\n"+
 			"or -explain for the smallest interleaving that fails:\n  %s\n",
 			s.command(first.pkg, first.shown.test, first.shown.seed, "-explain"))
 		r.printf("If go test never fails: here computation takes almost no time, and loopback has a delay.\n" +
 			"See \"The machine\" in docs/simctl-test.md for all differences.\n")
+	}
+	r.printf("%s", s.totals(all))
+}
+
+// totals returns the last line of the summary, after an empty one; "" if there are no tests.
+func (s *Suite) totals(all []*verdict) string {
+	if len(all) == 0 {
+		return ""
+	}
+	var t tally
+	fellBack := 0
+	for _, v := range all {
+		t[v.shown.status]++
+		if v.shown.whyReal != "" {
+			fellBack++
+		}
 	}
 	counts := []string{fmt.Sprint(t[passed], " passed")}
 	for st, text := range [...]string{skipped: " skipped", notSimulated: " not simulated", failed: " failed"} {
@@ -167,7 +190,28 @@ func (r *textReporter) summary(all []*verdict) {
 	if n := len(s.o.Seeds); n > 1 {
 		seeds = fmt.Sprintf("seeds %d..%d", s.o.Seeds[0], s.o.Seeds[n-1])
 	}
-	r.printf("\nTests under %s: %s\n", seeds, strings.Join(counts, ", "))
+	line := fmt.Sprintf("\nTests under %s: %s", seeds, strings.Join(counts, ", "))
+	if fellBack > 0 {
+		line += fmt.Sprintf("; %d of them ran with go test instead", fellBack)
+	}
+	if t[notSimulated] > 0 {
+		line += "; " + text.Count(t[notSimulated], "test") + " did not run (-fallback runs such tests with go test)"
+	}
+	return line + "\n"
+}
+
+// listReal lists the tests that have run with go test.
+func (r *textReporter) listReal(all []*verdict) {
+	if len(all) > 0 {
+		r.printf("\nNot simulated, and so run once with go test on the real machine:\n")
+	}
+	for _, v := range all {
+		result := [...]string{skipped: "skipped", passed: "passed", failed: "FAILED"}[v.shown.status]
+		r.printf("  %s%s: %s\n      %s\n", v.test.name, r.packageOf(v), result, v.shown.whyReal)
+		if v.shown.status == failed {
+			r.printf("      go test %s\n", shellWords(r.suite.realArgs(v.pkg, v.test.run)))
+		}
+	}
 }
 
 // listRefused lists the tests that are not simulated. Those of a package that have the same reason share an entry.

@@ -1,6 +1,7 @@
 package gotest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -38,6 +39,8 @@ type verdict struct {
 	shown      *outcome // the first of those with the highest status
 	failures   []uint64 // seeds, in order
 	sightings  []sighting
+	hanging    uint64 // the lowest seed under which it hangs slowly; 0: none
+	disturbing uint64 // the lowest seed whose outcome disturbs; 0: none
 }
 
 func newVerdict(p *pkg, t test, seeds int) *verdict {
@@ -51,8 +54,14 @@ func (v *verdict) add(o *outcome) bool {
 	v.passed = v.passed || o.status == passed
 	v.shown = worse(v.shown, o)
 	v.sight(o)
+	if o.disturbs && o.status == passed {
+		v.disturbing = min(cmp.Or(v.disturbing, o.seed), o.seed)
+	}
 	if o.status != failed {
 		return false
+	}
+	if o.hangsSlowly() {
+		v.hanging = min(cmp.Or(v.hanging, o.seed), o.seed)
 	}
 	i, _ := slices.BinarySearch(v.failures, o.seed)
 	v.failures = slices.Insert(v.failures, i, o.seed)
@@ -66,6 +75,20 @@ func (v *verdict) countSeed() {
 	if v.ran++; v.ran == v.seeds {
 		close(v.done)
 	}
+}
+
+// dropsSeed reports whether a seed need not run, because an earlier one has taken long to hang.
+func (v *verdict) dropsSeed(seed uint64) bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.hanging == 0 || seed < v.hanging {
+		return false
+	}
+	v.seeds--
+	if v.ran == v.seeds {
+		close(v.done)
+	}
+	return true
 }
 
 func (v *verdict) hasPassed() bool {
@@ -100,32 +123,35 @@ func completeEvents(v *verdict) []event {
 	}
 	events = slices.DeleteFunc(events, func(e event) bool { return e.test == name && ends(e) })
 	action := [...]string{skipped: "skip", passed: "pass", notSimulated: "skip", failed: "fail"}[o.status]
-	end := func(test string, elapsed float64) event {
-		text := fmt.Sprintf("--- %s: %s (%.2fs)", strings.ToUpper(action), test, elapsed)
-		return event{test, text, action, elapsed}
-	}
 	for i, e := range events {
 		if o.status == notSimulated && e.action == "fail" {
-			events[i] = end(e.test, e.elapsed)
+			events[i] = resultEvent(e.test, action, e.elapsed)
 		}
 	}
 	for _, e := range slices.Backward(events) { // subtests before their parents
 		if e.action == "run" && e.test != name && open[e.test] {
-			events = append(events, end(e.test, 0))
+			events = append(events, resultEvent(e.test, action, 0))
 		}
 	}
-	return append(events, end(name, elapsed))
+	return append(events, resultEvent(name, action, elapsed))
+}
+
+func resultEvent(test, action string, elapsed float64) event {
+	text := fmt.Sprintf("--- %s: %s (%.2fs)", strings.ToUpper(action), test, elapsed)
+	return event{test, text, action, elapsed}
 }
 
 // annotatedEvents is completeEvents, with what the summary says about the test.
 func (s *Suite) annotatedEvents(v *verdict) []event {
 	events := completeEvents(v)
 	note := func(text string) { events = slices.Insert(events, len(events)-1, event{test: v.test.name, text: text}) }
-	switch o := v.shown; o.status {
-	case failed:
+	switch o := v.shown; {
+	case o.whyReal != "":
+		note("    ran with go test on the real machine; not simulated: " + o.whyReal)
+	case o.status == failed:
 		note("    fails under " + s.describeSeeds(v))
 		note("    " + s.command(v.pkg, o.test, o.seed))
-	case notSimulated:
+	case o.status == notSimulated:
 		note("    not simulated: " + o.message)
 	}
 	for _, found := range v.sightings {
@@ -150,6 +176,9 @@ func (v *verdict) notes() (notes []string) {
 		notes = append(notes, "fails alone, so it ran with "+listNames(names))
 	} else if o.test.with != v.test.with {
 		notes = append(notes, "passed alone, and failed in one process with the other tests")
+	}
+	if v.hanging != 0 {
+		notes = append(notes, "no further seeds began, since this failure takes long")
 	}
 	if o.lacked != nil {
 		notes = append(notes, "perhaps it "+o.lacked.String()+", which is not simulated; then leave it out with -skip")

@@ -81,7 +81,7 @@ func (s sources) line(site detrt.Site) string {
 var statements = map[string]string{
 	"runtime.chansend1": "send", "runtime.selectnbsend": "send", "runtime.closechan": "close",
 	"runtime.chanrecv1": "receive", "runtime.chanrecv2": "receive", "runtime.selectnbrecv": "receive",
-	"runtime.selectgo": "select", "runtime.block": "select", "runtime.newproc": "go",
+	"runtime.selectgo": "select", "runtime.block": "select", "runtime.newproc": "go", "runtime.chanlen": "len",
 	"runtime.gopanic": "panic", "runtime.sigpanic": "panic", "runtime.deferreturn": "a deferred call", "": "a call",
 }
 

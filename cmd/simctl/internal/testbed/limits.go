@@ -108,8 +108,6 @@ func (r *run) notice(call string) {
 	case "cgo":
 		name, _, _ := strings.Cut(caller().Function, "._C")
 		r.refuse("calls C code (cgo) in " + name)
-	case "synctest.Test":
-		r.refuse("uses testing/synctest, whose virtual time cannot run within the simulator's")
 	case "testing.AllocsPerRun", "testing.Benchmark":
 		r.refuse("measures with " + function)
 	case "runtime.SetCPUProfileRate":

@@ -2,7 +2,7 @@
 // binary; package gotest builds and starts it.
 //
 // The process writes the output of the tests to its standard error, and ends it with a line that has the [Result].
-// If it runs on after the tests, the runtime's report of a crash and a more complete Result may follow.
+// If it runs on after the tests, the runtime's report of a crash and more complete Results may follow.
 // The output of its launch.Main is the trace.
 package testbed
 
@@ -13,6 +13,7 @@ import (
 	"io"
 	"net/netip"
 	"os"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -40,6 +41,8 @@ const (
 	FailureLine = "\x16=== FAILURE"
 	// LackLine is the format of a line with the fields of a Lack.
 	LackLine = "\x16=== LACK %d %q %q"
+	// CoverageLine begins a line with the coverage profile, as a quoted string.
+	CoverageLine = "\x16=== COVERAGE "
 )
 
 // Spec describes a run.
@@ -47,9 +50,13 @@ type Spec struct {
 	Seed    uint64
 	Date    time.Time // the seed chooses a start within an hour of it, or with Stress within a day
 	Stress  bool
+	CPUs    int           // runtime.NumCPU, and the default of GOMAXPROCS
 	Timeout time.Duration // of virtual time, for each top-level test
 	// Overtime lets a test go on after Timeout while that costs little, so that it can sleep for a day.
 	Overtime bool
+	// Partial says that go test would run further tests in this process. So a test may log after the last one here.
+	Partial bool
+	Stacks  bool // fill in this field of the Result
 
 	Program   string // os.Args[0]
 	Args, Env []string
@@ -80,7 +87,11 @@ type Result struct {
 	FailedAt    time.Duration // when the test first failed, or else the same as Virtual
 	Fingerprint string
 	Err         string // the error of the test binary, such as "exit status 1"; empty if it succeeded
-	Waiting     string // a dump of all goroutines at Spec.Timeout, if the test never ended
+	Waiting     string // a dump of all goroutines, if the test hangs
+	Stacks      string // those of the process alone, as Go prints them
+	Forever     bool   // the hang was proven before Spec.Timeout
+	Busy        bool   // it took long to simulate, because other goroutines kept running
+	LateLog     bool   // a test has logged when only Spec.Partial allowed it
 	// Refused is what the test tried to do, if the run ended since that cannot be simulated.
 	Refused   string
 	RefusedIn string         // the test or subtest whose goroutine tried it, if known
@@ -91,13 +102,21 @@ type Result struct {
 	Steps     []detrt.Step
 }
 
-// Host runs main, which it gets from detrt.Host, as a Spec from the parent process says. It passes Spec.Omitted to omit.
-func Host(main func(), omit func(map[string]string)) {
+// Hooks are the settings and callbacks for the patches of packages runtime and testing.
+type Hooks struct {
+	CPUs       int
+	Omitted    map[string]string
+	MayLogLate func() bool          // reports whether a test may log although all tests have ended
+	Covered    func(profile []byte) // receives the coverage profile
+}
+
+// Host runs main, which it gets from detrt.Host, as a Spec from the parent process says. It calls install first.
+func Host(main func(), install func(Hooks)) {
 	launch.ChildMain(map[string]launch.Main{Child: func(in []byte, out io.Writer) {
 		var r run
 		err := json.Unmarshal(in, &r.spec)
 		if err == nil {
-			omit(r.spec.Omitted)
+			install(Hooks{CPUs: r.spec.CPUs, Omitted: r.spec.Omitted, MayLogLate: r.mayLogLate, Covered: writeCoverage})
 			err = r.simulate(main, out)
 		}
 		fmt.Fprintln(os.Stderr, err)
@@ -115,6 +134,7 @@ type run struct {
 	result    Result
 	began     time.Duration // when the latest top-level test began
 	exited    bool          // the tests have passed, and the process runs on
+	nextProof uint64        // the detrt.Work at which hangsForever looks again
 	lastLack  Lack          // since the latest test or subtest began
 	gotZeros  bool          // in place of statistics
 }
@@ -216,7 +236,7 @@ func (r *run) writeResult() {
 			r.result.Virtual, r.result.Fingerprint = r.world.Now(), r.world.Fingerprint()
 		}
 		r.result.Decisions, r.result.Steps = r.spec.Steer.recorded()
-		if r.result.Waiting != "" {
+		if r.result.Waiting != "" && !r.result.Forever {
 			r.result.Virtual = r.spec.Timeout // the end of the overtime depends on the real machine
 		}
 		r.result.FailedAt = cmp.Or(r.result.FailedAt, r.result.Virtual)
@@ -224,6 +244,10 @@ func (r *run) writeResult() {
 		text, _ := json.Marshal(r.result) // it has only strings and numbers
 		writeLine(ResultLine + string(text))
 	})
+}
+
+func writeCoverage(profile []byte) {
+	detrt.OutOfBand(func() { writeLine(CoverageLine + strconv.Quote(string(profile))) })
 }
 
 // writeLine writes to the real standard error. The variables of package os belong to the simulated process.

@@ -100,6 +100,7 @@ func TestFinalizer(t *testing.T) {
 
 // TestBusyGoroutine needs so many events that garbage is collected, while the machine is never idle.
 func TestBusyGoroutine(t *testing.T) {
+	needsOwnProcess(t)
 	go func() {
 		for {
 			runtime.Gosched()

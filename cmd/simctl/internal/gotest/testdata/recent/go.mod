@@ -1,0 +1,3 @@
+module recent
+
+go 1.25
