@@ -93,6 +93,7 @@ type Process struct {
 	scratch      []byte        // for pageCache.Scan
 	noSpace      *simdisk.File // a file for which an mmap write has found the disk full, or nil
 	limits       [numResources]unix.Rlimit
+	denials      int // calls of DenyDescriptors that have not ended
 	commands     map[int]*command
 	unixSockets  map[any]*unixSocket // Unix sockets by inode or abstract name
 	inotifies    []*inotify

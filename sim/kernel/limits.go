@@ -63,6 +63,12 @@ func prlimit(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, 0
 }
 
+// DenyDescriptors makes the process behave as if it had reached its limit of open descriptors, until end is called.
+func (p *Process) DenyDescriptors() (end func()) {
+	p.denials++
+	return func() { p.denials-- }
+}
+
 // checkOpenFiles returns EMFILE if a call needs more descriptors than RLIMIT_NOFILE or the descriptor table
 // leaves. The limit counts open descriptors. On Linux it bounds their numbers, but simulated numbers start at
 // detrt.FirstDescriptor or higher, apart from the three standard descriptors.
@@ -79,7 +85,7 @@ func (p *Process) checkOpenFiles(c detrt.Call) syscall.Errno {
 	default:
 		return 0
 	}
-	if uint64(p.descriptors.numOpen+needed) > min(p.limits[unix.RLIMIT_NOFILE].Cur, maxDescriptors) {
+	if p.denials > 0 || uint64(p.descriptors.numOpen+needed) > min(p.limits[unix.RLIMIT_NOFILE].Cur, maxDescriptors) {
 		return unix.EMFILE
 	}
 	return 0

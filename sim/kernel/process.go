@@ -22,7 +22,7 @@ const (
 func uname(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	var u unix.Utsname
 	copy(u.Sysname[:], "Linux")
-	copy(u.Nodename[:len(u.Nodename)-1], p.Name)
+	copy(u.Nodename[:len(u.Nodename)-1], p.Net.Hostname())
 	copy(u.Release[:], "6.1.0")
 	put(c, 0, u)
 	return 0, 0

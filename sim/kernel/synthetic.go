@@ -7,19 +7,21 @@ import (
 	"path"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
 
 // staticFile is a read-only file whose content the kernel provides.
 type staticFile struct {
-	name    string
-	mode    uint32
-	content *strings.Reader
+	name     string
+	mode     uint32
+	content  *strings.Reader
+	modified time.Time
 }
 
 func textFile(name, content string) *staticFile {
-	return &staticFile{name, 0o444, strings.NewReader(content)}
+	return &staticFile{name: name, mode: 0o444, content: strings.NewReader(content)}
 }
 
 func (f *staticFile) read(b []byte) (int, syscall.Errno) {
@@ -39,7 +41,7 @@ func (f *staticFile) write([]byte) (int, syscall.Errno) { return 0, unix.EBADF }
 func (f *staticFile) close() syscall.Errno              { return 0 }
 
 func (f *staticFile) stat() fileStat {
-	return fileStat{mode: unix.S_IFREG | f.mode, size: f.content.Size()}
+	return fileStat{mode: unix.S_IFREG | f.mode, size: f.content.Size(), modified: f.modified}
 }
 
 // syntheticFile returns the file for a name that the kernel provides, such as /etc/hosts. It returns
@@ -75,23 +77,25 @@ func (p *Process) synthesize(name string) object {
 	case "/proc/sys/net/core/somaxconn": // without this file, package net would listen with a backlog of 128
 		return textFile(name, "4096\n")
 	case "/etc/hosts":
-		return textFile(name, p.hosts())
+		f := textFile(name, p.hosts())
+		f.modified = time.Unix(int64(p.Net.HostChanges()), 0) // package net rereads it only if its time or size changes
+		return f
 	case "/etc/nsswitch.conf":
 		return textFile(name, "hosts: files\n")
 	case "/etc/resolv.conf": // empty means the same as missing, but a search for it would wait for the disk
 		return textFile(name, "")
 	case "/etc/hostname":
-		return textFile(name, p.Name+"\n")
+		return textFile(name, p.Net.Hostname()+"\n")
 	case "/etc/passwd":
 		return textFile(name, fmt.Sprintf("root:x:0:0::/:/bin/sh\nuser:x:%d:%d::/:/bin/sh\n", userID, userID))
 	case "/etc/group":
 		return textFile(name, fmt.Sprintf("root:x:0:\nuser:x:%d:\n", userID))
 	case p.program:
-		return &staticFile{name, 0o755, strings.NewReader("")}
+		return &staticFile{name: name, mode: 0o755, content: strings.NewReader("")}
 	}
 	switch {
 	case path.Dir(name) == "/bin" && p.Commands != nil:
-		return &staticFile{name, 0o755, strings.NewReader("")}
+		return &staticFile{name: name, mode: 0o755, content: strings.NewReader("")}
 	case strings.Contains(name, "/zoneinfo"): // time zone files come from the real machine
 		if content := realFile(name); content != "" {
 			return textFile(name, content)

@@ -76,10 +76,11 @@ func (c Topology) targetName(name string) string {
 // location holds the phrases that describe where an injection happens.
 type location struct {
 	targets []string
-	target  string // all targets in one phrase
-	single  bool   // a single link is affected, not all links of the target
-	links   string // "the links of n1", "the link between n1 and n2"
-	packets string // "to and from n1", "between n1 and n2"
+	target  string    // all targets in one phrase
+	single  bool      // a single link is affected, not all links of the target
+	ends    [2]string // the ends of that link
+	links   string    // "the links of n1", "the link between n1 and n2"
+	packets string    // "to and from n1", "between n1 and n2"
 }
 
 // verb returns the singular or the plural form of a verb, to agree with loc.links.
@@ -117,6 +118,7 @@ func (c Topology) location(s Injection, targets []string) location {
 	one := c.targetName(targets[0])
 	other := c.targetName(targets[1])
 	loc.single = true
+	loc.ends = [2]string{one, other}
 	loc.packets = fmt.Sprintf("between %s and %s", one, other)
 	if s.To != "" {
 		loc.packets = fmt.Sprintf("from %s to %s", one, other)

@@ -26,7 +26,7 @@ func TestRandomFaultsAreValid(t *testing.T) {
 		mix.Triggered = 40
 		mix.Together = 40
 		mix.Triggers = c.AllTriggers()
-		mix.Kinds = append(mix.Kinds, "bit-rot")
+		mix.Kinds = append(mix.Kinds, "bit-rot", "no-descriptors", "readdress", "swap-addresses", "rename", "wipe", "clone")
 		faults := nemesis.Random(rand.New(rand.NewPCG(seed, 1)), end, mix)
 		for _, f := range faults {
 			if err := c.Check(f, end); err != nil {

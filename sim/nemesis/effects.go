@@ -23,6 +23,7 @@ const (
 	LosesUnsynced // the disk loses data that were not synced
 	LosesDisk     // the disk may lose anything, including the node's identity
 
+	ReplacesDisk   // the node gets another disk; it comes with LosesDisk
 	ChangesAddress // the node gets another IP address
 	ChangesName    // the node gets another host name
 	ChangesRole    // the node runs as another kind of member
@@ -37,6 +38,8 @@ const (
 	BlocksProcess = PausesProcess | DeniesDescriptors | DelaysDisk | FailsDisk
 	// DelaysTimers are the effects that can make a running process act late, such as at the end of a lease.
 	DelaysTimers = BlocksProcess | ChangesClockRate
+	// ChangesMachine are the effects after which a node is not the machine that it was.
+	ChangesMachine = ReplacesDisk | ChangesAddress | ChangesName | ChangesRole
 	// EndsMembership are the effects after which the other nodes may rightly drop the member that they knew.
 	EndsMembership = LosesDisk | ChangesName | ChangesRole | LeavesCluster
 )

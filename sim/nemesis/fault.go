@@ -29,7 +29,7 @@ type Fault struct {
 	// entries of a list take their turns as a whole.
 	Stagger Duration `yaml:"stagger" takes:"positive" hint:"rolling,apart,gap" json:",omitzero"`
 	// With and To name the other end of a single link, for link faults: With affects both
-	// directions, To only packets from the target.
+	// directions, To only packets from the target. For swap-addresses and clone, With is the second node.
 	With  string `yaml:"with"`
 	To    string `yaml:"to"`
 	Shape string `yaml:"shape" takes:"word"` // the shape of a partition; see Shapes

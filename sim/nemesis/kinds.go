@@ -3,7 +3,8 @@ package nemesis
 import "time"
 
 // Kind defines a kind of fault. To add a kind for any cluster, write its value in kinds_network.go,
-// kinds_process.go, kinds_clock.go or kinds_disk.go, and add it to Kinds. Its function begin changes the network
+// kinds_process.go, kinds_clock.go, kinds_disk.go or kinds_life.go, and add it to Kinds.
+// Its function begin changes the network
 // (sim/simnet), the disk (sim/simdisk/faults.go), the clock (sim/clock.go) or the process (sim/node.go). To have
 // searches generate it, also add its name to DefaultMix in random.go. Give it a colour in reports: see faultClass in
 // page/browser/data.js. Add a test case in nemesis_test.go, and describe it in docs/scenario-reference.md;
@@ -55,8 +56,9 @@ func (d randomParams) between(low, high time.Duration) Duration {
 func Kinds() []Kind {
 	return []Kind{
 		partition(), flap(), loss(), slowLink(), gray(), throttle(), reset(), forget(),
-		kill(), power(), restart(), pause(),
+		kill(), power(), restart(), pause(), noDescriptors(),
 		clockJump(), clockDrift(),
 		diskFull(), diskSlow(), diskStall(), diskError(), bitRot(),
+		readdress(), swapAddresses(), rename(), wipe(), clone(),
 	}
 }

@@ -74,3 +74,11 @@ func pause() Kind {
 		begin:   onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() { return node.Pause() }),
 	}
 }
+
+func noDescriptors() Kind {
+	return Kind{
+		Name: "no-descriptors", Takes: []string{"target!"}, Words: "%s runs out of file descriptors",
+		Effects: DeniesDescriptors,
+		begin:   onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() { return node.DenyDescriptors() }),
+	}
+}

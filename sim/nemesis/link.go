@@ -108,7 +108,7 @@ func (f *Fault) narrow(oneWay bool) {
 
 // widen extends a fault of a single link to all links of its target.
 func (f *Fault) widen() {
-	if f.otherEnd() == "" {
+	if f.otherEnd() == "" || !slices.Contains(linkKinds(), f.Kind) {
 		return
 	}
 	if f.With, f.To = "", ""; f.Kind == "partition" {
@@ -120,7 +120,7 @@ func (f *Fault) widen() {
 func linkKinds() []string {
 	var names []string
 	for _, k := range Kinds() {
-		if slices.Contains(k.Takes, "with") {
+		if slices.Contains(k.Takes, "to") {
 			names = append(names, k.Name)
 		}
 	}

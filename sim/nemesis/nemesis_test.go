@@ -50,6 +50,7 @@ func testCases() map[string]testCase {
 	maps.Copy(all, injectionCases())
 	maps.Copy(all, correlatedCases())
 	maps.Copy(all, effectCases())
+	maps.Copy(all, lifeCases())
 	return all
 }
 

@@ -34,7 +34,8 @@ type Mix struct {
 	Points []Trigger
 }
 
-// DefaultMix returns the default mix, which has all of Kinds except bit-rot.
+// DefaultMix returns the default mix, which has those of Kinds that any program should survive: not bit-rot,
+// no-descriptors, or those with an effect in ChangesMachine.
 func DefaultMix() Mix {
 	// New kinds go last: Random generates them in this order, so the faults before them stay the same.
 	kinds := []string{
@@ -174,6 +175,9 @@ func (f *Fault) maybeAddTrigger(m Mix, r *rand.Rand) {
 	f.On = p.Name
 	f.Nth = nth
 	f.Times = times
+	if (Topology{}).EffectsOf(*f).Any(ReplacesDisk) {
+		f.Times = 1 // see onceOnOneNode
+	}
 	f.After.Duration = after.Round(time.Microsecond)
 	f.Every.Duration = 0
 	f.Jitter.Duration = 0

@@ -33,6 +33,23 @@ func (d *Disk) Clone(seed uint64) *Disk {
 	return c
 }
 
+// CopyFrom calls Kill, and replaces the content of the disk by a copy of another's, including what is not durable yet.
+// The disk keeps its options, faults and observers.
+func (d *Disk) CopyFrom(original *Disk) { d.adopt(original.Clone(0)) }
+
+// Erase is like CopyFrom with an empty disk.
+func (d *Disk) Erase() { d.adopt(New(d.name, d.sched, d.rec, 0, Options{})) }
+
+// adopt takes the content of a disk that is not used any more.
+func (d *Disk) adopt(other *Disk) {
+	d.Kill()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	other.clock = d.clock
+	d.tree = other.tree
+	d.used = other.used
+}
+
 // clone returns a deep copy of n. copies maps each inode to its copy, which preserves hard links. The copy shares the
 // saved sectors of n, which are immutable.
 func (n *inode) clone(copies map[*inode]*inode) *inode {

@@ -38,6 +38,9 @@ type Network struct {
 	links  map[ends]*link
 	rules  []*installedRule
 
+	leases  int // the addresses that UnusedAddr has tried
+	changes int // see Stack.HostChanges
+
 	loopback  func() time.Duration // nil: loopbackLatency
 	onUnknown func(netip.AddrPort) // may be nil
 }
@@ -97,12 +100,7 @@ func (n *Network) AddHost(name string, addrs ...netip.Addr) *Stack {
 	}
 	s := newStack(n, name, slices.Clone(addrs))
 	n.hosts[name] = s
-	for _, a := range addrs {
-		if n.byAddr[a] != nil {
-			panic(fmt.Sprintf("simnet: %s and %s both have the address %s", name, n.byAddr[a].name, a))
-		}
-		n.byAddr[a] = s
-	}
+	n.claimAddrs(s)
 	return s
 }
 

@@ -22,9 +22,10 @@ import (
 // Stack is the network part of a host's kernel: its sockets. It is the host.Network of the host's
 // programs.
 type Stack struct {
-	net   *Network
-	name  string
-	addrs []netip.Addr
+	net      *Network
+	name     string
+	hostname string
+	addrs    []netip.Addr
 
 	// Guarded by net.mu.
 	down      bool
@@ -48,7 +49,7 @@ const (
 )
 
 func newStack(n *Network, name string, addrs []netip.Addr) *Stack {
-	s := &Stack{net: n, name: name, addrs: addrs, nextPort: firstPort}
+	s := &Stack{net: n, name: name, hostname: name, addrs: addrs, nextPort: firstPort}
 	s.clearSockets()
 	return s
 }
