@@ -89,6 +89,7 @@ func (c *Cluster) load(name string) (*config.Config, error) {
 		return nil, err
 	}
 	c.place(name, s)
+	c.applyChanges(name, s)
 	return s, c.Secrets.Provision(s)
 }
 
@@ -143,14 +144,21 @@ func (c *Cluster) joinAddresses(name string) []string {
 // program returns the main function of an agent's process.
 func (c *Cluster) program(name string) sim.Program {
 	current := c.upgraded(name)
+	itself := c.isItself(name)
 	return func(ctx context.Context, _ host.Host, log *slog.Logger) error {
 		settings, err := c.load(name)
 		if err != nil {
 			return err
 		}
-		a, err := c.newAgent(ctx, current, settings, log)
+		a, ofCurrent, err := newAgent(ctx, current, settings, log)
 		if err != nil {
 			return err
+		}
+		if !itself {
+			return a.Run(ctx)
+		}
+		if current {
+			c.agents[name] = ofCurrent
 		}
 		leaving := make(chan struct{})
 		c.processes[name] = a

@@ -91,6 +91,15 @@ func canaries(w *sim.World) map[string]func() {
 			m.checkRemovals(raftsafety.Observation{Server: "s3", ID: "id3"})
 			m.checkRemovals(raftsafety.Observation{Server: "s1", ID: "id1", Leader: true, Voters: []string{"id1", "id2"}})
 		},
+		"leader of a majority": func() {
+			m := newMonitor()
+			m.checkElection([]string{"s2", "s3"})
+			time.Sleep(electionLimit(&c.Plan.Scenario) + PollInterval)
+			m.checkElection([]string{"s2", "s3"})
+		},
+		"separate clusters": func() {
+			(&foreign{cluster: c}).checkAgent(foreignName, []possession{{kind: "key", name: "k0"}})
+		},
 		"coordinates": func() {
 			newMonitor().checkCoordinate("s1", &api.Coordinate{Vec: make([]float64, 8), Error: math.Inf(1)})
 		},

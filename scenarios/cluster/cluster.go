@@ -5,10 +5,11 @@
 //   - agents.go: the processes of servers and client agents; acl.go: their ACL settings; site.go: the operator's.
 //   - datacenters.go: the servers of further datacenters.
 //   - faults.go: the effects of faults; releases.go: upgrades and downgrades.
+//   - life.go: machines that change; foreign.go: an unrelated cluster on the same network.
 //   - clients.go: the processes of clients.
 //   - monitor.go: invariants of all servers; members.go: the members that they see; commits.go: the history of the
 //     commit index.
-//   - group.go: the members of the raft group.
+//   - group.go: the members of the raft group; majority.go: when it must have a leader.
 //   - replicas.go: the states of the servers, compared during the run.
 //   - replay.go: the committed entries, applied again and compared with the servers.
 package cluster
@@ -51,6 +52,9 @@ type Cluster struct {
 
 	installed      map[string]bool // the agents that faults have upgraded (true) or downgraded (false)
 	rolledBackLate map[string]bool // see stopsAsDocumented
+
+	switched map[string]int // number of faults that give the machine the other role
+	foreign  *foreign       // nil until a fault needs it
 }
 
 // Lock is a lock that clients of the run compete for.
@@ -75,6 +79,7 @@ func New(w *sim.World, p spec.Plan) *Cluster {
 
 		processes:      map[string]release.Agent{},
 		installed:      map[string]bool{},
+		switched:       map[string]int{},
 		rolledBackLate: map[string]bool{},
 	}
 	c.Nemesis = nemesis.New(w, p.Scenario.FaultTopology(), c)

@@ -35,8 +35,8 @@ func (c *Cluster) withDiscovery(agent string, others commandFunc) commandFunc {
 		var addresses []any
 		switch wrong := r.IntN(4); {
 		case run > 2 || run == 2 && r.IntN(2) == 0:
-			for i := range c.Plan.Servers {
-				addresses = append(addresses, Address(0, i+1)[0])
+			for _, server := range c.Plan.ServerNames() {
+				addresses = append(addresses, c.AddressOf(server))
 			}
 		case wrong == 0:
 			_, err := fmt.Fprintln(command.Stderr, "rate limit exceeded")

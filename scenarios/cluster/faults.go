@@ -28,8 +28,8 @@ func (c *Cluster) Who(ref string) string {
 	case ref == faults.Old || ref == faults.New:
 		return c.serverWith(ref == faults.New)
 	}
-	for i, name := range c.Plan.ServerNames() {
-		if host, _, err := net.SplitHostPort(ref); err == nil && host == Address(0, i+1)[0].String() {
+	for _, name := range c.Plan.ServerNames() {
+		if host, _, err := net.SplitHostPort(ref); err == nil && host == c.AddressOf(name) {
 			return name
 		}
 		if a := c.processes[name]; a != nil && a.Raft().Status().ID == ref {

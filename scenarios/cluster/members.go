@@ -64,12 +64,13 @@ func (m *members) agree(names []string) (bool, string) {
 	if slices.Contains(names, m.lastMismatch) {
 		names = append([]string{m.lastMismatch}, names...)
 	}
+	nodeNames := m.cluster.NodeNames(names)
 	for _, name := range names {
 		a := m.cluster.processes[name]
 		if a == nil {
 			return false, name + " is not running"
 		}
-		if reason := notAlive(name, names, statuses(a)); reason != "" {
+		if reason := notAlive(name, nodeNames, statuses(a)); reason != "" {
 			m.lastMismatch = name
 			return false, reason
 		}

@@ -49,6 +49,7 @@ type Monitor struct {
 	leaderless      []outage.Span
 	leaderlessSince time.Duration // the start of the latest period without a leader
 	hasLeader       bool          // there was a leader at the last poll
+	waiting         majority      // see checkElection
 }
 
 // NewMonitor returns the monitor of a cluster.
@@ -194,6 +195,11 @@ func (m *Monitor) checkRaft() {
 		m.checkRemovals(o)
 	}
 	m.recordLeadership(hasLeader)
+	var able []string
+	if !hasLeader {
+		able = m.ableMajority()
+	}
+	m.checkElection(able)
 	if now := c.World.Now(); committed > m.commits.By(now) {
 		m.commits = append(m.commits, commit{now, committed})
 	}

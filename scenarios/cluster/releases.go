@@ -76,17 +76,17 @@ func (c *Cluster) recordRelease(node *sim.Node) {
 	}
 }
 
-// newAgent starts an agent of the current release, or else of the earlier one.
-func (c *Cluster) newAgent(ctx context.Context, current bool, s *config.Config, log *slog.Logger) (release.Agent, error) {
+// newAgent starts an agent of the current release, or else of the earlier one, for which the second result is nil.
+func newAgent(ctx context.Context, current bool, s *config.Config, log *slog.Logger) (release.Agent, *agent.Agent, error) {
 	if !current {
-		return release.StartEarlier(ctx, s, log)
+		a, err := release.StartEarlier(ctx, s, log)
+		return a, nil, err
 	}
 	a, err := agent.New(ctx, s, log)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	c.agents[s.NodeName] = a
-	return release.Current(a), nil
+	return release.Current(a), a, nil
 }
 
 // stopsAsDocumented reports whether a panic is that of a server that was rolled back after the upgrade of its

@@ -168,7 +168,7 @@ func Sensitive(s spec.Scenario) bool {
 		return true
 	}
 	for _, f := range s.Faults {
-		if f.Kind == "bit-rot" || limitedKind(f.Kind) {
+		if s.FaultTopology().EffectsOf(f).Any(nemesis.LosesDisk|nemesis.ChangesMachine) || limitedKind(f.Kind) {
 			return true
 		}
 	}

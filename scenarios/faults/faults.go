@@ -2,6 +2,7 @@
 // that apply to any cluster.
 //
 //   - faults.go: kinds of faults. To add a kind, add an entry to Kinds.
+//   - life.go: those that change which machines form the cluster.
 //   - triggers.go: events of an agent that can trigger a fault.
 package faults
 
@@ -40,7 +41,7 @@ type Cluster interface {
 
 // Kinds lists the kinds of faults that are specific to Tribune's agents.
 func Kinds() []Kind {
-	return []Kind{
+	return append([]Kind{
 		{
 			Kind:  nemesis.Kind{Name: "expel", Role: Holder, Instant: true, Words: "the session of %s is destroyed"},
 			Begin: expel,
@@ -55,7 +56,7 @@ func Kinds() []Kind {
 			Delicate: true,
 			Begin:    leave,
 		},
-	}
+	}, fleetKinds()...)
 }
 
 func expel(c Cluster, _ []string) (end func()) {

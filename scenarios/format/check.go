@@ -111,6 +111,9 @@ func (c *checker) check() {
 	c.groups()
 	c.audits()
 	c.steps()
+	if s.Workload.Sentinels {
+		c.needsPlainCluster("workload.sentinels", "workload.sentinels")
+	}
 	c.durations()
 	c.clocks()
 	if err := s.Schedule.Check(); err != nil {
@@ -433,6 +436,7 @@ func (c *checker) fault(topology nemesis.Topology, path string, f spec.Fault) {
 	case targetsHolder(f) && c.scenario.Workload.Groups[spec.Contenders] == 0:
 		c.fail(path, "a fault that targets the lock holder requires contenders, and workload.contenders is 0")
 	}
+	c.life(topology, path, f)
 }
 
 // targetsHolder reports whether a fault needs a client that holds a lock.

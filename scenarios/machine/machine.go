@@ -221,6 +221,7 @@ func (s *Set) Restarted(agent string, running bool) {
 	case m == nil:
 	case running:
 		m.Stopped = 0
+		m.Address = s.cluster.AddressOf(agent)
 		m.Changed[Web] = now + restartGrace
 		m.Changed[Job] = now + restartGrace
 	case m.Stopped == 0:

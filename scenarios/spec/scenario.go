@@ -212,6 +212,9 @@ type Workload struct {
 	Sessions  string   `yaml:"sessions" takes:"word"` // what ends the contenders' sessions: ttl or health
 	LockDelay Duration `yaml:"lock_delay"`            // lock-delay of those sessions
 
+	// Sentinels adds applications to the agents' machines, which check stale reads and requests that need no server.
+	Sentinels bool `yaml:"sentinels" json:",omitempty"`
+
 	Audits []string `yaml:"audits" takes:"word" example:"[members]" json:",omitempty"` // run one after the other
 }
 

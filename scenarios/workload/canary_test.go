@@ -39,7 +39,7 @@ func canaries() map[string]func(*run) {
 	for _, group := range []map[string]func(*run){
 		upgradeCanaries(), clientCanaries(), bankCanaries(), lockCanaries(), watchCanaries(), viewerCanaries(),
 		serviceCanaries(), dnsCanaries(), wanCanaries(), backupCanaries(), encryptionCanaries(),
-		fuzzerCanaries(), agentFuzzerCanaries(),
+		fuzzerCanaries(), agentFuzzerCanaries(), sentinelCanaries(),
 	} {
 		maps.Copy(all, group)
 	}
@@ -49,6 +49,8 @@ func canaries() map[string]func(*run) {
 // controls returns functions with correct behaviour, which no invariant may reject.
 func controls() map[string]func(*run) {
 	all := map[string]func(*run){
+		"server that denies what it never held":               denyMarker("s2"),
+		"client agent that denies what one server never held": denyMarker("a1"),
 		"stale reads through an agent that switches servers": func(r *run) {
 			r.Plan.Scenario.Workload.Via = "agents"
 			p := &prefixWatcher{watcher: r.blockingClient(), stale: true}

@@ -22,6 +22,7 @@ import (
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
+	"tribune/sim/nemesis"
 )
 
 // services is the workload of client agents with services and health checks, and of registrars.
@@ -121,7 +122,7 @@ func (s *services) checkGroup() {
 	}
 	now := s.World.Now()
 	for _, m := range s.Machines.Groups[group] {
-		found, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(m.Agent))
+		found, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(s.NodeName(m.Agent)))
 		if err != nil {
 			continue
 		}
@@ -139,7 +140,7 @@ func (s *services) extendSuspicions() {
 		if known && !s.Monitor.Suspected(name) {
 			continue
 		}
-		found, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(name))
+		found, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(s.NodeName(name)))
 		if err != nil || !alive(found.Items) {
 			s.Monitor.Suspect(name)
 		}
@@ -165,7 +166,7 @@ func (s *services) checkHasChecks(found []api.CheckServiceNode) {
 }
 
 // checkNodesStay reports agents that have disappeared from the catalog without leaving: even a dead one stays
-// there for three days. It skips plans with a leave fault, and agents that a renamer or an audit may have removed.
+// there for three days. It skips plans with a leave fault, and agents that a fault, a renamer or an audit may have removed.
 // The nodes are sorted by name.
 func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
 	if slices.ContainsFunc(s.Plan.Strikes, func(s spec.Injection) bool { return s.Kind == faults.Leave }) {
@@ -181,6 +182,7 @@ func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
 		case s.Removed[name]:
 		case found:
 			s.lastListed[name] = max(lastIndex, index)
+		case s.Affected(nemesis.EndsMembership, 0, name):
 		case known && index >= lastIndex: // the leader is not behind
 			delete(s.lastListed, name)
 			invariant.NodesStayInCatalog.Violate(s.World, "%s was deregistered, but did not leave", name)
@@ -236,7 +238,7 @@ func (s *services) settledWithAddresses() (bool, string) {
 		if a == nil {
 			return false, name + " is not running"
 		}
-		found, err := cluster.Query(s.Cluster, (*server.Server).NodeServices, catalogRequest(name))
+		found, err := cluster.Query(s.Cluster, (*server.Server).NodeServices, catalogRequest(s.NodeName(name)))
 		if err != nil {
 			return false, err.Error()
 		}
@@ -299,7 +301,7 @@ func (s *services) agrees(agents []*machine.Machine, withNodesAndDNS bool) (bool
 			found = append(found, n.Node)
 		}
 	}
-	want := slices.Clone(s.Plan.MemberNames())
+	want := s.NodeNames(s.Plan.MemberNames())
 	if slices.Sort(want); !slices.Equal(found, want) {
 		return false, "the nodes differ: " + diff.Lists(found, "in the catalog", want, "in the cluster")
 	}
@@ -386,11 +388,11 @@ func (s *services) mismatch(m *machine.Machine, a release.Agent) string {
 	if !a.Local().InSync() {
 		return "the agent is not in sync"
 	}
-	services, err := cluster.Query(s.Cluster, (*server.Server).NodeServices, catalogRequest(m.Agent))
+	services, err := cluster.Query(s.Cluster, (*server.Server).NodeServices, catalogRequest(s.NodeName(m.Agent)))
 	if err != nil {
 		return err.Error()
 	}
-	checks, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(m.Agent))
+	checks, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(s.NodeName(m.Agent)))
 	if err != nil {
 		return err.Error()
 	}

@@ -28,6 +28,7 @@
 //   - upgrade.go: requests that need the newest features, in scenarios with an earlier release.
 //   - agent_fuzzers.go: random requests to the own API and the DNS server of client agents (internal/local).
 //   - residents.go, resident.go: applications on the agents' machines, for the measures.
+//   - sentinels.go: stale reads and local requests while the servers are away.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 
@@ -102,6 +103,7 @@ func table() []row {
 		{new: newLoginProbe, needsWriters: true},
 		{new: logins.New, groups: []Group{logins.Group}, needsWriters: true},
 		{new: newResidents, describe: describeResidents, needsWriters: true},
+		{new: newSentinels, describe: describeSentinels},
 	}
 }
 

@@ -5,7 +5,7 @@
 //   - focus.go: the table of focuses, and the choice of one for a seed.
 //   - storm.go: the storm under construction, and its timeline.
 //   - episodes.go: short sequences of faults that several focuses use.
-//   - raft.go, data.go, agents.go, security.go, datacenters.go, audits.go, steps.go, upgrade.go: the focuses.
+//   - raft.go, data.go, agents.go, security.go, datacenters.go, audits.go, life.go, steps.go, upgrade.go: the focuses.
 package focus
 
 import (
@@ -71,6 +71,8 @@ func All() []Focus {
 		{"bit-rot", "corrupted files of servers", bitRot},
 		{"translation", "the audit of addresses in other datacenters", translation},
 		{"login", "logins with JWTs while key servers fail, clocks jump and leaders change", login},
+		{"addresses", "agents change or swap their addresses, and another cluster inherits one or is joined", addresses},
+		{"machines", "agents change their disk, name or role, are replaced, lack descriptors, or return alone", machines},
 	}
 }
 

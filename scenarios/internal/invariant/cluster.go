@@ -5,7 +5,7 @@ import "tribune/linearizability/property"
 // Cluster lists the invariants that belong to no workload.
 func Cluster() []property.Invariant {
 	return []property.Invariant{
-		EqualReplicas, SizeOfRaftGroup, RemovalOfVoters,
+		EqualReplicas, SizeOfRaftGroup, RemovalOfVoters, LeaderOfMajority, SeparateClusters,
 		UndisturbedLeader, ExactlyOnceApplication, NodesStayInCatalog,
 		DetectionOfDeadNode, Coordinates, NoPanic, ClientsKeepRunning,
 	}
@@ -26,7 +26,8 @@ var (
 	}
 	RemovalOfVoters = property.Invariant{
 		Name: "removal of voters",
-		Requirement: "a server keeps its vote unless it leaves or loses its disk; only a group of five or more may remove " +
+		Requirement: "a server keeps its vote unless it leaves, loses its disk, or changes its name or role; " +
+			"only a group of five or more may remove " +
 			"failed servers, no earlier than 30 s after the first fault",
 		Source: "docs/agent.md",
 	}
@@ -42,7 +43,8 @@ var (
 	}
 	NodesStayInCatalog = property.Invariant{
 		Name: "nodes stay in the catalog",
-		Requirement: "no client agent is deregistered, unless agents leave, an audit removes it or a renamed node " +
+		Requirement: "no client agent is deregistered, unless agents leave, it changes its disk, name or role, " +
+			"an audit removes it or a renamed node " +
 			"takes its name",
 		Source: "Consul, \"Reaping\" of failed members after 72 hours",
 	}

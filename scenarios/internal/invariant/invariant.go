@@ -13,5 +13,5 @@ import (
 // All lists the invariants, including those of raft, in the order of docs/checks.md.
 func All() []property.Invariant {
 	return slices.Concat(raftsafety.Invariants(), Cluster(), data(), services(), datacenters(), security(), logins(),
-		backups(), upgrades(), models())
+		backups(), life(), upgrades(), models())
 }

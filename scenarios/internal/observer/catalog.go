@@ -59,7 +59,7 @@ func (o *Observer) readCatalog(tx *store.Txn) (changed <-chan struct{}) {
 	o.catalogIndex = index
 	now := o.cluster.World.Now()
 	for member, name := range o.names {
-		o.Meter.SetListing(now, member, listing(tx, name))
+		o.Meter.SetListing(now, member, listing(tx, o.cluster.NodeName(name)))
 	}
 	return changed
 }

@@ -109,7 +109,7 @@ func (o *Observer) readLog(e trace.Event) {
 	change, rest, _ := strings.Cut(rest, ": ")
 	node, _, _ := strings.Cut(rest, " ")
 	observer, isMember := o.Meter.Index(e.Node)
-	subject, aboutMember := o.Meter.Index(node) // in the WAN pool, names have a suffix
+	subject, aboutMember := o.Meter.Index(o.cluster.MachineOf(node)) // in the WAN pool, names have a suffix
 	switch {
 	case !isMember || !aboutMember || change == "Update":
 	case observer != subject:
