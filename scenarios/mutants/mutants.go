@@ -14,6 +14,7 @@
 //   - gossip.go: membership and its effects on the catalog, coordinates and events.
 //   - discovery.go: finding the servers through a program.
 //   - removal.go: the removal of members that are down.
+//   - life.go: machines that change, and servers that are away.
 //   - log.go: the log and snapshots on disk.
 //   - raft.go: elections, replication, the raft group.
 //   - wan.go: requests between datacenters.
@@ -145,5 +146,6 @@ func written() []Mutant {
 		snapshotAheadOfItsIndex(),
 		snapshotOfADeposedLeader(),
 	}, wanMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants(), removalMutants(),
+		lifeMutants(),
 		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants())
 }

@@ -1,0 +1,66 @@
+package mutants
+
+import "tribune/sim/overlay"
+
+// lifeMutants returns bugs that show when machines change, or while the servers are away. Release 0.3.0 had them all.
+func lifeMutants() []Mutant {
+	return []Mutant{{
+		Name: "foreign-leader", Area: "raft", Scenario: "foreign-cluster.yaml", MaxSeeds: 3,
+		Bug: "a server that inherits an address follows the leader of another cluster",
+		Patches: []overlay.Patch{{
+			Name: "foreign-leader",
+			Why:  "a request is accepted whichever cluster and server it is meant for",
+			File: "tribune/impl/consensus/envelope.go",
+			Old:  "	return n.checkRecipient(clusterid.Parse(cluster), recipient)\n",
+			New:  "	_, _ = cluster, recipient\n	return nil\n",
+		}},
+	}, {
+		Name: "swapped-addresses", Area: "raft", Scenario: "swapped-addresses.yaml", MaxSeeds: 3,
+		Bug: "when two servers swap their addresses, the leader removes one, although the majority needs it",
+		Patches: []overlay.Patch{{
+			Name: "swapped-addresses-other",
+			Why:  "the leader never gives up its own former address first",
+			File: "tribune/impl/leader/plan.go",
+			Old:  "if h.Status != gossip.StatusAlive || h.Address != s.Address {",
+			New:  "if group[holder].ID != self && (h.Status != gossip.StatusAlive || h.Address != s.Address) {",
+		}, {
+			Name: "swapped-addresses-removed",
+			Why:  "a server whose address another one has counts as replaced",
+			File: "tribune/impl/leader/plan.go",
+			Old:  "replaced = i < 0 && h.Status != gossip.StatusAlive && group[holder].ID != self",
+			New:  "replaced = true",
+		}},
+	}, {
+		Name: "false-absence", Area: "DNS", Scenario: "lone-server.yaml", MaxSeeds: 3,
+		Bug: "a restarted server without a leader answers from its last snapshot, and denies newer keys and services",
+		Patches: []overlay.Patch{{
+			Name: "false-absence-replay",
+			Why:  "the committed entries are not applied at the start",
+			File: "tribune/impl/consensus/committed.go",
+			Old:  "	if !intact || committed.Index",
+			New:  "	if true || committed.Index",
+		}, {
+			Name: "false-absence-recent",
+			Why:  "a state of any age is served",
+			File: "tribune/impl/server/restarted.go",
+			Old:  "s.Raft().Recent()",
+			New:  "true",
+		}, {
+			Name: "false-absence-doubt",
+			Why:  "what that state lacks is reported as absent",
+			File: "tribune/impl/server/restarted.go",
+			Old:  "	if absent && ",
+			New:  "	if false && absent && ",
+		}},
+	}, {
+		Name: "heartbeat-waits", Area: "anti-entropy", Scenario: "lone-server.yaml", MaxSeeds: 3,
+		Bug: "without servers, a registration or the update of a TTL check takes seconds",
+		Patches: []overlay.Patch{{
+			Name: "heartbeat-waits",
+			Why:  "the response waits for servers that are silent",
+			File: "tribune/impl/local/flush.go",
+			Old:  "silenceTimeout = time.Second",
+			New:  "silenceTimeout = time.Minute",
+		}},
+	}}
+}
