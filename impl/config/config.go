@@ -55,6 +55,7 @@ type Config struct {
 
 	ReconnectTimeout time.Duration // time after which a failed member is removed
 	RejoinAge        time.Duration // longest allowed downtime of a server if other servers ran meanwhile
+	VerifyFailures   bool          // the leader probes a member before it acts on its reported failure
 	Autopilot        Autopilot
 	Snapshots        Snapshots
 	Gossip           Gossip
@@ -257,7 +258,7 @@ func Default() *Config {
 		LogFile:       LogFile{Age: 24 * time.Hour},
 		Query:         api.QueryTimes{Default: api.DefaultWait, Max: api.MaxWait},
 		RPC:           RPC{Rate: -1, Burst: 1000, Timeout: time.Minute},
-		SessionTTLMin: api.MinSessionTTL, ReconnectTimeout: 72 * time.Hour,
+		SessionTTLMin: api.MinSessionTTL, ReconnectTimeout: 72 * time.Hour, VerifyFailures: true,
 		KVMaxValueSize: 512 << 10, DisableRemoteExec: true, RandomNodeID: true, RejoinAge: 168 * time.Hour,
 		Autopilot: Autopilot{CleanupDead: true, LastContact: 200 * time.Millisecond, MaxTrailing: 250,
 			Stabilization: 10 * time.Second},

@@ -323,6 +323,9 @@ func raftSettings() []setting {
 			"downtime after which a server refuses to start if it finds that another server kept running; " +
 				"6h or more",
 			func(c *Config) any { return &c.RejoinAge }},
+		{"verify_member_failures", "",
+			"for servers: probe a member that gossip reports as failed before marking or removing it (not in Consul)",
+			func(c *Config) any { return &c.VerifyFailures }},
 		{"performance.raft_multiplier", "",
 			"scales raft's timeouts, 1 to 10; lower values detect a failed leader sooner",
 			func(c *Config) any { return &c.Raft.Multiplier }},

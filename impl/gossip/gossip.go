@@ -129,6 +129,8 @@ type Pool struct {
 	log            *slog.Logger
 	peers          peers
 	removals       removals
+	settings       *memberlist.Config // read-only
+	reconnects     chan string        // names of members; see Reconnect
 	events         chan serf.Event
 	userEvents     chan<- api.RawEvent
 	counters       map[serf.EventType]metrics.Counter // events by type
@@ -180,6 +182,8 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	}
 	sc := p.serfConfig(c, t)
 	p.serfSettings = sc
+	p.settings = sc.MemberlistConfig
+	p.reconnects = make(chan string, eventBuffer)
 	if p.serf, err = serf.Create(sc); err != nil {
 		return nil, errors.Join(fmt.Errorf("start gossip on %s: %w", c.Bind, err), t.Shutdown())
 	}
@@ -188,6 +192,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	ctx, p.stop = context.WithCancel(context.Background())
 	p.maintainer.Go(func() { p.maintain(ctx, missing) })
 	p.maintainer.Go(func() { p.announceMove(ctx, c.Tags[tagRole] == roleServer) })
+	p.maintainer.Go(func() { p.serveReconnects(ctx) })
 	p.maintainer.Go(func() { p.completeRemovals(ctx) })
 	p.maintainer.Go(func() { p.watchAckRatio(ctx, sc.MemberlistConfig.ProbeInterval) })
 	return p, nil

@@ -22,9 +22,9 @@ import (
 // is removed from the catalog with its services and checks, unless a current member or a node without an agent has
 // its name, ignoring case. If this server itself has left, the next leader removes it.
 func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
-	listed := d.Server.Members()
+	listed := d.verifiedMembers()
 	d.memberHistory.record(listed)
-	listed = slices.DeleteFunc(slices.Clone(listed), func(m api.Member) bool { return m.Tags["dc"] != d.Datacenter })
+	listed = slices.DeleteFunc(listed, func(m api.Member) bool { return m.Tags["dc"] != d.Datacenter })
 	members := slices.DeleteFunc(slices.Clone(listed), func(m api.Member) bool { return m.Status == gossip.StatusLeft })
 	nodes, checks, err := d.readCatalog()
 	if err != nil {
@@ -59,6 +59,7 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 			done = d.deregister(ctx, m.Name) && done
 		}
 	}
+	winners = slices.DeleteFunc(winners, func(m api.Member) bool { return m.Status == statusUnconfirmed })
 	toRegister := d.filterNewcomers(winners, nodes)
 	for _, m := range toRegister {
 		done = d.register(ctx, m) && done

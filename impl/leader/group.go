@@ -37,7 +37,7 @@ func (g *groupSyncer) sync(ctx context.Context) (done bool) {
 		return false
 	}
 	want := wantedSize(g.Expect, settings)
-	seen := g.Server.Servers()
+	seen := g.verifiedServers()
 	g.lingering = g.findLingering(ctx, members, seen)
 	plan := g.plan(members, seen, g.RaftID, want, time.Now())
 	for _, c := range plan {

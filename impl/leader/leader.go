@@ -8,6 +8,7 @@
 //   - catalog.go syncs the catalog's nodes with the members in gossip; member_history.go distinguishes former
 //     members from nodes that this server has not seen yet; newcomers.go lets new members register themselves.
 //   - clones.go keeps a node ID with the agent that had it first.
+//   - failures.go verifies the failures that gossip reports, before other duties act on them.
 //   - sessions.go ends sessions that were not renewed.
 //   - services.go removes services that have been critical for too long.
 //   - restore.go ends the grace period of a restore, and discards an unfinished restore.
@@ -60,6 +61,7 @@ type Config struct {
 	Server Server
 	State  *store.Store // the replicated state, for reads
 	Logger *slog.Logger
+	Prober Prober // verifies reported failures; nil: gossip is believed
 
 	RaftID     string // this server's ID in the raft group
 	NodeName   string // this server's node name
@@ -79,6 +81,7 @@ type Duties struct {
 	newcomers     newcomers
 	clones        clones
 	leases        leases
+	failures      failures
 
 	orphanedUpload string // ID of the restore that was unfinished when this term began
 
@@ -94,6 +97,7 @@ func New(c Config) *Duties {
 		memberHistory: newMemberHistory(c.Reconnect),
 		clones:        clones{originals: map[string]string{}},
 		leases:        leases{due: map[string]time.Time{}},
+		failures:      newFailures(),
 		groupDue:      make(chan struct{}, 1),
 		catalogDue:    make(chan struct{}, 1),
 	}
@@ -118,6 +122,9 @@ func (d *Duties) table() []duty {
 		{run: newTombstones(d).remove, interval: 30 * time.Second},
 		{run: (&restoreCleanup{Duties: d}).run, interval: 5 * time.Second},
 	}
+	if d.Prober != nil {
+		all = append(all, duty{run: d.verifyFailures, interval: time.Minute, due: d.failures.due})
+	}
 	if d.ReapServices {
 		all = append(all, duty{run: newCriticalServices(d).remove, interval: 5 * time.Second})
 	}
@@ -138,6 +145,7 @@ func (d *Duties) Run(ctx context.Context) {
 		running.Go(func() { task.repeat(ctx) })
 	}
 	running.Wait()
+	d.failures.reset()
 }
 
 func (t duty) repeat(ctx context.Context) {
@@ -172,7 +180,11 @@ func (d *Duties) commit(ctx context.Context, t fsm.Type, request any) error {
 func (d *Duties) MembersChanged(members []api.Member) {
 	d.memberHistory.record(members)
 	d.clones.record(d.State.Read(), members)
-	for _, due := range []chan struct{}{d.groupDue, d.catalogDue} {
+	makeDue(d.groupDue, d.catalogDue, d.failures.due)
+}
+
+func makeDue(duties ...chan struct{}) {
+	for _, due := range duties {
 		select {
 		case due <- struct{}{}:
 		default: // it is due already

@@ -77,7 +77,7 @@ var serverSettings = []string{
 	`limits { request_limits { mode = "permissive", read_rate = 1, write_rate = 1 } }`,
 	`limits { rpc_handshake_timeout = "2s", rpc_max_conns_per_client = 50 }`,
 	`raft_snapshot_interval = "500ms", raft_snapshot_threshold = 150, raft_trailing_logs = 50`,
-	`reconnect_timeout_wan = "8h", server_rejoin_age_max = "1000h"`,
+	`reconnect_timeout_wan = "8h", server_rejoin_age_max = "1000h", verify_member_failures = false`,
 	`snapshots { interval = "45s", keep = 2, path = "/backups" }`,
 }
 
