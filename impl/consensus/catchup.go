@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// raft tells a follower of a commit only with the next entries, or after 50 to 100 ms. So under steady writes a
+// A busy leader tells a follower of a commit only with the next entries (see prompt.go). So under steady writes a
 // follower's state is always behind, although its log is not. A follower that learns of a commit in another way passes
 // it to raft, as the empty AppendEntries request that the leader would send. raft accepts that only if its log has the
 // entry, with the same term; all earlier entries are then the committed ones too (the Log Matching property).

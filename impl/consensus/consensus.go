@@ -205,7 +205,7 @@ func (n *Node) startRaft(c Config) (err error) {
 			err = fmt.Errorf("starting raft on %s: %w", c.Dir, cause)
 		}
 	}()
-	transport := splittingTransport{n.serial}
+	transport := newPromptTransport(splittingTransport{n.serial})
 	if n.raft, err = raft.NewRaft(n.settings(c), n.state, n.entries, n.log, n.snapshots, transport); err != nil {
 		return fmt.Errorf("starting raft on %s: %w", c.Dir, err)
 	}

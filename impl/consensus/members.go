@@ -129,6 +129,11 @@ func (g Group) TransferTo(id, address string) error {
 	return wrapRaftError(g.node.raft.LeadershipTransferToServer(raft.ServerID(id), raft.ServerAddress(address)).Error())
 }
 
+// StartTransfer is like TransferTo, but does not wait for the outcome.
+func (g Group) StartTransfer(to Server) {
+	g.node.raft.LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Address))
+}
+
 // Contact returns the time since this server last had contact with a leader, granted a vote or stepped down.
 // If none of these has happened since it started, the result is the largest Duration.
 func (n *Node) Contact() time.Duration { return time.Since(n.raft.LastContact()) }
