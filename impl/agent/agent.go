@@ -290,9 +290,13 @@ const drainTime = 2 * time.Second
 
 // Close stops the agent and waits for its goroutines. It cancels the contexts of HTTP requests in
 // progress, so blocking queries return at once, and waits up to two seconds for the responses.
+// A server first passes its work to the others; see server.Server.Drain.
 func (a *Agent) Close() error { return a.close.do(a.shutdown) }
 
 func (a *Agent) shutdown() error {
+	if s := a.Server(); s != nil {
+		s.Drain()
+	}
 	a.stop()
 	if a.handlers.watches != nil {
 		a.handlers.watches.Close()

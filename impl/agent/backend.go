@@ -118,6 +118,7 @@ func (a *Agent) serverConfig(address netip.Addr) server.Config {
 			Advertise: netip.AddrPortFrom(address, uint16(c.Ports.SerfLAN)),
 		},
 		WAN:             wanConfig(c, address),
+		VerifyFailures:  c.VerifyFailures,
 		Bootstrap:       c.Bootstrap,
 		BootstrapExpect: c.BootstrapExpect,
 		Limits: server.Limits{MaxValueSize: c.KVMaxValueSize, Requests: requestLimits(c),

@@ -3,20 +3,15 @@ package client
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"time"
 
 	"tribune/impl/fault"
 	"tribune/impl/internal/request"
 )
 
-// holdTimeout is the time for which a request is retried after its first failure (Consul:
-// performance.rpc_hold_timeout). Without a leader, a server holds a request for the same time.
-const holdTimeout = 7 * time.Second
-
 // readTimeout is the maximum timeout of one attempt at a read or an idempotent write, excluding the wait
 // time of a blocking query. The server may have to wait for a new leader, and for the leader's response.
-const readTimeout = holdTimeout + 8*time.Second
+const readTimeout = request.HoldTimeout + 8*time.Second
 
 // Consul's error messages.
 const (
@@ -24,8 +19,7 @@ const (
 	textRateLimited = "RPC rate limit exceeded"
 )
 
-// Do sends a request to one server after another, as long as it may be retried. Retries start within holdTimeout,
-// which is counted from the first failure, since a blocking query may have waited a long time before it failed.
+// Do sends a request to one server after another, as long as it may be retried. See request.Retries for how long.
 // Equal blocking queries share one request.
 func (k *Client) Do(ctx context.Context, c *request.Call) error {
 	if !k.rate.Allow() {
@@ -36,17 +30,16 @@ func (k *Client) Do(ctx context.Context, c *request.Call) error {
 }
 
 func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
-	var deadline time.Time
+	var retries request.Retries
 	for {
+		start := time.Now()
 		err := k.send(ctx, c)
 		if !c.Retryable(err) {
 			return err
 		}
-		if deadline.IsZero() {
-			deadline = time.Now().Add(holdTimeout)
-		}
-		pause := holdTimeout/32 + rand.N(holdTimeout/32)
-		if time.Until(deadline) < pause {
+		retries.Failed(c, err, time.Since(start))
+		pause, ok := retries.Pause()
+		if !ok {
 			return err
 		}
 		select {

@@ -101,7 +101,7 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 				return nil, err
 			}
 			limitUnacknowledged(socket)
-			return watchSilence(socket, func() { ping(conn) }), nil
+			return watchSilence(&hangupConn{Conn: socket}, func() { ping(conn) }), nil
 		}),
 		grpc.WithNoProxy(),
 		grpc.WithInitialWindowSize(streamWindow),
@@ -159,7 +159,7 @@ func (c *Client) Invoke(ctx context.Context, address, method string, request, re
 	}
 	var server peer.Peer // set once the request has a stream
 	if err := conn.Invoke(ctx, "/"+service+"/"+method, request, response, grpc.Peer(&server)); err != nil {
-		return fromWire(err, server.Addr != nil)
+		return markHangup(fromWire(err, server.Addr != nil), &server)
 	}
 	return memory.Charge(ctx, response)
 }

@@ -39,6 +39,10 @@ func (s *Server) commitGuarded(ctx context.Context, token *aclstate.Token, t fsm
 	if err != nil {
 		return 0, nil, err
 	}
+	if !s.commits.enter() {
+		return 0, nil, fault.Wrap(fault.NotLeader, consensus.ErrNotLeader)
+	}
+	defer s.commits.leave()
 	ctx, cancel := context.WithTimeout(ctx, enqueueTimeout)
 	defer cancel()
 	done := s.watchStall()

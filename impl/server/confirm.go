@@ -23,9 +23,10 @@ import (
 
 // termResponse is a server's response to a request for its term.
 type termResponse struct {
-	ID     string
-	Term   uint64
-	Behind bool // the server may lack writes that were acknowledged before it started
+	ID       string
+	Term     uint64
+	Behind   bool // the server may lack writes that were acknowledged before it started
+	Electing bool // see Server.electing
 }
 
 // quorum holds the confirmations of leadership. The result of a round is the term that a majority confirmed, or 0.
@@ -61,7 +62,7 @@ func (s *Server) confirm(ctx context.Context, ended <-chan struct{}) error {
 // after hedgeDelay.
 func (s *Server) confirmTerm() uint64 {
 	term, ended := s.leadership.currentTerm()
-	others, needed, err := s.otherVoters()
+	others, needed, err := s.otherVoters(s.quorum.responsive...)
 	if term == 0 || err != nil {
 		return 0
 	}
@@ -108,9 +109,9 @@ func (s *Server) confirmTerm() uint64 {
 	return term
 }
 
-// otherVoters returns the voters other than this server, starting with those in quorum.responsive, and
+// otherVoters returns the voters other than this server, starting with the preferred IDs, and
 // how many of them are needed for a majority.
-func (s *Server) otherVoters() (others []consensus.Server, needed int, err error) {
+func (s *Server) otherVoters(preferred ...string) (others []consensus.Server, needed int, err error) {
 	group, err := s.Raft().Servers()
 	voters := 0
 	self := 0
@@ -120,7 +121,7 @@ func (s *Server) otherVoters() (others []consensus.Server, needed int, err error
 			continue
 		case m.ID == s.Raft().ID():
 			self = 1
-		case slices.Contains(s.quorum.responsive, m.ID):
+		case slices.Contains(preferred, m.ID):
 			others = slices.Insert(others, 0, m)
 		default:
 			others = append(others, m)
@@ -130,7 +131,8 @@ func (s *Server) otherVoters() (others []consensus.Server, needed int, err error
 	return others, voters/2 + 1 - self, err
 }
 
-// term responds to a leader that confirms its leadership, or that checks whether this server has caught up.
+// term responds to a leader that confirms its leadership, or that checks whether this server has caught up,
+// and to a server that waits for an election.
 func (s *Server) term(context.Context, *call, empty) (termResponse, error) {
-	return termResponse{s.Raft().ID(), s.Raft().Status().Term, !s.Raft().CaughtUp()}, nil
+	return termResponse{s.Raft().ID(), s.Raft().Status().Term, !s.Raft().CaughtUp(), s.electing()}, nil
 }

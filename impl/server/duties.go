@@ -14,7 +14,12 @@ import (
 
 // newDuties returns the background work that this server does as the leader. The raft node must be open.
 func newDuties(s *Server) *leader.Duties {
+	var prober leader.Prober
+	if s.config.VerifyFailures {
+		prober = dutyServer{s}
+	}
 	return leader.New(leader.Config{
+		Prober:       prober,
 		Server:       dutyServer{s},
 		State:        s.fsm.Store(),
 		Logger:       s.log,
@@ -29,7 +34,7 @@ func newDuties(s *Server) *leader.Duties {
 	})
 }
 
-// dutyServer adapts a Server to leader.Server.
+// dutyServer adapts a Server to leader.Server and leader.Prober.
 type dutyServer struct{ server *Server }
 
 // Commit implements leader.Server.
@@ -58,6 +63,12 @@ func (d dutyServer) Servers() []gossip.Server {
 	group, _ := d.Group() // after an error the group cannot be changed anyway
 	return append(listed, formerServers(group, listed, d.Members())...)
 }
+
+// Probe implements leader.Prober.
+func (d dutyServer) Probe(ctx context.Context, m api.Member) bool { return d.server.pool.Probe(ctx, m) }
+
+// Reconnect implements leader.Prober.
+func (d dutyServer) Reconnect(m api.Member) { d.server.pool.Reconnect(m) }
 
 // Group implements leader.Server.
 func (d dutyServer) Group() ([]consensus.Server, error) { return d.server.Raft().Servers() }

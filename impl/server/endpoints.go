@@ -159,7 +159,7 @@ func public[Req, Resp any](
 	e.rpcMethod = func(s *Server, from origin) rpc.Method {
 		return rpc.Handle(from.prefix()+m.Name, func(ctx context.Context, req Req) (Resp, error) {
 			var resp Resp
-			err := s.dispatch(ctx, m.NewCall(&req, &resp), from)
+			err := s.dispatchUntilDrained(ctx, m.NewCall(&req, &resp), from)
 			return resp, err
 		})
 	}

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"math/rand/v2"
 	"time"
 
 	"tribune/impl/fault"
@@ -10,9 +9,8 @@ import (
 )
 
 const (
-	// holdTimeout is how long a request waits for a leader before it is refused (Consul:
-	// performance.rpc_hold_timeout).
-	holdTimeout = 7 * time.Second
+	// holdTimeout is how long a request waits for a leader before it is refused.
+	holdTimeout = request.HoldTimeout
 	// leaderTimeout is how long the leader may take for a forwarded read or idempotent write, in addition to the
 	// wait of a blocking query. Other writes have no such timeout, since giving up leaves their outcome unknown.
 	leaderTimeout = 5 * time.Second
@@ -25,10 +23,15 @@ func (c *call) retryable(err error) bool {
 }
 
 // forwardToLeader sends c to the leader, which may be this server. It retries after a retryable error for up
-// to holdTimeout, which restarts after a query has blocked for longer than that, unless it ran into leaderTimeout.
+// to holdTimeout, which restarts for a blocking query with each outage, and during an election.
 // It does not retry while the raft node is closed, or if c came from a follower, which does the retrying itself.
 func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
-	deadline := time.Now().Add(holdTimeout)
+	stopping := s.serving
+	if c.origin == fromSelf {
+		stopping = s.ctx // the request has no other server to go to
+	}
+	var retries request.Retries
+	retries.Restart()
 	for {
 		start := time.Now()
 		wait := c.Attempt(s.config.Times.Query)
@@ -36,22 +39,22 @@ func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 		if err == nil || !c.retryable(err) || c.origin == fromFollower || s.Raft().Closed() {
 			return err
 		}
+		retries.Failed(c.Call, err, time.Since(start))
 		if fault.Of(err) == fault.NotLeader {
 			err = fault.New(fault.NoLeader, fault.TextNoLeader)
 		}
-		if took := time.Since(start); took > holdTimeout && took < wait+leaderTimeout {
-			deadline = time.Now().Add(holdTimeout) // the time was spent blocking on a leader, so restart the timeout
+		if retries.Remaining() < holdTimeout/2 && s.awaitsElection(ctx, c) {
+			retries.Restart()
 		}
-		// The jitter keeps waiting requests from all retrying at once.
-		pause := holdTimeout/16 + rand.N(holdTimeout/16)
-		if time.Until(deadline) < pause {
+		pause, ok := retries.Pause()
+		if !ok {
 			return s.explainNoLeader(err)
 		}
 		select {
 		case <-ctx.Done():
 			return err
-		case <-s.ctx.Done():
-			return err
+		case <-stopping.Done():
+			return errStopping()
 		case <-time.After(pause):
 		}
 	}

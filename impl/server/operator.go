@@ -136,14 +136,17 @@ func (s *Server) removePeer(ctx context.Context, _ *call, r api.RaftPeerRequest)
 }
 
 func (s *Server) transferLeadership(ctx context.Context, _ *call, r api.RaftPeerRequest) (api.WriteResponse, error) {
-	if r.ID == "" {
-		return api.WriteResponse{}, classifyRaftError(s.Raft().TransferLeadership())
+	transfer := s.Raft().TransferLeadership
+	if r.ID != "" {
+		p, err := s.findPeer(ctx, r)
+		if err != nil {
+			return api.WriteResponse{}, fault.New(fault.Internal, "Could not find address for server id %s", r.ID)
+		}
+		transfer = func() error { return s.Raft().TransferTo(p.ID, p.Address) }
 	}
-	p, err := s.findPeer(ctx, r)
-	if err != nil {
-		return api.WriteResponse{}, fault.New(fault.Internal, "Could not find address for server id %s", r.ID)
-	}
-	return api.WriteResponse{}, classifyRaftError(s.Raft().TransferTo(p.ID, p.Address))
+	resume := s.commits.suspend(ctx)
+	defer resume()
+	return api.WriteResponse{}, classifyRaftError(transfer())
 }
 
 // classifyRaftError assigns a fault.Kind to an error from changing the raft group or its leader. Raft's

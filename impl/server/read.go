@@ -165,9 +165,6 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		ws.Add(abandoned)
 		ws.Add(ended)
 		if s.awaitChange(waitCtx, c, ws) != nil {
-			if s.ctx.Err() != nil && c.origin == fromFollower {
-				return fault.New(fault.NotLeader, "this server is shutting down") // another server can continue
-			}
 			if ended != nil {
 				return nil // timed out or cancelled: return the last result
 			}
@@ -175,7 +172,7 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 			continue
 		}
 		if ended != nil && isClosed(ended) {
-			return fault.New(fault.NotLeader, "%w", consensus.ErrNotLeader)
+			return fault.Interrupted(fault.Wrap(fault.NotLeader, consensus.ErrNotLeader))
 		}
 		// A restored state may have lower indexes: return it.
 		replaced = isClosed(abandoned)

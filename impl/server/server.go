@@ -5,6 +5,7 @@
 //   - bootstrap.go creates the first raft group from the servers in gossip.
 //   - leadership.go decides when this server may respond as the leader, and runs the
 //     leader's duties (package leader); duties.go gives them access to the server.
+//   - drain.go prepares a planned stop; election.go lets blocking queries wait for the election after a crash.
 //   - disk.go opens the server's raft node, reopens it after a disk-full error, and detects a stalled disk.
 //   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
 //     as kv.go or catalog.go.
@@ -77,6 +78,8 @@ type Config struct {
 	Node         *api.Node // metadata and tagged addresses for the first registration; may be nil
 	ReapServices bool      // deregister services that are critical for too long; see package leader
 
+	VerifyFailures bool // probe a member before acting on its reported failure; see package leader
+
 	Events chan<- api.RawEvent // see gossip.Config; nil: events are dropped
 
 	Metrics *metrics.Registry // receives the server's metrics; may be nil
@@ -147,6 +150,8 @@ type Server struct {
 	leadership leadership
 	quorum     quorum
 	mirror     mirror
+	elections  *rounds[bool] // of majorityElects
+	commits    commitGate
 	// lastLeaderRead is the time of the last stale read that the leader served while this server was
 	// catching up or lacked the read's ACL token; nil: none, or this server's state is at least as new.
 	lastLeaderRead atomic.Pointer[time.Time]
@@ -161,6 +166,9 @@ type Server struct {
 	ctx  context.Context // ends when the server closes
 	stop context.CancelFunc
 	wg   sync.WaitGroup
+
+	serving     context.Context // ends when the server drains or closes
+	stopServing context.CancelFunc
 
 	metrics *serverMetrics
 	close   closeState
@@ -205,6 +213,8 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.listSlots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
 	s.quota = quota.New(c.Limits.Requests, s.config.Metrics)
 	s.ctx, s.stop = context.WithCancel(context.Background())
+	s.serving, s.stopServing = context.WithCancel(s.ctx)
+	s.elections = newRounds[bool]()
 	if err := s.open(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -217,6 +227,7 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.wg.Go(func() { s.quorum.run(s.ctx, s.confirmTerm) })
 	s.wg.Go(func() { s.mirror.plain.run(s.ctx, func() *store.Txn { return s.fetchLeaderState(false) }) })
 	s.wg.Go(func() { s.mirror.consistent.run(s.ctx, func() *store.Txn { return s.fetchLeaderState(true) }) })
+	s.wg.Go(func() { s.elections.run(s.ctx, s.majorityElects) })
 	s.wg.Go(s.commitCoordinates)
 	s.wg.Go(func() { s.acl.RefreshKeys(s.ctx) })
 	s.wg.Go(func() { away.Record(s.ctx, c.DataDir, s.log) })

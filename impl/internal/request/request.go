@@ -102,7 +102,7 @@ type Call struct {
 // Attempt prepares c for being sent, and returns how long a server may block on it. A blocking
 // query that is retried waits only for the remainder of its original wait time.
 func (c *Call) Attempt(times api.QueryTimes) time.Duration {
-	if c.Query == nil || c.Query.MinQueryIndex == 0 {
+	if !c.Blocks() {
 		return 0
 	}
 	if c.waitUntil.IsZero() {

@@ -21,6 +21,7 @@ import (
 	"tribune/impl/coordinate"
 	"tribune/impl/fault"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/request"
 	"tribune/impl/rpc"
 )
 
@@ -124,7 +125,7 @@ const TextUnreachable = "Remote DC has no server currently reachable"
 
 const (
 	retryDelay   = 200 * time.Millisecond
-	retryTimeout = 4 * time.Second // measured from the first failure
+	retryTimeout = 4 * time.Second // measured from the first failure of an outage
 )
 
 // Forward calls send with a server of a datacenter, and retries while retryable reports true for the error and
@@ -145,11 +146,12 @@ func (r *Router) Forward(ctx context.Context, datacenter string, retryable func(
 		if s.server == "" {
 			return fault.New(fault.Internal, TextUnreachable)
 		}
+		start := time.Now()
 		err = send(l.requests, s.server)
 		if !retryable(err) || ctx.Err() != nil {
 			return err
 		}
-		if deadline.IsZero() {
+		if deadline.IsZero() || request.WasServed(err, time.Since(start)) {
 			deadline = time.Now().Add(retryTimeout)
 		} else if time.Now().After(deadline) {
 			return fault.New(fault.Internal, "%s: %w", TextUnreachable, err)

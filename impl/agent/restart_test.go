@@ -1,0 +1,166 @@
+package agent_test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	capi "github.com/hashicorp/consul/api"
+
+	"tribune/impl/agent"
+	"tribune/impl/config"
+	"tribune/netmodel"
+	"tribune/sim/simnet"
+)
+
+func defaultTiming(c *config.Config) { c.Raft.Multiplier = config.Default().Raft.Multiplier }
+
+// lockSite is a cluster with the default timing, and a client agent through which a program holds a lock.
+type lockSite struct {
+	world
+	servers []*agent.Agent
+	holder  machine
+	client  *capi.Client
+	lost    <-chan struct{} // closed when the program learns that it has lost the lock
+}
+
+func withLockSite(t *testing.T, servers int, f func(*lockSite)) {
+	inWorld(t, func(w world) {
+		w.lab.Net().Add(simnet.Slow("latency", nil, netmodel.Between(200*time.Microsecond, 2*time.Millisecond)))
+		s := &lockSite{world: w, servers: make([]*agent.Agent, servers), holder: w.machine(9)}
+		for i := range servers {
+			s.startServer(i)
+			defer func() { w.close(s.servers[i]) }()
+		}
+		a := s.holder.start(joinServers(servers, false))
+		defer w.close(a)
+		s.holder.waitReady(a)
+		time.Sleep(5 * time.Second) // until the node is in the catalog
+		s.client = s.holder.client(a)
+		lock, err := s.client.LockKey("lock")
+		if err != nil {
+			w.Fatal(err)
+		}
+		if s.lost, err = lock.Lock(nil); err != nil {
+			w.Fatal(err)
+		}
+		defer func() { _ = lock.Unlock() }() // fails if the holder is cut off
+		time.Sleep(time.Second)              // until the program watches its lock
+		f(s)
+	})
+}
+
+func (s *lockSite) startServer(i int) {
+	s.servers[i] = s.machine(i+1).start(joinServers(len(s.servers), true), defaultTiming)
+}
+
+func (s *lockSite) leader() int {
+	return slices.IndexFunc(s.servers, func(a *agent.Agent) bool { return a.Server().Raft().IsLeader() })
+}
+
+// writeAndRead sends requests without a pause until ctx ends. They must all succeed quickly.
+func (s *lockSite) writeAndRead(ctx context.Context, key string, mode capi.QueryOptions) {
+	for ctx.Err() == nil {
+		start := time.Now()
+		_, putErr := s.client.KV().Put(&capi.KVPair{Key: key}, nil)
+		_, _, getErr := s.client.KV().Get(key, &mode)
+		if took := time.Since(start); putErr != nil || getErr != nil || took > time.Second {
+			s.Errorf("Put(%s), Get() = %v, %v after %v; want success within 1s", key, putErr, getErr, took)
+		}
+	}
+}
+
+// underLoad calls f while requests are in flight.
+func (s *lockSite) underLoad(f func()) {
+	ctx, cancel := context.WithCancel(s.Context())
+	var wg sync.WaitGroup
+	for i, mode := range []capi.QueryOptions{{}, {RequireConsistent: true}, {AllowStale: true}} {
+		wg.Go(func() { s.writeAndRead(ctx, fmt.Sprint("key", i), mode) })
+	}
+	time.Sleep(30 * time.Millisecond)
+	f()
+	time.Sleep(30 * time.Millisecond)
+	cancel()
+	wg.Wait()
+}
+
+func (s *lockSite) restart(i int) {
+	s.underLoad(func() { s.close(s.servers[i]) })
+	time.Sleep(rand.N(12 * time.Second)) // gossip may or may not notice
+	s.underLoad(func() { s.startServer(i) })
+	time.Sleep(3 * time.Second)
+}
+
+func (s *lockSite) wantLock() {
+	s.Helper()
+	select {
+	case <-s.lost:
+		s.Error("the channel of Lock() is closed, want the lock to be held")
+	default:
+	}
+}
+
+func TestRollingRestartFailsNothing(t *testing.T) {
+	for _, servers := range []int{3, 5} {
+		t.Run(fmt.Sprint(servers), func(t *testing.T) {
+			withLockSite(t, servers, func(s *lockSite) {
+				for i := range servers {
+					s.restart(i)
+				}
+				s.restart(s.leader())
+				s.wantLock()
+			})
+		})
+	}
+}
+
+func TestLockOutlastsBrokenConnections(t *testing.T) {
+	withLockSite(t, 3, func(s *lockSite) {
+		for range 2 {
+			for i, a := range s.servers {
+				s.machineOf[a].Do(func() {
+					if err := a.Server().Close(); err != nil { // without Drain, as in a crash
+						s.Error(err)
+					}
+				})
+				s.close(a)
+				s.startServer(i)
+				s.eventually(time.Minute, func() error {
+					_, err := s.client.KV().Put(&capi.KVPair{Key: "key"}, nil)
+					return err
+				})
+				time.Sleep(8 * time.Second)
+			}
+		}
+		s.wantLock()
+	})
+}
+
+func TestIsolatedHolderIsTold(t *testing.T) {
+	withLockSite(t, 3, func(s *lockSite) {
+		s.restart(s.leader())
+		s.holder.labMachine.Cut()
+		const limit = 25 * time.Second // to notice the silence, to retry, and for the last attempt to connect
+		select {
+		case <-s.lost:
+		case <-time.After(limit):
+			s.Errorf("the channel of Lock() is open %v after the partition, want it closed", limit)
+		}
+	})
+}
+
+func TestLeaderStopsWithoutSuccessor(t *testing.T) {
+	withLockSite(t, 3, func(s *lockSite) {
+		leader := s.servers[s.leader()]
+		s.machineOf[leader].Cut()
+		start := time.Now()
+		s.machineOf[leader].Do(leader.Server().Drain)
+		if took := time.Since(start); took > 4*time.Second {
+			s.Errorf("Drain() on an isolated leader took %v, want at most 4s", took)
+		}
+	})
+}

@@ -1,0 +1,19 @@
+package fault
+
+import (
+	"fmt"
+	"strings"
+)
+
+// interruptedSuffix is the mark of Interrupted. It is no Kind, since agents of earlier releases must still understand
+// the error's own kind.
+const interruptedSuffix = " (interrupted)"
+
+// Interrupted marks err as the end of a request at a server that was working on it until then: the server stopped, lost
+// its leadership or closed the connection. The mark is preserved on the wire.
+func Interrupted(err error) error { return fmt.Errorf("%w%s", err, interruptedSuffix) }
+
+// IsInterrupted reports whether err comes from Interrupted.
+func IsInterrupted(err error) bool {
+	return err != nil && strings.HasSuffix(err.Error(), interruptedSuffix)
+}

@@ -1,0 +1,82 @@
+package server
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"tribune/impl/consensus"
+	"tribune/impl/rpc"
+)
+
+// With the default timing, an election after a crash takes longer than holdTimeout, and a client gives up its lock at
+// the first error of its blocking query. While a majority has no leader, nobody can end the client's session, so the
+// query may as well wait. A server that is cut off cannot reach such a majority, and fails its queries on time.
+
+const (
+	// pollTimeout is how long a server waits for the others in pollVoters.
+	pollTimeout = 500 * time.Millisecond
+	// maxElectionLeases bounds the wait for an election, in leader leases. Two leases are one election timeout.
+	maxElectionLeases = 12
+)
+
+// electing reports whether this server takes part in raft, and lost its leader not too long ago.
+func (s *Server) electing() bool {
+	node := s.Raft()
+	silence := min(node.Contact(), time.Since(node.Opened()))
+	recentlyLost := silence > node.Lease() && silence < maxElectionLeases*node.Lease()
+	return recentlyLost && !node.IsLeader() && !node.Closed()
+}
+
+// awaitsElection reports whether c is a blocking query that needs a leader, and a majority is about to elect one.
+func (s *Server) awaitsElection(ctx context.Context, c *call) bool {
+	if !c.Blocks() || c.Query.AllowStale || !s.electing() {
+		return false
+	}
+	r := s.elections.join()
+	select {
+	case <-r.done:
+		return r.result
+	case <-ctx.Done():
+	case <-s.ctx.Done():
+	}
+	return false
+}
+
+// majorityElects reports whether enough other voters are electing to form a majority with this server.
+func (s *Server) majorityElects() bool {
+	others, needed, err := s.otherVoters()
+	if err != nil {
+		return false
+	}
+	electing := pollVoters(s.ctx, others, needed, func(ctx context.Context, m consensus.Server) bool {
+		resp, err := rpc.Call[termResponse](ctx, s.client, m.Address, methodTerm, empty{})
+		return err == nil && resp.ID == m.ID && resp.Electing
+	})
+	return len(electing) == needed
+}
+
+// pollVoters calls ask for all voters concurrently. It returns the first n for which the result is true, or as many as
+// there are within pollTimeout.
+func pollVoters(ctx context.Context, voters []consensus.Server, n int,
+	ask func(context.Context, consensus.Server) bool) (found []consensus.Server) {
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+	defer cancel()
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	for _, m := range voters {
+		wg.Go(func() {
+			if !ask(ctx, m) {
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			found = append(found, m)
+			if len(found) == n {
+				cancel()
+			}
+		})
+	}
+	wg.Wait()
+	return found[:min(n, len(found))]
+}
