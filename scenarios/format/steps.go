@@ -40,6 +40,32 @@ func (c *checker) steps() {
 			c.fail(fmt.Sprintf("steps[%d]", i), "step %d: %v", i+1, err)
 		}
 	}
+	for i := range s.Steps {
+		c.unambiguousStep(i)
+	}
+}
+
+// unambiguousStep refuses a step that would do something else than it seems to.
+func (c *checker) unambiguousStep(i int) {
+	s, path := c.scenario.Steps[i], fmt.Sprintf("steps[%d]", i)
+	given := func(key string) bool { return c.lines[path+"."+key] > 0 }
+	fail := func(text string) { c.fail(path, "step %d: %s", i+1, text) }
+	switch {
+	case given("file") && !given("body"):
+		fail("file needs a body, which replaces its content; write body: '' to empty it, or remove file to keep it")
+	case given("want") && s.Want == "":
+		fail("want is empty, so every response would have it; write a part of the response, or remove want")
+	case given("token") && s.Token == "":
+		fail("token is empty; write token: none to send no token, or remove token to send the default")
+	case given("status") && (s.Status < 100 || s.Status > 599):
+		fail("status takes an HTTP status from 100 to 599")
+	}
+	if settings := c.scenario.Stepwise; settings.Generate > 0 && !settings.Models {
+		if word := stepwise.Reserved(s); word != "" {
+			fail(fmt.Sprintf("%q marks the objects of generated steps; use another word, or set stepwise.models "+
+				"if the step is in a generated form", word))
+		}
+	}
 }
 
 // stepConflict returns a key that is set although a stepwise run has no use for it, or "".

@@ -24,6 +24,11 @@ func TestInvalidSteps(t *testing.T) {
 		"  - {http: 'GET /{{s.ID}}'}":            "{{s}} needs an earlier step with save: s",
 		"  - {do: restrat}":                      `did you mean "restart"`,
 		"  - {do: reload, file: ../a.hcl}":       "file takes a name",
+		"  - {do: restart, File: a.hcl}":         "file needs a body",
+		"  - {http: GET /, want: ''}":            "want is empty",
+		"  - {http: GET /, token: ''}":           "token is empty",
+		"  - {http: GET /, status: 0}":           "status takes an HTTP status",
+		"  - {do: rotate-key, interrupt: a1}":    `interrupt: "a1" is not one of`,
 		"  - {do: jump}":                         "jump needs by",
 		"  - {do: rotate-token}":                 "needs stepwise: {acls: true}",
 		"  - {dns: a.consul SVR}":                `"SVR" is neither a type`,
@@ -34,6 +39,10 @@ func TestInvalidSteps(t *testing.T) {
 		"agent: {mixed: true}":                   "agent.mixed: nothing but its steps",
 		"stepwise: {kinds: [dns]}":               "dns needs topology.agents",
 		"stepwise: {kinds: [kyes]}":              `did you mean "keys"`,
+
+		"  - {http: GET /, save: s}\n  - {http: 'GET /{{ s.ID }}'}": "{{ s.ID }} is no variable",
+		"  - {http: PUT /, body: model}\nstepwise: {generate: 1}":   `"model" marks the objects`,
+		"  - {http: PUT /own-x}\nstepwise: {generate: 1}":           `"own-" marks the objects`,
 	} {
 		if _, err := format.Parse("x.yaml", []byte(valid+text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Parse(%q) = %v, want an error with %q", valid+text, err, want)
@@ -43,6 +52,7 @@ func TestInvalidSteps(t *testing.T) {
 
 func TestStepsSurviveAFile(t *testing.T) {
 	s := spec.Defaults()
+	s.Steps = []spec.Step{{Do: "reload", File: "emptied.hcl"}}
 	for _, body := range []string{`{"a": "b\n\\"}`, `it's "x"`, "a\r\n\x1b[0m", "<é\u2028\"\\", " ", "\"\u00a0\"", "007", "# \"a\": ["} {
 		s.Steps = append(s.Steps, spec.Step{HTTP: "PUT /v1/kv/a%20b?cas=0", Body: body})
 	}

@@ -10,14 +10,15 @@ type Step struct {
 	Serve string   `yaml:"serve" takes:"word" json:",omitzero"`
 	Wait  Duration `yaml:"wait" takes:"positive" json:",omitzero" hint:"sleep"`
 
-	At     string   `yaml:"at" takes:"word" json:",omitzero" hint:"target,agent,node"`
-	Cut    string   `yaml:"cut" takes:"word" json:",omitzero"`
-	By     Duration `yaml:"by" json:",omitzero"`
-	Answer string   `yaml:"answer" takes:"word" json:",omitzero"`
-	Token  string   `yaml:"token" json:",omitzero"`
-	Header string   `yaml:"header" json:",omitzero"`
-	File   string   `yaml:"file" json:",omitzero"`
-	Body   string   `yaml:"body" json:",omitzero" accepts:"a text (put JSON in single quotes)"`
+	At        string   `yaml:"at" takes:"word" json:",omitzero" hint:"target,agent,node"`
+	Cut       string   `yaml:"cut" takes:"word" json:",omitzero"`
+	Interrupt string   `yaml:"interrupt" takes:"word" json:",omitzero"`
+	By        Duration `yaml:"by" json:",omitzero"`
+	Answer    string   `yaml:"answer" takes:"word" json:",omitzero"`
+	Token     string   `yaml:"token" json:",omitzero"`
+	Header    string   `yaml:"header" json:",omitzero"`
+	File      string   `yaml:"file" json:",omitzero"`
+	Body      string   `yaml:"body" json:",omitzero" with:"File" accepts:"a text (put JSON in single quotes)"`
 
 	Status int      `yaml:"status" json:",omitzero" example:"404"`
 	Want   string   `yaml:"want" json:",omitzero" accepts:"a text (put JSON in single quotes)" hint:"expect"`

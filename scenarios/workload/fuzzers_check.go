@@ -51,13 +51,13 @@ func (w *fuzzers) check(h apimodel.History) error {
 func (w *fuzzers) violate(v apimodel.Violation) {
 	switch v.Property {
 	case apimodel.Responses:
-		invariant.ReferenceModel.Violate(w.World, "%s", v.Text)
+		invariant.ReferenceModel.Violate(w.World, "%v", v.Err)
 	case apimodel.Blocking:
-		invariant.WaitOfBlockingQuery.Violate(w.World, "%s", v.Text)
+		invariant.WaitOfBlockingQuery.Violate(w.World, "%v", v.Err)
 	case apimodel.Expiry:
-		invariant.Expiry.Violate(w.World, "%s", v.Text)
+		invariant.Expiry.Violate(w.World, "%v", v.Err)
 	case apimodel.Available:
-		invariant.ResponseWithoutFaults.Violate(w.World, "%s", v.Text)
+		invariant.ResponseWithoutFaults.Violate(w.World, "%v", v.Err)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 // Write is the inverse of Read: it returns the text of a file for the fields of a struct that have the
 // tag "yaml". It omits values equal to those in defaults, a struct of the same type, and zero entries of inlined maps.
+// A field with the tag with:"NAME" is not omitted if the field NAME is set.
 // A top-level list of structs has one element per line. The comment, of any number of lines, comes first.
 func Write(value, defaults any, comment string) []byte {
 	var b strings.Builder
@@ -46,12 +47,13 @@ func eachField(value, defaults reflect.Value, f func(key string, v, defaults ref
 	for field, v := range value.Fields() {
 		key, option, _ := strings.Cut(field.Tag.Get("yaml"), ",")
 		def := defaults.FieldByName(field.Name)
+		companion := field.Tag.Get("with")
 		switch {
 		case !field.IsExported():
 		case option == "inline":
 			eachField(v, def, f)
 		case key == "":
-		case !reflect.DeepEqual(v.Interface(), def.Interface()):
+		case !reflect.DeepEqual(v.Interface(), def.Interface()), companion != "" && !value.FieldByName(companion).IsZero():
 			f(key, v, def)
 		}
 	}

@@ -55,7 +55,7 @@ var (
 	}
 	Coordinates = property.Invariant{
 		Name:        "coordinates",
-		Requirement: "network coordinates contain no NaN or infinity",
+		Requirement: "network coordinates contain no NaN or infinity; in a stepwise run with models, each agent's reaches the catalog",
 		Source:      "Vivaldi (Dabek et al. 2004); hashicorp/consul#3789",
 	}
 	NoPanic = property.Invariant{

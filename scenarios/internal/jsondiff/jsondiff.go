@@ -8,6 +8,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"tribune/scenarios/internal/mismatch"
 )
 
 // Parse decodes a JSON value without rounding its numbers.
@@ -18,11 +20,11 @@ func Parse(text []byte) (v any, isJSON bool) {
 	return v, err == nil && !d.More()
 }
 
-// Describe describes the first difference between two values from Parse, or returns "". A missing field equals null.
-func Describe(got, want any) string { return describe("", got, want) }
+// Compare returns the first difference between two values from Parse, or nil. A missing field equals null.
+func Compare(got, want any) error { return compare("", got, want) }
 
-// describe describes the first difference between two JSON values at a path, or returns "".
-func describe(path string, got, want any) string {
+// compare is like Compare, for the values at a path.
+func compare(path string, got, want any) error {
 	gotObject, _ := got.(map[string]any)
 	wantObject, _ := want.(map[string]any)
 	gotList, _ := got.([]any)
@@ -33,35 +35,35 @@ func describe(path string, got, want any) string {
 	}
 	switch {
 	case Text(got) == Text(want):
-		return ""
+		return nil
 	case gotObject != nil && wantObject != nil:
 		for _, name := range slices.Sorted(slices.Values(slices.AppendSeq(slices.Collect(maps.Keys(gotObject)),
 			maps.Keys(wantObject)))) {
-			if d := describe(path+"."+name, gotObject[name], wantObject[name]); d != "" {
-				return d
+			if err := compare(path+"."+name, gotObject[name], wantObject[name]); err != nil {
+				return err
 			}
 		}
-		return ""
+		return nil
 	case len(gotList) != len(wantList):
 		for _, item := range gotList {
 			if len(gotList) > len(wantList) && !contains(wantList, item) {
-				return fmt.Sprintf("%s has the unexpected item %s, want no such item", subject, Abbreviate(Text(item)))
+				return mismatch.Got("%s has the unexpected item %s", subject, Abbreviate(Text(item))).Want("no such item")
 			}
 		}
 		for _, item := range wantList {
 			if !contains(gotList, item) {
-				return fmt.Sprintf("%s lacks the item %s, want it listed", subject, Abbreviate(Text(item)))
+				return mismatch.Got("%s lacks the item %s", subject, Abbreviate(Text(item))).Want("it listed")
 			}
 		}
 	case len(gotList) > 0:
 		for i := range gotList {
-			if d := describe(fmt.Sprintf("%s[%d]", path, i), gotList[i], wantList[i]); d != "" {
-				return d
+			if err := compare(fmt.Sprintf("%s[%d]", path, i), gotList[i], wantList[i]); err != nil {
+				return err
 			}
 		}
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("%s is %s, want %s", subject, Abbreviate(Text(got)), Abbreviate(Text(want)))
+	return mismatch.Got("%s is %s", subject, Abbreviate(Text(got))).Want("%s", Abbreviate(Text(want)))
 }
 
 func contains(list []any, item any) bool {

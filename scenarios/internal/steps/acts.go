@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"tribune/scenarios/internal/mismatch"
 	"tribune/scenarios/spec"
 	"tribune/sim"
 	"tribune/sim/simnet"
@@ -60,22 +61,14 @@ func acts() map[string]act {
 		Compact:     {(*Driver).compact, nil},
 		Transfer:    {(*Driver).transfer, nil},
 		Jump:        {each((*Driver).jump), append(at, "by")},
-		RotateKey:   {(*Driver).rotateKey, nil},
-		RotateToken: {each((*Driver).rotateToken), at},
-		DNSToken:    {each((*Driver).setDNSToken), append(at, "body")},
-		Stop:        {each((*Driver).stop), at},
-		Start:       {each((*Driver).start), at},
-		Cut:         {each((*Driver).cut), at},
+		RotateKey:   {(*Driver).rotateKey, []string{"interrupt"}},
+		RotateToken: {each((*Driver).rotateToken), append(at, "interrupt")},
+		DNSToken:    {each((*Driver).setDNSToken), append(at, "body", "interrupt")},
+		Stop:        {eachVictim((*Driver).stop), at},
+		Start:       {(*Driver).start, at},
+		Cut:         {eachVictim((*Driver).cut), at},
 		Heal:        {(*Driver).heal, nil},
 	}
-}
-
-// Targets returns the agents that a value of Step.At stands for in an act.
-func (d *Driver) Targets(at string) []string {
-	if at == Servers {
-		return slices.Concat(d.Plan.ServerNames(), d.Plan.RemoteServers())
-	}
-	return []string{d.Resolve(at)}
 }
 
 // each returns an act that calls do for each of its targets.
@@ -88,11 +81,37 @@ func each(do func(*Driver, spec.Step) error) func(*Driver, spec.Step) error {
 	}
 }
 
+// eachVictim returns an act that takes each of its targets away.
+func eachVictim(do func(d *Driver, agent string)) func(*Driver, spec.Step) error {
+	return func(d *Driver, s spec.Step) error {
+		victims, err := d.victims(s)
+		for _, name := range victims {
+			do(d, name)
+		}
+		return err
+	}
+}
+
+// procedure takes the requests of an act. Between any two, it kills and restarts the target of Step.Interrupt.
+func (d *Driver) procedure(s spec.Step, requests ...spec.Step) error {
+	for i, request := range requests {
+		if i > 0 && s.Interrupt != "" {
+			if err := d.Interrupt(spec.Step{Do: Kill, At: s.Interrupt}); err != nil {
+				return mismatch.In(err, "in the restart after %s", requests[i-1].HTTP)
+			}
+		}
+		if err := d.Request(request); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Request takes the requests that a larger step consists of, up to the first failure. Its error names that request.
 func (d *Driver) Request(all ...spec.Step) error {
 	for _, s := range all {
 		if err := d.Take(s); err != nil {
-			return fmt.Errorf("%s at %s: %w", s.HTTP, d.Resolve(s.At), err)
+			return mismatch.In(err, "%s at %s", s.HTTP, d.Resolve(s.At))
 		}
 	}
 	return nil
@@ -101,7 +120,8 @@ func (d *Driver) Request(all ...spec.Step) error {
 // reload takes back a file that the agent must refuse, so that it can start again.
 func (d *Driver) reload(s spec.Step) (err error) {
 	if !d.AllUpgraded([]string{s.At}) {
-		return fmt.Errorf("%s runs the earlier release, which reads its files only at a start, want do: upgrade first", s.At)
+		return mismatch.Got("%s runs the earlier release, which reads its files only at a start", s.At).
+			Want("do: upgrade first")
 	}
 	if s.Status > http.StatusOK {
 		defer d.setFile(s.At, s.File, d.File(s.At, s.File))
@@ -112,9 +132,12 @@ func (d *Driver) reload(s spec.Step) (err error) {
 }
 
 func restart(end func(*sim.Node) error) func(*Driver, spec.Step) error {
-	return func(d *Driver, s spec.Step) (err error) {
+	return func(d *Driver, s spec.Step) error {
 		d.CloseConns()
-		targets := d.Targets(s.At)
+		targets, err := d.victims(s)
+		if err != nil {
+			return err
+		}
 		for _, name := range targets {
 			d.Down(name, func() { err = errors.Join(err, end(d.World.Node(name))) })
 			d.setFile(name, s.File, s.Body)
@@ -127,7 +150,7 @@ func restart(end func(*sim.Node) error) func(*Driver, spec.Step) error {
 		time.Sleep(Downtime)
 		for _, name := range targets {
 			if n := d.World.Node(name); !n.Running() {
-				return fmt.Errorf("%s does not start (%v), want it to run", name, n.Err())
+				return mismatch.Got("%s does not start (%v)", name, n.Err()).Want("it to run")
 			}
 		}
 		return cmp.Or(err, d.AwaitReady())
@@ -141,7 +164,7 @@ func (d *Driver) upgrade(s spec.Step) error {
 }
 
 // Reachable reports whether an agent is neither stopped nor cut off.
-func (d *Driver) Reachable(agent string) bool { return !d.stopped[agent] && d.cuts[agent] == nil }
+func (d *Driver) Reachable(agent string) bool { return d.runs(agent) && d.cuts[agent] == nil }
 
 // Whole reports whether all agents are reachable.
 func (d *Driver) Whole() bool { return len(d.stopped)+len(d.cuts) == 0 }
@@ -160,7 +183,7 @@ func (d *Driver) AwaitReady() error {
 			}
 		}
 		if ok, reason := d.Monitor.Members(); !ok {
-			return fmt.Errorf("%s, want all members alive within %v", reason, readyLimit)
+			return mismatch.Got("%s", reason).Want("all members alive within %v", readyLimit)
 		}
 		return nil
 	})
@@ -179,7 +202,7 @@ func (d *Driver) transfer(spec.Step) error {
 	former := d.Leader()
 	err := cmp.Or(d.Request(spec.Step{HTTP: "POST /v1/operator/raft/transfer-leader"}), d.AwaitReady())
 	if err == nil && d.Leader() == former {
-		return fmt.Errorf("%s is still the leader, want another one", former)
+		return mismatch.Got("%s is still the leader", former).Want("another one")
 	}
 	return err
 }
@@ -189,7 +212,7 @@ func (d *Driver) jump(s spec.Step) error {
 	return nil
 }
 
-func (d *Driver) rotateKey(spec.Step) error {
+func (d *Driver) rotateKey(s spec.Step) error {
 	d.serial++
 	old := d.key
 	d.key = gossipKey(d.serial)
@@ -200,23 +223,24 @@ func (d *Driver) rotateKey(spec.Step) error {
 	list := keyring("GET", "")
 	list.HTTP, list.Body = list.HTTP+"?local-only=true&relay-factor=1", ""
 	list.Want = fmt.Sprintf(`[{"Keys": {%q: null, %q: %d}}]`, old, d.key, len(d.Plan.MemberNames()))
-	return d.Request(keyring("POST", d.key), keyring("PUT", d.key), keyring("DELETE", old), list)
+	return d.procedure(s, keyring("POST", d.key), keyring("PUT", d.key), keyring("DELETE", old), list)
 }
 
 // rotateToken gives an agent a new token with just the identity of its node.
 func (d *Driver) rotateToken(s spec.Step) error {
-	return d.setToken(s.At, "agent", fmt.Sprintf(`"NodeIdentities": [{"NodeName": %q, "Datacenter": %q}]`, s.At,
+	return d.setToken(s, "agent", fmt.Sprintf(`"NodeIdentities": [{"NodeName": %q, "Datacenter": %q}]`, s.At,
 		spec.DatacenterName(spec.DatacenterOf(s.At))))
 }
 
 func (d *Driver) setDNSToken(s spec.Step) error {
 	name := fmt.Sprint("dns-", d.serial)
 	return cmp.Or(d.Request(spec.Step{HTTP: "PUT /v1/acl/policy", Body: fmt.Sprintf(`{"Name": %q, "Rules": %q}`, name, s.Body)}),
-		d.setToken(s.At, "dns", fmt.Sprintf(`"Policies": [{"Name": %q}]`, name)))
+		d.setToken(s, "dns", fmt.Sprintf(`"Policies": [{"Name": %q}]`, name)))
 }
 
 // setToken creates a token, makes it one of an agent's own, and deletes its predecessor.
-func (d *Driver) setToken(agent, kind, grants string) error {
+func (d *Driver) setToken(s spec.Step, kind, grants string) error {
+	agent := s.At
 	d.serial++
 	const id = "%s-0000-4000-8000-%012d"
 	accessor, secret := fmt.Sprintf(id, "acce5502", d.serial), fmt.Sprintf(id, "5ec2e701", d.serial)
@@ -228,33 +252,38 @@ func (d *Driver) setToken(agent, kind, grants string) error {
 		all = append(all, spec.Step{HTTP: "DELETE /v1/acl/token/" + old})
 	}
 	d.tokens[agent+kind] = accessor
-	return d.Request(all...)
+	return d.procedure(s, all...)
 }
 
-func (d *Driver) stop(s spec.Step) error {
-	if d.CloseConns(); !d.stopped[s.At] {
-		d.stopped[s.At] = true
-		d.Down(s.At, d.World.Node(s.At).Kill)
+func (d *Driver) stop(agent string) {
+	d.CloseConns()
+	if !d.runs(agent) {
+		return
 	}
-	return nil
+	d.stopped[agent] = Follower
+	if agent == d.Leader() {
+		d.stopped[agent] = Leader
+	}
+	d.Down(agent, d.World.Node(agent).Kill)
 }
 
 func (d *Driver) start(s spec.Step) error {
-	if d.stopped[s.At] {
-		delete(d.stopped, s.At)
-		d.Up(s.At)
-		time.Sleep(Downtime)
+	for _, name := range d.toStart(s.At) {
+		if !d.runs(name) {
+			delete(d.stopped, name)
+			d.Up(name)
+			time.Sleep(Downtime)
+		}
 	}
 	return nil
 }
 
 // cut cuts the links of an agent to all others.
-func (d *Driver) cut(s spec.Step) error {
-	if d.cuts[s.At] == nil {
-		d.World.Recordf(trace.Fault, "", "", "%s is cut off", s.At)
-		d.cuts[s.At] = d.World.Net().Add(simnet.Block("cut "+s.At, simnet.Between([]string{s.At}, d.Names())))
+func (d *Driver) cut(agent string) {
+	if d.cuts[agent] == nil {
+		d.World.Recordf(trace.Fault, "", "", "%s is cut off", agent)
+		d.cuts[agent] = d.World.Net().Add(simnet.Block("cut "+agent, simnet.Between([]string{agent}, d.Names())))
 	}
-	return nil
 }
 
 func (d *Driver) heal(spec.Step) error {
@@ -273,25 +302,31 @@ func (d *Driver) WithCut(s spec.Step, take func() error) error {
 	case "":
 		return take()
 	case Lost:
-		// TCP would send the response again, so its connection must end too.
-		heal := d.World.Net().Add(simnet.Block("lost response", simnet.OneWay(d.Plan.ServerNames(), []string{s.At})))
-		d.World.After(Downtime, func() {
-			heal()
-			for _, name := range d.Plan.ServerNames() {
-				d.World.Net().ResetConns(name)
-			}
-		})
-		err := take()
-		time.Sleep(2 * Downtime)
-		d.CloseConns()
-		return cmp.Or(err, d.AwaitReady())
+		return d.withLostResponse(d.Resolve(s.At), take)
 	}
 	start := d.World.Now()
-	err := cmp.Or(d.cut(spec.Step{At: d.Resolve(s.Cut)}), take())
+	d.cut(d.Resolve(s.Cut))
+	err := take()
 	suspected := d.World.Now()-start > 2*Downtime
 	if err = cmp.Or(err, d.heal(s)); err != nil || !suspected {
 		return err
 	}
 	time.Sleep(suspicionTime)
 	return d.AwaitReady()
+}
+
+// withLostResponse calls take while an agent can send to the first datacenter's servers, but hears nothing from them.
+func (d *Driver) withLostResponse(agent string, take func() error) error {
+	servers := slices.DeleteFunc(slices.Clone(d.Plan.ServerNames()), func(name string) bool { return name == agent })
+	heal := d.World.Net().Add(simnet.Block("lost response", simnet.OneWay(servers, []string{agent})))
+	d.World.After(Downtime, func() {
+		heal()
+		for _, name := range servers {
+			d.World.Net().ResetConns(name) // or TCP would send the response again
+		}
+	})
+	err := take()
+	time.Sleep(2 * Downtime)
+	d.CloseConns()
+	return cmp.Or(err, d.AwaitReady())
 }

@@ -2,7 +2,7 @@
 // model; package stepwise adds those.
 //
 //   - driver.go: a step and its expectations; validate.go: the errors in a step; variables.go: {{name}}.
-//   - http.go: requests. acts.go: what an operator does; files.go: the agents' configuration files.
+//   - http.go, line.go: requests. acts.go: what an operator does; targets.go: to whom; files.go: the agents' configuration files.
 //   - shell.go: a step as a line for the shell.
 package steps
 
@@ -21,6 +21,7 @@ import (
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/dnsclient"
 	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/internal/mismatch"
 	"tribune/scenarios/internal/model/dnsmodel"
 	"tribune/scenarios/spec"
 	"tribune/sim"
@@ -33,7 +34,7 @@ const (
 	Follower = "follower"
 	Servers  = "servers"  // for acts: those of all datacenters
 	All      = "all"      // for reads: every agent, in every way
-	Lost     = "response" // for Cut: the servers' response to the client agent
+	Lost     = "response" // for Cut: the servers' response to the agent that forwards the request
 )
 
 // NoToken is the Step.Token of a request without one. The default is the management token.
@@ -48,12 +49,16 @@ type Driver struct {
 	Requests int
 	// Started is when the last act started a process.
 	Started time.Duration
+	// Interrupt takes the restarts in the middle of an act. The default is Take.
+	Interrupt func(spec.Step) error
+	// UnknownIDs makes each field of a refused request's response an ID that no object has, in place of an error.
+	UnknownIDs bool
 
 	node    *sim.Node
 	conns   map[string]*Conn             // by agent
 	files   map[string]map[string]string // by agent and name
-	stopped map[string]bool
-	cuts    map[string]func() // by agent: heals its links
+	stopped map[string]string            // by agent: its role when it was stopped
+	cuts    map[string]func()            // by agent: heals its links
 	serial  int
 	tokens  map[string]string // by agent and kind: the accessor of the token that an act has set
 	key     string            // for gossip
@@ -61,28 +66,17 @@ type Driver struct {
 
 // New returns a driver that sends its requests from a node, which must be running by then.
 func New(c *cluster.Cluster, m *cluster.Monitor, node *sim.Node) *Driver {
-	return &Driver{
+	d := &Driver{
 		Cluster: c, Monitor: m, Saved: map[string]Response{}, node: node, conns: map[string]*Conn{},
-		files: map[string]map[string]string{}, stopped: map[string]bool{}, cuts: map[string]func(){},
+		files: map[string]map[string]string{}, stopped: map[string]string{}, cuts: map[string]func(){},
 		tokens: map[string]string{}, key: gossipKey(0),
 	}
+	d.Interrupt = d.Take
+	return d
 }
 
 // Names returns the names of all agents.
 func (d *Driver) Names() []string { return slices.Concat(d.Plan.MemberNames(), d.Plan.RemoteServers()) }
-
-// Resolve returns the agent that a value of Step.At stands for. A single server is its own follower.
-func (d *Driver) Resolve(at string) string {
-	if at != "" && at != Leader && at != Follower {
-		return at
-	}
-	servers := d.Plan.ServerNames()
-	i := max(slices.Index(servers, d.Leader()), 0)
-	if at == Follower {
-		i++
-	}
-	return servers[i%len(servers)]
-}
 
 // Take takes a step with http, dns, do or wait, whose variables are expanded.
 func (d *Driver) Take(s spec.Step) error {
@@ -113,7 +107,7 @@ func (d *Driver) Eventually(limit time.Duration, check func() error) error {
 // Meets returns an error unless the response has the status and the content that a step wants.
 func (r Response) Meets(s spec.Step) error {
 	if want := cmp.Or(s.Status, http.StatusOK); r.Status != want {
-		return fmt.Errorf("%v, want status %d", r, want)
+		return mismatch.Got("%v", r).Want("status %d", want)
 	}
 	if s.Want == "" {
 		return nil
@@ -121,11 +115,10 @@ func (r Response) Meets(s spec.Step) error {
 	got, gotJSON := jsondiff.Parse(r.Body)
 	if want, wantsJSON := jsondiff.Parse([]byte(s.Want)); gotJSON && wantsJSON {
 		jsondiff.Keep(got, want)
-		if difference := jsondiff.Describe(got, want); difference != "" {
-			return errors.New(difference)
-		}
-	} else if !bytes.Contains(r.Body, []byte(s.Want)) {
-		return fmt.Errorf("%v, want a body with %q", r, s.Want)
+		return jsondiff.Compare(got, want)
+	}
+	if !bytes.Contains(r.Body, []byte(s.Want)) {
+		return mismatch.Got("%v", r).Want("a body with %q", s.Want)
 	}
 	return nil
 }
@@ -137,7 +130,7 @@ func (d *Driver) Ask(s spec.Step, settings dnsmodel.Settings) (q dnsmodel.Questi
 	}
 	n := d.World.Node(d.Resolve(s.At))
 	if !n.Do(func() { response, err = dnsclient.Exchange(n.Host().Network(), q, settings.Recursors) }) {
-		err = fmt.Errorf("%s is down, want an answer", n.Name())
+		err = mismatch.Got("%s is down", n.Name()).Want("an answer")
 	}
 	d.Requests++
 	d.World.Recordf(trace.Op, d.node.Name(), n.Name(), "DNS %s returns %d bytes: %v", s.DNS, len(response), err)
@@ -156,20 +149,24 @@ func (d *Driver) lookUp(s spec.Step) error {
 		text += " " + strings.Join(strings.Fields(record.String()), " ")
 	}
 	if want := cmp.Or(s.Want, "NOERROR"); !strings.Contains(" "+text+" ", " "+want+" ") {
-		return fmt.Errorf("%s, want an answer with %q", jsondiff.Abbreviate(text), want)
+		return mismatch.Got("%s", jsondiff.Abbreviate(text)).Want("an answer with %q", want)
 	}
 	return nil
 }
 
-// Explain describes the failure of a step in three lines, after its number. An error of the form "A, want B" provides
-// the last two; otherwise the last one is the requirement.
+// Explain describes the failure of a step in three lines, after its number. A mismatch provides the last two; for
+// other errors the last one is the requirement.
 func Explain(number int, s spec.Step, err error, requirement string) string {
-	got, want, found := strings.Cut(strings.ReplaceAll(err.Error(), "\n", " "), ", want ")
-	if !found {
-		want = requirement
+	got, want := err.Error(), requirement
+	if m, found := errors.AsType[*mismatch.Error](err); found {
+		got, want = m.Got, m.Want
+	}
+	sent := Describe(s)
+	if _, found := errors.AsType[missingField](err); found {
+		sent = "nothing; the step is " + sent
 	}
 	if s.Within.Duration > 0 {
 		want += fmt.Sprintf(", within %v", s.Within)
 	}
-	return fmt.Sprintf("step %d\nsent: %s\ngot:  %s\nwant: %s", number, Describe(s), got, want)
+	return fmt.Sprintf("step %d\nsent: %s\ngot:  %s\nwant: %s", number, sent, oneLine(got), oneLine(want))
 }

@@ -110,9 +110,8 @@ func (c *Conn) Send(s spec.Step) (r Response) {
 }
 
 func newRequest(s spec.Step, agent, managementSecret string) (*http.Request, error) {
-	method, target, _ := strings.Cut(s.HTTP, " ")
-	target = strings.ReplaceAll(target, " ", "%20")
-	r, err := http.NewRequest(method, "http://"+agent+httpPort+target, strings.NewReader(s.Body))
+	line := LineOf(s)
+	r, err := http.NewRequest(line.Method, "http://"+line.address(agent), strings.NewReader(s.Body))
 	if err != nil {
 		return nil, err
 	}

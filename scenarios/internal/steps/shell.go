@@ -3,6 +3,7 @@ package steps
 import (
 	"cmp"
 	"fmt"
+	"net/http"
 	"strings"
 	"unicode/utf8"
 
@@ -15,7 +16,7 @@ import (
 func Describe(s spec.Step) string {
 	var words []string
 	add := func(format, value string) {
-		if value != "" && value != "0s" {
+		if value != "" {
 			words = append(words, fmt.Sprintf(format, value))
 		}
 	}
@@ -23,20 +24,33 @@ func Describe(s spec.Step) string {
 	add("DNS %s", s.DNS)
 	add("watch %s", s.Watch)
 	add("the service %s answers "+s.Answer, s.Serve)
-	add("wait %s", s.Wait.String())
+	if s.Wait.Duration != 0 {
+		add("wait %s", s.Wait.String())
+	}
 	add("at %s", s.At)
-	add("by %s", s.By.String())
+	if s.By.Duration != 0 {
+		add("by %s", s.By.String())
+	}
 	add("with the token %s", s.Token)
+	add("with the header %#q", s.Header)
+	add("with restarts of %s", s.Interrupt)
 	if s.Cut == Lost {
 		add("with a lost %s", s.Cut)
 	} else {
 		add("with %s cut off", s.Cut)
 	}
 	add("with %s:", s.File)
-	if !strings.HasPrefix(s.HTTP, "PUT /v1/snapshot") {
+	if !hasSnapshot(s) {
 		add("%#q", jsondiff.Abbreviate(s.Body))
 	}
-	return strings.ReplaceAll(strings.Join(words, " "), "\n", " ")
+	return oneLine(strings.Join(words, " "))
+}
+
+func oneLine(text string) string { return strings.ReplaceAll(text, "\n", " ") }
+
+// hasSnapshot reports whether the body of a step is an archive, which no line can show.
+func hasSnapshot(s spec.Step) bool {
+	return LineOf(s).Is(http.MethodPut, SnapshotPath) && !utf8.ValidString(s.Body)
 }
 
 // Shell returns a step as a line for the shell, on a machine that knows the agents by name. Its variables must be
@@ -54,18 +68,21 @@ func Shell(s spec.Step, managementSecret string) string {
 	case s.HTTP == "":
 		return "# " + Describe(s)
 	}
-	method, target, _ := strings.Cut(s.HTTP, " ")
-	input, words := "", []string{"curl", "-X", method, s.At + httpPort + strings.ReplaceAll(target, " ", "%20")}
+	line := LineOf(s)
+	input, words := "", []string{"curl", "-X", line.Method, line.address(s.At)}
+	if strings.ContainsAny(line.Target(), "[]{}") {
+		words = append(words, "--globoff")
+	}
 	if token := cmp.Or(s.Token, managementSecret, NoToken); token != NoToken {
 		words = append(words, "-H", "X-Consul-Token: "+token)
 	}
 	if s.Header != "" {
 		words = append(words, "-H", s.Header)
 	}
-	switch isSnapshot := target == "/v1/snapshot"; {
-	case isSnapshot && method == "GET":
+	switch {
+	case line.Is(http.MethodGet, SnapshotPath):
 		words = append(words, "-o", "saved.snap")
-	case isSnapshot:
+	case hasSnapshot(s):
 		words = append(words, "--data-binary", "@saved.snap")
 	case !utf8.ValidString(s.Body) || strings.ContainsFunc(s.Body, func(r rune) bool { return r < ' ' }):
 		var octal strings.Builder

@@ -1,11 +1,11 @@
 package steps
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
 
+	"tribune/scenarios/internal/mismatch"
 	"tribune/scenarios/spec"
 )
 
@@ -29,13 +29,26 @@ func TestMeets(t *testing.T) {
 }
 
 func TestExpand(t *testing.T) {
-	d := Driver{Saved: map[string]Response{"r": {Status: 200, Body: []byte(`[{"ID":"ab","N":1}]`), Index: 9}}}
-	const text, want = "{{r.0.ID}} {{r.0.ID|upper}} {{r.0.N}} {{r.index}} {{Service.Name}}", "ab AB 1 9 {{Service.Name}}"
+	d := Driver{Saved: map[string]Response{"r": {Status: 200, Body: []byte(`[{"ID":"ab","N-é":1}]`), Index: 9}}}
+	const text, want = "{{r.0.ID}} {{r.0.ID|upper}} {{r.0.N-é}} {{r.index}} {{Service.Name}}", "ab AB 1 9 {{Service.Name}}"
 	if got, err := d.Expand(spec.Step{Body: text}); got.Body != want || err != nil {
 		t.Errorf("Expand(%q) = %q, %v; want %q", text, got.Body, err, want)
 	}
-	if got, err := d.Expand(spec.Step{Body: "{{r.1.ID}}"}); got.Body != unknownID || err == nil {
-		t.Errorf("Expand() of a missing field = %q, %v; want an unknown ID and an error", got.Body, err)
+	d.UnknownIDs, d.Saved["refused"] = true, Response{Status: 403}
+	for _, missing := range []string{"{{r.1.ID}}", "{{r.-1.ID}}"} {
+		if got, err := d.Expand(spec.Step{Body: missing}); got.Body != missing || err == nil {
+			t.Errorf("Expand(%q) = %q, %v; want it unchanged, and an error", missing, got.Body, err)
+		}
+	}
+	if got, err := d.Expand(spec.Step{Body: "{{refused.ID}}"}); got.Body != unknownID || err != nil {
+		t.Errorf("Expand() of the field of a refusal = %q, %v; want an unknown ID", got.Body, err)
+	}
+}
+
+func TestLineTellsParametersFromOtherText(t *testing.T) {
+	l := LineOf(spec.Step{HTTP: "GET /v1/kv/stale?stale&tag=stale&%73tale=1"}).Without("stale").With("raw")
+	if want := "GET /v1/kv/stale?tag=stale&raw"; l.String() != want || l.Has("stale") || !l.Has("tag") {
+		t.Errorf("line = %q, Has(stale) = %t, Has(tag) = %t; want %q, false, true", l, l.Has("stale"), l.Has("tag"), want)
 	}
 }
 
@@ -73,7 +86,7 @@ func TestShell(t *testing.T) {
 
 func TestExplain(t *testing.T) {
 	const want = "step 3\nsent: GET /v1/kv/a at a1\ngot:  status 404\nwant: status 200"
-	if got := Explain(3, spec.Step{HTTP: "GET /v1/kv/a", At: "a1"}, errors.New("status 404, want status 200"), ""); got != want {
+	if got := Explain(3, spec.Step{HTTP: "GET /v1/kv/a", At: "a1"}, mismatch.Got("status 404").Want("status 200"), ""); got != want {
 		t.Errorf("Explain() = %q, want %q", got, want)
 	}
 }

@@ -38,6 +38,9 @@ func Validate(scenario spec.Scenario) (int, error) {
 				return i, fmt.Errorf("{{%s}} needs an earlier step with save: %[1]s", name)
 			}
 		}
+		if text := malformed(s, saved); text != "" {
+			return i, fmt.Errorf("%s is no variable; write one without spaces, such as {{name.0.ID}} or {{name.ID|upper}}", text)
+		}
 		saved[s.Save] = true
 	}
 	return 0, nil
@@ -121,24 +124,27 @@ func validateIn(scenario *spec.Scenario, s spec.Step) error {
 	targets, hasModels := slices.Clone(agents), scenario.Stepwise.Models || scenario.Stepwise.Generate > 0
 	if s.Do != "" {
 		targets = append(targets, Servers)
-	} else if strings.HasPrefix(s.HTTP, "GET ") {
+	} else if LineOf(s).IsRead() {
 		targets = append(targets, All)
 	}
+	needsFollower := s.Do == Transfer || s.Cut == Follower || s.Cut == Lost && s.At == Follower
+	forwards := s.At == Follower || slices.Contains(clients, s.At) || spec.DatacenterOf(s.At) > 0
 	switch {
-	case (s.Do == Transfer || s.Cut == Follower) && scenario.Topology.Servers < 3:
+	case needsFollower && scenario.Topology.Servers < 3:
 		return errors.New("this step needs three servers or more")
 	case (s.Do == RotateToken || s.Do == DNSToken) && !scenario.HasACLs():
 		return fmt.Errorf("%s needs stepwise: {acls: true}", s.Do)
 	case s.Do == Upgrade && !scenario.Upgrades():
 		return errors.New("upgrade needs an earlier release, such as upgrade: {from: v0.2.0}")
-	case s.Cut == Lost && !slices.Contains(clients, s.At):
-		return errors.New("cut: response needs a request at a client agent, such as at: a1")
+	case s.Cut == Lost && !forwards:
+		return errors.New("cut: response needs a request at a client agent, at follower or in another datacenter, such as at: a1")
 	case hasModels && (s.Do == Stop || s.Do == Cut):
 		return fmt.Errorf("the models need all agents after each step, so they cannot be combined with do: %s", s.Do)
 	case hasModels && s.Do == Jump && s.At != Servers && !slices.Contains(clients, s.At):
 		return errors.New("the models need equal clocks on all servers: write at: servers")
 	}
-	return cmp.Or(oneOf("at", cmp.Or(s.At, Leader), targets), oneOf("cut", cmp.Or(s.Cut, Lost), append(agents, Lost)))
+	return cmp.Or(oneOf("at", cmp.Or(s.At, Leader), targets), oneOf("cut", cmp.Or(s.Cut, Lost), append(agents, Lost)),
+		oneOf("interrupt", cmp.Or(s.Interrupt, Leader), append(agents, Servers)))
 }
 
 // MustRead returns the steps of a file that is part of the program.

@@ -1,23 +1,39 @@
 package steps
 
 import (
-	"cmp"
 	"fmt"
+	"net/http"
 	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/internal/mismatch"
 	"tribune/scenarios/spec"
 )
 
 // variable matches {{name.path}}, a part of a saved response, with |upper for upper case; and {{0xff}}, a byte.
-var variable = regexp.MustCompile(`\{\{(?:([a-z]\w*)((?:\.\w+)*)(\|upper)?|(0x[0-9a-f]{2}))\}\}`)
+var variable = regexp.MustCompile(`\{\{(?:([a-z]\w*)((?:\.[^\s.|{}]+)*)(\|upper)?|(0x[0-9a-f]{2}))\}\}`)
+
+// braces matches what may be meant as a variable, with its first word.
+var braces = regexp.MustCompile(`\{\{[\s.$]*(\w+)[^{}]*\}\}`)
+
+// malformed returns a text in braces that begins with the name of a saved response, but is no variable; or "".
+func malformed(s spec.Step, saved map[string]bool) string {
+	for _, text := range Texts(&s) {
+		for _, m := range braces.FindAllStringSubmatch(*text, -1) {
+			if saved[m[1]] && !variable.MatchString(m[0]) {
+				return m[0]
+			}
+		}
+	}
+	return ""
+}
 
 // Texts returns the fields of a step that may have variables.
 func Texts(s *spec.Step) []*string {
-	return []*string{&s.HTTP, &s.Watch, &s.Token, &s.Header, &s.Body, &s.Want}
+	return []*string{&s.HTTP, &s.DNS, &s.Watch, &s.Token, &s.Header, &s.Body, &s.Want}
 }
 
 // Uses returns the names of the responses that a step needs.
@@ -35,8 +51,12 @@ func Uses(s spec.Step) (names []string) {
 // unknownID is a well-formed ID that no object has.
 const unknownID = "dead0000-0000-4000-8000-000000000000"
 
-// Expand replaces the variables of a step. If a response lacks a field, it returns an error, and the step with
-// an ID that no object has in its place.
+// missingField is the error of a step that was not taken, because one of its variables has no value.
+type missingField struct{ error }
+
+func (e missingField) Unwrap() error { return e.error }
+
+// Expand replaces the variables of a step. If a response lacks a field, it returns an error, and leaves that variable.
 func (d *Driver) Expand(s spec.Step) (_ spec.Step, err error) {
 	for _, text := range Texts(&s) {
 		*text = variable.ReplaceAllStringFunc(*text, func(reference string) string {
@@ -44,10 +64,15 @@ func (d *Driver) Expand(s spec.Step) (_ spec.Step, err error) {
 			if b, notByte := strconv.ParseUint(m[4], 0, 8); notByte == nil {
 				return string([]byte{byte(b)})
 			}
-			value, found := d.Saved[m[1]].Field(m[2])
-			if !found {
+			response := d.Saved[m[1]]
+			value, found := response.Field(m[2])
+			switch {
+			case found:
+			case d.UnknownIDs && response.Status != http.StatusOK:
 				value = unknownID
-				err = cmp.Or(err, fmt.Errorf("the response %s is %v, want one with the field %s", m[1], d.Saved[m[1]], m[2][1:]))
+			default:
+				err = missingField{mismatch.Got("the response %s is %v", m[1], response).Want("one with the field %s", m[2][1:])}
+				return reference
 			}
 			if m[3] != "" {
 				return strings.ToUpper(value)
@@ -71,7 +96,7 @@ func (r Response) Field(path string) (value string, found bool) {
 		list, _ := v.([]any)
 		object, _ := v.(map[string]any)
 		v = object[name]
-		if i, err := strconv.Atoi(name); err == nil && i < len(list) {
+		if i, err := strconv.Atoi(name); err == nil && 0 <= i && i < len(list) {
 			v = list[i]
 		}
 	}

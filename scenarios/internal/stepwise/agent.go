@@ -12,6 +12,7 @@ import (
 
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/mismatch"
 	"tribune/scenarios/internal/model/aclmodel"
 	"tribune/scenarios/internal/model/agentmodel"
 	"tribune/scenarios/internal/model/dnsmodel"
@@ -55,7 +56,8 @@ func (r *Run) sendToAgent(s spec.Step) (response steps.Response, isModelled bool
 	if a == nil || s.Token != "" {
 		return r.Send(s), false, nil
 	}
-	method, target, _ := strings.Cut(s.HTTP, " ")
+	line := steps.LineOf(s)
+	method, target := line.Method, line.Target()
 	switch {
 	case s.At == modelled && method == http.MethodGet && a.Read(target) != nil:
 		err = r.compareAgent(func() error {
@@ -174,7 +176,8 @@ func (r *Run) configureModels(restarted bool) error {
 // checkAgent compares the agent, and its node in the catalog, with the model after a step. It follows the checks until
 // their thresholds are reached.
 func (r *Run) checkAgent(s spec.Step) error {
-	if r.agent == nil || s.HTTP != "" && !strings.Contains(s.HTTP, "/v1/agent/") && !disrupts(s) {
+	line := steps.LineOf(s)
+	if r.agent == nil || s.HTTP != "" && !line.Under("/v1/agent/") && !disrupts(s) {
 		return nil
 	}
 	if restores(s) { // the snapshot may have the node with earlier settings
@@ -184,7 +187,7 @@ func (r *Run) checkAgent(s spec.Step) error {
 	}
 	time.Sleep(r.agent.Settled() - r.World.Now())
 	limit := r.settleTime()
-	if disrupts(s) || !strings.HasPrefix(s.HTTP, "PUT ") { // only a request makes the agent retry at once
+	if disrupts(s) || line.Method != http.MethodPut { // only a request makes the agent retry at once
 		limit = r.wakeTime()
 	}
 	for {
@@ -217,10 +220,7 @@ func (r *Run) compareCatalog() error {
 }
 
 func (r *Run) compareRegistry(where string, services map[string]agentmodel.Service, checks []agentmodel.ListedCheck) error {
-	if err := r.agent.Compare(agentmodel.Own(services, checks), nil); err != nil {
-		return fmt.Errorf("then %s, %w", where, err)
-	}
-	return nil
+	return mismatch.In(r.agent.Compare(agentmodel.Own(services, checks), nil), "then %s", where)
 }
 
 func (r *Run) checkDNS(s spec.Step) error {

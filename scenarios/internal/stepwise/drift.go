@@ -3,10 +3,11 @@ package stepwise
 import (
 	"encoding/json"
 	"maps"
+	"net/http"
 	"slices"
-	"strings"
 
 	"tribune/scenarios/internal/model/agentmodel"
+	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"
 )
 
@@ -31,7 +32,9 @@ type catalogCheck struct{ CheckID, Name, ServiceID, Status string }
 // drifts reports whether a step changes the catalog behind the back of the modelled agent, which must undo that.
 func drifts(s spec.Step) bool {
 	var w struct{ Node string }
-	return strings.HasPrefix(s.HTTP, "PUT /v1/catalog/") && json.Unmarshal([]byte(s.Body), &w) == nil && w.Node == modelled
+	line := steps.LineOf(s)
+	writesCatalog := line.Method == http.MethodPut && line.Under("/v1/catalog/")
+	return writesCatalog && json.Unmarshal([]byte(s.Body), &w) == nil && w.Node == modelled
 }
 
 // drift generates a write that adds, removes or alters a service or a check of the modelled agent in the catalog.

@@ -1,6 +1,7 @@
 package stepwise
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -22,7 +23,7 @@ type Kind struct {
 	Name     string
 	weight   int
 	Needs    string // a key that the scenario must have, if any
-	generate func(*generator) spec.Step
+	generate func(*generator) step
 }
 
 // Possible reports whether a scenario has what the steps need.
@@ -38,8 +39,11 @@ const mainWeight = 100
 
 // Kinds lists the values of stepwise.kinds.
 func Kinds() []Kind {
-	from := func(next func(*apimodel.Generator) apimodel.Request) func(*generator) spec.Step {
-		return func(g *generator) spec.Step { return g.request(next) }
+	from := func(next func(*apimodel.Generator) apimodel.Request) func(*generator) step {
+		return func(g *generator) step { return g.request(next) }
+	}
+	plain := func(next func(*generator) spec.Step) func(*generator) step {
+		return func(g *generator) step { return step{Step: next(g)} }
 	}
 	return []Kind{
 		{"keys", mainWeight, "", from((*apimodel.Generator).NextOnKeys)},
@@ -47,19 +51,19 @@ func Kinds() []Kind {
 		{"catalog", mainWeight, "", from((*apimodel.Generator).NextOnCatalog)},
 		{"acls", mainWeight, acls, from((*apimodel.Generator).NextOnACLs)},
 		{"api", 2 * mainWeight, "", from((*apimodel.Generator).Next)},
-		{"registrations", mainWeight, agents, (*generator).registration},
-		{"dns", 2 * mainWeight, agents, (*generator).question},
-		{"routes", 15, "", (*generator).route},
-		{"ways", 10, "", (*generator).everyWay},
-		{"watchers", 5, "", (*generator).watcher},
-		{"outside", 12, agents, (*generator).serve},
-		{"files", 12, agents, (*generator).configure},
-		{"drift", 2, agents, (*generator).drift},
+		{"registrations", mainWeight, agents, plain((*generator).registration)},
+		{"dns", 2 * mainWeight, agents, plain((*generator).question)},
+		{"routes", 15, "", plain((*generator).route)},
+		{"ways", 10, "", plain((*generator).everyWay)},
+		{"watchers", 5, "", plain((*generator).watcher)},
+		{"outside", 12, agents, plain((*generator).serve)},
+		{"files", 12, agents, plain((*generator).configure)},
+		{"drift", 2, agents, plain((*generator).drift)},
 		{"time", 4, "", probed((*generator).wait)},
 		{"clocks", 2, "", probed((*generator).jump)},
 		{"restarts", 3, "", probed((*generator).neutral)},
 		{"restores", 2, "", probed((*generator).restore)},
-		{"rotations", 1, "", (*generator).rotate},
+		{"rotations", 1, "", plain((*generator).rotate)},
 		{"links", 2, agents, (*generator).cut},
 	}
 }
@@ -74,7 +78,7 @@ type generator struct {
 	api     *apimodel.Generator
 	local   agentmodel.Generator
 	enabled []Kind
-	queue   []func() spec.Step // generate the next steps
+	queue   []func() step // generate the next steps
 
 	zone      *dnsmodel.Zone
 	zones     int
@@ -99,7 +103,7 @@ func pick[T any](g *generator, values ...T) T { return values[g.rng.IntN(len(val
 
 func (g *generator) oneIn(n int) bool { return g.rng.IntN(n) == 0 }
 
-func (g *generator) next() spec.Step {
+func (g *generator) next() step {
 	if !g.AllUpgraded(g.Names()) {
 		return g.rollOut()
 	}
@@ -118,13 +122,15 @@ func (g *generator) next() spec.Step {
 	}
 }
 
-func (g *generator) enqueue(s spec.Step) { g.queue = append(g.queue, func() spec.Step { return s }) }
+func (g *generator) enqueue(s spec.Step) {
+	g.queue = append(g.queue, func() step { return step{Step: s} })
+}
 
 // probed follows a step with others that show what it did to the state that no read shows, such as timers and caches:
 // the recent writes that were refused are sent again, and sometimes the next deadline comes.
-func probed(generate func(*generator) spec.Step) func(*generator) spec.Step {
+func probed(generate func(*generator) spec.Step) func(*generator) step {
 	const lookBack = 20 // steps
-	return func(g *generator) spec.Step {
+	return func(g *generator) step {
 		s := generate(g)
 		for _, rec := range g.records[max(g.Taken()-lookBack, 0):] {
 			if rec.refused() {
@@ -132,21 +138,21 @@ func probed(generate func(*generator) spec.Step) func(*generator) spec.Step {
 			}
 		}
 		if s.Do != "" && g.oneIn(3) {
-			g.queue = append(g.queue, g.wait)
+			g.queue = append(g.queue, func() step { return step{Step: g.wait()} })
 		}
-		return s
+		return step{Step: s}
 	}
 }
 
 // rollOut generates the steps of a cluster that still has agents of an earlier release: requests to the servers, and
 // now and then an upgrade.
-func (g *generator) rollOut() spec.Step {
+func (g *generator) rollOut() step {
 	switch {
 	case g.oneIn(60):
 		old := slices.DeleteFunc(g.Names(), func(name string) bool { return g.AllUpgraded([]string{name}) })
-		return spec.Step{Do: steps.Upgrade, At: pick(g, old...)}
+		return step{Step: spec.Step{Do: steps.Upgrade, At: pick(g, old...)}}
 	case g.oneIn(30):
-		return g.watcher()
+		return step{Step: g.watcher()}
 	}
 	return g.request((*apimodel.Generator).Next)
 }
@@ -171,7 +177,7 @@ func (g *generator) member() string {
 	return pick(g, all...)
 }
 
-func (g *generator) request(next func(*apimodel.Generator) apimodel.Request) spec.Step {
+func (g *generator) request(next func(*apimodel.Generator) apimodel.Request) step {
 	r, needed := g.api.Follow(g.servers.Sequence)
 	if !needed {
 		r = next(g.api)
@@ -182,39 +188,74 @@ func (g *generator) request(next func(*apimodel.Generator) apimodel.Request) spe
 	} else if others := g.Plan.RemoteServers(); possible && len(others) > 0 && g.oneIn(4) {
 		r, at = remote, pick(g, others...)
 	}
-	t := r.Text()
-	return spec.Step{HTTP: t.Line, At: at, Token: t.Token, Body: t.Body}
+	return stepOf(r, at)
 }
 
 // watchable generates a read that supports blocking, in the default mode.
-func (g *generator) watchable() (target, token string) {
+func (g *generator) watchable() (_ steps.Line, token string) {
 	if g.oneIn(4) {
-		return "/v1/" + pick(g, "health/service/own-x", "health/service/own-y?passing", "catalog/service/own-x?tag=a",
+		target := pick(g, "health/service/own-x", "health/service/own-y?passing", "catalog/service/own-x?tag=a",
 			"health/node/"+modelled, "catalog/node-services/"+modelled, "health/overview/services", "health/overview/nodes",
-			"health/overview/problems", "health/overview/instances?service=model-web", "session/overview", "connect/ca/roots"), ""
+			"health/overview/problems", "health/overview/instances?service=model-web", "session/overview", "connect/ca/roots")
+		return steps.LineOf(get("/v1/" + target)), ""
 	}
 	for g.api.Follow(g.servers.Sequence); ; {
-		t := g.api.Watch().Text()
-		if !strings.Contains(t.Line, "stale") && !strings.Contains(t.Line, "consistent") && !strings.Contains(t.Line, "near=") {
-			return strings.TrimPrefix(t.Line, "GET "), t.Token
+		s := stepOf(g.api.Watch(), "")
+		if line := steps.LineOf(s.Step); !line.Has("near") {
+			return line.Without(modeParams...), s.Token
 		}
 	}
 }
 
 func (g *generator) everyWay() spec.Step {
-	target, token := g.watchable()
-	return spec.Step{HTTP: "GET " + target, At: steps.All, Token: token}
+	if g.agent != nil && g.oneIn(5) {
+		return g.similarReads()
+	}
+	if g.Plan.Scenario.HasACLs() && len(g.Plan.RemoteServers()) > 0 && g.oneIn(2) {
+		return spec.Step{HTTP: "GET /v1/acl/" + pick(g, "policies", "roles", "tokens"), At: steps.All}
+	}
+	line, token := g.watchable()
+	return spec.Step{HTTP: line.String(), At: steps.All, Token: token}
+}
+
+// similarReads generates two reads that differ in one respect, so that a cache may mistake the second for the first.
+func (g *generator) similarReads() spec.Step {
+	route, filter := "/v1/health/service/", "filter=Node.Node==none"
+	if g.oneIn(2) {
+		route, filter = "/v1/catalog/service/", "filter=Node==none"
+	}
+	service := "consul" // it always has instances, and they rarely change, so keeping them cached costs little
+	params := []string{filter, "tag=none", "node-meta=none:none"}
+	if len(g.Plan.RemoteServers()) > 0 {
+		params = append(params, "dc=dc2")
+	}
+	if g.oneIn(3) {
+		route, service = "/v1/health/service/", pick(g, "own-x", "model-web", "model-db")
+		params = []string{"passing", "effective", "tag=a"}
+	}
+	first := spec.Step{HTTP: "GET " + route + service, At: steps.All}
+	second := first
+	if g.Plan.Scenario.HasACLs() && g.oneIn(4) {
+		second.Token = "anonymous"
+	} else {
+		second.HTTP = steps.LineOf(first).With(pick(g, params...)).String()
+	}
+	if g.oneIn(2) {
+		first, second = second, first
+	}
+	g.enqueue(second)
+	return first
 }
 
 func (g *generator) watcher() spec.Step {
-	target, token := g.watchable()
+	line, token := g.watchable()
 	switch others := g.Plan.RemoteServers(); {
 	case g.agent != nil && g.oneIn(8):
 		return spec.Step{Watch: pick(g, "/v1/agent/service/own-x", "/v1/event/list"), At: modelled}
 	case len(others) > 0 && token == "" && g.oneIn(3):
-		return spec.Step{Watch: withParam(target, "dc=dc1"), At: pick(g, others...)}
+		return spec.Step{Watch: line.With("dc=dc1").Target(), At: pick(g, others...)}
 	}
-	return spec.Step{Watch: withParam(target, pick(g, "", "", "stale", "consistent")), At: g.member(), Token: token}
+	return spec.Step{Watch: pick(g, line, line, line.With("stale"), line.With("consistent")).Target(), At: g.member(), Token: token}
 }
 
 func (g *generator) registration() spec.Step {
@@ -361,27 +402,55 @@ func (g *generator) restore() spec.Step {
 }
 
 func (g *generator) rotate() spec.Step {
+	s := spec.Step{Do: steps.RotateKey}
 	if g.oneIn(2) && g.mayGiveTokens() {
-		return spec.Step{Do: steps.RotateToken, At: g.member()}
+		s = spec.Step{Do: steps.RotateToken, At: g.member()}
 	}
-	return spec.Step{Do: steps.RotateKey}
+	if g.oneIn(3) {
+		s.Interrupt = cmp.Or(s.At, g.member(), steps.Leader)
+	}
+	return s
 }
 
 // cut generates a step under a fault after which the docs promise a definite result.
-func (g *generator) cut() spec.Step {
-	r := g.api.Next()
-	t := r.Text()
-	s := spec.Step{HTTP: t.Line, Token: t.Token, Body: t.Body, Cut: modelled}
+func (g *generator) cut() step {
+	if g.oneIn(2) {
+		g.queue = append(g.queue, g.loseResponse, g.loseResponse) // together they suspend the checks of time only once
+		return g.loseResponse()
+	}
+	s := stepOf(g.api.Next(), "")
+	s.Cut = modelled
 	switch {
-	case g.oneIn(2) && !r.UsesCachedToken() && !strings.Contains(t.Line, "/snapshot"):
-		s.At, s.Cut = modelled, steps.Lost
 	case len(g.Plan.ServerNames()) > 1:
 		s.Cut = steps.Follower
 	case g.oneIn(2) && !g.Plan.Scenario.HasACLs(): // with them, the agent would wait for the servers first
-		s = g.registration()
-		s.Cut = modelled
+		s = step{Step: g.registration()}
+		s.Cut = pick(g, modelled, steps.Lost)
 	case g.oneIn(2):
-		return spec.Step{Wait: spec.Duration{Duration: pick(g, 2*time.Second, 15*time.Second)}, Cut: modelled}
+		wait := spec.Duration{Duration: pick(g, 2*time.Second, 15*time.Second)}
+		return step{Step: spec.Step{Wait: wait, Cut: modelled}}
 	}
 	return s
+}
+
+// loseResponse generates a request, mostly a write, whose response is lost on its way back to a client agent, a
+// follower or another datacenter.
+func (g *generator) loseResponse() step {
+	for g.api.Follow(g.servers.Sequence); ; {
+		r := g.api.Next()
+		s := stepOf(r, modelled)
+		line := steps.LineOf(s.Step)
+		if r.UsesCachedToken() || line.Path == steps.SnapshotPath || line.IsRead() && !g.oneIn(4) {
+			continue
+		}
+		remote, mayBeRemote := r.Remote()
+		switch others := g.Plan.RemoteServers(); {
+		case mayBeRemote && len(others) > 0 && !g.oneIn(4):
+			s = stepOf(remote, pick(g, others...))
+		case len(g.Plan.ServerNames()) >= 3 && !g.oneIn(4):
+			s.At = steps.Follower
+		}
+		s.Cut = steps.Lost
+		return s
+	}
 }

@@ -3,7 +3,6 @@ package stepwise
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -16,6 +15,7 @@ import (
 
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/internal/mismatch"
 	"tribune/scenarios/internal/outside"
 	"tribune/scenarios/spec"
 )
@@ -137,7 +137,7 @@ func (r *Run) checkHandlers() error {
 			return r.compareHandler(h)
 		})
 		if late != nil {
-			err = fmt.Errorf("then in the handler %s (watch type %s), %w", name, h.Type, late)
+			err = mismatch.In(late, "then in the handler %s (watch type %s)", name, h.Type)
 		}
 	}
 	return breaks(invariant.WatcherWakes, err)
@@ -147,13 +147,13 @@ func (r *Run) readDeliveries() error {
 	for _, d := range r.outside.Deliveries {
 		h := r.agent.handlers[d.Name]
 		if h == nil {
-			return fmt.Errorf("the handler %s ran, want no run of a removed watch", d.Name)
+			return mismatch.Got("the handler %s ran", d.Name).Want("no run of a removed watch")
 		}
 		switch before := cmp.Or(h.last, &outside.Delivery{Index: "0"}); {
 		case string(d.Data) == string(before.Data):
-			return fmt.Errorf("the handler %s (watch type %s) ran twice for one result, want once", d.Name, h.Type)
+			return mismatch.Got("the handler %s (watch type %s) ran twice for one result", d.Name, h.Type).Want("once")
 		case d.Previous != before.Index:
-			return fmt.Errorf("the handler %s got the previous index %q, want %s", d.Name, d.Previous, before.Index)
+			return mismatch.Got("the handler %s got the previous index %q", d.Name, d.Previous).Want("%s", before.Index)
 		}
 		h.last = &d
 	}
@@ -163,12 +163,12 @@ func (r *Run) readDeliveries() error {
 
 func (r *Run) compareHandler(h *handler) error {
 	if h.last == nil {
-		return errors.New("nothing has arrived, want a run for the first result")
+		return mismatch.Got("nothing has arrived").Want("a run for the first result")
 	}
 	target, convert := h.source()
 	current, data := r.Send(spec.Step{HTTP: "GET " + target, At: modelled}), h.last.Data
 	if current.Status != http.StatusOK && current.Status != http.StatusNotFound {
-		return fmt.Errorf("GET %s returns %v, want status 200 or 404", target, current)
+		return mismatch.Got("GET %s returns %v", target, current).Want("status 200 or 404")
 	}
 	converted := convert(current.Body)
 	if h.Type == "event" { // it gets only new events, and a restart empties the list
@@ -181,8 +181,5 @@ func (r *Run) compareHandler(h *handler) error {
 	}
 	got, _ := jsondiff.Parse(data)
 	want, _ := jsondiff.Parse(converted)
-	if d := jsondiff.Describe(got, want); d != "" {
-		return fmt.Errorf("%s, as in GET %s", d, target)
-	}
-	return nil
+	return mismatch.As(jsondiff.Compare(got, want), "in GET "+target)
 }

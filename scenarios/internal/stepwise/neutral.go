@@ -10,6 +10,7 @@ import (
 	"tribune/impl/httpapi"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/internal/mismatch"
 	"tribune/scenarios/internal/model/agentmodel"
 	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"
@@ -22,9 +23,9 @@ var volatile = []string{
 	"/v1/agent/connect/ca/leaf/", "/v1/snapshot", "/v1/status/leader",
 }
 
-func isVolatile(line string) bool {
-	return strings.Contains(line, "near=") || strings.Contains(line, "/execute") || // their order is not fixed
-		slices.ContainsFunc(volatile, func(route string) bool { return strings.HasPrefix(line, "GET "+route) })
+func isVolatile(l steps.Line) bool {
+	isUnordered := l.Has("near") || l.Under("/v1/query/") && strings.HasSuffix(l.Path, "/execute")
+	return isUnordered || l.Under(volatile...)
 }
 
 // isNeutral reports whether a step must change nothing.
@@ -34,9 +35,9 @@ func isNeutral(s spec.Step) bool {
 }
 
 // remember adds a read to those of the next surveys, which know no names by themselves.
-func (r *Run) remember(line string) {
+func (r *Run) remember(l steps.Line) {
 	const kept = 10
-	if !slices.Contains(r.recent, line) && !strings.Contains(line, "stale") {
+	if line := l.String(); !slices.Contains(r.recent, line) && !mayBeStale(l) {
 		r.recent = append(r.recent[max(len(r.recent)+1-kept, 0):], line)
 	}
 }
@@ -53,8 +54,10 @@ func (r *Run) survey(at string) map[string]steps.Response {
 		lines = append(lines, "GET /v1/catalog/node/"+name, "GET /v1/health/node/"+name)
 	}
 	responses := map[string]steps.Response{}
-	for _, line := range slices.Sorted(slices.Values(slices.DeleteFunc(lines, isVolatile))) {
-		responses[line] = r.Send(spec.Step{HTTP: line, At: at})
+	for _, line := range slices.Sorted(slices.Values(lines)) {
+		if s := (spec.Step{HTTP: line, At: at}); !isVolatile(steps.LineOf(s)) {
+			responses[line] = r.Send(s)
+		}
 	}
 	return responses
 }
@@ -97,8 +100,8 @@ func (r *Run) checkNeutral(s spec.Step, take func() error) error {
 		if agent != agentAfter && showsAgent(line, got, want) {
 			continue
 		}
-		if d := difference(got, want); d != "" {
-			return breaks(invariant.NeutralStep, r.in(spec.Step{HTTP: line, At: at}, fmt.Errorf("%s, as before the step", d)))
+		if err := difference(got, want); err != nil {
+			return breaks(invariant.NeutralStep, r.in(spec.Step{HTTP: line, At: at}, mismatch.As(err, "before the step")))
 		}
 	}
 	return nil
@@ -106,21 +109,21 @@ func (r *Run) checkNeutral(s spec.Step, take func() error) error {
 
 // showsAgent reports whether one of two responses lists or counts the services or checks of the modelled agent.
 func showsAgent(line string, a, b steps.Response) bool {
-	return agentmodel.IsOwn(line+string(a.Body)+string(b.Body)) || strings.Contains(line, "/overview/") || strings.Contains(line, "/usage")
+	return agentmodel.MayMention(line+string(a.Body)+string(b.Body)) || strings.Contains(line, "/overview/") || strings.Contains(line, "/usage")
 }
 
 // varyingFields are the fields of responses that describe the moment or the way of the request.
 var varyingFields = []string{"Index", "LastContact", "KnownLeader", "ConsistencyLevel", "ResolvedByAgent", "AgentACLDownPolicy"}
 
-// difference describes how a response differs from another one, or returns "". Errors need only have the same status.
-func difference(got, want steps.Response) string {
+// difference returns how a response differs from another one, or nil. Errors need only have the same status.
+func difference(got, want steps.Response) error {
 	if got.Status == want.Status && (got.Status >= http.StatusBadRequest || string(got.Body) == string(want.Body)) {
-		return ""
+		return nil
 	}
 	a, aIsJSON := jsondiff.Parse(got.Body)
 	b, bIsJSON := jsondiff.Parse(want.Body)
 	if got.Status != want.Status || !aIsJSON || !bIsJSON {
-		return fmt.Sprintf("%v, want %v", got, want)
+		return mismatch.Got("%v", got).Want("%v", want)
 	}
 	for _, v := range []any{a, b} {
 		object, _ := v.(map[string]any)
@@ -128,5 +131,5 @@ func difference(got, want steps.Response) string {
 			delete(object, name)
 		}
 	}
-	return jsondiff.Describe(a, b)
+	return jsondiff.Compare(a, b)
 }

@@ -1,7 +1,6 @@
 package stepwise
 
 import (
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -10,11 +9,15 @@ import (
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/internal/mismatch"
 	"tribune/scenarios/internal/model/apimodel"
 	"tribune/scenarios/internal/modellog"
 	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"
 )
+
+// catchUpLimit is the time within which followers get the log. A leader backs off for up to 10 s from one that was away.
+const catchUpLimit = 30 * time.Second
 
 // serverModel is the model of the first datacenter's servers, with its position in their log.
 type serverModel struct {
@@ -77,13 +80,13 @@ func (r *Run) advance(restored bool) error {
 
 // settle waits until the reachable servers and the model have applied all committed entries.
 func (r *Run) settle() error {
-	const limit = 30 * time.Second // a leader backs off for up to 10 s from a follower that was away
 	return inOrder(func() error {
-		return breaks(invariant.SameAnswer, r.Eventually(limit, func() error {
+		return breaks(invariant.SameAnswer, r.Eventually(catchUpLimit, func() error {
 			committed := r.committed()
 			for _, name := range r.Plan.ServerNames() {
 				if p := r.Process(name); p != nil && r.Reachable(name) && p.Raft().Status().Applied < committed {
-					return fmt.Errorf("%s lags behind after %v, want it to have applied entry %d", name, limit, committed)
+					return mismatch.Got("%s lags behind after %v", name, catchUpLimit).
+						Want("it to have applied entry %d", committed)
 				}
 			}
 			return nil
@@ -92,70 +95,85 @@ func (r *Run) settle() error {
 }
 
 // request takes a step with a request. Unless a model checks it, or the step has a status, that must be 200.
-func (r *Run) request(s spec.Step) error {
+func (r *Run) request(s step) error {
+	line := steps.LineOf(s.Step)
 	response, modelled, err := r.send(s)
-	if !strings.HasPrefix(s.HTTP, "GET ") {
+	if !line.IsRead() {
 		r.records[r.Taken()-1].response = response
 	} else if s.Token == "" && modelled {
-		r.remember(s.HTTP)
+		r.remember(line)
 	}
 	if s.Save != "" {
 		r.Saved[s.Save] = response
-		if r.agent != nil && strings.HasPrefix(s.HTTP, "GET /v1/snapshot") {
+		if r.agent != nil && line.Is(http.MethodGet, steps.SnapshotPath) {
 			r.agent.snapshots[string(response.Body)] = r.agent.dns.Writes
 		}
 	}
 	if err != nil || modelled && s.Status == 0 && s.Want == "" {
 		return err
 	}
-	return response.Meets(s)
+	return response.Meets(s.Step)
 }
 
 // send sends a request, and reports whether a model has checked the response.
-func (r *Run) send(s spec.Step) (_ steps.Response, modelled bool, _ error) {
+func (r *Run) send(s step) (_ steps.Response, modelled bool, _ error) {
 	m := r.servers
 	if m == nil {
-		return r.Send(s), false, nil
+		return r.Send(s.Step), false, nil
 	}
+	line := steps.LineOf(s.Step)
 	// Other reads must be current even while followers lag.
 	prepare := func() error { return r.advance(false) }
-	if strings.Contains(s.HTTP, "stale") || s.At != "" && s.Token != "" {
+	if mayBeStale(line) || s.At != "" && s.Token != "" {
 		prepare = r.settle
 	}
 	if err := prepare(); err != nil {
 		return steps.Response{}, true, err
 	}
-	request, known := m.Parse(apimodel.Text{Line: s.HTTP, Body: s.Body, Token: s.Token})
-	if !known {
-		response, modelled, err := r.sendToAgent(s)
+	if s.request == nil {
+		response, modelled, err := r.sendToAgent(s.Step)
 		if err == nil {
-			err = r.advance(restores(s))
+			err = r.advance(restores(s.Step))
 		}
 		return response, modelled, err
 	}
-	op, before := apimodel.Op{Request: request, Call: r.World.Now()}, m.Index()
-	op.Disturbed = s.Cut == steps.Lost && !strings.HasPrefix(s.HTTP, "GET ") // an agent retries reads
-	response := r.Send(s)
+	op, before := apimodel.Op{Request: *s.request, Call: r.World.Now()}, m.Index()
+	isRetried := line.IsRead() && spec.DatacenterOf(s.At) == 0
+	op.Disturbed = s.Cut == steps.Lost && !isRetried
+	response := r.Send(s.Step)
 	if op.Return = r.World.Now(); response.Status == 0 {
-		return response, true, fmt.Errorf("%v, want a response", response)
+		return response, true, mismatch.Got("%v", response).Want("a response")
 	}
 	op.SetResponse(response.Status, response.Header, response.Body)
+	if op.Disturbed {
+		if err := r.awaitCommit(); err != nil {
+			return response, true, err
+		}
+	}
 	log, err := r.newEntries(false)
 	if err == nil {
 		err = fromModel(m.Check(op, log))
 	}
-	if response.Index == 0 && response.Status == http.StatusOK && m.Index() > before && !strings.HasPrefix(s.HTTP, "GET ") {
+	if response.Index == 0 && response.Status == http.StatusOK && m.Index() > before && !line.IsRead() {
 		response.Index = m.Index()
 	}
 	return response, true, err
 }
 
-func get(target string) spec.Step { return spec.Step{HTTP: "GET " + target} }
+// awaitCommit waits until the leader has committed its whole log. A write that has failed may take effect until then.
+func (r *Run) awaitCommit() error {
+	return r.Eventually(catchUpLimit, func() error {
+		if leader := r.Process(r.Leader()); leader == nil || leader.Raft().Status().End > r.committed() {
+			return mismatch.Got("the log is not committed after %v", catchUpLimit).Want("a leader that commits it")
+		}
+		return nil
+	})
+}
 
 // look sends a read that is part of a check, not a step. Its error names the read.
-func (r *Run) look(s spec.Step) (steps.Response, error) {
+func (r *Run) look(s step) (steps.Response, error) {
 	response, _, err := r.send(s)
-	return response, r.in(s, err)
+	return response, r.in(s.Step, err)
 }
 
 // in adds to an error the read in whose response it was found.
@@ -163,7 +181,7 @@ func (r *Run) in(s spec.Step, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("then %s at %s: %w", jsondiff.Abbreviate(s.HTTP), r.Resolve(s.At), err)
+	return mismatch.In(err, "then %s at %s", jsondiff.Abbreviate(s.HTTP), r.Resolve(s.At))
 }
 
 // checkState compares the servers with the model after a step. After a request it reads what the model says has changed,
@@ -177,14 +195,14 @@ func (r *Run) checkState(s spec.Step) error {
 		return err
 	}
 	prefix := ""
-	if parts := strings.SplitN(s.HTTP, "/", 4); len(parts) > 2 && !disrupts(s) && r.Taken() < r.Plan.Scenario.StepCount() {
+	if parts := strings.SplitN(steps.LineOf(s).Path, "/", 4); len(parts) > 2 && !disrupts(s) && r.Taken() < r.Plan.Scenario.StepCount() {
 		if prefix = "/v1/" + parts[2]; m.listed == m.applied {
 			return nil
 		}
 	}
 	m.listed = m.applied
 	for _, list := range m.Lists(prefix, m.features, r.World.Now()) {
-		if _, err := r.look(spec.Step{HTTP: list.Text().Line}); err != nil {
+		if _, err := r.look(stepOf(list, "")); err != nil {
 			return err
 		}
 	}

@@ -3,7 +3,6 @@ package stepwise
 import (
 	_ "embed"
 	"slices"
-	"strings"
 	"sync"
 
 	"tribune/scenarios/internal/steps"
@@ -19,7 +18,7 @@ var routes = sync.OnceValue(func() []spec.Step { return steps.MustRead("routes.y
 // route returns those of routes in turn that the scenario allows.
 func (g *generator) route() spec.Step {
 	possible := slices.DeleteFunc(slices.Clone(routes()), func(s spec.Step) bool {
-		needsACLs := strings.Contains(s.HTTP, "/v1/acl/") || s.Token != ""
+		needsACLs := steps.LineOf(s).Under("/v1/acl/") || s.Token != ""
 		return needsACLs && !g.Plan.Scenario.HasACLs() || s.At != "" && s.At != steps.All && g.World.Node(s.At) == nil
 	})
 	if g.oneIn(6) {

@@ -1,18 +1,17 @@
 // Package stepwise implements stepwise runs. One driver takes one step at a time, lets the cluster settle, and compares
-// what can be seen with the one state that the reference models predict. The models read the text of a step, so a
-// generated step is checked like one from a file.
+// what can be seen with the one state that the reference models predict. A generated step can be written to
+// a file, and is then checked in the same way.
 //
-//   - run.go: the course of a run. generate.go, routes.go, drift.go: random steps. transcript.go: the steps of a failure.
+//   - run.go: the course of a run. step.go: what a step means. reserved.go: the names that written steps must avoid.
+//   - generate.go, routes.go, drift.go: random steps. transcript.go: the steps of a failure.
 //   - requests.go: the model of the servers. agent.go: the models of the first client agent. settings.go: its settings.
 //   - The checks that know no feature: neutral.go, ways.go, watchers.go and handlers.go. summaries.go: counts against lists.
+//   - copies.go: what agents copy in the background: ACLs to other datacenters, and coordinates to the catalog.
 package stepwise
 
 import (
 	"cmp"
 	"errors"
-	"net/http"
-	"slices"
-	"strings"
 	"time"
 
 	"tribune/linearizability/property"
@@ -52,6 +51,8 @@ type Run struct {
 func New(c *cluster.Cluster, m *cluster.Monitor) *Run {
 	node := c.World.AddNode(sim.NodeConfig{Name: "driver", Addrs: cluster.Address(cluster.ClientNetworks, 1)})
 	r := &Run{Driver: steps.New(c, m, node), node: node, outside: outside.New(c.World)}
+	r.Interrupt = func(s spec.Step) error { return r.takeAndCheck(step{Step: s}) }
+	r.UnknownIDs = c.Plan.Scenario.Stepwise.Models // shrinking may have removed what made a write succeed
 	c.Load = r.LoadFiles
 	for i := range c.Plan.AgentNames() {
 		c.AddAgent(i, r.outside.Command, nil)
@@ -75,18 +76,20 @@ func (r *Run) TakeAll() {
 	s, err := spec.Step{Do: steps.Start, At: steps.Servers}, r.start()
 	for err == nil && r.Taken() < scenario.StepCount() && len(r.World.Violations()) == 0 {
 		if n := r.Taken(); n < len(scenario.Steps) {
-			s = scenario.Steps[n]
+			s, err = r.takeNext(step{Step: scenario.Steps[n]}, scenario.Stepwise.Models)
 		} else {
-			s = g.next()
+			s, err = r.takeNext(g.next(), true)
 		}
-		s, err = r.step(s)
+	}
+	if err == nil && r.servers != nil && len(r.World.Violations()) == 0 {
+		err = inOrder(r.checkReplicas, r.checkCoordinates)
 	}
 	if err != nil {
 		broken := invariant.Step
 		if v, found := errors.AsType[violation](err); found {
 			broken = v.Invariant
 		}
-		broken.Violate(r.World, "%s", steps.Explain(r.Taken(), withoutZeros(s), err, broken.Requirement))
+		broken.Violate(r.World, "%s", steps.Explain(r.Taken(), s, err, broken.Requirement))
 	}
 }
 
@@ -105,6 +108,8 @@ type violation struct {
 	property.Invariant
 }
 
+func (v violation) Unwrap() error { return v.error }
+
 // breaks returns err as a violation of an invariant, unless it is nil or a violation already.
 func breaks(i property.Invariant, err error) error {
 	if _, found := errors.AsType[violation](err); err == nil || found {
@@ -119,9 +124,9 @@ func fromModel(v *apimodel.Violation) error {
 	case v == nil:
 		return nil
 	case v.Property == apimodel.Expiry:
-		return breaks(invariant.Expiry, errors.New(v.Text))
+		return breaks(invariant.Expiry, v.Err)
 	}
-	return breaks(invariant.ReferenceModel, errors.New(v.Text))
+	return breaks(invariant.ReferenceModel, v.Err)
 }
 
 // inOrder calls functions until one returns an error.
@@ -134,35 +139,64 @@ func inOrder(all ...func() error) error {
 	return nil
 }
 
-// step takes a step and makes all checks. It returns the step with its variables expanded.
-func (r *Run) step(written spec.Step) (spec.Step, error) {
-	s, err := r.Expand(written)
-	r.records = append(r.records, record{written: written, expanded: s, agent: r.Resolve(s.At)})
+// takeNext records and takes a step, which the model of the servers checks only if useModel is set. It returns the
+// step with its variables expanded.
+func (r *Run) takeNext(s step, useModel bool) (spec.Step, error) {
+	expanded, err := r.Expand(s.Step)
+	r.records = append(r.records, record{written: s.Step, expanded: expanded, agent: r.firstAgent(s.At), skipped: err != nil})
 	r.World.Recordf(trace.Op, r.node.Name(), "", "step %d", r.Taken())
-	if err != nil && r.servers == nil { // the models also know the response to a wrong ID
-		return s, err
+	if err != nil {
+		return expanded, err
 	}
-	return s, r.checkNeutral(s, func() error {
-		if err := r.WithCut(s, func() error { return r.take(s) }); err != nil {
+	s.Step = expanded
+	if s.request == nil && useModel {
+		s = r.interpret(expanded)
+	}
+	return expanded, r.takeAndCheck(s)
+}
+
+// firstAgent returns the agent that gets the first request of a step.
+func (r *Run) firstAgent(at string) string {
+	if at == steps.All {
+		at = steps.Leader
+	}
+	return r.Resolve(at)
+}
+
+// takeAndCheck takes a step and makes all checks.
+func (r *Run) takeAndCheck(next step) error {
+	s := next.Step
+	return r.checkNeutral(s, func() error {
+		if s.Cut == steps.Lost { // a follower cannot catch up during the fault
+			if err := r.settle(); err != nil {
+				return err
+			}
+		}
+		if err := r.WithCut(s, func() error { return r.take(next) }); err != nil {
 			return err
 		}
 		if disrupts(s) {
 			r.recovered = r.World.Now() + recoveryTime
 		}
-		if s.Cut == "" && (s.DNS != "" || strings.HasPrefix(s.HTTP, "GET ")) {
+		if s.Cut == "" && (s.DNS != "" || steps.LineOf(s).IsRead()) {
 			return nil
 		}
-		return inOrder(func() error { return r.checkAgent(s) }, func() error { return r.checkState(s) }, r.checkWatchers,
-			r.checkHandlers)
+		for _, check := range []func(spec.Step) error{r.checkAgent, r.checkState, r.checkWatchers} {
+			if err := check(s); err != nil {
+				return err
+			}
+		}
+		return r.checkHandlers()
 	})
 }
 
-func (r *Run) take(s spec.Step) error {
+func (r *Run) take(next step) error {
+	s := next.Step
 	switch {
 	case s.At == steps.All:
-		return r.askEveryWay(s)
+		return r.askEveryWay(next)
 	case s.HTTP != "":
-		return r.Eventually(s.Within.Duration, func() error { return r.request(s) })
+		return r.Eventually(s.Within.Duration, func() error { return r.request(next) })
 	case s.Watch != "":
 		r.addWatcher(s)
 		return nil
@@ -179,20 +213,6 @@ func (r *Run) take(s spec.Step) error {
 		r.servers.Jump(s.By.Duration)
 	}
 	return r.Take(s)
-}
-
-func restarts(s spec.Step) bool {
-	return slices.Contains([]string{steps.Restart, steps.Kill, steps.Power, steps.Upgrade}, s.Do)
-}
-
-func restores(s spec.Step) bool {
-	return strings.HasPrefix(s.HTTP, "PUT /v1/snapshot") && s.Status <= http.StatusOK
-}
-
-// disrupts reports whether a step may end or break the requests that are in progress, or is undone by anti-entropy.
-func disrupts(s spec.Step) bool {
-	return restarts(s) || restores(s) || drifts(s) || s.Cut != "" ||
-		slices.Contains([]string{steps.Transfer, steps.Stop, steps.Start, steps.Heal}, s.Do)
 }
 
 // settleTime returns the time within which a change reaches all agents of an undisturbed cluster.

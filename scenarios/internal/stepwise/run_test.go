@@ -31,7 +31,7 @@ func TestEachCheckRejectsItsCanary(t *testing.T) {
 	}{
 		"step":              {[]string{"{http: GET /v1/kv/a}"}, "step 1\nsent: GET /v1/kv/a\ngot:  status 404\nwant: status 200"},
 		"reference model":   {[]string{"{http: 'PUT /v1/kv/model/a?pretty'}"}, "then GET /v1/kv/model/?recurse= at s1: the status is 200"},
-		"model of an agent": {[]string{`{do: reload, at: a1, file: x.hcl, body: 'service { name = "own-x" }'}`}, `"own-x" exists`},
+		"model of an agent": {[]string{`{do: reload, at: a1, file: x.hcl, body: 'service { name = "own-x" }'}`}, `"own-x": it exists`},
 		"model of DNS": {[]string{`{do: reload, at: a1, file: x.hcl, body: 'dns_config { soa { retry = 1 } }'}`,
 			"{dns: consul SOA, at: a1}"}, "3600 1 86400"},
 		"neutral step": {[]string{`{do: reload, file: x.hcl, body: 'http_config { block_endpoints = ["/v1/agent/version"] }'}`,

@@ -1,11 +1,11 @@
 package stepwise
 
 import (
-	"fmt"
 	"net/http"
 	"strings"
 
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/mismatch"
 	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"
 )
@@ -94,7 +94,7 @@ func (r *Run) checkSettings() error {
 		}
 		err := r.Eventually(recoveryTime, func() error {
 			if response := r.Send(s.probe); s.shows(response) != want {
-				return fmt.Errorf("%v, want that %#q applies: %t", response, s.line, want)
+				return mismatch.Got("%v", response).Want("that %#q applies: %t", s.line, want)
 			}
 			return nil
 		})

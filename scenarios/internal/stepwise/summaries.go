@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/mismatch"
 	"tribune/scenarios/spec"
 )
 
@@ -104,7 +105,7 @@ func (r *Run) checkSummaries(token string) error {
 		}
 		for _, s := range c.summaries(token) {
 			if err := r.Take(s); err != nil {
-				return r.in(s, fmt.Errorf("%w, as in the lists of the catalog", err))
+				return r.in(s, mismatch.As(err, "in the lists of the catalog"))
 			}
 		}
 		return nil

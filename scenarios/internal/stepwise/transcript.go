@@ -16,6 +16,7 @@ import (
 type record struct {
 	written, expanded spec.Step
 	agent             string
+	skipped           bool           // one of its variables had no value
 	response          steps.Response // to a write
 }
 
@@ -30,9 +31,13 @@ func (r *Run) Report(failed bool) *verdict.Stepped {
 	const maxLines = 100
 	result := &verdict.Stepped{Steps: r.transcript(failed), Requests: r.Requests}
 	for _, rec := range r.records[max(r.Taken()-maxLines, 0):] {
-		s := withoutZeros(rec.expanded)
+		if rec.skipped {
+			result.Shell = append(result.Shell, "# not taken: "+steps.Describe(rec.expanded))
+			continue
+		}
+		s := rec.expanded
 		if s.HTTP+s.DNS != "" {
-			s.At = strings.Replace(rec.agent, steps.All, "s1", 1)
+			s.At = rec.agent
 		}
 		result.Shell = append(result.Shell, steps.Shell(s, r.ManagementSecret()))
 	}
@@ -81,9 +86,10 @@ func (rec record) addReferences(references map[string]string, name string) {
 	}
 }
 
-// withoutZeros removes from a request to the servers the fields that have no effect.
+// withoutZeros removes from a generated request to the servers the fields that have no effect. The result is a
+// proposal for shrinking, which runs it before it is shown.
 func withoutZeros(s spec.Step) spec.Step {
-	if s.HTTP != "" && !strings.Contains(s.HTTP, "/v1/agent/") && !strings.Contains(s.HTTP, "/v1/kv/") {
+	if s.HTTP != "" && !steps.LineOf(s).Under("/v1/agent/", "/v1/kv/") {
 		s.Body = strings.ReplaceAll(zeroField.ReplaceAllString(s.Body, "$3"), ",}", "}")
 	}
 	return s

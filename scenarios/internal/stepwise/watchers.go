@@ -3,10 +3,10 @@ package stepwise
 import (
 	"fmt"
 	"net/http"
-	"strings"
 	"time"
 
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/mismatch"
 	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"
 	"tribune/sim"
@@ -17,11 +17,13 @@ const (
 	watchTime   = 10 * time.Minute
 	// reapTime is the time within which the leader deletes an expired token. Reads hide it at once, but only that wakes queries.
 	reapTime = time.Second
+	// reactionTime is the time within which an agent notices that a client has sent a query or has hung up.
+	reactionTime = 10 * time.Millisecond
 )
 
 // A watcher repeats a blocking query, as a client does.
 type watcher struct {
-	read     spec.Step
+	read     step
 	conn     *steps.Conn
 	last     steps.Response
 	done     chan struct{} // closed when it has stopped; nil if it does not run
@@ -36,7 +38,8 @@ func (r *Run) addWatcher(s spec.Step) {
 		r.watchers = r.watchers[1:]
 	}
 	at := r.Resolve(s.At)
-	r.watchers = append(r.watchers, &watcher{read: spec.Step{HTTP: "GET " + s.Watch, At: at, Token: s.Token}, conn: r.NewConn(at)})
+	read := r.interpret(spec.Step{HTTP: "GET " + s.Watch, At: at, Token: s.Token})
+	r.watchers = append(r.watchers, &watcher{read: read, conn: r.NewConn(at)})
 }
 
 func (r *Run) closeWatchers() {
@@ -60,10 +63,10 @@ func (w *watcher) run(world *sim.World, done chan<- struct{}) {
 	const maxNeedless = 10 // ends a busy loop
 	defer close(done)
 	for w.done != nil && position(w.last) != "" && w.needless < maxNeedless {
-		s, call := w.read, time.Now()
-		s.HTTP = withParam(s.HTTP, fmt.Sprint(position(w.last), "&wait=", watchTime))
+		s, call := w.read.Step, time.Now()
+		s.HTTP = steps.LineOf(s).With(position(w.last), "wait="+watchTime.String()).String()
 		next := w.conn.Send(s)
-		if position(next) == position(w.last) && difference(next, w.last) == "" && time.Since(call) < watchTime {
+		if position(next) == position(w.last) && difference(next, w.last) == nil && time.Since(call) < watchTime {
 			w.needless, w.returned = w.needless+1, world.Now()
 		} else if position(next) == "" {
 			w.returned = world.Now()
@@ -94,15 +97,14 @@ func (w *watcher) stop() {
 }
 
 // checkWatchers requires that each watcher has the current result, and starts those that do not run.
-func (r *Run) checkWatchers() error {
-	s := r.records[r.Taken()-1].expanded
+func (r *Run) checkWatchers(s spec.Step) error {
 	for _, w := range r.watchers {
 		if (disrupts(s) || s.Do == steps.Jump) && w.read.Token != "" {
 			// A query notices no change of its token while it is being retried, and the expiry only when its timer ends.
 			w.stop()
 		}
 		isIdle := s.HTTP != "" && !disrupts(s) && w.checked == r.committed() && w.running() &&
-			!strings.Contains(s.HTTP, "/v1/event/") // events bypass the log
+			!steps.LineOf(s).Under("/v1/event/") // events bypass the log
 		if isIdle || !r.Reachable(w.read.At) || r.Leader() == "" {
 			continue
 		}
@@ -118,30 +120,60 @@ func (r *Run) checkWatcher(w *watcher) error {
 	var current steps.Response
 	var wrongRead error
 	limit := r.wakeTime()
-	if strings.HasPrefix(w.read.HTTP, "GET /v1/acl/token") {
+	if steps.LineOf(w.read.Step).Under("/v1/acl/token") {
 		limit += reapTime
 	}
 	err := r.Eventually(limit, func() error {
 		current, wrongRead = r.look(w.read)
-		d := difference(w.last, current)
-		if wrongRead != nil || d == "" || w.done == nil || w.returned < r.recovered && !w.running() {
+		if wrongRead != nil || w.done == nil || w.returned < r.recovered && !w.running() {
 			return nil
 		}
-		return fmt.Errorf("in the last response of its blocking query, %s, as in a new read", d)
+		return mismatch.In(mismatch.As(difference(w.last, current), "in a new read"), "in the last response of its blocking query")
 	})
 	switch {
 	case wrongRead != nil:
 		return wrongRead
 	case err == nil && w.needless > 0 && w.returned >= r.recovered && w.read.Token == "": // a change of its token also ends a query
-		err = fmt.Errorf("its blocking query returned early with the same result and %s, want it to wait", position(w.last))
+		err = mismatch.Got("its blocking query returned early with the same result and %s", position(w.last)).
+			Want("it to wait")
 	}
-	if w.needless = 0; err == nil && !w.running() {
-		if w.last, w.done = current, nil; position(current) != "" {
-			done := make(chan struct{})
-			w.done = done
-			r.World.Go(func() { w.run(r.World, done) })
-			time.Sleep(10 * time.Millisecond) // until the query waits
-		}
+	w.needless = 0
+	switch isNew := w.last.Body == nil; {
+	case err != nil || w.running():
+	case isNew:
+		err = r.startAmongOthers(w, current)
+	default:
+		w.start(r.World, current)
 	}
-	return r.in(w.read, err)
+	return r.in(w.read.Step, err)
+}
+
+// start lets w wait for a change of a response, if that supports blocking.
+func (w *watcher) start(world *sim.World, current steps.Response) {
+	w.last, w.done = current, nil
+	if position(current) == "" {
+		return
+	}
+	done := make(chan struct{})
+	w.done = done
+	world.Go(func() { w.run(world, done) })
+	time.Sleep(reactionTime)
+}
+
+// startAmongOthers starts w between two equal watchers, which then hang up. The agent may execute the three as one
+// query, but w must not notice that.
+func (r *Run) startAmongOthers(w *watcher, current steps.Response) error {
+	earlier := &watcher{read: w.read, conn: r.NewConn(w.read.At)}
+	later := &watcher{read: w.read, conn: r.NewConn(w.read.At)}
+	earlier.start(r.World, current)
+	w.start(r.World, current)
+	later.start(r.World, current)
+	hungUp := r.World.Now()
+	later.stop()
+	earlier.stop()
+	time.Sleep(reactionTime)
+	if w.returned > hungUp && w.read.Token == "" && r.committed() == w.checked {
+		return mismatch.Got("its blocking query returned %v when equal ones hung up", w.last).Want("it to wait")
+	}
+	return nil
 }

@@ -1,87 +1,90 @@
 package stepwise
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/mismatch"
 	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"
 )
 
-// withParam adds a parameter to the query of a request.
-func withParam(line, param string) string {
-	switch {
-	case param == "":
-		return line
-	case strings.Contains(line, "?"):
-		return line + "&" + param
-	}
-	return line + "?" + param
-}
+// modeParams are the parameters that choose a way to read.
+var modeParams = []string{"stale", "max_stale", "consistent", "leader", "cached"}
 
-// ways returns the other ways to send a read than to the leader in the default mode.
+// ways returns the other ways to send a read, which has no modeParams, than to the leader.
 func (r *Run) ways(s spec.Step) (all []spec.Step) {
-	add := func(at, param string) *spec.Step {
-		all = append(all, spec.Step{HTTP: withParam(s.HTTP, param), At: at, Token: s.Token, Header: s.Header})
+	line := steps.LineOf(s)
+	add := func(at string, params ...string) *spec.Step {
+		all = append(all, spec.Step{HTTP: line.With(params...).String(), At: at, Token: s.Token, Header: s.Header})
 		return &all[len(all)-1]
 	}
 	for _, name := range slices.DeleteFunc(r.Names(), func(name string) bool { return !r.Reachable(name) }) {
 		switch {
-		case spec.DatacenterOf(name) > 0:
+		case spec.DatacenterOf(name) > 0 && !line.Has("dc", "datacenter"):
 			add(name, "dc=dc1")
-			add(name, "datacenter=dc1&stale")
+			add(name, "datacenter=dc1", "stale")
 			continue
 		case name == r.Leader():
 			add(name, "consistent")
-		case name == modelled && (s.Token == "" || r.World.Node(name).Clock().Skew <= r.World.Node("s1").Clock().Skew):
-			// The agent authorizes this read, so by a clock that is ahead the token may have expired.
+		case name == modelled && r.mayReadCache(s):
 			add(name, "cached").Header = "Cache-Control: must-revalidate"
 			fallthrough
 		default:
-			add(name, "")
-			add(name, "max_stale=1s&pretty")
+			add(name)
+			add(name, "max_stale=1s", "pretty")
 		}
 		add(name, "stale")
 	}
 	if s.Token != "" && s.Token != steps.NoToken {
 		add("", "token="+s.Token).Token = steps.NoToken
-		bearer := add("", "")
+		bearer := add("")
 		bearer.Token, bearer.Header = steps.NoToken, "Authorization: Bearer "+s.Token
 	}
 	return all
 }
 
+// mayReadCache reports whether the cache of the modelled agent must give the leader's answer to a read.
+func (r *Run) mayReadCache(s spec.Step) bool {
+	if s.Header != "" { // a step has only one
+		return false
+	}
+	// The agent authorizes this read, so by a clock that is ahead the token may have expired.
+	return s.Token == "" || r.World.Node(modelled).Clock().Skew <= r.World.Node("s1").Clock().Skew
+}
+
 // askEveryWay takes a read at the leader, and requires the same answer in every other way. The summaries of the
-// catalog are one more way to read it.
-func (r *Run) askEveryWay(s spec.Step) error {
-	s.At = ""
-	if err := inOrder(func() error { return r.take(s) }, r.settle); err != nil {
+// catalog are one more way to read it, and the replicas of the ACLs are one for those.
+func (r *Run) askEveryWay(first step) error {
+	first.At = ""
+	if err := inOrder(func() error { return r.take(first) }, r.settle); err != nil {
 		return err
 	}
+	line := steps.LineOf(first.Step).Without(modeParams...)
+	s := spec.Step{HTTP: line.String(), Token: first.Token, Header: first.Header}
 	want := r.Send(s)
 	for _, way := range r.ways(s) {
 		limit := r.settleTime() // for a change that the cluster makes by itself
-		if strings.HasSuffix(way.HTTP, "cached") {
+		if steps.LineOf(way).Has("cached") {
 			limit = r.wakeTime()
 		}
 		err := r.Eventually(limit, func() error {
 			got := r.Send(way)
-			if difference(got, want) != "" {
+			if difference(got, want) != nil {
 				want = r.Send(s)
 			}
-			if d := difference(got, want); d != "" {
-				return fmt.Errorf("%s, as at the leader", d)
-			}
-			return nil
+			return mismatch.As(difference(got, want), "at the leader")
 		})
 		if err != nil {
 			return breaks(invariant.SameAnswer, r.in(way, err))
 		}
 	}
-	if r.servers != nil && r.AllUpgraded(r.Names()) && (strings.Contains(s.HTTP, "/v1/catalog/") || strings.Contains(s.HTTP, "/v1/health/")) {
+	switch {
+	case r.servers == nil || !r.AllUpgraded(r.Names()):
+	case line.Under("/v1/catalog/", "/v1/health/"):
 		return r.checkSummaries(s.Token)
+	case line.Under("/v1/acl/"):
+		return r.checkReplicas()
 	}
 	return nil
 }

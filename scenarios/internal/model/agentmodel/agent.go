@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"tribune/scenarios/internal/mismatch"
 )
 
 // An Agent is the model of an agent to which nothing happens without the model's knowledge. So it also predicts what
@@ -159,8 +161,8 @@ func (a *Agent) Advance(now time.Duration) error {
 		case c.spec.probeName() == "":
 			a.report(id, c.spec.resultOf(a.answers[c.Type]))
 		case now > max(c.run.started, c.run.probed)+c.spec.period():
-			return fmt.Errorf("the check %q has not probed for %v, want a probe every %s", id,
-				(now - max(c.run.started, c.run.probed)).Round(time.Millisecond), c.spec.Interval)
+			return mismatch.Got("the check %q has not probed for %v", id, (now-max(c.run.started, c.run.probed)).Round(time.Millisecond)).
+				Want("a probe every %s", c.spec.Interval)
 		}
 	}
 	for _, id := range ids {

@@ -41,11 +41,24 @@ func (c Change) String() string {
 // Interpret predicts a PUT request. Its Status is 0 if the model does not describe it.
 func (r Registry) Interpret(target string, body []byte) Change {
 	c := Change{Path: target, Body: body, after: r.clone()}
-	if u, err := url.Parse(target); err == nil && (IsOwn(u.Path+string(body)) || u.Path == "/v1/agent/maintenance") {
+	if u, err := url.Parse(target); err == nil && concernsOwn(u.Path, body) {
 		c.Status = c.apply(strings.TrimPrefix(u.Path, "/v1/agent/"), u.Query())
 	}
 	c.after.link()
 	return c
+}
+
+// concernsOwn reports whether a PUT request is about the node, or about a service or check of the model.
+func concernsOwn(path string, body []byte) bool {
+	kind, rest, _ := strings.Cut(strings.TrimPrefix(path, "/v1/agent/"), "/")
+	if verb, id, _ := strings.Cut(rest, "/"); verb != "register" {
+		return kind == "maintenance" || isOwn(id)
+	}
+	var subject struct{ ID, Name string }
+	if json.Unmarshal(body, &subject) != nil || subject.Name == "" {
+		return true // it is refused, whoever sends it
+	}
+	return isOwn(cmp.Or(subject.ID, subject.Name))
 }
 
 // apply applies the request to c.after, and returns its status.

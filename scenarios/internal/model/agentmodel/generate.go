@@ -10,10 +10,7 @@ import (
 	"tribune/scenarios/internal/outside"
 )
 
-const (
-	marker     = "own-" // is part of the IDs of the model's services and checks
-	endlessTTL = "87600h"
-)
+const endlessTTL = "87600h"
 
 // A Generator generates changes of an agent, valid or not.
 type Generator struct {
@@ -46,7 +43,7 @@ func (g *Generator) Next(r Registry) Change {
 func (g *Generator) NextFile(r Registry) string {
 	g.registry = r
 	s, c := g.service(), g.check()
-	c.Name = marker + pick(g.Rand, "disk", "file")
+	c.Name = Prefix + pick(g.Rand, "disk", "file")
 	f := &g.file
 	f.Services = slices.DeleteFunc(f.Services, func(old serviceSpec) bool { return old.id() == s.id() || g.oneIn(3) })
 	f.Checks = slices.DeleteFunc(f.Checks, func(old checkSpec) bool { return old.Name == c.Name || old.ServiceID != "" || g.oneIn(2) })
@@ -75,18 +72,18 @@ func (g *Generator) put(path string, body []byte) Change {
 
 // Services have one of three IDs. With the second, files and URLs need escapes; the third is also a name.
 const (
-	plainID   = marker + "0"
-	awkwardID = marker + "1/ü 1"
-	namedID   = marker + "x"
+	plainID   = Prefix + "0"
+	awkwardID = Prefix + "1/ü 1"
+	namedID   = Prefix + "x"
 )
 
 func serviceID(rng *rand.Rand) string { return pick(rng, plainID, awkwardID, namedID) }
 
-func serviceName(rng *rand.Rand) string { return pick(rng, namedID, marker+"y") }
+func serviceName(rng *rand.Rand) string { return pick(rng, namedID, Prefix+"y") }
 
 // checkID returns the ID of an existing check, or one that no check has, as a part of a path.
 func (g *Generator) checkID() string {
-	return url.PathEscape(pick(g.Rand, append(slices.Sorted(maps.Keys(g.registry.Checks)), marker+"missing")...))
+	return url.PathEscape(pick(g.Rand, append(slices.Sorted(maps.Keys(g.registry.Checks)), Prefix+"missing")...))
 }
 
 func (g *Generator) status() string { return pick(g.Rand, passing, passing, warning, critical) }
@@ -189,7 +186,7 @@ func (g *Generator) addProbe(c *checkSpec) {
 func (g *Generator) addService() Change {
 	s := g.service()
 	if len(s.Checks) > 0 && g.oneIn(5) {
-		s.Checks[0].CheckID = marker + "id" // which may belong to another service or the node
+		s.Checks[0].CheckID = Prefix + "id" // which may belong to another service or the node
 	}
 	if len(s.Checks) > 0 && g.oneIn(2) {
 		s.Check, s.Checks = &s.Checks[0], s.Checks[1:]
@@ -215,13 +212,13 @@ func (g *Generator) removeService() Change {
 
 func (g *Generator) addCheck() Change {
 	c := g.check()
-	c.ID, c.Name = pick(g.Rand, "", marker+"id"), marker+pick(g.Rand, "disk", "load")
+	c.ID, c.Name = pick(g.Rand, "", Prefix+"id"), Prefix+pick(g.Rand, "disk", "load")
 	switch {
 	case g.oneIn(8):
 		c = pick(g.Rand, checkSpec{ID: c.Name, TTL: endlessTTL}, checkSpec{Name: c.Name, TTL: endlessTTL, Status: "fine"},
 			checkSpec{Name: c.Name})
 	case g.Node != "" && g.oneIn(4): // there is one alias at most, so none is part of a cycle
-		c = checkSpec{Name: marker + "alias", ServiceID: namedID, AliasService: plainID, AliasNode: pick(g.Rand, "", g.Node)}
+		c = checkSpec{Name: Prefix + "alias", ServiceID: namedID, AliasService: plainID, AliasNode: pick(g.Rand, "", g.Node)}
 	case !g.NodeChecks || !g.oneIn(3):
 		c.ServiceID = serviceID(g.Rand)
 	}

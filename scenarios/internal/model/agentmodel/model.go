@@ -128,7 +128,7 @@ func New() *Model {
 // changed returns the IDs of the services and checks whose definitions differ in two registries.
 func changed(a, b Registry) (services, checks []string) {
 	services = slices.DeleteFunc(keys(a.Services, b.Services), func(id string) bool {
-		return difference(a.Services[id], b.Services[id]) == ""
+		return difference(a.Services[id], b.Services[id]) == nil
 	})
 	checks = slices.DeleteFunc(keys(a.Checks, b.Checks), func(id string) bool {
 		return a.Checks[id].definition == b.Checks[id].definition
@@ -218,7 +218,7 @@ func (m *Model) Observe(got Registry) error {
 func (m *Model) closestTo(got Registry) Registry {
 	want := m.clone()
 	for id, versions := range m.otherServices {
-		if slices.ContainsFunc(versions, func(s Service) bool { return difference(got.Services[id], s) == "" }) {
+		if slices.ContainsFunc(versions, func(s Service) bool { return difference(got.Services[id], s) == nil }) {
 			want.Services[id] = got.Services[id]
 		}
 	}

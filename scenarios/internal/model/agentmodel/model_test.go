@@ -40,18 +40,18 @@ func TestObserve(t *testing.T) {
 		want  string
 	}{
 		"equal":                   {steps{register}, registry(1, up), ""},
-		"wrong field":             {steps{register}, registry(2, up), `the service "own-0" has Port "2", want "1"`},
-		"extra service":           {nil, registry(1, nil), `the service "own-0" exists`},
-		"lost check":              {steps{register, crash}, registry(1, nil), `the check "c" is missing`},
+		"wrong field":             {steps{register}, registry(2, up), `the service "own-0": Port is "2", want "1"`},
+		"extra service":           {nil, registry(1, nil), `the service "own-0": it exists`},
+		"lost check":              {steps{register, crash}, registry(1, nil), `the check "c": it is missing`},
 		"initial status ends":     {steps{register, kill}, registry(1, down), ""},
-		"kill loses an update":    {steps{update, kill}, registry(1, down), `has Status "critical", want "passing"`},
+		"kill loses an update":    {steps{update, kill}, registry(1, down), `Status is "critical", want "passing"`},
 		"crash loses an update":   {steps{update, crash}, registry(1, down), ""},
 		"doubt, old version":      {steps{register, doubt(registry(2, up))}, registry(1, up), ""},
 		"doubt, new version":      {steps{register, doubt(registry(2, up))}, registry(2, up), ""},
-		"doubt, neither version":  {steps{register, doubt(registry(2, up))}, registry(3, up), `has Port "3"`},
+		"doubt, neither version":  {steps{register, doubt(registry(2, up))}, registry(3, up), `Port is "3"`},
 		"half of a registration":  {steps{doubt(registry(1, up)), crash}, registry(1, nil), "without its check"},
 		"half of a removal":       {steps{register, doubt(registry(0, nil)), crash}, registry(1, nil), "without its check"},
-		"check without a service": {steps{doubt(registry(1, up)), crash}, registry(0, down), `the check "c" exists`},
+		"check without a service": {steps{doubt(registry(1, up)), crash}, registry(0, down), `the check "c": it exists`},
 	} {
 		m := New()
 		for _, step := range c.steps {
@@ -69,7 +69,7 @@ func TestCheckHealth(t *testing.T) {
 	checkError(t, "checkHealth()", r.checkHealth(all, http.StatusTooManyRequests, []byte(body)), "")
 	checkError(t, "checkHealth(200)", r.checkHealth(all, http.StatusOK, []byte(body)), "the status is 200, want 429")
 	for old, want := range map[string]string{
-		`"AggregatedStatus": "warning", `: "has AggregatedStatus", `, "Port": 1`: "has Port", `"Status": "warning", `: "has Status",
+		`"AggregatedStatus": "warning", `: "has AggregatedStatus", `, "Port": 1`: "Port is", `"Status": "warning", `: "Status is",
 	} {
 		err := r.checkHealth(all, http.StatusTooManyRequests, []byte(strings.Replace(body, old, "", 1)))
 		checkError(t, "checkHealth() without "+old, err, want)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"tribune/scenarios/internal/mismatch"
 	"tribune/scenarios/internal/outside"
 )
 
@@ -100,17 +101,19 @@ func (a *Agent) Probed(p outside.Probe) error {
 		pause, took := p.Began-c.run.probed, p.Ended-p.Began
 		switch {
 		case p.Request != c.spec.request():
-			return fmt.Errorf("the check %q sent %s, want %s", id, p.Request, c.spec.request())
+			return mismatch.Got("the check %q sent %s", id, p.Request).Want("%s", c.spec.request())
 		case c.run.probed > 0 && (pause-duration(c.spec.Interval)).Abs() > tolerance:
-			return fmt.Errorf("the check %q probed again after %v, want %s", id, pause.Round(time.Millisecond), c.spec.Interval)
+			return mismatch.Got("the check %q probed again after %v", id, pause.Round(time.Millisecond)).
+				Want("%s", c.spec.Interval)
 		case p.Answer == outside.Silent && (took-duration(c.spec.Timeout)).Abs() > tolerance:
-			return fmt.Errorf("the check %q gave up after %v, want %s", id, took.Round(time.Millisecond), c.spec.Timeout)
+			return mismatch.Got("the check %q gave up after %v", id, took.Round(time.Millisecond)).
+				Want("%s", c.spec.Timeout)
 		}
 		a.count(id, p)
 		return nil
 	}
 	if p.Began > a.changed+tolerance {
-		return fmt.Errorf("the removed check of %s probed at %v, want no more probes", p.Name, p.Began)
+		return mismatch.Got("the removed check of %s probed at %v", p.Name, p.Began).Want("no more probes")
 	}
 	return nil
 }

@@ -12,6 +12,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"tribune/scenarios/internal/mismatch"
 )
 
 // A ListedCheck is a check in a response.
@@ -20,21 +22,31 @@ type ListedCheck struct {
 	Check
 }
 
-// IsOwn reports whether a text mentions a service or check of the model.
-func IsOwn(text string) bool {
-	return strings.Contains(text, marker) || strings.Contains(text, nodeMaintenance)
+// Prefix begins the names and IDs that the model gives to its services and checks.
+const Prefix = "own-"
+
+// isOwn reports whether a name or an ID belongs to the model. The agent derives some IDs from that of a service.
+func isOwn(id string) bool {
+	id = strings.TrimPrefix(id, "service:")
+	id = strings.TrimPrefix(id, serviceMaintenance)
+	return strings.HasPrefix(id, Prefix) || id == nodeMaintenance
+}
+
+// MayMention reports whether a text may mention a service or check of the model.
+func MayMention(text string) bool {
+	return strings.Contains(text, Prefix) || strings.Contains(text, nodeMaintenance)
 }
 
 // Own returns the services and checks of a response that belong to the model.
 func Own(services map[string]Service, checks []ListedCheck) Registry {
 	r := Registry{map[string]Service{}, map[string]Check{}}
 	for id, s := range services {
-		if IsOwn(id) {
+		if isOwn(id) {
 			r.Services[id] = s
 		}
 	}
 	for _, c := range checks {
-		if IsOwn(c.CheckID) {
+		if isOwn(c.CheckID) {
 			r.Checks[c.CheckID] = c.Check
 		}
 	}
@@ -44,8 +56,8 @@ func Own(services map[string]Service, checks []ListedCheck) Registry {
 // Compare returns the first difference of got from r. It ignores the outputs of the checks in anyOutput.
 func (r Registry) Compare(got Registry, anyOutput []string) error {
 	for _, id := range keys(r.Services, got.Services) {
-		if d := describe(got.Services[id], r.Services[id], got.hasService(id), r.hasService(id)); d != "" {
-			return fmt.Errorf("the service %q %s", id, d)
+		if err := compare(got.Services[id], r.Services[id], got.hasService(id), r.hasService(id)); err != nil {
+			return mismatch.In(err, "the service %q", id)
 		}
 	}
 	for _, id := range keys(r.Checks, got.Checks) {
@@ -53,26 +65,26 @@ func (r Registry) Compare(got Registry, anyOutput []string) error {
 		if want.anyOutput || slices.Contains(anyOutput, id) {
 			want.Output = got.Checks[id].Output
 		}
-		if d := describe(got.Checks[id], want, got.hasCheck(id), r.hasCheck(id)); d != "" {
-			return fmt.Errorf("the check %q %s", id, d)
+		if err := compare(got.Checks[id], want, got.hasCheck(id), r.hasCheck(id)); err != nil {
+			return mismatch.In(err, "the check %q", id)
 		}
 	}
 	return nil
 }
 
-// describe completes a sentence about an object that is not as expected, or returns "".
-func describe[T Service | Check](got, want T, exists, expected bool) string {
+// compare is like difference, for objects that may not exist.
+func compare[T Service | Check](got, want T, exists, expected bool) error {
 	switch {
 	case exists && !expected:
-		return "exists, want none"
+		return mismatch.Got("it exists").Want("none")
 	case expected && !exists:
-		return "is missing, want it to exist"
+		return mismatch.Got("it is missing").Want("it to exist")
 	}
 	return difference(got, want)
 }
 
-// difference describes the first field in which two objects differ, or returns "". Nil equals empty.
-func difference[T Service | Check](got, want T) string {
+// difference returns the first difference between the fields of two objects, or nil. Nil equals empty.
+func difference[T Service | Check](got, want T) error {
 	a, b := reflect.ValueOf(got), reflect.ValueOf(want)
 	for _, f := range reflect.VisibleFields(a.Type()) {
 		if f.Anonymous || !f.IsExported() {
@@ -81,10 +93,10 @@ func difference[T Service | Check](got, want T) string {
 		x, y := a.FieldByIndex(f.Index), b.FieldByIndex(f.Index)
 		bothEmpty := (x.Kind() == reflect.Slice || x.Kind() == reflect.Map) && x.Len()+y.Len() == 0
 		if !bothEmpty && !reflect.DeepEqual(x.Interface(), y.Interface()) {
-			return fmt.Sprintf("has %s %q, want %q", f.Name, fmt.Sprint(x), fmt.Sprint(y))
+			return mismatch.Got("%s is %q", f.Name, fmt.Sprint(x)).Want("%q", fmt.Sprint(y))
 		}
 	}
-	return ""
+	return nil
 }
 
 // NextRead returns the path of a random read of a service or its health.
@@ -97,7 +109,7 @@ func NextRead(rng *rand.Rand) string {
 func (r Registry) Read(target string) func(status int, body []byte) error {
 	route, escaped := path.Split(strings.TrimPrefix(target, "/v1/agent/"))
 	name, err := url.PathUnescape(escaped)
-	if err != nil || !IsOwn(name) || strings.Contains(target, "?") {
+	if err != nil || !isOwn(name) || strings.Contains(target, "?") {
 		return nil
 	}
 	return map[string]func(int, []byte) error{
@@ -113,7 +125,7 @@ func (r Registry) Read(target string) func(status int, body []byte) error {
 
 func checkStatus(got, want int) error {
 	if got != want {
-		return fmt.Errorf("the status is %d, want %d", got, want)
+		return mismatch.Got("the status is %d", got).Want("%d", want)
 	}
 	return nil
 }
@@ -126,10 +138,7 @@ func (r Registry) checkService(id string, status int, body []byte) error {
 	if err := json.Unmarshal(body, &got); err != nil {
 		return err
 	}
-	if d := difference(got, r.Services[id]); d != "" {
-		return fmt.Errorf("the service %s", d)
-	}
-	return nil
+	return mismatch.In(difference(got, r.Services[id]), "the service")
 }
 
 // checkHealth checks the health of the selected services. The worst one decides the status of the response.
@@ -155,10 +164,10 @@ func (r Registry) checkHealth(selects func(id string, s Service) bool, status in
 		id := h.Service.ID
 		services[id] = Service(h.Service.plainService)
 		if err := r.checksOf(id).Compare(Own(nil, h.Checks), nil); err != nil {
-			return fmt.Errorf("for %q, %w", id, err)
+			return mismatch.In(err, "for %q", id)
 		}
 		if want := aggregate(h.Checks); h.AggregatedStatus != want {
-			return fmt.Errorf("the service %q has AggregatedStatus %q, want %q", id, h.AggregatedStatus, want)
+			return mismatch.Got("the service %q has AggregatedStatus %q", id, h.AggregatedStatus).Want("%q", want)
 		}
 		code := map[string]int{passing: http.StatusOK, warning: http.StatusTooManyRequests}[h.AggregatedStatus]
 		worst = max(worst, cmp.Or(code, http.StatusServiceUnavailable))

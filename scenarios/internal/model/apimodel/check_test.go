@@ -236,7 +236,7 @@ func TestCheck(t *testing.T) {
 				Clocks: Clocks{Epoch: time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC), Slowest: 1, Fastest: 1}}}
 			test.script(s)
 			got, err := s.Check()
-			if err != nil || len(got) != min(len(test.want), 1) || len(got) > 0 && !strings.Contains(got[0].Text, test.want) {
+			if err != nil || len(got) != min(len(test.want), 1) || len(got) > 0 && !strings.Contains(got[0].Err.Error(), test.want) {
 				t.Errorf("Check() = %v, %v; want one violation with %q (none if empty), and no error",
 					got, err, test.want)
 			}

@@ -28,8 +28,8 @@
 // an order that respects the times of calls and returns (order.go). Last come the timing guarantees (timing.go).
 // A violation names the field that differs, and its possible values (explain.go).
 //
-// A [Sequence] checks requests that are sent one at a time, each at once and against one state. It takes them as text
-// (text.go), so that they can be written to a file and read again.
+// A [Sequence] checks requests that are sent one at a time, each at once and against one state. It can also read them
+// from the text of a file (text.go).
 package apimodel
 
 // Marker identifies the objects of the model. It occurs in an object's name or in another field, such as its node.

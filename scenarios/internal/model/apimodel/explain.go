@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/internal/mismatch"
 )
 
 // explainAt describes how a response differs from the model's at each version from oldest to newest. Of versions
@@ -20,7 +21,7 @@ func (c *checker) explainAt(o *observation, oldest, newest int) string {
 				c.versions[ver].index))
 			break
 		}
-		if reason := m.describe(o); !slices.Contains(reasons, reason) {
+		if reason := m.explain(o).Error(); !slices.Contains(reasons, reason) {
 			reasons = append(reasons, reason)
 			lines = append(lines, fmt.Sprintf("after index %d, %s", c.versions[ver].index, reason))
 		}
@@ -35,37 +36,37 @@ func (c *checker) explainAt(o *observation, oldest, newest int) string {
 	return strings.Join(lines, "; ")
 }
 
-// A mismatch is the reason why a response is not that of the model.
-type mismatch struct {
+// A deviation is the reason why a response is not that of the model.
+type deviation struct {
 	want   response
-	reason string // set if the response equals want
+	reason error // set if the response equals want
 }
 
-func (m mismatch) describe(o *observation) string {
-	if m.reason != "" {
+func (m deviation) explain(o *observation) error {
+	if m.reason != nil {
 		return m.reason
 	}
 	return o.diff(m.want)
 }
 
-// diff describes the first difference between the operation's response and r.
-func (o *observation) diff(r response) string {
+// diff returns the first difference between the operation's response and r.
+func (o *observation) diff(r response) error {
 	want := r.text
 	if r.bodies != nil {
 		want = canonical(r.bodies[0])
 	}
 	if o.Status != r.status {
-		return fmt.Sprintf("the status is %d with %s, want %d with %s", o.Status, show(o.body), r.status, show(want))
+		return mismatch.Got("the status is %d with %s", o.Status, show(o.body)).Want("%d with %s", r.status, show(want))
 	}
 	if o.matchesBody(r) {
-		return fmt.Sprintf("%s is %t, want %t", filteredHeader, o.filtered, r.filtered)
+		return mismatch.Got("%s is %t", filteredHeader, o.filtered).Want("%t", r.filtered)
 	}
 	gotValue, isJSON := jsondiff.Parse([]byte(o.body))
 	wantValue, _ := jsondiff.Parse([]byte(want))
-	if r.bodies == nil || !isJSON {
-		return fmt.Sprintf("the body is %s, want %s", show(string(o.Body)), show(want))
+	if err := jsondiff.Compare(gotValue, wantValue); err != nil && r.bodies != nil && isJSON {
+		return err
 	}
-	return jsondiff.Describe(gotValue, wantValue)
+	return mismatch.Got("the body is %s", show(string(o.Body))).Want("%s", show(want))
 }
 
 func show(body string) string {

@@ -205,7 +205,7 @@ const (
 // Violation describes a violated property.
 type Violation struct {
 	Property Property
-	Text     string
+	Err      error
 }
 
 type checker struct {
@@ -245,8 +245,13 @@ func (c *checker) earliestClock(t time.Duration) time.Time {
 }
 
 func (c *checker) violate(p Property, format string, args ...any) {
+	c.report(p, fmt.Errorf(format, args...))
+}
+
+// report keeps the first violation of each property.
+func (c *checker) report(p Property, err error) {
 	if !slices.ContainsFunc(c.violations, func(v Violation) bool { return v.Property == p }) {
-		c.violations = append(c.violations, Violation{p, fmt.Sprintf(format, args...)})
+		c.violations = append(c.violations, Violation{p, err})
 	}
 }
 

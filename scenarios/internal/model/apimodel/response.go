@@ -2,12 +2,15 @@ package apimodel
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
+
+	"tribune/scenarios/internal/mismatch"
 )
 
 // observation is an operation, prepared for the checker.
@@ -22,11 +25,11 @@ type observation struct {
 	definite  bool // there is a response, and it cannot be an error that a fault caused
 	ordered   bool // the operation must be linearizable
 
-	mismatches map[int]*mismatch // caches checker.mismatch, by version
+	mismatches map[int]*deviation // caches checker.mismatch, by version
 }
 
 func (c *checker) observe(op Op, faultFree bool) *observation {
-	o := &observation{Op: op, message: op.request.encode(), mismatches: map[int]*mismatch{}, faultFree: faultFree}
+	o := &observation{Op: op, message: op.request.encode(), mismatches: map[int]*deviation{}, faultFree: faultFree}
 	o.filtered = o.Filtered || bytes.Contains(o.Body, []byte(`"ResultsFilteredByACLs":true`))
 	if w, isWrite := o.request.(write); isWrite && o.message.cached {
 		o.signature = w.signature() // the log does not name the token
@@ -87,7 +90,7 @@ func (r response) equal(other response) bool {
 }
 
 // mismatch returns why an operation cannot be linearized at a version as a read or a no-op write, or nil if it can.
-func (c *checker) mismatch(o *observation, ver int) *mismatch {
+func (c *checker) mismatch(o *observation, ver int) *deviation {
 	m, known := o.mismatches[ver]
 	if known {
 		return m
@@ -105,16 +108,16 @@ func (c *checker) mismatch(o *observation, ver int) *mismatch {
 	return m
 }
 
-func (c *checker) mismatchWith(o *observation, ver int, in inputs) *mismatch {
+func (c *checker) mismatchWith(o *observation, ver int, in inputs) *deviation {
 	r, changed := c.evaluate(o, ver, in)
 	switch {
 	case !o.matches(r):
-		return &mismatch{want: r}
+		return &deviation{want: r}
 	case changed:
-		return &mismatch{reason: "the write was acknowledged, but it is not the next one in the log"}
+		return &deviation{reason: errors.New("the write was acknowledged, but it is not the next one in the log")}
 	}
-	if reason := c.indexMismatch(o, ver, in, r); reason != "" {
-		return &mismatch{reason: reason}
+	if reason := c.indexMismatch(o, ver, in, r); reason != nil {
+		return &deviation{reason: reason}
 	}
 	return nil
 }
@@ -170,30 +173,30 @@ func (c *checker) delayMayLast(l lockDelay, t time.Duration) bool {
 	return !found || t <= end || !c.faultFree(t-limit, t+limit)
 }
 
-// indexMismatch checks X-Consul-Index. It returns why the index is wrong, or "". If the model does not predict the
+// indexMismatch checks X-Consul-Index. It returns why the index is wrong, or nil. If the model does not predict the
 // index, the result must be the same in all versions since that index (or since reapIndex, if that is higher), given
 // the token's present permissions.
-func (c *checker) indexMismatch(o *observation, ver int, in inputs, r response) string {
+func (c *checker) indexMismatch(o *observation, ver int, in inputs, r response) error {
 	v := &c.versions[ver]
 	switch {
 	case !r.indexed:
-		return ""
+		return nil
 	case o.Index == 0:
-		return "X-Consul-Index is missing or 0"
+		return errors.New("X-Consul-Index is missing or 0")
 	case c.versionAt(o.Index) > ver:
-		return fmt.Sprintf("X-Consul-Index is %d, which belongs to a later state", o.Index)
+		return fmt.Errorf("X-Consul-Index is %d, which belongs to a later state", o.Index)
 	case r.index != 0:
 		// After a restore all indexes are at least that of the restore, except the ModifyIndex of a single key.
 		read, isKV := o.request.(kvRead)
 		if o.Index == max(r.index, v.restoreIndex) || o.Index == r.index && isKV && !read.lists() {
-			return ""
+			return nil
 		}
-		return fmt.Sprintf("X-Consul-Index is %d, want %d", o.Index, max(r.index, v.restoreIndex))
+		return mismatch.Got("X-Consul-Index is %d", o.Index).Want("%d", max(r.index, v.restoreIndex))
 	}
 	for i := ver; i > max(c.versionAt(max(o.Index, v.reapIndex)), ver-c.lookBack); i-- {
 		if earlier, _ := c.evaluate(o, i-1, in); !earlier.equal(r) {
-			return fmt.Sprintf("X-Consul-Index is %d, but the result changed at index %d", o.Index, c.versions[i].index)
+			return fmt.Errorf("X-Consul-Index is %d, but the result changed at index %d", o.Index, c.versions[i].index)
 		}
 	}
-	return ""
+	return nil
 }

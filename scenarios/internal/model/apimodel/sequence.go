@@ -1,13 +1,14 @@
 package apimodel
 
 import (
-	"fmt"
 	"maps"
 	"math"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
+
+	"tribune/scenarios/internal/mismatch"
 )
 
 // A Sequence is the model of a settled cluster that gets one request at a time. Each response must be that of the
@@ -61,7 +62,7 @@ func (q *Sequence) Advance(log []Entry) *Violation {
 	for _, e := range log {
 		before, at := len(c.versions)-1, Span{e.Committed - commitError, e.Committed}
 		if err := c.applyEntry(e, q.writes); err != nil {
-			c.violate(Responses, "%v", err)
+			c.report(Responses, err)
 		}
 		if len(c.versions)-1 > before {
 			q.latest().notBefore = max(q.latest().notBefore, at.From)
@@ -87,8 +88,8 @@ func (q *Sequence) followSessions(before *version, at Span) {
 	v := q.latest()
 	if n, found := before.sessions[v.expiredSession]; found {
 		if age := at.To - q.renewed[n.ID].From; n.ttl() == 0 || age < 2*n.ttl() {
-			q.c.violate(Expiry, "the session %s with the TTL %q expired %v after its timer started, want two TTLs", n.Name,
-				n.TTL, age.Round(time.Millisecond))
+			q.c.report(Expiry, mismatch.Got("the session %s with the TTL %q expired %v after its timer started", n.Name, n.TTL, age.Round(time.Millisecond)).
+				Want("two TTLs"))
 		}
 	}
 	for id := range v.sessions {
@@ -132,14 +133,14 @@ func (q *Sequence) Check(op Op, log []Entry) *Violation {
 	} else if renews && !o.definite {
 		q.renewed[fold(r.id)] = Span{q.renewed[fold(r.id)].From, o.Return}
 	}
-	if problem := q.problem(o, first); problem != "" {
-		c.violate(Responses, "%s", problem)
+	if problem := q.problem(o, first); problem != nil {
+		c.report(Responses, problem)
 	}
 	return q.violation()
 }
 
-// problem returns what is wrong with an operation that began at a version, or "".
-func (q *Sequence) problem(o *observation, first int) string {
+// problem returns what is wrong with an operation that began at a version, or nil.
+func (q *Sequence) problem(o *observation, first int) error {
 	c := q.c
 	var effects []response
 	for _, v := range c.versions[first+1:] {
@@ -150,19 +151,19 @@ func (q *Sequence) problem(o *observation, first int) string {
 	_, isRepeatable := o.request.(register) // it changes an index each time if it names a check twice
 	switch {
 	case len(effects) > 1 && !(isRepeatable && o.Disturbed):
-		return fmt.Sprintf("the write took effect %d times, want once", len(effects))
+		return mismatch.Got("the write took effect %d times", len(effects)).Want("once")
 	case !o.definite, len(effects) > 0 && o.matches(effects[0]):
-		return ""
+		return nil
 	case len(effects) > 0:
 		return o.diff(effects[0])
 	}
-	var m *mismatch
+	var m *deviation
 	for ver := first; ver < len(c.versions); ver++ {
 		if m = c.mismatch(o, ver); m == nil {
-			return ""
+			return nil
 		}
 	}
-	return m.describe(o)
+	return m.explain(o)
 }
 
 // Overdue checks that no session has outlived its TTL.
@@ -170,8 +171,8 @@ func (q *Sequence) Overdue(now time.Duration) *Violation {
 	const noticeTime = 2*time.Second + commitError // docs/services.md
 	for _, n := range rows(q.latest().sessions, keepAll) {
 		if age := now - q.renewed[n.ID].To; n.ttl() > 0 && age > 2*n.ttl()+noticeTime {
-			q.c.violate(Expiry, "the session %s with the TTL %s exists %v after its timer started, want it to end after two TTLs",
-				n.Name, n.TTL, age.Round(time.Millisecond))
+			q.c.report(Expiry, mismatch.Got("the session %s with the TTL %s exists %v after its timer started", n.Name, n.TTL, age.Round(time.Millisecond)).
+				Want("it to end after two TTLs"))
 		}
 	}
 	return q.violation()

@@ -2,12 +2,13 @@ package dnsmodel
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/miekg/dns"
+
+	"tribune/scenarios/internal/mismatch"
 )
 
 // Conditions are what an answer may depend on, besides the question.
@@ -79,10 +80,10 @@ func (q Question) sizeLimit() int {
 	return max(int(q.size), dns.MinMsgSize)
 }
 
-// mismatch returns an error unless a field has the expected value.
-func mismatch[T comparable](field string, got, want T) error {
+// expect returns an error unless a field has the expected value.
+func expect[T comparable](field string, got, want T) error {
 	if got != want {
-		return fmt.Errorf("%s is %v, want %v", field, got, want)
+		return mismatch.Got("%s is %v", field, got).Want("%v", want)
 	}
 	return nil
 }
@@ -91,20 +92,20 @@ func mismatch[T comparable](field string, got, want T) error {
 func (v view) checkMessage(m *dns.Msg, size int) error {
 	query := v.Msg()
 	if !m.Response || m.Id != query.Id || !slices.Equal(m.Question, query.Question) {
-		return fmt.Errorf("the response has ID %d and the question %v, want those of the query", m.Id, m.Question)
+		return mismatch.Got("the response has ID %d and the question %v", m.Id, m.Question).Want("those of the query")
 	}
 	if size > v.sizeLimit() {
-		return fmt.Errorf("the response has %d bytes, want at most %d", size, v.sizeLimit())
+		return mismatch.Got("the response has %d bytes", size).Want("at most %d", v.sizeLimit())
 	}
 	m.Compress = !v.Settings.DisableCompression
 	packed, err := m.Pack()
-	return cmp.Or(err, mismatch(fmt.Sprintf("with compression %t, the size", m.Compress), size, len(packed)),
-		mismatch("the flag RA", m.RecursionAvailable, len(v.Settings.Recursors) > 0))
+	return cmp.Or(err, expect(fmt.Sprintf("with compression %t, the size", m.Compress), size, len(packed)),
+		expect("the flag RA", m.RecursionAvailable, len(v.Settings.Recursors) > 0))
 }
 
 // checkEDNS checks the OPT record. Only the result of a prepared query may depend on the client's subnet (RFC 7871).
 func (v view) checkEDNS(opt *dns.OPT) error {
-	if err := mismatch("the presence of an OPT record", opt != nil, v.size > 0); err != nil || opt == nil {
+	if err := expect("the presence of an OPT record", opt != nil, v.size > 0); err != nil || opt == nil {
 		return err
 	}
 	got, want := "missing", "missing"
@@ -118,7 +119,7 @@ func (v view) checkEDNS(opt *dns.OPT) error {
 		}
 		want = fmt.Sprintf("192.0.2.0/%d/%d", subnetBits, scope)
 	}
-	return mismatch("the EDNS Client Subnet", got, want)
+	return expect("the EDNS Client Subnet", got, want)
 }
 
 func records(section []dns.RR) (all []record) {
@@ -143,14 +144,14 @@ func records(section []dns.RR) (all []record) {
 // compare returns the first difference between a response and a reply.
 func (v view) compare(r reply, m *dns.Msg, size int) error {
 	if m.Rcode != r.rcode {
-		return fmt.Errorf("the rcode is %s with the answer %q, want %s with a choice of %q", dns.RcodeToString[m.Rcode],
-			records(m.Answer), dns.RcodeToString[r.rcode], r.answers())
+		return mismatch.Got("the rcode is %s with the answer %q", dns.RcodeToString[m.Rcode], records(m.Answer)).
+			Want("%s with a choice of %q", dns.RcodeToString[r.rcode], r.answers())
 	}
 	answer, authority := records(m.Answer), records(m.Ns)
 	authoritative := !r.forwarded && (r.rcode == dns.RcodeSuccess || r.rcode == dns.RcodeNameError)
 	if r.soa {
 		if len(answer) != 1 || answer[0] != v.soa() {
-			return fmt.Errorf("the answer is %q, want %q", answer, v.soa())
+			return mismatch.Got("the answer is %q", answer).Want("%q", v.soa())
 		}
 		answer, authority = append(answer, authority...), nil
 	}
@@ -159,11 +160,11 @@ func (v view) compare(r reply, m *dns.Msg, size int) error {
 		wantAuthority = []record{v.soa()}
 	}
 	if !slices.Equal(authority, wantAuthority) {
-		return fmt.Errorf("the authority section is %q, want %q", authority, wantAuthority)
+		return mismatch.Got("the authority section is %q", authority).Want("%q", wantAuthority)
 	}
-	err := mismatch("the flag AA", m.Authoritative, authoritative)
+	err := expect("the flag AA", m.Authoritative, authoritative)
 	if !r.forwarded {
-		err = errors.Join(err, v.checkEDNS(m.IsEdns0()))
+		err = cmp.Or(err, v.checkEDNS(m.IsEdns0()))
 	}
 	if err != nil {
 		return err
@@ -172,7 +173,7 @@ func (v view) compare(r reply, m *dns.Msg, size int) error {
 	if err != nil || r.uncertain {
 		return err
 	}
-	return mismatch("the flag TC", m.Truncated, shortened && v.Settings.EnableTruncate && !v.TCP)
+	return expect("the flag TC", m.Truncated, shortened && v.Settings.EnableTruncate && !v.TCP)
 }
 
 func (r reply) answers() (all [][]record) {
@@ -191,7 +192,7 @@ func (v view) compareRecords(r reply, answer, extra []record, room int) (shorten
 	}
 	for _, got := range extra {
 		if !slices.Contains(allowed, got) {
-			return false, fmt.Errorf("the additional section has %q, want only %q", got, allowed)
+			return false, mismatch.Got("the additional section has %q", got).Want("only %q", allowed)
 		}
 	}
 	missing := slices.DeleteFunc(required, func(want record) bool { return slices.Contains(extra, want) })
@@ -209,7 +210,7 @@ func (v view) compareRecords(r reply, answer, extra []record, room int) (shorten
 		want = min(want, limit)
 	}
 	if len(sent) > want || len(sent) < want && !full && !r.uncertain {
-		return false, fmt.Errorf("the answer is %q, want %d of %q", answer, want, r.answers())
+		return false, mismatch.Got("the answer is %q", answer).Want("%d of %q", want, r.answers())
 	}
 	return len(sent) < chosen || len(missing) > 0, nil
 }
@@ -223,8 +224,8 @@ func (r reply) match(answer []record) (sent map[string]bool, allowed, required [
 			return sent[e.key] || !slices.Equal(e.answer, rest[:min(len(rest), len(e.answer))])
 		})
 		if len(candidates) == 0 {
-			return nil, nil, nil, fmt.Errorf("the answer %q is wrong or repeated from %q on, want a choice of %q", answer,
-				rest[0], r.answers())
+			return nil, nil, nil, mismatch.Got("the answer %q is wrong or repeated from %q on", answer, rest[0]).
+				Want("a choice of %q", r.answers())
 		}
 		common := slices.Clone(candidates[0].extra)
 		for _, e := range candidates {

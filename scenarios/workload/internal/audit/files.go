@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"cmp"
 	"embed"
 	"errors"
 	"sync"
@@ -39,7 +38,10 @@ func (a *auditor) runFile(name string) error {
 			a.Removed[written.At] = true
 		}
 		s, err := a.driver.Expand(written)
-		if err = cmp.Or(err, a.driver.Take(s)); err != nil {
+		if err == nil {
+			err = a.driver.Take(s)
+		}
+		if err != nil {
 			return errors.New(steps.Explain(i+1, s, err, invariant.Step.Requirement))
 		}
 		if s.HTTP == "PUT /v1/snapshot" {
