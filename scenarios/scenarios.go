@@ -11,9 +11,9 @@ package scenarios
 
 import (
 	"context"
-	"embed"
 	"io/fs"
 
+	"tribune"
 	"tribune/scenarios/format"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
@@ -21,11 +21,8 @@ import (
 	"tribune/sim/launch"
 )
 
-//go:embed *.yaml
-var shipped embed.FS
-
 // Shipped returns the embedded scenario files.
-func Shipped() fs.FS { return shipped }
+func Shipped() fs.FS { return tribune.Scenarios() }
 
 type (
 	// A Scenario is the content of a scenario file.

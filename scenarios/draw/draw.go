@@ -55,6 +55,9 @@ func storm(s spec.Scenario, seed uint64) spec.Scenario {
 		if s.Schedule.Kind == "" {
 			s.Schedule = randomSchedule(seed, true)
 		}
+		if f.Name == spec.FocusVariation {
+			return variation(s, seed)
+		}
 		return f.Generate(s, seed)
 	}
 	d := generator{seed: seed, base: s, s: s, bounds: bounds(s)}
@@ -173,13 +176,17 @@ func Sensitive(s spec.Scenario) bool {
 		}
 	}
 	c := s.Checks
+	return expectsViolation(c) || s.Workload.Groups[spec.Renamers] > 0 ||
+		len(s.Workload.Audits) > 0 || s.IsStepwise() ||
+		c.Bounds != "" || c.Reigns != "" || c.Outage.Duration > 0 || c.Behind.Duration > 0
+}
+
+func expectsViolation(c spec.Checks) bool {
 	expected := []string{
 		c.Linearizable, c.Sequential, c.Staleness, c.Durable, c.Leaks,
 		c.Transactions, c.Locks, c.Invariants, c.Recovery, c.Exclusive,
 	}
-	return slices.Contains(expected, spec.Violated) || s.Workload.Groups[spec.Renamers] > 0 ||
-		len(s.Workload.Audits) > 0 || s.IsStepwise() ||
-		c.Bounds != "" || c.Reigns != "" || c.Outage.Duration > 0 || c.Behind.Duration > 0
+	return slices.Contains(expected, spec.Violated)
 }
 
 // limitedKind reports whether kind is one of [faults.Kinds] and a cluster survives only a few such faults.

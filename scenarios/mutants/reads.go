@@ -66,6 +66,11 @@ func sharedReadMutants() []Mutant {
 			"server/mirror.go", "node.CatchUp(ctx, applied, catchUpTimeout)", "applied.Index = min(applied.Index, node.Status().Applied)",
 		},
 		{
+			"follower-serves-stale-consistent", "consistent reads", "slow-minority.yaml",
+			"a follower serves a stale ?consistent read, since it does not ask its leader to confirm its leadership",
+			"server/mirror.go", "questions = s.mirror.consistent", "questions = s.mirror.plain",
+		},
+		{
 			"read-joins-running-round", "consistent reads", "leader-naps.yaml",
 			"a read shares a confirmation of leadership that began before the read arrived",
 			"server/rounds.go", "		r := b.take()\n		r.result = exchange()\n",

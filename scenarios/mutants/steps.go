@@ -34,6 +34,28 @@ func stepMutants() []Mutant {
 			"rpc/client.go", "v.SetZero()", "",
 		},
 		{
+			"hang-up-ends-equal-queries", "blocking queries", "steps-interference.yaml",
+			"when a client hangs up, the blocking queries that shared its execution end too",
+			"internal/coalesce/coalesce.go", "case f.abandoned, f.timedOut", "case f.timedOut",
+		},
+		{
+			"cache-ignores-filter", "catalog", "steps-interference.yaml",
+			"a cached read gets the result of a read with another filter",
+			"cache/cache.go", "Token: r.Token, Filter: r.Filter,", "Token: r.Token,",
+		},
+		{
+			"coordinates-dropped", "catalog", "steps-interference.yaml",
+			"agents send their coordinates under a name that the catalog does not have",
+			"agent/coordinate.go", "Node: node, Coord: c", `Node: node + ".", Coord: c`,
+		},
+		{
+			"replica-misses-updates", "access control", "steps-interference.yaml",
+			"a secondary datacenter copies new roles, but not changes of them",
+			"internal/acl/aclrepl/diff.go", "	return b, cmp.Or(errs[:]...)",
+			"	b.Roles = slices.DeleteFunc(b.Roles, func(r api.ACLRole) bool { return local.Roles.Hashes[r.ID] != nil })\n" +
+				"	return b, cmp.Or(errs[:]...)",
+		},
+		{
 			"probe-without-body", "anti-entropy", "steps-agent.yaml",
 			"an HTTP check does not send its body",
 			"check/http.go", "strings.NewReader(d.Body)", `strings.NewReader("")`,

@@ -59,6 +59,9 @@ const (
 	FocusBroad = "broad" // a random mix of all features, as in a storm without a focus
 )
 
+// FocusVariation is the name of the focus whose storms vary a built-in scenario.
+const FocusVariation = "variation"
+
 // Focused reports whether s has the name of a focus, other than FocusEach and FocusBroad.
 func (s Scenario) Focused() bool {
 	return s.Focus != "" && s.Focus != FocusEach && s.Focus != FocusBroad

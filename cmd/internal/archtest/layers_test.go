@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"tribune/scenarios/spec"
 )
 
 // A stack lists layers from the bottom up, each as a list of directories.
@@ -19,8 +21,8 @@ var moduleLayers = stack{
 	{"netmodel"},
 	{"sim", "linearizability", "internal"},
 	{"page", "evaluate", "harness"},
-	{"scenarios", "examples"},
-	{".", "cmd", "bench", "calibrate", "packaging"},
+	{".", "scenarios", "examples"},
+	{"cmd", "bench", "calibrate", "packaging"},
 }
 
 // agentLayers lists the agent's core packages.

@@ -41,15 +41,46 @@ func split(s *storm) {
 // cutOffMinorities cuts off each server in turn, within the largest minority and in the middle of a commit. So a leader
 // of five keeps a follower, and gives it entries that the majority overwrites.
 func cutOffMinorities(s *storm) {
+	for _, minority := range s.minorities() {
+		s.inject(s.atCommit(cutOff(minority)), 2500*ms)
+		s.wait(1500 * ms)
+	}
+}
+
+// strandSlowMinorities cuts off each server in turn, within the largest minority, whose clocks are slow meanwhile. So
+// a deposed leader keeps its lease, its followers and the client agents on its side, while the majority writes.
+func strandSlowMinorities(s *storm) {
+	for _, side := range s.minorities() {
+		length := s.between(4*second, 5*second)
+		for _, server := range side {
+			s.begin(slowClock(server), length)
+		}
+		for _, name := range s.AgentNames() {
+			if s.oneIn(2) {
+				side = append(side, name)
+			}
+		}
+		s.inject(cutOff(side), length)
+		s.wait(2 * second)
+	}
+}
+
+// minorities returns largest minorities that together have all servers.
+func (s *storm) minorities() (all [][]string) {
 	n := s.Topology.Servers
 	for first := 0; first < n; first += n / 2 {
 		var minority []string
 		for i := range n / 2 {
 			minority = append(minority, fmt.Sprint("s", (first+i)%n+1))
 		}
-		s.inject(s.atCommit(spec.Fault{Kind: "partition", Groups: nemesis.Groups(strings.Join(minority, ", "))}), 2500*ms)
-		s.wait(1500 * ms)
+		all = append(all, minority)
 	}
+	return all
+}
+
+// cutOff returns a partition between some agents and all others.
+func cutOff(side []string) spec.Fault {
+	return spec.Fault{Kind: "partition", Groups: nemesis.Groups(strings.Join(side, ", "))}
 }
 
 // weakenLinks degrades the network without cutting it.

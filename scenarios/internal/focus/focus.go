@@ -5,7 +5,7 @@
 //   - focus.go: the table of focuses, and the choice of one for a seed.
 //   - storm.go: the storm under construction, and its timeline.
 //   - episodes.go: short sequences of faults that several focuses use.
-//   - raft.go, data.go, agents.go, security.go, datacenters.go, audits.go, life.go, steps.go, upgrade.go: the focuses.
+//   - raft.go, data.go, agents.go, security.go, datacenters.go, audits.go, life.go, steps.go, timing.go, upgrade.go: the focuses.
 package focus
 
 import (
@@ -19,12 +19,12 @@ import (
 // A Focus is a family of scenarios about one or two features.
 type Focus struct {
 	Name  string
-	About string // its clients and faults, as a phrase
-	build func(*storm)
+	About string       // its clients and faults, as a phrase
+	build func(*storm) // nil for spec.FocusVariation, which package draw generates, since it reads files
 }
 
 // All lists the focuses in the order in which seeds take them. Neighbours differ as much as possible, so that the
-// first few seeds already reach many features. With more than 39 rows, 40 seeds no longer reach them all.
+// first few seeds already reach many features.
 func All() []Focus {
 	return []Focus{
 		{"api", "random requests and sessions in a calm cluster, with clock faults and restarts from snapshots", api},
@@ -69,6 +69,10 @@ func All() []Focus {
 		{"restore-audits", "the audits of restores and tombstones", restoreAudits},
 		{"autopilot", "servers that leave, or fail one by one", autopilot},
 		{"bit-rot", "corrupted files of servers", bitRot},
+		{"minorities", "consistent reads in a minority whose deposed leader keeps a follower, since their clocks are slow", slowMinorities},
+		{"default-timing", "elections, crashes and partitions with the agent's default raft_multiplier", defaultTiming},
+		{"steps-replica", "stepwise: ACLs and their copy in a secondary datacenter", stepsWithReplica},
+		{spec.FocusVariation, "a built-in scenario with another schedule, and other details of its faults, disks and clocks", nil},
 		{"translation", "the audit of addresses in other datacenters", translation},
 		{"login", "logins with JWTs while key servers fail, clocks jump and leaders change", login},
 		{"addresses", "agents change or swap their addresses, and another cluster inherits one or is joined", addresses},
@@ -99,6 +103,15 @@ const (
 	thoroughOneIn = 4  // the share of storms whose recovery is not brief
 )
 
+// turns returns the names of the focuses in the order in which seeds take them. Those with the widest range have
+// further turns. With more than 58 turns, 60 seeds no longer reach them all.
+func turns() (names []string) {
+	for _, f := range All() {
+		names = append(names, f.Name)
+	}
+	return append(names, spec.FocusVariation, spec.FocusVariation, "default-timing", spec.FocusVariation, spec.FocusVariation)
+}
+
 // Resolve returns the storm s with the focus that a seed gives it: spec.FocusEach becomes spec.FocusBroad or a name
 // from All. Most seeds also get a brief recovery. A storm without a focus is returned unchanged.
 func Resolve(s spec.Scenario, seed uint64) spec.Scenario {
@@ -107,8 +120,8 @@ func Resolve(s spec.Scenario, seed uint64) spec.Scenario {
 	}
 	if s.Focus == spec.FocusEach {
 		s.Focus = spec.FocusBroad
-		if all := All(); seed%broadOneIn != 0 && Conflict(s) == "" {
-			s.Focus = all[(seed-1-seed/broadOneIn)%uint64(len(all))].Name
+		if all := turns(); seed%broadOneIn != 0 && Conflict(s) == "" {
+			s.Focus = all[(seed-1-seed/broadOneIn)%uint64(len(all))]
 		}
 	}
 	s.Recovery.Brief = s.Recovery.Brief || sim.Stream(seed, "draw brief").IntN(thoroughOneIn) > 0
@@ -143,8 +156,8 @@ func Conflict(s spec.Scenario) string {
 	return ""
 }
 
-// Generate returns the scenario of the focus for a seed. It keeps those keys of the storm s that Conflict allows,
-// except the duration.
+// Generate returns the scenario of a focus other than spec.FocusVariation for a seed. It keeps those keys of the storm s that
+// Conflict allows, except the duration.
 func (f Focus) Generate(s spec.Scenario, seed uint64) spec.Scenario {
 	b := newStorm(s, sim.Stream(seed, "draw focus "+f.Name))
 	f.build(b)

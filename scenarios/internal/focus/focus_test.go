@@ -99,22 +99,22 @@ func TestEverythingIsInAFocus(t *testing.T) {
 	}
 }
 
-func TestFortySeedsReachEveryFocus(t *testing.T) {
+func TestSixtySeedsReachEveryFocus(t *testing.T) {
 	storm := parse(t, "storm: true\nfocus: each")
 	for _, first := range []uint64{0, 1, 7, 20681, 1 << 63} {
 		seen, brief := map[string]int{}, 0
-		for seed := first; seed < first+40; seed++ {
+		for seed := first; seed < first+60; seed++ {
 			s := focus.Resolve(storm, seed)
 			seen[s.Focus]++
 			if s.Recovery.Brief {
 				brief++
 			}
 		}
-		if len(seen) != len(focus.All())+1 || seen[spec.FocusBroad] != 1 {
-			t.Errorf("40 seeds from %d have the focuses %v, want all of them, and one broad storm", first, seen)
+		if len(seen) != len(focus.All())+1 || seen[spec.FocusBroad] > 2 {
+			t.Errorf("60 seeds from %d have the focuses %v, want all of them, and one or two broad storms", first, seen)
 		}
-		if brief < 20 || brief == 40 {
-			t.Errorf("%d of 40 seeds from %d have a brief recovery, want most but not all", brief, first)
+		if brief < 30 || brief == 60 {
+			t.Errorf("%d of 60 seeds from %d have a brief recovery, want most but not all", brief, first)
 		}
 	}
 }

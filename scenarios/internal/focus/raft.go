@@ -61,6 +61,15 @@ func leases(s *storm) {
 	s.play(3*second, deposeSlowLeader, deposeSlowLeader, deposePausedLeader)
 }
 
+func slowMinorities(s *storm) {
+	s.nodes(5, s.count(0, 1))
+	s.kv(20, 50, 1) // so many that hardly any server has none
+	s.mostlyReads(88)
+	s.Workload.Timeout.Duration = 400 * ms
+	s.clients(spec.Fuzzers, 3)
+	strandSlowMinorities(s)
+}
+
 // slowClock returns a fault that makes a leader's lease outlast the election of its successor.
 func slowClock(target string) spec.Fault {
 	return spec.Fault{Kind: "clock-drift", Target: target, Rate: 0.1}

@@ -37,3 +37,8 @@ func stepsInDatacenters(s *storm) {
 	s.datacenters(1, 1)
 	s.steps(1200, s.oneIn(2), "api", "catalog")
 }
+
+func stepsWithReplica(s *storm) {
+	s.datacenters(1, 1)
+	s.steps(600, true, "acls")
+}

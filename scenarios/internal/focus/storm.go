@@ -68,7 +68,7 @@ func (s *storm) finish() spec.Scenario {
 		if s.Disk.Sync.Duration == 0 {
 			s.Disk.Sync.Duration = s.between(100*time.Microsecond, 5*ms)
 		}
-		s.Agent.Mixed = s.oneIn(2)
+		s.Agent.Mixed = s.oneIn(2) && s.Agent.RaftMultiplier != defaultMultiplier // it would lower that
 		if s.oneIn(3) {
 			s.Clocks.Skew.Duration = s.between(second, 10*minute)
 		}

@@ -47,7 +47,7 @@ func affinity(dir string, all []mutants.Mutant, storms []scoring.Run) (func(n in
 
 // closestFocus returns the focus whose storms most resemble the scenario that was written for a mutant.
 func closestFocus(dir string, m mutants.Mutant, storm spec.Scenario) (string, error) {
-	const seeds = 200 // five for each focus
+	const seeds = 200 // about four for each focus
 	storm.Focus = spec.FocusEach
 	storms := make([]scoring.Run, seeds)
 	for i := range storms {
@@ -59,7 +59,7 @@ func closestFocus(dir string, m mutants.Mutant, storm spec.Scenario) (string, er
 	}
 	best, total := "", map[string]float64{}
 	for _, r := range storms {
-		if focus := draw.Scenario(storm, r.Order.Seed).Focus; focus != spec.FocusBroad {
+		if focus := draw.Scenario(storm, r.Order.Seed).Focus; focus != spec.FocusBroad && focus != spec.FocusVariation {
 			if total[focus] += suits(0, r); total[focus] > total[best] {
 				best = focus
 			}

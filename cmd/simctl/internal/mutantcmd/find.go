@@ -34,7 +34,7 @@ type findOptions struct {
 func (o *findOptions) define(f *flag.FlagSet) {
 	o.common.define(f, "`N` storms at most for each mutant, the most promising first")
 	o.rates.define(f, "of measurements", "the score")
-	f.IntVar(&o.storms, "storms", 40, "`N` storms, from seed 1 on")
+	f.IntVar(&o.storms, "storms", 60, "`N` storms, from seed 1 on")
 	resultsVar(f, &o.results)
 }
 
