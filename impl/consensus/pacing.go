@@ -24,7 +24,8 @@ const (
 	minRate     = 64 << 10 // bytes per second
 )
 
-// splittingTransport sends large AppendEntries requests in parts.
+// splittingTransport sends large AppendEntries requests in parts. It may shorten a request (see sendInParts), so a
+// transport that wraps it must pass on the request of raft itself, never a copy.
 type splittingTransport struct{ serialTransport }
 
 // AppendEntries implements raft.Transport.
