@@ -30,7 +30,7 @@ func TestErrorsNameTheExpectedValue(t *testing.T) {
 		"disk: {rate: 5%}\n": `x.yaml:1: the key "rate" does not belong here, but in workload or faults or ` +
 			`branches.faults or explore (valid here: sync, write)`,
 		"- a\n": "x.yaml:1: a file takes keys and values, " +
-			"such as {name: partition, duration: 60s}, not a list",
+			"such as {name: partition, duration: 60s, limits: {write_outage: 30s}}, not a list",
 		"duration: 1000h\n":          "x.yaml:1: duration: 1000h0m0s is more than 720h0m0s",
 		"recovery: {leader: 0s}\n":   "x.yaml:1: recovery.leader: 0s is not a positive duration, such as 10s",
 		"network:\n  latency: -1s\n": "x.yaml:2: network.latency: -1s is not a positive duration, such as 10s",

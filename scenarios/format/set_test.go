@@ -12,7 +12,7 @@ import (
 
 func TestSettingsOverrideConfigurationFiles(t *testing.T) {
 	dir := t.TempDir()
-	const hcl = "performance {\n raft_multiplier = 2\n rpc_hold_timeout = \"9s\"\n}\n"
+	const hcl = "performance {\n raft_multiplier = 2\n}\nretry_interval = \"9s\"\n"
 	if err := os.WriteFile(filepath.Join(dir, "server.hcl"), []byte(hcl), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -40,7 +40,10 @@ type Shrinking struct {
 func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, verdict.Result, error) {
 	s = draw.Plan(s, s.Seed).Scenario
 	s.Storm = false
-	s.About, s.Topics, s.Focus = "", nil, "" // these may not fit the smaller scenario
+	s.About, s.Topics = "", nil // these, and the focus, may not fit the smaller scenario
+	if len(s.Zones()) == 0 {
+		s.Focus = "" // with zones, this would turn a storm into a site, which has further clients
+	}
 	firstCtx, cancelFirst := withoutDeadline(ctx)
 	defer cancelFirst()
 	r, err := o.run(firstCtx, s, 0)
