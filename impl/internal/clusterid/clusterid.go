@@ -56,6 +56,6 @@ type MismatchError struct {
 
 func (e *MismatchError) Error() string {
 	return fmt.Sprintf("%s belongs to cluster %v, not to cluster %v: check the address, and force-leave a member that no "+
-		"longer has it. To move an agent to another cluster, run 'tribune leave' there, and delete the directories raft "+
-		"and serf in its data_dir", e.Agent, e.Got, e.Want)
+		"longer has it. To move an agent to another cluster, run 'tribune leave' there, and delete serf/cluster.json "+
+		"(client agent) or raft (server; it loses its data) in its data_dir", e.Agent, e.Got, e.Want)
 }
