@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"slices"
 	"time"
 
 	"tribune/impl/agent"
@@ -12,6 +13,7 @@ import (
 	"tribune/impl/gossip"
 	"tribune/impl/host"
 	"tribune/impl/kv"
+	"tribune/scenarios/faults"
 	"tribune/scenarios/internal/invariant"
 	"tribune/sim"
 )
@@ -22,7 +24,7 @@ const (
 )
 
 // foreign is an unrelated cluster on the same network. It has one server, and the same datacenter name and ports, so
-// that nothing but its history tells it apart. It starts with the first fault that needs it.
+// that nothing but its history tells it apart.
 type foreign struct {
 	cluster *Cluster
 	node    *sim.Node
@@ -30,6 +32,23 @@ type foreign struct {
 	id      string       // its raft ID
 	formed  bool         // each of the two clusters has had a leader
 	mixed   bool         // a violation was reported
+}
+
+// StartForeign starts the foreign cluster, if a fault of the scenario needs it. It starts with the run, since a client
+// agent that has lost its servers may take a younger cluster for their successor.
+func (c *Cluster) StartForeign() {
+	if slices.ContainsFunc(c.Plan.Scenario.Faults, faults.NeedsForeign) {
+		c.foreign = newForeign(c)
+	}
+}
+
+func newForeign(c *Cluster) *foreign {
+	f := &foreign{cluster: c}
+	f.node = c.World.AddNode(sim.NodeConfig{Name: foreignName, Addrs: Address(foreignNetwork, 1)})
+	f.start()
+	c.World.Go(f.form)
+	c.Every(CheckInterval, f.check)
+	return f
 }
 
 // ForeignAddress implements faults.Fleet.
@@ -55,12 +74,8 @@ func (c *Cluster) ForeignJoin(machine string) (end func()) {
 
 // withForeign calls act in the background, once both clusters have formed. Before that, an agent may rightly join either.
 func (c *Cluster) withForeign(act func(*foreign)) {
-	if c.foreign == nil {
-		c.foreign = &foreign{cluster: c}
-		c.foreign.node = c.World.AddNode(sim.NodeConfig{Name: foreignName, Addrs: Address(foreignNetwork, 1)})
-		c.foreign.start()
-		c.Every(time.Second, c.foreign.write)
-		c.Every(CheckInterval, c.foreign.check)
+	if c.foreign == nil { // only a branch has such a fault
+		c.foreign = newForeign(c)
 	}
 	c.World.Go(func() {
 		for ; !c.closed; time.Sleep(CheckInterval) {
@@ -91,11 +106,13 @@ func (f *foreign) start() {
 	})
 }
 
-func (f *foreign) write() {
-	hadLeader := f.cluster.Leader() != ""
-	status, _ := f.cluster.Request(foreignName, http.MethodPut, "/v1/kv/"+foreignName, "")
-	if hadLeader && status == http.StatusOK {
-		f.formed = true
+// form writes the foreign cluster's key, and waits until the scenario's cluster has a leader too.
+func (f *foreign) form() {
+	c := f.cluster
+	for !f.formed && !c.closed {
+		time.Sleep(time.Second)
+		status, _ := c.Request(foreignName, http.MethodPut, "/v1/kv/"+foreignName, "")
+		f.formed = status == http.StatusOK && c.Leader() != ""
 	}
 }
 

@@ -10,6 +10,9 @@ const (
 	ForeignJoin    = "foreign-join"
 )
 
+// NeedsForeign reports whether a fault involves a second, unrelated cluster.
+func NeedsForeign(f nemesis.Fault) bool { return f.Kind == ForeignAddress || f.Kind == ForeignJoin }
+
 // A Fleet is a Cluster whose machines can change. Each method injects the fault of its name into one machine, and
 // returns the function that ends it.
 type Fleet interface {

@@ -13,7 +13,7 @@ import (
 // life checks that the checks of a scenario can follow what a fault does to its machines.
 func (c *checker) life(topology nemesis.Topology, path string, f spec.Fault) {
 	what := fmt.Sprintf("a fault of kind %q", f.Kind)
-	foreign := f.Kind == faults.ForeignAddress || f.Kind == faults.ForeignJoin
+	foreign := faults.NeedsForeign(f)
 	if foreign && c.scenario.Upgrades() {
 		c.fail(path, "%s cannot be combined with upgrade: earlier releases do not tell clusters apart", what)
 	}

@@ -121,6 +121,7 @@ func (r *run) Start() {
 	for _, name := range slices.Concat(r.plan.ServerNames(), r.plan.RemoteServers()) {
 		c.StartAgent(name)
 	}
+	c.StartForeign()
 	r.clients.Start()
 	r.monitor.StartLevels()
 }
