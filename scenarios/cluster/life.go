@@ -142,3 +142,6 @@ func (c *Cluster) Request(machine, method, path, body string) (status int, text 
 func (c *Cluster) hasExtraServer() bool {
 	return slices.ContainsFunc(c.Plan.AgentNames(), func(machine string) bool { return c.switched[machine] > 0 })
 }
+
+// RolesChanged reports whether some machine has run in the other role.
+func (c *Cluster) RolesChanged() bool { return len(c.switched) > 0 }

@@ -245,7 +245,8 @@ const UnknownAge = 365 * 24 * time.Hour
 // or default-mode read to any server. Such reads need not be monotonic.
 func (c *Client) MayBeForwarded(mode string) bool {
 	w := c.Plan.Scenario.Workload
-	return mode == "stale" && w.MaxStale.Duration > 0 || mode != "consistent" && w.Via == "agents"
+	viaClientAgent := w.Via == "agents" || c.RolesChanged()
+	return mode == "stale" && w.MaxStale.Duration > 0 || mode != "consistent" && viaClientAgent
 }
 
 // CheckMonotonic checks that the index of a key does not decrease: in stale reads on one process of a server, and in
