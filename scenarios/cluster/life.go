@@ -13,6 +13,7 @@ import (
 	"tribune/impl/gossip"
 	"tribune/impl/server"
 	"tribune/scenarios/faults"
+	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )
 
@@ -29,11 +30,24 @@ func (c *Cluster) NodeName(machine string) string {
 
 // MachineOf is the inverse of NodeName. It returns "" for a name that a machine no longer has.
 func (c *Cluster) MachineOf(nodeName string) string {
-	machine, _, _ := strings.Cut(nodeName, "-v") // see sim.Node.Rename
+	machine := firstName(nodeName)
 	if c.NodeName(machine) != nodeName {
 		return ""
 	}
 	return machine
+}
+
+// firstName returns the machine that has or had a node name; see sim.Node.Rename.
+func firstName(nodeName string) string {
+	machine, _, _ := strings.Cut(nodeName, "-v")
+	return machine
+}
+
+// Orphaned reports whether a node name is the former name of a renamed machine that has also lost its disk. Gossip lists
+// such a name as failed. Once no live member has its node ID, the leader cannot tell it from any other dead node.
+func (c *Cluster) Orphaned(nodeName string) bool {
+	machine := firstName(nodeName)
+	return c.NodeName(machine) != nodeName && c.Injected("rename", 0, machine) && c.Affected(nemesis.LosesDisk, 0, machine)
 }
 
 // NodeNames returns the NodeName of each machine.

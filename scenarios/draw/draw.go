@@ -177,7 +177,7 @@ func Sensitive(s spec.Scenario) bool {
 	}
 	c := s.Checks
 	return expectsViolation(c) || s.Workload.Groups[spec.Renamers] > 0 ||
-		len(s.Workload.Audits) > 0 || s.IsStepwise() ||
+		len(s.Workload.Audits) > 0 || s.IsStepwise() || s.Workload.Sentinels ||
 		c.Bounds != "" || c.Reigns != "" || c.Outage.Duration > 0 || c.Behind.Duration > 0
 }
 

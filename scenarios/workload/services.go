@@ -297,7 +297,7 @@ func (s *services) agrees(agents []*machine.Machine, withNodesAndDNS bool) (bool
 	}
 	var found []string
 	for _, n := range nodes.Items {
-		if !strings.HasPrefix(n.Node, base.ExternalPrefix) {
+		if !strings.HasPrefix(n.Node, base.ExternalPrefix) && !s.Orphaned(n.Node) {
 			found = append(found, n.Node)
 		}
 	}
