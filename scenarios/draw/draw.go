@@ -161,7 +161,7 @@ func nearbyBounds(s spec.Scenario) spec.Explore {
 
 // Sensitive reports whether a scenario must not be varied freely, because its expected results depend on its clients
 // and on the timing of its faults. That is so if it expects a violation or checks time bounds or a stable leader, if
-// it has limits, audits, steps, clients that rename nodes or an earlier release, if it has a fault that a cluster survives only a few
+// it has limits, audits, steps, sentinels, clients that rename nodes or an earlier release, if it has a fault that a cluster survives only a few
 // times, or if a focus has shortened its recovery.write to suit its faults.
 func Sensitive(s spec.Scenario) bool {
 	if len(s.Limits) > 0 {

@@ -46,7 +46,11 @@ func addresses(s *storm) {
 		s.wait(10 * second)
 	}
 	meetForeign := func(s *storm) {
-		s.inject(spec.Fault{Kind: faults.ForeignJoin, Target: pick(s, anyOne, agent)}, 4*second)
+		for range 2 { // raft itself rejects a leader whose term is lower than the foreign server's
+			s.inject(s.crash(leader), 100*ms)
+			s.wait(4 * second)
+		}
+		s.inject(spec.Fault{Kind: faults.ForeignJoin, Target: pick(s, anyOne, agent)}, 2*second)
 		s.inject(spec.Fault{Kind: faults.ForeignAddress, Target: pick(s, leader, follower)}, s.between(8*second, 14*second))
 	}
 	s.play(8*second, moveMajority, move, meetForeign)
