@@ -1,5 +1,5 @@
 about: >
-  A server that stops may send the result of a blocking query, but not the end of the response. The client agent then
+  A server that stops abruptly may send the result of a blocking query, but not the end of the response. The client agent then
   retries, and the client must get nothing of the first result.
 topics: [discovery]
 topology: {servers: 1, agents: 1}

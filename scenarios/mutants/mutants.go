@@ -15,6 +15,7 @@
 //   - discovery.go: finding the servers through a program.
 //   - removal.go: the removal of members that are down.
 //   - life.go: machines that change, and servers that are away.
+//   - availability.go: false failures, planned restarts and retries.
 //   - log.go: the log and snapshots on disk.
 //   - raft.go: elections, replication, the raft group.
 //   - wan.go: requests between datacenters.
@@ -146,6 +147,6 @@ func written() []Mutant {
 		snapshotAheadOfItsIndex(),
 		snapshotOfADeposedLeader(),
 	}, wanMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants(), removalMutants(),
-		lifeMutants(),
+		lifeMutants(), availabilityMutants(),
 		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants())
 }

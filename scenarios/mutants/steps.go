@@ -28,11 +28,6 @@ func stepMutants() []Mutant {
 			"a request for one service's certificate drops the entry that another request is about to fill",
 			"leaf/leaf.go", "other.users.Load() == 0 &&", "other.users.Load() >= 0 &&",
 		},
-		{ // A storm found this one in the agent.
-			"retry-merges-responses", "forwarding", "steps-retried-query.yaml",
-			"a retried read returns parts of the failed attempt's result, such as a service that is gone",
-			"rpc/client.go", "v.SetZero()", "",
-		},
 		{
 			"hang-up-ends-equal-queries", "blocking queries", "steps-interference.yaml",
 			"when a client hangs up, the blocking queries that shared its execution end too",

@@ -1,0 +1,50 @@
+package mutants
+
+import "slices"
+
+// availabilityMutants returns bugs that disturb applications without need.
+func availabilityMutants() []Mutant {
+	caught := fromEdits([]edit{
+		{
+			"failure-on-hearsay", "gossip", "site-zone-outage.yaml",
+			"the leader marks a node as failed although it responds",
+			"leader/failures.go", "if d.Prober == nil || status != gossip.StatusFailed {", "if true {",
+		},
+		{
+			"stop-without-handover", "raft", "site-rolling-restart.yaml",
+			"a leader that is stopped leaves its followers to wait for an election",
+			"server/drain.go", "if !node.IsLeader() {", "if true {",
+		},
+		{
+			"commit-without-notice", "raft", "steps-prompt-followers.yaml",
+			"followers learn of a commit only with raft's next message",
+			"consensus/prompt.go", "t.scheduleNotice(id, target, args)", "",
+		},
+	})
+	escaped := escaping("a blocking query may fail during any fault; only the agent's own tests forbid that here", edit{
+		"query-retried-once", "forwarding", "site-rolling-restart.yaml",
+		"a blocking query fails when a second server stops under it",
+		"internal/request/retries.go", "first || WasServed(err, took)", "first",
+	})
+	return slices.Concat(caught, escaped, []Mutant{retryMergesResponses()})
+}
+
+// retryMergesResponses is a bug that a storm found in the agent. It needs a response that is cut short, so its servers
+// also stop without draining, which alone passes the scenario.
+func retryMergesResponses() Mutant {
+	parts := fromEdits([]edit{
+		{
+			"retry-merges-responses", "forwarding", "steps-retried-query.yaml",
+			"a retried read returns parts of the failed attempt's result, such as a service that is gone",
+			"rpc/client.go", "v.SetZero()", "",
+		},
+		{name: "no-drain", bug: "a server stops abruptly", file: "agent/agent.go", old: "s.Drain()"},
+		{
+			name: "result-at-stop", bug: "a server that stops sends the results of blocking queries",
+			file: "server/drain.go", old: "if !c.Blocks() {", new: "if true {",
+		},
+	})
+	m := parts[0]
+	m.Patches = slices.Concat(m.Patches, parts[1].Patches, parts[2].Patches)
+	return m
+}
