@@ -71,7 +71,7 @@ func TestFollowerServesReadsBesideWrites(t *testing.T) {
 		leader, follower := w.leader(), w.follower()
 		for i := range reads {
 			w.mustPut(leader, "key", fmt.Sprint(i))
-			time.Sleep(10 * time.Millisecond) // the follower gets the entry, but raft does not report its commit yet
+			time.Sleep(500 * time.Microsecond) // the follower has the entry, but no notice of its commit yet
 			w.wantGet(follower, "key", api.QueryOptions{RequireConsistent: i%2 == 0}, fmt.Sprint(i))
 		}
 		if n := handled(follower); n != reads {
