@@ -110,7 +110,8 @@ func perturb(s *spec.Scenario, r *rand.Rand) {
 	if s.Clocks.Skew.Duration == 0 && sometimes() {
 		s.Clocks.Skew.Duration = between(time.Second, 10*time.Minute)
 	}
-	if len(s.Workload.Groups) == 0 && sometimes() {
+	usesOnlyKeys := len(s.Workload.Groups) == 0 && !s.Workload.Sentinels
+	if usesOnlyKeys && sometimes() {
 		s.Workload.Groups = s.Workload.Groups.With(spec.Fuzzers, 1)
 	}
 }
