@@ -40,9 +40,9 @@ func TestInvalidSteps(t *testing.T) {
 		"stepwise: {kinds: [dns]}":               "dns needs topology.agents",
 		"stepwise: {kinds: [kyes]}":              `did you mean "keys"`,
 
-		"  - {http: GET /, save: s}\n  - {http: 'GET /{{ s.ID }}'}": "{{ s.ID }} is no variable",
-		"  - {http: PUT /, body: model}\nstepwise: {generate: 1}":   `"model" marks the objects`,
-		"  - {http: PUT /own-x}\nstepwise: {generate: 1}":           `"own-" marks the objects`,
+		"  - {http: GET /, save: s}\n  - {http: 'GET /{{ s.ID }}'}":                 "{{ s.ID }} is no variable",
+		"  - {http: PUT /, body: model}\nstepwise: {generate: 1}":                   `"model" marks the objects`,
+		"  - {do: reload, file: a.hcl, body: '\"own-x\"'}\nstepwise: {generate: 1}": `"own-" marks the objects`,
 	} {
 		if _, err := format.Parse("x.yaml", []byte(valid+text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Parse(%q) = %v, want an error with %q", valid+text, err, want)
