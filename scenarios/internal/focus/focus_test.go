@@ -90,8 +90,10 @@ func TestEverythingIsInAFocus(t *testing.T) {
 	exempt := []string{
 		".About", ".Topics", ".Storm", ".Plain", ".Schedule.Window", ".Branches", ".Explore.", ".Allow.", ".Strict", ".Seeds",
 		".Steps", ".Stepwise.Models", ".Recovery.", ".Checks.Sequential", ".Checks.Staleness", ".Checks.Durable", ".Checks.Leaks",
-		".Checks.Transactions", ".Checks.Locks", ".Checks.Invariants", ".Checks.Recovery", ".Checks.Exclusive",
+		".Checks.Transactions", ".Checks.Locks", ".Checks.Invariants", ".Checks.Recovery", ".Checks.Exclusive", ".Limits",
 	}
+	// These describe an operator's site, in place of the groups, latencies and settings that a focus chooses.
+	exempt = append(exempt, ".Topology.Zones", ".Network.RTT", ".Network.Lossless", ".Config")
 	for name, ok := range used {
 		if !ok && !slices.ContainsFunc(exempt, func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
 			t.Errorf("no focus uses %s; add it to one, so that a few storms reach it", name)
