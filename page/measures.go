@@ -22,7 +22,7 @@ type Plot struct {
 	Lines []Line `json:"lines"`
 }
 
-// A Line is a line of a plot. Each amount holds for an Interval around its time; elsewhere the line has a gap.
+// A Line is a line of a plot. Each amount holds for the Interval before its time; elsewhere the line has a gap.
 type Line struct {
 	Label    string    `json:"label"`
 	Interval int64     `json:"interval"`

@@ -61,6 +61,11 @@ function faultClass(kind) {
   return "other";
 }
 
+// sideOf returns the number of the side of a partition that has a node, or -1.
+function sideOf(fault, node) {
+  return fault.sides.findIndex((nodes) => nodes.includes(node.id));
+}
+
 // sideName returns the name of a partition's side number i.
 function sideName(i) {
   return `side ${i + 1}`;

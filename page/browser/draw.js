@@ -148,6 +148,7 @@ function drawAgent(scene, lane) {
   for (const interval of lane.node.states) drawState(scene, lane, interval);
   drawInjectedFaults(scene, lane);
   if (scene.filter.kinds.has("leaders")) for (const interval of lane.node.terms) drawTerm(scene, lane, interval);
+  for (const f of lane.node.faults) drawSideLabel(scene, lane, f);
   if (scene.filter.kinds.has("clocks")) drawClock(scene, lane);
 }
 
@@ -163,7 +164,7 @@ function drawState(scene, lane, interval) {
     ctx.fillStyle = hatch(ctx, colors, interval.state, interval.state === "down" ? 3 : 6);
     ctx.fillRect(b.x, y, b.width, height);
     ctx.fillStyle = colors.ink;
-    if (b.width > 60) drawBadge(scene, interval.state, b.x + 6, lane.y + lane.height - 15);
+    if (b.width > 60) drawBadge(scene, interval.state, b.x + 6, lane.y + lane.height / 2);
   } else if (interval.release) {
     ctx.fillStyle = colors.ink;
     drawLabel(scene, interval.release, b.x + 6, lane.y + lane.height - 15, b.width - 8);
@@ -190,7 +191,7 @@ function drawInjectedFaults(scene, lane) {
   for (const f of lane.node.faults) {
     const b = f.shown && bar(view, f.from, f.until, 2);
     if (!b) continue;
-    const side = f.sides.findIndex((nodes) => nodes.includes(lane.node.id));
+    const side = sideOf(f, lane.node);
     ctx.fillStyle = side < 0 ? colors[f.class] : seriesColor(colors, side);
     ctx.globalAlpha = side < 0 ? 0.13 : 0.2;
     ctx.fillRect(b.x, lane.y + 2, b.width, lane.height - 4);
@@ -198,19 +199,21 @@ function drawInjectedFaults(scene, lane) {
     const y = lane.y + lane.height - 4 - 2.5 * order.indexOf(f.class);
     ctx.fillRect(b.x, y, b.width, 2);
     ctx.globalAlpha = 1;
-    if (side >= 0) drawSideLabel(scene, lane, side, b);
     addHitBox(scene, b.x, y - 2, b.width, 5, f);
   }
 }
 
-// drawSideLabel names a node's side at the end of a partition's bar b, so that sides can be told apart without colours.
-function drawSideLabel(scene, lane, side, b) {
-  const { ctx, colors } = scene;
+// drawSideLabel names a node's side at the end of a partition f, so that sides can be told apart without colours.
+function drawSideLabel(scene, lane, f) {
+  const { ctx, view, colors } = scene;
+  const side = sideOf(f, lane.node);
+  const b = side >= 0 && f.shown && bar(view, f.from, f.until);
+  if (!b) return;
   const label = [sideName(side), String(side + 1)].find((text) => ctx.measureText(text).width + 8 <= b.width);
   if (!label) return;
   const { width } = ctx.measureText(label);
-  ctx.fillStyle = colors.soft;
-  drawLabel(scene, label, b.x + b.width - width - 4, lane.y + lane.height - 14, width);
+  ctx.fillStyle = colors.ink;
+  drawLabel(scene, label, b.x + b.width - width - 4, lane.y + (lane.kind === "server" ? 13.5 : 10), width);
 }
 
 function drawTerm(scene, lane, interval) {

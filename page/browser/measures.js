@@ -90,7 +90,7 @@ function drawPlotLegend(scene, lane) {
   write(title);
   ctx.fillStyle = colors.soft;
   lines.forEach((line, i) => {
-    if (!line.label) return;
+    if (lines.length === 1) return;
     strokeSeries(scene, i, () => {
       ctx.moveTo(x, y);
       ctx.lineTo(x + 18, y);
@@ -112,14 +112,13 @@ function strokeSeries(scene, i, trace) {
   ctx.setLineDash([]);
 }
 
-// traceLine adds a step to the path for each point in the window, over the interval around its time.
+// traceLine adds a step to the path for each point in the window, over the interval that ends at its time.
 function traceLine(scene, line, y) {
   const { ctx, view } = scene;
-  const half = line.interval / 2;
-  const first = lowerBound(line.times, (t) => t + half, view.from);
-  const last = lowerBound(line.times, (t) => t - half, view.until);
+  const first = lowerBound(line.times, (t) => t, view.from);
+  const last = lowerBound(line.times, (t) => t, view.until + line.interval);
   for (let i = first; i < last; i++) {
-    const b = bar(view, line.times[i] - half, line.times[i] + half, 0);
+    const b = bar(view, line.times[i] - line.interval, line.times[i], 0);
     const connected = i > first && line.times[i] - line.times[i - 1] < 1.5 * line.interval;
     if (connected) ctx.lineTo(b.x, y(line.amounts[i]));
     else ctx.moveTo(b.x, y(line.amounts[i]));
@@ -133,8 +132,8 @@ function amountsAt(app, x, y) {
   if (!lane || x <= app.view.left) return [];
   const at = app.view.t(x);
   return lane.plot.lines.map((line) => {
-    const i = lowerBound(line.times, (t) => t + line.interval / 2, at);
-    const known = i < line.times.length && line.times[i] - at <= line.interval / 2;
+    const i = lowerBound(line.times, (t) => t, at);
+    const known = i < line.times.length && line.times[i] - at <= line.interval;
     return `${line.label} ${known ? lane.axis.format(line.amounts[i]) : "no data"}`;
   });
 }

@@ -30,7 +30,8 @@ function writeSummary(app) {
   document.getElementById("facts").append(...pairs.filter(([, v]) => v !== "").map(([name, value]) => make("div", {}, make("dt", {}, name), make("dd", {}, value))));
   const withProblems = run.verdicts.filter((v) => !v.ok || run.findings.some((f) => f.check === v.check));
   const passed = run.verdicts.filter((v) => !withProblems.includes(v));
-  document.getElementById("verdicts").append(...withProblems.map((v) => verdictCard(app, v)), ...passedVerdicts(app, passed, withProblems.length === 0));
+  const nothingElse = withProblems.length === 0 && run.measures.rows.length === 0;
+  document.getElementById("verdicts").append(...withProblems.map((v) => verdictCard(app, v)), ...passedVerdicts(app, passed, nothingElse));
 }
 
 // passedVerdicts shows the number and names of the passed checks, with their verdicts in a collapsible section.
