@@ -2,7 +2,10 @@ package paper
 
 import (
 	"bytes"
+	"fmt"
+	"html"
 	"image/color"
+	"regexp"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/plotter"
@@ -107,7 +110,20 @@ func (f Figure) SVG() ([]byte, error) {
 	}
 	// Liberation Sans may not be installed. Arial has the same widths.
 	const family = "font-family:Liberation Sans"
-	return bytes.ReplaceAll(b.Bytes(), []byte(family), []byte(family+",Arial,Helvetica,sans-serif")), nil
+	image := bytes.ReplaceAll(b.Bytes(), []byte(family), []byte(family+",Arial,Helvetica,sans-serif"))
+	return fixTextWidths(image, p.Legend.TextStyle), nil
+}
+
+// textContent matches an SVG text element from the end of its start tag.
+var textContent = regexp.MustCompile(`>([^<>]+)</text>`)
+
+// fixTextWidths gives each text the width for which the figure was laid out. Otherwise labels overprint in a browser
+// that has only wider fonts.
+func fixTextWidths(image []byte, style text.Style) []byte {
+	return textContent.ReplaceAllFunc(image, func(match []byte) []byte {
+		content := html.UnescapeString(string(textContent.FindSubmatch(match)[1]))
+		return fmt.Appendf(nil, ` textLength="%.1f" lengthAdjust="spacingAndGlyphs"%s`, style.Width(content).Points(), match)
+	})
 }
 
 // addLine adds a line to a plot and to its legend.

@@ -109,7 +109,7 @@ func (o runOptions) runVariants(ctx context.Context, variants []*variant, seeds 
 		done int
 	)
 	status := func() string {
-		return fmt.Sprintf("  %d of %d runs %s", done, total, progress.Left(time.Since(started), done, total))
+		return fmt.Sprintf("  %d of %d runs  %s", done, total, progress.Left(time.Since(started), done, total))
 	}
 	line.Show(status)
 	var group errgroup.Group

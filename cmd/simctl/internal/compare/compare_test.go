@@ -57,8 +57,8 @@ func TestComparison(t *testing.T) {
 		{"1 1 1 1 1", "9 9 9 9 9", "9 s", "~ (p=0.062 n=5)"},
 		{"9 9 9 9 9 9 9 9 9 9", "1 2 3 4 5 6 7 8 8 10", "5 s [2, 8]", "-44.4 % (p=0.021 n=10)"},
 		{"0 0 0 0 0 0", "1 1 1 1 1 1", "1 s [1, 1]", "higher (p=0.031 n=6)"},
-		{"5 5 5 5 5 5", "9+ 9+ 9+ 9+ 9+ 9+", "≥ 9 s [9, ∞] (≥ in 6)", "higher (p=0.031 n=6)"},
-		{"5 5 5 5 5 5", "2+ 2+ 2+ 2+ 2+ 2+", "≥ 2 s [2, ∞] (≥ in 6)", "~ (p=1.000 n=6)"},
+		{"5 5 5 5 5 5", "9+ 9+ 9+ 9+ 9+ 9+", "≥ 9 s [9 s, ∞] (≥ in 6)", "higher (p=0.031 n=6)"},
+		{"5 5 5 5 5 5", "2+ 2+ 2+ 2+ 2+ 2+", "≥ 2 s [2 s, ∞] (≥ in 6)", "~ (p=1.000 n=6)"},
 		{"5 5 5 5 5 5 5", "1 1 1 - 1 1 1", "1 s [1, 1] (6 of 7 runs)", "lower (p=0.031 n=6)"},
 		{"5 5", "- -", "not measured", ""},
 	} {
@@ -143,6 +143,8 @@ func TestVariants(t *testing.T) {
 		settings []string
 		want     []string // nil: an error
 	}{
+		{"/d/a /d/b", nil, []string{"a", "b"}},
+		{"d/a e/a", nil, []string{"d/a", "e/a"}},
 		{"a b", []string{"x=1"}, []string{"a", "b"}},
 		{"a", []string{"x.y=1, 5", "z=2"}, []string{"y=1", "y=5"}},
 		{"a", []string{"x.y=1,5", "z.y=2"}, []string{"x.y=1", "x.y=5"}},
@@ -178,7 +180,7 @@ func TestWrite(t *testing.T) {
 	for file, want := range map[string]string{
 		"runs.csv":      "\ndetection,,seconds,<script>,6,8,true\n",
 		"summary.csv":   ",a,6,0,2,2,2,1,2,2,2,2,2,,,\ndetection,,seconds,<script>,6,1,5,8,8,6,3,+Inf,,,,6,0,0.031",
-		"detection.svg": "at least this value",
+		"detection.svg": `lengthAdjust="spacingAndGlyphs">a run with at least this value`,
 		"index.html":    "&lt;script&gt;</text>",
 	} {
 		got, err := os.ReadFile(filepath.Join(dir, file))

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"math"
 	"os"
@@ -68,6 +69,15 @@ func axisUnit(u measure.Unit, largest float64) (name string, factor float64) {
 	return string(u), 1
 }
 
+// plotName returns the name of a column, or its number if the name would leave too little room for the plot.
+func (c Comparison) plotName(i int) string {
+	const maxLength = 50
+	if name := c.columns[i].Name; len(name) <= maxLength {
+		return name
+	}
+	return fmt.Sprint("variant ", i+1)
+}
+
 // figure plots the rows of one measure: for each zone and variant the median, and below it the runs.
 func (c Comparison) figure(d measure.Definition, rows []row) paper.Figure {
 	const (
@@ -85,7 +95,7 @@ func (c Comparison) figure(d measure.Definition, rows []row) paper.Figure {
 	for _, r := range rows {
 		for i, s := range r.samples {
 			y := float64(len(f.Rows))
-			f.Rows = append(f.Rows, strings.TrimPrefix(r.zone+": "+c.columns[i].Name, ": "))
+			f.Rows = append(f.Rows, strings.TrimPrefix(r.zone+": "+c.plotName(i), ": "))
 			for _, o := range s {
 				line := &exact
 				if o.AtLeast {

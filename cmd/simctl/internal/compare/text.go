@@ -62,7 +62,7 @@ func (c Comparison) notes() []string {
 		samples = append(samples, r.samples...)
 	}
 	if slices.ContainsFunc(samples, func(s sample) bool { return s.lowerBounds() > 0 }) {
-		notes = append(notes, "≥: a lower bound, since what was awaited had not happened by the end.")
+		notes = append(notes, "≥: a lower bound, since the run or a request ended first; (≥ in 2): in two runs.")
 	}
 	if slices.ContainsFunc(samples, func(s sample) bool { return len(s) > 0 && len(s) < minSeeds }) {
 		notes = append(notes, fmt.Sprintf("An interval or a difference needs the values of at least %d seeds.", minSeeds))
@@ -84,12 +84,16 @@ func (r row) formatMedian(s sample, runs int) string {
 	}
 	text := s.median().String()
 	if low, high, ok := s.interval(); ok {
-		end := "∞"
+		from, to := r.Unit.Format(low), "∞"
 		if !math.IsInf(high, 1) {
-			end = r.Unit.Format(high)
+			to = r.Unit.Format(high)
 		}
+		bounds := from + ", " + to
 		_, unit, _ := strings.Cut(r.Unit.Format(s.median().Amount), " ")
-		text += fmt.Sprintf(" [%s, %s]", strings.TrimSuffix(r.Unit.Format(low), " "+unit), strings.TrimSuffix(end, " "+unit))
+		if suffix := " " + unit; strings.Count(bounds, suffix) == 2 { // both have the unit of the median
+			bounds = strings.ReplaceAll(bounds, suffix, "")
+		}
+		text += " [" + bounds + "]"
 	}
 	return strings.TrimSpace(text + " " + s.caveats(runs))
 }

@@ -3,6 +3,7 @@ package compare
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -26,7 +27,7 @@ func Variants(files []string, settings []casefile.Setting) ([]Variant, error) {
 	for _, file := range files {
 		v := Variant{File: file}
 		if len(files) > 1 {
-			v.Name = file
+			v.Name = shortFile(file, files)
 		}
 		all = append(all, v)
 	}
@@ -60,6 +61,16 @@ func vary(variants []Variant, s casefile.Setting, label string) []Variant {
 		}
 	}
 	return all
+}
+
+// shortFile returns the name of a file without its directory, unless another file has that name too.
+func shortFile(file string, files []string) string {
+	for _, other := range files {
+		if other != file && filepath.Base(other) == filepath.Base(file) {
+			return file
+		}
+	}
+	return filepath.Base(file)
 }
 
 // shortKey returns the last part of a key, or the whole key if another one ends alike.
