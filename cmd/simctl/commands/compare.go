@@ -72,7 +72,7 @@ of the values of -set. Prints a table, and writes CSV files and a page with plot
 	return cmp.Or(ctx.Err(), err)
 }
 
-// loadVariants reads the scenario of each variant.
+// loadVariants reads the scenario of each variant, and prints the notes on each file.
 func (o runOptions) loadVariants(files []string) ([]*variant, error) {
 	for _, s := range o.settings {
 		if s.Key == "seed" || s.Key == "seeds" {
@@ -86,12 +86,16 @@ func (o runOptions) loadVariants(files []string) ([]*variant, error) {
 	var variants []*variant
 	for _, v := range wanted {
 		o.settings = v.Settings
-		loaded, err := o.load([]string{v.File})
+		file := []string{v.File} // load resolves the name
+		loaded, err := o.load(file)
 		if err != nil {
 			return nil, err
 		}
 		if loaded[0].IsStepwise() {
 			return nil, fmt.Errorf("%w: %s has steps; only a run with a fault phase has measures", cmdline.ErrInput, v.File)
+		}
+		if !slices.ContainsFunc(variants, func(earlier *variant) bool { return earlier.File == v.File }) {
+			o.printNotes(file, loaded)
 		}
 		variants = append(variants, &variant{Variant: v, scenario: loaded[0]})
 	}
