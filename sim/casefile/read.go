@@ -120,7 +120,7 @@ func keys(parent string, v reflect.Value) []string {
 			for _, known := range sortedKeys(inner) {
 				add(known.String())
 			}
-		default:
+		case inline == "inline":
 			all = append(all, keys(parent, inner)...)
 		}
 	}

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"tribune/scenarios/spec"
 )
 
 // A stack lists layers from the bottom up, each as a list of directories.
