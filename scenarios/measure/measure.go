@@ -73,7 +73,7 @@ func Table() []Definition {
 		{
 			Name: CoordinateError, Unit: Fraction, Needs: "at least two nodes with coordinates",
 			Meaning: "the median relative error of the round-trip times that the agents' coordinates predict, at the end",
-			Detail:  "median; %s", DetailUnit: Seconds,
+			Detail:  "or %s", DetailUnit: Seconds,
 		},
 		{
 			Name: Detection, Unit: Seconds, Needs: "a node that dies or is cut off",

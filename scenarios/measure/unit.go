@@ -21,7 +21,7 @@ func (u Unit) Format(amount float64) string {
 	size := math.Abs(amount)
 	switch u {
 	case Seconds:
-		if size > 0 && size < 1 {
+		if size > 0 && size < 0.9995 { // more is rounded to a second
 			return rounded(amount*1e3) + " ms"
 		}
 		return rounded(amount) + " s"

@@ -190,18 +190,6 @@ type Figures struct {
 	Unreplayed string        // why a check that needs the committed log was skipped, if one was
 }
 
-// Outage describes in one line how long the cluster was unavailable.
-//
-// Deprecated: Use Result.Measures.
-func (f Figures) Outage() string {
-	if len(f.Outages) == 0 {
-		return "no fault was injected"
-	}
-	all := f.Outages[0]
-	return fmt.Sprintf("per fault (%d): without a leader %v; without a write %v", all.Leaderless.Count,
-		all.Leaderless, all.Writeless)
-}
-
 // Text formats the metrics as a multi-line report.
 func (f Figures) Text() string {
 	var b strings.Builder

@@ -12,10 +12,10 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/host"
-	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/meter"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/workload/internal/base"
+	"tribune/sim/trace"
 )
 
 const (
@@ -47,7 +47,7 @@ func (r *resident) run(ctx context.Context, n host.Network) {
 		HttpClient: &http.Client{Transport: transport, Timeout: r.Timeout()},
 	})
 	if err != nil {
-		invariant.ClientsKeepRunning.Violate(r.World, "the application on %s cannot start: %v", r.name, err)
+		r.World.Recordf(trace.Op, r.name, "", "the resident cannot start: %v", err) // nor can the KV clients, which fails the run
 		return
 	}
 	phase := r.World.Stream(fmt.Sprint("resident ", r.name, " ", r.process)).Float64()

@@ -94,9 +94,13 @@ func (m *Meter) resolverOn(member int) *resolver {
 	return nil
 }
 
+// dnsPrecision hides the jitter of lookups, which a comparison of runs would take for a difference.
+const dnsPrecision = 100 * time.Millisecond
+
 func (m *Meter) endMistake(now time.Duration, member int, wrong mistake, e ending) {
 	on := m.members[member]
-	m.keepWorstIn(on.Zone, period(wrong.measure, on.Name, wrong.since, now, e))
+	length := (now - wrong.since).Round(dnsPrecision)
+	m.keepWorstIn(on.Zone, period(wrong.measure, on.Name, wrong.since, wrong.since+length, e))
 }
 
 // abandonLookups ends the mistakes on a member whose client no longer asks.
