@@ -19,6 +19,7 @@ import (
 
 	"tribune/harness"
 	"tribune/impl/host"
+	"tribune/internal/testenv"
 	"tribune/linearizability"
 	"tribune/sim"
 	"tribune/sim/nemesis"
@@ -416,7 +417,8 @@ func TestFindingSurvivesCancellation(t *testing.T) {
 }
 
 // Each reduced case is written immediately, so the latest one survives if the test binary is killed.
-func TestEachSmallerCaseIsSavedAtOnce(t *testing.T) {
+func TestLongEachSmallerCaseIsSavedAtOnce(t *testing.T) {
+	testenv.Long(t)
 	dir := t.TempDir()
 	var saved []int // the number of faults in the file after each logged save
 	logf := func(format string, args ...any) {
@@ -452,7 +454,8 @@ func TestShrinkingSkipsCasesWithoutAVerdict(t *testing.T) {
 	}
 }
 
-func TestFindingIsWrittenAndDescribed(t *testing.T) {
+func TestLongFindingIsWrittenAndDescribed(t *testing.T) {
+	testenv.Long(t)
 	dir := t.TempDir()
 	f, err := systems().Find(t.Context(), "forgets", harness.Search{Folder: dir})
 	if err != nil || f == nil {

@@ -4,13 +4,15 @@ import (
 	"context"
 	"testing"
 
+	"tribune/internal/testenv"
 	"tribune/linearizability"
 	"tribune/sim"
 )
 
 // A fault with a connection trigger may target the peer. That target becomes invalid if a variation
 // changes the trigger to one without a peer.
-func TestVariedCasesAreValid(t *testing.T) {
+func TestLongVariedCasesAreValid(t *testing.T) {
+	testenv.Long(t)
 	all := Systems{"any": {
 		Nodes:    []string{"a", "b"},
 		Program:  func(string) sim.Program { return nil },

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tribune/harness"
+	"tribune/internal/testenv"
 	"tribune/linearizability"
 	"tribune/sim"
 	"tribune/sim/nemesis"
@@ -83,7 +84,8 @@ func faultsOf(kind string) []nemesis.Fault {
 	return []nemesis.Fault{f}
 }
 
-func TestWorkloadsFindPlantedBugs(t *testing.T) {
+func TestLongWorkloadsFindPlantedBugs(t *testing.T) {
+	testenv.Long(t)
 	for _, c := range []struct {
 		system, fault string
 		want          string // in the description; "": no problem

@@ -99,8 +99,9 @@ faults: [{kind: partition, shape: isolate, target: leader, at: 10s, for: 5s}]
 	}
 }
 
-// TestEarlyRestartIsNotALeak checks that the leak check takes no baseline from servers that are down.
-func TestEarlyRestartIsNotALeak(t *testing.T) {
+// TestLongEarlyRestartIsNotALeak checks that the leak check takes no baseline from servers that are down.
+func TestLongEarlyRestartIsNotALeak(t *testing.T) {
+	testenv.Long(t)
 	t.Parallel()
 	s, err := format.Parse("early.yaml", []byte("duration: 20s\nfaults: [{kind: kill, target: all, at: 2s, for: 5s}]\n"))
 	if err != nil {

@@ -23,7 +23,8 @@ func runPassing(t *testing.T, text string) verdict.Result {
 	return r
 }
 
-func TestSecuredSiteLosesAZone(t *testing.T) {
+func TestLongSecuredSiteLosesAZone(t *testing.T) {
+	testenv.Long(t)
 	t.Parallel()
 	s := load(t, "testdata/site/site.yaml")
 	r := run(t, s, 1, launch.Perturb{})

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"tribune/impl/host"
+	"tribune/internal/testenv"
 	"tribune/netmodel"
 	"tribune/sim"
 	"tribune/sim/launch"
@@ -162,7 +163,8 @@ func runProbe(in []byte, out io.Writer) {
 	}
 }
 
-func TestBranchReseedsEveryStream(t *testing.T) {
+func TestLongBranchReseedsEveryStream(t *testing.T) {
+	testenv.Long(t)
 	for name := range probes() {
 		t.Run(name, func(t *testing.T) {
 			run := func(branches ...sim.Branch) []string {

@@ -15,6 +15,7 @@ import (
 	"time"
 	"weak"
 
+	"tribune/internal/testenv"
 	"tribune/sim"
 	"tribune/sim/launch"
 	"tribune/sim/trace"
@@ -98,7 +99,8 @@ func muchGarbage(factor int) testCase {
 	}
 }
 
-func TestGarbageDoesNotChangeRun(t *testing.T) {
+func TestLongGarbageDoesNotChangeRun(t *testing.T) {
+	testenv.Long(t)
 	if got, want := runCase(t, "garbage", 1, launch.Perturb{}), runCase(t, "little garbage", 1, launch.Perturb{}); got != want {
 		t.Errorf("fingerprint with 3.4 GiB of garbage = %s, want %s as without it", got, want)
 	}

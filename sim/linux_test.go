@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"tribune/impl/host"
+	"tribune/internal/testenv"
 	"tribune/netmodel"
 	"tribune/sim"
 	"tribune/sim/launch"
@@ -85,7 +86,8 @@ func fakeCommands(ctx context.Context, c host.Command) (int, error) {
 	return 1, nil
 }
 
-func TestProgramOutputMatchesLinux(t *testing.T) {
+func TestLongProgramOutputMatchesLinux(t *testing.T) {
+	testenv.Long(t)
 	for name := range programs() {
 		t.Run(name, func(t *testing.T) {
 			if l, err := net.Listen("tcp6", "[::1]:0"); err == nil {

@@ -204,7 +204,8 @@ func TestLongKilledLeaderLosesNoAcknowledgedWrite(t *testing.T) {
 	t.Logf("%d acknowledged writes checked", len(acknowledged))
 }
 
-func TestFailedStartPrintsOneLineAndExitsWith1(t *testing.T) {
+func TestLongFailedStartPrintsOneLineAndExitsWith1(t *testing.T) {
+	testenv.Long(t)
 	binary := build(t)
 	dir := t.TempDir()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -19,5 +19,5 @@ func systems() harness.Systems {
 }
 
 func TestStoredValuesAreNotLost(t *testing.T) {
-	systems().Test(t, "bolt", harness.Search{Last: 10})
+	systems().Test(t, "bolt", harness.Search{Last: 3})
 }

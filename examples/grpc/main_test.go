@@ -57,5 +57,5 @@ func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 }
 
 func TestStoreAndProxyAreLinearizable(t *testing.T) {
-	systems().Test(t, "grpc", harness.Search{Last: 10})
+	systems().Test(t, "grpc", harness.Search{Last: 3})
 }

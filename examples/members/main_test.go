@@ -44,5 +44,5 @@ func checkMembers(history []linearizability.Op) (anomalies []linearizability.Ano
 }
 
 func TestMemberListsConvergeAfterFaults(t *testing.T) {
-	systems().Test(t, "members", harness.Search{Last: 5})
+	systems().Test(t, "members", harness.Search{Last: 3})
 }

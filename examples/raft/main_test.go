@@ -61,5 +61,5 @@ func TestLeadersAreReported(t *testing.T) {
 }
 
 func TestRaft(t *testing.T) {
-	systems().Test(t, "raft", harness.Search{Last: 10})
+	systems().Test(t, "raft", harness.Search{Last: 3})
 }

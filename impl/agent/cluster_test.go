@@ -17,6 +17,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/config"
 	"tribune/impl/gossip"
+	"tribune/internal/testenv"
 )
 
 // A site runs agents on the loopback addresses of one machine, so that any data directory can be started at any address.
@@ -279,7 +280,8 @@ func TestRestartedServerWithoutLeader(t *testing.T) {
 	})
 }
 
-func TestMajorityExchangesAddresses(t *testing.T) {
+func TestLongMajorityExchangesAddresses(t *testing.T) {
+	testenv.Long(t)
 	for _, hosts := range [][]int{{2, 1}, {2, 3}, {2, 3, 1}} {
 		t.Run(fmt.Sprint(hosts), func(t *testing.T) {
 			inSite(t, func(s site) {
@@ -328,7 +330,8 @@ func TestTwoFollowersLeaveAtOnce(t *testing.T) {
 	})
 }
 
-func TestFormerServerLosesItsVote(t *testing.T) {
+func TestLongFormerServerLosesItsVote(t *testing.T) {
+	testenv.Long(t)
 	for name, end := range map[string]func(site){
 		"returns as a client agent": func(s site) { s.run("s3", 7, joinThree) },
 		"force-leave at a server":   func(s site) { s.running["s1"].admin("PUT /v1/agent/force-leave/s3") },

@@ -18,9 +18,11 @@ import (
 	"tribune/impl/agent"
 	"tribune/impl/config"
 	"tribune/impl/host"
+	"tribune/internal/testenv"
 )
 
-func TestUnixSockets(t *testing.T) {
+func TestLongUnixSockets(t *testing.T) {
+	testenv.Long(t)
 	for name, tcpAddr := range map[string]string{"with a TCP address": "127.0.0.155 ", "alone": ""} {
 		t.Run(name, func(t *testing.T) { testUnixSocket(t, tcpAddr) })
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"tribune/impl/config"
+	"tribune/internal/testenv"
 )
 
 func TestEmptyDirectoriesAreRemoved(t *testing.T) {
@@ -34,7 +35,8 @@ func TestEmptyDirectoriesAreRemoved(t *testing.T) {
 	})
 }
 
-func TestServerOutlastsLackOfDescriptors(t *testing.T) {
+func TestLongServerOutlastsLackOfDescriptors(t *testing.T) {
+	testenv.Long(t)
 	// The value fills a segment of the log, so the next write needs a new file.
 	value := strings.Repeat("x", 16<<20)
 	for _, brief := range []bool{false, true} {

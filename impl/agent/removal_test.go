@@ -11,6 +11,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/config"
 	"tribune/impl/gossip"
+	"tribune/internal/testenv"
 )
 
 // startDatacenter starts the servers m1, m2 and m3, and the client agents m4 and m5. The result is indexed by
@@ -86,7 +87,8 @@ func (a wanAgent) memberStatus(path, name string) int {
 
 func keepDeadServers(c *config.Config) { c.Autopilot.CleanupDead = false }
 
-func TestForceLeaveOfServer(t *testing.T) {
+func TestLongForceLeaveOfServer(t *testing.T) {
+	testenv.Long(t)
 	for _, c := range []struct {
 		name     string
 		at       int
@@ -122,7 +124,8 @@ func TestForceLeaveOfServer(t *testing.T) {
 	}
 }
 
-func TestForceLeaveOfMembersUnknownToLeader(t *testing.T) {
+func TestLongForceLeaveOfMembersUnknownToLeader(t *testing.T) {
+	testenv.Long(t)
 	inWorld(t, func(w world) {
 		agents := w.startDatacenter(keepDeadServers)
 		defer stopAll(agents)
@@ -143,7 +146,8 @@ func TestForceLeaveOfMembersUnknownToLeader(t *testing.T) {
 	})
 }
 
-func TestReplacedVoterUnknownToLeaderIsRemoved(t *testing.T) {
+func TestLongReplacedVoterUnknownToLeaderIsRemoved(t *testing.T) {
+	testenv.Long(t)
 	inWorld(t, func(w world) {
 		agents := w.startDatacenter()
 		defer stopAll(agents)

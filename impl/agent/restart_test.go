@@ -13,6 +13,7 @@ import (
 
 	"tribune/impl/agent"
 	"tribune/impl/config"
+	"tribune/internal/testenv"
 	"tribune/netmodel"
 	"tribune/sim/simnet"
 )
@@ -104,7 +105,8 @@ func (s *lockSite) wantLock() {
 	}
 }
 
-func TestRollingRestartFailsNothing(t *testing.T) {
+func TestLongRollingRestartFailsNothing(t *testing.T) {
+	testenv.Long(t)
 	for _, servers := range []int{3, 5} {
 		t.Run(fmt.Sprint(servers), func(t *testing.T) {
 			withLockSite(t, servers, func(s *lockSite) {
@@ -118,7 +120,8 @@ func TestRollingRestartFailsNothing(t *testing.T) {
 	}
 }
 
-func TestLockOutlastsBrokenConnections(t *testing.T) {
+func TestLongLockOutlastsBrokenConnections(t *testing.T) {
+	testenv.Long(t)
 	withLockSite(t, 3, func(s *lockSite) {
 		for range 2 {
 			for i, a := range s.servers {

@@ -14,6 +14,7 @@ import (
 
 	"tribune/impl/agent"
 	"tribune/impl/config"
+	"tribune/internal/testenv"
 )
 
 func TestSeveralAddresses(t *testing.T) {
@@ -308,9 +309,10 @@ func (m machine) resolve(a *agent.Agent, name string, qtype uint16) *dns.Msg {
 	return response
 }
 
-// TestDNSWithoutLeader stops two of three servers: DNS then returns stale data or an error, but
+// TestLongDNSWithoutLeader stops two of three servers: DNS then returns stale data or an error, but
 // never an empty response for a name that exists.
-func TestDNSWithoutLeader(t *testing.T) {
+func TestLongDNSWithoutLeader(t *testing.T) {
+	testenv.Long(t)
 	for _, c := range []struct {
 		name string
 		set  func(*config.Config)

@@ -20,6 +20,7 @@ import (
 
 	"tribune/harness/lab"
 	"tribune/impl/consensus"
+	"tribune/internal/testenv"
 )
 
 func TestMain(m *testing.M) {
@@ -146,7 +147,8 @@ func dirWithCommands(t *testing.T, commands int, snapshot bool) string {
 	return dir
 }
 
-func TestReopenedServerHasEveryCommand(t *testing.T) {
+func TestLongReopenedServerHasEveryCommand(t *testing.T) {
+	testenv.Long(t)
 	for _, snapshot := range []bool{false, true} {
 		dir := dirWithCommands(t, 50, snapshot)
 		var f recordingFSM
@@ -198,7 +200,8 @@ func damage(t *testing.T, pattern string, offset func(size int) int) string {
 	return files[0]
 }
 
-func TestOpenRejectsDamagedFileWithoutChangingIt(t *testing.T) {
+func TestLongOpenRejectsDamagedFileWithoutChangingIt(t *testing.T) {
+	testenv.Long(t)
 	for _, c := range []struct {
 		name, pattern string
 		offset        func(int) int
@@ -308,7 +311,8 @@ func TestCloseReleasesPendingCalls(t *testing.T) {
 	}
 }
 
-func TestStatusWhileClosing(t *testing.T) {
+func TestLongStatusWhileClosing(t *testing.T) {
+	testenv.Long(t)
 	dir := t.TempDir()
 	for range 40 {
 		n, _, err := open(t, dir, &recordingFSM{})

@@ -17,6 +17,7 @@ import (
 	"tribune/harness/lab"
 	"tribune/impl/consensus"
 	"tribune/impl/host"
+	"tribune/internal/testenv"
 	"tribune/sim/simdisk"
 )
 
@@ -165,10 +166,11 @@ func containsInOrder(got, want []string) bool {
 	return len(want) == 0
 }
 
-// TestPowerFailureLosesNoAcknowledgedCommand makes the disk fail everything but reads from the nth operation
+// TestLongPowerFailureLosesNoAcknowledgedCommand makes the disk fail everything but reads from the nth operation
 // on, for each n in turn. In about half the cases the process then restarts with the page cache intact, as after
 // kill -9, and the disk fails again at a random operation. Finally the power fails.
-func TestPowerFailureLosesNoAcknowledgedCommand(t *testing.T) {
+func TestLongPowerFailureLosesNoAcknowledgedCommand(t *testing.T) {
+	testenv.Long(t)
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		for failAt, completed := 0, false; !completed; failAt++ {
 			g := newGroup(t, l, 1, func(c *consensus.Config) { c.Compaction.Trailing = 4 })

@@ -10,11 +10,13 @@ import (
 
 	"tribune/harness/lab"
 	"tribune/impl/gossip"
+	"tribune/internal/testenv"
 	"tribune/netmodel"
 	"tribune/sim/simnet"
 )
 
-func TestWarnsOfUnacknowledgedProbes(t *testing.T) {
+func TestLongWarnsOfUnacknowledgedProbes(t *testing.T) {
+	testenv.Long(t)
 	for _, c := range []struct {
 		name    string
 		members int

@@ -17,6 +17,7 @@ import (
 	"tribune/harness/lab"
 	"tribune/impl/api"
 	"tribune/impl/gossip"
+	"tribune/internal/testenv"
 )
 
 func TestMain(m *testing.M) {
@@ -281,7 +282,8 @@ func TestRejoinAfterLeave(t *testing.T) {
 	})
 }
 
-func TestReconnectTimeout(t *testing.T) {
+func TestLongReconnectTimeout(t *testing.T) {
+	testenv.Long(t)
 	for _, timeout := range []time.Duration{0, 8 * time.Hour} {
 		inWorld(t, func(w *world) {
 			w.startWith(1, gossip.Settings{Reconnect: timeout})
@@ -443,7 +445,8 @@ func TestRestartOfManyAgents(t *testing.T) {
 }
 
 // A recorded leave must not apply to an agent that has rejoined (serf #662), in a small and in a large pool.
-func TestManyAgentsLeaveAndRejoin(t *testing.T) {
+func TestLongManyAgentsLeaveAndRejoin(t *testing.T) {
+	testenv.Long(t)
 	for _, c := range []struct {
 		n           int
 		noPeersFile bool // the agents restart without their peers file

@@ -16,6 +16,7 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/host"
 	"tribune/impl/local"
+	"tribune/internal/testenv"
 	"tribune/sim/simdisk"
 )
 
@@ -266,7 +267,8 @@ func TestRegistrationsSurvivePowerFailure(t *testing.T) {
 
 // At most one disk operation fails. A removal that is repeated until it succeeds must survive a
 // power failure.
-func TestRemovalSurvivesPowerFailure(t *testing.T) {
+func TestLongRemovalSurvivesPowerFailure(t *testing.T) {
+	testenv.Long(t)
 	for want, remove := range map[string]func(a *agent) error{
 		"node[]":                      func(a *agent) error { return a.RemoveService("web1") },
 		"web1[] node[]":               func(a *agent) error { return a.RemoveCheck("alive") },
@@ -297,7 +299,8 @@ func TestRemovalSurvivesPowerFailure(t *testing.T) {
 
 // At most one disk operation of a removal fails, and then the power fails, at once or after the agent
 // has restarted. Without its checks the service would count as passing.
-func TestServiceAndChecksSurvivePowerFailureTogether(t *testing.T) {
+func TestLongServiceAndChecksSurvivePowerFailureTogether(t *testing.T) {
+	testenv.Long(t)
 	for n := range 64 {
 		withAgent(t, func(a *agent) {
 			a.must(a.AddService(web(ttl("alive"), http("up")), false))

@@ -14,6 +14,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/local"
+	"tribune/internal/testenv"
 )
 
 func TestZeroWarningWeightIsWrittenOnce(t *testing.T) {
@@ -375,9 +376,10 @@ func (m model) apply(a *agent, s step) error {
 // maxSyncTime is the longest time until the next full sync, with a margin for its writes.
 const maxSyncTime = time.Minute + time.Minute/16 + 2*time.Second
 
-// TestAntiEntropyConverges compares anti-entropy with a model: after any operations on the agent and
+// TestLongAntiEntropyConverges compares anti-entropy with a model: after any operations on the agent and
 // any changes by other clients, the catalog soon holds exactly the agent's registrations.
-func TestAntiEntropyConverges(t *testing.T) {
+func TestLongAntiEntropyConverges(t *testing.T) {
+	testenv.Long(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		sequence := steps().Draw(rt, "steps")
 		var failure error

@@ -10,6 +10,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/server"
+	"tribune/internal/testenv"
 )
 
 // catalog describes a server's catalog: one line for each node, with its address, checks and services.
@@ -112,9 +113,10 @@ func TestMemberWithNewIDKeepsName(t *testing.T) {
 	})
 }
 
-// TestLeaveKeepsNodeWhoseNameDiffersInCase: an agent returns under a name that differs only in
+// TestLongLeaveKeepsNodeWhoseNameDiffersInCase: an agent returns under a name that differs only in
 // case, which makes it a new member for gossip.
-func TestLeaveKeepsNodeWhoseNameDiffersInCase(t *testing.T) {
+func TestLongLeaveKeepsNodeWhoseNameDiffersInCase(t *testing.T) {
+	testenv.Long(t)
 	for name, nodeID := range map[string]string{"with its ID": id(3), "with another ID": id(9)} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 3, func(w *world) {

@@ -8,6 +8,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/server"
+	"tribune/internal/testenv"
 )
 
 // registerExternal registers the service web on an external node. Its check has the given status, and a
@@ -36,9 +37,10 @@ func (w *world) webNodes(i int) string {
 	return strings.Join(list, " ")
 }
 
-// TestExternalServiceIsRemovedWhenCriticalForTooLong changes the leader half-way: the time that the
+// TestLongExternalServiceIsRemovedWhenCriticalForTooLong changes the leader half-way: the time that the
 // check was critical under the first leader must count.
-func TestExternalServiceIsRemovedWhenCriticalForTooLong(t *testing.T) {
+func TestLongExternalServiceIsRemovedWhenCriticalForTooLong(t *testing.T) {
+	testenv.Long(t)
 	inWorld(t, 3, func(w *world) {
 		reapServices := func(c *server.Config) { c.ReapServices = true }
 		for i := 1; i <= 3; i++ {

@@ -8,6 +8,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/quota"
+	"tribune/internal/testenv"
 )
 
 // TestOperator sends Operator requests to a follower, which forwards them to the leader.
@@ -81,7 +82,8 @@ func TestRemovePeerWithoutMajority(t *testing.T) {
 	})
 }
 
-func TestMinQuorumKeepsFailedServers(t *testing.T) {
+func TestLongMinQuorumKeepsFailedServers(t *testing.T) {
+	testenv.Long(t)
 	for _, minimum := range []uint{0, 5} {
 		inWorld(t, 5, func(w *world) {
 			w.startCluster(5)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/internal/testenv"
 )
 
 // createSession creates a session through server i. Its node is s1, unless change sets another.
@@ -248,8 +249,9 @@ func TestOldLockDelaysAreRemoved(t *testing.T) {
 	})
 }
 
-// TestSessionExpires checks that a session ends one to two TTLs after its last renewal, or up to 2 s later.
-func TestSessionExpires(t *testing.T) {
+// TestLongSessionExpires checks that a session ends one to two TTLs after its last renewal, or up to 2 s later.
+func TestLongSessionExpires(t *testing.T) {
+	testenv.Long(t)
 	const ttl = 20 * time.Second
 	inWorld(t, 3, func(w *world) {
 		w.startCluster(3)

@@ -11,6 +11,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/server"
+	"tribune/internal/testenv"
 )
 
 func TestInvalidWrites(t *testing.T) {
@@ -225,7 +226,8 @@ func TestRestartOfAllServers(t *testing.T) {
 	})
 }
 
-func TestTombstoneReapingWritesOneLogEntry(t *testing.T) {
+func TestLongTombstoneReapingWritesOneLogEntry(t *testing.T) {
+	testenv.Long(t)
 	inWorld(t, 3, func(w *world) {
 		w.startCluster(3)
 		w.mustPut(1, "key", "v")

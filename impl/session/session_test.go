@@ -13,6 +13,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/session"
 	"tribune/impl/store"
+	"tribune/internal/testenv"
 )
 
 func newStore(t rapid.TB) *store.Store {
@@ -41,7 +42,8 @@ func (m model) filter(match func(api.Session) bool) []api.Session {
 	return all
 }
 
-func TestSessionsEqualModel(t *testing.T) {
+func TestLongSessionsEqualModel(t *testing.T) {
+	testenv.Long(t)
 	ids := rapid.SampledFrom([]string{"a1", "a2", "b1", "b2", "c"})
 	nodes := rapid.SampledFrom([]string{"n1", "N1", "n2"})
 	rapid.Check(t, func(t *rapid.T) {

@@ -15,7 +15,6 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/config"
-	"tribune/impl/gossip"
 	"tribune/impl/host"
 	"tribune/internal/testenv"
 	"tribune/linearizability/raftsafety"
@@ -214,7 +213,9 @@ func TestSnapshotSettings(t *testing.T) {
 		s := spec.Defaults()
 		s.Agent.SnapshotThreshold = c.threshold
 		s.Agent.TrailingLogs = c.trailing
-		got := (&Cluster{Plan: spec.NewPlan(s, 1)}).settings("s1").Raft
+		settings := config.Default()
+		(&Cluster{Plan: spec.NewPlan(s, 1)}).place("s1", settings)
+		got := settings.Raft
 		if got.SnapshotThreshold != c.wantThreshold || got.TrailingLogs != c.wantTrailing ||
 			(got.SnapshotInterval < defaults.SnapshotInterval) != (c.threshold > 0) {
 			t.Errorf("%+v: raft settings = %+v, want threshold %d, %d trailing entries, interval below the default: %t",

@@ -49,8 +49,9 @@ func mustPass(t *testing.T, binary string, s spec.Scenario, seed uint64) {
 	}
 }
 
-// TestUpgradeFromCurrent runs everything but the code of an earlier release.
-func TestUpgradeFromCurrent(t *testing.T) {
+// TestLongUpgradeFromCurrent runs everything but the code of an earlier release.
+func TestLongUpgradeFromCurrent(t *testing.T) {
+	testenv.Long(t)
 	for seed := range uint64(2) {
 		mustPass(t, testsim.Binary(t), load(t, "upgrade", sim.CurrentRelease), seed+1)
 	}

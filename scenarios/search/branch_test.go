@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/internal/testsim"
 	"tribune/scenarios"
 	"tribune/scenarios/draw"
@@ -28,9 +29,10 @@ faults:
   - {kind: reset, target: random, on: elected, times: 3}
 `
 
-// TestBranchedRunIsTheSameUpToItsBranch compares the traces of real runs, with branches that add, cancel and end
+// TestLongBranchedRunIsTheSameUpToItsBranch compares the traces of real runs, with branches that add, cancel and end
 // faults.
-func TestBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
+func TestLongBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
+	testenv.Long(t)
 	run := func(text string) (events []byte, faults string) {
 		s, err := format.Parse("branched", []byte(text))
 		if err != nil {

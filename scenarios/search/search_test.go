@@ -107,7 +107,8 @@ func checkEachFaultIsNeeded(t *testing.T, s spec.Scenario, signature []string) {
 	}
 }
 
-func TestShrinkingStopsWhenItsContextEnds(t *testing.T) {
+func TestLongShrinkingStopsWhenItsContextEnds(t *testing.T) {
+	testenv.Long(t)
 	s, err := format.Parse("late-write", []byte(lateWrite))
 	if err != nil {
 		t.Fatal(err)

@@ -126,7 +126,8 @@ func TestInvariantsAcceptCorrectBehaviour(t *testing.T) {
 	}
 }
 
-func TestRecoveryConditionsRejectTheirCanaries(t *testing.T) {
+func TestLongRecoveryConditionsRejectTheirCanaries(t *testing.T) {
+	testenv.Long(t)
 	found, err := canary.Result[map[string]string](t.Context(), "recoveries")
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"tribune/internal/testenv"
 	"tribune/sim/nemesis"
 	"tribune/sim/simnet"
 )
@@ -83,8 +84,9 @@ func TestSimplerMovesFaultsEarlierInSteps(t *testing.T) {
 	}
 }
 
-// TestVariedFaultsAreValid applies Vary repeatedly to handwritten and random faults.
-func TestVariedFaultsAreValid(t *testing.T) {
+// TestLongVariedFaultsAreValid applies Vary repeatedly to handwritten and random faults.
+func TestLongVariedFaultsAreValid(t *testing.T) {
+	testenv.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		c := topology()
 		c.Roles = append(c.Roles, nemesis.Role{Name: "leader", Words: "the leader"})

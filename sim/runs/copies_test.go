@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"tribune/impl/host"
+	"tribune/internal/testenv"
 	"tribune/netmodel"
 	"tribune/sim"
 	"tribune/sim/launch"
@@ -246,7 +247,8 @@ func (t toy) future(copies *runs.Copies, b nemesis.Branch) runs.Spec {
 	return spec
 }
 
-func TestFutureFromACopyEqualsItsRepetition(t *testing.T) {
+func TestLongFutureFromACopyEqualsItsRepetition(t *testing.T) {
+	testenv.Long(t)
 	mix := nemesis.DefaultMix()
 	mix.Targets, mix.Triggers, mix.Triggered = []string{"random"}, topology().AllTriggers(), 50
 	mix.Shapes = []string{"isolate"}
@@ -267,7 +269,8 @@ func TestFutureFromACopyEqualsItsRepetition(t *testing.T) {
 	}
 }
 
-func TestCopiesOfUnusualRuns(t *testing.T) {
+func TestLongCopiesOfUnusualRuns(t *testing.T) {
+	testenv.Long(t)
 	on := func(trigger string) []nemesis.Fault {
 		return []nemesis.Fault{{Kind: "pause", Target: "here", For: nemesis.Duration{Duration: time.Second},
 			Aim: nemesis.Aim{On: trigger}}}

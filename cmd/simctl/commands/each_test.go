@@ -27,7 +27,8 @@ func runProcess(t *testing.T, wantStatus int, args string) string {
 	return string(out)
 }
 
-func TestRunOutput(t *testing.T) {
+func TestLongRunOutput(t *testing.T) {
+	testenv.Long(t)
 	for name, faults := range map[string]string{ // written to the parent of each run's working directory
 		"leader.yaml":  "{kind: kill, target: leader}",
 		"trigger.yaml": "{kind: kill, target: follower, at: 8s}, {kind: kill, target: here, on: snapshot-sent}",

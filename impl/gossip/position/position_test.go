@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/serf/coordinate"
 
 	"tribune/impl/gossip/position"
+	"tribune/internal/testenv"
 )
 
 // estimator is serf's client or a position.Client.
@@ -131,7 +132,8 @@ func (n network) medianError(all []estimator, include func(i int) bool) float64 
 
 func anyMember(int) bool { return true }
 
-func TestErrorAgainstSerf(t *testing.T) {
+func TestLongErrorAgainstSerf(t *testing.T) {
+	testenv.Long(t)
 	const n, cycles = 60, 600
 	for _, c := range []struct {
 		name     string
@@ -176,7 +178,8 @@ func TestErrorAgainstSerf(t *testing.T) {
 	}
 }
 
-func TestFalseCoordinates(t *testing.T) {
+func TestLongFalseCoordinates(t *testing.T) {
+	testenv.Long(t)
 	const n, dishonestStride = 60, 20
 	truth := internet(n)
 	r := rand.New(rand.NewPCG(5, 6))

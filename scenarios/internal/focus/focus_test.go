@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"tribune/internal/testenv"
 	"tribune/scenarios/draw"
 	"tribune/scenarios/format"
 	"tribune/scenarios/internal/focus"
@@ -39,7 +40,8 @@ func samples(t *testing.T) (all []spec.Scenario) {
 	return all
 }
 
-func TestGeneratedScenariosAreValidFiles(t *testing.T) {
+func TestLongGeneratedScenariosAreValidFiles(t *testing.T) {
+	testenv.Long(t)
 	for _, s := range samples(t) {
 		text := format.Write(s, "")
 		if got, err := format.Parse("case.yaml", text); err != nil || !reflect.DeepEqual(*got, s) {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"tribune/internal/testenv"
 	"tribune/internal/testsim"
 	"tribune/scenarios/format"
 	"tribune/scenarios/runner"
@@ -24,7 +25,8 @@ func parse(t *testing.T, text string) spec.Scenario {
 const header = "topology: {servers: 1, agents: 1}\nstepwise: {models: true}\nseed: 1\nsteps:\n  - "
 
 // The canaries act behind the back of the models, or ask for what a correct agent does not promise.
-func TestEachCheckRejectsItsCanary(t *testing.T) {
+func TestLongEachCheckRejectsItsCanary(t *testing.T) {
+	testenv.Long(t)
 	for invariant, c := range map[string]struct {
 		steps []string
 		want  string
@@ -66,7 +68,8 @@ func TestShrinkWritesOutGeneratedSteps(t *testing.T) {
 }
 
 // Storms found these false alarms.
-func TestCorrectAgentPasses(t *testing.T) {
+func TestLongCorrectAgentPasses(t *testing.T) {
+	testenv.Long(t)
 	const (
 		secret = "5e000001-0000-4000-8000-000000000000"
 		token  = `{http: PUT /v1/acl/token, body: '{"AccessorID": "ca000001-0000-4000-8000-000000000000", "SecretID": "` + secret +

@@ -123,9 +123,10 @@ func loadCPU() (stop func()) {
 	return func() { close(quit); <-done }
 }
 
-// TestSeedsExploreSchedules tests that nearly every seed gives a new order to a program that prints
+// TestLongSeedsExploreSchedules tests that nearly every seed gives a new order to a program that prints
 // the order of its goroutines.
-func TestSeedsExploreSchedules(t *testing.T) {
+func TestLongSeedsExploreSchedules(t *testing.T) {
+	testenv.Long(t)
 	binary := build(t)
 	const seeds = 200
 	orders := map[string]int{}
@@ -249,9 +250,10 @@ func TestLongWatchdogIgnoresTimeWhileStopped(t *testing.T) {
 	}
 }
 
-// TestStoppedNodesHoldNoLocks tests that a node whose critical sections do not block leaves no shared lock
+// TestLongStoppedNodesHoldNoLocks tests that a node whose critical sections do not block leaves no shared lock
 // behind if it is paused, is killed or panics, under schedules that preempt goroutines.
-func TestStoppedNodesHoldNoLocks(t *testing.T) {
+func TestLongStoppedNodesHoldNoLocks(t *testing.T) {
+	testenv.Long(t)
 	binary := build(t)
 	for _, schedule := range []detrt.Schedule{{Kind: "walk"}, {Kind: "pct", Depth: 2, Window: 64},
 		{Kind: "pct", Depth: 3}} {

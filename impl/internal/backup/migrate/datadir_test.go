@@ -9,9 +9,11 @@ import (
 	"testing"
 
 	"tribune/impl/internal/backup/migrate"
+	"tribune/internal/testenv"
 )
 
-func TestReadDataDir(t *testing.T) {
+func TestLongReadDataDir(t *testing.T) {
+	testenv.Long(t)
 	for _, tt := range []struct {
 		name, wantID     string
 		wantLaterEntries uint64

@@ -11,9 +11,11 @@ import (
 	"tribune/impl/internal/backup/archive"
 	"tribune/impl/kv"
 	"tribune/impl/pack"
+	"tribune/internal/testenv"
 )
 
-func TestCraftedStatesAreRefused(t *testing.T) {
+func TestLongCraftedStatesAreRefused(t *testing.T) {
+	testenv.Long(t)
 	const header = "\x81\xa9LastIndex\x09"
 	sized := func(typeByte byte, n int) string {
 		return string(binary.BigEndian.AppendUint32([]byte{typeByte}, uint32(n)))

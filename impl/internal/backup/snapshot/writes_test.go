@@ -20,6 +20,7 @@ import (
 	"tribune/impl/internal/acl/aclstate"
 	"tribune/impl/internal/backup/archive"
 	"tribune/impl/internal/names"
+	"tribune/internal/testenv"
 )
 
 func nestedJSON(open, close string, depth int) api.Verbatim {
@@ -78,8 +79,9 @@ func genWrite(t *rapid.T, group []string) (fsm.Type, any) {
 	return fsm.RegisterType, r
 }
 
-// TestWritesSurviveSnapshot checks that whatever state writes produce, an archive of it restores that state.
-func TestWritesSurviveSnapshot(t *testing.T) {
+// TestLongWritesSurviveSnapshot checks that whatever state writes produce, an archive of it restores that state.
+func TestLongWritesSurviveSnapshot(t *testing.T) {
+	testenv.Long(t)
 	nameGroups := rapid.SampledFrom([][]string{
 		{"izmir", "İzmir", "IZMIR", "ızmir"}, {"s", "S", "ſ"}, {"k", "\u212a"}, {"\xff", "\xfe", "\ufffd"},
 		{"a", "a\x00", "\x00a", "a\x00a"},

@@ -60,7 +60,11 @@ func TestApply(t *testing.T) {
 }
 
 func TestFailedWriteChangesNothing(t *testing.T) {
-	k := open(t, filepath.Join(t.TempDir(), "missing", "local.keyring"), key('a'))
+	dir := filepath.Join(t.TempDir(), "serf")
+	k := open(t, filepath.Join(dir, "local.keyring"), key('a'))
+	if err := os.WriteFile(dir, nil, 0o600); err != nil { // a file in the place of the directory
+		t.Fatal(err)
+	}
 	if err := k.Apply(Install, key('b')); err == nil || letters(k) != "a" {
 		t.Errorf("Apply(install, b) = %v, leaving %q; want an error and %q", err, letters(k), "a")
 	}
