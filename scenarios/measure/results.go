@@ -142,7 +142,7 @@ type Series struct {
 	Points   []Point
 }
 
-// A Point is an amount at a time.
+// A Point is the amount in the interval that ends at At.
 type Point struct {
 	At     time.Duration
 	Amount float64

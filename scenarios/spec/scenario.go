@@ -2,6 +2,7 @@
 //
 //   - scenario.go: the keys of a file; defaults.go: their defaults; groups.go: the numbers of clients.
 //   - acl.go, audits.go, config.go, datacenters.go, encryption.go, steps.go, upgrade.go, zones.go: the settings of these features.
+//   - limits.go: bounds on the measures.
 //   - plan.go: the clocks and fault injections that a seed generates; names.go: the names of the nodes.
 package spec
 

@@ -78,7 +78,7 @@ func TestVerboseRunPrintsTheLogsOfAgents(t *testing.T) {
 func TestLongParallelRunsPrintInOrder(t *testing.T) {
 	testenv.Long(t)
 	const args = "-details -seeds 1..3 -duration 10s partition -parallel "
-	stable := regexp.MustCompile(`(?m)^(partition, seed|  outage|  fingerprint) .*`)
+	stable := regexp.MustCompile(`(?m)^(partition, seed|  measures|  fingerprint) .*`)
 	want := stable.FindAllString(runProcess(t, exitOK, args+"1"), -1)
 	got := stable.FindAllString(runProcess(t, exitOK, args+"3"), -1)
 	if len(got) != 9 || !slices.Equal(got, want) {

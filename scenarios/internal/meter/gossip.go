@@ -82,9 +82,9 @@ func (m *Meter) compareViews(now time.Duration) {
 			m.endChange(now, &g.networkChange, finished)
 		}
 	}
-	due := len(g.shares) == 0 || now-g.shares[len(g.shares)-1].At >= agreementInterval
+	due := len(g.shares) == 0 || now >= g.shares[len(g.shares)-1].At
 	if due && len(m.members) > 1 {
-		g.shares = append(g.shares, measure.Point{At: now, Amount: g.share})
+		g.shares = append(g.shares, measure.Point{At: now + agreementInterval, Amount: g.share})
 	}
 }
 

@@ -94,7 +94,8 @@ func (m *Meter) measureOutage(zone string, writes []Request) {
 	v := period(measure.WriteOutage, "", longest.From, longest.To, finished)
 	v.Zone = zone
 	v.AtLeast = longest.To == last.Return && !last.OK
-	if i := slices.IndexFunc(writes, func(w Request) bool { return w.Return > longest.From }); i >= 0 {
+	waiting := func(w Request) bool { return w.Call <= longest.From && w.Return > longest.From }
+	if i := slices.IndexFunc(writes, waiting); i >= 0 {
 		v.Node = m.members[writes[i].Member].Name
 	}
 	m.set(v)
