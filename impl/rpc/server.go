@@ -79,14 +79,14 @@ func Handle[Request, Response any](name string, f func(context.Context, Request)
 type Server struct {
 	grpc    *grpc.Server
 	outbox  outbox
-	relayed memory.Budget // responses of other servers that wait for room in the outbox
+	relayed *memory.Budget // responses of other servers that wait for room in the outbox
 	wg      sync.WaitGroup
 }
 
 // Serve serves the methods on a port in the background, until Close.
 func Serve(p *Port, methods ...Method) *Server {
 	codec := newCodec()
-	s := &Server{outbox: newOutbox(codec), grpc: grpc.NewServer(
+	s := &Server{outbox: newOutbox(codec), relayed: new(memory.Budget), grpc: grpc.NewServer(
 		grpc.Creds(portCredentials{insecure.NewCredentials()}),
 		grpc.ForceServerCodecV2(serverCodec{codec}),
 		grpc.MaxRecvMsgSize(maxRequestSize),

@@ -107,8 +107,8 @@ func (r *run) awaitLocks(process *detrt.Node) {
 		return
 	}
 	r.writeResult() // it stands if the process ends meanwhile
-	start := r.world.Now()
 	process.Resume()
+	start := r.world.Now()
 	if process, _ = r.runFor(lockTime, lockWork); process == nil {
 		return
 	}
