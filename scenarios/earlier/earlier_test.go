@@ -62,6 +62,7 @@ func TestLongUpgradeFromEarlierReleases(t *testing.T) {
 	for commit, names := range map[string][]string{
 		"2b44eed682e4108127508b933d2c3de5bd8c4127": {"rollback", "upgrade"},
 		"2852a42a8a17f5d2e9f4ecd1ed912158691b63c9": {"upgrade"}, // rollback needs a release with an older format
+		"1eac0f3933040e9dddacffe9e2fa427bf5262c96": {"upgrade-identity"},
 	} {
 		t.Run(commit[:8], func(t *testing.T) { testUpgradeFrom(t, commit, names) })
 	}

@@ -160,7 +160,30 @@ func restart(end func(*sim.Node) error) func(*Driver, spec.Step) error {
 func (d *Driver) upgrade(s spec.Step) error {
 	d.Install(s.At, true)
 	s.Do = Restart
-	return d.Take(s)
+	if err := d.Take(s); err != nil {
+		return err
+	}
+	if !d.Whole() || !d.AllUpgraded(d.Plan.ServerNames()) {
+		return nil
+	}
+	return d.Eventually(readyLimit, d.checkClusterID)
+}
+
+// checkClusterID checks the last effect of an upgrade of all servers: each upgraded agent announces the cluster's ID,
+// and all agents know that.
+func (d *Driver) checkClusterID() error {
+	for _, name := range d.Plan.MemberNames() {
+		a := d.Process(name)
+		if a == nil {
+			return mismatch.Got("%s is not running", name).Want("all agents running after an upgrade")
+		}
+		for _, member := range a.Members() {
+			if d.Agent(member.Name) != nil && member.Tags["cid"] == "" {
+				return mismatch.Got("%s lists %s without a cluster ID", name, member.Name).Want("one within %v", readyLimit)
+			}
+		}
+	}
+	return nil
 }
 
 // Reachable reports whether an agent is neither stopped nor cut off.
