@@ -111,7 +111,7 @@ type Node struct {
 
 // Open starts a Node from the state on its disk. If damage has left that state incomplete, Open returns an error
 // that names the file or its directory. It does not change that file, except to erase a damaged last batch
-// of log entries.
+// of log entries. c.FSM must be empty, and may no longer be so after an error.
 func Open(c Config) (*Node, error) {
 	return open(c, &Node{leadership: make(chan bool, 1), state: &state{FSM: c.FSM}})
 }

@@ -10,6 +10,7 @@ import (
 
 	"tribune/impl/consensus"
 	"tribune/impl/fault"
+	"tribune/impl/fsm"
 	"tribune/impl/system"
 )
 
@@ -28,10 +29,15 @@ type raftState struct {
 // diskPollInterval is the time between attempts to open the raft node in a shortage.
 const diskPollInterval = 2 * time.Second
 
-// openRaft opens the server's raft node. On a full disk it waits for free space.
+// openRaft creates the server's state machine and opens its raft node. On a full disk it waits for free space.
 func (s *Server) openRaft(ctx context.Context) error {
 	c := s.config
 	for logged := false; ; logged = true {
+		empty, err := fsm.New(s.log, s.lockDelays.add)
+		if err != nil {
+			return err
+		}
+		s.fsm = empty // a failed attempt may have replayed the log into the last one
 		node, err := consensus.Open(consensus.Config{
 			ID: c.NodeID, NewID: c.Raft.NewID, Dir: filepath.Join(c.DataDir, "raft"), FSM: s.fsm,
 			Stream: s.port.Raft(), Cluster: &s.cluster,

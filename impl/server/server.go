@@ -238,9 +238,6 @@ func New(ctx context.Context, c Config) (*Server, error) {
 func (s *Server) open(ctx context.Context) error {
 	var err error
 	c := s.config
-	if s.fsm, err = fsm.New(s.log, s.lockDelays.add); err != nil {
-		return err
-	}
 	if s.port, err = s.security().Listen(c.RPC.Bind, c.RPC.Advertise, s.addressBook.hasLegacy, s.log); err != nil {
 		return err
 	}

@@ -2,7 +2,7 @@ package mutants
 
 import "slices"
 
-// availabilityMutants returns bugs that disturb applications without need.
+// availabilityMutants returns bugs in the handling of failures and restarts.
 func availabilityMutants() []Mutant {
 	caught := fromEdits([]edit{
 		{
@@ -14,6 +14,11 @@ func availabilityMutants() []Mutant {
 			"stop-without-handover", "raft", "site-rolling-restart.yaml",
 			"a leader that is stopped leaves its followers to wait for an election",
 			"server/drain.go", "if !node.IsLeader() {", "if true {",
+		},
+		{
+			"log-replayed-twice", "raft", "start-on-full-disk.yaml",
+			"a server that waits for disk space at its start applies its log once for each attempt",
+			"server/disk.go", "s.fsm = empty", "if s.fsm == nil { s.fsm = empty }",
 		},
 		{
 			"commit-without-notice", "raft", "steps-prompt-followers.yaml",
