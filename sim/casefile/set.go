@@ -72,7 +72,9 @@ func (e lineEraser) Visit(n ast.Node) ast.Visitor {
 }
 
 // newToken returns a token that is in no line of the file.
-func newToken(text string) *token.Token { return token.String(text, text, &token.Position{Line: settingLine, Column: 1}) }
+func newToken(text string) *token.Token {
+	return token.String(text, text, &token.Position{Line: settingLine, Column: 1})
+}
 
 // replace returns n, which is nil if the file lacks it, with value at a path. It copies the nodes on the path, since
 // aliases elsewhere may refer to them.
