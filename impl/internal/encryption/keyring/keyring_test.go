@@ -62,6 +62,9 @@ func TestApply(t *testing.T) {
 func TestFailedWriteChangesNothing(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "serf")
 	k := open(t, filepath.Join(dir, "local.keyring"), key('a'))
+	if err := os.RemoveAll(dir); err != nil {
+		t.Fatal(err)
+	}
 	if err := os.WriteFile(dir, nil, 0o600); err != nil { // a file in the place of the directory
 		t.Fatal(err)
 	}
