@@ -67,7 +67,7 @@ func testFullDisk(t *testing.T, p *platform) {
 			break
 		}
 	}
-	s.awaitFile("output", "the disk is full")
+	s.awaitFile("output", "the disk of this server is full")
 
 	must(t, os.Remove(s.file("data/filler")))
 	s.put("after", "x")
