@@ -90,6 +90,7 @@ func (c *checker) config() {
 		spec.Tenants, spec.Logins, spec.Restorers, spec.Fuzzers, "listers", "keepers", "clerks", "agent_fuzzers",
 	} {
 		conflict("workload."+group, s.Workload.Groups[group] > 0)
+		conflict("explore."+group, mayGenerate(s, group))
 		conflict("explore."+group, len(s.Explore.Groups[group]) > 0)
 	}
 }

@@ -41,4 +41,7 @@ func (c *checker) needsPlainCluster(path, what string) {
 	for _, group := range slices.Sorted(maps.Keys(s.Workload.Groups)) {
 		conflict("workload."+spec.FileKey(group), s.Workload.Groups[group] > 0 && !slices.Contains(plain, group))
 	}
+	for _, group := range slices.Sorted(maps.Keys(s.Explore.Groups)) {
+		conflict("explore."+spec.FileKey(group), mayGenerate(s, group) && !slices.Contains(plain, group))
+	}
 }

@@ -219,6 +219,7 @@ func defaultParts() []shrink.Part[spec.Scenario] {
 		{What: "consistent reads", Of: func(s *spec.Scenario) any { return &s.Workload.Reads }},
 		{What: "no back-to-back writes", Of: func(s *spec.Scenario) any { return &s.Workload.Twice }},
 		{What: "clients that switch agents after an error", Of: func(s *spec.Scenario) any { return &s.Workload.Stick }},
+		{What: "no sentinels", Of: func(s *spec.Scenario) any { return &s.Workload.Sentinels }},
 		{What: "the default timeout", Of: func(s *spec.Scenario) any { return &s.Workload.Timeout }},
 		{What: "the default sessions", Of: func(s *spec.Scenario) any { return &s.Workload.Sessions }},
 		{What: "the default lock-delay", Of: func(s *spec.Scenario) any { return &s.Workload.LockDelay }},

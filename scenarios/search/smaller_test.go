@@ -262,6 +262,9 @@ func TestLongWorkloadFieldsShrinkIndependently(t *testing.T) {
 	audited := defaultScenario(t) // audits rule out most other keys
 	audited.Workload.Audits, audited.Duration.Duration = []string{"members", "sessions"}, 5*time.Minute
 	check(t, audited)
+	guarded := defaultScenario(t) // and so do sentinels
+	guarded.Workload.Sentinels = true
+	check(t, guarded)
 	for _, field := range workloadFields() {
 		if !generated[field.Name] {
 			t.Errorf("no scenario had a non-default %s: anyScenario must generate one", field.Name)

@@ -143,6 +143,13 @@ func TestLongGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
 		if pair := from.Explore.Faults; len(pair) == 2 {
 			from.Explore.Faults = []int{0, max(pair[1], len(from.Faults))}
 		}
+		if from.IsSite() { // fewer nodes may not fill its zones
+			from.Explore.Servers = nil
+			from.Explore.Agents = nil
+		}
+		if format.Check(from) != nil { // config, sentinels and changing machines exclude some groups
+			from.Explore.Groups = nil
+		}
 		subject := search.Subject{From: from}
 		number := rapid.Uint64Range(1, 1<<40).Draw(t, "number")
 		c, other := subject.Fresh(number), subject.Fresh(number+1)
