@@ -72,17 +72,28 @@ func (c *clusters) of(datacenter string) clusterid.ID {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	best := clusterid.None
-	count := map[clusterid.ID]int{}
+	most := 0
 	for _, s := range c.servers {
 		if s.datacenter != datacenter || s.cluster == clusterid.None {
 			continue
 		}
-		count[s.cluster]++
-		if lead := count[s.cluster] - count[best]; lead > 0 || lead == 0 && s.cluster < best {
+		n := c.countLike(s)
+		if n > most || n == most && s.cluster < best {
 			best = s.cluster
+			most = n
 		}
 	}
 	return best
+}
+
+// countLike returns the number of live servers with the datacenter and the cluster of s. The caller holds c.mu.
+func (c *clusters) countLike(s liveServer) (n int) {
+	for _, other := range c.servers {
+		if other.datacenter == s.datacenter && other.cluster == s.cluster {
+			n++
+		}
+	}
+	return n
 }
 
 // verify returns an error if m belongs to another cluster. It accepts that news about a server that is listed as alive,
