@@ -115,6 +115,7 @@ func (n *Node) replay(newest raft.SnapshotMeta) (intact bool, err error) {
 		}
 	}
 	var batch []*raft.Log
+	size := 0
 	for i := newest.Index + 1; i <= committed.Index; i++ {
 		entry := new(raft.Log)
 		if err := n.log.GetLog(i, entry); err != nil {
@@ -122,10 +123,13 @@ func (n *Node) replay(newest raft.SnapshotMeta) (intact bool, err error) {
 		}
 		if entry.Type == raft.LogCommand || entry.Type == raft.LogConfiguration { // as raft does
 			batch = append(batch, entry)
+			size += len(entry.Data)
 		}
-		if len(batch) == replayBatch || len(batch) > 0 && i == committed.Index {
+		isFull := len(batch) == replayBatch || size >= maxMessage
+		if isFull || len(batch) > 0 && i == committed.Index {
 			n.state.apply(batch)
 			batch = nil
+			size = 0
 		}
 	}
 	n.state.resume(newest.Index)

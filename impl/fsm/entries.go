@@ -9,6 +9,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/internal/input/limit"
 	"tribune/impl/internal/kvpack"
+	"tribune/impl/internal/msgpack"
 	"tribune/impl/pack"
 )
 
@@ -31,10 +32,10 @@ func writeState(w *bufio.Writer, s State, coders *pack.Codec) error {
 	rest := encoded[head.Len():]
 	if entries != nil {
 		rest = rest[1:] // the nil
-		b := kvpack.AppendListHead(nil, len(entries))
+		b := msgpack.AppendListHead(nil, len(entries))
 		_, _ = w.Write(b)
 		for _, e := range entries {
-			if b = append(b[:0], kvpack.Nil); e != nil {
+			if b = append(b[:0], msgpack.Nil); e != nil {
 				b = kvpack.AppendEntry(b[:0], e)
 			}
 			if _, err := w.Write(b); err != nil {
@@ -60,7 +61,7 @@ func readState(r *bufio.Reader, coders *pack.Codec) (*State, error) {
 		if entries, err = readEntries(r, count, coders); err != nil {
 			return nil, err
 		}
-		rest.WriteByte(kvpack.Nil)
+		rest.WriteByte(msgpack.Nil)
 	}
 	if _, err := rest.ReadFrom(r); err != nil {
 		return nil, err

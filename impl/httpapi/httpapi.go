@@ -88,6 +88,7 @@ type server struct {
 
 	encodeSem chan struct{} // semaphore that limits how many chunks of long lists are encoded at once
 	budget    memory.Budget
+	intake    memory.Intake
 }
 
 type endpoint struct {
@@ -111,6 +112,9 @@ func New(c Config) http.Handler {
 	s.latency = c.Metrics.TimesBy("api.http",
 		"duration of HTTP requests, including the wait of blocking queries", "method", "path")
 	for _, e := range s.endpoints() {
+		if e.path != snapshotPath { // which streams its body
+			e.handle = s.withUpload(e.handle)
+		}
 		if strings.HasSuffix(e.path, "/") {
 			s.prefix = append(s.prefix, e)
 		} else {
@@ -153,7 +157,7 @@ func (s *server) endpoints() []endpoint {
 		[]endpoint{
 			{"/v1/status/leader", []string{"GET"}, public, s.statusLeader},
 			{"/v1/status/peers", []string{"GET"}, public, s.statusPeers},
-			{"/v1/snapshot", []string{"GET", "PUT"}, byServers, s.snapshot},
+			{snapshotPath, []string{"GET", "PUT"}, byServers, s.snapshot},
 			{"/v1/kv/", []string{"GET", "PUT", "DELETE"}, byServers, s.kv},
 		},
 	)

@@ -123,6 +123,7 @@ func (s *server) writeList(w http.ResponseWriter, r *http.Request, frame []byte,
 		closing, margin = "\n"+outer+closing, outer+indent
 	}
 	chunk := bytes.NewBufferString(opening)
+	chunk.Grow(chunkSize + chunkSize/8) // the last item goes beyond chunkSize
 	for next := 0; next < list.Len(); {
 		var err error
 		if next, err = s.fillChunk(chunk, list, next, margin, pretty); err != nil {
@@ -142,13 +143,22 @@ func (s *server) writeList(w http.ResponseWriter, r *http.Request, frame []byte,
 func (s *server) fillChunk(chunk *bytes.Buffer, list reflect.Value, i int, margin string, pretty bool) (int, error) {
 	s.encodeSem <- struct{}{}
 	defer func() { <-s.encodeSem }()
+	compact := json.NewEncoder(chunk)
+	hasInstances := list.Type() == reflect.TypeFor[[]api.CheckServiceNode]()
 	for ; i < list.Len() && chunk.Len() < chunkSize; i++ {
+		if i > 0 {
+			chunk.WriteByte(',')
+		}
+		if !pretty && !hasInstances { // copies neither the item nor its JSON
+			if err := compact.Encode(list.Index(i).Addr().Interface()); err != nil {
+				return i, err
+			}
+			chunk.Truncate(chunk.Len() - len("\n"))
+			continue
+		}
 		item, err := encodeJSON(list.Index(i).Interface(), pretty, margin)
 		if err != nil {
 			return i, err
-		}
-		if i > 0 {
-			chunk.WriteByte(',')
 		}
 		if pretty {
 			chunk.WriteString("\n" + margin)

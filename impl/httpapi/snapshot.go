@@ -12,6 +12,8 @@ import (
 	"tribune/impl/internal/request"
 )
 
+const snapshotPath = "/v1/snapshot"
+
 // RestoreGraceHeader is the header of PUT /v1/snapshot that holds a duration such as "10m": the grace period
 // in which restored nodes can join and restored sessions can be renewed.
 const RestoreGraceHeader = "X-Tribune-Restore-Grace"

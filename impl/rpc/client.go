@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/peer"
@@ -123,6 +124,27 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 	}
 	c.conns[address] = conn
 	return conn, nil
+}
+
+// AwaitDial connects to a server if necessary, and waits until that has succeeded or failed, so that the next request
+// does not. At the deadline it returns an error of kind fault.Unavailable.
+func (c *Client) AwaitDial(ctx context.Context, address string, deadline time.Time) error {
+	conn, err := c.conn(address)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	for {
+		state := conn.GetState()
+		if state != connectivity.Idle && state != connectivity.Connecting {
+			return nil
+		}
+		conn.Connect()
+		if !conn.WaitForStateChange(ctx, state) {
+			return fault.New(fault.Unavailable, "rpc error: connect to %s: %w", address, ctx.Err())
+		}
+	}
 }
 
 // ping calls a method that no server has, since gRPC offers no way to send a ping. Any response will do.

@@ -10,16 +10,21 @@ import (
 
 	"tribune/impl/fault"
 	"tribune/impl/internal/input/limit"
+	"tribune/impl/internal/memory"
+	"tribune/impl/internal/sparse"
 	"tribune/impl/pack"
 )
 
 // msgpack is a gRPC codec for plain Go structs.
-type msgpack struct{ *pack.Codec }
+type msgpack struct {
+	library *pack.Codec
+	lists   sparse.Codec
+}
 
 func newCodec() msgpack {
 	h := &codec.MsgpackHandle{WriteExt: true}
 	h.MaxDepth = 32 // nesting limit; the library's default is 1024
-	return msgpack{pack.New(h)}
+	return msgpack{pack.New(h), sparse.New()}
 }
 
 // maxRequestValues limits the values in a request, each of which may be decoded into a whole struct.
@@ -28,8 +33,21 @@ const maxRequestValues = 4 * limit.MaxValues
 // serverCodec is a msgpack that checks the size of a request before it decodes it.
 type serverCodec struct{ msgpack }
 
+// A countedRequest is decoded only if the server's intake has room for it.
+type countedRequest struct {
+	into    any
+	share   memory.Request
+	refusal error // as an error of the codec, it would lose its kind
+}
+
 // Unmarshal implements encoding.CodecV2.
 func (c serverCodec) Unmarshal(data mem.BufferSlice, v any) error {
+	if r, ok := v.(*countedRequest); ok {
+		if r.refusal = r.share.Grow(data.Len()); r.refusal != nil {
+			return nil
+		}
+		v = r.into
+	}
 	b := data.Materialize()
 	if err := (limit.Msgpack{Bytes: maxRequestSize, Values: maxRequestValues}).Check(b); err != nil {
 		return fmt.Errorf("decode %T: %w", v, err)
@@ -45,18 +63,29 @@ func (m msgpack) Marshal(v any) (mem.BufferSlice, error) {
 	if encoded, ok := v.(mem.Buffer); ok {
 		return mem.BufferSlice{encoded}, nil
 	}
-	b, err := m.Encode(v)
+	b, err := m.encode(v, 0)
 	if err != nil {
 		return nil, fmt.Errorf("encode %T: %w", v, err)
 	}
 	return mem.BufferSlice{mem.SliceBuffer(b)}, nil
 }
 
+// encode encodes v, whose memory.Size is size, or 0 if that is unknown.
+func (m msgpack) encode(v any, size int) ([]byte, error) {
+	if b, ok := m.lists.Encode(v, size); ok {
+		return b, nil
+	}
+	return m.library.EncodeSized(v, size)
+}
+
 // Unmarshal implements encoding.CodecV2.
 func (m msgpack) Unmarshal(data mem.BufferSlice, v any) error { return m.decode(data.Materialize(), v) }
 
 func (m msgpack) decode(b []byte, v any) error {
-	if err := m.Decode(b, v); err != nil {
+	if m.lists.Decode(b, v) {
+		return nil
+	}
+	if err := m.library.Decode(b, v); err != nil {
 		return fmt.Errorf("decode %T: %w", v, err)
 	}
 	return nil

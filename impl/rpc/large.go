@@ -88,7 +88,7 @@ func (o outbox) prepare(ctx context.Context, response rowCounter) (message any, 
 		return nil, err
 	}
 	defer freeSlot()
-	b, err := o.codec.EncodeSized(response, min(size, maxResponseSize))
+	b, err := o.codec.encode(response, min(size, maxResponseSize))
 	if err != nil || mem.IsBelowBufferPoolingThreshold(cap(b)) {
 		release()
 		return mem.SliceBuffer(b), err

@@ -52,11 +52,16 @@ func Handle[Request, Response any](name string, f func(context.Context, Request)
 	}
 	_, hasRows := any(new(Response)).(rowCounter)
 	handler := func(server any, ctx context.Context, decode func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
+		s := server.(*Server)
 		var r Request
-		if err := decode(&r); err != nil {
+		counted := countedRequest{into: &r, share: s.intake.Begin()}
+		defer counted.share.End()
+		if err := decode(&counted); err != nil {
 			return nil, err
 		}
-		s := server.(*Server)
+		if counted.refusal != nil {
+			return nil, toWire(counted.refusal)
+		}
 		if hasRows {
 			var release func()
 			ctx, release = s.relayed.Open(ctx)
@@ -78,6 +83,7 @@ func Handle[Request, Response any](name string, f func(context.Context, Request)
 // Server serves requests that come in on a Port.
 type Server struct {
 	grpc    *grpc.Server
+	intake  memory.Intake
 	outbox  outbox
 	relayed *memory.Budget // responses of other servers that wait for room in the outbox
 	wg      sync.WaitGroup

@@ -19,7 +19,7 @@ func Population() []string {
 
 // The packages of Population, relative to impl.
 const (
-	statePackages = "store store/internal/radix internal/kvpack fsm kv catalog session coordinate query authority autopilot " +
+	statePackages = "store store/internal/radix internal/kvpack internal/msgpack fsm kv catalog session coordinate query authority autopilot " +
 		"internal/acl/aclstate internal/acl/authz internal/backup/restore internal/since"
 	coordinationPackages = "consensus gossip rpc server client leader local event " +
 		"internal/wan internal/acl/aclrepl internal/acl/aclcache internal/acl/aclserver"

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/msgpack"
 	"tribune/impl/pack"
 )
 
@@ -54,7 +55,7 @@ func TestEncodingEqualsLibrary(t *testing.T) {
 		}
 	})
 	for _, n := range []int{0, 15, 16, 65535, 65536} {
-		head, list := AppendListHead(nil, n), encode(t, c, make([]bool, n))
+		head, list := msgpack.AppendListHead(nil, n), encode(t, c, make([]bool, n))
 		if values, length := ListHead(list); !bytes.Equal(head, list[:len(list)-n]) || values != n || length != len(head) {
 			t.Errorf("AppendListHead(%d) = %x, ListHead() = %d, %d; want %x", n, head, values, length, list[:len(list)-n])
 		}

@@ -34,11 +34,7 @@ func indirect(v reflect.Value) (size int) {
 	case reflect.Pointer, reflect.Interface:
 		return total(v.Elem())
 	case reflect.Struct:
-		for i := range v.NumField() {
-			if field := v.Field(i); field.CanInterface() {
-				size += indirect(field)
-			}
-		}
+		return structSize(v)
 	case reflect.Slice:
 		if v.Type().Elem().Kind() == reflect.Uint8 {
 			return v.Len()
@@ -48,6 +44,20 @@ func indirect(v reflect.Value) (size int) {
 		}
 	case reflect.Map:
 		return mapSize(v)
+	}
+	return size
+}
+
+func structSize(v reflect.Value) (size int) {
+	for i := range v.NumField() {
+		field := v.Field(i)
+		switch kind := field.Kind(); {
+		case kind <= reflect.Complex128, !field.CanInterface():
+		case kind == reflect.String: // like numbers, too common for a call of indirect
+			size += len(field.String())
+		default:
+			size += indirect(field)
+		}
 	}
 	return size
 }

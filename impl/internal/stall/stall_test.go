@@ -3,6 +3,7 @@ package stall
 import (
 	"errors"
 	"net"
+	"net/http"
 	"os"
 	"testing"
 	"testing/synctest"
@@ -47,6 +48,27 @@ func TestWriteKeepsItsUsersDeadline(t *testing.T) {
 		_ = c.SetWriteDeadline(deadline)
 		if _, err := c.Write([]byte("a")); err == nil || !time.Now().Equal(deadline) {
 			t.Errorf("Write() = %v, %v after its deadline; want a timeout at the deadline", err, time.Since(deadline))
+		}
+	})
+}
+
+// pipeResponse is the response of a stream whose client reads from the other end of a pipe.
+type pipeResponse struct {
+	http.ResponseWriter
+	net.Conn
+}
+
+func (p pipeResponse) Write(b []byte) (int, error) { return p.Conn.Write(b) }
+
+func TestHandlerEndsStalledStream(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, server := net.Pipe()
+		start := time.Now()
+		var err error
+		h := Handler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, err = w.Write([]byte("x")) }))
+		h.ServeHTTP(pipeResponse{Conn: server}, &http.Request{ProtoMajor: 2})
+		if took := time.Since(start); !errors.Is(err, os.ErrDeadlineExceeded) || took != timeout {
+			t.Errorf("Write() = %v after %v, want a timeout after %v", err, took, timeout)
 		}
 	})
 }

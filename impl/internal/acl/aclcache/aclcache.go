@@ -98,13 +98,16 @@ type Cache struct {
 
 	mu      sync.Mutex
 	entries *simplelru.LRU // secret to *entry
+	size    footprint      // of entries
 	flights map[string]*flight
 }
 
 // New returns an empty cache. The caller must close it.
 func New(config Config) *Cache {
 	c := &Cache{config: config, policies: newPolicyCache(), flights: map[string]*flight{}}
-	c.entries, _ = simplelru.NewLRU(capacity, nil) // fails only if the capacity is not positive
+	c.size.users = map[string]int{}
+	evicted := func(_, e any) { c.size.remove(e.(*entry).Identity) }
+	c.entries, _ = simplelru.NewLRU(capacity, evicted) // fails only if the capacity is not positive
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	return c
 }
@@ -206,10 +209,20 @@ func (c *Cache) fetch(secret string, f *flight) {
 	case err == nil:
 		// The TTL starts with the fetch: the token may have been revoked while the response traveled.
 		f.result = Result{Permissions: permissions, Identity: &id, Expires: f.started.Add(c.config.TTL)}
-		c.entries.Add(secret, &entry{Result: f.result})
+		c.store(secret, f.result)
 	case acl.IsNotFound(err):
 		c.entries.Remove(secret)
 	case cached && IsOutage(err):
 		old.(*entry).failed = time.Now()
+	}
+}
+
+// store replaces the entry of a secret, and evicts the least recently used ones to make room. The caller holds c.mu.
+func (c *Cache) store(secret string, r Result) {
+	c.size.add(r.Identity)
+	c.entries.Remove(secret) // Add does not report an entry that it replaces
+	c.entries.Add(secret, &entry{Result: r})
+	for c.size.bytes > maxBytes && c.entries.Len() > 1 {
+		c.entries.RemoveOldest()
 	}
 }

@@ -18,6 +18,7 @@ const policyCapacity = 4096
 type policyCache struct {
 	mu     sync.Mutex
 	latest *simplelru.LRU // policy ID to parsedPolicy
+	bytes  int            // of their texts
 }
 
 type parsedPolicy struct {
@@ -26,8 +27,10 @@ type parsedPolicy struct {
 }
 
 func newPolicyCache() *policyCache {
-	latest, _ := simplelru.NewLRU(policyCapacity, nil) // fails only if the capacity is not positive
-	return &policyCache{latest: latest}
+	c := new(policyCache)
+	evicted := func(_, p any) { c.bytes -= len(p.(parsedPolicy).text) }
+	c.latest, _ = simplelru.NewLRU(policyCapacity, evicted) // fails only if the capacity is not positive
+	return c
 }
 
 // parse returns the rules of p, and makes p.Rules refer to the shared copy of its text. It compares texts, since
@@ -38,7 +41,12 @@ func (c *policyCache) parse(p *api.ACLPolicy) (*acl.Rules, error) {
 	parsed, ok := found.(parsedPolicy)
 	if text := p.Rules; !ok || parsed.text != text {
 		parsed = parsedPolicy{text, sync.OnceValues(func() (*acl.Rules, error) { return acl.Parse(text) })}
+		c.latest.Remove(p.ID)
 		c.latest.Add(p.ID, parsed)
+		c.bytes += len(text)
+	}
+	for c.bytes > maxBytes {
+		c.latest.RemoveOldest()
 	}
 	c.mu.Unlock()
 	p.Rules = parsed.text
