@@ -143,17 +143,38 @@ func TestLongLockOutlastsBrokenConnections(t *testing.T) {
 	})
 }
 
-func TestIsolatedHolderIsTold(t *testing.T) {
-	withLockSite(t, 3, func(s *lockSite) {
-		s.restart(s.leader())
-		s.holder.labMachine.Cut()
-		const limit = 25 * time.Second // to notice the silence, to retry, and for the last attempt to connect
-		select {
-		case <-s.lost:
-		case <-time.After(limit):
-			s.Errorf("the channel of Lock() is open %v after the partition, want it closed", limit)
+// cutOffHolder partitions the holder and some servers from the others. The holder must learn that it has lost the lock
+// before the majority can pass it on.
+func (s *lockSite) cutOffHolder(with ...int) {
+	const limit = 20 * time.Second
+	minority := []string{s.holder.labMachine.Name()}
+	var majority []string
+	for i, a := range s.servers {
+		if name := s.machineOf[a].Name(); slices.Contains(with, i) {
+			minority = append(minority, name)
+		} else {
+			majority = append(majority, name)
 		}
-	})
+	}
+	s.lab.Net().Add(simnet.Block("partition", simnet.Between(minority, majority)))
+	select {
+	case <-s.lost:
+	case <-time.After(limit):
+		s.Errorf("the channel of Lock() is open %v after %v were cut off, want it closed", limit, minority)
+	}
+}
+
+func TestIsolatedHolderIsTold(t *testing.T) {
+	withLockSite(t, 3, func(s *lockSite) { s.cutOffHolder() })
+}
+
+func TestLongHolderInMinorityIsTold(t *testing.T) {
+	testenv.Long(t)
+	for i := range 5 { // the leader, the holder's server, and others
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			withLockSite(t, 5, func(s *lockSite) { s.cutOffHolder(i, (i+1)%5) })
+		})
+	}
 }
 
 func TestLeaderStopsWithoutSuccessor(t *testing.T) {

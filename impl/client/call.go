@@ -33,7 +33,7 @@ func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
 	var retries request.Retries
 	for {
 		start := time.Now()
-		err := k.send(ctx, c)
+		err := k.send(ctx, c, retries.Deadline())
 		if !c.Retryable(err) {
 			return err
 		}
@@ -52,8 +52,8 @@ func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
 	}
 }
 
-// send sends a request to the current server.
-func (k *Client) send(ctx context.Context, c *request.Call) error {
+// send sends a request to the current server. A blocking query must have a connection by connectBy, unless that is zero.
+func (k *Client) send(ctx context.Context, c *request.Call, connectBy time.Time) error {
 	timeout := k.config.RPC.Timeout
 	if c.Kind != request.Write {
 		if timeout <= 0 || timeout > readTimeout {
@@ -72,7 +72,13 @@ func (k *Client) send(ctx context.Context, c *request.Call) error {
 		defer cancel()
 	}
 	k.requests.Inc()
-	err := k.rpc.Invoke(attemptCtx, address, c.Name, c.Request, c.Response)
+	var err error
+	if c.Blocks() && !connectBy.IsZero() {
+		err = k.rpc.AwaitDial(attemptCtx, address, connectBy)
+	}
+	if err == nil {
+		err = k.rpc.Invoke(attemptCtx, address, c.Name, c.Request, c.Response)
+	}
 	if err == nil {
 		k.cluster.contact.Store(new(time.Now()))
 	}

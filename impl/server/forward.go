@@ -40,7 +40,9 @@ func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 			return err
 		}
 		retries.Failed(c.Call, err, time.Since(start))
-		if fault.Of(err) == fault.NotLeader {
+		// After another error a client agent would begin its own retries, and the holder of a lock be told too late.
+		needsLeader := c.Blocks() && !c.Query.AllowStale
+		if fault.Of(err) == fault.NotLeader || needsLeader {
 			err = fault.New(fault.NoLeader, fault.TextNoLeader)
 		}
 		if retries.Remaining() < holdTimeout/2 && s.awaitsElection(ctx, c) {

@@ -15,6 +15,10 @@ const (
 	minPause = 10 * time.Millisecond
 	maxPause = HoldTimeout / 32
 
+	// afterSilence is what remains of HoldTimeout for a blocking query whose server fell silent. Noticing that takes up
+	// to 15 s, and the holder of a lock must have its error before gossip (5 s or more) and the default lock-delay (15 s)
+	// pass the lock on. It is enough to get past one more server that does not accept connections.
+	afterSilence = 4 * time.Second
 	// minBlocked is how long an interrupted query must have lasted to count as served.
 	minBlocked = time.Second
 	// maxUndetected exceeds the time that it takes to notice a silent server, or for a server to give up on a leader.
@@ -42,6 +46,9 @@ type Retries struct {
 // Restart allows retries for HoldTimeout from now.
 func (r *Retries) Restart() { r.deadline = time.Now().Add(HoldTimeout) }
 
+// Deadline returns the end of the time for retries, which is zero before the first failure or Restart.
+func (r *Retries) Deadline() time.Time { return r.deadline }
+
 // Remaining returns the time left for retries.
 func (r *Retries) Remaining() time.Duration { return time.Until(r.deadline) }
 
@@ -50,10 +57,18 @@ func (r *Retries) Failed(c *Call, err error, took time.Duration) {
 	first := r.pause == 0
 	newOutage := first || WasServed(err, took)
 	if r.deadline.IsZero() || c.Blocks() && newOutage {
-		r.Restart()
+		r.deadline = time.Now().Add(retryTime(c, err, took))
 		r.pause = 0
 	}
 	r.pause = min(max(2*r.pause, minPause), maxPause)
+}
+
+// retryTime returns the time for retries after the first failure of an outage.
+func retryTime(c *Call, err error, took time.Duration) time.Duration {
+	if !c.Blocks() || fault.IsInterrupted(err) {
+		return HoldTimeout
+	}
+	return max(HoldTimeout-took, afterSilence) // the outage may have begun at any time during the attempt
 }
 
 // Pause returns the time to wait after a failure, and reports whether another attempt may follow.
