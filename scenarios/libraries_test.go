@@ -11,6 +11,9 @@ import (
 )
 
 // TestLibraryPatchesPreserveFingerprints compares runs with the patched and with the released gossip libraries.
+//
+// The compiler seeds maps on the stack without maps_rand. So the agent's callbacks for the duplicate messages that the
+// patches skip, such as NotifyAlive, must not create one.
 func TestLibraryPatchesPreserveFingerprints(t *testing.T) {
 	if os.Getenv("TRIBUNE_LIBRARIES") == "" {
 		t.Skip("builds simctl twice; run make libraries")

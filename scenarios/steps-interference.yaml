@@ -11,6 +11,8 @@ steps:
   - {http: GET /v1/catalog/service/consul, at: all}
   - {http: 'PUT /v1/kv/model/a?cas=0', at: follower, cut: response}
   - {http: 'PUT /v1/kv/model/b?cas=0&dc=dc1', at: dc2-s1, cut: response}
+  - {http: 'PUT /v1/kv/model/c?cas=0', at: a1, cut: leader-response}
+  - {http: 'PUT /v1/kv/model/d?cas=0&dc=dc1', at: dc2-s1, cut: leader-response}
   - {http: PUT /v1/acl/role, body: '{"Name": "ops"}', save: role}
   - {do: rotate-key, interrupt: a1}
   - {http: 'PUT /v1/acl/role/{{role.ID}}', body: '{"Name": "operators"}'}

@@ -25,13 +25,41 @@ func availabilityMutants() []Mutant {
 			"followers learn of a commit only with raft's next message",
 			"consensus/prompt.go", "t.scheduleNotice(id, target, args)", "",
 		},
+		{
+			"query-retried-once", "forwarding", "audit-outages.yaml",
+			"a blocking query fails when its connection breaks for the second time",
+			"internal/request/retries.go", "first || WasServed(err, took)", "first",
+		},
+		{
+			"holder-told-late", "forwarding", "audit-outages.yaml",
+			"an agent that is cut off retries a blocking query until the lock that it watches may have a new holder",
+			"internal/request/retries.go", "max(HoldTimeout-took, afterSilence)", "HoldTimeout",
+		},
+		{
+			"stalled-reader-stays", "blocking queries", "audit-large-values.yaml",
+			"a response stays in memory for as long as its client does not read it",
+			"internal/stall/stall.go", "if c.hasDeadline.Load() {", "if true {",
+		},
 	})
-	escaped := escaping("a blocking query may fail during any fault; only the agent's own tests forbid that here", edit{
-		"query-retried-once", "forwarding", "site-rolling-restart.yaml",
-		"a blocking query fails when a second server stops under it",
-		"internal/request/retries.go", "first || WasServed(err, took)", "first",
+	return append(caught, followerNeverCatchesUp(), retryMergesResponses())
+}
+
+// followerNeverCatchesUp is a bug of release 0.3.0.
+func followerNeverCatchesUp() Mutant {
+	parts := fromEdits([]edit{
+		{
+			"follower-never-catches-up", "raft", "audit-large-values.yaml",
+			"raft's batches of large entries time out on a slow link, again and again",
+			"consensus/pacing.go", "size > maxMessage && i > 0", "false",
+		},
+		{
+			name: "fixed-deadline", bug: "a message has 10 s, however large it is",
+			file: "consensus/pacing.go", old: "return &pacedConn{Conn: c, timeout: ioTimeout}, nil", new: "return c, nil",
+		},
 	})
-	return slices.Concat(caught, escaped, []Mutant{retryMergesResponses()})
+	m := parts[0]
+	m.Patches = slices.Concat(m.Patches, parts[1].Patches)
+	return m
 }
 
 // retryMergesResponses is a bug that a storm found in the agent. It needs a response that is cut short, so its servers

@@ -30,13 +30,14 @@ func (s *storm) audits(clock string, names ...string) {
 func agentAudits(s *storm) {
 	s.nodes(1, 1)
 	s.audits("a1", "registrations", "event-filters", spec.AuditAgentPermissions, spec.AuditEqualQueries, "anti-entropy",
-		"force-leave")
+		"outages", "force-leave")
 }
 
 func leaderAudits(s *storm) {
 	s.nodes(3, 0)
 	s.Agent.SnapshotThreshold, s.Agent.TrailingLogs = s.count(25, 40), 20
-	s.audits(all, "connections", "sessions", "members", "absent-nodes", spec.AuditExternalServices, "compaction")
+	s.audits(all, "connections", "sessions", "members", "absent-nodes", spec.AuditExternalServices, "compaction",
+		"large-values")
 }
 
 func restoreAudits(s *storm) {

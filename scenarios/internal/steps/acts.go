@@ -325,7 +325,14 @@ func (d *Driver) WithCut(s spec.Step, take func() error) error {
 	case "":
 		return take()
 	case Lost:
-		return d.withLostResponse(d.Resolve(s.At), take)
+		agent := d.Resolve(s.At)
+		servers := slices.DeleteFunc(slices.Clone(d.Plan.ServerNames()), func(name string) bool { return name == agent })
+		return d.withLostResponse(servers, simnet.OneWay(servers, []string{agent}), take)
+	case LostAtLeader:
+		// The leader replicates over connections that it has opened, so it still commits the request.
+		leader := d.Resolve(Leader)
+		responses := func(p *simnet.Packet) bool { return p.From == leader && p.FromPort == ServerPort }
+		return d.withLostResponse([]string{leader}, responses, take)
 	}
 	start := d.World.Now()
 	d.cut(d.Resolve(s.Cut))
@@ -338,10 +345,9 @@ func (d *Driver) WithCut(s spec.Step, take func() error) error {
 	return d.AwaitReady()
 }
 
-// withLostResponse calls take while an agent can send to the first datacenter's servers, but hears nothing from them.
-func (d *Driver) withLostResponse(agent string, take func() error) error {
-	servers := slices.DeleteFunc(slices.Clone(d.Plan.ServerNames()), func(name string) bool { return name == agent })
-	heal := d.World.Net().Add(simnet.Block("lost response", simnet.OneWay(servers, []string{agent})))
+// withLostResponse calls take while some packets of the given servers are lost.
+func (d *Driver) withLostResponse(servers []string, lost simnet.Match, take func() error) error {
+	heal := d.World.Net().Add(simnet.Block("lost response", lost))
 	d.World.After(Downtime, func() {
 		heal()
 		for _, name := range servers {

@@ -35,7 +35,15 @@ const (
 	Servers  = "servers"  // for acts: those of all datacenters
 	All      = "all"      // for reads: every agent, in every way
 	Lost     = "response" // for Cut: the servers' response to the agent that forwards the request
+	// LostAtLeader, for Cut, is the leader's response, however many agents have forwarded the request.
+	LostAtLeader = "leader-response"
 )
+
+// ServerPort is the port of raft and RPC.
+const ServerPort = 8300
+
+// LosesResponse reports whether a step's response is lost on one of its hops.
+func LosesResponse(s spec.Step) bool { return s.Cut == Lost || s.Cut == LostAtLeader }
 
 // NoToken is the Step.Token of a request without one. The default is the management token.
 const NoToken = "none"

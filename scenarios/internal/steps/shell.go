@@ -34,9 +34,12 @@ func Describe(s spec.Step) string {
 	add("with the token %s", s.Token)
 	add("with the header %#q", s.Header)
 	add("with restarts of %s", s.Interrupt)
-	if s.Cut == Lost {
-		add("with a lost %s", s.Cut)
-	} else {
+	switch s.Cut {
+	case Lost:
+		words = append(words, "with a lost response")
+	case LostAtLeader:
+		words = append(words, "with a lost response of the leader")
+	default:
 		add("with %s cut off", s.Cut)
 	}
 	add("with %s:", s.File)

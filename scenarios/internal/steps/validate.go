@@ -127,7 +127,7 @@ func validateIn(scenario *spec.Scenario, s spec.Step) error {
 	} else if LineOf(s).IsRead() {
 		targets = append(targets, All)
 	}
-	needsFollower := s.Do == Transfer || s.Cut == Follower || s.Cut == Lost && s.At == Follower
+	needsFollower := s.Do == Transfer || s.Cut == Follower || LosesResponse(s) && s.At == Follower
 	forwards := s.At == Follower || slices.Contains(clients, s.At) || spec.DatacenterOf(s.At) > 0
 	switch {
 	case needsFollower && scenario.Topology.Servers < 3:
@@ -136,14 +136,15 @@ func validateIn(scenario *spec.Scenario, s spec.Step) error {
 		return fmt.Errorf("%s needs stepwise: {acls: true}", s.Do)
 	case s.Do == Upgrade && !scenario.Upgrades():
 		return errors.New("upgrade needs an earlier release, such as upgrade: {from: v0.2.0}")
-	case s.Cut == Lost && !forwards:
-		return errors.New("cut: response needs a request at a client agent, at follower or in another datacenter, such as at: a1")
+	case LosesResponse(s) && !forwards:
+		return fmt.Errorf("cut: %s needs a request at a client agent, at follower or in another datacenter, such as at: a1", s.Cut)
 	case hasModels && (s.Do == Stop || s.Do == Cut):
 		return fmt.Errorf("the models need all agents after each step, so they cannot be combined with do: %s", s.Do)
 	case hasModels && s.Do == Jump && s.At != Servers && !slices.Contains(clients, s.At):
 		return errors.New("the models need equal clocks on all servers: write at: servers")
 	}
-	return cmp.Or(oneOf("at", cmp.Or(s.At, Leader), targets), oneOf("cut", cmp.Or(s.Cut, Lost), append(agents, Lost)),
+	return cmp.Or(oneOf("at", cmp.Or(s.At, Leader), targets),
+		oneOf("cut", cmp.Or(s.Cut, Lost), append(agents, Lost, LostAtLeader)),
 		oneOf("interrupt", cmp.Or(s.Interrupt, Leader), append(agents, Servers)))
 }
 

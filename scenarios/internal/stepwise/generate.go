@@ -433,8 +433,8 @@ func (g *generator) cut() step {
 	return s
 }
 
-// loseResponse generates a request, mostly a write, whose response is lost on its way back to a client agent, a
-// follower or another datacenter.
+// loseResponse generates a request, mostly a write, whose response is lost on one hop of its way back to a
+// client agent, a follower or another datacenter.
 func (g *generator) loseResponse() step {
 	for g.api.Follow(g.servers.Sequence); ; {
 		r := g.api.Next()
@@ -447,10 +447,10 @@ func (g *generator) loseResponse() step {
 		switch others := g.Plan.RemoteServers(); {
 		case mayBeRemote && len(others) > 0 && !g.oneIn(4):
 			s = stepOf(remote, pick(g, others...))
-		case len(g.Plan.ServerNames()) >= 3 && !g.oneIn(4):
+		case len(g.Plan.ServerNames()) >= 3 && g.oneIn(2):
 			s.At = steps.Follower
 		}
-		s.Cut = steps.Lost
+		s.Cut = pick(g, steps.Lost, steps.LostAtLeader)
 		return s
 	}
 }

@@ -139,7 +139,7 @@ func (r *Run) send(s step) (_ steps.Response, modelled bool, _ error) {
 	}
 	op, before := apimodel.Op{Request: *s.request, Call: r.World.Now()}, m.Index()
 	isRetried := line.IsRead() && spec.DatacenterOf(s.At) == 0
-	op.Disturbed = s.Cut == steps.Lost && !isRetried
+	op.Disturbed = steps.LosesResponse(s.Step) && !isRetried
 	response := r.Send(s.Step)
 	if op.Return = r.World.Now(); response.Status == 0 {
 		return response, true, mismatch.Got("%v", response).Want("a response")

@@ -167,7 +167,7 @@ func (r *Run) firstAgent(at string) string {
 func (r *Run) takeAndCheck(next step) error {
 	s := next.Step
 	return r.checkNeutral(s, func() error {
-		if s.Cut == steps.Lost { // a follower cannot catch up during the fault
+		if steps.LosesResponse(s) { // a follower cannot catch up during the fault
 			if err := r.settle(); err != nil {
 				return err
 			}

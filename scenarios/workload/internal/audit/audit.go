@@ -2,8 +2,8 @@
 //
 //   - audit.go: the list of audits, and the workload that runs them; auditor.go: their client.
 //   - files.go: the audits that are lists of steps, in the YAML files. A new one should be such a list.
-//   - registrations.go, events.go, leader.go, expiry.go, servers.go, watchers.go: those that look into raft's log, at disks
-//     or at sockets, that race requests, or that depend on the size of the cluster.
+//   - the other files: those that look into raft's log, at disks or at sockets, that race requests, that disturb single
+//     links, or that depend on the size of the cluster.
 package audit
 
 import (
@@ -61,7 +61,7 @@ func All() []Audit {
 	all := []Audit{
 		registrationsAudit, antiEntropyAudit, agentPermissionsAudit, eventFiltersAudit, forceLeaveAudit, membersAudit,
 		absentNodesAudit, sessionsAudit, tombstonesAudit, externalServicesAudit, compactionAudit, graceAudit,
-		restoredLocksAudit, translationAudit, connectionsAudit, equalQueriesAudit,
+		restoredLocksAudit, translationAudit, connectionsAudit, equalQueriesAudit, outagesAudit, largeValuesAudit,
 	}
 	for i := range all {
 		all[i].Takes = all[i].MaxDuration

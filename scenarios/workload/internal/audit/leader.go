@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/fsm"
+	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/workload/internal/base"
 )
 
@@ -25,7 +26,7 @@ func auditMembers(a *auditor) {
 	entries := map[string]api.AgentService{}
 	for _, name := range servers {
 		entries[name] = a.catalogServices(name)[id]
-		a.equal("port of the service consul on "+name, entries[name].Port, serverPort)
+		a.equal("port of the service consul on "+name, entries[name].Port, steps.ServerPort)
 	}
 	start := a.World.Now()
 	change := func(verb api.ServiceOp, node string, edit func(*api.AgentService)) expectation {
@@ -34,7 +35,7 @@ func auditMembers(a *auditor) {
 		a.put("s1", "/v1/txn", api.TxnOps{{Service: &api.ServiceTxnOp{Verb: verb, Node: node, Service: s}}})
 		return expectation{"the leader repaired the service consul on " + node, 0, resyncLimit, func() bool {
 			got := a.catalogServices(node)[id]
-			return got.Port == serverPort && maps.Equal(got.Meta, entries[node].Meta)
+			return got.Port == steps.ServerPort && maps.Equal(got.Meta, entries[node].Meta)
 		}}
 	}
 	a.await(start,

@@ -9,11 +9,10 @@ import (
 	"slices"
 	"time"
 
+	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"
 	"tribune/sim"
 )
-
-const serverPort = 8300
 
 var compactionAudit = Audit{
 	Name: "compaction", MaxDuration: 90 * time.Second, run: auditCompaction,
@@ -90,7 +89,7 @@ func auditConnections(a *auditor) {
 		for range 2 { // closed connections must not count
 			var conns []net.Conn
 			for range limit + 1 {
-				c, err := a.node.Host().Network().Dial(context.Background(), "tcp", fmt.Sprint("s1:", serverPort))
+				c, err := a.node.Host().Network().Dial(context.Background(), "tcp", fmt.Sprint("s1:", steps.ServerPort))
 				if err != nil {
 					a.failf("connect to the server port: %v", err)
 					break
