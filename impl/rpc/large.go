@@ -60,13 +60,13 @@ type outbox struct {
 	unsent memory.Limit
 }
 
-func newOutbox(codec msgpack) outbox {
+func newOutbox(codec msgpack) *outbox {
 	slots := max(minSlots, runtime.GOMAXPROCS(0))
-	return outbox{codec, memory.NewLimit(slots), memory.NewLimit(maxUnsent)}
+	return &outbox{codec, memory.NewLimit(slots), memory.NewLimit(maxUnsent)}
 }
 
 // prepare returns the message for gRPC: the response itself if it is tiny, or else its encoding as a mem.Buffer.
-func (o outbox) prepare(ctx context.Context, response rowCounter) (message any, err error) {
+func (o *outbox) prepare(ctx context.Context, response rowCounter) (message any, err error) {
 	manyRows := response.Rows() > largeResponseRows
 	freeSlot, err := o.takeSlot(ctx, manyRows)
 	if err != nil {
@@ -96,7 +96,7 @@ func (o outbox) prepare(ctx context.Context, response rowCounter) (message any, 
 	return mem.NewBuffer(&b, releaseFunc(release)), nil
 }
 
-func (o outbox) takeSlot(ctx context.Context, needed bool) (release func(), err error) {
+func (o *outbox) takeSlot(ctx context.Context, needed bool) (release func(), err error) {
 	if !needed {
 		return func() {}, nil
 	}
@@ -108,7 +108,7 @@ func (o outbox) takeSlot(ctx context.Context, needed bool) (release func(), err 
 }
 
 // reserve makes room for a response until release is called, or the connection of ctx closes.
-func (o outbox) reserve(ctx context.Context, size int) (release func(), err error) {
+func (o *outbox) reserve(ctx context.Context, size int) (release func(), err error) {
 	caller, _ := peer.FromContext(ctx)
 	conn := caller.AuthInfo.(acceptedConn).owned.outbox
 	limit := conn.other

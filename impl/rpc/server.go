@@ -84,7 +84,7 @@ func Handle[Request, Response any](name string, f func(context.Context, Request)
 type Server struct {
 	grpc    *grpc.Server
 	intake  memory.Intake
-	outbox  outbox
+	outbox  *outbox
 	relayed *memory.Budget // responses of other servers that wait for room in the outbox
 	wg      sync.WaitGroup
 }
