@@ -38,7 +38,7 @@ type compareOptions struct {
 }
 
 func (o *compareOptions) define(f *flag.FlagSet) {
-	o.common.define(f, "`N` cases at most in each search")
+	o.common.define(f, defaultBound, "`N` cases at most in each search")
 	f.BoolVar(&o.plain, "plain", false, "measure the search that generates every case from scratch")
 	f.BoolVar(&o.guided, "guided", false, "measure the guided search")
 	f.IntVar(&o.starts, "starts", 3, "`N` independent searches of each kind")

@@ -32,7 +32,7 @@ type findOptions struct {
 }
 
 func (o *findOptions) define(f *flag.FlagSet) {
-	o.common.define(f, "`N` storms at most for each mutant, the most promising first")
+	o.common.define(f, maxStorms, "`N` storms at most for each mutant, the most promising first")
 	o.rates.define(f, "of measurements", "the score")
 	f.IntVar(&o.storms, "storms", 60, "`N` storms, from seed 1 on")
 	resultsVar(f, &o.results)
@@ -142,5 +142,9 @@ func (o findOptions) score(ctx context.Context, out *scorePrinter, m *scoring.Me
 
 // command returns the command line that repeats the measurement.
 func (o findOptions) command() string {
-	return fmt.Sprintf("simctl mutants find -storms %d -bound %d", o.storms, o.bound) + o.dirOption()
+	line := fmt.Sprintf("simctl mutants find -storms %d", o.storms)
+	if o.bound < o.storms {
+		line += fmt.Sprintf(" -bound %d", o.bound)
+	}
+	return line + o.dirOption()
 }

@@ -45,7 +45,7 @@ const maxStorms = 10_000
 
 func (o *generateOptions) define(f *flag.FlagSet) {
 	o.flags = f
-	o.common.define(f, "`N` runs at most for each mutant")
+	o.common.define(f, defaultBound, "`N` runs at most for each mutant")
 	o.rates.define(f, "of measurements", "the score")
 	f.BoolVar(&o.list, "list", false, "only print the mutants' diffs")
 	f.IntVar(&o.sample, "sample", 200, "`N` mutants in the sample")

@@ -112,11 +112,13 @@ type common struct {
 	bound    int
 }
 
-// define defines the options; bound describes -bound, whose unit depends on the command.
-func (o *common) define(f *flag.FlagSet, bound string) {
+const defaultBound = 40
+
+// define defines the options. The default and the description of -bound depend on the command.
+func (o *common) define(f *flag.FlagSet, bound int, aboutBound string) {
 	f.StringVar(&o.dir, "scenarios", cmdline.ScenarioDir, "`DIR` of the scenario files")
 	cmdline.ParallelVar(f, &o.parallel)
-	f.IntVar(&o.bound, "bound", 40, bound)
+	f.IntVar(&o.bound, "bound", bound, aboutBound)
 }
 
 func (o common) check() error {

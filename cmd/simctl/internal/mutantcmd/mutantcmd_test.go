@@ -2,6 +2,7 @@ package mutantcmd
 
 import (
 	"errors"
+	"flag"
 	"io"
 	"strings"
 	"testing"
@@ -116,6 +117,24 @@ func TestListOfNamedMutants(t *testing.T) {
 			if !strings.Contains(text, "\n| `"+name+"` |") {
 				t.Errorf("simctl mutants list %q printed:\n%s\nwant a row for %s", c.names, text, name)
 			}
+		}
+	}
+}
+
+func TestFindTriesEveryStormByDefault(t *testing.T) {
+	for line, want := range map[string]string{
+		"":            "simctl mutants find -storms 60",
+		"-storms 500": "simctl mutants find -storms 500",
+		"-bound 8":    "simctl mutants find -storms 60 -bound 8",
+	} {
+		var o findOptions
+		flags := flag.NewFlagSet("find", flag.ContinueOnError)
+		o.define(flags)
+		if err := flags.Parse(strings.Fields(line)); err != nil {
+			t.Fatal(err)
+		}
+		if got := o.command(); got != want {
+			t.Errorf("command() with the options %q = %q, want %q", line, got, want)
 		}
 	}
 }

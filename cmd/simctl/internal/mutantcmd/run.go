@@ -62,7 +62,7 @@ type suiteOptions struct {
 }
 
 func (o *suiteOptions) define(f *flag.FlagSet) {
-	o.common.define(f, "`N` storms at most for -plain, and as many for -guided")
+	o.common.define(f, defaultBound, "`N` storms at most for -plain, and as many for -guided")
 	f.BoolVar(&o.plain, "plain", false, "also try randomly generated storms")
 	f.BoolVar(&o.guided, "guided", false, "also try a guided exploration of storms")
 }

@@ -42,7 +42,7 @@ type scorePrinter struct {
 // newScorePrinter prints the heading, and sets m.Ran to update the progress line. kind is "written" or "generated".
 func newScorePrinter(c *console, m *scoring.Measurement, kind string, runs int, wanted []mutate.Mutant) *scorePrinter {
 	p := &scorePrinter{console: c, line: progress.New(c.err), wanted: wanted,
-		maxRuns: m.MaxRuns, unit: "runs without a mutant", total: runs}
+		maxRuns: min(m.MaxRuns, runs), unit: "runs without a mutant", total: runs}
 	for _, m := range wanted {
 		p.nameWidth = max(p.nameWidth, len(m.Name))
 	}
