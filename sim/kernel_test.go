@@ -206,7 +206,7 @@ func withOption(level, name, value int) func(_, _ string, c syscall.RawConn) err
 // halfOpen tests how long a read blocks after the peer has lost power, with several keepalive and timeout
 // settings.
 func halfOpen(s *fixture) {
-	const never = 24 * time.Hour
+	const never = 3 * time.Hour // longer than the longest timeout
 	userTimeout := withOption(unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, 20_000)
 	for i, c := range []struct {
 		name   string

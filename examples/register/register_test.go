@@ -3,6 +3,7 @@ package register_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"tribune/examples/register"
 	"tribune/harness"
@@ -23,6 +24,8 @@ func systems() harness.Systems {
 		Workload: harness.HTTP{Port: 7000, Get: "GET /value", Put: "PUT /value?v={value}", Field: "Value"},
 		Keys:     []string{"value"},
 		Faults:   nemesis.Mix{Kinds: []string{"partition", "pause", "slow-link"}},
+		Duration: 12 * time.Second,
+		Settle:   2 * time.Second,
 	}}
 }
 

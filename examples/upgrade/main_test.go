@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"tribune/harness"
+	"tribune/internal/testenv"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 )
@@ -25,7 +26,8 @@ func systems() harness.Systems {
 	return harness.Systems{"renamed": store(), "compatible": store("COMPATIBLE=1")}
 }
 
-func TestSearchFindsLostWrites(t *testing.T) {
+func TestLongSearchFindsLostWrites(t *testing.T) {
+	testenv.Long(t)
 	f, err := systems().Find(t.Context(), "renamed", harness.Search{Logf: t.Logf})
 	if err != nil || f == nil {
 		t.Fatalf("Find(renamed) = %v, %v; want a case that loses a write", f, err)

@@ -32,12 +32,14 @@ func TestMain(m *testing.M) {
 			canary.World(out, func(w *sim.World) map[string][]string { return canary.Plant(w, canaries(w)) })
 		},
 	})
-	testenv.ExitIfShort()
-	launch.Ensure("tribune/scenarios/cluster", true)
+	if testenv.IsLong() { // only the canaries need this build
+		launch.Ensure("tribune/scenarios/cluster", true)
+	}
 	os.Exit(m.Run())
 }
 
-func TestEachInvariantRejectsItsCanary(t *testing.T) {
+func TestLongEachInvariantRejectsItsCanary(t *testing.T) {
+	testenv.Long(t)
 	found, err := canary.Result[map[string][]string](t.Context(), "canaries")
 	if err != nil {
 		t.Fatal(err)

@@ -33,8 +33,9 @@ func TestMain(m *testing.M) {
 		"usage":               func(_ []byte, out io.Writer) { canary.World(out, usageOfAll) },
 		"usage with restores": func(_ []byte, out io.Writer) { canary.World(out, usageWithRestores) },
 	})
-	testenv.ExitIfShort()
-	launch.Ensure("tribune/scenarios/workload", true)
+	if testenv.IsLong() { // only the canaries need this build
+		launch.Ensure("tribune/scenarios/workload", true)
+	}
 	os.Exit(m.Run())
 }
 
@@ -85,7 +86,8 @@ func newRun(c cluster.Cluster) *run {
 
 func (r *run) client() *base.Client { return r.NewPlainClient(nil, "c1") }
 
-func TestEachInvariantRejectsItsCanary(t *testing.T) {
+func TestLongEachInvariantRejectsItsCanary(t *testing.T) {
+	testenv.Long(t)
 	found, err := canary.Result[map[string][]string](t.Context(), "canaries")
 	if err != nil {
 		t.Fatal(err)
@@ -111,7 +113,8 @@ func TestEachInvariantRejectsItsCanary(t *testing.T) {
 	}
 }
 
-func TestInvariantsAcceptCorrectBehaviour(t *testing.T) {
+func TestLongInvariantsAcceptCorrectBehaviour(t *testing.T) {
+	testenv.Long(t)
 	found, err := canary.Result[map[string][]string](t.Context(), "controls")
 	if err != nil {
 		t.Fatal(err)

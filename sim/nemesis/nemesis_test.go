@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/testenv"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )
@@ -315,8 +316,14 @@ func effectCases() map[string]testCase {
 	}
 }
 
-// TestInjection runs each test case twice with each seed: its check must pass, and the fingerprints must be equal.
 func TestInjection(t *testing.T) {
+	for name := range testCases() {
+		t.Run(name, func(t *testing.T) { runCase(t, name, 0) })
+	}
+}
+
+func TestLongInjectionIsDeterministic(t *testing.T) {
+	testenv.Long(t)
 	for name := range testCases() {
 		t.Run(name, func(t *testing.T) {
 			for seed := range uint64(2) {
@@ -328,7 +335,8 @@ func TestInjection(t *testing.T) {
 	}
 }
 
-func TestObserversDoNotChangeRun(t *testing.T) {
+func TestLongObserversDoNotChangeRun(t *testing.T) {
+	testenv.Long(t)
 	for seed := range uint64(3) {
 		want := runCase(t, "observes a disk", seed)
 		for _, other := range []string{"observes all log lines", "observes some log lines"} {

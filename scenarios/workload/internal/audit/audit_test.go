@@ -21,8 +21,9 @@ func TestMain(m *testing.M) {
 	launch.ChildMain(map[string]launch.Main{
 		"canaries": plant(canaries()),
 	})
-	testenv.ExitIfShort()
-	launch.Ensure("tribune/scenarios/workload/internal/audit", true)
+	if testenv.IsLong() { // only the canaries need this build
+		launch.Ensure("tribune/scenarios/workload/internal/audit", true)
+	}
 	os.Exit(m.Run())
 }
 
@@ -40,7 +41,8 @@ func plant(cases map[string]func(*base.Env)) launch.Main {
 	}
 }
 
-func TestEachInvariantRejectsItsCanary(t *testing.T) {
+func TestLongEachInvariantRejectsItsCanary(t *testing.T) {
+	testenv.Long(t)
 	found, err := canary.Result[map[string][]string](t.Context(), "canaries")
 	if err != nil {
 		t.Fatal(err)

@@ -21,8 +21,9 @@ import (
 // TestMain rebuilds the test binary with the deterministic runtime.
 func TestMain(m *testing.M) {
 	launch.ChildMain(map[string]launch.Main{"canaries": plant(canaries()), "controls": plant(controls())})
-	testenv.ExitIfShort()
-	launch.Ensure("tribune/scenarios/workload/internal/logins", true)
+	if testenv.IsLong() { // only the canaries need this build
+		launch.Ensure("tribune/scenarios/workload/internal/logins", true)
+	}
 	os.Exit(m.Run())
 }
 
@@ -40,7 +41,8 @@ func plant(cases map[string]func(*client)) launch.Main {
 	}
 }
 
-func TestEachInvariantRejectsItsCanary(t *testing.T) {
+func TestLongEachInvariantRejectsItsCanary(t *testing.T) {
+	testenv.Long(t)
 	found, err := canary.Result[map[string][]string](t.Context(), "canaries")
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +56,8 @@ func TestEachInvariantRejectsItsCanary(t *testing.T) {
 	}
 }
 
-func TestInvariantsAcceptCorrectBehaviour(t *testing.T) {
+func TestLongInvariantsAcceptCorrectBehaviour(t *testing.T) {
+	testenv.Long(t)
 	found, err := canary.Result[map[string][]string](t.Context(), "controls")
 	if err != nil || len(found) != len(controls()) {
 		t.Fatalf("Result(controls) = %v, %v; want an entry for each control", found, err)

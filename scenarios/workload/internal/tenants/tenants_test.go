@@ -26,8 +26,9 @@ func TestMain(m *testing.M) {
 		"canaries": plant(canaries()),
 		"controls": plant(controls()),
 	})
-	testenv.ExitIfShort()
-	launch.Ensure("tribune/scenarios/workload/internal/tenants", true)
+	if testenv.IsLong() { // only the canaries need this build
+		launch.Ensure("tribune/scenarios/workload/internal/tenants", true)
+	}
 	os.Exit(m.Run())
 }
 
@@ -45,7 +46,8 @@ func plant(cases map[string]func(*base.Env)) launch.Main {
 	}
 }
 
-func TestEachInvariantRejectsItsCanary(t *testing.T) {
+func TestLongEachInvariantRejectsItsCanary(t *testing.T) {
+	testenv.Long(t)
 	found, err := canary.Result[map[string][]string](t.Context(), "canaries")
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +66,8 @@ func TestEachInvariantRejectsItsCanary(t *testing.T) {
 	}
 }
 
-func TestInvariantsAcceptCorrectBehaviour(t *testing.T) {
+func TestLongInvariantsAcceptCorrectBehaviour(t *testing.T) {
+	testenv.Long(t)
 	found, err := canary.Result[map[string][]string](t.Context(), "controls")
 	if err != nil || len(found) != len(controls()) {
 		t.Fatalf("Result(controls) = %v, %v; want an entry for each control", found, err)
