@@ -12,9 +12,13 @@ import (
 )
 
 const (
-	// noticeDelay is how long a notice of a commit waits for further entries, which make it unnecessary. So a busy
-	// leader sends no notices.
+	// noticeDelay is how long a notice of a commit waits for further entries, which make it unnecessary.
 	noticeDelay = time.Millisecond
+	// A leader is busy if it has appended busyEntries within busyPeriod. Its notices wait for busyNoticeDelay, since they
+	// would otherwise fill the gaps between its batches, at the cost of throughput.
+	busyEntries     = 32
+	busyPeriod      = 100 * time.Millisecond
+	busyNoticeDelay = 10 * time.Millisecond
 	// noticeTimeout is how long a notice waits for its commit. By then raft sends a message of its own.
 	noticeTimeout = 100 * time.Millisecond
 	// redialInterval is the pause between attempts to reach a follower that refuses connections.
@@ -40,6 +44,20 @@ type promptTransport struct {
 type notice struct {
 	target  raft.ServerAddress
 	request raft.AppendEntriesRequest
+}
+
+// delay returns how long n waits for further entries.
+func (n *notice) delay(log *logCache) time.Duration {
+	index := n.request.LeaderCommitIndex
+	if index <= busyEntries {
+		return noticeDelay
+	}
+	earlier := log.find(index - busyEntries)
+	isOwn := earlier != nil && earlier.Term == n.request.Term // so its time is from this server's clock
+	if isOwn && time.Since(earlier.AppendedAt) < busyPeriod {
+		return busyNoticeDelay
+	}
+	return noticeDelay
 }
 
 func newPromptTransport(t splittingTransport) *promptTransport {
@@ -113,7 +131,7 @@ func (t *promptTransport) scheduleNotice(id raft.ServerID, target raft.ServerAdd
 func (t *promptTransport) sendNotices(id raft.ServerID) {
 	for n := t.nextNotice(id); n != nil; n = t.nextNotice(id) {
 		applied := t.awaitApplied(n.request.LeaderCommitIndex)
-		time.Sleep(noticeDelay)
+		time.Sleep(n.delay(t.node.entries))
 		// In a later term, this server may have applied another entry with that index.
 		if t.takeNotice(id, n) && applied && t.leads(id, n.request.Term) {
 			// raft's next message makes up for a failure.

@@ -9,7 +9,7 @@ import (
 // storage is the raft state on the server's disk.
 type storage struct {
 	log       *guard
-	entries   raft.LogStore // the log, through a cache
+	entries   *logCache // the log, through a cache
 	snapshots *snapshotStore
 	id        string // the server's ID in the raft group
 	hadState  bool   // load found raft state; an interrupted bootstrap does not count
