@@ -282,7 +282,7 @@ func (s *study) method() paper.Section {
 	}
 	t.Rows = append(t.Rows,
 		[]string{"machine", describeCPU()},
-		[]string{"used by other programs", fmt.Sprintf("%.1f cores", s.backgroundLoad())},
+		[]string{"used by other programs", fmt.Sprintf("%.1f cores", max(s.backgroundLoad(), 0))},
 		[]string{"fsync", s.fsyncLatency.Round(time.Microsecond).String()},
 		[]string{"ACLs, TLS and gossip encryption, unless stated", map[bool]string{false: "off", true: "on"}[s.protect]},
 		[]string{"rounds", fmt.Sprint(s.rounds)},
