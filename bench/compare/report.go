@@ -282,7 +282,7 @@ func (s *study) method() paper.Section {
 	}
 	t.Rows = append(t.Rows,
 		[]string{"machine", describeCPU()},
-		[]string{"used by other programs", fmt.Sprintf("%.1f cores", max(s.backgroundLoad(), 0))},
+		[]string{"used by other programs", fmt.Sprintf("%.1f cores", s.backgroundLoad())},
 		[]string{"fsync", s.fsyncLatency.Round(time.Microsecond).String()},
 		[]string{"ACLs, TLS and gossip encryption, unless stated", map[bool]string{false: "off", true: "on"}[s.protect]},
 		[]string{"rounds", fmt.Sprint(s.rounds)},
@@ -339,5 +339,5 @@ func (s *study) backgroundLoad() float64 {
 		return math.NaN()
 	}
 	slices.Sort(all)
-	return medianOfSorted(all)
+	return max(medianOfSorted(all), 0) // the values are differences of coarse counters
 }
