@@ -125,6 +125,7 @@ func (s *server) await(what, want string, try func(context.Context) (string, err
 func (s *server) request(ctx context.Context, method, path, body string) (string, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+s.addr(httpPort)+"/v1/"+path, strings.NewReader(body))
 	must(s.t, err)
+	req.Close = true // Wine may keep a connection of a killed process open, and a request on it would hang
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return "", err
