@@ -90,7 +90,9 @@ func wine(t *testing.T) *platform {
 	server := requireProgram(t, "/usr/lib/wine/wineserver64", "wine64")
 	home, err := os.MkdirTemp("", "wine-") // not t.TempDir, since the server outlives the test
 	must(t, err)
-	p := &platform{goos: "windows", goarch: "amd64", shell: []string{"cmd", "/C"}, emulator: []string{loader},
+	// A process cannot start if its heap happens to cover the fixed address of Windows' shared user data.
+	emulator := []string{"setarch", "--addr-no-randomize", loader}
+	p := &platform{goos: "windows", goarch: "amd64", shell: []string{"cmd", "/C"}, emulator: emulator,
 		env: []string{
 			"HOME=" + home, "TMPDIR=" + home, "WINEPREFIX=" + home, "WINELOADER=" + loader, "WINESERVER=" + server,
 			"WINEDEBUG=-all", "WINEDLLOVERRIDES=mscoree,mshtml,winemenubuilder.exe=", // no downloads, no desktop
@@ -108,7 +110,7 @@ func wine(t *testing.T) *platform {
 	log, err := os.Create(filepath.Join(home, "log"))
 	must(t, err)
 	defer log.Close()
-	for _, cmd := range []*exec.Cmd{exec.Command(server, "--persistent"), exec.Command(loader, "cmd", "/C", "exit")} {
+	for _, cmd := range []*exec.Cmd{exec.Command(server, "--persistent"), p.command(t.Context(), "cmd", "/C", "exit")} {
 		cmd.Env, cmd.Stderr = p.env, log
 		if err := cmd.Run(); err != nil {
 			text, _ := os.ReadFile(log.Name())
