@@ -27,6 +27,7 @@ const (
 	GossipConvergence Name = "gossip_convergence"
 	CoordinateError   Name = "coordinate_error"
 	Detection         Name = "detection"
+	Readmission       Name = "readmission"
 	FalseFailures     Name = "false_failures"
 	SessionsLost      Name = "sessions_lost"
 	DNSDead           Name = "dns_dead"
@@ -78,6 +79,10 @@ func Table() []Definition {
 		{
 			Name: Detection, Unit: Seconds, Needs: "a node that dies or is cut off",
 			Meaning: "the longest time until the catalog showed a dead or cut-off node as failed",
+		},
+		{
+			Name: Readmission, Unit: Seconds, Needs: "a failed node that returns",
+			Meaning: "the longest time for which the catalog showed a node as failed that ran and could reach the majority",
 		},
 		{
 			Name: FalseFailures, Unit: Count, Needs: "at least two nodes, and a leader",

@@ -20,6 +20,7 @@ const (
 type catalogEntry struct {
 	listing         Listing
 	undetectedSince time.Duration // since when it has been lost but listed as alive, or never
+	shutOutSince    time.Duration // since when it has been on the majority's side but listed as failed, or never
 }
 
 // SetListing records what the leader's catalog says about a member.

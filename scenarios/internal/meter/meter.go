@@ -2,7 +2,7 @@
 // nor the agent: package observer and the workloads feed it, and tests feed it cases whose values are known.
 //
 //   - meter.go: the meter and its results; truth.go: which members run, and which reach each other.
-//   - gossip.go, catalog.go, coordinates.go, events.go, traffic.go: the measures of agents.
+//   - gossip.go, catalog.go, readmission.go, coordinates.go, events.go, traffic.go: the measures of agents.
 //   - requests.go, sessions.go, dns.go: the measures of clients.
 package meter
 
@@ -61,7 +61,7 @@ func New(members []Member, zones []string) *Meter {
 		healed:     never,
 		truth:      newTruth(len(members)),
 		gossip:     newGossip(len(members)),
-		catalog:    slices.Repeat([]catalogEntry{{undetectedSince: never}}, len(members)),
+		catalog:    slices.Repeat([]catalogEntry{{undetectedSince: never, shutOutSince: never}}, len(members)),
 		events:     events{byID: map[string]*event{}},
 	}
 	for i, member := range members {
@@ -84,11 +84,12 @@ func (m *Meter) FirstFault(at time.Duration) { m.firstFault = at }
 func (m *Meter) Heal(now time.Duration) { m.healed = now }
 
 // Advance compares the observations with the truth. The interval between its calls is the resolution of
-// gossip_convergence and detection.
+// gossip_convergence, detection and readmission.
 func (m *Meter) Advance(now time.Duration) {
 	m.updateTruth(now)
 	m.compareViews(now)
 	m.followDetections(now)
+	m.followReadmissions(now)
 }
 
 // Settled reports whether the fault phase has ended, and gossip, the catalog and DNS agree with the truth.
@@ -102,6 +103,7 @@ func (m *Meter) Finish(now time.Duration) measure.Results {
 	m.abandonConvergence(now)
 	for i := range m.members {
 		m.endDetection(now, i, unfinished)
+		m.endReadmission(now, i, unfinished)
 		m.abandonLookups(now, i)
 	}
 	m.measureEvents(now)
