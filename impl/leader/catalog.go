@@ -157,11 +157,17 @@ func (d *Duties) readCatalog() (map[string]api.Node, []api.HealthCheck, error) {
 // the catalog with its name and ID, and then to the first in members. So a live, registered member keeps its node.
 func resolveConflicts(members []api.Member, nodes map[string]api.Node) (winners, excluded []api.Member) {
 	rank := func(m api.Member) int {
+		n := nodes[fold(m.Name)]
+		registered := n.Node == m.Name && n.ID == m.Tags["id"]
+		live := m.Status != gossip.StatusFailed
+		if m.Status == statusUnconfirmed {
+			live = registered // it keeps its node, but takes none from another member
+		}
 		rank := 0
-		if m.Status != gossip.StatusFailed {
+		if live {
 			rank += 2
 		}
-		if n := nodes[fold(m.Name)]; n.Node == m.Name && n.ID == m.Tags["id"] {
+		if registered {
 			rank++
 		}
 		return rank

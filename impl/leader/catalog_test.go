@@ -18,6 +18,11 @@ func TestResolveConflicts(t *testing.T) {
 		{"the ID of a live agent", "a=1 b=1", "b=1", "b"},
 		{"the ID of a failed agent", "a=1:failed b=1", "a=1 b=9", "b"},
 		{"both failed: the catalog decides", "a=1:failed b=1:failed", "b=1", "b"},
+		{"both failed, and the old name is not confirmed yet", "a=1:unconfirmed b=1:failed", "b=1", "b"},
+		{"both failed, and neither is confirmed yet", "a=1:unconfirmed b=1:unconfirmed", "b=1", "b"},
+		{"an unconfirmed failure does not cost the node", "a=1:unconfirmed b=1", "a=1", "a"},
+		{"an unconfirmed failure does not delay a live member", "a=1:unconfirmed b=1", "", "b"},
+		{"both failed, with the same name in another case", "DB=1:unconfirmed db=2:failed", "db=2", "db"},
 		{"two unregistered members with one ID", "b=1 a=1", "", "b"},
 		{"no ID", "a= b=", "", "a b"},
 		{"the same name in another case", "DB=1 db=2", "db=2", "db"},
@@ -39,11 +44,14 @@ func TestResolveConflicts(t *testing.T) {
 func parseMembers(text string) []api.Member {
 	var members []api.Member
 	for _, f := range strings.Fields(text) {
-		f, failed := strings.CutSuffix(f, ":failed")
+		f, status, _ := strings.Cut(f, ":")
 		name, id, _ := strings.Cut(f, "=")
 		m := api.Member{Name: name, Status: gossip.StatusAlive, Tags: map[string]string{"id": id}}
-		if failed {
+		switch status {
+		case "failed":
 			m.Status = gossip.StatusFailed
+		case "unconfirmed":
+			m.Status = statusUnconfirmed
 		}
 		members = append(members, m)
 	}

@@ -12,6 +12,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/catalog"
 	"tribune/impl/consensus"
+	"tribune/impl/fsm"
 	"tribune/impl/gossip"
 	"tribune/impl/leader"
 )
@@ -141,5 +142,48 @@ func TestThousandFailuresAtOnce(t *testing.T) {
 		s.dead.Store(true)
 		s.report(gossip.StatusFailed, time.Second)
 		s.want("1s after the report", true)
+	})
+}
+
+// renamedServer is a leader whose gossip lists a node as failed under its former name and under its current one.
+type renamedServer struct{ *server }
+
+func (renamedServer) Members() []api.Member {
+	tags := map[string]string{"dc": "dc1", "id": "11111111-2222-3333-4444-555555555555"}
+	return []api.Member{
+		{Name: "current", Addr: "10.0.0.3", Status: gossip.StatusFailed, Tags: tags},
+		{Name: "former", Addr: "10.0.0.3", Status: gossip.StatusFailed, Tags: tags},
+	}
+}
+
+// Probe confirms the failure of the former name last.
+func (renamedServer) Probe(_ context.Context, m api.Member) bool {
+	if m.Name == "former" {
+		time.Sleep(time.Second)
+	}
+	return false
+}
+
+func (renamedServer) Reconnect(api.Member) {}
+
+func TestDeadRenamedNodeSurvivesElection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := renamedServer{newServer(t)}
+		node := api.RegisterRequest{
+			ID: s.Members()[0].Tags["id"], Node: "current", Address: "10.0.0.3",
+			Service: &api.NodeService{ID: "web", Service: "web"},
+		}
+		if err := s.Commit(t.Context(), fsm.RegisterType, node); err != nil {
+			t.Fatal(err)
+		}
+		duties := newDuties(s, s.state.Store())
+		duties.Prober = s
+		var running sync.WaitGroup
+		t.Cleanup(running.Wait)
+		running.Go(func() { duties.Run(t.Context()) })
+		time.Sleep(5 * time.Second)
+		if _, _, services, err := catalog.Node(s.state.Store().Read(), nil, "current"); err != nil || len(services) != 1 {
+			t.Errorf("Node(current) has the services %v, error %v; want web, as before the election", services, err)
+		}
 	})
 }
