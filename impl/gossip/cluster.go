@@ -168,6 +168,8 @@ func (p *Pool) SetCluster(id clusterid.ID) {
 	if clusterid.ID(p.admission.clusters.own.Swap(uint64(id))) == id {
 		return
 	}
+	p.tagsMu.Lock()
+	defer p.tagsMu.Unlock()
 	// This is serf's SetTags without its wait for the broadcast, which not even a shutdown ends.
 	p.serfSettings.Tags = p.withCluster(p.serfSettings.Tags)
 	_ = p.serf.Memberlist().UpdateNode(time.Nanosecond) // its only error is the timeout

@@ -5,7 +5,8 @@
 // current state, so notifications can be coalesced.
 //
 // The pool reconnects automatically after an outage of all agents, and after agents have restarted in
-// separate groups; see rejoin.go. remove.go removes members at an operator's request.
+// separate groups; see rejoin.go. recall.go brings members back after a partition. remove.go removes members at
+// an operator's request.
 package gossip
 
 import (
@@ -130,7 +131,8 @@ type Pool struct {
 	peers          peers
 	removals       removals
 	settings       *memberlist.Config // read-only
-	reconnects     chan string        // names of members; see Reconnect
+	reconnects     chan reconnect     // see exchangeLists
+	recallers      chan serf.Member   // agents that have recalled this one
 	events         chan serf.Event
 	userEvents     chan<- api.RawEvent
 	counters       map[serf.EventType]metrics.Counter // events by type
@@ -140,6 +142,7 @@ type Pool struct {
 	stop           context.CancelFunc
 	maintainer     sync.WaitGroup // goroutines that end when stop is called
 	wg             sync.WaitGroup // goroutines that end when serf shuts down
+	tagsMu         sync.Mutex     // guards serfSettings.Tags, and orders their announcements
 	shutdownMu     sync.Mutex     // serializes Leave and Close
 }
 
@@ -183,7 +186,8 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	sc := p.serfConfig(c, t)
 	p.serfSettings = sc
 	p.settings = sc.MemberlistConfig
-	p.reconnects = make(chan string, eventBuffer)
+	p.reconnects = make(chan reconnect, eventBuffer)
+	p.recallers = make(chan serf.Member, eventBuffer)
 	if p.serf, err = serf.Create(sc); err != nil {
 		return nil, errors.Join(fmt.Errorf("start gossip on %s: %w", c.Bind, err), t.Shutdown())
 	}
@@ -193,6 +197,8 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	p.maintainer.Go(func() { p.maintain(ctx, missing) })
 	p.maintainer.Go(func() { p.announceMove(ctx, c.Tags[tagRole] == roleServer) })
 	p.maintainer.Go(func() { p.serveReconnects(ctx) })
+	p.maintainer.Go(func() { p.recallServers(ctx) })
+	p.maintainer.Go(func() { p.serveRecalls(ctx) })
 	p.maintainer.Go(func() { p.completeRemovals(ctx) })
 	p.maintainer.Go(func() { p.watchAckRatio(ctx, sc.MemberlistConfig.ProbeInterval) })
 	return p, nil
@@ -276,6 +282,7 @@ func (p *Pool) watch() {
 			case *serf.Query:
 				p.keys.enqueue(e)
 				p.receiveRemoval(e)
+				p.receiveRecall(e)
 				continue
 			case serf.MemberEvent:
 				p.forget(e)

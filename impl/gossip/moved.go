@@ -55,6 +55,19 @@ func (m *moves) record(e serf.MemberEvent) {
 	}
 }
 
+func (m *moves) anyFailed() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.failed) > 0
+}
+
+func (m *moves) isFailed(name string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	_, failed := m.failed[name]
+	return failed
+}
+
 // checkReclaim returns an error if n has the name of a member that has just failed, but neither its ID nor its
 // address. That member may only be partitioned.
 func (a *admission) checkReclaim(n *memberlist.Node) error {

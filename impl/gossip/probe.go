@@ -53,25 +53,34 @@ func endpointOf(m api.Member) serf.Member {
 // Reconnect exchanges member lists with a failed member in the background, as serf does with a random one twice a
 // minute. A live member thereby learns of its reported failure, and refutes it. If too many exchanges are pending,
 // Reconnect does nothing.
-func (p *Pool) Reconnect(m api.Member) {
+func (p *Pool) Reconnect(m api.Member) { p.exchangeLists(m.Name, serf.StatusFailed) }
+
+// A reconnect is a pending exchange of member lists.
+type reconnect struct {
+	name   string
+	status serf.MemberStatus
+}
+
+// exchangeLists queues an exchange with a member. It takes place only if the member then has the given status.
+func (p *Pool) exchangeLists(name string, status serf.MemberStatus) {
 	select {
-	case p.reconnects <- m.Name:
+	case p.reconnects <- reconnect{name, status}:
 	default:
 	}
 }
 
-// serveReconnects carries out the exchanges of Reconnect one at a time, since a list may be large, until ctx ends.
+// serveReconnects carries out the queued exchanges one at a time, since a list may be large, until ctx ends.
 func (p *Pool) serveReconnects(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
-		case name := <-p.reconnects:
-			m, _ := p.find(name)
-			if m.Status != serf.StatusFailed {
+		case r := <-p.reconnects:
+			m, _ := p.find(r.name)
+			if m.Status != r.status {
 				continue
 			}
-			if _, err := p.serf.Memberlist().Join([]string{name + "/" + address(m)}); err != nil {
-				p.log.Info("could not reconnect to a member", "member", name, "error", err)
+			if _, err := p.serf.Memberlist().Join([]string{m.Name + "/" + address(m)}); err != nil {
+				p.log.Info("could not reconnect to a member", "member", m.Name, "error", err)
 			}
 		}
 	}

@@ -22,13 +22,26 @@ type Prober interface {
 	Reconnect(api.Member)
 }
 
+// Recaller brings failed members back as soon as they can be reached; see gossip.Pool.
+type Recaller interface {
+	// Recall prompts the failed members to announce themselves, until the context ends.
+	Recall(context.Context)
+}
+
+// recallFailed lasts for the whole term.
+func (d *Duties) recallFailed(ctx context.Context) (done bool) {
+	d.Recaller.Recall(ctx)
+	return true
+}
+
 const (
 	// maxProbes limits the concurrent probes, each of which may open a connection.
 	maxProbes = 1024
 	// reprobeInterval is the pause between the probes of a member that responds. Gossip would not report its failure
 	// a second time.
 	reprobeInterval = time.Second
-	// reconnectEvery is the number of such probes after which the member is prompted to refute its failure.
+	// reconnectEvery is the number of such probes after which the member is prompted to refute its failure. A recall
+	// has done that by then, unless the member runs an earlier release or receives no UDP.
 	reconnectEvery = 5
 	// maxSpared is how long it has for that. An agent that responds but does not return is no member of this cluster,
 	// although it has the name and the address of one.

@@ -8,7 +8,7 @@
 //   - catalog.go syncs the catalog's nodes with the members in gossip; member_history.go distinguishes former
 //     members from nodes that this server has not seen yet; newcomers.go lets new members register themselves.
 //   - clones.go keeps a node ID with the agent that had it first.
-//   - failures.go verifies the failures that gossip reports, before other duties act on them.
+//   - failures.go verifies the failures that gossip reports, before other duties act on them, and recalls failed members.
 //   - sessions.go ends sessions that were not renewed.
 //   - services.go removes services that have been critical for too long.
 //   - restore.go ends the grace period of a restore, and discards an unfinished restore.
@@ -58,10 +58,11 @@ type Server interface {
 
 // Config holds the settings and dependencies of the duties.
 type Config struct {
-	Server Server
-	State  *store.Store // the replicated state, for reads
-	Logger *slog.Logger
-	Prober Prober // verifies reported failures; nil: gossip is believed
+	Server   Server
+	State    *store.Store // the replicated state, for reads
+	Logger   *slog.Logger
+	Prober   Prober   // verifies reported failures; nil: gossip is believed
+	Recaller Recaller // brings failed members back; nil: gossip finds them in its own time
 
 	RaftID     string // this server's ID in the raft group
 	NodeName   string // this server's node name
@@ -124,6 +125,9 @@ func (d *Duties) table() []duty {
 	}
 	if d.Prober != nil {
 		all = append(all, duty{run: d.verifyFailures, interval: time.Minute, due: d.failures.due})
+	}
+	if d.Recaller != nil {
+		all = append(all, duty{run: d.recallFailed, interval: time.Minute})
 	}
 	if d.ReapServices {
 		all = append(all, duty{run: newCriticalServices(d).remove, interval: 5 * time.Second})

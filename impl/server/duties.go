@@ -20,6 +20,7 @@ func newDuties(s *Server) *leader.Duties {
 	}
 	return leader.New(leader.Config{
 		Prober:       prober,
+		Recaller:     dutyServer{s},
 		Server:       dutyServer{s},
 		State:        s.fsm.Store(),
 		Logger:       s.log,
@@ -34,7 +35,7 @@ func newDuties(s *Server) *leader.Duties {
 	})
 }
 
-// dutyServer adapts a Server to leader.Server and leader.Prober.
+// dutyServer adapts a Server to leader.Server, leader.Prober and leader.Recaller.
 type dutyServer struct{ server *Server }
 
 // Commit implements leader.Server.
@@ -69,6 +70,9 @@ func (d dutyServer) Probe(ctx context.Context, m api.Member) bool { return d.ser
 
 // Reconnect implements leader.Prober.
 func (d dutyServer) Reconnect(m api.Member) { d.server.pool.Reconnect(m) }
+
+// Recall implements leader.Recaller.
+func (d dutyServer) Recall(ctx context.Context) { d.server.pool.Recall(ctx) }
 
 // Group implements leader.Server.
 func (d dutyServer) Group() ([]consensus.Server, error) { return d.server.Raft().Servers() }
