@@ -21,7 +21,7 @@ import (
 func TestEveryRouteChecksItsToken(t *testing.T) {
 	public := strings.Fields(`/v1/status/leader /v1/status/peers /v1/catalog/datacenters /v1/coordinate/datacenters
 		/v1/agent/version /v1/connect/ca/roots /v1/agent/connect/ca/roots /v1/acl/bootstrap /v1/acl/replication
-		/v1/acl/login /v1/acl/logout`)
+		/v1/acl/login /v1/acl/logout /v1/status/confirmation`)
 	withACLs(t, func(w *aclWorld) {
 		const settings = `enable_debug = true acl { tokens { agent = "` + root + `" } }`
 		s := w.server(1, settings, `node_name = "planted"`)

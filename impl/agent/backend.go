@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"tribune/impl/api"
 	"tribune/impl/client"
@@ -27,11 +28,13 @@ type backend interface {
 	coordinateSender
 	Members() []api.Member
 	Join(ctx context.Context, addresses []string) (int, error)
+	RetryJoin(ctx context.Context, addresses []string) (int, error)
 	ForceLeave(name string, prune bool) error
 	ForceLeaveUnlisted(api.Node) error
 	Leave(context.Context) error
 	Stats() map[string]map[string]string
 	Advertise() string
+	ConfirmationAge(context.Context) time.Duration
 	Fire(name string, payload []byte) error
 	Failed() <-chan error
 	Close() error
@@ -121,6 +124,7 @@ func (a *Agent) serverConfig(address netip.Addr) server.Config {
 		VerifyFailures:  c.VerifyFailures,
 		Bootstrap:       c.Bootstrap,
 		BootstrapExpect: c.BootstrapExpect,
+		AwaitsJoin:      len(c.Join.Retry) > 0,
 		Limits: server.Limits{MaxValueSize: c.KVMaxValueSize, Requests: requestLimits(c),
 			Port: server.PortLimits(c.PortLimits)},
 		Node:         new(a.catalogNode(address)),

@@ -46,6 +46,12 @@ const (
 // run starts an agent at 127.0.0.host. Its data directory is /data/NAME, unless the settings name another.
 func (s site) run(name string, host int, settings ...string) aclAgent {
 	s.Helper()
+	return s.runWith(name, host, func(*config.Config) {}, settings...)
+}
+
+// runWith is like run, but changes the configuration after it is loaded.
+func (s site) runWith(name string, host int, change func(*config.Config), settings ...string) aclAgent {
+	s.Helper()
 	s.labMachine.Enter()
 	args := []string{"-hcl", fmt.Sprintf(`node_name = %q data_dir = "/data/%[1]s" bind_addr = "127.0.0.%d"
 		client_addr = "127.0.0.%[2]d" retry_interval = "2s" performance { raft_multiplier = 1 }`, name, host)}
@@ -56,6 +62,7 @@ func (s site) run(name string, host int, settings ...string) aclAgent {
 	if err != nil {
 		s.Fatal(err)
 	}
+	change(c)
 	a, err := s.tryStartWith(c, slog.DiscardHandler)
 	if err != nil {
 		s.Fatalf("start %s: %v", name, err)
@@ -143,7 +150,7 @@ func TestAddressOfServerGoesToAnotherCluster(t *testing.T) {
 
 		s.crash("s1", "s2", "c")
 		client = s.run("c", 5, joinThree)
-		time.Sleep(20 * time.Second)
+		time.Sleep(15 * time.Second) // its own servers may be about to start too
 		client.expect(root, "PUT /v1/kv/ours", 500, "No known Consul servers")
 		other.expect(root, "GET /v1/kv/?keys", 200, `["theirs"]`)
 		s.wantAlive(other.agent.Members(), "other")
@@ -162,31 +169,25 @@ func TestMistakenJoinIsRefused(t *testing.T) {
 		server.expect(root, "PUT /v1/agent/join/127.0.0.9?wan=1", 500, refusal)
 		other.expect(root, "PUT /v1/agent/join/127.0.0.5", 500, "belongs to cluster")
 		s.crash("s1")
-		time.Sleep(30 * time.Second)
-		client.expect(root, "PUT /v1/agent/join/127.0.0.9", 500, refusal)
+		time.Sleep(2 * time.Minute) // a refused join is not remembered
 		s.wantAlive(other.agent.Members(), "other")
-
-		s.leave("c")
-		if got := s.settled("c", 5, `retry_join = ["127.0.0.9"]`).clusterID(); got != other.clusterID() {
-			s.Errorf("after a leave and with another retry_join, cluster_id = %q, want %q", got, other.clusterID())
-		}
 	})
 }
 
 func TestClientAgentsFollowNewServers(t *testing.T) {
-	const empty = `data_dir = "/data/empty"`
 	for name, rebuild := range map[string]func(site) aclAgent{
-		"in place":                func(s site) aclAgent { return s.run("s1", 1, singleServer, empty) },
+		"in place":                func(s site) aclAgent { return s.run("s1", 1, singleServer, emptyDisk) },
 		"in place, with new name": func(s site) aclAgent { return s.run("new", 1, singleServer) },
 		"joined by the operator": func(s site) aclAgent {
 			server := s.settled("new", 2, singleServer)
 			server.admin("PUT /v1/agent/join/127.0.0.5")
+			server.admin("PUT /v1/agent/join/127.0.0.6")
 			return server
 		},
 		"three servers": func(s site) aclAgent {
 			s.run("s2", 2, oneOfThree)
 			s.run("s3", 3, oneOfThree)
-			return s.run("s1", 1, oneOfThree, empty)
+			return s.run("s1", 1, oneOfThree, emptyDisk)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -52,7 +52,7 @@ func (a *Agent) serve() {
 	a.web.limit = connlimit.New(connLimitSettings(a.config), a.log, a.metrics)
 	routes := httpapi.New(httpapi.Config{
 		Backend: servers, Catalog: reads, Agent: httpAgent{a}, Local: a.local, Events: a.handlers.events,
-		Authority: a.authority(), WAN: a.federation(),
+		Authority: a.authority(), WAN: a.federation(), Contact: a.backend,
 		Logger: a.log, Metrics: a.metrics, Settings: httpSettings(a.config), ACL: acls,
 	})
 	a.web.server = &http.Server{

@@ -276,7 +276,7 @@ func badOperatorRequests() []badRequest {
 // withoutInput lists the endpoints that have no input of their own to reject, and so no entry in badRequests.
 var withoutInput = []string{
 	"GET /v1/catalog/datacenters", "GET /v1/agent/self", "GET /v1/agent/host", "GET /v1/agent/metrics",
-	"GET /v1/agent/version", "PUT /v1/agent/reload", "PUT /v1/agent/leave",
+	"GET /v1/agent/version", "PUT /v1/agent/reload", "PUT /v1/agent/leave", "GET /v1/status/confirmation",
 }
 
 // stateDigest returns a digest of the replicated state, followed by the agent's own registrations.

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -19,7 +20,7 @@ func (a *Agent) retryJoin() {
 			a.log.Info("Join cluster completed. Synced with initial agents", "num_agents", n)
 			a.local.Sync() // instead of waiting for anti-entropy's next attempt
 			close(a.joined)
-			a.joinWhileIsolated()
+			a.keepJoining()
 			return
 		}
 		if j.Max > 0 && attempt >= j.Max {
@@ -35,27 +36,44 @@ func (a *Agent) retryJoin() {
 	}
 }
 
-// rejoinAfter is how long an agent that has lost its servers leaves it to gossip to find them. In a brief outage, all
-// agents would otherwise query DNS or a cloud's API, and transfer their member lists.
-const rejoinAfter = 30 * time.Second
+const (
+	// rejoinAfter is how long an agent that has lost its servers leaves it to gossip to find them. In a brief outage, all
+	// agents would otherwise query DNS or a cloud's API, and transfer their member lists.
+	rejoinAfter = 30 * time.Second
+	// lookAgainAfter is how long a client agent that has no reason for doubt goes without asking its retry_join.
+	lookAgainAfter = time.Hour
+)
 
-// joinWhileIsolated repeats the join whenever the agent is isolated, until it closes. The servers may return at addresses
-// that only retry_join leads to. They also commonly list themselves there, so their first join succeeds even if the
-// network or DNS is not ready for the other addresses.
-func (a *Agent) joinWhileIsolated() {
+// keepJoining repeats the join whenever it may have a new result, until the agent closes. The servers may return at
+// addresses that only retry_join leads to. They also commonly list themselves there, so their first join succeeds even if
+// the network or DNS is not ready for the other addresses.
+func (a *Agent) keepJoining() {
+	c, isClient := a.backend.(*client.Client)
 	var connected time.Time // when the agent last had its servers
+	joined := time.Now()
+	alerted := false
 	for {
+		var alerts <-chan struct{}
+		if isClient && !alerted { // a stranger may keep calling, so after an alert a whole interval must pass
+			alerts = c.Alerts()
+		}
 		select {
 		case <-a.ctx.Done():
 			return
+		case <-alerts:
+			alerted = true
 		case <-time.After(max(a.config.Join.Interval, time.Second)):
+			alerted = false
 		}
 		if !a.lacksServers() {
 			connected = time.Now()
 		}
-		if time.Since(connected) < rejoinAfter {
+		isolated := time.Since(connected) >= rejoinAfter
+		inDoubt := isClient && (!c.Settled() || time.Since(joined) >= lookAgainAfter)
+		if !alerted && !isolated && !inDoubt {
 			continue
 		}
+		joined = time.Now()
 		if _, err := a.joinLAN(); err != nil {
 			a.log.Debug("could not join another agent", "error", err)
 		}
@@ -97,11 +115,9 @@ func (a *Agent) Joined() <-chan struct{} { return a.joined }
 
 // joinLAN makes one attempt to join the entries of retry_join, and returns the number of agents that it joined.
 func (a *Agent) joinLAN() (int, error) {
-	addresses, err := a.joinAddresses(a.config.Join.Retry)
-	if err != nil {
-		return 0, err
-	}
-	return a.backend.Join(a.ctx, addresses)
+	addresses, findErr := a.joinAddresses(a.config.Join.Retry)
+	n, err := a.backend.RetryJoin(a.ctx, addresses) // even without addresses, since the backend waits for the attempt
+	return n, cmp.Or(findErr, err)
 }
 
 // joinAddresses replaces the entries that name a program by the addresses that it prints. Each attempt asks again,

@@ -13,6 +13,7 @@ import (
 
 	"tribune/impl/agent"
 	"tribune/impl/config"
+	"tribune/impl/internal/cutoff"
 	"tribune/internal/testenv"
 	"tribune/netmodel"
 	"tribune/sim/simnet"
@@ -120,6 +121,25 @@ func TestLongRollingRestartFailsNothing(t *testing.T) {
 	}
 }
 
+func TestLongLeaveOfServerFailsNoWrite(t *testing.T) {
+	testenv.Long(t)
+	withLockSite(t, 3, func(s *lockSite) {
+		for i, a := range s.servers {
+			s.underLoad(func() {
+				s.machineOf[a].Do(func() {
+					if err := a.Leave(s.Context()); err != nil {
+						s.Error(err)
+					}
+				})
+				s.close(a)
+			})
+			s.startServer(i)
+			time.Sleep(20 * time.Second)
+		}
+		s.wantLock()
+	})
+}
+
 func TestLongLockOutlastsBrokenConnections(t *testing.T) {
 	testenv.Long(t)
 	withLockSite(t, 3, func(s *lockSite) {
@@ -146,8 +166,16 @@ func TestLongLockOutlastsBrokenConnections(t *testing.T) {
 // cutOffHolder partitions the holder and some servers from the others. The holder must learn that it has lost the lock
 // before the majority can pass it on.
 func (s *lockSite) cutOffHolder(with ...int) {
-	const limit = 20 * time.Second
-	minority := []string{s.holder.labMachine.Name()}
+	s.partition([]string{s.holder.labMachine.Name()}, with)
+	select {
+	case <-s.lost:
+	case <-time.After(cutoff.Bound):
+		s.Errorf("the channel of Lock() is open %v after the holder and the servers %v were cut off, want it closed", cutoff.Bound, with)
+	}
+}
+
+// partition cuts off some machines and servers from the other servers.
+func (s *lockSite) partition(minority []string, with []int) {
 	var majority []string
 	for i, a := range s.servers {
 		if name := s.machineOf[a].Name(); slices.Contains(with, i) {
@@ -157,11 +185,6 @@ func (s *lockSite) cutOffHolder(with ...int) {
 		}
 	}
 	s.lab.Net().Add(simnet.Block("partition", simnet.Between(minority, majority)))
-	select {
-	case <-s.lost:
-	case <-time.After(limit):
-		s.Errorf("the channel of Lock() is open %v after %v were cut off, want it closed", limit, minority)
-	}
 }
 
 func TestIsolatedHolderIsTold(t *testing.T) {
@@ -174,6 +197,26 @@ func TestLongHolderInMinorityIsTold(t *testing.T) {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			withLockSite(t, 5, func(s *lockSite) { s.cutOffHolder(i, (i+1)%5) })
 		})
+	}
+}
+
+// The holder's agent uses one of the three servers. Whichever that is, the other two confirm it.
+func TestLongLockOutlastsLossOfOneServer(t *testing.T) {
+	testenv.Long(t)
+	for _, reachable := range []bool{false, true} {
+		for i := range 3 {
+			t.Run(fmt.Sprint(i, reachable), func(t *testing.T) {
+				withLockSite(t, 3, func(s *lockSite) {
+					if reachable {
+						s.partition(nil, []int{i})
+					} else {
+						s.machineOf[s.servers[i]].Cut()
+					}
+					time.Sleep(time.Minute)
+					s.wantLock()
+				})
+			})
+		}
 	}
 }
 

@@ -2,6 +2,11 @@ package api
 
 import "time"
 
+// Confirmation is the response of /v1/status/confirmation.
+type Confirmation struct {
+	Age Duration // since the agent last reached a leader, or a majority that was electing one; at most a year
+}
+
 // RaftServer is a server of the raft group (Consul API: Operator, Raft).
 type RaftServer struct {
 	ID              string // node ID, or the raft ID if the server is not in the gossip pool

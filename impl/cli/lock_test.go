@@ -403,39 +403,68 @@ func TestLockStopsWaitingAtSignal(t *testing.T) {
 	}
 }
 
+// withProxy calls f with the address of a proxy for the agent. The proxy withholds a response for as long as hangs
+// returns true for its path.
+func (a *localAgent) withProxy(hangs func(path string) bool, f func(address string)) {
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: localAddress + ":8500"})
+	proxy.Transport = &http.Transport{DisableKeepAlives: true}
+	proxy.ErrorHandler = func(http.ResponseWriter, *http.Request, error) {}
+	proxy.ModifyResponse = func(r *http.Response) error {
+		for hangs(r.Request.URL.Path) && r.Request.Context().Err() == nil {
+			time.Sleep(100 * time.Millisecond)
+		}
+		return nil
+	}
+	server := &http.Server{Addr: localAddress + ":9500", Handler: proxy}
+	go server.ListenAndServe()
+	defer time.Sleep(time.Second) // for the responses that hang
+	defer server.Close()
+	time.Sleep(time.Second)
+	f(server.Addr)
+}
+
+// No renewal succeeds during an election, but the agent is confirmed.
+func TestLockOutlastsFailedRenewals(t *testing.T) {
+	withLocalAgent(t, func(a *localAgent) {
+		start := time.Now()
+		renewalHangs := func(path string) bool { return strings.Contains(path, "/renew/") && time.Since(start) < 28*time.Second }
+		a.withProxy(renewalHangs, func(address string) {
+			a.commands = func(ctx context.Context, _ system.Command) (int, error) {
+				select {
+				case <-ctx.Done():
+				case <-time.After(time.Minute):
+				}
+				return 0, ctx.Err()
+			}
+			line := "lock -http-addr " + address + " app child"
+			if status, _, stderr := a.run(line, 0); status != 0 {
+				a.Errorf("%s: status %d, stderr %q; want 0", line, status, stderr)
+			}
+		})
+	})
+}
+
 func TestLockStopsChildIfAgentHangs(t *testing.T) {
 	withLocalAgent(t, func(a *localAgent) {
 		freeze := time.Now().Add(time.Minute)
-		proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: localAddress + ":8500"})
-		proxy.Transport = &http.Transport{DisableKeepAlives: true}
-		proxy.ErrorHandler = func(http.ResponseWriter, *http.Request, error) {}
-		proxy.ModifyResponse = func(r *http.Response) error {
-			if time.Now().After(freeze) {
-				<-r.Request.Context().Done()
+		a.withProxy(func(string) bool { return time.Now().After(freeze) }, func(address string) {
+			for _, holders := range []string{"1", "2"} {
+				var ranOn time.Duration
+				a.commands = func(ctx context.Context, _ system.Command) (int, error) {
+					<-ctx.Done()
+					ranOn = time.Since(freeze)
+					return 0, ctx.Err()
+				}
+				line := fmt.Sprintf("lock -http-addr %s -n %s app%[2]s child", address, holders)
+				status, _, stderr := a.run(line, 0)
+				if status != 1 || !strings.Contains(stderr, "could not be renewed") {
+					a.Errorf("%s: status %d, stderr %q; want 1 and the failed renewal", line, status, stderr)
+				}
+				if ranOn < 10*time.Second || ranOn > 15*time.Second {
+					a.Errorf("%s: the child was stopped %v after the agent froze, want 10s to 15s", line, ranOn)
+				}
+				freeze = time.Now().Add(time.Minute)
 			}
-			return nil
-		}
-		server := &http.Server{Addr: localAddress + ":9500", Handler: proxy}
-		go server.ListenAndServe()
-		defer server.Close()
-		time.Sleep(time.Second)
-
-		for _, holders := range []string{"1", "2"} {
-			var ranOn time.Duration
-			a.commands = func(ctx context.Context, _ system.Command) (int, error) {
-				<-ctx.Done()
-				ranOn = time.Since(freeze)
-				return 0, ctx.Err()
-			}
-			line := fmt.Sprintf("lock -http-addr %s -n %s app%[2]s child", server.Addr, holders)
-			status, _, stderr := a.run(line, 0)
-			if status != 1 || !strings.Contains(stderr, "could not be renewed") {
-				a.Errorf("%s: status %d, stderr %q; want 1 and the failed renewal", line, status, stderr)
-			}
-			if ranOn < 15*time.Second || ranOn > 25*time.Second {
-				a.Errorf("%s: the child was stopped %v after the agent froze, want 15s to 25s", line, ranOn)
-			}
-			freeze = time.Now().Add(time.Minute)
-		}
+		})
 	})
 }

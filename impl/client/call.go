@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tribune/impl/fault"
+	"tribune/impl/internal/cutoff"
 	"tribune/impl/internal/request"
 )
 
@@ -19,8 +20,8 @@ const (
 	textRateLimited = "RPC rate limit exceeded"
 )
 
-// Do sends a request to one server after another, as long as it may be retried. See request.Retries for how long.
-// Equal blocking queries share one request.
+// Do sends a request to one server after another, as long as it may be retried. See request.Retries and package cutoff
+// for how long. Equal blocking queries share one request.
 func (k *Client) Do(ctx context.Context, c *request.Call) error {
 	if !k.rate.Allow() {
 		k.exceeded.Inc()
@@ -30,14 +31,28 @@ func (k *Client) Do(ctx context.Context, c *request.Call) error {
 }
 
 func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
+	watchesLeader := c.WatchesLeader(k.config.Datacenter)
+	if watchesLeader {
+		var release func()
+		ctx, release = k.contact.Guard(ctx)
+		defer release()
+	}
 	var retries request.Retries
 	for {
 		start := time.Now()
-		err := k.send(ctx, c, retries.Deadline())
-		if !c.Retryable(err) {
+		err := k.send(ctx, c)
+		if cutOff := cutoff.Err(ctx); cutOff != nil && err != nil {
+			return cutOff
+		}
+		// If this agent is confirmed, only the server is cut off.
+		leaderElsewhere := watchesLeader && fault.Of(err) == fault.NoLeader && time.Now().Before(k.contact.Deadline())
+		if !c.Retryable(err) && !leaderElsewhere {
 			return err
 		}
-		retries.Failed(c, err, time.Since(start))
+		retries.Failed(c, time.Since(start))
+		if watchesLeader {
+			retries.Extend(c, k.contact.Deadline())
+		}
 		pause, ok := retries.Pause()
 		if !ok {
 			return err
@@ -52,8 +67,8 @@ func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
 	}
 }
 
-// send sends a request to the current server. A blocking query must have a connection by connectBy, unless that is zero.
-func (k *Client) send(ctx context.Context, c *request.Call, connectBy time.Time) error {
+// send sends a request to the current server.
+func (k *Client) send(ctx context.Context, c *request.Call) error {
 	timeout := k.config.RPC.Timeout
 	if c.Kind != request.Write {
 		if timeout <= 0 || timeout > readTimeout {
@@ -63,7 +78,7 @@ func (k *Client) send(ctx context.Context, c *request.Call, connectBy time.Time)
 	}
 	address := k.servers.pick()
 	if address == "" {
-		return fault.New(fault.Unavailable, textNoServers)
+		return k.errNoServers()
 	}
 	attemptCtx := ctx
 	if timeout > 0 {
@@ -72,16 +87,7 @@ func (k *Client) send(ctx context.Context, c *request.Call, connectBy time.Time)
 		defer cancel()
 	}
 	k.requests.Inc()
-	var err error
-	if c.Blocks() && !connectBy.IsZero() {
-		err = k.rpc.AwaitDial(attemptCtx, address, connectBy)
-	}
-	if err == nil {
-		err = k.rpc.Invoke(attemptCtx, address, c.Name, c.Request, c.Response)
-	}
-	if err == nil {
-		k.cluster.contact.Store(new(time.Now()))
-	}
+	err := k.rpc.Invoke(attemptCtx, address, c.Name, c.Request, c.Response)
 	if err != nil && !errors.Is(ctx.Err(), context.Canceled) { // a cancelled request is not the server's failure
 		k.failed.Inc()
 		switch fault.Of(err) {
@@ -90,4 +96,16 @@ func (k *Client) send(ctx context.Context, c *request.Call, connectBy time.Time)
 		}
 	}
 	return err
+}
+
+// ConfirmationAge returns how long ago this agent last reached a leader, or a majority that was electing one.
+func (k *Client) ConfirmationAge(ctx context.Context) time.Duration { return k.contact.Age(ctx) }
+
+// askForConfirmation implements cutoff.AskFunc. It begins with the current server, and then takes the others in turn.
+func (k *Client) askForConfirmation(ctx context.Context, attempt int) time.Time {
+	address := k.servers.at(attempt)
+	if address == "" {
+		return time.Time{}
+	}
+	return cutoff.Ask(ctx, k.rpc, address, "")
 }

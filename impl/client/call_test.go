@@ -41,7 +41,7 @@ func TestCancelledRequestIsNotServerFailure(t *testing.T) {
 		switches    bool
 	}{{"cancelled request", cancelled, false}, {"deadline passed", expired, true}, {"port closed", t.Context(), true}} {
 		before := k.servers.pick()
-		err := k.send(c.ctx, request.Register().NewCall(&api.RegisterRequest{}, &api.WriteResponse{}), time.Time{})
+		err := k.send(c.ctx, request.Register().NewCall(&api.RegisterRequest{}, &api.WriteResponse{}))
 		if after := k.servers.pick(); err == nil || (after != before) != c.switches {
 			t.Errorf("%s: send() = %v, current server %s -> %s; want an error, server changed = %t",
 				c.description, err, before, after, c.switches)

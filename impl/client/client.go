@@ -3,7 +3,7 @@
 //
 //   - client.go starts and stops the client, and exposes its gossip pool.
 //   - servers.go keeps the list of servers and chooses one.
-//   - cluster.go ties the agent to one cluster, and affiliation.go remembers it across restarts.
+//   - cluster.go joins a cluster, choice.go decides which, and affiliation.go remembers it across restarts.
 //   - call.go sends a request to a server, and to another one after a retryable error.
 //   - enroll.go requests the agent's TLS certificate.
 //   - authority.go and operator.go forward the requests for the certificate authority and for operators.
@@ -26,6 +26,7 @@ import (
 	"tribune/impl/gossip"
 	"tribune/impl/internal/clusterid"
 	"tribune/impl/internal/coalesce"
+	"tribune/impl/internal/cutoff"
 	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/internal/request"
 	"tribune/impl/metrics"
@@ -45,7 +46,7 @@ type Config struct {
 
 	LANBind      string         // "IP:PORT" of the gossip port
 	LANAdvertise netip.AddrPort // address for other agents
-	RetryJoin    []string       // the setting, whose change may move the agent to another cluster
+	RetryJoin    []string       // the setting; if it is not empty, the caller must call Client.RetryJoin
 
 	Query  api.QueryTimes
 	RPC    RPCConfig
@@ -76,6 +77,7 @@ type Client struct {
 	rpc      *rpc.Client
 	servers  servers
 	cluster  clusterState
+	contact  *cutoff.Tracker
 	queries  *coalesce.Group
 	rate     *rate.Limiter
 	requests metrics.Counter
@@ -106,16 +108,18 @@ func New(ctx context.Context, c Config) (*Client, error) {
 			"requests that this client agent sent to servers and that failed", nil),
 	}
 	k.Stubs = request.NewStubs(k)
+	k.contact = cutoff.NewTracker(k.askForConfirmation)
 	k.ctx, k.stop = context.WithCancel(context.Background())
-	k.cluster.serversChanged = make(chan struct{}, 1)
-	k.cluster.replaced = make(chan struct{}, 1)
-	k.cluster.epoch.Store(newEpoch())
-	saved, err := loadAffiliation(c)
+	k.cluster.init()
+	cluster, err := startingCluster(c)
 	if err != nil {
 		k.log.Warn("could not read the ID of the cluster; this agent will belong to the first that it joins", "error", err)
 	}
-	dir := filepath.Join(c.DataDir, "serf")
-	err = system.MakeDir(dir, 0o700)
+	var rejoinAfter <-chan struct{}
+	if len(c.RetryJoin) > 0 {
+		rejoinAfter = k.cluster.asked // the configuration comes before the addresses that the agent remembers
+	}
+	err = system.MakeDir(filepath.Dir(c.peersFile()), 0o700)
 	if err == nil {
 		tags := gossip.Tags(c.Datacenter, c.NodeID, c.Build, c.LANAdvertise, "")
 		tags[api.ReleaseTag] = c.Release
@@ -123,8 +127,8 @@ func New(ctx context.Context, c Config) (*Client, error) {
 			Name: c.NodeName, Bind: c.LANBind, Advertise: c.LANAdvertise,
 			Tags:      tags,
 			Admit:     gossip.Only(c.Datacenter),
-			PeersFile: filepath.Join(dir, "lan-peers.json"), Logger: c.Logger, Events: c.Events, Metrics: c.Metrics,
-			Settings: c.Gossip, Cluster: saved.Cluster,
+			PeersFile: c.peersFile(), Logger: c.Logger, Events: c.Events, Metrics: c.Metrics,
+			Settings: c.Gossip, Cluster: cluster, RejoinAfter: rejoinAfter,
 		})
 	}
 	if err != nil {
@@ -132,7 +136,8 @@ func New(ctx context.Context, c Config) (*Client, error) {
 	}
 	k.rpc.ForCluster(k.pool.Cluster)
 	k.wait.Go(k.watchMembers)
-	k.wait.Go(func() { k.followCluster(saved) })
+	k.wait.Go(func() { k.contact.Run(k.ctx) })
+	k.wait.Go(k.watchStrangers)
 	return k, nil
 }
 
@@ -153,7 +158,7 @@ func (k *Client) Limit(c RPCConfig) {
 func (k *Client) watchMembers() {
 	for {
 		k.updateServers()
-		signal(k.cluster.serversChanged)
+		k.adoptFromServers()
 		select {
 		case <-k.ctx.Done():
 			return
@@ -162,19 +167,39 @@ func (k *Client) watchMembers() {
 	}
 }
 
-// updateServers reads the current servers from gossip. It closes the connections to servers that are not alive,
-// so that their requests fail at once: those to a frozen server would hang until the connection times out.
+// updateServers reads the current servers from gossip.
 func (k *Client) updateServers() {
 	var usable []string
+	own := k.pool.Cluster()
 	for _, s := range k.pool.Servers(k.config.Datacenter) {
 		// A cluster with an ID has no server of an earlier release, which would accept requests for any cluster.
-		if s.Status == gossip.StatusAlive && (s.Identifies || k.pool.Cluster() == clusterid.None) {
+		foreign := own.Conflicts(s.Cluster) || own != clusterid.None && !s.Identifies
+		if s.Status == gossip.StatusAlive && !foreign {
 			usable = append(usable, s.Address)
 		}
 	}
-	k.servers.set(usable)
-	if err := k.rpc.Keep(usable); err != nil {
-		k.log.Warn("could not close the connection to a former server", "error", err)
+	for _, address := range k.servers.set(usable) {
+		k.wait.Go(func() { k.disconnect(address) })
+	}
+}
+
+// disconnect closes the connection to a server that is no longer usable, unless it becomes so again. That fails the
+// pending requests, so it depends on the server: those at a frozen one would hang, but one that leaves completes them.
+// Gossip does not tell the two apart, since it may report a server as failed just before it learns that it has left.
+func (k *Client) disconnect(address string) {
+	const probeTimeout = time.Second
+	ctx, cancel := context.WithTimeout(k.ctx, probeTimeout)
+	defer cancel()
+	start := time.Now()
+	_, _ = rpc.Call[string](ctx, k.rpc, address, request.RaftLeader().Name, api.QueryOptions{}) // a refusal is a response too
+	if time.Since(start) < probeTimeout {
+		select {
+		case <-k.ctx.Done():
+		case <-time.After(readTimeout):
+		}
+	}
+	if !k.servers.has(address) {
+		k.rpc.Drop(address)
 	}
 }
 
@@ -195,8 +220,13 @@ func (k *Client) Close() error {
 
 // Leave announces to the other agents that this one leaves permanently. Close must follow.
 func (k *Client) Leave(context.Context) error {
-	k.cluster.left.Store(true)
-	return k.pool.Leave()
+	err := k.pool.Leave()
+	if len(k.config.RetryJoin) == 0 && !k.config.Gossip.Rejoin { // nothing leads back, so any cluster may take the agent
+		k.cluster.choosing.Lock()
+		defer k.cluster.choosing.Unlock()
+		k.saveCluster(clusterid.None)
+	}
+	return err
 }
 
 // HasServers reports whether gossip lists a live server of the agent's cluster.
@@ -210,11 +240,6 @@ func (k *Client) Size() int { return k.pool.Size() }
 
 // Coordinate returns this agent's coordinate in the LAN pool.
 func (k *Client) Coordinate() *api.Coordinate { return k.pool.Coordinate() }
-
-// Join contacts agents of the LAN pool and returns how many of them it joined.
-func (k *Client) Join(ctx context.Context, addresses []string) (int, error) {
-	return k.pool.Join(ctx, addresses)
-}
 
 // ForceLeave removes a member that is down; see gossip.Pool.Remove.
 func (k *Client) ForceLeave(name string, prune bool) error { return k.pool.Remove(name, prune) }

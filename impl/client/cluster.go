@@ -2,33 +2,38 @@ package client
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"tribune/impl/api"
+	"tribune/impl/fault"
 	"tribune/impl/gossip"
 	"tribune/impl/internal/clusterid"
 	"tribune/impl/internal/request"
-	"tribune/impl/rpc"
 )
 
-// A client agent belongs to the first cluster whose servers it sees, and uses no others. It moves only to a cluster that
-// replaces its own: see affiliation.mayBeReplacedBy.
-
-const (
-	probeTimeout = 2 * time.Second  // for the servers to show that they have not been replaced
-	saveInterval = 10 * time.Minute // between writes of the affiliation for the sake of its Contact
-)
-
-// clusterState connects followCluster with the rest of the client.
+// clusterState is what ties the agent to one cluster. The ID itself is kept by the gossip pool.
 type clusterState struct {
-	serversChanged chan struct{}
-	replaced       chan struct{}             // see Client.Replaced
-	contact        atomic.Pointer[time.Time] // of the last response of a server; may be nil
-	left           atomic.Bool
-	epoch          atomic.Pointer[epoch]
+	started  time.Time
+	replaced chan struct{} // see Client.Replaced
+	alerts   chan struct{} // see Client.Alerts
+	asked    chan struct{} // closed after the first attempt at retry_join
+	epoch    atomic.Pointer[epoch]
+	settled  atomic.Bool                             // see Client.Settled
+	refusal  atomic.Pointer[clusterid.MismatchError] // of the last attempt at retry_join; may be nil
+
+	askedOnce sync.Once
+
+	choosing sync.Mutex // held while the agent's cluster may change
+	chosen   bool       // since the start, retry_join or a join has led to the agent's cluster
+}
+
+func (s *clusterState) init() {
+	s.started = time.Now()
+	s.replaced = make(chan struct{}, 1)
+	s.alerts = make(chan struct{}, 1)
+	s.asked = make(chan struct{})
+	s.epoch.Store(newEpoch())
 }
 
 // An epoch is the time in which the agent belongs to one cluster.
@@ -42,114 +47,147 @@ func newEpoch() *epoch {
 	return &epoch{ctx, end}
 }
 
-// Replaced returns a channel that receives when the agent has moved to a cluster that replaces its former one; it must
-// have a single reader.
+// Replaced returns a channel that receives when the agent has moved to another cluster; it must have a single reader.
 func (k *Client) Replaced() <-chan struct{} { return k.cluster.replaced }
 
-// followCluster keeps the agent's affiliation up to date, until the client closes.
-func (k *Client) followCluster(a affiliation) {
-	tick := time.NewTicker(saveInterval)
-	defer tick.Stop()
-	for closed := false; !closed; {
-		changed := true
-		select {
-		case <-k.ctx.Done():
-			closed = true
-		case <-tick.C:
-		case <-k.cluster.serversChanged:
-			changed = k.recordServers(&a)
-		case stranger := <-k.pool.Strangers():
-			changed = k.consider(&a, stranger)
-		}
-		if !changed || a.Cluster == clusterid.None {
-			continue
-		}
-		k.recordContact(&a)
-		a.Left = k.cluster.left.Load()
-		if err := a.save(k.config); err != nil {
-			k.log.Warn("could not save the ID of the cluster", "error", err)
-		}
+// Alerts returns a channel that receives when the agent has met another cluster, so that RetryJoin may have a new
+// result; it must have a single reader.
+func (k *Client) Alerts() <-chan struct{} { return k.cluster.alerts }
+
+// Settled reports whether, in the last RetryJoin, at least half of the addresses led to the agent's cluster and none to
+// another. If not, the result may change when a server returns.
+func (k *Client) Settled() bool { return k.cluster.settled.Load() }
+
+// RetryJoin joins the cluster to which the addresses of retry_join lead, and returns how many agents it joined. It
+// moves the agent there if necessary; see choice.go.
+func (k *Client) RetryJoin(ctx context.Context, addresses []string) (int, error) {
+	defer k.cluster.askedOnce.Do(func() { close(k.cluster.asked) })
+	found := k.pool.Survey(ctx, addresses)
+	moved := k.follow(ctx, found, fromRetryJoin)
+	k.review(found)
+	n, err := k.pool.Join(ctx, k.joinable(found, addresses))
+	if moved {
+		signal(k.cluster.replaced)
 	}
+	return n, err
 }
 
-func (k *Client) recordContact(a *affiliation) {
-	if last := k.cluster.contact.Load(); last != nil {
-		a.Contact = *last
-	}
+// Join is RetryJoin for an operator's addresses. If they lead to another cluster, and this agent stays in its own, it
+// invites them; see gossip.Pool.Invite.
+func (k *Client) Join(ctx context.Context, addresses []string) (int, error) {
+	return k.joinWith(ctx, addresses, k.pool.Invite)
 }
 
-// recordServers notes the servers in gossip, and their cluster if the agent has none. It reports whether a should be saved.
-func (k *Client) recordServers(a *affiliation) (changed bool) {
-	if a.Cluster == clusterid.None {
-		id := k.pool.ClusterOf(k.config.Datacenter)
-		if id == clusterid.None {
-			return false
-		}
-		k.adopt(a, id)
+func (k *Client) joinWith(ctx context.Context, addresses []string,
+	join func(context.Context, []string) (int, error)) (int, error) {
+	found := k.pool.Survey(ctx, addresses)
+	moved := k.follow(ctx, found, fromOperator)
+	n, err := join(ctx, addresses)
+	if moved {
+		signal(k.cluster.replaced)
 	}
-	var addresses []string
-	for _, s := range k.pool.Servers(k.config.Datacenter) {
-		if s.Identifies {
-			addresses = append(addresses, s.Address)
-		}
-	}
-	if len(addresses) == 0 {
+	return n, err
+}
+
+// follow moves the agent to the cluster that choose returns, and reports whether that is another one.
+func (k *Client) follow(ctx context.Context, found []gossip.Sighting, from source) (moved bool) {
+	k.cluster.choosing.Lock()
+	defer k.cluster.choosing.Unlock()
+	own := k.pool.Cluster()
+	best := k.choose(ctx, found, from)
+	if ctx.Err() != nil { // the survey may be incomplete
 		return false
 	}
-	changed = !slices.Equal(addresses, a.Servers)
-	a.Servers = addresses
-	return changed || !k.HasServers() // the time of the last contact matters from now on
-}
-
-func (k *Client) adopt(a *affiliation, id clusterid.ID) {
-	a.Previous = a.Cluster
-	a.Cluster = id
-	a.Servers = nil
-	k.cluster.contact.Store(new(time.Now()))
-	k.pool.SetCluster(id)
-	k.log.Info("this agent belongs to a cluster", "cluster", id)
-}
-
-// consider moves the agent to a stranger's cluster if that replaces its own. It reports whether a should be saved.
-func (k *Client) consider(a *affiliation, stranger gossip.Stranger) (changed bool) {
-	k.recordContact(a)
-	if a.Cluster == clusterid.None || !a.mayBeReplacedBy(stranger.Cluster) {
+	if ours, _ := count(found, best); ours.address != "" {
+		k.cluster.chosen = true
+	}
+	if best == own {
 		return false
 	}
-	if k.anyResponds(a.Servers) || k.ctx.Err() != nil {
-		return true
+	if own.Known() {
+		k.log.Warn("moving to the cluster to which retry_join or a join leads", "from", own, "to", best)
+		defer k.cluster.epoch.Swap(newEpoch()).end()
 	}
-	k.log.Warn("no server of this agent's cluster responds; moving to the cluster that replaces it",
-		"from", a.Cluster, "to", stranger.Cluster, "server", stranger.Address)
-	k.adopt(a, stranger.Cluster)
-	k.cluster.epoch.Swap(newEpoch()).end()
-	if _, err := k.pool.Join(k.ctx, []string{stranger.Address}); err != nil {
-		k.log.Warn("could not join the new cluster", "error", err)
-	}
-	signal(k.cluster.replaced)
+	k.adopt(best)
 	return true
 }
 
-// anyResponds reports whether a server of the agent's cluster responds at one of the addresses.
-func (k *Client) anyResponds(addresses []string) bool {
-	// The connections of k.rpc are closed unless gossip lists their server as alive.
-	probes := rpc.NewTLSClient(k.config.TLS, k.config.Datacenter).ForCluster(k.pool.Cluster)
-	defer probes.Close()
-	ctx, cancel := context.WithTimeout(k.ctx, probeTimeout)
-	defer cancel()
-	var responded atomic.Bool
-	var wg sync.WaitGroup
-	for _, address := range addresses {
-		wg.Go(func() {
-			if _, err := rpc.Call[string](ctx, probes, address, request.RaftLeader().Name, api.QueryOptions{}); err == nil {
-				k.cluster.contact.Store(new(time.Now()))
-				responded.Store(true)
-				cancel()
-			}
-		})
+// adopt makes id the agent's cluster. The caller holds k.cluster.choosing.
+func (k *Client) adopt(id clusterid.ID) {
+	k.pool.SetCluster(id)
+	k.saveCluster(id)
+	if id.Known() {
+		k.log.Info("this agent belongs to a cluster", "cluster", id)
 	}
-	wg.Wait()
-	return responded.Load()
+}
+
+// adoptFromServers gives an agent without a cluster the ID of its servers, once they have one.
+func (k *Client) adoptFromServers() {
+	if k.pool.Cluster() != clusterid.None {
+		return // without waiting for the lock, which a survey may hold for seconds
+	}
+	k.cluster.choosing.Lock()
+	defer k.cluster.choosing.Unlock()
+	if id := k.pool.ClusterOf(k.config.Datacenter); id != k.pool.Cluster() {
+		k.adopt(id)
+	}
+}
+
+// review records how clearly retry_join leads to the agent's cluster, and warns if it also leads to another.
+func (k *Client) review(found []gossip.Sighting) {
+	own := k.pool.Cluster()
+	ours, rival := count(found, own)
+	contested := own.Conflicts(rival.cluster)
+	k.cluster.settled.Store(!contested && 2*(ours.servers+ours.clients) >= len(found) && ours.address != "")
+	if !contested {
+		k.cluster.refusal.Store(nil)
+		return
+	}
+	refusal := &clusterid.MismatchError{Agent: "the agent at " + rival.address, Got: rival.cluster, Want: own}
+	k.cluster.refusal.Store(refusal)
+	k.log.Warn("retry_join leads to another cluster too; this agent follows the one with the most servers, and will look again",
+		"error", refusal)
+}
+
+// joinable returns the addresses that lead to the agent's cluster, or to servers that have none yet. If there are no
+// such addresses it returns all, so that the error of the join names the causes.
+func (k *Client) joinable(found []gossip.Sighting, all []string) []string {
+	var targets []string
+	for _, s := range found {
+		if s.Leads() && (s.Cluster == k.pool.Cluster() || s.Cluster == clusterid.None) {
+			targets = append(targets, s.Address)
+		}
+	}
+	if len(targets) == 0 {
+		return all
+	}
+	return targets
+}
+
+// watchStrangers reacts to agents of other clusters, until the client closes.
+func (k *Client) watchStrangers() {
+	for {
+		select {
+		case <-k.ctx.Done():
+			return
+		case stranger := <-k.pool.Strangers():
+			if !stranger.Invites {
+				signal(k.cluster.alerts)
+				continue
+			}
+			if _, err := k.joinWith(k.ctx, []string{stranger.Address}, k.pool.Join); err != nil {
+				k.log.Warn("not following a join that an operator ran at another agent", "error", err)
+			}
+		}
+	}
+}
+
+// errNoServers returns the error of a request for which the agent has no server.
+func (k *Client) errNoServers() error {
+	if refusal := k.cluster.refusal.Load(); refusal != nil {
+		return fault.New(fault.Unavailable, "%s: %w", textNoServers, refusal)
+	}
+	return fault.New(fault.Unavailable, textNoServers)
 }
 
 // sendInEpoch is like sendWithRetries, but a blocking query returns as soon as the agent has moved to another cluster,

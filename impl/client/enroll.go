@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 
-	"tribune/impl/fault"
 	"tribune/impl/rpc"
 )
 
@@ -12,7 +11,7 @@ import (
 func (k *Client) Enroll(ctx context.Context, e rpc.Enrollment) (string, error) {
 	address := k.servers.pick()
 	if address == "" {
-		return "", fault.New(fault.Unavailable, textNoServers)
+		return "", k.errNoServers()
 	}
 	cert, err := k.rpc.Enroll(ctx, address, e)
 	if err != nil {

@@ -18,16 +18,29 @@ type servers struct {
 	lastShuffle time.Time // includes a random offset (jitter)
 }
 
-// set updates the list. The remaining servers keep their order, and new ones get random positions.
-func (s *servers) set(usable []string) {
+// set updates the list, and returns the servers that it has removed. The remaining servers keep their order, and new
+// ones get random positions.
+func (s *servers) set(usable []string) (removed []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.list = slices.DeleteFunc(s.list, func(a string) bool { return !slices.Contains(usable, a) })
+	for _, a := range s.list {
+		if !slices.Contains(usable, a) {
+			removed = append(removed, a)
+		}
+	}
+	s.list = slices.DeleteFunc(s.list, func(a string) bool { return slices.Contains(removed, a) })
 	for _, a := range usable {
 		if !slices.Contains(s.list, a) {
 			s.list = slices.Insert(s.list, rand.IntN(len(s.list)+1), a)
 		}
 	}
+	return removed
+}
+
+func (s *servers) has(address string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Contains(s.list, address)
 }
 
 // pick returns the current server, "" if there is none.
@@ -42,6 +55,16 @@ func (s *servers) pick() string {
 		s.lastShuffle = now.Add(rand.N(rebalanceInterval / 2))
 	}
 	return s.list[0]
+}
+
+// at returns the server that is n places after the current one, "" if there is none. The list wraps around.
+func (s *servers) at(n int) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.list) == 0 {
+		return ""
+	}
+	return s.list[n%len(s.list)]
 }
 
 // markFailed moves a server to the end of the list after a failed request.

@@ -9,8 +9,9 @@ import (
 // the error's own kind.
 const interruptedSuffix = " (interrupted)"
 
-// Interrupted marks err as the end of a request at a server that was working on it until then: the server stopped, lost
-// its leadership or closed the connection. The mark is preserved on the wire.
+// Interrupted marks err as the end of a request at a server that was working on it until then: the server stopped or
+// lost its leadership. The mark is preserved on the wire. Only agents of release 0.4.0 read it: without it, they would
+// fail blocking queries during the rolling upgrade of their servers.
 func Interrupted(err error) error { return fmt.Errorf("%w%s", err, interruptedSuffix) }
 
 // IsInterrupted reports whether err comes from Interrupted.

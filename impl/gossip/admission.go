@@ -52,6 +52,9 @@ func (a *admission) NotifyAlive(n *memberlist.Node) error {
 
 // NotifyMerge implements memberlist.MergeDelegate.
 func (a *admission) NotifyMerge(nodes []*memberlist.Node) error {
+	if a.acceptInvitation(nodes) {
+		return nil
+	}
 	for _, n := range nodes {
 		a.detectMove(n)
 		if n.Name == a.self && n.State == memberlist.StateLeft {
@@ -126,16 +129,8 @@ func (a *admission) check(nodes []*memberlist.Node) error {
 	if err != nil {
 		return err
 	}
-	for _, m := range members {
-		if err := refuseConsul(m); err != nil {
-			return err
-		}
-		if a.admit == nil {
-			continue
-		}
-		if err := a.admit(member(*m)); err != nil {
-			return err
-		}
+	if err := a.checkKind(members); err != nil {
+		return err
 	}
 	for _, m := range members {
 		if m.Name == a.self {
@@ -150,6 +145,22 @@ func (a *admission) check(nodes []*memberlist.Node) error {
 	if a.admitted != nil {
 		for _, n := range nodes {
 			a.admitted[n.Name] = n.Meta // no copy is needed: memberlist does not modify the slice
+		}
+	}
+	return nil
+}
+
+// checkKind returns an error if one of the members must be refused whatever its cluster, such as an agent of Consul.
+func (a *admission) checkKind(members []*serf.Member) error {
+	for _, m := range members {
+		if err := refuseConsul(m); err != nil {
+			return err
+		}
+		if a.admit == nil {
+			continue
+		}
+		if err := a.admit(member(*m)); err != nil {
+			return err
 		}
 	}
 	return nil

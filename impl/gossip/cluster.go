@@ -19,21 +19,22 @@ import (
 // one that turns out to belong to another cluster is hidden from the pool's user.
 const tagCluster = "cid"
 
-// A Stranger is a live server of another cluster that this agent has heard of.
+// A Stranger is a live agent of another cluster that this agent has heard of.
 type Stranger struct {
-	Cluster clusterid.ID
-	Address string // of its gossip port
+	Cluster clusterid.ID // clusterid.None in an invitation
+	Address string       // its gossip address, or the source of its message
+	Invites bool         // an operator has told it to join this agent; see Pool.Invite
 }
 
 // clusters decides which members belong to another cluster than the pool's. The zero value admits all.
 type clusters struct {
 	datacenter string        // this agent's
 	own        atomic.Uint64 // this agent's clusterid.ID
-	refusals   atomic.Int64  // joins that were refused, in either direction
 	strangers  chan Stranger
 
 	mu      sync.Mutex
 	servers map[string]liveServer // by name
+	labeled map[string]bool       // the members that announce tagLabels
 }
 
 type liveServer struct {
@@ -48,11 +49,33 @@ func clusterOf(tags map[string]string) clusterid.ID {
 	return clusterid.Parse(tags[tagCluster])
 }
 
-// record keeps the list of live servers up to date. It reports whether e concerns a server, or a member that was one.
+func (c *clusters) ownID() clusterid.ID { return clusterid.ID(c.own.Load()) }
+
+// meet passes a stranger on to the pool's user, unless too many are waiting.
+func (c *clusters) meet(s Stranger) {
+	select {
+	case c.strangers <- s:
+	default:
+	}
+}
+
+// readsLabels reports whether a member accepts messages with a label.
+func (c *clusters) readsLabels(name string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.labeled[name]
+}
+
+// record keeps the lists of members up to date. It reports whether e concerns a server, or a member that was one.
 func (c *clusters) record(e serf.MemberEvent) (ofServer bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, m := range e.Members {
+		if m.Tags[tagLabels] != "" && e.Type != serf.EventMemberReap {
+			c.labeled[m.Name] = true
+		} else {
+			delete(c.labeled, m.Name)
+		}
 		_, wasServer := c.servers[m.Name]
 		ofServer = ofServer || wasServer || m.Tags[tagRole] == roleServer
 		if m.Tags[tagRole] == roleServer && m.Status == serf.StatusAlive && e.Type != serf.EventMemberReap {
@@ -66,7 +89,7 @@ func (c *clusters) record(e serf.MemberEvent) (ofServer bool) {
 
 // of is Pool.ClusterOf.
 func (c *clusters) of(datacenter string) clusterid.ID {
-	if own := clusterid.ID(c.own.Load()); own != clusterid.None && datacenter == c.datacenter {
+	if own := c.ownID(); own != clusterid.None && datacenter == c.datacenter {
 		return own
 	}
 	c.mu.Lock()
@@ -96,23 +119,21 @@ func (c *clusters) countLike(s liveServer) (n int) {
 	return n
 }
 
-// verify returns an error if m belongs to another cluster. It accepts that news about a server that is listed as alive,
-// which would otherwise keep its former tags for as long as it responds to probes.
+// verify returns an error if m belongs to another cluster.
 func (c *clusters) verify(m *serf.Member) error {
 	got := clusterOf(m.Tags)
 	if got == clusterid.None {
 		return nil
 	}
 	want := c.of(m.Tags[tagDatacenter])
-	if !want.Conflicts(got) {
+	if !want.Excludes(got) {
 		return nil
 	}
-	if m.Tags[tagRole] == roleServer && m.Status == serf.StatusAlive {
-		select {
-		case c.strangers <- Stranger{got, address(*m)}:
-		default:
-		}
+	if m.Status == serf.StatusAlive && got.Known() {
+		c.meet(Stranger{Cluster: got, Address: address(*m)})
 	}
+	// A server that is listed as alive has been replaced in place. In the WAN pool, whose messages have no labels, it would
+	// keep its former tags for as long as it responds to probes. So the news is accepted.
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.servers[m.Name].address == address(*m) {
@@ -121,46 +142,42 @@ func (c *clusters) verify(m *serf.Member) error {
 	return &clusterid.MismatchError{Agent: fmt.Sprintf("member '%s' at %s", m.Name, address(*m)), Got: got, Want: want}
 }
 
-// verifyList returns an error if the other members in a peer's list are another cluster. It tolerates those of another
-// cluster if they are down, or mixed with those of the right one, as they are while client agents move to new servers.
+// verifyList returns an error if the other members in a peer's list are another cluster.
 func (c *clusters) verifyList(members []*serf.Member) error {
+	// A peer that has moved still lists the members of its former cluster, as failed ones.
 	members = slices.DeleteFunc(members, func(m *serf.Member) bool { return m.Status != serf.StatusAlive })
+	// It even lists them as alive for a while. So one member of the right cluster is enough; NotifyAlive refuses the rest.
 	shared := map[string]bool{} // by datacenter
 	for _, m := range members {
 		if dc := m.Tags[tagDatacenter]; clusterOf(m.Tags) == c.of(dc) {
 			shared[dc] = true
 		}
 	}
-	var refusal error
-	for _, m := range members { // all of them, so that no stranger is missed
+	for _, m := range members {
 		if err := c.verify(m); err != nil && !shared[m.Tags[tagDatacenter]] {
-			refusal = err
+			return err
 		}
 	}
-	if refusal != nil {
-		c.refusals.Add(1)
-	}
-	return refusal
+	return nil
 }
 
 // ownMembers returns serf's members without those of another cluster in this agent's datacenter.
 func (p *Pool) ownMembers() []serf.Member {
-	own := p.Cluster().String()
+	own := p.Cluster()
 	return slices.DeleteFunc(p.serf.Members(), func(m serf.Member) bool {
-		theirs := m.Tags[tagCluster]
-		conflicts := own != "" && theirs != "" && theirs != own
-		return conflicts && m.Tags[tagDatacenter] == p.admission.clusters.datacenter && m.Name != p.admission.self
+		foreign := own.Excludes(clusterOf(m.Tags))
+		return foreign && m.Tags[tagDatacenter] == p.admission.clusters.datacenter && m.Name != p.admission.self
 	})
 }
 
 // Cluster returns this agent's cluster, as given by Config.Cluster or SetCluster.
-func (p *Pool) Cluster() clusterid.ID { return clusterid.ID(p.admission.clusters.own.Load()) }
+func (p *Pool) Cluster() clusterid.ID { return p.admission.clusters.ownID() }
 
 // ClusterOf returns the cluster that the pool admits for a datacenter: this agent's own, or else that of most live
 // servers there. It is clusterid.None if the pool admits any.
 func (p *Pool) ClusterOf(datacenter string) clusterid.ID { return p.admission.clusters.of(datacenter) }
 
-// Strangers returns a channel that receives the servers of other clusters. They are dropped while nobody reads it.
+// Strangers returns a channel that receives the agents of other clusters. They are dropped while nobody reads it.
 func (p *Pool) Strangers() <-chan Stranger { return p.admission.clusters.strangers }
 
 // SetCluster sets this agent's cluster, and announces it in the background. Calls must not overlap.
@@ -178,17 +195,35 @@ func (p *Pool) SetCluster(id clusterid.ID) {
 
 // withCluster returns a copy of tags with this agent's cluster, if that is known and fits.
 func (p *Pool) withCluster(tags map[string]string) map[string]string {
-	if p.Cluster() == clusterid.None {
-		return maps.Clone(tags)
-	}
 	extended := map[string]string{}
 	maps.Copy(extended, tags)
+	delete(extended, tagCluster)
+	delete(extended, tagLabels)
+	if p.Cluster() == clusterid.None {
+		return extended
+	}
 	extended[tagCluster] = p.Cluster().String()
+	if p.labels != nil {
+		extended[tagLabels] = "1"
+	}
 	if b, err := p.codec.Encode(extended); err != nil || len(b) >= memberlist.MetaMaxSize {
 		p.log.Error("the gossip tags have no room for the cluster's ID; use a shorter datacenter name")
 		return maps.Clone(tags)
 	}
 	return extended
+}
+
+// RecentServers returns the gossip addresses of the servers of this agent's cluster that are alive, or have failed within
+// the given time.
+func (p *Pool) RecentServers(within time.Duration) []string {
+	var found []string
+	for _, m := range p.members() {
+		recent := m.Status == serf.StatusAlive || m.Status == serf.StatusFailed && p.admission.moves.failedWithin(m.Name, within)
+		if m.Tags[tagRole] == roleServer && recent {
+			found = append(found, address(m))
+		}
+	}
+	return found
 }
 
 // reachesServers reports whether this is a client agent that lists a live server of its cluster.

@@ -27,6 +27,7 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
+	"golang.org/x/time/rate"
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
@@ -48,6 +49,9 @@ type Config struct {
 	PeersFile string                        // file that saves members' addresses across restarts; may be empty
 	WAN       bool                          // the pool spans datacenters
 	Cluster   clusterid.ID                  // this agent's cluster, if it is known; see cluster.go
+	// RejoinAfter, if set, delays the attempts to reach the members from the last run until it is closed, by at most
+	// three seconds.
+	RejoinAfter <-chan struct{}
 	// Admit, if set, refuses an agent by returning an error with the reason. It may be called under
 	// memberlist's locks, so it must not call the Pool.
 	Admit func(api.Member) error
@@ -120,6 +124,10 @@ type Pool struct {
 	serfSettings   *serf.Config // in use by serf
 	codec          *pack.Codec
 	admission      *admission
+	transport      memberlist.NodeAwareTransport
+	labels         *labels         // nil in the WAN pool, and with Config.Transport
+	mismatches     rate.Sometimes  // limits the warnings of warnOfMismatch
+	rejoinAfter    <-chan struct{} // see Config
 	keys           *keys
 	large          atomic.Bool // set once maintain has seen more than largePool live members; never cleared
 	position       *position.Client
@@ -153,16 +161,11 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := c.Transport
-	if t == nil {
-		if t, err = listen(ctx, c.Bind, c.Advertise, keys.enforced); err != nil {
-			return nil, err
-		}
-	}
 	p := &Pool{
-		keys:      keys,
-		codec:     pack.New(&codec.MsgpackHandle{}),
-		reconnect: cmp.Or(c.Reconnect, DefaultReconnect), self: c.Advertise.String(),
+		keys: keys, transport: c.Transport, rejoinAfter: c.RejoinAfter,
+		mismatches: rate.Sometimes{Interval: time.Minute},
+		codec:      pack.New(&codec.MsgpackHandle{}),
+		reconnect:  cmp.Or(c.Reconnect, DefaultReconnect), self: c.Advertise.String(),
 		log: c.Logger, peers: peers{file: c.PeersFile},
 		removals: removals{queue: make(chan removal, eventBuffer), done: c.ServerRemoved, unlisted: map[string]removal{}},
 		events:   make(chan serf.Event, eventBuffer), userEvents: c.Events, counters: counters(c),
@@ -170,9 +173,18 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	}
 	p.admission = &admission{codec: p.codec, self: c.Name, admit: c.Admit, moves: newMoves(c.Tags[tagID], p.self)}
 	p.admission.clusters = clusters{
-		datacenter: c.Tags[tagDatacenter], strangers: make(chan Stranger, strangerBuffer), servers: map[string]liveServer{},
+		datacenter: c.Tags[tagDatacenter], strangers: make(chan Stranger, strangerBuffer),
+		servers: map[string]liveServer{}, labeled: map[string]bool{},
 	}
 	p.admission.clusters.own.Store(uint64(c.Cluster))
+	if p.transport == nil {
+		if !c.WAN {
+			p.labels = newLabels(&p.admission.clusters, c.Logger)
+		}
+		if p.transport, err = listen(ctx, c.Bind, c.Advertise, keys.enforced, p.labels); err != nil {
+			return nil, err
+		}
+	}
 	if c.WAN {
 		p.coordinates.byName = map[string]*api.Coordinate{}
 	}
@@ -181,15 +193,15 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 		p.log.Warn("could not read the saved peers; join a member manually", "error", err)
 	}
 	if p.position, err = position.NewClient(); err != nil {
-		return nil, errors.Join(err, t.Shutdown())
+		return nil, errors.Join(err, p.transport.Shutdown())
 	}
-	sc := p.serfConfig(c, t)
+	sc := p.serfConfig(c)
 	p.serfSettings = sc
 	p.settings = sc.MemberlistConfig
 	p.reconnects = make(chan reconnect, eventBuffer)
 	p.recallers = make(chan serf.Member, eventBuffer)
 	if p.serf, err = serf.Create(sc); err != nil {
-		return nil, errors.Join(fmt.Errorf("start gossip on %s: %w", c.Bind, err), t.Shutdown())
+		return nil, errors.Join(fmt.Errorf("start gossip on %s: %w", c.Bind, err), p.transport.Shutdown())
 	}
 	p.wg.Go(p.watch)
 	p.wg.Go(p.serveKeys)
@@ -204,7 +216,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	return p, nil
 }
 
-func (p *Pool) serfConfig(c Config, t memberlist.Transport) *serf.Config {
+func (p *Pool) serfConfig(c Config) *serf.Config {
 	sc := serf.DefaultConfig()
 	sc.NodeName = c.Name
 	sc.Tags = p.withCluster(c.Tags)
@@ -230,7 +242,10 @@ func (p *Pool) serfConfig(c Config, t memberlist.Transport) *serf.Config {
 			IP: n.Addr().AsSlice(), Mask: net.CIDRMask(n.Bits(), n.Addr().BitLen()),
 		})
 	}
-	mc.Transport = t
+	mc.Transport = p.transport
+	if p.labels != nil {
+		mc.UDPBufferSize -= labelOverhead
+	}
 	mc.Ping = pingDelegate{p.position, &p.coordinates, &p.acked, p.codec, c.Logger}
 	// Compression allocates 80 KB for each message, even a ping, which is not worth it on a LAN.
 	mc.EnableCompression = c.WAN
@@ -413,25 +428,6 @@ func member(m serf.Member) api.Member {
 // unless addresses is empty. In a large pool, once one agent is joined, live members count as joined without
 // being contacted.
 func (p *Pool) Join(ctx context.Context, addresses []string) (int, error) {
-	// A client agent whose servers were replaced refuses the first join, finds that they are gone, and then moves to
-	// the new cluster. So a join that only met another cluster is repeated for a few seconds.
-	const attempts = 4
-	for attempt := 1; ; attempt++ {
-		refusals := p.admission.clusters.refusals.Load()
-		n, err := p.join(ctx, addresses)
-		if err == nil || attempt == attempts || p.admission.clusters.refusals.Load() == refusals {
-			return n, err
-		}
-		select {
-		case <-ctx.Done():
-			return n, err
-		case <-time.After(time.Second):
-		}
-	}
-}
-
-// join is one attempt of Join.
-func (p *Pool) join(ctx context.Context, addresses []string) (int, error) {
 	var targets []string
 	var failures joinErrors
 	for _, a := range addresses {
@@ -452,6 +448,7 @@ func (p *Pool) join(ctx context.Context, addresses []string) (int, error) {
 		isNew := !slices.ContainsFunc(known, func(m serf.Member) bool { return address(m) == a })
 		if _, err := p.serf.Join([]string{a}, isNew); err != nil {
 			failures = append(failures, err)
+			p.warnOfMismatch(a, err)
 			continue
 		}
 		n++
@@ -460,6 +457,14 @@ func (p *Pool) join(ctx context.Context, addresses []string) (int, error) {
 		return n, nil
 	}
 	return 0, fmt.Errorf("joining %s: %w", abridge(addresses, ", "), failures)
+}
+
+// warnOfMismatch logs a join that has met another cluster. Its error is lost if another address is joined, as a server's
+// own commonly is.
+func (p *Pool) warnOfMismatch(target string, err error) {
+	if clusterid.IsMismatch(err) {
+		p.mismatches.Do(func() { p.log.Warn("could not join an agent", "address", target, "error", joinErrors{err}) })
+	}
 }
 
 // isLiveMember reports whether the agent with a gossip address is a live member.

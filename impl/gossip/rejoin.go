@@ -18,6 +18,7 @@ import (
 const (
 	minRejoinBackoff = time.Second
 	maxRejoinBackoff = 30 * time.Second // serf's own interval for failed members
+	maxRejoinDelay   = 3 * time.Second  // see Config.RejoinAfter
 )
 
 // An agent repeats its announcement (serf's join message) a few times, at growing intervals, in case it left and
@@ -100,6 +101,13 @@ func (p *Pool) maintain(ctx context.Context, missing []string) {
 
 // joinMissing tries to join each of the missing members. It skips those that are in the member list by then.
 func (p *Pool) joinMissing(ctx context.Context, missing []string) {
+	if p.rejoinAfter != nil && len(missing) > 0 {
+		select {
+		case <-ctx.Done():
+		case <-p.rejoinAfter:
+		case <-time.After(maxRejoinDelay):
+		}
+	}
 	for _, a := range missing {
 		if ctx.Err() != nil || p.reachesServers() {
 			return

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 )
 
@@ -47,7 +48,7 @@ func (p *Pool) pingTCP(m serf.Member, timeout time.Duration) error {
 	if err != nil {
 		return err
 	}
-	response, err := p.exchange(address(m), request, timeout)
+	response, err := p.exchange(m, request, timeout)
 	if err != nil {
 		return err
 	}
@@ -66,9 +67,9 @@ func (p *Pool) pingTCP(m serf.Member, timeout time.Duration) error {
 }
 
 // exchange sends a message on a new connection, and returns the response.
-func (p *Pool) exchange(address string, request []byte, timeout time.Duration) ([]byte, error) {
+func (p *Pool) exchange(m serf.Member, request []byte, timeout time.Duration) ([]byte, error) {
 	deadline := time.Now().Add(timeout)
-	conn, err := p.settings.Transport.DialTimeout(address, timeout)
+	conn, err := p.transport.DialAddressTimeout(memberlist.Address{Addr: address(m), Name: m.Name}, timeout)
 	if err != nil {
 		return nil, err
 	}

@@ -42,12 +42,12 @@ const (
 // port.
 func Listen(ctx context.Context, bind string,
 	advertise netip.AddrPort) (memberlist.NodeAwareTransport, error) {
-	return listen(ctx, bind, advertise, false)
+	return listen(ctx, bind, advertise, false, nil)
 }
 
-// listen is like Listen. If encryptedOnly is set, the sockets reject messages with paddedVersion.
+// listen is like Listen. If encryptedOnly is set, the sockets reject messages with paddedVersion. l may be nil.
 func listen(ctx context.Context, bind string, advertise netip.AddrPort,
-	encryptedOnly bool) (memberlist.NodeAwareTransport, error) {
+	encryptedOnly bool, l *labels) (memberlist.NodeAwareTransport, error) {
 	streams, err := net.Listen("tcp", bind)
 	if err != nil {
 		return nil, fmt.Errorf("the gossip port %s: %w", bind, err)
@@ -56,10 +56,21 @@ func listen(ctx context.Context, bind string, advertise netip.AddrPort,
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("the gossip port %s: %w", bind, err), streams.Close())
 	}
-	if encryptedOnly {
-		return NewTransport(versionListener{streams}, versionPacketConn{packets}, versionDialer(system.Dial), advertise), nil
+	dial := dialFunc(system.Dial)
+	if l != nil { // first, since the label precedes the version
+		streams = labeledListener{streams, l}
+		packets = labeledPacketConn{packets, l}
 	}
-	return NewTransport(streams, packets, system.Dial, advertise), nil
+	if encryptedOnly {
+		streams = versionListener{streams}
+		packets = versionPacketConn{packets}
+		dial = versionDialer(dial)
+	}
+	t := NewTransport(streams, packets, dial, advertise)
+	if l != nil {
+		t = labelingTransport{t, l}
+	}
+	return t, nil
 }
 
 // NewTransport returns a transport that serves the given sockets, and connects to other members with dial.

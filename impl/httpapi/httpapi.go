@@ -43,8 +43,9 @@ type Config struct {
 	Authority Authority
 	Agent     Agent
 	Local     Local
-	ACL       *ACL // nil: access control is disabled
-	WAN       WAN  // nil: there is one datacenter
+	ACL       *ACL    // nil: access control is disabled
+	WAN       WAN     // nil: there is one datacenter
+	Contact   Contact // nil: /v1/status/confirmation responds with status 404
 
 	Logger  *slog.Logger
 	Metrics *metrics.Registry // served at /v1/agent/metrics, and receives the handlers' own metrics; may be nil
@@ -155,6 +156,7 @@ func (s *server) endpoints() []endpoint {
 		overviewEndpoints(c.Backend),
 		keyringAPI{c.Backend}.endpoints(), noMeshAPI{c.Backend, c.QueryTimes}.endpoints(),
 		[]endpoint{
+			{"/v1/status/confirmation", []string{"GET"}, public, s.statusConfirmation},
 			{"/v1/status/leader", []string{"GET"}, public, s.statusLeader},
 			{"/v1/status/peers", []string{"GET"}, public, s.statusPeers},
 			{snapshotPath, []string{"GET", "PUT"}, byServers, s.snapshot},

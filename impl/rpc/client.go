@@ -13,7 +13,6 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
-	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/peer"
@@ -102,7 +101,7 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 				return nil, err
 			}
 			limitUnacknowledged(socket)
-			return watchSilence(&hangupConn{Conn: socket}, func() { ping(conn) }), nil
+			return watchSilence(socket, func() { ping(conn) }), nil
 		}),
 		grpc.WithNoProxy(),
 		grpc.WithInitialWindowSize(streamWindow),
@@ -124,27 +123,6 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 	}
 	c.conns[address] = conn
 	return conn, nil
-}
-
-// AwaitDial connects to a server if necessary, and waits until that has succeeded or failed, so that the next request
-// does not. At the deadline it returns an error of kind fault.Unavailable.
-func (c *Client) AwaitDial(ctx context.Context, address string, deadline time.Time) error {
-	conn, err := c.conn(address)
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithDeadline(ctx, deadline)
-	defer cancel()
-	for {
-		state := conn.GetState()
-		if state != connectivity.Idle && state != connectivity.Connecting {
-			return nil
-		}
-		conn.Connect()
-		if !conn.WaitForStateChange(ctx, state) {
-			return fault.New(fault.Unavailable, "rpc error: connect to %s: %w", address, ctx.Err())
-		}
-	}
 }
 
 // ping calls a method that no server has, since gRPC offers no way to send a ping. Any response will do.
@@ -181,7 +159,7 @@ func (c *Client) Invoke(ctx context.Context, address, method string, request, re
 	}
 	var server peer.Peer // set once the request has a stream
 	if err := conn.Invoke(ctx, "/"+service+"/"+method, request, response, grpc.Peer(&server)); err != nil {
-		return markHangup(fromWire(err, server.Addr != nil), &server)
+		return fromWire(err, server.Addr != nil)
 	}
 	return memory.Charge(ctx, response)
 }

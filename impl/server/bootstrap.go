@@ -62,6 +62,9 @@ func (s *Server) whyNoGroup() string {
 	if s.config.Bootstrap {
 		expect = 1
 	}
+	if isClosed(s.founding.decided) && s.founding.joins {
+		return "this server waits to be added to the cluster to which its retry_join leads; that cluster needs a leader"
+	}
 	if expect == 0 {
 		return "this server waits to be added to a cluster; join it to one, or set bootstrap_expect to start a new one"
 	}

@@ -26,7 +26,7 @@ func (v *clusterView) ID() clusterid.ID        { return clusterid.ID(v.id.Load()
 func (v *clusterView) Lists(id string) bool    { return v.book.lookup(id) != "" }
 func (v *clusterView) Predates(id string) bool { return v.book.predatesClusterIDs(id) }
 
-// loadCluster reads the cluster's ID from the disk. A server that is about to bootstrap alone chooses it now, so that no
+// loadCluster reads the cluster's ID from the disk. A server that may bootstrap alone chooses it now, so that no
 // other cluster takes it for a new member.
 func (s *Server) loadCluster() (err error) {
 	id := clusterid.None
@@ -35,12 +35,24 @@ func (s *Server) loadCluster() (err error) {
 		if id, err = s.Raft().StoredCluster(); err != nil {
 			return err
 		}
-	case s.config.Bootstrap || s.config.BootstrapExpect == 1:
+	case s.foundsAlone() && s.config.Raft.Alone:
+		id = clusterid.NewDev()
+	case s.foundsAlone():
 		id = clusterid.New(time.Now())
 	}
 	s.cluster.id.Store(uint64(id))
 	_ = s.Raft().StoreCluster(id) // a failed write reaches superviseRaft
 	return nil
+}
+
+// announceCluster makes id this server's cluster, also in gossip and on the disk. Calls must not overlap.
+func (s *Server) announceCluster(id clusterid.ID) error {
+	s.cluster.id.Store(uint64(id))
+	s.pool.SetCluster(id)
+	if s.wan.err == nil {
+		s.wan.pool.SetCluster(id)
+	}
+	return s.Raft().StoreCluster(id)
 }
 
 // proposeCluster returns the ID that this leader should commit: the one that a server of its group chose in loadCluster,
@@ -63,16 +75,9 @@ func (s *Server) proposeCluster() clusterid.ID {
 func (s *Server) adoptCluster() {
 	for {
 		id, _ := fsm.ClusterID(s.fsm.Store().Read()) // every store has the table of indexes
-		if id != clusterid.None {
-			s.cluster.id.Store(uint64(id))
-			s.pool.SetCluster(id)
-			if s.wan.err == nil {
-				s.wan.pool.SetCluster(id)
-			}
-			if s.Raft().StoreCluster(id) == nil {
-				s.log.Info("this server belongs to a cluster", "cluster", id)
-				return
-			}
+		if id != clusterid.None && s.announceCluster(id) == nil {
+			s.log.Info("this server belongs to a cluster", "cluster", id)
+			return
 		}
 		select {
 		case <-s.ctx.Done():

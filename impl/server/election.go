@@ -10,8 +10,8 @@ import (
 )
 
 // With the default timing, an election after a crash takes longer than holdTimeout, and a client gives up its lock at
-// the first error of its blocking query. While a majority has no leader, nobody can end the client's session, so the
-// query may as well wait. A server that is cut off cannot reach such a majority, and fails its queries on time.
+// the first error of its blocking query. While a majority has no leader, nobody can end the client's session, so such a
+// majority confirms a server as a leader does; see package cutoff.
 
 const (
 	// pollTimeout is how long a server waits for the others in pollVoters.
@@ -26,21 +26,6 @@ func (s *Server) electing() bool {
 	silence := min(node.Contact(), time.Since(node.Opened()))
 	recentlyLost := silence > node.Lease() && silence < maxElectionLeases*node.Lease()
 	return recentlyLost && !node.IsLeader() && !node.Closed()
-}
-
-// awaitsElection reports whether c is a blocking query that needs a leader, and a majority is about to elect one.
-func (s *Server) awaitsElection(ctx context.Context, c *call) bool {
-	if !c.Blocks() || c.Query.AllowStale || !s.electing() {
-		return false
-	}
-	r := s.elections.join()
-	select {
-	case <-r.done:
-		return r.result
-	case <-ctx.Done():
-	case <-s.ctx.Done():
-	}
-	return false
 }
 
 // majorityElects reports whether enough other voters are electing to form a majority with this server.

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/impl/internal/cutoff"
 	"tribune/impl/server"
 )
 
@@ -23,7 +24,7 @@ func (w *world) watchLock(i int) *pendingRead {
 
 func TestBlockingQueryOutlastsSlowElection(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		w.startWithDefaultTiming(3)
+		w.startMeasured(3, func(_ int, c *server.Config) { c.Raft.Multiplier = 10 }) // elections outlast cutoff.Bound
 		follower := w.follower()
 		r := w.watchLock(follower)
 		w.close(w.leader())
@@ -61,8 +62,8 @@ func TestBlockingQueryFailsOnIsolatedLeader(t *testing.T) {
 		w.machine(leader).Cut()
 		cut := time.Now()
 		<-r.done
-		if took := time.Since(cut); r.err == nil || took > 11*time.Second {
-			w.Errorf("blocking read = %v, %v after the partition; want an error within 11s", r.err, took)
+		if took := time.Since(cut); r.err == nil || took > cutoff.Bound {
+			w.Errorf("blocking read = %v, %v after the partition; want an error within %v", r.err, took, cutoff.Bound)
 		}
 	})
 }

@@ -87,6 +87,7 @@ func (s *Server) table() []endpoint {
 		handle(request.Keyring(), mayUseKeyring, s.keyring),
 
 		public(request.RaftLeader(), s.raftLeader),
+		public(request.Confirmation(), s.confirmation),
 		public(request.RaftPeers(), s.raftPeers),
 		handle(request.RaftConfiguration(), operatorRead, s.raftConfiguration),
 		handle(request.RemovePeer(), operatorWrite, s.removePeer),

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"tribune/impl/fault"
+	"tribune/impl/internal/cutoff"
 	"tribune/impl/internal/request"
 )
 
@@ -22,31 +23,40 @@ func (c *call) retryable(err error) bool {
 	return kind == fault.NoLeader || kind == fault.NotLeader || c.Retryable(err)
 }
 
-// forwardToLeader sends c to the leader, which may be this server. It retries after a retryable error for up
-// to holdTimeout, which restarts for a blocking query with each outage, and during an election.
+// forwardToLeader sends c to the leader, which may be this server. It retries after a retryable error for up to
+// holdTimeout, and a blocking query until this server is cut off (package cutoff).
 // It does not retry while the raft node is closed, or if c came from a follower, which does the retrying itself.
 func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
+	if c.origin == fromFollower {
+		return s.tryLeader(ctx, c, c.Attempt(s.config.Times.Query))
+	}
 	stopping := s.serving
 	if c.origin == fromSelf {
 		stopping = s.ctx // the request has no other server to go to
+	}
+	watchesLeader := c.WatchesLeader(s.config.Datacenter)
+	if watchesLeader {
+		var release func()
+		ctx, release = s.contact.Guard(ctx)
+		defer release()
 	}
 	var retries request.Retries
 	retries.Restart()
 	for {
 		start := time.Now()
-		wait := c.Attempt(s.config.Times.Query)
-		err := s.tryLeader(ctx, c, wait)
-		if err == nil || !c.retryable(err) || c.origin == fromFollower || s.Raft().Closed() {
+		err := s.tryLeader(ctx, c, c.Attempt(s.config.Times.Query))
+		if cutOff := cutoff.Err(ctx); cutOff != nil {
+			return s.explainNoLeader(cutOff)
+		}
+		if err == nil || !c.retryable(err) || s.Raft().Closed() {
 			return err
 		}
-		retries.Failed(c.Call, err, time.Since(start))
-		// After another error a client agent would begin its own retries, and the holder of a lock be told too late.
-		needsLeader := c.Blocks() && !c.Query.AllowStale
-		if fault.Of(err) == fault.NotLeader || needsLeader {
-			err = fault.New(fault.NoLeader, fault.TextNoLeader)
+		retries.Failed(c.Call, time.Since(start))
+		if watchesLeader {
+			retries.Extend(c.Call, s.contact.Deadline())
 		}
-		if retries.Remaining() < holdTimeout/2 && s.awaitsElection(ctx, c) {
-			retries.Restart()
+		if watchesLeader || fault.Of(err) == fault.NotLeader {
+			err = fault.New(fault.NoLeader, fault.TextNoLeader)
 		}
 		pause, ok := retries.Pause()
 		if !ok {
@@ -54,7 +64,7 @@ func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 		}
 		select {
 		case <-ctx.Done():
-			return err
+			return s.explainNoLeader(err)
 		case <-stopping.Done():
 			return errStopping()
 		case <-time.After(pause):

@@ -20,9 +20,9 @@ func (s *Server) Members() []api.Member { return s.pool.Members() }
 // Size returns the number of members of the LAN pool.
 func (s *Server) Size() int { return s.pool.Size() }
 
-// Join contacts agents of the LAN pool and returns how many of them it joined.
+// Join contacts agents of the LAN pool for an operator, and returns how many of them it joined; see gossip.Pool.Invite.
 func (s *Server) Join(ctx context.Context, addresses []string) (int, error) {
-	return s.pool.Join(ctx, addresses)
+	return s.pool.Invite(ctx, addresses)
 }
 
 // ForceLeave removes a member that is down; see gossip.Pool.Remove. A server is removed from the WAN pool too, even

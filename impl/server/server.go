@@ -2,10 +2,10 @@
 // server port, and serves requests.
 //
 //   - server.go starts and stops the components; startup.go first checks that this server may rejoin its group.
-//   - bootstrap.go creates the first raft group from the servers in gossip.
+//   - bootstrap.go creates the first raft group from the servers in gossip, unless founding.go finds an existing one.
 //   - leadership.go decides when this server may respond as the leader, and runs the
 //     leader's duties (package leader); duties.go gives them access to the server.
-//   - drain.go prepares a planned stop; election.go lets blocking queries wait for the election after a crash.
+//   - drain.go prepares a planned stop; confirmation.go and election.go tell whether this server is cut off.
 //   - disk.go opens the server's raft node, reopens it after a disk-full error, and detects a stalled disk.
 //   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
 //     as kv.go or catalog.go.
@@ -43,6 +43,7 @@ import (
 	"tribune/impl/gossip"
 	"tribune/impl/internal/acl/aclserver"
 	"tribune/impl/internal/coalesce"
+	"tribune/impl/internal/cutoff"
 	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/internal/feature"
 	"tribune/impl/internal/request"
@@ -71,6 +72,8 @@ type Config struct {
 	// If neither of these is set, a new server waits to be added to an existing raft group.
 	Bootstrap       bool // create a group of one, without waiting for other servers
 	BootstrapExpect int  // create the first group once there are this many servers
+	// AwaitsJoin makes a server that needs no others to create a group wait for the first call of RetryJoin.
+	AwaitsJoin bool
 
 	Limits Limits
 	ACL    ACLConfig
@@ -150,14 +153,18 @@ type Server struct {
 	leadership leadership
 	quorum     quorum
 	mirror     mirror
-	elections  *rounds[bool] // of majorityElects
 	commits    commitGate
+
+	contact       *cutoff.Tracker
+	confirmations *rounds[time.Time] // of askForConfirmation
+
 	// lastLeaderRead is the time of the last stale read that the leader served while this server was
 	// catching up or lacked the read's ACL token; nil: none, or this server's state is at least as new.
 	lastLeaderRead atomic.Pointer[time.Time]
 
 	addressBook addressBook
 	cluster     clusterView
+	founding    founding
 	lockDelays  lockDelays
 	coordinates coordinateQueue
 	duties      *leader.Duties
@@ -214,7 +221,8 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.quota = quota.New(c.Limits.Requests, s.config.Metrics)
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.serving, s.stopServing = context.WithCancel(s.ctx)
-	s.elections = newRounds[bool]()
+	s.confirmations = newRounds[time.Time]()
+	s.contact = cutoff.NewTracker(func(ctx context.Context, _ int) time.Time { return s.lastConfirmation(ctx) })
 	if err := s.open(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -227,7 +235,8 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.wg.Go(func() { s.quorum.run(s.ctx, s.confirmTerm) })
 	s.wg.Go(func() { s.mirror.plain.run(s.ctx, func() *store.Txn { return s.fetchLeaderState(false) }) })
 	s.wg.Go(func() { s.mirror.consistent.run(s.ctx, func() *store.Txn { return s.fetchLeaderState(true) }) })
-	s.wg.Go(func() { s.elections.run(s.ctx, s.majorityElects) })
+	s.wg.Go(func() { s.confirmations.run(s.ctx, s.askForConfirmation) })
+	s.wg.Go(func() { s.contact.Run(s.ctx) })
 	s.wg.Go(s.commitCoordinates)
 	s.wg.Go(func() { s.acl.RefreshKeys(s.ctx) })
 	s.wg.Go(func() { away.Record(s.ctx, c.DataDir, s.log) })
@@ -249,6 +258,10 @@ func (s *Server) open(ctx context.Context) error {
 	}
 	if err := s.loadCluster(); err != nil {
 		return err
+	}
+	s.founding.decided = make(chan struct{})
+	if !c.AwaitsJoin || !s.foundsAlone() {
+		s.founding.once.Do(func() { close(s.founding.decided) })
 	}
 	s.duties = newDuties(s)
 	s.acl = newACLService(s)
@@ -301,7 +314,12 @@ func (s *Server) watchMembers() {
 	s.servers() // updates the address book
 	s.acl.MembersChanged()
 	s.duties.MembersChanged(s.pool.Members())
-	done := s.tryBootstrap()
+	select {
+	case <-s.founding.decided:
+	case <-s.ctx.Done():
+		return
+	}
+	done := s.founding.joins || s.tryBootstrap()
 	logged := ""
 	for {
 		var retry <-chan time.Time

@@ -129,7 +129,7 @@ func (s *Server) forwardToDatacenter(ctx context.Context, c *call) error {
 		return fault.New(fault.Internal, fault.TextNoPath)
 	}
 	s.metrics.crossDC.Inc()
-	return s.wan.router.Forward(ctx, c.Datacenter, c.Retryable, func(client *rpc.Client, address string) error {
+	return s.wan.router.Forward(ctx, c.Call, func(client *rpc.Client, address string) error {
 		c.Attempt(s.config.Times.Query)
 		return client.Invoke(ctx, address, fromRemote.prefix()+c.Name, c.Request, c.Response)
 	})

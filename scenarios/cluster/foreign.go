@@ -32,10 +32,19 @@ type foreign struct {
 	id      string       // its raft ID
 	formed  bool         // each of the two clusters has had a leader
 	mixed   bool         // a violation was reported
+
+	// borrowed holds the machines that have run an agent of this cluster, and lent those that do so now.
+	borrowed map[string]bool
+	lent     map[string]*loan
 }
 
-// StartForeign starts the foreign cluster, if a fault of the scenario needs it. It starts with the run, since a client
-// agent that has lost its servers may take a younger cluster for their successor.
+// A loan is the time in which a machine runs an agent of the foreign cluster.
+type loan struct {
+	leader string        // of the scenario's cluster, at the last check
+	since  time.Duration // from when that leader has listed the machine as alive
+}
+
+// StartForeign starts the foreign cluster, if a fault of the scenario needs it.
 func (c *Cluster) StartForeign() {
 	if slices.ContainsFunc(c.Plan.Scenario.Faults, faults.NeedsForeign) {
 		c.foreign = newForeign(c)
@@ -43,7 +52,7 @@ func (c *Cluster) StartForeign() {
 }
 
 func newForeign(c *Cluster) *foreign {
-	f := &foreign{cluster: c}
+	f := &foreign{cluster: c, borrowed: map[string]bool{}, lent: map[string]*loan{}}
 	f.node = c.World.AddNode(sim.NodeConfig{Name: foreignName, Addrs: Address(foreignNetwork, 1)})
 	f.start()
 	c.World.Go(f.form)
@@ -70,6 +79,46 @@ func (c *Cluster) ForeignJoin(machine string) (end func()) {
 		c.Request(foreignName, http.MethodPut, "/v1/agent/join/"+c.AddressOf(machine), "")
 	})
 	return func() {}
+}
+
+// ForeignMachine implements faults.Lender. The machine keeps the data of its own agent.
+func (c *Cluster) ForeignMachine(machine string) (end func()) {
+	node := c.World.Node(machine)
+	c.Down(machine, node.Kill)
+	ended := false
+	c.withForeign(func(f *foreign) {
+		if ended || node.Running() { // an overlapping fault has started the agent
+			return
+		}
+		f.borrowed[c.NodeName(machine)] = true
+		f.lent[machine] = &loan{}
+		node.Start(f.clientAgent(c.NodeName(machine)))
+	})
+	return func() {
+		ended = true
+		if c.foreign.lent[machine] != nil {
+			delete(c.foreign.lent, machine)
+			node.Kill()
+		}
+		c.Up(machine)
+	}
+}
+
+// clientAgent returns the main function of a client agent of the foreign cluster. The scenario's clients cannot reach it.
+func (f *foreign) clientAgent(name string) sim.Program {
+	return func(ctx context.Context, _ host.Host, log *slog.Logger) error {
+		s := config.Default()
+		s.NodeName = name
+		s.DataDir = "/foreign"
+		s.Ports.HTTP = -1
+		s.Ports.DNS = -1
+		s.Join.Retry = []string{f.cluster.AddressOf(foreignName)}
+		a, err := agent.New(ctx, s, log)
+		if err != nil {
+			return err
+		}
+		return a.Run(ctx)
+	}
 }
 
 // withForeign calls act in the background, once both clusters have formed. Before that, an agent may rightly join either.
@@ -127,6 +176,25 @@ func (f *foreign) check() {
 		if a := c.agents[machine]; a != nil && !c.World.Node(machine).Paused() {
 			f.checkAgent(machine, f.possessions(a))
 		}
+		if l := f.lent[machine]; l != nil {
+			f.checkLoan(machine, l)
+		}
+	}
+}
+
+// checkLoan reports a leader that takes the agent of the foreign cluster for its own member.
+func (f *foreign) checkLoan(machine string, l *loan) {
+	const detection = 40 * time.Second // gossip takes under 30 s, even if no other member confirms the suspicion
+	c := f.cluster
+	leader := c.Leader()
+	listed := leader != "" && statuses(c.processes[leader])[c.NodeName(machine)] == gossip.StatusAlive
+	if !listed || leader != l.leader {
+		*l = loan{leader: leader, since: c.World.Now()}
+	}
+	if took := c.World.Now() - l.since; took > c.Plan.Scenario.Latest(detection) && !f.mixed {
+		f.mixed = true
+		invariant.SeparateClusters.Violate(c.World, "the leader %s has listed %s as alive for %v, while that machine runs "+
+			"an agent of the other cluster", leader, machine, took.Round(time.Second))
 	}
 }
 
@@ -138,7 +206,11 @@ type possession struct {
 
 // possessions lists an agent's leader, keys, nodes and live members.
 func (f *foreign) possessions(a *agent.Agent) (all []possession) {
-	add := func(kind, name string) { all = append(all, possession{kind, name, name == foreignName}) }
+	add := func(kind, name string) {
+		if !f.borrowed[name] { // both clusters have a node of that name
+			all = append(all, possession{kind, name, name == foreignName})
+		}
+	}
 	if s := a.Server(); s != nil {
 		if id, address := s.Raft().Leader(); id != "" {
 			all = append(all, possession{"leader", address, id == f.id})

@@ -17,7 +17,10 @@ import (
 	"tribune/sim/trace"
 )
 
-var _ faults.Fleet = (*Cluster)(nil)
+var (
+	_ faults.Fleet  = (*Cluster)(nil)
+	_ faults.Lender = (*Cluster)(nil)
+)
 
 // NodeName returns the name that a machine's agent has in gossip and in the catalog. It is the machine's own name, such
 // as s1, until a fault renames or replaces the machine.

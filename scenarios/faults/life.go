@@ -8,10 +8,13 @@ const (
 	Replace        = "replace"
 	ForeignAddress = "foreign-address"
 	ForeignJoin    = "foreign-join"
+	ForeignMachine = "foreign-machine"
 )
 
 // NeedsForeign reports whether a fault involves a second, unrelated cluster.
-func NeedsForeign(f nemesis.Fault) bool { return f.Kind == ForeignAddress || f.Kind == ForeignJoin }
+func NeedsForeign(f nemesis.Fault) bool {
+	return f.Kind == ForeignAddress || f.Kind == ForeignJoin || f.Kind == ForeignMachine
+}
 
 // A Fleet is a Cluster whose machines can change. Each method injects the fault of its name into one machine, and
 // returns the function that ends it.
@@ -21,6 +24,11 @@ type Fleet interface {
 	Replace(machine string) (end func())
 	ForeignAddress(machine string) (end func())
 	ForeignJoin(machine string) (end func())
+}
+
+// A Lender is a Fleet that can inject the fault ForeignMachine.
+type Lender interface {
+	ForeignMachine(machine string) (end func())
 }
 
 // fleetKinds lists the kinds of faults that need a Fleet.
@@ -46,16 +54,21 @@ func fleetKinds() []Kind {
 			Name: ForeignJoin, Instant: true,
 			Words: "%s and the server of another cluster are told to join each other",
 		}),
+		onFleet(Lender.ForeignMachine, nemesis.Kind{
+			Name: ForeignMachine, Restarts: true,
+			Words:   "%s is killed, and runs a client agent of another cluster under its name and address",
+			Effects: nemesis.EndsProcess,
+		}),
 	}
 }
 
 // onFleet completes a kind that calls begin for each of its targets.
-func onFleet(begin func(Fleet, string) (end func()), k nemesis.Kind) Kind {
+func onFleet[F any](begin func(F, string) (end func()), k nemesis.Kind) Kind {
 	k.Takes = []string{"target!"}
 	return Kind{Kind: k, Delicate: true, Begin: func(c Cluster, machines []string) func() {
 		var ends []func()
 		for _, name := range machines {
-			ends = append(ends, begin(c.(Fleet), name))
+			ends = append(ends, begin(c.(F), name))
 		}
 		return func() {
 			for _, end := range ends {

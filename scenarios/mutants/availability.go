@@ -28,12 +28,12 @@ func availabilityMutants() []Mutant {
 		{
 			"query-retried-once", "forwarding", "audit-outages.yaml",
 			"a blocking query fails when its connection breaks for the second time",
-			"internal/request/retries.go", "first || WasServed(err, took)", "first",
+			"internal/request/retries.go", "return c.Blocks() && took >= minBlocked && !c.overdue()", "return false",
 		},
 		{
 			"holder-told-late", "forwarding", "audit-outages.yaml",
 			"an agent that is cut off retries a blocking query until the lock that it watches may have a new holder",
-			"internal/request/retries.go", "max(HoldTimeout-took, afterSilence)", "HoldTimeout",
+			"internal/cutoff/cutoff.go", "const Bound = 15 * time.Second", "const Bound = time.Minute",
 		},
 		{
 			"stalled-reader-stays", "blocking queries", "audit-large-values.yaml",

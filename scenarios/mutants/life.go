@@ -2,7 +2,7 @@ package mutants
 
 import "tribune/sim/overlay"
 
-// lifeMutants returns bugs that show when machines change, or while the servers are away. Release 0.3.0 had them all.
+// lifeMutants returns bugs that show when machines change, or while the servers are away.
 func lifeMutants() []Mutant {
 	return []Mutant{{
 		Name: "foreign-leader", Area: "raft", Scenario: "foreign-cluster.yaml", MaxSeeds: 3,
@@ -13,6 +13,26 @@ func lifeMutants() []Mutant {
 			File: "tribune/impl/consensus/envelope.go",
 			Old:  "	return n.checkRecipient(clusterid.Parse(cluster), recipient)\n",
 			New:  "	_, _ = cluster, recipient\n	return nil\n",
+		}},
+	}, {
+		Name: "foreign-probe", Area: "gossip", Scenario: "foreign-machine.yaml", MaxSeeds: 3,
+		Bug: "a machine that has moved to another cluster stays alive in its former one",
+		Patches: []overlay.Patch{{
+			Name: "foreign-probe",
+			Why:  "an agent responds to the pings of any cluster",
+			File: "tribune/impl/gossip/label.go",
+			Old:  "if !own.Excludes(theirs) {",
+			New:  "if true {",
+		}},
+	}, {
+		Name: "client-deserts", Area: "forwarding", Scenario: "foreign-cluster.yaml", MaxSeeds: 3,
+		Bug: "a client agent moves to another cluster although its own servers work",
+		Patches: []overlay.Patch{{
+			Name: "client-deserts",
+			Why:  "only the addresses of the join have a vote",
+			File: "tribune/impl/client/choice.go",
+			Old:  "ours.servers += k.otherVotes(ctx, found, from)",
+			New:  "",
 		}},
 	}, {
 		Name: "swapped-addresses", Area: "raft", Scenario: "swapped-addresses.yaml", MaxSeeds: 3,

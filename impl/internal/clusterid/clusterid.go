@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -18,12 +19,19 @@ type ID uint64
 // None is the ID of an agent that does not know its cluster, or whose cluster has no identity yet.
 const None ID = 0
 
+// Undecided is the ID of a new client agent whose retry_join has not led to a cluster yet. Unlike None, it conflicts
+// with every cluster, so that none takes the agent in.
+const Undecided = ^ID(0)
+
 const randomBits = 22
 
 // New returns the ID for a cluster that is created at the given time.
 func New(now time.Time) ID {
 	return ID(now.UnixMilli())<<randomBits | (1 + rand.N(ID(1<<randomBits-1)))
 }
+
+// NewDev returns the ID for the cluster of an agent in development mode. It has no time.
+func NewDev() ID { return New(time.UnixMilli(0)) }
 
 // Parse is the reverse of String. It returns None for any other text.
 func Parse(text string) ID {
@@ -42,11 +50,19 @@ func (id ID) String() string {
 	return fmt.Sprintf("%016x", uint64(id))
 }
 
-// Created returns the time at which the ID was created, by the clock of the server that did so.
-func (id ID) Created() time.Time { return time.UnixMilli(int64(id >> randomBits)) }
+// Known reports whether id is that of a cluster.
+func (id ID) Known() bool { return id != None && id != Undecided }
 
-// Conflicts reports whether both IDs are known and differ.
+// Conflicts reports whether the IDs differ, and neither is None.
 func (id ID) Conflicts(other ID) bool { return id != None && other != None && id != other }
+
+// Excludes reports whether agents with the two IDs must not share a gossip pool. Agents in development mode may, since
+// each creates a cluster at its start, and has no data to lose.
+func (id ID) Excludes(other ID) bool {
+	const firstWithTime = 1 << randomBits
+	bothDev := id < firstWithTime && other < firstWithTime
+	return id.Conflicts(other) && !bothDev
+}
 
 // A MismatchError is the refusal of an agent of another cluster.
 type MismatchError struct {
@@ -55,7 +71,17 @@ type MismatchError struct {
 }
 
 func (e *MismatchError) Error() string {
+	const waits = "is new, and waits for the cluster to which its retry_join leads: check that setting, or run 'tribune join'"
+	switch {
+	case e.Got == Undecided:
+		return fmt.Sprintf("%s %s", e.Agent, waits)
+	case e.Want == Undecided:
+		return fmt.Sprintf("%s belongs to cluster %v, but this agent %s", e.Agent, e.Got, waits)
+	}
 	return fmt.Sprintf("%s belongs to cluster %v, not to cluster %v: check the address, and force-leave a member that no "+
-		"longer has it. To move an agent to another cluster, run 'tribune leave' there, and delete serf/cluster.json "+
-		"(client agent) or raft (server; it loses its data) in its data_dir", e.Agent, e.Got, e.Want)
+		"longer has it. To move a client agent, restart it with only the other cluster in retry_join. To move a server, "+
+		"also delete raft in its data_dir; it loses its data", e.Agent, e.Got, e.Want)
 }
+
+// IsMismatch reports whether err has the message of a MismatchError between two clusters. memberlist keeps only the text.
+func IsMismatch(err error) bool { return strings.Contains(err.Error(), ", not to cluster ") }

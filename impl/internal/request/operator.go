@@ -1,11 +1,22 @@
 package request
 
-import "tribune/impl/api"
+import (
+	"time"
+
+	"tribune/impl/api"
+)
 
 // RaftLeader returns the address of the leader's server port, or "" if it is unknown.
 func RaftLeader() Method[api.QueryOptions, string] {
 	return Method[api.QueryOptions, string]{
 		Name: api.MethodRaftLeader, Kind: Read, AnyServer: true,
+	}
+}
+
+// Confirmation returns the age of a server's last confirmation; see package cutoff.
+func Confirmation() Method[api.QueryOptions, time.Duration] {
+	return Method[api.QueryOptions, time.Duration]{
+		Name: "Status.Confirmation", Kind: Read, AnyServer: true,
 	}
 }
 

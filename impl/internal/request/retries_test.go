@@ -6,45 +6,45 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
 	"tribune/impl/internal/request"
 )
 
-func TestRetriesEndUnlessQueryWasServed(t *testing.T) {
-	silent := fault.New(fault.Unknown, "no response")
-	hangup := fault.Interrupted(silent)
+func TestRetriesEnd(t *testing.T) {
+	const (
+		wait    = 5 * time.Minute
+		overdue = wait + 30*time.Second
+	)
 	for _, c := range []struct {
-		name    string
-		index   uint64
-		err     error
-		took    time.Duration
-		endless bool
+		name     string
+		index    uint64
+		took     time.Duration
+		extended bool
+		want     time.Duration
 	}{
-		{"servers that stop", 1, hangup, 2 * time.Second, true},
-		{"servers that lose power now and then", 1, silent, time.Minute, true},
-		{"connections that break at once", 1, hangup, time.Millisecond, false},
-		{"connections that carry nothing", 1, silent, 15 * time.Second, false},
-		{"a read that does not block", 0, hangup, 2 * time.Second, false},
+		{"servers that stop now and then", 1, 2 * time.Second, false, overdue + request.HoldTimeout},
+		{"connections that break at once", 1, time.Millisecond, false, request.HoldTimeout},
+		{"an agent that is confirmed again and again", 1, time.Millisecond, true, overdue + 10*time.Second},
+		{"a read that does not block", 0, 2 * time.Second, false, request.HoldTimeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			call := &request.Call{Query: &api.QueryOptions{MinQueryIndex: c.index}}
+			call := &request.Call{Query: &api.QueryOptions{MinQueryIndex: c.index, MaxQueryTime: wait}}
 			var retries request.Retries
 			start := time.Now()
 			for time.Since(start) < time.Hour {
+				call.Attempt(api.QueryTimes{})
 				time.Sleep(c.took)
-				retries.Failed(call, c.err, c.took)
+				retries.Failed(call, c.took)
+				if c.extended {
+					retries.Extend(call, time.Now().Add(10*time.Second))
+				}
 				pause, ok := retries.Pause()
 				if !ok {
 					break
 				}
 				time.Sleep(pause)
 			}
-			want := request.HoldTimeout
-			if c.endless {
-				want = time.Hour
-			}
-			if got := time.Since(start); got < want-time.Second || got > want+2*c.took {
-				t.Errorf("%s: the attempts lasted for %v, want about %v", c.name, got, want)
+			if got, slack := time.Since(start), time.Second+2*c.took; (got - c.want).Abs() > slack {
+				t.Errorf("%s: the attempts lasted for %v, want about %v", c.name, got, c.want)
 			}
 		})
 	}

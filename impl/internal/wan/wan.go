@@ -128,12 +128,12 @@ const (
 	retryTimeout = 4 * time.Second // measured from the first failure of an outage
 )
 
-// Forward calls send with a server of a datacenter, and retries while retryable reports true for the error and
+// Forward calls send with a server of the datacenter of c, and retries while c may be retried and
 // ctx has not ended. It gives up with an error of kind fault.Internal if a retry fails after retryTimeout, or as
 // soon as the datacenter is found to be unknown or unreachable.
-func (r *Router) Forward(ctx context.Context, datacenter string, retryable func(error) bool,
+func (r *Router) Forward(ctx context.Context, c *request.Call,
 	send func(client *rpc.Client, address string) error) error {
-	l := r.link(datacenter)
+	l := r.link(c.Datacenter)
 	if l == nil {
 		return fault.New(fault.Internal, fault.TextNoPath)
 	}
@@ -148,10 +148,10 @@ func (r *Router) Forward(ctx context.Context, datacenter string, retryable func(
 		}
 		start := time.Now()
 		err = send(l.requests, s.server)
-		if !retryable(err) || ctx.Err() != nil {
+		if !c.Retryable(err) || ctx.Err() != nil {
 			return err
 		}
-		if deadline.IsZero() || request.WasServed(err, time.Since(start)) {
+		if deadline.IsZero() || c.BeginsOutage(time.Since(start)) {
 			deadline = time.Now().Add(retryTimeout)
 		} else if time.Now().After(deadline) {
 			return fault.New(fault.Internal, "%s: %w", TextUnreachable, err)

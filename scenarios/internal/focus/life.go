@@ -53,7 +53,10 @@ func addresses(s *storm) {
 		s.inject(spec.Fault{Kind: faults.ForeignJoin, Target: pick(s, anyOne, agent)}, 2*second)
 		s.inject(spec.Fault{Kind: faults.ForeignAddress, Target: pick(s, leader, follower)}, s.between(8*second, 14*second))
 	}
-	s.play(8*second, moveMajority, move, meetForeign)
+	lendMachine := func(s *storm) {
+		s.inject(spec.Fault{Kind: faults.ForeignMachine, Target: pick(s, follower, agent)}, s.between(45*second, 50*second))
+	}
+	s.play(8*second, moveMajority, move, meetForeign, lendMachine)
 }
 
 // rejoinTime is the time within which a server that has lost its identity is a voter again. Storms destroy the next disk

@@ -11,7 +11,7 @@ import (
 
 var outagesAudit = Audit{
 	Name: "outages", Needs: needsAgents, MaxDuration: 70 * time.Second, run: auditOutages,
-	Checks: "a blocking query outlasts repeated broken connections, but fails within 20 s once its agent reaches no server",
+	Checks: "a blocking query outlasts repeated broken connections, but fails within 15 s once its agent reaches no server",
 }
 
 func auditOutages(a *auditor) {
@@ -19,7 +19,7 @@ func auditOutages(a *auditor) {
 		key         = "/v1/kv/outages"
 		breaks      = 3
 		pause       = 8 * time.Second // longer than the retries of one outage
-		cutOffLimit = 20 * time.Second
+		cutOffLimit = 15 * time.Second
 		bareSegment = 60 // bytes; larger ones carry data
 	)
 	watch := func() <-chan steps.Response {

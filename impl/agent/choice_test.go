@@ -1,0 +1,192 @@
+package agent_test
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"tribune/impl/config"
+)
+
+// These tests show the rule by which a client agent chooses its cluster; see docs/agent.md.
+
+const (
+	emptyDisk       = `data_dir = "/data/empty"`
+	bootstrapServer = `server = true bootstrap = true ` + joinThree
+	addedServer     = `server = true ` + joinThree
+)
+
+// bootstrappedCluster starts three servers, of which s1 keeps the setting bootstrap, and writes the key "data".
+func (s site) bootstrappedCluster() {
+	s1 := s.settled("s1", 1, bootstrapServer)
+	s.run("s2", 2, addedServer)
+	s.run("s3", 3, addedServer)
+	s1.admin("PUT /v1/kv/data")
+	time.Sleep(20 * time.Second)
+}
+
+func (s site) wantCluster(a, server aclAgent, when string) {
+	s.Helper()
+	if got, want := a.clusterID(), server.clusterID(); got != want {
+		s.Errorf("%s, cluster_id = %q, want %q", when, got, want)
+	}
+}
+
+func TestReinstalledBootstrapServerJoinsItsCluster(t *testing.T) {
+	inSite(t, func(s site) {
+		s.bootstrappedCluster()
+		s.crash("s1")
+		s1 := s.run("s1", 1, bootstrapServer, emptyDisk)
+		s1.await(time.Minute, "GET /v1/kv/?keys", "data")
+		time.Sleep(time.Second)
+		s.wantCluster(s1, s.running["s2"], "after the start with an empty disk")
+	})
+}
+
+func TestClientAgentsReturnToTheMajority(t *testing.T) {
+	inSite(t, func(s site) {
+		s.bootstrappedCluster()
+		old := s.settled("old", 5, joinThree)
+		s.crash("s1", "s2", "s3")
+		empty := s.run("s1", 1, bootstrapServer, emptyDisk)
+		young := s.settled("young", 6, joinThree) // the two other servers have never heard of it
+		time.Sleep(20 * time.Second)
+		if old.clusterID() == empty.clusterID() {
+			s.Error("a client agent has moved within 30s of the failure of its servers")
+		}
+		old.await(time.Minute, "PUT /v1/kv/probe", "true")
+		s.run("s2", 2, addedServer)
+		s.run("s3", 3, addedServer)
+		old.await(15*time.Second, "GET /v1/kv/?keys", "data")
+		young.await(15*time.Second, "GET /v1/kv/?keys", "data")
+	})
+}
+
+func TestClientAgentStaysWithWorkingServers(t *testing.T) {
+	inSite(t, func(s site) {
+		_, s2, _ := s.threeServers()
+		client := s.settled("c", 5, joinFirst)
+		s.crash("s1")
+		s.settled("s1", 1, singleServer, emptyDisk)
+		time.Sleep(2 * time.Minute)
+		s.wantCluster(client, s2, "after the only server in retry_join was reinstalled")
+	})
+}
+
+func TestClientAgentFollowsEachReplacement(t *testing.T) {
+	inSite(t, func(s site) {
+		s.settled("s1", 1, singleServer)
+		client := s.settled("c", 5, joinThree)
+		for _, disk := range []string{`data_dir = "/data/a"`, `data_dir = "/data/b"`, `data_dir = "/data/s1"`} {
+			s.crash("s1")
+			server := s.settled("s1", 1, singleServer, disk)
+			client.await(10*time.Second, "PUT /v1/kv/probe", "true")
+			s.wantCluster(client, server, "with "+disk)
+		}
+	})
+}
+
+func TestRestartFollowsTheConfiguration(t *testing.T) {
+	const (
+		joinOther = `retry_join = ["127.0.0.9"]`
+		joinBoth  = `retry_join = ["127.0.0.9", "127.0.0.1"]`
+	)
+	forget := func(s site) {
+		if err := os.Remove("/data/c/serf/cluster.json"); err != nil {
+			s.Fatal(err)
+		}
+	}
+	for name, c := range map[string]struct {
+		stop     func(site)
+		settings string
+		want     string
+	}{
+		"crash":                 {func(s site) { s.crash("c") }, joinOther, "other"},
+		"leave":                 {func(s site) { s.leave("c") }, joinOther, "other"},
+		"leave, and no file":    {func(s site) { s.leave("c"); forget(s) }, joinOther, "other"},
+		"a tie":                 {func(s site) { s.leave("c") }, joinBoth, "s1"},
+		"a tie, and no file":    {func(s site) { forget(s); s.leave("c") }, joinBoth, "other"},
+		"an address of nothing": {func(s site) { s.crash("c") }, `retry_join = ["127.0.0.8"]`, "s1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inSite(t, func(s site) {
+				const rejoin = `rejoin_after_leave = true`
+				s.run("other", 9, singleServer)
+				s.run("s1", 1, singleServer)
+				s.settled("c", 5, joinFirst, rejoin)
+				c.stop(s)
+				s.wantCluster(s.settled("c", 5, c.settings, rejoin), s.running[c.want], "after the restart")
+			})
+		})
+	}
+}
+
+func TestStrangerNeverMovesClientAgent(t *testing.T) {
+	inSite(t, func(s site) {
+		s.settled("s1", 1, singleServer)
+		s.settled("former", 7, joinFirst)
+		orphan := s.settled("orphan", 5, joinFirst)
+		fresh := s.run("fresh", 6, `retry_join = ["127.0.0.8"]`)
+		s.crash("s1", "former")
+		// The stranger has an address that the orphan remembers, and calls both agents.
+		stranger := s.settled("stranger", 7, singleServer, `retry_join = ["127.0.0.5", "127.0.0.6"]`)
+		time.Sleep(2 * time.Minute)
+		s.wantAlive(stranger.agent.Members(), "stranger")
+		for _, client := range []aclAgent{orphan, fresh} {
+			client.expect(root, "PUT /v1/kv/k", 500, "No known Consul servers")
+		}
+
+		orphan.admin("PUT /v1/agent/join/127.0.0.7")
+		stranger.admin("PUT /v1/agent/join/127.0.0.6")
+		s.wantCluster(orphan, stranger, "after a join at the client agent")
+		s.wantCluster(fresh, stranger, "after a join at the server")
+	})
+}
+
+func TestWaitingClientAgentSaysWhy(t *testing.T) {
+	inSite(t, func(s site) {
+		s.settled("s1", 1, singleServer)
+		client := s.settled("c", 5, joinThree)
+		other := s.settled("other", 2, singleServer)
+		s.crash("s1")
+		time.Sleep(15 * time.Second)
+		client.expect(root, "PUT /v1/kv/k", 500, "127.0.0.2:8301 belongs to cluster "+other.clusterID())
+	})
+}
+
+func TestMachineMovesToAnotherCluster(t *testing.T) {
+	for name, key := range map[string]string{"plain": ``, "encrypted": `encrypt = "AAAAAAAAAAAAAAAAAAAAAA=="`} {
+		t.Run(name, func(t *testing.T) {
+			inSite(t, func(s site) {
+				s.run("other", 9, singleServer, key)
+				former := s.run("s1", 1, singleServer, key)
+				s.settled("c", 5, joinFirst, withWeb, key)
+				s.crash("c")
+				moved := s.run("c", 5, `retry_join = ["127.0.0.9"]`, emptyDisk, key)
+				former.admin("PUT /v1/event/fire/deploy")
+				former.await(20*time.Second, "GET /v1/health/node/c", "critical")
+				moved.expect(root, "GET /v1/event/list", 200, "[]")
+				former.admin("PUT /v1/agent/force-leave/c?prune")
+				former.await(10*time.Second, "GET /v1/catalog/service/web", "[]")
+			})
+		})
+	}
+}
+
+func TestDevAgentsJoin(t *testing.T) {
+	inSite(t, func(s site) {
+		dev := func(c *config.Config) { c.Dev = true }
+		early := s.runWith("early", 3, dev, singleServer, joinFirst) // finds nobody, and creates a cluster
+		time.Sleep(time.Second)
+		first := s.runWith("first", 1, dev, singleServer)
+		first.await(10*time.Second, "PUT /v1/kv/data", "true")
+		second := s.runWith("second", 2, dev, singleServer, joinFirst)
+		second.await(30*time.Second, "GET /v1/kv/?keys", "data")
+		time.Sleep(5 * time.Second)
+		s.wantAlive(first.agent.Members(), "early", "first", "second")
+		early.admin("PUT /v1/kv/own")
+
+		s.settled("production", 9, singleServer)
+		first.expect(root, "PUT /v1/agent/join/127.0.0.9", 500, "belongs to cluster")
+	})
+}

@@ -1,0 +1,210 @@
+// Package cutoff decides when an agent counts as cut off from its cluster.
+//
+// A program holds a lock until the blocking query that watches the lock fails. That query must outlast broken connections
+// and elections, but fail before the rest of the cluster can pass the lock on. One rule decides between the two:
+// the query fails when its agent has had no confirmation for Bound.
+//
+// A confirmation is a moment at which the agent reached a leader that had its majority, or a majority of voters that
+// had no leader. In the first case the agent would have learned that the session had ended, and in the second case
+// nobody could end it. So a session that ends unnoticed ends after the last confirmation, and its lock-delay begins then.
+package cutoff
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/fault"
+	"tribune/impl/internal/request"
+	"tribune/impl/rpc"
+)
+
+// Bound is how long a confirmation lasts. It is the default lock-delay.
+const Bound = 15 * time.Second
+
+const (
+	// refreshAge is the age at which a confirmation is renewed. It leaves the rest of Bound to ride out an outage.
+	refreshAge = 5 * time.Second
+	// askInterval is the pause between requests for a confirmation. A request does not wait for the previous one, whose
+	// server may be silent.
+	askInterval = time.Second
+	// maxAge is the age that is reported for an agent that was never confirmed.
+	maxAge = 365 * 24 * time.Hour
+)
+
+// An AskFunc returns the time of a confirmation, or the zero time. attempt counts the calls since the last recent
+// confirmation, from 0.
+type AskFunc func(ctx context.Context, attempt int) time.Time
+
+// A Tracker knows when its agent was last confirmed. It asks for confirmations only while a request depends on them.
+type Tracker struct {
+	ask  AskFunc
+	wake chan struct{} // receives when there is a guard again
+
+	mu        sync.Mutex
+	confirmed time.Time
+	advanced  chan struct{} // closed and replaced when confirmed changes
+	guards    map[*guard]struct{}
+}
+
+// A guard is a request that depends on confirmations.
+type guard struct {
+	arrived time.Time
+	cancel  context.CancelCauseFunc
+}
+
+// NewTracker returns a tracker that calls ask once Run has been called.
+func NewTracker(ask AskFunc) *Tracker {
+	return &Tracker{ask: ask, wake: make(chan struct{}, 1), advanced: make(chan struct{}), guards: map[*guard]struct{}{}}
+}
+
+// Run renews the confirmation and ends the guarded requests of an agent that is cut off, until ctx ends.
+func (t *Tracker) Run(ctx context.Context) {
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	attempts := 0
+	for {
+		age, needed := t.expire()
+		var next <-chan time.Time
+		var wake <-chan struct{}
+		switch {
+		case !needed:
+			wake = t.wake
+		case age < refreshAge:
+			attempts = 0
+			next = time.After(refreshAge - age)
+		default:
+			attempt := attempts
+			attempts++
+			asking.Go(func() { t.askOnce(ctx, attempt) })
+			pause := askInterval
+			if age < Bound {
+				pause = min(pause, Bound-age)
+			}
+			next = time.After(pause)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-wake:
+		case <-next:
+		}
+	}
+}
+
+// expire ends the guarded requests if the agent is cut off. It returns the age of the confirmation, and reports whether
+// any request depends on it.
+func (t *Tracker) expire() (age time.Duration, needed bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	age = time.Since(t.confirmed)
+	if age < Bound {
+		return age, len(t.guards) > 0
+	}
+	for g := range t.guards {
+		// An idle agent lets its confirmation lapse, so a new request gets the usual time to find a leader.
+		if time.Since(g.arrived) >= request.HoldTimeout {
+			g.cancel(cutOffError{})
+		}
+	}
+	return age, len(t.guards) > 0
+}
+
+func (t *Tracker) askOnce(ctx context.Context, attempt int) {
+	ctx, cancel := context.WithTimeout(ctx, Bound-refreshAge)
+	defer cancel()
+	confirmed := t.ask(ctx, attempt)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if confirmed.After(t.confirmed) {
+		t.confirmed = confirmed
+		close(t.advanced)
+		t.advanced = make(chan struct{})
+	}
+}
+
+// Guard returns a context that also ends when the agent is cut off; see Err. The caller must call release.
+func (t *Tracker) Guard(ctx context.Context) (_ context.Context, release func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	g := &guard{arrived: time.Now(), cancel: cancel}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.guards[g] = struct{}{}
+	select {
+	case t.wake <- struct{}{}:
+	default:
+	}
+	return ctx, func() {
+		cancel(nil)
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		delete(t.guards, g)
+	}
+}
+
+// Deadline returns the time at which the agent counts as cut off, unless it is confirmed again before.
+func (t *Tracker) Deadline() time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.confirmed.Add(Bound)
+}
+
+// Age returns the age of the last confirmation. If that is due for renewal, Age first waits briefly for a new one.
+func (t *Tracker) Age(ctx context.Context) time.Duration {
+	ctx, cancel := context.WithTimeout(ctx, 2*askInterval)
+	defer cancel()
+	_, release := t.Guard(ctx)
+	defer release()
+	for {
+		t.mu.Lock()
+		age := AgeOf(t.confirmed)
+		advanced := t.advanced
+		t.mu.Unlock()
+		if age < refreshAge || ctx.Err() != nil {
+			return age
+		}
+		select {
+		case <-advanced:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// AgeOf returns the age of a confirmation, whose time may be zero.
+func AgeOf(confirmed time.Time) time.Duration { return min(time.Since(confirmed), maxAge) }
+
+// cutOffError is the cause with which a guarded context ends.
+type cutOffError struct{}
+
+func (cutOffError) Error() string {
+	return fault.TextNoLeader + ": this agent reaches neither a leader nor a majority of servers that is electing one"
+}
+
+// Err returns an error of kind fault.NoLeader if ctx comes from Guard and has ended because the agent is cut off, and
+// otherwise nil.
+func Err(ctx context.Context) error {
+	if cause, ok := context.Cause(ctx).(cutOffError); ok {
+		return fault.Wrap(fault.NoLeader, cause)
+	}
+	return nil
+}
+
+// Ask returns the time at which the server at address was last confirmed, or the zero time if it does not respond.
+// prefix is put before the names of the requests. The result errs on the early side, by the delay of the request.
+func Ask(ctx context.Context, client *rpc.Client, address, prefix string) time.Time {
+	sent := time.Now()
+	age, err := rpc.Call[time.Duration](ctx, client, address, prefix+request.Confirmation().Name, api.QueryOptions{})
+	if err == nil {
+		return sent.Add(-age)
+	}
+	if fault.Of(err) != fault.Invalid {
+		return time.Time{}
+	}
+	// A server before release 0.5.0 can only tell whether it knows a leader.
+	leader, err := rpc.Call[string](ctx, client, address, prefix+request.RaftLeader().Name, api.QueryOptions{})
+	if err != nil || leader == "" {
+		return time.Time{}
+	}
+	return sent
+}

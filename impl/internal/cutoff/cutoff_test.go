@@ -1,0 +1,105 @@
+package cutoff_test
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"tribune/impl/fault"
+	"tribune/impl/internal/cutoff"
+	"tribune/impl/internal/request"
+)
+
+// withTracker runs f in virtual time, with a running tracker.
+func withTracker(t *testing.T, ask cutoff.AskFunc, f func(*testing.T, *cutoff.Tracker)) {
+	synctest.Test(t, func(t *testing.T) {
+		tracker := cutoff.NewTracker(ask)
+		ctx, cancel := context.WithCancel(t.Context())
+		var wg sync.WaitGroup
+		wg.Go(func() { tracker.Run(ctx) })
+		f(t, tracker)
+		cancel()
+		wg.Wait()
+	})
+}
+
+// silence is the response of a server that is out of reach.
+func silence(ctx context.Context, _ int) time.Time {
+	<-ctx.Done()
+	return time.Time{}
+}
+
+func TestGuardEndsAtTheBound(t *testing.T) {
+	for cutAfter := 20 * time.Second; cutAfter < 26*time.Second; cutAfter += 700 * time.Millisecond {
+		var cut atomic.Bool
+		var last atomic.Pointer[time.Time]
+		ask := func(ctx context.Context, attempt int) time.Time {
+			if cut.Load() {
+				return silence(ctx, attempt)
+			}
+			last.Store(new(time.Now()))
+			return time.Now()
+		}
+		withTracker(t, ask, func(t *testing.T, tracker *cutoff.Tracker) {
+			ctx, release := tracker.Guard(t.Context())
+			defer release()
+			time.Sleep(cutAfter)
+			if err := cutoff.Err(ctx); err != nil {
+				t.Fatalf("Err() = %v while confirmations arrive, want nil", err)
+			}
+			cut.Store(true)
+			<-ctx.Done()
+			if got, err := time.Since(*last.Load()), cutoff.Err(ctx); got != cutoff.Bound || fault.Of(err) != fault.NoLeader {
+				t.Errorf("Err() = %v, %v after the last confirmation; want NoLeader after %v", err, got, cutoff.Bound)
+			}
+		})
+	}
+}
+
+func TestSilentServersDoNotHoldUpTheOthers(t *testing.T) {
+	ask := func(ctx context.Context, attempt int) time.Time {
+		if attempt < 4 {
+			return silence(ctx, attempt)
+		}
+		return time.Now()
+	}
+	withTracker(t, ask, func(t *testing.T, tracker *cutoff.Tracker) {
+		ctx, release := tracker.Guard(t.Context())
+		defer release()
+		time.Sleep(time.Hour)
+		if err := cutoff.Err(ctx); err != nil {
+			t.Errorf("Err() = %v although the fifth server responds, want nil", err)
+		}
+	})
+}
+
+func TestNewRequestGetsTheUsualTime(t *testing.T) {
+	withTracker(t, silence, func(t *testing.T, tracker *cutoff.Tracker) {
+		start := time.Now()
+		ctx, release := tracker.Guard(t.Context())
+		defer release()
+		<-ctx.Done()
+		if got := time.Since(start); got != request.HoldTimeout {
+			t.Errorf("the context of an agent that was never confirmed ended after %v, want %v", got, request.HoldTimeout)
+		}
+	})
+}
+
+func TestIdleAgentAsksNobody(t *testing.T) {
+	var asked atomic.Int64
+	ask := func(context.Context, int) time.Time {
+		asked.Add(1)
+		return time.Now().Add(-time.Second)
+	}
+	withTracker(t, ask, func(t *testing.T, tracker *cutoff.Tracker) {
+		time.Sleep(time.Hour)
+		age := tracker.Age(t.Context())
+		time.Sleep(time.Hour)
+		if age != time.Second || asked.Load() != 1 {
+			t.Errorf("Age() = %v, with %d requests in two hours; want 1s and one request", age, asked.Load())
+		}
+	})
+}

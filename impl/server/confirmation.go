@@ -1,0 +1,63 @@
+package server
+
+import (
+	"context"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/cutoff"
+)
+
+const (
+	// recentContact is the age up to which raft's own messages serve as a confirmation. With the default timing, a
+	// healthy follower's contact is at most two seconds old.
+	recentContact = 2500 * time.Millisecond
+	// askLeaderTimeout limits the question to the leader, and so delays the discovery of an election by as much.
+	askLeaderTimeout = 2 * time.Second
+)
+
+// ConfirmationAge returns how long ago this server last reached a leader, or a majority that was electing one.
+func (s *Server) ConfirmationAge(ctx context.Context) time.Duration { return s.contact.Age(ctx) }
+
+// lastConfirmation returns the time of this server's last confirmation (package cutoff). If raft has no recent one, it
+// asks other servers.
+func (s *Server) lastConfirmation(ctx context.Context) time.Time {
+	fresh := s.Raft().Fresh()
+	if time.Since(fresh) < recentContact {
+		return fresh
+	}
+	r := s.confirmations.join()
+	select {
+	case <-r.done:
+		if r.result.After(fresh) {
+			return r.result
+		}
+	case <-ctx.Done():
+	case <-s.ctx.Done():
+	}
+	return fresh
+}
+
+// askForConfirmation returns the time of a confirmation by other servers, or the zero time.
+func (s *Server) askForConfirmation() time.Time {
+	asked := time.Now()
+	if s.electing() && s.majorityElects() {
+		return asked
+	}
+	// A follower that lags, or receives a snapshot, has no recent contact in raft, but can forward requests.
+	id, address := s.Raft().Leader()
+	if address == "" || id == s.Raft().ID() {
+		return time.Time{}
+	}
+	ctx, cancel := context.WithTimeout(s.ctx, askLeaderTimeout)
+	defer cancel()
+	return cutoff.Ask(ctx, s.client, address, fromFollower.prefix())
+}
+
+// confirmation passes this server's confirmation on to a client agent or a follower.
+func (s *Server) confirmation(ctx context.Context, c *call, _ api.QueryOptions) (time.Duration, error) {
+	if c.origin == fromFollower { // two followers may take each other for the leader
+		return cutoff.AgeOf(s.Raft().Fresh()), nil
+	}
+	return cutoff.AgeOf(s.lastConfirmation(ctx)), nil
+}
