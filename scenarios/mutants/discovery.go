@@ -3,7 +3,7 @@ package mutants
 import "tribune/sim/overlay"
 
 func discoveredOnce() Mutant {
-	const join = "	return a.backend.Join(a.ctx, addresses)\n"
+	const join = "	return n, cmp.Or(findErr, err)\n"
 	return Mutant{
 		Name:     "discovered-once",
 		Area:     "gossip",
@@ -15,7 +15,7 @@ func discoveredOnce() Mutant {
 			Why:  "an agent that starts while the servers are being replaced never joins",
 			File: "tribune/impl/agent/join.go",
 			Old:  join,
-			New:  "	a.config.Join.Retry = addresses\n" + join,
+			New:  "	if findErr == nil {\n		a.config.Join.Retry = addresses\n	}\n" + join,
 		}},
 	}
 }

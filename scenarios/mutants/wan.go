@@ -26,8 +26,8 @@ func wanMutants() []Mutant {
 		mutant("resent-remote-write", "wan-flapping.yaml",
 			"a write to another datacenter is sent again after its response was lost", overlay.Patch{
 				File: "tribune/impl/internal/wan/wan.go",
-				Old:  "if !retryable(err) || ctx.Err() != nil {",
-				New:  "if !retryable(err) && fault.Of(err) != fault.Unknown || ctx.Err() != nil {",
+				Old:  "if !c.Retryable(err) || ctx.Err() != nil {",
+				New:  "if !c.Retryable(err) && fault.Of(err) != fault.Unknown || ctx.Err() != nil {",
 			}),
 		mutant("lock-held-across-wan", "wan-partition.yaml",
 			"a server holds a mutex that consistent reads need while it waits for another datacenter", overlay.Patch{
