@@ -21,11 +21,6 @@ var (
 	cellForm = regexp.MustCompile(`^\+?((?:\d+[.,]?\d*|[.,]\d+)(?:[eE][+-]?\d+)?) *(\pL*)$`)
 	// groupedForm matches a number whose point or comma could also separate thousands.
 	groupedForm = regexp.MustCompile(`^[1-9]\d{0,2}[.,]\d{3}$`)
-	// hasQuantity matches a text with a time, such as "every 10 seconds", whose unit is not that of the table.
-	hasQuantity = regexp.MustCompile(`(?i)\d *([mµμnu]?s|[mu]?secs?|\pL*seconds)\b`)
-	// unitForm matches a unit in a title or heading. The short ones are also words, as in "us-east" and "Bob's".
-	unitForm = regexp.MustCompile(`(?:^|[\s(\[_/])((?i:[mµμn]s|[mu]?secs?|(?:milli|micro|nano)?seconds))(?:$|[\s)\].,:])|` +
-		`(?:^|[(\[_/]|\bin |(?i:rtt) )(us|s)(?:$|[)\].,:])`)
 )
 
 // row is a line of a table.
@@ -42,7 +37,7 @@ type table struct {
 }
 
 // ParseCSV reads a table with zones as the headings of its columns and rows, as spreadsheets save it. It skips titles,
-// notes and other zones. Times are in milliseconds, unless a cell, a heading or a title has a unit.
+// notes and other zones. Times are in milliseconds, unless a cell, a heading or a title clearly has a unit.
 func ParseCSV(data []byte, zones []string) (Matrix, error) {
 	text, err := casefile.Text(data)
 	if err != nil {
@@ -51,10 +46,19 @@ func ParseCSV(data []byte, zones []string) (Matrix, error) {
 			return nil, errors.New("it is not a text file; save the table as CSV")
 		}
 	}
-	var firstErr error
+	var (
+		firstErr error
+		likely   table // the way to split the text that yields the most times
+	)
 	for _, separator := range "\t;|, " {
 		t, err := split(text, separator, zones)
-		if err != nil || !t.hasMatrix() {
+		if err != nil {
+			continue
+		}
+		if likely.rows == nil || t.countTimes() > likely.countTimes() {
+			likely = t
+		}
+		if !t.hasMatrix() {
 			continue
 		}
 		m, err := t.matrix()
@@ -63,8 +67,11 @@ func ParseCSV(data []byte, zones []string) (Matrix, error) {
 		}
 		firstErr = cmp.Or(firstErr, err)
 	}
-	return nil, cmp.Or(firstErr, fmt.Errorf("found no table: it needs a line with the zones, such as %q, and below it "+
-		"a line for each zone that begins with its name", "ms,"+strings.Join(zones, ",")))
+	if firstErr != nil {
+		return nil, firstErr
+	}
+	return nil, fmt.Errorf("found no table of the zones: %s. It needs a line with exactly their names, such as %q, and "+
+		"below it a line for each zone that begins with its name", likely.describe(), "ms,"+strings.Join(zones, ","))
 }
 
 func fromLatin1(data []byte) []byte {
@@ -106,12 +113,27 @@ func (t table) zone(cell string) string {
 	if i := strings.IndexAny(cell, "(["); i >= 0 {
 		cell = cell[:i]
 	}
-	name := strings.Join(strings.Fields(strings.ToLower(cell)), "-")
+	name := asName(cell)
 	if !slices.Contains(t.zones, name) {
 		return ""
 	}
 	return name
 }
+
+// asName spells a text such as "**US East**" as the name of a zone: in lower case, with hyphens, and without the
+// emphasis of Markdown.
+func asName(text string) string {
+	words := strings.Fields(strings.ToLower(strings.Trim(text, " *`")))
+	return strings.Join(words, "-")
+}
+
+// isTime reports whether a cell holds a time, with or without a unit.
+func (t table) isTime(cell string) bool {
+	_, err := t.duration(cell, time.Millisecond)
+	return err == nil
+}
+
+func (t table) hasTimes(r row) bool { return slices.ContainsFunc(r.cells, t.isTime) }
 
 // isHeader reports whether a row names several zones, and has no times.
 func (t table) isHeader(r row) bool {
@@ -119,7 +141,7 @@ func (t table) isHeader(r row) bool {
 	for _, cell := range r.cells {
 		if t.zone(cell) != "" {
 			named++
-		} else if _, err := t.duration(cell, time.Millisecond); err == nil && !isBlank(cell) {
+		} else if t.isTime(cell) {
 			return false
 		}
 	}
@@ -140,25 +162,6 @@ func (t table) hasMatrix() bool {
 	return header >= 0 && slices.ContainsFunc(t.rows[header:], func(r row) bool { return t.label(r) >= 0 })
 }
 
-// unit returns the unit of the cells that have none.
-func (t table) unit() (time.Duration, error) {
-	var unit time.Duration
-	for _, r := range t.rows {
-		for _, cell := range r.cells {
-			found := unitForm.FindStringSubmatch(cell)
-			if found == nil || hasQuantity.MatchString(cell) {
-				continue
-			}
-			named, err := casefile.ParseDuration("1" + found[1] + found[2])
-			if err != nil || unit != 0 && named != unit {
-				return 0, fmt.Errorf("line %d: %q names a second unit; use one, or write a unit in each cell", r.line, cell)
-			}
-			unit = named
-		}
-	}
-	return cmp.Or(unit, time.Millisecond), nil
-}
-
 func (t table) matrix() (Matrix, error) {
 	unit, err := t.unit()
 	if err != nil {
@@ -175,7 +178,10 @@ func (t table) matrix() (Matrix, error) {
 			}
 		}
 	}
-	return m, cmp.Or(m.covers(t.zones), t.checkDiagonal(m))
+	if err := cmp.Or(m.covers(t.zones), t.checkDiagonal(m)); err != nil {
+		return nil, fmt.Errorf("%w; %s", err, t.describe())
+	}
+	return m, nil
 }
 
 // checkDiagonal requires a time within every zone or none. A single gap is the only sign of a misspelled heading in a

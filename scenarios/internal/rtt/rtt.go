@@ -1,5 +1,6 @@
 // Package rtt reads the round-trip times between the zones of a scenario: from a spreadsheet's CSV file (csv.go), from
 // a data set of package netmodel, or from the scenario file itself. It also makes a network model of them (model.go).
+// unit.go finds the unit of a table, and describe.go quotes a table that is refused.
 package rtt
 
 import (

@@ -28,6 +28,17 @@ var spellings = map[string]string{
 	"further zone":     ",south,west,north\nsouth,1,2,3\nnorth,3,7,\neast,4,20,1.5\n",
 	"two directions":   ",east,north,west\neast,,1,20\nnorth,2,,7\n",
 	"aligned":          "      east north west\neast  0    1.5   20\nnorth 1.5  0     7\n",
+	"bold names":       "| RTT (ms) | `north` | west |\n|---|:-:|:-:|\n| **East** | 1.5 | 20 |\n| **North** | | 7 |\n",
+	"plural in corner": "Zone(s),north,west\neast,1.5,20\nnorth,,7\n",
+	"plural in title":  "Latency between region(s)\n,north,west\neast,1.5,20\nnorth,,7\n",
+	"further zone us":  ",us,north,west\nus,1,2,3\neast,9,1.5,20\nnorth,9,,7\n",
+	"further zone sec": ",sec,aws_us,north,west\neast,9,9,1.5,20\nnorth,9,9,,7\n",
+	"other quantities": "Duration (seconds),60\nms,north,west,Uptime (s)\neast,1.5,20,9\nnorth,,7,9\n",
+	"country column":   "ms,,north,west\nus,east,1.5,20\nus,north,,7\n",
+	"unit after a dot": "Mean of 3 days. Latency in microseconds (every 10 s)\n,north,west\neast,1500,20000\nnorth,,7000\n",
+	"unit of an RTT":   "rtt_us,north,west\neast,1500,20000\nnorth,,7000\n",
+	"aligned title":    "Ping times in s\nnorth west\neast 0.0015 0.02\nnorth - 0.007\n",
+	"all cells clear":  "Regions (us),north,west\neast,1.5ms,20ms\nnorth,,7ms\n",
 	"Markdown":         "| ms | north | west |\n|---|---|---|\n| east | 1.5 | 20 |\n| north | | 7 |\n",
 }
 
@@ -47,17 +58,46 @@ func TestParseCSVNamesTheCause(t *testing.T) {
 		"PK\x03\x04\x00":         "save the table as CSV",
 		header + "east,1,2\n":    "between the zones north and west",
 		header + "east,1,5,20\n": "line 2: it has 4 cells, but the header has 3",
-		",east,north,west\neats,1,2,3\nnorth,2,1,4\nwest,3,4,1": "no time from east to east",
-		header + "east,fast,2\n":                                `line 2: east to north: "fast" is not a time`,
-		header + "east,-1,2\n":                                  `"-1" is not a time`,
-		header + "east,1e30,2\n":                                "is more than 1m0s",
-		header + "east,\"1,200\",2\n":                           "decimals or thousands",
-		header + "east,1,2\neast,3,2\n":                         "line 3: east to north: it is given twice",
-		",north (ms),west (s)\neast,1,2\n":                      "second unit",
+		",east,north,west\neats,1,2,3\nnorth,2,1,4\nwest,3,4,1":       "no time from east to east",
+		header + "east,fast,2\n":                                      `line 2: east to north: "fast" is not a time`,
+		header + "east,-1,2\n":                                        `"-1" is not a time`,
+		header + "east,1e30,2\n":                                      "is more than 1m0s",
+		header + "east,\"1,200\",2\n":                                 "decimals or thousands",
+		header + "east,1,2\neast,3,2\n":                               "line 3: east to north: it is given twice",
+		",north (ms),west (µs)\neast,1,2\n":                           "second unit",
+		",north (ms),west (s)\neast,1,2\n":                            `"west (s)" names a second unit`,
+		",north (us),west (eu)\neast,1,2\n":                           `line 1: "north (us)" may name a unit`,
+		"Time(s)" + header + "east,1,2\n":                             `"Time(s)" may name a unit`,
+		"Regions (us)" + header + "east,1,2\n":                        `"Regions (us)" may name a unit`,
+		"Our zones in us\n" + header + "east,1,2\n":                   `"Our zones in us" may name a unit`,
+		"Measured by the SEC team\n" + header + "east,1,2\n":          `"Measured by the SEC team" may name a unit`,
+		header + "east,1,2\nTimeouts are in seconds\n":                `line 3: "Timeouts are in seconds" may name a unit`,
+		"to\tOslo (NO) north\tCork (IE) west\nRiga (LV) east\t1\t2\n": `line 1 has the headings "Oslo (NO) north", "Cork (IE) west", "to"`,
+		"RTT in µs,2024\n" + header + "east,1,2\n":                    `"RTT in µs" may name a unit`,
+		header + "1. east,1,2\n2. north,,3\n":                         `the lines with times begin with "1. east", "2. north"`,
+		",north,wset\neast,1,2\nnorth,,3\n":                           `"wset"`,
+		"from,to,ms\neast,west,1\n":                                   `"from", "to", "ms"`,
+		"\n<html>\n":                                                  `line 2 is "<html>"`,
 	} {
 		if _, err := ParseCSV([]byte(text), zones); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("ParseCSV(%q) = %v, want an error with %q", text, err, want)
 		}
+	}
+}
+
+func TestNamesOfZonesAreNoUnits(t *testing.T) {
+	for _, name := range []string{"us", "s", "ns", "sec", "seconds", "east_us"} {
+		for _, form := range []string{",Z,eu\nZ,1,80\neu,80,1", "Z eu\nZ 1 80\neu 80 1", "\tZ\teu\nZ\t\t80"} {
+			text := strings.ReplaceAll(form, "Z", name)
+			m, err := ParseCSV([]byte(text), []string{name, "eu"})
+			if got := m.Between(name, "eu"); err != nil || got != 80*time.Millisecond {
+				t.Errorf("ParseCSV(%q) has %v, %v; want 80ms", text, got, err)
+			}
+		}
+	}
+	const text = "Latency us,eu and others\n,us,eu\nus,,80"
+	if m, err := ParseCSV([]byte(text), []string{"us", "eu"}); err == nil {
+		t.Errorf("ParseCSV(%q) = %s, want an error: us may be the zone or the unit", text, m.Inline())
 	}
 }
 
