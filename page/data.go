@@ -31,6 +31,7 @@ type Data struct {
 
 	Likelihood *Likelihood `json:"likelihood,omitempty"` // set if the likelihood of the failure was measured
 	Measures   Measures    `json:"measures,omitzero"`
+	Notes      []string    `json:"notes,omitempty"` // see Run.Notes
 }
 
 // Death describes a run whose process crashed or was killed before it had a result.

@@ -35,6 +35,8 @@ type Run struct {
 	// Likelihood shows how likely the failure was over time; it may be empty.
 	Likelihood likelihood.Curve
 	Measures   Measures // may be empty
+	// Notes say where the run did less, or something else, than its settings may seem to say.
+	Notes []string
 }
 
 // Op describes an operation of a client.

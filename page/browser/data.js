@@ -16,6 +16,7 @@ function load(text) {
   run.terms = raw.reigns.map((r, id) => ({ ...r, id, type: "roleInterval" }));
   run.findings = raw.verdicts.flatMap((v) => (v.findings || []).map((f) => ({ ops: [], ...f, type: "finding", check: v.check, expected: v.ok })));
   run.measures = { zones: [], rows: [], plots: [], ...raw.measures };
+  run.notes = raw.notes ?? [];
   linkItems(run);
   return run;
 }

@@ -309,6 +309,7 @@ function main() {
   const app = new App(run);
   writeSummary(app);
   writeMeasures(app);
+  writeNotes(app);
   writeLikelihood(app);
   writeMore(app);
   writeSamplingNotice(app);

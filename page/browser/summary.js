@@ -34,6 +34,15 @@ function writeSummary(app) {
   document.getElementById("verdicts").append(...withProblems.map((v) => verdictCard(app, v)), ...passedVerdicts(app, passed, nothingElse));
 }
 
+// writeNotes lists what the run left out. Like the measures, the list is collapsed if a check failed.
+function writeNotes(app) {
+  const { notes, run } = app.run;
+  if (notes.length === 0) return;
+  document.getElementById("verdicts").append(make("details", { id: "notes", open: run.ok },
+    make("summary", {}, make("b", {}, `Notes (${notes.length})`)),
+    make("ul", { class: "card" }, ...notes.map((note) => make("li", {}, note)))));
+}
+
 // passedVerdicts shows the number and names of the passed checks, with their verdicts in a collapsible section.
 function passedVerdicts(app, verdicts, open) {
   if (verdicts.length === 0) return [];

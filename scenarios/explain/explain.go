@@ -60,6 +60,11 @@ func Plan(p spec.Plan) string {
 		b.WriteString("The recovery is brief: the run does not watch the idle catalog for needless writes.\n")
 	}
 	b.WriteString(checks(s))
+	if !s.Storm { // the scenario of a storm's plan is generated
+		for _, note := range Notes(s) {
+			fmt.Fprintf(&b, "Note: %s\n", note)
+		}
+	}
 	return b.String()
 }
 

@@ -12,46 +12,6 @@ import (
 	"tribune/sim/casefile"
 )
 
-// Notes lists where a run does less, or something else, than its scenario file may seem to say.
-func Notes(s spec.Scenario) []string {
-	notes := configNotes(s)
-	for _, kind := range spec.Kinds() {
-		var timed, untimed bool
-		for _, f := range s.Faults {
-			if f.Kind == kind.Name {
-				timed = timed || f.For.Duration > 0
-				untimed = untimed || f.For.Duration == 0
-			}
-		}
-		if kind.Restarts && untimed {
-			notes = append(notes, fmt.Sprintf(`after %s without "for" the process is started again at once; `+
-				`to keep it down, add for: %v`, kind.Name, s.Duration))
-		}
-		if kind.Instant && timed && !s.Allow.MissedFaults { // generated faults all have a duration
-			notes = append(notes, fmt.Sprintf(`%s happens in an instant: "for" neither prolongs nor undoes it`, kind.Name))
-		}
-	}
-	return notes
-}
-
-func configNotes(s spec.Scenario) (notes []string) {
-	c := s.Config
-	if c == nil {
-		return nil
-	}
-	if len(c.Replaced) > 0 {
-		notes = append(notes, "replaced in the simulation: "+strings.Join(c.Replaced, ", "))
-	}
-	if len(c.Ignored) > 0 {
-		notes = append(notes, "without effect in this version of the agent: "+strings.Join(c.Ignored, ", "))
-	}
-	if s.Agent.RaftMultiplier != c.RaftMultiplier {
-		notes = append(notes, fmt.Sprintf("agent.raft_multiplier, %d, overrides the %d of config",
-			s.Agent.RaftMultiplier, c.RaftMultiplier))
-	}
-	return notes
-}
-
 // zones describes the zones, and the round-trip times between them.
 func zones(s spec.Scenario) string {
 	var b strings.Builder
@@ -97,8 +57,5 @@ func configuration(s spec.Scenario) string {
 	}
 	list("servers", c.Servers)
 	list("client agents", c.Agents)
-	for _, note := range configNotes(s) {
-		fmt.Fprintf(&b, "  %s\n", note)
-	}
 	return b.String()
 }

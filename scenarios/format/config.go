@@ -70,11 +70,15 @@ func union(a, b []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
 
-// config checks that a scenario with the operator's configuration has nothing that depends on the simulator's own.
+// config checks that a scenario with the operator's configuration has nothing that depends on the simulator's own,
+// and that the applications of a site can work with it.
 func (c *checker) config() {
 	s := c.scenario
 	if s.Config == nil {
 		return
+	}
+	if obstacle := siteconfig.Obstacle(*s); obstacle != "" && s.IsSite() {
+		c.fail("config", "config: the applications cannot work even without a fault: %s", obstacle)
 	}
 	conflict := func(key string, used bool) {
 		if used {

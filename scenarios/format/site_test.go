@@ -148,8 +148,6 @@ func TestInvalidSitesAndNumbers(t *testing.T) {
 		{"network:\n  loss: 0,5%", "decimal point"},
 		{"faults: [{kind: loss, rate: 0%}]", "above 0"},
 		{"faults: [{kind: slow-link, target: s1, by: 0s}]", "other than 0"},
-		{"network: {latency: 0s}", "0 is not possible"},
-		{"checks: {outage: 0s}", "0 is not possible"},
 		{"network: {bandwidth: 10MB}", "100Mbit or 10MB/s"},
 	} {
 		if _, err := format.Parse(siteFile, []byte(c.text)); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -176,5 +174,61 @@ func TestUnitsAndZeros(t *testing.T) {
 	model, err := parseSite(t, "network: {model: wan, loss: 0}").Model()
 	if err != nil || model.Link("s1", "s2").Loss != nil {
 		t.Errorf("Model() of wan with loss 0 = %v, %v; want links without loss", model, err)
+	}
+}
+
+func TestZerosCountAsNoValue(t *testing.T) {
+	const datacenters = "datacenters: [{region: us-east-1}, {region: eu-west-1%s}]"
+	for _, c := range []struct{ text, without, note string }{
+		{"network: {model: wan, latency: 0s}", "network: {model: wan}", "network.latency is 0, which counts as no value: the model wan"},
+		{"network: {latency: 0}", "name: site", "network.latency is 0"},
+		{"network: {bandwidth: 0}", "name: site", "network.bandwidth is 0"},
+		{"disk: {sync: 0s}", "name: site", "disk.sync is 0"},
+		{"checks: {outage: 0s}", "name: site", "checks.outage is 0, which counts as no value: it is not checked"},
+		{"checks: {behind: 0s}", "name: site", "checks.behind is 0"},
+		{"recovery: {members: 0s}", "name: site", "recovery.members is 0, which counts as no value: the limit is 2m0s"},
+		{fmt.Sprintf(datacenters, ", servers: 0"), fmt.Sprintf(datacenters, ""), "datacenters[1].servers is 0, which counts as no value: dc2 has 3"},
+	} {
+		got, want := parseSite(t, c.text), parseSite(t, c.without)
+		if notes := strings.Join(explain.Notes(got), "\n"); !strings.Contains(notes, c.note) {
+			t.Errorf("Notes(%q) = %q, want a note with %q", c.text, notes, c.note)
+		}
+		got.Zeros = nil
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("Parse(%q) = %s, want the same as for %q", c.text, format.Write(got, ""), c.without)
+		}
+	}
+}
+
+func TestSitesThatCannotWork(t *testing.T) {
+	const certificate = "ca_file: c, cert_file: c, key_file: k"
+	for _, c := range []struct{ config, want string }{ // want is empty for those that work
+		{"servers: {acl: {enabled: true, default_policy: deny}}", "set acl.enabled on all agents"},
+		{"servers: {acl_datacenter: x, acl_default_policy: deny}", "set acl.enabled on all agents"},
+		{"servers: {acl: {enabled: true}}", ""},
+		{"agents: {acl: {enabled: true, default_policy: deny}}", ""},
+		{"servers: {acl: {default_policy: deny}}, all: {acl: {enabled: true}}", ""},
+		{"servers: {CERT, verify_incoming: true}", "the client agents present none"},
+		{"servers: {CERT, verify_incoming: true}, agents: {cert_file: c, key_file: k}", "present none"},
+		{"servers: {CERT, verify_incoming: true}, agents: {ca_file: c, auto_encrypt: {tls: true}}", "allow_tls"},
+		{"servers: {CERT, verify_incoming: true}, agents: {CERT}", ""},
+		{"servers: {CERT, verify_incoming_https: true}", ""},
+		{"servers: {CERT, verify_outgoing: true}", ""},
+		{"servers: {CERT}, agents: {ca_file: c, auto_encrypt: {tls: true}}", ""},
+		{"agents: {CERT}", ""},
+		{"agents: {ca_file: c, verify_outgoing: true}", "the servers have no certificate"},
+		{"all: {verify_outgoing: true}", "give them ca_file"},
+		{"all: {ca_path: c, verify_server_hostname: true}", "give them cert_file"},
+		{"all: {encrypt: x}, agents: {encrypt_verify_outgoing: false}", "gossip in plaintext"},
+		{"all: {encrypt: x, encrypt_verify_outgoing: false, encrypt_verify_incoming: false}", ""},
+		{"servers: {limits: {request_limits: {mode: enforcing, write_rate: 0}}}", "refuse all writes"},
+		{"servers: {limits: {request_limits: {mode: enforcing, read_rate: 0}}}", "refuse all reads"},
+		{"servers: {limits: {request_limits: {mode: permissive, write_rate: 0}}}", ""},
+	} {
+		section := "\nconfig: {" + strings.ReplaceAll(c.config, "CERT", certificate) + "}"
+		_, err := format.Parse(siteFile, []byte("topology: {agents: 2, zones: [east, west]}"+section))
+		if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("Parse() of a site with %s = %v, want %q", section, err, c.want)
+		}
 	}
 }

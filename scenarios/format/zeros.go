@@ -18,17 +18,19 @@ func (c *checker) readZeros() {
 			s.Network.Lossless = true
 		}
 	}
-	refuse := func(path string, isZero bool, without string) {
+	keepDefault := func(path string, isZero bool) {
 		if isZero && c.given(path) {
-			c.fail(path, "%s: 0 is not possible; give a positive value, or omit the key for %s", path, without)
+			s.Zeros = append(s.Zeros, path)
 		}
 	}
-	refuse("network.latency", s.Network.Latency.Duration == 0, "the model's latency")
-	refuse("network.bandwidth", s.Network.Bandwidth == 0, "the model's bandwidth")
-	refuse("checks.outage", s.Checks.Outage.Duration == 0, "no limit")
-	refuse("checks.behind", s.Checks.Behind.Duration == 0, "no limit")
-	refuse("recovery.members", s.Recovery.Members.Duration == 0, "the default")
-	for i := 1; i < len(s.Datacenters); i++ {
-		refuse(fmt.Sprintf("datacenters[%d].servers", i), s.Datacenters[i].Servers == 0, "three servers")
+	keepDefault("network.latency", s.Network.Latency.Duration == 0)
+	keepDefault("network.bandwidth", s.Network.Bandwidth == 0)
+	keepDefault("disk.sync", s.Disk.Sync.Duration == 0)
+	keepDefault("disk.write", s.Disk.Write.Duration == 0)
+	keepDefault("checks.outage", s.Checks.Outage.Duration == 0)
+	keepDefault("checks.behind", s.Checks.Behind.Duration == 0)
+	keepDefault("recovery.members", s.Recovery.Members.Duration == 0)
+	for i, dc := range s.Datacenters {
+		keepDefault(fmt.Sprintf("datacenters[%d].servers", i), dc.Servers == 0)
 	}
 }

@@ -25,6 +25,7 @@ func Build(r Run, dir string, recording io.Reader) (page.Data, error) {
 		Facts: facts(r), Verdicts: verdicts(result), Ops: ops(r), Role: r.Plan.Role,
 		Settings: scenarioYAML(r.Plan), Plan: explain.Plan(r.Plan), Replay: commands(r, dir), Picture: result.Picture,
 		Likelihood: r.Likelihood, Steps: stepLines(result), Measures: pageMeasures(result.Measures),
+		Notes: slices.Concat(explain.Notes(r.Scenario), explain.Unmeasured(r.Scenario, result.Measures)),
 	}
 	if all := r.Plan.Scenario.Datacenters; len(all) > 0 {
 		p.Group = func(node string) string {

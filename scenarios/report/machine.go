@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"tribune/page"
+	"tribune/scenarios/explain"
 	"tribune/scenarios/measure"
 	"tribune/scenarios/runner"
 	"tribune/sim/exercise"
@@ -45,6 +46,11 @@ type Summary struct {
 	Zones    map[string]map[measure.Name]float64 `json:"zones,omitempty"`
 	AtLeast  []string                            `json:"at_least,omitempty"`
 	Values   []measure.Value                     `json:"-"` // for statistics over many runs
+
+	// Notes say where the run did less, or something else, than its file may seem to say. Unmeasured has a note on
+	// each measure that the run could not take.
+	Notes      []string `json:"notes,omitempty"`
+	Unmeasured []string `json:"unmeasured,omitempty"`
 }
 
 // Summarize returns the summary of a run. dir is the directory of its report, or "". err, if not nil, is
@@ -59,6 +65,7 @@ func Summarize(r Run, dir string, err error) Summary {
 		Virtual: result.Virtual, Took: r.Took, Happened: result.Events, Memory: result.PeakMemory,
 		Fingerprint: result.Fingerprint, Report: dir, Warnings: result.Exercised.Texts(exercise.Warning),
 		Replay: r.rerunCommand(),
+		Notes:  explain.Notes(r.Scenario), Unmeasured: explain.Unmeasured(r.Scenario, result.Measures),
 	}
 	s.addMeasures(result.Measures)
 	s.Values = result.Measures.Values

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tribune/page"
+	"tribune/scenarios/explain"
 )
 
 // Text returns the report as plain text.
@@ -30,6 +31,9 @@ func Text(run Run, d page.Data) string {
 	}
 	if lines := r.Measures.Lines(); len(lines) > 0 {
 		fmt.Fprintf(&b, "\nMeasures\n  %s\n", strings.Join(lines, "\n  "))
+	}
+	if notes := explain.Unmeasured(run.Scenario, r.Measures); len(notes) > 0 { // the plan has the other notes
+		fmt.Fprintf(&b, "Note: %s\n", strings.Join(notes, "\nNote: "))
 	}
 	if len(r.Deadlocks) > 0 && !r.OK() {
 		fmt.Fprintf(&b, "\nStuck goroutines\n  %s\n", strings.ReplaceAll(strings.Join(r.Deadlocks, "\n"), "\n", "\n  "))

@@ -46,6 +46,10 @@ type Scenario struct {
 	Seed        uint64         `yaml:"seed"`   // default seed for `simctl run`
 	Stepwise    Stepwise       `yaml:"stepwise" json:",omitzero"`
 	Steps       []Step         `yaml:"steps" json:",omitempty"`
+
+	// Zeros has the keys, such as network.latency, for which the file has a 0 that counts as no value. It is only for
+	// notes, and does not affect a run.
+	Zeros []string `json:"-"`
 }
 
 // Topics returns the values of Scenario.Topics, by which simctl selects scenarios. They do not affect a run.

@@ -2,7 +2,7 @@
 //
 // [Read] runs on the real machine, where it only parses: it expands no template, resolves no name, and opens no file
 // that a setting names. Its result has no secrets, so it can be part of reports. [Load] makes an agent's configuration
-// from that result.
+// from that result. [Obstacle] and [UnusedIn] judge the settings in the light of the whole scenario.
 package siteconfig
 
 import (

@@ -1,0 +1,86 @@
+package explain_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"tribune/scenarios/explain"
+	"tribune/scenarios/format"
+	"tribune/scenarios/measure"
+	"tribune/scenarios/spec"
+)
+
+const site = "topology: {agents: 2, zones: [east, west]}\n"
+
+func parse(t *testing.T, text string) spec.Scenario {
+	t.Helper()
+	s, err := format.Parse("site.yaml", []byte(text))
+	if err != nil {
+		t.Fatalf("Parse(%q): %v", text, err)
+	}
+	return *s
+}
+
+func TestNotes(t *testing.T) {
+	const restart = "\nfaults: [{kind: restart, target: a1, for: 1s}]"
+	for _, c := range []struct{ text, want string }{ // want is empty if there is no note
+		{site, "the raft multiplier is 1 instead of 5"},
+		{site + "agent: {raft_multiplier: 5}", "fast timing: joins are retried sooner"},
+		{site + "config: {}", ""},
+		{site + "storm: true", ""},
+		{"topology: {agents: 2}", ""},
+		{site + "config: {agents: {performance: {raft_multiplier: 1}}}", "only servers use them: performance.raft_multiplier"},
+		{site + "config: {all: {performance: {raft_multiplier: 1}, dns_config: {allow_stale: false}}}", ""},
+		{site + "config: {servers: {dns_config: {allow_stale: false}}}", "of their client agent: dns_config.allow_stale"},
+		{site + "config: {servers: {limits: {rpc_rate: 9}}}", "only client agents use them: limits.rpc_rate"},
+		{"config: {agents: {gossip_lan: {probe_interval: 3s}}}", "no client agents: gossip_lan.probe_interval"},
+		{site + "config: {all: {gossip_wan: {probe_interval: 3s}}}", "one datacenter: gossip_wan.probe_interval"},
+		{site + "config: {all: {leave_on_terminate: true}}", "as restart does: leave_on_terminate"},
+		{site + "config: {all: {leave_on_terminate: true}}" + restart, ""},
+		{site + "config: {all: {dns_config: {node_ttl: 9s}}}", "these features: dns_config.node_ttl"},
+		{site + "config: {all: {acl: {token_ttl: 9s}}}", "do not enable ACLs: acl.token_ttl"},
+		{site + "config: {all: {acl: {enabled: true, token_ttl: 9s}}}", ""},
+		{"config: {all: {raft_trailing_logs: 9}}\nagent: {raft_trailing_logs: 5}", "overrides it: raft_trailing_logs"},
+		{"workload: {lock_delay: 1s}", "workload.lock_delay has no effect"},
+		{"workload: {lock_delay: 1s, contenders: 2}", ""},
+		{site + "config: {}\nnetwork: {latency: 9ms, rtt: {east: {west: 2ms}}}", "no effect between zones"},
+		{"config: {servers: {limits: {request_limits: {mode: enforcing, read_rate: 0}}}}", "refuse all reads"}, // no site
+	} {
+		got := explain.Notes(parse(t, c.text))
+		if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || !strings.Contains(got[0], c.want)) {
+			t.Errorf("Notes(%q) = %q, want %q and nothing else", c.text, got, c.want)
+		}
+	}
+}
+
+func TestUnmeasured(t *testing.T) {
+	const configured = site + "config: {}"
+	for _, c := range []struct {
+		text    string
+		lacking []string // named as in limits
+		want    []string
+	}{
+		{configured, []string{"detection", "event_spread"}, nil},
+		{configured, []string{"sessions_lost"}, []string{"not measured, since no application could create a session: sessions_lost"}},
+		{configured, []string{"coordinate_error"}, []string{
+			"not measured, since the run lacked at least two nodes with coordinates: coordinate_error",
+		}},
+		{"topology: {agents: 1, zones: [east, west]}", []string{"dns_dead in west", "dns_missing in west"}, []string{
+			"not measured, since only the applications of client agents use DNS: dns_dead in west, dns_missing in west",
+		}},
+		{"topology: {servers: 1}", []string{"dns_dead", "traffic"}, nil},
+	} {
+		var results measure.Results
+		for _, d := range measure.Table() {
+			for _, zone := range []string{"", "east", "west"} {
+				if !slices.Contains(c.lacking, d.Name.In(zone)) {
+					results.Values = append(results.Values, measure.Value{Name: d.Name, Zone: zone})
+				}
+			}
+		}
+		if got := explain.Unmeasured(parse(t, c.text), results); !slices.Equal(got, c.want) {
+			t.Errorf("Unmeasured(%q) without %q = %q, want %q", c.text, c.lacking, got, c.want)
+		}
+	}
+}
