@@ -13,6 +13,7 @@ import (
 	"html/template"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -41,7 +42,11 @@ type Table struct {
 	Head        []string
 	Rows        [][]string
 	Note        string // below the table
+	Marked      []int  // the indices of the rows to highlight
 }
+
+// IsMarked reports whether the row with an index is highlighted.
+func (t Table) IsMarked(row int) bool { return slices.Contains(t.Marked, row) }
 
 //go:embed page.html
 var page string

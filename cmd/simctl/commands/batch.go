@@ -71,6 +71,7 @@ func (b *batch) run(ctx context.Context, jobs []job) ([]report.Summary, error) {
 	}
 	b.line.Clear()
 	b.options.printDistributions(all)
+	b.options.printUnmeasured(all)
 	b.printSummary()
 	return all, err
 }

@@ -33,7 +33,8 @@ func (c *Console) compare(ctx context.Context, args []string) error {
 	f := cmdline.Flags("compare", "[options] FILE...",
 		`Runs variants of a scenario on the same seeds, and compares the measures of each
 with those of the first. The variants are the files, each with every combination
-of the values of -set. Prints a table, and writes CSV files and a page with plots.`)
+of the values of -set. Prints which measures differ and a table, and writes CSV
+files and a page with plots.`)
 	cmdline.SetVar(f, &o.settings,
 		"`KEY=A,B`, such as agent.raft_multiplier=1,5: the values of a key of the file; may be repeated")
 	f.StringVar(&o.seeds, "seeds", "1..10", "`A..B`: run each variant on all seeds from A to B")
@@ -72,7 +73,7 @@ of the values of -set. Prints a table, and writes CSV files and a page with plot
 	return cmp.Or(ctx.Err(), err)
 }
 
-// loadVariants reads the scenario of each variant, and prints the notes on each file.
+// loadVariants reads the scenario of each variant.
 func (o runOptions) loadVariants(files []string) ([]*variant, error) {
 	for _, s := range o.settings {
 		if s.Key == "seed" || s.Key == "seeds" {
@@ -86,16 +87,12 @@ func (o runOptions) loadVariants(files []string) ([]*variant, error) {
 	var variants []*variant
 	for _, v := range wanted {
 		o.settings = v.Settings
-		file := []string{v.File} // load resolves the name
-		loaded, err := o.load(file)
+		loaded, err := o.load([]string{v.File})
 		if err != nil {
 			return nil, err
 		}
 		if loaded[0].IsStepwise() {
 			return nil, fmt.Errorf("%w: %s has steps; only a run with a fault phase has measures", cmdline.ErrInput, v.File)
-		}
-		if !slices.ContainsFunc(variants, func(earlier *variant) bool { return earlier.File == v.File }) {
-			o.printNotes(file, loaded)
 		}
 		variants = append(variants, &variant{Variant: v, scenario: loaded[0]})
 	}
@@ -143,23 +140,20 @@ func (o runOptions) runVariants(ctx context.Context, variants []*variant, seeds 
 
 // reportVariants prints and writes the comparison. It returns cmdline.ErrFailed if a run failed.
 func (o runOptions) reportVariants(variants []*variant, command string) error {
-	var columns []compare.Column
-	var warnings []string
+	var runs []compare.Column
+	var remarks []string
 	for i, v := range variants {
-		columns = append(columns, columnOf(v.Name, v.runs))
-		warnings = append(warnings, v.warnings(variants[:i])...)
+		runs = append(runs, columnOf(v.Name, v.runs))
+		remarks = append(remarks, v.warnings(variants[:i])...)
 	}
-	comparison, measured := compare.New(columns)
-	if measured {
-		o.printf("\n%s\n", comparison)
-	}
-	for _, warning := range warnings {
-		o.println(warning)
-	}
+	remarks = append(remarks, variantNotes(variants)...)
+	comparison, measured := compare.New(runs)
 	if !measured {
+		o.print(compare.Remarks(remarks, columns))
 		return errors.New("no run measured anything")
 	}
-	if err := comparison.Write(o.report, command, warnings); err != nil {
+	o.printf("\n%s\n", comparison.Text(remarks, columns))
+	if err := comparison.Write(o.report, command, remarks); err != nil {
 		return fmt.Errorf("write the comparison: %w", err)
 	}
 	o.printf("To see the plots: xdg-open %s (CSV files are beside it)\n", text.ShellQuote(filepath.Join(o.report, "index.html")))
@@ -178,11 +172,13 @@ func (v *variant) failed() []report.Summary {
 func (v *variant) warnings(earlier []*variant) []string {
 	var all []string
 	if failed := v.failed(); len(failed) > 0 {
-		all = append(all, fmt.Sprintf("FAILED %s: %d of %d runs, such as seed %d: %s.\n  For its report: %s",
+		all = append(all, fmt.Sprintf("FAILED %s: %d of %d runs, such as seed %d: %s.\nFor its report: %s",
 			v.Name, len(failed), len(v.runs), failed[0].Seed, firstFailure(failed[0]), failed[0].Replay))
 	}
 	if i := slices.IndexFunc(v.runs, func(s report.Summary) bool { return len(s.Warnings) > 0 }); i >= 0 {
-		all = append(all, fmt.Sprintf("WARNING %s, seed %d: %s", v.Name, v.runs[i].Seed, v.runs[i].Warnings[0]))
+		for _, warning := range v.runs[i].Warnings {
+			all = append(all, fmt.Sprintf("WARNING %s, seed %d: %s", v.Name, v.runs[i].Seed, warning))
+		}
 	}
 	sameRun := func(a, b report.Summary) bool { return a.Fingerprint != "" && a.Fingerprint == b.Fingerprint }
 	for _, other := range earlier {
@@ -204,16 +200,24 @@ func columnOf(name string, runs []report.Summary) compare.Column {
 
 // printDistributions prints the distributions of the measures, for each file with several runs.
 func (o runOptions) printDistributions(all []report.Summary) {
+	for _, runs := range byFile(all) {
+		if table := compare.Distributions(columnOf(runs[0].Scenario, runs)); len(runs) > 1 && table != "" {
+			o.printf("\n%s", table)
+		}
+	}
+}
+
+// byFile splits summaries, which are in the order of their files, into those of each file.
+func byFile(all []report.Summary) (groups [][]report.Summary) {
 	for len(all) > 0 {
 		n := slices.IndexFunc(all, func(s report.Summary) bool { return s.File != all[0].File })
 		if n < 0 {
 			n = len(all)
 		}
-		if table := compare.Distributions(columnOf(all[0].Scenario, all[:n])); n > 1 && table != "" {
-			o.printf("\n%s", table)
-		}
+		groups = append(groups, all[:n])
 		all = all[n:]
 	}
+	return groups
 }
 
 // shellWords returns arguments as they are typed in a shell.

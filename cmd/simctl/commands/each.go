@@ -138,6 +138,7 @@ func (o runOptions) runEach(ctx context.Context, jobs []job) ([]report.Summary, 
 	}
 	if ctx.Err() == nil {
 		o.printDistributions(all)
+		o.printUnmeasured(all)
 		o.printSummary(all)
 	}
 	return all, ctx.Err()

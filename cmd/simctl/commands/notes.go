@@ -6,23 +6,27 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"tribune/scenarios"
 	"tribune/scenarios/explain"
+	"tribune/scenarios/report"
 	"tribune/scenarios/spec"
 	"tribune/sim/casefile"
 )
 
-// printNotes says where the user's own files do less, or something else, than they seem to.
+// printNotes says where the user's own scenarios do less, or something else, than they seem to. A built-in scenario
+// that -set changes is the user's own.
 func (o runOptions) printNotes(files []string, all []*spec.Scenario) {
 	for i, s := range all {
 		text, isOwn := ownFile(files[i])
-		if !isOwn {
+		if !isOwn && len(o.settings) == 0 {
 			continue
 		}
 		notes := explain.Notes(*s)
 		choseSeeds := o.seeds != "" || o.seed != 0
-		if s.Seeds > 1 && !choseSeeds && hasKey(text, "seeds") {
+		if isOwn && s.Seeds > 1 && !choseSeeds && hasKey(text, "seeds") {
 			notes = append(notes, fmt.Sprintf("one seed runs, since the key seeds is only for Go tests; "+
 				"to run them all, give -seeds 1..%d", s.Seeds))
 		}
@@ -30,6 +34,57 @@ func (o runOptions) printNotes(files []string, all []*spec.Scenario) {
 			o.printError("NOTE %s: %s", files[i], note)
 		}
 	}
+}
+
+// printUnmeasured names the measures that runs could not take, once for each file.
+func (o runOptions) printUnmeasured(all []report.Summary) {
+	for _, runs := range byFile(all) {
+		for _, note := range unmeasured(runs) {
+			o.printError("NOTE %s: %s", runs[0].File, note)
+		}
+	}
+}
+
+// unmeasured returns the distinct notes of runs on measures that they could not take.
+func unmeasured(runs []report.Summary) []string {
+	var notes []string
+	counts := map[string]int{}
+	for _, run := range runs {
+		for _, note := range run.Unmeasured {
+			if counts[note] == 0 {
+				notes = append(notes, note)
+			}
+			counts[note]++
+		}
+	}
+	for i, note := range notes {
+		if counts[note] < len(runs) {
+			notes[i] = fmt.Sprintf("in %d of %d runs %s", counts[note], len(runs), note)
+		}
+	}
+	return notes
+}
+
+// variantNotes returns the notes on all variants. A note that they all have is listed once.
+func variantNotes(variants []*variant) []string {
+	var notes []string
+	owners := map[string][]string{} // by note
+	for _, v := range variants {
+		for _, note := range slices.Concat(explain.Notes(*v.scenario), unmeasured(v.runs)) {
+			if owners[note] == nil {
+				notes = append(notes, note)
+			}
+			owners[note] = append(owners[note], v.Name)
+		}
+	}
+	for i, note := range notes {
+		who := strings.Join(owners[note], "; ")
+		if len(owners[note]) == len(variants) {
+			who = "all variants"
+		}
+		notes[i] = fmt.Sprintf("NOTE %s: %s", who, note)
+	}
+	return notes
 }
 
 // ownFile reports whether a scenario is not a built-in one, and returns its text if it can be read a second time.

@@ -3,10 +3,13 @@ package commands
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"tribune/impl/agent"
+	"tribune/scenarios/report"
+	"tribune/sim/casefile"
 )
 
 func TestNotesOnOwnFiles(t *testing.T) {
@@ -31,6 +34,41 @@ func TestNotesOnOwnFiles(t *testing.T) {
 		if got := stderr.String(); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("printNotes(%q) printed %q, want %q", text, got, want)
 		}
+	}
+}
+
+func TestNotesOnChangedBuiltInFiles(t *testing.T) {
+	var stderr strings.Builder
+	o := runOptions{Console: &Console{Err: &stderr}}
+	o.settings = []casefile.Setting{{Key: "config.agents.dns_config.use_cache", Value: "true"}}
+	files := []string{"site-zone-outage"}
+	all, err := o.load(files)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.printNotes(files, all)
+	if got := stderr.String(); !strings.Contains(got, "use_cache") || strings.Count(got, "NOTE") != 1 {
+		t.Errorf("printNotes() with -set %v printed %q, want one note, on use_cache", o.settings[0], got)
+	}
+}
+
+func TestNotesOnEachVariant(t *testing.T) {
+	o := runOptions{settings: []casefile.Setting{
+		{Key: "config.all.data_dir", Value: "/srv"},
+		{Key: "config.servers", Value: "{},{performance: {rpc_hold_timeout: 9s}}"},
+	}}
+	variants, err := o.loadVariants([]string{"site-zone-outage"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	variants[0].runs = []report.Summary{{Unmeasured: []string{"not measured: x"}}, {}}
+	want := []string{
+		"NOTE all variants: replaced in the simulation: data_dir",
+		"NOTE servers={}: in 1 of 2 runs not measured: x",
+		"NOTE " + variants[1].Name + ": without effect in this version of the agent: performance.rpc_hold_timeout",
+	}
+	if got := variantNotes(variants); !slices.Equal(got, want) {
+		t.Errorf("variantNotes() = %q, want %q", got, want)
 	}
 }
 

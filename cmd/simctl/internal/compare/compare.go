@@ -2,7 +2,7 @@
 //
 //   - variants.go: the variants that files and settings stand for.
 //   - sample.go: quantiles and their confidence intervals; difference.go: the test of two samples.
-//   - text.go, csv.go, page.go: the output.
+//   - conclusion.go, table.go: what a comparison says; text.go, page.go, csv.go: its forms of output.
 package compare
 
 import (
@@ -29,6 +29,9 @@ type row struct {
 	zone    string
 	samples []sample // by column
 }
+
+// difference compares a column with the first.
+func (r row) difference(column int) difference { return differenceOf(r.samples[0], r.samples[column]) }
 
 // rowsOf returns a row for everything that any run measured.
 func rowsOf(columns []Column) []row {

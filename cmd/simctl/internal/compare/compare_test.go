@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"os"
@@ -51,20 +52,80 @@ func TestDistributions(t *testing.T) {
 }
 
 func TestComparison(t *testing.T) {
-	for _, tt := range []struct{ base, other, median, verdict string }{
-		{"1 2 3 4 5 6", "2 4 6 8 10 12", "6 s [2, 12]", "+100.0 % (p=0.031 n=6)"},
-		{"1 2 3 4 5 6", "1 2 3 4 5 6", "3 s [1, 6]", "~ (p=1.000 n=6)"},
-		{"1 1 1 1 1", "9 9 9 9 9", "9 s", "~ (p=0.062 n=5)"},
-		{"9 9 9 9 9 9 9 9 9 9", "1 2 3 4 5 6 7 8 8 10", "5 s [2, 8]", "-44.4 % (p=0.021 n=10)"},
-		{"0 0 0 0 0 0", "1 1 1 1 1 1", "1 s [1, 1]", "higher (p=0.031 n=6)"},
-		{"5 5 5 5 5 5", "9+ 9+ 9+ 9+ 9+ 9+", "≥ 9 s [9 s, ∞] (≥ in 6)", "higher (p=0.031 n=6)"},
-		{"5 5 5 5 5 5", "2+ 2+ 2+ 2+ 2+ 2+", "≥ 2 s [2 s, ∞] (≥ in 6)", "~ (p=1.000 n=6)"},
-		{"5 5 5 5 5 5 5", "1 1 1 - 1 1 1", "1 s [1, 1] (6 of 7 runs)", "lower (p=0.031 n=6)"},
-		{"5 5", "- -", "not measured", ""},
+	const alike = "No evidence of a difference in detection."
+	for _, tt := range []struct{ base, other, cell, conclusion string }{
+		{"1 2 3 4 5 6", "2 4 6 8 10 12", "6 s (worse)", "detection is worse in 6 of 6 seeds: the median is 6 s instead of 3 s."},
+		{"1 2 3 4 5 6", "1 2 3 4 5 6", "3 s", alike},
+		{"1 1 1 1 1", "9 9 9 9 9", "9 s", "Too few seeds to compare detection: it takes 6 with a value in both variants."},
+		{"9 9 9 9 9 9 9 9 9 9", "1 2 3 4 5 6 7 8 8 10", "5 s (better)", "detection is better in 9 of 10 seeds: the median is 5 s instead of 9 s."},
+		{"0 0 0 0 0 0 0 0 0 0 0 0", "0 0 0 0 0 0 1 1 1 1 1 1", "0 s (worse)", "detection is worse in 6 of 12 seeds: both medians are 0 s."},
+		{"5 5 5 5 5 5", "9+ 9+ 9+ 9+ 9+ 9+", "≥ 9 s (worse)", "detection is worse in 6 of 6 seeds: the median is at least 9 s instead of 5 s."},
+		{"5 5 5 5 5 5", "2+ 2+ 2+ 2+ 2+ 2+", "≥ 2 s", alike},
+		{"5 5 5 5 5 5 5", "1 1 1 - 1 1 1", "1 s (better)", "detection is better in 6 of 6 seeds: the median is 1 s instead of 5 s."},
+		{"5 5", "- -", "not measured", "detection was not measured with b."},
+		{"- -", "5 5", "5 s", "detection was not measured with a."},
 	} {
 		c, _ := New([]Column{column("a", tt.base), column("b", tt.other)})
-		if got, want := c.cells()[1][2:], []string{tt.median, tt.verdict}; !slices.Equal(got, want) {
-			t.Errorf("comparison of %s with the base %s = %q, want %q", tt.other, tt.base, got, want)
+		first := c.lines()[0]
+		if got := first.cells[2]; got != tt.cell || first.differs != strings.Contains(tt.cell, "(") {
+			t.Errorf("comparison of %s with the base %s has the line %+v, want the cell %q", tt.other, tt.base, first, tt.cell)
+		}
+		concluded := c.conclude(1)
+		if got := slices.Concat(concluded.Differences, concluded.Rest); !slices.Equal(got, []string{tt.conclusion}) {
+			t.Errorf("comparison of %s with the base %s concludes %q, want %q", tt.other, tt.base, got, tt.conclusion)
+		}
+	}
+}
+
+// steady returns minSeeds runs that all have the values.
+func steady(name string, values ...measure.Value) Column {
+	c := Column{Name: name}
+	for seed := range uint64(minSeeds) {
+		c.Runs = append(c.Runs, Run{Seed: seed, Values: values})
+	}
+	return c
+}
+
+func TestConclusionOnZones(t *testing.T) {
+	dnsDead := func(amounts [4]float64) Column {
+		var values []measure.Value
+		for i, zone := range []string{"", "east", "north", "west"} {
+			values = append(values, measure.Value{Name: measure.DNSDead, Zone: zone, Amount: amounts[i]})
+		}
+		return steady("", values...)
+	}
+	const figures = " in 6 of 6 seeds: the median is 9 s instead of 5 s"
+	for amounts, want := range map[[4]float64]string{
+		{9, 9, 9, 5}: "dns_dead is worse" + figures + ".",
+		{9, 9, 1, 1}: "dns_dead is worse" + figures + "; but it is better in north and west.",
+		{5, 5, 9, 9}: "dns_dead in north is worse" + figures + "; it is also worse in west.",
+	} {
+		c, _ := New([]Column{dnsDead([4]float64{5, 5, 5, 5}), dnsDead(amounts)})
+		if got := c.conclude(1); !slices.Equal(got.Differences, []string{want}) || len(got.Rest) > 0 {
+			t.Errorf("conclude() for %v = %+v, want only %q", amounts, got, want)
+		}
+	}
+}
+
+func TestTextFitsTheWidth(t *testing.T) {
+	const width = 100
+	for variants, wantTables := range map[int]int{2: 1, 4: 1, 7: 2} {
+		var columns []Column
+		for i := range variants {
+			var values []measure.Value
+			for _, d := range measure.Table() {
+				values = append(values, measure.Value{Name: d.Name, Amount: 0.00123 * float64(variants-i), AtLeast: i == 0})
+			}
+			columns = append(columns, steady(fmt.Sprint("verify_member_failures=false probe_interval=", i), values...))
+		}
+		c, _ := New(columns)
+		text := c.Text([]string{"NOTE " + strings.Repeat("long ", 50)}, width)
+		if !strings.HasPrefix(text, "With ") || widthOf(text) > width || strings.Count(text, "\nmedian ") != wantTables {
+			t.Errorf("Text() of %d variants = \n%s\nwant the conclusion first, and %d tables within %d columns",
+				variants, text, wantTables, width)
+		}
+		if last := number(variants - 1); strings.Count(text, last) != 2 {
+			t.Errorf("Text() of %d variants = \n%s\nwant %s in the key and in one table", variants, text, last)
 		}
 	}
 }
@@ -189,6 +250,32 @@ func TestWrite(t *testing.T) {
 		}
 		if filepath.Ext(file) != ".csv" && strings.Contains(string(got), markup) {
 			t.Errorf("%s contains %s, want it escaped", file, markup)
+		}
+	}
+}
+
+func TestPageLeadsWithTheConclusion(t *testing.T) {
+	traffic := measure.Value{Name: measure.Traffic, Amount: 1}
+	c, _ := New([]Column{
+		steady("a", append(detection(2, false), traffic)...),
+		steady("b", append(detection(3, false), traffic)...),
+	})
+	dir := t.TempDir()
+	if err := c.Write(dir, "", []string{"NOTE b: use_cache"}); err != nil {
+		t.Fatal(err)
+	}
+	page, err := os.ReadFile(filepath.Join(dir, "index.html"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	rest := string(page)
+	for _, want := range []string{
+		"detection is worse", "No evidence of a difference in traffic", "use_cache",
+		`<tr class="marked"><td>detection`, "<tr><td>traffic",
+	} {
+		var found bool
+		if _, rest, found = strings.Cut(rest, want); !found {
+			t.Fatalf("index.html lacks %q, or has it too early:\n%s", want, page)
 		}
 	}
 }

@@ -36,16 +36,21 @@ func (d difference) p() float64 { return twoTailed(min(d.higher, d.lower), d.hig
 
 func (d difference) significant() bool { return d.p() <= level }
 
-// change returns the relative change of the median. It reports false if that would mislead: if the medians are of
-// different seeds, are lower bounds, or do not differ in the direction of most seeds.
-func (d difference) change(base, other sample) (float64, bool) {
-	if d.pairs != len(base) || d.pairs != len(other) {
-		return 0, false
+// A verdict says how a variant compares with the base.
+type verdict string
+
+const (
+	noEvidence verdict = ""
+	better     verdict = "better"
+	worse      verdict = "worse"
+)
+
+func (d difference) verdict() verdict {
+	switch {
+	case !d.significant():
+		return noEvidence
+	case d.lower > d.higher: // for each measure, less is better
+		return better
 	}
-	from, to := base.median(), other.median()
-	if from.AtLeast || to.AtLeast || from.Amount == 0 {
-		return 0, false
-	}
-	change := to.Amount/from.Amount - 1
-	return change, change*float64(d.higher-d.lower) > 0
+	return worse
 }

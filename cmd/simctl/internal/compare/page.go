@@ -1,8 +1,9 @@
 package compare
 
 import (
+	_ "embed"
 	"errors"
-	"fmt"
+	"html/template"
 	"io/fs"
 	"math"
 	"os"
@@ -14,18 +15,25 @@ import (
 	"tribune/scenarios/measure"
 )
 
-// Write writes the page, its plots and the CSV files into a directory. The page names the command that made the
-// comparison, and begins with the warnings.
-func (c Comparison) Write(dir, command string, warnings []string) error {
-	cells := c.cells()
-	report := paper.Report{Title: "Comparison of variants", Command: command}
-	report.Sections = []paper.Section{{
-		Name: "result", Title: "Result", Findings: warnings,
-		Tables: []paper.Table{{
-			Name: "table", Title: "Each variant against the first",
-			Head: cells[0], Rows: cells[1:], Note: strings.Join(c.notes(), " "),
-		}},
-	}}
+//go:embed summary.html
+var summaryTemplate string
+
+// Write writes the page, its plots and the CSV files into a directory. The page begins with the conclusions and the
+// remarks, and names the command that made the comparison.
+func (c Comparison) Write(dir, command string, remarks []string) error {
+	summary, err := c.summary(remarks)
+	if err != nil {
+		return err
+	}
+	table := paper.Table{Name: "table", Title: "Each variant against the first", Head: c.head(c.name), Note: c.legend()}
+	for i, l := range c.lines() {
+		table.Rows = append(table.Rows, l.cells)
+		if l.differs {
+			table.Marked = append(table.Marked, i)
+		}
+	}
+	report := paper.Report{Title: "Comparison of variants", Abstract: summary, Command: command}
+	report.Sections = []paper.Section{{Name: "result", Title: "All measures", Tables: []paper.Table{table}}}
 	plots := paper.Section{Name: "plots", Title: "Distributions"}
 	for _, d := range measure.Table() {
 		// A plot of an earlier comparison must not pass for one of this.
@@ -45,6 +53,20 @@ func (c Comparison) Write(dir, command string, warnings []string) error {
 		writeCSV(filepath.Join(dir, "runs.csv"), c.runRecords()),
 		writeCSV(filepath.Join(dir, "summary.csv"), c.summaryRecords()),
 	)
+}
+
+// summary returns the beginning of the page.
+func (c Comparison) summary(remarks []string) (template.HTML, error) {
+	t, err := template.New("summary").Parse(summaryTemplate)
+	if err != nil {
+		return "", err
+	}
+	var b strings.Builder
+	err = t.Execute(&b, struct {
+		Conclusions []conclusion
+		Remarks     []string
+	}{c.conclusions(), remarks})
+	return template.HTML(b.String()), err
 }
 
 // largest returns the largest amount in rows, or 0.
@@ -75,7 +97,7 @@ func (c Comparison) plotName(i int) string {
 	if name := c.columns[i].Name; len(name) <= maxLength {
 		return name
 	}
-	return fmt.Sprint("variant ", i+1)
+	return number(i)
 }
 
 // figure plots the rows of one measure: for each zone and variant the median, and below it the runs.

@@ -2,10 +2,10 @@ package compare
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"unicode/utf8"
 )
 
 // Distributions returns a table with the median, the 90th percentile and the worst value of each measure, or "" if
@@ -27,75 +27,100 @@ func Distributions(c Column) string {
 	return align(cells)
 }
 
-// String returns the table of the comparison, and the notes that explain it.
-func (c Comparison) String() string {
-	return align(c.cells()) + "\n" + strings.Join(c.notes(), "\n") + "\n"
+// Text returns the conclusions, the remarks and the table, in lines of at most width characters. Only a longer word,
+// such as a path, or a command exceeds that.
+func (c Comparison) Text(remarks []string, width int) string {
+	var b strings.Builder
+	for _, conclusion := range c.conclusions() {
+		b.WriteString(wrap("", "", fmt.Sprintf("With %s instead of %s:", conclusion.Variant, conclusion.Base), width))
+		for _, sentence := range slices.Concat(conclusion.Differences, conclusion.Rest) {
+			b.WriteString(wrap("  ", "    ", sentence, width))
+		}
+		b.WriteString("\n")
+	}
+	if len(remarks) > 0 {
+		b.WriteString(Remarks(remarks, width) + "\n")
+	}
+	b.WriteString(c.table(width) + "\n")
+	b.WriteString(wrap("", "", c.legend(), width))
+	return b.String()
 }
 
-// cells returns the table of the comparison, beginning with its head.
-func (c Comparison) cells() [][]string {
-	head := []string{"measure", c.columns[0].Name}
-	for _, column := range c.columns[1:] {
-		head = append(head, column.Name, "vs base")
+// Remarks lays out notes and warnings like the rows of simctl run. The first word of each, such as NOTE, is its label.
+// A second line holds a command, and is not wrapped.
+func Remarks(remarks []string, width int) string {
+	var b strings.Builder
+	for _, remark := range remarks {
+		word, rest, _ := strings.Cut(remark, " ")
+		text, command, hasCommand := strings.Cut(rest, "\n")
+		label := fmt.Sprintf("  %-12s ", word)
+		indent := strings.Repeat(" ", len(label))
+		b.WriteString(wrap(label, indent, text, width))
+		if hasCommand {
+			b.WriteString(indent + command + "\n")
+		}
 	}
-	cells := [][]string{head}
-	for _, r := range c.rows {
-		line := []string{r.label()}
-		for i, s := range r.samples {
-			line = append(line, r.formatMedian(s, len(c.columns[i].Runs)))
-			if i > 0 {
-				line = append(line, formatDifference(r.samples[0], s))
+	return b.String()
+}
+
+// table returns the table as text. If the names of the variants make it too wide, it numbers them. If it is still
+// too wide, it continues below with the next columns, each time beside the first.
+func (c Comparison) table(width int) string {
+	cells := [][]string{c.head(c.name)}
+	for _, l := range c.lines() {
+		cells = append(cells, l.cells)
+	}
+	if text := align(cells); widthOf(text) <= width {
+		return text
+	}
+	var key strings.Builder
+	for i := range c.columns {
+		key.WriteString(wrap(number(i)+": ", "  ", c.name(i), width))
+	}
+	cells[0] = c.head(number)
+	parts := []string{key.String()}
+	const fixed = 2 // the labels and the first variant
+	for from := fixed; from < len(cells[0]); {
+		part := func(to int) string {
+			var selected [][]string
+			for _, l := range cells {
+				selected = append(selected, slices.Concat(l[:fixed], l[from:to]))
 			}
+			return align(selected)
 		}
-		cells = append(cells, line)
+		to := from + 1
+		for to < len(cells[0]) && widthOf(part(to+1)) <= width {
+			to++
+		}
+		parts = append(parts, part(to))
+		from = to
 	}
-	return cells
+	return strings.Join(parts, "\n")
 }
 
-func (c Comparison) notes() []string {
-	notes := []string{
-		"Medians, with 95 % confidence intervals; less is better. ~: no evidence of a difference",
-		"(sign test by seed, p > 0.05). Up to one row in 20 differs by chance.",
+// widthOf returns the number of characters in the longest line of a text.
+func widthOf(text string) int {
+	width := 0
+	for l := range strings.SplitSeq(text, "\n") {
+		width = max(width, utf8.RuneCountInString(l))
 	}
-	var samples []sample
-	for _, r := range c.rows {
-		samples = append(samples, r.samples...)
-	}
-	if slices.ContainsFunc(samples, func(s sample) bool { return s.lowerBounds() > 0 }) {
-		notes = append(notes, "≥: a lower bound, since the run or a request ended first; (≥ in 2): in two runs.")
-	}
-	if slices.ContainsFunc(samples, func(s sample) bool { return len(s) > 0 && len(s) < minSeeds }) {
-		notes = append(notes, fmt.Sprintf("An interval or a difference needs the values of at least %d seeds.", minSeeds))
-	}
-	return notes
+	return width
 }
 
-func (r row) label() string {
-	if r.zone == "" {
-		return string(r.Name)
-	}
-	return "  in " + r.zone
-}
-
-// formatMedian formats the median of a sample from the given number of runs, with its interval.
-func (r row) formatMedian(s sample, runs int) string {
-	if len(s) == 0 {
-		return "not measured"
-	}
-	text := s.median().String()
-	if low, high, ok := s.interval(); ok {
-		from, to := r.Unit.Format(low), "∞"
-		if !math.IsInf(high, 1) {
-			to = r.Unit.Format(high)
+// wrap returns a text as lines of at most width characters. The first begins with prefix, the others with indent.
+func wrap(prefix, indent, text string, width int) string {
+	var b strings.Builder
+	words := strings.Split(text, " ")
+	current := prefix + words[0]
+	for _, word := range words[1:] {
+		if utf8.RuneCountInString(current+" "+word) <= width {
+			current += " " + word
+			continue
 		}
-		bounds := from + ", " + to
-		_, unit, _ := strings.Cut(r.Unit.Format(s.median().Amount), " ")
-		if suffix := " " + unit; strings.Count(bounds, suffix) == 2 { // both have the unit of the median
-			bounds = strings.ReplaceAll(bounds, suffix, "")
-		}
-		text += " [" + bounds + "]"
+		b.WriteString(current + "\n")
+		current = indent + word
 	}
-	return strings.TrimSpace(text + " " + s.caveats(runs))
+	return b.String() + current + "\n"
 }
 
 // caveats says how many of the runs have the measure unless all do, and how many have only a lower bound.
@@ -111,26 +136,6 @@ func (s sample) caveats(runs int) string {
 		return ""
 	}
 	return "(" + strings.Join(parts, ", ") + ")"
-}
-
-func formatDifference(base, other sample) string {
-	d := differenceOf(base, other)
-	if d.pairs == 0 {
-		return ""
-	}
-	var verdict string
-	change, known := d.change(base, other)
-	switch {
-	case !d.significant():
-		verdict = "~"
-	case known:
-		verdict = fmt.Sprintf("%+.1f %%", 100*change)
-	case d.higher > d.lower:
-		verdict = "higher"
-	default:
-		verdict = "lower"
-	}
-	return fmt.Sprintf("%s (p=%.3f n=%d)", verdict, d.p(), d.pairs)
 }
 
 // align returns cells as lines with aligned columns.
