@@ -12,9 +12,9 @@ import (
 
 // The parts of the patterns below.
 const (
-	smallUnits = `(?i:[mµμ]s|[mu]secs?|(?:milli|micro|nano)seconds)` // these words mean nothing else
-	otherUnits = `(?i:ns|secs?|seconds)`                             // also names, and the units of other things
-	shortUnits = `us|s`                                              // also parts of words, as in "us-east" and "Bob's"
+	smallUnits = `(?i:[mµμ]s|[mu]secs?|(?:milli|micro|nano)seconds?)` // these words mean nothing else
+	otherUnits = `(?i:ns|secs?|seconds)`                              // also names, and the units of other things
+	shortUnits = `us|s`                                               // also parts of words, as in "us-east" and "Bob's"
 	anyUnit    = `(` + smallUnits + `|` + otherUnits + `|` + shortUnits + `)`
 	quantity   = `(?i:\b(?:rtt|latenc(?:y|ie)|ping|round.?trip|time|delay|unit|value)s?)` // what the table holds
 )
@@ -28,7 +28,8 @@ var (
 	hasQuantity = regexp.MustCompile(quantity + `\b`)
 
 	// possibleUnit matches a word that may be the unit of the table.
-	possibleUnit = regexp.MustCompile(`(?:^|[\s(\[_/])(` + smallUnits + `|` + otherUnits + `)(?:$|[\s)\].,:])|` +
+	possibleUnit = regexp.MustCompile(`(?:^|\PL)(` + smallUnits + `)(?:$|\PL)|` +
+		`(?:^|[\s(\[_/])(` + otherUnits + `)(?:$|[\s)\].,:])|` +
 		`(?:^|[(\[_/]|\bin |` + quantity + `:? )(` + shortUnits + `)\s*(?:$|[()\].,:])`)
 	// unitOfQuantity matches a unit directly after what the table holds, as in "RTT (s)", "latency in us" and "rtt_us".
 	unitOfQuantity = regexp.MustCompile(quantity + `[ _/:,(\[]+(?:are )?(?:in )?` + anyUnit + `\s*(?:$|[()\].,:])`)
@@ -160,7 +161,8 @@ func (t table) mentionsIn(line int, texts ...string) []mention {
 
 // unitWord returns the word of a text that may be a unit, or "". It reports whether the word is clearly one.
 func (t table) unitWord(text string) (word string, clear bool) {
-	text = amount.ReplaceAllString(strings.Trim(text, "*`"), "")
+	text = strings.NewReplacer("（", " (", "）", ")", "\u00a0", " ", "*", "", "`", "").Replace(text)
+	text = amount.ReplaceAllString(text, "")
 	if word := plural.FindString(text); hasQuantity.MatchString(word) {
 		return "s", false // "Time(s)" may be a plural or seconds
 	}
@@ -176,7 +178,7 @@ func (t table) unitWord(text string) (word string, clear bool) {
 		return found[1], isSmallUnit.MatchString(found[1]) || secondsOfTable
 	}
 	if found := possibleUnit.FindStringSubmatch(text); found != nil {
-		return found[1] + found[2], false
+		return found[1] + found[2] + found[3], false
 	}
 	return "", false
 }
