@@ -67,8 +67,10 @@ func TestComparison(t *testing.T) {
 	} {
 		c, _ := New([]Column{column("a", tt.base), column("b", tt.other)})
 		first := c.lines()[0]
-		if got := first.cells[2]; got != tt.cell || first.differs != strings.Contains(tt.cell, "(") {
-			t.Errorf("comparison of %s with the base %s has the line %+v, want the cell %q", tt.other, tt.base, first, tt.cell)
+		wantMarked := strings.HasPrefix(tt.conclusion, "detection")
+		if got := first.cells[2]; got != tt.cell || first.differs != wantMarked {
+			t.Errorf("comparison of %s with the base %s has the line %+v, want the cell %q and differs %t",
+				tt.other, tt.base, first, tt.cell, wantMarked)
 		}
 		concluded := c.conclude(1)
 		if got := slices.Concat(concluded.Differences, concluded.Rest); !slices.Equal(got, []string{tt.conclusion}) {

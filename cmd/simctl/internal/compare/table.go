@@ -24,6 +24,7 @@ func (c Comparison) lines() []line {
 			counts.cells = append(counts.cells, fmt.Sprintf("%d of %d", len(s), runs))
 			if len(s) == 0 {
 				medians.cells = append(medians.cells, "not measured")
+				medians.differs = true // some variant has a value, or there would be no row
 				continue
 			}
 			incomplete = incomplete || len(s) < runs

@@ -32,7 +32,12 @@ func Distributions(c Column) string {
 func (c Comparison) Text(remarks []string, width int) string {
 	var b strings.Builder
 	for _, conclusion := range c.conclusions() {
-		b.WriteString(wrap("", "", fmt.Sprintf("With %s instead of %s:", conclusion.Variant, conclusion.Base), width))
+		with, instead := "With "+conclusion.Variant, "instead of "+conclusion.Base+":"
+		if heading := with + " " + instead; widthOf(heading) <= width {
+			b.WriteString(heading + "\n")
+		} else {
+			b.WriteString(wrap("", "", with, width) + wrap("", "", instead, width))
+		}
 		for _, sentence := range slices.Concat(conclusion.Differences, conclusion.Rest) {
 			b.WriteString(wrap("  ", "    ", sentence, width))
 		}
