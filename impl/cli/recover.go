@@ -68,7 +68,7 @@ func (c *call) recover(dirs []string, save string, write bool) error {
 	_, err = fmt.Fprintf(c.Stdout, `
 Wrote %s. Next:
   1. On every other server, move the directory raft out of the data directory.
-     No server may ever start with its old raft directory again.
+     A server with its old raft directory cannot join the recovered cluster.
   2. Start this server. It becomes the leader.
   3. Start the other servers. They copy its state.
 `, name)

@@ -33,7 +33,7 @@ func (n *Node) recordAppend(rpc raft.RPC) {
 
 // LastApplied returns the last entry that the state machine has applied.
 func (n *Node) LastApplied() (id EntryID) {
-	n.Capture(func(index uint64) { id = EntryID{index, n.state.term} })
+	n.Capture(func(uint64) { id = n.state.lastEntry() })
 	return id
 }
 

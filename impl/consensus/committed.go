@@ -70,11 +70,11 @@ func (n *Node) startNotes() (stop func()) {
 	}
 }
 
-// note writes the last applied entry if it comes after the index noted. It returns the index that the disk now covers.
+// note writes the last applied entry unless it has the index noted. It returns the index that the disk now covers.
 func (n *Node) note(noted uint64) uint64 {
 	applied := n.LastApplied()
-	if applied.Index == noted || applied.Term == 0 { // without a term, the state is that of a snapshot on disk
-		return applied.Index
+	if applied.Index == noted {
+		return noted
 	}
 	// The file is overwritten in place: that takes one sync, and no free space.
 	f, err := system.OpenFile(filepath.Join(n.config.Dir, committedFile), os.O_WRONLY|os.O_CREATE, 0o600)
@@ -98,56 +98,97 @@ func (n *Node) note(noted uint64) uint64 {
 func (n *Node) replay(newest raft.SnapshotMeta) (intact bool, err error) {
 	b, _ := os.ReadFile(filepath.Join(n.config.Dir, committedFile)) // unreadable counts as lost
 	committed, intact := decodeNote(n.id, b)
-	if !intact || committed.Index <= newest.Index || n.state.index.Load() > 0 {
-		return intact, nil
+	switch {
+	case !intact:
+		// No entry after the snapshot is known to be committed. raft restores the snapshot, and waits for a leader.
+		return false, nil
+	case committed.Index <= newest.Index:
+		// The snapshot covers the noted entry, and raft restores it.
+		return true, nil
+	case n.state.index.Load() > 0:
+		// After Reopen, the state machine still has all that it has applied.
+		return true, nil
 	}
+	// The note may belong to another log than this one: a recovery drops the log, and an operator may restore an older
+	// one. If the log has the noted entry with its term, it has the same entries before it too (Log Matching).
 	if e, err := n.Entry(committed.Index); err != nil || e.Term != committed.Term {
 		return false, nil
 	}
-	if newest.Index > 0 {
-		_, content, err := n.snapshots.Open(newest.ID)
-		if err != nil {
-			return false, err
-		}
-		defer content.Close()
-		if err := n.state.Restore(content); err != nil {
-			return false, err
-		}
+	if err := n.restoreSnapshot(newest); err != nil {
+		return false, err
 	}
+	if err := n.applyEntries(newest.Index+1, committed.Index); err != nil {
+		return false, err
+	}
+	// raft knows nothing of the replay. It must not restore the snapshot, which would undo the replay, and it will
+	// deliver the entries after the snapshot again.
+	n.state.resume(newest.Index)
+	return true, nil
+}
+
+// restoreSnapshot passes a snapshot to the state machine. Index 0 means that there is none.
+func (n *Node) restoreSnapshot(snapshot raft.SnapshotMeta) error {
+	if snapshot.Index == 0 {
+		return nil
+	}
+	_, content, err := n.snapshots.Open(snapshot.ID)
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	return n.state.Restore(content)
+}
+
+// applyEntries passes the entries from first to last to the state machine. It does so in batches, since each call costs a
+// transaction, and limits their size, since the log may not fit into memory.
+func (n *Node) applyEntries(first, last uint64) error {
 	var batch []*raft.Log
 	size := 0
-	for i := newest.Index + 1; i <= committed.Index; i++ {
+	for i := first; i <= last; i++ {
 		entry := new(raft.Log)
 		if err := n.log.GetLog(i, entry); err != nil {
-			return false, fmt.Errorf("entry %d: %w", i, err)
+			return fmt.Errorf("entry %d: %w", i, err)
 		}
-		if entry.Type == raft.LogCommand || entry.Type == raft.LogConfiguration { // as raft does
+		if entry.Type == raft.LogCommand || entry.Type == raft.LogConfiguration { // raft keeps the other types to itself
 			batch = append(batch, entry)
 			size += len(entry.Data)
 		}
 		isFull := len(batch) == replayBatch || size >= maxMessage
-		if isFull || len(batch) > 0 && i == committed.Index {
-			n.state.apply(batch)
-			batch = nil
-			size = 0
+		isLast := len(batch) > 0 && i == last
+		if !isFull && !isLast {
+			continue
 		}
+		n.state.apply(batch)
+		if n.state.stopped != nil {
+			return n.state.stopped
+		}
+		batch = nil
+		size = 0
 	}
-	n.state.resume(newest.Index)
-	return true, nil
+	return nil
 }
 
 // Recent reports whether the state machine has all that this server applied before its restart, except for
 // the last moments.
 func (n *Node) Recent() bool {
-	next, last := n.state.index.Load()+1, n.raft.LastIndex()
-	var oldest, newest raft.Log
-	for ; next <= last; next++ {
-		if n.entries.GetLog(next, &oldest) != nil {
+	// The server can have applied only what is in its log. So the question is how much of the log is unapplied now.
+	last := n.raft.LastIndex()
+	for i := n.state.index.Load() + 1; i <= last; i++ {
+		var oldest, newest raft.Log
+		if n.entries.GetLog(i, &oldest) != nil {
+			return false // a snapshot or a new leader is changing the log
+		}
+		if oldest.Type != raft.LogCommand {
+			continue // raft's own entries do not change the state
+		}
+		// Without a note nothing was replayed, so the state may lack writes of any age.
+		if !n.noteIntact || n.entries.GetLog(last, &newest) != nil {
 			return false
 		}
-		if oldest.Type == raft.LogCommand {
-			return n.noteIntact && n.entries.GetLog(last, &newest) == nil && newest.AppendedAt.Sub(oldest.AppendedAt) <= maxUnapplied
-		}
+		// A note lags by about noteInterval. If the unapplied commands span much more, notes were lost. The span is
+		// measured between two entries, since the time for which the server was down must not count.
+		return newest.AppendedAt.Sub(oldest.AppendedAt) <= maxUnapplied
 	}
+	// No command is unapplied. That proves nothing for a server that started with an empty disk.
 	return n.hadState
 }

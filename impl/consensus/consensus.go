@@ -1,14 +1,3 @@
-// Package consensus runs hashicorp/raft. The replicated log is stored in raft-wal segments,
-// with the snapshots in files beside it.
-//
-// A Node is one member of the raft group. Raft's guarantees (Ongaro, Ousterhout: In Search
-// of an Understandable Consensus Algorithm, 2014) rest on three rules here. A log entry, a vote and
-// a term are durable before the server acknowledges them (meta.go, segments.go). A snapshot is durable
-// and complete before the entries that it covers are dropped (snapshots.go). A server that fails to write
-// an entry, a vote or a term stops taking part in the group.
-//
-// Pre-vote (Ongaro's thesis, section 9.6) is on, so a server that was cut off does not depose the
-// leader when it returns.
 package consensus
 
 import (
@@ -37,7 +26,8 @@ type Config struct {
 	NewID bool
 	// Dir holds the log and the snapshots; Open creates it if needed.
 	Dir string
-	// FSM applies committed entries.
+	// FSM applies committed entries. If it has a method TryApplyBatch([]*raft.Log) ([]any, error), the Node applies
+	// them with that method, and fails at its first error.
 	FSM raft.FSM
 	// Stream carries raft's connections to and from other servers.
 	Stream raft.StreamLayer
@@ -99,6 +89,7 @@ type Node struct {
 	waves      waves
 	backlog    backlog
 	lease      time.Duration
+	diverged   sync.Once // writes divergedFile
 
 	// See committed.go.
 	noteIntact bool // the file was intact at the start
@@ -111,7 +102,10 @@ type Node struct {
 
 // Open starts a Node from the state on its disk. If damage has left that state incomplete, Open returns an error
 // that names the file or its directory. It does not change that file, except to erase a damaged last batch
-// of log entries. c.FSM must be empty, and may no longer be so after an error.
+// of log entries.
+//
+// c.FSM must be empty. It stays empty if a write fails, as on a full disk, so the caller can try again. It may no
+// longer be empty after a failure to read or apply the data, or to recover from peers.json.
 func Open(c Config) (*Node, error) {
 	return open(c, &Node{leadership: make(chan bool, 1), state: &state{FSM: c.FSM}})
 }
@@ -153,10 +147,14 @@ func (n *Node) start(c Config) error {
 	if err != nil {
 		return err
 	}
+	if err := n.state.attach(n.log); err != nil {
+		return err
+	}
 	n.state.resume(newest.Index)
 	if err := n.recover(c, n.settings(c), newest, group); err != nil {
 		return err
 	}
+	// This is the last write of a start. It comes before the replay, so that a full disk leaves the state machine empty.
 	if err := n.log.clearEnd(); err != nil {
 		return err
 	}
@@ -177,6 +175,7 @@ func (n *Node) start(c Config) error {
 		n.serial.close()
 		return err
 	}
+	n.serial.wg.Go(n.serial.forward)
 	n.stopNotes = n.startNotes()
 	return nil
 }
@@ -196,17 +195,20 @@ func (p addressProvider) ServerAddr(id raft.ServerID) (raft.ServerAddress, error
 
 var errUnknownAddress = errors.New("address of the server is unknown")
 
-// startRaft starts raft. raft panics if it cannot write its term; startRaft returns that as an
-// error.
+// startRaft starts raft. raft panics if it cannot read its log; startRaft returns that as an error.
 func (n *Node) startRaft(c Config) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			cause := cmp.Or(n.log.firstErr(), fmt.Errorf("%v", r)) // raft's panic does not wrap the disk's error
+			cause, ok := r.(error)
+			if !ok {
+				cause = fmt.Errorf("%v", r)
+			}
 			err = fmt.Errorf("starting raft on %s: %w", c.Dir, cause)
 		}
 	}()
-	transport := newPromptTransport(splittingTransport{n.serial})
-	if n.raft, err = raft.NewRaft(n.settings(c), n.state, n.entries, n.log, n.snapshots, transport); err != nil {
+	transport := newPromptTransport(n.serial)
+	log := appliedLog{n.entries, n}
+	if n.raft, err = raft.NewRaft(n.settings(c), n.state, log, n.log, n.snapshots, transport); err != nil {
 		return fmt.Errorf("starting raft on %s: %w", c.Dir, err)
 	}
 	n.log.running.Store(true)
@@ -274,8 +276,9 @@ func (n *Node) Closed() bool {
 	}
 }
 
-// Failed returns a channel that receives the error of the first failed write to the log or the stable store. The
-// Node then no longer takes part in the group and should be closed.
+// Failed returns a channel that receives the Node's first failure: a failed write to the log or the stable store, an entry
+// that the FSM cannot apply, or data that differ from the cluster's. The Node then no longer takes part in the group and
+// should be closed.
 func (n *Node) Failed() <-chan error { return n.log.failed }
 
 // Leadership returns a channel that receives true when this server becomes the leader, and false when it
@@ -333,6 +336,9 @@ func (n *Node) Barrier(ctx context.Context) error {
 	}
 	term := n.raft.CurrentTerm()
 	err := n.raft.Barrier(remaining(ctx)).Error()
+	if err == nil {
+		err = n.log.firstErr() // raft does not know if the state machine has stopped
+	}
 	if err == nil {
 		n.contact.recordBarrier(term)
 	}

@@ -1,7 +1,32 @@
 package consensus
 
+import (
+	"context"
+
+	"github.com/hashicorp/raft"
+)
+
 // Deprecated: Use [IsDiskFull].
 func Full(err error) bool { return IsDiskFull(err) }
 
 // Deprecated: Use [Node.CheckFreeSpace].
 func (n *Node) Room() error { return n.CheckFreeSpace() }
+
+// TransferLeadership hands leadership to the other voter with the longest log, even if that voter is down.
+//
+// Deprecated: Use [Group.Transfer].
+func (g Group) TransferLeadership() error {
+	return wrapRaftError(g.node.raft.LeadershipTransfer().Error())
+}
+
+// Deprecated: Use [Group.Transfer].
+func (g Group) TransferTo(id, address string) error {
+	return g.Transfer(context.Background(), Server{ID: id, Address: address})
+}
+
+// StartTransfer is like Transfer, but does not wait for the outcome.
+//
+// Deprecated: Use [Group.Transfer].
+func (g Group) StartTransfer(to Server) {
+	g.node.raft.LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Address))
+}

@@ -30,10 +30,6 @@ func (g *guard) recordEnd() error {
 
 // clearEnd clears the index that recordEnd stored, since the log may now change.
 func (g *guard) clearEnd() error {
-	end, err := g.GetUint64([]byte(endKey))
-	if err != nil || end == 0 {
-		return err
-	}
 	return g.SetUint64([]byte(endKey), 0)
 }
 

@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -127,8 +126,6 @@ func (n *Node) checkSender(sender string) error {
 		return fmt.Errorf("%w: the request reached its sender, %s", errUnexpectedServer, n.id)
 	case n.config.Cluster == nil || n.config.Cluster.Lists(sender):
 		return nil
-	case !n.log.running.Load():
-		return errors.New("this server is starting")
 	}
 	group := n.raft.GetConfiguration().Configuration().Servers
 	if len(group) == 0 || slices.ContainsFunc(group, func(s raft.Server) bool { return string(s.ID) == sender }) {

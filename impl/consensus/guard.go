@@ -83,15 +83,20 @@ func (g *guard) firstErr() error {
 	return g.err
 }
 
-// recordErr records err if it is the first failure, and returns the first failure. For a nil err it returns nil.
+// recordErr is fail for the result of a write. For a nil err it returns nil.
 func (g *guard) recordErr(err error) error {
 	if err == nil {
 		return nil
 	}
+	return g.fail(fmt.Errorf("the raft log in %s cannot be written: %w", g.dir, err))
+}
+
+// fail refuses all further writes and notifies the Node's owner, unless that has happened. It returns the first failure.
+func (g *guard) fail(err error) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.err == nil {
-		g.err = fmt.Errorf("the raft log in %s cannot be written: %w", g.dir, err)
+		g.err = err
 		g.failed <- g.err
 	}
 	return g.err
@@ -240,6 +245,12 @@ func (g *guard) Set(key, value []byte) error {
 
 // SetUint64 implements raft.StableStore.
 func (g *guard) SetUint64(key []byte, value uint64) error {
+	if string(key) == termKey && !g.running.Load() {
+		// At its start raft writes the term that it has just read. The log is replayed by then, so nothing must fail.
+		if stored, err := g.GetUint64(key); err == nil && stored == value {
+			return nil
+		}
+	}
 	err := g.writeStable(func() error { return g.WAL.SetUint64(key, value) })
 	switch {
 	case string(key) == voteTermKey:
@@ -247,8 +258,8 @@ func (g *guard) SetUint64(key []byte, value uint64) error {
 			g.pendingVoteTerm = value
 		}
 	case err != nil && g.running.Load():
-		// raft panics if it cannot write its term. During startup, startRaft recovers from that; later the
-		// write blocks until the Node closes. The log refuses all writes by then, so no vote or entry follows.
+		// raft panics if it cannot write its term, so the write blocks until the Node closes. The log refuses
+		// all writes by then, so no vote or entry follows.
 		<-g.closing
 		return nil
 	}

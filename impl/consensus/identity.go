@@ -81,21 +81,33 @@ func formerID(c Config, group []raft.Server) string {
 // ID returns the server's ID in the raft group.
 func (n *Node) ID() string { return n.id }
 
-// verify returns an error if a response came from a server other than the addressed one. A new
-// server may have taken over the address, and would be counted in the old one's place. A response
-// without an ID passes; raft 1.8 sets none for InstallSnapshot.
-func (serialTransport) verify(want raft.ServerID, target raft.ServerAddress, response raft.RPCHeader) error {
-	if len(response.ID) == 0 || raft.ServerID(response.ID) == want {
-		return nil
+// checkResponse returns an error if raft must not see a response.
+//
+// The response may come from a server other than the addressed one. A new server may have taken over the address, and
+// would be counted in the old one's place. A response without an ID passes; raft 1.8 sets none for InstallSnapshot.
+//
+// Or the response may have a term of a later era, which raft would adopt for its old log.
+func (t serialTransport) checkResponse(want raft.ServerID, target raft.ServerAddress, h raft.RPCHeader, term uint64) error {
+	if len(h.ID) > 0 && raft.ServerID(h.ID) != want {
+		return fmt.Errorf("%w: request for %s at %s got a response from %s", errUnexpectedServer, want, target, h.ID)
 	}
-	return fmt.Errorf("%w: request for %s at %s got a response from %s", errUnexpectedServer, want, target, response.ID)
+	if !t.node.log.running.Load() {
+		return errStarting
+	}
+	return t.node.ObserveTerm(string(target), term)
 }
+
+// errStarting fails a call that raft makes before raft.NewRaft has returned.
+var errStarting = errors.New("this server is starting")
 
 // errUnexpectedServer is the error for a response from a server other than the addressed one.
 var errUnexpectedServer = errors.New("another server has this address")
 
 // admit takes a request out of its envelope, and returns an error if raft must not see it.
 func (t serialTransport) admit(rpc raft.RPC) error {
+	if err := t.node.log.firstErr(); err != nil {
+		return err
+	}
 	h := headerOf(rpc)
 	if err := t.node.unwrap(h); err != nil {
 		return err
@@ -104,8 +116,10 @@ func (t serialTransport) admit(rpc raft.RPC) error {
 	if r, ok := rpc.Command.(*raft.RequestVoteRequest); ok && t.node.Vote() == (Vote{r.Term, string(h.Addr)}) {
 		return fmt.Errorf("this server has already voted in term %d", r.Term)
 	}
-	if t.node.config.Admit == nil {
-		return nil
+	if admit := t.node.config.Admit; admit != nil {
+		if err := admit(string(h.ID), string(h.Addr)); err != nil {
+			return err
+		}
 	}
-	return t.node.config.Admit(string(h.ID), string(h.Addr))
+	return t.node.checkHistory(rpc) // last, so that only a server of this cluster can stop this one
 }

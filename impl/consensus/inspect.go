@@ -90,7 +90,9 @@ func (s *storage) inspect(dir string, fsm raft.FSM) (Disk, error) {
 		case entry.Type == raft.LogConfiguration:
 			group = raft.DecodeConfiguration(entry.Data)
 		case entry.Type == raft.LogCommand && fsm != nil:
-			fsm.Apply(&entry)
+			if _, err := applyTo(fsm, []*raft.Log{&entry}); err != nil {
+				return Disk{}, err
+			}
 		}
 	}
 	for _, m := range group.Servers {

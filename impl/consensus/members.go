@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -78,9 +79,24 @@ func (g Group) RemoveServer(id string) error {
 	return wrapRaftError(g.node.raft.RemoveServer(raft.ServerID(id), 0, changeTimeout).Error())
 }
 
-// TransferLeadership hands leadership to the most up-to-date other voter.
-func (g Group) TransferLeadership() error {
-	return wrapRaftError(g.node.raft.LeadershipTransfer().Error())
+// Transfer hands the leadership to a voter, and waits until this server has stepped down or ctx ends. raft refuses
+// commands until the transfer has ended, which may take more than a minute if the voter is down. So the caller must first
+// check that the voter responds and is up to date.
+func (g Group) Transfer(ctx context.Context, to Server) error {
+	if !g.node.beginCall() {
+		return errClosed
+	}
+	done := make(chan error, 1)
+	go func() {
+		defer g.node.calls.Done() // raft responds within two election timeouts, or when this server steps down
+		done <- g.node.raft.LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Address)).Error()
+	}()
+	select {
+	case err := <-done:
+		return wrapRaftError(err)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // Status is a server's view of itself.
@@ -123,16 +139,6 @@ func (n *Node) Leader() (id, address string) {
 
 // IsLeader reports whether this server considers itself the leader.
 func (n *Node) IsLeader() bool { return n.raft.State() == raft.Leader }
-
-// TransferTo hands leadership over to a follower.
-func (g Group) TransferTo(id, address string) error {
-	return wrapRaftError(g.node.raft.LeadershipTransferToServer(raft.ServerID(id), raft.ServerAddress(address)).Error())
-}
-
-// StartTransfer is like TransferTo, but does not wait for the outcome.
-func (g Group) StartTransfer(to Server) {
-	g.node.raft.LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Address))
-}
 
 // Contact returns the time since this server last had contact with a leader, granted a vote or stepped down.
 // If none of these has happened since it started, the result is the largest Duration.

@@ -24,18 +24,6 @@ const (
 	minRate     = 64 << 10 // bytes per second
 )
 
-// splittingTransport sends large AppendEntries requests in parts. It may shorten a request (see sendInParts), so a
-// transport that wraps it must pass on the request of raft itself, never a copy.
-type splittingTransport struct{ serialTransport }
-
-// AppendEntries implements raft.Transport.
-func (t splittingTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest,
-	resp *raft.AppendEntriesResponse) error {
-	return sendInParts(args, resp, func(part *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-		return t.serialTransport.AppendEntries(id, target, part, resp)
-	})
-}
-
 // sendInParts sends the entries of args in messages of limited size. If the follower has accepted only the first
 // ones, it reports success and removes the others from args, from which raft 1.8 takes the follower's new position.
 func sendInParts(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,

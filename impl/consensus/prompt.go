@@ -2,9 +2,7 @@ package consensus
 
 import (
 	"context"
-	"errors"
-	"net"
-	"slices"
+	"io"
 	"sync"
 	"time"
 
@@ -21,8 +19,13 @@ const (
 	busyNoticeDelay = 10 * time.Millisecond
 	// noticeTimeout is how long a notice waits for its commit. By then raft sends a message of its own.
 	noticeTimeout = 100 * time.Millisecond
-	// redialInterval is the pause between attempts to reach a follower that refuses connections.
-	redialInterval = 200 * time.Millisecond
+
+	// The pause between the attempts to reach a follower that is down doubles from minProbePause to maxProbePause.
+	minProbePause = 10 * time.Millisecond
+	maxProbePause = 200 * time.Millisecond
+	// maxFollowerWait is how long one call waits for that follower. Each such call counts as one failure, so raft's
+	// backoff stays below a second for the first nine minutes.
+	maxFollowerWait = time.Minute
 )
 
 // promptTransport removes two delays from raft's replication.
@@ -33,7 +36,7 @@ const (
 // raft backs off for up to 10 s from a follower that is down. If the next server of a rolling restart stops in that
 // time, nothing can be committed. promptTransport waits for the follower itself; heartbeats still report its failure.
 type promptTransport struct {
-	splittingTransport
+	serialTransport
 
 	mu sync.Mutex
 	// notices has a key for each follower for which sendNotices runs. The value is nil if no notice is due.
@@ -60,11 +63,11 @@ func (n *notice) delay(log *logCache) time.Duration {
 	return noticeDelay
 }
 
-func newPromptTransport(t splittingTransport) *promptTransport {
-	return &promptTransport{splittingTransport: t, notices: map[raft.ServerID]*notice{}}
+func newPromptTransport(t serialTransport) *promptTransport {
+	return &promptTransport{serialTransport: t, notices: map[raft.ServerID]*notice{}}
 }
 
-// AppendEntries implements raft.Transport.
+// AppendEntries implements raft.Transport. It may shorten args (see sendInParts), which must be raft's own request.
 func (t *promptTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse) error {
 	hasEntries := len(args.Entries) > 0
@@ -72,9 +75,12 @@ func (t *promptTransport) AppendEntries(id raft.ServerID, target raft.ServerAddr
 	if hasEntries {
 		t.cancelNotice(id)
 	}
-	err := t.splittingTransport.AppendEntries(id, target, args, resp)
-	for !isHeartbeat && isRefused(err) && t.awaitRedial(id, target, args.Term) {
-		err = t.splittingTransport.AppendEntries(id, target, args, resp)
+	send := func(part *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+		return t.serialTransport.AppendEntries(id, target, part, resp)
+	}
+	err := sendInParts(args, resp, send)
+	if err != nil && !isHeartbeat && t.awaitFollower(id, target, args.RPCHeader, args.Term) {
+		err = sendInParts(args, resp, send)
 	}
 	if err == nil && resp.Success && hasEntries {
 		t.scheduleNotice(id, target, args)
@@ -82,24 +88,36 @@ func (t *promptTransport) AppendEntries(id raft.ServerID, target raft.ServerAddr
 	return err
 }
 
-// isRefused reports whether err comes from a connection attempt that failed without waiting for a timeout.
-func isRefused(err error) bool {
-	op, ok := errors.AsType[*net.OpError](err)
-	return ok && op.Op == "dial" && !op.Timeout()
+// InstallSnapshot implements raft.Transport. It cannot read data twice, so it leaves the next attempt to raft.
+func (t *promptTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest,
+	resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	err := t.serialTransport.InstallSnapshot(id, target, args, resp, data)
+	if err != nil {
+		t.awaitFollower(id, target, args.RPCHeader, args.Term)
+	}
+	return err
 }
 
-// awaitRedial waits for redialInterval, and reports whether this server still leads the follower at that address.
-func (t *promptTransport) awaitRedial(id raft.ServerID, target raft.ServerAddress, term uint64) bool {
-	select {
-	case <-t.node.log.closing:
-		return false
-	case <-time.After(redialInterval):
+// awaitFollower sends heartbeats to a follower, and reports whether it responds to one within maxFollowerWait. It does
+// not matter how the others fail: a server that starts first refuses connections, and then closes them while it replays
+// its log. awaitFollower gives up as soon as this server no longer leads the follower at that address.
+func (t *promptTransport) awaitFollower(id raft.ServerID, target raft.ServerAddress, header raft.RPCHeader, term uint64) bool {
+	heartbeat := &raft.AppendEntriesRequest{RPCHeader: header, Term: term}
+	deadline := time.Now().Add(maxFollowerWait)
+	for pause := minProbePause; time.Now().Before(deadline); pause = min(2*pause, maxProbePause) {
+		select {
+		case <-t.node.log.closing:
+			return false
+		case <-time.After(pause):
+		}
+		if address, ok := t.follower(id, term); !ok || address != target {
+			return false
+		}
+		if t.serialTransport.AppendEntries(id, target, heartbeat, &raft.AppendEntriesResponse{}) == nil {
+			return true
+		}
 	}
-	if !t.leads(id, term) {
-		return false
-	}
-	group := t.node.raft.GetConfiguration().Configuration().Servers
-	return slices.ContainsFunc(group, func(s raft.Server) bool { return s.ID == id && s.Address == target })
+	return false
 }
 
 func (t *promptTransport) cancelNotice(id raft.ServerID) {
@@ -135,7 +153,7 @@ func (t *promptTransport) sendNotices(id raft.ServerID) {
 		// In a later term, this server may have applied another entry with that index.
 		if t.takeNotice(id, n) && applied && t.leads(id, n.request.Term) {
 			// raft's next message makes up for a failure.
-			_ = t.splittingTransport.AppendEntries(id, n.target, &n.request, &raft.AppendEntriesResponse{})
+			_ = t.serialTransport.AppendEntries(id, n.target, &n.request, &raft.AppendEntriesResponse{})
 		}
 	}
 }

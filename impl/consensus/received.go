@@ -3,7 +3,9 @@ package consensus
 import (
 	"errors"
 	"io"
+	"net"
 	"strconv"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -37,6 +39,44 @@ func (s receivedSnapshot) Read(b []byte) (int, error) {
 	return 0, errors.Join(reason, err)
 }
 
+// snapshotSilence is how long raft waits for the next bytes of a snapshot.
+const snapshotSilence = 30 * time.Second
+
+// limitSilence returns an InstallSnapshot RPC whose reader fails after snapshotSilence. raft reads the snapshot on its
+// main goroutine and sets no deadline, so a sender that hangs would keep this server from voting for the next leader.
+func (t serialTransport) limitSilence(rpc raft.RPC) raft.RPC {
+	reader, writer := net.Pipe()
+	copied := make(chan struct{})
+	t.wg.Go(func() {
+		defer close(copied)
+		_, _ = io.Copy(writer, rpc.Reader) // after an error, raft finds the snapshot too short
+		_ = writer.Close()
+		_, _ = io.Copy(io.Discard, rpc.Reader)
+	})
+	responses := make(chan raft.RPCResponse, 1)
+	t.wg.Go(func() {
+		select {
+		case resp := <-responses:
+			_ = reader.Close()
+			<-copied             // after the response, the transport reads from the connection again
+			rpc.RespChan <- resp // the channel is buffered
+		case <-t.stop:
+			_ = reader.Close()
+		}
+	})
+	return raft.RPC{Command: rpc.Command, Reader: impatientReader{reader}, RespChan: responses}
+}
+
+// impatientReader closes its connection if a read takes longer than snapshotSilence.
+type impatientReader struct{ conn net.Conn }
+
+// Read implements io.Reader.
+func (r impatientReader) Read(b []byte) (int, error) {
+	timer := time.AfterFunc(snapshotSilence, func() { _ = r.conn.Close() })
+	defer timer.Stop()
+	return r.conn.Read(b)
+}
+
 // confirmCovered wraps the response channel of an InstallSnapshot RPC. The returned channel forwards raft's
 // response, with errAlreadyCovered turned into success.
 func (t serialTransport) confirmCovered(out chan<- raft.RPCResponse) chan<- raft.RPCResponse {
@@ -61,7 +101,7 @@ func (t serialTransport) confirmCovered(out chan<- raft.RPCResponse) chan<- raft
 // raft 1.8 would look for it in the log, and refuse the request. The leader would then go back until it sends its
 // snapshot, and start over.
 func (n *Node) trimCovered(req *raft.AppendEntriesRequest) {
-	if !n.log.running.Load() || req.PrevLogEntry == 0 && len(req.Entries) == 0 {
+	if req.PrevLogEntry == 0 && len(req.Entries) == 0 {
 		return
 	}
 	if first, err := n.entries.FirstIndex(); err != nil || first > 0 && first <= req.PrevLogEntry {
@@ -91,10 +131,13 @@ func (n *Node) lastSnapshot() uint64 {
 	return index
 }
 
-// hasEntry reports whether an entry is applied, queued for the state machine, or in the log. It also
-// returns true until raft has started.
+// hasEntry reports whether an entry is applied, queued for the state machine, or in the log. A provisional state
+// does not count, since the leader's snapshot must be able to replace it.
 func (n *Node) hasEntry(index, term uint64) bool {
-	if !n.log.running.Load() || index <= n.raft.AppliedIndex() {
+	if n.isProvisional(n.state.lastEntry()) {
+		return false
+	}
+	if index <= n.raft.AppliedIndex() {
 		return true
 	}
 	var entry raft.Log

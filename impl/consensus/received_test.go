@@ -42,6 +42,13 @@ func startFollower(t *testing.T) (*lockedFSM, fakeLeader) {
 func startFollowerIn(t *testing.T, dir string) (*consensus.Node, *lockedFSM, fakeLeader) {
 	t.Helper()
 	f := &lockedFSM{}
+	n, leader := startFollowerWith(t, dir, f)
+	return n, f, leader
+}
+
+// startFollowerWith is like startFollowerIn, but uses the given state machine.
+func startFollowerWith(t *testing.T, dir string, f raft.FSM) (*consensus.Node, fakeLeader) {
+	t.Helper()
 	n, address, err := open(t, dir, f)
 	if err != nil {
 		t.Fatal(err)
@@ -60,7 +67,7 @@ func startFollowerIn(t *testing.T, dir string) (*consensus.Node, *lockedFSM, fak
 			t.Error(err)
 		}
 	})
-	return n, f, leader
+	return n, leader
 }
 
 // entries returns commands with the indexes from first to last, written in a term.

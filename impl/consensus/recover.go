@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,12 +23,13 @@ import (
 const peersFile = "peers.json"
 
 // recover replaces the raft group with the one in peers.json, if that file exists, and removes the file.
-// All entries of the log then count as committed. Without the file, recover only runs checkComplete.
+// All entries of the log then count as committed, and a new era begins.
+// Without the file, recover only checks that the server may start.
 func (s *storage) recover(c Config, settings *raft.Config, newest raft.SnapshotMeta, group []raft.Server) error {
 	file := filepath.Join(c.Dir, peersFile)
 	b, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return s.checkComplete(c.Dir, newest)
+		return cmp.Or(checkNotDiverged(c.Dir), s.checkComplete(c.Dir, newest))
 	}
 	if err != nil {
 		return err
@@ -46,21 +48,55 @@ func (s *storage) recover(c Config, settings *raft.Config, newest raft.SnapshotM
 		return fmt.Errorf("%s: this server has no data to recover; write the file on one that has, and start this "+
 			"one without it", file)
 	}
-	if err := raft.RecoverCluster(settings, c.FSM, s.log, s.log, s.snapshots, nil, next); err != nil {
+	if err := raft.RecoverCluster(settings, &recoveryFSM{FSM: c.FSM}, s.log, s.log, s.snapshots, nil, next); err != nil {
 		return fmt.Errorf("recover the raft group of %s: %w", file, err)
+	}
+	if err := s.beginEra(); err != nil {
+		return err
+	}
+	if err := system.Remove(filepath.Join(c.Dir, divergedFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	c.Logger.Warn("recovered the raft group from peers.json: all entries of this server's log count as committed",
+		"group", describe(next.Servers))
+	return errors.Join(system.Remove(file), system.SyncDir(c.Dir))
+}
+
+// beginEra moves the term into the era after that of the last recovered entry (see history.go). The era does not
+// follow from the stored term, so a server that repeats an interrupted recovery gets the same era as its peers.
+func (s *storage) beginEra() error {
+	recovered, err := s.snapshots.check(0, 0)
+	if err != nil {
+		return err
 	}
 	term, err := s.log.GetUint64([]byte(termKey))
 	if err != nil {
 		return err
 	}
-	if term == 0 { // the log was lost: continue from the snapshot
-		if err := s.log.SetUint64([]byte(termKey), newest.Term); err != nil {
-			return err
-		}
+	first := (Era(recovered.Term) + 1) * termsPerEra
+	return s.log.SetUint64([]byte(termKey), max(term, first))
+}
+
+// recoveryFSM makes raft.RecoverCluster fail if the state machine cannot apply an entry, before the log is dropped.
+type recoveryFSM struct {
+	raft.FSM
+	err error
+}
+
+// Apply implements raft.FSM.
+func (f *recoveryFSM) Apply(l *raft.Log) any {
+	if f.err == nil {
+		_, f.err = applyTo(f.FSM, []*raft.Log{l})
 	}
-	c.Logger.Warn("recovered the raft group from peers.json: all entries of this server's log count as committed",
-		"group", describe(next.Servers))
-	return errors.Join(system.Remove(file), system.SyncDir(c.Dir))
+	return nil
+}
+
+// Snapshot implements raft.FSM.
+func (f *recoveryFSM) Snapshot() (raft.FSMSnapshot, error) {
+	if f.err != nil {
+		return nil, f.err
+	}
+	return f.FSM.Snapshot()
 }
 
 // raftIDOf returns the raft ID for an entry of peers.json, which may have a node ID in its place: that is the ID that

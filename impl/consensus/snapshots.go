@@ -40,7 +40,7 @@ type snapshotStore struct {
 	log *slog.Logger
 
 	renameMu sync.Mutex // held while a snapshot is renamed into place; see localSnapshot
-	newest   uint64     // the highest index of a snapshot renamed since the store was opened
+	newest   uint64     // the index of the last snapshot renamed since the store was opened
 }
 
 const retainedSnapshots = 2
@@ -179,8 +179,32 @@ func (sink *snapshotSink) rename() error {
 		return err
 	}
 	sink.file = nil
-	s.newest = max(s.newest, sink.index)
-	return system.SyncDir(s.dir)
+	s.newest = sink.index
+	if err := system.SyncDir(s.dir); err != nil {
+		return err
+	}
+	if sink.local != nil {
+		return nil
+	}
+	return s.removeAfter(sink.id + snapshotSuffix)
+}
+
+// removeAfter durably removes the snapshots that the next start would prefer to the named one. There are some only if
+// the leader's snapshot replaces a longer one of a recovery (see Node.isProvisional).
+func (s *snapshotStore) removeAfter(name string) error {
+	names, err := s.names(snapshotSuffix)
+	if err != nil {
+		return err
+	}
+	for _, other := range names {
+		if other <= name {
+			break
+		}
+		if err := errors.Join(system.Remove(filepath.Join(s.dir, other)), system.SyncDir(s.dir)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Cancel drops the snapshot.
@@ -276,7 +300,7 @@ func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, erro
 		_ = f.Close() // opened read-only
 		return nil, nil, err
 	}
-	return meta, &snapshotReader{state, f, meta.Index}, nil
+	return meta, &snapshotReader{state, f, EntryID{meta.Index, meta.Term}}, nil
 }
 
 // IsSnapshotFile reports whether f begins like the snapshot files of a server. It does not change f's offset.
@@ -298,7 +322,7 @@ func ReadSnapshotFile(f *os.File) (*raft.SnapshotMeta, io.Reader, error) {
 type snapshotReader struct {
 	io.Reader
 	io.Closer
-	index uint64 // index of the snapshot's last entry
+	last EntryID // the snapshot's last entry
 }
 
 // checkSnapshot verifies a snapshot file, and returns its metadata and the offset of its state.

@@ -3,6 +3,7 @@ package consensus
 import (
 	"context"
 	"io"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,17 +15,40 @@ import (
 // that of the last entry that it has queued for the state machine.
 type state struct {
 	raft.FSM
-	applyMu sync.Mutex    // held while the state machine and index disagree
-	index   atomic.Uint64 // index of the last applied entry, or of the restored snapshot
-	term    uint64        // term of that entry, or 0 after a restore; guarded by applyMu
+	applyMu sync.Mutex              // held while the state machine and index disagree
+	index   atomic.Uint64           // index of the last applied entry, or of the restored snapshot
+	last    atomic.Pointer[EntryID] // that entry, for readers that need its term too; nil: none
+
+	log     *guard // fails with the state machine
+	stopped error  // why the state machine applies no more entries
 
 	waitMu  sync.Mutex
 	applied chan struct{} // closed after the next batch; nil if nobody waits
 
-	// skipRestore is set if raft restarts after a disk-full error and the state machine already covers the snapshot.
-	// raft then delivers the entries after the snapshot again; ApplyBatch skips duplicates.
+	// skipRestore is set if the state machine already covers the snapshot, after a replay or a disk-full error.
+	// raft then delivers the entries after the snapshot again; ApplyBatch skips duplicates. An index is enough
+	// to recognize one, since no applied entry is ever replaced (history.go).
 	skipRestore bool
 	delivered   uint64 // index of the last entry that raft has delivered, or of the snapshot it continues from
+}
+
+// attach connects the state machine to the log of a Node that starts. It fails if the state machine has stopped.
+func (s *state) attach(log *guard) error {
+	s.log = log
+	return s.stopped
+}
+
+// lastEntry returns the last applied entry, or that of the restored snapshot. It does not wait for the current batch.
+func (s *state) lastEntry() EntryID {
+	if last := s.last.Load(); last != nil {
+		return *last
+	}
+	return EntryID{}
+}
+
+func (s *state) setLastEntry(e EntryID) {
+	s.last.Store(&e)
+	s.index.Store(e.Index)
 }
 
 // resume prepares for raft to start. snapshot is the index of the newest snapshot, or 0.
@@ -56,18 +80,37 @@ func (s *state) apply(logs []*raft.Log) []any {
 	defer s.notify()
 	s.applyMu.Lock()
 	defer s.applyMu.Unlock()
-	s.term = logs[len(logs)-1].Term
-	defer s.index.Store(logs[len(logs)-1].Index)
-	if b, ok := s.FSM.(raft.BatchingFSM); ok {
-		return b.ApplyBatch(logs)
+	responses, err := applyTo(s.FSM, logs)
+	if err != nil {
+		s.stopped = err
+		return slices.Repeat([]any{s.log.fail(err)}, len(logs))
+	}
+	last := logs[len(logs)-1]
+	s.setLastEntry(EntryID{last.Index, last.Term})
+	return responses
+}
+
+// fallibleFSM is a state machine that may be unable to apply an entry, such as one of a later release. After an error
+// it applies nothing.
+type fallibleFSM interface {
+	TryApplyBatch([]*raft.Log) ([]any, error)
+}
+
+// applyTo passes entries to a state machine, by the best method that it has.
+func applyTo(fsm raft.FSM, logs []*raft.Log) ([]any, error) {
+	switch f := fsm.(type) {
+	case fallibleFSM:
+		return f.TryApplyBatch(logs)
+	case raft.BatchingFSM:
+		return f.ApplyBatch(logs), nil
 	}
 	responses := make([]any, len(logs))
 	for i, l := range logs {
 		if l.Type == raft.LogCommand {
-			responses[i] = s.FSM.Apply(l)
+			responses[i] = fsm.Apply(l)
 		}
 	}
-	return responses
+	return responses, nil
 }
 
 // notify wakes the callers of await.
@@ -102,6 +145,9 @@ func (s *state) await(ctx context.Context, index uint64) {
 
 // Snapshot implements raft.FSM.
 func (s *state) Snapshot() (raft.FSMSnapshot, error) {
+	if s.stopped != nil {
+		return nil, s.stopped
+	}
 	if s.delivered < s.index.Load() {
 		return nil, raft.ErrNothingNewToSnapshot // the state is newer than raft assumes
 	}
@@ -119,12 +165,11 @@ func (s *state) Restore(source io.ReadCloser) error {
 	if err := s.FSM.Restore(source); err != nil {
 		return err
 	}
-	s.term = 0
 	for {
 		switch r := source.(type) {
 		case *snapshotReader:
-			s.index.Store(r.index)
-			s.delivered = r.index
+			s.setLastEntry(r.last)
+			s.delivered = r.last.Index
 			return nil
 		case raft.ReadCloserWrapper:
 			source = r.WrappedReadCloser()

@@ -3,7 +3,6 @@ package consensus
 import (
 	"errors"
 	"io"
-	"slices"
 	"sync"
 	"time"
 
@@ -24,12 +23,11 @@ type serialTransport struct {
 	wg    *sync.WaitGroup
 }
 
-// newSerialTransport returns a serialTransport for the node. The caller must call close.
+// newSerialTransport returns a serialTransport for the node. The caller runs forward once raft has started, and must
+// call close.
 func newSerialTransport(n *Node) serialTransport {
 	envelopes := envelopeTransport{n.transport, n.config.Cluster}
-	t := serialTransport{envelopes, n, make(chan raft.RPC), make(chan struct{}), &sync.WaitGroup{}}
-	t.wg.Go(t.forward)
-	return t
+	return serialTransport{envelopes, n, make(chan raft.RPC), make(chan struct{}), &sync.WaitGroup{}}
 }
 
 // close stops t's goroutines and waits for them. It does not close the NetworkTransport.
@@ -53,7 +51,7 @@ func (t serialTransport) forward() {
 		case <-t.stop:
 			return
 		case rpc := <-t.NetworkTransport.Consumer():
-			if err := errors.Join(t.node.log.firstErr(), t.admit(rpc)); err != nil {
+			if err := t.admit(rpc); err != nil {
 				t.refuse(rpc, err)
 				continue
 			}
@@ -66,6 +64,7 @@ func (t serialTransport) forward() {
 				limitCommit(c)
 				t.node.trimCovered(c)
 			case *raft.InstallSnapshotRequest:
+				rpc = t.limitSilence(rpc)
 				rpc.Reader = receivedSnapshot{rpc.Reader, t.node, c.LastLogIndex, c.LastLogTerm}
 				rpc.RespChan = t.confirmCovered(rpc.RespChan)
 			}
@@ -79,17 +78,26 @@ func (t serialTransport) forward() {
 	}
 }
 
-// refuse responds to an RPC with an error. raft must not see the RPC: it would adopt the term and the
+// refuse responds to an RPC that admit has refused. raft must not see the RPC: it would adopt the term and the
 // leader of a snapshot before reading it. The snapshot is drained first, since its sender reads
 // the response only after it has sent everything.
 func (t serialTransport) refuse(rpc raft.RPC, reason error) {
+	var response any
+	switch {
+	case errors.Is(reason, errNeedsSnapshot):
+		// The leader goes back to its first entry, which the recovery has dropped, and so sends its snapshot.
+		rpc.Respond(&raft.AppendEntriesResponse{Term: claimsOf(rpc).term, LastLog: 0, NoRetryBackoff: true}, nil)
+		return
+	case errors.Is(reason, errEarlierEra):
+		response = termReport{t.node.raft.CurrentTerm()} // the sender stops; see checkResponse
+	}
 	if rpc.Reader == nil {
-		rpc.Respond(nil, reason)
+		rpc.Respond(response, reason)
 		return
 	}
 	t.wg.Go(func() {
 		_, err := io.Copy(io.Discard, rpc.Reader)
-		rpc.Respond(nil, errors.Join(reason, err))
+		rpc.Respond(response, errors.Join(reason, err))
 	})
 }
 
@@ -99,7 +107,8 @@ func (t serialTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 	n := t.node
 	p, ok := n.contact.next(id, args.Term)
 	if !ok || !n.log.running.Load() {
-		return errors.Join(t.envelopeTransport.AppendEntries(id, target, args, resp), t.verify(id, target, resp.RPCHeader))
+		err := t.envelopeTransport.AppendEntries(id, target, args, resp)
+		return errors.Join(err, t.checkResponse(id, target, resp.RPCHeader, resp.Term))
 	}
 	now := time.Now()
 	if since := n.majorityContact(args.Term, now, raft.ServerID(n.id), id); !since.IsZero() {
@@ -109,10 +118,8 @@ func (t serialTransport) AppendEntries(id raft.ServerID, target raft.ServerAddre
 	message := *args // heartbeats reuse one request
 	//lint:ignore SA1019 raft ignores the field, see encode
 	message.Leader = p.encode()
-	if err := t.envelopeTransport.AppendEntries(id, target, &message, resp); err != nil {
-		return err
-	}
-	if err := t.verify(id, target, resp.RPCHeader); err != nil {
+	err := t.envelopeTransport.AppendEntries(id, target, &message, resp)
+	if err := errors.Join(err, t.checkResponse(id, target, resp.RPCHeader, resp.Term)); err != nil {
 		return err
 	}
 	if resp.Term == args.Term && n.raft.CurrentTerm() == args.Term {
@@ -151,8 +158,8 @@ func (t serialTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAdd
 	if args.LastLogTerm > args.Term || !t.leads(id, args.Term) {
 		return errStaleSnapshotSender
 	}
-	return errors.Join(t.envelopeTransport.InstallSnapshot(id, target, args, resp, data),
-		t.verify(id, target, resp.RPCHeader))
+	err := t.envelopeTransport.InstallSnapshot(id, target, args, resp, data)
+	return errors.Join(err, t.checkResponse(id, target, resp.RPCHeader, resp.Term))
 }
 
 // pastDeadConnections repeats a call that fails at once, until it must have had a new connection. raft pools idle
@@ -179,22 +186,32 @@ func (t serialTransport) TimeoutNow(id raft.ServerID, target raft.ServerAddress,
 func (t serialTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest,
 	resp *raft.RequestVoteResponse) error {
 	err := pastDeadConnections(func() error { return t.envelopeTransport.RequestVote(id, target, args, resp) })
-	return errors.Join(err, t.verify(id, target, resp.RPCHeader))
+	return errors.Join(err, t.checkResponse(id, target, resp.RPCHeader, resp.Term))
 }
 
 // RequestPreVote asks a server whether it would grant its vote.
 func (t serialTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest,
 	resp *raft.RequestPreVoteResponse) error {
 	err := pastDeadConnections(func() error { return t.envelopeTransport.RequestPreVote(id, target, args, resp) })
-	return errors.Join(err, t.verify(id, target, resp.RPCHeader))
+	return errors.Join(err, t.checkResponse(id, target, resp.RPCHeader, resp.Term))
 }
 
 // leads reports whether this server is the leader in term and has the server id in its group.
 func (t serialTransport) leads(id raft.ServerID, term uint64) bool {
+	_, ok := t.follower(id, term)
+	return ok
+}
+
+// follower is like leads, and also returns the address that the group has for the server id.
+func (t serialTransport) follower(id raft.ServerID, term uint64) (address raft.ServerAddress, ok bool) {
 	n := t.node
 	if !n.log.running.Load() || n.raft.State() != raft.Leader || n.raft.CurrentTerm() != term {
-		return false
+		return "", false
 	}
-	group := n.raft.GetConfiguration().Configuration().Servers
-	return slices.ContainsFunc(group, func(s raft.Server) bool { return s.ID == id })
+	for _, s := range n.raft.GetConfiguration().Configuration().Servers {
+		if s.ID == id {
+			return s.Address, true
+		}
+	}
+	return "", false
 }

@@ -36,6 +36,7 @@ type FSM struct {
 	setLockDelay func(key string, delay time.Duration)
 	delayChanges []delayChange // lock-delay changes of commands not yet committed to the store
 	appendedAt   time.Time     // when the leader appended those commands
+	unknown      error         // set by the first command that this release cannot apply
 	offset       atomic.Uint64 // copy of restore.Record.Offset
 }
 
@@ -105,12 +106,25 @@ func (f *FSM) Apply(l *raft.Log) any { return f.ApplyBatch([]*raft.Log{l})[0] }
 // batch holds the store transaction that consecutive commands share.
 type batch struct{ tx *store.Txn }
 
-// ApplyBatch applies committed entries. Consecutive entries that were appended in the same second share a store
-// transaction, except for the commands that need one of their own.
+// ApplyBatch is like TryApplyBatch, but panics in place of an error.
 func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
+	responses, err := f.TryApplyBatch(logs)
+	if err != nil {
+		panic(err.Error())
+	}
+	return responses
+}
+
+// TryApplyBatch applies committed entries. Consecutive entries that were appended in the same second share a store
+// transaction, except for the commands that need one of their own. At a command of an unknown type it returns an
+// error, and applies nothing from then on.
+func (f *FSM) TryApplyBatch(logs []*raft.Log) ([]any, error) {
 	responses := make([]any, len(logs))
 	b := &batch{f.store.Write()}
 	for i, l := range logs {
+		if f.unknown != nil {
+			break
+		}
 		if i > 0 && l.AppendedAt.Unix() != f.appendedAt.Unix() { // a replayed batch can span hours
 			f.commit(b.tx)
 			b.tx = f.store.Write()
@@ -123,7 +137,7 @@ func (f *FSM) ApplyBatch(logs []*raft.Log) []any {
 		}
 	}
 	f.commit(b.tx)
-	return responses
+	return responses, f.unknown
 }
 
 // commit passes delayChanges to setLockDelay and then commits tx, so that a client that sees a free lock
@@ -158,14 +172,15 @@ func (f *FSM) apply(b *batch, l *raft.Log) any {
 	return f.run(b, c, l.Index, body)
 }
 
-// lookUp returns the command of a type. If the type is unknown, it panics, unless the command may be skipped.
+// lookUp returns the command of a type. If the type is unknown, it sets f.unknown, unless the command may be skipped.
 func (f *FSM) lookUp(t Type, raftIndex uint64) (c command, known bool) {
 	if c, known = f.commands[t&^IgnoreUnknown]; known {
 		return c, true
 	}
 	if t&IgnoreUnknown == 0 {
-		panic(fmt.Sprintf("raft entry %d holds a command of unknown type %d, written by a newer version: this server "+
-			"must be upgraded", raftIndex, t))
+		f.unknown = fmt.Errorf("raft entry %d holds a command of unknown type %d, written by a newer version: this server "+
+			"must be upgraded", raftIndex, t)
+		return c, false
 	}
 	f.log.Warn("skipping a command of an unknown type, written by a newer version", "type", t&^IgnoreUnknown,
 		"index", raftIndex)

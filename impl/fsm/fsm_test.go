@@ -296,6 +296,21 @@ func TestUnknownCommandType(t *testing.T) {
 	}
 }
 
+func TestNothingIsAppliedAfterUnknownCommand(t *testing.T) {
+	f := newFSM(t)
+	unknown := &raft.Log{Index: 1, Type: raft.LogCommand, Data: []byte{100}}
+	write := kvLog(t, f, 2, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a"}})
+	before, _ := f.Digest()
+	for _, batch := range [][]*raft.Log{{unknown, write}, {write}} {
+		if _, err := f.TryApplyBatch(batch); err == nil || !strings.Contains(err.Error(), "must be upgraded") {
+			t.Errorf("TryApplyBatch() of %d entries = %v, want an error that asks for an upgrade", len(batch), err)
+		}
+	}
+	if after, err := f.Digest(); err != nil || after != before {
+		t.Errorf("Digest() = %s, %v; want that of the empty state, %s", after, err, before)
+	}
+}
+
 func TestReapTombstones(t *testing.T) {
 	f := newFSM(t)
 	f.Apply(kvLog(t, f, 1, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "a"}}))

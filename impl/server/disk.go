@@ -37,7 +37,7 @@ func (s *Server) openRaft(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.fsm = empty // a failed attempt may have replayed the log into the last one
+		s.fsm = empty // a failed recovery may have replayed the log into the last one
 		node, err := consensus.Open(consensus.Config{
 			ID: c.NodeID, NewID: c.Raft.NewID, Dir: filepath.Join(c.DataDir, "raft"), FSM: s.fsm,
 			Stream: s.port.Raft(), Cluster: &s.cluster,

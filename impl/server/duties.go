@@ -91,10 +91,13 @@ func (d dutyServer) RemoveServer(id string) error {
 	return d.server.withStallWatch(func() error { return d.server.Raft().RemoveServer(id) })
 }
 
-// GroupOf implements leader.Server.
+// GroupOf implements leader.Server. It fails for a server from before a recovery, which must not be added.
 func (d dutyServer) GroupOf(ctx context.Context, address string) ([]consensus.Server, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
+	if err := d.server.checkEra(ctx, address); err != nil {
+		return nil, err
+	}
 	return rpc.Call[[]consensus.Server](ctx, d.server.client, address, methodGroup, empty{})
 }
 

@@ -41,7 +41,7 @@ func TestBlockingQueryOutlastsTransfers(t *testing.T) {
 		w.startCluster(3)
 		r := w.watchLock(1)
 		for range 6 {
-			if err := w.server(w.leader()).Raft().TransferLeadership(); err != nil {
+			if err := w.transfer(w.leader(), ""); err != nil {
 				w.Error(err)
 			}
 			time.Sleep(3 * time.Second)

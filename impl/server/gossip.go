@@ -67,7 +67,7 @@ func (s *Server) Leave(ctx context.Context) error {
 		return fmt.Errorf("leave: %w", err)
 	}
 	if present && servers > 1 && s.Raft().IsLeader() {
-		if err := s.Raft().TransferLeadership(); err != nil {
+		if err := s.handOver("", s.handOverTimeout()); err != nil {
 			s.log.Warn("leaving: could not hand over leadership", "error", err)
 			if err := s.Raft().RemoveServer(s.Raft().ID()); err != nil {
 				s.log.Warn("leaving: could not remove this server from the raft group", "error", err)

@@ -57,8 +57,8 @@ func (p peer) nodeID() string {
 	return p.member.Tags["id"]
 }
 
-// peers returns the servers of the raft group. It requests their progress concurrently.
-func (s *Server) peers(ctx context.Context) ([]peer, error) {
+// listPeers returns the servers of the raft group, without their progress.
+func (s *Server) listPeers() ([]peer, error) {
 	group, err := s.Raft().Servers()
 	if err != nil {
 		return nil, err
@@ -66,9 +66,6 @@ func (s *Server) peers(ctx context.Context) ([]peer, error) {
 	leader, _ := s.Raft().Leader()
 	all := make([]peer, len(group))
 	members := s.pool.Members()
-	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-	defer cancel()
-	var wg sync.WaitGroup
 	for i, m := range group {
 		all[i] = peer{Server: m, isLeader: m.ID == leader}
 		for _, member := range members {
@@ -77,6 +74,20 @@ func (s *Server) peers(ctx context.Context) ([]peer, error) {
 				all[i].member = member
 			}
 		}
+	}
+	return all, nil
+}
+
+// peers returns the servers of the raft group. It requests their progress concurrently.
+func (s *Server) peers(ctx context.Context) ([]peer, error) {
+	all, err := s.listPeers()
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	var wg sync.WaitGroup
+	for i, m := range all {
 		wg.Go(func() {
 			if m.ID == s.Raft().ID() {
 				all[i].progress, _ = s.progress(ctx, nil, empty{}) // it cannot fail
@@ -110,8 +121,8 @@ func (s *Server) raftConfiguration(ctx context.Context, c *call, _ api.QueryOpti
 }
 
 // findPeer returns the server named in a request.
-func (s *Server) findPeer(ctx context.Context, r api.RaftPeerRequest) (peer, error) {
-	all, err := s.peers(ctx)
+func (s *Server) findPeer(r api.RaftPeerRequest) (peer, error) {
+	all, err := s.listPeers()
 	for _, p := range all {
 		if r.Address == "" && (p.nodeID() == r.ID || p.ID == r.ID) || r.Address != "" && p.Address == r.Address {
 			return p, nil
@@ -126,8 +137,8 @@ func (s *Server) findPeer(ctx context.Context, r api.RaftPeerRequest) (peer, err
 	return peer{}, fault.New(fault.Internal, "id %q was not found in the Raft configuration", r.ID)
 }
 
-func (s *Server) removePeer(ctx context.Context, _ *call, r api.RaftPeerRequest) (api.WriteResponse, error) {
-	p, err := s.findPeer(ctx, r)
+func (s *Server) removePeer(_ context.Context, _ *call, r api.RaftPeerRequest) (api.WriteResponse, error) {
+	p, err := s.findPeer(r)
 	if err != nil {
 		return api.WriteResponse{}, err
 	}
@@ -135,18 +146,16 @@ func (s *Server) removePeer(ctx context.Context, _ *call, r api.RaftPeerRequest)
 	return api.WriteResponse{}, classifyRaftError(s.withStallWatch(func() error { return s.Raft().RemoveServer(p.ID) }))
 }
 
-func (s *Server) transferLeadership(ctx context.Context, _ *call, r api.RaftPeerRequest) (api.WriteResponse, error) {
-	transfer := s.Raft().TransferLeadership
+func (s *Server) transferLeadership(_ context.Context, _ *call, r api.RaftPeerRequest) (api.WriteResponse, error) {
+	target := ""
 	if r.ID != "" {
-		p, err := s.findPeer(ctx, r)
+		p, err := s.findPeer(r)
 		if err != nil {
 			return api.WriteResponse{}, fault.New(fault.Internal, "Could not find address for server id %s", r.ID)
 		}
-		transfer = func() error { return s.Raft().TransferTo(p.ID, p.Address) }
+		target = p.ID
 	}
-	resume := s.commits.suspend(ctx)
-	defer resume()
-	return api.WriteResponse{}, classifyRaftError(transfer())
+	return api.WriteResponse{}, classifyRaftError(s.handOver(target, s.handOverTimeout()))
 }
 
 // classifyRaftError assigns a fault.Kind to an error from changing the raft group or its leader. Raft's

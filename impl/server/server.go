@@ -6,6 +6,7 @@
 //   - leadership.go decides when this server may respond as the leader, and runs the
 //     leader's duties (package leader); duties.go gives them access to the server.
 //   - drain.go prepares a planned stop; confirmation.go and election.go tell whether this server is cut off.
+//   - handover.go passes on the leadership; recovered.go keeps out the servers from before a recovery.
 //   - disk.go opens the server's raft node, reopens it after a disk-full error, and detects a stalled disk.
 //   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
 //     as kv.go or catalog.go.

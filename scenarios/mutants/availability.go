@@ -13,12 +13,12 @@ func availabilityMutants() []Mutant {
 		{
 			"stop-without-handover", "raft", "site-rolling-restart.yaml",
 			"a leader that is stopped leaves its followers to wait for an election",
-			"server/drain.go", "if !node.IsLeader() {", "if true {",
+			"server/drain.go", `s.handOver("", stopHandOverTimeout)`, "error(nil)",
 		},
-		{
-			"log-replayed-twice", "raft", "start-on-full-disk.yaml",
-			"a server that waits for disk space at its start applies its log once for each attempt",
-			"server/disk.go", "s.fsm = empty", "if s.fsm == nil { s.fsm = empty }",
+		{ // Release 0.4.0 had this one.
+			"transfer-to-stopped-server", "raft", "steps-unfit-successor.yaml",
+			"the leader hands over to a server that is down, and refuses writes while it waits for that server",
+			"server/handover.go", "errs[i] = s.awaitReady(ctx, m);", "errs[i] = ctx.Err();",
 		},
 		{
 			"commit-without-notice", "raft", "steps-prompt-followers.yaml",
@@ -41,7 +41,25 @@ func availabilityMutants() []Mutant {
 			"internal/stall/stall.go", "if c.hasDeadline.Load() {", "if true {",
 		},
 	})
-	return append(caught, followerNeverCatchesUp(), retryMergesResponses())
+	return append(caught, followerNeverCatchesUp(), retryMergesResponses(), logReplayedTwice())
+}
+
+// logReplayedTwice needs a write that fails after the replay, and a server that keeps the state machine of that attempt.
+func logReplayedTwice() Mutant {
+	parts := fromEdits([]edit{
+		{
+			"log-replayed-twice", "raft", "start-on-full-disk.yaml",
+			"a server that waits for disk space at its start applies its log once for each attempt",
+			"server/disk.go", "s.fsm = empty", "if s.fsm == nil { s.fsm = empty }",
+		},
+		{
+			name: "replay-before-write", bug: "the log is replayed before the last write of a start",
+			file: "consensus/consensus.go", old: "	if err := n.log.clearEnd();", new: "	_, _ = n.replay(newest)\n	if err := n.log.clearEnd();",
+		},
+	})
+	m := parts[0]
+	m.Patches = slices.Concat(m.Patches, parts[1].Patches)
+	return m
 }
 
 // followerNeverCatchesUp is a bug of release 0.3.0.

@@ -57,8 +57,8 @@ func lifeMutants() []Mutant {
 			Name: "false-absence-replay",
 			Why:  "the committed entries are not applied at the start",
 			File: "tribune/impl/consensus/committed.go",
-			Old:  "	if !intact || committed.Index",
-			New:  "	if true || committed.Index",
+			Old:  "	case committed.Index <= newest.Index:",
+			New:  "	case true:",
 		}, {
 			Name: "false-absence-recent",
 			Why:  "a state of any age is served",

@@ -79,7 +79,7 @@ func sharedReadMutants() []Mutant {
 		{
 			"catch-up-beyond-the-commit", "raft", "follower-reads.yaml",
 			"for a read, a follower applies entries that the leader has stored but not committed",
-			"consensus/catchup.go", "EntryID{index, n.state.term}", "EntryID{max(index, n.raft.LastIndex()), n.state.term}",
+			"consensus/catchup.go", "id = n.state.lastEntry()", "id = n.state.lastEntry(); id.Index = max(id.Index, n.raft.LastIndex())",
 		},
 		{
 			"query-shared-across-tokens", "blocking queries", "audit-equal-queries.yaml",

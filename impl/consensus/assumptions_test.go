@@ -1,0 +1,332 @@
+package consensus
+
+import (
+	"errors"
+	"io"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// These tests run raft without this package's layers. Each confirms assumptions that doc.go lists.
+
+func TestRaftVersionIsReviewed(t *testing.T) {
+	const reviewed = "github.com/hashicorp/raft v1.8.0\n"
+	mod, err := os.ReadFile("../../go.mod")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(strings.ReplaceAll(string(mod), "\r", ""), reviewed) {
+		t.Errorf("go.mod lacks %q: compare doc.go and docs/upstream-bugs.md with the new version's source, "+
+			"then update this test", reviewed)
+	}
+}
+
+// bareRaft is a raft server whose peers the test plays. It is its own transport.
+type bareRaft struct {
+	raft.Transport // for the methods that do not matter
+	raft           *raft.Raft
+	inbox          chan raft.RPC
+	onAppend       func(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
+	snapshotsSent  chan uint64
+}
+
+func (b *bareRaft) Consumer() <-chan raft.RPC        { return b.inbox }
+func (*bareRaft) SetHeartbeatHandler(func(raft.RPC)) {}
+
+func (*bareRaft) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
+	return nil, raft.ErrPipelineReplicationNotSupported
+}
+
+func (b *bareRaft) AppendEntries(_ raft.ServerID, _ raft.ServerAddress, args *raft.AppendEntriesRequest,
+	resp *raft.AppendEntriesResponse) error {
+	*resp = raft.AppendEntriesResponse{Term: args.Term, Success: true}
+	return b.onAppend(args, resp)
+}
+
+func (b *bareRaft) InstallSnapshot(_ raft.ServerID, _ raft.ServerAddress, args *raft.InstallSnapshotRequest,
+	resp *raft.InstallSnapshotResponse, _ io.Reader) error {
+	*resp = raft.InstallSnapshotResponse{Term: args.Term, Success: true}
+	b.snapshotsSent <- args.LastLogIndex
+	return nil
+}
+
+func startBareRaft(t *testing.T) *bareRaft {
+	_, transport := raft.NewInmemTransport("self")
+	b := &bareRaft{Transport: transport, inbox: make(chan raft.RPC), snapshotsSent: make(chan uint64, 1)}
+	c := raft.DefaultConfig()
+	c.LocalID = "self"
+	c.LogOutput = io.Discard
+	c.TrailingLogs = 1
+	store := raft.NewInmemStore()
+	var err error
+	b.raft, err = raft.NewRaft(c, &raft.MockFSM{}, &logCache{LogStore: store}, store, raft.NewInmemSnapshotStore(), b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = b.raft.Shutdown().Error() }) // it reports no errors
+	return b
+}
+
+// lead makes b the only voter, and commits ten commands.
+func (b *bareRaft) lead(t *testing.T) {
+	t.Helper()
+	err := b.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: "self", Address: "self"}}}).Error()
+	time.Sleep(5 * time.Second)
+	for range 10 {
+		err = errors.Join(err, b.raft.Apply(nil, 0).Error())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// addFollower adds a non-voter. onAppend may change the response to each request, which is a success.
+func (b *bareRaft) addFollower(t *testing.T, onAppend func(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error) {
+	t.Helper()
+	b.onAppend = onAppend
+	if err := b.raft.AddNonvoter("other", "other", 0, 0).Error(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (b *bareRaft) receive(command raft.WithRPCHeader, data io.Reader) raft.RPCResponse {
+	responses := make(chan raft.RPCResponse, 1)
+	b.inbox <- raft.RPC{Command: command, Reader: data, RespChan: responses}
+	return <-responses
+}
+
+func looksLikeHeartbeat(r *raft.AppendEntriesRequest) bool {
+	return len(r.Entries) == 0 && r.PrevLogEntry == 0
+}
+
+func TestRaftSendsHeartbeatsWhileReplicationBlocks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		b.lead(t)
+		var mu sync.Mutex
+		var heartbeats, others int
+		b.addFollower(t, func(args *raft.AppendEntriesRequest, _ *raft.AppendEntriesResponse) error {
+			mu.Lock()
+			if looksLikeHeartbeat(args) {
+				heartbeats++
+				mu.Unlock()
+				return nil
+			}
+			others++
+			mu.Unlock()
+			<-t.Context().Done()
+			return nil
+		})
+		time.Sleep(5 * time.Second)
+		mu.Lock()
+		defer mu.Unlock()
+		if heartbeats < 10 || others != 1 {
+			t.Errorf("raft sent %d heartbeats and %d other requests in 5s, want at least 10 and exactly 1", heartbeats, others)
+		}
+	})
+}
+
+func TestRaftBacksOffByNumberOfFailures(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		b.lead(t)
+		calls := make(chan time.Time, 9)
+		b.addFollower(t, func(args *raft.AppendEntriesRequest, _ *raft.AppendEntriesResponse) error {
+			if !looksLikeHeartbeat(args) && t.Context().Err() == nil {
+				calls <- time.Now()
+				time.Sleep(maxFollowerWait)
+			}
+			return io.EOF
+		})
+		previous := <-calls
+		for failures := 1; failures < cap(calls); failures++ {
+			call := <-calls
+			if pause := call.Sub(previous) - maxFollowerWait; pause >= time.Second {
+				t.Errorf("raft paused for %v after %d failures, want less than 1s", pause, failures)
+			}
+			previous = call
+		}
+	})
+}
+
+func TestRaftContinuesAfterShortenedRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		b.lead(t)
+		stored := make(chan uint64, 100)
+		b.addFollower(t, func(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+			switch {
+			case args.PrevLogEntry > uint64(len(stored)):
+				resp.Success = false
+			case len(args.Entries) > 0:
+				args.Entries = args.Entries[:1]
+				stored <- args.Entries[0].Index
+			}
+			return nil
+		})
+		time.Sleep(time.Second)
+		if got, want := uint64(len(stored)), b.raft.LastIndex(); got != want {
+			t.Errorf("a follower that takes one entry of each request has %d entries, want %d", got, want)
+		}
+	})
+}
+
+func TestRaftSendsSnapshotToEmptyFollower(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		b.lead(t)
+		if err := b.raft.Snapshot().Error(); err != nil {
+			t.Fatal(err)
+		}
+		requests := 0
+		b.addFollower(t, func(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+			if !looksLikeHeartbeat(args) {
+				requests++
+				resp.Success = requests > 1
+			}
+			return nil
+		})
+		time.Sleep(time.Second)
+		if len(b.snapshotsSent) == 0 {
+			t.Error("raft sent no snapshot after a refusal with LastLog 0, want one")
+		}
+	})
+}
+
+func leaderHeader() raft.RPCHeader {
+	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("leader"), Addr: []byte("address")}
+}
+
+func TestRaftFollowerReadsRequestsAsAssumed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		for _, c := range []struct {
+			name    string
+			request raft.AppendEntriesRequest
+		}{
+			{"a heartbeat", raft.AppendEntriesRequest{}},
+			{"the first entry", raft.AppendEntriesRequest{Entries: []*raft.Log{{Index: 1, Term: 2}}}},
+			{"an entry without a previous one", raft.AppendEntriesRequest{Entries: []*raft.Log{{Index: 2, Term: 2}}}},
+			{"a notice", raft.AppendEntriesRequest{PrevLogEntry: 2, PrevLogTerm: 2, LeaderCommitIndex: 2}},
+		} {
+			c.request.RPCHeader = leaderHeader()
+			c.request.Term = 2
+			//lint:ignore SA1019 the test confirms that raft ignores the field
+			c.request.Leader = promise{}.encode()
+			got := b.receive(&c.request, nil)
+			if resp, ok := got.Response.(*raft.AppendEntriesResponse); !ok || !resp.Success || string(resp.ID) != "self" {
+				t.Errorf("the response to %s = %+v, %v; want a success with the server's ID", c.name, got.Response, got.Error)
+			}
+		}
+		if address, _ := b.raft.LeaderWithID(); address != "address" || b.raft.CommitIndex() != 2 {
+			t.Errorf("leader %q, commit index %d; want the header's address and 2", address, b.raft.CommitIndex())
+		}
+		wrapped := &raft.AppendEntriesRequest{RPCHeader: leaderHeader(), Term: 2}
+		wrapped.ProtocolVersion = envelopeVersion
+		if got := b.receive(wrapped, nil); !errors.Is(got.Error, raft.ErrUnsupportedProtocol) {
+			t.Errorf("the error for an envelope = %v, want %v", got.Error, raft.ErrUnsupportedProtocol)
+		}
+	})
+}
+
+type failingReader struct{}
+
+func (failingReader) Read([]byte) (int, error) { return 0, errAlreadyCovered }
+
+func TestRaftInstallsEverySnapshotThatItCanRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		const emptyList = "\x90" // a state of raft.MockFSM
+		for _, c := range []struct {
+			index   uint64
+			data    io.Reader
+			wantErr error
+			want    string
+		}{
+			{10, strings.NewReader(emptyList), nil, "10"},
+			{8, strings.NewReader(emptyList), nil, "8"},
+			{12, failingReader{}, errAlreadyCovered, "8"},
+		} {
+			resp := b.receive(&raft.InstallSnapshotRequest{
+				RPCHeader: leaderHeader(), SnapshotVersion: raft.SnapshotVersionMax, Term: 2, LastLogIndex: c.index, LastLogTerm: 2,
+				Configuration: raft.EncodeConfiguration(raft.Configuration{}), Size: int64(len(emptyList)),
+			}, c.data)
+			if got := b.raft.Stats()["last_snapshot_index"]; got != c.want || !errors.Is(resp.Error, c.wantErr) {
+				t.Errorf("InstallSnapshot(%d) = %v with last_snapshot_index %q, want %v and %q", c.index, resp.Error, got,
+					c.wantErr, c.want)
+			}
+		}
+	})
+}
+
+// loopback is a raft.StreamLayer whose only peer is itself. It records the calls on the connections that it dials.
+type loopback struct {
+	accepted chan net.Conn
+	calls    []string
+}
+
+func (l *loopback) Accept() (net.Conn, error) {
+	if c, ok := <-l.accepted; ok {
+		return c, nil
+	}
+	return nil, net.ErrClosed
+}
+
+func (l *loopback) Close() error   { close(l.accepted); return nil }
+func (l *loopback) Addr() net.Addr { return &net.TCPAddr{} }
+
+func (l *loopback) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) {
+	client, server := net.Pipe()
+	l.accepted <- server
+	return recordedConn{client, l}, nil
+}
+
+type recordedConn struct {
+	net.Conn
+	stream *loopback
+}
+
+func (c recordedConn) SetDeadline(time.Time) error {
+	c.stream.calls = append(c.stream.calls, "SetDeadline")
+	return nil
+}
+
+func (c recordedConn) Write(b []byte) (int, error) {
+	c.stream.calls = append(c.stream.calls, "Write")
+	return c.Conn.Write(b)
+}
+
+func TestNetworkTransportWorksAsAssumed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stream := &loopback{accepted: make(chan net.Conn)}
+		transport := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+			Stream: stream, MaxPool: 1, Timeout: ioTimeout, MaxRPCsInFlight: 1,
+		})
+		defer transport.Close()
+		defer transport.CloseStreams()
+		if _, err := transport.AppendEntriesPipeline("id", "address"); !errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
+			t.Errorf("AppendEntriesPipeline() = %v, want %v", err, raft.ErrPipelineReplicationNotSupported)
+		}
+		for range 2 {
+			go func() {
+				rpc := <-transport.Consumer()
+				rpc.Respond(termReport{7}, errEarlierEra)
+			}()
+			var resp raft.RequestPreVoteResponse
+			if err := transport.RequestPreVote("id", "address", &raft.RequestPreVoteRequest{}, &resp); err == nil || resp.Term != 7 {
+				t.Errorf("RequestPreVote() = %v with term %d, want an error with term 7", err, resp.Term)
+			}
+		}
+		if want := []string{"SetDeadline", "Write", "SetDeadline", "Write"}; !slices.Equal(stream.calls, want) {
+			t.Errorf("calls on the connection for two requests = %v, want %v", stream.calls, want)
+		}
+	})
+}
