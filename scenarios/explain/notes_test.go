@@ -61,7 +61,7 @@ func TestUnmeasured(t *testing.T) {
 		lacking []string // named as in limits
 		want    []string
 	}{
-		{configured, []string{"detection", "event_spread"}, nil},
+		{configured, []string{"detection", "readmission", "event_spread"}, nil},
 		{configured, []string{"sessions_lost"}, []string{"not measured, since no application could create a session: sessions_lost"}},
 		{configured, []string{"coordinate_error"}, []string{
 			"not measured, since the run lacked at least two nodes with coordinates: coordinate_error",
