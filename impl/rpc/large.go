@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc/mem"
@@ -31,7 +32,7 @@ const (
 
 	serverWait = 4 * time.Second  // for a slot, or for room on the server
 	connWait   = 30 * time.Second // for the earlier responses on a connection
-	// maxReservation ends a reservation whose buffer gRPC has dropped without releasing it.
+	// maxReservation ends a reservation, so that a very slow peer does not keep the room from the others.
 	maxReservation = time.Minute
 )
 
@@ -93,7 +94,27 @@ func (o *outbox) prepare(ctx context.Context, response rowCounter) (message any,
 		release()
 		return mem.SliceBuffer(b), err
 	}
-	return mem.NewBuffer(&b, releaseFunc(release)), nil
+	return &reservedBuffer{Buffer: mem.NewBuffer(&b, releaseFunc(release)), request: ctx, release: release}, nil
+}
+
+// A reservedBuffer is an encoded response that has room in the outbox until gRPC frees it. If the request is canceled
+// or times out just before gRPC queues the buffer, gRPC drops it without freeing it (loopyWriter.preprocessData).
+type reservedBuffer struct {
+	mem.Buffer
+	request context.Context
+	release func() // may be called repeatedly
+	queued  sync.Once
+}
+
+// Free implements mem.Buffer. gRPC first calls it after it has queued the buffer, and before it ends the request.
+// So a request that has ended by then was aborted, and its response will not be sent.
+func (b *reservedBuffer) Free() {
+	b.queued.Do(func() {
+		if b.request.Err() != nil {
+			b.release()
+		}
+	})
+	b.Buffer.Free()
 }
 
 func (o *outbox) takeSlot(ctx context.Context, needed bool) (release func(), err error) {

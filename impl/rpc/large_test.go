@@ -1,6 +1,7 @@
 package rpc_test
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -72,6 +73,47 @@ func TestUnsentResponsesAreLimited(t *testing.T) {
 			t.Errorf("call() after the silent connections were closed = %v, want nil", err)
 		}
 	})
+}
+
+func TestResponseToAbortedRequestFreesItsRoom(t *testing.T) {
+	const abortAfter = time.Second
+	for name, abortable := range map[string]func(context.Context) (context.Context, context.CancelFunc){
+		"timeout": func(ctx context.Context) (context.Context, context.CancelFunc) {
+			return context.WithTimeout(ctx, abortAfter)
+		},
+		"cancellation": func(ctx context.Context) (context.Context, context.CancelFunc) {
+			ctx, cancel := context.WithCancel(ctx)
+			time.AfterFunc(abortAfter, cancel)
+			return ctx, cancel
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			lab.Test(t, func(t *testing.T, l *lab.Lab) {
+				p := newPair(t, l)
+				defer p.close(t)
+				p.stopServer(t)
+				late := rpc.BeforeQueueing(rpc.Handle("Late", p.echo), func(request context.Context) {
+					<-request.Done()
+					time.Sleep(time.Millisecond) // gRPC forgets the stream
+				})
+				p.serverHost.Do(func() {
+					p.port = listen(t, addrPort(1))
+					p.server = rpc.Serve(p.port, rpc.Handle("Echo", p.echo), late)
+				})
+				large := EchoRequest{Pad: 5 << 20} // a connection has no room for two
+				ctx, cancel := abortable(t.Context())
+				defer cancel()
+				if _, err := rpc.Call[EchoResponse](ctx, p.client, addrPort(1).String(), "Late", large); err == nil {
+					t.Fatal("Call() that is aborted = nil, want an error")
+				}
+				started := time.Now()
+				_, err := p.call(t.Context(), large)
+				if took := time.Since(started); err != nil || took > time.Second {
+					t.Errorf("call() after an aborted one = %v after %v, want nil within 1s", err, took)
+				}
+			})
+		})
+	}
 }
 
 func TestResponsesCountAgainstBudget(t *testing.T) {
