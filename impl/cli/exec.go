@@ -33,7 +33,8 @@ func execCommand() command {
 		synopsis: "Executes a command on nodes of the cluster",
 		about: "Runs COMMAND, or with \"-\" the script on standard input, on all agents of the\n" +
 			"datacenter or on those that match the filters, if their configuration allows\n" +
-			"that (disable_remote_exec = false), and prints their output.",
+			"that (disable_remote_exec = false), and prints their output. SIGINT or SIGTERM\n" +
+			"kills the commands; if exec ends in another way, they run to their end.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			var o execOptions
 			f.StringVar(&o.node, "node", "", "regular `EXPRESSION`: only agents whose name matches")
@@ -84,7 +85,12 @@ func (c *call) exec(job rexec.Job, o execOptions) error {
 	if err != nil {
 		return err
 	}
-	defer session.destroy()
+	defer func() {
+		session.destroy() // first, so that no agent starts the job after its cancellation
+		if ctx.Err() != nil {
+			c.cancelJob(client, o, session.id)
+		}
+	}()
 	dir := path.Join(o.prefix, session.id) + "/"
 	defer func() {
 		if _, err := client.KV().DeleteTree(dir, nil); err != nil {
@@ -131,6 +137,24 @@ func (c *call) startJob(ctx context.Context, client *capi.Client, job rexec.Job,
 	c.verbosef(o.verbose, "Fired remote execution event: %s", id)
 	return nil
 }
+
+// cancelJob fires the event that kills a job on the agents.
+func (c *call) cancelJob(client *capi.Client, o execOptions, session string) {
+	ctx, cancel := context.WithTimeout(context.Background(), cancelTimeout)
+	defer cancel()
+	payload, err := json.Marshal(rexec.Cancellation{CancelSession: session})
+	if err == nil {
+		// There is no filter by service, since the command may have deregistered it.
+		event := &capi.UserEvent{Name: rexec.EventName, Payload: payload, NodeFilter: o.node}
+		_, _, err = client.Event().Fire(event, new(capi.WriteOptions).WithContext(ctx))
+	}
+	if err != nil {
+		fmt.Fprintf(c.Stderr, "Failed to cancel the job, so its commands run to their end: %v\n", err)
+	}
+}
+
+// cancelTimeout limits the request that cancels a job. It exceeds an agent's wait for a leader.
+const cancelTimeout = 10 * time.Second
 
 // results collects the responses of agents.
 type results struct {

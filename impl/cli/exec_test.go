@@ -58,9 +58,11 @@ func TestExec(t *testing.T) {
 
 func TestExecStatus(t *testing.T) {
 	withLocalAgent(t, func(a *localAgent) {
+		killed := make(chan struct{})
 		a.commands = func(ctx context.Context, c system.Command) (int, error) {
 			if c.Args[2] == "hang" {
 				<-ctx.Done()
+				close(killed)
 				return 0, ctx.Err()
 			}
 			return 0, nil
@@ -84,7 +86,11 @@ func TestExecStatus(t *testing.T) {
 		if keys := a.keys(""); len(keys) > 0 || a.sessionCount() > 0 {
 			a.Errorf("interrupted exec left the keys %q and %d sessions, want none", keys, a.sessionCount())
 		}
-		time.Sleep(time.Minute) // the agent notices the end of the session
+		select {
+		case <-killed:
+		case <-time.After(10 * time.Second):
+			a.Error("the command of an interrupted exec still runs after 10s, want it killed")
+		}
 		if status, out, _ := a.run("exec -shell=false /none/true", 0); status != 2 ||
 			!strings.Contains(out, "no such file") || !strings.Contains(out, "finished with exit code 255\n") {
 			a.Errorf("exec of a missing program = status %d, %q; want 2, \"no such file\" and exit code 255",

@@ -11,6 +11,7 @@ import (
 const (
 	chunkSize        = 4 << 10
 	flushDelay       = 500 * time.Millisecond
+	stallTime        = time.Second
 	maxPendingWrites = 16              // writes of the command that may be queued
 	maxBacklog       = 256 << 10       // bytes; it becomes one chunk, which must fit into a value
 	defaultHeartbeat = 2 * time.Second // heartbeat interval of a job without Wait

@@ -7,28 +7,12 @@ import (
 	"tribune/impl/fault"
 )
 
-const (
-	stallTime  = time.Second // a write that takes this long counts as an outage
-	retryPause = time.Second
-)
+const retryPause = time.Second
 
-// A reporter writes the results of a job that has started.
-type reporter struct {
-	runner *Runner
-	call   Call
-	// interrupted is set after an outage. The client may then have timed out, so the end of its session no longer
-	// means that the user has canceled the job.
-	interrupted bool
-}
-
-// write writes a key of this node. It retries until a server accepts or rejects the write, or ctx ends.
-func (r *reporter) write(ctx context.Context, name string, value []byte) error {
-	start := time.Now()
+// report writes a key of a job that has started. It retries until a server accepts or rejects the write, or ctx ends.
+func (r *Runner) report(ctx context.Context, call Call, name string, value []byte) error {
 	for {
-		err := r.runner.write(ctx, r.call, name, value)
-		if time.Since(start) >= stallTime {
-			r.interrupted = true
-		}
+		err := r.write(ctx, call, name, value)
 		if !isTemporary(err) {
 			return err
 		}

@@ -11,7 +11,8 @@
 //	exit       the exit status, in decimal; 255 if the command could not run or died of a signal
 //
 // The session locks all these keys, which are deleted with it. Once the session has ended, writes
-// are refused, and the agent kills the command, unless the servers were away during the job.
+// are refused, but the command runs to its end: the client may only have lost its terminal or the servers.
+// To kill the command, the client destroys the session, and then fires EventName with a Cancellation.
 //
 //   - rexec.go handles calls and fetches jobs.
 //   - script.go keeps a script in a file while it runs.
@@ -53,6 +54,12 @@ type Call struct {
 	Session string
 }
 
+// Cancellation is the payload of an event that kills a job, in JSON. It has no field of a Call, so agents of
+// earlier releases refuse it, and do not start the job again.
+type Cancellation struct {
+	CancelSession string
+}
+
 // Job describes the command to run. It is stored as JSON, with one of Command, Args and Script set.
 type Job struct {
 	Command string        `json:",omitempty"` // a line for the shell
@@ -80,14 +87,22 @@ type Runner struct {
 	config Config
 	ctx    context.Context
 	stop   context.CancelFunc
-	mu     sync.Mutex // guards closed, and additions to jobs
-	closed bool
 	jobs   sync.WaitGroup
+
+	mu      sync.Mutex // guards the following, and additions to jobs
+	closed  bool
+	running map[*runningJob]bool
+}
+
+// A runningJob lets a Cancellation find a job. A client may start several jobs with one session.
+type runningJob struct {
+	session string
+	kill    context.CancelFunc
 }
 
 // New returns a runner without jobs. It removes scripts that a killed agent left behind.
 func New(c Config) *Runner {
-	r := &Runner{config: c}
+	r := &Runner{config: c, running: map[*runningJob]bool{}}
 	if err := r.removeScripts(); err != nil {
 		c.Logger.Warn("could not remove scripts of an earlier run", "dir", c.Dir, "error", err)
 	}
@@ -104,11 +119,21 @@ func (r *Runner) Close() {
 	r.jobs.Wait()
 }
 
-// Handle starts the job of an event without waiting for it. After Close it does nothing.
+// Handle starts or kills the job of an event without waiting for it. After Close it does nothing.
 func (r *Runner) Handle(ev api.UserEvent) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.closed {
+		return
+	}
+	var c Cancellation
+	if err := json.Unmarshal(ev.Payload, &c); err == nil && c.CancelSession != "" {
+		for job := range r.running {
+			if job.session == c.CancelSession {
+				r.config.Logger.Info("killing a remote execution: its client has canceled it", "session", job.session)
+				job.kill()
+			}
+		}
 		return
 	}
 	r.jobs.Go(func() {
@@ -126,6 +151,9 @@ func (r *Runner) run(ctx context.Context, payload []byte) error {
 	if _, err := uuid.ParseUUID(call.Session); err != nil {
 		return fmt.Errorf("invalid session ID in the exec event: %w", err)
 	}
+	// A cancellation that arrives before this line is not lost: its session has ended, so the ack below fails.
+	ctx, done := r.track(ctx, call.Session)
+	defer done()
 	job, err := r.fetch(ctx, call)
 	if err != nil {
 		return fmt.Errorf("read the job: %w", err)
@@ -133,12 +161,26 @@ func (r *Runner) run(ctx context.Context, payload []byte) error {
 	if err := r.write(ctx, call, AckKey, nil); err != nil {
 		return err
 	}
-	report := &reporter{runner: r, call: call}
-	status, err := r.execute(ctx, report, job)
+	status, err := r.execute(ctx, call, job)
 	if err != nil {
 		return err
 	}
-	return report.write(ctx, ExitKey, []byte(strconv.Itoa(status)))
+	return r.report(ctx, call, ExitKey, []byte(strconv.Itoa(status)))
+}
+
+// track returns a context that a Cancellation of the session ends. The caller must call done when the job has ended.
+func (r *Runner) track(ctx context.Context, session string) (_ context.Context, done func()) {
+	ctx, kill := context.WithCancel(ctx)
+	job := &runningJob{session, kill}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.running[job] = true
+	return ctx, func() {
+		kill()
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		delete(r.running, job)
+	}
 }
 
 // fetch reads a job. It tries a stale read first, to spread the load of all agents reading at once, and
@@ -181,14 +223,12 @@ func (r *Runner) write(ctx context.Context, call Call, name string, value []byte
 const failureStatus = 255
 
 // execute runs a job and writes its output. It returns an error only if a write to the key/value store fails.
-func (r *Runner) execute(ctx context.Context, report *reporter, job Job) (status int, err error) {
-	command, cleanup, err := r.command(report.call, job)
+func (r *Runner) execute(ctx context.Context, call Call, job Job) (status int, err error) {
+	command, cleanup, err := r.command(call, job)
 	if err != nil {
-		return failureStatus, report.write(ctx, outputKey(0), []byte(err.Error()))
+		return failureStatus, r.report(ctx, call, outputKey(0), []byte(err.Error()))
 	}
 	defer cleanup()
-	ctx, kill := context.WithCancel(ctx)
-	defer kill()
 	out := &output{ctx: ctx, pending: make(chan []byte, maxPendingWrites)}
 	command.Stdout, command.Stderr = out, out
 	r.jobs.Go(func() {
@@ -199,13 +239,11 @@ func (r *Runner) execute(ctx context.Context, report *reporter, job Job) (status
 			_, _ = io.WriteString(out, runErr.Error()) // if this fails, ctx has ended
 		}
 	})
-	err = out.forward(job.Wait, func(n int, chunk []byte) error { return report.write(ctx, outputKey(n), chunk) })
-	if err != nil {
-		if !report.interrupted {
-			kill()
-		}
-		for range out.pending { // until the command has ended
-		}
+	err = out.forward(job.Wait, func(n int, chunk []byte) error { return r.report(ctx, call, outputKey(n), chunk) })
+	if err != nil && ctx.Err() == nil {
+		r.config.Logger.Warn("could not report the output of a remote execution; its command runs on", "error", err)
+	}
+	for range out.pending { // after an error, discard the output until the command has ended
 	}
 	return status, err
 }

@@ -273,8 +273,38 @@ func TestInvalidCallOrJobIsIgnored(t *testing.T) {
 	withStore(t, "no job", func(s *store) { s.checkWrites(s.deliver(validCall)) })
 }
 
-func TestSessionEndOrCloseKillsCommand(t *testing.T) {
-	for name, stop := range map[string]func(*store){"the session ended": (*store).endSession,
+// cancel does what a client does to kill the job of a session.
+func (s *store) cancel(session string) {
+	s.endSession()
+	s.runner.Handle(api.UserEvent{Name: rexec.EventName, Payload: []byte(`{"CancelSession":"` + session + `"}`)})
+}
+
+func TestCommandOutlastsItsSession(t *testing.T) {
+	for name, output := range map[string]string{"silent": "", "talkative": strings.Repeat("x", 10<<10)} {
+		withStore(t, rexec.Job{Command: "upgrade", Wait: time.Second}, func(s *store) {
+			finished := false
+			s.command = func(ctx context.Context, c system.Command) (int, error) {
+				s.cancel("another session")
+				for range 100 {
+					time.Sleep(time.Second)
+					if _, err := fmt.Fprint(c.Stdout, output); err != nil {
+						return 0, err
+					}
+				}
+				finished = ctx.Err() == nil
+				return 0, nil
+			}
+			s.checkWrites(s.deliver(validCall), "ack ")
+			s.runner.Close()
+			if !finished {
+				s.Errorf("a %s command was killed after its session had ended, want it to finish", name)
+			}
+		})
+	}
+}
+
+func TestCancellationOrCloseKillsCommand(t *testing.T) {
+	for name, stop := range map[string]func(*store){"the job was canceled": func(s *store) { s.cancel(session) },
 		"the runner was closed": func(s *store) { s.runner.Close() }} {
 		withStore(t, rexec.Job{Command: "x", Wait: time.Second}, func(s *store) {
 			var killed time.Time
