@@ -22,9 +22,9 @@ import (
 
 // TestOpenDataOfEarlierVersions starts a server and a client agent on the data directories of earlier versions, and
 // compares their responses with the ones that these versions gave. Commit 7e239f6 wrote format-1, commit 48a2c50
-// format-1b, commit 2b44eed format-2, commit 51c9d3e0 format-3, and commit 1eac0f39 format-4.
+// format-1b, commit 2b44eed format-2, commit 51c9d3e0 format-3, commit 1eac0f39 format-4, and commit ad55ae98 format-5.
 func TestOpenDataOfEarlierVersions(t *testing.T) {
-	for _, name := range []string{"format-1", "format-1b", "format-2", "format-3", "format-4"} {
+	for _, name := range []string{"format-1", "format-1b", "format-2", "format-3", "format-4", "format-5"} {
 		t.Run(name, func(t *testing.T) {
 			archive, err := os.ReadFile("testdata/stored/" + name + ".tar.gz")
 			if err != nil {
