@@ -58,7 +58,7 @@ func (a *Agent) serve() {
 	a.web.server = &http.Server{
 		Handler:           connlimit.Handler(a.withUI(withSettings(a.config.HTTP, acls, stall.Handler(routes)))),
 		MaxHeaderBytes:    a.config.HTTP.MaxHeader,
-		ConnContext:       connlimit.ConnContext,
+		ConnContext:       connContext,
 		ReadHeaderTimeout: 10 * time.Second,
 		IdleTimeout:       5 * time.Minute,
 		ErrorLog:          logging.Std(a.log),
@@ -72,6 +72,10 @@ func (a *Agent) serve() {
 			}
 		})
 	}
+}
+
+func connContext(ctx context.Context, c net.Conn) context.Context {
+	return stall.ConnContext(connlimit.ConnContext(ctx, c), c)
 }
 
 func httpSettings(c *config.Config) httpapi.Settings {

@@ -98,9 +98,15 @@ func (c *call) saveSnapshot(name, fields string) error {
 			return err
 		}
 	}
+	save := snapshot.SaveFile
+	messages := c.Stdout
+	if isPipeOrDevice(name) {
+		save = saveToPipe
+		messages = c.Stderr // the pipe may be the standard output
+	}
 	var index uint64
 	p := c.startProgress("Saving the snapshot", 0)
-	err = snapshot.SaveFile(name, func(file io.Writer) error {
+	err = save(name, func(file io.Writer) error {
 		body, meta, err := client.Snapshot().Save(c.query().WithContext(c.signalContext()))
 		if err != nil {
 			return err
@@ -114,8 +120,34 @@ func (c *call) saveSnapshot(name, fields string) error {
 	if err != nil {
 		return c.failf("Error saving snapshot: %v", err)
 	}
-	_, err = fmt.Fprintf(c.Stdout, "Saved and verified snapshot to index %d\n", index)
+	_, err = fmt.Fprintf(messages, "Saved and verified snapshot to index %d\n", index)
 	return err
+}
+
+func isPipeOrDevice(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeDevice) != 0
+}
+
+// saveToPipe is like snapshot.SaveFile, which would replace the pipe with a file. It keeps the archive in memory, so
+// that the reader gets only a verified one, and may take any time.
+func saveToPipe(name string, write func(io.Writer) error, verify func(archive.Source) error) error {
+	pipe, err := os.OpenFile(name, os.O_WRONLY, 0) // first, so that the reader also gets its end of file after an error
+	if err != nil {
+		return err
+	}
+	defer pipe.Close()
+	var content bytes.Buffer
+	if err := write(&content); err != nil {
+		return err
+	}
+	if err := verify(archive.Stream(bytes.NewReader(content.Bytes()))); err != nil {
+		return fmt.Errorf("verify the archive: %w", err)
+	}
+	if _, err := content.WriteTo(pipe); err != nil {
+		return err
+	}
+	return pipe.Close()
 }
 
 // appendToName inserts the values of the -append-filename fields before the extension of a file name.

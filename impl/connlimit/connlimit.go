@@ -127,6 +127,9 @@ type conn struct {
 	once     sync.Once
 }
 
+// NetConn returns the wrapped connection.
+func (c *conn) NetConn() net.Conn { return c.Conn }
+
 // Close closes the connection. The first call releases its slot.
 func (c *conn) Close() error {
 	c.once.Do(c.release)
@@ -183,11 +186,13 @@ type exceededKey struct{}
 
 // ConnContext is for http.Server.ConnContext: it marks connections over the limit for Handler.
 func ConnContext(ctx context.Context, c net.Conn) context.Context {
-	if outer, ok := c.(interface{ NetConn() net.Conn }); ok { // TLS
-		c = outer.NetConn()
-	}
-	if wrapped, ok := c.(*conn); ok && wrapped.exceeded > 0 {
-		return context.WithValue(ctx, exceededKey{}, wrapped.exceeded)
+	switch c := c.(type) {
+	case *conn:
+		if c.exceeded > 0 {
+			return context.WithValue(ctx, exceededKey{}, c.exceeded)
+		}
+	case interface{ NetConn() net.Conn }: // TLS
+		return ConnContext(ctx, c.NetConn())
 	}
 	return ctx
 }

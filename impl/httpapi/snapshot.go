@@ -10,6 +10,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/internal/request"
+	"tribune/impl/internal/stall"
 )
 
 const snapshotPath = "/v1/snapshot"
@@ -37,6 +38,7 @@ func (s *server) saveSnapshot(w http.ResponseWriter, r *http.Request, o api.Quer
 	if err != nil {
 		return err
 	}
+	stall.AllowPauses(r)
 	stream.Meta.ConsistencyLevel = "" // Consul does not send it here
 	writeMeta(w, stream.Meta)
 	w.Header().Set("Content-Type", "application/x-gzip")

@@ -16,7 +16,7 @@ func TestWriteFollowsProgress(t *testing.T) {
 	const pause = 19 * time.Second
 	for name, write := range map[string]func(net.Conn) (int, error){
 		"Write":       func(c net.Conn) (int, error) { return (&conn{Conn: c}).Write(message) },
-		"writeChunks": func(c net.Conn) (int, error) { return writeChunks(c, c.SetWriteDeadline, message) },
+		"writeChunks": func(c net.Conn) (int, error) { return writeChunks(c, c.SetWriteDeadline, timeout, message) },
 	} {
 		for reads, wantErr := range map[int]error{0: os.ErrDeadlineExceeded, 3: os.ErrDeadlineExceeded, chunks: nil} {
 			synctest.Test(t, func(t *testing.T) {
@@ -71,4 +71,28 @@ func TestHandlerEndsStalledStream(t *testing.T) {
 			t.Errorf("Write() = %v after %v, want a timeout after %v", err, took, timeout)
 		}
 	})
+}
+
+// wrapper is a connection on top of another, such as a tls.Conn.
+type wrapper struct{ net.Conn }
+
+func (w wrapper) NetConn() net.Conn { return w.Conn }
+
+func TestAllowedPauseEnds(t *testing.T) {
+	for _, protocol := range []int{1, 2} {
+		synctest.Test(t, func(t *testing.T) {
+			_, server := net.Pipe()
+			c := wrapper{wrapper{&conn{Conn: server}}}
+			start := time.Now()
+			var err error
+			h := Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				AllowPauses(r)
+				_, err = w.Write([]byte("x"))
+			}))
+			h.ServeHTTP(pipeResponse{Conn: c}, (&http.Request{ProtoMajor: protocol}).WithContext(ConnContext(t.Context(), c)))
+			if took := time.Since(start); !errors.Is(err, os.ErrDeadlineExceeded) || took != maxPause {
+				t.Errorf("HTTP/%d: Write() = %v after %v, want a timeout after %v", protocol, err, took, maxPause)
+			}
+		})
+	}
 }

@@ -3,8 +3,10 @@ package audit
 import (
 	"bufio"
 	"context"
+	"encoding/base64"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"strings"
 	"time"
@@ -16,7 +18,7 @@ import (
 var largeValuesAudit = Audit{
 	Name: "large-values", Needs: needsServers, MaxDuration: 120 * time.Second, run: auditLargeValues,
 	Checks: "a follower that is behind by 5 MB catches up over a link of 2 Mbit/s, and a response that its client does " +
-		"not read for 45 s is aborted",
+		"not read for 45 s is aborted, unless it is a snapshot",
 }
 
 func auditLargeValues(a *auditor) {
@@ -41,29 +43,52 @@ func auditLargeValues(a *auditor) {
 	})
 	heal()
 
-	a.put(leader, key, strings.Repeat("x", valueSize))
-	a.node.Do(func() { a.expectAbort(leader, key) })
+	a.put(leader, key, incompressible(valueSize))
+	a.node.Do(func() { a.readLate(leader, key) })
 }
 
-// expectAbort asks for a key that exceeds the buffers of the sockets, deletes it, and reads the response too late.
-func (a *auditor) expectAbort(agent, path string) {
+// incompressible returns size bytes of text that a snapshot's compression shortens little.
+func incompressible(size int) string {
+	random := make([]byte, base64.StdEncoding.DecodedLen(size))
+	_, _ = rand.NewChaCha8([32]byte{}).Read(random) // never fails
+	return base64.StdEncoding.EncodeToString(random)
+}
+
+// readLate asks for a key that exceeds the buffers of the sockets, and for a snapshot. It deletes the key, and reads
+// both responses after a pause that only a snapshot may have.
+func (a *auditor) readLate(agent, path string) {
 	const stall = 45 * time.Second
-	conn, err := a.node.Host().Network().Dial(context.Background(), "tcp", agent+":8500")
-	if err != nil {
-		a.failf("connect to %s: %v", agent, err)
-		return
-	}
-	defer conn.Close()
-	fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: %s\r\nX-Consul-Token: %s\r\n\r\n", path, agent, a.driver.ManagementSecret())
-	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
-	if err != nil {
-		a.failf("GET %s at %s: %v", path, agent, err)
+	value, closeValue := a.beginResponse(agent, path)
+	defer closeValue()
+	snapshot, closeSnapshot := a.beginResponse(agent, "/v1/snapshot")
+	defer closeSnapshot()
+	if value == nil || snapshot == nil {
 		return
 	}
 	a.expect(http.StatusOK, agent, "DELETE "+path, nil)
 	a.sleep(stall)
-	if n, err := io.Copy(io.Discard, response.Body); err == nil {
+	if n, err := io.Copy(io.Discard, value.Body); err == nil {
 		a.failf("GET %s at %s: status %d and all %d bytes after a pause of %v, want an aborted response",
-			path, agent, response.StatusCode, n, stall)
+			path, agent, value.StatusCode, n, stall)
 	}
+	if n, err := io.Copy(io.Discard, snapshot.Body); err != nil || snapshot.StatusCode != http.StatusOK {
+		a.failf("GET /v1/snapshot at %s: status %d, %d bytes and %v after a pause of %v, want the whole archive",
+			agent, snapshot.StatusCode, n, err, stall)
+	}
+}
+
+// beginResponse sends a GET request on a connection of its own, and reads the response's header. After a failure,
+// which it reports, the response is nil.
+func (a *auditor) beginResponse(agent, path string) (_ *http.Response, closeConn func()) {
+	conn, err := a.node.Host().Network().Dial(context.Background(), "tcp", agent+":8500")
+	if err != nil {
+		a.failf("connect to %s: %v", agent, err)
+		return nil, func() {}
+	}
+	fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: %s\r\nX-Consul-Token: %s\r\n\r\n", path, agent, a.driver.ManagementSecret())
+	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	if err != nil {
+		a.failf("GET %s at %s: %v", path, agent, err)
+	}
+	return response, func() { _ = conn.Close() }
 }
