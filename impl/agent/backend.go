@@ -29,6 +29,7 @@ type backend interface {
 	Members() []api.Member
 	Join(ctx context.Context, addresses []string) (int, error)
 	RetryJoin(ctx context.Context, addresses []string) (int, error)
+	VerifyJoin(ctx context.Context, address string, before []api.Member) error
 	ForceLeave(name string, prune bool) error
 	ForceLeaveUnlisted(api.Node) error
 	Leave(context.Context) error

@@ -155,8 +155,11 @@ func (a httpAgent) Listen(level string, asJSON bool) (<-chan string, func(), err
 }
 
 func (a httpAgent) Join(ctx context.Context, address string) error {
-	_, err := a.backend.Join(ctx, []string{address})
-	return err
+	before := a.backend.Members()
+	if _, err := a.backend.Join(ctx, []string{address}); err != nil {
+		return err
+	}
+	return a.backend.VerifyJoin(ctx, address, before)
 }
 
 // Members implements httpapi.Agent.

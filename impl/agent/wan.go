@@ -109,7 +109,15 @@ func (f federation) Join(ctx context.Context, address string) (warnings []string
 	if f.server == nil {
 		return nil, fault.New(fault.Internal, "Must be a server to join WAN cluster")
 	}
-	return f.server.JoinWAN(ctx, []string{address})
+	before := f.server.MembersWAN()
+	warnings, err = f.server.JoinWAN(ctx, []string{address})
+	if err == nil {
+		err = f.server.VerifyJoinWAN(ctx, address, before)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return warnings, nil
 }
 
 func (f federation) ForceLeave(name string, prune bool) error {

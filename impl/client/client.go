@@ -241,6 +241,11 @@ func (k *Client) Size() int { return k.pool.Size() }
 // Coordinate returns this agent's coordinate in the LAN pool.
 func (k *Client) Coordinate() *api.Coordinate { return k.pool.Coordinate() }
 
+// VerifyJoin checks the result of a Join; see gossip.Pool.VerifyJoin.
+func (k *Client) VerifyJoin(ctx context.Context, address string, before []api.Member) error {
+	return k.pool.VerifyJoin(ctx, address, before)
+}
+
 // ForceLeave removes a member that is down; see gossip.Pool.Remove.
 func (k *Client) ForceLeave(name string, prune bool) error { return k.pool.Remove(name, prune) }
 

@@ -223,7 +223,7 @@ func (p *Pool) responds(m serf.Member) bool {
 
 // ping reports whether a member is this agent, or responds to a ping within memberlist's probe timeout.
 func (p *Pool) ping(m serf.Member) bool {
-	if m.Name == p.admission.self {
+	if m.Name == p.admission.self && address(m) == p.self { // a namesake is another agent
 		return true
 	}
 	_, err := p.serf.Memberlist().Ping(m.Name, &net.UDPAddr{IP: m.Addr, Port: int(m.Port)})

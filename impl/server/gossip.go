@@ -25,6 +25,11 @@ func (s *Server) Join(ctx context.Context, addresses []string) (int, error) {
 	return s.pool.Invite(ctx, addresses)
 }
 
+// VerifyJoin checks the result of a Join; see gossip.Pool.VerifyJoin.
+func (s *Server) VerifyJoin(ctx context.Context, address string, before []api.Member) error {
+	return s.pool.VerifyJoin(ctx, address, before)
+}
+
 // ForceLeave removes a member that is down; see gossip.Pool.Remove. A server is removed from the WAN pool too, even
 // if only that pool lists it, and may be given by its name there.
 func (s *Server) ForceLeave(name string, prune bool) error {

@@ -111,6 +111,14 @@ func (s *Server) JoinWAN(ctx context.Context, addresses []string) (warnings []st
 	return s.wan.router.Join(ctx, addresses)
 }
 
+// VerifyJoinWAN checks the result of a JoinWAN; see gossip.Pool.VerifyJoin.
+func (s *Server) VerifyJoinWAN(ctx context.Context, address string, before []api.Member) error {
+	if s.wan.err != nil {
+		return s.wan.err
+	}
+	return s.wan.pool.VerifyJoin(ctx, address, before)
+}
+
 // ForceLeaveWAN is ForceLeave for a member of the WAN pool, or for all servers of a datacenter.
 func (s *Server) ForceLeaveWAN(name string, prune bool) error {
 	if s.wan.err != nil {
