@@ -55,6 +55,9 @@ func (s *Server) enable(ctx context.Context, f feature.Feature, command fsm.Type
 	if f.Enabled(s.fsm.Store().Read()) {
 		return nil
 	}
+	if err := s.checkLeftServers(f); err != nil {
+		return err
+	}
 	if _, _, err := s.commit(ctx, command, request); err != nil {
 		return err
 	}

@@ -44,8 +44,9 @@ func lists(members []api.Member, name string) bool {
 	return slices.ContainsFunc(members, func(m api.Member) bool { return m.Name == name })
 }
 
-// removeFromWAN follows the removal of a server from the LAN pool.
-func (s *Server) removeFromWAN(name string, prune bool) {
+// serverRemoved follows an operator's removal of a server from the LAN pool.
+func (s *Server) serverRemoved(name string, prune bool) {
+	s.leftServers.force(name)
 	if s.wan.err == nil {
 		s.wan.pool.RemoveLater(wan.MemberName(name, s.config.Datacenter), prune)
 	}

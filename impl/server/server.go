@@ -164,6 +164,7 @@ type Server struct {
 	lastLeaderRead atomic.Pointer[time.Time]
 
 	addressBook addressBook
+	leftServers leftServers
 	cluster     clusterView
 	founding    founding
 	lockDelays  lockDelays
@@ -282,7 +283,7 @@ func (s *Server) open(ctx context.Context) error {
 	s.pool, err = gossip.Start(ctx, gossip.Config{
 		Name: c.NodeName, Bind: c.LAN.Bind, Advertise: c.LAN.Advertise, Tags: tags, Cluster: s.cluster.ID(),
 		Admit: gossip.Only(c.Datacenter), Events: c.Events, Logger: s.log, Metrics: s.config.Metrics, Settings: c.Gossip,
-		PeersFile: filepath.Join(c.DataDir, "serf", "lan-peers.json"), ServerRemoved: s.removeFromWAN,
+		PeersFile: filepath.Join(c.DataDir, "serf", "lan-peers.json"), ServerRemoved: s.serverRemoved,
 	})
 	if err == nil && s.wan.err == nil {
 		s.startRouter()
@@ -336,7 +337,7 @@ func (s *Server) watchMembers() {
 			return
 		case <-retry:
 		case <-s.pool.Changed():
-			s.servers()
+			s.leftServers.update(s.servers(), time.Now())
 			s.acl.MembersChanged()
 			s.duties.MembersChanged(s.pool.Members())
 			if err := s.client.Keep(s.addresses()); err != nil {

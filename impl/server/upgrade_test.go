@@ -3,6 +3,7 @@ package server_test
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -18,14 +19,13 @@ import (
 	"tribune/impl/internal/backup/snapshot"
 	"tribune/impl/internal/feature"
 	"tribune/impl/internal/request"
+	"tribune/impl/server"
 	"tribune/impl/session"
 )
 
-// startBesideFailedOldServer starts servers 1 and 2. Before they elect a leader, a server with the gossip tags of
-// release 0.1.0 joins them as s9, and fails.
-func (w *world) startBesideFailedOldServer() {
+// startOldServer starts the gossip of a server of release 0.1.0, which joins server 1 as s9.
+func (w *world) startOldServer() *gossip.Pool {
 	w.Helper()
-	w.start(1)
 	c := w.config(9)
 	tags := gossip.Tags(c.Datacenter, c.NodeID, "0.1.0", c.LAN.Advertise, "8300")
 	tags["ft_restore"], tags["ft_acl"] = "1", "1"
@@ -38,6 +38,14 @@ func (w *world) startBesideFailedOldServer() {
 	if err != nil {
 		w.Fatal(err)
 	}
+	return old
+}
+
+// startBesideFailedOldServer starts servers 1 and 2. Before they elect a leader, an old server joins them, and fails.
+func (w *world) startBesideFailedOldServer() {
+	w.Helper()
+	w.start(1)
+	old := w.startOldServer()
 	w.start(2)
 	w.join(2, 1)
 	w.machine(9).Enter()
@@ -128,4 +136,50 @@ func TestSnapshotWithAuthMethodsWaitsForAllServers(t *testing.T) {
 			w.Errorf("Export() after the restore = %+v, %v; want the method, and its feature enabled", state, err)
 		}
 	})
+}
+
+func TestUpgradeWaitsForOldServerThatLeft(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		expect  int           // bootstrap_expect of server 2; the raft group has servers 1 and 2
+		waiting time.Duration // for which the upgrade must not complete
+		then    func(w *world)
+		within  time.Duration // in which it must complete afterwards
+	}{
+		{"replaced before it left", 2, 15 * time.Second, func(*world) {}, 20 * time.Second},
+		{"replaced later", 3, 5 * time.Minute, func(w *world) {
+			w.start(3)
+			w.join(3, 1)
+		}, 10 * time.Second},
+		{"upgraded", 3, time.Minute, func(w *world) {
+			w.start(9)
+			w.join(9, 1)
+		}, 10 * time.Second},
+		{"removed by an operator", 3, time.Minute, func(w *world) {
+			if err := w.server(2).ForceLeave("s9", false); err != nil {
+				w.Fatal(err)
+			}
+		}, 10 * time.Second},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			inWorld(t, 2, func(w *world) {
+				w.startBesideFailedOldServer()
+				old := w.startOldServer()
+				w.close(2)
+				w.start(2, func(config *server.Config) { config.BootstrapExpect = c.expect })
+				time.Sleep(30 * time.Second)
+				w.machine(9).Enter()
+				if err := errors.Join(old.Leave(), old.Close()); err != nil {
+					w.Fatal(err)
+				}
+				complete := func() bool { return feature.Newest.Enabled(w.server(1).ReadState()) }
+				time.Sleep(c.waiting)
+				if complete() {
+					w.Fatalf("the upgrade is complete %v after the old server left, want it to wait", c.waiting)
+				}
+				c.then(w)
+				w.waitFor(c.within, "the end of the upgrade", complete)
+			})
+		})
+	}
 }

@@ -62,7 +62,8 @@ func TestLongUpgradeFromEarlierReleases(t *testing.T) {
 	for commit, names := range map[string][]string{
 		"2b44eed682e4108127508b933d2c3de5bd8c4127": {"rollback", "upgrade"},
 		"2852a42a8a17f5d2e9f4ecd1ed912158691b63c9": {"upgrade"}, // rollback needs a release with an older format
-		"1eac0f3933040e9dddacffe9e2fa427bf5262c96": {"upgrade-identity"},
+		"1eac0f3933040e9dddacffe9e2fa427bf5262c96": {"upgrade-identity", "last-old-server-leaves"},
+		"ad55ae98067090de67ce5ecb3a70be17e6cee168": {"upgrade"},
 	} {
 		t.Run(commit[:8], func(t *testing.T) { testUpgradeFrom(t, commit, names) })
 	}

@@ -12,6 +12,8 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
+	agentapi "tribune/impl/api"
+	"tribune/impl/gossip"
 	"tribune/impl/host"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
@@ -22,8 +24,8 @@ import (
 	"tribune/sim/trace"
 )
 
-// featureProbe is a workload of scenarios with an earlier release. Its client keeps sending a request that needs the
-// newest feature.
+// featureProbe is a workload of scenarios with an earlier release. Its client keeps sending a request that needs one
+// of the features that an upgrade enables.
 type featureProbe struct {
 	*base.Env
 	base.NoResults
@@ -57,6 +59,44 @@ func newLoginProbe(s *base.Env) Workload {
 	return w
 }
 
+// newIdentityProbe returns the probe for the cluster ID, which is the newest feature.
+func newIdentityProbe(s *base.Env) Workload {
+	w := &featureProbe{Env: s}
+	w.request = w.readClusterID
+	if s.Plan.Scenario.Upgrades() {
+		w.nodes = []*sim.Node{s.AddNode("new-identity")}
+	}
+	return w
+}
+
+// readClusterID returns an error unless a server has a cluster ID. If it has one, it also checks the other servers.
+func (w *featureProbe) readClusterID(ctx context.Context, _ *base.Client, agent *api.Client) error {
+	options := (&api.QueryOptions{}).WithContext(ctx)
+	var self agentapi.AgentSelf
+	if _, err := agent.Raw().Query("/v1/agent/self", &self, options); err != nil {
+		return err
+	}
+	if self.Stats["consul"]["cluster_id"] == "" {
+		return errors.New("the cluster has no ID")
+	}
+	var members []agentapi.Member
+	if _, err := agent.Raw().Query("/v1/agent/members", &members, options); err != nil {
+		return err
+	}
+	w.checkAllIdentify(self.Config.Datacenter, members)
+	return nil
+}
+
+// checkAllIdentify checks the members of a cluster that has an ID. A server that was rolled back too late is allowed.
+func (w *featureProbe) checkAllIdentify(datacenter string, members []agentapi.Member) {
+	for _, m := range members {
+		server, isServer := gossip.ServerOf(m, datacenter)
+		if isServer && !server.Identifies && w.NeverUpgraded(m.Name) {
+			invariant.NewFeatures.Violate(w.World, "the cluster has an ID, which shuts out %s: it has yet to be upgraded", m.Name)
+		}
+	}
+}
+
 func describeUpgrade(s spec.Scenario) string {
 	if !s.Upgrades() {
 		return ""
@@ -65,7 +105,7 @@ func describeUpgrade(s spec.Scenario) string {
 	if len(s.Upgrade.Upgraded) > 0 {
 		text += ", except " + strings.Join(s.Upgrade.Upgraded, ", ")
 	}
-	text += ". A client sends a request that needs the newest feature."
+	text += ". A client sends a write that needs the rules of release 0.2.0, and one reads the cluster ID."
 	if s.HasACLs() {
 		text += " Another creates an auth method and logs in."
 	}
@@ -100,7 +140,7 @@ func (w *featureProbe) try(ctx context.Context, c *base.Client) {
 	}
 	term := leader.Server().Raft().Status().Term
 	err := w.request(ctx, c, c.APIs[slices.Index(c.Endpoints, name)])
-	w.World.Recordf(trace.Op, c.Name, name, "request that needs the newest feature: %v", err)
+	w.World.Recordf(trace.Op, c.Name, name, "request that needs a new feature: %v", err)
 	if s := leader.Server().Raft().Status(); w.Agent(name) == leader && s.Leader && s.Term == term { // it did not forward it
 		w.check(name, err)
 	}
@@ -132,7 +172,7 @@ func (w *featureProbe) Settle(*verdict.Recovered) {
 
 func (w *featureProbe) expectSuccess(limit time.Duration) {
 	if !w.Until(limit, func() (bool, string) { return w.works, "" }).OK {
-		invariant.NewFeatures.Violate(w.World, "all servers are upgraded, but a request with the newest feature "+
+		invariant.NewFeatures.Violate(w.World, "all servers are upgraded, but a request with a new feature "+
 			"has never worked; the last error: %v", w.last)
 	}
 }

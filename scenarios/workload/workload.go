@@ -101,6 +101,7 @@ func table() []row {
 		{new: audit.New, describe: audit.Describe, needsWriters: true},
 		{new: newFeatureProbe, describe: describeUpgrade, needsWriters: true},
 		{new: newLoginProbe, needsWriters: true},
+		{new: newIdentityProbe, needsWriters: true},
 		{new: logins.New, groups: []Group{logins.Group}, needsWriters: true},
 		{new: newResidents, describe: describeResidents, needsWriters: true},
 		{new: newSentinels, describe: describeSentinels},

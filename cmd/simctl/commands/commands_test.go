@@ -299,7 +299,7 @@ func TestExplainEachScenario(t *testing.T) {
 		t.Fatalf("Glob(scenarios/*.yaml) = %v, %v; want at least one file", files, err)
 	}
 	// These need the history of the repository.
-	files = slices.DeleteFunc(files, regexp.MustCompile(`/(upgrade|upgrade-identity|rollback)\.yaml$`).MatchString)
+	files = slices.DeleteFunc(files, regexp.MustCompile(`/(upgrade|upgrade-identity|last-old-server-leaves|rollback)\.yaml$`).MatchString)
 	if _, _, got := simctl(append([]string{"explain", "-seed", "3"}, files...)...); got != exitOK {
 		t.Errorf("simctl explain = status %d, want 0", got)
 	}
