@@ -5,8 +5,8 @@ topology: {servers: 1, agents: 2}
 steps:
   - {http: PUT /v1/agent/join/s1, at: a2}
   - {http: GET /v1/agent/self, at: a1, save: original}
-  - {do: restart, at: a2, file: clone.hcl, body: 'node_id = "{{original.Config.NodeID}}"'}
+  - {do: reload, at: a2, file: clone.hcl, body: 'node_id = "{{original.Config.NodeID}}"'}
+  - {do: stop, at: a2}
+  - {do: start, at: a2}
   - {http: PUT /v1/agent/join/s1, at: a2, status: 500, want: conflicting node ID}
-  - {do: restart, at: a2, file: clone.hcl, body: ''}
-  - {http: PUT /v1/agent/join/s1, at: a2}
 seeds: 1
