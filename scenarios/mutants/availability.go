@@ -11,6 +11,11 @@ func availabilityMutants() []Mutant {
 			"leader/failures.go", "if d.Prober == nil || status != gossip.StatusFailed {", "if true {",
 		},
 		{
+			"no-recall", "gossip", "site-zone-outage.yaml",
+			"after a partition, a node stays failed until gossip happens to contact it",
+			"leader/failures.go", "d.Recaller.Recall(ctx)", "",
+		},
+		{
 			"stop-without-handover", "raft", "site-rolling-restart.yaml",
 			"a leader that is stopped leaves its followers to wait for an election",
 			"server/drain.go", `s.handOver("", stopHandOverTimeout)`, "error(nil)",
