@@ -27,6 +27,7 @@ type backend interface {
 	local.Catalog
 	coordinateSender
 	Members() []api.Member
+	Reunited() <-chan struct{}
 	Join(ctx context.Context, addresses []string) (int, error)
 	RetryJoin(ctx context.Context, addresses []string) (int, error)
 	VerifyJoin(ctx context.Context, address string, before []api.Member) error

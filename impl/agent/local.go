@@ -38,7 +38,7 @@ func (a *Agent) startLocal(address netip.Addr, takeover bool) error {
 	}
 	a.local = local.New(local.Config{
 		Node: a.catalogNode(address), Dir: c.DataDir, Catalog: a.backend, Takeover: takeover,
-		Members: a.backend.Size, Token: a.tokens.Source(agenttoken.Default), Tokens: tokens,
+		Members: a.backend.Size, Token: a.tokens.Source(agenttoken.Default), Tokens: tokens, Reunited: a.backend.Reunited(),
 		Logger: a.log, OutputDelay: c.Probing.OutputInterval, DiscardOutput: c.Probing.DiscardOutput,
 	})
 	return a.local.Start(a.prober(), definitions(c))

@@ -238,6 +238,9 @@ func (k *Client) Members() []api.Member { return k.pool.Members() }
 // Size returns the number of members of the LAN pool, including those that left or failed.
 func (k *Client) Size() int { return k.pool.Size() }
 
+// Reunited returns a channel that receives when a partition may have ended; it must have a single reader.
+func (k *Client) Reunited() <-chan struct{} { return k.pool.Reunited() }
+
 // Coordinate returns this agent's coordinate in the LAN pool.
 func (k *Client) Coordinate() *api.Coordinate { return k.pool.Coordinate() }
 

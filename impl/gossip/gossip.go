@@ -146,6 +146,7 @@ type Pool struct {
 	counters       map[serf.EventType]metrics.Counter // events by type
 	changed        chan struct{}                      // returned by Changed
 	serversChanged chan struct{}                      // returned by ServersChanged
+	reunited       chan struct{}                      // returned by Reunited
 	wake           chan struct{}                      // wakes maintain when members change
 	stop           context.CancelFunc
 	maintainer     sync.WaitGroup // goroutines that end when stop is called
@@ -199,6 +200,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	p.serfSettings = sc
 	p.settings = sc.MemberlistConfig
 	p.reconnects = make(chan reconnect, eventBuffer)
+	p.reunited = make(chan struct{}, 1)
 	p.recallers = make(chan serf.Member, eventBuffer)
 	if p.serf, err = serf.Create(sc); err != nil {
 		return nil, errors.Join(fmt.Errorf("start gossip on %s: %w", c.Bind, err), p.transport.Shutdown())
@@ -301,6 +303,7 @@ func (p *Pool) watch() {
 				continue
 			case serf.MemberEvent:
 				p.forget(e)
+				p.detectReunion(e)
 				p.admission.moves.record(e)
 				if p.admission.clusters.record(e) {
 					signal(p.serversChanged)

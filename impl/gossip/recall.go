@@ -204,6 +204,7 @@ func (p *Pool) serveRecalls(ctx context.Context) {
 			_ = responses.Wait() // they return no error
 			return
 		case caller := <-p.recallers:
+			signal(p.reunited)
 			responses.TryGo(func() error {
 				p.raiseIncarnation()
 				// memberlist adds the newest broadcasts to a ping. Its gossip would not reach a caller that is listed as failed.
@@ -219,4 +220,17 @@ func (p *Pool) raiseIncarnation() {
 	p.tagsMu.Lock()
 	defer p.tagsMu.Unlock()
 	_ = p.serf.Memberlist().UpdateNode(time.Nanosecond) // its only error is the timeout
+}
+
+// Reunited returns a channel that receives when a partition may have ended: this agent was recalled, or a failed server
+// has returned. It must have a single reader.
+func (p *Pool) Reunited() <-chan struct{} { return p.reunited }
+
+// detectReunion signals p.reunited if e is the return of a failed server. The caller has not recorded e yet.
+func (p *Pool) detectReunion(e serf.MemberEvent) {
+	for _, m := range e.Members {
+		if e.Type == serf.EventMemberJoin && m.Tags[tagRole] == roleServer && p.admission.moves.isFailed(m.Name) {
+			signal(p.reunited)
+		}
+	}
 }

@@ -44,6 +44,13 @@ func (w *world) partitionAfter(last int) (heal func()) {
 	}))
 }
 
+func (w *world) wantReunited(i int) {
+	w.Helper()
+	if len(w.pool(i).Reunited()) == 0 {
+		w.Errorf("%s: Reunited() has not received, want a signal after the partition", name(i))
+	}
+}
+
 func TestRecallAfterPartition(t *testing.T) {
 	// After the shorter ones memberlist still holds the verdicts, and after the longest it has forgotten the members.
 	for _, length := range []time.Duration{15300 * time.Millisecond, 40700 * time.Millisecond, 5 * time.Minute} {
@@ -58,6 +65,7 @@ func TestRecallAfterPartition(t *testing.T) {
 			if got := w.view(1); !strings.Contains(got, alive(4)) {
 				w.Errorf("Members() 1.2s after a partition of %v = %q, want %q in it", length, got, alive(4))
 			}
+			w.wantReunited(4)
 			time.Sleep(4 * time.Second)
 			for i := 1; i <= 4; i++ {
 				w.wantView(i, alive(1, 2, 3, 4))
@@ -80,6 +88,7 @@ func TestClientAgentRecallsServers(t *testing.T) {
 		heal()
 		time.Sleep(1200 * time.Millisecond)
 		w.wantView(2, alive(1, 2))
+		w.wantReunited(2)
 	})
 }
 

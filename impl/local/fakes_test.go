@@ -178,6 +178,7 @@ type agent struct {
 	lab         *lab.Lab
 	disk        *simdisk.Disk
 	outputDelay time.Duration
+	reunited    chan struct{}
 	log         bytes.Buffer
 }
 
@@ -186,7 +187,7 @@ const node = "n1"
 func newAgent(t *testing.T, l *lab.Lab) *agent {
 	m := l.Machine("m", "10.0.0.1")
 	m.Enter()
-	return &agent{T: t, lab: l, catalog: newFakeCatalog(t), disk: m.Disk()}
+	return &agent{T: t, lab: l, catalog: newFakeCatalog(t), disk: m.Disk(), reunited: make(chan struct{})}
 }
 
 func withAgent(t *testing.T, f func(a *agent)) {
@@ -208,7 +209,7 @@ func (a *agent) start(d local.Definitions) {
 			Datacenter: "dc1", Meta: map[string]string{"a": "b"}},
 		Dir: "/data", Catalog: a.catalog, Members: func() int { return 3 },
 		Token: func() string { return "" }, Logger: slog.New(slog.NewTextHandler(&a.log, nil)),
-		OutputDelay: a.outputDelay,
+		OutputDelay: a.outputDelay, Reunited: a.reunited,
 	})
 	a.probes = &fakeProber{state: a.State}
 	if err := a.Start(a.probes, d); err != nil {

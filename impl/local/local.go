@@ -69,6 +69,9 @@ type Config struct {
 	// Takeover is set if this agent replaces one of Consul. Periodic checks then keep their status in the catalog
 	// until their first result, instead of starting as critical, which would end the sessions bound to them.
 	Takeover bool
+	// Reunited receives when a partition may have ended. A sync that has failed is then retried without its backoff. It
+	// may be nil.
+	Reunited <-chan struct{}
 }
 
 // State is this agent's own services, checks and node.

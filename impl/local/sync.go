@@ -49,6 +49,11 @@ func scaledInterval(members int) time.Duration {
 	return syncInterval * time.Duration(math.Ceil(math.Log2(float64(members))-math.Log2(scaleThreshold))+1)
 }
 
+// retrySpread returns the time over which the agents of a cluster spread their syncs after a partition.
+func retrySpread(members int) time.Duration {
+	return scaledInterval(members) / syncInterval * minRetryDelay
+}
+
 // withJitter adds a random jitter of up to d/16, so that agents that started together spread out.
 func withJitter(d time.Duration) time.Duration { return d + rand.N(d/16+1) }
 
@@ -71,6 +76,12 @@ func (s *syncer) run(ctx context.Context) {
 			partialSync = false
 		case <-fullSyncTimer.C:
 			partialSync = false
+		case <-s.config.Reunited:
+			if !partialSync { // the last sync has failed
+				retryDelay = minRetryDelay
+				fullSyncTimer.Reset(rand.N(retrySpread(s.config.Members())))
+			}
+			continue
 		case <-outputTimer.C:
 		case <-s.pushNow:
 		case pushed := <-s.flushes:

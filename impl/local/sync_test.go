@@ -73,6 +73,18 @@ func TestSyncRecoversSoonAfterFailure(t *testing.T) {
 	})
 }
 
+func TestSyncIsRetriedAfterPartition(t *testing.T) {
+	withAgent(t, func(a *agent) {
+		a.catalog.fail(fault.New(fault.Unavailable, "No known Consul servers"))
+		a.must(a.AddService(web(), false))
+		time.Sleep(20 * time.Second) // the backoff has reached its maximum, and ends after 30 s
+		a.catalog.fail(nil)
+		a.reunited <- struct{}{}
+		time.Sleep(time.Second)
+		a.wantWrites("register web1")
+	})
+}
+
 func TestFlushWaitsForCatalog(t *testing.T) {
 	withAgent(t, func(a *agent) {
 		timeFlush := func() time.Duration {

@@ -20,6 +20,9 @@ func (s *Server) Members() []api.Member { return s.pool.Members() }
 // Size returns the number of members of the LAN pool.
 func (s *Server) Size() int { return s.pool.Size() }
 
+// Reunited returns a channel that receives when a partition may have ended; it must have a single reader.
+func (s *Server) Reunited() <-chan struct{} { return s.pool.Reunited() }
+
 // Join contacts agents of the LAN pool for an operator, and returns how many of them it joined; see gossip.Pool.Invite.
 func (s *Server) Join(ctx context.Context, addresses []string) (int, error) {
 	return s.pool.Invite(ctx, addresses)
