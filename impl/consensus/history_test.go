@@ -339,6 +339,7 @@ func TestTransfersToStoppedServerEnd(t *testing.T) {
 		stopped.stop()
 		leader.machine.Enter()
 		apply(t, leader.node, 0, 1)
+		time.Sleep(3 * time.Second) // the leader now waits for the stopped server
 		for range 2 {
 			if err := leader.node.Transfer(t.Context(), consensus.Server{ID: stopped.id, Address: stopped.address}); err == nil {
 				t.Error("Transfer() to a stopped server = nil, want an error")
