@@ -29,7 +29,6 @@ type admission struct {
 	clusters clusters
 
 	listedAsLeft atomic.Bool // set if, during a join, a peer's member list says that this agent has left
-	peerLists    peerLists
 
 	mu       sync.Mutex
 	admitted map[string][]byte // encoded tags by member name; nil until enableCache
@@ -53,7 +52,6 @@ func (a *admission) NotifyAlive(n *memberlist.Node) error {
 
 // NotifyMerge implements memberlist.MergeDelegate.
 func (a *admission) NotifyMerge(nodes []*memberlist.Node) error {
-	a.peerLists.record(nodes)
 	if a.acceptInvitation(nodes) {
 		return nil
 	}

@@ -11,6 +11,9 @@ import (
 // ParsePeers exports parsePeers to its fuzz test.
 func ParsePeers(b []byte) ([]string, error) { return parsePeers(b) }
 
+// DecodeList exports decodeList to its fuzz test.
+func DecodeList(b []byte) ([]*memberlist.Node, error) { return decodeList(b) }
+
 // NewAdmission returns the memberlist delegate that decides, with admit, which agents may be members.
 func NewAdmission(admit func(api.Member) error) interface {
 	memberlist.AliveDelegate

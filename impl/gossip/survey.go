@@ -1,6 +1,8 @@
 package gossip
 
 import (
+	"bytes"
+	"compress/lzw"
 	"context"
 	"errors"
 	"fmt"
@@ -21,9 +23,12 @@ import (
 // begins memberlist's exchange of member lists with an empty list. Agents of all releases respond with theirs, and learn
 // nothing. Each way, the message is framed like a ping (tcpping.go), and holds a listHeader and its entries.
 const (
-	listType    = 6
-	maxListSize = 32 << 20 // above memberlist's own limit
+	listType       = 6
+	compressedType = 9        // in the WAN pool; it holds a compressed, which holds the message in LZW
+	maxListSize    = 32 << 20 // above memberlist's own limit
 )
+
+type compressed struct{ Buf []byte }
 
 type listHeader struct {
 	Nodes int
@@ -109,10 +114,13 @@ func (p *Pool) surveyAtOnce(ctx context.Context, targets []string) []Sighting {
 	return found
 }
 
-// sighting describes the agent at target by the live members that it lists.
+// sighting describes the agent at target by the members that it lists.
 func (p *Pool) sighting(target string, members []*serf.Member) Sighting {
 	s := Sighting{Address: target, IsServer: true} // behind a load balancer, no member has the address
 	for _, m := range members {
+		if m.Status != serf.StatusAlive {
+			continue
+		}
 		if address(*m) == target {
 			s.Cluster = clusterOf(m.Tags)
 			s.IsServer = m.Tags[tagRole] == roleServer
@@ -133,7 +141,7 @@ func (p *Pool) sighting(target string, members []*serf.Member) Sighting {
 	return s
 }
 
-// fetchMembers sends a list to the agent at target, and returns the live members in its response. It is an error if this
+// fetchMembers sends a list to the agent at target, and returns the members in its response. It is an error if this
 // pool would refuse them for another reason than their cluster.
 func (p *Pool) fetchMembers(ctx context.Context, target string, list []listEntry) ([]*serf.Member, error) {
 	request, err := p.encodeList(list)
@@ -154,7 +162,7 @@ func (p *Pool) fetchMembers(ctx context.Context, target string, list []listEntry
 	if err != nil {
 		return nil, err
 	}
-	nodes, err := decodeLiveNodes(p.unseal(response))
+	nodes, err := decodeList(p.unseal(response))
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +192,26 @@ func (p *Pool) encodeList(list []listEntry) ([]byte, error) {
 	return p.seal(message)
 }
 
-func decodeLiveNodes(message []byte) ([]*memberlist.Node, error) {
+// decompress returns the content of a compressed message, and any other message as it is.
+func decompress(message []byte) ([]byte, error) {
+	if len(message) == 0 || message[0] != compressedType {
+		return message, nil
+	}
+	var c compressed
+	if err := codec.NewDecoderBytes(message[1:], &codec.MsgpackHandle{}).Decode(&c); err != nil {
+		return nil, err
+	}
+	const literalWidth = 8
+	content := lzw.NewReader(bytes.NewReader(c.Buf), lzw.LSB, literalWidth)
+	defer content.Close()
+	return io.ReadAll(io.LimitReader(content, maxListSize))
+}
+
+func decodeList(message []byte) ([]*memberlist.Node, error) {
+	message, err := decompress(message)
+	if err != nil {
+		return nil, fmt.Errorf("decompress the list of members: %w", err)
+	}
 	if len(message) == 0 || message[0] != listType {
 		return nil, errors.New("the response is not a list of members")
 	}
@@ -199,9 +226,7 @@ func decodeLiveNodes(message []byte) ([]*memberlist.Node, error) {
 		if err := decoder.Decode(&e); err != nil {
 			return nil, fmt.Errorf("decode the list of members: %w", err)
 		}
-		if e.State == memberlist.StateAlive {
-			nodes = append(nodes, &memberlist.Node{Name: e.Name, Addr: e.Addr, Port: e.Port, Meta: e.Meta})
-		}
+		nodes = append(nodes, &memberlist.Node{Name: e.Name, Addr: e.Addr, Port: e.Port, Meta: e.Meta, State: e.State})
 	}
 	return nodes, nil
 }

@@ -6,10 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
-	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 
 	"tribune/impl/api"
@@ -43,14 +41,14 @@ func (p *Pool) VerifyJoin(ctx context.Context, address string, before []api.Memb
 	})
 	var failures joinErrors
 	for _, target := range targets {
-		err := p.verifyPeer(target, known)
+		err := p.verifyPeer(ctx, target, known)
 		for attempt := 1; attempt < verifyAttempts && errors.Is(err, errNotListed); attempt++ {
 			select {
 			case <-ctx.Done():
 				return ctx.Err()
 			case <-time.After(verifyPause):
 			}
-			err = p.verifyPeer(target, known)
+			err = p.verifyPeer(ctx, target, known)
 		}
 		if err == nil {
 			return nil
@@ -62,10 +60,14 @@ func (p *Pool) VerifyJoin(ctx context.Context, address string, before []api.Memb
 
 // verifyPeer asks the agent at target for its members, and checks both directions of the join. known are the members
 // that this agent had before the join: a conflict between the peer's own members is no fault of the join.
-func (p *Pool) verifyPeer(target string, known []serf.Member) error {
-	theirs, err := p.membersOf(target)
+func (p *Pool) verifyPeer(ctx context.Context, target string, known []serf.Member) error {
+	listed, err := p.fetchMembers(ctx, target, nil)
 	if err != nil {
 		return err
+	}
+	var theirs []serf.Member
+	for _, m := range listed {
+		theirs = append(theirs, *m)
 	}
 	if err := p.checkAdmitted(p.serf.LocalMember(), theirs, theirs, "the agent at "+target); err != nil {
 		return err
@@ -107,56 +109,4 @@ func conflict(m, rival serf.Member) error {
 			m.Name, address(m), rival.Name, address(rival))
 	}
 	return nil
-}
-
-// membersOf exchanges member lists with the agent at target, and returns its list.
-func (p *Pool) membersOf(target string) ([]serf.Member, error) {
-	var err error
-	nodes := p.admission.peerLists.during(func() { _, err = p.serf.Memberlist().Join([]string{target}) })
-	if err != nil {
-		return nil, err
-	}
-	decoded, err := p.admission.decode(nodes)
-	members := make([]serf.Member, len(decoded))
-	for i, m := range decoded {
-		members[i] = *m
-	}
-	return members, err
-}
-
-// peerLists collects the member lists that joins bring, which memberlist shows only to its merge delegate.
-type peerLists struct {
-	turn sync.Mutex // serializes calls of during
-
-	mu        sync.Mutex
-	recording bool
-	nodes     []*memberlist.Node
-}
-
-// during calls join, and returns the members in the lists that have arrived meanwhile. If another agent joins this one
-// at that moment, they include its members.
-func (l *peerLists) during(join func()) []*memberlist.Node {
-	l.turn.Lock()
-	defer l.turn.Unlock()
-	l.reset(true)
-	join()
-	return l.reset(false)
-}
-
-// reset returns the recorded members, and forgets them.
-func (l *peerLists) reset(recording bool) []*memberlist.Node {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	nodes := l.nodes
-	l.nodes = nil
-	l.recording = recording
-	return nodes
-}
-
-func (l *peerLists) record(nodes []*memberlist.Node) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.recording {
-		l.nodes = append(l.nodes, nodes...)
-	}
 }

@@ -32,7 +32,7 @@ func availabilityMutants() []Mutant {
 		},
 		{
 			"query-retried-once", "forwarding", "audit-outages.yaml",
-			"a blocking query fails when its connection breaks for the second time",
+			"a stale blocking query fails when its connection breaks for the second time",
 			"internal/request/retries.go", "return c.Blocks() && took >= minBlocked && !c.overdue()", "return false",
 		},
 		{

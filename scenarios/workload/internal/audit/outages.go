@@ -22,16 +22,17 @@ func auditOutages(a *auditor) {
 		cutOffLimit = 15 * time.Second
 		bareSegment = 60 // bytes; larger ones carry data
 	)
-	watch := func() <-chan steps.Response {
+	watch := func(mode string) <-chan steps.Response {
 		index := a.expect(http.StatusOK, auditedAgent, "GET "+key, nil).Index
 		done := make(chan steps.Response, 1)
-		a.World.Go(func() { done <- a.try(auditedAgent, fmt.Sprint("GET ", key, "?raw&wait=40s&index=", index), nil) })
+		a.World.Go(func() { done <- a.try(auditedAgent, fmt.Sprint("GET ", key, "?raw&wait=40s&index=", index, mode), nil) })
 		return done
 	}
 	servers := a.Plan.ServerNames()
 
 	a.put("s1", key, "before")
-	result := watch()
+	result := watch("")
+	staleResult := watch("&stale") // it needs no confirmation, and is retried by another rule
 	for range breaks {
 		a.sleep(pause)
 		for _, name := range servers {
@@ -41,9 +42,10 @@ func auditOutages(a *auditor) {
 	a.sleep(2 * time.Second)
 	a.put("s1", key, "after")
 	a.equal("the result of a blocking query whose connections broke", string((<-result).Body), "after")
+	a.equal("the result of a stale blocking query whose connections broke", string((<-staleResult).Body), "after")
 
 	// Gossip and TCP's acknowledgements still pass, so that only the silence tells the agent: the slowest case.
-	result = watch()
+	result = watch("")
 	a.sleep(50 * time.Millisecond)
 	links := simnet.OneWay(servers, []string{auditedAgent})
 	heal := a.World.Net().Add(simnet.Block("no RPC", func(p *simnet.Packet) bool {
