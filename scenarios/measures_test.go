@@ -29,33 +29,25 @@ func TestLongMeasuresOfAKnownSite(t *testing.T) {
 topology: {servers: 3, agents: 6, clients: 1, zones: [main, {name: edge, servers: 0, agents: 2}]}
 network: {latency: 10ms}
 workload: {rate: 5, event_senders: 1}
-duration: 120s
+duration: 180s
 faults: [{kind: partition, shape: isolate, target: edge, at: 30s, for: 40s}]
 recovery: {brief: true}
 `)
-	for _, want := range []struct {
-		name      measure.Name
-		zone      string
-		low, high float64
-	}{
+	checkRanges(t, r, []measureRange{
 		{measure.WriteOutage, "edge", 39, 120},     // the cut, and the time to reconnect
 		{measure.WriteOutage, "main", 0.04, 0.3},   // the slowest write
 		{measure.WriteLatency, "main", 0.04, 0.3},  // two or three round trips, and fsyncs
 		{measure.ReadLatency, "main", 0.02, 0.3},   // at least one round trip
 		{measure.Detection, "", 4, 40},             // at least memberlist's shortest suspicion
-		{measure.GossipConvergence, "", 4, 120},    // likewise
+		{measure.GossipConvergence, "", 0.02, 120}, // at least one round trip
 		{measure.DNSMissing, "edge", 38, 120},      // no server can be asked
 		{measure.DNSDead, "main", 0.9, 41},         // at most the cut
-		{measure.SessionsLost, "edge", 0, 0},       // they ended, but their holders were cut off
+		{measure.SessionsEnded, "edge", 2, 2},      // one for each agent
+		{measure.SessionsLost, "edge", 0, 0},       // their holders were cut off
 		{measure.CoordinateError, "", 0.001, 0.25}, // half or twice the truth would give 0.5 or 1
 		{measure.EventSpread, "", 20, 300},         // events from the start of the cut
 		{measure.Traffic, "", 100, 20e3},           // at least a ping and an ack a second
-	} {
-		got, ok := r.Measures.Get(want.name, want.zone)
-		if !ok || got.Amount < want.low || got.Amount > want.high {
-			t.Errorf("%s = %v, measured: %t; want %v to %v", want.name.In(want.zone), got.Amount, ok, want.low, want.high)
-		}
-	}
+	})
 }
 
 // TestOutageBeforeTheFirstWrite checks the verdicts of limits, for servers that are dead from 0.1 s to 8.1 s.

@@ -56,7 +56,7 @@ function faultClass(kind) {
   if (kind.startsWith("disk") || ["bit-rot", "wipe", "clone"].includes(kind)) return "disk";
   if (kind.startsWith("clock")) return "clock";
   if (["kill", "power", "restart", "pause", "leave", "upgrade", "downgrade"].includes(kind)) return "process";
-  if (["no-descriptors", "rename", "switch-role", "replace", "foreign-machine"].includes(kind)) return "process";
+  if (["no-descriptors", "rename", "switch-role", "replace", "foreign-machine", "service-down"].includes(kind)) return "process";
   if (kind.includes("address") || kind === "foreign-join") return "network";
   if (["partition", "flap", "loss", "slow-link", "throttle", "gray", "reset", "forget"].includes(kind)) return "network";
   return "other";

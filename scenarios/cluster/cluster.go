@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"tribune/impl/agent"
+	"tribune/impl/api"
 	"tribune/impl/config"
 	"tribune/scenarios/internal/release"
 	"tribune/scenarios/internal/secrets"
@@ -37,6 +38,10 @@ type Cluster struct {
 
 	// Lock is the lock of the run, if it has one, for faults that target its holder.
 	Lock Lock
+	// Services are those of the client agents, for faults that stop them.
+	Services Services
+	// RemoteServices are registered by each server outside the first datacenter.
+	RemoteServices []api.ServiceDefinition
 	// Notify, if not nil, is called when the process of an agent starts, and when it is found not to be running.
 	Notify func(agent string, running bool)
 	// Load, if not nil, returns the configuration of an agent in place of the scenario. It runs in the agent's process.
@@ -63,6 +68,12 @@ type Lock interface {
 	Holder() string
 	// DestroySession asks a simulated operator to destroy the session that wrote with the highest fencing token.
 	DestroySession()
+}
+
+// Services are the services on the machines of the client agents.
+type Services interface {
+	// Stop stops the services of a machine, if it has any, until end is called.
+	Stop(machine string) (end func())
 }
 
 // New returns a cluster with servers that do not run yet.
@@ -123,6 +134,19 @@ func (c *Cluster) Every(interval time.Duration, f func()) {
 			}
 		}
 	}()
+}
+
+// At calls f at a time of the run: in a goroutine of its own or, if that time has come, before it returns.
+func (c *Cluster) At(at time.Duration, f func()) {
+	wait := at - c.World.Now()
+	if wait <= 0 {
+		f()
+		return
+	}
+	c.World.Go(func() {
+		time.Sleep(wait)
+		f()
+	})
 }
 
 // Until polls a condition until it holds or limit has passed. If the condition does not hold, it returns the reason.

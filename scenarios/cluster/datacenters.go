@@ -32,6 +32,9 @@ func (c *Cluster) federate(s *config.Config) {
 	servers := c.Plan.Scenario.ServersOf(dc)
 	s.Datacenter = spec.DatacenterName(dc)
 	s.BootstrapExpect = len(servers)
+	if dc > 0 {
+		s.Services = append(s.Services, c.RemoteServices...)
+	}
 	if dc > 0 && s.NodeName == servers[0] {
 		s.WAN.Join.Retry = slices.Clone(c.Plan.ServerNames())
 	}

@@ -14,7 +14,7 @@ import (
 
 var (
 	_ nemesis.Cluster = (*Cluster)(nil)
-	_ faults.Cluster  = (*Cluster)(nil)
+	_ faults.Site     = (*Cluster)(nil)
 )
 
 // Who implements nemesis.Cluster. It also resolves raft IDs and addresses in the first datacenter, because log lines
@@ -77,6 +77,9 @@ func (c *Cluster) Return(name string) { c.Up(name) }
 
 // DestroySession implements faults.Cluster.
 func (c *Cluster) DestroySession() { c.Lock.DestroySession() }
+
+// StopServices implements faults.Site.
+func (c *Cluster) StopServices(machine string) (end func()) { return c.Services.Stop(machine) }
 
 // Repair implements nemesis.Cluster. If a server is not running after its restart on a corrupted disk, Repair deletes
 // its data directory, as an operator would, and the server rejoins under a new ID.

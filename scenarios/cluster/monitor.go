@@ -83,7 +83,8 @@ func (m *Monitor) StartLevels() {
 	// Remote servers count twice, because probes between datacenters use separate connections.
 	m.levels = levels.New(len(servers)+len(remote), kind, kindOf(m.cluster.World, levels.Agent, agents))
 	m.cluster.Every(time.Second, func() {
-		m.levels.Sample(m.cluster.World.Now(), len(m.cluster.Nemesis.Log()) > 0)
+		sinceLastStart := m.cluster.World.Now() - m.cluster.Plan.Scenario.StartWindow()
+		m.levels.Sample(sinceLastStart, len(m.cluster.Nemesis.Log()) > 0)
 	})
 	m.cluster.Every(CheckInterval, m.checkCoordinates)
 }

@@ -9,6 +9,7 @@ import (
 	"tribune/impl/config"
 	"tribune/scenarios/internal/release"
 	"tribune/scenarios/internal/siteconfig"
+	"tribune/sim"
 	"tribune/sim/nemesis"
 )
 
@@ -26,6 +27,18 @@ func (c *Cluster) baseSettings(name string) (*config.Config, error) {
 		return siteconfig.Load(siteconfig.Client, site.Agents)
 	}
 	return siteconfig.Load(siteconfig.Server, site.Servers)
+}
+
+// Boot starts the first process of an agent, at a random time in the scenario's StartWindow. The first server starts at
+// once, and no other agent right after it: a join that finds no server is repeated only after retry_interval.
+func (c *Cluster) Boot(name string) {
+	const headStart = 0.1 // of the window
+	var at time.Duration
+	if window := c.Plan.Scenario.StartWindow(); window > 0 && name != c.Plan.Servers[0].Name {
+		share := headStart + (1-headStart)*sim.Stream(c.Plan.Seed, "start of "+name).Float64()
+		at = time.Duration(share * float64(window))
+	}
+	c.At(at, func() { c.StartAgent(name) })
 }
 
 // runAndLeave runs an agent that leaves the cluster when ctx ends, as `tribune agent` does with leave_on_terminate.

@@ -82,7 +82,7 @@ func bounds(s spec.Scenario) spec.Explore {
 func survivableKinds() []string {
 	kinds := nemesis.DefaultMix().Kinds
 	for _, k := range faults.Kinds() {
-		if !k.Delicate {
+		if !k.Delicate && k.Name != faults.ServiceDown { // only sites have it
 			kinds = append(kinds, k.Name)
 		}
 	}

@@ -164,7 +164,13 @@ func lackingZones(s spec.Scenario, results measure.Results, d measure.Definition
 	return nil
 }
 
-func isOfDNS(name measure.Name) bool { return name == measure.DNSDead || name == measure.DNSMissing }
+func isOfDNS(name measure.Name) bool {
+	return name == measure.DNSDead || name == measure.DNSMissing || name == measure.DNSFailed
+}
+
+func isOfSessions(name measure.Name) bool {
+	return name == measure.SessionsEnded || name == measure.SessionsLost || name == measure.LockOutage
+}
 
 // whyUnmeasured continues "since", for a measure that a zone or the whole site lacks.
 func whyUnmeasured(s spec.Scenario, d measure.Definition, zone string) string {
@@ -173,11 +179,16 @@ func whyUnmeasured(s spec.Scenario, d measure.Definition, zone string) string {
 		agents = s.InZone(zone, agents)
 	}
 	switch {
-	case isOfDNS(d.Name) && len(agents) == 0:
+	case (isOfDNS(d.Name) || d.Name == measure.Failover) && len(agents) == 0:
 		return "only the applications of client agents use DNS"
 	case isOfDNS(d.Name):
 		return "no lookup got a right answer"
-	case d.Name == measure.SessionsLost:
+	case d.Name == measure.Failover:
+		return "some instance in the first datacenter was always usable; the fault service-down stops them"
+	case isOfSessions(d.Name) && siteconfig.SessionTTLMin(s) > s.ApplicationsOrDefaults().SessionTTL.Duration:
+		return fmt.Sprintf("applications.session_ttl, %v, is below the servers' session_ttl_min",
+			s.ApplicationsOrDefaults().SessionTTL)
+	case isOfSessions(d.Name):
 		return "no application could create a session"
 	}
 	return "the run lacked " + d.Needs

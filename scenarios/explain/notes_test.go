@@ -63,6 +63,9 @@ func TestUnmeasured(t *testing.T) {
 	}{
 		{configured, []string{"detection", "readmission", "event_spread"}, nil},
 		{configured, []string{"sessions_lost"}, []string{"not measured, since no application could create a session: sessions_lost"}},
+		{site + "config: {servers: {session_ttl_min: 1m}}", []string{"sessions_ended", "lock_outage"}, []string{
+			"not measured, since applications.session_ttl, 30s, is below the servers' session_ttl_min: sessions_ended, lock_outage",
+		}},
 		{configured, []string{"coordinate_error"}, []string{
 			"not measured, since the run lacked at least two nodes with coordinates: coordinate_error",
 		}},

@@ -20,6 +20,9 @@ const (
 // Leave is the kind of fault in which an agent leaves the cluster.
 const Leave = "leave"
 
+// ServiceDown is the kind of fault in which the services on the machine of a client agent fail.
+const ServiceDown = "service-down"
+
 // Kind is a kind of fault: its parameters, its description, and its effect.
 type Kind struct {
 	nemesis.Kind
@@ -39,6 +42,13 @@ type Cluster interface {
 	DestroySession()
 }
 
+// A Site is a Cluster whose services fail only by faults.
+type Site interface {
+	Cluster
+	// StopServices stops the services of a machine, if it has any, until end is called.
+	StopServices(machine string) (end func())
+}
+
 // Kinds lists the kinds of faults that are specific to Tribune's agents.
 func Kinds() []Kind {
 	return append([]Kind{
@@ -56,6 +66,10 @@ func Kinds() []Kind {
 			Delicate: true,
 			Begin:    leave,
 		},
+		{
+			Kind:  nemesis.Kind{Name: ServiceDown, Takes: []string{"target!"}, Words: "the services of %s are down"},
+			Begin: serviceDown,
+		},
 	}, fleetKinds()...)
 }
 
@@ -71,6 +85,23 @@ func leave(c Cluster, agents []string) (end func()) {
 	return func() {
 		for _, name := range agents {
 			c.Return(name)
+		}
+	}
+}
+
+func serviceDown(c Cluster, machines []string) (end func()) {
+	return onEach(machines, c.(Site).StopServices)
+}
+
+// onEach injects a fault into each machine, and returns the function that ends it on all.
+func onEach(machines []string, begin func(machine string) (end func())) (end func()) {
+	var ends []func()
+	for _, name := range machines {
+		ends = append(ends, begin(name))
+	}
+	return func() {
+		for _, end := range ends {
+			end()
 		}
 	}
 }

@@ -66,14 +66,6 @@ func fleetKinds() []Kind {
 func onFleet[F any](begin func(F, string) (end func()), k nemesis.Kind) Kind {
 	k.Takes = []string{"target!"}
 	return Kind{Kind: k, Delicate: true, Begin: func(c Cluster, machines []string) func() {
-		var ends []func()
-		for _, name := range machines {
-			ends = append(ends, begin(c.(F), name))
-		}
-		return func() {
-			for _, end := range ends {
-				end()
-			}
-		}
+		return onEach(machines, func(name string) func() { return begin(c.(F), name) })
 	}}
 }

@@ -89,6 +89,7 @@ func (c *checker) check() {
 	c.acls()
 	c.limits()
 	c.config()
+	c.applications()
 	if _, err := netmodel.Named(s.Network.Model); err != nil {
 		c.fail("network.model", "network.model: %v", err)
 	}
@@ -435,6 +436,8 @@ func (c *checker) fault(topology nemesis.Topology, path string, f spec.Fault) {
 		c.fail(path+".target", "target: the holder of the lock can only be paused, or isolated by a partition")
 	case targetsHolder(f) && c.scenario.Workload.Groups[spec.Contenders] == 0:
 		c.fail(path, "a fault that targets the lock holder requires contenders, and workload.contenders is 0")
+	case f.Kind == faults.ServiceDown:
+		c.serviceFault(path, f)
 	}
 	c.life(topology, path, f)
 }

@@ -2,7 +2,7 @@
 //
 //   - parse.go: reading and writing; set.go: settings from a command line.
 //   - groups.go: the current and older keys of client groups.
-//   - config.go, zones.go: the description of a site, and its files; zeros.go: keys with the value 0.
+//   - applications.go, config.go, zones.go: the description of a site, and its files; zeros.go: keys with the value 0.
 //   - check.go: validation, with errors that name the line; acl.go, audits.go, branches.go, datacenters.go,
 //     steps.go and upgrade.go validate those parts of a scenario.
 package format

@@ -3,11 +3,13 @@ package machine
 import (
 	"math"
 	"time"
+
+	"tribune/scenarios/spec"
 )
 
 // The timing of the services' health checks.
 const (
-	checkInterval = 2 * time.Second
+	checkInterval = 2 * time.Second // unless the section applications has another
 	// checkTimeout leaves time for two lost packets in a row, which happens on a WAN.
 	checkTimeout = 4 * time.Second
 	// syncTime is the time allowed for the result of a check to reach the leader's catalog.
@@ -18,6 +20,14 @@ const (
 	// Detection is the longest time until the catalog shows that a service is down, if no fault interferes.
 	Detection = checkInterval + checkTimeout + syncTime
 )
+
+// DetectionIn is Detection for the interval of checks in a scenario.
+func DetectionIn(s spec.Scenario) time.Duration {
+	return Detection - checkInterval + s.ApplicationsOrDefaults().CheckInterval.Duration
+}
+
+// Detection is DetectionIn for the scenario of the run.
+func (s *Set) Detection() time.Duration { return DetectionIn(s.cluster.Plan.Scenario) }
 
 // SuspicionBound returns the time allowed from the death of one of n members until the catalog shows it as dead
 // (memberlist's LAN settings: one probe per second, round-robin).

@@ -1,6 +1,6 @@
 // Package machine simulates the machines of the client agents. Each agent has two services, with the IDs web and job,
-// which fail and recover at random. The package tracks their true state: the checks of a run compare the responses of
-// agents and servers with it.
+// which fail and recover at random or, in a site, by faults. The package tracks their true state: the checks of a run
+// compare the responses of agents and servers with it.
 //
 //   - machine.go: the machines and their services.
 //   - detection.go: the longest times until the cluster detects a change.
@@ -48,6 +48,7 @@ type Machine struct {
 
 	web        *sim.Node // the machine of the web server
 	webAddress string
+	faults     int // the number of those that keep the services down
 }
 
 // Set holds the machines of all client agents.
@@ -109,9 +110,10 @@ func (s *Set) configure(m *Machine) func(*config.Config) {
 			c.Probing.OutputInterval = outputInterval
 		}
 		c.DNS.MaxStale = cmp.Or(s.cluster.Plan.Scenario.Workload.MaxStale.Duration, c.DNS.MaxStale)
-		web := &api.CheckDefinition{HTTP: fmt.Sprintf("http://%s:80/", m.webAddress), Interval: checkInterval,
-			Timeout: checkTimeout}
-		job := &api.CheckDefinition{ScriptArgs: []string{"check-job"}, Interval: checkInterval, Timeout: checkTimeout}
+		web := s.newCheck(m)
+		web.HTTP = fmt.Sprintf("http://%s:80/", m.webAddress)
+		job := s.newCheck(m)
+		job.ScriptArgs = []string{"check-job"}
 		c.Services = append(c.Services, []api.ServiceDefinition{
 			{ID: Web, Name: ServiceName(Web, m.Group), Port: 80, Tags: []string{m.Agent}, Check: web},
 			{ID: Job, Name: ServiceName(Job, m.Group), Check: job},
@@ -120,6 +122,16 @@ func (s *Set) configure(m *Machine) func(*config.Config) {
 			m.Configure(c)
 		}
 	}
+}
+
+// newCheck returns what the checks of both services have in common, for a new process of a machine's agent.
+func (s *Set) newCheck(m *Machine) *api.CheckDefinition {
+	scenario := &s.cluster.Plan.Scenario
+	check := &api.CheckDefinition{Interval: scenario.ApplicationsOrDefaults().CheckInterval.Duration, Timeout: checkTimeout}
+	if scenario.IsSite() && s.cluster.World.Node(m.Agent).Starts() == 1 {
+		check.Status = api.HealthPassing // as on a site that has been running for longer than the interval
+	}
+	return check
 }
 
 // serve is the program of the web server.
@@ -151,11 +163,31 @@ func (m *Machine) script(ctx context.Context, c host.Command) (int, error) {
 	return 2, err
 }
 
-// Start starts the web server and the agent of a machine, and the goroutine that stops and starts its services.
+// Start starts the web server and the agent of a machine. Outside a site it also starts the goroutine that stops and
+// starts the services.
 func (s *Set) Start(m *Machine) {
 	m.web.Start(m.serve)
-	s.cluster.StartAgent(m.Agent)
-	s.cluster.World.Go(func() { s.toggleServices(m) })
+	s.cluster.Boot(m.Agent)
+	if !s.cluster.Plan.Scenario.IsSite() {
+		s.cluster.World.Go(func() { s.toggleServices(m) })
+	}
+}
+
+// Stop implements cluster.Services.
+func (s *Set) Stop(machine string) (end func()) {
+	m := s.ByAgent[machine]
+	if m == nil { // a server of a zone
+		return func() {}
+	}
+	addFaults := func(n int) {
+		m.faults += n
+		if up := m.faults == 0; up != m.WebUp {
+			s.setUp(m, Web, up)
+			s.setUp(m, Job, up)
+		}
+	}
+	addFaults(1)
+	return func() { addFaults(-1) }
 }
 
 // toggleServices stops or starts one of a machine's services every 5 to 30 seconds, until the faults end.
@@ -169,18 +201,23 @@ func (s *Set) toggleServices(m *Machine) {
 		service := Web
 		if rng.IntN(2) == 0 {
 			service = Job
-			m.JobUp = !m.JobUp
-		} else if m.WebUp = !m.WebUp; m.WebUp {
-			m.web.Start(m.serve)
-		} else {
-			m.web.Kill()
 		}
-		s.recordChange(m, service)
+		s.setUp(m, service, !m.Up(service))
 	}
 }
 
-// recordChange records that a service went up or down. It keeps a later time that Restarted has set (see restartGrace).
-func (s *Set) recordChange(m *Machine, service string) {
+// setUp starts or stops a service, and records the time. It keeps a later time that Restarted has set (see restartGrace).
+func (s *Set) setUp(m *Machine, service string, up bool) {
+	switch {
+	case service == Job:
+		m.JobUp = up
+	case up:
+		m.WebUp = true
+		m.web.Start(m.serve)
+	default:
+		m.WebUp = false
+		m.web.Kill()
+	}
 	m.Changed[service] = max(m.Changed[service], s.cluster.World.Now())
 	s.cluster.World.Recordf(trace.Op, m.Agent, "", "%s is up: %t", service, m.Up(service))
 }
@@ -190,8 +227,7 @@ func (s *Set) recordChange(m *Machine, service string) {
 func (s *Set) JobsUp() {
 	for _, name := range s.cluster.Plan.AgentNames() {
 		if m := s.ByAgent[name]; !m.JobUp {
-			m.JobUp = true
-			s.recordChange(m, Job)
+			s.setUp(m, Job, true)
 		}
 	}
 }

@@ -24,14 +24,20 @@ const (
 	WriteOutage       Name = "write_outage"
 	WriteLatency      Name = "write_latency"
 	ReadLatency       Name = "read_latency"
+	RequestsFailed    Name = "requests_failed"
+	RemoteOutage      Name = "remote_outage"
 	GossipConvergence Name = "gossip_convergence"
 	CoordinateError   Name = "coordinate_error"
 	Detection         Name = "detection"
 	Readmission       Name = "readmission"
 	FalseFailures     Name = "false_failures"
+	SessionsEnded     Name = "sessions_ended"
 	SessionsLost      Name = "sessions_lost"
+	LockOutage        Name = "lock_outage"
 	DNSDead           Name = "dns_dead"
 	DNSMissing        Name = "dns_missing"
+	DNSFailed         Name = "dns_failed"
+	Failover          Name = "failover"
 	EventSpread       Name = "event_spread"
 	EventsMissed      Name = "events_missed"
 	Traffic           Name = "traffic"
@@ -55,7 +61,7 @@ func Table() []Definition {
 	return []Definition{
 		{
 			Name: WriteOutage, Unit: Seconds, ByZone: true, Needs: "writes",
-			Meaning: "the longest time in which writes were tried and none succeeded",
+			Meaning: "the longest time for which an application, or else all KV clients together, tried to write without success",
 		},
 		{
 			Name: WriteLatency, Unit: Seconds, ByZone: true, Needs: "writes",
@@ -66,6 +72,14 @@ func Table() []Definition {
 			Name: ReadLatency, Unit: Seconds, ByZone: true, Needs: "reads",
 			Meaning: "the 99th percentile of the time that a read took",
 			Detail:  "p99; median %s", DetailUnit: Seconds,
+		},
+		{
+			Name: RequestsFailed, Unit: Fraction, ByZone: true, Needs: "reads or writes",
+			Meaning: "the share of the reads and writes that failed",
+		},
+		{
+			Name: RemoteOutage, Unit: Seconds, Needs: "further datacenters",
+			Meaning: "the longest time for which requests to another datacenter were tried without success",
 		},
 		{
 			Name: GossipConvergence, Unit: Seconds, Needs: "at least two nodes",
@@ -89,8 +103,16 @@ func Table() []Definition {
 			Meaning: "how often the catalog marked a node as failed that ran and could reach the majority",
 		},
 		{
-			Name: SessionsLost, Unit: Count, ByZone: true, Needs: "zones or contenders",
+			Name: SessionsEnded, Unit: Count, ByZone: true, Needs: "a site or contenders",
+			Meaning: "sessions that ended against the will of their holder, for any reason",
+		},
+		{
+			Name: SessionsLost, Unit: Count, ByZone: true, Needs: "a site or contenders",
 			Meaning: "sessions that ended although their holder lived, renewed them and could reach the majority",
+		},
+		{
+			Name: LockOutage, Unit: Seconds, ByZone: true, Needs: "a site",
+			Meaning: "the longest time until an application that had lost its lock held it again",
 		},
 		{
 			Name: DNSDead, Unit: Seconds, ByZone: true, Needs: "client agents",
@@ -99,6 +121,14 @@ func Table() []Definition {
 		{
 			Name: DNSMissing, Unit: Seconds, ByZone: true, Needs: "client agents",
 			Meaning: "the longest time for which DNS omitted a healthy instance, or failed",
+		},
+		{
+			Name: DNSFailed, Unit: Fraction, ByZone: true, Needs: "client agents",
+			Meaning: "the share of the lookups that neither a cache nor the agent answered",
+		},
+		{
+			Name: Failover, Unit: Seconds, ByZone: true, Needs: "applications.failover, and the loss of all local instances",
+			Meaning: "the longest time from the loss of the last local instance until a prepared query named one elsewhere",
 		},
 		{
 			Name: EventSpread, Unit: Seconds, Needs: "user events, such as those of event_senders",

@@ -23,7 +23,7 @@ type Value struct {
 	AtLeast bool    `json:",omitempty"` // the awaited event did not happen, so Amount is a lower bound
 	Detail  float64 `json:",omitempty"` // a second figure, if it is not 0; see Definition.Detail
 
-	// At and Node locate the worst case or, for a count, the first one. Node is empty if there is none.
+	// At and Node locate the worst case or, for a count or a share, the first one. Node is empty if there is none.
 	At   time.Duration `json:",omitempty"`
 	Node string        `json:",omitempty"`
 }
@@ -120,6 +120,8 @@ type PlotName string
 const (
 	LatencyPlot    PlotName = "latency"     // a series for writes and one for reads
 	SuccessPlot    PlotName = "success"     // a series for each zone, or one for all clients
+	DNSPlot        PlotName = "dns"         // likewise
+	SessionPlot    PlotName = "sessions"    // likewise
 	AgreementPlot  PlotName = "agreement"   // one series
 	CoordinatePlot PlotName = "coordinates" // one series
 )
@@ -129,6 +131,8 @@ func Plots() []Plot {
 	return []Plot{
 		{LatencyPlot, "slowest successful request", Seconds},
 		{SuccessPlot, "requests that succeed", Fraction},
+		{DNSPlot, "DNS answers that are right", Fraction},
+		{SessionPlot, "applications that have their session and its lock", Fraction},
 		{AgreementPlot, "members that agree with the truth", Fraction},
 		{CoordinatePlot, "median error of coordinates", Fraction},
 	}

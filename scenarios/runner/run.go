@@ -119,7 +119,7 @@ func (r *run) Start() {
 	r.monitor.Start()
 	c.Every(time.Second, r.progress)
 	for _, name := range slices.Concat(r.plan.ServerNames(), r.plan.RemoteServers()) {
-		c.StartAgent(name)
+		c.Boot(name)
 	}
 	c.StartForeign()
 	r.clients.Start()

@@ -23,17 +23,19 @@ func (l Limits) Parse() ([]measure.Limit, error) {
 	return all, nil
 }
 
-// IsSite reports whether a run has applications in each zone, which give it the measures by zone. The zones of a storm
-// are only targets for faults.
-func (s Scenario) IsSite() bool { return len(s.Zones()) > 0 && s.Focus == "" }
-
 // MayMeasure reports false if the scenario lacks the clients that a measure needs. The rest shows only in a run.
 func (s Scenario) MayMeasure(name measure.Name) bool {
 	switch name {
-	case measure.DNSDead, measure.DNSMissing:
+	case measure.DNSDead, measure.DNSMissing, measure.DNSFailed:
 		return s.Topology.Agents > 0
-	case measure.SessionsLost:
+	case measure.SessionsEnded, measure.SessionsLost:
 		return s.IsSite() || s.Workload.Groups[Contenders] > 0
+	case measure.LockOutage:
+		return s.IsSite()
+	case measure.RemoteOutage:
+		return len(s.Datacenters) > 0
+	case measure.Failover:
+		return s.FailsOver()
 	case measure.EventSpread, measure.EventsMissed:
 		return s.Workload.Groups[EventSenders] > 0
 	}

@@ -1,7 +1,8 @@
 // Package spec defines the content of a scenario file, and the plan of a run.
 //
 //   - scenario.go: the keys of a file; defaults.go: their defaults; groups.go: the numbers of clients.
-//   - acl.go, audits.go, config.go, datacenters.go, encryption.go, steps.go, upgrade.go, zones.go: the settings of these features.
+//   - acl.go, applications.go, audits.go, config.go, datacenters.go, encryption.go, steps.go, upgrade.go, zones.go: the
+//     settings of these features.
 //   - limits.go: bounds on the measures.
 //   - plan.go: the clocks and fault injections that a seed generates; names.go: the names of the nodes.
 package spec
@@ -46,6 +47,9 @@ type Scenario struct {
 	Seed        uint64         `yaml:"seed"`   // default seed for `simctl run`
 	Stepwise    Stepwise       `yaml:"stepwise" json:",omitzero"`
 	Steps       []Step         `yaml:"steps" json:",omitempty"`
+
+	// Applications is nil if the file lacks the section; see ApplicationsOrDefaults.
+	Applications *Applications `yaml:"applications" json:",omitempty"`
 
 	// Zeros has the keys, such as network.latency, for which the file has a 0 that counts as no value. It is only for
 	// notes, and does not affect a run.

@@ -184,7 +184,7 @@ func (c *contender) acquire(ctx context.Context) (uint64, error) {
 		})
 		if op.Gone {
 			c.checkEnded()
-			c.countIfLost()
+			c.countEnd()
 		}
 		if err != nil {
 			return 0, err
@@ -244,7 +244,7 @@ func (c *contender) renew(ctx context.Context) bool {
 			c.Switch()
 		case !alive:
 			c.checkEnded()
-			c.countIfLost()
+			c.countEnd()
 			return false
 		default:
 			c.recordAlive(requested, virtualTime)
@@ -281,13 +281,13 @@ func (c *contender) checkEnded() {
 }
 
 // checkEndedWhileHealthy reports a session that ended although its agent and the service machine.Job were healthy
-// from machine.Detection before the session was last seen until now, and nobody destroyed it. It applies only with
+// from the detection time before the session was last seen until now, and nobody destroyed it. It applies only with
 // checks.bounds.
 func (c *contender) checkEndedWhileHealthy() {
 	m := c.machine
 	age := time.Since(c.confirmedAt)
 	bounds := c.Plan.Scenario.Checks.Bounds != ""
-	if bounds && m.Healthy(c.World.Now(), age+machine.Detection) && !c.lock.destroyed[c.session] {
+	if bounds && m.Healthy(c.World.Now(), age+c.Machines.Detection()) && !c.lock.destroyed[c.session] {
 		invariant.SessionHealth.Violate(c.World, "the session of %s, last seen %v ago, has ended, although %s and its "+
 			"service job are healthy: %s", c.Name, age, m.Agent, c.session)
 	}
@@ -299,15 +299,17 @@ func (c *contender) member() int {
 	return i
 }
 
-// countIfLost passes the end of the session to the meter, unless the session was destroyed, its service failed, or the
-// contender did not ask in time, as after a pause.
-func (c *contender) countIfLost() {
+// countEnd passes the end of the session to the meter. The end was due if an operator destroyed the session, its service
+// failed, or the contender did not ask in time, as after a pause.
+func (c *contender) countEnd() {
 	now := c.World.Now()
 	age := time.Since(c.confirmedAt)
 	askedInTime := age < c.validFor
-	serviceFailed := c.machine != nil && !c.machine.Healthy(now, age+machine.Detection)
+	serviceFailed := c.machine != nil && !c.machine.Healthy(now, age+c.Machines.Detection())
 	if askedInTime && !serviceFailed && !c.lock.destroyed[c.session] {
 		c.Observer.Meter.SessionEnded(now, c.member(), now-age)
+	} else {
+		c.Observer.Meter.SessionForfeited(now, c.member())
 	}
 }
 

@@ -170,6 +170,36 @@ func (s *resolver) createPreparedQueries(ctx context.Context, h host.Host) error
 
 // lookup queries an agent for the addresses of a name.
 func lookup(ctx context.Context, n host.Network, agent, name string, id uint16) ([]string, error) {
+	found, _, err := lookupWithTTL(ctx, n, agent, name, id)
+	return found, err
+}
+
+// lookupWithTTL is like lookup, and also returns the time for which a cache may keep the answer.
+func lookupWithTTL(ctx context.Context, n host.Network, agent, name string, id uint16) ([]string, time.Duration, error) {
+	reply, err := exchange(ctx, n, agent, name, id)
+	switch {
+	case err != nil:
+		return nil, 0, err
+	case reply.Rcode != dns.RcodeSuccess && reply.Rcode != dns.RcodeNameError:
+		return nil, 0, fmt.Errorf("%s", dns.RcodeToString[reply.Rcode])
+	}
+	found := []string{}
+	var ttl uint32
+	for _, rr := range slices.Concat(reply.Ns, reply.Answer) {
+		switch rr := rr.(type) {
+		case *dns.SOA: // it comes with an empty answer (RFC 2308, section 5)
+			ttl = min(rr.Hdr.Ttl, rr.Minttl)
+		case *dns.A: // all have the same TTL (RFC 2181, section 5.2)
+			ttl = rr.Hdr.Ttl
+			found = append(found, rr.A.String())
+		}
+	}
+	slices.Sort(found)
+	return found, time.Duration(ttl) * time.Second, nil
+}
+
+// exchange sends an agent the question for the addresses of a name, and returns its reply.
+func exchange(ctx context.Context, n host.Network, agent, name string, id uint16) (*dns.Msg, error) {
 	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
 	c, err := n.Dial(ctx, "udp", net.JoinHostPort(agent, fmt.Sprint(dnsPort)))
@@ -190,21 +220,7 @@ func lookup(ctx context.Context, n host.Network, agent, name string, id uint16) 
 	if err := conn.WriteMsg(m); err != nil {
 		return nil, err
 	}
-	reply, err := conn.ReadMsg()
-	switch {
-	case err != nil:
-		return nil, err
-	case reply.Rcode != dns.RcodeSuccess && reply.Rcode != dns.RcodeNameError:
-		return nil, fmt.Errorf("%s", dns.RcodeToString[reply.Rcode])
-	}
-	found := []string{}
-	for _, rr := range reply.Answer {
-		if a, ok := rr.(*dns.A); ok {
-			found = append(found, a.A.String())
-		}
-	}
-	slices.Sort(found)
-	return found, nil
+	return conn.ReadMsg()
 }
 
 // checkTimely reports an answer that omits an instance that has been up, or lists one that has been down, for longer
@@ -222,7 +238,7 @@ func (s *resolver) checkTimely(agent string, q question, r resolution) {
 			invariant.DNS.Violate(s.World,
 				"%s resolved %s to the instance on %s at %v, although the agent there stopped at %v",
 				agent, q.name, m.Agent, r.sent, m.Stopped)
-		case m.Stopped == 0 && changed > 0 && r.sent-changed > machine.Detection+dnsLag && listed != m.Up(q.service):
+		case m.Stopped == 0 && changed > 0 && r.sent-changed > s.Machines.Detection()+dnsLag && listed != m.Up(q.service):
 			invariant.DNS.Violate(s.World,
 				"%s resolved %s at %v: the instance on %s has listed=%t, but has had up=%t since %v",
 				agent, q.name, r.sent, m.Agent, listed, m.Up(q.service), changed)

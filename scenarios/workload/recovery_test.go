@@ -61,6 +61,7 @@ func newHealedRun(w *sim.World) *healedRun {
 	for _, name := range c.Plan.ServerNames() {
 		c.StartAgent(name)
 	}
+	r.services.startMachines()
 	r.services.Start()
 	r.watches.keys.all = []*keyWatcher{{watcher: r.blockingClient(), key: "x"}}
 	r.watches.prefixes.all = []*prefixWatcher{{watcher: r.blockingClient()}}

@@ -5,164 +5,149 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/consul/api"
 
-	"tribune/impl/host"
 	"tribune/scenarios/internal/meter"
-	"tribune/scenarios/machine"
 	"tribune/scenarios/workload/internal/base"
+	"tribune/sim"
 	"tribune/sim/trace"
 )
 
 const (
 	loopback         = "127.0.0.1"
 	residentInterval = time.Second // between two writes of a resident, and between two reads
-	residentTTL      = 30 * time.Second
+	// residentRetry is the pause before a resident repeats a request that failed. It is the precision with which
+	// the end of an outage is known.
+	residentRetry = 100 * time.Millisecond
 )
 
-// A resident is an application on the machine of an agent; see residents.
-type resident struct {
-	*residents
-	name   string // of the machine
-	member int    // its index in the meter
+// A residence is the machine of an agent, with the tasks of the application on it.
+type residence struct {
+	node   *sim.Node
+	member int // its index in the meter
 
-	resolves, holds, writes bool // its tasks
+	resolves, holds, writes bool
 
-	process   int           // the number of the agent's process in which it runs
-	lastWrite time.Duration // when a write last succeeded
-	session   string
-	confirmed time.Duration // when the session was last known to exist
+	current *resident // nil while the machine has no power
 }
 
-// run performs the resident's tasks, in the process of its agent.
-func (r *resident) run(ctx context.Context, n host.Network) {
-	transport := &http.Transport{DialContext: n.Dial}
+// A resident is an application, from its start until its machine loses power; see residents.
+//
+// A simulated machine runs one process, that of its agent. So the goroutines of a resident belong to the world, and
+// use only the machine's sockets. What stops or pauses the agent does not affect them.
+type resident struct {
+	*residents
+	*residence
+	crashes int // of the machine, before the resident started
+	cancel  context.CancelFunc
+
+	lastWrite time.Duration // when a write last succeeded
+	retrying  bool          // a goroutine repeats a failed write
+}
+
+// alive reports whether the resident's machine has had power since its start. What a dead resident's requests return
+// must not be measured.
+func (r *resident) alive() bool { return r.node.Crashes() == r.crashes }
+
+// active reports whether the resident's tasks continue.
+func (r *resident) active() bool { return r.alive() && !r.done() }
+
+// run performs the resident's tasks.
+func (r *resident) run(ctx context.Context) {
+	transport := &http.Transport{DialContext: r.node.Stack().Dial}
 	defer transport.CloseIdleConnections()
 	client, err := api.NewClient(&api.Config{
 		Address:    net.JoinHostPort(loopback, fmt.Sprint(base.HTTPPort)),
-		HttpClient: &http.Client{Transport: transport, Timeout: r.Timeout()},
+		HttpClient: &http.Client{Transport: transport},
 	})
-	if err != nil {
-		r.World.Recordf(trace.Op, r.name, "", "the resident cannot start: %v", err) // nor can the KV clients, which fails the run
+	if err != nil { // the KV clients cannot start either, which fails the run
+		r.World.Recordf(trace.Op, r.node.Name(), "", "the resident cannot start: %v", err)
 		return
 	}
-	phase := r.World.Stream(fmt.Sprint("resident ", r.name, " ", r.process)).Float64()
+	phase := r.World.Stream(fmt.Sprint("resident ", r.node.Name(), " ", r.crashes)).Float64()
 	var tasks sync.WaitGroup
 	start := func(interval time.Duration, task func()) {
 		tasks.Go(func() {
-			time.Sleep(time.Duration(phase * float64(interval))) // so that residents do not run in lockstep
+			base.Sleep(ctx, time.Duration(phase*float64(interval))) // so that residents do not run in lockstep
 			task()
 		})
 	}
 	if r.resolves {
-		start(r.lookupInterval, func() { r.resolve(ctx, n) })
+		start(r.lookupInterval, func() { r.resolveService(ctx) })
+	}
+	if r.resolves && r.Plan.Scenario.FailsOver() {
+		start(r.lookupInterval, func() { r.resolveQuery(ctx, client.PreparedQuery()) })
 	}
 	if r.holds {
-		start(residentTTL/3, func() { r.holdSessions(client.Session()) })
+		start(residentInterval, func() { r.holdLock(ctx, client) })
 	}
 	if r.writes {
-		start(residentInterval, func() { r.useKey(client.KV()) })
+		start(residentInterval, func() { r.useKey(ctx, client.KV()) })
 	}
 	tasks.Wait()
 }
 
 // useKey writes and reads a key at a fixed rate. It does not wait for responses, which would leave the slow periods
 // with the fewest samples (coordinated omission).
-func (r *resident) useKey(kv *api.KV) {
-	key := "resident/" + r.name
-	write := func() error {
-		_, err := kv.Put(&api.KVPair{Key: key, Value: []byte(r.World.Now().String())}, nil)
+func (r *resident) useKey(ctx context.Context, kv *api.KV) {
+	key := "resident/" + r.node.Name()
+	write := func(ctx context.Context) error {
+		pair := &api.KVPair{Key: key, Value: []byte(r.World.Now().String())}
+		_, err := kv.Put(pair, (&api.WriteOptions{}).WithContext(ctx))
 		if err == nil {
 			r.lastWrite = r.World.Now()
 		}
 		return err
 	}
-	read := func() error {
+	read := func(ctx context.Context) error {
 		mode := r.Plan.Scenario.Workload.Reads
-		_, _, err := kv.Get(key, &api.QueryOptions{AllowStale: mode == "stale", RequireConsistent: mode == "consistent"})
+		options := &api.QueryOptions{AllowStale: mode == "stale", RequireConsistent: mode == "consistent"}
+		_, _, err := kv.Get(key, options.WithContext(ctx))
 		return err
 	}
 	var requests sync.WaitGroup
-	for r.writing {
-		requests.Go(func() { r.time(meter.Request{Write: true}, write) })
-		time.Sleep(residentInterval / 2)
-		requests.Go(func() { r.time(meter.Request{}, read) })
-		time.Sleep(residentInterval / 2)
+	for r.writing && r.alive() {
+		requests.Go(func() {
+			if !r.time(ctx, meter.Request{Write: true}, write) {
+				r.retry(ctx, write)
+			}
+		})
+		base.Sleep(ctx, residentInterval/2)
+		requests.Go(func() { r.time(ctx, meter.Request{}, read) })
+		base.Sleep(ctx, residentInterval/2)
 	}
 	requests.Wait()
 }
 
-// time sends a request, and passes its outcome to the meter.
-func (r *resident) time(request meter.Request, send func() error) {
+// retry repeats a write that has just failed until some write succeeds, unless another goroutine already does so.
+// Otherwise the shortest outage would last until the next regular write.
+func (r *resident) retry(ctx context.Context, write func(context.Context) error) {
+	if r.retrying {
+		return
+	}
+	r.retrying = true
+	defer func() { r.retrying = false }()
+	for failed := r.World.Now(); r.writing && r.alive() && r.lastWrite <= failed; {
+		base.Sleep(ctx, residentRetry)
+		r.time(ctx, meter.Request{Write: true, Retry: true}, write)
+	}
+}
+
+// time sends a request, passes its outcome to the meter, and reports whether it succeeded.
+func (r *resident) time(ctx context.Context, request meter.Request, send func(context.Context) error) bool {
+	ctx, cancel := context.WithTimeout(ctx, r.Timeout())
+	defer cancel()
 	request.Member = r.member
 	request.Local = true
+	request.Crashes = r.crashes
 	request.Call = r.World.Now()
-	request.OK = send() == nil
+	request.OK = send(ctx) == nil
 	request.Return = r.World.Now()
-	r.Observer.Meter.AddRequest(request)
-}
-
-// holdSessions keeps a session that depends on the node's health and on a TTL, like that of api.Lock. It leaves the
-// last one to expire.
-func (r *resident) holdSessions(sessions *api.Session) {
-	r.session = ""
-	for !r.stopped {
-		last := r.done()
-		if err := r.keepSession(sessions); err != nil {
-			time.Sleep(2 * residentInterval)
-			continue
-		}
-		if last {
-			break
-		}
-		time.Sleep(residentTTL / 3)
+	if r.alive() {
+		r.Observer.Meter.AddRequest(request)
 	}
-	r.session = ""
-}
-
-// keepSession renews the session, and creates one if there is none.
-func (r *resident) keepSession(sessions *api.Session) error {
-	call := r.World.Now()
-	if r.session != "" {
-		renewed, _, err := sessions.Renew(r.session, nil)
-		if err != nil {
-			return err
-		}
-		if renewed == nil {
-			r.Observer.Meter.SessionEnded(r.World.Now(), r.member, r.confirmed)
-			r.session = ""
-		}
-	}
-	if r.session == "" && r.writing {
-		id, _, err := sessions.Create(&api.SessionEntry{TTL: residentTTL.String()}, nil)
-		if err != nil {
-			return err
-		}
-		r.session = id
-		r.Observer.Meter.SessionCreated(r.member)
-	}
-	r.confirmed = call
-	return nil
-}
-
-// resolve looks up the service machine.Job of the machine's group, whose instances run on the machines of their agents.
-func (r *resident) resolve(ctx context.Context, n host.Network) {
-	group := r.Machines.ByAgent[r.name].Group
-	name := machine.ServiceName(machine.Job, group) + ".service"
-	for id := uint16(0); !r.done(); id++ {
-		sent := r.World.Now()
-		found, err := lookup(ctx, n, loopback, name, id)
-		l := meter.Lookup{Member: r.member, Sent: sent, Received: r.World.Now(), Failed: err != nil}
-		for _, m := range r.Machines.Groups[group] {
-			member, _ := r.Observer.Meter.Index(m.Agent)
-			instance := meter.Instance{Member: member, Works: m.JobUp, Named: slices.Contains(found, m.Address)}
-			l.Instances = append(l.Instances, instance)
-		}
-		r.Observer.Meter.AddLookup(l)
-		time.Sleep(r.lookupInterval - (l.Received - sent))
-	}
+	return request.OK
 }

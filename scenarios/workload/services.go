@@ -40,6 +40,7 @@ func newServices(env *base.Env) Workload {
 	s := &services{Env: env, records: map[string]*record{}, lastListed: map[string]uint64{},
 		dns: &resolver{Env: env, last: map[string]resolution{}}}
 	s.Notify = s.Machines.Restarted
+	s.Services = s.Machines
 	for i, name := range s.Plan.AgentNames() {
 		s.records[name] = newRecord()
 		s.Machines.Add(i)
@@ -58,9 +59,13 @@ func describeServices(s spec.Scenario) string {
 	}
 	text := fmt.Sprintf("Client agents (%d) have services that go down and up again: one with an HTTP check, "+
 		"one with a script.", n)
+	if s.IsSite() {
+		text = fmt.Sprintf("Client agents (%d) have two services, which they check every %v: one by HTTP, one with a script.",
+			n, s.ApplicationsOrDefaults().CheckInterval)
+	}
 	if s.Checks.Bounds != "" {
 		text += fmt.Sprintf("\nThe catalog must show a dead service within %v, and a dead agent within %v.",
-			machine.Detection, machine.SuspicionBound(s.Topology.Servers+n))
+			machine.DetectionIn(s), machine.SuspicionBound(s.Topology.Servers+n))
 	}
 	return text
 }
@@ -69,8 +74,8 @@ func describeServices(s spec.Scenario) string {
 // virtual time would stand still for so long that the run would seem to hang.
 const groupPause = 20 * time.Millisecond
 
-// Start implements Workload.
-func (s *services) Start() []*sim.Node {
+// startMachines starts the client agents and their services.
+func (s *services) startMachines() {
 	for i, group := range s.Machines.Groups {
 		if i > 0 {
 			time.Sleep(groupPause)
@@ -79,6 +84,10 @@ func (s *services) Start() []*sim.Node {
 			s.Machines.Start(m)
 		}
 	}
+}
+
+// Start implements Workload.
+func (s *services) Start() []*sim.Node {
 	if len(s.Machines.ByAgent) > 0 {
 		s.dns.node.Start(s.dns.resolve)
 		s.Every(cluster.CheckInterval, s.checkGroup)
@@ -191,7 +200,7 @@ func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
 }
 
 // checkTimely reports a health check of machine.Web or machine.Job that still disagrees with its service more than
-// machine.Detection after the service went up or down. It also reports a dead agent whose serfHealth passes for longer
+// the detection time after the service went up or down. It also reports a dead agent whose serfHealth passes for longer
 // than gossip's detection time.
 func (s *services) checkTimely(m *machine.Machine, c api.HealthCheck, now time.Duration) {
 	passing := c.Status == api.HealthPassing
@@ -206,10 +215,10 @@ func (s *services) checkTimely(m *machine.Machine, c api.HealthCheck, now time.D
 	if c.ServiceID != machine.Web && c.ServiceID != machine.Job || m.Stopped > 0 {
 		return
 	}
-	if since := m.Changed[c.ServiceID]; since > 0 && now-since > machine.Detection && passing != m.Up(c.ServiceID) {
+	if since := m.Changed[c.ServiceID]; since > 0 && now-since > s.Machines.Detection() && passing != m.Up(c.ServiceID) {
 		invariant.DetectionOfDeadService.Violate(s.World,
 			"%s of %s has up=%t since %v, but is %s at %v, more than %v later",
-			c.ServiceID, m.Agent, m.Up(c.ServiceID), since, c.Status, now, machine.Detection)
+			c.ServiceID, m.Agent, m.Up(c.ServiceID), since, c.Status, now, s.Machines.Detection())
 	}
 }
 

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"slices"
 	"time"
 
 	"tribune/impl/api"
@@ -32,8 +33,9 @@ func (l *lock) checkSessions() {
 	stale := api.QueryOptions{AllowStale: true}
 	for _, name := range l.Plan.AgentNames() {
 		resp, err := cluster.Query(l.Cluster, (*server.Server).SessionRead, api.SessionRequest{Node: name, QueryOptions: stale})
-		if err == nil && len(resp.Items) > 0 {
-			l.checkSessionEnd(l.Machines.ByAgent[name], resp.Items[0].ID, now)
+		ofContender := func(s api.Session) bool { return s.Name != residentSession } // that one does not depend on job
+		if i := slices.IndexFunc(resp.Items, ofContender); err == nil && i >= 0 {
+			l.checkSessionEnd(l.Machines.ByAgent[name], resp.Items[i].ID, now)
 		}
 	}
 	resp, err := cluster.Query(l.Cluster, (*server.Server).KVGet, api.KVRequest{Key: lockKey, QueryOptions: stale})
@@ -51,10 +53,10 @@ func (l *lock) checkSessionEnd(m *machine.Machine, id string, now time.Duration)
 	case m.Stopped > 0 && now-m.Stopped > detectionLimit:
 		invariant.EndOfSession.Violate(l.World, "%s died at %v, and more than %v later it has the session %s", m.Agent,
 			m.Stopped, detectionLimit, id)
-	case m.Stopped == 0 && !m.JobUp && downSince > 0 && now-downSince > machine.Detection:
+	case m.Stopped == 0 && !m.JobUp && downSince > 0 && now-downSince > l.Machines.Detection():
 		invariant.EndOfSession.Violate(l.World,
 			"the service job on %s has been down since %v, and more than %v later the session %s still exists",
-			m.Agent, downSince, machine.Detection, id)
+			m.Agent, downSince, l.Machines.Detection(), id)
 	}
 }
 
@@ -72,7 +74,7 @@ func (l *lock) checkHandover(held bool, now time.Duration) {
 		l.freeSince = now
 	case now-l.freeSince > w.LockDelay.Duration+handoverLimit:
 		for i, name := range l.Plan.AgentNames() {
-			if i < w.Groups[spec.Contenders] && l.Machines.ByAgent[name].Healthy(now, machine.Detection+handoverLimit) {
+			if i < w.Groups[spec.Contenders] && l.Machines.ByAgent[name].Healthy(now, l.Machines.Detection()+handoverLimit) {
 				invariant.LockHandover.Violate(l.World,
 					"the lock has been free since %v, although the contender on %s could acquire it", l.freeSince, name)
 				l.freeSince = now

@@ -98,10 +98,10 @@ func (h *healthWatcher) mismatch(now, maxLag time.Duration) string {
 // extra client timeout, since the first server that it tries may be unresponsive.
 func (w *healthWatchers) checkTimely(now time.Duration) {
 	for _, h := range w.all {
-		if !h.hasResponse && now-h.started <= w.QueryTimeout(healthWait)+machine.Detection {
+		if !h.hasResponse && now-h.started <= w.QueryTimeout(healthWait)+w.Machines.Detection() {
 			continue
 		}
-		if reason := h.mismatch(now, machine.Detection+watchSlack); reason != "" {
+		if reason := h.mismatch(now, w.Machines.Detection()+watchSlack); reason != "" {
 			invariant.WatchOfChecks.Violate(w.World, "%s", reason)
 		}
 	}

@@ -27,7 +27,8 @@
 //   - fuzzers.go: random requests; fuzzers_check.go checks the responses against package apimodel.
 //   - upgrade.go: requests that need the newest features, in scenarios with an earlier release.
 //   - agent_fuzzers.go: random requests to the own API and the DNS server of client agents (internal/local).
-//   - residents.go, resident.go: applications on the agents' machines, for the measures.
+//   - residents.go: applications on the agents' machines, for the measures. Each is a resident.go, with a lock
+//     (resident_lock.go) and lookups (resident_dns.go).
 //   - sentinels.go: stale reads and local requests while the servers are away.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
@@ -36,6 +37,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"tribune/scenarios/workload/internal/audit"
 	"tribune/scenarios/workload/internal/base"
@@ -176,8 +178,15 @@ func find[W Workload](s *Set) W {
 	return s.workloads[slices.IndexFunc(s.workloads, func(w Workload) bool { _, ok := w.(W); return ok })].(W)
 }
 
-// Start starts the clients of all workloads.
+// Start starts the client agents, and the clients of all workloads. In a site the clients wait until all agents have
+// started: their checks excuse an agent that is down only after a fault.
 func (s *Set) Start() {
+	find[*services](s).startMachines()
+	s.At(s.Plan.Scenario.StartWindow(), s.startClients)
+	s.env.Observer.Start()
+}
+
+func (s *Set) startClients() {
 	for _, w := range s.workloads {
 		s.writers = append(s.writers, w.Start()...)
 	}
@@ -195,6 +204,9 @@ func (s *Set) Audited() <-chan struct{} { return find[*audit.Runner](s).Done() }
 // Calm marks the end of the fault phase: the simulated services stop going down and up. If sessions depend on health
 // checks, it also brings up the service that they depend on.
 func (s *Set) Calm() {
+	if early := s.Plan.Scenario.StartWindow() - s.World.Now(); early > 0 {
+		time.Sleep(early) // a branch has ended the fault phase before the clients have started
+	}
 	s.env.Observer.Heal()
 	s.env.Machines.Calm = true
 	if s.Plan.Scenario.Workload.Sessions == spec.SessionsHealth {

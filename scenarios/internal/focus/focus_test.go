@@ -95,7 +95,8 @@ func TestEverythingIsInAFocus(t *testing.T) {
 		".Checks.Transactions", ".Checks.Locks", ".Checks.Invariants", ".Checks.Recovery", ".Checks.Exclusive", ".Limits",
 	}
 	// These describe an operator's site, in place of the groups, latencies and settings that a focus chooses.
-	exempt = append(exempt, ".Topology.Zones", ".Network.RTT", ".Network.Lossless", ".Config")
+	exempt = append(exempt, ".Topology.Zones", ".Network.RTT", ".Network.Lossless", ".Config", ".Applications")
+	exempt = append(exempt, "fault service-down") // outside a site, services fail at random
 	for name, ok := range used {
 		if !ok && !slices.ContainsFunc(exempt, func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
 			t.Errorf("no focus uses %s; add it to one, so that a few storms reach it", name)

@@ -1,60 +1,62 @@
 package meter
 
 import (
+	"maps"
 	"slices"
 	"time"
 
 	"tribune/scenarios/measure"
 )
 
-// A Lookup is a DNS query for a service, which a client sent to the agent on its own machine. The lookups of one
-// member are for the same service, and do not overlap.
+// A Lookup is a DNS query for a service, which an application sent to the agent on its own machine. The lookups of one
+// member are for the same service, list the same instances, and do not overlap.
 type Lookup struct {
 	Member         int
 	Sent, Received time.Duration
-	Failed         bool       // with an error or a timeout
-	Instances      []Instance // all of the service, whatever their state
+	Next           time.Duration // when the next lookup will be sent
+	Failed         bool          // with an error or a timeout
+	TTL            time.Duration // for which a cache may keep the answer
+	Instances      []Instance    // all of the service, whatever their state
 }
 
 // An Instance is an instance of a service, at the time of a Lookup.
 type Instance struct {
-	Member int
-	Works  bool // the service would pass its check
+	Usable bool // the service runs, and the application can reach its machine
 	Named  bool // the answer has it
+	Remote bool // it is in another datacenter
 }
 
 // resolver follows the answers on one member.
 type resolver struct {
-	member   int
-	mistakes []mistake // of the last answer
+	caches   caches
+	mistakes []mistake // of the answers that are in use
 }
 
 // A mistake is a way in which consecutive answers are wrong.
 type mistake struct {
-	measure  measure.Name // DNSDead or DNSMissing
-	instance int          // Nobody if the lookups failed
+	measure  measure.Name // DNSDead, DNSMissing or Failover
+	instance int          // its index in Lookup.Instances; Nobody if it concerns the whole answer
 	since    time.Duration
 }
 
 func (a mistake) same(b mistake) bool { return a.measure == b.measure && a.instance == b.instance }
 
-// AddLookup compares an answer with the truth. The start of the cluster does not count: a member's lookups are ignored
-// until one is right or a fault is injected.
+// AddLookup compares the answers that are in use after a lookup with the truth. The start of the cluster does not count:
+// a member's lookups are ignored until one is right or a fault is injected.
 func (m *Meter) AddLookup(l Lookup) {
-	if !m.truth.states[l.Member].up() {
+	r := m.resolvers[l.Member]
+	starting := r == nil
+	if starting {
+		r = &resolver{}
+	}
+	r.caches.add(l)
+	mistakes := r.mistakesAt(l)
+	if starting && len(mistakes) > 0 && m.firstFault == never {
 		return
 	}
-	mistakes := m.mistakesOf(l)
-	r := m.resolverOn(l.Member)
-	if r == nil {
-		if len(mistakes) > 0 && m.firstFault == never {
-			return
-		}
-		r = &resolver{member: l.Member}
-		m.resolvers = append(m.resolvers, r)
-		m.keepWorstIn(m.members[l.Member].Zone, measure.Value{Name: measure.DNSDead})
-		m.keepWorstIn(m.members[l.Member].Zone, measure.Value{Name: measure.DNSMissing})
-	}
+	m.resolvers[l.Member] = r
+	m.tallyLookup(l, r, len(mistakes) == 0)
+
 	for _, earlier := range r.mistakes {
 		switch i := slices.IndexFunc(mistakes, earlier.same); {
 		case i >= 0:
@@ -68,30 +70,50 @@ func (m *Meter) AddLookup(l Lookup) {
 	r.mistakes = mistakes
 }
 
-func (m *Meter) mistakesOf(l Lookup) []mistake {
+func (r *resolver) mistakesAt(l Lookup) []mistake {
 	var all []mistake
 	if l.Failed {
 		all = append(all, mistake{measure.DNSMissing, Nobody, l.Sent})
 	}
-	for _, instance := range l.Instances {
-		healthy := instance.Works && m.truth.reaches(l.Member, instance.Member)
+	for i, instance := range l.Instances {
+		names := func(named []bool) bool { return named[i] }
+		omits := func(named []bool) bool { return !named[i] }
 		switch {
-		case instance.Named && !healthy:
-			all = append(all, mistake{measure.DNSDead, instance.Member, l.Received})
-		case !instance.Named && healthy:
-			all = append(all, mistake{measure.DNSMissing, instance.Member, l.Sent})
+		case !instance.Usable && r.caches.some(names):
+			all = append(all, mistake{measure.DNSDead, i, l.Received})
+		case instance.Usable && r.caches.some(omits):
+			all = append(all, mistake{measure.DNSMissing, i, l.Sent})
 		}
 	}
 	return all
 }
 
-func (m *Meter) resolverOn(member int) *resolver {
-	for _, r := range m.resolvers {
-		if r.member == member {
-			return r
-		}
+// tallyLookup adds a lookup to dns_failed and to the plot. It stands for the time until the next one: counting lookups
+// would underrate those that wait for their timeout.
+func (m *Meter) tallyLookup(l Lookup, r *resolver, right bool) {
+	on := m.members[l.Member]
+	m.keepWorstIn(on.Zone, measure.Value{Name: measure.DNSDead})
+	m.keepWorstIn(on.Zone, measure.Value{Name: measure.DNSMissing})
+	for at := l.Sent; at < l.Next; at += shareInterval {
+		m.answerShares.add(on.Zone, at, right)
 	}
-	return nil
+	if m.healed != never && l.Sent >= m.healed {
+		return
+	}
+	f := m.failedLookups[on.Zone]
+	weight := (l.Next - l.Sent).Seconds()
+	f.all += weight
+	if l.Failed {
+		f.matching += weight * r.caches.expiredShare(l.Sent)
+		f.locate(on.Name, l.Sent)
+	}
+	m.failedLookups[on.Zone] = f
+}
+
+func (m *Meter) measureFailedLookups() {
+	for _, zone := range slices.Sorted(maps.Keys(m.failedLookups)) {
+		m.keepWorstIn(zone, m.failedLookups[zone].value(measure.DNSFailed))
+	}
 }
 
 // dnsPrecision hides the jitter of lookups, which a comparison of runs would take for a difference.
@@ -103,18 +125,20 @@ func (m *Meter) endMistake(now time.Duration, member int, wrong mistake, e endin
 	m.keepWorstIn(on.Zone, period(wrong.measure, on.Name, wrong.since, wrong.since+length, e))
 }
 
-// abandonLookups ends the mistakes on a member whose client no longer asks.
-func (m *Meter) abandonLookups(now time.Duration, member int) {
-	r := m.resolverOn(member)
-	if r == nil {
-		return
+// StopLookups records that the application on a member's machine no longer asks. Its caches are gone with it.
+func (m *Meter) StopLookups(now time.Duration, member int) {
+	for _, r := range []*resolver{m.resolvers[member], m.failovers[member]} {
+		if r == nil {
+			continue
+		}
+		for _, wrong := range r.mistakes {
+			m.endMistake(now, member, wrong, unfinished)
+		}
+		*r = resolver{}
 	}
-	for _, wrong := range r.mistakes {
-		m.endMistake(now, member, wrong, unfinished)
-	}
-	r.mistakes = nil
 }
 
 func (m *Meter) dnsIsRight() bool {
-	return !slices.ContainsFunc(m.resolvers, func(r *resolver) bool { return len(r.mistakes) > 0 })
+	isWrong := func(r *resolver) bool { return r != nil && len(r.mistakes) > 0 }
+	return !slices.ContainsFunc(m.resolvers, isWrong) && !slices.ContainsFunc(m.failovers, isWrong)
 }

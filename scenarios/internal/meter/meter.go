@@ -3,7 +3,8 @@
 //
 //   - meter.go: the meter and its results; truth.go: which members run, and which reach each other.
 //   - gossip.go, catalog.go, readmission.go, coordinates.go, events.go, traffic.go: the measures of agents.
-//   - requests.go, sessions.go, dns.go: the measures of clients.
+//   - requests.go, outages.go, sessions.go, dns.go, failover.go: the measures of clients.
+//   - caches.go: the answers that DNS caches hold; shares.go: shares of cases, in all and over time.
 package meter
 
 import (
@@ -30,18 +31,26 @@ type Meter struct {
 	zones   []string
 	values  map[key]measure.Value
 
-	firstFault time.Duration
-	healed     time.Duration
+	firstFault  time.Duration
+	healed      time.Duration
+	firstStarts []time.Duration // by member
 
 	truth       truth
 	gossip      gossip
 	catalog     []catalogEntry // by member
 	detections  []time.Duration
 	undetected  int
-	resolvers   []*resolver
 	events      events
-	requests    []Request
 	coordinates []measure.Point
+
+	requests       []Request
+	remoteRequests map[int][]Request // by datacenter
+	holders        []holder          // by member
+	lockShares     shares
+	resolvers      []*resolver         // by member; nil until its lookups count
+	failovers      []*resolver         // likewise, for the prepared query
+	failedLookups  map[string]failures // by zone
+	answerShares   shares
 }
 
 // key identifies a value.
@@ -53,16 +62,25 @@ type key struct {
 // New returns a meter for members that have not started yet, on a network without cuts.
 func New(members []Member, zones []string) *Meter {
 	m := &Meter{
-		members:    members,
-		index:      map[string]int{},
-		zones:      zones,
-		values:     map[key]measure.Value{},
-		firstFault: never,
-		healed:     never,
-		truth:      newTruth(len(members)),
-		gossip:     newGossip(len(members)),
-		catalog:    slices.Repeat([]catalogEntry{{undetectedSince: never, shutOutSince: never}}, len(members)),
-		events:     events{byID: map[string]*event{}},
+		members:     members,
+		index:       map[string]int{},
+		zones:       zones,
+		values:      map[key]measure.Value{},
+		firstFault:  never,
+		healed:      never,
+		firstStarts: slices.Repeat([]time.Duration{never}, len(members)),
+		truth:       newTruth(len(members)),
+		gossip:      newGossip(len(members)),
+		catalog:     slices.Repeat([]catalogEntry{{undetectedSince: never, shutOutSince: never}}, len(members)),
+		events:      events{byID: map[string]*event{}},
+
+		remoteRequests: map[int][]Request{},
+		holders:        make([]holder, len(members)),
+		lockShares:     shares{},
+		resolvers:      make([]*resolver, len(members)),
+		failovers:      make([]*resolver, len(members)),
+		failedLookups:  map[string]failures{},
+		answerShares:   shares{},
 	}
 	for i, member := range members {
 		m.index[member.Name] = i
@@ -90,11 +108,13 @@ func (m *Meter) Advance(now time.Duration) {
 	m.compareViews(now)
 	m.followDetections(now)
 	m.followReadmissions(now)
+	m.sampleLocks(now)
 }
 
-// Settled reports whether the fault phase has ended, and gossip, the catalog and DNS agree with the truth.
+// Settled reports whether the fault phase has ended, gossip, the catalog and DNS agree with the truth, and the
+// applications have their locks.
 func (m *Meter) Settled() bool {
-	return m.healed != never && m.gossip.unanimous && m.catalogIsRight() && m.dnsIsRight()
+	return m.healed != never && m.gossip.unanimous && m.catalogIsRight() && m.dnsIsRight() && m.locksAreHeld()
 }
 
 // Finish ends the measurement, after Heal. What has not happened by now counts with its time so far, as a lower bound.
@@ -104,10 +124,13 @@ func (m *Meter) Finish(now time.Duration) measure.Results {
 	for i := range m.members {
 		m.endDetection(now, i, unfinished)
 		m.endReadmission(now, i, unfinished)
-		m.abandonLookups(now, i)
+		m.StopLookups(now, i)
+		m.StopHolder(now, i)
 	}
 	m.measureEvents(now)
 	m.measureRequests()
+	m.measureRemoteRequests()
+	m.measureFailedLookups()
 
 	results := measure.Results{Zones: m.zones}
 	for _, d := range measure.Table() {
@@ -117,7 +140,12 @@ func (m *Meter) Finish(now time.Duration) measure.Results {
 			}
 		}
 	}
-	series := append(m.requestSeries(), m.agreementSeries(), m.coordinateSeries())
+	series := slices.Concat(
+		m.requestSeries(),
+		m.answerShares.series(measure.DNSPlot, m.zones),
+		m.lockShares.series(measure.SessionPlot, m.zones),
+		[]measure.Series{m.agreementSeries(), m.coordinateSeries()},
+	)
 	results.Series = slices.DeleteFunc(series, func(s measure.Series) bool { return len(s.Points) == 0 })
 	return results
 }
@@ -145,11 +173,19 @@ func (m *Meter) keepWorst(v measure.Value) {
 	}
 }
 
-// keepWorstIn is keepWorst for both the whole site and a zone.
+// keepWorstIn is keepWorst for both the whole site and a zone. So the site has the value of its worst zone.
 func (m *Meter) keepWorstIn(zone string, v measure.Value) {
 	m.keepWorst(v)
 	v.Zone = zone
 	m.keepWorst(v)
+}
+
+// countIn is count for both the whole site and the member's zone.
+func (m *Meter) countIn(name measure.Name, now time.Duration, member int) {
+	m.count(key{name: name}, now, member)
+	if zone := m.members[member].Zone; zone != "" {
+		m.count(key{name, zone}, now, member)
+	}
 }
 
 // count adds a case to a measure, and keeps the place of the first one.

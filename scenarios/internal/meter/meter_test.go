@@ -29,6 +29,7 @@ const (
 type site struct {
 	*meter.Meter
 	now time.Duration
+	ttl time.Duration // of DNS answers
 }
 
 // newSite returns a site at 10 s, whose members have known each other since 1 s.
@@ -76,12 +77,54 @@ func (s *site) write(member int, from, to time.Duration, ok bool) {
 	}
 }
 
-// resolve looks up on a2, each second until the given time, a service whose only instance is on a1.
-func (s *site) resolve(until time.Duration, instance meter.Instance, failed bool) {
-	instance.Member = a1
+// repeat passes a lookup on a2 to add, each second until the given time.
+func (s *site) repeat(until time.Duration, add func(meter.Lookup), l meter.Lookup) {
+	l.Member = a2
 	for s.now < until {
-		s.AddLookup(meter.Lookup{Member: a2, Sent: s.now, Received: s.now, Failed: failed, Instances: []meter.Instance{instance}})
-		s.until(s.now + sec)
+		l.Sent = s.now
+		l.Received = s.now
+		l.Next = s.now + sec
+		add(l)
+		s.until(l.Next)
+	}
+}
+
+// resolve repeats an answer for a service with one instance.
+func (s *site) resolve(until time.Duration, instance meter.Instance) {
+	s.repeat(until, s.AddLookup, meter.Lookup{TTL: s.ttl, Instances: []meter.Instance{instance}})
+}
+
+// failToResolve repeats a failed lookup of a service with one usable instance.
+func (s *site) failToResolve(until time.Duration) {
+	s.repeat(until, s.AddLookup, meter.Lookup{Failed: true, Instances: []meter.Instance{omitted}})
+}
+
+// query repeats an answer of a prepared query, for a service with a local and a remote instance.
+func (s *site) query(until time.Duration, local, remote meter.Instance) {
+	remote.Remote = true
+	s.repeat(until, s.AddFailoverLookup, meter.Lookup{TTL: s.ttl, Instances: []meter.Instance{local, remote}})
+}
+
+// The states of an instance in an answer.
+var (
+	right   = meter.Instance{Usable: true, Named: true}
+	omitted = meter.Instance{Usable: true}
+	dead    = meter.Instance{Named: true}
+	gone    = meter.Instance{}
+)
+
+// hold starts a holder that has its lock at once, with a session that the leader has.
+func (s *site) hold(member int, session string) {
+	s.StartHolder(s.now, member)
+	s.OpenSession(s.now, member, session)
+	s.AcquireLock(s.now, member)
+	s.leaderHas(session)
+}
+
+// leaderHas shows the meter the only sessions that exist.
+func (s *site) leaderHas(sessions ...string) {
+	if err := s.SetSessions(s.now, func(id string) (bool, error) { return slices.Contains(sessions, id), nil }); err != nil {
+		panic(err)
 	}
 }
 
@@ -93,7 +136,6 @@ func (s *site) finish() measure.Results {
 }
 
 func TestKnownValues(t *testing.T) {
-	right := meter.Instance{Works: true, Named: true}
 	tests := []struct {
 		name   string
 		script func(*site)
@@ -106,7 +148,8 @@ func TestKnownValues(t *testing.T) {
 			want:   []measure.Value{{Name: measure.GossipConvergence, Amount: 1, Node: "a2"}, {Name: measure.FalseFailures}},
 			absent: []measure.Name{
 				measure.WriteOutage, measure.WriteLatency, measure.ReadLatency, measure.CoordinateError, measure.Detection,
-				measure.SessionsLost, measure.DNSDead, measure.DNSMissing, measure.EventSpread, measure.EventsMissed,
+				measure.RequestsFailed, measure.RemoteOutage, measure.SessionsEnded, measure.LockOutage, measure.DNSFailed,
+				measure.Failover, measure.SessionsLost, measure.DNSDead, measure.DNSMissing, measure.EventSpread, measure.EventsMissed,
 			},
 		},
 		{
@@ -175,6 +218,7 @@ func TestKnownValues(t *testing.T) {
 				{Name: measure.FalseFailures, Amount: 2, At: 21 * sec, Node: "a2"},
 				{Name: measure.SessionsLost, Amount: 1, At: 45 * sec, Node: "a2"},
 				{Name: measure.SessionsLost, Zone: "east"},
+				{Name: measure.SessionsEnded, Amount: 2, At: 45 * sec, Node: "a1"},
 				{Name: measure.SessionsLost, Zone: "west", Amount: 1, At: 45 * sec, Node: "a2"},
 			},
 		},
@@ -190,7 +234,7 @@ func TestKnownValues(t *testing.T) {
 				s.write(a2, 44*sec, 95*sec, true)
 			},
 			want: []measure.Value{
-				{Name: measure.WriteOutage, Amount: 4.01, At: 40 * sec, Node: "a1"},
+				{Name: measure.WriteOutage, Amount: 54.01, AtLeast: true, At: 40 * sec, Node: "a1"},
 				{Name: measure.WriteOutage, Zone: "east", Amount: 54.01, AtLeast: true, At: 40 * sec, Node: "a1"},
 				{Name: measure.WriteOutage, Zone: "west", Amount: 4.01, At: 40 * sec, Node: "a2"},
 				{Name: measure.WriteLatency, Zone: "east", Amount: 0.01, Detail: 0.01, AtLeast: true, At: 31 * sec, Node: "a1"},
@@ -217,33 +261,156 @@ func TestKnownValues(t *testing.T) {
 			absent: []measure.Name{measure.WriteOutage, measure.WriteLatency},
 		},
 		{
+			name: "one application of a zone waits, and the other does not",
+			script: func(s *site) {
+				s.write(s1, 0, 90*sec, true)
+				s.write(a1, 9*sec, 40*sec, true)
+				s.write(a1, 40*sec, 60*sec, false)
+				s.AddRequest(meter.Request{Member: a1, Local: true, Write: true, Retry: true, OK: true, Call: 59100 * ms, Return: 59200 * ms})
+				s.write(a1, 60*sec, 81*sec, true)
+				s.write(a2, 0, 90*sec, true)
+			},
+			want: []measure.Value{
+				{Name: measure.WriteOutage, Amount: 19.2, At: 40 * sec, Node: "a1"},
+				{Name: measure.WriteOutage, Zone: "east", Amount: 19.2, At: 40 * sec, Node: "a1"},
+				{Name: measure.WriteOutage, Zone: "west", Amount: 0.01, At: sec, Node: "a2"},
+				{Name: measure.RequestsFailed, Amount: 0.125, At: 40 * sec, Node: "a1"}, // 20 of 89 + 71
+				{Name: measure.RequestsFailed, Zone: "west"},
+			},
+		},
+		{
+			name: "an outage ends with the application's machine",
+			script: func(s *site) {
+				s.FirstFault(20 * sec)
+				s.write(a1, 10*sec, 20*sec, true)
+				s.write(a1, 20*sec, 23*sec, false)
+				s.AddRequest(meter.Request{Member: a1, Local: true, Crashes: 1, Write: true, OK: true, Call: 60 * sec, Return: 61 * sec})
+			},
+			want: []measure.Value{{Name: measure.WriteOutage, Amount: 2.01, AtLeast: true, At: 20 * sec, Node: "a1"}},
+		},
+		{
+			name: "KV clients have an outage only if none succeeds",
+			script: func(s *site) {
+				for at := 10 * sec; at < 95*sec; at += sec {
+					s.AddRequest(meter.Request{Member: s1, Write: true, OK: at < 20*sec || at >= 50*sec, Call: at, Return: at + ms})
+					s.AddRequest(meter.Request{Member: s2, Write: true, OK: at < 20*sec || at >= 25*sec, Call: at, Return: at + ms})
+				}
+			},
+			want: []measure.Value{{Name: measure.WriteOutage, Amount: 5.001, At: 20 * sec, Node: "s1"}},
+		},
+		{
+			name: "one of two other datacenters is down",
+			script: func(s *site) {
+				for at := 10 * sec; at < 95*sec; at += sec {
+					s.AddRemoteRequest(1, meter.Request{Member: s1, OK: true, Call: at, Return: at + 80*ms})
+					s.AddRemoteRequest(2, meter.Request{Member: s2, OK: at < 20*sec || at >= 40*sec, Call: at, Return: at + 80*ms})
+				}
+			},
+			want: []measure.Value{{Name: measure.RemoteOutage, Amount: 20.08, At: 20 * sec, Node: "s2"}},
+		},
+		{
+			name: "a holder learns late that its session has ended",
+			script: func(s *site) {
+				s.hold(a1, "first")
+				s.isolate(a1)
+				s.until(17 * sec)
+				s.leaderHas()
+				s.until(30 * sec)
+				s.LoseSession(s.now, a1)
+				s.OpenSession(s.now, a1, "second")
+				s.leaderHas() // a new leader, which is behind
+				s.until(32 * sec)
+				s.AcquireLock(s.now, a1)
+			},
+			want: []measure.Value{
+				{Name: measure.SessionsEnded, Zone: "east", Amount: 1, At: 17 * sec, Node: "a1"},
+				{Name: measure.SessionsLost},
+				{Name: measure.LockOutage, Amount: 15, At: 17 * sec, Node: "a1"},
+			},
+		},
+		{
+			name: "a holder dies with its machine, and its successor waits for the lock",
+			script: func(s *site) {
+				s.hold(a1, "first")
+				s.StopHolder(s.now, a1)
+				s.until(17 * sec)
+				s.leaderHas()
+				s.until(30 * sec)
+				s.StartHolder(s.now, a1)
+				s.OpenSession(s.now, a1, "second")
+				s.AcquireLock(32*sec, a1)
+			},
+			want: []measure.Value{{Name: measure.SessionsEnded}, {Name: measure.LockOutage, Amount: 2, At: 30 * sec, Node: "a1"}},
+		},
+		{
 			name: "DNS names an unreachable instance, then fails and omits it",
 			script: func(s *site) {
-				s.resolve(30*sec, meter.Instance{Works: true}, true) // the cluster starts
-				s.resolve(40*sec, right, false)
-				s.isolate(a1)
-				s.resolve(47*sec, right, false)
-				s.resolve(60*sec, meter.Instance{Works: true}, false)
-				s.isolate()
-				s.resolve(62*sec, meter.Instance{Works: true}, true)
-				s.resolve(65*sec, meter.Instance{Works: true}, false)
-				s.resolve(70*sec, right, false)
+				s.failToResolve(30 * sec) // the cluster starts
+				s.resolve(40*sec, right)
+				s.resolve(47*sec, dead)
+				s.resolve(60*sec, gone)
+				s.failToResolve(62 * sec)
+				s.resolve(65*sec, omitted)
+				s.resolve(70*sec, right)
 			},
 			want: []measure.Value{
 				{Name: measure.DNSDead, Amount: 7, At: 40 * sec, Node: "a2"},
 				{Name: measure.DNSMissing, Zone: "west", Amount: 5, At: 60 * sec, Node: "a2"},
+				{Name: measure.DNSFailed, Zone: "west", Amount: 0.05, At: 60 * sec, Node: "a2"},
 			},
 		},
 		{
 			name: "DNS names a dead service to the end",
 			script: func(s *site) {
-				s.resolve(80*sec, right, false)
-				s.resolve(85*sec, meter.Instance{Named: true}, false)
+				s.resolve(80*sec, right)
+				s.resolve(85*sec, dead)
 			},
 			want: []measure.Value{
 				{Name: measure.DNSDead, Amount: 20, AtLeast: true, At: 80 * sec, Node: "a2"},
 				{Name: measure.DNSMissing},
 			},
+		},
+		{
+			name: "caches prolong wrong answers, and hide failures",
+			script: func(s *site) {
+				s.ttl = 10 * sec
+				s.resolve(15*sec, omitted) // the cluster starts
+				s.resolve(20*sec, right)
+				s.resolve(23*sec, dead)
+				s.resolve(40*sec, gone)
+				s.resolve(42*sec, omitted)
+				s.resolve(60*sec, right)
+				s.failToResolve(62 * sec)
+				s.resolve(75*sec, right)
+			},
+			want: []measure.Value{
+				{Name: measure.DNSDead, Amount: 12, At: 20 * sec, Node: "a2"},
+				{Name: measure.DNSMissing, Amount: 11, At: 40 * sec, Node: "a2"},
+				{Name: measure.DNSFailed, Amount: 0.005, At: 60 * sec, Node: "a2"}, // 0.1 + 0.2 of 60
+			},
+		},
+		{
+			name: "a query fails over",
+			script: func(s *site) {
+				s.query(20*sec, right, omitted)
+				s.query(24*sec, dead, omitted)
+				s.query(26*sec, gone, omitted)
+				s.query(30*sec, gone, right)
+			},
+			want: []measure.Value{{Name: measure.Failover, Zone: "west", Amount: 6, At: 20 * sec, Node: "a2"}},
+		},
+		{
+			name: "a local instance returns before the query fails over",
+			script: func(s *site) {
+				s.query(13*sec, dead, omitted)
+				s.query(20*sec, right, omitted)
+			},
+			want: []measure.Value{{Name: measure.Failover, Amount: 3, AtLeast: true, At: 10 * sec, Node: "a2"}},
+		},
+		{
+			name:   "a query has no need to fail over",
+			script: func(s *site) { s.query(20*sec, omitted, omitted) },
+			absent: []measure.Name{measure.Failover},
 		},
 		{
 			name: "an event reaches all that live",
@@ -307,5 +474,22 @@ func TestKnownValues(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestPlotsOfDNSAndSessions(t *testing.T) {
+	s := newSite()
+	s.hold(a2, "first")
+	s.resolve(11*sec, right)
+	s.leaderHas()
+	s.resolve(12*sec, dead)
+	s.StopHolder(s.now, a2)
+	points := []measure.Point{{At: 11 * sec, Amount: 1}, {At: 12 * sec, Amount: 0}}
+	all := s.finish().Series
+	for _, plot := range []measure.PlotName{measure.DNSPlot, measure.SessionPlot} {
+		got := slices.DeleteFunc(slices.Clone(all), func(s measure.Series) bool { return s.Plot != plot })
+		if len(got) != 1 || got[0].Label != "west" || !slices.Equal(got[0].Points, points) {
+			t.Errorf("the series of %s = %v, want %v for west", plot, got, points)
+		}
 	}
 }

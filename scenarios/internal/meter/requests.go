@@ -8,14 +8,15 @@ import (
 
 	"tribune/linearizability/spread"
 	"tribune/scenarios/measure"
-	"tribune/scenarios/outage"
 )
 
-// A Request is a read or a write of a key.
+// A Request is a read or a write of a key. A run has either Local requests or others.
 type Request struct {
 	Member       int  // the agent that it was sent to
-	Local        bool // its client runs on that machine, so the request counts for the machine's zone
+	Local        bool // an application on that machine sent it, so it counts for the machine's zone
+	Crashes      int  // of that machine so far; each ends its application
 	Write        bool
+	Retry        bool // it repeats a failed write, and serves only to find the end of the outage
 	OK           bool
 	Call, Return time.Duration
 }
@@ -24,7 +25,30 @@ func (r Request) took() time.Duration { return r.Return - r.Call }
 
 func isWrite(r Request) bool   { return r.Write }
 func isRead(r Request) bool    { return !r.Write }
+func isRegular(r Request) bool { return !r.Retry }
 func succeeded(r Request) bool { return r.OK }
+
+// A sender is an application, from its start until its machine loses power. All other clients together are the zero
+// sender.
+type sender struct {
+	local           bool
+	member, crashes int
+}
+
+func (r Request) sender() sender {
+	if !r.Local {
+		return sender{}
+	}
+	return sender{true, r.Member, r.Crashes}
+}
+
+// zoneOf returns the zone for which a request counts, or "".
+func (m *Meter) zoneOf(r Request) string {
+	if !r.Local {
+		return ""
+	}
+	return m.members[r.Member].Zone
+}
 
 // AddRequest records a request that has returned.
 func (m *Meter) AddRequest(r Request) { m.requests = append(m.requests, r) }
@@ -33,39 +57,64 @@ func filter(all []Request, keep func(Request) bool) []Request {
 	return slices.DeleteFunc(slices.Clone(all), func(r Request) bool { return !keep(r) })
 }
 
-// requestsIn returns the requests of a zone, or all if zone is empty.
-func (m *Meter) requestsIn(zone string) []Request {
-	if zone == "" {
-		return m.requests
+// groupBy splits requests by a key. The groups are in the order of their first requests.
+func groupBy[K comparable](all []Request, keyOf func(Request) K) [][]Request {
+	var groups [][]Request
+	index := map[K]int{}
+	for _, r := range all {
+		i, known := index[keyOf(r)]
+		if !known {
+			i = len(groups)
+			index[keyOf(r)] = i
+			groups = append(groups, nil)
+		}
+		groups[i] = append(groups[i], r)
 	}
-	return filter(m.requests, func(r Request) bool { return r.Local && m.members[r.Member].Zone == zone })
+	return groups
 }
+
+func byReturn(a, b Request) int { return cmp.Compare(a.Return, b.Return) }
 
 func (m *Meter) inFaultPhase(r Request) bool { return r.Call < m.healed }
 
+// measureRequests measures the outage of each sender, and the latencies and failures of each zone.
 func (m *Meter) measureRequests() {
-	slices.SortStableFunc(m.requests, func(a, b Request) int { return cmp.Compare(a.Return, b.Return) })
-	for _, zone := range append([]string{""}, m.zones...) {
-		requests := m.requestsIn(zone)
+	slices.SortStableFunc(m.requests, byReturn)
+	var measured []Request
+	for _, requests := range groupBy(m.requests, Request.sender) {
 		writes := m.afterStartup(filter(requests, isWrite))
 		reads := m.afterStartup(filter(requests, isRead))
-		m.measureOutage(zone, writes)
-		m.measureLatency(key{measure.WriteLatency, zone}, filter(writes, m.inFaultPhase))
-		m.measureLatency(key{measure.ReadLatency, zone}, filter(reads, m.inFaultPhase))
+		if requests[0].Local {
+			m.measureWaits(key{measure.WriteOutage, m.zoneOf(requests[0])}, writes)
+		} else {
+			m.measureCommonOutage(writes)
+		}
+		measured = append(append(measured, writes...), reads...)
+	}
+	// Retries follow each other quickly, and would give an outage more weight than its share of the time.
+	measured = filter(filter(measured, isRegular), m.inFaultPhase)
+	for _, requests := range groupBy(measured, m.zoneOf) {
+		zone := m.zoneOf(requests[0])
+		m.measureLatency(key{measure.WriteLatency, zone}, filter(requests, isWrite))
+		m.measureLatency(key{measure.ReadLatency, zone}, filter(requests, isRead))
+		m.measureFailures(zone, requests)
 	}
 }
 
-// afterStartup removes the wait for the first election, which ends with the first success or the first fault. The
-// requests are in the order of their return.
+// afterStartup removes the wait for the first election, which a running cluster does not have. The requests are of one
+// sender, in the order of their return.
 func (m *Meter) afterStartup(requests []Request) []Request {
 	deadline := m.firstFault
 	if deadline == never {
 		deadline = m.healed
 	}
+	// As a rule the start ends with the first success. Requests that were under way then have waited for it too.
 	if i := slices.IndexFunc(requests, succeeded); i >= 0 && requests[i].Return <= deadline {
 		ready := requests[i].Return
 		return filter(requests, func(r Request) bool { return r.Call >= ready })
 	}
+	// A fault came first, and may be the reason for the wait: count from the fault on. If there was neither a success nor
+	// a fault, the cluster does not work at all, and every request counts.
 	rest := filter(requests, func(r Request) bool { return r.Return > m.firstFault })
 	for i := range rest {
 		rest[i].Call = max(rest[i].Call, m.firstFault)
@@ -73,36 +122,7 @@ func (m *Meter) afterStartup(requests []Request) []Request {
 	return rest
 }
 
-// measureOutage finds the longest outage up to the first success after the fault phase.
-func (m *Meter) measureOutage(zone string, writes []Request) {
-	if !slices.ContainsFunc(writes, m.inFaultPhase) {
-		return
-	}
-	last := writes[len(writes)-1]
-	if i := slices.IndexFunc(writes, func(w Request) bool { return w.OK && w.Return >= m.healed }); i >= 0 {
-		last = writes[i]
-	}
-	var attempts []outage.Span
-	successes := []time.Duration{0} // Longest begins at the first one
-	for _, w := range writes {
-		attempts = append(attempts, outage.Span{From: w.Call, To: w.Return})
-		if w.OK {
-			successes = append(successes, w.Return)
-		}
-	}
-	longest := outage.Longest(attempts, successes, last.Return)
-	v := period(measure.WriteOutage, "", longest.From, longest.To, finished)
-	v.Zone = zone
-	v.AtLeast = longest.To == last.Return && !last.OK
-	waiting := func(w Request) bool { return w.Call <= longest.From && w.Return > longest.From }
-	if i := slices.IndexFunc(writes, waiting); i >= 0 {
-		v.Node = m.members[writes[i].Member].Name
-	}
-	m.set(v)
-}
-
-// measureLatency computes a percentile. A failed request counts with the time until its error. A success would have
-// taken longer, so the percentile is a lower bound if the failures can decide it.
+// measureLatency computes a percentile. A failed request counts with the time until its error.
 func (m *Meter) measureLatency(k key, requests []Request) {
 	if len(requests) == 0 {
 		return
@@ -113,57 +133,61 @@ func (m *Meter) measureLatency(k key, requests []Request) {
 	}
 	quantiles := spread.Of(times)
 	example := requests[slices.Index(times, quantiles.P99)]
+	// A success would have taken longer than the error. That raises the 99th percentile if it is a failed request itself,
+	// or if more than 1 % failed, however quickly: as successes, these might all have been above it.
 	failures := len(requests) - len(filter(requests, succeeded))
-	m.set(measure.Value{
+	isLowerBound := !example.OK || 100*failures > len(requests)
+	m.keepWorstIn(k.zone, measure.Value{
 		Name:    k.name,
-		Zone:    k.zone,
 		Amount:  quantiles.P99.Seconds(),
-		AtLeast: !example.OK || 100*failures > len(requests),
+		AtLeast: isLowerBound,
 		Detail:  quantiles.P50.Seconds(),
 		At:      example.Call,
 		Node:    m.members[example.Member].Name,
 	})
 }
 
-// requestInterval is the interval of the plots of requests.
+func (m *Meter) measureFailures(zone string, requests []Request) {
+	var f failures
+	for _, r := range requests {
+		f.all++
+		if !r.OK {
+			f.matching++
+			f.locate(m.members[r.Member].Name, r.Call)
+		}
+	}
+	m.keepWorstIn(zone, f.value(measure.RequestsFailed))
+}
+
+// requestInterval is the interval of the plot of latencies.
 const requestInterval = time.Second
 
 func (m *Meter) requestSeries() []measure.Series {
-	successes := filter(m.requests, succeeded)
-	all := []measure.Series{
-		overTime(measure.LatencyPlot, "writes", filter(successes, isWrite), slowest),
-		overTime(measure.LatencyPlot, "reads", filter(successes, isRead), slowest),
-	}
-	for _, zone := range m.zones {
-		if requests := m.requestsIn(zone); len(requests) > 0 {
-			all = append(all, overTime(measure.SuccessPlot, zone, requests, successRate))
+	regular := filter(m.requests, isRegular)
+	outcomes := shares{}
+	for _, r := range regular {
+		if r.Local || m.inFaultPhase(r) { // the last requests of other clients are canceled
+			outcomes.add(m.zoneOf(r), r.Call, r.OK)
 		}
 	}
-	if !slices.ContainsFunc(m.requests, func(r Request) bool { return r.Local }) {
-		// The last requests of these clients are canceled.
-		all = append(all, overTime(measure.SuccessPlot, "clients", filter(m.requests, m.inFaultPhase), successRate))
+	successes := filter(regular, succeeded)
+	latencies := []measure.Series{
+		slowestOverTime("writes", filter(successes, isWrite)),
+		slowestOverTime("reads", filter(successes, isRead)),
 	}
-	return all
+	return append(latencies, outcomes.series(measure.SuccessPlot, m.zones)...)
 }
 
-// overTime summarizes the requests that were sent in each interval.
-func overTime(plot measure.PlotName, label string, requests []Request, summarize func([]Request) float64) measure.Series {
-	byInterval := map[time.Duration][]Request{}
+// slowestOverTime returns the time of the slowest of the requests that were sent in each interval.
+func slowestOverTime(label string, requests []Request) measure.Series {
+	slowest := map[time.Duration]time.Duration{} // by the end of the interval
 	for _, r := range requests {
 		end := r.Call.Truncate(requestInterval) + requestInterval
-		byInterval[end] = append(byInterval[end], r)
+		slowest[end] = max(slowest[end], r.took())
 	}
-	s := measure.Series{Plot: plot, Label: label, Interval: requestInterval}
-	for _, at := range slices.Sorted(maps.Keys(byInterval)) {
-		s.Points = append(s.Points, measure.Point{At: at, Amount: summarize(byInterval[at])})
+	s := measure.Series{Plot: measure.LatencyPlot, Label: label, Interval: requestInterval}
+	for _, at := range slices.Sorted(maps.Keys(slowest)) {
+		s.Points = append(s.Points, measure.Point{At: at, Amount: slowest[at].Seconds()})
 	}
 	return s
-}
-
-func slowest(requests []Request) float64 {
-	return slices.MaxFunc(requests, func(a, b Request) int { return cmp.Compare(a.took(), b.took()) }).took().Seconds()
-}
-
-func successRate(requests []Request) float64 {
-	return float64(len(filter(requests, succeeded))) / float64(len(requests))
 }

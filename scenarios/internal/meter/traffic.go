@@ -8,9 +8,15 @@ import (
 	"tribune/scenarios/measure"
 )
 
-// SetTraffic records the bytes that the members have sent to each other from the start until now.
+// SetTraffic records the bytes that the members have sent to each other from their first start until now.
 func (m *Meter) SetTraffic(now time.Duration, sent func(from, to int) uint64) {
-	if len(m.members) == 1 || now == 0 {
+	agentSeconds := 0.0
+	for _, start := range m.firstStarts {
+		if start != never {
+			agentSeconds += (now - start).Seconds()
+		}
+	}
+	if len(m.members) == 1 || agentSeconds == 0 {
 		return
 	}
 	byMember := make([]float64, len(m.members))
@@ -24,7 +30,6 @@ func (m *Meter) SetTraffic(now time.Duration, sent func(from, to int) uint64) {
 			}
 		}
 	}
-	agentSeconds := float64(len(m.members)) * now.Seconds()
 	m.set(measure.Value{
 		Name:   measure.Traffic,
 		Amount: floats.Sum(byMember) / agentSeconds,

@@ -52,6 +52,9 @@ func square(n int) [][]bool {
 func (m *Meter) Start(now time.Duration, member int) {
 	m.truth.states[member] = state{joined: true, side: Nobody, connectedSince: never}
 	clear(m.gossip.views[member])
+	if m.firstStarts[member] == never {
+		m.firstStarts[member] = now
+	}
 	m.changed(now, member)
 }
 
@@ -77,7 +80,6 @@ func (m *Meter) SetRunning(now time.Duration, member int, running bool) {
 func (m *Meter) changed(now time.Duration, member int) {
 	m.truth.outdated = true
 	m.awaitMember(now, member)
-	m.abandonLookups(now, member)
 	m.events.excuse(member)
 }
 

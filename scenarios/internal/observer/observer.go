@@ -2,7 +2,7 @@
 // simulated world. It looks at the agents from outside, and sends them nothing.
 //
 //   - observer.go: the truth, and the agents' views of each other.
-//   - catalog.go: the leader's catalog; coordinates.go: network coordinates; events.go: user events.
+//   - catalog.go: the leader's catalog and sessions; coordinates.go: network coordinates; events.go: user events.
 package observer
 
 import (
@@ -26,7 +26,10 @@ type Observer struct {
 	cuts    simnet.Cuts
 	faulted bool // a fault has been injected
 
+	err error // the first failure to read a leader's state
+
 	catalogIndex uint64      // of the checks that were last read
+	sessionIndex uint64      // likewise of the sessions
 	pairs        []pair      // whose coordinates are compared
 	eventLists   []eventList // by member
 }
@@ -63,11 +66,11 @@ func (o *Observer) Heal() {
 	o.Meter.SetTraffic(w.Now(), func(from, to int) uint64 { return w.Net().Sent(o.names[from], o.names[to]) })
 }
 
-// Finish returns the measures of the run.
-func (o *Observer) Finish() measure.Results {
+// Finish returns the measures of the run. After an error they may lack some changes of the leader's state.
+func (o *Observer) Finish() (measure.Results, error) {
 	o.poll()
 	o.readCoordinates()
-	return o.Meter.Finish(o.cluster.World.Now())
+	return o.Meter.Finish(o.cluster.World.Now()), o.err
 }
 
 // running reports whether the agent on a machine has started, and is neither dead nor paused.

@@ -2,6 +2,7 @@ package siteconfig
 
 import (
 	"cmp"
+	"time"
 
 	"tribune/impl/config"
 	"tribune/scenarios/spec"
@@ -24,6 +25,16 @@ func Obstacle(s spec.Scenario) string {
 	}
 	return cmp.Or(missingFiles("client agents", client), gossipMismatch(server, client), tlsMismatch(server, client),
 		aclMismatch(server, client))
+}
+
+// SessionTTLMin returns the shortest TTL of a session that the servers of a scenario accept.
+func SessionTTLMin(s spec.Scenario) time.Duration {
+	if s.Config != nil {
+		if server, err := Load(Server, s.Config.Servers); err == nil { // package format reports an error
+			return server.SessionTTLMin
+		}
+	}
+	return config.Default().SessionTTLMin
 }
 
 // missingFiles finds TLS settings with which an agent does not start.

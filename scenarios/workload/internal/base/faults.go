@@ -52,7 +52,7 @@ func (l FaultLog) LeasesHold() bool {
 
 // StartupTime returns the time by which a datacenter without faults works.
 func (l FaultLog) StartupTime() time.Duration {
-	return linkSettleTime * time.Duration(l.Scenario.Agent.RaftMultiplier)
+	return l.Scenario.StartWindow() + linkSettleTime*time.Duration(l.Scenario.Agent.RaftMultiplier)
 }
 
 // FederationTime returns the time by which requests between datacenters work. A fault or a lost message can delay the

@@ -1,0 +1,94 @@
+package format
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/scenarios/faults"
+	"tribune/scenarios/internal/siteconfig"
+	"tribune/scenarios/spec"
+)
+
+// applications checks the section applications.
+func (c *checker) applications() {
+	s := c.scenario
+	a := s.Applications
+	switch {
+	case a == nil:
+		return
+	case s.Storm || s.Focus != "" || s.IsStepwise():
+		c.fail("applications", "applications describes a site, so it cannot be combined with storm, focus or steps")
+	case s.Topology.Agents == 0 && len(s.Zones()) == 0:
+		c.fail("applications", "applications run on the machines of client agents or of zones; set topology.agents")
+	}
+	if interval := a.CheckInterval.Duration; interval != 0 {
+		const path = "applications.check_interval"
+		c.needsAgents(path, interval.String())
+		c.durationBetween(path, interval, time.Second, maxDelay)
+		if interval >= s.Recovery.Services.Duration {
+			c.fail(path, "%s: after the faults the catalog must be right within %v, which needs a check in that time; "+
+				"raise recovery.services above %v", path, s.Recovery.Services, interval)
+		}
+	}
+	if ttl := a.SessionTTL.Duration; ttl != 0 {
+		const path = "applications.session_ttl"
+		if least := siteconfig.SessionTTLMin(*s); ttl < least {
+			c.fail(path, "%s: the servers refuse a TTL of %v; raise it to %v, or lower session_ttl_min in config.servers",
+				path, ttl, least)
+		}
+		c.durationBetween(path, ttl, time.Second, 24*time.Hour)
+	}
+	if a.LockDelay != nil {
+		c.durationBetween("applications.lock_delay", a.LockDelay.Duration, 0, time.Minute)
+	}
+	c.failover(a.Failover)
+}
+
+func (c *checker) durationBetween(path string, d, low, high time.Duration) {
+	if d < low || d > high {
+		c.fail(path, "%s: %v is not between %v and %v", path, d, low, high)
+	}
+}
+
+func (c *checker) failover(f spec.Failover) {
+	const path = "applications.failover"
+	s := c.scenario
+	c.between(path+".nearest", f.Nearest, 0, spec.MaxDatacenters)
+	if !s.FailsOver() {
+		return
+	}
+	var others []string
+	for dc := 1; dc < len(s.Datacenters); dc++ {
+		others = append(others, spec.DatacenterName(dc))
+	}
+	if len(others) == 0 || s.Topology.Agents == 0 {
+		c.fail(path, "%s needs client agents and further datacenters; set topology.agents and datacenters", path)
+	}
+	for i, name := range f.Datacenters {
+		c.oneOf(fmt.Sprintf("%s.datacenters[%d]", path, i), name, others)
+	}
+}
+
+// serviceFault checks a fault of the kind faults.ServiceDown.
+func (c *checker) serviceFault(path string, f spec.Fault) {
+	s := c.scenario
+	if !s.IsSite() {
+		c.fail(path, "a fault of kind %q needs a site, since elsewhere services fail at random; add applications: {}", f.Kind)
+	}
+	withServices := append([]string{faults.Agent, faults.Agent + "s", spec.DatacenterName(0)}, s.AgentNames()...)
+	for _, zone := range s.ZoneNames() {
+		if len(s.InZone(zone, s.AgentNames())) > 0 {
+			withServices = append(withServices, zone)
+		}
+	}
+	for entry := range strings.SplitSeq(f.Target, ",") {
+		entry = strings.TrimSpace(entry)
+		isShare := strings.HasSuffix(entry, "%")
+		if !isShare && !slices.Contains(withServices, entry) {
+			c.fail(path+".target", "target: only client agents have services, and %s has none; name a1, agent, agents, "+
+				"a share of them or a zone with some", entry)
+		}
+	}
+}
