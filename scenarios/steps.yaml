@@ -1,5 +1,5 @@
 about: >
-  Hand-written steps: a lock outlives a restart of all servers, and ends when the service of its holder fails.
+  Written steps: a lock outlives a restart of all servers, and ends when the service of its holder fails.
 topics: [locks, discovery]
 topology: {servers: 3, agents: 1}
 steps:

@@ -33,7 +33,7 @@
 //   - answers.go: the ACL filters of reads, and DNS answers.
 //
 // generated.go lists the packages in which mutants are generated, and scores those mutants. rates.go has the detection
-// rates of hand-written mutants, and storms.go their score in storms. table.go prints them.
+// rates of written mutants, and storms.go their score in storms. table.go prints them.
 package mutants
 
 import (

@@ -1,9 +1,10 @@
-// Package outage measures how long faults made a cluster unavailable. For each injection, it finds the longest period
-// without a leader and the longest without a successful write that overlap the fault or begin shortly after it. The
-// result is the time to recover (Gray and Siewiorek, High-Availability Computer Systems, 1991), as a distribution over
-// the injections of each kind of fault.
+// Package outage measures how long a cluster was unavailable: the time to recover (Gray and Siewiorek,
+// High-Availability Computer Systems, 1991). [Longest] finds the longest period in which no attempted write succeeded,
+// which the key checks.outage of a scenario limits.
 //
-// Overlapping faults share their outage: it is measured as clients see it, and not attributed to a single cause.
+// [ByKind] summarizes the outages for each kind of fault. An outage counts for every injection that it overlaps or
+// shortly follows, since it cannot be attributed to a single cause. This summary is only a field of a run's result:
+// simctl and its reports show the measures of package measure instead.
 package outage
 
 import (

@@ -22,7 +22,10 @@ const (
 	sentinelPause     = time.Second     // between the steps of each loop
 	maxSentinelAgents = 12              // client agents with a sentinel
 	holdTime          = 5 * time.Second // after it, a server may no longer deny an entry
-	promptLimit       = 3 * time.Second // an agent waits for up to 2 s to push a change to the catalog
+
+	// promptLimit bounds a request that needs no server. Before an agent responds, it pushes the change to the catalog.
+	// It stops waiting for that push when the servers have been silent for 1 s, or after 10 s if they keep responding.
+	promptLimit = 3 * time.Second
 
 	// forgets are the effects after which a machine need not know what it held.
 	forgets = nemesis.LosesDisk | nemesis.ChangesRole

@@ -70,7 +70,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	f.BoolVar(&o.brief, "brief", false, "for many seeds: print only runs that fail; progress goes to "+
 		"standard error")
 	f.BoolVar(&o.details, "details", false,
-		"print the measurements of every check, outages and scheduling, without wrapping")
+		"print the measurements of every check and the scheduler's statistics, without wrapping")
 	cmdline.ParallelVar(f, &o.parallel)
 	files, err := cmdline.Parse(f, args)
 	if err != nil {
