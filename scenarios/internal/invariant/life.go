@@ -19,8 +19,8 @@ var (
 	}
 	NoFalseAbsence = property.Invariant{
 		Name: "no false absence",
-		Requirement: "with `sentinels`: no read, even a stale one after a restart, denies a key or service that its " +
-			"server had held for 5 s; it may fail",
+		Requirement: "with `sentinels`: if a server has held a key or a service for 5 s, no read at that server says " +
+			"that it is missing, not even a stale read after a restart. The read may return an error instead",
 		Source: "docs/agent.md",
 	}
 	LocalRequests = property.Invariant{
