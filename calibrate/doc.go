@@ -15,7 +15,19 @@
 //
 // Real and simulated links sample delay and loss from the same netmodel.Link. For the real agents, a
 // router in user space does the sampling. Each namespace is connected to the router by a TUN device, so
-// the real agents use the kernel's TCP and UDP.
+// the real agents use the kernel's TCP and UDP. Each packet has a normally distributed delay, and is lost independently
+// of the others. The router takes the place of tc netem, which many kernels lack, and which with jitter reorders the
+// packets of a TCP connection, as real links rarely do. The output reports how late the router delivered its packets.
+//
+// Simulated computation takes no time, and a simulated disk takes the configured time. So the command also measures two
+// properties of the machine, from which the simulator samples (netmodel.Empirical), unless -bare is given:
+//
+//   - the cost of a message: half the time of a request to the leader without link delay or loss. It covers two
+//     network stacks, the router, and the programs at both ends;
+//   - an fsync of 512 bytes in a file that does not grow, on the agents' disk.
+//
+// `go test -tags calibrate -run Linux -v ./calibrate`, a part of `make calibrate`, checks the kernel's retransmission
+// times for 25 patterns of lost packets. The tests of sim/simnet check the model of TCP with the same patterns.
 //
 // `make calibrate` runs it, as root, in about 25 minutes. The command exits with status 1 if a verdict is
 // DIFFERS or an error ends the measurements. If it cannot create network namespaces or the kernel has no TUN devices,

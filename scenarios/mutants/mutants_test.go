@@ -69,13 +69,15 @@ func TestPageIsCurrent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	method, _, _ := strings.Cut(string(page), "## Scores\n")
-	want := method + mutants.Scores(measured)
+	const nextHeading = "\n## "
+	introduction, rest, _ := strings.Cut(string(page), "## Scores\n")
+	_, laterSections, _ := strings.Cut(rest, nextHeading)
+	want := introduction + mutants.Scores(measured) + nextHeading + laterSections
 	if *update {
 		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	} else if string(page) != want {
-		t.Errorf("docs/mutants.md is out of date; run make docs. It should end with:\n%s", mutants.Scores(measured))
+		t.Errorf("docs/mutants.md is out of date; run make docs. It should contain:\n%s", mutants.Scores(measured))
 	}
 }

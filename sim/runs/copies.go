@@ -13,7 +13,14 @@ import (
 
 // Copies keeps paused copies of the process of a run. Another run that is the same up to some moment (Spec.Shared)
 // continues from the latest copy before it, instead of repeating the beginning, and has the same fingerprint either
-// way. If a process cannot be copied (see detrt.Fork and kernel.Process.Unshare), runs start from the beginning.
+// way. Each copy has its own simulated disks and mapped files.
+//
+// If a process cannot be copied (see detrt.Fork and kernel.Process.Unshare), runs start from the beginning. That is so if:
+//
+//   - the build has -race, -asan or -msan, or the machine refuses the system call;
+//   - a goroutine of the program is locked to its thread;
+//   - the program has a private mapping of a file, or shared anonymous memory;
+//   - the run is a test of simctl test.
 //
 // Its methods may be called concurrently.
 type Copies struct {

@@ -19,6 +19,19 @@
 //     timeouts (RFC 6298) and tail loss probes (RFC 8985). congestion.go: the congestion window
 //     (RFC 5681, RFC 6937).
 //
+// The times of TCP follow Linux, with Reno congestion control:
+//
+//   - The retransmission timeout is the smoothed round-trip time, plus the larger of 200 ms and four times its variation
+//     (RFC 6298). The timer restarts when new data is acknowledged. The timeout doubles after each expiry, unless the
+//     expiry sends a tail loss probe.
+//   - Fast retransmission uses selective acknowledgements (RFC 2018), time-based loss detection and tail loss probes
+//     (RFC 8985), and proportional rate reduction (RFC 6937).
+//   - The congestion window has ten packets at first, and grows by slow start and congestion avoidance (RFC 5681). A loss
+//     halves it, and a retransmission timeout restarts slow start. While the connection is idle, the window is halved
+//     once per retransmission timeout, down to ten packets.
+//   - A segment has up to 32 KiB. It is a single packet on a link with loss, or while a fault acts on single packets:
+//     random loss, duplication, reordering or a limit of bandwidth.
+//
 // docs/calibration.md compares this model with Linux.
 //
 // Random choices come from separate generators: one for each link direction, and one for each rule on

@@ -1,12 +1,3 @@
-// Package stepwise implements stepwise runs. One driver takes one step at a time, lets the cluster settle, and compares
-// what can be seen with the one state that the reference models predict. A generated step can be written to
-// a file, and is then checked in the same way.
-//
-//   - run.go: the course of a run. step.go: what a step means. reserved.go: the names that written steps must avoid.
-//   - generate.go, routes.go, drift.go: random steps. transcript.go: the steps of a failure.
-//   - requests.go: the model of the servers. agent.go: the models of the first client agent. settings.go: its settings.
-//   - The checks that know no feature: neutral.go, ways.go, watchers.go and handlers.go. summaries.go: counts against lists.
-//   - copies.go: what agents copy in the background: ACLs to other datacenters, and coordinates to the catalog.
 package stepwise
 
 import (

@@ -5,6 +5,10 @@
 // behind a switch (Untch, Offutt and Harrold: Mutation analysis using mutant schemata, ISSTA 1993). The binary
 // selects a mutant at startup, and can count how often it reaches each mutant. [Combine] does the same for written
 // mutants.
+//
+// Each [Operator] says what it changes. Constant expressions and files named metrics.go are not mutated. Neither are
+// calls that only log or update metrics, their arguments, and conditions that guard only such calls. Error handling is
+// mutated like all other code.
 package mutate
 
 import (

@@ -4,6 +4,12 @@
 // the code does. Since runs are deterministic, the mutant cannot change a run with a count of zero. Such runs are
 // skipped, as are those that fail without a mutant. A limited number of the others are tried with the mutant, the most
 // promising first, until one catches it or hangs.
+//
+// Storms alternate with other scenarios. A run is promising if it reaches code in the mutant's file that few other runs
+// reach. For a mutant of the operator clock, runs with a clock jump precede all others.
+//
+// A mutant can change the schedule of goroutines as another seed would. So a rare failure of the unmodified agent can be
+// mistaken for a catch.
 package scoring
 
 import (

@@ -1,5 +1,3 @@
-// Package aclmodel is the reference model of access control: what rules allow, and which of a token's
-// successive rule sets may have decided a request. It shares no code with the agent.
 package aclmodel
 
 import (

@@ -14,7 +14,8 @@
 // # Generator
 //
 // A [Generator] generates requests on a few names, so that features interact. In many histories these names are
-// awkward (generate_text.go). It learns IDs and indexes from responses.
+// awkward (generate_text.go): they differ in a zero byte or in the case of a letter outside ASCII, or need escaping.
+// Some writes are repeated at once, often with another token. It learns IDs and indexes from responses.
 //
 // # Checker
 //
@@ -30,6 +31,43 @@
 //
 // A [Sequence] checks requests that are sent one at a time, each at once and against one state. It can also read them
 // from the text of a file (text.go).
+//
+// # Requirements on a response
+//
+//   - Status and body equal the model's in every field. A missing field equals an empty one, and an error must contain
+//     the model's text.
+//   - X-Consul-Results-Filtered-By-ACLs is set exactly if a row was hidden. In a list that also has the objects of other
+//     clients, it may be set for those too.
+//   - The result has not changed since X-Consul-Index, or since tombstones were last reaped. For an existing key, key
+//     prefix, node or service, that index is exactly the index of the last change or restore. Reads with near are exempt.
+//   - During faults, a stale or default read may show any earlier state. Without faults, a stale read and an agent's
+//     cached permissions may be at most token_ttl plus 4 s old.
+//   - During faults, any status other than 200, 400, 403, 404, 409 and 413 is an unknown outcome, since Consul's API uses
+//     500 both for invalid requests and for the loss of the leader. Responses that depend on cached permissions are
+//     then left to package aclmodel.
+//
+// # Requirements on time
+//
+// Lower bounds are measured by the fastest clock of the run, and upper bounds by the slowest. Upper bounds apply only
+// without faults, unless stated otherwise.
+//
+//   - A blocking query returns within 2 s of a change of its result or its token, and otherwise after its wait plus a
+//     sixteenth, plus 2 s. It may return before its wait ends only if its index rose, its token changed, it is stale,
+//     the leader changed, the run has encryption, or there was a fault such as a pause, a restart or a disk fault.
+//     A consistent query must not time out with an old result, even while the network fails.
+//   - A session lasts two TTLs from its last renewal, and at most 3 s longer.
+//   - A lock-delay lasts as long as it says, and at most 2 s longer.
+//   - A token lasts until its ExpirationTime, with or without faults. That is a time of day, and so the only time that
+//     the jump of a clock may change.
+//
+// In a run with restores, only the lower bound of lock-delays and the expiry of tokens are checked.
+//
+// "Without faults" needs a fast cluster (docs/checks.md) without encryption or restorers, in which every clock always
+// runs at a rate of 0.8 to 1.25. It excludes these periods:
+//
+//   - the first 10 s of the run, times raft_multiplier;
+//   - each fault other than clock-jump and clock-drift, and the time recovery.write after it;
+//   - from 15 s before a change of leaders until 5 s after it.
 package apimodel
 
 // Marker identifies the objects of the model. It occurs in an object's name or in another field, such as its node.

@@ -1,11 +1,3 @@
-// Package local has the clients that test a client agent against the models of its own API and of its DNS server.
-//
-// They run in the agent's process and use the loopback interface, like applications on its machine. So no request is
-// lost or overtaken, and the models stay exact while faults hit the servers, the network and the agent itself.
-//
-//   - client.go: requests, and what the faults so far allow.
-//   - registrar.go: services, checks and maintenance modes (package agentmodel).
-//   - resolver.go: DNS (package dnsmodel).
 package local
 
 import (
