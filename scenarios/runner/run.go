@@ -94,11 +94,21 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 			}
 			return r
 		},
-		Adopt: func(s runs.System) { s.(interface{ adopt(Order, spec.Plan) }).adopt(o, p) },
+		Adopt: func(s runs.System) { s.(adopter).adopt(o, p) },
 	}, nil
 }
 
-func (r *run) adopt(o Order, p spec.Plan) { r.order, r.plan, r.cluster.Plan = o, p, p }
+// An adopter is a *run or a *stepRun.
+type adopter interface {
+	// adopt makes the copy of a run continue with another order and plan, which are the same up to the present moment.
+	adopt(Order, spec.Plan)
+}
+
+func (r *run) adopt(o Order, p spec.Plan) {
+	r.order = o
+	r.plan = p
+	r.cluster.Plan = p
+}
 
 // Nemesis implements runs.System.
 func (r *run) Nemesis() *nemesis.Nemesis { return r.cluster.Nemesis }

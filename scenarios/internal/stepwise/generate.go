@@ -92,7 +92,12 @@ type generator struct {
 
 func newGenerator(r *Run) *generator {
 	rng := r.World.Stream("steps")
-	g := &generator{Run: r, rng: rng, local: agentmodel.Generator{Rand: rng, NodeChecks: true, Node: modelled}, nextRoute: rng.IntN(1000)}
+	g := &generator{
+		Run:       r,
+		rng:       rng,
+		local:     agentmodel.Generator{Rand: rng, NodeChecks: true, Node: modelled},
+		nextRoute: rng.IntN(1000), // so that short runs do not all begin with the same routes
+	}
 	if r.servers != nil {
 		g.api = apimodel.NewGenerator(rng, r.servers.features)
 	}
@@ -157,14 +162,21 @@ func (g *generator) rollOut() step {
 	return g.request((*apimodel.Generator).Next)
 }
 
+// beginPhase draws the kinds of steps for the next phaseLength steps: about half of those that the scenario allows.
 func (g *generator) beginPhase() {
 	s := &g.Plan.Scenario
 	allowed := slices.DeleteFunc(Kinds(), func(k Kind) bool {
 		return !k.Possible(s) || len(s.Stepwise.Kinds) > 0 && !slices.Contains(s.Stepwise.Kinds, k.Name)
 	})
 	isMain := func(k Kind) bool { return k.weight >= mainWeight }
-	for g.enabled = nil; len(g.enabled) == 0 || slices.ContainsFunc(allowed, isMain) && !slices.ContainsFunc(g.enabled, isMain); {
+	needsMain := slices.ContainsFunc(allowed, isMain)
+	for {
 		g.enabled = slices.DeleteFunc(slices.Clone(allowed), func(Kind) bool { return g.oneIn(2) })
+		// Without a main kind, a phase would consist of steps that are meant to be rare, such as restarts.
+		lacksMain := needsMain && !slices.ContainsFunc(g.enabled, isMain)
+		if len(g.enabled) > 0 && !lacksMain {
+			return
+		}
 	}
 }
 
@@ -199,9 +211,11 @@ func (g *generator) watchable() (_ steps.Line, token string) {
 			"health/overview/problems", "health/overview/instances?service=model-web", "session/overview", "connect/ca/roots")
 		return steps.LineOf(get("/v1/" + target)), ""
 	}
-	for g.api.Follow(g.servers.Sequence); ; {
+	g.api.Follow(g.servers.Sequence) // learns the current IDs; a read has no use for the removal that it may return
+	for {
 		s := stepOf(g.api.Watch(), "")
-		if line := steps.LineOf(s.Step); !line.Has("near") {
+		line := steps.LineOf(s.Step)
+		if !line.Has("near") { // that order follows the coordinates, which change by themselves
 			return line.Without(modeParams...), s.Token
 		}
 	}

@@ -24,76 +24,116 @@ const endState = -1
 // maxSteps bounds the search. As the order of writes is given, a valid history needs a few steps for each operation.
 const maxSteps = 2_000_000
 
+// never is the return time of an event that may take effect at any time after its call.
+const never = math.MaxInt64
+
 // checkOrder checks that the ordered operations are linearizable with respect to c.versions, and that every other
-// definite response matches some version (see observation for both terms). It returns an error if the search exceeds
-// maxSteps and refuteOrder finds no violation.
+// definite response matches some version (see observation for both terms). It records at most one violation. It returns
+// an error if the search exceeds maxSteps and refuteOrder finds no violation.
+//
+// The log has already fixed the order of the writes, and so the versions of the state. What remains is to give each
+// operation a version, such that an operation that began after another one had returned gets no older version.
 func (c *checker) checkOrder() error {
-	logged := map[string]bool{}
-	history := []porcupine.Operation{
-		{Input: event{version: endState}, Call: math.MaxInt64 - 1, Return: math.MaxInt64 - 1},
-	}
-	for i, v := range c.versions[1:] {
-		if logged[v.signature] = true; v.signature == "" {
-			history = append(history, porcupine.Operation{Input: event{version: i + 1}, Call: int64(v.notBefore),
-				Return: math.MaxInt64})
-		}
-	}
-	var unordered []*observation
-	for _, o := range c.ops {
-		switch op := (porcupine.Operation{Input: event{op: o}, Call: int64(o.Call), Return: int64(o.Return)}); {
-		case o.definite && o.ordered:
-			history = append(history, op)
-		case o.definite:
-			unordered = append(unordered, o)
-		case o.signature != "" && logged[o.signature]:
-			op.Return = math.MaxInt64
-			history = append(history, op)
-		}
-	}
+	history, unordered := c.porcupineHistory()
 	steps := 0
 	model := porcupine.Model{
 		Init: func() any { return 0 },
 		Step: func(state, input, _ any) (bool, any) {
-			if steps++; steps > maxSteps {
+			// porcupine's own timeout is in real time. Refusing all further steps ends its search at the same point on
+			// every machine.
+			steps++
+			if steps > maxSteps {
 				return false, state
 			}
 			return c.step(state.(int), input.(event))
 		},
 	}
-	switch result, info := porcupine.CheckOperationsVerbose(model, history, 0); {
+	result, info := porcupine.CheckOperationsVerbose(model, history, 0)
+	switch {
 	case result == porcupine.Ok:
-	case steps > maxSteps && c.refuteOrder():
-		return nil
-	case steps > maxSteps:
-		return errors.New("the search for an order of the operations took too long")
-	default:
+		c.checkUnordered(unordered)
+	case steps <= maxSteps: // the search was complete, so there is no order
 		c.explain(history, info.PartialLinearizations()[0])
-		return nil
-	}
-	for _, o := range unordered {
-		if !c.matchesAnyVersion(o) {
-			break
+	default: // the search was cut short, and proves nothing
+		if refuted := c.refuteOrder(); !refuted {
+			return errors.New("the search for an order of the operations took too long")
 		}
 	}
 	return nil
 }
 
-// step is the transition function of the porcupine model.
+// porcupineHistory returns the events that porcupine must order, and the definite operations that need no order.
+func (c *checker) porcupineHistory() (history []porcupine.Operation, unordered []*observation) {
+	// The end follows every response. Only the events that never return can be ordered after it.
+	end := porcupine.Operation{Input: event{version: endState}, Call: never - 1, Return: never - 1}
+	history = append(history, end)
+
+	logged := map[string]bool{} // the signatures of the writes that changed the state
+	for i, v := range c.versions[1:] {
+		logged[v.signature] = true
+		if v.signature == "" {
+			// No request leads to this version: for example, the leader has ended a session. It needs an event of its own.
+			entry := porcupine.Operation{Input: event{version: i + 1}, Call: int64(v.notBefore), Return: never}
+			history = append(history, entry)
+		}
+	}
+
+	for _, o := range c.ops {
+		op := porcupine.Operation{Input: event{op: o}, Call: int64(o.Call), Return: int64(o.Return)}
+		switch {
+		case o.definite && o.ordered:
+			history = append(history, op)
+		case o.definite: // such as a stale read
+			unordered = append(unordered, o)
+		case o.signature != "" && logged[o.signature]:
+			// The outcome of this write is unknown, and the log has such a write. It may have been committed after the
+			// client gave up.
+			op.Return = never
+			history = append(history, op)
+		}
+		// Any other operation has neither a response to check nor an effect.
+	}
+	return history, unordered
+}
+
+// checkUnordered records a violation for the first operation whose response matches no version.
+func (c *checker) checkUnordered(unordered []*observation) {
+	for _, o := range unordered {
+		if !c.matchesAnyVersion(o) {
+			return // matchesAnyVersion has recorded the violation
+		}
+	}
+}
+
+// step is the transition function of the porcupine model. It reports whether e can happen at the version ver, and
+// returns the version after e.
 func (c *checker) step(ver int, e event) (possible bool, next int) {
 	last := len(c.versions) - 1
-	switch o := e.op; {
+	o := e.op
+	switch {
 	case ver == endState:
+		// Only a write with an unknown outcome may be left over. An equal write has explained the entry in the log.
 		return o != nil && !o.definite, endState
 	case o == nil && e.version == endState:
+		// The history may end only when every version has been reached.
 		return ver == last, endState
 	case o == nil:
+		// An entry without a request follows the entry before it.
 		return e.version == ver+1, ver + 1
-	case ver < last && o.signature != "" && o.signature == c.versions[ver+1].signature &&
-		(!o.definite || o.matches(c.versions[ver+1].response)):
+	case ver < last && o.canProduce(&c.versions[ver+1]):
 		return true, ver + 1
 	default:
+		// A read, or a write that changed nothing: its response must fit this version.
 		return o.definite && c.mismatch(o, ver) == nil, ver
 	}
+}
+
+// canProduce reports whether o can be the write that led to v.
+func (o *observation) canProduce(v *version) bool {
+	if o.signature == "" || o.signature != v.signature {
+		return false
+	}
+	return !o.definite || o.matches(v.response)
 }
 
 // refuteOrder looks for an operation that matches no version at least as new as those observed by operations that
