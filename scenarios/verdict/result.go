@@ -180,8 +180,13 @@ type Detection struct {
 
 // Figures are the metrics of a run.
 type Figures struct {
-	Staleness  map[string]versions.Staleness // the staleness of KV reads, by consistency mode
-	Outages    []outage.Outage               // for all faults together, then by kind of fault
+	Staleness map[string]versions.Staleness // the staleness of KV reads, by consistency mode
+
+	// Outages are those of all faults together, then those of each kind of fault.
+	//
+	// Deprecated: Use the measure write_outage in Result.Measures.
+	Outages []outage.Outage
+
 	Detection  Detection
 	Turns      sim.Turns     // scheduler statistics: the interleavings that the run covered
 	Levels     levels.Levels // the agents' resource usage, for the "leaks" check

@@ -2,7 +2,7 @@
 // successive rule sets may have decided a request. It shares no code with the agent.
 //
 // The model keeps all versions of each token's rules. One version must explain the whole response, and must still have
-// been in effect at the response's index. The tenants of package workload also require that a response reflects every
+// been in effect at the response's index. The clients of package tenants also require that a response reflects every
 // change that was acknowledged at least this long before the request (lag is the scenario's checks.lag):
 //
 //   - a write, a consistent read, or any "ACL not found": at once.
