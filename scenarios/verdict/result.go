@@ -187,7 +187,11 @@ type Figures struct {
 	// Deprecated: Use the measure write_outage in Result.Measures.
 	Outages []outage.Outage
 
-	Detection  Detection
+	// Detection is the distribution of the times until failures were noticed.
+	//
+	// Deprecated: Use the measure detection in Result.Measures.
+	Detection Detection
+
 	Turns      sim.Turns     // scheduler statistics: the interleavings that the run covered
 	Levels     levels.Levels // the agents' resource usage, for the "leaks" check
 	Memory     levels.Memory
