@@ -9,6 +9,7 @@ import (
 	"tribune/impl/text"
 	"tribune/scenarios/internal/rtt"
 	"tribune/scenarios/internal/siteconfig"
+	"tribune/scenarios/machine"
 	"tribune/scenarios/measure"
 	"tribune/scenarios/spec"
 )
@@ -32,7 +33,7 @@ func configNotes(s spec.Scenario) (notes []string) {
 	if len(c.Ignored) > 0 {
 		notes = append(notes, "without effect in this version of the agent: "+strings.Join(c.Ignored, ", "))
 	}
-	for _, u := range siteconfig.UnusedIn(s) {
+	for _, u := range siteconfig.UnusedIn(s, machine.Job) {
 		notes = append(notes, fmt.Sprintf("without effect on the applications, since %s: %s",
 			u.Reason, strings.Join(u.Keys, ", ")))
 	}
@@ -84,7 +85,8 @@ func unusedKeyNotes(s spec.Scenario) (notes []string) {
 	defaults := spec.Defaults().Workload
 	hasContenders := s.Storm || s.Focus != "" || s.Workload.Groups[spec.Contenders] > 0 // a storm chooses for itself
 	if !hasContenders && s.Workload.LockDelay != defaults.LockDelay {
-		notes = append(notes, "workload.lock_delay has no effect: it is for workload.contenders, and there are none")
+		notes = append(notes, "workload.lock_delay has no effect: it is for workload.contenders, and there are none; "+
+			"a site has applications.lock_delay")
 	}
 	if !hasContenders && s.Workload.Sessions != defaults.Sessions {
 		notes = append(notes, "workload.sessions has no effect: it is for workload.contenders, and there are none")

@@ -39,6 +39,8 @@ func TestNotes(t *testing.T) {
 		{site + "config: {all: {leave_on_terminate: true}}", "as restart does: leave_on_terminate"},
 		{site + "config: {all: {leave_on_terminate: true}}" + restart, ""},
 		{site + "config: {all: {dns_config: {node_ttl: 9s}}}", "these features: dns_config.node_ttl"},
+		{site + "config: {all: {dns_config: {service_ttl: {web: 9s, 'db*': 9s}}}}", "would match: dns_config.service_ttl"},
+		{site + "config: {all: {dns_config: {service_ttl: {web: 9s, '*': 1s}}}}", ""},
 		{site + "config: {all: {acl: {token_ttl: 9s}}}", "do not enable ACLs: acl.token_ttl"},
 		{site + "config: {all: {acl: {enabled: true, token_ttl: 9s}}}", ""},
 		{"config: {all: {raft_trailing_logs: 9}}\nagent: {raft_trailing_logs: 5}", "overrides it: raft_trailing_logs"},

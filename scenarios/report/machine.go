@@ -51,6 +51,8 @@ type Summary struct {
 	// each measure that the run could not take.
 	Notes      []string `json:"notes,omitempty"`
 	Unmeasured []string `json:"unmeasured,omitempty"`
+	// Unworkable is that of the result, if the run failed with the operator's configuration and without a mutant.
+	Unworkable string `json:"-"`
 }
 
 // Summarize returns the summary of a run. dir is the directory of its report, or "". err, if not nil, is
@@ -69,6 +71,9 @@ func Summarize(r Run, dir string, err error) Summary {
 	}
 	s.addMeasures(result.Measures)
 	s.Values = result.Measures.Values
+	if !s.OK && p.Scenario.Config != nil && r.Mutant == "" {
+		s.Unworkable = result.Unworkable
+	}
 	if err != nil {
 		s.Error = err.Error()
 	}

@@ -44,6 +44,9 @@ func (r *Result) CheckExercised(s spec.Scenario) {
 				"no request of the %s succeeded: %d tried, the last failed with: %s", c.Group, c.Tried, c.LastError)
 		}
 	}
+	if r.Unworkable != "" {
+		e.Add(exercise.Failure, s.Checks.Recovery == spec.Violated, "%s", r.Unworkable)
+	}
 	for _, check := range r.Weakened {
 		e.Add(exercise.Warning, s.Allow.Weakened, "the check %s was weakened: its search reached its limit, and was "+
 			"repeated without refused operations", check)

@@ -60,6 +60,8 @@ type Result struct {
 	Weakened []string `json:",omitempty"` // checks that were completed only in a weaker form
 	// ModelSkipped explains why the responses of fuzzers were not checked against the reference model.
 	ModelSkipped string `json:",omitempty"`
+	// Unworkable says which applications of a site could not work at any time, even long after the last fault.
+	Unworkable string `json:",omitempty"`
 }
 
 // Facts holds the identity of a run and its basic statistics.

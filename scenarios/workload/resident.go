@@ -31,6 +31,9 @@ type residence struct {
 
 	resolves, holds, writes bool
 
+	wrote    bool  // a write of some resident has succeeded
+	writeErr error // of the last write
+
 	current *resident // nil while the machine has no power
 }
 
@@ -97,7 +100,9 @@ func (r *resident) useKey(ctx context.Context, kv *api.KV) {
 	write := func(ctx context.Context) error {
 		pair := &api.KVPair{Key: key, Value: []byte(r.World.Now().String())}
 		_, err := kv.Put(pair, (&api.WriteOptions{}).WithContext(ctx))
+		r.writeErr = err
 		if err == nil {
+			r.wrote = true
 			r.lastWrite = r.World.Now()
 		}
 		return err

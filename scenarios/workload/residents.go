@@ -182,6 +182,7 @@ func (w *residents) Settle(*verdict.Recovered) {
 	w.Until(w.Remaining(w.Plan.Scenario.Recovery.Write.Duration), func() (bool, string) {
 		return !slices.ContainsFunc(w.all, waits), ""
 	})
+	w.awaitFirstWrites()
 	w.writing = false
 }
 
@@ -193,6 +194,7 @@ func (w *residents) Report(r *verdict.Result) {
 		w.Until(w.Remaining(limit), func() (bool, string) { return w.done(), "" })
 	}
 	w.stopped = true
+	r.Unworkable = w.unworkable()
 	w.measureHistory()
 	var err error
 	if r.Measures, err = w.Observer.Finish(); err != nil {

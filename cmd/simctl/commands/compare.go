@@ -138,8 +138,14 @@ func (o runOptions) runVariants(ctx context.Context, variants []*variant, seeds 
 	}
 }
 
-// reportVariants prints and writes the comparison. It returns cmdline.ErrFailed if a run failed.
+// reportVariants prints and writes the comparison. It returns cmdline.ErrFailed if a run failed, and
+// compares nothing if the applications of a variant cannot work.
 func (o runOptions) reportVariants(variants []*variant, command string) error {
+	for _, v := range variants {
+		if err := refuseUnworkable(v.runs); err != nil {
+			return fmt.Errorf("%w (variant %s)", err, v.Name)
+		}
+	}
 	var runs []compare.Column
 	var remarks []string
 	for i, v := range variants {

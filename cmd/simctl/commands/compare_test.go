@@ -55,3 +55,35 @@ func TestLongCompare(t *testing.T) {
 		t.Errorf("simctl compare wrote no plot: %v", err)
 	}
 }
+
+func TestLongUnworkableSiteIsRefused(t *testing.T) {
+	testenv.Long(t)
+	const (
+		site = "topology: {servers: 1, agents: 2, clients: 1, zones: [east, west]}\nconfig: {}\nduration: 15s\n" +
+			"workload: {rate: 2}\nrecovery: {brief: true}\n"
+		tooSmall = "config.agents.limits.kv_max_value_size="
+		refusal  = "cannot work even without a fault.* 413"
+	)
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "a.yaml"), []byte(site), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct {
+		args   []string
+		status int
+		want   string
+	}{
+		{[]string{"run", "-set", tooSmall + "1"}, exitInput, refusal},
+		{[]string{"compare", "-seeds", "1..1", "-set", tooSmall + "999,1"}, exitInput, refusal + `.*\(variant kv_max_value_size=1\)`},
+		// This zone cannot write before the faults end, and then waits for its next attempt to join.
+		{[]string{"run", "-set", "faults=[{kind: partition, shape: isolate, target: west, at: 0s, for: 15s}]",
+			"-set", "config.agents.retry_interval=60s"}, exitOK, "PASS"},
+	} {
+		cmd := exec.CommandContext(t.Context(), testsim.Binary(t), append(tt.args, "a.yaml")...)
+		cmd.Dir = dir
+		out, err := cmd.CombinedOutput()
+		if cmd.ProcessState.ExitCode() != tt.status || !regexp.MustCompile(tt.want).Match(out) {
+			t.Errorf("simctl %q: %v\n%s\nwant status %d, and output that matches %s", tt.args, err, out, tt.status, tt.want)
+		}
+	}
+}

@@ -115,8 +115,23 @@ and writes a report when a check fails or when -report is given without -brief.`
 	if err := errors.Join(err, o.write(summaries)); err != nil {
 		return err
 	}
+	if err := refuseUnworkable(summaries); err != nil {
+		return err
+	}
 	if slices.ContainsFunc(summaries, func(s report.Summary) bool { return !s.OK }) {
 		return cmdline.ErrFailed
+	}
+	return nil
+}
+
+// refuseUnworkable returns an error if the configuration of a site kept its applications from working in a run. Package
+// format refuses the known causes before any run.
+func refuseUnworkable(runs []report.Summary) error {
+	for _, s := range runs {
+		if s.Unworkable != "" {
+			return fmt.Errorf("%w: %s: the applications cannot work even without a fault, so the measures mean nothing; "+
+				"check the section config. With seed %d, %s", cmdline.ErrInput, s.File, s.Seed, s.Unworkable)
+		}
 	}
 	return nil
 }

@@ -1,8 +1,10 @@
 package siteconfig
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"tribune/scenarios/spec"
 	"tribune/sim/casefile"
@@ -23,8 +25,9 @@ type rule struct {
 }
 
 // UnusedIn returns the unused settings in the section config of a scenario, by reason. It omits those that
-// Settings.Replaced or Settings.Ignored name. Package format must have read the section.
-func UnusedIn(s spec.Scenario) []Unused {
+// Settings.Replaced or Settings.Ignored name. Package format must have read the section. service is the name that the
+// applications look up.
+func UnusedIn(s spec.Scenario, service string) []Unused {
 	if s.Config == nil {
 		return nil
 	}
@@ -45,6 +48,10 @@ func UnusedIn(s spec.Scenario) []Unused {
 	both := maps.Clone(servers)
 	maps.Copy(both, clients)
 	apply(scenarioRules(s), slices.Sorted(maps.Keys(both)))
+	if ttls, given := clients[serviceTTL]; given {
+		reason := fmt.Sprintf(`they look up the service %s, which only "*" or that name would match`, service)
+		apply([]rule{{!hasTTL(ttls, service), reason, []string{serviceTTL}}}, []string{serviceTTL})
+	}
 	// A file that all agents share has settings for either role. So only what the other role lacks is misplaced.
 	apply(clientRules(s), differing(clients, servers))
 	apply(serverRules(), differing(servers, clients))
@@ -101,6 +108,19 @@ func serverRules() []rule {
 	}
 }
 
+const serviceTTL = "dns_config.service_ttl"
+
+// hasTTL reports whether a value of dns_config.service_ttl has an entry for a service.
+func hasTTL(ttls casefile.JSON, service string) bool {
+	for name := range decode(ttls) {
+		prefix, isPattern := strings.CutSuffix(strings.ToLower(name), "*")
+		if prefix == service || isPattern && strings.HasPrefix(service, prefix) {
+			return true
+		}
+	}
+	return false
+}
+
 // stopsGracefully reports whether a fault of a scenario sends SIGTERM.
 func stopsGracefully(s spec.Scenario) bool {
 	return s.Upgrades() || slices.ContainsFunc(nemesis.AllFaults(s.Faults, s.Branches), func(f spec.Fault) bool {
@@ -108,7 +128,7 @@ func stopsGracefully(s spec.Scenario) bool {
 	})
 }
 
-// decode returns the Values of Settings by key.
+// decode returns the entries of a map, such as the Values of Settings.
 func decode(values casefile.JSON) map[string]casefile.JSON {
 	byKey := map[string]casefile.JSON{}
 	_ = values.Decode(&byKey) // Read has made it a map
