@@ -9,7 +9,7 @@ import (
 // TestOnlyListedRequestsArePublic checks that the listed requests have no ACL check, and that all others have one.
 func TestOnlyListedRequestsArePublic(t *testing.T) {
 	noToken := strings.Fields(`ACL.Bootstrap ACL.Login ACL.Replication Catalog.Datacenters ConnectCA.Roots
-		Coordinate.ListDatacenters Status.Leader Status.Peers`)
+		Coordinate.ListDatacenters Status.Confirmation Status.Leader Status.Peers`)
 	// These requests are protected only by the caller's server certificate.
 	betweenServers := strings.Fields(`Coordinate.Batch WAN.Probe Raft.Group Raft.Term Raft.Index Raft.Claim Raft.Progress
 		Raft.Applied Raft.Recovered`)

@@ -20,7 +20,7 @@ import (
 var volatile = []string{
 	"/v1/acl/replication", "/v1/agent/host", "/v1/agent/metrics", "/v1/agent/monitor", "/v1/agent/self", "/v1/coordinate/",
 	"/v1/event/list", "/v1/operator/autopilot/health", "/v1/operator/autopilot/state", "/v1/operator/raft/",
-	"/v1/agent/connect/ca/leaf/", "/v1/snapshot", "/v1/status/leader",
+	"/v1/agent/connect/ca/leaf/", "/v1/snapshot", "/v1/status/confirmation", "/v1/status/leader",
 }
 
 func isVolatile(l steps.Line) bool {
