@@ -154,8 +154,8 @@ func lackingZones(s spec.Scenario, results measure.Results, d measure.Definition
 		return !measured
 	}
 	switch {
-	case d.Name == measure.Detection || d.Name == measure.Readmission:
-		return nil // it is missing only if no node failed, or none returned
+	case d.Name == measure.Detection:
+		return nil // it is missing only if no node failed
 	case !s.MayMeasure(d.Name) && !isOfDNS(d.Name):
 		return nil // the scenario does not ask for it, as with user events
 	case lacks(""):

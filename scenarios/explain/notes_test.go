@@ -63,7 +63,7 @@ func TestUnmeasured(t *testing.T) {
 		lacking []string // named as in limits
 		want    []string
 	}{
-		{configured, []string{"detection", "readmission", "event_spread"}, nil},
+		{configured, []string{"detection", "event_spread"}, nil},
 		{configured, []string{"sessions_lost"}, []string{"not measured, since no application could create a session: sessions_lost"}},
 		{site + "config: {servers: {session_ttl_min: 1m}}", []string{"sessions_ended", "lock_outage"}, []string{
 			"not measured, since applications.session_ttl, 30s, is below the servers' session_ttl_min: sessions_ended, lock_outage",

@@ -95,7 +95,7 @@ func Table() []Definition {
 			Meaning: "the longest time until the catalog showed a dead or cut-off node as failed",
 		},
 		{
-			Name: Readmission, Unit: Seconds, Needs: "a failed node that returns",
+			Name: Readmission, Unit: Seconds, Needs: "at least two nodes, and a leader",
 			Meaning: "the longest time for which the catalog showed a node as failed that ran and could reach the majority",
 		},
 		{

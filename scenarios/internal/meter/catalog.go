@@ -31,6 +31,7 @@ func (m *Meter) SetListing(now time.Duration, member int, listing Listing) {
 	}
 	entry.listing = listing
 	m.keepWorst(measure.Value{Name: measure.FalseFailures})
+	m.keepWorst(measure.Value{Name: measure.Readmission})
 	if listing != Alive {
 		m.endDetection(now, member, finished)
 	}

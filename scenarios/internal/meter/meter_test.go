@@ -145,7 +145,9 @@ func TestKnownValues(t *testing.T) {
 		{
 			name:   "nothing happens",
 			script: func(*site) {},
-			want:   []measure.Value{{Name: measure.GossipConvergence, Amount: 1, Node: "a2"}, {Name: measure.FalseFailures}},
+			want: []measure.Value{
+				{Name: measure.GossipConvergence, Amount: 1, Node: "a2"}, {Name: measure.FalseFailures}, {Name: measure.Readmission},
+			},
 			absent: []measure.Name{
 				measure.WriteOutage, measure.WriteLatency, measure.ReadLatency, measure.CoordinateError, measure.Detection,
 				measure.RequestsFailed, measure.RemoteOutage, measure.SessionsEnded, measure.LockOutage, measure.DNSFailed,
