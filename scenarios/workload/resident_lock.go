@@ -13,7 +13,7 @@ import (
 // check for leaks waits only for levels.Limit.
 const maxLockWait = 30 * time.Second
 
-// residentSession is the name of the residents' sessions.
+// residentSession is the name of the residents' sessions. It tells them from those of contenders, which have none.
 const residentSession = "resident"
 
 // A residentLock is the lock of one resident, for which no other competes. The resident treats it as api.Lock does: its
