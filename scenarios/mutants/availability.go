@@ -45,6 +45,16 @@ func availabilityMutants() []Mutant {
 			"a response stays in memory for as long as its client does not read it",
 			"internal/stall/stall.go", "if c.hasDeadline.Load() {", "if true {",
 		},
+		{
+			"paused-snapshot-cut", "snapshots", "audit-large-values.yaml",
+			"the download of a snapshot is aborted when its reader pauses for 30 s",
+			"internal/stall/stall.go", "c.mayPause.Store(true)", "c.mayPause.Store(false)",
+		},
+		{
+			"refused-join-succeeds", "gossip", "steps-refused-join.yaml",
+			"join reports success although the agent has the node ID of a member",
+			"gossip/verify_join.go", "err != nil && p.responds(rival)", "err != nil && false",
+		},
 	})
 	return append(caught, followerNeverCatchesUp(), retryMergesResponses(), logReplayedTwice())
 }

@@ -10,6 +10,11 @@ func upgradeMutants() []Mutant {
 			"server/features.go", "	if f == feature.None {\n", "	if f <= feature.Newest {\n",
 		},
 		{
+			"upgrade-while-old-server-restarts", area, "last-old-server-leaves.yaml",
+			"the upgrade completes while the last old server has left for a restart, and shuts it out",
+			"server/left_servers.go", "	if len(names) > 0 {\n", "	if false {\n",
+		},
+		{
 			"old-command-applied-differently", area, storms,
 			"a server applies a registration by the new rules while servers of the earlier release still apply the old ones",
 			"catalog/register.go", "	if !feature.WriteRules.Enabled(tx) {\n		if n.ID ==", "	if tx == nil {\n		if n.ID ==",
