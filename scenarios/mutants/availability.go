@@ -41,6 +41,11 @@ func availabilityMutants() []Mutant {
 			"internal/cutoff/cutoff.go", "const Bound = 15 * time.Second", "const Bound = time.Minute",
 		},
 		{
+			"leave-fails-writes", "forwarding", "followers-leave.yaml",
+			"a client agent closes its connection to a server that leaves, with writes in flight",
+			"client/client.go", "if time.Since(start) < probeTimeout {", "if time.Since(start) < 0 {",
+		},
+		{
 			"stalled-reader-stays", "blocking queries", "audit-large-values.yaml",
 			"a response stays in memory for as long as its client does not read it",
 			"internal/stall/stall.go", "if c.hasDeadline.Load() {", "if true {",
