@@ -77,6 +77,9 @@ func byReturn(a, b Request) int { return cmp.Compare(a.Return, b.Return) }
 
 func (m *Meter) inFaultPhase(r Request) bool { return r.Call < m.healed }
 
+// wasCanceled reports whether the end of the fault phase has stopped the client of r. Applications go on.
+func (m *Meter) wasCanceled(r Request) bool { return !r.Local && !r.OK && r.Return >= m.healed }
+
 // measureRequests measures the outage of each sender, and the latencies and failures of each zone.
 func (m *Meter) measureRequests() {
 	slices.SortStableFunc(m.requests, byReturn)
@@ -150,6 +153,9 @@ func (m *Meter) measureLatency(k key, requests []Request) {
 func (m *Meter) measureFailures(zone string, requests []Request) {
 	var f failures
 	for _, r := range requests {
+		if m.wasCanceled(r) {
+			continue
+		}
 		f.all++
 		if !r.OK {
 			f.matching++
@@ -166,7 +172,7 @@ func (m *Meter) requestSeries() []measure.Series {
 	regular := filter(m.requests, isRegular)
 	outcomes := shares{}
 	for _, r := range regular {
-		if r.Local || m.inFaultPhase(r) { // the last requests of other clients are canceled
+		if r.Local || m.inFaultPhase(r) && !m.wasCanceled(r) {
 			outcomes.add(m.zoneOf(r), r.Call, r.OK)
 		}
 	}
