@@ -151,11 +151,12 @@ func (m *Meter) measureLatency(k key, requests []Request) {
 }
 
 func (m *Meter) measureFailures(zone string, requests []Request) {
+	requests = slices.DeleteFunc(slices.Clone(requests), m.wasCanceled)
+	if len(requests) == 0 {
+		return
+	}
 	var f failures
 	for _, r := range requests {
-		if m.wasCanceled(r) {
-			continue
-		}
 		f.all++
 		if !r.OK {
 			f.matching++

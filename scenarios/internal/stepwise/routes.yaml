@@ -42,7 +42,7 @@ steps:
   - {http: 'GET /v1/operator/usage?global', want: dc1, within: 30s}
   - {http: GET /v1/operator/keyring, token: anonymous, status: 403}
   - {http: PUT /v1/snapshot, body: damaged, status: 500}
-  - {http: GET /v1/status/confirmation, at: all, want: Age}
+  - {http: GET /v1/status/confirmation, at: a1, want: Age}
   - {http: GET /v1/status/peers, at: all, want: '10.0.0.1:8300'}
   - {http: GET /v1/config/service-defaults, want: '[]'}
   - {http: GET /v1/agent/connect/ca/leaf/web, at: dc2-s1, want: /dc/dc2/svc/web, within: 30s}
