@@ -263,6 +263,15 @@ func TestKnownValues(t *testing.T) {
 			absent: []measure.Name{measure.WriteOutage, measure.WriteLatency},
 		},
 		{
+			name: "the end of the fault phase cancels a request",
+			script: func(s *site) {
+				s.AddRequest(meter.Request{Member: s2, OK: true, Return: 9 * sec})
+				s.AddRequest(meter.Request{Member: s2, OK: true, Call: 10 * sec, Return: 11 * sec})
+				s.AddRequest(meter.Request{Member: s2, Call: 89 * sec, Return: 90 * sec})
+			},
+			want: []measure.Value{{Name: measure.RequestsFailed}},
+		},
+		{
 			name: "one application of a zone waits, and the other does not",
 			script: func(s *site) {
 				s.write(s1, 0, 90*sec, true)
