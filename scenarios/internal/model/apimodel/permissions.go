@@ -284,7 +284,9 @@ type protected struct {
 
 func (p protected) encode() message {
 	m := p.stateless.encode()
-	m.cached, m.local = p.cached, p.cached
+	m.cached = p.cached
+	ignoresDatacenter := m.path == "/v1/operator/raft/transfer-leader" // as in Consul
+	m.local = p.cached || ignoresDatacenter
 	return m
 }
 

@@ -23,7 +23,8 @@ var largeValuesAudit = Audit{
 
 func auditLargeValues(a *auditor) {
 	const (
-		key          = "/v1/kv/large" // only one, since the monitor hashes each state
+		key          = "/v1/kv/large"   // only one, since the monitor hashes each state
+		ballast      = "/v1/kv/ballast" // one compressed value would fit into the buffers of the sockets
 		values       = 10
 		valueSize    = 500_000
 		bandwidth    = 2_000_000
@@ -44,7 +45,9 @@ func auditLargeValues(a *auditor) {
 	heal()
 
 	a.put(leader, key, incompressible(valueSize))
+	a.put(leader, ballast, incompressible(valueSize))
 	a.node.Do(func() { a.readLate(leader, key) })
+	a.expect(http.StatusOK, leader, "DELETE "+ballast, nil)
 }
 
 // incompressible returns size bytes of text that a snapshot's compression shortens little.
