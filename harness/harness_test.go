@@ -90,7 +90,7 @@ var startTime = time.Now()
 
 // doAfterUncontrolledDelay waits for a time that depends on startTime, which the simulation does not control.
 func doAfterUncontrolledDelay(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
-	time.Sleep(time.Duration(startTime.Nanosecond()/1000%1000) * time.Millisecond)
+	time.Sleep(time.Duration(startTime.Nanosecond()))
 	return doRegister(ctx, c, o)
 }
 
