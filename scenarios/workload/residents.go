@@ -201,7 +201,6 @@ func (w *residents) Report(r *verdict.Result) {
 		r.Exercised.Add(exercise.Warning, false, "the measures may be wrong: %v", err)
 	}
 	times, missed := w.Observer.Meter.Detections()
-	//lint:ignore SA1019 programs may still read the field
 	r.Figures.Detection = verdict.Detection{Time: spread.Of(times), Missed: missed}
 	for _, home := range w.all {
 		if home.current != nil {
