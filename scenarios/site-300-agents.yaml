@@ -10,5 +10,5 @@ duration: 200s
 faults:
   - {kind: partition, shape: isolate, target: east, at: 60s, for: 120s}
 recovery: {brief: true, services: 5m}
-limits: {false_failures: 0, sessions_lost: 0, readmission: 3s}
+limits: {false_failures: 0, sessions_lost: 0}
 seeds: 1
