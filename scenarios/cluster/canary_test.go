@@ -101,6 +101,12 @@ func canaries(w *sim.World) map[string]func() {
 		"separate clusters": func() {
 			(&foreign{cluster: c}).checkAgent(foreignName, []possession{{kind: "key", name: "k0"}})
 		},
+		"separate clusters, a machine that has moved": func() {
+			f, l := &foreign{cluster: c}, &loan{}
+			f.checkLoan("a1", l, "s1")
+			time.Sleep(time.Minute)
+			f.checkLoan("a1", l, "s1")
+		},
 		"coordinates": func() {
 			newMonitor().checkCoordinate("s1", &api.Coordinate{Vec: make([]float64, 8), Error: math.Inf(1)})
 		},

@@ -177,18 +177,27 @@ func (f *foreign) check() {
 			f.checkAgent(machine, f.possessions(a))
 		}
 		if l := f.lent[machine]; l != nil {
-			f.checkLoan(machine, l)
+			f.checkLoan(machine, l, f.leaderListing(machine))
 		}
 	}
 }
 
-// checkLoan reports a leader that takes the agent of the foreign cluster for its own member.
-func (f *foreign) checkLoan(machine string, l *loan) {
-	const detection = 40 * time.Second // gossip takes under 30 s, even if no other member confirms the suspicion
+// leaderListing returns the leader if it lists a machine as alive, and otherwise "".
+func (f *foreign) leaderListing(machine string) string {
 	c := f.cluster
 	leader := c.Leader()
-	listed := leader != "" && statuses(c.processes[leader])[c.NodeName(machine)] == gossip.StatusAlive
-	if !listed || leader != l.leader {
+	if leader == "" || statuses(c.processes[leader])[c.NodeName(machine)] != gossip.StatusAlive {
+		return ""
+	}
+	return leader
+}
+
+// checkLoan reports a leader that takes the agent of the foreign cluster for its own member. leader is the result of
+// leaderListing.
+func (f *foreign) checkLoan(machine string, l *loan, leader string) {
+	const detection = 40 * time.Second // gossip takes under 30 s, even if no other member confirms the suspicion
+	c := f.cluster
+	if leader == "" || leader != l.leader {
 		*l = loan{leader: leader, since: c.World.Now()}
 	}
 	if took := c.World.Now() - l.since; took > c.Plan.Scenario.Latest(detection) && !f.mixed {
