@@ -5,15 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"tribune/netmodel"
 	"tribune/sim"
+	"tribune/sim/detrt"
 	"tribune/sim/nemesis"
 )
 
 // Bounds limit the cases that a search generates; System.Faults configures their faults. A pair is
-// a minimum and a maximum. If a field is zero, all cases use the System's setting or the default.
+// a minimum and a maximum. If a field is zero, all cases use the System's setting or the default, except that some
+// of them have each [Hazard].
 type Bounds struct {
 	Clients  [2]int
 	Duration [2]time.Duration // length of the fault phase
@@ -21,9 +24,19 @@ type Bounds struct {
 	Faults   [2]int           // number of faults; if the minimum is 0, half of the cases have none
 
 	Network  []string         // names of network models to choose from
-	Sync     [2]time.Duration // median time of an fsync
 	Skew     [2]time.Duration // maximum clock offset in either direction; half of the cases have no skew
 	Schedule []string         // goroutine schedules to choose from: shuffle, walk, pct[:DEPTH[:WINDOW]]
+
+	// Exclude lists the hazards that no case has. The fields below limit the others.
+	Exclude []Hazard
+
+	Sync, Write    [2]time.Duration // DiskLatency: median time of an fsync, and of a write
+	Stagger        [2]time.Duration // StaggeredStarts: see Environment.Stagger
+	Compute, Stall [2]time.Duration // ComputationTime: see the fields of Environment
+	Outage         [2]time.Duration // LongOutages: the length of an outage, which half of the cases have
+	// FileCrashes and ClientFaults are the numbers of such faults, which count toward Faults. If a minimum is 0, half
+	// of the cases have none.
+	FileCrashes, ClientFaults [2]int
 }
 
 // Surroundings is the name under which a [Case] embeds its [Environment].
@@ -37,18 +50,36 @@ type Environment struct {
 	Sync     nemesis.Duration `yaml:"sync"`     // median time of an fsync
 	Skew     nemesis.Duration `yaml:"skew"`     // maximum clock offset in either direction
 	Schedule sim.Schedule     `yaml:"schedule"` // order in which goroutines run
+
+	Write nemesis.Duration `yaml:"write"` // median time of a write to a file
+	// Stagger is the longest random delay with which a node starts, at first and each time after. If it is zero in a case
+	// that was neither loaded nor generated, several nodes start within a millisecond.
+	Stagger nemesis.Duration `yaml:"stagger"`
+	// Compute is the longest time that a goroutine takes from one lock, channel operation or system call to the next.
+	// If Compute and Stall are zero, computation takes no time.
+	Compute nemesis.Duration `yaml:"compute"`
+	// Stall is the longest time for which a goroutine now and then stops at such a point, as if it had lost its processor.
+	Stall nemesis.Duration `yaml:"stall"`
 }
+
+// maxCompute is the upper limit of Environment.Compute.
+const maxCompute = time.Millisecond
 
 // maxFaults is the upper limit of Bounds.Faults.
 const maxFaults = 100
 
 func (b Bounds) validate() error {
 	errs := []error{validateRange("Clients", b.Clients, 1, maxMachines),
-		validateRange("Faults", b.Faults, 0, maxFaults)}
+		validateRange("Faults", b.Faults, 0, maxFaults),
+		validateRange("FileCrashes", b.FileCrashes, 0, maxFaults),
+		validateRange("ClientFaults", b.ClientFaults, 0, maxFaults),
+		validateRange("Compute", b.Compute, 1, maxCompute),
+		b.validateExclude()}
 	for _, d := range []struct {
 		field string
 		pair  [2]time.Duration
-	}{{"Duration", b.Duration}, {"Every", b.Every}, {"Sync", b.Sync}, {"Skew", b.Skew}} {
+	}{{"Duration", b.Duration}, {"Every", b.Every}, {"Sync", b.Sync}, {"Skew", b.Skew}, {"Write", b.Write},
+		{"Stagger", b.Stagger}, {"Stall", b.Stall}, {"Outage", b.Outage}} {
 		errs = append(errs, validateRange(d.field, d.pair, 1, 24*time.Hour))
 	}
 	for _, name := range b.Network {
@@ -60,6 +91,27 @@ func (b Bounds) validate() error {
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
+}
+
+// validateExclude returns an error for an unknown hazard, and for one that is both excluded and bounded.
+func (b Bounds) validateExclude() error {
+	bounded := map[Hazard]bool{
+		DiskLatency:     b.Sync[1] > 0 || b.Write[1] > 0,
+		FileCrashes:     b.FileCrashes[1] > 0,
+		StaggeredStarts: b.Stagger[1] > 0,
+		ComputationTime: b.Compute[1] > 0 || b.Stall[1] > 0,
+		LongOutages:     b.Outage[1] > 0,
+		ClientFaults:    b.ClientFaults[1] > 0,
+	}
+	for _, h := range b.Exclude {
+		if !slices.Contains(Hazards(), h) {
+			return fmt.Errorf("field Bounds.Exclude: there is no hazard %q; there are %q", h, Hazards())
+		}
+		if bounded[h] {
+			return fmt.Errorf("field Bounds.Exclude names %q, for which another field sets bounds: leave one out", h)
+		}
+	}
+	return nil
 }
 
 // validateRange validates a minimum and a maximum. Two zeros mean that there are no bounds.
@@ -74,7 +126,7 @@ func validateRange[T cmp.Ordered](field string, pair [2]T, lo, hi T) error {
 
 // generate sets the bounded fields of the case with the given number, except its faults. Each value has its own
 // random stream, so that removing a bound leaves all other values unchanged.
-func (b Bounds) generate(c *Case, number uint64) {
+func (b Bounds) generate(c *Case, number uint64, s System) {
 	stream := func(name string) *rand.Rand { return sim.Stream(number, "draw "+name) }
 	setDuration := func(name string, limits [2]time.Duration, dst *time.Duration) {
 		if limits[1] > 0 {
@@ -86,7 +138,7 @@ func (b Bounds) generate(c *Case, number uint64) {
 	}
 	setDuration("duration", b.Duration, &c.Duration.Duration)
 	setDuration("every", b.Every, &c.Every.Duration)
-	setDuration("sync", b.Sync, &c.Sync.Duration)
+	b.generateTiming(c, number, s)
 	if stream("whether clocks agree").IntN(2) == 0 {
 		setDuration("skew", b.Skew, &c.Skew.Duration)
 	}
@@ -96,16 +148,6 @@ func (b Bounds) generate(c *Case, number uint64) {
 	if len(b.Schedule) > 0 {
 		c.Schedule, _ = sim.ParseSchedule(b.Schedule[stream("schedule").IntN(len(b.Schedule))]) // checked by validate
 	}
-}
-
-// faults generates the faults of a case.
-func (b Bounds) faults(number uint64, c Case, m nemesis.Mix) []nemesis.Fault {
-	r := sim.Stream(number, "faults")
-	if b.Faults[1] == 0 {
-		return nemesis.Random(r, c.Duration.Duration, m)
-	}
-	n := nemesis.Uniform(sim.Stream(number, "draw faults"), b.Faults[0], b.Faults[1])
-	return nemesis.RandomN(r, n, c.Duration.Duration, m)
 }
 
 // vary adjusts a variation of a case to the bounds on the number of faults, and sometimes gives it the
@@ -121,7 +163,7 @@ func (b Bounds) vary(number uint64, c *Case, fresh Case) {
 	}
 }
 
-// withEnvironment returns the system with the Every, Network and Sync of env applied.
+// withEnvironment returns the system with the Every, Network, Sync and Write of env applied.
 func (s System) withEnvironment(env Environment) System {
 	if env.Every.Duration > 0 {
 		s.Every = env.Every.Duration
@@ -132,6 +174,9 @@ func (s System) withEnvironment(env Environment) System {
 	if env.Sync.Duration > 0 {
 		s.Disk.Sync = netmodel.LogNormal(env.Sync.Duration, 0.4)
 	}
+	if env.Write.Duration > 0 {
+		s.Disk.Write = netmodel.LogNormal(env.Write.Duration, 0.4)
+	}
 	return s
 }
 
@@ -141,10 +186,34 @@ func (e Environment) validate() error {
 	if e.Network != "" {
 		_, err = netmodel.Named(e.Network)
 	}
+	var tooSlow error
+	if e.Compute.Duration > maxCompute {
+		tooSlow = fmt.Errorf("compute is %v, and must be at most %v", e.Compute, maxCompute)
+	}
 	return errors.Join(withPath("network", err), withPath("schedule", e.Schedule.Check()),
+		withPath("write", notNegative("write", e.Write.Duration)),
+		withPath("stagger", notNegative("stagger", e.Stagger.Duration)),
+		withPath("compute", cmp.Or(notNegative("compute", e.Compute.Duration), tooSlow)),
+		withPath("stall", notNegative("stall", e.Stall.Duration)),
 		withPath("every", notNegative("every", e.Every.Duration)),
 		withPath("sync", notNegative("sync", e.Sync.Duration)),
 		withPath("skew", notNegative("skew", e.Skew.Duration)))
+}
+
+// pace returns the speed of computation.
+func (c Case) pace() detrt.Pace {
+	if c.Compute.Duration == 0 && c.Stall.Duration == 0 {
+		return detrt.Pace{}
+	}
+	r := sim.Stream(c.Seed, "pace")
+	p := detrt.Pace{Seed: r.Uint64(), Step: max(c.Compute.Duration, time.Nanosecond), Timers: true}
+	if stall := c.Stall.Duration; stall > 0 {
+		// A short request needs frequent stalls to meet any. In a long one, frequent stalls all fall into its beginning.
+		p.StallEvery, p.MaxStall = 32<<r.IntN(6), stall
+		// Code that runs rarely, such as a compaction, gets stalls of its own.
+		p.LateEvery, p.MaxLate, p.LateBudget = 4, stall, stall
+	}
+	return p
 }
 
 // clock returns the initial clock of a node.

@@ -33,7 +33,7 @@ func withPath(path string, err error) error {
 
 // Load reads a case from a file. A later error about a value in the case names the file and, if known, the line.
 func Load(file string) (Case, error) {
-	var c Case
+	c := Case{verbatim: true}
 	b, err := os.ReadFile(file)
 	if err == nil {
 		c.origin.file = file

@@ -251,11 +251,16 @@ type subject struct {
 }
 
 func (s subject) Fresh(number uint64) Case {
-	c := Case{System: s.name, Seed: number, Clients: s.system.Clients, generated: true}
+	c := Case{System: s.name, Seed: number, Clients: s.system.Clients, generated: true, verbatim: true}
 	c.Duration.Duration = s.system.Duration
-	s.bounds.generate(&c, number)
-	c.Faults = s.bounds.faults(number, c, s.system.Faults)
+	s.bounds.generate(&c, number, s.system)
+	c.Faults = s.faults(c).fresh(number)
 	return c
+}
+
+// faults returns the generator of the faults of a case.
+func (s subject) faults(c Case) faultGenerator {
+	return faultGenerator{system: s.system, bounds: s.bounds, end: c.Duration.Duration}
 }
 
 func (s subject) Vary(number uint64, parent, other Case) Case {
@@ -265,7 +270,7 @@ func (s subject) Vary(number uint64, parent, other Case) Case {
 	r := sim.Stream(number, "vary")
 	c := parent
 	c.Branches = nil // a variation diverges from the start, so the parent's branches no longer apply
-	c.Faults = s.system.applicableFaults(nemesis.Vary(r, parent.Faults, other.Faults, c.Duration.Duration, s.system.Faults))
+	c.Faults = s.faults(c).vary(r, number, parent.Faults, other.Faults)
 	if r.IntN(4) == 0 {
 		c.Seed = number
 	}

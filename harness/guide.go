@@ -25,7 +25,7 @@ func (s subject) Branch(number uint64, parent Case, at time.Duration) Case {
 		limit = s.bounds.Faults[1] - len(nemesis.AllFaults(c.Faults, c.Branches))
 	}
 	b := nemesis.Future(sim.Stream(number, "branch"), at, c.Duration.Duration, s.system.Faults, limit)
-	b.Faults = s.system.applicableFaults(b.Faults)
+	b.Faults = s.system.applicableFaults(s.faults(c).effective(b.Faults))
 	c.Branches = append(c.Branches, b)
 	if s.system.validateCase(c) != nil {
 		return s.Fresh(number)

@@ -208,6 +208,7 @@ func systems() harness.Systems {
 	}
 	maps.Copy(all, agreeSystems())
 	maps.Copy(all, exerciseSystems(with))
+	maps.Copy(all, hazardSystems())
 	maps.Copy(all, plantedSystems())
 	maps.Copy(all, workloadSystems())
 	maps.Copy(all, invalidSystems(with))
@@ -355,15 +356,20 @@ func TestLoopbackListenerIsReported(t *testing.T) {
 // A search replaces a saved case only if that case fails in the same way.
 func TestSavedCaseOfFixedBugIsNotReplaced(t *testing.T) {
 	dir := t.TempDir()
-	saved := filepath.Join(dir, "forgets-1.yaml")
+	first, err := systems().Find(t.Context(), "forgets", harness.Search{Shrink: -1})
+	if err != nil || first == nil {
+		t.Fatalf("Find() = %v, %v; want a finding", first, err)
+	}
+	saved := filepath.Join(dir, first.Name)
+	next := strings.TrimSuffix(saved, ".yaml") + "-2.yaml"
 	fixed := []byte("system: forgets\nseed: 7\nfaults: []\n")
 	if err := os.WriteFile(saved, fixed, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
 		f, err := systems().Find(t.Context(), "forgets", harness.Search{Folder: dir, Shrink: -1})
-		if err != nil || f == nil || f.Name != filepath.Join(dir, "forgets-1-2.yaml") {
-			t.Fatalf("Find() = %+v, %v; want a finding saved as forgets-1-2.yaml", f, err)
+		if err != nil || f == nil || f.Name != next {
+			t.Fatalf("Find() = %+v, %v; want a finding saved as %s", f, err, next)
 		}
 		if text, err := os.ReadFile(saved); err != nil || !bytes.Equal(text, fixed) {
 			t.Fatalf("after Find(), %s = %q, %v; want it unchanged: %q", saved, text, err, fixed)
@@ -426,7 +432,11 @@ func TestLongEachSmallerCaseIsSavedAtOnce(t *testing.T) {
 		if !strings.Contains(line, "still fails with") && !strings.Contains(line, "is saved in") {
 			return
 		}
-		c, err := harness.Load(filepath.Join(dir, "forgets-1.yaml"))
+		names, _ := filepath.Glob(filepath.Join(dir, "forgets-*.yaml")) // the pattern is valid
+		if len(names) != 1 {
+			t.Fatalf("after the log line %q, the saved cases are %q; want one", line, names)
+		}
+		c, err := harness.Load(names[0])
 		if err != nil {
 			t.Errorf("Load() after the log line %q failed: %v", line, err)
 		}

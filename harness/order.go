@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"tribune/sim/nemesis"
 	"tribune/sim/simnet"
 )
 
@@ -64,7 +66,7 @@ func (r *run) startInOrder() {
 	for _, name := range r.system.Nodes {
 		w, waits := r.system.Order[name]
 		if !waits {
-			r.start(name)
+			r.startSoon(name)
 			continue
 		}
 		r.down[name]++
@@ -83,6 +85,28 @@ func (r *run) startInOrder() {
 	}
 }
 
+// setDefaultStagger gives a case that is written in Go a Stagger. A file without that key means none, so that its run
+// stays the same. A fault at the very start needs nodes that run already.
+func (c *Case) setDefaultStagger(s System) {
+	const stagger = time.Millisecond
+	atStart := func(f nemesis.Fault) bool { return f.On == "" && f.At.Duration < stagger }
+	if !c.verbatim && len(s.Nodes) > 1 && !slices.ContainsFunc(c.Faults, atStart) {
+		c.Stagger.Duration = cmp.Or(c.Stagger.Duration, stagger)
+	}
+	c.verbatim = true
+}
+
+// startSoon starts a node after a random part of Case.Stagger.
+func (r *run) startSoon(name string) {
+	if r.c.Stagger.Duration == 0 {
+		r.start(name)
+		return
+	}
+	stream := r.world.Stream(fmt.Sprintf("start %d of %s", r.world.Node(name).Starts()+1, name))
+	delay := time.Duration(stream.Int64N(int64(r.c.Stagger.Duration)))
+	time.AfterFunc(delay, func() { r.start(name) })
+}
+
 // awaitListeners waits until all nodes listen, but at most for System.Timeout, since some may never do so.
 func (r *run) awaitListeners() {
 	deaf := func(node string) bool { return !r.listens(node) }
@@ -91,8 +115,10 @@ func (r *run) awaitListeners() {
 	}
 }
 
-// awaitStartup makes a client wait for the nodes of a system with an Order, or else for its final operations.
+// awaitStartup makes a client wait for Case.Stagger, and for the nodes of a system with an Order or else for its final
+// operations.
 func (r *run) awaitStartup() {
+	time.Sleep(r.c.Stagger.Duration)
 	for r.startingUp && !r.draining {
 		time.Sleep(orderInterval)
 	}

@@ -238,6 +238,7 @@ func (s System) topology() nemesis.Topology {
 	if _, defined := s.Roles[follower.Name]; hasLeaderRole && !defined && !slices.Contains(s.Nodes, follower.Name) {
 		t.Roles = append(t.Roles, follower)
 	}
+	t.Roles = append(t.Roles, clientRole())
 	return t
 }
 
@@ -266,13 +267,18 @@ func (r *run) start(name string) {
 		}
 		time.Sleep(restartDelay)
 		if node.Starts() == incarnation {
-			r.start(name)
+			r.startSoon(name)
 		}
 	}()
 }
 
 // Who implements nemesis.Cluster: it returns the node that has a role, or "".
-func (r *run) Who(role string) string { return r.roles.holder(role) }
+func (r *run) Who(role string) string {
+	if role == randomClient {
+		return r.chooseClient()
+	}
+	return r.roles.holder(role)
+}
 
 // Down implements nemesis.Cluster.
 func (r *run) Down(node string, end func()) {
@@ -288,7 +294,7 @@ func (r *run) Down(node string, end func()) {
 // Up implements nemesis.Cluster.
 func (r *run) Up(node string) {
 	if r.down[node]--; r.down[node] == 0 {
-		r.start(node)
+		r.startSoon(node)
 	}
 }
 

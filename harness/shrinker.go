@@ -100,6 +100,10 @@ func smallerCases(s System, c Case, stage stage) []shrink.Candidate[Case] {
 		l.Defaults(Case{}, []shrink.Part[Case]{
 			{What: "the default network", Of: func(c *Case) any { return &c.Network }},
 			{What: "the default disks", Of: func(c *Case) any { return &c.Sync }},
+			{What: "the default time of writes", Of: func(c *Case) any { return &c.Write }},
+			{What: "no stalls", Of: func(c *Case) any { return &c.Stall }},
+			{What: "no time for computation", Of: func(c *Case) any { return &c.Compute }},
+			{What: "nodes that start at once", Of: func(c *Case) any { return &c.Stagger }},
 			{What: "no clock skew", Of: func(c *Case) any { return &c.Skew }},
 			{What: "the default schedule", Of: func(c *Case) any { return &c.Schedule }},
 			{What: "the default operation rate", Of: func(c *Case) any { return &c.Every }},

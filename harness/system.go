@@ -144,6 +144,8 @@ type System struct {
 	Patience time.Duration
 
 	deletes bool // the Workload can delete keys
+
+	variesPercent bool // Faults.Percent is the default, which some cases lower
 }
 
 // ErrNotApplied means that an operation did not take effect and never will.
@@ -207,6 +209,7 @@ func (all Systems) get(name string) (System, error) {
 	if len(s.Faults.Shapes) == 0 {
 		s.Faults.Shapes = defaults.Shapes
 	}
+	s.variesPercent = s.Faults.Percent == 0
 	s.Faults.Percent = cmp.Or(s.Faults.Percent, 50)
 	if s.Faults.Triggers == nil {
 		s.Faults.Triggers = s.topology().AllTriggers()

@@ -3,7 +3,6 @@ package harness
 import (
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"slices"
 	"strings"
@@ -133,7 +132,7 @@ func (s System) validateMix() error {
 			"the shapes")
 	}
 	for _, target := range s.Faults.Targets {
-		if err := s.topology().Check(nemesis.Fault{Kind: "kill", Target: target}, math.MaxInt64); err != nil {
+		if err := s.checkFault(nemesis.Fault{Kind: "kill", Target: target}); err != nil {
 			return fmt.Errorf("Faults.Targets: %w", err)
 		}
 	}
@@ -165,8 +164,9 @@ func (s System) validateTriggers() error {
 	}
 	allTriggered := nemesis.Mix{Kinds: []string{"kill"}, Percent: 100, Triggered: 100, Triggers: triggers,
 		Shapes: nemesis.Shapes(), Targets: []string{"random"}}
-	if f := nemesis.Random(sim.Stream(0, "points"), time.Minute, allTriggered); f[0].On == "" {
-		return errors.New("Faults.Triggers: no fault can be generated for these triggers: each takes a file or a " +
+	f := nemesis.Random(sim.Stream(0, "points"), time.Minute, allTriggered)
+	if f[0].On == "" && !slices.ContainsFunc(triggers, isFileTrigger) {
+		return errors.New("Faults.Triggers: no fault can be generated for these triggers: each takes a " +
 			"line, is the arrival or loss of a packet, or belongs to no node")
 	}
 	return nil
@@ -219,9 +219,8 @@ func (s System) validateCase(c Case) error {
 
 // validateFaults returns an error for the first fault of a list that does not fit the system.
 func (s System) validateFaults(list string, faults []nemesis.Fault) error {
-	topology := s.topology()
 	for i, f := range faults {
-		if err := topology.Check(f, math.MaxInt64); err != nil {
+		if err := s.checkFault(f); err != nil {
 			path := fmt.Sprintf("%s[%d]", list, i)
 			if p := (*nemesis.Problem)(nil); errors.As(err, &p) && p.Field != "" {
 				path += "." + p.Field
@@ -234,8 +233,5 @@ func (s System) validateFaults(list string, faults []nemesis.Fault) error {
 
 // applicableFaults returns the faults that fit the system.
 func (s System) applicableFaults(faults []nemesis.Fault) []nemesis.Fault {
-	topology := s.topology()
-	return slices.DeleteFunc(slices.Clone(faults), func(f nemesis.Fault) bool {
-		return topology.Check(f, math.MaxInt64) != nil
-	})
+	return slices.DeleteFunc(slices.Clone(faults), func(f nemesis.Fault) bool { return s.checkFault(f) != nil })
 }

@@ -29,7 +29,7 @@ func systemWith(change func(*System)) Systems {
 func TestInvalidFieldsAreRefused(t *testing.T) {
 	event := nemesis.EventMatch{Kind: trace.Log}
 	triggers := func(all ...nemesis.Trigger) func(*System) { return func(s *System) { s.Faults.Triggers = all } }
-	needsFile := nemesis.Triggers()[len(nemesis.Triggers())-1]
+	needsLine := nemesis.Trigger{Name: "logged", Takes: "line!"}
 	for want, change := range map[string]func(*System){
 		"Clients is -1, and must be between 0 and 254":        func(s *System) { s.Clients = -1 },
 		"Clients is 255, and must be":                         func(s *System) { s.Clients = 255 },
@@ -51,7 +51,7 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 			s.Faults.Triggers = []nemesis.Trigger{}
 		},
 		`no trigger is called "process-strat"; there are `: triggers(nemesis.Trigger{Name: "process-strat"}),
-		"no fault can be generated for these triggers":     triggers(needsFile),
+		"no fault can be generated for these triggers":     triggers(needsLine),
 		`trigger "": it needs a name`:                      triggers(nemesis.Trigger{Event: event}),
 		`trigger "x": two triggers have this name`: triggers(nemesis.Trigger{Name: "x", Event: event},
 			nemesis.Trigger{Name: "x", Event: event}),

@@ -35,6 +35,7 @@ func (all Systems) serveCampaign(name string, s System, o Search) {
 				return casefile.Write(c, Case{}, comment)
 			},
 			Parse: func(text []byte) (c Case, err error) {
+				c.verbatim = true
 				if _, err = casefile.Read("case", text, &c); err == nil && c.System != name {
 					err = fmt.Errorf("the case belongs to system %q", c.System)
 				}

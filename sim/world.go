@@ -102,9 +102,12 @@ func (w *World) scheduleStop() {
 
 // Settle waits about a nanosecond, until all other goroutines are blocked on a timer, a packet or a disk, or
 // forever. It is for a goroutine of the world that inspects the world and then ends the OS process. After Settle,
-// garbage is no longer collected.
+// garbage is no longer collected, and goroutines no longer stall (see Options.Pace).
 func (w *World) Settle() {
 	w.inspecting.Store(true)
+	steady := w.options.Pace
+	steady.StallEvery, steady.LateEvery = 0, 0
+	detrt.SetPace(steady)
 	time.Sleep(time.Nanosecond) // let a garbage collection in progress finish
 	synctest.Wait()
 }

@@ -1,0 +1,139 @@
+package harness
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"tribune/sim/nemesis"
+)
+
+// generatedCases returns fresh cases and chains of variations.
+func generatedCases(t *testing.T, b Bounds, change func(*System)) []Case {
+	t.Helper()
+	system, err := systemWith(change).get("s")
+	if err == nil {
+		err = b.validate()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := subject{system: system, name: "s", bounds: b}
+	var all []Case
+	for number := range uint64(120) {
+		c := s.Fresh(number)
+		if number%4 != 0 {
+			c = s.Vary(number, all[len(all)-1], c)
+		}
+		if err := system.validateCase(c); err != nil {
+			t.Fatalf("validateCase(%s) = %v, want nil", oneLine(c), err)
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+func threeNodes(s *System) { s.Nodes = []string{"a", "b", "c"} }
+
+func TestEachHazardIsGeneratedUnlessExcluded(t *testing.T) {
+	has := map[Hazard]func(Case) bool{
+		DiskLatency:     func(c Case) bool { return c.Sync.Duration > 0 || c.Write.Duration > 0 },
+		FileCrashes:     func(c Case) bool { return slices.ContainsFunc(c.Faults, isFileCrash) },
+		StaggeredStarts: func(c Case) bool { return c.Stagger.Duration > 0 },
+		ComputationTime: func(c Case) bool { return c.Compute.Duration > 0 || c.Stall.Duration > 0 },
+		ClientFaults:    func(c Case) bool { return slices.ContainsFunc(c.Faults, isClientFault) },
+		LongOutages: func(c Case) bool {
+			return slices.ContainsFunc(c.Faults, func(f nemesis.Fault) bool {
+				return f.For.Duration > 7*time.Second && f.Every.Duration == 0 && f.On == ""
+			})
+		},
+	}
+	for _, h := range Hazards() {
+		if !slices.ContainsFunc(generatedCases(t, Bounds{}, threeNodes), has[h]) {
+			t.Errorf("no case has %s, want some by default", h)
+		}
+		for i, c := range generatedCases(t, Bounds{Exclude: []Hazard{h}}, threeNodes) {
+			lengthened := h == LongOutages && i%4 != 0 // a variation can lengthen any fault
+			if has[h](c) && !lengthened {
+				t.Errorf("with %s excluded, case %d = %s", h, i, oneLine(c))
+			}
+		}
+	}
+}
+
+func TestHazardsStayWithinBounds(t *testing.T) {
+	ms := [2]time.Duration{time.Millisecond, time.Millisecond}
+	b := Bounds{Write: ms, Stagger: ms, Compute: ms, Stall: ms, Outage: [2]time.Duration{11 * time.Second, 12 * time.Second},
+		FileCrashes: [2]int{1, 1}, ClientFaults: [2]int{1, 2}}
+	for _, c := range generatedCases(t, b, threeNodes) {
+		for _, d := range []nemesis.Duration{c.Write, c.Stagger, c.Compute, c.Stall} {
+			if d.Duration != time.Millisecond {
+				t.Fatalf("generated %s, want 1ms for write, stagger, compute and stall", oneLine(c))
+			}
+		}
+		crashes, clientFaults, longest := 0, 0, time.Duration(0)
+		for _, f := range c.Faults {
+			longest = max(longest, f.For.Duration)
+			if isFileCrash(f) {
+				crashes++
+			}
+			if isClientFault(f) {
+				clientFaults++
+			}
+		}
+		if crashes > 1 || clientFaults > 2 || longest > b.Outage[1] {
+			t.Fatalf("generated %s, want faults within %+v", oneLine(c), b)
+		}
+	}
+}
+
+func TestHazardsUseOnlyTheSystemsKindsAndTargets(t *testing.T) {
+	for i, c := range generatedCases(t, Bounds{}, func(s *System) {
+		threeNodes(s)
+		s.Faults = nemesis.Mix{Kinds: []string{"kill"}, Targets: []string{"b"}}
+	}) {
+		for _, f := range c.Faults {
+			if fresh := i%4 == 0; f.Kind != "kill" || fresh && isFileCrash(f) && f.Of != "b" {
+				t.Fatalf("generated %s, want only kills, and those at files only of b", oneLine(c))
+			}
+		}
+	}
+}
+
+func TestGeneratedPartitionsCutALink(t *testing.T) {
+	for nodes, useless := range map[int][]string{
+		1: {"halves", "isolate", "one-way", "bridge", "ring"},
+		2: {"bridge", "ring", "isolate majority", "one-way majority"},
+		3: {"ring"},
+	} {
+		partitions := 0
+		for _, c := range generatedCases(t, Bounds{}, func(s *System) { s.Nodes = []string{"a", "b", "c"}[:nodes] }) {
+			for _, f := range c.Faults {
+				if f.Kind != "partition" {
+					continue
+				}
+				partitions++
+				if !isClientFault(f) && (slices.Contains(useless, f.Shape) || slices.Contains(useless, f.Shape+" "+f.Target)) {
+					t.Fatalf("generated %+v, which cuts nothing among %d nodes", f, nodes)
+				}
+			}
+		}
+		if partitions == 0 {
+			t.Errorf("generated no partition for %d nodes, want some", nodes)
+		}
+	}
+}
+
+func TestInvalidBoundsOfHazardsAreRefused(t *testing.T) {
+	for want, b := range map[string]Bounds{
+		`there is no hazard "disk"`:   {Exclude: []Hazard{"disk"}},
+		"another field sets bounds":   {Exclude: Hazards(), FileCrashes: [2]int{1, 2}},
+		"Bounds.Compute is [1ms 1s]":  {Compute: [2]time.Duration{time.Millisecond, time.Second}},
+		"Bounds.ClientFaults is [2 1": {ClientFaults: [2]int{2, 1}},
+	} {
+		if err := b.validate(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("validate(%+v) = %v, want an error containing %q", b, err, want)
+		}
+	}
+}
