@@ -29,9 +29,16 @@ type cluster struct {
 	servers   []server
 	ctx       context.Context // canceled with start's context, by close, or when a server exits
 	stop      context.CancelCauseFunc
-	processes []*exec.Cmd
+	processes []process
 	wg        sync.WaitGroup // waits for the processes to exit
 	next      atomic.Int64   // number of the next request that load.repeat sends
+}
+
+// process is the process of a server.
+type process struct {
+	*exec.Cmd
+	stop   context.CancelFunc // sends SIGTERM
+	exited chan struct{}
 }
 
 // gracePeriod is the time that a server has to exit before it is killed.
@@ -61,22 +68,33 @@ func (c *cluster) launchAll(ctx context.Context) error {
 	c.ctx, c.stop = context.WithCancelCause(ctx)
 	c.processes = nil
 	for i := range c.servers {
-		if err := c.launch(i); err != nil {
+		p, err := c.launch(i)
+		if err != nil {
 			c.close()
 			return err
 		}
+		c.processes = append(c.processes, p)
 	}
 	return nil
 }
 
-func (c *cluster) launch(i int) error {
+// restart stops a server gracefully, and starts it again once it has exited.
+func (c *cluster) restart(i int) (err error) {
+	c.processes[i].stop()
+	<-c.processes[i].exited
+	c.processes[i], err = c.launch(i)
+	return err
+}
+
+func (c *cluster) launch(i int) (process, error) {
 	log, err := os.Create(c.servers[i].logFile())
 	if err != nil {
-		return err
+		return process{}, err
 	}
 	defer log.Close() // the process has its own descriptor
 	command := c.system.command(c.servers, i)
-	p := exec.CommandContext(c.ctx, command[0], command[1:]...)
+	ctx, stop := context.WithCancel(c.ctx)
+	p := process{exec.CommandContext(ctx, command[0], command[1:]...), stop, make(chan struct{})}
 	p.Stdout, p.Stderr = log, log
 	p.Cancel = func() error { return p.Process.Signal(syscall.SIGTERM) }
 	p.WaitDelay = gracePeriod
@@ -84,16 +102,17 @@ func (c *cluster) launch(i int) error {
 	// the servers.
 	p.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if err := p.Start(); err != nil {
-		return err
+		stop()
+		return process{}, err
 	}
-	c.processes = append(c.processes, p)
 	c.wg.Go(func() {
+		defer close(p.exited)
 		err := p.Wait()
-		if c.ctx.Err() == nil {
+		if ctx.Err() == nil {
 			c.stop(c.withLog(i, fmt.Errorf("the server exited: %w", cmp.Or(err, errors.New("exit status 0")))))
 		}
 	})
-	return nil
+	return p, nil
 }
 
 func (s server) logFile() string { return s.dir + ".log" }

@@ -155,6 +155,15 @@ func TestLongTribuneAcceptsAllRequests(t *testing.T) {
 			t.Errorf("p50 to the last watcher = %v s, want the changes delivered", p50)
 		}
 	})
+	t.Run("rolling restart", func(t *testing.T) {
+		s.duration = 10 * time.Millisecond
+		if err := s.measureRollingRestart(t.Context(), s.variants(true)[0].(consul), 1); err != nil {
+			t.Fatal(err)
+		}
+		if outage := s.results.median(key{base, pathServers, rollingRestart, longestOutage}); !(outage >= writePause.Seconds()) {
+			t.Errorf("longest outage = %v s, want at least the pause between two writes", outage)
+		}
+	})
 	t.Run("recovery", func(t *testing.T) {
 		if err := s.measureRecovery(t.Context(), s.systems[0], 100); err != nil {
 			t.Fatal(err)
@@ -223,6 +232,34 @@ func TestChangeLastsUntilItsLastWatcher(t *testing.T) {
 		}
 		if got := log.await(t.Context(), time.Minute); got.failed != 1 || !slices.Equal(got.latencies, []float64{3, 63}) {
 			t.Errorf("await() = %+v, want a change after 3 s, and one that has failed after 63 s", got)
+		}
+	})
+}
+
+func TestRouterSeesTheChangesOfAllServices(t *testing.T) {
+	log := newChangeLog(3)
+	log.add(2, time.Now(), 1) // overwritten before the router asks
+	body := fmt.Sprintf(`[{"Output":%q},{"Output":"OK"},{"Output":%q}]`, log.add(0, time.Now(), 1), log.add(2, time.Now(), 1))
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, body) }))
+	defer srv.Close()
+	w := watcher{client: &httpClient{base: srv.URL, transport: &http.Transport{}}, path: "/?", changes: log}
+	if err := w.next(t.Context()); err != nil || !log.delivered() {
+		t.Errorf("next() = %v for %s, and saw %v; want all three changes seen", err, body, w.seen)
+	}
+}
+
+func TestLongestGapIncludesAnOutageAtTheEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		finished := make(chan struct{})
+		time.AfterFunc(3*time.Second, func() { close(finished) })
+		durations := []time.Duration{0, time.Second, 0, 5 * time.Second}
+		got, err := longestGap(finished, func() error {
+			time.Sleep(durations[0])
+			durations = durations[1:]
+			return nil
+		})
+		if want := 5*time.Second + writePause; err != nil || got != want {
+			t.Errorf("longestGap() = %v, %v; want %v", got, err, want)
 		}
 	})
 }

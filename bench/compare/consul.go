@@ -24,6 +24,8 @@ type consul struct {
 	installHint string      // the error text if program is empty
 	protection  *protection // nil: no ACLs or encryption
 	join        *server     // if set, the processes are client agents of this server, with plain HTTP
+
+	defaultTiming bool // raft has its default timeouts, and not the shortest
 }
 
 // Indexes into server.ports.
@@ -58,9 +60,13 @@ func (c consul) command(cluster []server, i int) []string {
 		"-dns-port", port(portDNS),
 		"-server-port", port(portServer), "-serf-lan-port", port(portGossip),
 		"-retry-join", cmp.Or(c.join, &cluster[0]).addr(portGossip), "-retry-interval", "1s", "-log-level", "warn",
-		// The shortest election timeout, as recommended for production; no update check, WAN gossip or plaintext gRPC.
-		"-hcl", "performance { raft_multiplier = 1 } disable_update_check = true ports { serf_wan = -1 grpc = -1 }",
-		"-hcl", "limits { http_max_conns_per_client = 20000 }",
+		// No update check, WAN gossip or plaintext gRPC.
+		"-hcl", "disable_update_check = true ports { serf_wan = -1 grpc = -1 }",
+		// Above the 10,000 watchers of one server. A current Consul starts only if this is below the limit of open files.
+		"-hcl", "limits { http_max_conns_per_client = 11000 }",
+	}
+	if !c.defaultTiming {
+		args = append(args, "-hcl", "performance { raft_multiplier = 1 }") // as recommended for production
 	}
 	if c.join == nil {
 		args = append(args, "-node", s.name, "-server", "-bootstrap-expect", strconv.Itoa(len(cluster)))
@@ -119,6 +125,11 @@ func (c consul) connect(srv server) (client, error) {
 				}
 				return err
 			},
+			clusterHealth: func(ctx context.Context, _ int) error {
+				operator := &httpClient{base: h.base, token: managementSecret, transport: h.transport}
+				_, err := operator.do(ctx, http.MethodGet, "/v1/operator/autopilot/health", nil)
+				return err
+			},
 			kvWrite: func(ctx context.Context, n int) error {
 				_, err := h.do(ctx, http.MethodPut, key(n), value(n))
 				return err
@@ -169,7 +180,7 @@ func instanceEntry(serviceNumber, node, port int, output string) object {
 	service := fmt.Sprintf("service-%d", serviceNumber)
 	return object{
 		"Node":    fmt.Sprintf("node-%d", node),
-		"Address": fmt.Sprintf("10.0.0.%d", node+1),
+		"Address": fmt.Sprintf("10.0.%d.%d", node/250, node%250+1),
 		"Service": object{
 			"ID": service, "Service": service, "Port": port,
 			"Tags": []string{"v1", "primary"}, "Meta": object{"version": "1.2.3"},

@@ -35,8 +35,37 @@ func (s *study) overview() []paper.Table {
 	for _, op := range s.selectedRecoveries() {
 		s.addRow(&recovery, string(op)+", processor ms", 1, op, column{metric: cpuTime, factor: 1e3})
 	}
-	return slices.DeleteFunc([]paper.Table{withoutEmptyColumns(site), withoutEmptyColumns(paths), withoutEmptyColumns(recovery)},
-		func(t paper.Table) bool { return len(t.Rows) == 0 })
+	tables := []paper.Table{withoutEmptyColumns(site), s.rollingTable(), withoutEmptyColumns(paths), withoutEmptyColumns(recovery)}
+	return slices.DeleteFunc(tables, func(t paper.Table) bool { return len(t.Rows) == 0 })
+}
+
+// rollingTable returns the table of the rolling restart. It shows each round, since a median would hide a rare loss.
+func (s *study) rollingTable() paper.Table {
+	t := s.newTable("rolling-restart", "rolling restart, each round")
+	for _, r := range []struct {
+		metric
+		title, format string
+	}{
+		{longestOutage, "longest outage of writes, s", "%.1f"},
+		{failures, "failed writes", "%.0f"},
+		{lostLocks, fmt.Sprintf("lost locks, of %d", rollingAgents), "%.0f"},
+	} {
+		rounds := func(system string) string {
+			var values []string
+			for _, v := range s.results[key{system, pathServers, rollingRestart, r.metric}] {
+				values = append(values, fmt.Sprintf(r.format, v))
+			}
+			return strings.Join(values, ", ")
+		}
+		row := []string{r.title, rounds(base)}
+		for _, other := range s.competitors() {
+			row = append(row, rounds(other), "")
+		}
+		if row[1] != "" {
+			t.Rows = append(t.Rows, row)
+		}
+	}
+	return withoutEmptyColumns(t)
 }
 
 // newTable returns a table with a column for each system, and one for each ratio.

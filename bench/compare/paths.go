@@ -139,11 +139,20 @@ func (c contender) takeTurn(ctx context.Context, duration time.Duration) error {
 	return nil
 }
 
-// connectPath returns the clients of a path.
-func (l *load) connectPath(ctx context.Context, p path) (*load, error) {
+// findLeader returns the index of the leader. The first clients of l must be at one server each.
+func (l *load) findLeader(ctx context.Context) (int, error) {
 	leader := slices.IndexFunc(l.clients[:pathServers], func(c client) bool { return c.requests[leadership](ctx, 0) == nil })
 	if leader < 0 {
-		return nil, l.cluster.withLog(0, errors.New("no server is the leader"))
+		return 0, l.cluster.withLog(0, errors.New("no server is the leader"))
+	}
+	return leader, nil
+}
+
+// connectPath returns the clients of a path.
+func (l *load) connectPath(ctx context.Context, p path) (*load, error) {
+	leader, err := l.findLeader(ctx)
+	if err != nil {
+		return nil, err
 	}
 	own, err := l.cluster.connectClients(p.clients, func(client int) int {
 		return [...]int{viaAll: client, viaLeader: leader, viaFollower: leader + 1}[p.via] % pathServers

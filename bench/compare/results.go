@@ -30,6 +30,9 @@ const (
 
 	agentCPU    metric = "processor time of all client agents"
 	agentMemory metric = "peak memory of all client agents"
+
+	longestOutage metric = "longest time between two successful writes of a client"
+	lostLocks     metric = "lost locks"
 )
 
 // key identifies a measured value. Metrics of a cluster have no operation.

@@ -21,6 +21,7 @@ import (
 const (
 	staleLoad      operation = "site, 500 stale watchers"
 	routerLoad     operation = "site, 500 stale watchers and 4 routers"
+	largeLoad      operation = "site, 8,000 instances and 2 routers"
 	siteLoad       operation = "site, 1,000 watchers"
 	tenfoldLoad    operation = "site, 10,000 watchers"
 	waitingQueries operation = "10,000 blocking queries"
@@ -35,17 +36,30 @@ type siteSize struct {
 	routers                    int  // programs that watch all checks and the list of services
 }
 
+// onlyRouters reports whether the site has no clients but the routers and those that make the changes. The latency is
+// then that of the routers.
+func (s siteSize) onlyRouters() bool { return s.watchers == 0 }
+
+// followers returns how many clients must see each change.
+func (s siteSize) followers() int {
+	if s.onlyRouters() {
+		return s.routers
+	}
+	return s.watchers / s.services
+}
+
 // sizeOf returns the site on which a load is measured.
 func sizeOf(load operation) siteSize {
 	return map[operation]siteSize{
 		staleLoad:   {agents: 4, services: 100, watchers: 500, changeRate: 20, stale: true},
 		routerLoad:  {agents: 4, services: 100, watchers: 500, changeRate: 10, stale: true, routers: 4},
+		largeLoad:   {agents: 2, services: 800, changeRate: 2, routers: 2},
 		siteLoad:    {agents: 10, services: 200, watchers: 1000, changeRate: 50},
 		tenfoldLoad: {agents: 10, services: 200, watchers: 10000, changeRate: 50},
 	}[load]
 }
 
-// The requests per second of every site.
+// The requests per second of a site with watchers.
 const (
 	dnsRate     = 100
 	renewalRate = 20
@@ -62,16 +76,17 @@ func (o options) siteDuration() time.Duration { return time.Duration(2*o.rounds)
 
 // selectedSiteLoads returns the loads of a site to measure.
 func (s *study) selectedSiteLoads() []operation {
-	loads := []operation{staleLoad, routerLoad, siteLoad, tenfoldLoad}
+	loads := []operation{staleLoad, routerLoad, largeLoad, siteLoad, tenfoldLoad}
 	return slices.DeleteFunc(loads, func(op operation) bool { return !s.selects(partSite, op) })
 }
 
 // describeSites returns the method of the selected loads, for the report.
 func (s *study) describeSites() string {
 	text := fmt.Sprintf("A site has three protected servers, and services with %d instances each. For %v, its client agents "+
-		"receive changes of checks, and %d DNS queries and %d renewals of sessions per second. Each watcher follows the "+
-		"health of one service. Stale watchers have a token each; the others share one, and use the default consistency "+
-		"mode. A router follows all checks and the list of services.", instances, s.siteDuration(), dnsRate, renewalRate)
+		"receive changes of checks, and in a load with watchers %d DNS queries and %d renewals of sessions per second. "+
+		"Each watcher follows the health of one service. Stale watchers have a token each; the others share one, and use "+
+		"the default consistency mode. A router follows all checks and the list of services.",
+		instances, s.siteDuration(), dnsRate, renewalRate)
 	for _, load := range s.selectedSiteLoads() {
 		size := sizeOf(load)
 		text += fmt.Sprintf(" The load %q has %d client agents, %d services and %d changes per second.",
@@ -89,8 +104,8 @@ type site struct {
 	failed  failureLog
 }
 
-// measureSite starts three servers and the client agents, and measures one load.
-func (s *study) measureSite(ctx context.Context, sys consul, load operation, size siteSize) error {
+// withSite starts three servers and the client agents, calls f, and stops them.
+func (s *study) withSite(ctx context.Context, sys consul, size siteSize, f func(servers *cluster, t *site) error) error {
 	return s.withProcesses(ctx, sys, pathServers, func(servers *cluster) error {
 		first := &servers.servers[0]
 		err := servers.retry(servers.ctx, 0, preparation, func() error { return sys.protection.createToken(ctx, *first) })
@@ -103,20 +118,28 @@ func (s *study) measureSite(ctx context.Context, sys consul, load operation, siz
 			if err := t.awaitAgents(servers.ctx); err != nil {
 				return err
 			}
-			if err := t.fill(agents.ctx); err != nil {
-				return err
-			}
-			if err := t.createTokens(agents.ctx); err != nil {
-				return err
-			}
-			metrics, err := t.measure(agents.ctx, servers, s.siteDuration())
-			t.failed.print(os.Stderr, fmt.Sprintf("%s, %s", sys.name(), load))
-			if err != nil {
-				return err
-			}
-			s.results.add(sys, pathServers, load, metrics)
-			return nil
+			return f(servers, t)
 		})
+	})
+}
+
+// measureSite measures one load.
+func (s *study) measureSite(ctx context.Context, sys consul, load operation, size siteSize) error {
+	return s.withSite(ctx, sys, size, func(servers *cluster, t *site) error {
+		ctx := t.entry.ctx
+		if err := t.fill(ctx); err != nil {
+			return err
+		}
+		if err := t.createTokens(ctx); err != nil {
+			return err
+		}
+		metrics, err := t.measure(ctx, servers, s.siteDuration())
+		t.failed.print(os.Stderr, fmt.Sprintf("%s, %s", sys.name(), load))
+		if err != nil {
+			return err
+		}
+		s.results.add(sys, pathServers, load, metrics)
+		return nil
 	})
 }
 
@@ -272,10 +295,13 @@ func (t *site) offer(ctx context.Context, duration time.Duration, sessions []str
 			h := t.connect(service)
 			defer h.transport.CloseIdleConnections()
 			return schedule{start, duration, t.changeRate}.run(ctx, service, t.services, func(_ int, due time.Time) error {
-				output := t.changes.add(service, due, t.watchers/t.services)
+				output := t.changes.add(service, due, t.followers())
 				return t.retry(ctx, service, registration, func() error { return t.register(ctx, h, service, 0, output) })
 			})
 		})
+	}
+	if t.onlyRouters() {
+		return group.Wait()
 	}
 	for i, id := range sessions {
 		group.Go(func() error {
@@ -338,7 +364,7 @@ func (t *site) newWatchers() (all []*watcher) {
 	for i := range t.watchers {
 		service := i % t.services
 		n := service + i/t.services
-		w := &watcher{number: n, client: t.connect(n), service: service, changes: t.changes}
+		w := &watcher{number: n, client: t.connect(n), changes: t.changes}
 		w.path = fmt.Sprintf("/v1/health/service/service-%d?", service)
 		if t.stale {
 			w.path += "passing&stale&"
@@ -347,9 +373,11 @@ func (t *site) newWatchers() (all []*watcher) {
 		all = append(all, w)
 	}
 	for n := range t.routers {
-		for _, path := range []string{"/v1/health/state/any?stale&", "/v1/catalog/services?stale&"} {
-			all = append(all, &watcher{number: n, client: t.connect(n), path: path})
+		checks := &watcher{number: n, client: t.connect(n), path: "/v1/health/state/any?stale&"}
+		if t.onlyRouters() {
+			checks.changes = t.changes
 		}
+		all = append(all, checks, &watcher{number: n, client: t.connect(n), path: "/v1/catalog/services?stale&"})
 	}
 	return all
 }

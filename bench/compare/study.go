@@ -37,7 +37,7 @@ const (
 	partAll        = "all"
 	partOperations = "operations" // each operation, with clients at all servers
 	partPaths      = "paths"      // see paths.go and recovery.go
-	partSite       = "site"       // see site.go
+	partSite       = "site"       // see site.go and rolling.go
 	partSummary    = "summary"    // paths and site, with only one round of the recoveries
 )
 
@@ -84,6 +84,11 @@ func (s *study) trials() (trials []trial) {
 	for _, load := range s.selectedSiteLoads() {
 		trials = append(trials, trial{s.variants(true), 1, func(ctx context.Context, sys system) error {
 			return s.measureSite(ctx, sys.(consul), load, sizeOf(load))
+		}})
+	}
+	if s.selects(partSite, rollingRestart) {
+		trials = append(trials, trial{s.variants(true), min(s.rounds, rollingRounds), func(ctx context.Context, sys system) error {
+			return s.measureRollingRestart(ctx, sys.(consul), rollingAgents)
 		}})
 	}
 	if s.selects(partSite, waitingQueries) {

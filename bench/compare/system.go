@@ -29,6 +29,9 @@ const preparation operation = "preparation"
 // leadership is a request that succeeds only at the leader. It is not measured.
 const leadership operation = "leadership"
 
+// clusterHealth is a request that succeeds only if all servers are healthy. It is not measured.
+const clusterHealth operation = "health of the cluster"
+
 func operations() []operation {
 	return []operation{kvWrite, kvRead, kvStale, kvConsistent, serviceQuery, dnsQuery, registration, agentRegister}
 }

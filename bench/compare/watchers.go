@@ -6,43 +6,46 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"sync"
 	"time"
 )
 
-// changePrefix begins the output of a changed check. The number of the service's changes follows.
+// changePrefix begins the output of a changed check. The service's number and the number of its changes follow.
 const changePrefix = "change "
 
 // A watcher follows a resource with blocking queries.
 type watcher struct {
 	number  int // of its client, which selects the agent
 	client  *httpClient
-	path    string // up to the parameter index
-	service int
-	changes *changeLog // nil for a router, whose latency is not measured
-	seen    int        // number of changes
+	path    string      // up to the parameter index
+	changes *changeLog  // nil if its latency is not measured
+	seen    map[int]int // number of changes, by service
 }
 
 // next sends one query, and records the changes that it reveals. The first query does not block.
 func (w *watcher) next(ctx context.Context) error {
 	path := w.path + "index=" + cmp.Or(w.client.index, "0")
 	response, err := w.client.do(ctx, http.MethodGet, path, nil)
-	if w.changes == nil {
+	if err != nil || w.changes == nil {
 		return err
 	}
-	_, rest, changed := bytes.Cut(response, []byte(changePrefix))
-	if !changed {
-		return err
+	if w.seen == nil {
+		w.seen = map[int]int{}
 	}
-	number, _, _ := bytes.Cut(rest, []byte(`"`))
-	count, err := strconv.Atoi(string(number))
-	for ; w.seen < count; w.seen++ {
-		w.changes.see(w.service, w.seen)
+	for _, rest := range bytes.Split(response, []byte(changePrefix))[1:] {
+		numbers, _, _ := bytes.Cut(rest, []byte(`"`))
+		var service, count int
+		if _, err := fmt.Sscan(string(numbers), &service, &count); err != nil {
+			return fmt.Errorf("parse the change %q: %w", numbers, err)
+		}
+		for ; w.seen[service] < count; w.seen[service]++ {
+			w.changes.see(service, w.seen[service])
+		}
 	}
-	return err
+	return nil
 }
 
 // changeLog measures the time from each change to the last watcher that sees it, or a later change of its service.
@@ -66,7 +69,7 @@ func (l *changeLog) add(service int, due time.Time, watchers int) (output string
 	defer l.mu.Unlock()
 	c := &change{due: due, missing: watchers}
 	l.byService[service], l.recent = append(l.byService[service], c), append(l.recent, c)
-	return changePrefix + strconv.Itoa(len(l.byService[service]))
+	return fmt.Sprintf("%s%d %d", changePrefix, service, len(l.byService[service]))
 }
 
 // see records that one more watcher has seen change i of a service.
