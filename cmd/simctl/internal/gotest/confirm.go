@@ -76,7 +76,14 @@ func revealingHelps(ctx context.Context, p *pkg, o *outcome) bool {
 		elsewhere := o.failedIn != topLevel(o.failedIn) && finalAction(again.events, o.failedIn) == "pass"
 		return again.status == failed && !elsewhere, again.excuse != nil
 	}
-	if fails, excused := try(o.seed, true); fails && !excused {
+	helps := func(seed uint64) bool {
+		fails, excused := try(seed, true)
+		return !fails || excused
+	}
+	// The real statistics include the allocations of whatever runs while the test is preempted. The plain seed
+	// preempts nothing.
+	const plainSeed = 1
+	if !helps(o.seed) && (o.seed == plainSeed || !helps(plainSeed)) {
 		return false
 	}
 	for _, seed := range []uint64{o.seed + 1, o.seed + 2} {

@@ -56,6 +56,7 @@ func TestLongVerdicts(t *testing.T) {
 			`needs the file /proc/self/fd`, `uses the CPU profiler`, `: 0 passed, 8 not simulated; `,
 			`needs the file /proc/2/status; `, `calls runtime/metrics.Read, which here returns zeros; `,
 		}},
+		{"allocations", "CountsAllocations", 20, nil, nil, []string{`: 0 passed, 1 not simulated; `}},
 		{"dependence", "Order", 4, stress, nil, []string{
 			`TestOrderUpdate: fails alone, so it ran with TestOrderCreate\n`,
 			`TestOrderRead: fails alone, so it ran with TestOrderCreate, TestOrderUpdate\n`, `: 4 passed\n$`,

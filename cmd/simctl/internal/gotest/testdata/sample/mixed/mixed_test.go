@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"runtime/pprof"
 	"runtime/trace"
+	"sync"
 	"testing"
 	"time"
 )
@@ -90,6 +91,22 @@ func TestLacksMemStats(t *testing.T) {
 	if runtime.ReadMemStats(&m); m.HeapAlloc == 0 {
 		t.Fatal("no heap")
 	}
+}
+
+var allocated *[4]int
+
+// With the real statistics this passes only if nothing else allocates while it takes the lock.
+func TestCountsAllocations(t *testing.T) {
+	var mu sync.Mutex
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	for range 20 {
+		mu.Lock()
+		allocated = new([4]int)
+		mu.Unlock()
+	}
+	runtime.ReadMemStats(&after)
+	require(t, after.Mallocs-before.Mallocs == 20)
 }
 
 var created, updated bool
