@@ -70,6 +70,7 @@ type versions struct {
 	edits     []string                 // further flags of go mod edit
 	sums      []string                 // go.sum files
 	conflicts map[string]bool          // modules that the programs need in different versions
+	hidden    map[string]string        // modules that hideDuplicates has hidden, and the modules that provide their packages
 	notes     []string                 // messages about versions that could not be pinned
 }
 
@@ -94,7 +95,7 @@ func (t *tool) programVersions(o Options, flags []string) (*versions, error) {
 		}
 		if v == nil {
 			v = &versions{pins: map[string]listedModule{}, conflicts: map[string]bool{}, test: test,
-				replaced: map[string]moduleVersion{}}
+				replaced: map[string]moduleVersion{}, hidden: map[string]string{}}
 		}
 		programTool, err := t.inModule(source)
 		if err != nil {
@@ -263,7 +264,11 @@ func (v *versions) unpinSuspects(failure string, testPackages []listedPackage) b
 func (t *tool) withPins(v *versions, dir string) (*tool, error) {
 	pinnedTool := t.in(t.module.dir)
 	pinnedTool.GOWORK, pinnedTool.env = "off", append(pinnedTool.env, "GOWORK=off")
-	text, err := pinnedTool.run(slices.Concat([]string{"mod", "edit", "-print"}, v.edits, v.requirements())...)
+	hide, err := v.hide(dir)
+	if err != nil {
+		return nil, err
+	}
+	text, err := pinnedTool.run(slices.Concat([]string{"mod", "edit", "-print"}, v.edits, v.requirements(), hide)...)
 	if err != nil {
 		return nil, err
 	}
@@ -302,7 +307,7 @@ func (t *tool) buildWithVersions(ctx context.Context, o Options, flags []string)
 		}
 		binary, failure := pinnedTool.build(ctx, o, flags)
 		if failure == nil {
-			for _, line := range v.notes {
+			for _, line := range append(v.notes, v.describeHidden()...) {
 				fmt.Fprintln(os.Stderr, line)
 			}
 			return binary, nil
@@ -310,8 +315,14 @@ func (t *tool) buildWithVersions(ctx context.Context, o Options, flags []string)
 		if ctx.Err() != nil {
 			return "", failure
 		}
+		if v.hideDuplicates(failure.Error()) {
+			continue
+		}
 		testPackages, err := t.listPackages(slices.Concat(flags, []string{fmt.Sprint("-test=", o.Test), o.Package})...)
 		if err != nil || !v.unpinSuspects(failure.Error(), testPackages) {
+			for _, line := range v.describeHidden() {
+				failure = fmt.Errorf("%w\n%s", failure, line)
+			}
 			return "", failure
 		}
 	}

@@ -3,6 +3,7 @@ package launch
 import (
 	"archive/zip"
 	"bytes"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -132,6 +133,58 @@ replace lib.test/override => lib.test/override v1.2.0
 	for _, name := range []string{"app/go.mod", "app/world/go.mod"} {
 		if text, err := os.ReadFile(filepath.Join(dir, name)); err != nil || string(text) != files[name] {
 			t.Errorf("after withPins(), %s = %q, %v; want it unchanged: %q", name, text, err, files[name])
+		}
+	}
+}
+
+func TestProgramProvidesThePackagesOfASplitModule(t *testing.T) {
+	for program, test := range map[string]string{"whole": "part", "part": "whole"} {
+		serveModules(t)
+		dir := t.TempDir()
+		paths := map[string]string{"whole": "lib.test", "part": "lib.test/part"}
+		require := func(name, root string) string {
+			return fmt.Sprintf("go 1.26\nrequire %s v0.0.0\nreplace %[1]s => %s/%s\n", paths[name], root, name)
+		}
+		writeFiles(t, dir, map[string]string{
+			"whole/go.mod":      "module lib.test\n",
+			"whole/part/lib.go": "package lib\n",
+			"part/go.mod":       "module lib.test/part\n",
+			"part/lib.go":       "package lib\n",
+			"app/go.mod":        "module app.test\n" + require(program, ".."),
+			"app/main.go":       "package main\nimport _ \"lib.test/part\"\nfunc main() {}\n",
+			"world/go.mod":      "module world.test\nreplace app.test => ../app\n" + require(test, ".."),
+		})
+		testTool, err := findTool(module{"world.test", filepath.Join(dir, "world")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		v, err := testTool.programVersions(Options{Programs: []string{"app.test"}}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		list := func() ([]listedPackage, error) {
+			pinnedTool, err := testTool.withPins(v, t.TempDir())
+			if err != nil {
+				t.Fatal(err)
+			}
+			return pinnedTool.listPackages("app.test")
+		}
+		_, failure := list()
+		if failure == nil {
+			t.Fatalf("listPackages() with both modules succeeded, want an ambiguous import")
+		}
+		if v.hideDuplicates(failure.Error()) {
+			t.Errorf("hideDuplicates(%q) hid a module that the test replaces", failure)
+		}
+		v.test.Replace = v.test.Replace[:1] // as if the library came from a proxy
+		v.test.Require = nil
+		if !v.hideDuplicates(failure.Error()) || v.hideDuplicates(failure.Error()) {
+			t.Fatalf("hideDuplicates(%q) does not report true once, and then false", failure)
+		}
+		packages, err := list()
+		i := slices.IndexFunc(packages, func(p listedPackage) bool { return p.ImportPath == "lib.test/part" })
+		if err != nil || i < 0 || packages[i].Module.Path != paths[program] {
+			t.Errorf("listPackages() = %+v, %v; want lib.test/part from the module %s", packages, err, paths[program])
 		}
 	}
 }
