@@ -180,7 +180,7 @@ func (g faultGenerator) fileCrash(r *rand.Rand) (nemesis.Fault, bool) {
 	f.Nth = 1 + r.IntN(4)
 	f.Times = 1 + r.IntN(2)
 	f.For.Duration = min(f.For.Duration, g.end/20) // leaves time for the other crashes
-	if r.IntN(4) == 0 { // the window may open just after the operation, in memory
+	if r.IntN(4) == 0 {                            // the window may open just after the operation, in memory
 		f.After.Duration = nemesis.LogUniform(r, 10*time.Microsecond, 10*time.Millisecond).Round(time.Microsecond)
 	}
 	switch {

@@ -73,8 +73,7 @@ var wordWithPort = regexp.MustCompile(`(?i)\b(re|ex|im|sup|trans|view|pass)port|
 // isPortFlag reports whether a flag has a name such as port, http-port, listenPort or adminport, unlike report or
 // export-batch.
 func isPortFlag(name string) bool {
-	words := camelCase.ReplaceAllString(strings.ReplaceAll(name, "_", "-"), "$1-$2")
-	return strings.Contains(strings.ToLower(wordWithPort.ReplaceAllString(words, "")), "port")
+	return strings.Contains(strings.ToLower(wordWithPort.ReplaceAllString(words(name), "")), "port")
 }
 
 var camelCase = regexp.MustCompile(`([a-z])([A-Z])`)

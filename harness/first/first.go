@@ -34,6 +34,7 @@ type Program struct {
 	fields        []string // JSON names of string fields
 	sourceMethods []string // HTTP methods in the source
 	addresses     []string // addresses in the source
+	peerPorts     []string // ports that seem to be for other nodes or for tools
 	urls          []string // parts of URLs in the source
 }
 
@@ -144,21 +145,28 @@ func Analyze(dir string) (Program, error) {
 	for _, f := range files {
 		if !f.test {
 			ast.Inspect(f.ast, func(n ast.Node) bool {
-				switch n := n.(type) {
-				case *ast.CallExpr:
-					p.recordCall(n)
-				case *ast.Field:
-					p.recordField(n)
+				if isForPeers(n) {
+					p.recordForPeers(n)
+					return false
 				}
-				p.recordMethodOrAddress(n)
-				p.recordURL(n)
+				p.record(n)
 				return true
 			})
 		}
 	}
-	for _, address := range p.addresses { // in case no call reveals the listening address
-		p.recordFixedAddress(address)
-	}
+	p.guessPort()
 	p.expandMethods()
 	return p, nil
+}
+
+// record records what a node of the syntax tree reveals.
+func (p *Program) record(n ast.Node) {
+	switch n := n.(type) {
+	case *ast.CallExpr:
+		p.recordCall(n)
+	case *ast.Field:
+		p.recordField(n)
+	}
+	p.recordMethodOrAddress(n)
+	p.recordURL(n)
 }

@@ -50,6 +50,17 @@ func main() { flag.Int("report", 10, ""); flag.Int("export-batch", 20, ""); flag
 		"port flag in one word": {`package main
 func main() { flag.Int("maxImports", 10, ""); flag.Int("adminport", 8084, "") }`,
 			Program{Port: "8084"}},
+		"flag for peers before that for clients": {`package main
+func main() { flag.String("raft-addr", "localhost:7000", ""); flag.Int("gossipPort", 7946, ""); flag.String("addr", ":80", "") }`,
+			Program{Port: "80", Args: []string{"-raft-addr", ":7000"}}},
+		"port in the list of peers": {`package main
+func main() { cfg.LPUrls = urls(":2380"); cfg.LCUrls = urls(":2379"); cfg.InitialCluster = "a=http://a:2380" }`,
+			Program{Port: "2379"}},
+		"only a port for peers": {"package main\nfunc main() { start(Config{PeerAddr: \":2380\"}) }", Program{}},
+		"peers use the port of the routes": {`package main
+const address, peers = ":80", 2
+var clusterNodes = "a:80,b:80"
+func main() { http.HandleFunc("GET /x", nil); serve(address) }`, Program{Port: "80", Requests: []Request{{"GET", "/x"}}}},
 		"fixed address": {"package main\nfunc main() { net.Listen(\"tcp\", \":7000\") }", Program{Port: "7000"}},
 		"empty main":    {"package main\nfunc main() {}", Program{}},
 	} {
@@ -60,7 +71,7 @@ func main() { flag.Int("maxImports", 10, ""); flag.Int("adminport", 8084, "") }`
 			}
 			c.want.Dir = dir
 			p, err := Analyze(dir)
-			p.flags, p.fields, p.sourceMethods, p.addresses, p.urls = nil, nil, nil, nil, nil
+			p.flags, p.fields, p.sourceMethods, p.addresses, p.urls, p.peerPorts = nil, nil, nil, nil, nil, nil
 			if err != nil || !reflect.DeepEqual(p, c.want) {
 				t.Errorf("Analyze() = %+v, %v; want %+v", p, err, c.want)
 			}
@@ -77,6 +88,19 @@ func main() { flag.Int("maxImports", 10, ""); flag.Int("adminport", 8084, "") }`
 				}
 			}
 		})
+	}
+}
+
+func TestInstructionsSayWhatWasNotFound(t *testing.T) {
+	p := Program{Dir: ".", Workload: Routes, peerPorts: []string{"2380"}}
+	for _, want := range []string{"found no routes", "found no port for clients in the source (2380 seems"} {
+		if got := p.instructions(File, OwnModule); !strings.Contains(got, want) {
+			t.Errorf("instructions() =\n%s\nwant %q in it", got, want)
+		}
+	}
+	p.Port, p.Requests = "80", []Request{{"GET", "/x"}}
+	if got := p.instructions(File, OwnModule); strings.Contains(got, "found no") {
+		t.Errorf("instructions() with a port and a route =\n%s\nwant nothing to be missing", got)
 	}
 }
 

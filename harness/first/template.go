@@ -27,7 +27,8 @@ func (p Program) Test() ([]byte, error) {
 		HTTP        httpRequests
 		Library     library
 		UsesContext bool
-	}{Program: &p, DataPath: p.dataPath(), HTTP: p.httpRequests(), Library: p.library,
+		NoRoutes    bool
+	}{Program: &p, DataPath: p.dataPath(), HTTP: p.httpRequests(), Library: p.library, NoRoutes: len(p.Requests) == 0,
 		UsesContext: strings.Contains(fmt.Sprint(p.library), "context.Background")}
 	p.Requests, data.Omitted = p.splitRequests()
 	if len(p.Requests) == 0 {

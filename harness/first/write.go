@@ -167,8 +167,17 @@ func (p Program) instructions(name string, layout Layout) string {
 		sources = "DIR" // a placeholder for the path of a clone
 	}
 	var b strings.Builder
-	if p.Port == "" && p.Workload != Library {
+	switch {
+	case p.Port != "" || p.Workload == Library:
+	case len(p.peerPorts) > 0:
+		fmt.Fprintf(&b, "found no port for clients in the source (%s seems to be for other nodes or for tools): set it in %s\n",
+			p.peerPorts[0], name)
+	default:
 		fmt.Fprintf(&b, "found no listening port in the source: set it in %s\n", name)
+	}
+	if len(p.Requests) == 0 && p.Workload == Routes {
+		fmt.Fprintf(&b, "found no routes in package main, so the clients only send GET /: write their requests in func generate\n"+
+			"of %s. If the program does not speak HTTP, call its client library in func do\n", name)
 	}
 	if p.Loopback != "" {
 		fmt.Fprintf(&b, "the program listens on %s, which clients on other machines cannot reach: use a flag, or :%s\n",
