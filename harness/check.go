@@ -11,19 +11,12 @@ import (
 	"tribune/linearizability"
 )
 
-// check sets the problem of a run, if it has one. An error means that the run cannot be checked.
+// check sets the problems of a run, if it has any. An error means that the run cannot be checked.
 func (r *Result) check(s System) (err error) {
-	r.mayPanic = s.MayPanic
+	r.addFailures(s)
+	usable := !r.fails() && r.unstarted == "" && !r.stalled() // otherwise the responses of the nodes mean nothing
 	switch {
-	case len(r.Violations) > 0:
-		v := r.Violations[0]
-		r.Problem = fmt.Sprintf("%s: %s, at %v", v.Invariant, v.Text, v.At)
-	case r.firstPanic() >= 0 && !s.MayPanic:
-		e := r.Ends[r.firstPanic()]
-		r.Problem = fmt.Sprintf(panicProblem+": %s at %.3f s: %s", e.Node, e.At.Seconds(), strings.TrimPrefix(e.Text, panicPrefix))
-	case len(r.Recoveries) > 0 && !s.MayPanic:
-		p := r.Recoveries[0]
-		r.Problem = fmt.Sprintf(recoveryProblem+": %s at %.3f s: %s", p.Node, p.At.Seconds(), p.Text)
+	case r.fails():
 	case r.unstarted != "":
 		r.Problem = "a node never starts: " + r.unstarted + r.describeEnds()
 	case r.stalled():
@@ -41,15 +34,17 @@ func (r *Result) check(s System) (err error) {
 	default:
 		err = r.checkLinearizability()
 	}
-	if err == nil && r.Problem == "" {
-		if r.Anomalies = r.disagreements(s.Allow.Union(r.Case.Allow).Down); len(r.Anomalies) > 0 {
-			r.Problem = formatAnomaly(r.Anomalies[0])
-		}
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		r.checkExercised(s)
+	r.addVerdict(s)
+	if usable {
+		r.addAnomalies(s, r.disagreements(s.Allow.Union(r.Case.Allow).Down))
 	}
-	return err
+	r.checkExercised(s)
+	r.report()
+	r.addOpsToKills()
+	return r.checkGoals(s)
 }
 
 // adoptAnomalies validates the anomalies that System.Anomalies returned, and makes the first one the run's problem.
@@ -85,16 +80,14 @@ const panicProblem = "a node panics"
 // recoveryProblem is the prefix of a Result.Problem that reports a panic that a node has recovered.
 const recoveryProblem = "a handler panics"
 
+// notLinearizable is the kind of the problem that the default check finds.
+const notLinearizable = "not linearizable"
+
 // undecidedProblem is Result.Problem when the history could not be checked in full.
 const undecidedProblem = "undecided: the linearizability check reached its search limit"
 
 // panicPrefix is the prefix of End.Text after a panic.
 const panicPrefix = "panic: "
-
-// firstPanic returns the index in r.Ends of the first panic, or -1.
-func (r *Result) firstPanic() int {
-	return slices.IndexFunc(r.Ends, func(e End) bool { return strings.HasPrefix(e.Text, panicPrefix) })
-}
 
 // stalled reports whether none of the operations in opsAfterFaults succeeded.
 func (r *Result) stalled() bool {
@@ -163,7 +156,7 @@ func (r *Result) checkLinearizability() error {
 	case linearizability.Undecided:
 		r.Problem = undecidedProblem
 	default:
-		r.Problem = "not linearizable: the history of " + strings.Join(r.verdict.Keys, ", ")
+		r.Problem = notLinearizable + ": the history of " + strings.Join(r.verdict.Keys, ", ")
 	}
 	return nil
 }
@@ -171,7 +164,7 @@ func (r *Result) checkLinearizability() error {
 // explain sets r.Anomalies if the default check found that the history is not linearizable. It may
 // take longer than the run.
 func (r *Result) explain() {
-	if r.verdict.Verdict == linearizability.Violated {
+	if r.verdict.Verdict == linearizability.Violated && r.reported.Kind == notLinearizable {
 		r.Anomalies = linearizability.Explain(r.generatedOps(), r.verdict, explainTimeout)
 	}
 }

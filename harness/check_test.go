@@ -22,9 +22,9 @@ func TestWeakenedLinearizabilityCheckIsReported(t *testing.T) {
 		r.verdict.Relaxed = []string{"k1"}
 		r.checkExercised(c.system)
 		got := r.Exercised.Texts(c.want)
-		if len(got) != 1 || !strings.Contains(got[0], "k1") || (r.Problem != "") != (c.want == exercise.Failure) {
-			t.Errorf("checkExercised(Strict %t, %+v): gaps = %q, problem = %q; want one %s about k1, "+
-				"and a problem only for a failure", c.system.Strict, c.system.Allow, r.Exercised.Gaps, r.Problem, c.want)
+		if len(got) != 1 || !strings.Contains(got[0], "k1") || r.fails() != (c.want == exercise.Failure) {
+			t.Errorf("checkExercised(Strict %t, %+v): gaps = %q, problems = %v; want one %s about k1, "+
+				"and a problem only for a failure", c.system.Strict, c.system.Allow, r.Exercised.Gaps, r.Problems, c.want)
 		}
 	}
 }
@@ -48,15 +48,16 @@ func TestAllowedPanicsAreNotFindings(t *testing.T) {
 	}
 }
 
-func TestStackOfFirstPanic(t *testing.T) {
+func TestStackOfAPanic(t *testing.T) {
 	const panics = "tribune: node a panics: x\nmain.f()\ntribune: node b panics: y\n"
 	for stderr, want := range map[string]string{
-		panics:                          "a panics: x\nmain.f()",
-		"tribune: busy loop\n" + panics: "a panics: x\nmain.f()",
-		"other output":                  "other output",
+		panics:                                 "a panics: x\nmain.f()",
+		"tribune: busy loop\n" + panics:        "a panics: x\nmain.f()",
+		"tribune: node b panics: z\n" + panics: "a panics: x\nmain.f()",
+		"other output":                         "other output",
 	} {
-		if got := (Result{Said: stderr}).stack(); got != want {
-			t.Errorf("stack() with the standard error %q = %q, want %q", stderr, got, want)
+		if got := (&Result{Said: stderr}).stackOf("a", "x"); got != want {
+			t.Errorf("stackOf(a, x) with the standard error %q = %q, want %q", stderr, got, want)
 		}
 	}
 }

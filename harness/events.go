@@ -59,6 +59,7 @@ const (
 
 // relevant selects the events that explain a run: faults, violations, the first process events and disk errors of
 // each node, the last log lines before the problem, and the operations that it names, or else the last ones before it.
+// It also selects the calls that the last kills before the problem interrupted.
 // Process events and disk errors of clients, or at the end of the run, are left out, except for panics.
 func (r Result) relevant(events []trace.Event) []trace.Event {
 	type opEvent struct {
@@ -73,6 +74,12 @@ func (r Result) relevant(events []trace.Event) []trace.Event {
 			named[opEvent{clientName(o.Client), o.Return}] = true
 		}
 	}
+	interrupted := map[opEvent]bool{}
+	for _, k := range r.relevantKills() {
+		for _, id := range k.Ops {
+			interrupted[opEvent{clientName(r.History[id].Client), r.History[id].Call}] = r.Problem != ""
+		}
+	}
 	keep := make([]bool, len(events))
 	counts := map[string]int{} // by node
 	for i, e := range events {
@@ -84,7 +91,7 @@ func (r Result) relevant(events []trace.Event) []trace.Event {
 			routine := isClient(e.Node) || e.At == r.Virtual // the end of the run kills all processes
 			keep[i] = counts[e.Node] <= maxPerNode && (!routine || strings.HasPrefix(e.Text, panicPrefix))
 		case trace.Op:
-			keep[i] = named[opEvent{e.Node, e.At}]
+			keep[i] = named[opEvent{e.Node, e.At}] || interrupted[opEvent{e.Node, e.At}]
 		}
 	}
 	if r.Problem != "" || r.noVerdict {
@@ -112,12 +119,8 @@ func (r Result) relevant(events []trace.Event) []trace.Event {
 // problemTime returns the time at which the problem appeared. known is false if the problem identifies no time.
 func (r Result) problemTime() (at time.Duration, known bool) {
 	switch {
-	case len(r.Violations) > 0:
-		return r.Violations[0].At, true
-	case strings.HasPrefix(r.Problem, panicProblem) && r.firstPanic() >= 0:
-		return r.Ends[r.firstPanic()].At, true
-	case strings.HasPrefix(r.Problem, recoveryProblem) && len(r.Recoveries) > 0:
-		return r.Recoveries[0].At, true
+	case r.reported.finding.Kind != "":
+		return time.Duration(r.reported.finding.At), true
 	case len(r.Anomalies) > 0:
 		at = r.Anomalies[0].At
 		for _, id := range r.Anomalies[0].Ops {

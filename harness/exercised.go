@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -13,8 +14,8 @@ import (
 // are never injected, and checks that are weakened.
 type Allow = exercise.Allow
 
-// checkExercised fills in r.Exercised. If the run has no problem yet, the first gap of severity
-// Failure becomes its problem.
+// checkExercised fills in r.Exercised. If the run has no problem yet, the gaps of severity
+// Failure become its problems.
 func (r *Result) checkExercised(s System) {
 	allow := s.Allow.Union(r.Case.Allow)
 	e := &r.Exercised
@@ -33,8 +34,11 @@ func (r *Result) checkExercised(s System) {
 	if s.Strict {
 		e.Strict()
 	}
-	if failures := e.Texts(exercise.Failure); r.Problem == "" && len(failures) > 0 {
-		r.Problem = failures[0]
+	if r.fails() { // the gaps are probably consequences
+		return
+	}
+	for _, failure := range e.Texts(exercise.Failure) {
+		r.add(s.judge(Problem{Text: failure}))
 	}
 }
 
@@ -50,11 +54,20 @@ func (r *Result) attempts() []exercise.Attempt {
 	return all
 }
 
-// summary returns one line for what the run exercised, and one for each gap not already reported as r.Problem.
+// summary returns one line for what the run exercised, and one for its goals, for each accepted problem, and for each
+// gap that is no problem of the run.
 func (r Result) summary() []string {
 	lines := []string{"exercised: " + r.Exercised.String()}
+	if goals := r.reachedGoals(); len(goals) > 0 {
+		lines = append(lines, "goals reached: "+strings.Join(goals, ", "))
+	}
+	for _, p := range r.Problems {
+		if p.isAccepted() {
+			lines = append(lines, fmt.Sprintf("accepted (%s): %s", p.Accepted.Reason, shorten(p.Text)))
+		}
+	}
 	for _, g := range r.Exercised.Gaps {
-		if g.Text != r.Problem {
+		if !slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.Text == g.Text }) {
 			lines = append(lines, string(g.Severity)+": "+g.Text)
 		}
 	}

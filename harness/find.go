@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -50,6 +50,8 @@ type Search struct {
 
 // Finding is a case that fails, before and after shrinking.
 type Finding struct {
+	Kind     string // see Problem.Kind
+	Failed   int    // number of cases with a problem of this kind; more than 1 only in a survey
 	Found    Case   // the case before shrinking
 	Smallest Result // the result of the smallest case that fails
 	Cases    int    // number of cases tried, including this one
@@ -68,15 +70,46 @@ var ErrDiverged = errors.New("one case gave two different runs")
 // before the -timeout of go test. If no case has failed by then, it returns an error; otherwise
 // it returns the smallest failing case so far.
 //
-// In a test binary that simctl campaign has started, Find runs the campaign's cases within
-// o.Bounds instead, and does not return.
+// [Systems.Survey] goes on after a finding. In a test binary that simctl campaign has started, Find runs
+// the campaign's cases within o.Bounds instead, and does not return.
 func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding, error) {
-	s, err := all.get(system)
+	subject, o, err := all.prepareSearch(system, o)
 	if err != nil {
 		return nil, err
 	}
-	if err := o.validate(); err != nil {
-		return nil, err
+	ctx, cancel := withTestDeadline(ctx)
+	defer cancel()
+	cases := 0
+	var failed *explore.Run[Case]
+	e := explore.New(subject, o.exploreOptions(), func(r explore.Run[Case]) {
+		cases++
+		subject.progress.countCase(r.Outcome.Features)
+		if r.Outcome.Failure != "" || r.Differs {
+			failed = &r
+		}
+	})
+	err = e.Explore(ctx)
+	switch {
+	case err == nil && failed == nil && ctx.Err() == nil:
+		subject.progress.logEnd(0)
+		return nil, nil
+	case err != nil || failed == nil:
+		return nil, errors.Join(err, context.Cause(ctx))
+	case failed.Differs:
+		return nil, all.divergenceError(context.WithoutCancel(ctx), failed.Case)
+	}
+	f := all.newFinding(ctx, failed.Case, failed.Number, failed.Outcome.Failure, cases, o)
+	return f, all.shrinkAndSave(ctx, subject.system, o, f)
+}
+
+// prepareSearch returns the subject of a search, and o with its defaults. In a worker of a campaign it does not return.
+func (all Systems) prepareSearch(system string, o Search) (subject, Search, error) {
+	s, err := all.get(system)
+	if err == nil {
+		err = o.validate()
+	}
+	if err != nil {
+		return subject{}, o, err
 	}
 	if all[system].Faults.Kinds == nil && s.hasRevision() {
 		s.Faults.Kinds = append(s.Faults.Kinds, nemesis.Upgrade, nemesis.Downgrade)
@@ -92,36 +125,14 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 		all.serveCampaign(system, s, o)
 	}
 	coverBinary, err := all.buildWithCoverage(o.Cover)
-	if err != nil {
-		return nil, err
-	}
-	ctx, cancel := withTestDeadline(ctx)
-	defer cancel()
-	f := &Finding{}
-	var failed *explore.Run[Case]
-	p := newProgress(system, s, o)
+	return subject{all, s, system, o.Folder, o.Bounds, newProgress(system, s, o), coverBinary}, o, err
+}
+
+// exploreOptions returns the options of the exploration.
+func (o Search) exploreOptions() explore.Options {
 	const repeatEvery = 50 // one case in this many runs twice
-	options := explore.Options{First: o.First, Last: o.Last, Parallel: o.Parallel, Again: repeatEvery,
+	return explore.Options{First: o.First, Last: o.Last, Parallel: o.Parallel, Again: repeatEvery,
 		Unguided: o.Unguided, Branch: o.Branch}
-	e := explore.New(subject{all, s, system, o.Folder, o.Bounds, p, coverBinary}, options, func(r explore.Run[Case]) {
-		f.Cases++
-		p.countCase()
-		if r.Outcome.Failure != "" || r.Differs {
-			failed = &r
-		}
-	})
-	err = e.Explore(ctx)
-	switch {
-	case err == nil && failed == nil && ctx.Err() == nil:
-		p.logPass()
-		return nil, nil
-	case err != nil || failed == nil:
-		return nil, errors.Join(err, context.Cause(ctx))
-	case failed.Differs:
-		return nil, all.divergenceError(context.WithoutCancel(ctx), failed.Case)
-	}
-	o.Logf("%s: case %d fails: %s", system, failed.Number, failed.Outcome.Failure)
-	return f, all.shrinkAndSave(ctx, s, failed, o, f)
 }
 
 // Test calls Find, and fails the test if it finds a case or returns an error. By default progress goes to t.Logf.
@@ -148,22 +159,27 @@ func (all Systems) divergenceError(ctx context.Context, c Case) error {
 	return err
 }
 
-// shrinkAndSave shrinks the case that failed, and fills in the finding. If o.Folder is set, it writes the file at
-// once and again with each smaller case, so that it survives if the test program is killed.
-func (all Systems) shrinkAndSave(ctx context.Context, s System, failed *explore.Run[Case], o Search, f *Finding) error {
-	f.Found = failed.Case
-	f.Smallest = Result{Case: failed.Case, Problem: failed.Outcome.Failure}
-	f.Name = fmt.Sprintf("%s-%d.yaml", failed.Case.System, failed.Number)
-	if o.Folder != "" {
-		f.Name = availableName(filepath.Join(o.Folder, f.Name), func(name string) bool {
-			return all.failsAgain(ctx, name, failed.Outcome.Failure)
-		})
-		if err := f.write(); err != nil {
-			o.Logf("%s: cannot save the case: %v", failed.Case.System, err)
-		} else {
-			o.Logf("%s: the case is saved in %s, and updated as it shrinks", failed.Case.System, f.Name)
-		}
+// newFinding returns the finding for the case with the given number, which has a problem of a kind. The search has tried
+// a number of cases. If o.Folder is set, it writes the file at once, so that it survives if the test program is killed.
+func (all Systems) newFinding(ctx context.Context, c Case, number uint64, kind string, cases int, o Search) *Finding {
+	o.Logf("%s: case %d fails: %s", c.System, number, kind)
+	f := &Finding{Kind: kind, Found: c, Smallest: Result{Case: c, Problem: kind}, Cases: cases, Failed: 1,
+		Name: fmt.Sprintf("%s-%d.yaml", c.System, number)}
+	if o.Folder == "" {
+		return f
 	}
+	f.Name = availableName(filepath.Join(o.Folder, f.Name), func(name string) bool { return all.failsAgain(ctx, name, kind) })
+	if err := f.write(); err != nil {
+		o.Logf("%s: cannot save the case: %v", c.System, err)
+	} else {
+		o.Logf("%s: the case is saved in %s, and updated as it shrinks", c.System, f.Name)
+	}
+	return f
+}
+
+// shrinkAndSave shrinks the case of a finding, and fills in the rest of it. If o.Folder is set, it writes the file again
+// with each smaller case.
+func (all Systems) shrinkAndSave(ctx context.Context, s System, o Search, f *Finding) error {
 	if err := all.shrink(ctx, s, o, f); err != nil {
 		return err
 	}
@@ -201,7 +217,7 @@ func (all Systems) failsAgain(ctx context.Context, name, failure string) bool {
 		return false
 	}
 	r, _, err := all.run(ctx, c, runs.Options{Passages: maxHits})
-	return err == nil && signature(r.Problem) == failure
+	return err == nil && r.reported.Kind == failure
 }
 
 // write writes the smallest case to its file, atomically.
@@ -228,7 +244,7 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 	defer stop()
 	// shrinker avoids sync.Map: this package is compiled without the race detector (see sim/launch), and the
 	// linker would use its uninstrumented instances of generic code throughout the program.
-	sh := &shrinker{all: all, search: o, finding: f, wantSignature: f.Smallest.Problem, failing: map[string]Result{},
+	sh := &shrinker{all: all, search: o, finding: f, wantKind: f.Kind, failing: map[string]Result{},
 		passing: map[string]bool{}}
 	smallest, err := sh.reduce(shrinkCtx, s, f.Found)
 	stopped := shrinkCtx.Err() != nil // checked now, since its deadline does not apply to the next step
@@ -284,7 +300,7 @@ func (s subject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
 	if err != nil && ctx.Err() == nil {
 		err = errors.Join(err, s.saveCaseWithoutResult(c))
 	}
-	return explore.Outcome{Features: r.Reached, Failure: signature(r.Problem), Fingerprint: r.Fingerprint,
+	return explore.Outcome{Features: r.features(), Failure: r.reported.Kind, Fingerprint: r.Fingerprint,
 		Moments: append(nemesis.Moments(r.hits, r.Faults), r.blocks...), Cutoff: r.Case.end()}, err
 }
 
@@ -306,15 +322,39 @@ func (s subject) saveCaseWithoutResult(c Case) error {
 	return fmt.Errorf("to run the case again: %s", replayCommand(name))
 }
 
-// signature identifies the kind of a problem: it returns the text before the first colon, without
-// digits, or "a problem" if that is blank. It is empty only for an empty problem.
-func signature(problem string) string {
-	kind, _, _ := strings.Cut(problem, ":")
-	kind = regexp.MustCompile(`[0-9]+`).ReplaceAllString(kind, "")
-	if problem != "" && strings.TrimSpace(kind) == "" {
-		return "a problem"
+// The beginnings of the features that an Outcome has besides Result.Reached, which begin with the names of triggers.
+const (
+	problemFeature  = "\x00problem "  // and the kind of a problem that is not accepted
+	acceptedFeature = "\x00accepted " // and the description of an entry of System.Accept
+	goalFeature     = "\x00goal "     // and the name of a goal
+)
+
+// features returns the states that guide a search, and that it counts.
+func (r Result) features() []string {
+	all := slices.Clone(r.Reached)
+	for _, p := range r.Problems {
+		feature := problemFeature + p.Kind
+		if p.isAccepted() {
+			feature = acceptedFeature + p.Accepted.String()
+		}
+		if !slices.Contains(all, feature) {
+			all = append(all, feature)
+		}
 	}
-	return kind
+	for _, name := range r.reachedGoals() {
+		all = append(all, goalFeature+name)
+	}
+	return all
+}
+
+// withoutPrefix returns the rest of each feature that has a prefix.
+func withoutPrefix(prefix string, features []string) (rests []string) {
+	for _, f := range features {
+		if rest, ok := strings.CutPrefix(f, prefix); ok {
+			rests = append(rests, rest)
+		}
+	}
+	return rests
 }
 
 // oneLine formats a case on one line. Equal cases give equal lines.

@@ -209,6 +209,7 @@ func systems() harness.Systems {
 	maps.Copy(all, agreeSystems())
 	maps.Copy(all, exerciseSystems(with))
 	maps.Copy(all, hazardSystems())
+	maps.Copy(all, surveySystems())
 	maps.Copy(all, plantedSystems())
 	maps.Copy(all, workloadSystems())
 	maps.Copy(all, invalidSystems(with))

@@ -37,7 +37,7 @@ func (all Systems) likelihood(ctx context.Context, r Result, futures int) (likel
 			c.copies, c.shared = copies, at
 			c.Branches = nemesis.Reseeded(c.Branches, at, seed)
 			future, _, err := all.run(ctx, c, runs.Options{})
-			return signature(future.Problem) == signature(r.Problem), err
+			return future.reported.Kind == r.reported.Kind, err
 		},
 		Tried: func(time.Duration) {
 			done++

@@ -101,20 +101,7 @@ func (r Result) pageVerdict() page.Verdict {
 	if r.Problem == undecidedProblem {
 		v.Got = "undecided"
 	}
-	for _, x := range r.Violations {
-		v.Findings = append(v.Findings, page.Finding{Kind: x.Invariant, Text: x.Text, At: int64(x.At)})
-	}
-	for _, e := range r.Ends {
-		if !r.mayPanic && strings.HasPrefix(e.Text, panicPrefix) {
-			v.Findings = append(v.Findings, page.Finding{Kind: panicProblem, Text: e.Node + ": " +
-				strings.TrimPrefix(e.Text, panicPrefix), At: int64(e.At)})
-		}
-	}
-	if !r.mayPanic {
-		for _, p := range r.Recoveries {
-			v.Findings = append(v.Findings, page.Finding{Kind: recoveryProblem, Text: p.Node + ": " + p.Text, At: int64(p.At)})
-		}
-	}
+	v.Findings = slices.Clone(r.failures)
 	for _, a := range r.Anomalies {
 		v.Findings = append(v.Findings, page.Finding{Kind: string(a.Kind), Text: a.Text, At: int64(a.At), Ops: a.Ops})
 	}

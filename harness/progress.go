@@ -3,6 +3,7 @@ package harness
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -29,7 +30,9 @@ type progress struct {
 	ops       map[linearizability.Outcome]int
 	exercised exercise.Summary
 	warnings  []warning
-	reached   map[string]bool // the states that the runs reached; see nemesis.Reached
+	reached   map[string]bool  // the states that the runs reached; see nemesis.Reached
+	accepted  map[Accepted]int // the number of cases for each entry of System.Accept
+	goals     map[string]int   // the number of cases that reached each goal
 }
 
 // warning is a kind of warning in the runs of a search, with its first example.
@@ -44,10 +47,15 @@ const logInterval = 5 * time.Second
 
 func newProgress(system string, s System, o Search) *progress {
 	now := time.Now()
-	return &progress{
+	p := &progress{
 		system: system, kinds: s.Faults.Kinds, cases: o.Last - o.First + 1, logf: o.Logf, started: now, lastLog: now,
 		ops: map[linearizability.Outcome]int{}, reached: map[string]bool{},
+		accepted: map[Accepted]int{}, goals: map[string]int{},
 	}
+	for _, a := range s.Accept {
+		p.accepted[a] = 0
+	}
+	return p
 }
 
 // countRun counts a run.
@@ -75,17 +83,37 @@ func (p *progress) countRun(r Result) {
 	for _, name := range r.Reached {
 		p.reached[name] = true
 	}
+	for name := range r.Goals {
+		if _, known := p.goals[name]; !known { // a goal that is never reached is listed too
+			p.goals[name] = 0
+		}
+	}
 }
 
-// countCase counts a case, and logs the progress periodically.
-func (p *progress) countCase() {
-	if p.finished++; time.Since(p.lastLog) < logInterval {
-		return
-	}
-	p.lastLog = time.Now()
+// countCase counts a case with the features of its outcome, and logs the progress periodically.
+func (p *progress) countCase(features []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.logf("%s: %s", p.system, p.summary())
+	p.finished++
+	for _, name := range withoutPrefix(goalFeature, features) {
+		p.goals[name]++
+	}
+	for a := range p.accepted {
+		if slices.Contains(features, acceptedFeature+a.String()) {
+			p.accepted[a]++
+		}
+	}
+	if time.Since(p.lastLog) >= logInterval {
+		p.lastLog = time.Now()
+		p.logf("%s: %s", p.system, p.summary())
+	}
+}
+
+// totals returns the numbers of cases for each accepted problem and each goal.
+func (p *progress) totals() (accepted map[Accepted]int, goals map[string]int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return maps.Clone(p.accepted), maps.Clone(p.goals)
 }
 
 func (p *progress) summary() string {
@@ -97,18 +125,32 @@ func (p *progress) summary() string {
 // maxWarnings is the maximum number of different warnings that are logged.
 const maxWarnings = 5
 
-// logPass logs what a search without a finding has exercised, so that the reader can assess the result.
-func (p *progress) logPass() {
+// logEnd logs what a search has exercised, so that the reader can assess its number of findings.
+func (p *progress) logEnd(findings int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	var warnings []string
+	var warnings, reached, unreached []string
+	for _, name := range slices.Sorted(maps.Keys(p.goals)) {
+		if n := p.goals[name]; n > 0 {
+			reached = append(reached, fmt.Sprintf("%s in %s", name, text.Count(n, "case")))
+		} else {
+			unreached = append(unreached, name)
+		}
+	}
+	if len(unreached) > 0 {
+		warnings = append(warnings, "no case reached these goals: "+strings.Join(unreached, "; "))
+	}
 	for _, w := range p.warnings {
 		warnings = append(warnings, fmt.Sprintf("in %s, such as seed %d: %s", text.Count(w.runs, "run"), w.seed, w.text))
 	}
 	if len(p.exercised.Faults) == 0 && len(p.kinds) > 0 {
 		warnings = append(warnings, "no fault was injected in any case")
 	}
-	p.logf("%s: %s: %s", p.system, passText(len(warnings)), p.summary())
+	verdict := passText(len(warnings))
+	if findings > 0 {
+		verdict = text.Count(findings, "finding")
+	}
+	p.logf("%s: %s: %s", p.system, verdict, p.summary())
 	p.logf("%s: operations: %d succeeded (%s), %d that did not take effect, %d with unknown outcome", p.system,
 		p.ops[linearizability.OK], exercise.List(p.exercised.Operations), p.ops[linearizability.Failed],
 		p.ops[linearizability.Unknown])
@@ -117,6 +159,12 @@ func (p *progress) logPass() {
 		faults += "; never injected: " + strings.Join(uninjected, ", ")
 	}
 	p.logf("%s: faults: %s", p.system, faults)
+	if len(reached) > 0 {
+		p.logf("%s: goals reached: %s", p.system, strings.Join(reached, "; "))
+	}
+	for _, a := range sortedAccepted(p.accepted) {
+		p.logf("%s: accepted in %s: %v", p.system, text.Count(p.accepted[a], "case"), a)
+	}
 	for _, w := range warnings[:min(len(warnings), maxWarnings)] {
 		p.logf("%s: warning: %s", p.system, w)
 	}

@@ -8,9 +8,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"tribune/impl/text"
+	"tribune/linearizability"
 	"tribune/sim/exercise"
 	"tribune/sim/launch"
 	"tribune/sim/runs"
@@ -171,7 +173,8 @@ const maxAnomalies = 3
 const orderedHint = "note: a power failure undid a change of a directory that was not synced, as POSIX allows. " +
 	"ext4 keeps such a change once a file is synced; to rely on that, set Disk.Ordered in the System"
 
-// Describe describes the problem, with the first few anomalies of the history and deadlocks; "" if there is no problem.
+// Describe describes the problem, with the first few anomalies of the history, the run's other kinds of problems, what
+// nodes were doing when they were killed, and deadlocks. It returns "" if there is no problem.
 func (r Result) Describe() string {
 	if r.Problem == "" {
 		return ""
@@ -187,8 +190,18 @@ func (r Result) Describe() string {
 			fmt.Fprintf(&b, "  %s\n", line)
 		}
 	}
-	if r.firstPanic() >= 0 && strings.HasPrefix(r.Problem, panicProblem) {
-		fmt.Fprintln(&b, r.stack())
+	if r.reported.stack != "" {
+		fmt.Fprintln(&b, r.reported.stack)
+	}
+	for _, p := range r.Problems {
+		shown := slices.ContainsFunc(r.Anomalies[:min(len(r.Anomalies), maxAnomalies)],
+			func(a linearizability.Anomaly) bool { return formatAnomaly(a) == p.Text })
+		if p.Text != r.Problem && !p.isAccepted() && !shown {
+			fmt.Fprintf(&b, "also: %s\n", shorten(p.Text))
+		}
+	}
+	for _, k := range r.relevantKills() {
+		b.WriteString(k.describe(r.History))
 	}
 	for _, text := range r.Deadlocks[:min(len(r.Deadlocks), maxAnomalies)] {
 		fmt.Fprintln(&b, text)
@@ -201,17 +214,6 @@ func (r Result) Describe() string {
 
 // Stderr returns the standard error of the run, with the stacks of panics.
 func (r Result) Stderr() string { return r.Said }
-
-// stack returns the stack of the first panic, or the whole standard error of the run if that shows no panic.
-func (r Result) stack() string {
-	const prefix = "\ntribune: node "
-	_, panics, found := strings.Cut("\n"+r.Stderr(), prefix)
-	if !found {
-		return r.Stderr()
-	}
-	first, _, _ := strings.Cut(panics, prefix)
-	return first
-}
 
 // replayCommand is the command that runs the case in a file.
 func replayCommand(file string) string {

@@ -58,6 +58,10 @@ func newRun(w *sim.World, s System, c Case, injections []nemesis.Injection) *run
 	r := &run{system: s, c: c, world: w, down: map[string]int{}, upgraded: map[string]bool{}, stop: make(chan struct{})}
 	r.roles = roles{world: w, system: s, reports: map[string]*report{}}
 	r.nemesis = nemesis.New(w, s.topology(), r)
+	w.OutOfBand(func() {
+		r.observeKills()
+		r.observeAssertions()
+	})
 	r.nemesis.Arm(injections)
 	r.comparison.start = c.lastFaultEnd(injections)
 	for i, name := range s.Nodes {
@@ -229,7 +233,7 @@ func (s System) customTriggers() []nemesis.Trigger {
 
 // topology lists the possible targets of faults, and the program's own triggers.
 func (s System) topology() nemesis.Topology {
-	t := nemesis.Topology{Servers: s.Nodes, Kinds: nemesis.ReleaseKinds(), Points: s.customTriggers()}
+	t := nemesis.Topology{Servers: s.Nodes, Kinds: nemesis.ReleaseKinds(), Points: s.withGoalTriggers(s.customTriggers())}
 	for _, name := range slices.Sorted(maps.Keys(s.Roles)) {
 		t.Roles = append(t.Roles, nemesis.Role{Name: name, Words: "the current " + name})
 	}
@@ -332,7 +336,7 @@ func (r *run) startClient(number int, work func(context.Context, *Client)) *sim.
 		work(ctx, c)
 	}
 	if r.system.Main != nil {
-		n.Exec(sim.Main{Name: name, Func: func() { begin(context.Background(), n.Host()) }})
+		n.Exec(sim.Main{Name: name, Inherited: r.system.inherited, Func: func() { begin(context.Background(), n.Host()) }})
 		return n
 	}
 	n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {

@@ -15,11 +15,11 @@ import (
 
 // shrinker runs the candidates while a case is shrunk, and records the smallest one that fails.
 type shrinker struct {
-	all           Systems
-	search        Search
-	finding       *Finding
-	wantSignature string          // the signature of the problem
-	passing       map[string]bool // the candidates that did not fail, by oneLine(case)
+	all      Systems
+	search   Search
+	finding  *Finding
+	wantKind string          // see Problem.Kind
+	passing  map[string]bool // the candidates that did not fail, by oneLine(case)
 
 	mu      sync.Mutex        // guards failing, which parallel runs add to
 	failing map[string]Result // by oneLine(case)
@@ -120,7 +120,7 @@ func smallerCases(s System, c Case, stage stage) []shrink.Candidate[Case] {
 // fails reports whether a case fails in the same way. A run that ends with an error does not count.
 func (s *shrinker) fails(ctx context.Context, c Case) (bool, error) {
 	r, _, err := s.all.run(ctx, c, runs.Options{Passages: maxHits})
-	fails := err == nil && signature(r.Problem) == s.wantSignature
+	fails := err == nil && r.reported.Kind == s.wantKind
 	if fails {
 		s.mu.Lock()
 		s.failing[oneLine(c)] = r

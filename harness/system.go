@@ -43,6 +43,10 @@ type System struct {
 	// MayPanic allows the program to panic when it cannot continue, for example without its
 	// disk. Otherwise a panic of a node is a problem, even one that a server recovers and logs (see sim.Recovery).
 	MayPanic bool
+	// Accept lists known problems and deliberate panics, one by one. They fail no run, and the other checks go on.
+	Accept []Accepted
+	// Goals are the states that a search should reach.
+	Goals []Goal
 	// Roles are the roles that faults may target, such as "leader". A function returns the node
 	// that has the role now, or "" if none has it. It is called in the run's child process. If a function is
 	// nil, the role belongs to the node whose State reports it. With a "leader", faults may also target a "follower".
@@ -145,7 +149,8 @@ type System struct {
 
 	deletes bool // the Workload can delete keys
 
-	variesPercent bool // Faults.Percent is the default, which some cases lower
+	variesPercent bool     // Faults.Percent is the default, which some cases lower
+	inherited     []string // in the process of a run: see sim.Main.Inherited
 }
 
 // ErrNotApplied means that an operation did not take effect and never will.

@@ -67,6 +67,8 @@ func (s System) validate() error {
 	}
 	return errors.Join(
 		s.validateOrder(),
+		s.validateAccept(),
+		s.validateGoals(),
 		s.validateAllow("Allow.Down", s.Allow),
 		inRange("len(Nodes)", len(s.Nodes), 1, maxMachines),
 		inRange("Clients", s.Clients, 0, maxMachines),

@@ -51,6 +51,10 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 			s.Faults.Triggers = []nemesis.Trigger{}
 		},
 		`no trigger is called "process-strat"; there are `: triggers(nemesis.Trigger{Name: "process-strat"}),
+		"System.Accept[0] needs a Kind":                    func(s *System) { s.Accept = []Accepted{{Kind: "gap"}} },
+		`goal "snapshot" needs a Line or Reached`:          func(s *System) { s.Goals = []Goal{{Name: "snapshot"}} },
+		`two goals are called "x"`:                         func(s *System) { s.Goals = []Goal{{Name: "x", Line: "a"}, {Name: "x", Line: "b"}} },
+		`trigger "x": error parsing regexp`:                func(s *System) { s.Goals = []Goal{{Name: "x", Line: "("}} },
 		"no fault can be generated for these triggers":     triggers(needsLine),
 		`trigger "": it needs a name`:                      triggers(nemesis.Trigger{Event: event}),
 		`trigger "x": two triggers have this name`: triggers(nemesis.Trigger{Name: "x", Event: event},

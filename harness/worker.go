@@ -74,14 +74,14 @@ func (all Systems) shrinkForCampaign(ctx context.Context, c Case, cause string,
 	if err != nil {
 		return c, "", err
 	}
-	if signature(r.Problem) != cause {
+	if r.reported.Kind != cause {
 		return c, "", fmt.Errorf("the failure of the case did not reproduce: %w", ErrDiverged)
 	}
 	s, err := all.get(c.System)
 	if err != nil {
 		return c, "", err
 	}
-	f := &Finding{Found: c, Smallest: Result{Case: c, Problem: cause}}
+	f := &Finding{Kind: cause, Found: c, Smallest: Result{Case: c, Problem: cause}}
 	if err := all.shrink(ctx, s, Search{Shrink: limit, Parallel: 1, Logf: func(string, ...any) {}}, f); err != nil {
 		return c, "", err
 	}

@@ -58,7 +58,7 @@ func TestFindServesAsCampaignWorker(t *testing.T) {
 		}
 	}
 	for _, test := range []struct{ system, cause, shrunk, description string }{
-		{"panics", "a node panics", "duration: 2s\n", "bug at request 40"},
+		{"panics", "a node panics: bug at request N", "duration: 2s\n", "bug at request 40"},
 		{"generate-panics", "a run has no result", "", "nothing to generate"},
 	} {
 		t.Run(test.system, func(t *testing.T) {

@@ -213,6 +213,9 @@ func ftruncate(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if int64(c.Args[1]) < 0 {
 		return 0, unix.EINVAL
 	}
+	if _, ok := p.objectOf(int(c.Args[0])).(*outputFile); ok {
+		return 0, 0
+	}
 	r, err := p.findRegularFile(c)
 	if err != 0 {
 		return 0, err

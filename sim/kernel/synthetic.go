@@ -74,6 +74,8 @@ func (p *Process) synthesize(name string) object {
 		return p.objectOf(1)
 	case "/dev/stderr":
 		return p.objectOf(2)
+	case OutputFile:
+		return &outputFile{console{process: p, fd: 2}}
 	case "/proc/sys/net/core/somaxconn": // without this file, package net would listen with a backlog of 128
 		return textFile(name, "4096\n")
 	case "/etc/hosts":
@@ -160,6 +162,13 @@ func (d *device) seek(int64, int) (int64, syscall.Errno) { return 0, 0 }
 func (d *device) write(b []byte) (int, syscall.Errno)    { return len(b), 0 }
 func (d *device) close() syscall.Errno                   { return 0 }
 func (d *device) stat() fileStat                         { return fileStat{mode: unix.S_IFCHR | 0o666} }
+
+// OutputFile names a file whose lines are output of the process. Unlike /dev/stderr it can be truncated, which some
+// programs do to their log file. That has no effect.
+const OutputFile = "/dev/tribune-output"
+
+// outputFile is an open OutputFile.
+type outputFile struct{ console }
 
 // console is standard output or standard error.
 type console struct {

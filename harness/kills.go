@@ -1,0 +1,177 @@
+package harness
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"path"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/linearizability"
+	"tribune/sim"
+	"tribune/sim/detrt"
+	"tribune/sim/simdisk"
+	"tribune/sim/trace"
+)
+
+// Kill records what a node was doing when a fault killed its process or cut its power.
+type Kill struct {
+	At   time.Duration
+	Node string
+	// Files describes the operations on files that were in progress, and the last one that had just ended. Each names the
+	// functions of the program that called it.
+	Files []string
+	// Ops are the IDs of the clients' operations that were in progress at the node, oldest first.
+	Ops []int
+}
+
+// fileCall is an operation of a node on a file.
+type fileCall struct {
+	op, name, from string
+	ended          time.Duration
+	callers        [32]uintptr
+}
+
+// fileActivity is what a node's current process does with its files.
+type fileActivity struct {
+	pending []fileCall
+	last    fileCall // the last one that has ended; zero if there is none
+}
+
+// observeKills adds an entry to r.result.Kills for each kill of a node. It must be called before triggers are armed,
+// so that it sees an operation before a fault that waits for the same one.
+func (r *run) observeKills() {
+	nodes := make([]fileActivity, len(r.system.Nodes))
+	r.world.ObserveDisks(func(n *sim.Node, o simdisk.Operation) <-chan struct{} {
+		if i := slices.Index(r.system.Nodes, n.Name()); i >= 0 && n.Running() {
+			nodes[i].observe(o, r.world.Now())
+		}
+		return nil
+	})
+	running := make([]bool, len(nodes)) // a power failure may hit a node that is down
+	r.world.Observe(slog.LevelInfo, func(e trace.Event) {
+		if e.Kind != trace.Life {
+			return
+		}
+		switch i := slices.Index(r.system.Nodes, e.Node); {
+		case i < 0:
+		case strings.HasPrefix(e.Text, "start "):
+			nodes[i], running[i] = fileActivity{}, true
+		case strings.HasPrefix(e.Text, "exit") || strings.HasPrefix(e.Text, panicPrefix):
+			running[i] = false
+		case running[i] && (e.Text == "kill" || e.Text == "power failure"):
+			running[i] = false
+			r.result.Kills = append(r.result.Kills, Kill{At: e.At, Node: e.Node, Files: nodes[i].describe(e.At)})
+		}
+	})
+}
+
+// observe records the beginning or the end of an operation. It runs on the goroutine that performs it.
+func (a *fileActivity) observe(o simdisk.Operation, now time.Duration) {
+	if !o.After {
+		a.pending = append(a.pending, fileCall{op: o.Op, name: o.Name, from: o.From})
+		runtime.Callers(0, a.pending[len(a.pending)-1].callers[:])
+		return
+	}
+	if i := slices.IndexFunc(a.pending, func(c fileCall) bool { return c.op == o.Op && c.name == o.Name }); i >= 0 {
+		a.last = a.pending[i]
+		a.last.ended = now
+		a.pending = slices.Delete(a.pending, i, i+1)
+	}
+}
+
+// Limits of the description of kills.
+const (
+	maxKills     = 3                      // that are described, before the problem
+	maxPerKill   = 4                      // operations on files, and operations of clients
+	maxCallers   = 4                      // of an operation on a file
+	recentPeriod = 100 * time.Millisecond // before a kill, in which the end of an operation on a file matters
+)
+
+// describe returns the value of Kill.Files.
+func (a *fileActivity) describe(now time.Duration) (lines []string) {
+	if since := now - a.last.ended; a.last.op != "" && since <= recentPeriod {
+		lines = append(lines, fmt.Sprintf("ended %v before: %v", since.Round(time.Microsecond), a.last))
+	}
+	for _, c := range a.pending[:min(len(a.pending), maxPerKill)] {
+		lines = append(lines, fmt.Sprintf("in progress: %v", c))
+	}
+	return lines
+}
+
+// String describes the operation, and the innermost functions of the program that led to it.
+func (c fileCall) String() string {
+	text := c.op + " " + c.name
+	if c.from != "" {
+		text = fmt.Sprintf("%s %s to %s", c.op, c.from, c.name)
+	}
+	var callers []string
+	for frames, more := runtime.CallersFrames(c.callers[:]), true; more && len(callers) < maxCallers; {
+		var f runtime.Frame
+		if f, more = frames.Next(); isProgramCode(f.Function) {
+			callers = append(callers, fmt.Sprintf("%s (%s:%d)", shortFunction(f.Function), path.Base(f.File), f.Line))
+		}
+	}
+	if len(callers) == 0 {
+		return text
+	}
+	return text + ", in " + strings.Join(callers, ", from ")
+}
+
+// isProgramCode reports whether a function belongs neither to the standard library nor to the simulator.
+func isProgramCode(function string) bool {
+	root, _, nested := strings.Cut(function, "/")
+	if !nested {
+		root, _, _ = strings.Cut(root, ".")
+	}
+	if function == "" || strings.Contains(detrt.StandardRoots, ","+root+",") {
+		return false
+	}
+	simulator := []string{"tribune/sim.", "tribune/sim/", "tribune/harness.", "tribune/impl/host.", "golang.org/x/sys/"}
+	return !slices.ContainsFunc(simulator, func(prefix string) bool { return strings.HasPrefix(function, prefix) })
+}
+
+// shortFunction returns the name of a function without the directories of its package and its type arguments.
+func shortFunction(function string) string {
+	return path.Base(strings.ReplaceAll(function, "[...]", ""))
+}
+
+// addOpsToKills sets the field Ops of r.Kills.
+func (r *Result) addOpsToKills() {
+	for i := range r.Kills {
+		k := &r.Kills[i]
+		for _, o := range r.History {
+			if o.ServedBy == k.Node && o.Call <= k.At && k.At <= o.Return {
+				k.Ops = append(k.Ops, o.ID)
+			}
+		}
+		slices.SortStableFunc(k.Ops, func(a, b int) int { return cmp.Compare(r.History[a].Call, r.History[b].Call) })
+	}
+}
+
+// relevantKills returns the last few kills before the problem that interrupted something.
+func (r Result) relevantKills() []Kill {
+	at, known := r.problemTime()
+	kills := slices.DeleteFunc(slices.Clone(r.Kills), func(k Kill) bool {
+		return known && k.At > at || len(k.Files)+len(k.Ops) == 0
+	})
+	return kills[max(0, len(kills)-maxKills):]
+}
+
+// describe describes the kill in several lines.
+func (k Kill) describe(history []linearizability.Op) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "when %s was killed at %.3f s:\n", k.Node, k.At.Seconds())
+	for _, id := range k.Ops[:min(len(k.Ops), maxPerKill)] {
+		o := history[id]
+		request := shorten(strings.TrimSpace(describeRequest(o)))
+		fmt.Fprintf(&b, "  in progress: %s of %s, since %.3f s\n", request, clientName(o.Client), o.Call.Seconds())
+	}
+	for _, line := range k.Files {
+		fmt.Fprintf(&b, "  %s\n", line)
+	}
+	return b.String()
+}

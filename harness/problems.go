@@ -1,0 +1,211 @@
+package harness
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/linearizability"
+	"tribune/page"
+)
+
+// Problem is one of the things that are wrong with a run.
+type Problem struct {
+	// Kind is equal for problems that probably have the same cause. It is the Text up to its first colon, without digits.
+	// For a panic it goes on with the message, such as "a node panics: index N is missing".
+	Kind string
+	Text string
+	// Accepted is the entry of System.Accept that matches the problem, or else zero.
+	Accepted Accepted
+
+	anomalies []linearizability.Anomaly // all that the same check has found and that are not accepted
+	finding   page.Finding              // of a violation or a panic
+	stack     string                    // of a panic
+}
+
+// Accepted describes a known problem, which fails no run; see [System].Accept.
+type Accepted struct {
+	// Kind is the Kind of a [Problem], as a survey prints it, or the part before its colon, such as "a node panics".
+	Kind string
+	// Text, if not empty, must occur in the problem's text, such as "no space left on device".
+	Text string
+	// Reason says why the problem is accepted. It is required.
+	Reason string
+}
+
+// String describes the entry.
+func (a Accepted) String() string {
+	if a.Text == "" {
+		return fmt.Sprintf("%s (%s)", a.Kind, a.Reason)
+	}
+	return fmt.Sprintf("%s with %q (%s)", a.Kind, a.Text, a.Reason)
+}
+
+// matches reports whether the entry accepts a problem. Spaces do not count, since those around a number remain in a kind.
+func (a Accepted) matches(p Problem) bool {
+	general, _, _ := strings.Cut(p.Kind, ":")
+	same := func(kind string) bool { return slices.Equal(strings.Fields(kind), strings.Fields(a.Kind)) }
+	return (same(p.Kind) || same(general)) && strings.Contains(p.Text, a.Text)
+}
+
+// validateAccept returns an error for an incomplete entry of s.Accept.
+func (s System) validateAccept() error {
+	for i, a := range s.Accept {
+		if strings.TrimSpace(a.Kind) == "" || strings.TrimSpace(a.Reason) == "" {
+			return fmt.Errorf("System.Accept[%d] needs a Kind, such as %q, and a Reason", i, panicProblem)
+		}
+	}
+	return nil
+}
+
+func (p Problem) isAccepted() bool { return p.Accepted != Accepted{} }
+
+// judge returns p with its kind, unless it has one, and with the entry that accepts it.
+func (s System) judge(p Problem) Problem {
+	p.Kind = cmp.Or(p.Kind, signature(p.Text))
+	if i := slices.IndexFunc(s.Accept, func(a Accepted) bool { return a.matches(p) }); i >= 0 {
+		p.Accepted = s.Accept[i]
+	}
+	return p
+}
+
+// add adds a judged problem to r.Problems, unless that has one like it.
+func (r *Result) add(p Problem) {
+	if !slices.ContainsFunc(r.Problems, func(old Problem) bool { return old.Kind == p.Kind && old.Accepted == p.Accepted }) {
+		r.Problems = append(r.Problems, p)
+	}
+}
+
+// fails reports whether the run has a problem that is not accepted.
+func (r *Result) fails() bool {
+	return slices.ContainsFunc(r.Problems, func(p Problem) bool { return !p.isAccepted() })
+}
+
+// addFailures adds the violated invariants, and the panics unless the system may panic.
+func (r *Result) addFailures(s System) {
+	add := func(p Problem) {
+		p = s.judge(p)
+		r.add(p)
+		if !p.isAccepted() {
+			r.failures = append(r.failures, p.finding)
+		}
+	}
+	for _, v := range r.Violations {
+		add(Problem{
+			Kind: cmp.Or(strings.TrimSpace(digits.ReplaceAllString(v.Invariant, "")), "a problem"),
+			Text: fmt.Sprintf("%s: %s, at %v", v.Invariant, v.Text, v.At),
+
+			finding: page.Finding{Kind: v.Invariant, Text: v.Text, At: int64(v.At)},
+		})
+	}
+	if s.MayPanic {
+		return
+	}
+	for _, e := range r.Ends {
+		if message, ok := strings.CutPrefix(e.Text, panicPrefix); ok {
+			add(newPanic(panicProblem, e.Node, e.At, message, r.stackOf(e.Node, message)))
+		}
+	}
+	for _, p := range r.Recoveries {
+		add(newPanic(recoveryProblem, p.Node, p.At, p.Text, ""))
+	}
+}
+
+var (
+	digits = regexp.MustCompile(`[0-9]+`)
+	// particulars matches the parts of a message that differ between two panics with one cause: numbers, IDs and quoted text.
+	particulars = regexp.MustCompile(`"[^"]*"|\w*[0-9]\w*`)
+	// stackFunction matches a function in a stack trace.
+	stackFunction = regexp.MustCompile(`(?m)^(\S+)\([^()]*\)$`)
+)
+
+// newPanic returns the problem of a panic. stack may be empty.
+func newPanic(prefix, node string, at time.Duration, message, stack string) Problem {
+	line, _, _ := strings.Cut(message, "\n")
+	kind := fmt.Sprintf("%s: %.100s", prefix, particulars.ReplaceAllString(line, "N"))
+	if strings.HasPrefix(message, "runtime error") { // all nil pointers have the same message
+		for _, match := range stackFunction.FindAllStringSubmatch(stack, -1) {
+			if function := match[1]; function != "panic" && isProgramCode(function) {
+				kind += " in " + shortFunction(function)
+				break
+			}
+		}
+	}
+	return Problem{
+		Kind: kind, Text: fmt.Sprintf("%s: %s at %.3f s: %s", prefix, node, at.Seconds(), message),
+		finding: page.Finding{Kind: prefix, Text: node + ": " + message, At: int64(at)}, stack: stack,
+	}
+}
+
+// stackOf returns the stack of a node's first panic with a message, or the whole standard error of the run if that does
+// not show it.
+func (r *Result) stackOf(node, message string) string {
+	const prefix = "\ntribune: node "
+	text := "\n" + r.Stderr()
+	start := strings.Index(text, prefix+node+" panics: "+message)
+	if start < 0 {
+		return r.Stderr()
+	}
+	stack, _, _ := strings.Cut(text[start+len(prefix):], prefix)
+	return stack
+}
+
+// addVerdict adds what a check of the history has left in r.Problem and r.Anomalies.
+func (r *Result) addVerdict(s System) {
+	switch {
+	case r.Problem == "":
+	case len(r.Anomalies) > 0 && r.Problem == formatAnomaly(r.Anomalies[0]):
+		r.addAnomalies(s, r.Anomalies)
+	default:
+		r.add(s.judge(Problem{Text: r.Problem, anomalies: r.Anomalies}))
+	}
+}
+
+// addAnomalies adds the anomalies that one check has found.
+func (r *Result) addAnomalies(s System, anomalies []linearizability.Anomaly) {
+	var problems []Problem
+	var unaccepted []linearizability.Anomaly
+	for _, a := range anomalies {
+		p := s.judge(Problem{Text: formatAnomaly(a)})
+		problems = append(problems, p)
+		if !p.isAccepted() {
+			unaccepted = append(unaccepted, a)
+		}
+	}
+	for _, p := range problems {
+		p.anomalies = unaccepted
+		r.add(p)
+	}
+}
+
+// report sets r.Problem and r.Anomalies to the problem that Case.Focus names, or else to the first one that is not accepted.
+func (r *Result) report() {
+	r.reported = Problem{}
+	for _, p := range r.Problems {
+		if !p.isAccepted() && (r.reported.Kind == "" || p.Kind == r.Case.Focus) {
+			r.reported = p
+		}
+	}
+	r.Problem, r.Anomalies = r.reported.Text, r.reported.anomalies
+	// If the problem is not the first of its check, the anomalies of its kind come first.
+	if first := slices.IndexFunc(r.Anomalies, func(a linearizability.Anomaly) bool { return formatAnomaly(a) == r.Problem }); first > 0 {
+		ofKind := func(a linearizability.Anomaly) bool { return a.Kind == r.reported.anomalies[first].Kind }
+		r.Anomalies = slices.Concat(
+			slices.DeleteFunc(slices.Clone(r.Anomalies), func(a linearizability.Anomaly) bool { return !ofKind(a) }),
+			slices.DeleteFunc(slices.Clone(r.Anomalies), ofKind))
+	}
+}
+
+// signature identifies the kind of a problem: it returns the text before the first colon, without
+// digits, or "a problem" if that is blank. It is empty only for an empty problem.
+func signature(problem string) string {
+	kind, _, _ := strings.Cut(problem, ":")
+	kind = digits.ReplaceAllString(kind, "")
+	if problem != "" && strings.TrimSpace(kind) == "" {
+		return "a problem"
+	}
+	return kind
+}
