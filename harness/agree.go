@@ -80,7 +80,7 @@ func (r *run) scheduleComparison() {
 		for range 2 {
 			time.Sleep(r.system.Settle)
 			r.result.AfterFaults = r.queryNodes(func(o linearizability.Op) linearizability.Op { return o })
-			if r.result.Broken != "" || len(r.result.AfterFaults.anomalies("")) == 0 {
+			if r.result.Broken != "" || len(r.result.AfterFaults.anomalies("", nil)) == 0 {
 				break
 			}
 		}
@@ -131,7 +131,8 @@ func (r *run) queryNodes(record func(linearizability.Op) linearizability.Op) (al
 }
 
 // anomalies compares the responses of all nodes to each request. It appends suffix to the kind of each anomaly.
-func (rs responses) anomalies(suffix string) (list []linearizability.Anomaly) {
+// history, which may be nil, helps to explain a difference.
+func (rs responses) anomalies(suffix string, history []linearizability.Op) (list []linearizability.Anomaly) {
 	for _, ops := range rs {
 		var first *linearizability.Op // the first successful response
 		for _, o := range ops {
@@ -146,16 +147,56 @@ func (rs responses) anomalies(suffix string) (list []linearizability.Anomaly) {
 				first = &o
 			case o.Found != first.Found || o.Seen != first.Seen:
 				a, b := excerpts(describeResponse(*first), describeResponse(o))
+				kind, reason := classifyDifference(*first, o, history)
 				list = append(list, linearizability.Anomaly{
-					Kind: linearizability.AnomalyKind("the nodes disagree " + suffix),
+					Kind: linearizability.AnomalyKind(kind + " " + suffix),
 					At:   o.Call, Ops: []int{o.ID, first.ID},
-					Text: fmt.Sprintf("%s returns %s on %s, and %s on %s",
-						describeRequest(o), a, first.ServedBy, b, o.ServedBy),
+					Text: fmt.Sprintf("%s returns %s on %s, and %s on %s%s",
+						describeRequest(o), a, first.ServedBy, b, o.ServedBy, reason),
 				})
 			}
 		}
 	}
 	return list
+}
+
+// classifyDifference tells a node that lags from one that has diverged, as far as two different responses and the history
+// show that. It returns the kind of the anomaly, and a clause with the reason or "".
+func classifyDifference(a, b linearizability.Op, history []linearizability.Op) (kind, reason string) {
+	if a.SeenAt > b.SeenAt {
+		a, b = b, a
+	}
+	switch {
+	case a.SeenAt > 0 && a.SeenAt == b.SeenAt:
+		return "the nodes have diverged", fmt.Sprintf(", both at version %d", a.SeenAt)
+	case a.SeenAt > 0:
+		return "a node lags", fmt.Sprintf("; %s is at version %d, and %s at %d", a.ServedBy, a.SeenAt, b.ServedBy, b.SeenAt)
+	}
+	// Without versions, a node lags if the other one has had its state, but not the other way round.
+	const undecided = "the nodes disagree"
+	lagging, ahead := a, b
+	at, passed := lastReturned(a, b, history)
+	otherAt, otherPassed := lastReturned(b, a, history)
+	if passed == otherPassed {
+		return undecided, ""
+	}
+	if otherPassed {
+		lagging, ahead, at = b, a, otherAt
+	}
+	return undecided, fmt.Sprintf("; %s lags: %s gave that response at %.3f s", lagging.ServedBy, ahead.ServedBy, at.Seconds())
+}
+
+// lastReturned returns when the node that served other last gave the response of o, before it served other.
+func lastReturned(o, other linearizability.Op, history []linearizability.Op) (at time.Duration, found bool) {
+	for _, h := range slices.Backward(history) {
+		earlier := h.Outcome == linearizability.OK && h.ServedBy == other.ServedBy && h.Return < other.Call
+		sameRequest := h.Kind == o.Kind && h.Key == o.Key && h.Value == o.Value
+		// A node that once lacked a key says nothing about why the other one lacks it now: it may have deleted the key.
+		if earlier && sameRequest && o.Seen != "" && h.Found == o.Found && h.Seen == o.Seen {
+			return h.Return, true
+		}
+	}
+	return 0, false
 }
 
 // withoutFailures leaves out the failed responses of the nodes for which skip is true.
@@ -174,11 +215,11 @@ func (rs responses) withoutFailures(skip func(node string) bool) (filtered respo
 // ignored in the comparison after the faults, and in the final one if the node is in down.
 func (r *Result) disagreements(down []string) []linearizability.Anomaly {
 	atEnd := r.atEnd.withoutFailures(func(node string) bool { return slices.Contains(down, node) })
-	if all := atEnd.anomalies("in the end"); len(all) > 0 {
+	if all := atEnd.anomalies("in the end", r.History); len(all) > 0 {
 		return all
 	}
 	afterFaults := r.afterFaults.withoutFailures(func(string) bool { return true })
-	if len(afterFaults.anomalies("")) == 0 {
+	if len(afterFaults.anomalies("", nil)) == 0 {
 		return nil
 	}
 	for _, ops := range afterFaults {
@@ -187,7 +228,7 @@ func (r *Result) disagreements(down []string) []linearizability.Anomaly {
 			r.History = append(r.History, ops[i])
 		}
 	}
-	return afterFaults.anomalies("after the faults")
+	return afterFaults.anomalies("after the faults", r.History)
 }
 
 // unresponsiveAfterFaults returns a node that did not respond successfully in the comparison after the faults, or "".

@@ -25,6 +25,14 @@ var agreeCases = map[string]struct {
 		o.Seen, o.Found = "x"+c.At, true
 		return nil
 	}, "the nodes disagree in the end: get all returns xa on a, and xb on b"},
+	"versions-are-equal": {func(c *harness.Client, o *linearizability.Op) error {
+		o.Seen, o.Found, o.SeenAt = "x"+c.At, true, 7
+		return nil
+	}, "the nodes have diverged in the end: get all returns xa on a, and xb on b, both at version 7"},
+	"versions-differ": {func(c *harness.Client, o *linearizability.Op) error {
+		o.Seen, o.Found, o.SeenAt = "x"+c.At, true, map[string]uint64{"a": 7, "b": 5}[c.At]
+		return nil
+	}, "a node lags in the end: get all returns xa on a, and xb on b; b is at version 5, and a at 7"},
 	"node-b-lacks-key": {func(c *harness.Client, o *linearizability.Op) error {
 		if c.At == "a" {
 			o.Seen, o.Found = "x", true

@@ -97,6 +97,8 @@ type Result struct {
 	hits               []nemesis.Hit
 	blocks             []explore.Moment // when each block of code first ran, if Search.Cover is set
 	verdict            linearizability.Result
+	details            []opDetail    // see childResult.Details
+	weakened           string        // the part of a typedWorkload's check that could not be done, if any
 	realTime           time.Duration // length of the run, in real time
 }
 
@@ -119,6 +121,7 @@ type RoleInterval struct {
 // childResult is the harness-specific part of a result, which the child process sends to its parent.
 type childResult struct {
 	History    []linearizability.Op
+	Details    []opDetail // of the operations of a typedWorkload
 	Roles      []RoleInterval
 	Ends       []End
 	Recoveries []sim.Recovery
@@ -182,7 +185,7 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, t
 		Virtual: facts.Virtual, Healed: facts.Healed, History: result.History, Faults: facts.Faults, Roles: result.Roles,
 		Violations: facts.Violations, Ends: result.Ends, Said: facts.Stderr, hits: facts.Passages,
 		afterFaults: result.AfterFaults, atEnd: result.AtEnd, health: result.Health, missed: facts.Missed,
-		loopback: result.Loopback, blocks: facts.Blocks, realTime: time.Since(start),
+		loopback: result.Loopback, details: result.Details, blocks: facts.Blocks, realTime: time.Since(start),
 		Recoveries: result.Recoveries, Deadlocks: facts.Deadlocks, unstarted: result.Unstarted, lostNames: result.LostNames,
 	}
 	r.Kills, r.Goals = result.Kills, result.Goals

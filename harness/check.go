@@ -15,12 +15,15 @@ import (
 func (r *Result) check(s System) (err error) {
 	r.addFailures(s)
 	usable := !r.fails() && r.unstarted == "" && !r.stalled() // otherwise the responses of the nodes mean nothing
+	workload, typed := s.Workload.(typedWorkload)
 	switch {
 	case r.fails():
 	case r.unstarted != "":
 		r.Problem = "a node never starts: " + r.unstarted + r.describeEnds()
 	case r.stalled():
 		r.Problem = "nothing works: " + r.diagnose()
+	case typed:
+		usable, err = r.checkTyped(workload)
 	case s.Check != nil:
 		r.Problem, err = callChecker("Check", s.Check, r.History)
 	case s.Anomalies != nil:

@@ -26,6 +26,9 @@ func (r *Result) checkExercised(s System) {
 		e.Add(exercise.Warning, allow.Weakened, "the check was weakened: the search for a linearization of %s reached its "+
 			"limit, and was repeated without the conditional writes whose condition failed", strings.Join(keys, ", "))
 	}
+	if r.weakened != "" {
+		e.Add(exercise.Warning, allow.Weakened, "the check was weakened: %s", r.weakened)
+	}
 	if node := r.unresponsiveAfterFaults(); node != "" {
 		e.Add(exercise.Warning, allow.Weakened || slices.Contains(allow.Down, node),
 			"the check was weakened: %s did not respond successfully when the nodes were compared after the faults",

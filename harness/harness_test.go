@@ -212,6 +212,7 @@ func systems() harness.Systems {
 	maps.Copy(all, surveySystems())
 	maps.Copy(all, plantedSystems())
 	maps.Copy(all, workloadSystems())
+	maps.Copy(all, journalSystems())
 	maps.Copy(all, invalidSystems(with))
 	return all
 }

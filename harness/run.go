@@ -39,6 +39,9 @@ type run struct {
 	roles      roles
 	stop       chan struct{} // closed at the end of Recover, to stop poll
 	result     childResult
+
+	generator generator // of a typedWorkload
+	streams   int       // the number of streams that its clients have opened
 }
 
 var (
@@ -103,6 +106,7 @@ func (r *run) Recover(time.Duration) {
 	r.await(r.clientTimeLimit(), r.clients...)
 	r.result.Loopback, r.result.Unstarted = r.loopback(), r.describeUnstarted()
 	r.compareAtEnd()
+	r.readAtEnd()
 	r.inspectNodes()
 	r.shutDown()
 	close(r.stop)
@@ -330,6 +334,7 @@ func (r *run) startClient(number int, work func(context.Context, *Client)) *sim.
 	if n == nil {
 		n = r.world.AddNode(sim.NodeConfig{Name: name, Addrs: r.system.addresses(1, number)})
 	}
+	work = r.withSession(work)
 	begin := func(ctx context.Context, h host.Host) {
 		c := &Client{Number: number, Name: name, Host: h, Nodes: r.system.Nodes, Draws: r.world.Stream("client " + name)}
 		c.At = c.Nodes[c.Rand().IntN(len(c.Nodes))]

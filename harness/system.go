@@ -62,7 +62,8 @@ type System struct {
 
 	// Clients is the number of clients; 0: three.
 	Clients int
-	// Workload provides Generate and Do for a key/value store, unless they are set.
+	// Workload provides Generate and Do for a key/value store, unless they are set. A Store, Log, Queue or Lock
+	// also provides the check, and cannot be combined with Generate, Do, Anomalies, Check or Consistency.
 	Workload Workload
 	// Keys are the keys that the clients read and write; nil: x, y and z. Without a Workload, Keys provides
 	// Generate for a Do of your own.
@@ -112,6 +113,8 @@ type System struct {
 	//
 	// The second comparison takes place Settle after the clients are done. Its requests are at the end of the
 	// history that Anomalies and Check get; those of the first are not in it.
+	//
+	// If Do sets SeenAt to the version of the node's data, the problem says whether a node lags or has diverged.
 	Agree []linearizability.Op
 
 	// Allow lists what a run need not exercise. Otherwise a node that does not recover, a kind of operation
@@ -174,6 +177,7 @@ type Client struct {
 
 	transport *http.Transport // of the workload HTTP
 	redis     *redisConn      // of the workload Redis; nil: not connected
+	session   *session        // of the workloads Store, Log, Queue and Lock
 }
 
 // Rand returns the client's random number generator, the only one that Generate and Do may use.

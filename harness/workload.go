@@ -11,7 +11,8 @@ import (
 	"tribune/linearizability"
 )
 
-// A Workload is the client of a key/value store, for [System.Workload]: [HTTP], [Redis] or a [Library].
+// A Workload is the client of a system, for [System.Workload]. [HTTP], [Redis] and [Library] are those of plain
+// key/value stores. [Store], [Log], [Queue] and [Lock] have operations and checks of their own.
 type Workload interface {
 	// Do executes a get, put or delete, as System.Do does.
 	Do(ctx context.Context, c *Client, o *linearizability.Op) error
@@ -37,6 +38,9 @@ const (
 
 // withWorkload returns s with the fields filled in that Workload, Keys and Consistency imply.
 func (s System) withWorkload() (System, error) {
+	if w, ok := s.Workload.(typedWorkload); ok {
+		return s.withTypedWorkload(w)
+	}
 	if s.Consistency < Linearizable || s.Consistency > Eventual {
 		return s, fmt.Errorf("field Consistency is %d: use Linearizable, Independent or Eventual", s.Consistency)
 	}

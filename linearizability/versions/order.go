@@ -24,6 +24,15 @@ import (
 // Operations whose incarnation (Op.Life) is 0 are left out of the checks per server.
 func Order(history []linearizability.Op) []string {
 	violations := checkUnique(history)
+	for _, a := range Monotonic(history) {
+		violations = append(violations, a.Text)
+	}
+	return violations
+}
+
+// Monotonic returns the reads that went backwards, by the first three rules of [Order]. The operations of an anomaly are
+// that read and the earlier one.
+func Monotonic(history []linearizability.Op) (violations []linearizability.Anomaly) {
 	groups := map[string][]linearizability.Op{}
 	var names []string
 	for _, o := range history {
@@ -60,12 +69,12 @@ type lowerBound struct {
 
 // checkMonotonic visits reads in the order of their calls, and compares each with the reads that had
 // ended before it.
-func checkMonotonic(name string, reads []linearizability.Op) []string {
+func checkMonotonic(name string, reads []linearizability.Op) []linearizability.Anomaly {
 	byCall := slices.Clone(reads)
 	byReturn := slices.Clone(reads)
 	slices.SortStableFunc(byCall, func(a, b linearizability.Op) int { return cmp.Compare(a.Call, b.Call) })
 	slices.SortStableFunc(byReturn, func(a, b linearizability.Op) int { return cmp.Compare(a.Return, b.Return) })
-	var violations []string
+	var violations []linearizability.Anomaly
 	bound := lowerBound{}
 	next := 0
 	boundAtCall := map[linearizability.Op]uint64{} // for each read that found no entry
@@ -77,9 +86,11 @@ func checkMonotonic(name string, reads []linearizability.Op) []string {
 		case !o.Found:
 			boundAtCall[o] = bound.version
 		case o.SeenAt < bound.version, o.SeenAt == bound.version && bound.deleted:
-			violations = append(violations, fmt.Sprintf("%s went back: client %d read %s at %v, and client %d had read %s at %v",
+			text := fmt.Sprintf("%s went back: client %d read %s at %v, and client %d had read %s at %v",
 				name, o.Client, describeRead(o), o.Call, bound.read.Client, describeRead(bound.read),
-				bound.read.Return))
+				bound.read.Return)
+			violations = append(violations, linearizability.Anomaly{Kind: linearizability.IndexWentBack, Key: o.Key,
+				At: o.Call, Text: text, Ops: []int{o.ID, bound.read.ID}})
 		}
 	}
 	return violations

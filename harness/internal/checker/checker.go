@@ -1,0 +1,181 @@
+// Package checker finds the anomalies in the histories of stores with revisions, logs, queues and locks.
+//
+// These systems number their own events: a store gives each write a revision, and a log gives each message an offset.
+// Both are called positions here. Since the responses state the order, the checkers need not search for one. They
+// collect what each response says about a position, and report the responses that contradict each other or real time.
+//
+// All written values must differ, so that a value identifies its write. A history is in the order in which its
+// operations returned. An operation with an unknown outcome may take effect at any time after its call, or never.
+package checker
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"tribune/linearizability"
+)
+
+// The kinds of operations, besides get, put, cas and delete.
+const (
+	Transact  linearizability.Kind = "txn"
+	Compact   linearizability.Kind = "compact"
+	Watch     linearizability.Kind = "watch"
+	Append    linearizability.Kind = "append"
+	Subscribe linearizability.Kind = "subscribe"
+	Enqueue   linearizability.Kind = "enqueue"
+	Dequeue   linearizability.Kind = "dequeue"
+	Acquire   linearizability.Kind = "acquire"
+	Renew     linearizability.Kind = "renew"
+	Release   linearizability.Kind = "release"
+)
+
+// Op is an operation of a history, with its details.
+type Op struct {
+	linearizability.Op
+	Detail
+}
+
+// Detail is the part of an operation that a linearizability.Op has only as text.
+type Detail struct {
+	// Position is the number in the response: the store's revision (0: not reported), the offset of an appended
+	// message (negative: not reported), or a fencing token.
+	Position int64     `json:",omitempty"`
+	Txn      *Txn      `json:",omitempty"` // for a read or write of a store
+	Delivery *Delivery `json:",omitempty"` // for a watch or a subscription
+	// Complete marks the end of a final read, which began after all other operations: the delivery of the last
+	// write, or the dequeue that left the queue empty.
+	Complete bool `json:",omitempty"`
+}
+
+// String describes the operation for the text of an anomaly.
+func (o *Op) String() string {
+	request := strings.TrimSpace(fmt.Sprintf("%s %s", o.Kind, o.Key))
+	if o.Value != "" {
+		request += "=" + o.Value
+	}
+	if o.Mode != "" {
+		request += " (" + o.Mode + ")"
+	}
+	return fmt.Sprintf("client %d's %s on %s at %.3f s", o.Client, request, o.ServedBy, o.Call.Seconds())
+}
+
+func (o *Op) succeeded() bool { return o.Outcome == linearizability.OK }
+
+// Result is the result of a check.
+type Result struct {
+	Anomalies []linearizability.Anomaly // the most serious first
+	Weakened  string                    // says which part of the check could not be done; "" if none
+	// Contradictory says that a store has shown data that fits no single history, for example on replicas that have diverged.
+	Contradictory bool
+}
+
+// maxPerKind limits the anomalies of one kind. The first ones are the most useful.
+const maxPerKind = 20
+
+// finding is an anomaly, and the time by which all its operations had returned.
+type finding struct {
+	linearizability.Anomaly
+	provenAt time.Duration
+}
+
+type findings []finding
+
+// add adds an anomaly. The first operation is the one with the impossible result; the others may be nil or repeated.
+func (f *findings) add(kind linearizability.AnomalyKind, key string, ops []*Op, format string, args ...any) {
+	next := finding{Anomaly: linearizability.Anomaly{Kind: kind, Key: key, At: ops[0].Call, Text: fmt.Sprintf(format, args...)}}
+	for _, o := range ops {
+		if o != nil && !slices.Contains(next.Ops, o.ID) {
+			next.Ops = append(next.Ops, o.ID)
+			next.provenAt = max(next.provenAt, o.Return)
+		}
+	}
+	*f = append(*f, next)
+}
+
+// anomalies returns the anomalies in the order in which they were proven.
+func (f findings) anomalies() (all []linearizability.Anomaly) {
+	f.sort()
+	counts := map[linearizability.AnomalyKind]int{}
+	for _, x := range f {
+		if counts[x.Kind]++; counts[x.Kind] <= maxPerKind {
+			all = append(all, x.Anomaly)
+		}
+	}
+	return all
+}
+
+func (f findings) sort() {
+	slices.SortStableFunc(f, func(a, b finding) int { return cmp.Compare(a.provenAt, b.provenAt) })
+}
+
+// withoutConsequences returns the first contradiction in a system's data, and the other anomalies that were proven
+// before it. Once a position has two contents, correct reads and streams look wrong too, so later anomalies would
+// report one bug under many names.
+func withoutConsequences(contradictions, others findings) []linearizability.Anomaly {
+	if len(contradictions) == 0 {
+		return others.anomalies()
+	}
+	contradictions.sort()
+	first := contradictions[0]
+	others = slices.DeleteFunc(others, func(f finding) bool { return f.provenAt >= first.provenAt })
+	return append([]linearizability.Anomaly{first.Anomaly}, others.anomalies()...)
+}
+
+// A mark is a number that an operation has established by its return.
+type mark struct {
+	number int64
+	op     *Op
+}
+
+// highWater holds the highest mark over time.
+type highWater []mark
+
+// raise adds a mark. The operations must be added in the order in which they returned.
+func (h *highWater) raise(number int64, o *Op) {
+	if n := len(*h); n == 0 || number > (*h)[n-1].number {
+		*h = append(*h, mark{number, o})
+	}
+}
+
+// before returns the highest mark of the operations that returned before t, and whether there is one.
+func (h highWater) before(t time.Duration) (mark, bool) {
+	i := sort.Search(len(h), func(i int) bool { return h[i].op.Return >= t })
+	if i == 0 {
+		return mark{}, false
+	}
+	return h[i-1], true
+}
+
+// FailedWrite means that a client saw the value of a write that had been refused.
+const FailedWrite linearizability.AnomalyKind = "failed write that took effect"
+
+// checkOrigin reports whether a value that reader saw can stem from writer, which is nil if no client wrote that
+// value to the key. If it cannot, checkOrigin adds an anomaly.
+func (f *findings) checkOrigin(key, value string, reader, writer *Op) bool {
+	switch {
+	case writer == nil || writer.Call > reader.Return:
+		f.add(linearizability.NeverWritten, key, []*Op{reader}, "%v got %s=%s, which no client had written", reader, key, value)
+	case writer.Outcome == linearizability.Failed:
+		f.add(FailedWrite, key, []*Op{reader, writer}, "%v got %s=%s, but %v failed with: %s",
+			reader, key, value, writer, writer.Error)
+	default:
+		return true
+	}
+	return false
+}
+
+// keyValue identifies a write.
+type keyValue struct{ key, value string }
+
+// pointers returns a pointer to each operation of a history.
+func pointers(history []Op) []*Op {
+	ops := make([]*Op, len(history))
+	for i := range history {
+		ops[i] = &history[i]
+	}
+	return ops
+}

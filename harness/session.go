@@ -1,0 +1,301 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"tribune/harness/internal/checker"
+	"tribune/linearizability"
+)
+
+// This file has what Store, Log, Queue and Lock share. Their generic methods do no more than call the user's functions,
+// since they are compiled as a part of the user's package, where the race detector sees them.
+
+// typedWorkload is a Workload that generates and checks operations of its own.
+type typedWorkload interface {
+	Workload
+	configurer
+	// connect opens a connection to c.At, and returns the function that closes it.
+	connect(ctx context.Context, c *Client) (connection, func(), error)
+	// begin returns the generator of a run. rng draws what the run emphasizes, so that cases differ in their mix of
+	// operations: a bug that many operations reach would otherwise hide the rarer ones in every case.
+	begin(r *run, rng *rand.Rand) generator
+	check(history []checker.Op) checker.Result
+}
+
+// connection is a value that the user's Connect has returned.
+type connection any
+
+// as converts a connection back to the user's type.
+func as[C any](conn connection) C {
+	c, _ := conn.(C) // the zero value if Connect has returned a nil interface
+	return c
+}
+
+// connectWith implements typedWorkload.connect with the user's functions. closeConn may be nil.
+func connectWith[C any](ctx context.Context, c *Client, open func(context.Context, *Client) (C, error),
+	closeConn func(C) error) (connection, func(), error) {
+	conn, err := open(ctx, c)
+	return conn, func() {
+		if closeConn != nil {
+			_ = closeConn(conn) // the operations on the connection have their results already
+		}
+	}, err
+}
+
+// A generator generates the operations of all clients of a run.
+type generator interface {
+	next(s *session) request
+	// finalRead reads the system's data after the clients are done. It must return when s.ctx ends.
+	finalRead(s *session)
+}
+
+// A request is an operation, and the function that executes it and fills in its response.
+type request struct {
+	op     linearizability.Op
+	detail checker.Detail
+	send   func(ctx context.Context, conn connection, o *linearizability.Op, d *checker.Detail) error
+}
+
+// opKey identifies an operation before it has an ID. Only the responses of streams can have equal keys.
+type opKey struct {
+	Client int
+	Call   time.Duration
+	Kind   linearizability.Kind
+}
+
+func keyOf(o linearizability.Op) opKey { return opKey{o.Client, o.Call, o.Kind} }
+
+// opDetail is the detail of an operation, as the run's process sends it to its parent.
+type opDetail struct {
+	Of     opKey
+	Detail checker.Detail
+}
+
+// withTypedWorkload returns s with the fields filled in that its Workload implies.
+func (s System) withTypedWorkload(w typedWorkload) (System, error) {
+	if s.Generate != nil || s.Do != nil || s.Check != nil || s.Anomalies != nil || s.Consistency != Linearizable {
+		return s, errors.New("a Store, Log, Queue or Lock generates, executes and checks its operations: " +
+			"leave out Generate, Do, Check, Anomalies and Consistency")
+	}
+	for i, key := range s.Keys {
+		if key == "" || slices.Contains(s.Keys[:i], key) {
+			return s, fmt.Errorf("field Keys has the key %q: keys must differ, and must not be empty", key)
+		}
+	}
+	if err := w.configure(&s); err != nil {
+		return s, fmt.Errorf("field Workload: %w", err)
+	}
+	s.Generate = func(c *Client) linearizability.Op { return c.session.generate() }
+	s.Do = w.Do
+	return s, nil
+}
+
+// configureOneKey configures a workload that needs only one log, queue or lock, and has no reads for Agree.
+func (s *System) configureOneKey() error {
+	if len(s.Agree) > 0 {
+		return errors.New("a Log, Queue or Lock has no read for Agree: leave out Agree")
+	}
+	if len(s.Keys) == 0 {
+		s.Keys = []string{"x"}
+	}
+	return nil
+}
+
+// checkTyped is the check of a system with a typedWorkload. It reports whether the system's data is consistent; if it
+// is not, a comparison of the nodes would mistake one that has diverged for one that lags.
+func (r *Result) checkTyped(w typedWorkload) (consistent bool, err error) {
+	details := map[opKey][]checker.Detail{}
+	for _, d := range r.details {
+		details[d.Of] = append(details[d.Of], d.Detail)
+	}
+	history := make([]checker.Op, len(r.History))
+	for i, o := range r.History {
+		history[i].Op = o
+		if waiting := details[keyOf(o)]; len(waiting) > 0 {
+			history[i].Detail, details[keyOf(o)] = waiting[0], waiting[1:]
+		}
+	}
+	result := w.check(history)
+	r.Anomalies, r.weakened = result.Anomalies, result.Weakened
+	return !result.Contradictory, r.adoptAnomalies()
+}
+
+// A session is the state of one client of a typedWorkload.
+type session struct {
+	ctx       context.Context // ends when the client is done
+	run       *run
+	client    *Client
+	workload  typedWorkload
+	generator generator
+	links     []link   // by node
+	pending   *request // generated, and not yet executed
+	holding   *tenure  // the lock that the client holds, if any
+	streaming bool     // the client's streams have been started
+	streams   sync.WaitGroup
+}
+
+// A link is a client's connection for its operations on one node. close is nil if there is none.
+type link struct {
+	conn  connection
+	close func()
+}
+
+func (l *link) drop() {
+	if l.close != nil {
+		l.close()
+	}
+	*l = link{}
+}
+
+// withSession adds a session to a client's work, if the system has a typedWorkload.
+func (r *run) withSession(work func(context.Context, *Client)) func(context.Context, *Client) {
+	w, ok := r.system.Workload.(typedWorkload)
+	if !ok {
+		return work
+	}
+	if r.generator == nil {
+		r.generator = w.begin(r, r.world.Stream("workload"))
+	}
+	return func(ctx context.Context, c *Client) {
+		ctx, cancel := context.WithCancel(ctx)
+		s := &session{ctx: ctx, run: r, client: c, workload: w, generator: r.generator, links: make([]link, len(c.Nodes))}
+		c.session = s
+		work(ctx, c)
+		cancel()
+		s.streams.Wait()
+		for i := range s.links {
+			s.links[i].drop()
+		}
+	}
+}
+
+func (s *session) generate() linearizability.Op {
+	if s.client.Rand().IntN(20) == 0 { // otherwise all clients could stay with one node
+		s.client.At = pick(s.client.Rand(), s.client.Nodes...)
+	}
+	next := s.generator.next(s)
+	s.pending = &next
+	return next.op
+}
+
+// errNoSession is the error of a typedWorkload's Do if something other than the harness calls it.
+var errNoSession = fmt.Errorf("%w: a Store, Log, Queue or Lock works only as the Workload of a System", ErrNotApplied)
+
+// do executes the pending request. s may be nil.
+func (s *session) do(ctx context.Context, o *linearizability.Op) error {
+	if s == nil || s.pending == nil {
+		return errNoSession
+	}
+	next := s.pending
+	s.pending = nil
+	defer func() { s.run.addDetail(*o, next.detail) }()
+	l := &s.links[slices.Index(s.client.Nodes, s.client.At)]
+	if l.close == nil {
+		conn, closeConn, err := s.workload.connect(ctx, s.client)
+		if err != nil {
+			return fmt.Errorf("%w: connect: %w", ErrNotApplied, err)
+		}
+		*l = link{conn, closeConn}
+	}
+	err := next.send(ctx, l.conn, o, &next.detail)
+	answered := errors.Is(err, ErrCompacted) || errors.Is(err, ErrLocked)
+	if err != nil && !answered && s.holding == nil { // a Grant may need its connection
+		l.drop()
+	}
+	return err
+}
+
+func (r *run) addDetail(o linearizability.Op, d checker.Detail) {
+	r.result.Details = append(r.result.Details, opDetail{keyOf(o), d})
+}
+
+// perform executes a request of the final read, and returns its operation.
+func (s *session) perform(next request) linearizability.Op {
+	s.pending = &next
+	return s.run.appendHistory(s.run.execute(s.ctx, s.client, next.op))
+}
+
+// finalReadLimit limits the time of a final read. One that works takes far less.
+const finalReadLimit = 10 * time.Minute
+
+// readAtEnd has an extra client do the final read of a typedWorkload.
+func (r *run) readAtEnd() {
+	if r.generator == nil || r.result.Broken != "" {
+		return
+	}
+	client := r.startClient(r.c.Clients+1, func(ctx context.Context, c *Client) {
+		ctx, cancel := context.WithTimeout(ctx, finalReadLimit)
+		defer cancel()
+		c.session.ctx = ctx
+		r.generator.finalRead(c.session)
+	})
+	r.await(finalReadLimit+r.clientTimeLimit(), client)
+}
+
+// sleep waits for d, and reports whether ctx is still alive.
+func sleep(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// pick returns one of the choices.
+func pick[T any](rng *rand.Rand, choices ...T) T { return choices[rng.IntN(len(choices))] }
+
+// logUniform returns a number between two positive ones, such that each order of magnitude is equally likely.
+func logUniform[T ~int | ~int64](rng *rand.Rand, lo, hi T) T {
+	return T(float64(lo) * math.Pow(float64(hi)/float64(lo), rng.Float64()))
+}
+
+// values generates unique values. A long value is a name that ends with +N, followed by N dots. The history has only
+// the names.
+type values struct{ maxSize int }
+
+// maxValueSize is the limit of the field MaxValueSize.
+const maxValueSize = 16 << 20
+
+// newValues returns the values of a run. Most runs have short ones, which cost less.
+func newValues(rng *rand.Rand, maxSize int) values { return values{pick(rng, 0, 0, maxSize)} }
+
+// name returns the name of a value for a client's current operation. The values of one operation need different suffixes.
+func (v values) name(c *Client, suffix string) string {
+	name := fmt.Sprintf("%s-%d%s", c.Name, c.Operations, suffix)
+	room := v.maxSize - len(name) - len("+"+strconv.Itoa(v.maxSize))
+	if room <= 0 {
+		return name
+	}
+	return fmt.Sprintf("%s+%d", name, 1+c.Rand().IntN(room))
+}
+
+// padded returns the value that has a name.
+func padded(name string) string {
+	_, count, _ := strings.Cut(name, "+")
+	n, err := strconv.Atoi(count)
+	if err != nil || n < 0 || n > maxValueSize {
+		return name
+	}
+	return name + strings.Repeat(".", n)
+}
+
+// nameOf returns the name of a value. For a value that is damaged, it returns a short text that is no name.
+func nameOf(value string) string {
+	const maxName = 64
+	name := strings.TrimRight(value, ".")
+	if len(name) <= maxName && padded(name) == value {
+		return name
+	}
+	return fmt.Sprintf("%.40q (%d bytes)", value, len(value))
+}
