@@ -72,6 +72,7 @@ func (a *Agent) openACLs() *httpapi.ACL {
 		a.aclCache = aclcache.New(aclcache.Config{
 			Env: acl.Environment{Datacenter: c.Datacenter, DefaultAllow: c.ACL.DefaultPolicy == "allow"},
 			TTL: c.ACL.TTL(), DownPolicy: aclcache.DownPolicy(c.ACL.DownPolicy), Fetch: a.fetchIdentity,
+			MaxBytes: c.Sizes.ACLCache,
 		})
 	}
 	return &httpapi.ACL{

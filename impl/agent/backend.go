@@ -128,7 +128,7 @@ func (a *Agent) serverConfig(address netip.Addr) server.Config {
 		BootstrapExpect: c.BootstrapExpect,
 		AwaitsJoin:      len(c.Join.Retry) > 0,
 		Limits: server.Limits{MaxValueSize: c.KVMaxValueSize, Requests: requestLimits(c),
-			Port: server.PortLimits(c.PortLimits)},
+			Port: server.PortLimits(c.PortLimits), Sizes: c.Sizes},
 		Node:         new(a.catalogNode(address)),
 		ACL:          a.serverACL(),
 		ReapServices: c.ReapCriticalServices,

@@ -44,7 +44,7 @@ func (a *Agent) serve() {
 	servers := a.discoveryBackend()
 	stubs := request.NewStubs(servers)
 	acls := a.openACLs()
-	a.web.cache = cache.New(stubs, a.config.Query, a.metrics)
+	a.web.cache = cache.NewSized(stubs, a.config.Query, a.metrics, a.config.Sizes.Cache)
 	reads := httpapi.Catalog(stubs)
 	if a.config.HTTP.Cache {
 		reads = cachedCatalog{stubs, a.web.cache, acls}
@@ -53,7 +53,7 @@ func (a *Agent) serve() {
 	routes := httpapi.New(httpapi.Config{
 		Backend: servers, Catalog: reads, Agent: httpAgent{a}, Local: a.local, Events: a.handlers.events,
 		Authority: a.authority(), WAN: a.federation(), Contact: a.backend,
-		Logger: a.log, Metrics: a.metrics, Settings: httpSettings(a.config), ACL: acls,
+		Logger: a.log, Metrics: a.metrics, Settings: httpSettings(a.config), ACL: acls, Sizes: a.config.Sizes,
 	})
 	a.web.server = &http.Server{
 		Handler:           connlimit.Handler(a.withUI(withSettings(a.config.HTTP, acls, stall.Handler(routes)))),

@@ -27,6 +27,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/sizes"
 	"tribune/impl/metrics"
 )
 
@@ -44,6 +45,7 @@ type Source interface {
 type Cache struct {
 	source     Source
 	queryTimes api.QueryTimes
+	maxBytes   int
 	success    metrics.Counter
 	failure    metrics.Counter
 	evicted    metrics.Counter
@@ -62,9 +64,13 @@ type Cache struct {
 var _ Source = (*Cache)(nil)
 
 // New returns an empty cache; the caller must close it. t limits the wait of blocking reads of refreshed results.
-func New(s Source, t api.QueryTimes, r *metrics.Registry) *Cache {
+func New(s Source, t api.QueryTimes, r *metrics.Registry) *Cache { return NewSized(s, t, r, 0) }
+
+// NewSized is like New, for a cache that evicts results beyond maxBytes. Zero selects the default.
+func NewSized(s Source, t api.QueryTimes, r *metrics.Registry, maxBytes int) *Cache {
 	c := &Cache{
-		source: s, queryTimes: t, refreshed: map[string]*refreshedResult{}, aging: map[string]*agingResult{},
+		maxBytes: cmp.Or(maxBytes, sizes.Default().Cache),
+		source:   s, queryTimes: t, refreshed: map[string]*refreshedResult{}, aging: map[string]*agingResult{},
 		success: r.Counter("cache.fetch_success", "results that the agent's cache fetched", nil),
 		failure: r.Counter("cache.fetch_error", "fetches by the agent's cache that failed", nil),
 		evicted: r.Counter("cache.evict_expired", "unused results evicted from the agent's cache", nil),

@@ -8,10 +8,7 @@ import (
 	"tribune/impl/internal/memory"
 )
 
-const (
-	maxBytes      = 256 << 20
-	entryOverhead = 16 << 10 // bytes, mostly of the query that refreshes a result
-)
+const entryOverhead = 16 << 10 // bytes, mostly of the query that refreshes a result
 
 func entrySize(id string, response any) int { return entryOverhead + len(id) + memory.Size(response) }
 
@@ -31,7 +28,7 @@ func (c *Cache) drop(id string) {
 // evict drops the least recently read results of a full cache. It frees a quarter, so that it rarely has to sort. A
 // result with waiting readers stays: they would fetch it again at once. The caller holds the mutex.
 func (c *Cache) evict() {
-	if c.bytes <= maxBytes {
+	if c.bytes <= c.maxBytes {
 		return
 	}
 	type candidate struct {
@@ -49,7 +46,7 @@ func (c *Cache) evict() {
 	}
 	slices.SortFunc(idle, func(a, b candidate) int { return cmp.Or(a.lastRead.Compare(b.lastRead), cmp.Compare(a.id, b.id)) })
 	for _, e := range idle {
-		if c.bytes <= maxBytes/4*3 {
+		if c.bytes <= c.maxBytes/4*3 {
 			return
 		}
 		c.drop(e.id)

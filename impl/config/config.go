@@ -18,6 +18,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/dns"
+	"tribune/impl/internal/sizes"
 	"tribune/impl/system"
 )
 
@@ -86,6 +87,7 @@ type Config struct {
 	RPC                  RPC
 	PortLimits           PortLimits
 	Requests             Requests
+	Sizes                Sizes
 	SessionTTLMin        time.Duration
 	DisableKeyValidation bool // accept KV keys with a ".." segment, or a space at either end
 	ReapCriticalServices bool // the leader deregisters services that stay critical for too long
@@ -267,6 +269,7 @@ func Default() *Config {
 		ACL:        defaultACL(),
 		Syslog:     Syslog{Facility: "LOCAL0"},
 		Requests:   Requests{Mode: "disabled", Read: -1, Write: -1},
+		Sizes:      sizes.Default(),
 		PortLimits: PortLimits{ConnsPerPeer: 100, Handshake: 5 * time.Second},
 	}
 }

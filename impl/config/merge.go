@@ -151,7 +151,9 @@ func (m *merger) mergeObject(prefix string, path []string, tree map[string]any) 
 			}
 			if value != nil && !s.ignores(value) { // a JSON null is ignored
 				m.config.markSet(name)
-				if err := assignValue(s.target(m.config), value); err != nil {
+				if name == segmentKey {
+					m.config.setSegmentSize(value)
+				} else if err := assignValue(s.target(m.config), value); err != nil {
 					m.fail(keyPath, fmt.Errorf("%s: %w", name, redact(name, err)))
 				}
 			}

@@ -23,7 +23,7 @@ func settings() []setting {
 	return slices.Concat(agentSettings(), clusterSettings(), httpSettings(), dnsSettings(), logSettings(),
 		syslogSettings(), securitySettings(), wanSettings(),
 		snapshotSettings(), aclSettings(),
-		checkSettings(), limitSettings(), raftSettings(), telemetrySettings(), uiSettings())
+		checkSettings(), limitSettings(), sizeSettings(), raftSettings(), telemetrySettings(), uiSettings())
 }
 
 func agentSettings() []setting {

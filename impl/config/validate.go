@@ -56,7 +56,7 @@ func (c *Config) Validate() error {
 	}
 	errs = append(errs, validateServices(c.Services), c.validateSnapshots(), c.ACL.validate(), c.validateJoin())
 	return errors.Join(append(errs, c.validateAddresses(), c.validateNetworksAndModes(), c.UI.validate(),
-		c.validateNumbers(), c.validateTimes(), c.validateDNS(), c.validateSecurity())...)
+		c.validateNumbers(), c.validateTimes(), c.validateDNS(), c.validateSecurity(), ValidateSizes(c.Sizes))...)
 }
 
 func validateServices(services []api.ServiceDefinition) error {

@@ -42,6 +42,7 @@ func (c *Config) replaceZeros() {
 	setDefault(&c.RPC.Timeout, d.RPC.Timeout)
 	setDefault(&c.PortLimits.Handshake, d.PortLimits.Handshake)
 	setDefault(&c.DNS.RecursorTimeout, d.DNS.RecursorTimeout)
+	c.Sizes = c.Sizes.WithDefaults()
 	if c.PortLimits.ConnsPerPeer <= 0 {
 		c.PortLimits.ConnsPerPeer = math.MaxInt
 	}

@@ -67,7 +67,7 @@ func startBareRaft(t *testing.T) *bareRaft {
 	c.TrailingLogs = 1
 	store := raft.NewInmemStore()
 	var err error
-	b.raft, err = raft.NewRaft(c, &raft.MockFSM{}, &logCache{LogStore: store}, store, raft.NewInmemSnapshotStore(), b)
+	b.raft, err = raft.NewRaft(c, &raft.MockFSM{}, &logCache{LogStore: store, maxBytes: 1 << 20}, store, raft.NewInmemSnapshotStore(), b)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,29 +2,28 @@ package consensus
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"time"
 
 	"tribune/impl/internal/memory"
 )
 
 const (
-	maxBacklog      = 32 << 20 // bytes, for small and for large commands each
 	smallCommand    = 16 << 10 // bytes
 	commandOverhead = 4 << 10  // bytes of the request that waits for a command
 	backlogWait     = 4 * time.Second
 )
 
 // ErrBacklog is returned by a leader with too many uncommitted commands; nothing was done.
-var ErrBacklog = fmt.Errorf("the leader has reached its limit of %d MiB of uncommitted writes: try again later, "+
-	"and check the disks and the network of the servers", maxBacklog>>20)
+var ErrBacklog = errors.New("the leader has reached its limit of uncommitted writes: try again later, " +
+	"and check the disks and the network of the servers")
 
 // A backlog limits the commands that raft has accepted and not yet applied. They stay when their clients give up, so
 // the number of clients is no bound. Small ones have their own share, so that large values do not keep out sessions and
 // health checks.
 type backlog struct{ small, large memory.Limit }
 
-func newBacklog() backlog { return backlog{memory.NewLimit(maxBacklog), memory.NewLimit(maxBacklog)} }
+func newBacklog(bytes int) backlog { return backlog{memory.NewLimit(bytes), memory.NewLimit(bytes)} }
 
 // admit waits briefly for room for a command of the given size.
 func (b backlog) admit(ctx context.Context, size int) (release func(), ok bool) {

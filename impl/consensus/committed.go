@@ -25,6 +25,7 @@ const committedFile = "committed"
 const (
 	noteInterval = time.Second // minimum time between two notes
 	replayBatch  = 64          // entries
+	replayBytes  = 2 << 20     // of such a batch
 
 	// maxUnapplied is the longest period of writes that a restarted server may lack, and still have a recent state.
 	maxUnapplied = 5 * time.Second
@@ -153,7 +154,7 @@ func (n *Node) applyEntries(first, last uint64) error {
 			batch = append(batch, entry)
 			size += len(entry.Data)
 		}
-		isFull := len(batch) == replayBatch || size >= maxMessage
+		isFull := len(batch) == replayBatch || size >= replayBytes
 		isLast := len(batch) > 0 && i == last
 		if !isFull && !isLast {
 			continue

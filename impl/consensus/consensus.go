@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"tribune/impl/internal/sizes"
 	"tribune/impl/logging"
 	"tribune/impl/system"
 )
@@ -50,8 +51,10 @@ type Config struct {
 	// scales are divided by 20, so the server becomes leader almost at once.
 	Alone      bool
 	Compaction Compaction
-	// SegmentSize is the size in bytes at which the log continues in a new file. Zero means 16 MiB.
+	// SegmentSize is the size in bytes at which the log continues in a new file. If it is not zero, it overrides
+	// Sizes.
 	SegmentSize int
+	Sizes       sizes.Limits
 }
 
 // Errors that callers check for.
@@ -66,7 +69,6 @@ var (
 const (
 	baseTimeout    = time.Second
 	baseLease      = 500 * time.Millisecond
-	segmentSize    = 16 << 20
 	connectionPool = 3
 	ioTimeout      = 10 * time.Second
 )
@@ -113,6 +115,7 @@ func Open(c Config) (*Node, error) {
 // open starts a Node that takes over the state machine and the leadership channel of previous, and its results
 // of Fresh and CaughtUp.
 func open(c Config, previous *Node) (*Node, error) {
+	c.Sizes = c.Sizes.WithDefaults()
 	hc := logging.HCLog(c.Logger)
 	dir := filepath.Join(c.Dir, "wal")
 	for _, d := range []string{c.Dir, dir} {
@@ -124,7 +127,7 @@ func open(c Config, previous *Node) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	log, err := openLog(dir, cmp.Or(c.SegmentSize, segmentSize), hc.Named("wal"))
+	log, err := openLog(dir, cmp.Or(c.SegmentSize, c.Sizes.Segment()), hc.Named("wal"))
 	if err != nil {
 		return nil, fmt.Errorf("the raft log in %s cannot be opened: %w", dir, err)
 	}
@@ -141,8 +144,8 @@ func open(c Config, previous *Node) (*Node, error) {
 }
 
 func (n *Node) start(c Config) error {
-	n.entries = &logCache{LogStore: n.log}
-	n.backlog = newBacklog()
+	n.entries = &logCache{LogStore: n.log, maxBytes: c.Sizes.LogCache}
+	n.backlog = newBacklog(c.Sizes.Backlog)
 	newest, group, err := n.load(c)
 	if err != nil {
 		return err
@@ -206,7 +209,7 @@ func (n *Node) startRaft(c Config) (err error) {
 			err = fmt.Errorf("starting raft on %s: %w", c.Dir, cause)
 		}
 	}()
-	transport := newPromptTransport(n.serial)
+	transport := newPromptTransport(n.serial, c.Sizes.Message)
 	log := appliedLog{n.entries, n}
 	if n.raft, err = raft.NewRaft(n.settings(c), n.state, log, n.log, n.snapshots, transport); err != nil {
 		return fmt.Errorf("starting raft on %s: %w", c.Dir, err)
@@ -231,6 +234,7 @@ func (n *Node) settings(c Config) *raft.Config {
 	n.lease = lease
 	rc.NotifyCh = n.leadership
 	rc.BatchApplyCh = true // the queue takes a whole wave before raft wakes up
+	rc.MaxAppendEntries = c.Sizes.MessageEntries
 	rc.ShutdownOnRemove = false
 	rc.NoSnapshotRestoreOnStart = n.state.skipRestore
 	compact := c.Compaction.withDefaults()
@@ -291,7 +295,7 @@ func (n *Node) Leadership() <-chan bool { return n.leadership }
 func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, response any, err error) {
 	release, ok := n.backlog.admit(ctx, len(command))
 	if !ok {
-		return 0, nil, ErrBacklog
+		return 0, nil, fmt.Errorf("%w (limits.raft_backlog_size: %s)", ErrBacklog, sizes.Format(n.config.Sizes.Backlog))
 	}
 	defer release()
 	if !n.beginCall() {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"tribune/impl/internal/sizes"
 	"tribune/impl/logging"
 )
 
@@ -37,7 +38,7 @@ func Inspect(dir string, fsm raft.FSM) (_ Disk, err error) {
 		return Disk{}, fmt.Errorf("copy the raft log in %s to %s: %w", dir, scratch, err)
 	}
 	discard := slog.New(slog.DiscardHandler)
-	log, err := openLog(scratch, segmentSize, logging.HCLog(discard))
+	log, err := openLog(scratch, sizes.Default().Segment(), logging.HCLog(discard))
 	if err != nil {
 		return Disk{}, fmt.Errorf("open a copy of the raft log in %s: %w", dir, err)
 	}

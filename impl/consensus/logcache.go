@@ -6,15 +6,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Limits of a logCache. It keeps the newest entry whatever its size.
-const (
-	cachedEntries = 512
-	cachedBytes   = 32 << 20
-)
+// cachedEntries limits the entries in a logCache.
+const cachedEntries = 512
 
 // logCache keeps the end of a log in memory, for replication. raft.LogCache limits only the number of entries.
 type logCache struct {
 	raft.LogStore
+	maxBytes int // the newest entry is kept whatever its size
 
 	mu    sync.RWMutex
 	tail  []*raft.Log // with consecutive indexes
@@ -70,7 +68,7 @@ func (c *logCache) StoreLogs(logs []*raft.Log) error {
 // fits reports whether l can be appended to the tail, which is not empty.
 func (c *logCache) fits(l *raft.Log) bool {
 	follows := l.Index == c.tail[len(c.tail)-1].Index+1
-	return follows && len(c.tail) < cachedEntries && c.bytes+len(l.Data) <= cachedBytes
+	return follows && len(c.tail) < cachedEntries && c.bytes+len(l.Data) <= c.maxBytes
 }
 
 // DeleteRange implements raft.LogStore.

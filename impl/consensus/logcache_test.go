@@ -8,11 +8,12 @@ import (
 )
 
 func TestLogCacheIsBoundedAndAgreesWithLog(t *testing.T) {
+	const cachedBytes = 3000
 	data := make([]byte, cachedBytes+1)
 	sizes := rapid.SampledFrom([]int{1, cachedBytes / 3, len(data)})
 	rapid.Check(t, func(t *rapid.T) {
 		log := raft.NewInmemStore() // its writes never fail
-		cache := &logCache{LogStore: log}
+		cache := &logCache{LogStore: log, maxBytes: cachedBytes}
 		var last, term uint64
 		t.Repeat(map[string]func(*rapid.T){
 			"append": func(t *rapid.T) {

@@ -8,12 +8,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// raft puts up to 64 entries of any size into a message, and gives each message the same time. A follower behind a
+// raft puts a number of entries of any size into a message, and gives each message the same time. A follower behind a
 // link that is too slow for that would never catch up. So messages are split by size, and their deadlines follow their
 // progress.
 
 const (
-	maxMessage = 2 << 20 // bytes of the entries in a message, unless it has only one
 	// reportInterval is how long the parts of a request are sent before raft learns of them, and can commit them.
 	reportInterval = 2 * time.Second
 
@@ -24,16 +23,17 @@ const (
 	minRate     = 64 << 10 // bytes per second
 )
 
-// sendInParts sends the entries of args in messages of limited size. If the follower has accepted only the first
-// ones, it reports success and removes the others from args, from which raft 1.8 takes the follower's new position.
-func sendInParts(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
+// sendInParts sends the entries of args in messages of up to maxMessage bytes, or of one entry. If the follower has
+// accepted only the first ones, it reports success and removes the others from args, from which raft 1.8 takes the
+// follower's new position.
+func sendInParts(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse, maxMessage int,
 	send func(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error) error {
-	if len(firstPart(args.Entries)) == len(args.Entries) {
+	if len(firstPart(args.Entries, maxMessage)) == len(args.Entries) {
 		return send(args, resp)
 	}
 	start := time.Now()
 	part := *args
-	part.Entries = firstPart(args.Entries)
+	part.Entries = firstPart(args.Entries, maxMessage)
 	if err := send(&part, resp); err != nil || !resp.Success {
 		return err
 	}
@@ -42,7 +42,7 @@ func sendInParts(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesRespon
 		previous := args.Entries[accepted-1]
 		part.PrevLogEntry = previous.Index
 		part.PrevLogTerm = previous.Term
-		part.Entries = firstPart(args.Entries[accepted:])
+		part.Entries = firstPart(args.Entries[accepted:], maxMessage)
 		var next raft.AppendEntriesResponse
 		if err := send(&part, &next); err != nil || !next.Success {
 			break // raft's next request begins with this part, and finds the cause
@@ -55,7 +55,7 @@ func sendInParts(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesRespon
 }
 
 // firstPart returns the leading entries that fit into one message.
-func firstPart(entries []*raft.Log) []*raft.Log {
+func firstPart(entries []*raft.Log, maxMessage int) []*raft.Log {
 	size := 0
 	for i, e := range entries {
 		size += len(e.Data)

@@ -15,6 +15,7 @@ import (
 
 // raft must take a follower to have exactly the entries that it has accepted.
 func TestSendInParts(t *testing.T) {
+	const maxMessage = 1000
 	data := make([]byte, 2*maxMessage)
 	sizes := rapid.SampledFrom([]int{0, 100, maxMessage / 2, maxMessage, len(data)})
 	rapid.Check(t, func(t *rapid.T) {
@@ -24,7 +25,7 @@ func TestSendInParts(t *testing.T) {
 			args.Entries = append(args.Entries, &raft.Log{Index: uint64(8 + i), Term: uint64(2 + i), Data: data[:size]})
 		}
 		var resp raft.AppendEntriesResponse
-		err := sendInParts(&args, &resp, func(part *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+		err := sendInParts(&args, &resp, maxMessage, func(part *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 			size := 0
 			for _, e := range part.Entries {
 				size += len(e.Data)

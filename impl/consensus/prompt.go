@@ -37,6 +37,7 @@ const (
 // time, nothing can be committed. promptTransport waits for the follower itself; heartbeats still report its failure.
 type promptTransport struct {
 	serialTransport
+	maxMessage int // see sendInParts
 
 	mu sync.Mutex
 	// notices has a key for each follower for which sendNotices runs. The value is nil if no notice is due.
@@ -63,8 +64,8 @@ func (n *notice) delay(log *logCache) time.Duration {
 	return noticeDelay
 }
 
-func newPromptTransport(t serialTransport) *promptTransport {
-	return &promptTransport{serialTransport: t, notices: map[raft.ServerID]*notice{}}
+func newPromptTransport(t serialTransport, maxMessage int) *promptTransport {
+	return &promptTransport{serialTransport: t, maxMessage: maxMessage, notices: map[raft.ServerID]*notice{}}
 }
 
 // AppendEntries implements raft.Transport. It may shorten args (see sendInParts), which must be raft's own request.
@@ -78,9 +79,9 @@ func (t *promptTransport) AppendEntries(id raft.ServerID, target raft.ServerAddr
 	send := func(part *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 		return t.serialTransport.AppendEntries(id, target, part, resp)
 	}
-	err := sendInParts(args, resp, send)
+	err := sendInParts(args, resp, t.maxMessage, send)
 	if err != nil && !isHeartbeat && t.awaitFollower(id, target, args.RPCHeader, args.Term) {
-		err = sendInParts(args, resp, send)
+		err = sendInParts(args, resp, t.maxMessage, send)
 	}
 	if err == nil && resp.Success && hasEntries {
 		t.scheduleNotice(id, target, args)

@@ -20,7 +20,7 @@ func TestOnlyBusyLeaderDelaysNotices(t *testing.T) {
 		"entries of another leader": {100, term - 1, time.Millisecond, noticeDelay},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			log := &logCache{LogStore: raft.NewInmemStore()}
+			log := &logCache{LogStore: raft.NewInmemStore(), maxBytes: 1 << 20}
 			for i := range c.entries {
 				time.Sleep(c.pause)
 				if err := log.StoreLog(&raft.Log{Index: i + 1, Term: c.term, AppendedAt: time.Now()}); err != nil {

@@ -32,6 +32,7 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/internal/memory"
 	"tribune/impl/internal/request"
+	"tribune/impl/internal/sizes"
 	"tribune/impl/metrics"
 )
 
@@ -49,6 +50,7 @@ type Config struct {
 
 	Logger  *slog.Logger
 	Metrics *metrics.Registry // served at /v1/agent/metrics, and receives the handlers' own metrics; may be nil
+	Sizes   sizes.Limits
 	Settings
 
 	// Each of these, if set, receives its requests instead of Backend.
@@ -109,6 +111,8 @@ func New(c Config) http.Handler {
 	}
 	c.Backend = withDeprecatedFields(c)
 	s := &server{Config: c, exact: map[string]endpoint{}}
+	s.budget.Limit = c.Sizes.Responses
+	s.intake.Limit = c.Sizes.Requests
 	s.encodeSem = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
 	s.latency = c.Metrics.TimesBy("api.http",
 		"duration of HTTP requests, including the wait of blocking queries", "method", "path")

@@ -40,7 +40,7 @@ func (u *upload) Read(b []byte) (int, error) {
 // withUpload returns a handler that is like h, but limits the memory of the request's body.
 func (s *server) withUpload(h handler) handler {
 	return func(w http.ResponseWriter, r *http.Request) (any, error) {
-		if isSmall := r.ContentLength >= 0 && r.ContentLength <= memory.Small; isSmall {
+		if isSmall := r.ContentLength >= 0 && r.ContentLength <= int64(s.intake.Small()); isSmall {
 			return h(w, r)
 		}
 		u := &upload{ReadCloser: r.Body, conn: http.NewResponseController(w), share: s.intake.Begin()}

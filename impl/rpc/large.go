@@ -12,6 +12,7 @@ import (
 
 	"tribune/impl/fault"
 	"tribune/impl/internal/memory"
+	"tribune/impl/internal/sizes"
 )
 
 // The rows of a response are shared with the server's state, but encoding them takes memory and time. A hundred clients
@@ -27,7 +28,6 @@ const (
 	minSlots          = 2
 
 	uncountedSize    = 4 << 10 // a response of this size takes less memory than its request did
-	maxUnsent        = 128 << 20
 	maxUnsentPerConn = connWindow
 
 	serverWait = 4 * time.Second  // for a slot, or for room on the server
@@ -59,11 +59,16 @@ type outbox struct {
 	codec  msgpack
 	slots  memory.Limit
 	unsent memory.Limit
+
+	maxUnsent int // the capacity of unsent
+	small     int // smaller responses do not count toward it
 }
 
-func newOutbox(codec msgpack) *outbox {
+// newOutbox returns an outbox that takes half of the limit on responses.
+func newOutbox(codec msgpack, responses int) *outbox {
 	slots := max(minSlots, runtime.GOMAXPROCS(0))
-	return &outbox{codec, memory.NewLimit(slots), memory.NewLimit(maxUnsent)}
+	maxUnsent := responses / 2
+	return &outbox{codec, memory.NewLimit(slots), memory.NewLimit(maxUnsent), maxUnsent, memory.SmallFor(responses)}
 }
 
 // prepare returns the message for gRPC: the response itself if it is tiny, or else its encoding as a mem.Buffer.
@@ -141,11 +146,11 @@ func (o *outbox) reserve(ctx context.Context, size int) (release func(), err err
 		return nil, errBusy(fmt.Sprintf("%d MiB unsent to one agent", maxUnsentPerConn>>20))
 	}
 	freeServer := func() {}
-	if size > memory.Small {
-		share := min(size, maxUnsent/2) // no single response keeps out all others
+	if size > o.small {
+		share := min(size, o.maxUnsent/2) // no single response keeps out all others
 		if freeServer, ok = o.unsent.Reserve(ctx, share, inTime(ctx, serverWait)); !ok {
 			freeConn()
-			return nil, errBusy(fmt.Sprintf("%d MiB unsent", maxUnsent>>20))
+			return nil, errBusy(sizes.Format(o.maxUnsent) + " unsent")
 		}
 	}
 	free := func() {

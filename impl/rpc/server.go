@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 
 	"tribune/impl/internal/memory"
+	"tribune/impl/internal/sizes"
 )
 
 const service = "tribune"
@@ -90,9 +91,13 @@ type Server struct {
 }
 
 // Serve serves the methods on a port in the background, until Close.
-func Serve(p *Port, methods ...Method) *Server {
+func Serve(p *Port, methods ...Method) *Server { return ServeWithin(p, sizes.Limits{}, methods...) }
+
+// ServeWithin is like Serve, with other limits on the memory of requests and responses than the defaults.
+func ServeWithin(p *Port, limits sizes.Limits, methods ...Method) *Server {
+	limits = limits.WithDefaults()
 	codec := newCodec()
-	s := &Server{outbox: newOutbox(codec), relayed: new(memory.Budget), grpc: grpc.NewServer(
+	s := &Server{outbox: newOutbox(codec, limits.Responses), relayed: &memory.Budget{Limit: limits.Responses}, grpc: grpc.NewServer(
 		grpc.Creds(portCredentials{insecure.NewCredentials()}),
 		grpc.ForceServerCodecV2(serverCodec{codec}),
 		grpc.MaxRecvMsgSize(maxRequestSize),
@@ -105,6 +110,7 @@ func Serve(p *Port, methods ...Method) *Server {
 		grpc.WaitForHandlers(true),
 		grpc.NumStreamWorkers(streamWorkers),
 	)}
+	s.intake.Limit = limits.Requests
 	desc := grpc.ServiceDesc{ServiceName: service, HandlerType: (*any)(nil)}
 	for _, m := range methods {
 		if m.stream != nil {

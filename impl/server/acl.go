@@ -49,6 +49,7 @@ func newACLService(s *Server) *aclserver.Service {
 	}
 	return aclserver.New(aclserver.Config{
 		NodeName: s.config.NodeName, Datacenter: s.config.Datacenter, DataDir: s.config.DataDir,
+		CacheSize: s.config.Limits.Sizes.ACLCache,
 
 		Enabled: c.Enabled, DefaultAllow: c.DefaultAllow, DownPolicy: c.DownPolicy, TTL: c.TTL,
 		InitialManagement: c.InitialManagement, InitialTokens: initial,

@@ -42,7 +42,7 @@ func (s *Server) openRaft(ctx context.Context) error {
 			ID: c.NodeID, NewID: c.Raft.NewID, Dir: filepath.Join(c.DataDir, "raft"), FSM: s.fsm,
 			Stream: s.port.Raft(), Cluster: &s.cluster,
 			Address: s.addressBook.lookup, Admit: s.addressBook.admit, Logger: s.log, Multiplier: c.Raft.Multiplier,
-			Alone: c.Raft.Alone, Compaction: c.Raft.Compaction,
+			Alone: c.Raft.Alone, Compaction: c.Raft.Compaction, Sizes: c.Limits.Sizes,
 		})
 		if err == nil {
 			s.raft.node.Store(node)

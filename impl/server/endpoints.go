@@ -201,5 +201,5 @@ func (s *Server) serve() {
 		s.endpoints[e.Name] = &e
 		methods = append(methods, e.rpcMethod(s, fromAgent), e.rpcMethod(s, fromFollower), e.rpcMethod(s, fromRemote))
 	}
-	s.rpc = rpc.Serve(s.port, methods...)
+	s.rpc = rpc.ServeWithin(s.port, s.config.Limits.Sizes, methods...)
 }

@@ -48,6 +48,7 @@ import (
 	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/internal/feature"
 	"tribune/impl/internal/request"
+	"tribune/impl/internal/sizes"
 	"tribune/impl/leader"
 	"tribune/impl/metrics"
 	"tribune/impl/quota"
@@ -191,6 +192,7 @@ type Limits struct {
 	MaxValueSize int // maximum size of a KV value in bytes; 0: DefaultMaxValueSize
 	Requests     quota.Limits
 	Port         PortLimits
+	Sizes        sizes.Limits
 }
 
 // PortLimits limits the connections to the server port.

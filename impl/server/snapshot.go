@@ -27,10 +27,6 @@ import (
 	"tribune/impl/store"
 )
 
-// restoreChunkSize is the maximum size of the data in a log entry of a restore. Raft sends up to 64 entries in
-// one message, which must reach a follower within its timeout.
-const restoreChunkSize = 128 << 10
-
 // maxBackupLag is how far a server may be behind the leader for WriteSnapshot.
 const maxBackupLag = 30 * time.Second
 
@@ -170,7 +166,7 @@ func (s *Server) replicateSnapshot(ctx context.Context, c *call, snap *snapshot.
 	}
 	s.log.Info("restoring a snapshot", "id", snap.Meta.ID, "bytes", upload.Len())
 	seq := 0
-	for chunk := range slices.Chunk(upload.Bytes(), restoreChunkSize) {
+	for chunk := range slices.Chunk(upload.Bytes(), s.config.Limits.Sizes.WithDefaults().RestoreChunk) {
 		_, _, err := s.commitAs(ctx, c, fsm.RestoreType,
 			restore.Command{Op: restore.OpAppend, ID: id, Seq: seq, Data: chunk})
 		if err := cmp.Or(err, ctx.Err()); err != nil {

@@ -101,6 +101,9 @@ func (c *Cluster) place(name string, s *config.Config) {
 	s.ClientAddr = "0.0.0.0"
 	s.LogLevel = "trace" // the world filters the log
 	s.Join.Retry = c.joinAddresses(name)
+	if sizes := c.Plan.Scenario.Agent.Sizes; sizes != (spec.AgentSizes{}) && c.upgraded(name) {
+		s.Sizes = config.Sizes(sizes)
+	}
 	c.enableACLs(s)
 	if configure := c.configure[name]; configure != nil {
 		if c.Plan.Scenario.Agent.Discovery {

@@ -24,7 +24,7 @@ import (
 // includes the scenario.
 func Plan(s spec.Scenario, seed uint64) spec.Plan {
 	if s.Storm {
-		s = storm(s, seed)
+		s = withSmallSizes(storm(s, seed), seed)
 	}
 	return spec.NewPlan(s, seed)
 }
@@ -35,7 +35,7 @@ func Plan(s spec.Scenario, seed uint64) spec.Plan {
 // bounds in s.Explore are generated.
 func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 	if s.Storm {
-		s = storm(s, seed)
+		s = withSmallSizes(storm(s, seed), seed)
 	} else {
 		d := generator{seed: seed, base: s, s: s, bounds: bounds(s)}
 		s = d.generate()

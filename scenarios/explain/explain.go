@@ -88,6 +88,9 @@ func settings(s spec.Scenario) string {
 	if s.Agent.TrailingLogs > 0 {
 		fmt.Fprintf(&b, "The number of log entries kept after a snapshot is %d.\n", s.Agent.TrailingLogs)
 	}
+	if s.Agent.Sizes != (spec.AgentSizes{}) {
+		fmt.Fprintf(&b, "These sizes differ from the agent's defaults: %v.\n", s.Agent.Sizes)
+	}
 	if s.Agent.Mixed {
 		b.WriteString("The raft settings differ between the servers, and change when one restarts.\n")
 	}

@@ -89,6 +89,7 @@ func (c *checker) check() {
 	c.acls()
 	c.limits()
 	c.config()
+	c.sizes()
 	c.applications()
 	if _, err := netmodel.Named(s.Network.Model); err != nil {
 		c.fail("network.model", "network.model: %v", err)

@@ -99,3 +99,20 @@ func indexlessSegment() Mutant {
 		}},
 	}
 }
+
+func leakedBacklog() Mutant {
+	return Mutant{
+		Name:     "leaked-backlog",
+		Area:     "raft",
+		Bug:      "a write that fails keeps its room in the leader's backlog; at the default size, it takes thousands to fill that",
+		Scenario: "small-sizes.yaml",
+		MaxSeeds: 5,
+		Patches: []overlay.Patch{{
+			Name: "leaked-backlog",
+			Why:  "a server that has lost its leadership a few times refuses all writes",
+			File: "tribune/impl/consensus/consensus.go",
+			Old:  "	defer release()\n",
+			New:  "	defer func() {\n		if err == nil {\n			release()\n		}\n	}()\n",
+		}},
+	}
+}

@@ -123,6 +123,7 @@ func written() []Mutant {
 		unsyncedSnapshot(),
 		logUsedAfterFailure(),
 		indexlessSegment(),
+		leakedBacklog(),
 		earlyAck(),
 		forgottenVote(),
 		unstoredVote(),

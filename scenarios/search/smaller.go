@@ -231,6 +231,7 @@ func defaultParts() []shrink.Part[spec.Scenario] {
 		{What: "the default snapshot threshold", Of: func(s *spec.Scenario) any { return &s.Agent.SnapshotThreshold }},
 		{What: "the default trailing logs", Of: func(s *spec.Scenario) any { return &s.Agent.TrailingLogs }},
 		{What: "equal settings on all servers", Of: func(s *spec.Scenario) any { return &s.Agent.Mixed }},
+		{What: "the default sizes", Of: func(s *spec.Scenario) any { return &s.Agent.Sizes }},
 		{What: "no encryption", Of: func(s *spec.Scenario) any { return &s.Agent.Encryption }},
 		{What: "join addresses at every start", Of: func(s *spec.Scenario) any { return &s.Agent.JoinOnce }},
 		{What: "fixed join addresses", Of: func(s *spec.Scenario) any { return &s.Agent.Discovery }},

@@ -167,6 +167,8 @@ type Agent struct {
 	// Mixed gives each process of a server raft settings of its own, as during the roll-out of a change: a multiplier
 	// of at most RaftMultiplier, and between half and twice SnapshotThreshold and TrailingLogs.
 	Mixed bool `yaml:"mixed" json:",omitempty"`
+	// Sizes applies to the agents of the current release.
+	Sizes AgentSizes `yaml:"sizes" json:",omitzero"`
 	// JoinOnce gives only the first process of each agent the addresses to join.
 	JoinOnce bool `yaml:"join_once"`
 	// Discovery makes client agents find the servers through a program (exec= in retry_join). After each start of an

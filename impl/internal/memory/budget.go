@@ -1,21 +1,21 @@
 package memory
 
 import (
+	"cmp"
 	"context"
 	"sync"
 
 	"tribune/impl/fault"
-)
-
-// Responses above Large have their own limit, so that a few of them do not keep out all others.
-const (
-	maxHeldLarge  = 512 << 20
-	maxHeldMedium = 256 << 20
+	"tribune/impl/internal/sizes"
 )
 
 // A Budget limits the memory of the responses that an agent has received from servers, and that its clients have
 // not finished reading. The zero value is ready to use.
 type Budget struct {
+	// Limit is in bytes; zero selects the default. Responses above Large have their own limit of twice as much, so that
+	// a few of them do not keep out all others.
+	Limit int
+
 	mu            sync.Mutex
 	readers       map[*Result]int
 	large, medium int // bytes
@@ -44,12 +44,14 @@ func (b *Budget) Open(ctx context.Context) (_ context.Context, release func()) {
 	}
 }
 
+func (b *Budget) limit() int { return cmp.Or(b.Limit, sizes.Default().Responses) }
+
 // counter returns the sum that r counts toward, and its limit.
 func (b *Budget) counter(r *Result) (held *int, limit int) {
 	if r.size > Large {
-		return &b.large, maxHeldLarge
+		return &b.large, 2 * b.limit()
 	}
-	return &b.medium, maxHeldMedium
+	return &b.medium, b.limit()
 }
 
 // hold charges an empty account with r.
@@ -58,7 +60,7 @@ func (b *Budget) hold(a *account, r *Result) error {
 		held, limit := b.counter(r)
 		if *held > 0 && *held+r.size > limit {
 			return fault.New(fault.Busy, "this agent is buffering too many large responses for slow clients "+
-				"(limit: %d MiB): try again later, or read less at a time", limit>>20)
+				"(limit: %s): try again later, read less at a time, or raise limits.response_buffer_size", sizes.Format(limit))
 		}
 		*held += r.size
 	}
@@ -88,14 +90,15 @@ func (b *Budget) drop(a *account) {
 // Exempt returns a context in which Charge has no effect. It is for writes, whose responses must not be refused.
 func Exempt(ctx context.Context) context.Context { return context.WithValue(ctx, accountKey{}, nil) }
 
-// Charge charges a response above Small to the budget of ctx, if there is one, in place of an earlier response to the
-// same read. It returns an error of kind fault.Busy if the responses of other reads leave no room for it.
+// Charge charges a response that is not small to the budget of ctx, if there is one, in place of an earlier response to
+// the same read. It returns an error of kind fault.Busy if the responses of other reads leave no room for it.
 func Charge(ctx context.Context, response any) error {
-	if ctx.Value(accountKey{}) == nil {
+	a, ok := ctx.Value(accountKey{}).(*account)
+	if !ok {
 		return nil
 	}
 	size := Size(response)
-	if size <= Small {
+	if size <= SmallFor(a.budget.limit()) {
 		return nil
 	}
 	return Share(ctx, &Result{size})

@@ -1,18 +1,27 @@
 package memory
 
 import (
+	"cmp"
 	"sync/atomic"
 
 	"tribune/impl/fault"
+	"tribune/impl/internal/sizes"
 )
-
-const maxIntake = 256 << 20
 
 // An Intake limits the bytes of the requests that an agent works on. They may wait for seconds, as for a leader. The
 // zero value is ready to use.
-type Intake struct{ held atomic.Int64 }
+type Intake struct {
+	Limit int // in bytes; zero selects the default
 
-// A Request is the share of one request in an Intake. Its first Small bytes do not count.
+	held atomic.Int64
+}
+
+func (i *Intake) limit() int { return cmp.Or(i.Limit, sizes.Default().Requests) }
+
+// Small returns how many bytes of each request do not count.
+func (i *Intake) Small() int { return SmallFor(i.limit()) }
+
+// A Request is the share of one request in an Intake. Its first Intake.Small bytes do not count.
 type Request struct {
 	intake   *Intake
 	received int
@@ -21,17 +30,23 @@ type Request struct {
 // Begin returns an empty request. The caller must call End.
 func (i *Intake) Begin() Request { return Request{intake: i} }
 
-// Counts reports whether r has grown beyond Small.
-func (r *Request) Counts() bool { return r.received > Small }
+// Counts reports whether r has grown beyond Intake.Small.
+func (r *Request) Counts() bool { return r.received > r.intake.Small() }
 
-func counted(received int) int64 { return int64(max(received-Small, 0)) }
+func (i *Intake) counted(received int) int64 { return int64(max(received-i.Small(), 0)) }
 
 // Grow adds n bytes to r. It returns an error of kind fault.Busy if other requests leave no room for them.
 func (r *Request) Grow(n int) error {
-	more := counted(r.received+n) - counted(r.received)
-	if more > 0 && r.intake.held.Add(more) > maxIntake {
-		r.intake.held.Add(-more)
-		return fault.New(fault.Busy, "too many large requests are in progress (limit: %d MiB): try again later", maxIntake>>20)
+	i := r.intake
+	own := i.counted(r.received + n)
+	if more := own - i.counted(r.received); more > 0 {
+		held := i.held.Add(more)
+		alone := held == own // a request above the limit would otherwise never succeed
+		if held > int64(i.limit()) && !alone {
+			i.held.Add(-more)
+			return fault.New(fault.Busy, "too many large requests are in progress (limit: %s): try again later, "+
+				"or raise limits.request_buffer_size", sizes.Format(i.limit()))
+		}
 	}
 	r.received += n
 	return nil
@@ -39,6 +54,6 @@ func (r *Request) Grow(n int) error {
 
 // End gives back the bytes of r.
 func (r *Request) End() {
-	r.intake.held.Add(-counted(r.received))
+	r.intake.held.Add(-r.intake.counted(r.received))
 	r.received = 0
 }

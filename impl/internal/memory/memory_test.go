@@ -8,6 +8,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/sizes"
 )
 
 func TestSizeFindsAllContent(t *testing.T) {
@@ -53,7 +54,7 @@ func TestBudget(t *testing.T) {
 
 func TestSharedResultCountsOnceUntilItsLastReaderEnds(t *testing.T) {
 	var b Budget
-	shared := &Result{maxHeldLarge}
+	shared := &Result{2 * sizes.Default().Responses}
 	var releases []func()
 	for i := range 3 {
 		ctx, release := b.Open(t.Context())
@@ -74,11 +75,29 @@ func TestSharedResultCountsOnceUntilItsLastReaderEnds(t *testing.T) {
 
 func TestMediumResultsAddUp(t *testing.T) {
 	var b Budget
-	const fitting = maxHeldMedium / Large
+	fitting := sizes.Default().Responses / Large
 	for i := range fitting + 1 {
 		ctx, _ := b.Open(t.Context())
 		if err := Share(ctx, &Result{Large}); (err == nil) != (i < fitting) {
 			t.Fatalf("Share() beside %d results = %v, want room for %d", i, err, fitting)
 		}
+	}
+}
+
+func TestRequestAboveTheLimitIsHandledAlone(t *testing.T) {
+	intake := Intake{Limit: 4 << 10}
+	large, other := intake.Begin(), intake.Begin()
+	if err := large.Grow(1 << 20); err != nil {
+		t.Fatalf("Grow(1 MiB) in an empty intake of 4 KiB = %v, want nil", err)
+	}
+	if err := other.Grow(1 << 10); err != nil {
+		t.Errorf("Grow(1 KiB) in a full intake = %v, want nil", err)
+	}
+	if err := other.Grow(1); fault.Of(err) != fault.Busy {
+		t.Errorf("Grow() beyond 1 KiB in a full intake = %v, want fault.Busy", err)
+	}
+	large.End()
+	if err := other.Grow(1); err != nil {
+		t.Errorf("Grow() after the end of the large request = %v, want nil", err)
 	}
 }

@@ -6,8 +6,16 @@ import "reflect"
 // Large is the Size above which a response is large, however few rows it has.
 const Large = 2 << 20
 
-// Small is the Size up to which a response is never refused because of other clients.
+// Small is the Size up to which a request or a response is never refused because of other clients, at the default
+// limits.
 const Small = 64 << 10
+
+// SmallFor returns what takes the place of Small under a limit. It shrinks with the limit, since thousands of small items
+// could otherwise exceed that many times over. The requests that keep a cluster running always stay below it.
+func SmallFor(limit int) int {
+	const share, least = 4096, 1 << 10
+	return min(max(limit/share, least), Small)
+}
 
 // The allocations of a map, apart from its entries.
 const (

@@ -6,6 +6,7 @@
 package aclcache
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -16,6 +17,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/fault"
 	"tribune/impl/internal/acl"
+	"tribune/impl/internal/sizes"
 )
 
 // DownPolicy selects the permissions that apply while a token cannot be resolved.
@@ -65,6 +67,9 @@ type Config struct {
 	TTL        time.Duration
 	DownPolicy DownPolicy
 	Fetch      func(ctx context.Context, secret string) (api.ACLIdentity, error)
+	// MaxBytes limits the cached identities, and separately the rules in a policyCache. Rules count as their text. Zero
+	// selects the default.
+	MaxBytes int
 }
 
 // Result is a resolved token.
@@ -104,7 +109,8 @@ type Cache struct {
 
 // New returns an empty cache. The caller must close it.
 func New(config Config) *Cache {
-	c := &Cache{config: config, policies: newPolicyCache(), flights: map[string]*flight{}}
+	config.MaxBytes = cmp.Or(config.MaxBytes, sizes.Default().ACLCache)
+	c := &Cache{config: config, policies: newPolicyCache(config.MaxBytes), flights: map[string]*flight{}}
 	c.size.users = map[string]int{}
 	evicted := func(_, e any) { c.size.remove(e.(*entry).Identity) }
 	c.entries, _ = simplelru.NewLRU(capacity, evicted) // fails only if the capacity is not positive
@@ -222,7 +228,7 @@ func (c *Cache) store(secret string, r Result) {
 	c.size.add(r.Identity)
 	c.entries.Remove(secret) // Add does not report an entry that it replaces
 	c.entries.Add(secret, &entry{Result: r})
-	for c.size.bytes > maxBytes && c.entries.Len() > 1 {
+	for c.size.bytes > c.config.MaxBytes && c.entries.Len() > 1 {
 		c.entries.RemoveOldest()
 	}
 }

@@ -5,9 +5,6 @@ import (
 	"tribune/impl/internal/memory"
 )
 
-// maxBytes limits the cached identities, and separately the rules in a policyCache. Rules count as their text.
-const maxBytes = 64 << 20
-
 // A footprint is the size of a set of identities, in which rules that they share count once.
 type footprint struct {
 	bytes int

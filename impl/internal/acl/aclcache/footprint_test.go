@@ -6,11 +6,12 @@ import (
 	"testing"
 
 	"tribune/impl/api"
+	"tribune/impl/internal/sizes"
 )
 
 func TestCacheIsLimitedInBytes(t *testing.T) {
 	const tokens = 12
-	large := strings.Repeat("#", maxBytes/8)
+	large := strings.Repeat("#", sizes.Default().ACLCache/8)
 	for _, tc := range []struct {
 		name  string
 		rules func(token int) string

@@ -16,6 +16,8 @@ const policyCapacity = 4096
 // policyCache lets the tokens that have a policy share one copy of its rules, parsed once. It is safe for
 // concurrent use.
 type policyCache struct {
+	maxBytes int
+
 	mu     sync.Mutex
 	latest *simplelru.LRU // policy ID to parsedPolicy
 	bytes  int            // of their texts
@@ -26,8 +28,8 @@ type parsedPolicy struct {
 	rules func() (*acl.Rules, error) // parses text at the first call, without the cache's lock
 }
 
-func newPolicyCache() *policyCache {
-	c := new(policyCache)
+func newPolicyCache(maxBytes int) *policyCache {
+	c := &policyCache{maxBytes: maxBytes}
 	evicted := func(_, p any) { c.bytes -= len(p.(parsedPolicy).text) }
 	c.latest, _ = simplelru.NewLRU(policyCapacity, evicted) // fails only if the capacity is not positive
 	return c
@@ -45,7 +47,7 @@ func (c *policyCache) parse(p *api.ACLPolicy) (*acl.Rules, error) {
 		c.latest.Add(p.ID, parsed)
 		c.bytes += len(text)
 	}
-	for c.bytes > maxBytes {
+	for c.bytes > c.maxBytes {
 		c.latest.RemoveOldest()
 	}
 	c.mu.Unlock()

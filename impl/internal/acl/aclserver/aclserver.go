@@ -36,6 +36,7 @@ type Config struct {
 	NodeName   string
 	Datacenter string
 	DataDir    string
+	CacheSize  int // see aclcache.Config.MaxBytes
 
 	// These are the fields of server.ACLConfig.
 	Enabled           bool

@@ -49,7 +49,7 @@ func NotPrimary(datacenter string) error {
 func (s *Service) openReplication() {
 	c := s.config
 	s.cache = aclcache.New(aclcache.Config{
-		Env: s.env, TTL: c.TTL, DownPolicy: c.DownPolicy, Fetch: s.fetchFromPrimary,
+		Env: s.env, TTL: c.TTL, DownPolicy: c.DownPolicy, Fetch: s.fetchFromPrimary, MaxBytes: c.CacheSize,
 	})
 	s.replicator = aclrepl.New(aclrepl.Config{
 		Primary: c.Primary, Tokens: c.TokenReplication, Secret: c.Tokens.Source(agenttoken.Replication),
