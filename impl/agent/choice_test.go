@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tribune/impl/config"
+	"tribune/sim/simnet"
 )
 
 // These tests show the rule by which a client agent chooses its cluster; see docs/agent.md.
@@ -40,6 +41,80 @@ func TestReinstalledBootstrapServerJoinsItsCluster(t *testing.T) {
 		s1.await(time.Minute, "GET /v1/kv/?keys", "data")
 		time.Sleep(time.Second)
 		s.wantCluster(s1, s.running["s2"], "after the start with an empty disk")
+	})
+}
+
+func TestBootstrapServerWaitsForTheServerPort(t *testing.T) {
+	const server, clientAgent = "10.0.0.1", "10.0.0.2"
+	for _, entry := range []string{server, clientAgent} {
+		inWorld(t, func(w world) {
+			start := func(i int, isServer bool, retryJoin ...string) aclAgent {
+				m := w.machine(i)
+				return aclAgent{m, m.start(func(c *config.Config) {
+					c.Join.Retry = retryJoin
+					if !isServer {
+						c.Server = false
+						c.BootstrapExpect = 0
+					}
+				})}
+			}
+			first := start(1, true)
+			defer w.close(first.agent)
+			first.await(time.Minute, "PUT /v1/kv/data", "true")
+			defer w.close(start(2, false, server).agent)
+			time.Sleep(5 * time.Second)
+
+			heal := w.lab.Net().Add(simnet.Block("firewall", func(p *simnet.Packet) bool { return p.ToPort == 8300 }))
+			empty := start(3, true, entry)
+			defer w.close(empty.agent)
+			time.Sleep(time.Minute)
+			if empty.agent.Server().Raft().IsLeader() {
+				w.Fatalf("a bootstrap server that joins %s, and reaches no server port, has created a cluster", entry)
+			}
+			heal()
+			empty.await(2*time.Minute, "GET /v1/kv/?keys", "data")
+		})
+	}
+}
+
+func TestBootstrapServerCreatesACluster(t *testing.T) {
+	for name, prepare := range map[string]func(site){
+		"alone":                 func(site) {},
+		"beside empty servers":  func(s site) { s.run("s2", 2, addedServer); s.run("s3", 3, addedServer) },
+		"beside a client agent": func(s site) { s.run("c", 2, joinThree) },
+		"beside a client agent that lists a dead server": func(s site) {
+			s.settled("s3", 3, singleServer)
+			s.settled("c", 2, joinThree)
+			s.crash("s3")
+		},
+		"beside another datacenter": func(s site) { s.settled("s2", 2, singleServer, `datacenter = "dc2"`) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inSite(t, func(s site) {
+				prepare(s)
+				s.run("s1", 1, bootstrapServer, `retry_interval = "1h"`).await(20*time.Second, "PUT /v1/kv/probe", "true")
+			})
+		})
+	}
+}
+
+func TestClientAgentSavesItsClusterOnceTheDiskWorks(t *testing.T) {
+	inSite(t, func(s site) {
+		const file = "/data/c/serf/cluster.json"
+		s.run("c", 5, joinFirst)
+		if err := os.Mkdir(file, 0o700); err != nil { // no file can replace it
+			s.Fatal(err)
+		}
+		s.settled("s1", 1, singleServer)
+		s.running["c"].await(time.Minute, "PUT /v1/kv/probe", "true")
+		time.Sleep(time.Minute)
+		if err := os.Remove(file); err != nil {
+			s.Fatal(err)
+		}
+		time.Sleep(10 * time.Second)
+		if content, err := os.ReadFile(file); err != nil {
+			s.Errorf("ReadFile(%s) 10s after it became writable = %q, %v; want the cluster's ID", file, content, err)
+		}
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 
 	"tribune/impl/internal/clusterid"
 	"tribune/impl/system"
@@ -47,13 +48,34 @@ func startingCluster(c Config) (clusterid.ID, error) {
 	return a.Cluster, nil
 }
 
-// saveCluster records the agent's cluster for its next start.
-func (k *Client) saveCluster(id clusterid.ID) {
+// saveCluster records the agent's cluster for its next start. The caller holds k.cluster.choosing.
+func (k *Client) saveCluster(id clusterid.ID) error {
 	b, err := json.Marshal(affiliation{Cluster: id, Datacenter: k.config.Datacenter})
-	if err == nil {
-		err = system.ReplaceFile(k.config.affiliationFile(), b)
-	}
 	if err != nil {
-		k.log.Warn("could not save the ID of the cluster", "error", err)
+		return err
+	}
+	return system.ReplaceFile(k.config.affiliationFile(), b)
+}
+
+const saveRetryInterval = 5 * time.Second
+
+// retrySaves repeats each failed saveCluster until it succeeds or the client closes. The agent would otherwise restart
+// in its former cluster, or in none.
+func (k *Client) retrySaves() {
+	var retry <-chan time.Time
+	for {
+		select {
+		case <-k.ctx.Done():
+			return
+		case <-k.cluster.unsaved:
+			retry = time.After(saveRetryInterval)
+		case <-retry:
+			k.cluster.choosing.Lock()
+			err := k.saveCluster(k.pool.Cluster())
+			k.cluster.choosing.Unlock()
+			if err != nil {
+				signal(k.cluster.unsaved)
+			}
+		}
 	}
 }

@@ -138,6 +138,7 @@ func New(ctx context.Context, c Config) (*Client, error) {
 	k.wait.Go(k.watchMembers)
 	k.wait.Go(func() { k.contact.Run(k.ctx) })
 	k.wait.Go(k.watchStrangers)
+	k.wait.Go(k.retrySaves)
 	return k, nil
 }
 

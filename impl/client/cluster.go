@@ -18,6 +18,7 @@ type clusterState struct {
 	replaced chan struct{} // see Client.Replaced
 	alerts   chan struct{} // see Client.Alerts
 	asked    chan struct{} // closed after the first attempt at retry_join
+	unsaved  chan struct{} // receives when the ID could not be written to the disk
 	epoch    atomic.Pointer[epoch]
 	settled  atomic.Bool                             // see Client.Settled
 	refusal  atomic.Pointer[clusterid.MismatchError] // of the last attempt at retry_join; may be nil
@@ -33,6 +34,7 @@ func (s *clusterState) init() {
 	s.replaced = make(chan struct{}, 1)
 	s.alerts = make(chan struct{}, 1)
 	s.asked = make(chan struct{})
+	s.unsaved = make(chan struct{}, 1)
 	s.epoch.Store(newEpoch())
 }
 
@@ -62,26 +64,24 @@ func (k *Client) Settled() bool { return k.cluster.settled.Load() }
 // moves the agent there if necessary; see choice.go.
 func (k *Client) RetryJoin(ctx context.Context, addresses []string) (int, error) {
 	defer k.cluster.askedOnce.Do(func() { close(k.cluster.asked) })
-	found := k.pool.Survey(ctx, addresses)
-	moved := k.follow(ctx, found, fromRetryJoin)
-	k.review(found)
-	n, err := k.pool.Join(ctx, k.joinable(found, addresses))
-	if moved {
-		signal(k.cluster.replaced)
-	}
-	return n, err
+	return k.joinWith(ctx, addresses, fromRetryJoin, k.pool.Join)
 }
 
 // Join is RetryJoin for an operator's addresses. If they lead to another cluster, and this agent stays in its own, it
 // invites them; see gossip.Pool.Invite.
 func (k *Client) Join(ctx context.Context, addresses []string) (int, error) {
-	return k.joinWith(ctx, addresses, k.pool.Invite)
+	return k.joinWith(ctx, addresses, fromOperator, k.pool.Invite)
 }
 
-func (k *Client) joinWith(ctx context.Context, addresses []string,
+// joinWith moves the agent to the cluster to which the addresses lead, if that wins the vote, and then calls join.
+func (k *Client) joinWith(ctx context.Context, addresses []string, from source,
 	join func(context.Context, []string) (int, error)) (int, error) {
 	found := k.pool.Survey(ctx, addresses)
-	moved := k.follow(ctx, found, fromOperator)
+	moved := k.follow(ctx, found, from)
+	if from == fromRetryJoin {
+		k.review(found)
+		addresses = k.joinable(found, addresses)
+	}
 	n, err := join(ctx, addresses)
 	if moved {
 		signal(k.cluster.replaced)
@@ -115,7 +115,10 @@ func (k *Client) follow(ctx context.Context, found []gossip.Sighting, from sourc
 // adopt makes id the agent's cluster. The caller holds k.cluster.choosing.
 func (k *Client) adopt(id clusterid.ID) {
 	k.pool.SetCluster(id)
-	k.saveCluster(id)
+	if err := k.saveCluster(id); err != nil {
+		k.log.Warn("could not save the ID of the cluster, retrying", "every", saveRetryInterval, "error", err)
+		signal(k.cluster.unsaved)
+	}
 	if id.Known() {
 		k.log.Info("this agent belongs to a cluster", "cluster", id)
 	}
@@ -175,7 +178,7 @@ func (k *Client) watchStrangers() {
 				signal(k.cluster.alerts)
 				continue
 			}
-			if _, err := k.joinWith(k.ctx, []string{stranger.Address}, k.pool.Join); err != nil {
+			if _, err := k.joinWith(k.ctx, []string{stranger.Address}, fromOperator, k.pool.Join); err != nil {
 				k.log.Warn("not following a join that an operator ran at another agent", "error", err)
 			}
 		}

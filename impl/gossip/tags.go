@@ -48,6 +48,7 @@ type Server struct {
 	Name    string // node name
 	ID      string // raft ID
 	Address string // IP and RPC port
+	Gossip  string // IP and gossip port
 	Status  int    // such as StatusAlive
 	Expect  int    // its bootstrap_expect; 0: not set
 	Old     bool   // runs release 0.1.0
@@ -68,6 +69,7 @@ func ServerOf(m api.Member, datacenter string) (s Server, ok bool) {
 		Name:    m.Name,
 		ID:      cmp.Or(m.Tags[tagServerID], m.Tags[tagID]),
 		Address: net.JoinHostPort(m.Addr, m.Tags[tagPort]),
+		Gossip:  net.JoinHostPort(m.Addr, strconv.Itoa(int(m.Port))),
 		Status:  m.Status,
 		Expect:  expect,
 		Old:     !tagged,

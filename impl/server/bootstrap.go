@@ -62,7 +62,10 @@ func (s *Server) whyNoGroup() string {
 	if s.config.Bootstrap {
 		expect = 1
 	}
-	if isClosed(s.founding.decided) && s.founding.joins {
+	if !isClosed(s.founding.decided) {
+		return "this server does not know yet whether its retry_join leads to a cluster; it must reach the server ports there"
+	}
+	if s.founding.joins {
 		return "this server waits to be added to the cluster to which its retry_join leads; that cluster needs a leader"
 	}
 	if expect == 0 {

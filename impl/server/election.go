@@ -14,7 +14,7 @@ import (
 // majority confirms a server as a leader does; see package cutoff.
 
 const (
-	// pollTimeout is how long a server waits for the others in pollVoters.
+	// pollTimeout is how long a server waits for the others in majorityElects.
 	pollTimeout = 500 * time.Millisecond
 	// maxElectionLeases bounds the wait for an election, in leader leases. Two leases are one election timeout.
 	maxElectionLeases = 12
@@ -34,7 +34,9 @@ func (s *Server) majorityElects() bool {
 	if err != nil {
 		return false
 	}
-	electing := pollVoters(s.ctx, others, needed, func(ctx context.Context, m consensus.Server) bool {
+	ctx, cancel := context.WithTimeout(s.ctx, pollTimeout)
+	defer cancel()
+	electing := pollVoters(ctx, others, needed, func(ctx context.Context, m consensus.Server) bool {
 		resp, err := rpc.Call[termResponse](ctx, s.client, m.Address, methodTerm, empty{})
 		return err == nil && resp.ID == m.ID && resp.Electing
 	})
@@ -42,10 +44,10 @@ func (s *Server) majorityElects() bool {
 }
 
 // pollVoters calls ask for all voters concurrently. It returns the first n for which the result is true, or as many as
-// there are within pollTimeout.
+// there are when ctx ends.
 func pollVoters(ctx context.Context, voters []consensus.Server, n int,
 	ask func(context.Context, consensus.Server) bool) (found []consensus.Server) {
-	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var mu sync.Mutex
 	var wg sync.WaitGroup

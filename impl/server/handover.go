@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -91,23 +91,17 @@ func (s *Server) successors(target string) ([]consensus.Server, error) {
 func (s *Server) firstReady(ctx context.Context, voters []consensus.Server, timeout time.Duration) (consensus.Server, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	ready := make(chan consensus.Server, len(voters))
 	errs := make([]error, len(voters))
-	var wg sync.WaitGroup
-	for i, m := range voters {
-		wg.Go(func() {
-			if errs[i] = s.awaitReady(ctx, m); errs[i] == nil {
-				ready <- m
-				cancel()
-			}
-		})
-	}
-	wg.Wait()
+	ready := pollVoters(ctx, voters, 1, func(ctx context.Context, m consensus.Server) bool {
+		err := s.awaitReady(ctx, m)
+		errs[slices.Index(voters, m)] = err
+		return err == nil
+	})
 	if len(ready) == 0 {
 		// Without %w: the kind of a voter's error would make the caller retry.
 		return consensus.Server{}, fmt.Errorf("the leader keeps its leadership: %v", errors.Join(errs...))
 	}
-	return <-ready, nil
+	return ready[0], nil
 }
 
 // awaitReady waits until a voter follows this leader, and has all entries that were committed before the call.

@@ -74,7 +74,7 @@ type Config struct {
 	// If neither of these is set, a new server waits to be added to an existing raft group.
 	Bootstrap       bool // create a group of one, without waiting for other servers
 	BootstrapExpect int  // create the first group once there are this many servers
-	// AwaitsJoin makes a server that needs no others to create a group wait for the first call of RetryJoin.
+	// AwaitsJoin makes a server that needs no others to create a group wait until RetryJoin has found no cluster.
 	AwaitsJoin bool
 
 	Limits Limits
@@ -265,7 +265,7 @@ func (s *Server) open(ctx context.Context) error {
 	}
 	s.founding.decided = make(chan struct{})
 	if !c.AwaitsJoin || !s.foundsAlone() {
-		s.founding.once.Do(func() { close(s.founding.decided) })
+		close(s.founding.decided)
 	}
 	s.duties = newDuties(s)
 	s.acl = newACLService(s)

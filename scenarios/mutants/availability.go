@@ -23,7 +23,7 @@ func availabilityMutants() []Mutant {
 		{ // Release 0.4.0 had this one.
 			"transfer-to-stopped-server", "raft", "steps-unfit-successor.yaml",
 			"the leader hands over to a server that is down, and refuses writes while it waits for that server",
-			"server/handover.go", "errs[i] = s.awaitReady(ctx, m);", "errs[i] = ctx.Err();",
+			"server/handover.go", "err := s.awaitReady(ctx, m)", "err := ctx.Err()",
 		},
 		{
 			"commit-without-notice", "raft", "steps-prompt-followers.yaml",
