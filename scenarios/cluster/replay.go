@@ -97,7 +97,9 @@ func Replay(entries []raftsafety.Entry, onCommand func(index uint64, f *fsm.FSM)
 	}
 	for i, e := range entries {
 		if e.Command {
-			f.Apply(&raft.Log{Index: uint64(i + 1), Term: e.Term, Type: raft.LogCommand, Data: e.Data})
+			// The monitor does not record the entries' times. Without any, the table of the times of changes would stay empty.
+			appended := time.Unix(int64(i+1), 0)
+			f.Apply(&raft.Log{Index: uint64(i + 1), Term: e.Term, Type: raft.LogCommand, Data: e.Data, AppendedAt: appended})
 			if onCommand != nil {
 				err = errors.Join(err, onCommand(uint64(i+1), f))
 			}

@@ -38,7 +38,37 @@ func checkRaftSnapshot(f *fsm.FSM) error {
 	if err != nil {
 		return err
 	}
-	return compareRestored(f.Store().Read(), restored.Store().Read(), func(*fsm.State) {})
+	if err := compareRestored(f.Store().Read(), restored.Store().Read(), func(*fsm.State) {}); err != nil {
+		return err
+	}
+	return compareTables(f.Store(), restored.Store())
+}
+
+// compareTables returns the first row of any table that has not survived a snapshot. It reads the stores themselves,
+// since what fsm.Export leaves out is missing on both sides of compareRestored.
+func compareTables(saved, restored *store.Store) error {
+	for _, table := range saved.Tables() {
+		a, errA := rowsOf(saved.Read(), table)
+		b, errB := rowsOf(restored.Read(), table)
+		if err := cmp.Or(errA, errB); err != nil {
+			return err
+		}
+		if d := diff.Lost(table, diff.Side{Where: "before the snapshot", State: a}, diff.Side{Where: "after it", State: b}); d != "" {
+			return errors.New(d)
+		}
+	}
+	return nil
+}
+
+func rowsOf(tx *store.Txn, table string) (all []any, err error) {
+	rows, err := tx.Get(table, "id")
+	if err != nil {
+		return nil, fmt.Errorf("read table %s: %w", table, err)
+	}
+	for row := rows.Next(); row != nil; row = rows.Next() {
+		all = append(all, row)
+	}
+	return all, nil
 }
 
 func checkBackup(s *server.Server) error {

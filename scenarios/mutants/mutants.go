@@ -96,6 +96,7 @@ func written() []Mutant {
 		txnHalfway(),
 		clockInTheStateMachine(),
 		restoreLosesIndex(),
+		exportLosesIndexes(),
 		ignoredLockDelay(),
 		expiredWithoutDelay(),
 		lockDelayForgotten(),

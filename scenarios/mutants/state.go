@@ -144,3 +144,20 @@ func snapshotAheadOfItsIndex() Mutant {
 		}},
 	}
 }
+
+func exportLosesIndexes() Mutant {
+	return Mutant{
+		Name:     "export-loses-indexes",
+		Area:     "snapshots",
+		Bug:      "snapshots lack the index of each node's last change, and so do the digests by which servers are compared",
+		Scenario: "small-sizes.yaml",
+		MaxSeeds: 1,
+		Patches: []overlay.Patch{{
+			Name: "export-loses-indexes",
+			Why:  "after a restart, the index of a read of a node goes backwards",
+			File: "tribune/impl/catalog/persist.go",
+			Old:  "	for _, n := range d.Nodes {\n		names = append(names, indexName(nodes, n.Node))\n	}\n",
+			New:  "",
+		}},
+	}
+}

@@ -200,6 +200,7 @@ func (w *residents) Report(r *verdict.Result) {
 	if r.Measures, err = w.Observer.Finish(); err != nil {
 		r.Exercised.Add(exercise.Warning, false, "the measures may be wrong: %v", err)
 	}
+	checkFalseFailures(w.Env, w.Observer.Meter.FalseFailures())
 	times, missed := w.Observer.Meter.Detections()
 	r.Figures.Detection = verdict.Detection{Time: spread.Of(times), Missed: missed}
 	for _, home := range w.all {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/consul/api"
+	"github.com/miekg/dns"
 
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
@@ -29,6 +30,8 @@ const (
 
 	// forgets are the effects after which a machine need not know what it held.
 	forgets = nemesis.LosesDisk | nemesis.ChangesRole
+	// stopsAgent are the effects by which an agent may stop serving before its process ends.
+	stopsAgent = nemesis.ShutsDown | nemesis.LeavesCluster | nemesis.FailsDisk
 )
 
 // sentinels is the workload of applications on the machines of agents, which rely on their agent while the servers are
@@ -79,7 +82,7 @@ func (s *sentinels) Start() []*sim.Node {
 	members := s.Plan.MemberNames()
 	for _, machine := range members[:min(len(members), len(s.held)+maxSentinelAgents)] {
 		r := s.World.Stream("sentinel " + machine)
-		reads := []markerRead{{"key", s.deniesKey}, {"service", s.deniesService}, {"DNS name", s.deniesName}}
+		reads := []markerRead{{"key", s.readKey}, {"service", s.readService}, {"DNS name", s.readName}}
 		s.repeat(func() { s.readMarker(machine, reads[r.IntN(len(reads))]) })
 		s.repeat(func() { s.useAgent(machine) })
 	}
@@ -135,29 +138,60 @@ func (s *sentinels) addMarker() {
 	}
 }
 
-// A markerRead is a stale read. denies reports whether it succeeds, and says that there is no such marker.
+// A markerRead is a stale read.
 type markerRead struct {
-	of     string
-	denies func(machine, marker string) bool
+	of   string
+	send func(machine, marker string) readResult
 }
 
-func (s *sentinels) deniesKey(machine, marker string) bool {
-	status, _ := s.Request(machine, http.MethodGet, "/v1/kv/"+marker+"?stale", "")
-	return status == http.StatusNotFound
+// A readResult is the outcome of a markerRead.
+type readResult struct {
+	denied  bool   // the read succeeded, and says that there is no such marker
+	failure string // empty if the read succeeded
+	// unavailable is set if the failure is of a kind that a fault can cause: the agent does not respond, or cannot
+	// serve the read now.
+	unavailable bool
 }
 
-func (s *sentinels) deniesService(machine, marker string) bool {
+func (s *sentinels) readKey(machine, marker string) readResult {
+	status, text := s.Request(machine, http.MethodGet, "/v1/kv/"+marker+"?stale", "")
+	if status == http.StatusOK || status == http.StatusNotFound {
+		return readResult{denied: status == http.StatusNotFound}
+	}
+	return s.failedRead(status, text)
+}
+
+func (s *sentinels) readService(machine, marker string) readResult {
 	status, text := s.Request(machine, http.MethodGet, "/v1/health/service/"+marker+"?stale", "")
-	return status == http.StatusOK && text == "[]"
+	if status == http.StatusOK {
+		return readResult{denied: text == "[]"}
+	}
+	return s.failedRead(status, text)
 }
 
-func (s *sentinels) deniesName(machine, marker string) (denied bool) {
+func (s *sentinels) failedRead(status int, text string) readResult {
+	downPolicy := status == http.StatusForbidden && s.Plan.Scenario.HasACLs()
+	return readResult{
+		failure:     fmt.Sprintf("status %d (%.100s)", status, text),
+		unavailable: status == 0 || status >= http.StatusInternalServerError || downPolicy,
+	}
+}
+
+func (s *sentinels) readName(machine, marker string) readResult {
+	result := readResult{failure: "no response", unavailable: true} // unless the process lives to see one
 	node := s.World.Node(machine)
 	node.Do(func() {
-		found, err := lookup(context.Background(), node.Stack(), loopback, marker+".service", 1)
-		denied = err == nil && len(found) == 0
+		reply, err := exchange(context.Background(), node.Stack(), loopback, marker+".service", 1)
+		switch {
+		case err != nil:
+			result.failure = err.Error()
+		case reply.Rcode == dns.RcodeSuccess || reply.Rcode == dns.RcodeNameError:
+			result = readResult{denied: len(reply.Answer) == 0}
+		default:
+			result = readResult{failure: dns.RcodeToString[reply.Rcode], unavailable: reply.Rcode == dns.RcodeServerFailure}
+		}
 	})
-	return denied
+	return result
 }
 
 // readMarker reads the newest marker that a machine's agent may not deny.
@@ -176,12 +210,70 @@ func (s *sentinels) readMarker(machine string, read markerRead) {
 		if m.index > held {
 			continue
 		}
-		if read.denies(machine, m.name) && !s.Affected(forgets, sampled, involved...) {
+		c := s.begin(machine)
+		result := read.send(machine, m.name)
+		s.checkReadFailure(c, read.of+" "+m.name, result)
+		if result.denied && !s.Affected(forgets, sampled, involved...) {
 			invariant.NoFalseAbsence.Violate(s.World, "%s says that there is no %s %s, which was written at index %d; %v "+
 				"had held index %d for %v", machine, read.of, m.name, m.index, sources, held, holdTime)
 		}
 		return
 	}
+}
+
+// A localCall describes the moment at which a sentinel sends a request to its agent.
+type localCall struct {
+	machine  string
+	at       time.Duration
+	process  int  // as counted by sim.Node.Starts
+	serving  bool // that process has started
+	caughtUp bool // it is a server that needs no other for a stale read
+}
+
+func (s *sentinels) begin(machine string) localCall {
+	c := localCall{machine: machine, at: s.World.Now(), process: s.World.Node(machine).Starts(), serving: s.Process(machine) != nil}
+	if a := s.Agent(machine); a != nil && a.Server() != nil {
+		c.caughtUp = a.Server().Raft().CaughtUp()
+	}
+	return c
+}
+
+// disturbed reports whether the agent was down during a call, or a fault with one of the effects has just hit it.
+func (s *sentinels) disturbed(c localCall, by nemesis.Effects) bool {
+	node := s.World.Node(c.machine)
+	down := !c.serving || !node.Running() || node.Starts() != c.process
+	return down || s.Affected(by|stopsAgent, c.at-promptLimit, c.machine)
+}
+
+// checkReadFailure requires that a fault explains the failure of a stale read.
+func (s *sentinels) checkReadFailure(c localCall, what string, result readResult) {
+	if result.failure == "" {
+		return
+	}
+	// A read can also time out, at the sentinel or inside the agent.
+	explained := s.disturbed(c, nemesis.DelaysTimers) || s.needsRecoveringCluster(c)
+	if !explained || !result.unavailable {
+		invariant.StaleReads.Violate(s.World, "a stale read of the %s at %s returned %s after %v; no fault explains that",
+			what, c.machine, result.failure, (s.World.Now() - c.at).Round(time.Millisecond))
+	}
+}
+
+// needsRecoveringCluster reports whether a stale read depends on other agents, at a time when the cluster may still be
+// forming or recovering.
+func (s *sentinels) needsRecoveringCluster(c localCall) bool {
+	scenario := s.Plan.Scenario
+	// With ACLs or a limit on staleness, even a server that has caught up may have to ask the leader.
+	if c.caughtUp && !scenario.HasACLs() && scenario.Workload.MaxStale.Duration == 0 && scenario.Config == nil {
+		return false
+	}
+	if scenario.Network != (spec.Network{Model: scenario.Network.Model}) || c.at < s.FaultLog().StartupTime() {
+		return true // the network is always lossy or slow, or the agent may not have joined yet
+	}
+	recovery := max(scenario.Recovery.Write.Duration, scenario.Recovery.Members.Duration)
+	return slices.ContainsFunc(s.Nemesis.Log(), func(f nemesis.FaultRecord) bool {
+		// After a change of machines or members, the majority may be gone until the faults end.
+		return f.Effects.Any(^passing) || !f.Effects.Only(nemesis.SetsClock) && base.LastedUntil(f, c.at-recovery)
+	})
 }
 
 // useAgent does what an application with a TTL check does, for as long as its agent's process responds.
@@ -198,9 +290,9 @@ func (s *sentinels) useAgent(machine string) {
 		if s.Machines.Calm || s.Process(machine) == nil || s.World.Node(machine).Starts() != process {
 			return
 		}
-		call, path := s.World.Now(), "/v1/agent/"+r.path
+		c, path := s.begin(machine), "/v1/agent/"+r.path
 		status, text := s.Request(machine, r.method, path, r.body)
-		s.checkLocal(machine, r.method+" "+path, call, status, text)
+		s.checkLocal(c, r.method+" "+path, status, text)
 		if status != http.StatusOK {
 			return
 		}
@@ -208,14 +300,24 @@ func (s *sentinels) useAgent(machine string) {
 	}
 }
 
-// checkLocal checks the response to a request that needs no server. The status is 0 if the agent's process has ended.
-func (s *sentinels) checkLocal(machine, request string, call time.Duration, status int, text string) {
-	const excuses = nemesis.DelaysTimers | nemesis.ShutsDown
-	took := s.World.Now() - call
-	slow := took > promptLimit && base.HasTimingGuarantees(s.Plan.Scenario)
-	failed := status != 0 && status != http.StatusOK
-	if (slow || failed) && !s.Affected(excuses, call-promptLimit, machine) {
+// checkLocal checks the response to a request that needs no server. The status is 0 if there is none.
+func (s *sentinels) checkLocal(c localCall, request string, status int, text string) {
+	took := s.World.Now() - c.at
+	slow := took > promptLimit && base.HasTimingGuarantees(s.Plan.Scenario) && !s.disturbed(c, nemesis.DelaysTimers)
+	var failed bool
+	switch {
+	case status == http.StatusOK:
+	case status == 0: // a paused agent may find that the connection's deadline has passed
+		failed = !s.disturbed(c, nemesis.DeniesDescriptors|nemesis.PausesProcess)
+	case status >= http.StatusInternalServerError: // the agent could not write the change to a file
+		failed = !s.disturbed(c, nemesis.DeniesDescriptors)
+	case status == http.StatusForbidden && s.Plan.Scenario.HasACLs(): // the down policy
+		failed = !s.needsRecoveringCluster(c)
+	default:
+		failed = true
+	}
+	if slow || failed {
 		invariant.LocalRequests.Violate(s.World, "%s at %s returned status %d (%.100s) after %v, want 200 within %v",
-			request, machine, status, text, took.Round(time.Millisecond), promptLimit)
+			request, c.machine, status, text, took.Round(time.Millisecond), promptLimit)
 	}
 }

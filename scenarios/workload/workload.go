@@ -29,6 +29,7 @@
 //   - agent_fuzzers.go: random requests to the own API and the DNS server of client agents (internal/local).
 //   - residents.go: applications on the agents' machines, for the measures. Each is a resident.go, with a lock
 //     (resident_lock.go) and lookups (resident_dns.go).
+//   - false_failures.go: the check of the measure false_failures, which has no clients.
 //   - sentinels.go: stale reads and local requests while the servers are away.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload

@@ -83,20 +83,24 @@ func (c comparison) tables(a, b reflect.Value) string {
 	return ""
 }
 
-// keys identifies the rows of a table by the fields that name them or, without such fields, by position.
 func keys(table reflect.Value) []string {
 	all := make([]string, table.Len())
 	for i := range all {
-		var parts []string
-		row := reflect.Indirect(table.Index(i))
-		for _, name := range []string{"Key", "AccessorID", "ID", "Node", "CheckID", "Name"} {
-			if v := row.FieldByName(name); v.Kind() == reflect.String && v.Len() > 0 && (name != "Name" || parts == nil) {
-				parts = append(parts, name+"="+format(v))
-			}
-		}
-		all[i] = cmp.Or(strings.Join(parts, " "), fmt.Sprint(i+1))
+		all[i] = keyOf(table.Index(i), i)
 	}
 	return all
+}
+
+// keyOf identifies a row by the fields that name it or, without such fields, by its position.
+func keyOf(row reflect.Value, position int) string {
+	var parts []string
+	row = reflect.Indirect(row)
+	for _, name := range []string{"Key", "AccessorID", "ID", "Node", "CheckID", "Table", "Name"} {
+		if v := row.FieldByName(name); v.Kind() == reflect.String && v.Len() > 0 && (name != "Name" || parts == nil) {
+			parts = append(parts, name+"="+format(v))
+		}
+	}
+	return cmp.Or(strings.Join(parts, " "), fmt.Sprint(position+1))
 }
 
 // format returns a value as text of limited length.

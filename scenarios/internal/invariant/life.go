@@ -2,7 +2,9 @@ package invariant
 
 import "tribune/linearizability/property"
 
-func life() []property.Invariant { return []property.Invariant{NoFalseAbsence, LocalRequests} }
+func life() []property.Invariant {
+	return []property.Invariant{NoFalseAbsence, StaleReads, LocalRequests, NoFalseFailure}
+}
 
 // The invariants of a cluster whose machines change, or whose servers are away. Cluster lists the first two.
 var (
@@ -23,9 +25,22 @@ var (
 			"that it is missing, not even a stale read after a restart. The read may return an error instead",
 		Source: "docs/agent.md",
 	}
+	StaleReads = property.Invariant{
+		Name: "available stale reads",
+		Requirement: "with `sentinels`: a stale read at a server that has caught up succeeds, whatever happens to other " +
+			"machines. Elsewhere it fails only after a fault, and only as unavailable",
+		Source: "docs/agent.md",
+	}
+	NoFalseFailure = property.Invariant{
+		Name: "no false failure",
+		Requirement: "the catalog marks a node that runs and reaches the majority as failed only shortly after a fault of " +
+			"the network, of a server or of that node's timing, or after a change of machines or members",
+		Source: "docs/agent-reference.md",
+	}
 	LocalRequests = property.Invariant{
-		Name:        "local requests",
-		Requirement: "with `sentinels`: a request that needs no server succeeds within 3 s, also while there is none",
-		Source:      "docs/agent.md",
+		Name: "local requests",
+		Requirement: "with `sentinels`: a request that needs no server succeeds within 3 s, also while there is none. " +
+			"A fault that only delays the agent excuses no error",
+		Source: "docs/agent.md",
 	}
 )

@@ -14,6 +14,8 @@ const (
 	Unlisted Listing = iota
 	Alive
 	Failed
+	// FailedElsewhere is Failed at an address that the member no longer has. The verdict is right even if it runs.
+	FailedElsewhere
 )
 
 // catalogEntry follows a member in the leader's catalog.
@@ -25,6 +27,10 @@ type catalogEntry struct {
 
 // SetListing records what the leader's catalog says about a member.
 func (m *Meter) SetListing(now time.Duration, member int, listing Listing) {
+	moved := listing == FailedElsewhere
+	if moved {
+		listing = Failed
+	}
 	entry := &m.catalog[member]
 	if entry.listing == listing || len(m.members) == 1 {
 		return
@@ -35,10 +41,20 @@ func (m *Meter) SetListing(now time.Duration, member int, listing Listing) {
 	if listing != Alive {
 		m.endDetection(now, member, finished)
 	}
-	if listing == Failed && m.truth.blameless(member, now) {
+	if listing == Failed && !moved && m.truth.blameless(member, now) {
 		m.count(key{name: measure.FalseFailures}, now, member)
+		m.falseFailures = append(m.falseFailures, FalseFailure{now, m.members[member].Name})
 	}
 }
+
+// A FalseFailure is a case of measure.FalseFailures.
+type FalseFailure struct {
+	At     time.Duration
+	Member string
+}
+
+// FalseFailures returns the false failures so far.
+func (m *Meter) FalseFailures() []FalseFailure { return m.falseFailures }
 
 // followDetections begins to wait for the members that are newly lost, and gives up on those that have returned.
 func (m *Meter) followDetections(now time.Duration) {

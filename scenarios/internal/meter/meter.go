@@ -43,6 +43,8 @@ type Meter struct {
 	events      events
 	coordinates []measure.Point
 
+	falseFailures []FalseFailure
+
 	requests       []Request
 	remoteRequests map[int][]Request // by datacenter
 	holders        []holder          // by member

@@ -135,6 +135,19 @@ func (s *site) finish() measure.Results {
 	return s.Finish(100 * sec)
 }
 
+func TestFailureAtAFormerAddressIsNotFalse(t *testing.T) {
+	for listing, want := range map[meter.Listing]int{meter.Failed: 1, meter.FailedElsewhere: 0} {
+		m := meter.New([]meter.Member{{Name: "s1", Server: true}, {Name: "a1"}}, nil)
+		m.Start(0, 0)
+		m.Start(0, 1)
+		m.Advance(0)
+		m.SetListing(time.Minute, 1, listing)
+		if got := m.FalseFailures(); len(got) != want {
+			t.Errorf("FalseFailures() after SetListing(%d) = %v, want %d", listing, got, want)
+		}
+	}
+}
+
 func TestKnownValues(t *testing.T) {
 	tests := []struct {
 		name   string

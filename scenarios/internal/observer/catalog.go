@@ -76,7 +76,7 @@ func (o *Observer) readCatalog(tx *store.Txn, watches store.WatchSet) error {
 	o.catalogIndex = index
 	now := o.cluster.World.Now()
 	for member, name := range o.names {
-		l, err := listing(tx, o.cluster.NodeName(name))
+		l, err := listing(tx, o.cluster.NodeName(name), o.cluster.AddressOf(name))
 		if err != nil {
 			return err
 		}
@@ -85,17 +85,25 @@ func (o *Observer) readCatalog(tx *store.Txn, watches store.WatchSet) error {
 	return nil
 }
 
-func listing(tx *store.Txn, node string) (meter.Listing, error) {
+// listing returns what the catalog says about a node, whose machine has this address now.
+func listing(tx *store.Txn, node, address string) (meter.Listing, error) {
 	check, err := catalog.FindCheck(tx, node, api.SerfCheckID)
 	switch {
 	case err != nil:
 		return meter.Unlisted, fmt.Errorf("find the check %s of %s: %w", api.SerfCheckID, node, err)
 	case check == nil:
 		return meter.Unlisted, nil
-	case check.Status == api.HealthCritical:
-		return meter.Failed, nil
+	case check.Status != api.HealthCritical:
+		return meter.Alive, nil
 	}
-	return meter.Alive, nil
+	listed, err := catalog.Find(tx, node)
+	if err != nil {
+		return meter.Unlisted, fmt.Errorf("find the node %s: %w", node, err)
+	}
+	if listed != nil && listed.Address != address {
+		return meter.FailedElsewhere, nil
+	}
+	return meter.Failed, nil
 }
 
 // readSessions shows the meter which sessions exist. It does so even if they have not changed, since a holder reports
