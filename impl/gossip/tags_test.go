@@ -10,8 +10,8 @@ import (
 
 func TestServerOf(t *testing.T) {
 	tags := map[string]string{"role": "consul", "dc": "dc1", "id": "a", "port": "8300", "expect": "3"}
-	m := api.Member{Name: "n", Addr: "10.0.0.1", Tags: tags, Status: gossip.StatusAlive}
-	want := gossip.Server{Name: "n", ID: "a", Address: "10.0.0.1:8300", Status: gossip.StatusAlive, Expect: 3, Old: true}
+	m := api.Member{Name: "n", Addr: "10.0.0.1", Port: 8301, Tags: tags, Status: gossip.StatusAlive}
+	want := gossip.Server{Name: "n", ID: "a", Address: "10.0.0.1:8300", Gossip: "10.0.0.1:8301", Status: gossip.StatusAlive, Expect: 3, Old: true}
 	if s, ok := gossip.ServerOf(m, "dc1"); !ok || s != want {
 		t.Errorf("ServerOf() = %+v, %v; want %+v", s, ok, want)
 	}
