@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"path"
-	"runtime/debug"
-	"slices"
 	"strings"
 
 	"tribune/sim/kernel"
@@ -16,14 +14,9 @@ import (
 // Outside Antithesis, its Go SDK writes a line of JSON to a file when an assertion first holds in a process, and when
 // it first fails. That file is the output of the process here, so it neither takes space on the disk nor suffers its faults.
 
-// assertionEnvironment returns the environment in which the SDK reports, or nil if this binary does not have the SDK.
-func assertionEnvironment() []string {
-	isSDK := func(m *debug.Module) bool { return m.Path == "github.com/antithesishq/antithesis-sdk-go" }
-	if info, ok := debug.ReadBuildInfo(); !ok || !slices.ContainsFunc(info.Deps, isSDK) {
-		return nil
-	}
-	return []string{"ANTITHESIS_SDK_LOCAL_OUTPUT=" + kernel.OutputFile}
-}
+// assertionOutput is the entry of the environment that makes the SDK report. Every process gets it, since a test binary
+// does not list its modules.
+const assertionOutput = "ANTITHESIS_SDK_LOCAL_OUTPUT=" + kernel.OutputFile
 
 // assertion is the SDK's report of an assertion.
 type assertion struct {

@@ -239,7 +239,6 @@ func (all Systems) plan(in []byte, _ *runs.Output) (runs.Plan, error) {
 		start = s.Start
 	}
 	injections := c.injections(s)
-	s.inherited = assertionEnvironment()
 	return runs.Plan{
 		World: sim.Options{Seed: c.Seed, Model: model, Schedule: c.Schedule, Mains: s.Main != nil, Start: start,
 			Branches: nemesis.Reseeds(c.Seed, c.Branches), Pace: c.pace()},

@@ -98,7 +98,9 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	case failed.Differs:
 		return nil, all.divergenceError(context.WithoutCancel(ctx), failed.Case)
 	}
-	f := all.newFinding(ctx, failed.Case, failed.Number, failed.Outcome.Failure, cases, o)
+	o.Logf("%s: case %d fails: %s", system, failed.Number, failed.Outcome.Failure)
+	name := fmt.Sprintf("%s-%d.yaml", system, failed.Number)
+	f := all.newFinding(ctx, failed.Case, name, failed.Outcome.Failure, cases, o)
 	return f, all.shrinkAndSave(ctx, subject.system, o, f)
 }
 
@@ -159,12 +161,10 @@ func (all Systems) divergenceError(ctx context.Context, c Case) error {
 	return err
 }
 
-// newFinding returns the finding for the case with the given number, which has a problem of a kind. The search has tried
-// a number of cases. If o.Folder is set, it writes the file at once, so that it survives if the test program is killed.
-func (all Systems) newFinding(ctx context.Context, c Case, number uint64, kind string, cases int, o Search) *Finding {
-	o.Logf("%s: case %d fails: %s", c.System, number, kind)
-	f := &Finding{Kind: kind, Found: c, Smallest: Result{Case: c, Problem: kind}, Cases: cases, Failed: 1,
-		Name: fmt.Sprintf("%s-%d.yaml", c.System, number)}
+// newFinding returns the finding for a case with a problem of a kind, after a search has tried a number of cases.
+// If o.Folder is set, it writes the file at once, so that it survives if the test program is killed.
+func (all Systems) newFinding(ctx context.Context, c Case, name, kind string, cases int, o Search) *Finding {
+	f := &Finding{Kind: kind, Found: c, Smallest: Result{Case: c, Problem: kind}, Cases: cases, Failed: 1, Name: name}
 	if o.Folder == "" {
 		return f
 	}

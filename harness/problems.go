@@ -15,7 +15,7 @@ import (
 // Problem is one of the things that are wrong with a run.
 type Problem struct {
 	// Kind is equal for problems that probably have the same cause. It is the Text up to its first colon, without digits.
-	// For a panic it goes on with the message, such as "a node panics: index N is missing".
+	// For a panic or an assertion it goes on with the message, such as "a node panics: index N is missing".
 	Kind string
 	Text string
 	// Accepted is the entry of System.Accept that matches the problem, or else zero.
@@ -94,12 +94,12 @@ func (r *Result) addFailures(s System) {
 		}
 	}
 	for _, v := range r.Violations {
-		add(Problem{
-			Kind: cmp.Or(strings.TrimSpace(digits.ReplaceAllString(v.Invariant, "")), "a problem"),
-			Text: fmt.Sprintf("%s: %s, at %v", v.Invariant, v.Text, v.At),
-
-			finding: page.Finding{Kind: v.Invariant, Text: v.Text, At: int64(v.At)},
-		})
+		p := Problem{Text: fmt.Sprintf("%s: %s, at %v", v.Invariant, v.Text, v.At)}
+		p.finding = page.Finding{Kind: v.Invariant, Text: v.Text, At: int64(v.At)}
+		if strings.HasPrefix(v.Invariant, assertionProblem) { // the message identifies an assertion
+			p.Kind = v.Invariant
+		}
+		add(p)
 	}
 	if s.MayPanic {
 		return

@@ -35,7 +35,7 @@ func (r *run) Install(node string, current bool) { r.upgraded[node] = current }
 // mainOf returns the program of a node's next process, and records its release if the node has two.
 func (r *run) mainOf(node *sim.Node) sim.Main {
 	m := r.system.Main(node.Name())
-	m.Inherited = slices.Concat(m.Inherited, r.system.inherited)
+	m.Inherited = append([]string{assertionOutput}, m.Inherited...)
 	switch {
 	case m.Revision == "":
 	case r.upgraded[node.Name()]:

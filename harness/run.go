@@ -341,7 +341,7 @@ func (r *run) startClient(number int, work func(context.Context, *Client)) *sim.
 		work(ctx, c)
 	}
 	if r.system.Main != nil {
-		n.Exec(sim.Main{Name: name, Inherited: r.system.inherited, Func: func() { begin(context.Background(), n.Host()) }})
+		n.Exec(sim.Main{Name: name, Inherited: []string{assertionOutput}, Func: func() { begin(context.Background(), n.Host()) }})
 		return n
 	}
 	n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {

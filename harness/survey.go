@@ -116,13 +116,19 @@ func (s *surveyor) record(ctx context.Context, r explore.Run[Case]) {
 			s.stop()
 		}
 	}
+	news := 0 // kinds that this case is the first to have
 	for _, kind := range withoutPrefix(problemFeature, r.Outcome.Features) {
 		if i := slices.IndexFunc(s.survey.Findings, func(f *Finding) bool { return f.Kind == kind }); i >= 0 {
 			s.survey.Findings[i].Failed++
 			continue
 		}
 		r.Case.Focus = kind
-		s.survey.Findings = append(s.survey.Findings, s.all.newFinding(ctx, r.Case, r.Number, kind, s.survey.Cases, s.search))
+		name := fmt.Sprintf("%s-%d.yaml", s.name, r.Number)
+		if news++; news > 1 {
+			name = fmt.Sprintf("%s-%d.%d.yaml", s.name, r.Number, news)
+		}
+		s.search.Logf("%s: case %d fails: %s", s.name, r.Number, kind)
+		s.survey.Findings = append(s.survey.Findings, s.all.newFinding(ctx, r.Case, name, kind, s.survey.Cases, s.search))
 	}
 }
 

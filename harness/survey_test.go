@@ -12,7 +12,6 @@ import (
 
 	"tribune/harness"
 	"tribune/linearizability"
-	"tribune/sim/kernel"
 	"tribune/sim/nemesis"
 )
 
@@ -38,7 +37,7 @@ func twoAnomalies([]linearizability.Op) []linearizability.Anomaly {
 
 // asserts writes what Antithesis's SDK writes, and opens its file as the SDK does.
 func asserts() {
-	f, err := os.OpenFile(kernel.OutputFile, os.O_RDWR|os.O_CREATE, 0o644)
+	f, err := os.OpenFile(os.Getenv("ANTITHESIS_SDK_LOCAL_OUTPUT"), os.O_RDWR|os.O_CREATE, 0o644)
 	must(err)
 	must(f.Truncate(0))
 	report := func(display, message, file string, hit, condition bool) {

@@ -152,8 +152,7 @@ type System struct {
 
 	deletes bool // the Workload can delete keys
 
-	variesPercent bool     // Faults.Percent is the default, which some cases lower
-	inherited     []string // in the process of a run: see sim.Main.Inherited
+	variesPercent bool // Faults.Percent is the default, which some cases lower
 }
 
 // ErrNotApplied means that an operation did not take effect and never will.
