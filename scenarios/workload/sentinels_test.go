@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"tribune/impl/host"
+	"tribune/scenarios/cluster"
+	"tribune/sim"
 )
 
 // denyMarker lets a machine deny a marker that only s1 has held.
@@ -19,21 +21,25 @@ func denyMarker(machine string) func(*run) {
 	}
 }
 
-// undisturbed returns a call to an agent that has run since then. Its machine is a client's, which has no agent.
-func undisturbed(r *run, ago time.Duration) (*sentinels, localCall) {
-	node := r.AddNode("sentinel")
+// undisturbed passes to check a call to a process that has run since then.
+func undisturbed(r *run, ago time.Duration, check func(*sentinels, localCall)) {
+	node := r.World.Node("sentinel") // the canaries share a world
+	if node == nil {
+		node = r.World.AddNode(sim.NodeConfig{Name: "sentinel", Addrs: cluster.Address(250, 1)})
+	}
 	node.Start(func(ctx context.Context, _ host.Host, _ *slog.Logger) error {
 		<-ctx.Done()
 		return nil
 	})
-	return &sentinels{Env: r.Env}, localCall{machine: node.Name(), at: r.World.Now() - ago, process: node.Starts(), serving: true}
+	defer node.Wait()
+	defer node.Kill()
+	check(&sentinels{Env: r.Env}, localCall{machine: node.Name(), at: r.World.Now() - ago, process: node.Starts(), serving: true})
 }
 
 func sentinelCanaries() map[string]func(*run) {
 	local := func(ago time.Duration, status int) func(*run) {
 		return func(r *run) {
-			s, c := undisturbed(r, ago)
-			s.checkLocal(c, "GET /", status, "")
+			undisturbed(r, ago, func(s *sentinels, c localCall) { s.checkLocal(c, "GET /", status, "") })
 		}
 	}
 	return map[string]func(*run){
@@ -42,9 +48,10 @@ func sentinelCanaries() map[string]func(*run) {
 		"local requests, error":       local(0, http.StatusInternalServerError),
 		"local requests, no response": local(0, 0),
 		"available stale reads": func(r *run) {
-			s, c := undisturbed(r, 0)
-			c.caughtUp = true
-			s.checkReadFailure(c, "key k", s.failedRead(http.StatusInternalServerError, ""))
+			undisturbed(r, 0, func(s *sentinels, c localCall) {
+				c.caughtUp = true
+				s.checkReadFailure(c, "key k", s.failedRead(http.StatusInternalServerError, ""))
+			})
 		},
 		"available stale reads, error that no fault causes": func(r *run) {
 			s := &sentinels{Env: r.Env}
