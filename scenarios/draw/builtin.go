@@ -10,6 +10,7 @@ import (
 
 	"tribune"
 	"tribune/scenarios/format"
+	"tribune/scenarios/internal/features"
 	"tribune/scenarios/spec"
 	"tribune/sim"
 	"tribune/sim/nemesis"
@@ -62,14 +63,11 @@ func pickBuiltIn(seed uint64) spec.Scenario {
 	panic("draw: no built-in scenario can be varied")
 }
 
-// mayVary reports whether a built-in scenario is a small situation with faults that a correct agent passes with any
-// seed. Steps, audits and upgrades have focuses of their own.
+// mayVary reports whether a built-in scenario is a small situation with faults that a correct agent passes with any seed.
 func mayVary(s spec.Scenario) bool {
-	hasSituation := len(s.Faults) > 0 && len(s.Branches) == 0
-	hasOwnFocus := s.Storm || s.Upgrades() || len(s.Workload.Audits) > 0
-	mustFail := s.Name == "canary" || expectsViolation(s.Checks)
-	isSite := s.Config != nil || len(s.Limits) > 0 || s.Topology.Agents > variationAgents
-	return hasSituation && !hasOwnFocus && !mustFail && !isSite
+	isSmall := s.Topology.Agents <= variationAgents
+	mustFail := s.Name == "canary"
+	return len(s.Faults) > 0 && isSmall && !mustFail && features.All().HasVariations(s)
 }
 
 // laterRecovery returns a storm's recovery, with those limits of a scenario that are longer.

@@ -13,6 +13,7 @@ import (
 
 	"tribune/scenarios/faults"
 	"tribune/scenarios/format"
+	"tribune/scenarios/internal/features"
 	"tribune/scenarios/internal/focus"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"
@@ -160,39 +161,9 @@ func nearbyBounds(s spec.Scenario) spec.Explore {
 }
 
 // Sensitive reports whether a scenario must not be varied freely, because its expected results depend on its clients
-// and on the timing of its faults. That is so if it expects a violation or checks time bounds or a stable leader, if
-// it has limits, audits, steps, sentinels, clients that rename nodes or an earlier release, if it has a fault that a cluster survives only a few
-// times, or if a focus has shortened its recovery.write to suit its faults.
-func Sensitive(s spec.Scenario) bool {
-	if len(s.Limits) > 0 {
-		return true
-	}
-	if s.Upgrades() || s.Focused() && s.Recovery.Write.Duration < spec.Defaults().Recovery.Write.Duration {
-		return true
-	}
-	for _, f := range s.Faults {
-		if s.FaultTopology().EffectsOf(f).Any(nemesis.LosesDisk|nemesis.ChangesMachine) || limitedKind(f.Kind) {
-			return true
-		}
-	}
-	c := s.Checks
-	return expectsViolation(c) || s.Workload.Groups[spec.Renamers] > 0 ||
-		len(s.Workload.Audits) > 0 || s.IsStepwise() || s.Workload.Sentinels ||
-		c.Bounds != "" || c.Reigns != "" || c.Outage.Duration > 0 || c.Behind.Duration > 0
-}
-
-func expectsViolation(c spec.Checks) bool {
-	expected := []string{
-		c.Linearizable, c.Sequential, c.Staleness, c.Durable, c.Leaks,
-		c.Transactions, c.Locks, c.Invariants, c.Recovery, c.Exclusive,
-	}
-	return slices.Contains(expected, spec.Violated)
-}
-
-// limitedKind reports whether kind is one of [faults.Kinds] and a cluster survives only a few such faults.
-func limitedKind(kind string) bool {
-	return slices.ContainsFunc(faults.Kinds(), func(k faults.Kind) bool { return k.Name == kind && k.Delicate })
-}
+// and on the timing of its faults. For example, it expects a violation or has limits. The table of features in
+// docs/scenario-reference.md lists all reasons.
+func Sensitive(s spec.Scenario) bool { return features.All().KeepsFaults(s) }
 
 // withDefaults completes bounds with defaults.
 func withDefaults(e, defaults spec.Explore) spec.Explore {
@@ -249,9 +220,6 @@ func (d *generator) generate() spec.Scenario {
 	}
 	if len(e.Reads) > 0 {
 		w.Reads = e.Reads[d.stream("reads").IntN(len(e.Reads))]
-		if w.Reads != "stale" {
-			w.MaxStale.Duration = 0
-		}
 	}
 	if len(e.Network) > 0 {
 		d.s.Network.Model = e.Network[d.stream("network").IntN(len(e.Network))]
@@ -263,9 +231,7 @@ func (d *generator) generate() spec.Scenario {
 	if len(e.Skew) == 2 && d.stream("whether clocks agree").IntN(2) == 0 {
 		d.duration("skew", e.Skew, &d.s.Clocks.Skew)
 	}
-	if t.Agents == 0 {
-		d.s = WithoutAgents(d.s)
-	}
+	d.dropUnsupported()
 	if d.s.Schedule.Kind == "" && (d.s.Storm || !Sensitive(d.base)) {
 		d.s.Schedule = randomSchedule(d.seed, d.s.Storm)
 	}
@@ -273,28 +239,27 @@ func (d *generator) generate() spec.Scenario {
 	d.zones()
 	d.faults()
 	d.adjustChecks()
-	d.s.Limits = measurableLimits(d.s)
 	d.s.Allow.MissedFaults = true // generated faults, times and nodes need not fit each other
 	return d.s
 }
 
-// adjustChecks adapts the expected results to the generated clients, read mode and topology. Default reads are not
+// dropUnsupported removes the features that need something which was not generated, such as the clients that need client
+// agents.
+func (d *generator) dropUnsupported() {
+	generated := d.s
+	generated.Storm = false // the file of a storm may have anything that some seed supports
+	generated = features.All().Supported(generated)
+	generated.Storm = d.s.Storm
+	d.s = generated
+}
+
+// adjustChecks adapts the expected results to the generated read mode and topology. Default reads are not
 // required to be linearizable: they may be stale if a leader is paused or its clock is slow.
 func (d *generator) adjustChecks() {
 	if limit := &d.s.Recovery.Members.Duration; *limit == spec.DefaultMembers(d.base.Topology) {
 		*limit = spec.DefaultMembers(d.s.Topology)
 	}
-	c, w := &d.s.Checks, d.s.Workload
-	if w.Groups[spec.Contenders] == 0 {
-		c.Exclusive = spec.Holds
-		c.Locks = spec.Holds
-	}
-	if w.Groups[spec.BankClients] == 0 {
-		c.Transactions = spec.Holds
-	}
-	if w.Reads != "default" {
-		c.Behind.Duration = 0
-	} else if c.Linearizable == spec.Holds {
+	if c := &d.s.Checks; d.s.Workload.Reads == "default" && c.Linearizable == spec.Holds {
 		c.Linearizable = spec.Either
 	}
 }
@@ -366,19 +331,10 @@ func (d *generator) stormSettings() {
 	}
 }
 
-// WithoutAgents returns the scenario without client agents, and without the client groups, settings and faults that
-// need one. Audits and branches are unchanged.
+// WithoutAgents returns the scenario without client agents, and without the client groups, audits, settings and faults that
+// need one. Branches are unchanged.
 func WithoutAgents(s spec.Scenario) spec.Scenario {
-	defaults := spec.Defaults().Workload
-	s.Topology.Agents = 0
-	s.Checks.Bounds = ""
-	for _, g := range workload.Groups() {
-		if g.Agents {
-			s.Workload.Groups = s.Workload.Groups.With(g.Key, 0)
-		}
-	}
-	s.Workload.Via = defaults.Via
-	s.Workload.Sessions = defaults.Sessions
+	s = features.All().Remove(s, features.ClientAgents)
 	s.Faults = format.ValidFaults(s, s.Faults)
 	return s
 }

@@ -3,16 +3,15 @@ package draw
 import (
 	"reflect"
 
+	"tribune/scenarios/internal/features"
 	"tribune/scenarios/spec"
 )
 
-// resolveRestorers resolves the conflict between restorers (clients that restore snapshots) and the clients whose
-// writes they would undo. Unless the scenario file requests restorers, most generated scenarios have none. Those with
-// restorers have one datacenter, no client agents, and no other group in Workload.Groups except fuzzers.
+// resolveRestorers decides between restorers (clients that restore snapshots) and the many features that they exclude.
+// Unless the scenario file requests restorers, most generated scenarios have none.
 func (d *generator) resolveRestorers() {
 	w := &d.s.Workload
-	n := w.Groups[spec.Restorers]
-	if n == 0 {
+	if w.Groups[spec.Restorers] == 0 {
 		return
 	}
 	requested := d.base.Workload.Groups[spec.Restorers] > 0 || len(d.base.Explore.Groups[spec.Restorers]) > 0
@@ -22,7 +21,5 @@ func (d *generator) resolveRestorers() {
 		w.Groups = w.Groups.With(spec.Restorers, 0)
 		return
 	}
-	w.Groups = spec.Sizes{spec.Restorers: n}.With(spec.Fuzzers, w.Groups[spec.Fuzzers])
-	d.s.Topology.Agents = 0
-	d.s.Datacenters = nil
+	d.s = features.All().Prefer(d.s, features.GroupName(spec.Restorers))
 }

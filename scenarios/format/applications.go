@@ -15,17 +15,11 @@ import (
 func (c *checker) applications() {
 	s := c.scenario
 	a := s.Applications
-	switch {
-	case a == nil:
+	if a == nil {
 		return
-	case s.Storm || s.Focus != "" || s.IsStepwise():
-		c.fail("applications", "applications describes a site, so it cannot be combined with storm, focus or steps")
-	case s.Topology.Agents == 0 && len(s.Zones()) == 0:
-		c.fail("applications", "applications run on the machines of client agents or of zones; set topology.agents")
 	}
 	if interval := a.CheckInterval.Duration; interval != 0 {
 		const path = "applications.check_interval"
-		c.needsAgents(path, interval.String())
 		c.durationBetween(path, interval, time.Second, maxDelay)
 		if interval >= s.Recovery.Services.Duration {
 			c.fail(path, "%s: after the faults the catalog must be right within %v, which needs a check in that time; "+
@@ -74,9 +68,6 @@ func (c *checker) failover(f spec.Failover) {
 // serviceFault checks a fault of the kind faults.ServiceDown.
 func (c *checker) serviceFault(path string, f spec.Fault) {
 	s := c.scenario
-	if !s.IsSite() {
-		c.fail(path, "a fault of kind %q needs a site, since elsewhere services fail at random; add applications: {}", f.Kind)
-	}
 	withServices := append([]string{faults.Agent, faults.Agent + "s", spec.DatacenterName(0)}, s.AgentNames()...)
 	for _, zone := range s.ZoneNames() {
 		if len(s.InZone(zone, s.AgentNames())) > 0 {

@@ -39,7 +39,7 @@ func TestInvalidApplications(t *testing.T) {
 	const site = twoAgents + "applications: {}\n"
 	for text, want := range map[string]string{
 		"applications: {}":                                                            "set topology.agents",
-		twoAgents + "storm: true\napplications: {}":                                   "cannot be combined with storm",
+		twoAgents + "storm: true\napplications: {}":                                   "storm cannot be combined with applications",
 		twoAgents + "applications: {check_interval: 0s}":                              "positive duration",
 		twoAgents + "applications: {check_interval: 10ms}":                            "is not between 1s and",
 		twoAgents + "applications: {check_interval: 5m}":                              "raise recovery.services",

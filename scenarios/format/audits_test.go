@@ -13,21 +13,21 @@ import (
 func TestInvalidAudits(t *testing.T) {
 	const valid = "workload: {audits: [connections]}\n"
 	for text, want := range map[string]string{
-		"workload: {audits: [conections]}":               `did you mean "connections"`,
-		"workload: {audits: [connections, connections]}": "connections is given twice",
-		"workload: {audits: [event-filters]}":            "event-filters requires client agents",
-		"workload: {audits: [connections], listers: 1}":  "cannot also have groups of clients",
+		"workload: {audits: [conections]}":                  `did you mean "connections"`,
+		"workload: {audits: [connections, connections]}":    "connections is given twice",
+		"duration: 5m\nworkload: {audits: [event-filters]}": "event-filters needs client agents",
+		"workload: {audits: [connections], listers: 1}":     "groups of clients cannot be combined with workload.audits",
 
-		"workload: {audits: [agent-rights]}": "agent-permissions requires client agents",
+		"duration: 5m\nworkload: {audits: [agent-rights]}": "agent-permissions needs client agents",
 
 		"topology: {agents: 1}\nworkload: {audits: [agent-rights, agent-permissions]}": "is given twice",
 
 		valid + "duration: 5s":                                            "x.yaml:2: duration: 5s is too short for the audits",
-		valid + "faults: [{kind: kill, target: s1}]":                      "cannot also have faults other than",
-		valid + "faults: [{kind: clock-jump, target: s1, by: -2h}]":       "cannot also have faults other than",
-		valid + "datacenters: [{region: us-east1}, {region: asia-east1}]": "cannot also have datacenters",
-		valid + "explore: {servers: [3, 5]}":                              "cannot also have explore",
-		valid + "network: {loss: 1%}":                                     "cannot also have network",
+		valid + "faults: [{kind: kill, target: s1}]":                      "cannot be combined with workload.audits",
+		valid + "faults: [{kind: clock-jump, target: s1, by: -2h}]":       "cannot be combined with workload.audits",
+		valid + "datacenters: [{region: us-east1}, {region: asia-east1}]": "x.yaml:2: datacenters (unless",
+		valid + "explore: {servers: [3, 5]}":                              "explore cannot be combined",
+		valid + "network: {loss: 1%}":                                     "network cannot be combined",
 	} {
 		if _, err := format.Parse("x.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Parse(%q) = %v, want an error with %q", text, err, want)

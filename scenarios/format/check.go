@@ -11,6 +11,7 @@ import (
 
 	"tribune/netmodel"
 	"tribune/scenarios/faults"
+	"tribune/scenarios/internal/features"
 	"tribune/scenarios/internal/focus"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
@@ -29,11 +30,11 @@ func Check(s spec.Scenario) error {
 
 // ValidFaults returns those of the given faults that are valid in s.
 func ValidFaults(s spec.Scenario, faults []spec.Fault) []spec.Fault {
-	topology := s.FaultTopology()
+	topology, table := s.FaultTopology(), features.All()
 	return slices.DeleteFunc(slices.Clone(faults), func(f spec.Fault) bool {
 		c := checker{file: s.Name, scenario: &s}
 		c.fault(topology, "", f)
-		return c.err != nil
+		return c.err != nil || !table.AllowsFault(s, f)
 	})
 }
 
@@ -104,18 +105,11 @@ func (c *checker) check() {
 	if s.Agent.Encryption != "" {
 		c.oneOf("agent.encryption", s.Agent.Encryption, s.Encryptions())
 	}
-	if s.Agent.Discovery && (s.Agent.JoinOnce || s.Upgrades() || s.Checks.Bounds != "") {
-		c.fail("agent.discovery", "agent.discovery delays each join, and earlier releases may lack it, so it cannot be "+
-			"combined with agent.join_once, checks.bounds or upgrade")
-	}
 	c.between("seeds", s.Seeds, 1, 1000)
 	c.workload()
 	c.groups()
 	c.audits()
 	c.steps()
-	if s.Workload.Sentinels {
-		c.needsPlainCluster("workload.sentinels", "workload.sentinels")
-	}
 	c.durations()
 	c.clocks()
 	if err := s.Schedule.Check(); err != nil {
@@ -135,6 +129,9 @@ func (c *checker) check() {
 		c.fault(topology, fmt.Sprintf("faults[%d]", i), f)
 	}
 	c.branches(topology)
+	if problem := features.All().Check(*s); problem != nil {
+		c.fail(problem.Path, "%s", problem.Text)
+	}
 }
 
 // name checks the scenario's name, which is used in file names.
@@ -153,23 +150,16 @@ func (c *checker) focus() {
 		return
 	}
 	c.oneOf("focus", s.Focus, focus.Names())
-	if key := focus.Conflict(*s); key != "" && s.Focused() {
-		c.fail(key, "%s: the focus %s chooses this itself; remove the key, or use the focus %s", key, s.Focus,
-			spec.FocusBroad)
-	}
 }
 
 func (c *checker) workload() {
 	w := c.scenario.Workload
 	c.between("workload.keys", w.Keys, 1, 10000)
 	c.oneOf("workload.reads", w.Reads, readModes())
-	if w.MaxStale.Duration < 0 || w.MaxStale.Duration > 0 && w.Reads != "stale" {
-		c.fail("workload.max_stale", "workload.max_stale requires reads: stale, and must not be negative")
+	if w.MaxStale.Duration < 0 {
+		c.fail("workload.max_stale", "workload.max_stale: %v is negative", w.MaxStale)
 	}
 	c.oneOf("workload.via", w.Via, []string{"servers", "agents"})
-	if w.Via == "agents" {
-		c.needsAgents("workload.via", "agents")
-	}
 	if w.Rate <= 0 || w.Rate > 10000 {
 		c.fail("workload.rate", "workload.rate: %v operations per second; it must be more than 0 and at most 10000",
 			w.Rate)
@@ -190,30 +180,11 @@ func (c *checker) workload() {
 func (c *checker) groups() {
 	w := c.scenario.Workload
 	for _, g := range workload.Groups() {
-		key, n := "workload."+spec.FileKey(g.Key), w.Groups[g.Key]
-		c.between(key, n, 0, 100)
-		if g.Agents && n > 0 {
-			c.needsAgents(key, fmt.Sprint(n))
-		}
-	}
-	others := w.Groups.With(spec.Restorers, 0).With(spec.Fuzzers, 0)
-	if w.Groups[spec.Restorers] > 0 &&
-		(len(others) > 0 || c.scenario.Topology.Agents > 0 || len(c.scenario.Datacenters) > 0) {
-		c.fail("workload.restorers", "workload.restorers: a restore undoes writes, so restorers cannot be combined "+
-			"with client agents, further datacenters or other groups of clients except fuzzers; remove those")
+		c.between("workload."+spec.FileKey(g.Key), w.Groups[g.Key], 0, 100)
 	}
 	c.oneOf("workload.sessions", w.Sessions, []string{spec.SessionsTTL, spec.SessionsHealth})
-	if w.Sessions == spec.SessionsHealth {
-		c.needsAgents("workload.sessions", spec.SessionsHealth)
-	}
 	if d := w.LockDelay.Duration; d < 0 || d > time.Minute {
 		c.fail("workload.lock_delay", "workload.lock_delay: %v is not between 0 and 1m", d)
-	}
-}
-
-func (c *checker) needsAgents(key, value string) {
-	if c.scenario.Topology.Agents == 0 {
-		c.fail(key, "%s: %s requires client agents, and topology.agents is 0", key, value)
 	}
 }
 
@@ -302,7 +273,6 @@ func (c *checker) checks() {
 			c.fail("checks."+limit.name, "checks.%s: %v is negative", limit.name, limit.Duration)
 		}
 	}
-	c.prerequisites()
 }
 
 // allow checks the section allow, which lists the gaps that a run may have.
@@ -318,29 +288,6 @@ func (c *checker) allow() {
 	if len(a.Down) > 0 {
 		c.fail("allow.down", "allow.down is only for package harness; to expect that a node stays down, set "+
 			"checks: {recovery: violated}")
-	}
-}
-
-// prerequisites checks that the scenario has the clients, agents and consistency mode that its checks need.
-func (c *checker) prerequisites() {
-	e, w := c.scenario.Checks, c.scenario.Workload
-	for _, check := range []struct {
-		name, expected, clients string
-	}{
-		{"exclusive", e.Exclusive, spec.Contenders},
-		{"locks", e.Locks, spec.Contenders},
-		{"transactions", e.Transactions, spec.BankClients},
-	} {
-		if check.expected == spec.Violated && w.Groups[check.clients] == 0 {
-			c.fail("checks."+check.name, "checks.%s: violated requires clients, and workload.%s is 0", check.name,
-				spec.FileKey(check.clients))
-		}
-	}
-	if e.Bounds != "" {
-		c.needsAgents("checks.bounds", e.Bounds)
-	}
-	if e.Behind.Duration > 0 && w.Reads != "default" {
-		c.fail("checks.behind", "checks.behind requires default reads, and workload.reads is %s", w.Reads)
 	}
 }
 
@@ -431,23 +378,11 @@ func (c *checker) fault(topology nemesis.Topology, path string, f spec.Fault) {
 		c.fail(path+"."+problem.Field, "%v", err)
 	case err != nil:
 		c.fail(path, "%v", err)
-	case f.ChangesRelease() && !c.scenario.Upgrades():
-		c.needsEarlierRelease(path, fmt.Sprintf("a fault of kind %q", f.Kind))
 	case f.Target == faults.Holder && f.Kind != "pause" && f.Shape != "isolate":
 		c.fail(path+".target", "target: the holder of the lock can only be paused, or isolated by a partition")
-	case targetsHolder(f) && c.scenario.Workload.Groups[spec.Contenders] == 0:
-		c.fail(path, "a fault that targets the lock holder requires contenders, and workload.contenders is 0")
 	case f.Kind == faults.ServiceDown:
 		c.serviceFault(path, f)
 	}
-	c.life(topology, path, f)
-}
-
-// targetsHolder reports whether a fault needs a client that holds a lock.
-func targetsHolder(f spec.Fault) bool {
-	return f.Target == faults.Holder || slices.ContainsFunc(faults.Kinds(), func(k faults.Kind) bool {
-		return k.Name == f.Kind && k.Role == faults.Holder
-	})
 }
 
 func readModes() []string { return []string{"consistent", "default", "stale"} }

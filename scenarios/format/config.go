@@ -7,7 +7,6 @@ import (
 
 	"tribune/impl/config"
 	"tribune/scenarios/internal/siteconfig"
-	"tribune/scenarios/spec"
 	"tribune/sim/casefile"
 )
 
@@ -70,8 +69,7 @@ func union(a, b []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
 
-// config checks that a scenario with the operator's configuration has nothing that depends on the simulator's own,
-// and that the applications of a site can work with it.
+// config checks that the applications of a site can work with the operator's configuration.
 func (c *checker) config() {
 	s := c.scenario
 	if s.Config == nil {
@@ -79,22 +77,5 @@ func (c *checker) config() {
 	}
 	if obstacle := siteconfig.Obstacle(*s); obstacle != "" && s.IsSite() {
 		c.fail("config", "config: the applications cannot work even without a fault: %s", obstacle)
-	}
-	conflict := func(key string, used bool) {
-		if used {
-			c.fail(key, "%s needs the simulator's own settings of the agents; remove it, or config", key)
-		}
-	}
-	conflict("storm", s.Storm)
-	conflict("steps", s.IsStepwise())
-	conflict("workload.audits", len(s.Workload.Audits) > 0)
-	conflict("agent.encryption", s.Agent.Encryption != "")
-	conflict("agent.acl_bootstrap", s.Agent.ACLBootstrap)
-	for _, group := range []string{
-		spec.Tenants, spec.Logins, spec.Restorers, spec.Fuzzers, "listers", "keepers", "clerks", "agent_fuzzers",
-	} {
-		conflict("workload."+group, s.Workload.Groups[group] > 0)
-		conflict("explore."+group, mayGenerate(s, group))
-		conflict("explore."+group, len(s.Explore.Groups[group]) > 0)
 	}
 }

@@ -53,9 +53,3 @@ func withFileKeys[V any](values map[string]V) map[string]V {
 	}
 	return renamed
 }
-
-// mayGenerate reports whether the section explore allows clients of a group.
-func mayGenerate(s *spec.Scenario, group string) bool {
-	bounds := s.Explore.Groups[group]
-	return len(bounds) == 2 && bounds[1] > 0
-}

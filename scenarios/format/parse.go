@@ -4,7 +4,7 @@
 //   - groups.go: the current and older keys of client groups.
 //   - applications.go, config.go, zones.go: the description of a site, and its files; zeros.go: keys with the value 0.
 //   - check.go: validation, with errors that name the line; acl.go, audits.go, branches.go, datacenters.go,
-//     steps.go and upgrade.go validate those parts of a scenario.
+//     steps.go and upgrade.go validate those parts of a scenario. Package features says which parts go together.
 package format
 
 import (

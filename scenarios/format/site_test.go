@@ -140,7 +140,7 @@ func TestInvalidSitesAndNumbers(t *testing.T) {
 		{"config: {agents: {dns_config: {max_stal: 1s}}}", `config.agents: unknown key "dns_config.max_stal"`},
 		{"config: {all: {performance: {raft_multiplier: 11}}}", "not between 1 and 10"},
 		{"topology: {agents: 1}\nconfig: {servers: {encrypt: x}}", "give it to both"},
-		{"config: {}\nworkload: {fuzzers: 1}", "remove it, or config"},
+		{"config: {}\nworkload: {fuzzers: 1}", "workload.fuzzers cannot be combined with config"},
 		{"faults: [{kind: kill, target: []}]", "at least one name"},
 		{"faults: [{kind: kill, target: 30%}]", "there are none"},
 		{"faults: [{kind: loss, rate: 0,1, at: 5s}]", "the comma in 0,1"},

@@ -2,18 +2,16 @@ package format
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 
 	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/internal/stepwise"
-	"tribune/scenarios/spec"
 )
 
 // maxGenerated limits stepwise.generate, since a run keeps each step and each state of its models.
 const maxGenerated = 100_000
 
-// steps validates the steps of a scenario, and that it has nothing that a stepwise run would ignore.
+// steps validates the steps of a scenario.
 func (c *checker) steps() {
 	s := c.scenario
 	c.between("stepwise.generate", s.Stepwise.Generate, 0, maxGenerated)
@@ -31,9 +29,6 @@ func (c *checker) steps() {
 	}
 	for _, name := range s.Stepwise.Kinds {
 		c.oneOf("stepwise.kinds", name, kinds)
-	}
-	if key := stepConflict(*s); key != "" {
-		c.fail(key, "%s: nothing but its steps happens in a stepwise run; remove this key", key)
 	}
 	if c.err == nil { // the topology is valid
 		if i, err := steps.Validate(*s); err != nil {
@@ -66,32 +61,4 @@ func (c *checker) unambiguousStep(i int) {
 				"if the step is in a generated form", word))
 		}
 	}
-}
-
-// stepConflict returns a key that is set although a stepwise run has no use for it, or "".
-func stepConflict(s spec.Scenario) string {
-	defaults := spec.Defaults()
-	s.Agent.SnapshotThreshold, s.Agent.TrailingLogs, s.Agent.ACLKeyList = 0, 0, false
-	for field, value := range reflect.ValueOf(s.Agent).Fields() {
-		if !value.Equal(reflect.ValueOf(defaults.Agent).FieldByIndex(field.Index)) {
-			return "agent." + field.Tag.Get("yaml")
-		}
-	}
-	for _, key := range []struct {
-		name string
-		set  bool
-	}{
-		{"storm", s.Storm},
-		{"faults", len(s.AllFaults()) > 0},
-		{"workload", !reflect.DeepEqual(s.Workload, defaults.Workload)},
-		{"explore", !reflect.ValueOf(s.Explore).IsZero()},
-		{"network", s.Network != defaults.Network},
-		{"disk", s.Disk != defaults.Disk},
-		{"clocks", s.Clocks.Skew.Duration != 0 || len(s.Clocks.Rates) > 0},
-	} {
-		if key.set {
-			return key.name
-		}
-	}
-	return ""
 }

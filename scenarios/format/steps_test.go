@@ -35,8 +35,8 @@ func TestInvalidSteps(t *testing.T) {
 		"  - {serve: tcp, answer: warning}":      "is not one of passing, critical",
 		"  - {wait: 25h}":                        "may wait for 24h",
 		"  - {do: stop}\nstepwise: {models: on}": "cannot be combined with do: stop",
-		"faults: [{kind: kill, target: s1}]":     "faults: nothing but its steps",
-		"agent: {mixed: true}":                   "agent.mixed: nothing but its steps",
+		"faults: [{kind: kill, target: s1}]":     `x.yaml:3: a fault of kind "kill" cannot be combined with steps`,
+		"agent: {mixed: true}":                   "agent.mixed cannot be combined with steps",
 		"stepwise: {kinds: [dns]}":               "dns needs topology.agents",
 		"stepwise: {kinds: [kyes]}":              `did you mean "keys"`,
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"tribune/scenarios/draw"
 	"tribune/scenarios/format"
+	"tribune/scenarios/internal/features"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"
 	"tribune/sim/nemesis"
@@ -25,7 +25,7 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 		l.fewerSteps()
 		l.withoutParts()
 		l.fewerServers()
-		l.Defaults(spec.Defaults(), defaultParts())
+		l.defaultSettings()
 		return l.All
 	}
 	if len(s.Faults) >= manyFaults {
@@ -39,11 +39,7 @@ func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
 	l.Seeds = 1
 	l.fewerNodes()
 	l.lessWork()
-	defaults := spec.Defaults()
-	if s.Config != nil { // the operator's settings stay, since the question is about them
-		defaults.Agent.RaftMultiplier = s.Config.RaftMultiplier
-	}
-	l.Defaults(defaults, defaultParts())
+	l.defaultSettings()
 	l.faults(s.FaultTopology().Narrower(s.Faults))
 	l.faults(nemesis.Simpler(s.Faults))
 	return l.All
@@ -108,34 +104,22 @@ func (l *list) branches() {
 	}
 }
 
-// withoutParts adds scenarios that each lack one whole part: datacenters, zones, the client agents, a client group, an
-// audit, or the routing of clients through client agents.
+// withoutParts adds scenarios that each lack one large feature, such as the client agents or a group of clients, and
+// scenarios with fewer datacenters.
 func (l *list) withoutParts() {
-	if n := len(l.From.Datacenters); n > 0 {
-		l.Add("one datacenter", func(s *spec.Scenario) { s.Datacenters = nil })
-		l.Fewer("datacenters", 2, n, func(s *spec.Scenario, n int) { s.Datacenters = s.Datacenters[:n] })
-	}
-	if l.From.Topology.Zones != nil {
-		l.Add("no zones", func(s *spec.Scenario) {
-			s.Topology.Zones = nil
-			s.Network.RTT = ""
-		})
-	}
-	if l.From.Topology.Agents > 0 {
-		l.Add("no client agents", func(s *spec.Scenario) { *s = draw.WithoutAgents(*s) })
-	}
-	for _, g := range workload.Groups() {
-		if l.From.Workload.Groups[g.Key] > 0 {
-			l.Add("no "+g.String(), func(s *spec.Scenario) { resize(s, g, 0) })
+	l.withoutFeatures(true)
+	l.Fewer("datacenters", 2, len(l.From.Datacenters), func(s *spec.Scenario, n int) { s.Datacenters = s.Datacenters[:n] })
+}
+
+// defaultSettings adds scenarios in each of which one section or key has its default.
+func (l *list) defaultSettings() { l.withoutFeatures(false) }
+
+func (l *list) withoutFeatures(large bool) {
+	table := features.All()
+	for _, f := range table.Removable(l.From) {
+		if f.Large == large {
+			l.Add(f.Without, func(s *spec.Scenario) { *s = table.Remove(*s, f.Name) })
 		}
-	}
-	for i, name := range l.From.Workload.Audits {
-		l.Add("no audit "+name, func(s *spec.Scenario) {
-			s.Workload.Audits = slices.Concat(s.Workload.Audits[:i], s.Workload.Audits[i+1:])
-		})
-	}
-	if l.From.Workload.Via == "agents" {
-		l.Add("clients that talk to servers", func(s *spec.Scenario) { s.Workload.Via = spec.Defaults().Workload.Via })
 	}
 }
 
@@ -204,40 +188,5 @@ func (l *list) lessWork() {
 				delete(s.Workload.Mix, kind)
 			})
 		}
-	}
-}
-
-// defaultParts lists the parts of a scenario that shrinking resets to their defaults, the largest parts first.
-func defaultParts() []shrink.Part[spec.Scenario] {
-	return []shrink.Part[spec.Scenario]{
-		{What: "the default network", Of: func(s *spec.Scenario) any { return &s.Network }},
-		{What: "the default agent settings", Of: func(s *spec.Scenario) any { return &s.Agent }},
-		{What: "fast disks", Of: func(s *spec.Scenario) any { return &s.Disk }},
-		{What: "accurate clocks", Of: func(s *spec.Scenario) any { return &s.Clocks }},
-		{What: "the default goroutine schedule", Of: func(s *spec.Scenario) any { return &s.Schedule }},
-		{What: "no staleness limit", Of: func(s *spec.Scenario) any { return &s.Workload.MaxStale }},
-		{What: "consistent reads", Of: func(s *spec.Scenario) any { return &s.Workload.Reads }},
-		{What: "no back-to-back writes", Of: func(s *spec.Scenario) any { return &s.Workload.Twice }},
-		{What: "clients that switch agents after an error", Of: func(s *spec.Scenario) any { return &s.Workload.Stick }},
-		{What: "no sentinels", Of: func(s *spec.Scenario) any { return &s.Workload.Sentinels }},
-		{What: "the default timeout", Of: func(s *spec.Scenario) any { return &s.Workload.Timeout }},
-		{What: "the default sessions", Of: func(s *spec.Scenario) any { return &s.Workload.Sessions }},
-		{What: "the default lock-delay", Of: func(s *spec.Scenario) any { return &s.Workload.LockDelay }},
-		{What: "the default latency", Of: func(s *spec.Scenario) any { return &s.Network.Latency }},
-		{What: "the default packet loss", Of: func(s *spec.Scenario) any { return &s.Network.Loss }},
-		{What: "the default bandwidth", Of: func(s *spec.Scenario) any { return &s.Network.Bandwidth }},
-		{What: "the default network model", Of: func(s *spec.Scenario) any { return &s.Network.Model }},
-		{What: "the default raft multiplier", Of: func(s *spec.Scenario) any { return &s.Agent.RaftMultiplier }},
-		{What: "the default snapshot threshold", Of: func(s *spec.Scenario) any { return &s.Agent.SnapshotThreshold }},
-		{What: "the default trailing logs", Of: func(s *spec.Scenario) any { return &s.Agent.TrailingLogs }},
-		{What: "equal settings on all servers", Of: func(s *spec.Scenario) any { return &s.Agent.Mixed }},
-		{What: "the default sizes", Of: func(s *spec.Scenario) any { return &s.Agent.Sizes }},
-		{What: "no encryption", Of: func(s *spec.Scenario) any { return &s.Agent.Encryption }},
-		{What: "join addresses at every start", Of: func(s *spec.Scenario) any { return &s.Agent.JoinOnce }},
-		{What: "fixed join addresses", Of: func(s *spec.Scenario) any { return &s.Agent.Discovery }},
-		{What: "fast syncs", Of: func(s *spec.Scenario) any { return &s.Disk.Sync }},
-		{What: "fast writes", Of: func(s *spec.Scenario) any { return &s.Disk.Write }},
-		{What: "clocks without skew", Of: func(s *spec.Scenario) any { return &s.Clocks.Skew }},
-		{What: "clocks without drift", Of: func(s *spec.Scenario) any { return &s.Clocks.Rates }},
 	}
 }

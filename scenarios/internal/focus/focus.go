@@ -9,9 +9,9 @@
 package focus
 
 import (
-	"reflect"
 	"slices"
 
+	"tribune/scenarios/internal/features"
 	"tribune/scenarios/spec"
 	"tribune/sim"
 )
@@ -120,7 +120,7 @@ func Resolve(s spec.Scenario, seed uint64) spec.Scenario {
 	}
 	if s.Focus == spec.FocusEach {
 		s.Focus = spec.FocusBroad
-		if all := turns(); seed%broadOneIn != 0 && Conflict(s) == "" {
+		if all := turns(); seed%broadOneIn != 0 && features.All().Conflict(s, features.NamedFocus) == "" {
 			s.Focus = all[(seed-1-seed/broadOneIn)%uint64(len(all))]
 		}
 	}
@@ -128,36 +128,8 @@ func Resolve(s spec.Scenario, seed uint64) spec.Scenario {
 	return s
 }
 
-// Conflict returns a key of the storm s that is set although a focus chooses its value, or "".
-func Conflict(s spec.Scenario) string {
-	defaults := spec.Defaults()
-	if len(s.Workload.Audits) == 0 {
-		s.Workload.Audits = nil // as after the scenario's way to the process of a run
-	}
-	for _, key := range []struct {
-		name string
-		set  bool
-	}{
-		{"topology", s.Topology != defaults.Topology},
-		{"datacenters", len(s.Datacenters) > 0},
-		{"network", s.Network != defaults.Network},
-		{"agent", s.Agent != defaults.Agent},
-		{"disk", s.Disk != defaults.Disk},
-		{"clocks", !reflect.DeepEqual(s.Clocks, defaults.Clocks)},
-		{"workload", !reflect.DeepEqual(s.Workload, defaults.Workload)},
-		{"faults", len(s.Faults) > 0},
-		{"explore", !reflect.ValueOf(s.Explore).IsZero()},
-		{"checks", s.Checks != defaults.Checks},
-	} {
-		if key.set {
-			return key.name
-		}
-	}
-	return ""
-}
-
 // Generate returns the scenario of a focus other than spec.FocusVariation for a seed. It keeps those keys of the storm s that
-// Conflict allows, except the duration.
+// a focus does not exclude, except the duration.
 func (f Focus) Generate(s spec.Scenario, seed uint64) spec.Scenario {
 	b := newStorm(s, sim.Stream(seed, "draw focus "+f.Name))
 	f.build(b)

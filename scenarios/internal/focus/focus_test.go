@@ -138,8 +138,11 @@ func TestStormsWithSettingsStayBroad(t *testing.T) {
 				format.Write(want, ""))
 		}
 		key, _, _ := strings.Cut(setting, ":")
+		if key == "faults" {
+			key = `a fault of kind "kill"`
+		}
 		_, err := format.Parse("x.yaml", []byte("storm: true\nfocus: locks\n"+setting))
-		if want := "x.yaml:3: " + key + ": the focus locks chooses"; err == nil || !strings.HasPrefix(err.Error(), want) {
+		if want := "x.yaml:3: " + key + " cannot be combined with the focus"; err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("Parse() with the focus locks and %s = %v, want an error that begins %q", setting, err, want)
 		}
 	}

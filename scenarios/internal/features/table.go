@@ -1,0 +1,279 @@
+package features
+
+import (
+	"slices"
+	"time"
+
+	"tribune/scenarios/faults"
+	"tribune/scenarios/measure"
+	"tribune/scenarios/spec"
+	"tribune/scenarios/workload"
+	"tribune/sim/nemesis"
+)
+
+// The names of the features that other packages refer to.
+const (
+	ClientAgents = "topology.agents"
+	NamedFocus   = "the focus of a storm"
+)
+
+// The names of the features that are not a key.
+const (
+	anyFault        = "faults"
+	anyGroup        = "groups of clients"
+	machineFaults   = "faults that change machines"
+	foreignFaults   = "faults with another cluster"
+	unauditedFaults = "faults other than clock jumps of up to 1h"
+	unauditedDCs    = "datacenters (unless translation is the only audit)"
+	healthSessions  = "workload.sessions: health"
+	viaAgents       = "workload.via: agents"
+)
+
+// All returns the table. If a scenario has several problems, Check reports that of the first row.
+func All() Table {
+	return slices.Concat(kindsOfRuns(), nodes(), clients(), sections(), settings(), kindsOfFaults(), checks())
+}
+
+// kindsOfRuns lists the features that decide what else a scenario can have.
+func kindsOfRuns() []Feature {
+	ownSettings := []string{
+		spec.Tenants, spec.Logins, spec.Restorers, spec.Fuzzers, "listers", "keepers", "clerks", "agent_fuzzers",
+	}
+	const exploredWithOwnSettings = "bounds for these groups in explore"
+	return []Feature{
+		key("storm", func(s *scenario) bool { return s.Storm }).searched(noVariation),
+		key("focus", func(s *scenario) bool { return s.Focus != "" }),
+		keyAt(NamedFocus, "focus", func(s *scenario) bool { return s.Storm && s.Focused() }).
+			excluding("every focus but broad chooses that itself", "topology", "datacenters", "network", "agent", "disk",
+				"clocks", "workload", anyFault, "explore", "checks"),
+		key("branches", func(s *scenario) bool { return len(s.Branches) > 0 }).searched(noVariation),
+
+		key("steps", func(s *scenario) bool { return s.IsStepwise() }).searched(exact).
+			excluding("nothing but its steps happens in a stepwise run", "agent.raft_multiplier", "agent.mixed",
+				"agent.join_once", "agent.discovery", "agent.encryption", "agent.acl_bootstrap", "agent.acl_down_policy",
+				"storm", anyFault, "workload", "explore", "network", "disk", "clocks.skew", "clocks.rates").
+			excluding("a stepwise run has no fault phase, and measures nothing", "limits"),
+
+		key("workload.audits", func(s *scenario) bool { return len(s.Workload.Audits) > 0 }).searched(exact|noVariation).
+			excluding("audits check exact times and results", unauditedFaults, "storm", "explore", anyGroup, unauditedDCs,
+				viaAgents, "workload.sentinels", "checks.bounds", "checks.stable_leader", "agent.encryption",
+				"agent.acl_bootstrap", "agent.raft_multiplier", "agent.mixed", "agent.discovery", "network", "disk",
+				"clocks.rates"),
+		keyAt(unauditedDCs, "datacenters", func(s *scenario) bool {
+			return len(s.Datacenters) > 0 && !slices.Equal(s.Workload.Audits, []string{spec.AuditTranslation})
+		}),
+
+		key("upgrade", func(s *scenario) bool { return s.Upgrades() }).searched(exact|noVariation).
+			excluding("their models and checks describe only the current release", "workload.audits",
+				GroupName("agent_fuzzers")).
+			excluding("earlier releases may lack what it needs", GroupName(spec.Logins), "agent.discovery", foreignFaults),
+
+		key("config", func(s *scenario) bool { return s.Config != nil }).searched(noVariation).
+			excluding("config replaces settings of the agents that the simulator needs for it", slices.Concat(
+				[]string{"storm", "steps", "workload.audits", "agent.encryption", "agent.acl_bootstrap"},
+				groupNames(ownSettings...), []string{exploredWithOwnSettings})...),
+		explored(exploredWithOwnSettings, ownSettings...),
+
+		key("applications", func(s *scenario) bool { return s.Applications != nil }).
+			needing(need{"client agents or zones", "set topology.agents", func(s *scenario) bool {
+				return s.Topology.Agents > 0 || len(s.Zones()) > 0
+			}}).
+			excluding("applications describes a site", "storm", "focus", "steps"),
+		key("applications.check_interval", func(s *scenario) bool {
+			return s.Applications != nil && s.Applications.CheckInterval.Duration != 0
+		}).needing(clientAgents()),
+	}
+}
+
+// nodes lists the features that add agents.
+func nodes() []Feature {
+	return []Feature{
+		setting("datacenters", "", func(s *spec.Scenario) *[]spec.Datacenter { return &s.Datacenters }).
+			large("one datacenter").needing(released(spec.FeatureDatacenters)).
+			excluding("further datacenters need a replication token from the start", "agent.acl_bootstrap"),
+		key("topology.zones", func(s *scenario) bool { return s.Topology.Zones != nil }).large("no zones").
+			removedBy(func(s *scenario) {
+				s.Topology.Zones = nil
+				s.Network.RTT = ""
+			}),
+		setting(ClientAgents, "", func(s *spec.Scenario) *int { return &s.Topology.Agents }).large("no client agents"),
+	}
+}
+
+// clients lists the groups of clients, the audits, and the settings that depend on client agents.
+func clients() (all []Feature) {
+	for _, g := range workload.Groups() {
+		f := group(g)
+		switch g.Key {
+		case spec.Restorers:
+			f = f.needing(released(spec.FeatureSnapshots)).excluding("a restore undoes writes", slices.Concat(
+				[]string{ClientAgents, "datacenters"}, groupsExcept(spec.Restorers, spec.Fuzzers))...)
+		case "savers":
+			f = f.needing(released(spec.FeatureSnapshots))
+		case spec.Viewers:
+			f = f.needing(released(spec.FeatureUI))
+		case spec.Renamers:
+			f = f.searched(keepsFaults)
+		}
+		all = append(all, f)
+	}
+	for _, a := range workload.Audits() {
+		all = append(all, audit(a))
+	}
+	return append(all,
+		keyAt(anyGroup, "workload", func(s *scenario) bool { return len(s.Workload.Groups) > 0 }),
+		keyAt("access control", "workload.tenants", func(s *scenario) bool { return s.HasACLs() }).
+			needing(released(spec.FeatureACLs)),
+		keyAt(viaAgents, "workload.via", func(s *scenario) bool { return s.Workload.Via == "agents" }).
+			large("clients that talk to servers").needing(clientAgents()).
+			removedBy(func(s *scenario) { s.Workload.Via = s.defaults.Workload.Via }),
+	)
+}
+
+// sections lists whole sections of a file.
+func sections() []Feature {
+	return []Feature{
+		setting("topology", "", func(s *spec.Scenario) *spec.Topology { return &s.Topology }),
+		setting("workload", "", func(s *spec.Scenario) *spec.Workload { return &s.Workload }),
+		setting("explore", "", func(s *spec.Scenario) *spec.Explore { return &s.Explore }),
+		setting("checks", "", func(s *spec.Scenario) *spec.Checks { return &s.Checks }),
+		setting("network", "the default network", func(s *spec.Scenario) *spec.Network { return &s.Network }),
+		setting("agent", "the default agent settings", func(s *spec.Scenario) *spec.Agent { return &s.Agent }),
+		setting("disk", "fast disks", func(s *spec.Scenario) *spec.Disk { return &s.Disk }),
+		setting("clocks", "accurate clocks", func(s *spec.Scenario) *spec.Clocks { return &s.Clocks }),
+		setting("schedule", "the default goroutine schedule", func(s *spec.Scenario) *spec.Schedule { return &s.Schedule }),
+	}
+}
+
+// settings lists single keys.
+func settings() []Feature {
+	type (
+		S        = spec.Scenario
+		duration = spec.Duration
+	)
+	health := keyAt(healthSessions, "workload.sessions", func(s *scenario) bool {
+		return s.Workload.Sessions == spec.SessionsHealth
+	})
+	health.Without = "the default sessions"
+	return []Feature{
+		setting("workload.max_stale", "no staleness limit", func(s *S) *duration { return &s.Workload.MaxStale }).
+			needing(readMode("stale")),
+		setting("workload.reads", "consistent reads", func(s *S) *string { return &s.Workload.Reads }),
+		setting("workload.twice", "no back-to-back writes", func(s *S) *float64 { return &s.Workload.Twice }),
+		setting("workload.stick", "clients that switch agents after an error", func(s *S) *bool { return &s.Workload.Stick }),
+		plainCluster(setting("workload.sentinels", "no sentinels", func(s *S) *bool { return &s.Workload.Sentinels })).
+			searched(keepsFaults),
+		setting("workload.timeout", "the default timeout", func(s *S) *duration { return &s.Workload.Timeout }),
+		health.needing(clientAgents()).removedBy(func(s *scenario) { s.Workload.Sessions = s.defaults.Workload.Sessions }),
+		setting("workload.lock_delay", "the default lock-delay", func(s *S) *duration { return &s.Workload.LockDelay }),
+
+		setting("network.latency", "the default latency", func(s *S) *duration { return &s.Network.Latency }),
+		setting("network.loss", "the default packet loss", func(s *S) *float64 { return &s.Network.Loss }),
+		setting("network.bandwidth", "the default bandwidth", func(s *S) *int64 { return &s.Network.Bandwidth }),
+		setting("network.model", "the default network model", func(s *S) *string { return &s.Network.Model }),
+
+		setting("agent.raft_multiplier", "the default raft multiplier", func(s *S) *int { return &s.Agent.RaftMultiplier }),
+		setting("agent.raft_snapshot_threshold", "the default snapshot threshold",
+			func(s *S) *int { return &s.Agent.SnapshotThreshold }),
+		setting("agent.raft_trailing_logs", "the default trailing logs", func(s *S) *int { return &s.Agent.TrailingLogs }),
+		setting("agent.mixed", "equal settings on all servers", func(s *S) *bool { return &s.Agent.Mixed }),
+		setting("agent.encryption", "no encryption", func(s *S) *string { return &s.Agent.Encryption }).
+			needing(released(spec.FeatureEncryption)),
+		setting("agent.join_once", "join addresses at every start", func(s *S) *bool { return &s.Agent.JoinOnce }),
+		setting("agent.discovery", "fixed join addresses", func(s *S) *bool { return &s.Agent.Discovery }).
+			excluding("discovery replaces and delays each join", "agent.join_once", "checks.bounds"),
+		setting("agent.acl_bootstrap", "an initial management token", func(s *S) *bool { return &s.Agent.ACLBootstrap }),
+		setting("agent.acl_down_policy", "the default down policy", func(s *S) *string { return &s.Agent.ACLDownPolicy }),
+		setting("agent.acl_key_list", "no policy for lists of keys", func(s *S) *bool { return &s.Agent.ACLKeyList }),
+
+		setting("disk.sync", "fast syncs", func(s *S) *duration { return &s.Disk.Sync }),
+		setting("disk.write", "fast writes", func(s *S) *duration { return &s.Disk.Write }),
+		setting("clocks.skew", "clocks without skew", func(s *S) *duration { return &s.Clocks.Skew }),
+		setting("clocks.rates", "clocks without drift", func(s *S) *[]float64 { return &s.Clocks.Rates }),
+	}
+}
+
+func readMode(mode string) need {
+	return need{words: "reads: " + mode, met: func(s *scenario) bool { return s.Workload.Reads == mode }}
+}
+
+func plainCluster(f Feature) Feature {
+	return f.excluding("their checks do not allow for that", slices.Concat(
+		[]string{"storm", "datacenters", "agent.encryption", "workload.audits", "steps", "checks.bounds", healthSessions},
+		groupsExcept(spec.BankClients, spec.Contenders, "watchers", "prefix_watchers", "savers"))...)
+}
+
+// kindsOfFaults lists the properties of faults.
+func kindsOfFaults() []Feature {
+	return []Feature{
+		faultsThat(anyFault, func(*scenario, spec.Fault) bool { return true }),
+		faultsThat(unauditedFaults, func(_ *scenario, f spec.Fault) bool {
+			return f.Kind != "clock-jump" || f.By.Abs() > time.Hour
+		}),
+		faultsThat("upgrade and downgrade", func(_ *scenario, f spec.Fault) bool { return f.ChangesRelease() }).
+			needing(need{words: "an earlier release, such as upgrade: {from: ad55ae98}", met: (*scenario).Upgrades}),
+		faultsThat("faults of the lock's holder", targetsHolder).needing(clientsOf(spec.Contenders)),
+		faultsThat(faults.ServiceDown, func(_ *scenario, f spec.Fault) bool { return f.Kind == faults.ServiceDown }).
+			needing(need{"a site, since elsewhere services fail at random", "add applications: {}", (*scenario).IsSite}),
+		plainCluster(faultsWith(machineFaults, nemesis.ChangesMachine)).searched(keepsFaults),
+		plainCluster(faultsThat(foreignFaults, func(_ *scenario, f spec.Fault) bool { return faults.NeedsForeign(f) })),
+		faultsThat("faults that a cluster survives only a few times", isDelicate).searched(keepsFaults),
+	}
+}
+
+// targetsHolder reports whether a fault needs a client that holds a lock.
+func targetsHolder(_ *scenario, f spec.Fault) bool {
+	return f.Target == faults.Holder || slices.ContainsFunc(faults.Kinds(), func(k faults.Kind) bool {
+		return k.Name == f.Kind && k.Role == faults.Holder
+	})
+}
+
+func isDelicate(s *scenario, f spec.Fault) bool {
+	return s.kinds.EffectsOf(f).Any(nemesis.LosesDisk) ||
+		slices.ContainsFunc(faults.Kinds(), func(k faults.Kind) bool { return k.Name == f.Kind && k.Delicate })
+}
+
+// checks lists the checks that run only on request, the limits, and the expected violations.
+func checks() []Feature {
+	type (
+		S        = spec.Scenario
+		duration = spec.Duration
+	)
+	all := []Feature{
+		setting("checks.bounds", "", func(s *S) *string { return &s.Checks.Bounds }).needing(clientAgents()).searched(exact),
+		setting("checks.stable_leader", "", func(s *S) *string { return &s.Checks.Reigns }).searched(exact),
+		setting("checks.outage", "", func(s *S) *duration { return &s.Checks.Outage }).searched(exact),
+		setting("checks.behind", "", func(s *S) *duration { return &s.Checks.Behind }).needing(readMode("default")).
+			searched(exact),
+		keyAt("a check that must be violated", "checks", expectsViolation).searched(exact | noVariation),
+		violated("exclusive", func(c *spec.Checks) *string { return &c.Exclusive }).needing(clientsOf(spec.Contenders)),
+		violated("locks", func(c *spec.Checks) *string { return &c.Locks }).needing(clientsOf(spec.Contenders)),
+		violated("transactions", func(c *spec.Checks) *string { return &c.Transactions }).needing(clientsOf(spec.BankClients)),
+		keyAt("a recovery.write that a focus has shortened", "recovery.write", func(s *scenario) bool {
+			return s.Focused() && s.Recovery.Write.Duration < s.defaults.Recovery.Write.Duration
+		}).searched(keepsFaults),
+		key("limits", func(s *scenario) bool { return len(s.Limits) > 0 }).searched(exact | noVariation),
+	}
+	for _, d := range measure.Table() {
+		if !(spec.Scenario{}).MayMeasure(d.Name) {
+			all = append(all, limit(d))
+		}
+	}
+	return all
+}
+
+// violated returns the feature that a check must be violated.
+func violated(check string, field func(*spec.Checks) *string) Feature {
+	path := "checks." + check
+	return keyAt(path+": violated", path, func(s *scenario) bool { return *field(&s.Checks) == spec.Violated }).
+		removedBy(func(s *scenario) { *field(&s.Checks) = spec.Holds })
+}
+
+func expectsViolation(s *scenario) bool {
+	c := s.Checks
+	expected := []string{
+		c.Linearizable, c.Sequential, c.Staleness, c.Durable, c.Leaks,
+		c.Transactions, c.Locks, c.Invariants, c.Recovery, c.Exclusive,
+	}
+	return slices.Contains(expected, spec.Violated)
+}
