@@ -18,7 +18,8 @@ dist:
 # Rewrites the generated pages in docs.
 docs:
 	go test ./impl/httpapi ./packaging/manual -run Reference -update
-	go test ./scenarios/mutants ./scenarios/measure ./scenarios/internal/invariant ./scenarios/format -run PageIsCurrent -update
+	go test ./scenarios/mutants ./scenarios/measure ./scenarios/internal/invariant ./scenarios/format \
+		./scenarios/internal/features -run PageIsCurrent -update
 
 test:
 	go test ./...

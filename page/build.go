@@ -56,6 +56,7 @@ func Build(r Run, traceFile io.Reader) (Data, error) {
 			From:  int64(f.At),
 			Until: until,
 			Kind:  f.Kind,
+			Class: f.Class,
 			Text:  f.Text,
 			Nodes: b.indexesOf(f.Nodes),
 			Sides: sides,

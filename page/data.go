@@ -93,6 +93,7 @@ type Fault struct {
 	Text  string `json:"text"`
 	Nodes []int  `json:"nodes"`
 
+	Class string  `json:"class,omitempty"` // see Injection
 	Sides [][]int `json:"sides,omitempty"` // the groups of nodes that a partition separates
 }
 

@@ -126,6 +126,7 @@ type Injection struct {
 	Nodes     []string
 	Text      string
 	Sides     [][]string // the groups of nodes that a partition separates
+	Class     string     // decides the colour: network, process, disk, clock or action; "": other
 }
 
 // Lead is an interval in which a node had a role, such as leader: the input for a [RoleInterval]. Term is 0

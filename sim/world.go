@@ -202,6 +202,7 @@ type World struct {
 	nodesByNumber  []*Node // in the order in which they were added
 	violations     []Violation
 	violated       map[string]bool
+	excused        []string // invariants; see Excuse
 	recoveries     []Recovery
 	deadlocks      []string      // of processes that have ended
 	sinceGC        atomic.Uint64 // events since the last garbage collection, see also startWeight and Live
@@ -467,7 +468,7 @@ func (w *World) Nodes() []*Node {
 func (w *World) Violate(invariant, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	w.mu.Lock()
-	known := w.violated[invariant+"\x00"+text]
+	known := w.violated[invariant+"\x00"+text] || slices.Contains(w.excused, invariant)
 	if !known {
 		w.violated[invariant+"\x00"+text] = true
 		w.violations = append(w.violations, Violation{w.loop.Now(), invariant, text})
@@ -476,6 +477,14 @@ func (w *World) Violate(invariant, format string, args ...any) {
 	if !known {
 		w.Recordf(trace.Check, "", "", "%s: %s", invariant, text)
 	}
+}
+
+// Excuse makes Violate ignore an invariant from now on. It is for a fault whose documented effect breaks the invariant,
+// such as the restore of a backup.
+func (w *World) Excuse(invariant string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.excused = append(w.excused, invariant)
 }
 
 // Violations returns all violations, in the order of their discovery.

@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"tribune/impl/api"
 	"tribune/impl/client"
+	"tribune/impl/gossip"
 	"tribune/impl/internal/discover"
 )
 
@@ -68,7 +71,9 @@ func (a *Agent) keepJoining() {
 		if !a.lacksServers() {
 			connected = time.Now()
 		}
-		isolated := time.Since(connected) >= rejoinAfter
+		// Gossip looks only for members that have failed, not for those that have left, as with leave_on_terminate.
+		deserted := isClient && a.lacksServers() && !a.listsFailedServer()
+		isolated := deserted || time.Since(connected) >= rejoinAfter
 		inDoubt := isClient && (!c.Settled() || time.Since(joined) >= lookAgainAfter)
 		if !alerted && !isolated && !inDoubt {
 			continue
@@ -78,6 +83,13 @@ func (a *Agent) keepJoining() {
 			a.log.Debug("could not join another agent", "error", err)
 		}
 	}
+}
+
+func (a *Agent) listsFailedServer() bool {
+	return slices.ContainsFunc(a.Members(), func(m api.Member) bool {
+		_, isServer := gossip.ServerOf(m, a.config.Datacenter)
+		return isServer && m.Status == gossip.StatusFailed
+	})
 }
 
 // lacksServers reports whether this is a client agent without a live server, or a server that is alone, or that has neither a

@@ -303,6 +303,23 @@ func hashData(e Entry) uint64 {
 	return h.Sum64()
 }
 
+// Rewind forgets the entries after an index, and all that it knows of the servers. It is for a forced recovery, which
+// continues from the log of one server. Servers with a log from before must not be observed afterwards.
+func (m *Monitor) Rewind(index uint64) {
+	rewound := New(m.reporter)
+	for i, e := range m.entries {
+		if i <= index {
+			rewound.entries[i] = e
+			rewound.hashes[i] = m.hashes[i]
+		}
+	}
+	for _, c := range m.commits {
+		c.index = min(c.index, index)
+		rewound.commits = append(rewound.commits, c)
+	}
+	*m = *rewound
+}
+
 // Committed returns the committed entries from index 1 to the given one. It returns an error if an
 // entry was never observed as committed, for example because it was compacted first.
 func (m *Monitor) Committed(to uint64) ([]Entry, error) { return m.CommittedAfter(0, to) }

@@ -263,3 +263,22 @@ func TestCommittedEntriesStartAtIndexOne(t *testing.T) {
 		t.Error("Committed(3) succeeded, want an error for an entry that was never observed")
 	}
 }
+
+func TestRewindKeepsOnlyEarlierEntries(t *testing.T) {
+	for _, c := range []struct {
+		log  []uint64 // the terms in the log of the recovered server
+		want []string
+	}{
+		{[]uint64{1, 1, 5}, nil},
+		{[]uint64{1, 5, 5}, []string{"state machine safety"}},
+	} {
+		v := &violations{}
+		m := raftsafety.New(v)
+		m.Observe([]raftsafety.Observation{server(1, 1, 1, 1, 1)})
+		m.Rewind(2)
+		m.Observe([]raftsafety.Observation{server(2, 5, c.log...)})
+		if !slices.Equal(v.names, c.want) {
+			t.Errorf("after Rewind(2) of the log [1 1 1], the log %v violates %q, want %q", c.log, v.names, c.want)
+		}
+	}
+}

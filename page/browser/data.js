@@ -11,7 +11,7 @@ function load(text) {
   run.ops = decodeTable(raw.ops, { kind: lookup, key: lookup, outcome, what: lookup, answer: lookup, error: lookup }, "op");
   run.events = decodeTable(raw.events, { kind: lookup, text: lookup }, "event");
   run.messages = decodeTable(raw.messages, { protocol: lookup, fate: lookup }, "message");
-  run.faults = raw.faults.map((f, id) => ({ sides: [], ...f, id, type: "fault", class: faultClass(f.kind) }));
+  run.faults = raw.faults.map((f, id) => ({ sides: [], class: "other", ...f, id, type: "fault" }));
   run.states = raw.lives.map((s, id) => ({ ...s, id, type: "stateInterval" }));
   run.terms = raw.reigns.map((r, id) => ({ ...r, id, type: "roleInterval" }));
   run.findings = raw.verdicts.flatMap((v) => (v.findings || []).map((f) => ({ ops: [], ...f, type: "finding", check: v.check, expected: v.ok })));
@@ -49,17 +49,6 @@ function linkItems(run) {
   });
   run.nodes.forEach((n) => { n.maxOpDuration = n.ops.reduce((max, o) => Math.max(max, o.took), 0); });
   run.findings.sort((a, b) => a.at - b.at);
-}
-
-// faultClass returns the class of a kind of fault, which determines its colour.
-function faultClass(kind) {
-  if (kind.startsWith("disk") || ["bit-rot", "wipe", "clone"].includes(kind)) return "disk";
-  if (kind.startsWith("clock")) return "clock";
-  if (["kill", "power", "restart", "pause", "leave", "upgrade", "downgrade"].includes(kind)) return "process";
-  if (["no-descriptors", "rename", "switch-role", "replace", "foreign-machine", "service-down"].includes(kind)) return "process";
-  if (kind.includes("address") || kind === "foreign-join") return "network";
-  if (["partition", "flap", "loss", "slow-link", "throttle", "gray", "reset", "forget"].includes(kind)) return "network";
-  return "other";
 }
 
 // sideOf returns the number of the side of a partition that has a node, or -1.

@@ -229,6 +229,7 @@ class Details {
       [[["rect", { x: 0, y: 0, width: 28, height: 14, fill: "var(--up)" }], ["path", { d: "M0 14L14 0M7 14L21 0M14 14L28 0M21 14L28 7M0 7L7 0", stroke: "var(--paused)", "stroke-width": 1.6 }]], "paused"],
       [[["rect", { x: 0, y: 0, width: 28, height: 14, fill: "var(--up)" }], ["path", { d: "M0 14L14 0M4 14L18 0M8 14L22 0M12 14L26 0M16 14L28 2M20 14L28 6M0 10L10 0M0 6L6 0", stroke: "var(--down)", "stroke-width": 1.6 }]], "down"],
       ...["network", "process", "disk", "clock"].map((c) => [[["rect", { x: 0, y: 1, width: 28, height: 12, fill: `var(--${c})`, opacity: 0.3 }], ["rect", { x: 0, y: 1, width: 3, height: 12, fill: `var(--${c})` }]], `${c} fault`]),
+      [[["rect", { x: 0, y: 1, width: 28, height: 12, fill: "var(--action)", opacity: 0.3 }], ["rect", { x: 0, y: 1, width: 3, height: 12, fill: "var(--action)" }]], "action of an operator"],
       [[1, 2].map((n) => ["rect", { x: 0, y: 7 * (n - 1), width: 28, height: 7, fill: `var(--series${n})`, opacity: 0.35 }]), "sides of a partition"],
       [[["path", { d: "M0 12L10 4L28 8", stroke: "var(--clock)", "stroke-width": 1.6, fill: "none" }]], "offset of a server's clock"],
       [[["path", { d: "M9 2L19 2L14 12Z", fill: "var(--disk)" }]], "disk error"],

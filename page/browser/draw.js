@@ -187,7 +187,7 @@ function drawBadge(scene, text, x, y) {
 // Each side of a partition has a colour of its own.
 function drawInjectedFaults(scene, lane) {
   const { ctx, view, colors } = scene;
-  const order = ["network", "process", "disk", "clock", "other"];
+  const order = ["network", "process", "disk", "clock", "action", "other"];
   for (const f of lane.node.faults) {
     const b = f.shown && bar(view, f.from, f.until, 2);
     if (!b) continue;

@@ -10,7 +10,7 @@ function applyTheme(choice) {
   const style = getComputedStyle(document.documentElement);
   const colors = {};
   for (const name of ["page", "card", "line", "grid", "ink", "soft", "accent", "good", "bad", "done", "unmet", "failed", "unknown", "leader", "leader-ink",
-    "up", "paused", "down", "network", "process", "disk", "clock", "other", "tcp", "udp", "select"]) {
+    "up", "paused", "down", "network", "process", "disk", "clock", "action", "other", "tcp", "udp", "select"]) {
     colors[name] = style.getPropertyValue("--" + name).trim();
   }
   colors.series = [1, 2, 3, 4, 5, 6].map((n) => style.getPropertyValue("--series" + n).trim());

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"sync"
 	"time"
 
 	"tribune/impl/agent"
@@ -89,8 +88,11 @@ func (c *Cluster) load(name string) (*config.Config, error) {
 		return nil, err
 	}
 	c.place(name, s)
+	if err := cmp.Or(c.Secrets.Provision(s), c.provideKeyrings(name)); err != nil {
+		return nil, err
+	}
 	c.applyChanges(name, s)
-	return s, c.Secrets.Provision(s)
+	return s, nil
 }
 
 // place completes the configuration of an agent with its place in the cluster, and with the section agent.
@@ -101,6 +103,7 @@ func (c *Cluster) place(name string, s *config.Config) {
 	s.ClientAddr = "0.0.0.0"
 	s.LogLevel = "trace" // the world filters the log
 	s.Join.Retry = c.joinAddresses(name)
+	s.Join.Again = s.Join.Again || c.Plan.Scenario.Agent.RejoinAfterLeave
 	if sizes := c.Plan.Scenario.Agent.Sizes; sizes != (spec.AgentSizes{}) && c.upgraded(name) {
 		s.Sizes = config.Sizes(sizes)
 	}
@@ -115,6 +118,9 @@ func (c *Cluster) place(name string, s *config.Config) {
 	scenario := c.Plan.Scenario
 	s.Server = true
 	c.federate(s)
+	if c.hasBootstrap(name) {
+		s.Bootstrap, s.BootstrapExpect = true, 0
+	}
 	s.ReapCriticalServices = s.ReapCriticalServices || scenario.HasAudit(spec.AuditExternalServices)
 	s.WAN.Translate = s.WAN.Translate || scenario.HasAudit(spec.AuditTranslation)
 	s.Raft.Multiplier = scenario.Agent.RaftMultiplier
@@ -138,7 +144,8 @@ func mix(s *config.Raft, r *rand.Rand) {
 
 // joinAddresses returns the servers that an agent joins.
 func (c *Cluster) joinAddresses(name string) []string {
-	if c.Plan.Scenario.Agent.JoinOnce && c.World.Node(name).Starts() > 1 {
+	hasRun := c.World.Node(name).Starts() > 1 && c.nodeID(name) != "" // an empty disk is a first start
+	if c.Plan.Scenario.Agent.JoinOnce && hasRun {
 		return nil
 	}
 	return c.Plan.Scenario.ServersOf(spec.DatacenterOf(name))
@@ -160,19 +167,17 @@ func (c *Cluster) program(name string) sim.Program {
 		if !itself {
 			return a.Run(ctx)
 		}
-		if current {
-			c.agents[name] = ofCurrent
-		}
-		leaving := make(chan struct{})
-		c.processes[name] = a
-		c.leave[name] = sync.OnceFunc(func() { close(leaving) })
-		go func() {
-			select {
-			case <-ctx.Done():
-			case <-leaving:
-				_ = a.Leave(ctx) // the process ends even after an error
+		register := func() {
+			if current {
+				c.agents[name] = ofCurrent
 			}
-		}()
+			c.processes[name] = a
+		}
+		if o := c.outsiders[name]; o != nil {
+			o.process, o.register = a, register
+		} else {
+			register()
+		}
 		if c.Plan.LeavesOnStop(name) {
 			return runAndLeave(ctx, a)
 		}
@@ -190,6 +195,7 @@ func (c *Cluster) StartAgent(name string) {
 	c.removeIfStopped(name)
 	c.notify(name, true)
 	c.recordRelease(node)
+	c.setAsideIfEmpty(name)
 	node.Start(c.program(name))
 	incarnation := node.Starts()
 	go func() {
@@ -208,6 +214,9 @@ func (c *Cluster) removeIfStopped(name string) {
 	if !c.World.Node(name).Running() {
 		delete(c.processes, name)
 		delete(c.agents, name)
+		if o := c.outsiders[name]; o != nil {
+			o.process = nil
+		}
 		c.notify(name, false)
 	}
 }

@@ -98,6 +98,7 @@ func canaries(w *sim.World) map[string]func() {
 			time.Sleep(electionLimit(&c.Plan.Scenario) + PollInterval)
 			m.checkElection([]string{"s2", "s3"})
 		},
+		"data of the majority": func() { c.checkAgentsFollow(c.Until(0, c.agentsReadMajority), 0) },
 		"separate clusters": func() {
 			(&foreign{cluster: c}).checkAgent(foreignName, []possession{{kind: "key", name: "k0"}})
 		},

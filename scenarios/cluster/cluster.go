@@ -5,6 +5,7 @@
 //   - agents.go: the processes of servers and client agents; acl.go: their ACL settings; site.go: the operator's.
 //   - datacenters.go: the servers of further datacenters.
 //   - faults.go: the effects of faults; releases.go: upgrades and downgrades.
+//   - actions.go, recovery.go: the operator's actions; shell.go: their commands; losses.go: the writes that they may lose.
 //   - life.go: machines that change; foreign.go: an unrelated cluster on the same network.
 //   - clients.go: the processes of clients.
 //   - monitor.go: invariants of all servers; members.go: the members that they see; commits.go: the history of the
@@ -50,7 +51,6 @@ type Cluster struct {
 	processes map[string]release.Agent        // the running agents that have finished starting
 	agents    map[string]*agent.Agent         // those of the current release
 	configure map[string]func(*config.Config) // by client agent: completes its configuration
-	leave     map[string]func()               // makes the agent leave the cluster
 	down      map[string]int                  // number of faults that keep the process down
 	stop      chan struct{}                   // closed by Close
 	closed    bool
@@ -60,6 +60,15 @@ type Cluster struct {
 
 	switched map[string]int // number of faults that give the machine the other role
 	foreign  *foreign       // nil until a fault needs it
+
+	monitor        *Monitor             // nil before NewMonitor
+	shells         []*sim.Node          // the operator's machines; each runs one command at a time
+	backup         *backup              // the last one, or nil
+	bootstrap      string               // the server whose file has that setting, until an operator removes it
+	recovering     bool                 // the command of a recovery is running
+	losses         []*Loss              // in the order in which they were recorded
+	unsureRestores []*Loss              // those of restores whose command has failed
+	outsiders      map[string]*outsider // by server
 }
 
 // Lock is a lock that clients of the run compete for.
@@ -84,7 +93,6 @@ func New(w *sim.World, p spec.Plan) *Cluster {
 		Secrets:   secrets.New(&p),
 		agents:    map[string]*agent.Agent{},
 		configure: map[string]func(*config.Config){},
-		leave:     map[string]func(){},
 		down:      map[string]int{},
 		stop:      make(chan struct{}),
 
@@ -92,6 +100,9 @@ func New(w *sim.World, p spec.Plan) *Cluster {
 		installed:      map[string]bool{},
 		switched:       map[string]int{},
 		rolledBackLate: map[string]bool{},
+
+		bootstrap: p.Scenario.Agent.Bootstrap,
+		outsiders: map[string]*outsider{},
 	}
 	c.Nemesis = nemesis.New(w, p.Scenario.FaultTopology(), c)
 	c.Nemesis.Arm(p.Strikes)

@@ -38,6 +38,10 @@ func (c *Cluster) federate(s *config.Config) {
 	if dc > 0 && s.NodeName == servers[0] {
 		s.WAN.Join.Retry = slices.Clone(c.Plan.ServerNames())
 	}
+	// A server that has left forgets the WAN pool, and may have no other server in its LAN pool.
+	if dc == 0 && c.Affected(nemesis.LeavesCluster, 0, s.NodeName) {
+		s.WAN.Join.Retry = c.Plan.RemoteServers()
+	}
 }
 
 // newRemoteMonitors returns a monitor for the raft group of each datacenter but the first.
@@ -45,6 +49,7 @@ func newRemoteMonitors(c *Cluster) (all []*Monitor) {
 	for dc := 1; dc < len(c.Plan.Scenario.Datacenters); dc++ {
 		all = append(all, &Monitor{
 			cluster: c, servers: c.Plan.Scenario.ServersOf(dc), raft: raftsafety.New(c.World), ids: map[string]string{},
+			committedOn: map[string]uint64{},
 		})
 	}
 	return all

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"net"
 	"slices"
@@ -65,11 +66,8 @@ func (c *Cluster) Begin(injection nemesis.Injection, nodes []string) (end func()
 
 // Leave implements faults.Cluster.
 func (c *Cluster) Leave(name string) {
-	c.Down(name, func() {
-		if leave := c.leave[name]; leave != nil && c.processes[name] != nil {
-			leave()
-		}
-	})
+	leave := c.Operation(nemesis.Injection{Fault: nemesis.Fault{Kind: faults.Leave}}, name, "")
+	c.World.Go(func() { _ = leave.Try(context.Background()) }) // an agent that is down cannot leave
 }
 
 // Return implements faults.Cluster.

@@ -14,10 +14,19 @@ import (
 )
 
 // checkGroupSize reports a raft group that is smaller than a majority of its original servers: two such groups
-// could exist without a common server.
+// could exist without a common server. Each server that has left, or that an operator has removed, lowers that bound.
 func (m *Monitor) checkGroupSize(o raftsafety.Observation) {
 	voters, size := len(o.Voters), len(m.servers)
-	if voters > 0 && voters < size/2+1 && !m.sizeViolated {
+	least := size/2 + 1
+	if voters == 0 || voters >= least || m.sizeViolated {
+		return
+	}
+	for _, name := range m.servers {
+		if m.cluster.Affected(nemesis.EndsMembership, 0, name) {
+			least--
+		}
+	}
+	if voters < least {
 		m.sizeViolated = true
 		invariant.SizeOfRaftGroup.Violate(m.cluster.World, "%s leads a group that began with %d voters and now has %d",
 			o.Server, size, voters)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"tribune/impl/config"
 	"tribune/impl/gossip"
 	"tribune/impl/server"
+	"tribune/impl/system"
 	"tribune/scenarios/faults"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"
@@ -76,9 +78,31 @@ func (c *Cluster) applyChanges(machine string, s *config.Config) {
 	s.NodeName = c.NodeName(machine)
 	if c.switched[machine] > 0 {
 		s.Server = !s.Server
-		s.BootstrapExpect = 0
+		s.Bootstrap, s.BootstrapExpect = false, 0
 		s.Raft.Multiplier = c.Plan.Scenario.Agent.RaftMultiplier
 	}
+}
+
+// provideKeyrings copies the gossip keys of another agent to a machine that has got a new disk, as an
+// operator must: after a rotation, the key in the configuration is out of date. It runs in the machine's process.
+func (c *Cluster) provideKeyrings(machine string) error {
+	if c.Plan.Scenario.Agent.Encryption == "" || c.nodeID(machine) != "" || !c.Affected(nemesis.LosesDisk, 0, machine) {
+		return nil
+	}
+	const dir = "/data/serf"
+	for _, file := range []string{dir + "/local.keyring", dir + "/remote.keyring"} {
+		for _, other := range c.Plan.ServerNames() {
+			keys := c.World.Node(other).Disk().Content(file)
+			if other == machine || keys == nil {
+				continue
+			}
+			if err := cmp.Or(os.MkdirAll(dir, 0o700), system.ReplaceFile(file, keys)); err != nil {
+				return err
+			}
+			break
+		}
+	}
+	return nil
 }
 
 // SwitchRole implements faults.Fleet.

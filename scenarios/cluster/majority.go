@@ -44,9 +44,9 @@ func electionLimit(s *spec.Scenario) time.Duration {
 	return max(s.Recovery.Leader.Duration, s.Latest(gossip+elections*time.Duration(s.Agent.RaftMultiplier)))
 }
 
-// ableMajority returns undisturbed voters that agree on who the voters are, and are a majority of them; nil if there
+// AbleMajority returns undisturbed voters that agree on who the voters are, and are a majority of them; nil if there
 // is no such set.
-func (m *Monitor) ableMajority() []string {
+func (m *Monitor) AbleMajority() []string {
 	c := m.cluster
 	s := &c.Plan.Scenario
 	if s.Checks.Recovery == spec.Violated || c.hasExtraServer() {

@@ -19,6 +19,7 @@ import (
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
+	"tribune/sim/nemesis"
 )
 
 // PollInterval is the interval at which the monitor polls the servers.
@@ -43,6 +44,8 @@ type Monitor struct {
 
 	ids map[string]string // by server: its raft ID when it was first seen; "" once it is excused, see checkRemovals
 
+	committedOn map[string]uint64 // by raft ID: the highest commit index that the server has known
+
 	connected   bool          // the servers of all datacenters have seen each other once
 	federatedAt time.Duration // see FederatedAt
 
@@ -57,7 +60,9 @@ func NewMonitor(c *Cluster) *Monitor {
 	m := &Monitor{
 		cluster: c, servers: c.Plan.ServerNames(), remote: newRemoteMonitors(c),
 		raft: raftsafety.New(c.World), ids: map[string]string{}, members: newMembers(c),
+		committedOn: map[string]uint64{},
 	}
+	c.monitor = m
 	for _, group := range append([]*Monitor{m}, m.remote...) {
 		m.replicas = append(m.replicas, newReplicas(c, group.servers))
 	}
@@ -191,6 +196,7 @@ func (m *Monitor) checkRaft() {
 	for _, o := range seen {
 		hasLeader = hasLeader || o.Leader
 		committed = max(committed, o.Committed)
+		m.committedOn[o.ID] = max(m.committedOn[o.ID], min(o.Committed, o.End))
 		m.extendTerm(o)
 		m.checkGroupSize(o)
 		m.checkRemovals(o)
@@ -198,7 +204,7 @@ func (m *Monitor) checkRaft() {
 	m.recordLeadership(hasLeader)
 	var able []string
 	if !hasLeader {
-		able = m.ableMajority()
+		able = m.AbleMajority()
 	}
 	m.checkElection(able)
 	if now := c.World.Now(); committed > m.commits.By(now) {
@@ -317,6 +323,9 @@ func (m *Monitor) Report(r *verdict.Result) {
 	for _, n := range m.cluster.World.Nodes() {
 		m.cluster.checkPanic(n.Name(), n.Err())
 	}
+	for _, l := range m.cluster.losses {
+		r.Losses = append(r.Losses, outage.Span{From: l.From, To: cmp.Or(l.Until, m.cluster.World.Now())})
+	}
 	r.Leaders = m.leaders
 	for _, remote := range m.remote {
 		r.Leaders = append(r.Leaders, remote.leaders...)
@@ -373,6 +382,9 @@ func (m *Monitor) checkDeposed(next verdict.Leader) {
 	}
 	last := m.leaders[len(m.leaders)-1]
 	topology := scenario.FaultTopology()
+	if topology.EffectsOf(scenario.AllFaults()...).Any(nemesis.MovesLeader | nemesis.UndoesWrites) {
+		return // an operator may have asked for another leader
+	}
 	if !slices.ContainsFunc(scenario.AllFaults(), func(f spec.Fault) bool { return topology.Names(f, last.Server) }) {
 		invariant.UndisturbedLeader.Violate(m.cluster.World,
 			"%s was the leader in term %d and no fault targeted it by name, but %s is the leader in term %d",

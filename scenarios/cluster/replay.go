@@ -120,6 +120,12 @@ func (m *Monitor) EntriesAfter(index uint64) ([]raftsafety.Entry, error) {
 	return m.raft.CommittedAfter(index, m.commits.By(m.cluster.World.Now()))
 }
 
+// EntriesUntil returns the entries that the monitor had seen as committed by a time, or an error for a missing one.
+func (m *Monitor) EntriesUntil(end time.Duration) ([]raftsafety.Entry, error) {
+	m.checkRaft()
+	return m.raft.Committed(m.commits.By(end))
+}
+
 // Commits returns the commit indexes that the monitor saw.
 func (m *Monitor) Commits() Commits { return m.commits }
 

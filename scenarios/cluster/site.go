@@ -55,9 +55,7 @@ func runAndLeave(ctx context.Context, a release.Agent) error {
 
 // leftOnStop is like Injected, for the graceful stops of agents that then leave the cluster.
 func (c *Cluster) leftOnStop(until time.Duration, nodes []string) bool {
-	stops := func(f nemesis.FaultRecord) bool {
-		return f.Kind == "restart" || f.Kind == nemesis.Upgrade || f.Kind == nemesis.Downgrade
-	}
+	stops := func(f nemesis.FaultRecord) bool { return f.Effects.Any(nemesis.ShutsDown) }
 	return slices.ContainsFunc(nodes, func(node string) bool {
 		return c.Plan.LeavesOnStop(node) && c.injected(stops, until, []string{node})
 	})

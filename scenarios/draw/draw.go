@@ -57,9 +57,9 @@ func storm(s spec.Scenario, seed uint64) spec.Scenario {
 			s.Schedule = randomSchedule(seed, true)
 		}
 		if f.Name == spec.FocusVariation {
-			return variation(s, seed)
+			return focus.Mix(variation(s, seed), seed)
 		}
-		return f.Generate(s, seed)
+		return focus.Mix(f.Generate(s, seed), seed)
 	}
 	d := generator{seed: seed, base: s, s: s, bounds: bounds(s)}
 	d.s.Explore = spec.Explore{}

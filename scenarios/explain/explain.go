@@ -42,6 +42,9 @@ func Plan(p spec.Plan) string {
 	if s.Schedule.Kind != "" && s.Schedule.Kind != "shuffle" {
 		fmt.Fprintf(&b, "Goroutines run in the order of the schedule %v.\n\n", s.Schedule)
 	}
+	if s.Lateness.Duration > 0 {
+		fmt.Fprintf(&b, "Computation takes time, and a goroutine may be up to %v late.\n\n", s.Lateness)
+	}
 	b.WriteString(p.Scenario.FaultTopology().Plan(p.Strikes, s.End()))
 	b.WriteString(nemesis.DescribeBranches(s.Branches))
 	fmt.Fprintf(&b, "\nThen all faults end. There must be a leader within %v, a write within %v, and then equal "+
@@ -93,6 +96,15 @@ func settings(s spec.Scenario) string {
 	}
 	if s.Agent.Mixed {
 		b.WriteString("The raft settings differ between the servers, and change when one restarts.\n")
+	}
+	if s.Agent.Bootstrap != "" {
+		fmt.Fprintf(&b, "Once the cluster has formed, the file of %s has bootstrap.\n", s.Agent.Bootstrap)
+	}
+	if s.Agent.LeaveOnTerminate {
+		b.WriteString("The agents have leave_on_terminate.\n")
+	}
+	if s.Agent.RejoinAfterLeave {
+		b.WriteString("The agents have rejoin_after_leave.\n")
 	}
 	if s.Disk.Sync.Duration > 0 {
 		fmt.Fprintf(&b, "The median fsync takes %v.\n", s.Disk.Sync.Round(time.Microsecond))

@@ -3,6 +3,7 @@
 //
 //   - faults.go: kinds of faults. To add a kind, add an entry to Kinds.
 //   - life.go: those that change which machines form the cluster.
+//   - actions.go: the operator's actions.
 //   - triggers.go: events of an agent that can trigger a fault.
 package faults
 
@@ -17,7 +18,7 @@ const (
 	New    = "new"    // likewise, with the current release
 )
 
-// Leave is the kind of fault in which an agent leaves the cluster.
+// Leave is the action by which an agent leaves the cluster.
 const Leave = "leave"
 
 // ServiceDown is the kind of fault in which the services on the machine of a client agent fail.
@@ -29,7 +30,8 @@ type Kind struct {
 	// Delicate marks a fault that must not be repeated freely, since a cluster survives only a few such
 	// faults, and only if little else is broken.
 	Delicate bool
-	// Begin injects the fault into the nodes and returns the function that ends the fault.
+	// Begin injects the fault into the nodes and returns the function that ends the fault. A run does not
+	// use it for an action, whose outcome it needs; see nemesis.Operator.
 	Begin func(c Cluster, nodes []string) (end func())
 }
 
@@ -57,12 +59,8 @@ func Kinds() []Kind {
 			Begin: expel,
 		},
 		{
-			Kind: nemesis.Kind{
-				Name:    Leave,
-				Takes:   []string{"target!"},
-				Words:   "%s leaves the cluster gracefully, exits, and rejoins later",
-				Effects: nemesis.EndsProcess | nemesis.ShutsDown | nemesis.LeavesCluster,
-			},
+			Kind: atTarget(nemesis.Action(Leave, "%s leaves the cluster gracefully, exits, and rejoins later", true,
+				nemesis.EndsProcess|nemesis.ShutsDown|nemesis.LeavesCluster)),
 			Delicate: true,
 			Begin:    leave,
 		},

@@ -10,7 +10,8 @@ import (
 // Triggers lists the events of an agent that can trigger a fault. They are found
 // in the log lines of raft, serf, memberlist and the agent, and in disk operations.
 func Triggers() []nemesis.Trigger {
-	return slices.Concat(electionTriggers(), raftLogTriggers(), snapshotTriggers(), gossipAndAgentTriggers())
+	return slices.Concat(electionTriggers(), raftLogTriggers(), snapshotTriggers(), gossipAndAgentTriggers(),
+		[]nemesis.Trigger{nemesis.ActionTrigger()})
 }
 
 func logLine(name, about, text string) nemesis.Trigger {

@@ -121,6 +121,9 @@ func (c *checker) check() {
 	if c.err != nil {
 		return // FaultTopology lists every node, so it needs valid node counts
 	}
+	if server := s.Agent.Bootstrap; server != "" {
+		c.oneOf("agent.bootstrap", server, s.ServersOf(0))
+	}
 	c.zones()
 	c.roundTrips()
 	c.upgrade()
@@ -190,9 +193,10 @@ func (c *checker) groups() {
 
 // Upper limits of durations, far above the values that scenarios need.
 const (
-	maxDelay = time.Hour           // for packet latencies, disk latencies and client timeouts
-	maxPhase = 30 * 24 * time.Hour // for the fault phase and the recovery limits
-	maxSkew  = 100 * 365 * 24 * time.Hour
+	maxDelay    = time.Hour              // for packet latencies, disk latencies and client timeouts
+	maxPhase    = 30 * 24 * time.Hour    // for the fault phase and the recovery limits
+	maxLateness = 100 * time.Millisecond // well below raft's shortest timeout
+	maxSkew     = 100 * 365 * 24 * time.Hour
 )
 
 func (c *checker) durations() {
@@ -206,6 +210,7 @@ func (c *checker) durations() {
 		{"network.latency", s.Network.Latency, 0, maxDelay},
 		{"disk.sync", s.Disk.Sync, 0, maxDelay},
 		{"disk.write", s.Disk.Write, 0, maxDelay},
+		{"lateness", s.Lateness, 0, maxLateness},
 		{"workload.timeout", s.Workload.Timeout, 1, maxDelay},
 		{"duration", s.Duration, 1, maxPhase},
 		{"recovery.leader", r.Leader, 1, maxPhase},

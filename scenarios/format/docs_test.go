@@ -85,7 +85,7 @@ func TestDocsListEachGroupOfClients(t *testing.T) {
 }
 
 func TestDocsListEachKindOfFault(t *testing.T) {
-	text := scenarioReference(t)
+	_, text, _ := strings.Cut(scenarioReference(t), "\n## Faults\n")
 	for _, k := range spec.Kinds() {
 		_, row, found := strings.Cut(text, fmt.Sprintf("\n| `%s` | ", k.Name))
 		if !found {

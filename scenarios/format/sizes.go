@@ -16,7 +16,4 @@ func (c *checker) sizes() {
 	if err := config.ValidateSizes(config.Sizes(s.Agent.Sizes)); err != nil {
 		c.fail("agent.sizes", "agent.sizes: %s", strings.ReplaceAll(err.Error(), "\n", "; "))
 	}
-	if s.Config != nil || s.IsStepwise() {
-		c.fail("agent.sizes", "agent.sizes: with config or steps the agents read files; put the settings there")
-	}
 }

@@ -37,7 +37,7 @@ func Build(r Run, dir string, recording io.Reader) (page.Data, error) {
 	}
 	for _, f := range result.Faults {
 		p.Faults = append(p.Faults, page.Injection{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes,
-			Sides: f.Sides, Text: f.Description()})
+			Sides: f.Sides, Text: f.Description(), Class: r.Plan.Scenario.FaultTopology().ClassOf(f.Kind)})
 	}
 	for _, l := range result.Leaders {
 		p.Reigns = append(p.Reigns, page.Lead{Node: l.Server, Role: "leader", At: l.At, Until: l.Until, Term: l.Term})

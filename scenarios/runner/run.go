@@ -15,6 +15,7 @@ import (
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload"
 	"tribune/sim"
+	"tribune/sim/detrt"
 	"tribune/sim/launch"
 	"tribune/sim/look"
 	"tribune/sim/nemesis"
@@ -66,6 +67,7 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 		Seed:     o.Seed,
 		Model:    model,
 		Schedule: p.Scenario.Schedule,
+		Pace:     pace(p.Scenario.Lateness.Duration, o.Seed),
 		Branches: nemesis.Reseeds(o.Seed, p.Scenario.Branches),
 		LogLevel: slog.LevelInfo,
 		Plain:    p.Scenario.Plain,
@@ -96,6 +98,17 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 		},
 		Adopt: func(s runs.System) { s.(adopter).adopt(o, p) },
 	}, nil
+}
+
+// pace returns the speed of computation for a scenario's lateness.
+func pace(lateness time.Duration, seed uint64) detrt.Pace {
+	if lateness == 0 {
+		return detrt.Pace{}
+	}
+	return detrt.Pace{
+		Seed: sim.Stream(seed, "pace").Uint64(), Step: time.Microsecond,
+		LateEvery: 2, MaxLate: lateness, LateBudget: lateness,
+	}
 }
 
 // An adopter is a *run or a *stepRun.
@@ -149,6 +162,7 @@ func (r *run) Calm() { r.clients.Calm() }
 
 // Recover implements runs.System.
 func (r *run) Recover(healed time.Duration) {
+	healed += r.cluster.EndLosses()
 	r.recover(healed + r.clients.EndRestores())
 	r.clients.Report(&r.result)
 	if !r.plan.Scenario.Upgrades() { // the resource usage of two releases is not comparable

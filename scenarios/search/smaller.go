@@ -129,6 +129,9 @@ func (l *list) fewerServers() {
 			l.Add(fmt.Sprintf("a %d-server cluster", n), func(s *spec.Scenario) {
 				s.Faults = retarget(s.Faults, s.Topology.Servers, n)
 				s.Topology.Servers = n
+				if s.Agent.Bootstrap != "" && !slices.Contains(s.ServersOf(0), s.Agent.Bootstrap) {
+					s.Agent.Bootstrap = "s1"
+				}
 			})
 		}
 	}

@@ -25,8 +25,8 @@ type Config struct {
 // LeavesOnStop reports whether an agent leaves the cluster when it is stopped gracefully, as by the fault restart.
 func (p *Plan) LeavesOnStop(agent string) bool {
 	c := p.Scenario.Config
-	if c == nil {
-		return false
+	if c == nil || p.Scenario.Agent.LeaveOnTerminate {
+		return p.Scenario.Agent.LeaveOnTerminate
 	}
 	if p.Role(agent) == "server" {
 		return c.ServersLeave

@@ -73,7 +73,7 @@ func (s Scenario) FaultTopology() nemesis.Topology {
 	for _, k := range faults.Kinds() {
 		c.Kinds = append(c.Kinds, k.Kind)
 	}
-	c.Kinds = append(c.Kinds, nemesis.ReleaseKinds()...)
+	c.Kinds = slices.Concat(c.Kinds, faults.Actions(), nemesis.ReleaseKinds())
 	if s.Upgrades() {
 		c.Roles = append(c.Roles, faults.ReleaseRoles()...)
 	}

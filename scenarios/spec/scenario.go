@@ -48,6 +48,9 @@ type Scenario struct {
 	Stepwise    Stepwise       `yaml:"stepwise" json:",omitzero"`
 	Steps       []Step         `yaml:"steps" json:",omitempty"`
 
+	// Lateness, if set, makes computation take time, and lets a goroutine fall behind by up to this much.
+	Lateness Duration `yaml:"lateness" json:",omitzero"`
+
 	// Applications is nil if the file lacks the section; see ApplicationsOrDefaults.
 	Applications *Applications `yaml:"applications" json:",omitempty"`
 
@@ -174,6 +177,12 @@ type Agent struct {
 	// Discovery makes client agents find the servers through a program (exec= in retry_join). After each start of an
 	// agent, its first runs may fail or print outdated addresses.
 	Discovery bool `yaml:"discovery" json:",omitempty"`
+	// Bootstrap names a server whose file still has the setting bootstrap once the cluster has formed. If that server
+	// starts with an empty disk and reaches no other, it creates a second cluster.
+	Bootstrap string `yaml:"bootstrap" takes:"word" example:"s1" json:",omitempty"`
+	// LeaveOnTerminate and RejoinAfterLeave turn on these settings of all agents.
+	LeaveOnTerminate bool `yaml:"leave_on_terminate" json:",omitempty"`
+	RejoinAfterLeave bool `yaml:"rejoin_after_leave" json:",omitempty"`
 	// Encryption turns on gossip encryption and TLS; see EncryptionRotating. Empty: there is none.
 	Encryption string `yaml:"encryption" takes:"word" example:"rotating"`
 	// ACLBootstrap configures no initial management token: the ACL workload's clients (workload.tenants) race

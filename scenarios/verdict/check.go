@@ -42,7 +42,7 @@ func (r *Result) Check(c spec.Checks) {
 	}
 	if limit := c.Behind.Duration; limit > 0 {
 		r.problems("behind", spec.Holds, fmt.Sprint("default: ", r.Figures.Staleness["default"]),
-			versions.OlderThan(r.History, "default", limit))
+			versions.OlderThan(r.keptHistory(), "default", limit))
 	}
 	if r.Figures.Levels.Asked {
 		r.leaks(c.Leaks)

@@ -3,6 +3,7 @@ package verdict
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"tribune/linearizability"
 	"tribune/scenarios/spec"
@@ -58,6 +59,9 @@ func (r *Result) CheckExercised(s spec.Scenario) {
 	if r.Figures.Unreplayed != "" {
 		// This is only a note, since a snapshot may remove entries before the monitor has seen them.
 		e.Add(exercise.Note, true, "not checked: at least one property that needs the whole committed log")
+	}
+	if len(r.Losses) > 0 {
+		e.Add(exercise.Note, true, "weakened from %v on: the operator may have lost writes", r.firstLoss().Round(time.Millisecond))
 	}
 	if s.Upgrades() {
 		e.Add(exercise.Note, true, "weakened for nodes on %s: coordinates, certificates and reloads, the final backup and "+

@@ -15,7 +15,7 @@ import (
 
 // linearizable checks writes and reads, except reads in stale mode, which need not be linearizable.
 func (r *Result) linearizable(expected string) {
-	checked := slices.DeleteFunc(slices.Clone(r.History), func(o linearizability.Op) bool {
+	checked := slices.DeleteFunc(slices.Clone(r.keptHistory()), func(o linearizability.Op) bool {
 		return o.Kind == linearizability.Get && o.Mode == "stale"
 	})
 	result := linearizability.Check(checked, linearizability.DefaultBudget)
@@ -38,34 +38,37 @@ func (r *Result) linearizable(expected string) {
 // versions checks the properties that need no search: the order of reads, their age, and the durability of
 // acknowledged writes.
 func (r *Result) versions(c spec.Checks) {
-	r.problems("sequential", c.Sequential, "", versions.Order(r.History))
+	history := r.keptHistory()
+	r.problems("sequential", c.Sequential, "", versions.Order(history))
 	var modes []string
 	for _, mode := range slices.Sorted(maps.Keys(r.Figures.Staleness)) {
 		modes = append(modes, fmt.Sprintf("%s: %v", mode, r.Figures.Staleness[mode]))
 	}
-	r.problems("staleness", c.Staleness, strings.Join(modes, "; "), versions.TooOld(r.History, c.Lag.Duration))
-	d := versions.Durable(slices.Concat(r.History, versions.OfTransactions(r.Transactions)))
+	r.problems("staleness", c.Staleness, strings.Join(modes, "; "), versions.TooOld(history, c.Lag.Duration))
+	d := versions.Durable(slices.Concat(history, versions.OfTransactions(r.keptTransactions())))
 	r.problems("durable", c.Durable, fmt.Sprintf("%d acknowledged writes, %d keys read in the end", d.Acknowledged,
 		d.Keys), d.Lost)
 }
 
 // transactions checks transactions, each group of keys separately.
 func (r *Result) transactions(expected string) {
-	result := linearizability.CheckTxns(r.Transactions, linearizability.DefaultBudget)
-	anomalies := linearizability.ExplainTxns(r.Transactions, result, explainLimit)
+	history := r.keptTransactions()
+	result := linearizability.CheckTxns(history, linearizability.DefaultBudget)
+	anomalies := linearizability.ExplainTxns(history, result, explainLimit)
 	r.object("transactions", expected, fmt.Sprintf("%d transactions", result.Ops), result, anomalies)
 }
 
 // locks checks the lock and the sessions of its contenders.
 func (r *Result) locks(expected string) {
-	result := linearizability.CheckLock(r.Lock.History, linearizability.DefaultBudget)
-	anomalies := linearizability.ExplainLock(r.Lock.History, result, explainLimit)
+	history := r.keptLockHistory()
+	result := linearizability.CheckLock(history, linearizability.DefaultBudget)
+	anomalies := linearizability.ExplainLock(history, result, explainLimit)
 	r.object("locks", expected, fmt.Sprintf("%d operations", result.Ops), result, anomalies)
 }
 
 // measure fills in the staleness of reads and the outages.
 func (r *Result) measure() {
-	r.Figures.Staleness = versions.Measure(r.History)
+	r.Figures.Staleness = versions.Measure(r.keptHistory())
 	var injections []outage.Injection
 	for _, f := range r.Faults {
 		injections = append(injections, outage.Injection{Kind: f.Kind, Span: outage.Span{From: f.At, To: f.Until}})

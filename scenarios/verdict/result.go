@@ -53,6 +53,7 @@ type Result struct {
 	Lock         *Locking
 	History      []linearizability.Op
 	Transactions []linearizability.Txn // those of the bank clients; nil if there are no such clients
+	Losses       []outage.Span         `json:",omitempty"` // the periods whose writes an operator may have lost; see cluster.Loss
 	Figures      Figures
 	Measures     measure.Results `json:",omitzero"`
 	Picture      string          // porcupine's HTML visualization; only if a history is not linearizable

@@ -9,6 +9,7 @@ import (
 	"tribune/scenarios/workload/internal/base"
 	"tribune/scenarios/workload/internal/local"
 	"tribune/sim"
+	"tribune/sim/nemesis"
 )
 
 var agentFuzzersGroup = Group{
@@ -49,7 +50,10 @@ func newAgentFuzzers(env *base.Env) Workload {
 		}
 		registrar := local.NewRegistrar(env, name, agent)
 		// With these keys, the workload of services predicts DNS from the services' own checks.
-		registrar.NodeChecks = s.Checks.Bounds == "" && s.Workload.MaxStale.Duration == 0
+		predictsDNS := s.Checks.Bounds != "" || s.Workload.MaxStale.Duration > 0
+		// A registrar that stops early could not remove them.
+		mayStop := s.FaultTopology().EffectsOf(s.AllFaults()...).Any(nemesis.ChangesMachine)
+		registrar.NodeChecks = !predictsDNS && !mayStop
 		w.loops = append(w.loops, &loop{client: registrar, agent: agent, pause: 400 * time.Millisecond})
 	}
 	return w
@@ -67,16 +71,29 @@ func (w *agentFuzzers) Start() []*sim.Node {
 func (w *agentFuzzers) run(l *loop) {
 	var err error
 	for err == nil && l.waitsFor != "" && !w.ended && !w.Closed() {
-		if w.Machines.Calm {
+		switch {
+		case w.outdated(l) && !l.dns:
+			l.waitsFor = ""
+		case w.outdated(l) || w.Machines.Calm:
 			l.waitsFor, err = l.client.Finish()
-		} else {
+		default:
 			err = l.client.Step()
+		}
+		if w.outdated(l) {
+			err = nil
 		}
 		if err != nil {
 			w.violate(l, err)
 		}
 		time.Sleep(l.pause)
 	}
+}
+
+// outdated reports whether a fault has changed a machine that the model of a loop describes: its agent's or, for DNS, a
+// server's.
+func (w *agentFuzzers) outdated(l *loop) bool {
+	return w.Affected(nemesis.ChangesMachine, 0, l.agent) ||
+		l.dns && w.Affected(nemesis.ChangesMachine|nemesis.LeavesCluster, 0, w.Plan.ServerNames()...)
 }
 
 func (w *agentFuzzers) violate(l *loop, err error) {

@@ -12,6 +12,7 @@ import (
 
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/workload/internal/base"
+	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )
 
@@ -71,6 +72,9 @@ func (e *encryption) rotateKeys(ctx context.Context, c *base.Client) {
 }
 
 func (e *encryption) checkKeys(counts keyCounts, distributedKey string) {
+	if e.Affected(nemesis.LosesDisk, 0, e.Secrets.Names...) {
+		return // a new disk gets the keys of another agent, which may lack the newest
+	}
 	if n := counts.installed[distributedKey]; distributedKey != "" && n < counts.keyrings {
 		invariant.DurableGossipKeys.Violate(e.World, "all agents had the key %s, but now only %d of %d keyrings do",
 			distributedKey, n, counts.keyrings)

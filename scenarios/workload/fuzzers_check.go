@@ -28,13 +28,32 @@ func (w *fuzzers) Report(r *verdict.Result) {
 		DefaultAllow: agent.ACLBootstrap, KeyListPolicy: agent.ACLKeyList, TokenTTL: cluster.TokenTTL,
 	}}
 	h.Disturbed, h.Stalled = w.disturbances()
+	logEnd := h.End + time.Hour // the monitor may see the last commits only now
+	for _, l := range w.Losses() {
+		h = endAt(h, l.From)
+		logEnd = h.End
+	}
 	var err error
-	if h.Log, err = modellog.Read(w.Monitor, 0, w.Plan.Scenario.Workload.Groups[spec.Restorers] > 0); err == nil {
+	restores := w.Plan.Scenario.Workload.Groups[spec.Restorers] > 0
+	if h.Log, err = modellog.ReadUntil(w.Monitor, logEnd, restores); err == nil {
 		err = w.check(h)
 	}
 	if err != nil {
 		r.ModelSkipped = err.Error()
 	}
+}
+
+// endAt returns a history as if the run had ended at a time, because later writes may be lost.
+func endAt(h apimodel.History, end time.Duration) apimodel.History {
+	const margin = time.Second // in which the monitor sees the commit of an acknowledged write
+	h.End = min(h.End, end)
+	h.Ops = slices.DeleteFunc(slices.Clone(h.Ops), func(o apimodel.Op) bool { return o.Call > end })
+	for i, o := range h.Ops {
+		if o.Return > end-margin {
+			h.Ops[i] = apimodel.Op{Request: o.Request, Client: o.Client, Agent: o.Agent, Call: o.Call, Return: end, Abandoned: true}
+		}
+	}
+	return h
 }
 
 func (w *fuzzers) check(h apimodel.History) error {

@@ -231,6 +231,8 @@ func (l *lock) recordWrite(client, session string, token uint64) {
 	r := &l.resource
 	r.writes++
 	switch {
+	case len(l.Losses()) > 0: // a lost acquisition lets the next holder have the same token, at the same time
+		return
 	case token < r.token:
 		r.late = append(r.late, fmt.Sprintf("at %v %s with token %d, after token %d", l.World.Now(), client, token,
 			r.token))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"tribune/impl/api"
 	"tribune/scenarios/workload/internal/base"
@@ -12,10 +13,21 @@ import (
 // record holds what registrars have done to a client agent.
 type record struct {
 	registered map[string]*registration // the registrars' services, by ID
+	current    time.Duration            // the record allows for all faults until this time
 }
 
 func newRecord() *record {
 	return &record{registered: map[string]*registration{}}
+}
+
+// allowLoss records that each service may be gone.
+func (r *record) allowLoss() {
+	for _, reg := range r.registered {
+		if !slices.Contains(reg.pending, 0) {
+			reg.pending = append(reg.pending, 0)
+		}
+		reg.maintenanceUnknown = true
+	}
 }
 
 // mismatch compares an agent's services (ports, by service ID) and checks with what the registrars have requested.

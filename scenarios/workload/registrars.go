@@ -15,6 +15,7 @@ import (
 	"tribune/impl/host"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
+	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )
 
@@ -58,7 +59,7 @@ func (s *services) registrar(name string) sim.Program {
 func (s *services) changeService(registrar string, round int, clients map[string]*api.Client, rng *rand.Rand) {
 	a := s.Plan.AgentNames()[rng.IntN(len(clients))]
 	id := fmt.Sprintf("%s-%s-%d", dynamicService, registrar, rng.IntN(3))
-	services := s.records[a].registered
+	services := s.recordOf(a).registered
 	agent := clients[a].Agent()
 	reg := services[id]
 	if reg == nil {
@@ -93,6 +94,18 @@ func (s *services) changeService(registrar string, round int, clients map[string
 		reg.recordMaintenance(on, err)
 	}
 	s.World.Recordf(trace.Op, registrar, a, "%s %s: %v", id, action, err)
+}
+
+// recordOf returns the record of a client agent. If the agent may have lost its disk since the last call, the record
+// allows for that.
+func (s *services) recordOf(agent string) *record {
+	r := s.records[agent]
+	// A request may have been in flight when the fault ended.
+	if s.Affected(nemesis.LosesDisk, r.current-s.Timeout(), agent) {
+		r.allowLoss()
+	}
+	r.current = s.World.Now()
+	return r
 }
 
 // ignoreUnknownService returns err, or nil if it reports that the service does not exist.

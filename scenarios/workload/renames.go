@@ -15,6 +15,7 @@ import (
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
+	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )
 
@@ -118,7 +119,7 @@ func (rn *renamer) handleClaim(agent string, err error) {
 		return
 	}
 	time.Sleep(2 * cluster.CheckInterval) // the monitor sees a death a little later than the leader
-	if !rn.Monitor.Suspected(agent) {
+	if !rn.Monitor.Suspected(agent) && !rn.Affected(nemesis.EndsMembership, 0, agent) {
 		invariant.ReservedNodeNames.Violate(rn.World,
 			"%s renamed its node to %s, the name of an agent that did not seem dead", rn.Name, agent)
 		return

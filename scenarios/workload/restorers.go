@@ -25,6 +25,7 @@ var restorersGroup = Group{
 const (
 	restoreInterval  = 2 * time.Second
 	restoreLockDelay = 3 * time.Second
+	restorerLocks    = "lock/"   // the prefix of their keys
 	restoreGrace     = "1000h"   // longer than any run
 	paddingSize      = 140 << 10 // size of a padding value that makes a restore span several log entries
 
@@ -103,7 +104,7 @@ func (r *restorer) iterate(ctx context.Context) error {
 	if err := cmp.Or(r.put(ctx, r.Name, []byte(r.NewValue())), r.watch(ctx)); err != nil {
 		return err
 	}
-	lock, requested := "lock/"+r.NewValue(), r.World.Now()
+	lock, requested := restorerLocks+r.NewValue(), r.World.Now()
 	if held, err := r.acquire(ctx, lock); err != nil || !held {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"tribune/impl/catalog"
 	"tribune/impl/fsm"
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/faults"
 	"tribune/scenarios/internal/diff"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/model/apimodel"
@@ -25,7 +26,8 @@ import (
 // Report implements Workload. Restores overlap and often have unknown outcomes, so their effects are checked
 // in the committed log. Monitor.Replay checks that the servers have the state that this log produces.
 func (w *restorers) Report(r *verdict.Result) {
-	if w.Plan.Scenario.Workload.Groups[spec.Restorers] == 0 {
+	byOperator := w.Injected(faults.SnapshotRestore, 0, w.Plan.MemberNames()...)
+	if w.Plan.Scenario.Workload.Groups[spec.Restorers] == 0 && !byOperator {
 		return
 	}
 	entries := w.Monitor.Entries()
@@ -78,7 +80,8 @@ func newRestoreLog(w *sim.World) *restoreLog {
 // checkWrite checks the state after a command that does not complete a restore.
 func (l *restoreLog) checkWrite(index uint64, state *fsm.State) {
 	for _, e := range withoutFuzzerRows(state.KV.Entries, func(e *api.DirEntry) string { return e.Key }) {
-		if e.ModifyIndex != index || e.Session == "" { // restorers write a lock only to acquire it
+		// Restorers write their locks only to acquire them.
+		if e.ModifyIndex != index || e.Session == "" || !strings.HasPrefix(e.Key, restorerLocks) {
 			continue
 		}
 		if e.LockIndex <= l.lockIndexes[e.Key] {

@@ -41,6 +41,7 @@ type sentinels struct {
 	base.NoResults
 	markers []marker
 	held    map[string]*holding // by server
+	refusal refusal
 }
 
 // A marker is a key and a service of the same name, which nobody deletes.
@@ -79,6 +80,7 @@ func (s *sentinels) Start() []*sim.Node {
 	}
 	s.repeat(s.sample)
 	s.repeat(s.addMarker)
+	s.startBystanders()
 	members := s.Plan.MemberNames()
 	for _, machine := range members[:min(len(members), len(s.held)+maxSentinelAgents)] {
 		r := s.World.Stream("sentinel " + machine)
@@ -122,15 +124,17 @@ func (s *sentinels) sample() {
 
 func (s *sentinels) addMarker() {
 	leader := s.Leader()
-	if leader == "" {
+	if leader == "" || s.RestoresPending > 0 {
 		return
 	}
+	call := s.World.Now()
 	name := fmt.Sprint("marker-", len(s.markers)+1)
 	node := base.ExternalPrefix + "-markers"
 	status, text := s.Request(leader, http.MethodPut, "/v1/txn", fmt.Sprintf(`[
 		{"KV": {"Verb": "set", "Key": %[1]q}},
 		{"Node": {"Verb": "set", "Node": {"Node": %[2]q, "Address": "192.0.2.1"}}},
 		{"Service": {"Verb": "set", "Node": %[2]q, "Service": {"ID": %[1]q, "Service": %[1]q}}}]`, name, node))
+	s.checkLeaderWrite(leader, call, status, text)
 	var response api.TxnResponse
 	if status == http.StatusOK && json.Unmarshal([]byte(text), &response) == nil && len(response.Results) > 0 {
 		s.markers = append(s.markers, marker{name, response.Results[0].KV.ModifyIndex})
@@ -302,6 +306,9 @@ func (s *sentinels) useAgent(machine string) {
 
 // checkLocal checks the response to a request that needs no server. The status is 0 if there is none.
 func (s *sentinels) checkLocal(c localCall, request string, status int, text string) {
+	if s.Plan.Scenario.HasACLs() && s.needsRecoveringCluster(c) {
+		return // the agent may wait for a server to resolve the token, and then apply the down policy
+	}
 	took := s.World.Now() - c.at
 	slow := took > promptLimit && base.HasTimingGuarantees(s.Plan.Scenario) && !s.disturbed(c, nemesis.DelaysTimers)
 	var failed bool
@@ -311,8 +318,6 @@ func (s *sentinels) checkLocal(c localCall, request string, status int, text str
 		failed = !s.disturbed(c, nemesis.DeniesDescriptors|nemesis.PausesProcess)
 	case status >= http.StatusInternalServerError: // the agent could not write the change to a file
 		failed = !s.disturbed(c, nemesis.DeniesDescriptors)
-	case status == http.StatusForbidden && s.Plan.Scenario.HasACLs(): // the down policy
-		failed = !s.needsRecoveringCluster(c)
 	default:
 		failed = true
 	}

@@ -14,7 +14,6 @@ import (
 	"tribune/impl/fsm"
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/faults"
 	"tribune/scenarios/internal/diff"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/release"
@@ -175,12 +174,9 @@ func (s *services) checkHasChecks(found []api.CheckServiceNode) {
 }
 
 // checkNodesStay reports agents that have disappeared from the catalog without leaving: even a dead one stays
-// there for three days. It skips plans with a leave fault, and agents that a fault, a renamer or an audit may have removed.
+// there for three days. It skips agents that a fault, a renamer or an audit may have removed.
 // The nodes are sorted by name.
 func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
-	if slices.ContainsFunc(s.Plan.Strikes, func(s spec.Injection) bool { return s.Kind == faults.Leave }) {
-		return
-	}
 	if s.Plan.Scenario.Config != nil {
 		return // leave_on_terminate and reconnect_timeout may remove nodes
 	}
@@ -412,7 +408,7 @@ func (s *services) mismatch(m *machine.Machine, a release.Agent) string {
 		ports[n.ID] = n.Port
 	}
 	localChecks := a.Local().Checks()
-	if reason := s.records[m.Agent].mismatch(ports, localChecks); reason != "" {
+	if reason := s.recordOf(m.Agent).mismatch(ports, localChecks); reason != "" {
 		return reason
 	}
 	for _, n := range services.Services {

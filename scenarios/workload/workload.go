@@ -30,7 +30,7 @@
 //   - residents.go: applications on the agents' machines, for the measures. Each is a resident.go, with a lock
 //     (resident_lock.go) and lookups (resident_dns.go).
 //   - false_failures.go: the check of the measure false_failures, which has no clients.
-//   - sentinels.go: stale reads and local requests while the servers are away.
+//   - sentinels.go: stale reads and local requests while the servers are away; sentinels_writes.go: writes during faults.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 

@@ -10,6 +10,7 @@
 //   - kinds.go: the table of the kinds of faults; kinds_network.go, kinds_process.go, kinds_clock.go
 //     and kinds_disk.go define the kinds; kinds_release.go: upgrades and downgrades; effects.go: what they do
 //     to a program; kinds_life.go: nodes that change their address, name or disk.
+//   - action.go: an operator's actions, which a case schedules like faults.
 //   - topology.go, check.go: the possible targets, and the validation of faults.
 //   - link.go: faults of a single link; groups.go: partitions with named sides; sites.go, zones.go: groups of nodes.
 //   - targets.go: lists and shares of nodes as targets, at once or one after another.

@@ -27,7 +27,10 @@ const (
 	ChangesAddress // the node gets another IP address
 	ChangesName    // the node gets another host name
 	ChangesRole    // the node runs as another kind of member
-	LeavesCluster  // the node tells the others to forget it
+	LeavesCluster  // the node, or an operator, tells the others to forget it
+
+	MovesLeader  // the leader may hand over its role in an orderly way
+	UndoesWrites // the cluster as a whole may lose acknowledged writes, as when a backup is restored
 )
 
 // Sets of related effects.
@@ -53,9 +56,29 @@ func (e Effects) Only(of Effects) bool { return e.Any(of) && !e.Any(^of) }
 // EffectsOf returns all effects that the faults can have.
 func (c Topology) EffectsOf(faults ...Fault) Effects {
 	var all Effects
+	builtIn := Kinds()
 	for _, f := range faults {
-		kind, _ := c.kind(f.Kind)
+		kind, _ := findKind(f.Kind, builtIn, c.Kinds)
 		all |= kind.Effects
 	}
 	return all
+}
+
+// ClassOf returns the part of a machine that a kind of fault disturbs most, for its colour in reports: "disk", "process",
+// "clock" or "network". It is "action" for an action, and "other" for a kind without effects.
+func (c Topology) ClassOf(name string) string {
+	kind, _ := c.kind(name)
+	switch e := kind.Effects; {
+	case kind.isAction:
+		return "action"
+	case e.Any(DelaysDisk | FailsDisk | LosesDisk):
+		return "disk"
+	case e.Any(EndsProcess | PausesProcess | DeniesDescriptors):
+		return "process"
+	case e.Any(ChangesClock):
+		return "clock"
+	case e.Any(DisturbsNetwork):
+		return "network"
+	}
+	return "other"
 }

@@ -29,7 +29,8 @@ type Fault struct {
 	// entries of a list take their turns as a whole.
 	Stagger Duration `yaml:"stagger" takes:"positive" hint:"rolling,apart,gap" json:",omitzero"`
 	// With and To name the other end of a single link, for link faults: With affects both
-	// directions, To only packets from the target. For swap-addresses and clone, With is the second node.
+	// directions, To only packets from the target. For swap-addresses and clone, With is the second node. For an action
+	// it is the node that gets the command.
 	With  string `yaml:"with"`
 	To    string `yaml:"to"`
 	Shape string `yaml:"shape" takes:"word"` // the shape of a partition; see Shapes
@@ -51,6 +52,11 @@ type Fault struct {
 	Bandwidth int64    `yaml:"bandwidth" takes:"bandwidth"`    // bits per second of each link direction
 	Protocol  string   `yaml:"protocol" takes:"word"`          // tcp or udp
 	File      string   `yaml:"file"`                           // file name pattern (simdisk.Matches) of the fault and its trigger
+
+	// Retries is the number of further attempts if an action fails; see [Action].
+	Retries int `yaml:"retries" hint:"retry,attempts" json:",omitzero"`
+	// Interrupt ends the first attempt of an action after this time, as Ctrl-C would.
+	Interrupt Duration `yaml:"interrupt" takes:"positive" hint:"timeout,cancel" json:",omitzero"`
 }
 
 // isCommonKey reports whether faults of all kinds accept a key. Kind.Takes lists the other keys of a kind, except

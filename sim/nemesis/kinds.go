@@ -6,8 +6,7 @@ import "time"
 // kinds_process.go, kinds_clock.go, kinds_disk.go or kinds_life.go, and add it to Kinds.
 // Its function begin changes the network
 // (sim/simnet), the disk (sim/simdisk/faults.go), the clock (sim/clock.go) or the process (sim/node.go). To have
-// searches generate it, also add its name to DefaultMix in random.go. Give it a colour in reports: see faultClass in
-// page/browser/data.js. Add a test case in nemesis_test.go, and describe it in docs/scenario-reference.md;
+// searches generate it, also add its name to DefaultMix in random.go. Add a test case in nemesis_test.go, and describe it in docs/scenario-reference.md;
 // go test ./scenarios/format reports what is missing from that page.
 // Faults that only Tribune's agents have are in scenarios/faults.
 type Kind struct {
@@ -28,6 +27,7 @@ type Kind struct {
 	// Effects are the ways in which the fault can disturb a program.
 	Effects Effects
 
+	isAction bool // see Action
 	// begin injects the fault into nodes and returns the function that ends the fault; nil for a custom
 	// kind, which Cluster.Begin injects.
 	begin func(n *Nemesis, s Injection, targets []string) (end func())

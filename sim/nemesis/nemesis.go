@@ -26,16 +26,21 @@ type FaultRecord struct {
 	Protocol  string        `json:",omitempty"` // the protocol to which the fault is limited
 	Text      string
 	Lost      []string `json:",omitempty"` // after a power failure: by node, what its disk lost
+	Outcomes  []string `json:",omitempty"` // of an action: by target, whether it succeeded
 
 	Sides [][]string `json:",omitempty"` // the groups of nodes that a partition separates; none for a ring
 }
 
-// Description describes the fault and its effects on disks.
+// Description describes the fault and its effects on disks, or the action and its outcome.
 func (s FaultRecord) Description() string {
 	const limit = 3 // nodes
-	parts := slices.Concat([]string{s.Text}, s.Lost[:min(limit, len(s.Lost))])
-	if more := len(s.Lost) - limit; more > 0 {
-		parts = append(parts, fmt.Sprintf("more nodes that lost data: %d", more))
+	details, others := s.Lost, "more nodes that lost data"
+	if len(s.Outcomes) > 0 {
+		details, others = s.Outcomes, "more targets"
+	}
+	parts := slices.Concat([]string{s.Text}, details[:min(limit, len(details))])
+	if more := len(details) - limit; more > 0 {
+		parts = append(parts, fmt.Sprintf("%s: %d", others, more))
 	}
 	return strings.Join(parts, "; ")
 }
@@ -49,7 +54,7 @@ type Nemesis struct {
 	timed    *event.Agenda   // nil before Schedule
 	active   map[int]func()  // injections in progress, with functions that end them
 	next     int             // the next key of active
-	repairs  []chan struct{} // closed when done
+	repairs  []chan struct{} // of repairs and actions; closed when done
 	log      []FaultRecord
 	faultIDs []string // for each entry of the log, the ID of its fault
 	skipped  []skip
@@ -115,6 +120,10 @@ func (n *Nemesis) Inject(s Injection) {
 		Nodes: n.topology.expand(targets), Sites: n.topology.onlySites(targets), Effects: n.topology.EffectsOf(s.Fault),
 	})
 	n.log[entry].Sides = n.topology.partitionSides(s, targets)
+	if kind, _ := n.topology.kind(s.Kind); kind.isAction {
+		n.perform(s, entry, targets)
+		return
+	}
 	id := n.next
 	n.next++
 	end := n.begin(s, targets)
@@ -138,8 +147,11 @@ func (n *Nemesis) Inject(s Injection) {
 
 // announce records the start or the end of an injection, and passes the event to faults that wait for it.
 // The injection's own fault does not see it, so that it cannot trigger itself.
-func (n *Nemesis) announce(s Injection, text string) {
-	e := trace.Event{At: n.world.Now(), Kind: trace.Fault, Text: text}
+func (n *Nemesis) announce(s Injection, text string) { n.announceAt("", s, text) }
+
+// announceAt is like announce, for an event of one node.
+func (n *Nemesis) announceAt(node string, s Injection, text string) {
+	e := trace.Event{At: n.world.Now(), Kind: trace.Fault, Node: node, Text: text}
 	n.world.Record(e)
 	if n.triggers != nil {
 		n.world.OutOfBand(func() { n.triggers.observe(e, s.ID) })
@@ -206,7 +218,7 @@ func (n *Nemesis) repair(node *sim.Node) {
 	})
 }
 
-// Heal ends all injections, waits for repairs, and prevents further injections.
+// Heal ends all injections, waits for repairs and actions, and prevents further injections.
 func (n *Nemesis) Heal() {
 	n.ended = true
 	for _, id := range slices.Sorted(maps.Keys(n.active)) {

@@ -52,6 +52,7 @@ func testCases() map[string]testCase {
 	maps.Copy(all, correlatedCases())
 	maps.Copy(all, effectCases())
 	maps.Copy(all, lifeCases())
+	maps.Copy(all, actionCases())
 	return all
 }
 

@@ -145,8 +145,8 @@ func (s *reductions) shorten() {
 	}
 }
 
-// withoutDetails adds variations in which a fault lacks one detail: Times, Nth, After, or the duplication and
-// reordering of packets.
+// withoutDetails adds variations in which a fault lacks one detail: Times, Nth, After, Retries, Interrupt, or the
+// duplication and reordering of packets.
 func (s *reductions) withoutDetails() {
 	for i, f := range s.faults {
 		simple := f
@@ -160,6 +160,14 @@ func (s *reductions) withoutDetails() {
 		simple = f
 		if simple.After.Duration = 0; f.After.Duration > 0 {
 			s.change(i, simple, "without a delay")
+		}
+		simple = f
+		if simple.Retries = 0; f.Retries > 0 {
+			s.change(i, simple, "without retries")
+		}
+		simple = f
+		if simple.Interrupt.Duration = 0; f.Interrupt.Duration > 0 {
+			s.change(i, simple, "without an interrupt")
 		}
 		simple = f
 		if simple.Duplicate, simple.Reorder, simple.By.Duration = 0, 0, 0; f.Rate > 0 && f.Duplicate+f.Reorder > 0 {

@@ -15,7 +15,7 @@ type Topology struct {
 	Other   string   // the target that stands for a random node of Others, such as "agent"
 	Sites   []Site   // groups of nodes, such as datacenters
 	Roles   []Role
-	Kinds   []Kind    // custom kinds of faults, which Cluster.Begin injects
+	Kinds   []Kind    // custom kinds of faults, which Cluster.Begin injects, and actions
 	Points  []Trigger // custom triggers
 
 	// Zones are groups of Servers and Others. Faults treat a zone like a Site, except that a link fault also affects the
@@ -82,13 +82,15 @@ func (c Topology) role(name string) (Role, bool) {
 	return r, true
 }
 
-func (c Topology) kind(name string) (Kind, bool) {
-	all := slices.Concat(Kinds(), c.Kinds)
-	i := slices.IndexFunc(all, func(k Kind) bool { return k.Name == name })
-	if i < 0 {
-		return Kind{}, false
+func (c Topology) kind(name string) (Kind, bool) { return findKind(name, Kinds(), c.Kinds) }
+
+func findKind(name string, lists ...[]Kind) (Kind, bool) {
+	for _, kinds := range lists {
+		if i := slices.IndexFunc(kinds, func(k Kind) bool { return k.Name == name }); i >= 0 {
+			return kinds[i], true
+		}
 	}
-	return all[i], true
+	return Kind{}, false
 }
 
 // minority is the target for the largest number of servers that is less than half.

@@ -11,7 +11,6 @@ import (
 	"slices"
 
 	"tribune/scenarios/spec"
-	"tribune/sim/nemesis"
 )
 
 // A Feature is something that a scenario has or lacks.
@@ -73,7 +72,6 @@ const (
 type scenario struct {
 	spec.Scenario
 	defaults spec.Scenario
-	kinds    nemesis.Topology // only for the effects of faults; it has no nodes, since their number may be invalid
 }
 
 func examine(s spec.Scenario) *scenario {
@@ -81,7 +79,7 @@ func examine(s spec.Scenario) *scenario {
 	if s.Config != nil { // the operator's settings are the defaults
 		defaults.Agent.RaftMultiplier = s.Config.RaftMultiplier
 	}
-	return &scenario{Scenario: s, defaults: defaults, kinds: spec.Scenario{}.FaultTopology()}
+	return &scenario{Scenario: s, defaults: defaults}
 }
 
 func (f Feature) in(s *scenario) bool {

@@ -8,7 +8,6 @@ import (
 	"tribune/scenarios/measure"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"
-	"tribune/sim/nemesis"
 )
 
 // key returns the feature that a scenario has if a condition holds. Its name is also its place in the file.
@@ -113,11 +112,6 @@ func faultsThat(name string, matches func(*scenario, spec.Fault) bool) Feature {
 		return use{}, false
 	}
 	return Feature{Name: name, find: find, ofFaults: true}
-}
-
-// faultsWith returns the feature of the faults that have one of the effects.
-func faultsWith(name string, effects nemesis.Effects) Feature {
-	return faultsThat(name, func(s *scenario, f spec.Fault) bool { return s.kinds.EffectsOf(f).Any(effects) })
 }
 
 // audit returns the feature that is an audit.

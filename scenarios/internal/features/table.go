@@ -26,6 +26,7 @@ const (
 	unauditedFaults = "faults other than clock jumps of up to 1h"
 	unauditedDCs    = "datacenters (unless translation is the only audit)"
 	healthSessions  = "workload.sessions: health"
+	rollout         = "agent.encryption: rollout"
 	viaAgents       = "workload.via: agents"
 )
 
@@ -51,6 +52,7 @@ func kindsOfRuns() []Feature {
 		key("steps", func(s *scenario) bool { return s.IsStepwise() }).searched(exact).
 			excluding("nothing but its steps happens in a stepwise run", "agent.raft_multiplier", "agent.mixed",
 				"agent.join_once", "agent.discovery", "agent.encryption", "agent.acl_bootstrap", "agent.acl_down_policy",
+				"agent.bootstrap", "agent.leave_on_terminate", "agent.rejoin_after_leave", "lateness",
 				"storm", anyFault, "workload", "explore", "network", "disk", "clocks.skew", "clocks.rates").
 			excluding("a stepwise run has no fault phase, and measures nothing", "limits"),
 
@@ -58,7 +60,7 @@ func kindsOfRuns() []Feature {
 			excluding("audits check exact times and results", unauditedFaults, "storm", "explore", anyGroup, unauditedDCs,
 				viaAgents, "workload.sentinels", "checks.bounds", "checks.stable_leader", "agent.encryption",
 				"agent.acl_bootstrap", "agent.raft_multiplier", "agent.mixed", "agent.discovery", "network", "disk",
-				"clocks.rates"),
+				"clocks.rates", "agent.bootstrap", "agent.leave_on_terminate", "lateness"),
 		keyAt(unauditedDCs, "datacenters", func(s *scenario) bool {
 			return len(s.Datacenters) > 0 && !slices.Equal(s.Workload.Audits, []string{spec.AuditTranslation})
 		}),
@@ -161,8 +163,7 @@ func settings() []Feature {
 		setting("workload.reads", "consistent reads", func(s *S) *string { return &s.Workload.Reads }),
 		setting("workload.twice", "no back-to-back writes", func(s *S) *float64 { return &s.Workload.Twice }),
 		setting("workload.stick", "clients that switch agents after an error", func(s *S) *bool { return &s.Workload.Stick }),
-		plainCluster(setting("workload.sentinels", "no sentinels", func(s *S) *bool { return &s.Workload.Sentinels })).
-			searched(keepsFaults),
+		setting("workload.sentinels", "no sentinels", func(s *S) *bool { return &s.Workload.Sentinels }),
 		setting("workload.timeout", "the default timeout", func(s *S) *duration { return &s.Workload.Timeout }),
 		health.needing(clientAgents()).removedBy(func(s *scenario) { s.Workload.Sessions = s.defaults.Workload.Sessions }),
 		setting("workload.lock_delay", "the default lock-delay", func(s *S) *duration { return &s.Workload.LockDelay }),
@@ -182,10 +183,19 @@ func settings() []Feature {
 		setting("agent.join_once", "join addresses at every start", func(s *S) *bool { return &s.Agent.JoinOnce }),
 		setting("agent.discovery", "fixed join addresses", func(s *S) *bool { return &s.Agent.Discovery }).
 			excluding("discovery replaces and delays each join", "agent.join_once", "checks.bounds"),
+		setting("agent.sizes", "the default sizes", func(s *S) *spec.AgentSizes { return &s.Agent.Sizes }).
+			excluding("there the agents read files, which take these settings", "config", "steps"),
+		setting("agent.bootstrap", "no server with bootstrap", func(s *S) *string { return &s.Agent.Bootstrap }),
+		setting("agent.leave_on_terminate", "agents that stop without leaving",
+			func(s *S) *bool { return &s.Agent.LeaveOnTerminate }).searched(keepsFaults).
+			excluding("the restarts of a roll-out would end sessions without a fault", rollout),
+		keyAt(rollout, "agent.encryption", func(s *scenario) bool { return s.Agent.Encryption == spec.EncryptionRollout }),
+		setting("agent.rejoin_after_leave", "no rejoin after a leave", func(s *S) *bool { return &s.Agent.RejoinAfterLeave }),
 		setting("agent.acl_bootstrap", "an initial management token", func(s *S) *bool { return &s.Agent.ACLBootstrap }),
 		setting("agent.acl_down_policy", "the default down policy", func(s *S) *string { return &s.Agent.ACLDownPolicy }),
 		setting("agent.acl_key_list", "no policy for lists of keys", func(s *S) *bool { return &s.Agent.ACLKeyList }),
 
+		setting("lateness", "no late goroutines", func(s *S) *duration { return &s.Lateness }),
 		setting("disk.sync", "fast syncs", func(s *S) *duration { return &s.Disk.Sync }),
 		setting("disk.write", "fast writes", func(s *S) *duration { return &s.Disk.Write }),
 		setting("clocks.skew", "clocks without skew", func(s *S) *duration { return &s.Clocks.Skew }),
@@ -197,14 +207,15 @@ func readMode(mode string) need {
 	return need{words: "reads: " + mode, met: func(s *scenario) bool { return s.Workload.Reads == mode }}
 }
 
-func plainCluster(f Feature) Feature {
-	return f.excluding("their checks do not allow for that", slices.Concat(
-		[]string{"storm", "datacenters", "agent.encryption", "workload.audits", "steps", "checks.bounds", healthSessions},
-		groupsExcept(spec.BankClients, spec.Contenders, "watchers", "prefix_watchers", "savers"))...)
-}
-
 // kindsOfFaults lists the properties of faults.
 func kindsOfFaults() []Feature {
+	effects := map[string]nemesis.Effects{}
+	for _, k := range spec.Kinds() {
+		effects[k.Name] = k.Effects
+	}
+	with := func(wanted nemesis.Effects) func(*scenario, spec.Fault) bool {
+		return func(_ *scenario, f spec.Fault) bool { return effects[f.Kind].Any(wanted) }
+	}
 	return []Feature{
 		faultsThat(anyFault, func(*scenario, spec.Fault) bool { return true }),
 		faultsThat(unauditedFaults, func(_ *scenario, f spec.Fault) bool {
@@ -212,13 +223,30 @@ func kindsOfFaults() []Feature {
 		}),
 		faultsThat("upgrade and downgrade", func(_ *scenario, f spec.Fault) bool { return f.ChangesRelease() }).
 			needing(need{words: "an earlier release, such as upgrade: {from: ad55ae98}", met: (*scenario).Upgrades}),
-		faultsThat("faults of the lock's holder", targetsHolder).needing(clientsOf(spec.Contenders)),
+		faultsThat("expel, and faults of the lock's holder", targetsHolder).needing(clientsOf(spec.Contenders)),
 		faultsThat(faults.ServiceDown, func(_ *scenario, f spec.Fault) bool { return f.Kind == faults.ServiceDown }).
 			needing(need{"a site, since elsewhere services fail at random", "add applications: {}", (*scenario).IsSite}),
-		plainCluster(faultsWith(machineFaults, nemesis.ChangesMachine)).searched(keepsFaults),
-		plainCluster(faultsThat(foreignFaults, func(_ *scenario, f spec.Fault) bool { return faults.NeedsForeign(f) })),
-		faultsThat("faults that a cluster survives only a few times", isDelicate).searched(keepsFaults),
+		faultsThat(machineFaults, with(nemesis.ChangesMachine)).searched(keepsFaults).
+			excluding("the simulator changes only machines of a single datacenter", "datacenters"),
+		faultsThat(foreignFaults, func(_ *scenario, f spec.Fault) bool { return faults.NeedsForeign(f) }).searched(keepsFaults).
+			excluding("the simulator changes only machines of a single datacenter", "datacenters"),
+		faultsThat(faults.Keyring, func(_ *scenario, f spec.Fault) bool { return f.Kind == faults.Keyring }).
+			needing(need{"gossip keys", "set agent.encryption", func(s *scenario) bool { return s.Agent.Encryption != "" }}),
+		losingWrites(faultsThat("snapshot-restore and recover", with(nemesis.UndoesWrites))),
+		losingWrites(faultsThat("faults that destroy a disk, with agent.bootstrap", func(s *scenario, f spec.Fault) bool {
+			return s.Agent.Bootstrap != "" && effects[f.Kind].Any(nemesis.LosesDisk)
+		})),
+		faultsThat("faults that remove a member or destroy a disk", with(nemesis.EndsMembership)).searched(keepsFaults),
 	}
+}
+
+// losingWrites completes a feature by which an operator may lose acknowledged writes.
+func losingWrites(f Feature) Feature {
+	dependOnWrites := groupNames(spec.Tenants, spec.Logins, spec.Renamers, spec.Restorers, "agent_fuzzers", "programs")
+	return f.searched(keepsFaults).
+		excluding("it may lose writes without which those clients cannot go on", append(dependOnWrites, "datacenters")...).
+		excluding("it may bring back a session that never ends", healthSessions).
+		excluding("earlier releases may not tell the histories apart", "upgrade")
 }
 
 // targetsHolder reports whether a fault needs a client that holds a lock.
@@ -226,11 +254,6 @@ func targetsHolder(_ *scenario, f spec.Fault) bool {
 	return f.Target == faults.Holder || slices.ContainsFunc(faults.Kinds(), func(k faults.Kind) bool {
 		return k.Name == f.Kind && k.Role == faults.Holder
 	})
-}
-
-func isDelicate(s *scenario, f spec.Fault) bool {
-	return s.kinds.EffectsOf(f).Any(nemesis.LosesDisk) ||
-		slices.ContainsFunc(faults.Kinds(), func(k faults.Kind) bool { return k.Name == f.Kind && k.Delicate })
 }
 
 // checks lists the checks that run only on request, the limits, and the expected violations.

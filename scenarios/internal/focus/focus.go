@@ -4,6 +4,7 @@
 //
 //   - focus.go: the table of focuses, and the choice of one for a seed.
 //   - storm.go: the storm under construction, and its timeline.
+//   - mix.go: what a storm draws independently of its focus; operator.go: the operator's tasks and settings.
 //   - episodes.go: short sequences of faults that several focuses use.
 //   - raft.go, data.go, agents.go, security.go, datacenters.go, audits.go, life.go, steps.go, timing.go, upgrade.go: the focuses.
 package focus

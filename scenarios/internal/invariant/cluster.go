@@ -5,7 +5,7 @@ import "tribune/linearizability/property"
 // Cluster lists the invariants that belong to no workload.
 func Cluster() []property.Invariant {
 	return []property.Invariant{
-		EqualReplicas, SizeOfRaftGroup, RemovalOfVoters, LeaderOfMajority, SeparateClusters,
+		EqualReplicas, SizeOfRaftGroup, RemovalOfVoters, LeaderOfMajority, SeparateClusters, DataOfMajority,
 		UndisturbedLeader, ExactlyOnceApplication, NodesStayInCatalog,
 		DetectionOfDeadNode, Coordinates, NoPanic, ClientsKeepRunning,
 	}
@@ -21,7 +21,7 @@ var (
 	SizeOfRaftGroup = property.Invariant{
 		Name: "size of the raft group",
 		Requirement: "a raft group keeps more than half of its original number of voters, so that it cannot split " +
-			"into two",
+			"into two. Each server that leaves, is removed by an operator or changes its disk, name or role lowers that bound by one",
 		Source: "Ongaro 2014 (thesis), section 4.2",
 	}
 	RemovalOfVoters = property.Invariant{

@@ -15,3 +15,17 @@ func All() []property.Invariant {
 	return slices.Concat(raftsafety.Invariants(), Cluster(), data(), services(), datacenters(), security(), logins(),
 		backups(), life(), upgrades(), models())
 }
+
+// OfKeptWrites lists the invariants that assume that no acknowledged write is undone. A restore, a recovery or a second
+// cluster excuses them; see cluster.Loss.
+func OfKeptWrites() []property.Invariant {
+	return []property.Invariant{
+		NodesStayInCatalog, MonotonicIndex, OneResultPerIndex, WakeUp, SumOfAccounts, FencingTokens, SessionTTL, LockDelay,
+		AgeOfDNSAnswers, CompleteSnapshots, SafeRecovery, NoFalseAbsence, NoFalseFailure,
+	}
+}
+
+// OfOneLog lists the invariants that assume that the raft group has had one log from its start. A recovery excuses them.
+func OfOneLog() []property.Invariant {
+	return []property.Invariant{SizeOfRaftGroup, RemovalOfVoters, RestoredState, IndexesAfterRestore, LocksAfterRestore}
+}

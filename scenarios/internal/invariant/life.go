@@ -3,10 +3,10 @@ package invariant
 import "tribune/linearizability/property"
 
 func life() []property.Invariant {
-	return []property.Invariant{NoFalseAbsence, StaleReads, LocalRequests, NoFalseFailure}
+	return []property.Invariant{NoFalseAbsence, StaleReads, LocalRequests, WritesOfMajority, WritesInOrderlyChange, NoFalseFailure}
 }
 
-// The invariants of a cluster whose machines change, or whose servers are away. Cluster lists the first two.
+// The invariants of a cluster whose machines change, or whose servers are away. Cluster lists the first three.
 var (
 	SeparateClusters = property.Invariant{
 		Name:        "separate clusters",
@@ -18,6 +18,24 @@ var (
 		Requirement: "a majority of the voters that run and are connected has a leader in time, also during faults and " +
 			"whatever their addresses",
 		Source: "Ongaro and Ousterhout 2014, section 2",
+	}
+	DataOfMajority = property.Invariant{
+		Name: "data of the majority",
+		Requirement: "after the faults, every client agent reads the data of the majority, even while an empty server " +
+			"with `bootstrap` runs a cluster of its own",
+		Source: "docs/agent.md",
+	}
+	WritesOfMajority = property.Invariant{
+		Name: "writes of a majority",
+		Requirement: "with `sentinels`: a leader whose majority runs and is connected does not refuse all writes for 6 s " +
+			"times `raft_multiplier`, whatever the other servers and an operator do",
+		Source: "Ongaro and Ousterhout 2014, section 2",
+	}
+	WritesInOrderlyChange = property.Invariant{
+		Name: "writes in an orderly change",
+		Requirement: "with `sentinels`: if the only faults so far are the graceful stop or leave of one server, or a " +
+			"transfer of the leadership, no write at another agent fails",
+		Source: "docs/runbook.md",
 	}
 	NoFalseAbsence = property.Invariant{
 		Name: "no false absence",
@@ -40,7 +58,7 @@ var (
 	LocalRequests = property.Invariant{
 		Name: "local requests",
 		Requirement: "with `sentinels`: a request that needs no server succeeds within 3 s, also while there is none. " +
-			"A fault that only delays the agent excuses no error",
+			"A fault that only delays the agent excuses no error. With ACLs, each request needs a server for its token",
 		Source: "docs/agent.md",
 	}
 )

@@ -3,6 +3,7 @@ package modellog
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
@@ -21,6 +22,19 @@ func Read(m *cluster.Monitor, after uint64, restores bool) ([]apimodel.Entry, er
 	if err != nil {
 		return nil, fmt.Errorf("%w, perhaps because it was compacted first", err)
 	}
+	return convert(m, after, entries, restores)
+}
+
+// ReadUntil is like Read, for all entries that were seen as committed by a time.
+func ReadUntil(m *cluster.Monitor, end time.Duration, restores bool) ([]apimodel.Entry, error) {
+	entries, err := m.EntriesUntil(end)
+	if err != nil {
+		return nil, fmt.Errorf("%w, perhaps because it was compacted first", err)
+	}
+	return convert(m, 0, entries, restores)
+}
+
+func convert(m *cluster.Monitor, after uint64, entries []raftsafety.Entry, restores bool) ([]apimodel.Entry, error) {
 	log := make([]apimodel.Entry, len(entries))
 	for i, e := range entries {
 		index := after + uint64(i+1)

@@ -11,10 +11,8 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/faults"
 	"tribune/scenarios/internal/model/agentmodel"
 	"tribune/scenarios/machine"
-	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim/nemesis"
 )
@@ -130,7 +128,7 @@ func (r *Registrar) apply(c agentmodel.Change) error {
 	// After several changes that the catalog missed, an older write may arrive late. So may the leader's removal of
 	// a node that left or was renamed. Only a full sync repairs that.
 	limit := retryLimit
-	leaves := slices.ContainsFunc(r.Plan.Strikes, func(s spec.Injection) bool { return s.Kind == faults.Leave })
+	leaves := r.Affected(nemesis.EndsMembership, 0, r.agent.Name())
 	if !r.followed || leaves || r.Removed[r.agent.Name()] {
 		limit = fullSyncLimit
 	}

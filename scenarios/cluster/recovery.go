@@ -1,0 +1,83 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"tribune/scenarios/internal/invariant"
+)
+
+// recovery is the action that follows "Recover a lost majority" in docs/runbook.md. Its target is the only server that is
+// left, however far it lags. The others are lost until the action ends.
+type recovery struct {
+	action
+	lost []string // the servers that it keeps down
+}
+
+func (r *recovery) try(ctx context.Context) error {
+	servers := r.Plan.ServerNames()
+	switch {
+	case !slices.Contains(servers, r.target) || !r.isItself(r.target):
+		return fmt.Errorf("%s is no server of the first datacenter", r.target)
+	case r.recovering || len(r.outsiders) > 0:
+		return errors.New("the cluster is not complete again after an earlier recovery or loss of a disk")
+	}
+	r.recovering = true
+	defer func() { r.recovering = false }()
+	for _, name := range servers {
+		r.Down(name, r.World.Node(name).Kill)
+	}
+
+	node := r.World.Node(r.target)
+	_, err := r.runOn(ctx, node, newCommand("recover", "-write", "/data"))
+	if node.Disk().Content(raftDir+"/peers.json") == nil { // a command that was killed may have written it
+		for _, name := range servers {
+			r.Up(name)
+		}
+		return err
+	}
+
+	r.bootstrap = "" // the runbook allows it on no other server
+	r.lost = slices.DeleteFunc(slices.Clone(servers), func(name string) bool { return name == r.target })
+	loss := r.beginLoss(r.monitor.rewindTo(r.target))
+	for _, i := range invariant.OfOneLog() {
+		r.World.Excuse(i.Name)
+	}
+	r.setAside(loss, r.lost...)
+	r.Up(r.target)
+	return nil
+}
+
+// startLostServers lets the lost servers start again. The runbook says to move their raft data away first, but the operator
+// forgets that for half of them, as when a machine reboots by itself.
+func (r *recovery) startLostServers() {
+	for _, name := range r.lost {
+		if r.rand.IntN(2) == 0 {
+			r.removeRaftData(name)
+		}
+		r.Up(name)
+	}
+}
+
+// rewindTo makes the monitor forget the entries that a server is not known to have, for a recovery from that server.
+// It returns a time before which none of those entries was acknowledged.
+func (m *Monitor) rewindTo(server string) time.Duration {
+	index := m.committedOn[m.cluster.nodeID(server)]
+	m.raft.Rewind(index)
+	clear(m.committedOn)
+
+	// The next entry may have been acknowledged before the first poll that showed this one as committed.
+	earlier := slices.DeleteFunc(slices.Clone(m.commits), func(c commit) bool { return c.index >= index })
+	if index > 0 {
+		m.commits = append(earlier, commit{m.commits.When(index), index})
+	} else {
+		m.commits = nil
+	}
+	if len(earlier) == 0 {
+		return 0
+	}
+	return earlier[len(earlier)-1].at
+}

@@ -1,0 +1,191 @@
+package focus
+
+import (
+	"slices"
+	"time"
+
+	"tribune/scenarios/faults"
+	"tribune/scenarios/spec"
+	"tribune/sim/nemesis"
+)
+
+// A task is something that an operator does to a machine.
+type task struct {
+	kind   string
+	weight int  // tasks with more ways to go wrong are drawn more often
+	agents bool // its target may be a client agent
+}
+
+func tasks() []task {
+	return []task{
+		{faults.TransferLeader, 4, false},
+		{faults.RemovePeer, 2, false},
+		{faults.Leave, 4, true},
+		{faults.ForceLeave, 2, true},
+		{faults.Join, 1, true},
+		{faults.Reload, 1, true},
+		{faults.Maint, 1, true},
+		{faults.Keyring, 2, true},
+		{faults.SnapshotRestore, 2, true},
+		{faults.Recover, 3, false},
+		{"restart", 2, true},
+		{"wipe", 4, true},
+		{faults.Replace, 1, true},
+		{"readdress", 1, true},
+		{"rename", 1, true},
+	}
+}
+
+// addOperator adds one or two tasks, before, during or after the faults of the storm. Sentinels watch their effects.
+func (m mixer) addOperator() {
+	if m.oneIn(noOperatorOneIn) {
+		return
+	}
+	if m.Topology.Agents == 0 && m.oneIn(2) {
+		m.try(func() { m.Topology.Agents = 1 })
+	}
+	m.try(func() { m.Workload.Sentinels = true })
+	var all []task
+	for _, t := range tasks() {
+		all = append(all, slices.Repeat([]task{t}, t.weight)...)
+	}
+	const maxAttempts = 10
+	wanted := pick(m.storm, 1, 1, 2)
+	for attempt := 0; wanted > 0 && attempt < maxAttempts; attempt++ {
+		if m.addTask(pick(m.storm, all...)) {
+			wanted--
+		}
+	}
+}
+
+// addTask adds a task with its circumstances, unless the storm does not admit it.
+func (m mixer) addTask(t task) bool {
+	episode := &storm{Scenario: m.Scenario, r: m.r}
+	episode.Faults = nil
+	episode.operate(t, m.kinds[t.kind])
+	for _, f := range episode.Faults {
+		f.At.Duration = 0 // the fault phase grows as needed
+		if !m.admits(f) {
+			return false
+		}
+	}
+
+	first := m.Duration.Duration
+	for _, f := range m.Faults {
+		first = min(first, f.At.Duration)
+	}
+	fitsBefore := first >= earliestAddition-second
+	before, after := m.oneIn(3) && fitsBefore, m.oneIn(2)
+	effects := m.effectsOf(episode.Faults...)
+	switch {
+	case m.effects().Any(nemesis.LosesDisk): // a focus that destroys disks leaves the cluster just the time to recover
+		if !fitsBefore {
+			return false
+		}
+		before = true
+	case effects.Any(nemesis.UndoesWrites): // some checks end there, so the focus comes first
+		before, after = false, true
+	}
+
+	var start time.Duration
+	switch {
+	case before:
+		start = first
+		m.Duration.Duration += episode.now
+		for i := range m.Faults {
+			m.Faults[i].At.Duration += episode.now
+		}
+	case after:
+		start = m.Duration.Duration
+	default:
+		start = m.momentDuring()
+	}
+	for _, f := range episode.Faults {
+		f.At.Duration += start
+		m.Faults = append(m.Faults, f)
+	}
+	m.Duration.Duration = max(m.Duration.Duration, start+episode.now).Round(second)
+	return true
+}
+
+// operate is the episode of a task. The operator does not look first: the target may be dead or cut off, or the only server
+// that is left. And a fault may hit while the command runs.
+func (s *storm) operate(t task, kind nemesis.Kind) {
+	target := pick(s, s.ServersOf(0)...)
+	if t.agents && s.Topology.Agents > 0 && s.oneIn(4) {
+		target = pick(s, s.AgentNames()...)
+	}
+	if t.kind == faults.SnapshotRestore {
+		s.begin(spec.Fault{Kind: faults.SnapshotSave, Target: anyOne, Retries: 3}, 0)
+		s.wait(s.between(second, 4*second))
+	}
+	task := spec.Fault{Kind: t.kind, Target: target}
+	if kind.IsAction() {
+		task.Retries = pick(s, 0, 0, 1, 3)
+		if s.oneIn(5) {
+			task.Interrupt.Duration = s.between(ms, 2*second)
+		}
+	}
+
+	brief := s.between(2*second, 4*second)
+	detected := s.between(15*second, 20*second) // gossip declares a member dead
+	givenUp := s.between(45*second, 50*second)  // autopilot and client agents no longer wait for a server
+	trouble := pick(s, brief, brief, brief, detected, detected, givenUp)
+	lead := s.between(300*ms, 2*second)
+	switch s.r.IntN(8) {
+	case 0, 1:
+		s.begin(s.crash(target), trouble)
+	case 2:
+		s.begin(s.isolate(target), trouble)
+	case 3, 4:
+		for _, server := range s.ServersOf(0) {
+			if server != target {
+				s.begin(s.crash(server), trouble)
+			}
+		}
+	case 5:
+		trouble = brief
+		victim := pick(s, here, leader)
+		hit := on(nemesis.ActionTrigger().Name, pick(s, s.crash(victim), s.isolate(victim), s.fault("pause", victim)))
+		if kind.IsAction() {
+			s.begin(after(s.between(ms, 500*ms), hit), trouble)
+		}
+	default:
+		trouble, lead = 0, 0
+	}
+	s.wait(lead)
+
+	var length time.Duration
+	if !kind.Instant {
+		length = s.between(second, 6*second)
+	}
+	s.begin(task, length)
+	s.wait(max(trouble-lead, length) + 3*second)
+}
+
+// addSettings draws the settings that operators leave in their files. Each is more likely if the storm has a fault on which
+// it has an effect.
+func (m mixer) addSettings() {
+	draw := func(matters bool) bool { return m.oneIn(6) || matters && m.oneIn(2) }
+	effects := m.effects()
+	lostDisks := slices.DeleteFunc(slices.Clone(m.Faults), func(f spec.Fault) bool {
+		return !m.effectsOf(f).Any(nemesis.LosesDisk)
+	})
+
+	// With two empty servers, the cluster that one of them creates could be as large as the real one.
+	if draw(len(lostDisks) == 1) && len(lostDisks) <= 1 && m.Topology.Servers >= 3 {
+		server := pick(m.storm, m.ServersOf(0)...)
+		if len(lostDisks) == 1 && slices.Contains(m.ServersOf(0), lostDisks[0].Target) {
+			server = lostDisks[0].Target
+		}
+		m.try(func() { m.Agent.Bootstrap = server })
+	}
+	if draw(effects.Any(nemesis.ShutsDown)) && len(lostDisks) == 0 {
+		m.try(func() { m.Agent.LeaveOnTerminate = true })
+	}
+	leaves := effects.Any(nemesis.LeavesCluster) || m.Agent.LeaveOnTerminate
+	onlyWayBack := leaves && m.Agent.JoinOnce
+	if draw(leaves) || onlyWayBack {
+		m.try(func() { m.Agent.RejoinAfterLeave = true })
+	}
+}

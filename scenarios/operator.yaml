@@ -1,0 +1,18 @@
+about: >
+  A fallible operator. Commands go to a dead server, are interrupted and repeated, and a crash is aimed into a
+  leave. In the end the operator restores a snapshot.
+topics: [raft, upgrades]
+topology: {servers: 3, agents: 1, clients: 2}
+workload: {rate: 4, sentinels: true}
+duration: 45s
+recovery: {brief: true}
+faults:
+  - {kind: kill, target: s3, at: 6s, for: 16s}
+  - {kind: transfer-leader, target: s3, with: a1, at: 7s, retries: 3}
+  - {kind: maint, target: a1, at: 8s, for: 4s}
+  - {kind: reload, target: s1, at: 10s}
+  - {kind: remove-peer, target: follower, at: 24s, interrupt: 1ms, retries: 1}
+  - {kind: leave, target: leader, at: 32s, for: 3s}
+  - {kind: kill, target: here, on: action-begins, line: leave, after: 500ms, for: 1s}
+  - {kind: snapshot-save, target: a1, at: 28s, retries: 3}
+  - {kind: snapshot-restore, target: a1, at: 42s, retries: 3}
