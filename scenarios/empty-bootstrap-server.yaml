@@ -4,7 +4,7 @@ about: >
 topics: [raft, discovery]
 topology: {servers: 3, agents: 1, clients: 1}
 agent: {bootstrap: s1}
-workload: {rate: 2, via: agents}
+workload: {rate: 2, via: agents, mix: {get: 50, put: 50}}
 duration: 55s
 recovery: {brief: true}
 faults:

@@ -304,14 +304,19 @@ func hashData(e Entry) uint64 {
 }
 
 // Rewind forgets the entries after an index, and all that it knows of the servers. It is for a forced recovery, which
-// continues from the log of one server. Servers with a log from before must not be observed afterwards.
-func (m *Monitor) Rewind(index uint64) {
+// continues from the log of one server. tail holds that server's entries after the index, as far as they are known; the
+// recovery commits them. Servers with a log from before must not be observed afterwards.
+func (m *Monitor) Rewind(index uint64, tail ...Entry) {
 	rewound := New(m.reporter)
 	for i, e := range m.entries {
 		if i <= index {
 			rewound.entries[i] = e
 			rewound.hashes[i] = m.hashes[i]
 		}
+	}
+	for i, e := range tail {
+		rewound.entries[index+1+uint64(i)] = e
+		rewound.hashes[index+1+uint64(i)] = hashData(e)
 	}
 	for _, c := range m.commits {
 		c.index = min(c.index, index)

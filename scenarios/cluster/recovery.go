@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"tribune/linearizability/raftsafety"
 	"tribune/scenarios/internal/invariant"
 )
 
@@ -27,6 +28,7 @@ func (r *recovery) try(ctx context.Context) error {
 	}
 	r.recovering = true
 	defer func() { r.recovering = false }()
+	index, tail := r.monitor.logOf(r.target)
 	for _, name := range servers {
 		r.Down(name, r.World.Node(name).Kill)
 	}
@@ -42,7 +44,7 @@ func (r *recovery) try(ctx context.Context) error {
 
 	r.bootstrap = "" // the runbook allows it on no other server
 	r.lost = slices.DeleteFunc(slices.Clone(servers), func(name string) bool { return name == r.target })
-	loss := r.beginLoss(r.monitor.rewindTo(r.target))
+	loss := r.beginLoss(r.monitor.rewindTo(index, tail))
 	for _, i := range invariant.OfOneLog() {
 		r.World.Excuse(i.Name)
 	}
@@ -62,11 +64,30 @@ func (r *recovery) startLostServers() {
 	}
 }
 
-// rewindTo makes the monitor forget the entries that a server is not known to have, for a recovery from that server.
-// It returns a time before which none of those entries was acknowledged.
-func (m *Monitor) rewindTo(server string) time.Duration {
-	index := m.committedOn[m.cluster.nodeID(server)]
-	m.raft.Rewind(index)
+// logOf returns the highest index that a server is known to have as committed, and the entries of its log after that index.
+// They are unknown while the server is down, and the checks that need the whole log are then skipped.
+func (m *Monitor) logOf(server string) (committed uint64, tail []raftsafety.Entry) {
+	c := m.cluster
+	committed = m.committedOn[c.nodeID(server)]
+	a, node := c.processes[server], c.World.Node(server)
+	if a == nil || node.Paused() || node.Disk().Stalled() {
+		return committed, nil
+	}
+	o := c.observe(node, a.Advertise(), a.Raft())
+	for i := committed + 1; i <= o.Last; i++ {
+		e, ok := o.Entry(i)
+		if !ok {
+			break
+		}
+		tail = append(tail, e)
+	}
+	return committed, tail
+}
+
+// rewindTo makes the monitor continue from the results of logOf, for a recovery. It returns a time before which no entry
+// after the index was acknowledged.
+func (m *Monitor) rewindTo(index uint64, tail []raftsafety.Entry) time.Duration {
+	m.raft.Rewind(index, tail...)
 	clear(m.committedOn)
 
 	// The next entry may have been acknowledged before the first poll that showed this one as committed.
