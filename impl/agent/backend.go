@@ -80,6 +80,7 @@ func (a *Agent) clientConfig(address netip.Addr) client.Config {
 		LANBind:      net.JoinHostPort(cmp.Or(c.SerfLAN, c.BindAddr), strconv.Itoa(c.Ports.SerfLAN)),
 		LANAdvertise: netip.AddrPortFrom(address, uint16(c.Ports.SerfLAN)),
 		Query:        c.Query, RPC: rpcLimits(c), Gossip: gossipSettings(c), RetryJoin: c.Join.Retry,
+		DeltaCache: c.Sizes.DeltaCache,
 	}
 }
 

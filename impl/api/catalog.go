@@ -208,6 +208,10 @@ type CatalogRequest struct {
 	// Address limits the lists of nodes and of services to those at an IP address. Servers of earlier
 	// releases ignore it.
 	Address string `codec:",omitempty" json:",omitempty"`
+	// AcceptDelta lets a server respond with List.Delta, and DeltaBase names a list that the sender holds. A client
+	// agent sets both for the way to the server. Servers of earlier releases ignore them.
+	AcceptDelta bool   `codec:",omitempty" json:"-"`
+	DeltaBase   string `codec:",omitempty" json:"-"`
 	QueryOptions
 }
 
@@ -227,6 +231,11 @@ type Source struct {
 // List is the response to a read with any number of results.
 type List[Item any] struct {
 	Items []Item
+	// Delta, if it is not nil, says how to build the list, and Items has only what the base lacks. The client agent
+	// that asked for it returns the whole list to its callers.
+	Delta *ListDelta `codec:",omitempty" json:"-"`
+	// JSON is empty, or has a cache for each of Items. A caller that changes Items or their order must clear it.
+	JSON []*CachedJSON `codec:"-" json:"-"`
 	QueryMeta
 }
 

@@ -317,8 +317,8 @@ func ChecksOfService(tx *store.Txn, ws store.WatchSet, name string,
 	if err != nil {
 		return 0, nil, err
 	}
-	found, err := checksOnNodes(tx, rows, meta)
-	return index, found, err
+	rows, err = checksOnNodes(tx, rows, meta)
+	return index, values(rows), err
 }
 
 // WatchChecks returns the index of the checks, and adds its channel to ws.
@@ -327,6 +327,13 @@ func WatchChecks(tx *store.Txn, ws store.WatchSet) (uint64, error) { return tx.W
 // ChecksInState lists the checks with a status (all checks for api.HealthAny) on nodes that match meta.
 func ChecksInState(tx *store.Txn, ws store.WatchSet, state string,
 	meta map[string]string) (uint64, []api.HealthCheck, error) {
+	index, rows, err := CheckRowsInState(tx, ws, state, meta)
+	return index, values(rows), err
+}
+
+// CheckRowsInState is like ChecksInState, but does not copy the checks. The caller must not change them.
+func CheckRowsInState(tx *store.Txn, ws store.WatchSet, state string,
+	meta map[string]string) (uint64, []*api.HealthCheck, error) {
 	names := []string{checks}
 	tableIndex := "state"
 	args := []any{state}
@@ -349,18 +356,18 @@ func ChecksInState(tx *store.Txn, ws store.WatchSet, state string,
 }
 
 // checksOnNodes returns the checks on nodes that match meta.
-func checksOnNodes(tx *store.Txn, rows []*api.HealthCheck, meta map[string]string) ([]api.HealthCheck, error) {
+func checksOnNodes(tx *store.Txn, rows []*api.HealthCheck, meta map[string]string) ([]*api.HealthCheck, error) {
 	if len(meta) == 0 {
-		return values(rows), nil
+		return rows, nil
 	}
-	var found []api.HealthCheck
+	var found []*api.HealthCheck
 	for _, c := range rows {
 		n, err := first[api.Node](tx, nodes, "id", c.Node)
 		if err != nil {
 			return nil, err
 		}
 		if includes(n.Meta, meta) {
-			found = append(found, *c)
+			found = append(found, c)
 		}
 	}
 	return found, nil

@@ -21,13 +21,14 @@ const (
 )
 
 // Do sends a request to one server after another, as long as it may be retried. See request.Retries and package cutoff
-// for how long. Equal blocking queries share one request.
+// for how long. Equal blocking queries share one request, and a large list may come as differences (package delta).
 func (k *Client) Do(ctx context.Context, c *request.Call) error {
 	if !k.rate.Allow() {
 		k.exceeded.Inc()
 		return fault.New(fault.Busy, textRateLimited)
 	}
-	return k.queries.Do(ctx, c, func() error { return k.sendInEpoch(ctx, c) })
+	send := func() error { return k.sendInEpoch(ctx, c) }
+	return k.queries.Do(ctx, c, func() error { return k.lists.Do(ctx, c, send) })
 }
 
 func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {

@@ -27,6 +27,7 @@ import (
 	"tribune/impl/internal/clusterid"
 	"tribune/impl/internal/coalesce"
 	"tribune/impl/internal/cutoff"
+	"tribune/impl/internal/delta"
 	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/internal/request"
 	"tribune/impl/metrics"
@@ -52,6 +53,8 @@ type Config struct {
 	RPC    RPCConfig
 	Gossip gossip.Settings
 	TLS    *tlsconfig.Store // nil: no TLS
+
+	DeltaCache int // bytes of the lists that are kept as the bases of differences; 0: the default
 
 	Events  chan<- api.RawEvent // receives the user events of the LAN pool; may be nil
 	Metrics *metrics.Registry   // receives the client's metrics; may be nil
@@ -79,6 +82,7 @@ type Client struct {
 	cluster  clusterState
 	contact  *cutoff.Tracker
 	queries  *coalesce.Group
+	lists    *delta.Receiver
 	rate     *rate.Limiter
 	requests metrics.Counter
 	failed   metrics.Counter
@@ -100,6 +104,7 @@ func New(ctx context.Context, c Config) (*Client, error) {
 	k := &Client{
 		config: c, log: c.Logger, rpc: rpc.NewTLSClient(c.TLS, c.Datacenter),
 		queries: coalesce.NewGroup(c.Datacenter, c.Query),
+		lists:   delta.NewReceiver(c.Datacenter, c.DeltaCache, c.Metrics),
 		rate:    rate.NewLimiter(c.RPC.limit(), c.RPC.Burst),
 		exceeded: c.Metrics.Counter("client.rpc.exceeded",
 			"requests that this client agent did not send to servers: they were over limits.rpc_rate", nil),

@@ -50,6 +50,10 @@ func wholeSizes() []sizeSetting {
 			func(s *Sizes) *int { return &s.Cache }, minSize, maxSize},
 		{"limits.acl_cache_size", "bytes of cached ACL tokens",
 			func(s *Sizes) *int { return &s.ACLCache }, minSize, maxSize},
+		{"limits.delta_cache_size", "bytes of catalog lists that are kept, so that only their differences need to be sent",
+			func(s *Sizes) *int { return &s.DeltaCache }, minSize, maxSize},
+		{"limits.delta_min_items", "for servers: number of items from which a catalog list is sent as differences",
+			func(s *Sizes) *int { return &s.DeltaMinItems }, 1, maxSize},
 	}
 }
 

@@ -130,6 +130,9 @@ func (s catalogAPI) request(r *http.Request, prefix, what string) (request api.C
 // listResponse responds with a list; an empty one is never null.
 func listResponse[Item any](w http.ResponseWriter, resp api.List[Item], err error) (any, error) {
 	writeMeta(w, resp.QueryMeta)
+	if len(resp.JSON) > 0 {
+		return withCachedJSON(resp), err
+	}
 	return nonNil(resp.Items), err
 }
 
@@ -309,7 +312,7 @@ func (s catalogAPI) healthService(w http.ResponseWriter, r *http.Request) (any, 
 // cluster peering. The read still checks the token, and gives a blocking query an index to wait on.
 func ofPeer[Instance any](r *http.Request, resp api.List[Instance]) api.List[Instance] {
 	if r.URL.Query().Get("peer") != "" {
-		resp.Items, resp.ResultsFilteredByACLs = nil, false
+		resp.Items, resp.JSON, resp.ResultsFilteredByACLs = nil, nil, false
 	}
 	return resp
 }

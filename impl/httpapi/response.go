@@ -27,6 +27,21 @@ const (
 	chunkSize    = 64 << 10
 )
 
+// A cachedItem is an item of a list that is encoded once for all responses that contain it.
+type cachedItem struct {
+	item  any // points to the item
+	cache *api.CachedJSON
+}
+
+// withCachedJSON pairs the items of a list with their caches.
+func withCachedJSON[Item any](list api.List[Item]) []cachedItem {
+	items := make([]cachedItem, len(list.Items))
+	for i := range items {
+		items[i] = cachedItem{&list.Items[i], list.JSON[i]}
+	}
+	return items
+}
+
 // indent is the indentation of pretty JSON for each level.
 const indent = "    "
 
@@ -66,6 +81,8 @@ func cutLongList(v any) (frame any, list reflect.Value) {
 	case txnReadResponse:
 		items, resp.Results = resp.Results, []api.TxnResult{}
 		frame = resp
+	case []cachedItem:
+		return frame, reflect.ValueOf(resp)
 	}
 	list = reflect.ValueOf(items)
 	if list.Kind() == reflect.Slice && list.Type().Elem().Kind() != reflect.Uint8 &&
@@ -108,8 +125,10 @@ func marshal(v any) ([]byte, error) {
 	switch v := v.(type) {
 	case []api.CheckServiceNode:
 		return instancesJSON(v)
-	case api.CheckServiceNode:
-		return instanceJSON(v)
+	case *api.CheckServiceNode:
+		return instanceJSON(*v)
+	case *cachedItem:
+		return v.cache.Get(func() ([]byte, error) { return marshal(v.item) })
 	}
 	return json.Marshal(v)
 }
@@ -144,19 +163,19 @@ func (s *server) fillChunk(chunk *bytes.Buffer, list reflect.Value, i int, margi
 	s.encodeSem <- struct{}{}
 	defer func() { <-s.encodeSem }()
 	compact := json.NewEncoder(chunk)
-	hasInstances := list.Type() == reflect.TypeFor[[]api.CheckServiceNode]()
+	mayBeCached := list.Type() == reflect.TypeFor[[]api.CheckServiceNode]() || list.Type() == reflect.TypeFor[[]cachedItem]()
 	for ; i < list.Len() && chunk.Len() < chunkSize; i++ {
 		if i > 0 {
 			chunk.WriteByte(',')
 		}
-		if !pretty && !hasInstances { // copies neither the item nor its JSON
+		if !pretty && !mayBeCached { // copies neither the item nor its JSON
 			if err := compact.Encode(list.Index(i).Addr().Interface()); err != nil {
 				return i, err
 			}
 			chunk.Truncate(chunk.Len() - len("\n"))
 			continue
 		}
-		item, err := encodeJSON(list.Index(i).Interface(), pretty, margin)
+		item, err := encodeJSON(list.Index(i).Addr().Interface(), pretty, margin)
 		if err != nil {
 			return i, err
 		}

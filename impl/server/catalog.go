@@ -276,18 +276,26 @@ func (s *Server) serviceChecks(ctx context.Context, c *call, r api.CatalogReques
 		})
 }
 
-// checksInState lists the checks with the status r.State, or all checks for api.HealthAny.
-func (s *Server) checksInState(ctx context.Context, c *call, r api.CatalogRequest) (api.List[api.HealthCheck], error) {
-	return list(ctx, s, c, r, authz.CheckVisible,
-		func(tx *store.Txn, ws store.WatchSet) (uint64, []api.HealthCheck, error) {
+// checksInState lists the checks with the status r.State, or all checks for api.HealthAny. This can be the longest
+// list by far, and most of it may not be sent, so the checks are not copied.
+func (s *Server) checksInState(ctx context.Context, c *call, r api.CatalogRequest) (api.List[*api.HealthCheck], error) {
+	var allVisible bool // set for each read, since the permissions may change while the query waits
+	visible := func(a *acl.Authorizer, row **api.HealthCheck) bool { return allVisible || authz.CheckVisible(a, *row) }
+	return list(ctx, s, c, r, visible,
+		func(tx *store.Txn, ws store.WatchSet) (uint64, []*api.HealthCheck, error) {
+			allVisible = authz.AllChecksVisible(c.Permissions)
 			if !r.Effective {
-				return catalog.ChecksInState(tx, ws, r.State, r.NodeMeta)
+				return catalog.CheckRowsInState(tx, ws, r.State, r.NodeMeta)
 			}
 			index, found, err := catalog.ChecksInState(tx, ws, api.HealthAny, r.NodeMeta)
 			index, found, err = withEffectiveStatus(tx, r, index, found, err)
-			return index, slices.DeleteFunc(found, func(c api.HealthCheck) bool {
-				return r.State != api.HealthAny && c.Status != r.State
-			}), err
+			var rows []*api.HealthCheck
+			for i := range found {
+				if r.State == api.HealthAny || found[i].Status == r.State {
+					rows = append(rows, new(found[i]))
+				}
+			}
+			return index, rows, err
 		})
 }
 

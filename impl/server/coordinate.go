@@ -203,6 +203,8 @@ func nodeOf(item any) string {
 		return item.Node
 	case api.HealthCheck:
 		return item.Node
+	case *api.HealthCheck:
+		return item.Node
 	case api.CheckServiceNode:
 		return item.Node.Node
 	}

@@ -45,6 +45,7 @@ import (
 	"tribune/impl/internal/acl/aclserver"
 	"tribune/impl/internal/coalesce"
 	"tribune/impl/internal/cutoff"
+	"tribune/impl/internal/delta"
 	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/internal/feature"
 	"tribune/impl/internal/request"
@@ -151,6 +152,7 @@ type Server struct {
 
 	// The blocking queries of followers have their own group, since they must not be forwarded again.
 	queries, forwardedQueries *coalesce.Group
+	sentLists                 *delta.Sender
 
 	leadership leadership
 	quorum     quorum
@@ -212,6 +214,7 @@ func New(ctx context.Context, c Config) (*Server, error) {
 		config: c, log: c.Logger, quorum: quorum{rounds: newRounds[uint64]()},
 		mirror:  mirror{plain: newRounds[*store.Txn](), consistent: newRounds[*store.Txn]()},
 		queries: coalesce.NewGroup(c.Datacenter, c.Times.Query), forwardedQueries: coalesce.NewGroup(c.Datacenter, c.Times.Query),
+		sentLists:   delta.NewSender(c.Limits.Sizes),
 		addressBook: addressBook{log: c.Logger}, raft: raftState{failed: make(chan error, 1)},
 	}
 	s.cluster.book = &s.addressBook

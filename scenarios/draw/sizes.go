@@ -27,6 +27,8 @@ func withSmallSizes(s spec.Scenario, seed uint64) spec.Scenario {
 	z.Responses = small(32<<10, 2)
 	z.Cache = small(16<<10, 2) // a result counts as over 16 KiB
 	z.ACLCache = small(1<<10, 3)
+	z.DeltaCache = small(2<<10, 3)
+	z.DeltaMinItems = small(1, 0)
 
 	// The other sizes bound what one round of replication carries. If that were less than the clients write meanwhile,
 	// a correct cluster would fall behind. So they are small only on a fast network, and grow with the time of a sync.

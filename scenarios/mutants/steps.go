@@ -34,6 +34,14 @@ func stepMutants() []Mutant {
 			"internal/coalesce/coalesce.go", "case f.abandoned, f.timedOut", "case f.timedOut",
 		},
 		{
+			"delta-drops-deletion", "blocking queries", "steps-deltas.yaml",
+			"the differences that a server sends keep an item that was deleted between two unchanged ones",
+			"internal/delta/edits.go", "		at, unchanged := positions.find(item)\n",
+			"		at, unchanged := positions.find(item)\n" +
+				"		if n := len(edits); unchanged && n > 0 && edits[n-1].Add == 0 {\n" +
+				"			edits[n-1].Keep = max(edits[n-1].Keep, at-edits[n-1].From)\n		}\n",
+		},
+		{
 			"cache-ignores-filter", "catalog", "steps-interference.yaml",
 			"a cached read gets the result of a read with another filter",
 			"cache/cache.go", "Token: r.Token, Filter: r.Filter,", "Token: r.Token,",

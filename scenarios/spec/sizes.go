@@ -19,6 +19,8 @@ type AgentSizes struct {
 	Responses      int     `yaml:"response_buffer_size"`
 	Cache          int     `yaml:"cache_size"`
 	ACLCache       int     `yaml:"acl_cache_size"`
+	DeltaCache     int     `yaml:"delta_cache_size"`
+	DeltaMinItems  int     `yaml:"delta_min_items"`
 }
 
 // String lists the sizes that are set: "segment_size_mb 0.004, cache_size 16384".

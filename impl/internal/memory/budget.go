@@ -93,12 +93,16 @@ func Exempt(ctx context.Context) context.Context { return context.WithValue(ctx,
 // Charge charges a response that is not small to the budget of ctx, if there is one, in place of an earlier response to
 // the same read. It returns an error of kind fault.Busy if the responses of other reads leave no room for it.
 func Charge(ctx context.Context, response any) error {
-	a, ok := ctx.Value(accountKey{}).(*account)
-	if !ok {
+	if ctx.Value(accountKey{}) == nil {
 		return nil
 	}
-	size := Size(response)
-	if size <= SmallFor(a.budget.limit()) {
+	return ChargeSize(ctx, Size(response))
+}
+
+// ChargeSize is like Charge, for a response whose Size is known.
+func ChargeSize(ctx context.Context, size int) error {
+	a, ok := ctx.Value(accountKey{}).(*account)
+	if !ok || size <= SmallFor(a.budget.limit()) {
 		return nil
 	}
 	return Share(ctx, &Result{size})

@@ -19,6 +19,8 @@ type Limits struct {
 	Responses      int     // of the responses that wait for their readers
 	Cache          int     // of the results for ?cached
 	ACLCache       int     // of the cached tokens, and again of their policies
+	DeltaCache     int     // of the lists that are kept as the bases of differences
+	DeltaMinItems  int     // items from which a server sends a list as differences
 }
 
 // WithDefaults returns l with the default in place of each zero.
@@ -34,6 +36,8 @@ func (l Limits) WithDefaults() Limits {
 		Responses:      cmp.Or(l.Responses, 256<<20),
 		Cache:          cmp.Or(l.Cache, 256<<20),
 		ACLCache:       cmp.Or(l.ACLCache, 64<<20),
+		DeltaCache:     cmp.Or(l.DeltaCache, 128<<20),
+		DeltaMinItems:  cmp.Or(l.DeltaMinItems, 64),
 	}
 }
 

@@ -77,6 +77,7 @@ func (d *Driver) baseConfig(agent string) string {
 		raft_snapshot_interval = %q
 		raft_snapshot_threshold = %d
 		raft_trailing_logs = %d
+		limits { delta_min_items = 1 }
 		`, len(servers), snapshotInterval, cmp.Or(s.Agent.SnapshotThreshold, defaults.SnapshotThreshold),
 			cmp.Or(s.Agent.TrailingLogs, defaults.TrailingLogs))
 	}

@@ -57,7 +57,7 @@ func settings() []setting {
 		gossip_lan { gossip_interval = "300ms", gossip_nodes = 2, retransmit_mult = 5 }
 		gossip_lan { probe_interval = "2s", probe_timeout = "1s", suspicion_mult = 5 }
 		http_config { allow_write_http_from = ["10.0.0.0/8"], max_header_bytes = 16384 }
-		limits { http_exempt_loopback = true, http_max_conns_per_client = 50 }
+		limits { http_exempt_loopback = true, http_max_conns_per_client = 50, delta_cache_size = 8192 }
 		limits { rpc_client_timeout = "30s", rpc_max_burst = 5000, rpc_rate = 100000, txn_max_req_len = 200000 }
 		log_level = "error"
 		max_query_time = "1h"
@@ -74,7 +74,7 @@ func settings() []setting {
 var serverSettings = []string{
 	`gossip_wan { gossip_interval = "1s", gossip_nodes = 2, retransmit_mult = 5 }`,
 	`gossip_wan { probe_interval = "6s", probe_timeout = "4s", suspicion_mult = 7 }`,
-	`limits { request_limits { mode = "permissive", read_rate = 1, write_rate = 1 } }`,
+	`limits { request_limits { mode = "permissive", read_rate = 1, write_rate = 1 }, delta_cache_size = 8192, delta_min_items = 2 }`,
 	`limits { rpc_handshake_timeout = "2s", rpc_max_conns_per_client = 50, raft_cache_size = 512, raft_message_size = 4096 }`,
 	`raft_snapshot_interval = "500ms", raft_snapshot_threshold = 150, raft_trailing_logs = 50, raft_logstore { wal { segment_size_mb = 0.02 } }`,
 	`reconnect_timeout_wan = "8h", server_rejoin_age_max = "1000h", verify_member_failures = false`,

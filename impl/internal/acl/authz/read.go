@@ -78,6 +78,11 @@ func CheckVisible(a *acl.Authorizer, c *api.HealthCheck) bool {
 	return a.Allows(acl.Node, acl.Read, c.Node) && (!namesService || a.Allows(acl.Service, acl.Read, c.ServiceName))
 }
 
+// AllChecksVisible reports whether CheckVisible is true for every possible check.
+func AllChecksVisible(a *acl.Authorizer) bool {
+	return a.AllowsAll(acl.Node, acl.Read, "") && a.AllowsAll(acl.Service, acl.Read, "")
+}
+
 // CheckOwnerVisible reports whether a token may see the service of a check or, if it has none, its
 // node. Transactions and the agent's endpoints require only that permission.
 func CheckOwnerVisible(a *acl.Authorizer, c *api.HealthCheck) bool {
