@@ -24,9 +24,9 @@ func (r *run) chooseClient() string {
 	return clientName(1 + stream.IntN(r.c.Clients))
 }
 
-// checkFault returns an error for a fault that does not fit the system.
-func (s System) checkFault(f nemesis.Fault) error {
-	if err := s.topology().Check(f, math.MaxInt64); err != nil {
+// checkFault returns an error for a fault that does not fit the topology of a system.
+func checkFault(topology nemesis.Topology, f nemesis.Fault) error {
+	if err := topology.Check(f, math.MaxInt64); err != nil {
 		return err
 	}
 	// Clients keep their state in memory, and their clocks and disks are no part of the test.

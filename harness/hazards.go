@@ -82,7 +82,10 @@ func (g faultGenerator) fresh(number uint64) []nemesis.Fault {
 	if g.bounds.Faults[1] > 0 {
 		n := nemesis.Uniform(sim.Stream(number, "draw faults"), g.bounds.Faults[0], g.bounds.Faults[1])
 		all := append(g.effective(nemesis.RandomN(r, n, g.end, mix)), hazards...)
-		spare := g.effective(nemesis.RandomN(r, maxFaults, g.end, mix)) // in place of partitions without an effect
+		var spare []nemesis.Fault
+		if len(all) < n { // some partitions would have had no effect
+			spare = g.effective(nemesis.RandomN(r, n+len(mix.Kinds), g.end, mix))
+		}
 		return nemesis.Within(r, all, spare, n, n)
 	}
 	// A node falls behind only while the others make progress, and a crash needs a busy node. Many other faults
@@ -144,7 +147,7 @@ func (g faultGenerator) hazards(number uint64) (all []nemesis.Fault) {
 		add(LongOutages, [2]int{0, 1}, g.outage)
 		add(ClientFaults, cmp.Or(g.bounds.ClientFaults, [2]int{0, 2}), g.clientFault)
 	}
-	return g.system.applicableFaults(g.effective(all))
+	return g.effective(all)
 }
 
 // periodic returns a fault without a trigger, of one of the given kinds. It reports false if the system has none of them.

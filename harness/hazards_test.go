@@ -21,7 +21,7 @@ func generatedCases(t *testing.T, b Bounds, change func(*System)) []Case {
 	}
 	s := subject{system: system, name: "s", bounds: b}
 	var all []Case
-	for number := range uint64(120) {
+	for number := range uint64(40) {
 		c := s.Fresh(number)
 		if number%4 != 0 {
 			c = s.Vary(number, all[len(all)-1], c)
@@ -49,8 +49,9 @@ func TestEachHazardIsGeneratedUnlessExcluded(t *testing.T) {
 			})
 		},
 	}
+	byDefault := generatedCases(t, Bounds{}, threeNodes)
 	for _, h := range Hazards() {
-		if !slices.ContainsFunc(generatedCases(t, Bounds{}, threeNodes), has[h]) {
+		if !slices.ContainsFunc(byDefault, has[h]) {
 			t.Errorf("no case has %s, want some by default", h)
 		}
 		for i, c := range generatedCases(t, Bounds{Exclude: []Hazard{h}}, threeNodes) {

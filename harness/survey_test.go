@@ -86,7 +86,7 @@ func surveySystems() harness.Systems {
 }
 
 func TestSurveyShrinksOneCaseOfEachKind(t *testing.T) {
-	s, err := systems().Survey(t.Context(), "with-bugs", harness.Search{Last: 24, Folder: t.TempDir()})
+	s, err := systems().Survey(t.Context(), "with-bugs", harness.Search{Last: 16, Folder: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,8 +94,8 @@ func TestSurveyShrinksOneCaseOfEachKind(t *testing.T) {
 		"gap": 0, "duplicate": 0, "a node panics: segment N is missing": 1,
 		"a node panics: runtime error: invalid memory address or nil pointer dereference in harness_test.restartsBadly": 1,
 	}
-	if s.Cases != 24 || len(s.Findings) != len(faults) {
-		t.Fatalf("Survey() =\n%vwant %d findings in 24 cases", s, len(faults))
+	if s.Cases != 16 || len(s.Findings) != len(faults) {
+		t.Fatalf("Survey() =\n%vwant %d findings in 16 cases", s, len(faults))
 	}
 	for _, f := range s.Findings {
 		if want, ok := faults[f.Kind]; !ok || len(f.Smallest.Case.Faults) != want || f.Failed < 2 {

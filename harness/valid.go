@@ -134,7 +134,7 @@ func (s System) validateMix() error {
 			"the shapes")
 	}
 	for _, target := range s.Faults.Targets {
-		if err := s.checkFault(nemesis.Fault{Kind: "kill", Target: target}); err != nil {
+		if err := checkFault(s.topology(), nemesis.Fault{Kind: "kill", Target: target}); err != nil {
 			return fmt.Errorf("Faults.Targets: %w", err)
 		}
 	}
@@ -221,8 +221,9 @@ func (s System) validateCase(c Case) error {
 
 // validateFaults returns an error for the first fault of a list that does not fit the system.
 func (s System) validateFaults(list string, faults []nemesis.Fault) error {
+	topology := s.topology()
 	for i, f := range faults {
-		if err := s.checkFault(f); err != nil {
+		if err := checkFault(topology, f); err != nil {
 			path := fmt.Sprintf("%s[%d]", list, i)
 			if p := (*nemesis.Problem)(nil); errors.As(err, &p) && p.Field != "" {
 				path += "." + p.Field
@@ -235,5 +236,6 @@ func (s System) validateFaults(list string, faults []nemesis.Fault) error {
 
 // applicableFaults returns the faults that fit the system.
 func (s System) applicableFaults(faults []nemesis.Fault) []nemesis.Fault {
-	return slices.DeleteFunc(slices.Clone(faults), func(f nemesis.Fault) bool { return s.checkFault(f) != nil })
+	topology := s.topology()
+	return slices.DeleteFunc(slices.Clone(faults), func(f nemesis.Fault) bool { return checkFault(topology, f) != nil })
 }

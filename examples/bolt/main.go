@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log"
 	"os"
+	"sync"
 
 	"go.etcd.io/bbolt"
 
@@ -13,10 +14,16 @@ import (
 
 var bucket = []byte("values")
 
-type store struct{ db *bbolt.DB }
+// store has a lock because bbolt shows a commit to readers before it is durable.
+type store struct {
+	db *bbolt.DB
+	mu sync.RWMutex
+}
 
 // Get implements values.Store.
-func (s store) Get(key string) (value string, err error) {
+func (s *store) Get(key string) (value string, err error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
 	err = s.db.View(func(tx *bbolt.Tx) error {
 		value = string(tx.Bucket(bucket).Get([]byte(key)))
 		return nil
@@ -25,7 +32,9 @@ func (s store) Get(key string) (value string, err error) {
 }
 
 // Put implements values.Store.
-func (s store) Put(key, value string) error {
+func (s *store) Put(key, value string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	return s.db.Update(func(tx *bbolt.Tx) error { return tx.Bucket(bucket).Put([]byte(key), []byte(value)) })
 }
 
@@ -34,7 +43,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	log.Fatal(values.Serve(store{db}))
+	log.Fatal(values.Serve(&store{db: db}))
 }
 
 // open opens the database, checks its consistency and creates the bucket if needed. It also syncs the directory,

@@ -19,7 +19,7 @@ import (
 var (
 	listen = flag.String("listen", ":8080", "address to serve on")
 	dir    = flag.String("folder", ".", "directory of the notes")
-	synced = flag.Bool("sync", false, "write each note to the disk before acknowledging it")
+	synced = flag.Bool("sync", false, "write each note to the disk before acknowledging or serving it")
 )
 
 func main() {
@@ -31,6 +31,9 @@ func main() {
 
 func read(w http.ResponseWriter, r *http.Request) {
 	note, err := os.ReadFile(filepath.Join(*dir, r.PathValue("name")))
+	if err == nil && *synced {
+		err = syncDir() // the note's writer may not have done so yet, and a note that was read must not be lost
+	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		http.Error(w, "no such note", http.StatusNotFound)
