@@ -100,7 +100,7 @@ func TestCountsAllocations(t *testing.T) {
 	var mu sync.Mutex
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	for range 20 {
+	for i := 0; i < 20; i++ {
 		mu.Lock()
 		allocated = new([4]int)
 		mu.Unlock()
