@@ -47,6 +47,9 @@ func (c *Cluster) Down(name string, end func()) {
 	c.removeIfStopped(name)
 }
 
+// KeptDown reports whether Down has been called for a machine, and Up not yet. Its process may still be stopping.
+func (c *Cluster) KeptDown(name string) bool { return c.down[name] > 0 }
+
 // Up implements nemesis.Cluster.
 func (c *Cluster) Up(name string) {
 	if c.down[name]--; c.down[name] == 0 {

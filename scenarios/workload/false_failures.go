@@ -38,7 +38,7 @@ func verifiesFailures(s spec.Scenario) bool {
 	mayNotProbe := s.Config != nil || s.Upgrades()
 	// Restores bring back old marks. Audits also stop agents without a fault.
 	rewrites := s.Workload.Groups[spec.Restorers] > 0 || len(s.Workload.Audits) > 0
-	return prompt && !mayNotProbe && !rewrites
+	return prompt && !mayNotProbe && !rewrites && !base.HasEncryptionOutages(s)
 }
 
 // explainsFailure reports whether a fault can have caused a false failure.

@@ -28,6 +28,10 @@ const (
 	// It stops waiting for that push when the servers have been silent for 1 s, or after 10 s if they keep responding.
 	promptLimit = 3 * time.Second
 
+	// Until a server has caught up, the leader serves its stale reads. For this long after such a read, the server holds
+	// further ones until its own state is as new, so that its clients see no older data.
+	forwardedReadTime = 7 * time.Second
+
 	// forgets are the effects after which a machine need not know what it held.
 	forgets = nemesis.LosesDisk | nemesis.ChangesRole
 	// stopsAgent are the effects by which an agent may stop serving before its process ends.
@@ -42,6 +46,8 @@ type sentinels struct {
 	markers []marker
 	held    map[string]*holding // by server
 	refusal refusal
+
+	firstCaughtUp map[string]localCall // by server: the first call that has found its process caught up
 }
 
 // A marker is a key and a service of the same name, which nobody deletes.
@@ -58,7 +64,7 @@ type holding struct {
 }
 
 func newSentinels(env *base.Env) Workload {
-	s := &sentinels{Env: env, held: map[string]*holding{}}
+	s := &sentinels{Env: env, held: map[string]*holding{}, firstCaughtUp: map[string]localCall{}}
 	for _, server := range env.Plan.ServerNames() {
 		s.held[server] = &holding{}
 	}
@@ -85,6 +91,9 @@ func (s *sentinels) Start() []*sim.Node {
 	for _, machine := range members[:min(len(members), len(s.held)+maxSentinelAgents)] {
 		r := s.World.Stream("sentinel " + machine)
 		reads := []markerRead{{"key", s.readKey}, {"service", s.readService}, {"DNS name", s.readName}}
+		if s.held[machine] == nil && s.Plan.Scenario.Workload.Groups[agentFuzzersGroup.Key] > 0 {
+			reads = reads[:2] // those fuzzers change the DNS settings and the dns token of client agents
+		}
 		s.repeat(func() { s.readMarker(machine, reads[r.IntN(len(reads))]) })
 		s.repeat(func() { s.useAgent(machine) })
 	}
@@ -236,8 +245,11 @@ type localCall struct {
 
 func (s *sentinels) begin(machine string) localCall {
 	c := localCall{machine: machine, at: s.World.Now(), process: s.World.Node(machine).Starts(), serving: s.Process(machine) != nil}
-	if a := s.Agent(machine); a != nil && a.Server() != nil {
-		c.caughtUp = a.Server().Raft().CaughtUp()
+	if a := s.Agent(machine); a != nil && a.Server() != nil && a.Server().Raft().CaughtUp() {
+		if s.firstCaughtUp[machine].process != c.process {
+			s.firstCaughtUp[machine] = c
+		}
+		c.caughtUp = c.at-s.firstCaughtUp[machine].at > s.Plan.Scenario.Latest(forwardedReadTime)
 	}
 	return c
 }
@@ -245,7 +257,7 @@ func (s *sentinels) begin(machine string) localCall {
 // disturbed reports whether the agent was down during a call, or a fault with one of the effects has just hit it.
 func (s *sentinels) disturbed(c localCall, by nemesis.Effects) bool {
 	node := s.World.Node(c.machine)
-	down := !c.serving || !node.Running() || node.Starts() != c.process
+	down := !c.serving || !node.Running() || s.KeptDown(c.machine) || node.Starts() != c.process
 	return down || s.Affected(by|stopsAgent, c.at-promptLimit, c.machine)
 }
 
@@ -255,7 +267,7 @@ func (s *sentinels) checkReadFailure(c localCall, what string, result readResult
 		return
 	}
 	// A read can also time out, at the sentinel or inside the agent.
-	explained := s.disturbed(c, nemesis.DelaysTimers) || s.needsRecoveringCluster(c)
+	explained := s.disturbed(c, nemesis.DelaysTimers|nemesis.ReachesClients) || s.needsRecoveringCluster(c)
 	if !explained || !result.unavailable {
 		invariant.StaleReads.Violate(s.World, "a stale read of the %s at %s returned %s after %v; no fault explains that",
 			what, c.machine, result.failure, (s.World.Now() - c.at).Round(time.Millisecond))
@@ -272,6 +284,9 @@ func (s *sentinels) needsRecoveringCluster(c localCall) bool {
 	}
 	if scenario.Network != (spec.Network{Model: scenario.Network.Model}) || c.at < s.FaultLog().StartupTime() {
 		return true // the network is always lossy or slow, or the agent may not have joined yet
+	}
+	if base.HasEncryptionOutages(scenario) {
+		return true
 	}
 	recovery := max(scenario.Recovery.Write.Duration, scenario.Recovery.Members.Duration)
 	return slices.ContainsFunc(s.Nemesis.Log(), func(f nemesis.FaultRecord) bool {
@@ -314,8 +329,8 @@ func (s *sentinels) checkLocal(c localCall, request string, status int, text str
 	var failed bool
 	switch {
 	case status == http.StatusOK:
-	case status == 0: // a paused agent may find that the connection's deadline has passed
-		failed = !s.disturbed(c, nemesis.DeniesDescriptors|nemesis.PausesProcess)
+	case status == 0: // a paused agent may find that the connection's deadline has passed, and a reset also hits loopback
+		failed = !s.disturbed(c, nemesis.DeniesDescriptors|nemesis.PausesProcess|nemesis.ReachesClients)
 	case status >= http.StatusInternalServerError: // the agent could not write the change to a file
 		failed = !s.disturbed(c, nemesis.DeniesDescriptors)
 	default:

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim/nemesis"
 )
@@ -61,6 +60,9 @@ func (s *sentinels) checkRefusal(since, limit time.Duration, lastError string) {
 // must not keep writes waiting for as long as it takes.
 func (s *sentinels) lastChange() (last time.Duration) {
 	for _, f := range s.Nemesis.Log() {
+		if f.Effects == 0 {
+			continue
+		}
 		last = max(last, f.At)
 		if !f.Effects.Only(nemesis.MovesLeader) {
 			last = max(last, f.Until)
@@ -72,9 +74,9 @@ func (s *sentinels) lastChange() (last time.Duration) {
 // startBystanders starts the applications that write during orderly changes, unless writes may fail without a fault.
 func (s *sentinels) startBystanders() {
 	scenario := s.Plan.Scenario
-	steady := scenario.Agent.Encryption == "" || scenario.Agent.Encryption == spec.EncryptionRotating
-	if !steady || !base.HasTimingGuarantees(scenario) || scenario.Upgrades() || scenario.Config != nil ||
-		scenario.Topology.Servers < 3 || s.RestoresPending > 0 {
+	steady := base.HasTimingGuarantees(scenario) && !base.HasEncryptionOutages(scenario) && s.RestoresPending == 0
+	ownAgents := !scenario.Upgrades() && scenario.Config == nil
+	if !steady || !ownAgents || scenario.Topology.Servers < 3 {
 		return
 	}
 	agents, servers := s.Plan.AgentNames(), s.Plan.ServerNames()

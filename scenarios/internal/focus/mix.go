@@ -17,7 +17,7 @@ import (
 // The shares of the focused storms that get each addition, if the table allows it.
 const (
 	moreClientsOneIn = 2
-	noOperatorOneIn  = 4
+	noOperatorOneIn  = 3
 	episodeOneIn     = 4
 	lateOneIn        = 4
 )

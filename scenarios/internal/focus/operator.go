@@ -36,21 +36,20 @@ func tasks() []task {
 	}
 }
 
-// addOperator adds one or two tasks, before, during or after the faults of the storm. Sentinels watch their effects.
+// addOperator adds one or two tasks, before, during or after the faults of the storm. A client agent and
+// sentinels show their effects on applications.
 func (m mixer) addOperator() {
 	if m.oneIn(noOperatorOneIn) {
 		return
 	}
-	if m.Topology.Agents == 0 && m.oneIn(2) {
-		m.try(func() { m.Topology.Agents = 1 })
-	}
+	m.try(func() { m.Topology.Agents = max(m.Topology.Agents, 1) })
 	m.try(func() { m.Workload.Sentinels = true })
 	var all []task
 	for _, t := range tasks() {
 		all = append(all, slices.Repeat([]task{t}, t.weight)...)
 	}
 	const maxAttempts = 10
-	wanted := pick(m.storm, 1, 1, 2)
+	wanted := pick(m.storm, 1, 1, 1, 2)
 	for attempt := 0; wanted > 0 && attempt < maxAttempts; attempt++ {
 		if m.addTask(pick(m.storm, all...)) {
 			wanted--
@@ -108,8 +107,16 @@ func (m mixer) addTask(t task) bool {
 	return true
 }
 
-// operate is the episode of a task. The operator does not look first: the target may be dead or cut off, or the only server
-// that is left. And a fault may hit while the command runs.
+// The circumstances of a task. The operator does not look first.
+const (
+	calm = iota
+	targetDead
+	targetCutOff
+	othersDead  // all servers but the target
+	faultDuring // a fault hits while the command runs
+)
+
+// operate is the episode of a task.
 func (s *storm) operate(t task, kind nemesis.Kind) {
 	target := pick(s, s.ServersOf(0)...)
 	if t.agents && s.Topology.Agents > 0 && s.oneIn(4) {
@@ -121,7 +128,7 @@ func (s *storm) operate(t task, kind nemesis.Kind) {
 	}
 	task := spec.Fault{Kind: t.kind, Target: target}
 	if kind.IsAction() {
-		task.Retries = pick(s, 0, 0, 1, 3)
+		task.Retries = pick(s, 0, 2, 4, 4)
 		if s.oneIn(5) {
 			task.Interrupt.Duration = s.between(ms, 2*second)
 		}
@@ -132,26 +139,28 @@ func (s *storm) operate(t task, kind nemesis.Kind) {
 	givenUp := s.between(45*second, 50*second)  // autopilot and client agents no longer wait for a server
 	trouble := pick(s, brief, brief, brief, detected, detected, givenUp)
 	lead := s.between(300*ms, 2*second)
-	switch s.r.IntN(8) {
-	case 0, 1:
+	circumstance := pick(s, calm, calm, calm, targetDead, targetDead, targetCutOff, othersDead, faultDuring)
+	if !kind.IsAction() { // the task itself ends the target's process, and takes no time
+		circumstance = pick(s, calm, targetCutOff, othersDead, othersDead)
+	}
+	switch circumstance {
+	case calm:
+		trouble, lead = 0, 0
+	case targetDead:
 		s.begin(s.crash(target), trouble)
-	case 2:
+	case targetCutOff:
 		s.begin(s.isolate(target), trouble)
-	case 3, 4:
+	case othersDead:
 		for _, server := range s.ServersOf(0) {
 			if server != target {
 				s.begin(s.crash(server), trouble)
 			}
 		}
-	case 5:
+	case faultDuring:
 		trouble = brief
 		victim := pick(s, here, leader)
-		hit := on(nemesis.ActionTrigger().Name, pick(s, s.crash(victim), s.isolate(victim), s.fault("pause", victim)))
-		if kind.IsAction() {
-			s.begin(after(s.between(ms, 500*ms), hit), trouble)
-		}
-	default:
-		trouble, lead = 0, 0
+		hit := pick(s, s.crash(victim), s.isolate(victim), s.fault("pause", victim))
+		s.begin(after(s.between(ms, 500*ms), on(nemesis.ActionTrigger().Name, hit)), trouble)
 	}
 	s.wait(lead)
 
@@ -166,7 +175,7 @@ func (s *storm) operate(t task, kind nemesis.Kind) {
 // addSettings draws the settings that operators leave in their files. Each is more likely if the storm has a fault on which
 // it has an effect.
 func (m mixer) addSettings() {
-	draw := func(matters bool) bool { return m.oneIn(6) || matters && m.oneIn(2) }
+	draw := func(matters bool) bool { return m.oneIn(6) || matters && !m.oneIn(3) }
 	effects := m.effects()
 	lostDisks := slices.DeleteFunc(slices.Clone(m.Faults), func(f spec.Fault) bool {
 		return !m.effectsOf(f).Any(nemesis.LosesDisk)

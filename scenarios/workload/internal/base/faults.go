@@ -21,6 +21,11 @@ func HasTimingGuarantees(s spec.Scenario) bool {
 		s.Latest(time.Second) <= 1100*time.Millisecond && s.Workload.Timeout.Duration >= FailFastLimit
 }
 
+// HasEncryptionOutages reports whether the encryption workload causes outages, which are not in the log of faults.
+func HasEncryptionOutages(s spec.Scenario) bool {
+	return s.Agent.Encryption == spec.EncryptionRollout || s.Agent.Encryption == spec.EncryptionExpiring
+}
+
 // Route holds the indexes of a client's datacenter and of the datacenter whose keys it uses.
 type Route struct{ From, To int }
 

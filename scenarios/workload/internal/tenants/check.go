@@ -34,7 +34,7 @@ func (w *workload) checkManagement(listed []*api.ACLTokenListEntry) {
 }
 
 func (t *tenant) checkFailedDeletion(faults faultLog, tok *token, agent string, call time.Duration, err error) {
-	if spec.DatacenterOf(agent) == tok.home && !faults.hasEncryptionOutages() &&
+	if spec.DatacenterOf(agent) == tok.home && !base.HasEncryptionOutages(faults.Scenario) &&
 		faults.DatacenterHealthy(tok.home, call) {
 		invariant.RevocationAvailable.Violate(t.World,
 			"%s could not delete token %s, although its datacenter had no recent fault: %v",
@@ -118,17 +118,11 @@ func (l faultLog) cutoff(u tokenUse) time.Duration {
 
 func (l faultLog) extendsCache() bool { return l.Scenario.Agent.ACLDownPolicy != "deny" }
 
-// hasEncryptionOutages reports whether the encryption workload causes outages, which are not in the fault log.
-func (l faultLog) hasEncryptionOutages() bool {
-	e := l.Scenario.Agent.Encryption
-	return e == spec.EncryptionRollout || e == spec.EncryptionExpiring
-}
-
 // quiet reports whether, between two times, all datacenters had started and recovered from all faults. It is
 // always false unless base.HasTimingGuarantees and ReplicaReady hold and the encryption workload causes no outages.
 func (l faultLog) quiet(from, to time.Duration) bool {
 	s := l.Scenario
-	return base.HasTimingGuarantees(s) && !l.hasEncryptionOutages() && from >= l.FederationTime() && l.ReplicaReady() &&
+	return base.HasTimingGuarantees(s) && !base.HasEncryptionOutages(l.Scenario) && from >= l.FederationTime() && l.ReplicaReady() &&
 		!slices.ContainsFunc(l.Faults, func(f nemesis.FaultRecord) bool {
 			return f.At <= to && base.LastedUntil(f, from-s.Recovery.Write.Duration-cluster.TokenTTL)
 		})
