@@ -90,6 +90,10 @@ found:
 	FIXED=1 examples/run found ./...
 	examples/run found/etcd .
 	FIXED=1 examples/run found/etcd .
+	examples/run found/etcd-cluster .
+	FIXED=1 examples/run found/etcd-cluster .
+	examples/run found/jetstream .
+	FIXED=1 examples/run found/jetstream .
 
 # Checks that the runtime patches listed in neededBy (sim/detrt/canary) are needed: omits them in
 # turn, and expects a canary to notice. Takes about 15 minutes on two cores.

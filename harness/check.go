@@ -98,9 +98,10 @@ func (r *Result) stalled() bool {
 	return !slices.ContainsFunc(r.opsAfterFaults(), succeeded)
 }
 
-// opsAfterFaults returns the clients' operations that began after the end of all faults.
+// opsAfterFaults returns the clients' operations that began after the end of all faults, and that can show
+// whether the system works.
 func (r *Result) opsAfterFaults() []linearizability.Op {
-	return slices.DeleteFunc(r.generatedOps(), func(o linearizability.Op) bool { return o.Call < r.Healed })
+	return slices.DeleteFunc(r.generatedOps(), func(o linearizability.Op) bool { return o.Call < r.Healed || r.isPassive(o) })
 }
 
 // generatedOps returns the operations that Generate returned, without those of System.Agree.

@@ -4,7 +4,8 @@
 //
 // The program can be an ordinary func main that uses packages net and os: each node has a network stack,
 // a disk, a clock and a process of its own. A [System] describes the programs of the nodes
-// and the operations of the clients, which for a key/value store are a [Workload]. The world needs a patched Go runtime, so tests begin with
+// and the operations of the clients, which a [Workload] can provide: for a key/value store, a [Store] with revisions,
+// a [Log], a [Queue] or a [Lock]. The world needs a patched Go runtime, so tests begin with
 //
 //	func systems() harness.Systems { return harness.Systems{"notes": {...}} }
 //

@@ -300,6 +300,8 @@ func (j *journal) watch(r journalRequest, send func(any) error) {
 // append adds a message to a log or queue.
 func (j *journal) append(key, value string) (r journalResponse) {
 	switch {
+	case j.bug == "fills up" && j.revision() >= 5:
+		r.Refusal = "full"
 	case j.has("drops messages"):
 		r.Revision = j.put("dropped", value)
 	case j.has("stores messages twice"):

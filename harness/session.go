@@ -129,6 +129,12 @@ func (r *Result) checkTyped(w typedWorkload) (consistent bool, err error) {
 	return !result.Contradictory, r.adoptAnomalies()
 }
 
+// isPassive reports whether an operation is a local read or the response of a stream, in a typedWorkload. A node can
+// serve those even if the system never accepts a write again.
+func (r *Result) isPassive(o linearizability.Op) bool {
+	return len(r.details) > 0 && (o.Kind == checker.Watch || o.Kind == checker.Subscribe || o.Mode == checker.Local)
+}
+
 // A session is the state of one client of a typedWorkload.
 type session struct {
 	ctx       context.Context // ends when the client is done

@@ -225,6 +225,7 @@ func (s *session) readToEnd(from source, stream checker.Stream, write func() req
 func (s *session) readUpTo(from source, stream checker.Stream, value string) {
 	const attempts = 3
 	system := s.run.system
+	mayBeDown := slices.Contains(system.Allow.Union(s.run.c.Allow).Down, s.client.At)
 	for attempt := 1; attempt <= attempts && sleep(s.ctx, system.Every); attempt++ {
 		conn, closeConn, err := s.connectForStreams(s.client)
 		if err != nil {
@@ -250,7 +251,7 @@ func (s *session) readUpTo(from source, stream checker.Stream, value string) {
 		if complete {
 			return
 		}
-		if attempt == attempts && err == nil && s.ctx.Err() == nil {
+		if attempt == attempts && err == nil && s.ctx.Err() == nil && !mayBeDown {
 			stream.Number = s.run.streams
 			r.record(checker.Delivery{Stream: stream, Missing: value}, fmt.Errorf("%s does not arrive", value))
 		}

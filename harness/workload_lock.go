@@ -14,7 +14,7 @@ import (
 // Lock is the [Workload] of a lock or a lease. Its functions adapt the lock's client, whose connections have the type
 // C. Connect and Acquire are required. The [System]'s Keys are the names of the locks; by default there is one, x.
 //
-// A client acquires a lock, holds it for a while, and releases it. Some holders stall for longer than the lease. No
+// A client acquires a lock, holds it for a while, and releases it. Some holders are paused for longer than the lease. No
 // other client may acquire the lock between an acquisition and its last successful renewal. Lease and Fenced say what
 // the lock promises beyond that. If neither is set, the holder relies on the lock until it calls Release, or calls a
 // Renew that fails; a lock that expires cannot keep that promise.
@@ -70,8 +70,8 @@ func (l Lock[C]) begin(r *run, rng *rand.Rand) generator {
 	acquire := func(ctx context.Context, conn connection, lock string) (Grant, error) {
 		return l.Acquire(ctx, as[C](conn), lock)
 	}
-	return &lockGenerator{acquire: acquire, fenced: l.Fenced, stalls: pick(rng, 0, 5, 20),
-		longestStall: 3 * max(l.Lease, r.system.Timeout)}
+	return &lockGenerator{acquire: acquire, fenced: l.Fenced, pauses: pick(rng, 0, 5, 20),
+		longestPause: 3 * max(l.Lease, r.system.Timeout)}
 }
 
 func (l Lock[C]) check(history []checker.Op) checker.Result {
@@ -82,8 +82,8 @@ func (l Lock[C]) check(history []checker.Op) checker.Result {
 type lockGenerator struct {
 	acquire      func(ctx context.Context, conn connection, lock string) (Grant, error)
 	fenced       bool
-	stalls       int // percentage of a holder's operations before which it stalls
-	longestStall time.Duration
+	pauses       int // percentage of a holder's operations before which it is paused
+	longestPause time.Duration
 }
 
 // A tenure is the state of a client that holds a lock.
@@ -103,15 +103,25 @@ func (g *lockGenerator) next(s *session) request {
 	if t.lost || t.releases > 0 {
 		return releaseRequest(s, t)
 	}
-	if rng.IntN(100) < g.stalls {
-		// The stall ends with the faults, so that the lock is free for the final operations.
-		remaining := s.run.c.end() - s.run.world.Now()
-		sleep(s.ctx, min(logUniform(rng, g.longestStall/10, g.longestStall), remaining))
+	if rng.IntN(100) < g.pauses {
+		s.pause(logUniform(rng, g.longestPause/10, g.longestPause))
 	}
 	if t.Renew != nil && !s.run.draining && rng.IntN(3) > 0 {
 		return renewRequest(t)
 	}
 	return releaseRequest(s, t)
+}
+
+// pause pauses the client's whole process, so that goroutines that renew a lease in the background stop too. The pause ends
+// with the faults at the latest, so that the lock is free for the final operations.
+func (s *session) pause(d time.Duration) {
+	world := s.run.world
+	if d = min(d, s.run.c.end()-world.Now()); d <= 0 {
+		return
+	}
+	node := world.Node(s.client.Name)
+	world.After(0, func() { world.After(d, node.Pause()) }) // a process cannot pause itself
+	sleep(s.ctx, d)
 }
 
 func (g *lockGenerator) acquireRequest(s *session, lock string) request {

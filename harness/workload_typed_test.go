@@ -3,6 +3,7 @@ package harness_test
 import (
 	"bytes"
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -201,7 +202,7 @@ var journalBugs = []struct{ workload, bug, want string }{
 	{"queue", "takes the newest", "message out of order"},
 	{"queue with duplicates", "stores messages twice", ""},
 	{"lease", "grants a held lock", "two holders of a lock"},
-	{"mutex", "", "two holders of a lock"}, // a holder stalls for longer than the lease
+	{"mutex", "", "two holders of a lock"}, // a holder is paused for longer than the lease
 	{"fenced lock", "forgets at a restart", "two holders of one token"},
 	{"fenced lock", "counts down", "token that went back"},
 }
@@ -233,6 +234,7 @@ func journalSystems() harness.Systems {
 	for _, c := range journalBugs {
 		add(c.workload, c.bug)
 	}
+	add("log", "fills up")
 	return all
 }
 
@@ -313,6 +315,28 @@ func TestAnomalyOfAStreamIsOnThePage(t *testing.T) {
 	}
 	if data := page.String(); !strings.Contains(data, "duplicate in a stream") || !strings.Contains(data, delivery.Seen) {
 		t.Errorf("the page lacks the anomaly %q or its delivery %q", r.Problem, delivery.Seen)
+	}
+}
+
+func TestHoldersOfALockArePaused(t *testing.T) {
+	paused := regexp.MustCompile(`client\d +life +pause`)
+	for seed := uint64(1); seed <= 50; seed++ { // not each case has pauses
+		var lines bytes.Buffer
+		r, err := systems().Replay(t.Context(), journalCase("lease", "", seed), harness.ReplayOptions{Lines: &lines})
+		if err != nil || r.Problem != "" {
+			t.Fatalf("Replay(seed %d) = %q, %v; want no problem", seed, r.Problem, err)
+		}
+		if paused.Match(lines.Bytes()) {
+			return
+		}
+	}
+	t.Error("Replay() paused no client in 50 seeds, want a pause")
+}
+
+func TestStreamsDoNotHideThatNothingWorks(t *testing.T) {
+	r, err := systems().Run(t.Context(), journalCase("log", "fills up", 1))
+	if want := "nothing works: "; err != nil || !strings.HasPrefix(r.Problem, want) {
+		t.Errorf("Run() = %q, %v; want prefix %q", r.Problem, err, want)
 	}
 }
 

@@ -94,6 +94,11 @@ func now(o Op) Op {
 	return o
 }
 
+func allKeys(o Op) Op {
+	o.Delivery.Key = ""
+	return o
+}
+
 func txn(revision int64, t Txn) Op {
 	o := op(Transact, "", revision)
 	o.Txn = &t
@@ -220,6 +225,8 @@ func TestStreams(t *testing.T) {
 		"progress goes back":        {after(deliver(1, a, gone), progress(1, 1)), want("progress that went back [5 4]")},
 		"progress before the start": {after(progress(9, 4)), want("progress that went back [4]")},
 		"stall":                     {after(stalls), want("stream that stalls [4]")},
+		"start within a revision": {ops(txn(1, Txn{Then: []Step{putStep("x", "a"), putStep("y", "b")}}), set("c", 4),
+			allKeys(deliver(1, a)), allKeys(deliver(1, c))), want("stream that starts too late [3 0]")},
 		"another stream shows the gap": {ops(set("a", 1), unknown(remove(false, 0)), set("c", 4), deliver(2, gone), deliver(1, a, c)),
 			want("gap in a stream [4 3]")},
 	})

@@ -191,7 +191,7 @@ func (s *streamCheck) findGap(facts []fact) {
 		}
 		if next, ok := s.items.above(f.Position); ok {
 			kind := Gap
-			if next == s.items[0] && !s.Now {
+			if atStart := next == s.items[0] || f.Position == s.From; atStart && !s.Now {
 				kind = LateStart
 			}
 			s.report(kind, []*Op{next.op, f.source}, "%v delivered position %d, but never %v, which %v shows",

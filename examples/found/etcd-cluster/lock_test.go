@@ -1,0 +1,46 @@
+package main
+
+import (
+	"context"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+
+	"tribune/harness"
+)
+
+// mutex adapts concurrency.Mutex to the workload of a lock.
+func mutex(fenced bool) harness.Lock[*clientv3.Client] {
+	return harness.Lock[*clientv3.Client]{Connect: connect, Close: (*clientv3.Client).Close, Acquire: acquire, Fenced: fenced}
+}
+
+// acquire locks a mutex with a session of its own, which renews its lease in the background.
+func acquire(ctx context.Context, c *clientv3.Client, lock string) (harness.Grant, error) {
+	const ttl = 2 // seconds
+	lease, err := c.Grant(ctx, ttl)
+	if err != nil {
+		return harness.Grant{}, err
+	}
+	session, err := concurrency.NewSession(c, concurrency.WithLease(lease.ID))
+	if err != nil {
+		return harness.Grant{}, err
+	}
+	m := concurrency.NewMutex(session, lock)
+	if err := m.Lock(ctx); err != nil {
+		session.Orphan()
+		return harness.Grant{}, err
+	}
+	key, isOwner := m.Key(), m.IsOwner()
+	return harness.Grant{
+		Token: m.Header().Revision,
+		Renew: func(ctx context.Context) (bool, error) {
+			response, err := c.Txn(ctx).If(isOwner).Commit()
+			return err == nil && response.Succeeded, err
+		},
+		Release: func(ctx context.Context) error {
+			session.Orphan()
+			_, err := c.Delete(ctx, key) // as Unlock does, which cannot be repeated
+			return err
+		},
+	}, nil
+}
