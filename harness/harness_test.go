@@ -207,6 +207,7 @@ func systems() harness.Systems {
 		}),
 	}
 	maps.Copy(all, agreeSystems())
+	maps.Copy(all, actionSystems())
 	maps.Copy(all, exerciseSystems(with))
 	maps.Copy(all, hazardSystems())
 	maps.Copy(all, surveySystems())

@@ -29,11 +29,13 @@ const (
 	LongOutages Hazard = "long outages"
 	// ClientFaults slows, pauses or cuts off a client.
 	ClientFaults Hazard = "client faults"
+	// OperatorActions takes the Actions of the System, and aims crashes into some of them.
+	OperatorActions Hazard = "operator actions"
 )
 
 // Hazards lists all hazards.
 func Hazards() []Hazard {
-	return []Hazard{DiskLatency, FileCrashes, StaggeredStarts, ComputationTime, LongOutages, ClientFaults}
+	return []Hazard{DiskLatency, FileCrashes, StaggeredStarts, ComputationTime, LongOutages, ClientFaults, OperatorActions}
 }
 
 // includes reports whether cases may have a hazard.
@@ -109,6 +111,7 @@ func (g faultGenerator) vary(r *rand.Rand, number uint64, faults, others []nemes
 	}
 	varied = atMost(varied, cmp.Or(g.bounds.FileCrashes[1], maxFaults), isFileCrash)
 	varied = atMost(varied, cmp.Or(g.bounds.ClientFaults[1], maxFaults), isClientFault)
+	varied = atMost(varied, cmp.Or(g.bounds.Actions[1], maxFaults), g.system.isAction)
 	return g.system.applicableFaults(g.effective(varied))
 }
 
@@ -146,6 +149,10 @@ func (g faultGenerator) hazards(number uint64) (all []nemesis.Fault) {
 	if g.system.Faults.Triggered < 100 { // these begin at fixed times
 		add(LongOutages, [2]int{0, 1}, g.outage)
 		add(ClientFaults, cmp.Or(g.bounds.ClientFaults, [2]int{0, 2}), g.clientFault)
+	}
+	if g.bounds.includes(OperatorActions) {
+		r := sim.Stream(number, "draw "+string(OperatorActions))
+		all = append(all, g.actions(r, cmp.Or(g.bounds.Actions, [2]int{0, 3}))...)
 	}
 	return g.effective(all)
 }

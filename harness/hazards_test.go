@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -43,18 +44,25 @@ func TestEachHazardIsGeneratedUnlessExcluded(t *testing.T) {
 		StaggeredStarts: func(c Case) bool { return c.Stagger.Duration > 0 },
 		ComputationTime: func(c Case) bool { return c.Compute.Duration > 0 || c.Stall.Duration > 0 },
 		ClientFaults:    func(c Case) bool { return slices.ContainsFunc(c.Faults, isClientFault) },
+		OperatorActions: func(c Case) bool {
+			return slices.ContainsFunc(c.Faults, func(f nemesis.Fault) bool { return f.Kind == "flush" })
+		},
 		LongOutages: func(c Case) bool {
 			return slices.ContainsFunc(c.Faults, func(f nemesis.Fault) bool {
 				return f.For.Duration > 7*time.Second && f.Every.Duration == 0 && f.On == ""
 			})
 		},
 	}
-	byDefault := generatedCases(t, Bounds{}, threeNodes)
+	operated := func(s *System) {
+		threeNodes(s)
+		s.Actions = []Action{{Name: "flush", Do: func(context.Context, *Operator) error { return nil }}}
+	}
+	byDefault := generatedCases(t, Bounds{}, operated)
 	for _, h := range Hazards() {
 		if !slices.ContainsFunc(byDefault, has[h]) {
 			t.Errorf("no case has %s, want some by default", h)
 		}
-		for i, c := range generatedCases(t, Bounds{Exclude: []Hazard{h}}, threeNodes) {
+		for i, c := range generatedCases(t, Bounds{Exclude: []Hazard{h}}, operated) {
 			lengthened := h == LongOutages && i%4 != 0 // a variation can lengthen any fault
 			if has[h](c) && !lengthened {
 				t.Errorf("with %s excluded, case %d = %s", h, i, oneLine(c))

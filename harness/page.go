@@ -48,7 +48,7 @@ func (r Result) writePage(s System, file string, recording []byte, w io.Writer) 
 	}
 	for _, f := range r.Faults {
 		p.Faults = append(p.Faults, page.Injection{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes,
-			Sides: f.Sides, Text: f.Description(), Class: nemesis.Topology{}.ClassOf(f.Kind)})
+			Sides: f.Sides, Text: f.Description(), Class: s.topology().ClassOf(f.Kind)})
 	}
 	for _, node := range s.Nodes {
 		if offset := r.Case.clock(node).Skew; offset != 0 {

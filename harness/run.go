@@ -39,6 +39,7 @@ type run struct {
 	roles      roles
 	stop       chan struct{} // closed at the end of Recover, to stop poll
 	result     childResult
+	operating  bool // the operator is busy with an action
 
 	generator generator // of a typedWorkload
 	streams   int       // the number of streams that its clients have opened
@@ -46,6 +47,7 @@ type run struct {
 
 var (
 	_ nemesis.Upgrader = (*run)(nil)
+	_ nemesis.Operator = (*run)(nil)
 	_ runs.System      = (*run)(nil)
 )
 
@@ -64,6 +66,7 @@ func newRun(w *sim.World, s System, c Case, injections []nemesis.Injection) *run
 	w.OutOfBand(func() {
 		r.observeKills()
 		r.observeAssertions()
+		r.roles.observeLines()
 	})
 	r.nemesis.Arm(injections)
 	r.comparison.start = c.lastFaultEnd(injections)
@@ -90,7 +93,10 @@ func (r *run) Start() {
 		r.clients = append(r.clients, r.startClient(i+1, r.runClient))
 	}
 	r.scheduleComparison()
-	if r.system.Invariants != nil || r.system.State != nil || len(r.system.Roles) > 0 {
+	if r.system.AskState != nil {
+		r.askStates()
+	}
+	if r.system.Invariants != nil || r.system.hasStates() || len(r.system.Roles) > 0 {
 		go r.poll()
 	}
 }
@@ -247,6 +253,7 @@ func (s System) topology() nemesis.Topology {
 		t.Roles = append(t.Roles, follower)
 	}
 	t.Roles = append(t.Roles, clientRole())
+	s.addActions(&t)
 	return t
 }
 
@@ -334,7 +341,13 @@ func (r *run) startClient(number int, work func(context.Context, *Client)) *sim.
 	if n == nil {
 		n = r.world.AddNode(sim.NodeConfig{Name: name, Addrs: r.system.addresses(1, number)})
 	}
-	work = r.withSession(work)
+	r.startOn(n, number, r.withSession(work))
+	return n
+}
+
+// startOn runs work as the process of a machine that is no node. number is its Client.Number.
+func (r *run) startOn(n *sim.Node, number int, work func(context.Context, *Client)) {
+	name := n.Name()
 	begin := func(ctx context.Context, h host.Host) {
 		c := &Client{Number: number, Name: name, Host: h, Nodes: r.system.Nodes, Draws: r.world.Stream("client " + name)}
 		c.At = c.Nodes[c.Rand().IntN(len(c.Nodes))]
@@ -342,13 +355,12 @@ func (r *run) startClient(number int, work func(context.Context, *Client)) *sim.
 	}
 	if r.system.Main != nil {
 		n.Exec(sim.Main{Name: name, Inherited: []string{assertionOutput}, Func: func() { begin(context.Background(), n.Host()) }})
-		return n
+		return
 	}
 	n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		begin(ctx, h)
 		return nil
 	})
-	return n
 }
 
 // runClient executes a client's operations, one after the other.

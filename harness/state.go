@@ -26,6 +26,7 @@ type roles struct {
 	world     *sim.World
 	system    System
 	reports   map[string]*report // the latest report of each node
+	announced []announcement     // since the last poll
 	intervals []RoleInterval     // Until is 0 for roles that are still held
 }
 
@@ -44,6 +45,8 @@ func (r *roles) poll() {
 			r.query(r.world.Node(name))
 		}
 		time.Sleep(time.Nanosecond) // by then every query that does not block has returned
+	} else {
+		r.takeOver()
 	}
 	var current []RoleInterval
 	for _, role := range r.system.topology().Roles {

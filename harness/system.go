@@ -55,6 +55,15 @@ type System struct {
 	// node's process runs and is not paused, State is called every 50 ms of virtual time on a goroutine of that
 	// process, where it sees the process's package-level variables. It must not change anything. It may be nil.
 	State func(node string) State
+	// AskState is the alternative to State for a program whose variables are out of reach. It asks the node c.At with a
+	// request, four times a second. Each node has its own c, whose Memory may keep a connection.
+	AskState func(ctx context.Context, c *Client) (State, error)
+	// RoleLines is another alternative. It maps a role to a regular expression, such as "leader" to
+	// `became leader at term (?P<term>\d+)`. A node has the role of the last such line that its process has logged. If several
+	// nodes have a role, faults target the one with the highest term, or else the latest. The keys count as Roles.
+	RoleLines map[string]string
+	// Actions are what an operator does to the nodes.
+	Actions []Action
 
 	// Invariants checks the world every 50 ms of virtual time, and reports violations with
 	// World.Violate. It may be nil.
@@ -193,7 +202,7 @@ func (all Systems) get(name string) (System, error) {
 		return s, fmt.Errorf("there is no system %q; there are %s%s", name, strings.Join(names, ", "),
 			casefile.DidYouMean(name, names))
 	}
-	s, err := s.withCurrentNames().withWorkload()
+	s, err := s.withCurrentNames().withLineRoles().withWorkload()
 	if err == nil {
 		err = s.validate()
 	}

@@ -58,8 +58,8 @@ func (s System) validate() error {
 		return errors.New("the field Agree needs at least two nodes, since it compares their responses")
 	}
 	for role, holder := range s.Roles {
-		if role == "" || holder == nil && s.State == nil {
-			return fmt.Errorf("role %q needs a name and a function; the function may be nil if State is set", role)
+		if role == "" || holder == nil && !s.hasStates() {
+			return fmt.Errorf("role %q needs a name and a function; the function may be nil if State or AskState is set", role)
 		}
 	}
 	if err := sim.CheckStart(s.Start); err != nil {
@@ -69,6 +69,8 @@ func (s System) validate() error {
 		s.validateOrder(),
 		s.validateAccept(),
 		s.validateGoals(),
+		s.validateActions(),
+		s.validateStates(),
 		s.validateAllow("Allow.Down", s.Allow),
 		inRange("len(Nodes)", len(s.Nodes), 1, maxMachines),
 		inRange("Clients", s.Clients, 0, maxMachines),

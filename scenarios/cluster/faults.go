@@ -114,7 +114,7 @@ func (c *Cluster) Injected(kind string, until time.Duration, nodes ...string) bo
 
 // Affected is like Injected, for any kind of fault with one of the given effects.
 func (c *Cluster) Affected(by nemesis.Effects, until time.Duration, nodes ...string) bool {
-	if by.Any(nemesis.EndsMembership) && c.leftOnStop(until, nodes) {
+	if by.Any(nemesis.LeavesCluster) && c.leftOnStop(until, nodes) {
 		return true
 	}
 	return c.injected(func(f nemesis.FaultRecord) bool { return f.Effects.Any(by) }, until, nodes)

@@ -1,0 +1,244 @@
+package harness
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/sim"
+	"tribune/sim/nemesis"
+)
+
+// An Action is something that an operator does to one node, such as a defragmentation or a change of members.
+//
+// A case lists actions among its faults, with the Name as their kind. Searches generate them, repeat and interrupt them,
+// and aim crashes into them. The operator takes one action at a time.
+type Action struct {
+	// Name is a word such as "defragment". It must not be a kind of fault.
+	Name string
+	// Do makes one attempt, on a machine of its own. It must return when ctx ends. An error is no problem of the
+	// system, since the target may be down; the case decides whether the operator tries again.
+	Do func(ctx context.Context, o *Operator) error
+	// Undo, if not nil, takes the action back, after the time that the case gives it. It is called even if Do has
+	// failed, and is repeated until it succeeds. If it still fails a minute after the faults have ended, that is a problem.
+	Undo func(ctx context.Context, o *Operator) error
+}
+
+// An Operator takes an action.
+type Operator struct {
+	// Client is the operator's machine. For each attempt, At is a random node, or the one in the case's key "with".
+	*Client
+	// Target is the node that the action is about.
+	Target string
+
+	action *action
+}
+
+// Stop kills the process of the target, and keeps it down until Start or the end of the action.
+func (o *Operator) Stop() { o.action.inWorld(o.action.stop) }
+
+// Wipe stops the target, and empties its disk.
+func (o *Operator) Wipe() {
+	o.Stop()
+	o.action.inWorld(o.action.world.Node(o.Target).Wipe)
+}
+
+// Start starts the target after Stop or Wipe, unless a fault keeps it down. It does not wait for the program.
+func (o *Operator) Start() { o.action.inWorld(o.action.start) }
+
+const (
+	operatorName = "operator"
+	undoPause    = time.Second
+	undoLimit    = time.Minute // counted from the end of the fault phase
+)
+
+// action is an Action on one target, in a run.
+type action struct {
+	*run
+	Action
+	target, via string
+	rand        *rand.Rand
+	began       bool // the operator is busy with this action
+	stopped     bool // it keeps the target down
+}
+
+// Operation implements nemesis.Operator.
+func (r *run) Operation(s nemesis.Injection, target, via string) nemesis.Operation {
+	i := slices.IndexFunc(r.system.Actions, func(a Action) bool { return a.Name == s.Kind })
+	a := &action{run: r, Action: r.system.Actions[i], target: target, via: via}
+	a.rand = r.world.Stream(fmt.Sprint("action ", s.ID, " ", s.Turn, " ", target))
+	return nemesis.Operation{Try: a.try, Undo: a.end}
+}
+
+func (a *action) try(ctx context.Context) error {
+	if a.operating && !a.began {
+		return errors.New("the operator is busy with another action")
+	}
+	a.operating, a.began = true, true
+	return a.attempt(ctx, a.Do)
+}
+
+// end undoes the action, and frees the operator.
+func (a *action) end() {
+	if !a.began {
+		return
+	}
+	for a.Undo != nil {
+		ctx, cancel := context.WithTimeout(context.Background(), max(a.system.Timeout, 10*time.Second))
+		err := a.attempt(ctx, a.Undo)
+		cancel()
+		if err == nil {
+			break
+		}
+		if a.world.Now() > a.c.end()+undoLimit {
+			a.world.Violate("undo of "+a.Name, "%v after the faults, it still fails for %s: %v", undoLimit, a.target, err)
+			break
+		}
+		time.Sleep(undoPause)
+	}
+	a.start()
+	a.operating = false
+}
+
+// attempt calls do in a new process of the operator's machine.
+func (a *action) attempt(ctx context.Context, do func(context.Context, *Operator) error) error {
+	const grace = 10 * time.Second // for a function that ignores ctx
+	node := a.helperNode(operatorName, 1)
+	err := errors.New("it did not return when its context had ended")
+	a.startOn(node, 0, func(_ context.Context, c *Client) {
+		c.At = a.via
+		if c.At == "" {
+			c.At = c.Nodes[a.rand.IntN(len(c.Nodes))]
+		}
+		c.Draws = a.rand
+		err = do(ctx, &Operator{Client: c, Target: a.target, action: a})
+	})
+	process := node.Starts()
+	stop := context.AfterFunc(ctx, func() {
+		time.Sleep(grace)
+		if node.Starts() == process {
+			node.Kill()
+		}
+	})
+	node.Wait()
+	stop()
+	if panicked := node.Err(); panicked != nil {
+		a.result.Broken = fmt.Sprintf("the operator exited in the action %s: %v", a.Name, panicked)
+	}
+	return err
+}
+
+// inWorld calls f on a goroutine that belongs to no node, and waits for it. The goroutines that f starts must outlive the
+// operator's process.
+func (a *action) inWorld(f func()) {
+	done := make(chan struct{})
+	a.world.After(0, func() {
+		a.world.Go(func() {
+			f()
+			close(done)
+		})
+	})
+	<-done
+}
+
+func (a *action) stop() {
+	if !a.stopped {
+		a.stopped = true
+		a.Down(a.target, a.world.Node(a.target).Kill)
+	}
+}
+
+func (a *action) start() {
+	if a.stopped {
+		a.stopped = false
+		a.Up(a.target)
+	}
+}
+
+// helperNode returns a machine that is neither a node nor a client, and adds it at its first use.
+func (r *run) helperNode(name string, number int) *sim.Node {
+	if n := r.world.Node(name); n != nil {
+		return n
+	}
+	return r.world.AddNode(sim.NodeConfig{Name: name, Addrs: r.system.addresses(2, number)})
+}
+
+// addActions adds the system's actions, and their trigger, to a topology.
+func (s System) addActions(t *nemesis.Topology) {
+	for _, a := range s.Actions {
+		words := strings.ReplaceAll(a.Name, "%", "%%") + " of %s"
+		t.Kinds = append(t.Kinds, nemesis.Action(a.Name, words, a.Undo != nil, 0))
+	}
+	trigger := nemesis.ActionTrigger()
+	known := slices.ContainsFunc(t.Points, func(p nemesis.Trigger) bool { return p.Name == trigger.Name })
+	if len(s.Actions) > 0 && !known {
+		t.Points = append(t.Points, trigger)
+	}
+}
+
+func (s System) validateActions() error {
+	if len(s.Actions) > 0 && slices.Contains(s.Nodes, operatorName) {
+		return fmt.Errorf("with Actions, a node cannot be called %s: that is the name of the operator's machine", operatorName)
+	}
+	taken := System{}.topology().KindNames()
+	for i, a := range s.Actions {
+		switch {
+		case a.Name == "" || a.Do == nil:
+			return fmt.Errorf("System.Actions[%d] needs a Name and Do", i)
+		case a.Name != strings.ToLower(a.Name) || len(strings.Fields(a.Name)) != 1:
+			return fmt.Errorf("the name of the action %q must be one word in lower case, such as add-member", a.Name)
+		case slices.Contains(taken, a.Name):
+			return fmt.Errorf("the action %q has the name of another action, or of a kind of fault: rename it", a.Name)
+		}
+		taken = append(taken, a.Name)
+	}
+	return nil
+}
+
+// actions returns the actions of a case, and the crashes that are aimed into them.
+func (g faultGenerator) actions(r *rand.Rand, count [2]int) (all []nemesis.Fault) {
+	s := g.system
+	if len(s.Actions) == 0 {
+		return nil
+	}
+	for range nemesis.Uniform(r, count[0], count[1]) {
+		a := s.Actions[r.IntN(len(s.Actions))]
+		f := nemesis.Fault{Kind: a.Name, Target: s.Faults.Targets[r.IntN(len(s.Faults.Targets))], Retries: r.IntN(3)}
+		if !s.isNodeOrRole(f.Target) {
+			f.Target = "random"
+		}
+		f.At.Duration = (g.end/10 + time.Duration(r.Int64N(int64(g.end*7/10)+1))).Truncate(time.Microsecond)
+		if a.Undo != nil {
+			f.For.Duration = nemesis.LogUniform(r, g.end/30, g.end/3)
+		} else if r.IntN(2) == 0 { // so that it meets the rare states of the program
+			f.Every.Duration = max(nemesis.LogUniform(r, g.end/20, g.end/4), time.Millisecond)
+		}
+		if r.IntN(5) == 0 {
+			f.Interrupt.Duration = nemesis.LogUniform(r, 100*time.Microsecond, time.Second)
+		}
+		all = append(all, f)
+		if crash, ok := g.crashDuring(r, f); ok && r.IntN(2) == 0 {
+			all = append(all, crash)
+		}
+	}
+	return all
+}
+
+// crashDuring returns a crash of an action's target, soon after the action has begun.
+func (g faultGenerator) crashDuring(r *rand.Rand, action nemesis.Fault) (nemesis.Fault, bool) {
+	trigger := nemesis.ActionTrigger().Name
+	f, ok := g.periodic(r, "kill", "power")
+	f.Every, f.Jitter = nemesis.Duration{}, nemesis.Duration{}
+	f.At, f.On, f.Target = action.At, trigger, "here"
+	f.After.Duration = nemesis.LogUniform(r, 100*time.Microsecond, 200*time.Millisecond)
+	f.For.Duration = min(f.For.Duration, g.end/20)
+	return f, ok && slices.ContainsFunc(g.system.Faults.Triggers, func(t nemesis.Trigger) bool { return t.Name == trigger })
+}
+
+func (s System) isAction(f nemesis.Fault) bool {
+	return slices.ContainsFunc(s.Actions, func(a Action) bool { return a.Name == f.Kind })
+}
