@@ -19,10 +19,12 @@ const (
 	settleTime   = 3 * time.Second
 	refusalLimit = 6 * time.Second
 
-	// A bystander writes back to back, so that it has a write in flight at any moment of an orderly change.
+	// A bystander writes back to back while the news of an orderly change spreads, so that it has a write in flight at any
+	// moment. After that it writes less often.
 	maxBystanderAgents = 2
-	bystanderPeriod    = 20 * time.Millisecond // the least time between two writes
-	changeTime         = 6 * time.Second       // after it, the rest of an orderly change is only waiting
+	newsTime           = time.Second
+	bystanderPeriod    = 50 * time.Millisecond
+	changeTime         = 6 * time.Second // after it, the rest of an orderly change is only waiting
 
 	orderlyChange = nemesis.ShutsDown | nemesis.MovesLeader
 )
@@ -97,11 +99,15 @@ func (s *sentinels) standBy(machine string) {
 	}
 	for !s.Machines.Calm && !s.Closed() && s.undisturbed(machine) {
 		call := s.World.Now()
-		if s.changing() {
+		if s.changing(changeTime) {
 			status, text := write()
 			s.checkBystander(machine, call, status, text)
 		}
-		time.Sleep(call + bystanderPeriod - s.World.Now())
+		period := bystanderPeriod
+		if s.changing(newsTime) {
+			period = time.Millisecond // the loop must let time pass, even if a write takes none
+		}
+		time.Sleep(call + period - s.World.Now())
 	}
 }
 
@@ -112,10 +118,10 @@ func (s *sentinels) checkBystander(machine string, call time.Duration, status in
 	}
 }
 
-// changing reports whether an orderly change has just begun.
-func (s *sentinels) changing() bool {
+// changing reports whether an orderly change is in progress that began less than age ago.
+func (s *sentinels) changing(age time.Duration) bool {
 	return slices.ContainsFunc(s.Nemesis.Log(), func(f nemesis.FaultRecord) bool {
-		return f.Effects.Any(orderlyChange) && f.Until == 0 && s.World.Now()-f.At < changeTime
+		return f.Effects.Any(orderlyChange) && f.Until == 0 && s.World.Now()-f.At < age
 	})
 }
 

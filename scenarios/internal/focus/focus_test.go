@@ -159,3 +159,16 @@ func TestDocsListEachFocus(t *testing.T) {
 		}
 	}
 }
+
+func TestMixLeavesExactRunsAlone(t *testing.T) {
+	for _, name := range []string{"steps-agent", "steps-cluster", "agent-audits", "translation"} {
+		f, _ := focus.Named(name)
+		for seed := range uint64(8) {
+			s := f.Generate(parse(t, "storm: true\nfocus: "+name), seed)
+			if mixed := focus.Mix(s, seed); !reflect.DeepEqual(mixed, s) {
+				t.Errorf("Mix() of the focus %s, seed %d =\n%swant it unchanged:\n%s", name, seed, format.Write(mixed, ""),
+					format.Write(s, ""))
+			}
+		}
+	}
+}

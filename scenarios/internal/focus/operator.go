@@ -82,6 +82,8 @@ func (m mixer) addTask(t task) bool {
 			return false
 		}
 		before = true
+	case len(episode.Faults) == 1 && effects.Any(nemesis.ShutsDown|nemesis.MovesLeader) && fitsBefore:
+		before = true // the promises of an orderly change hold only in a cluster that no fault has disturbed
 	case effects.Any(nemesis.UndoesWrites): // some checks end there, so the focus comes first
 		before, after = false, true
 	}
