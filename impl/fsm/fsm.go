@@ -56,7 +56,7 @@ type delayChange struct {
 var _ raft.BatchingFSM = (*FSM)(nil)
 
 // New returns a state machine with an empty store. It calls setLockDelay for each key that loses its lock
-// at the end of a session, with the session's lock-delay, and with zero for each successful lock of a key.
+// at the end of a session with a lock-delay, with that delay, and with zero for each successful lock of a key.
 // A restore calls it for the lock-delays that it starts or restarts. Their expiry is not part of the
 // replicated state: each server measures them by its own clock.
 func New(log *slog.Logger, setLockDelay func(key string, delay time.Duration)) (*FSM, error) {

@@ -89,8 +89,10 @@ func (f *FSM) endSession(tx *store.Txn, index uint64, id string) error {
 		return err
 	}
 	keys, err := kv.EndLocks(tx, index, s)
-	for _, key := range keys {
-		f.delayChanges = append(f.delayChanges, delayChange{key, s.LockDelay})
+	if s.LockDelay > 0 { // zero would end a delay that a restore has started for an earlier holder
+		for _, key := range keys {
+			f.delayChanges = append(f.delayChanges, delayChange{key, s.LockDelay})
+		}
 	}
 	if err != nil {
 		return err

@@ -36,8 +36,8 @@ func (g *groupSyncer) sync(ctx context.Context) (done bool) {
 		g.Logger.Error("could not read the autopilot configuration", "error", err)
 		return false
 	}
-	want := wantedSize(g.Expect, settings)
 	seen := g.verifiedServers()
+	want := wantedSize(largestExpect(g.Expect, seen), settings)
 	g.lingering = g.findLingering(ctx, members, seen)
 	plan := g.plan(members, seen, g.RaftID, want, time.Now())
 	for _, c := range plan {

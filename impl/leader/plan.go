@@ -40,6 +40,18 @@ type size struct {
 // minRemaining returns the number of voters that must remain when dead servers are removed without a replacement.
 func (s size) minRemaining() int { return max(s.expect/2+1, s.minVoters) }
 
+// largestExpect returns the largest bootstrap_expect of the leader and the live servers. The leader's own is not enough: a
+// server that was added later, or that still has bootstrap in its file, would shrink the group while it leads.
+func largestExpect(own int, seen []gossip.Server) int {
+	largest := own
+	for _, s := range seen {
+		if s.Status == gossip.StatusAlive {
+			largest = max(largest, s.Expect)
+		}
+	}
+	return largest
+}
+
 // wantedSize returns the size for a bootstrap_expect. The intended number of voters is at least
 // three, the fewest that tolerate a failure. Without CleanupDeadServers the size is zero.
 func wantedSize(expect int, settings api.AutopilotConfig) size {

@@ -247,3 +247,21 @@ func TestDisjoint(t *testing.T) {
 		}
 	}
 }
+
+func TestLargestExpect(t *testing.T) {
+	alive := func(expect int) gossip.Server { return gossip.Server{Status: gossip.StatusAlive, Expect: expect} }
+	for _, c := range []struct {
+		name string
+		own  int
+		seen []gossip.Server
+		want int
+	}{
+		{"the leader lacks the setting", 0, []gossip.Server{alive(0), alive(5)}, 5},
+		{"the leader has the largest", 5, []gossip.Server{alive(3)}, 5},
+		{"a failed server of a cluster that was made smaller", 3, []gossip.Server{{Status: gossip.StatusFailed, Expect: 5}}, 3},
+	} {
+		if got := largestExpect(c.own, c.seen); got != c.want {
+			t.Errorf("%s: largestExpect(%d, %+v) = %d, want %d", c.name, c.own, c.seen, got, c.want)
+		}
+	}
+}

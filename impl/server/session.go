@@ -101,7 +101,8 @@ type lockDelays struct {
 	until map[string]time.Time
 }
 
-// add restarts the delay of a key; zero ends it.
+// add starts a delay for a key; zero ends the running one. A shorter delay does not cut the running one short: after a
+// restore, the key has the snapshot's holder, whose session may end while the holder from before the restore still works.
 func (d *lockDelays) add(key string, delay time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -118,7 +119,9 @@ func (d *lockDelays) add(key string, delay time.Duration) {
 			delete(d.until, k)
 		}
 	}
-	d.until[key] = now.Add(delay)
+	if end := now.Add(delay); end.After(d.until[key]) {
+		d.until[key] = end
+	}
 }
 
 // active reports whether a key is still under a lock-delay.

@@ -46,6 +46,16 @@ func availabilityMutants() []Mutant {
 			"client/client.go", "if time.Since(start) < probeTimeout {", "if time.Since(start) < 0 {",
 		},
 		{
+			"leader-shrinks-group", "membership", "leader-with-bootstrap.yaml",
+			"a leader without bootstrap_expect removes a failed voter of five at once",
+			"leader/plan.go", "largest = max(largest, s.Expect)", "largest = own",
+		},
+		{
+			"short-delay-wins", "locks", "steps-restored-holder.yaml",
+			"after a restore, the end of the snapshot's holder cuts short the lock-delay of the holder before it",
+			"server/session.go", "end.After(d.until[key]) {", "true {",
+		},
+		{
 			"stalled-reader-stays", "blocking queries", "audit-large-values.yaml",
 			"a response stays in memory for as long as its client does not read it",
 			"internal/stall/stall.go", "if c.hasDeadline.Load() {", "if true {",

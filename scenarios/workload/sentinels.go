@@ -87,7 +87,8 @@ func (s *sentinels) Start() []*sim.Node {
 	s.repeat(s.sample)
 	s.repeat(s.addMarker)
 	s.startBystanders()
-	members := s.Plan.MemberNames()
+	members, monitoring := s.Plan.MemberNames(), s.World.Stream("sentinel monitoring")
+	s.repeat(func() { s.scrape(members[monitoring.IntN(len(members))], monitoring.IntN(2) == 0) })
 	for _, machine := range members[:min(len(members), len(s.held)+maxSentinelAgents)] {
 		r := s.World.Stream("sentinel " + machine)
 		reads := []markerRead{{"key", s.readKey}, {"service", s.readService}, {"DNS name", s.readName}}
@@ -317,6 +318,22 @@ func (s *sentinels) useAgent(machine string) {
 		}
 		time.Sleep(2 * sentinelPause)
 	}
+}
+
+// scrape reads an agent's metrics, as a monitoring system does. They are needed most while the cluster is in trouble.
+func (s *sentinels) scrape(machine string, prometheus bool) {
+	const interval = 10 * time.Second
+	time.Sleep(interval)
+	if s.Machines.Calm || s.Closed() || s.Process(machine) == nil {
+		return
+	}
+	path := "/v1/agent/metrics"
+	if prometheus {
+		path += "?format=prometheus"
+	}
+	c := s.begin(machine)
+	status, text := s.Request(machine, http.MethodGet, path, "")
+	s.checkLocal(c, "GET "+path, status, text)
 }
 
 // checkLocal checks the response to a request that needs no server. The status is 0 if there is none.

@@ -21,7 +21,7 @@ const (
 
 	// A bystander writes back to back while the news of an orderly change spreads, so that it has a write in flight at any
 	// moment. After that it writes less often.
-	maxBystanderAgents = 2
+	maxBystanderAgents = 3
 	newsTime           = time.Second
 	bystanderPeriod    = 50 * time.Millisecond
 	changeTime         = 6 * time.Second // after it, the rest of an orderly change is only waiting

@@ -84,6 +84,9 @@ func (m mixer) addTask(t task) bool {
 		before = true
 	case len(episode.Faults) == 1 && effects.Any(nemesis.ShutsDown|nemesis.MovesLeader) && fitsBefore:
 		before = true // the promises of an orderly change hold only in a cluster that no fault has disturbed
+		// A client agent uses one server at a time, so it takes several to have one at the server that changes.
+		const bystanders = 3
+		m.try(func() { m.Topology.Agents = max(m.Topology.Agents, bystanders) })
 	case effects.Any(nemesis.UndoesWrites): // some checks end there, so the focus comes first
 		before, after = false, true
 	}

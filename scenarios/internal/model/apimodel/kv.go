@@ -25,7 +25,17 @@ type entry struct {
 type lockDelay struct {
 	index      uint64
 	delay      time.Duration
-	delayEnded bool // the key has been locked since, or the record was reaped
+	longest    time.Duration // of delay and the delays that it has replaced, which may still run
+	delayEnded bool          // the key has been locked since, or the record was reaped
+}
+
+// startDelay starts the lock-delay of a key.
+func (s *step) startDelay(key string, delay time.Duration) {
+	next := lockDelay{index: s.index, delay: delay, longest: delay}
+	if running := s.lockDelays[key]; !running.delayEnded {
+		next.longest = max(delay, running.longest)
+	}
+	s.lockDelays[key] = next
 }
 
 // kvWrite is a write of the KV store, or any KV operation of a transaction.
@@ -233,7 +243,7 @@ func (s *step) restore(saved state) {
 	for key, e := range old.keys {
 		old.maxLockIndex[key] = max(old.maxLockIndex[key], e.LockIndex)
 		if delay := old.sessions[e.Session].lockDelay(); delay > 0 && s.keys[key].Session != e.Session {
-			s.lockDelays[key] = lockDelay{index: s.index, delay: delay}
+			s.startDelay(key, delay)
 		}
 	}
 	for key, lockIndex := range old.maxLockIndex {

@@ -168,7 +168,7 @@ func (c *checker) possibleInputs(o *observation, ver int) []inputs {
 
 // delayMayLast reports whether a lock-delay can have lasted until a time. A server restart starts the delay anew.
 func (c *checker) delayMayLast(l lockDelay, t time.Duration) bool {
-	limit := c.Clocks.maxElapsed(l.delay) + latency
+	limit := c.Clocks.maxElapsed(l.longest) + latency
 	end, found := c.faultFreeFor(c.versions[c.versionAt(l.index)].committed, limit)
 	return !found || t <= end || !c.faultFree(t-limit, t+limit)
 }

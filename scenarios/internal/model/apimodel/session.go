@@ -140,7 +140,7 @@ func (s *step) endSession(id string) {
 			continue
 		}
 		if n.LockDelay > 0 {
-			s.lockDelays[key] = lockDelay{index: s.index, delay: n.lockDelay()}
+			s.startDelay(key, n.lockDelay())
 		}
 		if n.Behavior == "delete" {
 			s.deleteKey(key)
