@@ -22,12 +22,12 @@ var ownProcess = []overlay.Patch{{
 	New:  runtimeProcess,
 }, {
 	Name: "process-count",
-	Why:  "NumGoroutine would count the goroutines of the simulator",
+	Why:  "NumGoroutine would count the goroutines of other nodes and of the simulator, some of which run in real time",
 	File: "runtime/debug.go",
 	Old:  "func NumGoroutine() int {\n",
 	New: `func NumGoroutine() int {
-	if simInGuest() {
-		return simNodeGoroutines(simKernelNode())
+	if node := getg().simNode; simOn && node != nil {
+		return simNodeGoroutines(unsafe.Pointer(node))
 	}
 `,
 }, {

@@ -196,7 +196,7 @@ func statistics(out io.Writer) {
 		var gcStats debug.GCStats
 		debug.ReadGCStats(&gcStats)
 		threads, _ := runtime.ThreadCreateProfile(nil)
-		fmt.Fprintln(out, m.HeapAlloc, m.GCCPUFraction, gcStats.NumGC, gcStats.PauseTotal, threads)
+		fmt.Fprintln(out, m.HeapAlloc, m.GCCPUFraction, gcStats.NumGC, gcStats.PauseTotal, threads, runtime.NumGoroutine())
 		samples := make([]metrics.Sample, len(metrics.All()))
 		for i, d := range metrics.All() {
 			samples[i].Name = d.Name

@@ -34,6 +34,7 @@ func init() {
 		"statistics-collections":       "statistics",
 		"statistics-metrics":           "statistics",
 		"statistics-threads":           "statistics",
+		"process-count":                "statistics",
 		"signal-loop":                  "signals",
 		"signal-idle":                  "signals",
 		"signal-enable":                "signals",
