@@ -27,13 +27,15 @@ func SetVariables(v Variables) {
 	for i := range unchanged {
 		unchanged[i] = true
 	}
-	// Split the pieces at page boundaries. offsets has the offset of each new piece in a process's private copy.
+	// Split the pieces into blocks, so that one variable that changes does not make a whole page worth copying. offsets has
+	// the offset of each new piece in a process's private copy.
+	const blockSize = pageSize / 8
 	var addrs, sizes, offsets []uintptr
 	var end uintptr
 	for _, p := range v.Pieces {
 		for done := uintptr(0); done < p.Size; {
 			from := p.At + done
-			n := min(p.Size-done, pageSize-from%pageSize)
+			n := min(p.Size-done, blockSize-from%blockSize)
 			end = (end+7)&^7 + from%8 // keeps words aligned, for the garbage collector
 			addrs, sizes, offsets = append(addrs, from), append(sizes, n), append(offsets, end)
 			end += n
