@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,7 +31,8 @@ type Action struct {
 
 // An Operator takes an action.
 type Operator struct {
-	// Client is the operator's machine. For each attempt, At is a random node, or the one in the case's key "with".
+	// Client is the operator's machine. For each attempt, At is the node in the case's key "with", or else a random one,
+	// which is the target only if there is no other. Memory lasts from the first attempt of Do to the last one of Undo.
 	*Client
 	// Target is the node that the action is about.
 	Target string
@@ -50,6 +52,10 @@ func (o *Operator) Wipe() {
 // Start starts the target after Stop or Wipe, unless a fault keeps it down. It does not wait for the program.
 func (o *Operator) Start() { o.action.inWorld(o.action.start) }
 
+// SetMain makes m the program of the target's later processes, in place of what System.Main returns. A member that joins
+// a cluster often needs other arguments than one that founds it. If m names a Package, System.Main must name it too.
+func (o *Operator) SetMain(m sim.Main) { o.action.mains[o.Target] = m }
+
 const (
 	operatorName = "operator"
 	undoPause    = time.Second
@@ -62,8 +68,15 @@ type action struct {
 	Action
 	target, via string
 	rand        *rand.Rand
+	memory      any  // Client.Memory, between the attempts
 	began       bool // the operator is busy with this action
 	stopped     bool // it keeps the target down
+}
+
+// attempt is a call of an action's Do or Undo.
+type attempt struct {
+	name, target string
+	since        time.Duration
 }
 
 // Operation implements nemesis.Operator.
@@ -110,13 +123,13 @@ func (a *action) attempt(ctx context.Context, do func(context.Context, *Operator
 	node := a.helperNode(operatorName, 1)
 	err := errors.New("it did not return when its context had ended")
 	a.startOn(node, 0, func(_ context.Context, c *Client) {
-		c.At = a.via
-		if c.At == "" {
-			c.At = c.Nodes[a.rand.IntN(len(c.Nodes))]
-		}
+		c.At = a.chooseNode()
 		c.Draws = a.rand
+		c.Memory = a.memory
 		err = do(ctx, &Operator{Client: c, Target: a.target, action: a})
+		a.memory = c.Memory
 	})
+	a.attempting = &attempt{name: a.Name, target: a.target, since: a.world.Now()}
 	process := node.Starts()
 	stop := context.AfterFunc(ctx, func() {
 		time.Sleep(grace)
@@ -125,11 +138,22 @@ func (a *action) attempt(ctx context.Context, do func(context.Context, *Operator
 		}
 	})
 	node.Wait()
+	a.attempting = nil
 	stop()
 	if panicked := node.Err(); panicked != nil {
 		a.result.Broken = fmt.Sprintf("the operator exited in the action %s: %v", a.Name, panicked)
 	}
 	return err
+}
+
+// chooseNode returns the value of Operator.At. It avoids the target, which cannot take a command while the action keeps
+// it down.
+func (a *action) chooseNode() string {
+	others := slices.DeleteFunc(slices.Clone(a.system.Nodes), func(node string) bool { return node == a.target })
+	if a.via != "" || len(others) == 0 {
+		return cmp.Or(a.via, a.target)
+	}
+	return pick(a.rand, others...)
 }
 
 // inWorld calls f on a goroutine that belongs to no node, and waits for it. The goroutines that f starts must outlive the
@@ -216,6 +240,10 @@ func (g faultGenerator) actions(r *rand.Rand, count [2]int) (all []nemesis.Fault
 			f.For.Duration = nemesis.LogUniform(r, g.end/30, g.end/3)
 		} else if r.IntN(2) == 0 { // so that it meets the rare states of the program
 			f.Every.Duration = max(nemesis.LogUniform(r, g.end/20, g.end/4), time.Millisecond)
+		}
+		if goals := s.goalTriggers(); len(goals) > 0 && r.IntN(3) == 0 {
+			aimAtGoal(r, &f, goals)
+			f.Target = "here"
 		}
 		if r.IntN(5) == 0 {
 			f.Interrupt.Duration = nemesis.LogUniform(r, 100*time.Microsecond, time.Second)

@@ -25,6 +25,8 @@ func compactsBadly() {
 	must(err)
 	if name, _ := os.Hostname(); name == "b" {
 		fmt.Println("leading in term 7")
+	} else {
+		fmt.Println("leading in term 8\nstepping down")
 	}
 	for {
 		c, err := l.Accept()
@@ -45,6 +47,13 @@ func compactsBadly() {
 		_, _ = c.Write(append([]byte("="), value...)) // the client notices a missing response
 		_ = c.Close()
 	}
+}
+
+// panicsWithALogLine panics as a structured logger does: only its log has the cause, which is the program's argument.
+func panicsWithALogLine() {
+	defer fmt.Println("closing")
+	fmt.Printf("msg=\"cannot join\" error=%q\n", os.Args[1])
+	panic("cannot join")
 }
 
 func compact(ctx context.Context, o *harness.Operator) error {
@@ -86,7 +95,19 @@ func actionSystems() harness.Systems {
 	logs := base
 	logs.Nodes, logs.Check = []string{"a", "b"}, anyHistory
 	asks := logs
-	logs.RoleLines = map[string]string{"leader": `leading in term (?P<term>\d+)`}
+
+	// The member b is replaced by one that panics, with what the action has remembered as its argument.
+	joins := logs
+	joins.Actions = []harness.Action{{
+		Name: "rejoin",
+		Do:   func(_ context.Context, o *harness.Operator) error { o.Memory = o.At; o.Stop(); return nil },
+		Undo: func(_ context.Context, o *harness.Operator) error {
+			o.SetMain(sim.Main{Func: panicsWithALogLine, Args: []string{fmt.Sprint("no route to ", o.Memory)}})
+			return nil
+		},
+	}}
+
+	logs.RoleLines = map[string]string{"leader": `leading in term (?P<term>\d+)`, "": "stepping down"}
 	asks.Roles = map[string]func() string{"leader": nil}
 	asks.AskState = func(ctx context.Context, c *harness.Client) (harness.State, error) {
 		err := doRegister(ctx, c, &linearizability.Op{Kind: linearizability.Get})
@@ -95,7 +116,8 @@ func actionSystems() harness.Systems {
 		}
 		return harness.State{}, err
 	}
-	return harness.Systems{"compacts": base, "replaces": replaces, "role in the log": logs, "role by request": asks}
+	return harness.Systems{"compacts": base, "replaces": replaces, "joins": joins,
+		"role in the log": logs, "role by request": asks}
 }
 
 func runWith(t *testing.T, system string, faults ...nemesis.Fault) harness.Result {
@@ -139,6 +161,28 @@ func TestActionKeepsItsTargetDownUntilItIsUndone(t *testing.T) {
 		if succeeded := o.Outcome == linearizability.OK; isDown && succeeded || isUp && !succeeded {
 			t.Errorf("an operation from %v to %v has the outcome %s; want the node down from 1s to 2s", o.Call, o.Return, o.Outcome)
 		}
+	}
+}
+
+func TestActionChangesTheProgramOfItsTarget(t *testing.T) {
+	r := runWith(t, "joins", nemesis.Fault{Kind: "rejoin", Target: "b", At: seconds(1), For: seconds(1)})
+	if want := `cannot join; it logged: msg="cannot join" error="no route to a"`; !strings.HasSuffix(r.Problem, want) {
+		t.Errorf("Run() has the problem %q, want one that ends with %q", r.Problem, want)
+	}
+}
+
+func TestDescriptionNamesTheActionThatAKillInterrupted(t *testing.T) {
+	r := runWith(t, "compacts",
+		nemesis.Fault{Kind: "compact", Target: "a", At: seconds(1)},
+		nemesis.Fault{Kind: "kill", Target: "a", At: nemesis.Duration{Duration: 1020 * time.Millisecond}, For: seconds(1)},
+		nemesis.Fault{Kind: "kill", Target: "a", At: seconds(3), For: seconds(1)})
+	if len(r.Kills) != 2 || r.Kills[0].Action != "compact" || r.Kills[1].Action != "" {
+		t.Fatalf("Run() has the kills %+v, want one during the compaction, and one after it", r.Kills)
+	}
+	r.Problem = "any" // whether a client notices the loss depends on the seed
+	r.Anomalies = nil
+	if want := "killed at 1.020 s:\n  in progress: compact of the operator, since 1.000 s\n"; !strings.Contains(r.Describe(), want) {
+		t.Errorf("Describe() =\n%swant %q in it", r.Describe(), want)
 	}
 }
 

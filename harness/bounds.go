@@ -34,9 +34,9 @@ type Bounds struct {
 	Stagger        [2]time.Duration // StaggeredStarts: see Environment.Stagger
 	Compute, Stall [2]time.Duration // ComputationTime: see the fields of Environment
 	Outage         [2]time.Duration // LongOutages: the length of an outage, which half of the cases have
-	// FileCrashes, ClientFaults and Actions are the numbers of such faults, which count toward Faults. If a minimum is 0, half
-	// of the cases have none.
-	FileCrashes, ClientFaults, Actions [2]int
+	// FileCrashes, GoalCrashes, ClientFaults and Actions are the numbers of such faults, which count toward Faults. If a
+	// minimum is 0, half of the cases have none.
+	FileCrashes, GoalCrashes, ClientFaults, Actions [2]int
 }
 
 // Surroundings is the name under which a [Case] embeds its [Environment].
@@ -72,6 +72,7 @@ func (b Bounds) validate() error {
 	errs := []error{validateRange("Clients", b.Clients, 1, maxMachines),
 		validateRange("Faults", b.Faults, 0, maxFaults),
 		validateRange("FileCrashes", b.FileCrashes, 0, maxFaults),
+		validateRange("GoalCrashes", b.GoalCrashes, 0, maxFaults),
 		validateRange("ClientFaults", b.ClientFaults, 0, maxFaults),
 		validateRange("Actions", b.Actions, 0, maxFaults),
 		validateRange("Compute", b.Compute, 1, maxCompute),
@@ -104,6 +105,7 @@ func (b Bounds) validateExclude() error {
 		LongOutages:     b.Outage[1] > 0,
 		ClientFaults:    b.ClientFaults[1] > 0,
 		OperatorActions: b.Actions[1] > 0,
+		GoalCrashes:     b.GoalCrashes[1] > 0,
 	}
 	for _, h := range b.Exclude {
 		if !slices.Contains(Hazards(), h) {

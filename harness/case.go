@@ -108,6 +108,8 @@ type End struct {
 	At   time.Duration
 	Node string
 	Text string // the error; for a panic it begins with "panic: "
+	// Logged is the line in which the process has logged the message of its panic with further details, or "".
+	Logged string
 }
 
 // RoleInterval is a period in which a node had a role.

@@ -36,6 +36,16 @@ func (s System) withGoalTriggers(triggers []nemesis.Trigger) []nemesis.Trigger {
 	return triggers
 }
 
+// goalTriggers returns the names of the goals with a Line that generated faults may wait for.
+func (s System) goalTriggers() (names []string) {
+	for _, g := range s.Goals {
+		if g.Line != "" && slices.ContainsFunc(s.Faults.Triggers, func(t nemesis.Trigger) bool { return t.Name == g.Name }) {
+			names = append(names, g.Name)
+		}
+	}
+	return names
+}
+
 // validateGoals returns an error for a goal that could not be counted. The check of the triggers covers Goal.Line.
 func (s System) validateGoals() error {
 	for i, g := range s.Goals {

@@ -31,11 +31,14 @@ const (
 	ClientFaults Hazard = "client faults"
 	// OperatorActions takes the Actions of the System, and aims crashes into some of them.
 	OperatorActions Hazard = "operator actions"
+	// GoalCrashes kills a node, or cuts its power, soon after it has logged the Line of a [Goal].
+	GoalCrashes Hazard = "goal crashes"
 )
 
 // Hazards lists all hazards.
 func Hazards() []Hazard {
-	return []Hazard{DiskLatency, FileCrashes, StaggeredStarts, ComputationTime, LongOutages, ClientFaults, OperatorActions}
+	return []Hazard{DiskLatency, FileCrashes, StaggeredStarts, ComputationTime, LongOutages, ClientFaults, OperatorActions,
+		GoalCrashes}
 }
 
 // includes reports whether cases may have a hazard.
@@ -110,6 +113,7 @@ func (g faultGenerator) vary(r *rand.Rand, number uint64, faults, others []nemes
 		}
 	}
 	varied = atMost(varied, cmp.Or(g.bounds.FileCrashes[1], maxFaults), isFileCrash)
+	varied = atMost(varied, cmp.Or(g.bounds.GoalCrashes[1], maxFaults), g.system.isGoalCrash)
 	varied = atMost(varied, cmp.Or(g.bounds.ClientFaults[1], maxFaults), isClientFault)
 	varied = atMost(varied, cmp.Or(g.bounds.Actions[1], maxFaults), g.system.isAction)
 	return g.system.applicableFaults(g.effective(varied))
@@ -146,6 +150,7 @@ func (g faultGenerator) hazards(number uint64) (all []nemesis.Fault) {
 		}
 	}
 	add(FileCrashes, cmp.Or(g.bounds.FileCrashes, [2]int{0, 6}), g.fileCrash)
+	add(GoalCrashes, cmp.Or(g.bounds.GoalCrashes, [2]int{0, 3}), g.goalCrash)
 	if g.system.Faults.Triggered < 100 { // these begin at fixed times
 		add(LongOutages, [2]int{0, 1}, g.outage)
 		add(ClientFaults, cmp.Or(g.bounds.ClientFaults, [2]int{0, 2}), g.clientFault)
@@ -193,13 +198,44 @@ func (g faultGenerator) fileCrash(r *rand.Rand) (nemesis.Fault, bool) {
 	if r.IntN(4) == 0 {                            // the window may open just after the operation, in memory
 		f.After.Duration = nemesis.LogUniform(r, 10*time.Microsecond, 10*time.Millisecond).Round(time.Microsecond)
 	}
+	g.targetTrigger(&f)
+	return f, true
+}
+
+// targetTrigger makes a fault with a single target hit the node at which its trigger fires.
+func (g faultGenerator) targetTrigger(f *nemesis.Fault) {
 	switch {
 	case g.system.isNodeOrRole(f.Target):
 		f.Of, f.Target = f.Target, "here"
 	case f.Target == "random":
 		f.Target = "here"
 	}
+}
+
+// goalCrash returns a crash soon after a node has reached a goal. Goals name the program's delicate phases, which few of the
+// ordinary faults meet: these choose among all kinds and all triggers.
+func (g faultGenerator) goalCrash(r *rand.Rand) (nemesis.Fault, bool) {
+	goals := g.system.goalTriggers()
+	f, ok := g.periodic(r, "kill", "power")
+	if !ok || len(goals) == 0 {
+		return f, false
+	}
+	aimAtGoal(r, &f, goals)
+	f.For.Duration = min(f.For.Duration, g.end/20) // leaves time for the other crashes
+	g.targetTrigger(&f)
 	return f, true
+}
+
+// aimAtGoal makes a fault wait for one of the goals, several times.
+func aimAtGoal(r *rand.Rand, f *nemesis.Fault, goals []string) {
+	f.Every, f.Jitter = nemesis.Duration{}, nemesis.Duration{}
+	f.On = pick(r, goals...)
+	f.Times = 1 + r.IntN(6)
+	f.After.Duration = nemesis.LogUniform(r, 100*time.Microsecond, 200*time.Millisecond).Round(time.Microsecond)
+}
+
+func (s System) isGoalCrash(f nemesis.Fault) bool {
+	return (f.Kind == "kill" || f.Kind == "power") && slices.Contains(s.goalTriggers(), f.On)
 }
 
 // isFileTrigger reports whether a trigger is an operation on the files that a fault names.

@@ -47,6 +47,11 @@ func TestEachHazardIsGeneratedUnlessExcluded(t *testing.T) {
 		OperatorActions: func(c Case) bool {
 			return slices.ContainsFunc(c.Faults, func(f nemesis.Fault) bool { return f.Kind == "flush" })
 		},
+		GoalCrashes: func(c Case) bool { // an ordinary fault may wait for a goal too, but at most three times
+			return slices.ContainsFunc(c.Faults, func(f nemesis.Fault) bool {
+				return f.Kind != "flush" && f.On == "compacting" && f.Times > 3
+			})
+		},
 		LongOutages: func(c Case) bool {
 			return slices.ContainsFunc(c.Faults, func(f nemesis.Fault) bool {
 				return f.For.Duration > 7*time.Second && f.Every.Duration == 0 && f.On == ""
@@ -56,8 +61,14 @@ func TestEachHazardIsGeneratedUnlessExcluded(t *testing.T) {
 	operated := func(s *System) {
 		threeNodes(s)
 		s.Actions = []Action{{Name: "flush", Do: func(context.Context, *Operator) error { return nil }}}
+		s.Goals = []Goal{{Name: "compacting", Line: "compaction begins"}}
 	}
 	byDefault := generatedCases(t, Bounds{}, operated)
+	if !slices.ContainsFunc(byDefault, func(c Case) bool {
+		return slices.ContainsFunc(c.Faults, func(f nemesis.Fault) bool { return f.Kind == "flush" && f.On == "compacting" })
+	}) {
+		t.Error("no action waits for the goal, want some by default")
+	}
 	for _, h := range Hazards() {
 		if !slices.ContainsFunc(byDefault, has[h]) {
 			t.Errorf("no case has %s, want some by default", h)

@@ -26,6 +26,10 @@ type Kill struct {
 	Files []string
 	// Ops are the IDs of the clients' operations that were in progress at the node, oldest first.
 	Ops []int
+	// Action is the name of the operator's action that was in progress with the node as its target, or "". Its current
+	// attempt had begun at ActionSince.
+	Action      string
+	ActionSince time.Duration
 }
 
 // fileCall is an operation of a node on a file.
@@ -64,7 +68,11 @@ func (r *run) observeKills() {
 			running[i] = false
 		case running[i] && (e.Text == "kill" || e.Text == "power failure"):
 			running[i] = false
-			r.result.Kills = append(r.result.Kills, Kill{At: e.At, Node: e.Node, Files: nodes[i].describe(e.At)})
+			k := Kill{At: e.At, Node: e.Node, Files: nodes[i].describe(e.At)}
+			if a := r.attempting; a != nil && a.target == e.Node {
+				k.Action, k.ActionSince = a.name, a.since
+			}
+			r.result.Kills = append(r.result.Kills, k)
 		}
 	})
 }
@@ -156,7 +164,8 @@ func (r *Result) addOpsToKills() {
 func (r Result) relevantKills() []Kill {
 	at, known := r.problemTime()
 	kills := slices.DeleteFunc(slices.Clone(r.Kills), func(k Kill) bool {
-		return known && k.At > at || len(k.Files)+len(k.Ops) == 0
+		wasIdle := len(k.Files)+len(k.Ops) == 0 && k.Action == ""
+		return known && k.At > at || wasIdle
 	})
 	return kills[max(0, len(kills)-maxKills):]
 }
@@ -165,6 +174,9 @@ func (r Result) relevantKills() []Kill {
 func (k Kill) describe(history []linearizability.Op) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "when %s was killed at %.3f s:\n", k.Node, k.At.Seconds())
+	if k.Action != "" {
+		fmt.Fprintf(&b, "  in progress: %s of the operator, since %.3f s\n", k.Action, k.ActionSince.Seconds())
+	}
 	for _, id := range k.Ops[:min(len(k.Ops), maxPerKill)] {
 		o := history[id]
 		request := shorten(strings.TrimSpace(describeRequest(o)))

@@ -105,9 +105,15 @@ func (r *Result) addFailures(s System) {
 		return
 	}
 	for _, e := range r.Ends {
-		if message, ok := strings.CutPrefix(e.Text, panicPrefix); ok {
-			add(newPanic(panicProblem, e.Node, e.At, message, r.stackOf(e.Node, message)))
+		message, ok := strings.CutPrefix(e.Text, panicPrefix)
+		if !ok {
+			continue
 		}
+		p := newPanic(panicProblem, e.Node, e.At, message, r.stackOf(e.Node, message))
+		if e.Logged != "" {
+			p.Text += "; it logged: " + e.Logged
+		}
+		add(p)
 	}
 	for _, p := range r.Recoveries {
 		add(newPanic(recoveryProblem, p.Node, p.At, p.Text, ""))

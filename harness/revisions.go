@@ -34,7 +34,10 @@ func (r *run) Install(node string, current bool) { r.upgraded[node] = current }
 
 // mainOf returns the program of a node's next process, and records its release if the node has two.
 func (r *run) mainOf(node *sim.Node) sim.Main {
-	m := r.system.Main(node.Name())
+	m, replaced := r.mains[node.Name()]
+	if !replaced {
+		m = r.system.Main(node.Name())
+	}
 	m.Inherited = append([]string{assertionOutput}, m.Inherited...)
 	switch {
 	case m.Revision == "":

@@ -29,7 +29,9 @@ func (s System) withLineRoles() System {
 	}
 	roles := map[string]func() string{}
 	for role := range s.RoleLines {
-		roles[role] = nil
+		if role != "" {
+			roles[role] = nil
+		}
 	}
 	maps.Copy(roles, s.Roles)
 	s.Roles = roles

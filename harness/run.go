@@ -36,10 +36,14 @@ type run struct {
 	draining   bool            // the clients are performing their final operations
 	comparison comparisonState // for comparing the nodes' responses to System.Agree after the last fault
 	nodes      []health
+	lastLines  map[string][]string // by node: the end of its process's log
 	roles      roles
 	stop       chan struct{} // closed at the end of Recover, to stop poll
 	result     childResult
-	operating  bool // the operator is busy with an action
+
+	operating  bool                // the operator is busy with an action
+	attempting *attempt            // the one in progress, or nil
+	mains      map[string]sim.Main // by node: see Operator.SetMain
 
 	generator generator // of a typedWorkload
 	streams   int       // the number of streams that its clients have opened
@@ -61,10 +65,12 @@ const finalOperations = 5
 // newRun adds the nodes to the world, and arms the faults.
 func newRun(w *sim.World, s System, c Case, injections []nemesis.Injection) *run {
 	r := &run{system: s, c: c, world: w, down: map[string]int{}, upgraded: map[string]bool{}, stop: make(chan struct{})}
+	r.mains = map[string]sim.Main{}
 	r.roles = roles{world: w, system: s, reports: map[string]*report{}}
 	r.nemesis = nemesis.New(w, s.topology(), r)
 	w.OutOfBand(func() {
 		r.observeKills()
+		r.observeLastLines()
 		r.observeAssertions()
 		r.roles.observeLines()
 	})
@@ -278,7 +284,7 @@ func (r *run) start(name string) {
 			h.exited(r.world.Now()-started, node.Err())
 		}
 		if err := node.Err(); err != nil {
-			r.result.Ends = append(r.result.Ends, End{r.world.Now(), name, err.Error()})
+			r.result.Ends = append(r.result.Ends, End{r.world.Now(), name, err.Error(), r.loggedCause(name, err.Error())})
 		}
 		time.Sleep(restartDelay)
 		if node.Starts() == incarnation {

@@ -60,7 +60,8 @@ type System struct {
 	AskState func(ctx context.Context, c *Client) (State, error)
 	// RoleLines is another alternative. It maps a role to a regular expression, such as "leader" to
 	// `became leader at term (?P<term>\d+)`. A node has the role of the last such line that its process has logged. If several
-	// nodes have a role, faults target the one with the highest term, or else the latest. The keys count as Roles.
+	// nodes have a role, faults target the one with the highest term, or else the latest. The keys count as Roles,
+	// except "", whose line ends a node's role.
 	RoleLines map[string]string
 	// Actions are what an operator does to the nodes.
 	Actions []Action

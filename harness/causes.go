@@ -1,0 +1,45 @@
+package harness
+
+import (
+	"log/slog"
+	"slices"
+	"strings"
+
+	"tribune/sim/trace"
+)
+
+// Structured loggers such as zap panic with a constant message, and log the error as a field. Only that line tells a
+// deliberate panic for a full disk from a panic with the same message for a corrupted file.
+
+// maxLastLines is the number of lines that are searched for the cause of a panic. Other goroutines and deferred functions
+// may log more lines before the process ends.
+const maxLastLines = 32
+
+// observeLastLines keeps r.lastLines up to date.
+func (r *run) observeLastLines() {
+	r.lastLines = map[string][]string{}
+	r.world.Observe(slog.LevelInfo, func(e trace.Event) {
+		switch {
+		case e.Kind == trace.Life && strings.HasPrefix(e.Text, "start "):
+			delete(r.lastLines, e.Node)
+		case e.Kind == trace.Log:
+			lines := append(r.lastLines[e.Node], e.Text)
+			r.lastLines[e.Node] = lines[max(0, len(lines)-maxLastLines):]
+		}
+	})
+}
+
+// loggedCause returns the last line in which a node has logged the message of its panic with further text after it. end is
+// the End.Text of its process. The result is "" if that is no panic, or if there is no such line.
+func (r *run) loggedCause(node, end string) string {
+	message, isPanic := strings.CutPrefix(end, panicPrefix)
+	if !isPanic || message == "" {
+		return ""
+	}
+	for _, line := range slices.Backward(r.lastLines[node]) {
+		if _, rest, _ := strings.Cut(line, message); strings.TrimSpace(rest) != "" {
+			return shorten(line)
+		}
+	}
+	return ""
+}
