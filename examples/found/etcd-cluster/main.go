@@ -3,8 +3,12 @@ package main
 
 import (
 	"log"
+	"os"
+	"regexp"
 
 	"go.etcd.io/etcd/server/v3/embed"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
 )
 
 func main() {
@@ -13,9 +17,25 @@ func main() {
 		log.Fatal(err)
 	}
 	c.SnapshotCatchUpEntries = 10 // the file of v3.5 has no key for it
+	encoder := zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig())
+	c.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zap.New(zapcore.NewCore(encoder, zapcore.AddSync(logWriter{}), zap.InfoLevel)))
 	e, err := embed.StartEtcd(c)
 	if err != nil {
 		log.Fatal(err)
 	}
-	log.Fatal(<-e.Err())
+	select {
+	case err := <-e.Err():
+		log.Fatal(err)
+	case <-e.Server.StopNotify(): // the member was removed
+	}
+}
+
+var address = regexp.MustCompile(`0x[0-9a-f]{8,}`)
+
+// logWriter writes the log without memory addresses. Current releases log one, which would differ between two runs of a case.
+type logWriter struct{}
+
+func (logWriter) Write(line []byte) (int, error) {
+	_, err := os.Stderr.Write(address.ReplaceAll(line, []byte("ADDRESS")))
+	return len(line), err
 }

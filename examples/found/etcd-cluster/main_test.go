@@ -24,26 +24,47 @@ listen-peer-urls: http://0.0.0.0:2380
 advertise-client-urls: http://NODE:2379
 initial-advertise-peer-urls: http://NODE:2380
 initial-cluster: a=http://a:2380,b=http://b:2380,c=http://c:2380
-log-level: error
+initial-cluster-state: STATE
 snapshot-count: 50
-compaction-batch-limit: 10
-experimental-compaction-batch-limit: 10
+compaction-batch-limit: 2
+experimental-compaction-batch-limit: 2
 watch-progress-notify-interval: 500000000
 experimental-watch-progress-notify-interval: 500000000
 `
 
+// member returns the program of a node. state is "new" for a founder of the cluster, and "existing" for one that joins it.
+func member(node, state string) sim.Main {
+	file := strings.NewReplacer("NODE", node, "STATE", state).Replace(config)
+	return sim.Main{Func: main, Dir: "/data", Files: map[string]string{"etcd.yaml": file}}
+}
+
+var goals = []harness.Goal{
+	{Name: "compaction", Line: `"compact tree index"`},
+	{Name: "defragmentation", Line: `"defragmenting"`},
+	{Name: "snapshot received", Line: `"received and saved database snapshot"`},
+	{Name: "member removed", Line: `"removed member"`},
+}
+
+var deliberatePanics = []harness.Accepted{
+	{Kind: "a node panics", Text: "no space left on device", Reason: "etcd stops if its disk is full"},
+	{Kind: "a node panics", Text: "input/output error", Reason: "etcd stops if its disk fails"},
+	{Kind: "a node panics: execute job failed", Text: "failed to save snapshot", Reason: "the same, passed on by etcd's scheduler"},
+	{Kind: "a handler panics", Text: "cannot process message from removed member", Reason: "that is how etcd closes the connection"},
+}
+
 func systems() harness.Systems {
 	cluster := func(w harness.Workload) harness.System {
 		return harness.System{
-			Nodes: []string{"a", "b", "c"},
-			Main: func(node string) sim.Main {
-				return sim.Main{Func: main, Dir: "/data", Files: map[string]string{"etcd.yaml": strings.ReplaceAll(config, "NODE", node)}}
-			},
-			Workload: w,
-			MayPanic: true,                           // etcd panics on purpose when its disk fails
-			Disk:     simdisk.Options{Ordered: true}, // bbolt does not sync the directory of a new file
-			Duration: 20 * time.Second,
-			Settle:   8 * time.Second,
+			Nodes:     []string{"a", "b", "c"},
+			Main:      func(node string) sim.Main { return member(node, "new") },
+			Workload:  w,
+			Actions:   actions,
+			RoleLines: map[string]string{"leader": `became leader at term (?P<term>\d+)`, "": `became follower`},
+			Goals:     goals,
+			Accept:    deliberatePanics,
+			Disk:      simdisk.Options{Ordered: true}, // bbolt does not sync the directory of a new file
+			Duration:  20 * time.Second,
+			Settle:    8 * time.Second,
 		}
 	}
 	return harness.Systems{"store": cluster(store()), "mutex": cluster(mutex(false)), "fenced mutex": cluster(mutex(true))}
@@ -59,13 +80,18 @@ func TestMutex(t *testing.T) {
 	client.Finds(t, systems(), system)
 }
 
-var cases = flag.Uint64("cases", 0, "run a survey of the store with this many cases")
+var (
+	cases  = flag.Uint64("cases", 0, "run a survey with this many cases")
+	system = flag.String("system", "store", "the system of the survey")
+	shrink = flag.Duration("shrink", time.Minute, "time for shrinking each of its findings; negative: none")
+	folder = flag.String("folder", "", "directory in which it saves them")
+)
 
 func TestSurvey(t *testing.T) {
 	if *cases == 0 {
 		t.Skip("needs -cases")
 	}
-	survey, err := systems().Survey(t.Context(), "store", harness.Search{Last: *cases, Shrink: time.Minute, Logf: t.Logf})
+	survey, err := systems().Survey(t.Context(), *system, harness.Search{Last: *cases, Shrink: *shrink, Folder: *folder, Logf: t.Logf})
 	if err != nil {
 		t.Error(err)
 	}
