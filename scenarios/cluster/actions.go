@@ -31,7 +31,7 @@ func (c *Cluster) Operation(s nemesis.Injection, target, via string) nemesis.Ope
 	case faults.TransferLeader:
 		return nemesis.Operation{Try: a.transferLeader}
 	case faults.RemovePeer:
-		return nemesis.Operation{Try: a.removePeer}
+		return nemesis.Operation{Try: a.removePeer, Undo: a.awaitReturn}
 	case faults.ForceLeave:
 		return nemesis.Operation{Try: a.forceLeave}
 	case faults.Join:
@@ -96,6 +96,17 @@ func (a action) removePeer(ctx context.Context) error {
 		peer = "-address=" + a.AddressOf(a.target) + ":8300"
 	}
 	return a.anywhere(ctx, "operator raft remove-peer", peer)
+}
+
+// awaitReturn makes a removal last for as long as the server runs outside the raft group, where it can serve no request.
+// The leader adds a live server again at its next sync of the group, which is due every minute.
+func (a action) awaitReturn() {
+	const limit = 70 * time.Second
+	a.Until(limit, func() (bool, string) {
+		isDown := a.closed || a.processes[a.target] == nil
+		isRemote := spec.DatacenterOf(a.target) > 0
+		return isDown || a.Calm || !isRemote && a.inLeadersGroup(a.nodeID(a.target)), ""
+	})
 }
 
 func (a action) forceLeave(ctx context.Context) error {

@@ -144,11 +144,15 @@ func mix(s *config.Raft, r *rand.Rand) {
 
 // joinAddresses returns the servers that an agent joins.
 func (c *Cluster) joinAddresses(name string) []string {
-	hasRun := c.World.Node(name).Starts() > 1 && c.nodeID(name) != "" // an empty disk is a first start
-	if c.Plan.Scenario.Agent.JoinOnce && hasRun {
+	if c.Plan.Scenario.Agent.JoinOnce && c.hasRun(name) {
 		return nil
 	}
 	return c.Plan.Scenario.ServersOf(spec.DatacenterOf(name))
+}
+
+// hasRun reports whether a machine's agent has run before. A start with an empty disk counts as the first.
+func (c *Cluster) hasRun(name string) bool {
+	return c.World.Node(name).Starts() > 1 && c.nodeID(name) != ""
 }
 
 // program returns the main function of an agent's process.

@@ -16,7 +16,7 @@ func TestVariationsKeepTheSituation(t *testing.T) {
 	sameAim := func(a, b spec.Fault) bool { return a.At == b.At && a.On == b.On && a.Target == b.Target }
 	picked, varied := map[string]bool{}, 0
 	for seed := range uint64(300) {
-		s := draw.Scenario(storm, seed)
+		s := draw.Variation(storm, seed)
 		name, _, _ := strings.Cut(strings.TrimPrefix(s.About, "A variation of "), ".")
 		picked[name] = true
 		original := load(t, name+".yaml")

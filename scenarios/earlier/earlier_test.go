@@ -131,7 +131,7 @@ func TestResolveOfRevisionWithFewFeatures(t *testing.T) {
 		t.Errorf("Resolve(): Lacks = %q, want %q", got, want)
 	}
 	for from, want := range map[string]string{
-		dir:         "has no acls, which workload.tenants needs",
+		dir:         "access control needs acls in each release",
 		t.TempDir(): "is not a copy of Tribune",
 	} {
 		s := spec.Defaults()
