@@ -105,7 +105,7 @@ func (a action) awaitReturn() {
 	a.Until(limit, func() (bool, string) {
 		isDown := a.closed || a.processes[a.target] == nil
 		isRemote := spec.DatacenterOf(a.target) > 0
-		return isDown || a.Calm || !isRemote && a.inLeadersGroup(a.nodeID(a.target)), ""
+		return isDown || !isRemote && a.inLeadersGroup(a.nodeID(a.target)), ""
 	})
 }
 
