@@ -1,7 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
@@ -26,9 +28,16 @@ func acquire(ctx context.Context, c *clientv3.Client, lock string) (harness.Gran
 		return harness.Grant{}, err
 	}
 	m := concurrency.NewMutex(session, lock)
-	if err := m.Lock(ctx); err != nil {
+	// When ctx ends, Lock tries to delete its key for as long as the client is open. It needs some time for that, or the keys
+	// of clients that have given up would block all others.
+	stop := context.AfterFunc(ctx, func() {
+		time.Sleep(time.Second)
+		_ = c.Close()
+	})
+	err = m.Lock(ctx)
+	if closing := !stop(); closing || err != nil {
 		session.Orphan()
-		return harness.Grant{}, err
+		return harness.Grant{}, cmp.Or(err, ctx.Err())
 	}
 	key, isOwner := m.Key(), m.IsOwner()
 	return harness.Grant{

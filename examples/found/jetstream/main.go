@@ -3,6 +3,7 @@ package main
 
 import (
 	"log"
+	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 )
@@ -18,5 +19,10 @@ func main() {
 	}
 	s.ConfigureLogger()
 	s.Start()
+	// After a write error the server disables JetStream until its next start. A liveness probe would restart it.
+	for s.JetStreamEnabled() {
+		time.Sleep(time.Second)
+	}
+	s.Shutdown()
 	s.WaitForShutdown()
 }

@@ -33,6 +33,8 @@ func systems() harness.Systems {
 				return sim.Main{Func: main, Dir: "/data", Files: map[string]string{"nats.conf": fmt.Sprintf(config, node, syncInterval)}}
 			},
 			Workload: harness.Log[jetstream.JetStream]{Connect: connect, Close: disconnect, Append: publish, Subscribe: subscribe},
+			Roles:    map[string]func() string{"leader": nil},
+			AskState: streamRole,
 			Disk:     simdisk.Options{Ordered: true},
 			Duration: 20 * time.Second,
 			Settle:   20 * time.Second, // an election can take 9 s
@@ -92,6 +94,27 @@ func subscribe(ctx context.Context, js jetstream.JetStream, log string, from int
 		}
 		deliver(harness.Message{Offset: int64(meta.Sequence.Stream), Value: string(m.Data())})
 	}
+}
+
+// streamRole asks whether a node leads the stream. Its log would only say when it begins to.
+func streamRole(ctx context.Context, c *harness.Client) (harness.State, error) {
+	if c.Memory == nil {
+		js, err := connect(ctx, c)
+		if err != nil {
+			return harness.State{}, err
+		}
+		c.Memory = js
+	}
+	js := c.Memory.(jetstream.JetStream)
+	stream, err := js.Stream(ctx, "x")
+	if err != nil {
+		c.Memory = nil
+		return harness.State{}, errors.Join(err, disconnect(js))
+	}
+	if cluster := stream.CachedInfo().Cluster; cluster != nil && cluster.Leader == c.At {
+		return harness.State{Role: "leader"}, nil
+	}
+	return harness.State{}, nil
 }
 
 func TestBug(t *testing.T) {
