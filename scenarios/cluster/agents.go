@@ -123,15 +123,20 @@ func (c *Cluster) place(name string, s *config.Config) {
 	}
 	s.ReapCriticalServices = s.ReapCriticalServices || scenario.HasAudit(spec.AuditExternalServices)
 	s.WAN.Translate = s.WAN.Translate || scenario.HasAudit(spec.AuditTranslation)
-	s.Raft.Multiplier = scenario.Agent.RaftMultiplier
-	if scenario.Agent.SnapshotThreshold > 0 {
-		s.Raft.SnapshotThreshold = scenario.Agent.SnapshotThreshold
-		s.Raft.SnapshotInterval = 5 * time.Second
-	}
-	s.Raft.TrailingLogs = cmp.Or(scenario.Agent.TrailingLogs, s.Raft.TrailingLogs)
+	configureRaft(&s.Raft, scenario.Agent)
 	if scenario.Agent.Mixed {
 		mix(&s.Raft, sim.Stream(c.Plan.Seed, fmt.Sprint("settings of ", name, " ", c.World.Node(name).Starts())))
 	}
+}
+
+// configureRaft applies the raft settings of the section agent.
+func configureRaft(s *config.Raft, a spec.Agent) {
+	s.Multiplier = a.RaftMultiplier
+	if a.SnapshotThreshold > 0 {
+		s.SnapshotThreshold = a.SnapshotThreshold
+		s.SnapshotInterval = 5 * time.Second
+	}
+	s.TrailingLogs = cmp.Or(a.TrailingLogs, s.TrailingLogs)
 }
 
 // mix changes the raft settings of one process; see spec.Agent.Mixed.

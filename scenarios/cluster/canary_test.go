@@ -222,9 +222,8 @@ func TestSnapshotSettings(t *testing.T) {
 		s := spec.Defaults()
 		s.Agent.SnapshotThreshold = c.threshold
 		s.Agent.TrailingLogs = c.trailing
-		settings := config.Default()
-		(&Cluster{Plan: spec.NewPlan(s, 1)}).place("s1", settings)
-		got := settings.Raft
+		got := defaults
+		configureRaft(&got, s.Agent)
 		if got.SnapshotThreshold != c.wantThreshold || got.TrailingLogs != c.wantTrailing ||
 			(got.SnapshotInterval < defaults.SnapshotInterval) != (c.threshold > 0) {
 			t.Errorf("%+v: raft settings = %+v, want threshold %d, %d trailing entries, interval below the default: %t",

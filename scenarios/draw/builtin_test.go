@@ -20,6 +20,7 @@ func TestVariationsKeepTheSituation(t *testing.T) {
 		name, _, _ := strings.Cut(strings.TrimPrefix(s.About, "A variation of "), ".")
 		picked[name] = true
 		original := load(t, name+".yaml")
+		s.Storm = false // it is a generated case now, not the file of a storm
 		if err := format.Check(s); err != nil {
 			t.Errorf("seed %d: Check() of the variation of %s = %v, want nil", seed, name, err)
 		}
