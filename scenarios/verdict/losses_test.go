@@ -1,6 +1,8 @@
 package verdict
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -40,5 +42,34 @@ func TestOnlyWritesWithinALossMayBeLost(t *testing.T) {
 		if got := r.Verdicts[0].Got; got != c.want {
 			t.Errorf("with the losses %v and a last read of %q, linearizable is %s, want %s", c.losses, c.read, got, c.want)
 		}
+	}
+}
+
+// TestLossLeavesFewUnknownWrites has a loss with 300 writes, after which a client reads the value of one of them.
+func TestLossLeavesFewUnknownWrites(t *testing.T) {
+	kinds := []linearizability.Kind{linearizability.Put, linearizability.CAS, linearizability.Delete}
+	r := Result{Losses: []outage.Span{{From: 0, To: 400 * second}}}
+	for i := range 300 {
+		at := time.Duration(i) * second
+		r.History = append(r.History, linearizability.Op{
+			ID: i, Key: "x", Kind: kinds[i%len(kinds)], Value: fmt.Sprint("v", i), Index: uint64(i),
+			Outcome: linearizability.OK, Done: true, Call: at, Return: at + second/2,
+		})
+	}
+	r.History = append(r.History, linearizability.Op{
+		ID: 300, Key: "x", Kind: linearizability.Get, Mode: "consistent", Found: true, Seen: "v100",
+		Outcome: linearizability.OK, Call: 500 * second, Return: 501 * second,
+	})
+
+	var got []int
+	for _, o := range r.keptHistory() {
+		got = append(got, o.ID)
+	}
+	if want := []int{0, 2, 100, 300}; !slices.Equal(got, want) {
+		t.Fatalf("keptHistory() has the operations %v, want %v: the first put and delete, the write that is read, and the read", got, want)
+	}
+	r.linearizable(spec.Holds)
+	if got := r.Verdicts[0].Got; got != spec.Holds {
+		t.Errorf("linearizable is %s, want %s", got, spec.Holds)
 	}
 }
