@@ -45,7 +45,7 @@ func (c *Cluster) beginLoss(from time.Duration) *Loss {
 		}
 		c.Every(CheckInterval, c.watchOutsiders)
 	}
-	c.World.Recordf(trace.Check, "", "", "writes from %v on may be lost", from)
+	c.World.Recordf(trace.Op, "", "", "writes from %v on may be lost", from)
 	c.losses = append(c.losses, &Loss{From: from})
 	return c.losses[len(c.losses)-1]
 }
@@ -120,7 +120,7 @@ func (c *Cluster) admit(name string) {
 	admitted := c.outsiders[name]
 	delete(c.outsiders, name)
 	admitted.register()
-	c.World.Recordf(trace.Check, "", "", "%s is in the leader's raft group, so the checks apply to it", name)
+	c.World.Recordf(trace.Op, "", "", "%s is in the leader's raft group, so the checks apply to it", name)
 	for _, o := range c.outsiders {
 		if o.loss == admitted.loss {
 			return
