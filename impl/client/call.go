@@ -39,15 +39,24 @@ func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
 		defer release()
 	}
 	var retries request.Retries
+	untried := k.servers.count() - 1 // servers that may still get their turn after a refusal for lack of a leader
 	for {
 		start := time.Now()
 		err := k.send(ctx, c)
 		if cutOff := cutoff.Err(ctx); cutOff != nil && err != nil {
 			return cutOff
 		}
-		// If this agent is confirmed, only the server is cut off.
-		leaderElsewhere := watchesLeader && fault.Of(err) == fault.NoLeader && time.Now().Before(k.contact.Deadline())
-		if !c.Retryable(err) && !leaderElsewhere {
+		noLeader := fault.Of(err) == fault.NoLeader && c.IsLocal(k.config.Datacenter)
+		switch {
+		case c.Retryable(err):
+		case noLeader && watchesLeader && time.Now().Before(k.contact.Deadline()):
+			// This agent is confirmed, so only the server is cut off.
+		case noLeader && untried > 0 && k.contact.ConfirmedSince(start):
+			// The server has used up the time for retries, while this agent reached a leader or a majority. A program
+			// gives up its session when a renewal fails that late, so each other server gets its turn.
+			untried--
+			retries.Restart()
+		default:
 			return err
 		}
 		retries.Failed(c, time.Since(start))

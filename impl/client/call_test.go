@@ -2,11 +2,17 @@ package client
 
 import (
 	"context"
+	"log/slog"
 	"net"
+	"net/netip"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/fault"
+	"tribune/impl/internal/cutoff"
 	"tribune/impl/internal/request"
 	"tribune/impl/metrics"
 	"tribune/impl/rpc"
@@ -49,5 +55,72 @@ func TestCancelledRequestIsNotServerFailure(t *testing.T) {
 	}
 	if err := k.rpc.Close(); err != nil {
 		t.Error(err)
+	}
+}
+
+// serveRenewals starts a server that handles the renewals of sessions with renew, and returns its address.
+func serveRenewals(t *testing.T, renew func() error) string {
+	address := closedPorts(t, 1)[0]
+	noLegacy := func(netip.Addr) bool { return false }
+	port, err := rpc.Listen(address, netip.MustParseAddrPort(address), noLegacy, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := rpc.Serve(port, rpc.Handle(api.MethodSessionRenew,
+		func(context.Context, api.SessionRequest) (api.List[api.Session], error) {
+			return api.List[api.Session]{}, renew()
+		}))
+	t.Cleanup(func() {
+		server.Close()
+		_ = port.Close()
+	})
+	return address
+}
+
+func TestConfirmedAgentTriesEachServerAfterNoLeader(t *testing.T) {
+	for _, c := range []struct {
+		description  string
+		confirmed    bool // whether the agent is confirmed during each attempt
+		datacenter   string
+		refusals     int32
+		wantAttempts int32
+		wantErr      bool
+	}{
+		{"only the server is cut off", true, "", 1, 2, false},
+		{"the agent is not confirmed", false, "", 1, 1, true},
+		{"no server has a leader", true, "", 10, 3, true},
+		{"another datacenter has no leader", true, "dc2", 1, 1, true},
+	} {
+		t.Run(c.description, func(t *testing.T) {
+			registry := metrics.New()
+			k := &Client{ctx: t.Context(), rpc: rpc.NewClient(), requests: registry.Counter("requests", "", nil),
+				failed: registry.Counter("failed", "", nil)}
+			defer func() { _ = k.rpc.Close() }()
+
+			// The confirmation lies in the future, so that it is later than the start of every attempt.
+			k.contact = cutoff.NewTracker(func(context.Context, int) time.Time { return time.Now().Add(time.Hour) })
+			var tracking sync.WaitGroup
+			t.Cleanup(tracking.Wait)
+			tracking.Go(func() { k.contact.Run(t.Context()) })
+			for c.confirmed && !k.contact.ConfirmedSince(time.Now()) {
+				k.contact.Age(t.Context()) // asks for a confirmation
+			}
+
+			var attempts atomic.Int32
+			renew := func() error {
+				if attempts.Add(1) <= c.refusals {
+					return fault.New(fault.NoLeader, fault.TextNoLeader)
+				}
+				return nil
+			}
+			k.servers.set([]string{serveRenewals(t, renew), serveRenewals(t, renew), serveRenewals(t, renew)})
+			call := request.SessionRenew().NewCall(&api.SessionRequest{}, &api.List[api.Session]{})
+			call.Datacenter = c.datacenter
+			err := k.sendWithRetries(t.Context(), call)
+			if got := attempts.Load(); got != c.wantAttempts || (err != nil) != c.wantErr {
+				t.Errorf("sendWithRetries() = %v after %d attempts, want %d attempts and an error: %t",
+					err, got, c.wantAttempts, c.wantErr)
+			}
+		})
 	}
 }

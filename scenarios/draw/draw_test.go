@@ -126,8 +126,12 @@ func clearFuncs() map[string]func(*spec.Scenario) {
 			s.Network.Model = ""
 			s.Agent.RaftMultiplier = 0
 			s.Checks.Lag.Duration = 0
+			clearReplicationSizes(s)
 		},
-		"Sync":    func(s *spec.Scenario) { s.Disk.Sync.Duration = 0 },
+		"Sync": func(s *spec.Scenario) {
+			s.Disk.Sync.Duration = 0
+			clearReplicationSizes(s)
+		},
 		"Skew":    func(s *spec.Scenario) { s.Clocks.Skew.Duration = 0 },
 		"Faults":  func(s *spec.Scenario) { s.Faults = nil },
 		"Kinds":   func(s *spec.Scenario) { s.Faults = nil },
@@ -138,6 +142,12 @@ func clearFuncs() map[string]func(*spec.Scenario) {
 		all[g.Key] = func(s *spec.Scenario) { s.Workload.Groups = s.Workload.Groups.With(g.Key, 0) }
 	}
 	return all
+}
+
+// clearReplicationSizes clears the sizes that depend on how long a round of replication takes; see withSmallSizes.
+func clearReplicationSizes(s *spec.Scenario) {
+	z := &s.Agent.Sizes
+	z.MessageEntries, z.Message, z.RestoreChunk, z.Backlog = 0, 0, 0, 0
 }
 
 // removals returns, for each bound except the one for restorers, a function that removes it.

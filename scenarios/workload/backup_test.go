@@ -22,11 +22,15 @@ func backupCanaries() map[string]func(*run) {
 		"safe recovery":       func(r *run) { recoverer{r.client()}.checkRecovered(nil, "Start from s1.", false, nil) },
 		"separate recoveries": func(r *run) { recoverer{r.client()}.checkSeparate(2) },
 
-		"restored state":                  func(r *run) { lockedLog(r).checkRestore(9, stateWithLock("imported/a", 4), 6) },
-		"restored state, never applied":   func(r *run) { lockedLog(r).checkAcknowledged(map[uint64]int{5: 1}) },
-		"indexes after a restore":         func(r *run) { lockedLog(r).checkRestore(9, stateWithLock("imported/a", 5), 20) },
-		"indexes after a restore, watch":  func(r *run) { (&restorer{Client: r.client(), watchedIndex: 9}).checkWatched("a", 5) },
-		"locks after a restore":           func(r *run) { lockedLog(r).checkWrite(9, stateWithLock("imported/a", 9)) },
+		"restored state":                 func(r *run) { lockedLog(r).checkRestore(9, stateWithLock("imported/a", 4), 6) },
+		"restored state, never applied":  func(r *run) { lockedLog(r).checkAcknowledged(map[uint64]int{5: 1}) },
+		"indexes after a restore":        func(r *run) { lockedLog(r).checkRestore(9, stateWithLock("imported/a", 5), 20) },
+		"indexes after a restore, watch": func(r *run) { (&restorer{Client: r.client(), watchedIndex: 9}).checkWatched("a", 5) },
+		"locks after a restore": func(r *run) {
+			l := newRestoreLog(r.World)
+			l.checkWrite(5, stateWithLock(restorerLocks+"a", 5))
+			l.checkWrite(9, stateWithLock(restorerLocks+"a", 9))
+		},
 		"locks after a restore, no delay": func(r *run) { (&restorer{Client: r.client()}).checkLockDelay("a", second) },
 		"imported keys":                   func(r *run) { lockedLog(r).checkWrite(6, &fsm.State{}) },
 	}

@@ -150,6 +150,13 @@ func (t *Tracker) Deadline() time.Time {
 	return t.confirmed.Add(Bound)
 }
 
+// ConfirmedSince reports whether the agent has been confirmed after the time start.
+func (t *Tracker) ConfirmedSince(start time.Time) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.confirmed.After(start)
+}
+
 // Age returns the age of the last confirmation. If that is due for renewal, Age first waits briefly for a new one.
 func (t *Tracker) Age(ctx context.Context) time.Duration {
 	ctx, cancel := context.WithTimeout(ctx, 2*askInterval)

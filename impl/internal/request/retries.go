@@ -23,10 +23,14 @@ const (
 // Blocks reports whether c is a blocking query.
 func (c *Call) Blocks() bool { return c.Query != nil && c.Query.MinQueryIndex > 0 }
 
+// IsLocal reports whether c stays within the given datacenter, which is that of its agent.
+func (c *Call) IsLocal(datacenter string) bool {
+	return c.Datacenter == "" || c.Datacenter == datacenter
+}
+
 // WatchesLeader reports whether c is a blocking query that the leader of a datacenter must serve.
 func (c *Call) WatchesLeader(datacenter string) bool {
-	local := c.Datacenter == "" || c.Datacenter == datacenter
-	return c.Blocks() && local && !c.Query.AllowStale
+	return c.Blocks() && c.IsLocal(datacenter) && !c.Query.AllowStale
 }
 
 // BeginsOutage reports whether the failure of an attempt at c that lasted for took is a new outage, rather than part
