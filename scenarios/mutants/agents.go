@@ -13,8 +13,8 @@ func resentWrite() Mutant {
 			Name: "resent-write",
 			Why:  "the retry overwrites later writes of other clients",
 			File: "tribune/impl/client/call.go",
-			Old:  "		if !c.Retryable(err) && ",
-			New:  "		if !c.Retryable(err) && fault.Of(err) != fault.Unknown && ",
+			Old:  "		case c.Retryable(err):",
+			New:  "		case c.Retryable(err), fault.Of(err) == fault.Unknown:",
 		}},
 	}
 }
