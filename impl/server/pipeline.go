@@ -64,7 +64,7 @@ func (s *Server) dispatch(ctx context.Context, rc *request.Call, from origin) er
 	if !s.started.Load() && !c.endpoint.servesDuringStart {
 		return fault.New(fault.Unavailable, "this server is starting")
 	}
-	if c.Datacenter != "" && c.Datacenter != s.config.Datacenter {
+	if !c.IsLocal(s.config.Datacenter) {
 		s.acl.WithholdLocalToken(c.Call)
 		return s.forwardToDatacenter(ctx, c)
 	}

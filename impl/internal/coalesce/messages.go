@@ -23,7 +23,7 @@ func (g *Group) shareable(c *request.Call) bool {
 	switch c.Response.(type) {
 	case *api.KVResponse, *api.KVKeysResponse, *api.ServicesResponse, *api.NodeServicesResponse,
 		*api.List[api.Node], *api.List[api.CatalogService], *api.List[api.HealthCheck], *api.List[api.CheckServiceNode]:
-		return c.Query.MinQueryIndex > 0 && !c.Query.RequireConsistent && (c.Datacenter == "" || c.Datacenter == g.datacenter)
+		return c.Blocks() && !c.Query.RequireConsistent && c.IsLocal(g.datacenter)
 	}
 	return false
 }

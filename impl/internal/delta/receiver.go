@@ -34,7 +34,7 @@ func NewReceiver(datacenter string, limit int, registry *metrics.Registry) *Rece
 // with differences, and turns them into the whole list. The caller must not change what the items refer to.
 func (r *Receiver) Do(ctx context.Context, c *request.Call, send func() error) error {
 	// wan.Translator changes the results from other datacenters in place.
-	remote := c.Datacenter != "" && c.Datacenter != r.datacenter
+	remote := !c.IsLocal(r.datacenter)
 	if _, ok := c.Request.(*api.CatalogRequest); !ok || remote || !c.Blocks() {
 		return send()
 	}
