@@ -99,7 +99,8 @@ func (a action) removePeer(ctx context.Context) error {
 }
 
 // awaitReturn makes a removal last for as long as the server runs outside the raft group, where it can serve no request.
-// The leader adds a live server again at its next sync of the group, which is due every minute.
+// The leader adds a live server again at its next sync of the group, which is due every minute. Only the first
+// datacenter's group is observed, so the removal of a server in another one lasts for the whole limit.
 func (a action) awaitReturn() {
 	const limit = 70 * time.Second
 	a.Until(limit, func() (bool, string) {
