@@ -1,0 +1,271 @@
+package deployments
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// A target selects the machine of an event.
+type target string
+
+const (
+	firstServer target = "first"
+	lastServer  target = "last"
+	clientAgent target = "client" // with joinSeed, the one that all agents join
+)
+
+// An event is something that happens to ordinary deployments.
+type event struct {
+	name    string
+	targets []target
+	fits    func(layout) bool // nil: all layouts
+	extent  extent
+	happen  func(*site, *machine)
+	// splits is set if the event can leave a server with another history than its cluster's. Releases before 0.5.0 let
+	// it vote, which loses writes unless the two logs happen to agree. So their endings set no standard.
+	splits bool
+}
+
+// An extent says on which machines an event works. Two events overlap only if they have no machine in common.
+type extent int
+
+const (
+	onTarget extent = iota
+	onServers
+	onSite
+)
+
+const (
+	shortWhile = 3 * time.Second
+	aWhile     = 20 * time.Second
+	longWhile  = 50 * time.Second // longer than agents wait for a cluster that is down
+)
+
+func events() []event {
+	anyAgent := []target{firstServer, lastServer, clientAgent}
+	aServer := []target{firstServer, lastServer}
+	first := []target{firstServer}
+	three := layout.hasThreeServers
+	return []event{
+		{name: "restart", targets: anyAgent, happen: restart},
+		{name: "empty-disk", targets: anyAgent, happen: reinstall},
+		{name: "empty-disks", targets: first, fits: three, extent: onServers, happen: reinstallInTurn},
+		{name: "new-address", targets: anyAgent, happen: changeAddress},
+		{name: "leave", targets: anyAgent, happen: leaveAndReturn},
+		{name: "overlap", targets: aServer, happen: replaceWithOverlap((*machine).stop)},
+		{name: "overlap-leave", targets: first, happen: replaceWithOverlap(func(m *machine) { m.leave() })},
+		{name: "visitor", targets: first, happen: visit},
+		{name: "pause", targets: anyAgent, happen: pause},
+		{name: "lookups", targets: anyAgent, fits: layout.usesDNS, happen: reinstallWithoutDNS},
+		{name: "power", targets: anyAgent, extent: onSite, happen: powerFailure(func(*machine) {})},
+		{name: "power-empty", targets: first, fits: three, extent: onSite, happen: powerFailure((*machine).wipe)},
+		{name: "recovery", targets: aServer, fits: layout.keepsData, extent: onServers, happen: recoverByTheBook},
+		{name: "recovery-of-two", targets: first, fits: three, extent: onServers, happen: recoverTheOthers},
+		{name: "recovery-twice", targets: first, fits: three, extent: onServers, happen: recoverTwice, splits: true},
+		{name: "peers-file", targets: aServer, fits: three, happen: restartWithPeersFile},
+		{name: "recovery-of-one", targets: aServer, fits: three, happen: recoverBesideMajority, splits: true},
+		{name: "rehearsal", targets: first, fits: layout.keepsData, happen: rehearse},
+		{name: "lost-server", targets: aServer, fits: three, extent: onServers, happen: lostServersReturn(1), splits: true},
+		{name: "lost-servers", targets: aServer, fits: three, extent: onServers, happen: lostServersReturn(2), splits: true},
+		{name: "foreign-server", targets: anyAgent, happen: foreignServer},
+		{name: "foreign-client", targets: first, happen: foreignClient},
+		{name: "move", targets: []target{lastServer, clientAgent}, happen: moveAway},
+	}
+}
+
+func eventNamed(name string) event {
+	all := events()
+	return all[slices.IndexFunc(all, func(e event) bool { return e.name == name })]
+}
+
+// perform lets an event happen as soon as no other one works on its machines.
+func (s *site) perform(e event, t target) {
+	for {
+		m := s.machineOf(t)
+		needed := []*machine{m}
+		switch e.extent {
+		case onServers:
+			needed = slices.Clone(s.servers)
+		case onSite:
+			needed = slices.Concat(s.servers, s.clients)
+		}
+		if slices.ContainsFunc(needed, func(m *machine) bool { return m.busy }) {
+			time.Sleep(time.Second)
+			continue
+		}
+		for _, m := range needed {
+			m.busy = true
+		}
+		s.logf("event %s, at %s", e.name, m.name)
+		e.happen(s, m)
+		for _, m := range needed {
+			m.busy = false
+		}
+		return
+	}
+}
+
+func (s *site) machineOf(t target) *machine {
+	switch t {
+	case firstServer:
+		return s.servers[0]
+	case lastServer:
+		return s.servers[len(s.servers)-1]
+	}
+	return s.clients[0]
+}
+
+// addAnother sets up a machine whose name begins with a prefix.
+func (s *site) addAnother(prefix string, c settings) *machine {
+	return s.add(fmt.Sprint(prefix, len(s.machines)+1), c)
+}
+
+func without(machines []*machine, m *machine) []*machine {
+	return slices.DeleteFunc(slices.Clone(machines), func(other *machine) bool { return other == m })
+}
+
+func restart(_ *site, m *machine) {
+	m.kill()
+	time.Sleep(shortWhile)
+	m.start()
+}
+
+func reinstall(s *site, m *machine) {
+	m.kill()
+	m.wipe()
+	time.Sleep(shortWhile)
+	m.start()
+	s.introduce(m)
+}
+
+// reinstallInTurn does not wait until a server has its data again.
+func reinstallInTurn(s *site, _ *machine) {
+	for _, m := range s.servers {
+		reinstall(s, m)
+	}
+}
+
+func changeAddress(_ *site, m *machine) {
+	m.kill()
+	m.readdress()
+	time.Sleep(shortWhile)
+	m.start()
+}
+
+func leaveAndReturn(s *site, m *machine) {
+	if m.leave() {
+		time.Sleep(shortWhile)
+		m.start()
+		s.introduce(m)
+	}
+}
+
+// replaceWithOverlap starts the successor of a server, with the same role, before it retires that server.
+func replaceWithOverlap(retire func(*machine)) func(*site, *machine) {
+	return func(s *site, old *machine) {
+		successor := s.addAnother("s", old.settings)
+		successor.busy = true
+		s.servers = slices.Insert(s.servers, slices.Index(s.servers, old)+1, successor)
+		successor.settings.RetryJoin = s.retryJoin()
+		successor.start()
+		s.introduce(successor)
+		time.Sleep(aWhile)
+		retire(old)
+		old.losePower()
+		s.servers = without(s.servers, old)
+		s.updateDNS()
+		s.await(time.Minute, func() bool { return s.serving(successor) != nil }) // as a rolling update does
+		successor.busy = false
+	}
+}
+
+// visit is a developer who runs agent -dev -join for a while.
+func visit(s *site, m *machine) {
+	visitor := s.addAnother("visitor", settings{Server: true, dev: true, RetryJoin: []string{m.address()}})
+	visitor.start()
+	time.Sleep(aWhile)
+	visitor.losePower()
+}
+
+func pause(_ *site, m *machine) {
+	resume := m.node.Pause()
+	time.Sleep(aWhile)
+	resume()
+}
+
+func reinstallWithoutDNS(s *site, m *machine) {
+	s.failingLookups++
+	reinstall(s, m)
+	time.Sleep(aWhile)
+	s.failingLookups--
+	s.updateDNS()
+}
+
+// powerFailure lets its target return first, then the client agents, and much later the other servers.
+func powerFailure(damage func(*machine)) func(*site, *machine) {
+	return func(s *site, first *machine) {
+		for _, m := range slices.Concat(s.servers, s.clients) {
+			m.losePower()
+		}
+		damage(first)
+		time.Sleep(shortWhile)
+		first.start()
+		for _, m := range without(s.clients, first) {
+			time.Sleep(time.Second)
+			m.start()
+		}
+		time.Sleep(longWhile)
+		for _, m := range without(s.servers, first) {
+			time.Sleep(time.Second)
+			m.start()
+		}
+	}
+}
+
+// startForeignCluster starts the only server of another cluster.
+func (s *site) startForeignCluster() *machine {
+	server := s.addAnother("foreign", settings{Server: true, Expect: 1})
+	server.start()
+	s.await(time.Minute, func() bool { return s.serving(server) != nil })
+	return server
+}
+
+// takeAddress gives the address of a machine to a stopped one. Both start again.
+func takeAddress(heir, m *machine) {
+	m.kill()
+	heir.node.SetAddrs([]netip.Addr{m.readdress()})
+	m.start()
+	time.Sleep(shortWhile)
+	heir.start()
+}
+
+func foreignServer(s *site, m *machine) {
+	stranger := s.startForeignCluster()
+	stranger.stop()
+	takeAddress(stranger, m)
+}
+
+func foreignClient(s *site, m *machine) {
+	server := s.startForeignCluster()
+	takeAddress(s.addAnother("foreign", settings{RetryJoin: []string{server.address()}}), m)
+}
+
+// moveAway moves an agent to another cluster as the runbook says. The agent has rejoin_after_leave.
+func moveAway(s *site, m *machine) {
+	server := s.startForeignCluster()
+	if len(s.clients) == 1 || !m.leave() {
+		return
+	}
+	if m.settings.Server {
+		m.removeRaftData()
+	}
+	s.servers = without(s.servers, m)
+	s.clients = without(s.clients, m)
+	m.settings.Rejoin = true
+	m.settings.RetryJoin = []string{server.address()}
+	m.moving = true
+	m.start()
+	m.heard = beat{}
+}

@@ -1,0 +1,229 @@
+package deployments
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// An outcome is a promise to which all cells are held. table_test.go checks a fourth, which compares releases.
+type outcome string
+
+const (
+	noHarm    outcome = "a cluster that works is not harmed"
+	noLockout outcome = "nobody is locked out"
+	keepsData outcome = "no data are lost or mixed"
+)
+
+// A result is what has become of a cell.
+type result struct {
+	Violations []string
+	// Flaws say why the cell has not ended well, although the outcomes may allow that.
+	Flaws []string
+	Log   []string
+}
+
+func (o outcome) violation(format string, args ...any) string {
+	return fmt.Sprintf("want that %s, but %s", o, fmt.Sprintf(format, args...))
+}
+
+func (s *site) violate(o outcome, format string, args ...any) {
+	text := o.violation(format, args...)
+	s.logf("VIOLATION: %s", text)
+	s.result.Violations = append(s.result.Violations, text)
+}
+
+// checkRuns checks that an agent has not ended by itself. One with data from before a recovery may.
+func (s *site) checkRuns(m *machine) {
+	if m.wanted && !m.node.Running() && s.successorOf(m.log) == nil {
+		s.violate(noHarm, "%s has ended: %v", m.name, m.node.Err())
+	}
+}
+
+// successorOf returns the latest cluster by which the operator has replaced c in a recovery, or nil.
+func (s *site) successorOf(c *cluster) *cluster {
+	if c == nil {
+		return nil
+	}
+	for _, later := range slices.Backward(s.clusters[c.number:]) {
+		if later.recovery != nil && later.recovery.replaces && later.origin() == c.origin() {
+			return later
+		}
+	}
+	return nil
+}
+
+// origin returns the cluster from which c stems through any number of recoveries.
+func (c *cluster) origin() *cluster {
+	if c.recovery == nil {
+		return c
+	}
+	return c.recovery.of.origin()
+}
+
+// checkChange checks that an agent may go from one cluster to another.
+func (s *site) checkChange(m *machine, from, to *cluster) {
+	isNamed := slices.ContainsFunc(s.leadsTo(m), func(other *machine) bool { return other.heard.cluster == to })
+	if m.moving && isNamed {
+		m.moving = false
+		return
+	}
+	if m.settings.Server || from == nil {
+		return
+	}
+	if m.left && len(m.settings.RetryJoin) == 0 {
+		return // it goes where the operator's next join leads
+	}
+	returns := slices.Contains(m.past, to) && s.successorOf(to) != from
+	if s.workedSince(from, s.world.Now()-2*beatInterval) && !returns {
+		s.violate(noHarm, "%s has gone from %v to %v", m.name, from, to)
+	}
+	if strings.HasPrefix(to.founder.name, "spare") {
+		s.violate(keepsData, "%s has followed a rehearsal", m.name)
+	}
+}
+
+func (s *site) workedSince(c *cluster, t time.Duration) bool { return s.works(c) && c.since <= t }
+
+// checkFounding checks that a server may create an empty cluster. With -dev it stays out of a cluster that keeps data.
+func (s *site) checkFounding(m *machine) {
+	if len(m.settings.RetryJoin) == 0 || m.settings.dev {
+		return
+	}
+	for _, other := range s.leadsTo(m) {
+		c := s.serving(other)
+		if s.workedSince(c, m.started) && other.started < m.started && !other.busy {
+			s.violate(keepsData, "%s has created a cluster, although its retry_join leads to %v", m.name, c)
+			return
+		}
+	}
+}
+
+// unmet returns the outcomes that must hold in the end, and do not hold now.
+func (s *site) unmet() (all []string) {
+	for _, c := range s.clusters {
+		switch {
+		case s.works(c):
+			all = append(all, s.compareVoters(c)...)
+		case s.hasMajority(c) && s.successorOf(c) == nil:
+			all = append(all, noHarm.violation("%v has a majority, and no leader", c))
+		}
+	}
+	for _, m := range s.machines {
+		if !m.node.Running() {
+			continue
+		}
+		if fault := s.serviceFault(m); fault != "" {
+			all = append(all, noLockout.violation("%s %s", m.name, fault))
+		}
+	}
+	return all
+}
+
+// hasMajority reports whether most voters of a cluster run with its log.
+func (s *site) hasMajority(c *cluster) bool {
+	intact := 0
+	for _, m := range c.voters {
+		if m != nil && m.wanted && m.log == c && m.recovery == nil && !m.left {
+			intact++
+		}
+	}
+	return intact > len(c.voters)/2
+}
+
+// compareVoters checks that the leader has all acknowledged keys, and that those who vote in its group have the same.
+func (s *site) compareVoters(c *cluster) (all []string) {
+	keysAt := func(m *machine) (keys []string) {
+		s.get(m, "/v1/kv/kept/?keys&stale").decode(&keys)
+		return keys
+	}
+	want := keysAt(c.leader)
+	if i := slices.IndexFunc(c.keys, func(key string) bool { return !slices.Contains(want, key) }); i >= 0 {
+		all = append(all, keepsData.violation("%v has lost the key %s", c, c.keys[i]))
+	}
+	for _, m := range c.voters {
+		if m == nil || s.serving(m) != c {
+			continue
+		}
+		if got := keysAt(m); !slices.Equal(got, want) {
+			all = append(all, keepsData.violation("the voter %s has the keys %v, and its leader %v", m.name, got, want))
+		}
+	}
+	return all
+}
+
+// serviceFault says what is wrong with the service that a running agent gets, or returns "".
+func (s *site) serviceFault(m *machine) string {
+	c := s.serving(m)
+	if c == nil {
+		return s.lockout(m)
+	}
+	isListed := strings.Contains(s.get(m, "/v1/health/service/web?passing").body, `"`+m.name+`"`)
+	mustVote := m.settings.Server && s.hasThreeServers() && !m.settings.Bootstrap
+	switch {
+	case m.moving:
+		return fmt.Sprintf("has not left %v", c)
+	case !isListed:
+		return fmt.Sprintf("has no passing service in %v", c)
+	case mustVote && !slices.Contains(c.voters, m):
+		return fmt.Sprintf("has no vote in %v", c)
+	}
+	return ""
+}
+
+// lockout says why an agent that no cluster serves should be served, or returns "".
+func (s *site) lockout(m *machine) string {
+	own := m.heard.cluster
+	var named *cluster
+	for _, other := range s.leadsTo(m) {
+		if c := s.serving(other); c != nil {
+			named = c
+		}
+	}
+	noLogs := !slices.ContainsFunc(s.servers, func(m *machine) bool { return m.log != nil })
+	hasOtherLog := m.recovery != nil || m.log != nil && m.log != named
+	switch {
+	case s.works(own) && !m.left && m.recovery == nil:
+		return fmt.Sprintf("is no longer served by its %v", own)
+	case slices.Contains(s.servers, m) && !s.hasThreeServers():
+		return "is the only server, and does not lead"
+	case slices.Contains(s.servers, m) && noLogs && s.canForm():
+		return "and the other new servers form no cluster"
+	case named != nil && hasOtherLog && !m.refused:
+		return fmt.Sprintf("stays out of %v without a word in its log", named)
+	case hasOtherLog:
+		return "" // only an operator may discard a server's data
+	case named != nil:
+		return fmt.Sprintf("is not served by %v, to which its addresses lead", named)
+	case s.works(s.successorOf(own)) && !m.left:
+		return fmt.Sprintf("has not followed the recovery of %v", own)
+	}
+	return ""
+}
+
+// canForm reports whether three empty servers have all that they need to create a cluster.
+func (s *site) canForm() bool {
+	isLost := func(m *machine) bool { return len(s.leadsTo(m)) == 0 }
+	founds := s.servers[0].settings.Bootstrap || s.servers[0].settings.Expect == len(s.servers)
+	return founds && !slices.ContainsFunc(s.servers[1:], isLost)
+}
+
+const lostData = "the data are lost"
+
+// flaws says why the site is not well: then one cluster serves all its agents, with the data from before the events.
+func (s *site) flaws() (all []string) {
+	c := s.serving(s.clients[0])
+	for _, m := range slices.Concat(s.servers, s.clients) {
+		switch own := s.serving(m); {
+		case own == nil:
+			all = append(all, m.name+" is not served")
+		case own != c:
+			all = append(all, fmt.Sprintf("%s is in another cluster than %s", m.name, s.clients[0].name))
+		}
+	}
+	if c != nil && c.origin() != s.clusters[0] {
+		all = append(all, lostData)
+	}
+	return all
+}

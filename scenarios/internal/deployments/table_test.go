@@ -1,0 +1,203 @@
+package deployments
+
+import (
+	"encoding/json"
+	"flag"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"tribune/internal/testenv"
+	"tribune/sim/launch"
+	"tribune/sim/overlay"
+	"tribune/sim/progress"
+	"tribune/sim/revision"
+)
+
+var (
+	allCells  = flag.Bool("all", false, "run all cells, not only a sample")
+	pairCount = flag.Int("pairs", 10, "run `N` pairs of events")
+	seed      = flag.Uint64("seed", 1, "the seed that draws the pairs, and decides the course of each run")
+	tested    = flag.String("revision", "", "test the agent of this commit, tag or directory")
+	earlier   = flag.String("earlier", "", "fail a cell that ends better with one of these `revisions`, separated by commas")
+	agentLogs = flag.Bool("logs", false, "print the course of each cell, with the logs of its agents")
+)
+
+const thisPackage = "tribune/scenarios/internal/deployments"
+
+func TestMain(m *testing.M) {
+	launch.ChildMain(map[string]launch.Main{"cell": runCell})
+	if testenv.IsLong() {
+		launch.Ensure(thisPackage, true)
+	}
+	os.Exit(m.Run())
+}
+
+// stepsOf returns the events that can happen to a layout, each with each of its targets.
+func stepsOf(l layout) (all []step) {
+	for _, e := range events() {
+		if e.fits != nil && !e.fits(l) {
+			continue
+		}
+		for _, t := range e.targets {
+			if t != lastServer || l.hasThreeServers() {
+				all = append(all, step{Event: e.name, Target: t})
+			}
+		}
+	}
+	return all
+}
+
+func table() (all []cell) {
+	for _, l := range layouts() {
+		for _, s := range stepsOf(l) {
+			all = append(all, cell{Layout: l, Steps: []step{s}})
+		}
+	}
+	return all
+}
+
+// sample returns a fixed part of the table, in which each event meets each formation.
+func sample() (some []cell) {
+	type meeting struct {
+		formation formation
+		event     string
+	}
+	all := table()
+	rand.New(rand.NewPCG(1, 1)).Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	met := map[meeting]bool{}
+	for _, c := range all {
+		m := meeting{c.Layout.Formation, c.Steps[0].Event}
+		if !met[m] {
+			met[m] = true
+			some = append(some, c)
+		}
+	}
+	return some
+}
+
+// pairs draws cells with two events. The second begins while the first lasts, or soon after it.
+func pairs(n int, seed uint64) (all []cell) {
+	random := rand.New(rand.NewPCG(seed, 2))
+	cells := table()
+	delays := []time.Duration{time.Second, 2 * time.Second, 5 * time.Second, 12 * time.Second, 25 * time.Second, 45 * time.Second}
+	for range n {
+		c := cells[random.IntN(len(cells))]
+		steps := stepsOf(c.Layout)
+		second := steps[random.IntN(len(steps))]
+		second.Delay = delays[random.IntN(len(delays))]
+		all = append(all, cell{Layout: c.Layout, Steps: []step{c.Steps[0], second}})
+	}
+	return all
+}
+
+func TestLongTable(t *testing.T) {
+	testenv.Long(t)
+	cells := sample()
+	if *allCells {
+		cells = table()
+	}
+	var releases []release
+	for name := range strings.FieldsFuncSeq(*earlier, func(r rune) bool { return r == ',' }) {
+		releases = append(releases, buildRevision(t, name))
+	}
+	runCells(t, cells, releases)
+}
+
+// The end of a pair depends on the timing of its events, so it is not compared with earlier releases.
+func TestLongPairs(t *testing.T) {
+	testenv.Long(t)
+	runCells(t, pairs(*pairCount, *seed), nil)
+}
+
+func runCells(t *testing.T, cells []cell, earlier []release) {
+	current := buildRevision(t, *tested)
+	for _, c := range cells {
+		c.Seed = *seed
+		c.Logs = *agentLogs
+		t.Run(c.name(), func(t *testing.T) {
+			t.Parallel()
+			r := current.run(t, c)
+			for _, violation := range r.Violations {
+				t.Error(violation)
+			}
+			if len(r.Flaws) > 0 {
+				t.Logf("in the end: %s", strings.Join(r.Flaws, "; "))
+				checkNoBetterEnding(t, c, r, earlier)
+			}
+			if t.Failed() || c.Logs {
+				t.Log("\n" + strings.Join(r.Log, "\n"))
+			}
+		})
+	}
+}
+
+// checkNoBetterEnding checks that a cell with flaws has not ended well with an earlier release.
+func checkNoBetterEnding(t *testing.T, c cell, now result, earlier []release) {
+	if slices.ContainsFunc(c.Steps, func(s step) bool { return eventNamed(s.Event).splits }) {
+		return
+	}
+	for _, release := range earlier {
+		then := release.run(t, c)
+		// For example, a release has served all agents although the data were lost.
+		isBetter := len(then.Flaws) == 0 || slices.Equal(then.Flaws, []string{lostData}) && !slices.Equal(then.Flaws, now.Flaws)
+		if isBetter && len(then.Violations) == 0 {
+			t.Errorf("the flaws are %q, want %q as with revision %s", now.Flaws, then.Flaws, release.name)
+		}
+	}
+}
+
+// A release is this test binary with the agent of some revision.
+type release struct {
+	name   string
+	binary string // "": the running one
+}
+
+func (r release) run(t *testing.T, c cell) result {
+	input, err := json.Marshal(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var stderr strings.Builder
+	output, err := launch.Output(t.Context(), launch.Spec{Binary: r.binary, Main: "cell", Input: input, Stderr: &stderr})
+	if err != nil {
+		t.Fatalf("run the cell: %v\n%s", err, &stderr)
+	}
+	var found result
+	if err := json.Unmarshal(output, &found); err != nil {
+		t.Fatalf("decode the result %q: %v", output, err)
+	}
+	return found
+}
+
+// buildRevision returns the release of a revision, or the current one for "".
+func buildRevision(t *testing.T, name string) release {
+	if name == "" {
+		return release{}
+	}
+	dir, err := launch.ModuleDir(thisPackage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	source, err := revision.Open(name, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const copyPath = thisPackage + "/earlier"
+	copied, err := source.Copy("impl/cli", copyPath)
+	if err != nil {
+		t.Fatal(err)
+	}
+	patches := append(copied.Patches, overlay.Patch{
+		Name: "earlier-command", Why: "the table runs an earlier revision", File: thisPackage + "/command_test.go",
+		Old: `"tribune/impl/cli"`, New: `"` + copyPath + `/impl/cli"`,
+	})
+	binary, err := launch.Build(launch.Options{Package: thisPackage, Test: true, Patches: patches, Progress: progress.New(os.Stderr)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return release{name, binary}
+}
