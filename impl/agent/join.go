@@ -125,16 +125,61 @@ func (a *Agent) syncWithNewServers() {
 // or at the start if there is no such address.
 func (a *Agent) Joined() <-chan struct{} { return a.joined }
 
+const (
+	// lookupGrace is how long a server waits for lookups that fail, before it creates a cluster alone. DNS may not be ready
+	// after a boot. But the wait must end: in Kubernetes, a name may resolve only once its first server is ready.
+	lookupGrace = 30 * time.Second
+	lookupPause = 2 * time.Second
+)
+
 // joinLAN makes one attempt to join the entries of retry_join, and returns the number of agents that it joined.
 func (a *Agent) joinLAN() (int, error) {
-	addresses, findErr := a.joinAddresses(a.config.Join.Retry)
+	addresses, findErr := a.awaitAddresses()
+	findErr = a.tolerate(addresses, findErr)
 	n, err := a.backend.RetryJoin(a.ctx, addresses) // even without addresses, since the backend waits for the attempt
 	return n, cmp.Or(findErr, err)
 }
 
-// joinAddresses replaces the entries that name a program by the addresses that it prints. Each attempt asks again,
-// since the servers may not exist yet, or be replaced. A failed program is an error only if no address is left.
+// awaitAddresses is findAddresses for retry_join. It repeats the lookups for up to lookupGrace if a server needs them.
+func (a *Agent) awaitAddresses() ([]string, error) {
+	s := a.Server()
+	deadline := time.Now().Add(lookupGrace)
+	for attempt := 1; ; attempt++ {
+		addresses, err := a.findAddresses(a.config.Join.Retry)
+		if s == nil || time.Now().After(deadline) || !s.LacksAddresses(a.ctx, addresses, err == nil) {
+			return addresses, err
+		}
+		if attempt == 1 {
+			a.log.Warn("not creating a cluster yet: a lookup for retry_join fails", "at_most", lookupGrace)
+		}
+		select {
+		case <-a.ctx.Done():
+			return addresses, err
+		case <-time.After(lookupPause):
+		}
+	}
+}
+
+// joinAddresses is findAddresses, but a failed program is an error only if no address is left.
 func (a *Agent) joinAddresses(entries []string) ([]string, error) {
+	addresses, err := a.findAddresses(entries)
+	return addresses, a.tolerate(addresses, err)
+}
+
+// tolerate returns the error of findAddresses if there is no address, and otherwise logs it.
+func (a *Agent) tolerate(addresses []string, err error) error {
+	if len(addresses) == 0 {
+		return err
+	}
+	if err != nil && a.ctx.Err() == nil {
+		a.log.Warn("could not find agents to join, trying the other addresses", "error", err)
+	}
+	return nil
+}
+
+// findAddresses replaces the entries that name a program by the addresses that it prints. Each attempt asks again,
+// since the servers may not exist yet, or be replaced.
+func (a *Agent) findAddresses(entries []string) ([]string, error) {
 	var addresses []string
 	var errs []error
 	for _, entry := range entries {
@@ -146,14 +191,7 @@ func (a *Agent) joinAddresses(entries []string) ([]string, error) {
 		addresses = append(addresses, found...)
 		errs = append(errs, err)
 	}
-	err := errors.Join(errs...)
-	if len(addresses) == 0 {
-		return nil, err
-	}
-	if err != nil && a.ctx.Err() == nil {
-		a.log.Warn("could not find agents to join, trying the other addresses", "error", err)
-	}
-	return addresses, nil
+	return addresses, errors.Join(errs...)
 }
 
 // findAgents runs the program that an entry names.

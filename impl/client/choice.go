@@ -1,116 +1,111 @@
 package client
 
 import (
-	"cmp"
-	"context"
 	"slices"
 	"time"
 
-	"tribune/impl/gossip"
+	"tribune/impl/internal/census"
 	"tribune/impl/internal/clusterid"
 )
 
-// A client agent belongs to the cluster to which retry_join, or an operator's join, leads. If the addresses lead to
-// several clusters, each server there is a vote for its own, and the agent stays where it is in a tie.
-//
-// Once these addresses have led to the agent's cluster, its other servers vote too. Otherwise one reinstalled machine would
-// empty a working cluster whose agents list only that machine in retry_join.
+// A client agent stays in its cluster while that works, unless its retry_join is changed. If its cluster is down, it goes
+// to one that works, and returns when its own is back. docs/agent.md has the outcomes.
 
-// outageGrace is how long a server of the agent's cluster keeps its vote after it has failed. A partition or a restart
-// must not hand the agent to a cluster that has taken over one of the addresses.
+// outageGrace is how long a cluster must be down before its agents leave it. A restart or an election must not hand them
+// to a cluster that has taken over one of the addresses.
 const outageGrace = 30 * time.Second
 
-// A source says who has provided the addresses to join.
-type source int
+// A situation is what an agent knows when it has met another cluster.
+type situation struct {
+	affiliation
+	running census.Result
+	// named are the clusters to which retry_join or an operator's join leads.
+	named []clusterid.ID
+	// redirected is set if retry_join has been changed, and no longer leads to the agent's cluster.
+	redirected bool
+	// byOperator is set during an operator's join. The operator has seen that the servers are down.
+	byOperator bool
+	// downFor is how long the agent's cluster has been down, if it is.
+	downFor time.Duration
+}
+
+// A reason says why an agent moves.
+type reason string
 
 const (
-	fromRetryJoin source = iota
-	fromOperator         // who has seen that the servers are down, so they get no outageGrace
+	hadNone     reason = "it had no cluster"
+	wasSent     reason = "its new retry_join, or a join, leads there"
+	isBack      reason = "its former cluster works again"
+	isRecovered reason = "its cluster has been recovered"
+	isDown      reason = "its cluster is down"
 )
 
-// votes counts the addresses that lead to a cluster.
-type votes struct {
-	cluster clusterid.ID
-	address string // the first of them
-	servers int
-	clients int // client agents decide only between clusters with equally many servers
-}
-
-func (v *votes) add(s gossip.Sighting) {
-	v.address = cmp.Or(v.address, s.Address)
-	if s.IsServer {
-		v.servers++
-	} else {
-		v.clients++
-	}
-}
-
-func (v votes) beats(other votes) bool {
-	return cmp.Or(cmp.Compare(v.servers, other.servers), cmp.Compare(v.clients, other.clients)) > 0
-}
-
-// count returns the votes for the cluster own, and for the best of the others. Of equal others, the first one is best.
-// rival.address is empty if there is no other.
-func count(found []gossip.Sighting, own clusterid.ID) (ours, rival votes) {
-	var all []votes
-	for _, s := range found {
-		if !s.Leads() {
+// choose returns the cluster to which the agent should belong. The reason is "" if that is its own.
+func (s situation) choose() (clusterid.ID, reason) {
+	own := s.running.Find(s.Cluster)
+	for _, other := range s.running {
+		if other.ID == own.ID {
 			continue
 		}
-		i := slices.IndexFunc(all, func(v votes) bool { return v.cluster == s.Cluster })
-		if i < 0 {
-			i = len(all)
-			all = append(all, votes{cluster: s.Cluster})
-		}
-		all[i].add(s)
-	}
-	for _, v := range all {
-		switch {
-		case v.cluster == own:
-			ours = v
-		case v.beats(rival):
-			rival = v
+		if why := s.attraction(own, other); why != "" {
+			return other.ID, why
 		}
 	}
-	return ours, rival
+	return own.ID, ""
 }
 
-// choose returns the cluster to which the agent should belong, given what its addresses lead to. The caller holds
-// k.cluster.choosing.
-func (k *Client) choose(ctx context.Context, found []gossip.Sighting, from source) clusterid.ID {
-	own := k.pool.Cluster()
-	ours, rival := count(found, own)
-	if !rival.beats(ours) {
-		return own
-	}
+// attraction returns the reason to go from the agent's own cluster to another, or "" if there is none.
+func (s situation) attraction(own, other census.Cluster) reason {
+	isNamed := slices.Contains(s.named, other.ID)
+	isAwaited := slices.Contains(s.Awaited, other.ID)
+	isRelated := own.ID.Related(other.ID)
+	isSuccessor := isRelated && !slices.Contains(s.Branches, other.ID)
+	ownIsSilent := len(own.Servers) == 0
+	// A forgotten server that boots again must not empty the larger cluster that has replaced it.
+	ownIsStronger := own.Works && !isRelated && len(own.Servers) > len(other.Servers)
 	switch {
-	case k.cluster.chosen || from == fromOperator:
-		ours.servers += k.otherVotes(ctx, found, from)
-	case own.Known() && time.Since(k.cluster.started) < outageGrace:
-		// Just after its start the agent knows no servers, so any address that leads nowhere may be one.
-		for _, s := range found {
-			if !s.Leads() {
-				ours.servers++
-			}
-		}
+	case isNamed && s.redirected:
+		return wasSent
+	case isAwaited && other.Works && !ownIsStronger:
+		return isBack
+	case own.Works || !isNamed && !isRelated:
+		return ""
+	case !own.ID.Known():
+		return hadNone
+	case ownIsSilent && isNamed && s.byOperator:
+		return wasSent
+	case !other.Works:
+		return ""
+	case isSuccessor && (ownIsSilent || s.downFor >= outageGrace):
+		return isRecovered
+	case s.downFor >= outageGrace || ownIsSilent && s.hasAllAddresses(other):
+		return isDown
 	}
-	if !rival.beats(ours) {
-		return own
-	}
-	return rival.cluster
+	return ""
 }
 
-// otherVotes returns the votes of the servers of the agent's cluster that count has not seen.
-func (k *Client) otherVotes(ctx context.Context, found []gossip.Sighting, from source) (n int) {
-	uncounted := slices.DeleteFunc(k.pool.RecentServers(outageGrace), func(address string) bool {
-		return slices.ContainsFunc(found, func(s gossip.Sighting) bool { return s.Address == address && s.Leads() })
-	})
-	for _, s := range k.pool.Survey(ctx, uncounted) {
-		responds := s.Leads() && s.IsServer && s.Cluster == k.pool.Cluster()
-		mayReturn := !s.Leads() && from == fromRetryJoin
-		if responds || mayReturn {
-			n++
-		}
+// hasAllAddresses reports whether another cluster has replaced each server of the agent's in place. They cannot be
+// restarting then.
+func (s situation) hasAllAddresses(other census.Cluster) bool {
+	isFree := func(address string) bool { return !slices.Contains(other.Servers, address) }
+	return len(s.ServerAddresses) > 0 && !slices.ContainsFunc(s.ServerAddresses, isFree)
+}
+
+// moved returns the affiliation after a move to another cluster.
+func (a affiliation) moved(to clusterid.ID, why reason) affiliation {
+	switch why {
+	case wasSent:
+		a.Awaited = nil
+		a.JoinAddresses = nil
+	case isBack:
+		a.Awaited = a.Awaited[:slices.Index(a.Awaited, to)]
+	case isDown:
+		a.Awaited = remember(a.Awaited, a.Cluster)
 	}
-	return n
+	if a.Cluster.Related(to) {
+		a.Branches = remember(a.Branches, a.Cluster)
+	}
+	a.Cluster = to
+	a.ServerAddresses = nil
+	return a
 }

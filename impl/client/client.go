@@ -3,7 +3,8 @@
 //
 //   - client.go starts and stops the client, and exposes its gossip pool.
 //   - servers.go keeps the list of servers and chooses one.
-//   - cluster.go joins a cluster, choice.go decides which, and affiliation.go remembers it across restarts.
+//   - cluster.go joins a cluster. look.go finds the clusters, watch.go says when, choice.go decides between them, and
+//     affiliation.go remembers the result across restarts.
 //   - call.go sends a request to a server, and to another one after a retryable error.
 //   - enroll.go requests the agent's TLS certificate.
 //   - authority.go and operator.go forward the requests for the certificate authority and for operators.
@@ -115,11 +116,11 @@ func New(ctx context.Context, c Config) (*Client, error) {
 	k.Stubs = request.NewStubs(k)
 	k.contact = cutoff.NewTracker(k.askForConfirmation)
 	k.ctx, k.stop = context.WithCancel(context.Background())
-	k.cluster.init()
-	cluster, err := startingCluster(c)
+	remembered, err := loadAffiliation(c)
 	if err != nil {
 		k.log.Warn("could not read the ID of the cluster; this agent will belong to the first that it joins", "error", err)
 	}
+	k.cluster.init(remembered)
 	var rejoinAfter <-chan struct{}
 	if len(c.RetryJoin) > 0 {
 		rejoinAfter = k.cluster.asked // the configuration comes before the addresses that the agent remembers
@@ -133,7 +134,7 @@ func New(ctx context.Context, c Config) (*Client, error) {
 			Tags:      tags,
 			Admit:     gossip.Only(c.Datacenter),
 			PeersFile: c.peersFile(), Logger: c.Logger, Events: c.Events, Metrics: c.Metrics,
-			Settings: c.Gossip, Cluster: cluster, RejoinAfter: rejoinAfter,
+			Settings: c.Gossip, Cluster: remembered.Cluster, RejoinAfter: rejoinAfter,
 		})
 	}
 	if err != nil {
@@ -142,8 +143,7 @@ func New(ctx context.Context, c Config) (*Client, error) {
 	k.rpc.ForCluster(k.pool.Cluster)
 	k.wait.Go(k.watchMembers)
 	k.wait.Go(func() { k.contact.Run(k.ctx) })
-	k.wait.Go(k.watchStrangers)
-	k.wait.Go(k.retrySaves)
+	k.wait.Go(k.watchCluster)
 	return k, nil
 }
 
@@ -176,17 +176,29 @@ func (k *Client) watchMembers() {
 // updateServers reads the current servers from gossip.
 func (k *Client) updateServers() {
 	var usable []string
-	own := k.pool.Cluster()
+	listed := listedServers{cluster: k.pool.Cluster()}
 	for _, s := range k.pool.Servers(k.config.Datacenter) {
-		// A cluster with an ID has no server of an earlier release, which would accept requests for any cluster.
-		foreign := own.Conflicts(s.Cluster) || own != clusterid.None && !s.Identifies
-		if s.Status == gossip.StatusAlive && !foreign {
+		if !k.mayUse(s) || s.Status == gossip.StatusLeft {
+			continue
+		}
+		listed.addresses = append(listed.addresses, s.Gossip)
+		if s.Status == gossip.StatusAlive {
 			usable = append(usable, s.Address)
 		}
+	}
+	if len(usable) > 0 {
+		k.cluster.listed.Store(&listed)
 	}
 	for _, address := range k.servers.set(usable) {
 		k.wait.Go(func() { k.disconnect(address) })
 	}
+}
+
+// mayUse reports whether a server can belong to the agent's cluster.
+func (k *Client) mayUse(s gossip.Server) bool {
+	own := k.pool.Cluster()
+	// A cluster with an ID has no server of an earlier release, which would accept requests for any cluster.
+	return !own.Conflicts(s.Cluster) && (own == clusterid.None || s.Identifies)
 }
 
 // disconnect closes the connection to a server that is no longer usable, unless it becomes so again. That fails the
@@ -227,11 +239,7 @@ func (k *Client) Close() error {
 // Leave announces to the other agents that this one leaves permanently. Close must follow.
 func (k *Client) Leave(context.Context) error {
 	err := k.pool.Leave()
-	if len(k.config.RetryJoin) == 0 && !k.config.Gossip.Rejoin { // nothing leads back, so any cluster may take the agent
-		k.cluster.choosing.Lock()
-		defer k.cluster.choosing.Unlock()
-		k.saveCluster(clusterid.None)
-	}
+	k.leaveCluster()
 	return err
 }
 

@@ -2,9 +2,13 @@ package client
 
 import (
 	"context"
+	"encoding/json"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/time/rate"
 
 	"tribune/impl/fault"
 	"tribune/impl/gossip"
@@ -12,29 +16,39 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// clusterState is what ties the agent to one cluster. The ID itself is kept by the gossip pool.
+// clusterState is what ties the agent to one cluster.
 type clusterState struct {
-	started  time.Time
-	replaced chan struct{} // see Client.Replaced
-	alerts   chan struct{} // see Client.Alerts
-	asked    chan struct{} // closed after the first attempt at retry_join
-	unsaved  chan struct{} // receives when the ID could not be written to the disk
-	epoch    atomic.Pointer[epoch]
-	settled  atomic.Bool                             // see Client.Settled
-	refusal  atomic.Pointer[clusterid.MismatchError] // of the last attempt at retry_join; may be nil
+	started     time.Time
+	replaced    chan struct{} // see Client.Replaced
+	alerts      chan struct{} // see Client.Alerts
+	asked       chan struct{} // closed after the first attempt at retry_join
+	askedOnce   sync.Once
+	epoch       atomic.Pointer[epoch]
+	settled     atomic.Bool                             // see Client.Settled
+	unannounced atomic.Bool                             // the agent has moved, and not signaled replaced yet
+	refusal     atomic.Pointer[clusterid.MismatchError] // of the last look; may be nil
+	listed      atomic.Pointer[listedServers]           // news for noteServers; may be nil
 
-	askedOnce sync.Once
+	refusalWarnings, saveWarnings rate.Sometimes
 
-	choosing sync.Mutex // held while the agent's cluster may change
-	chosen   bool       // since the start, retry_join or a join has led to the agent's cluster
+	choosing sync.Mutex // guards the rest; a look holds it for seconds
+	affiliation
+	saved          []byte   // what the disk has of it
+	retryAddresses []string // the gossip addresses to which retry_join has resolved last
+	isSeed         bool     // the agent's own is among them, so others find the cluster through it
+	outage         outage
+	hasLeft        bool
 }
 
-func (s *clusterState) init() {
+func (s *clusterState) init(a affiliation) {
+	s.affiliation = a
+	s.saved, _ = json.Marshal(a) // after an error the first save writes
 	s.started = time.Now()
 	s.replaced = make(chan struct{}, 1)
 	s.alerts = make(chan struct{}, 1)
 	s.asked = make(chan struct{})
-	s.unsaved = make(chan struct{}, 1)
+	s.refusalWarnings.Interval = time.Minute
+	s.saveWarnings.Interval = time.Minute
 	s.epoch.Store(newEpoch())
 }
 
@@ -60,128 +74,85 @@ func (k *Client) Alerts() <-chan struct{} { return k.cluster.alerts }
 // another. If not, the result may change when a server returns.
 func (k *Client) Settled() bool { return k.cluster.settled.Load() }
 
-// RetryJoin joins the cluster to which the addresses of retry_join lead, and returns how many agents it joined. It
-// moves the agent there if necessary; see choice.go.
+// RetryJoin joins the agent's cluster, given the addresses of retry_join, and returns how many agents it joined. It first
+// moves the agent if choice.go says so.
 func (k *Client) RetryJoin(ctx context.Context, addresses []string) (int, error) {
-	defer k.cluster.askedOnce.Do(func() { close(k.cluster.asked) })
-	return k.joinWith(ctx, addresses, fromRetryJoin, k.pool.Join)
+	s := &k.cluster
+	defer s.askedOnce.Do(func() { close(s.asked) })
+	defer k.announceMove()
+	resolved, _ := k.pool.Resolve(ctx, addresses) // Join reports the error
+	found := k.pool.Survey(ctx, resolved)
+
+	s.choosing.Lock()
+	if len(resolved) > 0 {
+		s.retryAddresses = resolved
+		s.isSeed = slices.Contains(resolved, k.config.LANAdvertise.String())
+	}
+	targets := k.look(ctx, leads{named: found})
+	s.settled.Store(leadsClearlyTo(s.Cluster, found))
+	s.choosing.Unlock()
+
+	if len(targets) == 0 {
+		targets = addresses // so that the error of the join names the causes
+	}
+	return k.pool.Join(ctx, targets)
 }
 
-// Join is RetryJoin for an operator's addresses. If they lead to another cluster, and this agent stays in its own, it
-// invites them; see gossip.Pool.Invite.
+// leadsClearlyTo reports whether at least half of the addresses lead to a cluster, and none to another.
+func leadsClearlyTo(own clusterid.ID, found []gossip.Sighting) bool {
+	n := 0
+	for _, s := range found {
+		if s.Leads() && s.Cluster == own {
+			n++
+		}
+	}
+	return n > 0 && 2*n >= len(found) && !slices.ContainsFunc(clustersOf(found), own.Conflicts)
+}
+
+// Join is RetryJoin for an operator's addresses, which the agent remembers if it succeeds. If they lead to another
+// cluster, and this agent stays in its own, it invites them; see gossip.Pool.Invite.
 func (k *Client) Join(ctx context.Context, addresses []string) (int, error) {
-	return k.joinWith(ctx, addresses, fromOperator, k.pool.Invite)
+	return k.joinForOperator(ctx, addresses, k.pool.Invite)
 }
 
-// joinWith moves the agent to the cluster to which the addresses lead, if that wins the vote, and then calls join.
-func (k *Client) joinWith(ctx context.Context, addresses []string, from source,
+func (k *Client) joinForOperator(ctx context.Context, addresses []string,
 	join func(context.Context, []string) (int, error)) (int, error) {
+	s := &k.cluster
+	defer k.announceMove()
 	found := k.pool.Survey(ctx, addresses)
-	moved := k.follow(ctx, found, from)
-	if from == fromRetryJoin {
-		k.review(found)
-		addresses = k.joinable(found, addresses)
-	}
-	n, err := join(ctx, addresses)
-	if moved {
-		signal(k.cluster.replaced)
-	}
-	return n, err
-}
 
-// follow moves the agent to the cluster that choose returns, and reports whether that is another one.
-func (k *Client) follow(ctx context.Context, found []gossip.Sighting, from source) (moved bool) {
-	k.cluster.choosing.Lock()
-	defer k.cluster.choosing.Unlock()
-	own := k.pool.Cluster()
-	best := k.choose(ctx, found, from)
-	if ctx.Err() != nil { // the survey may be incomplete
-		return false
+	s.choosing.Lock()
+	k.look(ctx, leads{named: found, byOperator: true})
+	if slices.Contains(clustersOf(found), s.Cluster) {
+		s.JoinAddresses = remember(s.JoinAddresses, addresses...)
+		k.save()
 	}
-	if ours, _ := count(found, best); ours.address != "" {
-		k.cluster.chosen = true
-	}
-	if best == own {
-		return false
-	}
-	if own.Known() {
-		k.log.Warn("moving to the cluster to which retry_join or a join leads", "from", own, "to", best)
-		defer k.cluster.epoch.Swap(newEpoch()).end()
-	}
-	k.adopt(best)
-	return true
-}
+	s.choosing.Unlock()
 
-// adopt makes id the agent's cluster. The caller holds k.cluster.choosing.
-func (k *Client) adopt(id clusterid.ID) {
-	k.pool.SetCluster(id)
-	if err := k.saveCluster(id); err != nil {
-		k.log.Warn("could not save the ID of the cluster, retrying", "every", saveRetryInterval, "error", err)
-		signal(k.cluster.unsaved)
-	}
-	if id.Known() {
-		k.log.Info("this agent belongs to a cluster", "cluster", id)
-	}
+	return join(ctx, addresses)
 }
 
 // adoptFromServers gives an agent without a cluster the ID of its servers, once they have one.
 func (k *Client) adoptFromServers() {
-	if k.pool.Cluster() != clusterid.None {
-		return // without waiting for the lock, which a survey may hold for seconds
+	if k.pool.Cluster() != clusterid.None || k.pool.ClusterOf(k.config.Datacenter) == clusterid.None {
+		return // without waiting for the lock
 	}
 	k.cluster.choosing.Lock()
 	defer k.cluster.choosing.Unlock()
-	if id := k.pool.ClusterOf(k.config.Datacenter); id != k.pool.Cluster() {
-		k.adopt(id)
-	}
+	k.move(k.pool.ClusterOf(k.config.Datacenter), hadNone)
+	k.save()
 }
 
-// review records how clearly retry_join leads to the agent's cluster, and warns if it also leads to another.
-func (k *Client) review(found []gossip.Sighting) {
-	own := k.pool.Cluster()
-	ours, rival := count(found, own)
-	contested := own.Conflicts(rival.cluster)
-	k.cluster.settled.Store(!contested && 2*(ours.servers+ours.clients) >= len(found) && ours.address != "")
-	if !contested {
-		k.cluster.refusal.Store(nil)
-		return
-	}
-	refusal := &clusterid.MismatchError{Agent: "the agent at " + rival.address, Got: rival.cluster, Want: own}
-	k.cluster.refusal.Store(refusal)
-	k.log.Warn("retry_join leads to another cluster too; this agent follows the one with the most servers, and will look again",
-		"error", refusal)
-}
-
-// joinable returns the addresses that lead to the agent's cluster, or to servers that have none yet. If there are no
-// such addresses it returns all, so that the error of the join names the causes.
-func (k *Client) joinable(found []gossip.Sighting, all []string) []string {
-	var targets []string
-	for _, s := range found {
-		if s.Leads() && (s.Cluster == k.pool.Cluster() || s.Cluster == clusterid.None) {
-			targets = append(targets, s.Address)
-		}
-	}
-	if len(targets) == 0 {
-		return all
-	}
-	return targets
-}
-
-// watchStrangers reacts to agents of other clusters, until the client closes.
-func (k *Client) watchStrangers() {
-	for {
-		select {
-		case <-k.ctx.Done():
-			return
-		case stranger := <-k.pool.Strangers():
-			if !stranger.Invites {
-				signal(k.cluster.alerts)
-				continue
-			}
-			if _, err := k.joinWith(k.ctx, []string{stranger.Address}, fromOperator, k.pool.Join); err != nil {
-				k.log.Warn("not following a join that an operator ran at another agent", "error", err)
-			}
-		}
+// leaveCluster ends the agent's looks. If nothing leads back at its next start, it forgets its cluster, so that any may
+// take it.
+func (k *Client) leaveCluster() {
+	s := &k.cluster
+	s.choosing.Lock()
+	defer s.choosing.Unlock()
+	s.hasLeft = true
+	if len(k.config.RetryJoin) == 0 && !k.config.Gossip.Rejoin {
+		s.affiliation = affiliation{Datacenter: s.Datacenter}
+		k.save()
 	}
 }
 

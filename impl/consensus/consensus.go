@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"tribune/impl/internal/clusterid"
 	"tribune/impl/internal/sizes"
 	"tribune/impl/logging"
 	"tribune/impl/system"
@@ -41,7 +42,10 @@ type Config struct {
 	Admit func(id, address string) error
 	// Cluster keeps the requests of other clusters out; see envelope.go. It may be nil.
 	Cluster Cluster
-	Logger  *slog.Logger
+	// Recovering, if set, is called in a recovery when FSM has applied the whole log, before a snapshot replaces the log.
+	// It returns the ID of the recovered cluster for StoredCluster, or clusterid.None to keep the stored one.
+	Recovering func(Recovery) (clusterid.ID, error)
+	Logger     *slog.Logger
 
 	// Multiplier scales raft's timing: 1 is a heartbeat timeout of one second,
 	// an election timeout of one second and a leader lease of half a second.

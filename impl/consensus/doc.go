@@ -8,7 +8,7 @@
 // an entry, a vote or a term stops taking part in the group.
 //
 // A recovery (recover.go) breaks these guarantees on purpose, since it may drop committed entries. A server that has
-// such entries stops too (history.go).
+// such entries is kept out (history.go).
 //
 // Pre-vote (Ongaro's thesis, section 9.6) is on, so a server that was cut off does not depose the
 // leader when it returns.

@@ -152,5 +152,9 @@ func (n *Node) StoreCluster(id clusterid.ID) error {
 	if stored, err := n.StoredCluster(); err != nil || stored == id {
 		return err
 	}
-	return n.log.writeStable(func() error { return n.log.WAL.SetUint64([]byte(clusterKey), uint64(id)) })
+	return n.storeCluster(id)
+}
+
+func (s *storage) storeCluster(id clusterid.ID) error {
+	return s.log.writeStable(func() error { return s.log.WAL.SetUint64([]byte(clusterKey), uint64(id)) })
 }

@@ -14,15 +14,15 @@ import (
 
 // raft never replaces a committed entry, and it takes two entries with the same index and term for the same entry. A
 // recovery can break both rules: it continues from one server's log, while a lost server may have committed more.
-// If that server returns, two histories meet. Two checks keep them apart.
+// If that server returns, two histories meet. So a recovery gives the cluster another ID, and envelopes keep the two apart.
+// Two further checks are for recoveries that have kept the ID: those of earlier releases, and of a cluster without one.
 //
 //   - A recovery begins a new era of terms: the first with term 1,000,000,000, the second with 2,000,000,000. No number of
-//     elections reaches the next era. So raft never sees a message from another era, and a server with a log of an
-//     earlier era stops as soon as it learns of a later one, whatever that log holds.
+//     elections reaches the next era, and a server with a log refuses the messages of any other. It cannot tell which of
+//     the two histories the operator wants, so it goes on with its own.
 //   - Within an era, a server stops if its leader contradicts an entry that it has applied. That covers the recoveries
-//     of releases before 0.5.0, which began no era.
-//
-// A server that stops changes nothing in its log, which may be the only copy of the writes that the recovery lost.
+//     of releases before 0.5.0, which began no era. It changes nothing in its log, which may be the only copy of the
+//     writes that the recovery lost.
 
 // termsPerEra is enough for one election a second for 30 years.
 const termsPerEra = 1_000_000_000
@@ -64,22 +64,19 @@ func (n *Node) diverge(reason string) error {
 	return err
 }
 
-// ObserveTerm tells the Node that the server at address, which belongs to its cluster, is in the given term. If the
-// Node's log dates from an earlier Era, the Node fails, and ObserveTerm returns its error.
+// ObserveTerm returns an error if the server at address, which is in the given term, belongs to a later Era than the
+// Node's log.
 func (n *Node) ObserveTerm(address string, term uint64) error {
 	// A new server takes its leader's term before its first entry, so the log must be read before the term.
 	hasLog := n.raft.LastIndex() > 0
 	if hasLog && Era(term) > Era(n.raft.CurrentTerm()) {
-		return n.diverge(fmt.Sprintf("they date from before a recovery, as the server at %s reports", address))
+		return fmt.Errorf("the data at %s date from before a recovery of the server at %s", n.config.Stream.Addr(), address)
 	}
 	return nil
 }
 
 // errEarlierEra refuses the request of a server from before a recovery.
 var errEarlierEra = errors.New("the sender's data date from before a recovery of the cluster")
-
-// termReport is a response with only a term. It decodes as any of raft's responses.
-type termReport struct{ Term uint64 }
 
 // claims is what a request says about its sender.
 type claims struct {
@@ -108,8 +105,8 @@ func claimsOf(rpc raft.RPC) claims {
 // errNeedsSnapshot means that the leader's entries do not continue this server's provisional state.
 var errNeedsSnapshot = errors.New("this server needs the leader's snapshot")
 
-// checkHistory returns an error if a request comes from another history than this server's. If this server's is the
-// wrong one, the Node fails.
+// checkHistory returns an error if a request comes from another history than this server's. If that is the history
+// of its own leader, the Node fails.
 func (n *Node) checkHistory(rpc raft.RPC) error {
 	sender := string(headerOf(rpc).Addr)
 	claimed := claimsOf(rpc)
@@ -161,6 +158,9 @@ func (n *Node) isProvisional(applied EntryID) bool {
 	last, err := n.log.LastIndex()
 	return err == nil && last == 0 && Era(applied.Term) < Era(n.raft.CurrentTerm())
 }
+
+// AwaitsRecovery reports whether this server has been recovered, and has had no leader since.
+func (n *Node) AwaitsRecovery() bool { return n.isProvisional(n.state.lastEntry()) }
 
 // appliedLog is the log as raft sees it. It refuses to drop an applied entry that no snapshot covers. checkHistory
 // normally stops the server earlier, but it does not know the entries that raft has queued for the state machine.

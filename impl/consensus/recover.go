@@ -3,6 +3,7 @@ package consensus
 import (
 	"bytes"
 	"cmp"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"tribune/impl/internal/clusterid"
 	"tribune/impl/system"
 	"tribune/impl/text"
 )
@@ -22,14 +24,24 @@ import (
 // documentation: Outage Recovery, "Manual recovery using peers.json").
 const peersFile = "peers.json"
 
+// A Recovery describes the use of a peers.json.
+type Recovery struct {
+	// Key is the same on the servers that are recovered together, and differs between recoveries.
+	Key string
+	// Moved is set if the former group had another address for this server. It may then run on a copy of the data.
+	Moved bool
+}
+
 // recover replaces the raft group with the one in peers.json, if that file exists, and removes the file.
-// All entries of the log then count as committed, and a new era begins.
+// All entries of the log then count as committed, and another history begins (history.go).
 // Without the file, recover only checks that the server may start.
-func (s *storage) recover(c Config, settings *raft.Config, newest raft.SnapshotMeta, group []raft.Server) error {
+func (n *Node) recover(c Config, settings *raft.Config, newest raft.SnapshotMeta, group []raft.Server) error {
+	s := &n.storage
+	damage := cmp.Or(checkNotDiverged(c.Dir), s.checkComplete(c.Dir, newest))
 	file := filepath.Join(c.Dir, peersFile)
 	b, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return cmp.Or(checkNotDiverged(c.Dir), s.checkComplete(c.Dir, newest))
+		return damage
 	}
 	if err != nil {
 		return err
@@ -48,12 +60,26 @@ func (s *storage) recover(c Config, settings *raft.Config, newest raft.SnapshotM
 		return fmt.Errorf("%s: this server has no data to recover; write the file on one that has, and start this "+
 			"one without it", file)
 	}
-	if err := raft.RecoverCluster(settings, &recoveryFSM{FSM: c.FSM}, s.log, s.log, s.snapshots, nil, next); err != nil {
-		return fmt.Errorf("recover the raft group of %s: %w", file, err)
-	}
-	if err := s.beginEra(); err != nil {
+	era, begun, err := s.nextEra(newest)
+	if err != nil {
 		return err
 	}
+	moved := !slices.ContainsFunc(group, func(m raft.Server) bool {
+		return string(m.ID) == s.id && string(m.Address) == c.Stream.Addr().String()
+	})
+	sameGroup := slices.Equal(sortedByID(group), sortedByID(next.Servers))
+	if sameGroup && !moved && !begun && damage == nil {
+		// The same majority is needed as before, and the other servers may have it. Start scripts write such files.
+		c.Logger.Warn("peers.json names the raft group as it is, so there is nothing to recover", "group", describe(group))
+		return errors.Join(system.Remove(file), system.SyncDir(c.Dir))
+	}
+
+	recovery := Recovery{Key: recoveryKey(era, next.Servers), Moved: moved}
+	fsm := &recoveryFSM{FSM: c.FSM, applied: func() error { return s.beginHistory(c, era, recovery) }}
+	if err := raft.RecoverCluster(settings, fsm, s.log, s.log, s.snapshots, nil, next); err != nil {
+		return fmt.Errorf("recover the raft group of %s: %w", file, err)
+	}
+	n.state.skipRestore = false // after Reopen, n.state has not seen what the recovery applied
 	if err := system.Remove(filepath.Join(c.Dir, divergedFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -62,25 +88,59 @@ func (s *storage) recover(c Config, settings *raft.Config, newest raft.SnapshotM
 	return errors.Join(system.Remove(file), system.SyncDir(c.Dir))
 }
 
-// beginEra moves the term into the era after that of the last recovered entry (see history.go). The era does not
-// follow from the stored term, so a server that repeats an interrupted recovery gets the same era as its peers.
-func (s *storage) beginEra() error {
-	recovered, err := s.snapshots.check(0, 0)
-	if err != nil {
-		return err
+func sortedByID(group []raft.Server) []raft.Server {
+	return slices.SortedFunc(slices.Values(group), func(a, b raft.Server) int { return cmp.Compare(a.ID, b.ID) })
+}
+
+// recoveryKey returns Recovery.Key. Several servers must derive it from what they have in common. A single one need not,
+// so two recoveries from the same backup differ.
+func recoveryKey(era uint64, group []raft.Server) string {
+	if len(group) == 1 {
+		return rand.Text()
 	}
+	return fmt.Sprint(era, " ", describe(sortedByID(group)))
+}
+
+// nextEra returns the era after that of the last entry, and whether an earlier attempt has begun it. The era does not
+// follow from the stored term, so a server that repeats an interrupted recovery gets the same era as its peers.
+func (s *storage) nextEra(newest raft.SnapshotMeta) (era uint64, begun bool, err error) {
+	last := raft.Log{Term: newest.Term}
+	index, err := s.log.LastIndex()
+	if err == nil && index > newest.Index {
+		err = s.log.GetLog(index, &last)
+	}
+	if err != nil {
+		return 0, false, err
+	}
+	era = Era(last.Term) + 1
+	term, err := s.log.GetUint64([]byte(termKey))
+	return era, Era(term) >= era, err
+}
+
+// beginHistory moves the term into an era, and stores the ID of the recovered cluster.
+func (s *storage) beginHistory(c Config, era uint64, r Recovery) error {
 	term, err := s.log.GetUint64([]byte(termKey))
 	if err != nil {
 		return err
 	}
-	first := (Era(recovered.Term) + 1) * termsPerEra
-	return s.log.SetUint64([]byte(termKey), max(term, first))
+	if err := s.log.SetUint64([]byte(termKey), max(term, era*termsPerEra)); err != nil {
+		return err
+	}
+	if c.Recovering == nil {
+		return nil
+	}
+	id, err := c.Recovering(r)
+	if err != nil || id == clusterid.None {
+		return err
+	}
+	return s.storeCluster(id)
 }
 
-// recoveryFSM makes raft.RecoverCluster fail if the state machine cannot apply an entry, before the log is dropped.
+// recoveryFSM makes raft.RecoverCluster fail if the state machine cannot apply an entry, before anything has changed.
 type recoveryFSM struct {
 	raft.FSM
-	err error
+	applied func() error // called after the last entry
+	err     error
 }
 
 // Apply implements raft.FSM.
@@ -95,6 +155,9 @@ func (f *recoveryFSM) Apply(l *raft.Log) any {
 func (f *recoveryFSM) Snapshot() (raft.FSMSnapshot, error) {
 	if f.err != nil {
 		return nil, f.err
+	}
+	if err := f.applied(); err != nil {
+		return nil, err
 	}
 	return f.FSM.Snapshot()
 }

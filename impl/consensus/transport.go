@@ -82,22 +82,18 @@ func (t serialTransport) forward() {
 // leader of a snapshot before reading it. The snapshot is drained first, since its sender reads
 // the response only after it has sent everything.
 func (t serialTransport) refuse(rpc raft.RPC, reason error) {
-	var response any
-	switch {
-	case errors.Is(reason, errNeedsSnapshot):
+	if errors.Is(reason, errNeedsSnapshot) {
 		// The leader goes back to its first entry, which the recovery has dropped, and so sends its snapshot.
 		rpc.Respond(&raft.AppendEntriesResponse{Term: claimsOf(rpc).term, LastLog: 0, NoRetryBackoff: true}, nil)
 		return
-	case errors.Is(reason, errEarlierEra):
-		response = termReport{t.node.raft.CurrentTerm()} // the sender stops; see checkResponse
 	}
 	if rpc.Reader == nil {
-		rpc.Respond(response, reason)
+		rpc.Respond(nil, reason)
 		return
 	}
 	t.wg.Go(func() {
 		_, err := io.Copy(io.Discard, rpc.Reader)
-		rpc.Respond(response, errors.Join(reason, err))
+		rpc.Respond(nil, errors.Join(reason, err))
 	})
 }
 

@@ -22,7 +22,7 @@ const tagCluster = "cid"
 // A Stranger is a live agent of another cluster that this agent has heard of.
 type Stranger struct {
 	Cluster clusterid.ID // clusterid.None in an invitation
-	Address string       // its gossip address, or the source of its message
+	Address string       // its gossip address, or "" if that is unknown
 	Invites bool         // an operator has told it to join this agent; see Pool.Invite
 }
 
@@ -164,7 +164,9 @@ func (c *clusters) verifyList(members []*serf.Member) error {
 // ownMembers returns serf's members without those of another cluster in this agent's datacenter.
 func (p *Pool) ownMembers() []serf.Member {
 	own := p.Cluster()
-	return slices.DeleteFunc(p.serf.Members(), func(m serf.Member) bool {
+	members := p.serf.Members()
+	p.noteLeaving(members)
+	return slices.DeleteFunc(members, func(m serf.Member) bool {
 		foreign := own.Excludes(clusterOf(m.Tags))
 		return foreign && m.Tags[tagDatacenter] == p.admission.clusters.datacenter && m.Name != p.admission.self
 	})

@@ -141,6 +141,7 @@ type Pool struct {
 	settings       *memberlist.Config // read-only
 	reconnects     chan reconnect     // see exchangeLists
 	recallers      chan serf.Member   // agents that have recalled this one
+	leaving        chan string        // names of members that were listed as leaving; see leaving.go
 	events         chan serf.Event
 	userEvents     chan<- api.RawEvent
 	counters       map[serf.EventType]metrics.Counter // events by type
@@ -200,6 +201,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	p.serfSettings = sc
 	p.settings = sc.MemberlistConfig
 	p.reconnects = make(chan reconnect, eventBuffer)
+	p.leaving = make(chan string, eventBuffer)
 	p.reunited = make(chan struct{}, 1)
 	p.recallers = make(chan serf.Member, eventBuffer)
 	if p.serf, err = serf.Create(sc); err != nil {
@@ -213,6 +215,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	p.maintainer.Go(func() { p.serveReconnects(ctx) })
 	p.maintainer.Go(func() { p.recallServers(ctx) })
 	p.maintainer.Go(func() { p.serveRecalls(ctx) })
+	p.maintainer.Go(func() { p.watchLeaving(ctx) })
 	p.maintainer.Go(func() { p.completeRemovals(ctx) })
 	p.maintainer.Go(func() { p.watchAckRatio(ctx, sc.MemberlistConfig.ProbeInterval) })
 	return p, nil
@@ -431,15 +434,7 @@ func member(m serf.Member) api.Member {
 // unless addresses is empty. In a large pool, once one agent is joined, live members count as joined without
 // being contacted.
 func (p *Pool) Join(ctx context.Context, addresses []string) (int, error) {
-	var targets []string
-	var failures joinErrors
-	for _, a := range addresses {
-		found, err := p.resolve(ctx, a)
-		targets = append(targets, found...)
-		if err != nil {
-			failures = append(failures, err)
-		}
-	}
+	targets, failures := p.resolveAll(ctx, addresses)
 	known := p.ownMembers()
 	n := 0
 	for _, a := range targets {
@@ -502,6 +497,23 @@ func (e joinErrors) Error() string {
 		messages[i] = err.Error()
 	}
 	return abridge(messages, "; ")
+}
+
+// Resolve returns the gossip addresses for addresses as Join takes them. If a lookup fails, it returns the others too.
+func (p *Pool) Resolve(ctx context.Context, addresses []string) ([]string, error) {
+	targets, failures := p.resolveAll(ctx, addresses)
+	return targets, errors.Join(failures...)
+}
+
+func (p *Pool) resolveAll(ctx context.Context, addresses []string) (targets []string, failures joinErrors) {
+	for _, a := range addresses {
+		found, err := p.resolve(ctx, a)
+		targets = append(targets, found...)
+		if err != nil {
+			failures = append(failures, err)
+		}
+	}
+	return targets, failures
 }
 
 func (p *Pool) resolve(ctx context.Context, address string) ([]string, error) {

@@ -66,7 +66,11 @@ func (l *labels) check(label string, from net.Addr) error {
 		return nil
 	}
 	err := &clusterid.MismatchError{Agent: "the agent at " + from.String(), Got: theirs, Want: own}
-	l.clusters.meet(Stranger{Cluster: theirs, Address: from.String()})
+	stranger := Stranger{Cluster: theirs}
+	if from.Network() == "udp" { // a stream comes from another port
+		stranger.Address = from.String()
+	}
+	l.clusters.meet(stranger)
 	if own.Known() {
 		l.warnings.Do(func() { l.log.Warn("this agent and another refuse each other's gossip", "error", err) })
 	}

@@ -94,3 +94,16 @@ func (p *peers) forget() error {
 	}
 	return p.save([]string{})
 }
+
+// ForgetPeers removes the addresses that a pool has saved in its Config.PeersFile. The pool must not run.
+func ForgetPeers(file string) error {
+	for _, name := range []string{file, file + leftSuffix} {
+		if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err := system.SaveFile(name, []byte(noPeers)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

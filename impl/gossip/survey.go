@@ -69,13 +69,11 @@ func (s Sighting) Leads() bool { return len(s.Servers) > 0 }
 func (p *Pool) Survey(ctx context.Context, addresses []string) []Sighting {
 	var targets []string
 	seen := map[string]bool{p.self: true}
-	for _, a := range addresses {
-		resolved, _ := p.resolve(ctx, a) // Join reports the error
-		for _, target := range resolved {
-			if !seen[target] {
-				seen[target] = true
-				targets = append(targets, target)
-			}
+	resolved, _ := p.resolveAll(ctx, addresses) // Join reports the errors
+	for _, target := range resolved {
+		if !seen[target] {
+			seen[target] = true
+			targets = append(targets, target)
 		}
 	}
 	var all []Sighting

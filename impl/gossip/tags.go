@@ -16,7 +16,7 @@ import (
 	"tribune/impl/internal/feature"
 )
 
-// The gossip tags of agents, and the values of the role tag. All of these except raft_id have Consul's names.
+// The gossip tags of agents, and the values of the role tag. All of these except raft_id and sole have Consul's names.
 const (
 	tagRole       = "role"
 	tagDatacenter = "dc"
@@ -24,6 +24,7 @@ const (
 	tagID         = "id"      // the node ID
 	tagServerID   = "raft_id" // a server's raft ID, if it differs from the node ID
 	tagExpect     = "expect"  // a server's bootstrap_expect
+	tagSole       = "sole"    // see Server.Sole
 
 	tagSegment = "segment" // in Consul: the network segment, empty in the Community Edition
 
@@ -53,6 +54,7 @@ type Server struct {
 	Expect  int    // its bootstrap_expect; 0: not set
 	Old     bool   // runs release 0.1.0
 
+	Sole       bool         // needs no other server to create a cluster, and can stand by for another such
 	Identifies bool         // runs a release with cluster IDs
 	Cluster    clusterid.ID // clusterid.None if it does not know its cluster
 }
@@ -74,6 +76,7 @@ func ServerOf(m api.Member, datacenter string) (s Server, ok bool) {
 		Expect:  expect,
 		Old:     !tagged,
 
+		Sole:       m.Tags[tagSole] != "",
 		Identifies: feature.ClusterID.AnnouncedIn(m.Tags),
 		Cluster:    clusterOf(m.Tags),
 	}, true
@@ -118,6 +121,9 @@ func ForConsul(m api.Member) api.Member {
 
 // SetServerID adds a server's raft ID to its tags. The tag is needed only if that ID differs from the node ID.
 func SetServerID(tags map[string]string, id string) { tags[tagServerID] = id }
+
+// SetSole adds Server.Sole to a server's tags.
+func SetSole(tags map[string]string) { tags[tagSole] = "1" }
 
 // Only returns a Config.Admit that refuses agents of other datacenters and members of the WAN pool.
 func Only(datacenter string) func(api.Member) error {

@@ -20,13 +20,16 @@ const (
 //
 // The algorithm is based on Consul's. Once the expected number of servers see each other, and all of them
 // report that they have no group, each writes the same first configuration. If one server already
-// has a group, its leader will add the rest.
+// has a group, its leader will add the rest. If that group disappears first, they go on.
 func (s *Server) tryBootstrap() (done bool) {
 	if s.Raft().HadState() || s.config.BootstrapExpect == 0 && !s.config.Bootstrap {
 		return true
 	}
 	if servers, err := s.Raft().Servers(); err == nil && len(servers) > 0 {
 		return true // a leader has added this server to its group
+	}
+	if s.founding.joins.Load() {
+		return false
 	}
 	expect := s.config.BootstrapExpect
 	if s.config.Bootstrap {
@@ -41,13 +44,8 @@ func (s *Server) tryBootstrap() (done bool) {
 		return false
 	}
 	for _, other := range others {
-		exists, ok := s.hasGroup(other)
-		if !ok {
+		if s.mayHaveCluster(other) {
 			return false
-		}
-		if exists {
-			s.log.Info("a raft group exists already; waiting to be added to it", "server", other.Name)
-			return true
 		}
 	}
 	if !slices.ContainsFunc(group, func(m consensus.Server) bool { return m.ID == s.Raft().ID() }) {
@@ -62,10 +60,10 @@ func (s *Server) whyNoGroup() string {
 	if s.config.Bootstrap {
 		expect = 1
 	}
-	if !isClosed(s.founding.decided) {
-		return "this server does not know yet whether its retry_join leads to a cluster; it must reach the server ports there"
+	if s.config.isSole() && !isClosed(s.founding.asked) {
+		return "this server does not know yet whether its retry_join leads to a cluster; it waits for lookups that fail"
 	}
-	if s.founding.joins {
+	if s.founding.joins.Load() {
 		return "this server waits to be added to the cluster to which its retry_join leads; that cluster needs a leader"
 	}
 	if expect == 0 {
@@ -73,6 +71,8 @@ func (s *Server) whyNoGroup() string {
 	}
 	group, _, conflict := initialVoters(s.servers(), s.Raft().ID(), expect)
 	switch {
+	case !s.config.isSole() && s.pool.ClusterOf(s.config.Datacenter).Known():
+		return "a raft group exists already, and this server waits to be added to it; that group needs a leader"
 	case conflict != "":
 		return fmt.Sprintf("bootstrap_expect is %d here, but not on %s; give all servers the same value", expect, conflict)
 	case len(group) < expect:
@@ -109,17 +109,24 @@ func initialVoters(seen []gossip.Server, self string, expect int) (group []conse
 	return group[:min(len(group), max(expect, 1))], others, ""
 }
 
-// hasGroup reports whether another server has a raft group; ok is false if the request fails.
-func (s *Server) hasGroup(other gossip.Server) (exists, ok bool) {
+// mayHaveCluster reports whether another server has a raft group, waits for one that runs, or does not respond.
+func (s *Server) mayHaveCluster(other gossip.Server) bool {
+	if other.Cluster.Known() {
+		return true
+	}
 	group, err := dutyServer{s}.GroupOf(s.ctx, other.Address)
 	if err != nil {
 		s.log.Warn("cannot bootstrap yet: the request to a server failed", "server", other.Name, "error", err)
-		return false, false
 	}
-	return len(group) > 0, true
+	return err != nil || len(group) > 0
 }
 
 func (s *Server) createGroup(group []consensus.Server) (done bool) {
+	s.founding.deciding.Lock()
+	defer s.founding.deciding.Unlock()
+	if s.founding.joins.Load() {
+		return false
+	}
 	if err := s.Raft().Bootstrap(group); err != nil {
 		// A leader may have added this server meanwhile; then there is a group.
 		s.log.Warn("bootstrap failed", "error", err)

@@ -26,26 +26,33 @@ func (v *clusterView) ID() clusterid.ID        { return clusterid.ID(v.id.Load()
 func (v *clusterView) Lists(id string) bool    { return v.book.lookup(id) != "" }
 func (v *clusterView) Predates(id string) bool { return v.book.predatesClusterIDs(id) }
 
-// loadCluster reads the cluster's ID from the disk. A server that may bootstrap alone chooses it now, so that no
-// other cluster takes it for a new member.
-func (s *Server) loadCluster() (err error) {
-	id := clusterid.None
+// newCluster returns the ID of a server without a log. One that may bootstrap alone chooses it at once, so that no other
+// cluster takes it for a new member.
+func (c Config) newCluster() clusterid.ID {
 	switch {
-	case s.Raft().HadState():
+	case !c.isSole():
+		return clusterid.None
+	case c.Raft.Alone:
+		return clusterid.NewDev()
+	}
+	return clusterid.New(time.Now())
+}
+
+// loadCluster reads the cluster's ID from the disk.
+func (s *Server) loadCluster() (err error) {
+	id := s.config.newCluster()
+	if s.Raft().HadState() {
 		if id, err = s.Raft().StoredCluster(); err != nil {
 			return err
 		}
-	case s.foundsAlone() && s.config.Raft.Alone:
-		id = clusterid.NewDev()
-	case s.foundsAlone():
-		id = clusterid.New(time.Now())
 	}
 	s.cluster.id.Store(uint64(id))
 	_ = s.Raft().StoreCluster(id) // a failed write reaches superviseRaft
 	return nil
 }
 
-// announceCluster makes id this server's cluster, also in gossip and on the disk. Calls must not overlap.
+// announceCluster makes id this server's cluster, also in gossip and on the disk. The caller holds
+// s.founding.deciding.
 func (s *Server) announceCluster(id clusterid.ID) error {
 	s.cluster.id.Store(uint64(id))
 	s.pool.SetCluster(id)
@@ -64,7 +71,8 @@ func (s *Server) proposeCluster() clusterid.ID {
 	group, _ := s.Raft().Servers() // after an error nothing can be committed anyway
 	for _, other := range s.servers() {
 		inGroup := slices.ContainsFunc(group, func(m consensus.Server) bool { return m.ID == other.ID })
-		if inGroup && other.Cluster != clusterid.None {
+		// Servers that bootstrap together have no ID, except that of a cluster for which they have waited in vain.
+		if inGroup && other.Cluster != clusterid.None && other.Expect <= 1 {
 			return other.Cluster
 		}
 	}
@@ -73,9 +81,14 @@ func (s *Server) proposeCluster() clusterid.ID {
 
 // adoptCluster waits until the replicated state has the cluster's ID, and then announces and stores it.
 func (s *Server) adoptCluster() {
+	announce := func(id clusterid.ID) error {
+		s.founding.deciding.Lock()
+		defer s.founding.deciding.Unlock()
+		return s.announceCluster(id)
+	}
 	for {
 		id, _ := fsm.ClusterID(s.fsm.Store().Read()) // every store has the table of indexes
-		if id != clusterid.None && s.announceCluster(id) == nil {
+		if id != clusterid.None && announce(id) == nil {
 			s.log.Info("this server belongs to a cluster", "cluster", id)
 			return
 		}

@@ -21,6 +21,7 @@ type raftState struct {
 	node       atomic.Pointer[consensus.Node]
 	shortage   atomic.Pointer[shortage] // why node was last closed
 	failed     chan error               // receives the error that stops the server
+	takeOver   chan struct{}            // asks superviseRaft to call Server.takeOver
 	supervisor sync.WaitGroup           // waits for superviseRaft, the only writer of node after the start
 	health     healthHistory
 	lastRun    time.Time // when the server last ran before this start; zero: unknown
@@ -40,7 +41,7 @@ func (s *Server) openRaft(ctx context.Context) error {
 		s.fsm = empty // a failed recovery may have replayed the log into the last one
 		node, err := consensus.Open(consensus.Config{
 			ID: c.NodeID, NewID: c.Raft.NewID, Dir: filepath.Join(c.DataDir, "raft"), FSM: s.fsm,
-			Stream: s.port.Raft(), Cluster: &s.cluster,
+			Stream: s.port.Raft(), Cluster: &s.cluster, Recovering: s.beginRecoveredCluster,
 			Address: s.addressBook.lookup, Admit: s.addressBook.admit, Logger: s.log, Multiplier: c.Raft.Multiplier,
 			Alone: c.Raft.Alone, Compaction: c.Raft.Compaction, Sizes: c.Limits.Sizes,
 		})
@@ -69,6 +70,12 @@ func (s *Server) superviseRaft() {
 		select {
 		case <-s.ctx.Done():
 			return
+		case <-s.raft.takeOver:
+			if err := s.takeOver(); err != nil {
+				s.raft.failed <- err
+				return
+			}
+			continue
 		case err = <-s.Raft().Failed():
 		}
 		lack := shortageOf(err)

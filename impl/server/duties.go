@@ -91,7 +91,7 @@ func (d dutyServer) RemoveServer(id string) error {
 	return d.server.withStallWatch(func() error { return d.server.Raft().RemoveServer(id) })
 }
 
-// GroupOf implements leader.Server. It fails for a server from before a recovery, which must not be added.
+// GroupOf implements leader.Server. It fails for a server of another era, which must not be added.
 func (d dutyServer) GroupOf(ctx context.Context, address string) ([]consensus.Server, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()

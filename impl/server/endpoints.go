@@ -15,13 +15,12 @@ import (
 
 // Requests between the servers of one datacenter.
 const (
-	methodGroup     = "Raft.Group"
-	methodTerm      = "Raft.Term"
-	methodIndex     = "Raft.Index"
-	methodApplied   = "Raft.Applied"
-	methodIdentity  = "Raft.Claim"
-	methodProgress  = "Raft.Progress"
-	methodRecovered = "Raft.Recovered"
+	methodGroup    = "Raft.Group"
+	methodTerm     = "Raft.Term"
+	methodIndex    = "Raft.Index"
+	methodApplied  = "Raft.Applied"
+	methodIdentity = "Raft.Claim"
+	methodProgress = "Raft.Progress"
 )
 
 // empty is an empty request.
@@ -104,7 +103,6 @@ func (s *Server) table() []endpoint {
 		public(peerMethod[indexRequest, consensus.EntryID](methodApplied), s.lastApplied),
 		public(peerMethod[identity, identity](methodIdentity), s.handleIdentity).duringStart(),
 		public(peerMethod[empty, progress](methodProgress), s.progress).duringStart(),
-		public(peerMethod[recoveryNotice, empty](methodRecovered), s.handleRecoveryNotice),
 	)
 }
 

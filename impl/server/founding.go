@@ -1,99 +1,109 @@
 package server
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
-	"tribune/impl/consensus"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/census"
 	"tribune/impl/internal/clusterid"
-	"tribune/impl/rpc"
 )
 
-// Operators leave bootstrap in the file of a cluster's first server. If that server later loses its disk, it must not
-// create a second cluster beside the first. So before a server creates a cluster alone, it asks its retry_join.
+// A server without a raft log belongs to no cluster yet. Each attempt at retry_join decides anew: if the addresses lead to
+// a cluster that runs, the server waits to be added to that one, and otherwise it may create one. So the setting bootstrap
+// can stay in the file of a first server that later loses its disk.
 
-// founding is the decision of a server that may create a cluster alone.
+// founding is the state of a server without a raft log.
 type founding struct {
-	deciding sync.Mutex
-	decided  chan struct{} // closed when the decision is made, or none is needed
-	joins    bool          // another cluster exists; valid once decided is closed
+	asked     chan struct{} // closed after the first decision, or if none is needed
+	askedOnce sync.Once
+
+	deciding sync.Mutex  // held while the server changes its cluster's ID, or creates a group
+	joins    atomic.Bool // the last decision has found a cluster
 }
 
-// foundsAlone reports whether this server has no raft log, and needs no other server to create a cluster.
-func (s *Server) foundsAlone() bool {
-	return !s.Raft().HadState() && (s.config.Bootstrap || s.config.BootstrapExpect == 1)
-}
+func (f *founding) setAsked() { f.askedOnce.Do(func() { close(f.asked) }) }
 
-// RetryJoin is Join for the addresses of retry_join. It first decides whether a server with Config.AwaitsJoin creates a
-// cluster. If it cannot tell yet, it returns an error and joins nothing.
+// isSole reports whether the server needs no other to create a cluster.
+func (c Config) isSole() bool { return c.Bootstrap || c.BootstrapExpect == 1 }
+
+// hasLog reports whether this server has created a raft group, or a leader has begun to replicate to it.
+func (s *Server) hasLog() bool { return s.Raft().HadState() || s.Raft().Status().Term > 0 }
+
+// RetryJoin is Join for the addresses of retry_join. For a server without a raft log, it first decides on the cluster.
 func (s *Server) RetryJoin(ctx context.Context, addresses []string) (int, error) {
-	addresses, err := s.decideFounding(ctx, addresses)
-	if err != nil {
+	if s.hasLog() {
+		s.founding.setAsked()
+		return s.pool.Join(ctx, addresses)
+	}
+	existing, found := s.findCluster(ctx, addresses)
+	if err := ctx.Err(); err != nil {
 		return 0, err
+	}
+	s.decideFounding(existing, found)
+	s.founding.setAsked()
+	if found {
+		addresses = existing.Servers
 	}
 	return s.pool.Join(ctx, addresses)
 }
 
-// decideFounding makes the decision unless it is made, and returns the addresses to join.
-func (s *Server) decideFounding(ctx context.Context, addresses []string) ([]string, error) {
-	s.founding.deciding.Lock()
-	defer s.founding.deciding.Unlock()
-	if isClosed(s.founding.decided) {
-		return addresses, nil
+// LacksAddresses reports whether RetryJoin would let this server create a cluster alone, although a lookup has failed.
+// complete says whether the programs in retry_join have all given their addresses.
+func (s *Server) LacksAddresses(ctx context.Context, addresses []string, complete bool) bool {
+	if s.hasLog() || !s.config.isSole() {
+		return false
 	}
-	existing, err := s.findCluster(ctx, addresses)
-	if err != nil {
-		return nil, fmt.Errorf("not creating a cluster yet: %w", err)
+	resolved, err := s.pool.Resolve(ctx, addresses)
+	if complete && err == nil {
+		return false
 	}
-	defer close(s.founding.decided)
-	if !existing.Leads() {
-		return addresses, nil
-	}
-	s.log.Warn("not creating a cluster: retry_join leads to one. Remove bootstrap or bootstrap_expect = 1 from "+
-		"this server", "address", existing.Address, "cluster", existing.Cluster)
-	s.founding.joins = true
-	// Like any new server, it has no ID until the leader's log arrives. A failed write reaches superviseRaft.
-	_ = s.announceCluster(clusterid.None)
-	return []string{existing.Address}, nil
+	_, found := s.findCluster(ctx, resolved)
+	return !found
 }
 
-// findCluster returns an address that leads to a server with a raft group, or else a Sighting that leads nowhere. It
-// prefers the cluster with the most servers. It returns an error if a running server may have a group.
-func (s *Server) findCluster(ctx context.Context, addresses []string) (gossip.Sighting, error) {
-	found := s.pool.Survey(ctx, addresses)
-	slices.SortStableFunc(found, func(a, b gossip.Sighting) int { return cmp.Compare(len(b.Servers), len(a.Servers)) })
-	client := rpc.NewTLSClient(s.config.TLS, s.config.Datacenter) // s.client names a cluster that the others do not know
-	defer client.Close()
-	asked := map[string]bool{}
-	var silent []string // gossip addresses
-	for _, sighting := range found {
-		for _, other := range sighting.Servers {
-			if asked[other.Address] {
-				continue
-			}
-			asked[other.Address] = true
-			callCtx, cancel := context.WithTimeout(ctx, statusTimeout)
-			group, err := rpc.Call[[]consensus.Server](callCtx, client, other.Address, methodGroup, empty{})
-			cancel()
-			switch {
-			case err != nil:
-				s.log.Warn("could not ask a server for its raft group", "server", other.Name, "address", other.Address, "error", err)
-				silent = append(silent, other.Gossip)
-			case len(group) > 0:
-				return sighting, nil
-			}
+// findCluster returns the best of the running clusters to which addresses lead.
+func (s *Server) findCluster(ctx context.Context, addresses []string) (best census.Cluster, found bool) {
+	sightings := s.pool.Survey(ctx, addresses)
+	if !s.config.isSole() { // tryBootstrap asks the servers without an ID
+		sightings = slices.DeleteFunc(sightings, func(other gossip.Sighting) bool { return !other.Cluster.Known() })
+	}
+	taker := census.Taker{Pool: s.pool, TLS: s.config.TLS, Datacenter: s.config.Datacenter}
+	for _, c := range taker.Take(ctx, sightings, nil) {
+		// In development mode a server loses its data when it stops, so a cluster that keeps data must not rely on it.
+		if !s.config.Raft.Alone || c.ID.IsDev() {
+			return c, true
 		}
 	}
-	// Client agents still list a server that is gone, so only its own response shows that it runs.
-	for _, sighting := range s.pool.Survey(ctx, silent) {
-		if sighting.Leads() && sighting.IsServer {
-			return gossip.Sighting{}, fmt.Errorf("the server at %s responds to gossip but not on its server port, and may "+
-				"have a cluster: check the firewall and the TLS settings", sighting.Address)
-		}
+	return census.Cluster{}, false
+}
+
+// decideFounding makes the server wait for an existing cluster if one was found, and otherwise lets it create one.
+func (s *Server) decideFounding(existing census.Cluster, found bool) {
+	s.founding.deciding.Lock()
+	defer s.founding.deciding.Unlock()
+	if s.hasLog() {
+		return
 	}
-	return gossip.Sighting{}, ctx.Err()
+	joined := s.founding.joins.Swap(found)
+	if !found {
+		if joined {
+			s.log.Warn("the cluster for which this server has waited no longer runs")
+			_ = s.announceCluster(s.config.newCluster()) // a failed write reaches superviseRaft
+		}
+		return
+	}
+	if existing.Err != nil {
+		s.log.Warn("a server responds to gossip but not on its server port: check the firewall and the TLS settings",
+			"error", existing.Err)
+	}
+	if !joined && s.config.isSole() {
+		s.log.Warn("not creating a cluster in spite of bootstrap or bootstrap_expect = 1: retry_join leads to one",
+			"address", existing.Servers[0], "cluster", existing.ID)
+		_ = s.announceCluster(clusterid.None)
+	}
+	// The ID in gossip keeps other clusters from taking the server. It serves the cluster only once it has its log.
+	s.pool.SetCluster(existing.ID)
 }

@@ -76,6 +76,7 @@ func (s *Server) Leave(ctx context.Context) error {
 		return fmt.Errorf("leave: %w", err)
 	}
 	if present && servers > 1 && s.Raft().IsLeader() {
+		s.promoteStandby()
 		if err := s.handOver("", s.handOverTimeout()); err != nil {
 			s.log.Warn("leaving: could not hand over leadership", "error", err)
 			if err := s.Raft().RemoveServer(s.Raft().ID()); err != nil {

@@ -3,55 +3,43 @@ package server
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"tribune/impl/consensus"
+	"tribune/impl/fault"
+	"tribune/impl/gossip"
 	"tribune/impl/internal/clusterid"
-	"tribune/impl/rpc"
 )
 
-// A server from before a recovery has the cluster's ID, so gossip admits it when it returns. The leader of the recovered
-// cluster must not add it to the raft group, and tells it to stop. Raft's messages alone would not do: the two raft groups
-// may have no server in common by then, and a server of release 0.4.0 would obey them.
-
-// recoveryNotice tells a server that the sender leads a recovered cluster.
-type recoveryNotice struct {
-	Sender identity
-	Term   uint64
+// beginRecoveredCluster implements consensus.Config.Recovering.
+//
+// A server that is recovered at another address may be a rehearsal on a copy. It forgets its peers: they would take it
+// for their cluster's successor during the next outage.
+func (s *Server) beginRecoveredCluster(r consensus.Recovery) (clusterid.ID, error) {
+	if r.Moved {
+		err := errors.Join(gossip.ForgetPeers(s.config.peersFile("lan")), gossip.ForgetPeers(s.config.peersFile("wan")))
+		if err != nil {
+			return clusterid.None, fmt.Errorf("forget the members of the former cluster: %w", err)
+		}
+	}
+	return s.fsm.RecoverClusterID(r.Key)
 }
 
-var errPredatesRecovery = errors.New("its data date from before the recovery of this cluster: " +
+var errOtherEra = errors.New("a recovery has parted its data from this cluster's: " +
 	"move the directory raft out of its data directory")
 
-// checkEra returns an error if the server at address has a log from before the last recovery, and tells that server.
+// checkEra returns an error if the server at address has a log of another era. Gossip admits such a server if the
+// recovery has kept the cluster's ID, as in release 0.5.0.
 func (s *Server) checkEra(ctx context.Context, address string) error {
-	term := s.Raft().Status().Term
-	if consensus.Era(term) == 0 {
-		return nil
-	}
+	era := consensus.Era(s.Raft().Status().Term)
 	p, err := s.progressOf(ctx, address)
-	if err != nil {
+	switch {
+	case fault.Of(err) == fault.Invalid && era == 0:
+		return nil // the first release knows neither the request nor eras
+	case err != nil:
 		return err
+	case p.Last > 0 && consensus.Era(p.LastTerm) != era:
+		return errOtherEra
 	}
-	if p.Last == 0 || consensus.Era(p.LastTerm) >= consensus.Era(term) {
-		return nil
-	}
-	notice := recoveryNotice{identity{s.Raft().ID(), s.config.RPC.Advertise.String()}, term}
-	// The request fails if the server stops first, or runs an earlier release. It stays out of the group anyway.
-	_, _ = rpc.Call[empty](ctx, s.client, address, methodRecovered, notice)
-	return errPredatesRecovery
-}
-
-// handleRecoveryNotice stops this server if its log dates from before the sender's recovery.
-func (s *Server) handleRecoveryNotice(ctx context.Context, _ *call, notice recoveryNotice) (empty, error) {
-	if own := s.cluster.ID(); own == clusterid.None || own != rpc.ClusterOf(ctx) {
-		return empty{}, nil // the sender may have recovered another cluster
-	}
-	// An operator may rehearse a recovery on a copy of a server that still runs.
-	if notice.Sender.ID == s.Raft().ID() {
-		return empty{}, nil
-	}
-	if err := s.addressBook.admit(notice.Sender.ID, notice.Sender.Address); err != nil {
-		return empty{}, err
-	}
-	return empty{}, s.Raft().ObserveTerm(notice.Sender.Address, notice.Term)
+	return nil
 }

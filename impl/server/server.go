@@ -6,7 +6,8 @@
 //   - leadership.go decides when this server may respond as the leader, and runs the
 //     leader's duties (package leader); duties.go gives them access to the server.
 //   - drain.go prepares a planned stop; confirmation.go and election.go tell whether this server is cut off.
-//   - handover.go passes on the leadership; recovered.go keeps out the servers from before a recovery.
+//   - handover.go passes on the leadership; recovered.go parts a recovered cluster from its past; standby.go lets a
+//     server take over from an only server.
 //   - disk.go opens the server's raft node, reopens it after a disk-full error, and detects a stalled disk.
 //   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
 //     as kv.go or catalog.go.
@@ -217,6 +218,7 @@ func New(ctx context.Context, c Config) (*Server, error) {
 		sentLists:   delta.NewSender(c.Limits.Sizes),
 		addressBook: addressBook{log: c.Logger}, raft: raftState{failed: make(chan error, 1)},
 	}
+	s.raft.takeOver = make(chan struct{})
 	s.cluster.book = &s.addressBook
 	s.Stubs = request.NewStubs(s)
 	s.deprecatedFields = newDeprecatedFields(s)
@@ -238,6 +240,9 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.raft.supervisor.Go(s.superviseRaft)
 	s.wg.Go(s.watchMembers)
 	s.wg.Go(s.adoptCluster)
+	if c.isSole() {
+		s.wg.Go(s.standBy)
+	}
 	s.wg.Go(s.watchLeadership)
 	s.wg.Go(func() { s.quorum.run(s.ctx, s.confirmTerm) })
 	s.wg.Go(func() { s.mirror.plain.run(s.ctx, func() *store.Txn { return s.fetchLeaderState(false) }) })
@@ -266,9 +271,12 @@ func (s *Server) open(ctx context.Context) error {
 	if err := s.loadCluster(); err != nil {
 		return err
 	}
-	s.founding.decided = make(chan struct{})
-	if !c.AwaitsJoin || !s.foundsAlone() {
-		close(s.founding.decided)
+	s.founding.asked = make(chan struct{})
+	if c.AwaitsJoin && !s.Raft().HadState() {
+		// The configuration comes before the addresses that the server remembers. One that has also left is being moved.
+		c.Gossip.Rejoin = false
+	} else {
+		s.founding.setAsked()
 	}
 	s.duties = newDuties(s)
 	s.acl = newACLService(s)
@@ -288,12 +296,17 @@ func (s *Server) open(ctx context.Context) error {
 	s.pool, err = gossip.Start(ctx, gossip.Config{
 		Name: c.NodeName, Bind: c.LAN.Bind, Advertise: c.LAN.Advertise, Tags: tags, Cluster: s.cluster.ID(),
 		Admit: gossip.Only(c.Datacenter), Events: c.Events, Logger: s.log, Metrics: s.config.Metrics, Settings: c.Gossip,
-		PeersFile: filepath.Join(c.DataDir, "serf", "lan-peers.json"), ServerRemoved: s.serverRemoved,
+		PeersFile: c.peersFile("lan"), RejoinAfter: s.founding.asked, ServerRemoved: s.serverRemoved,
 	})
 	if err == nil && s.wan.err == nil {
 		s.startRouter()
 	}
 	return err
+}
+
+// peersFile returns the gossip.Config.PeersFile of the pool "lan" or "wan".
+func (c Config) peersFile(pool string) string {
+	return filepath.Join(c.DataDir, "serf", pool+"-peers.json")
 }
 
 // tags returns the server's tags in gossip.
@@ -309,6 +322,9 @@ func (c Config) tags(raftID string) map[string]string {
 	if c.Bootstrap && !c.Raft.Alone {
 		tags["bootstrap"] = "1"
 	}
+	if c.isSole() {
+		gossip.SetSole(tags)
+	}
 	if c.BootstrapExpect > 0 {
 		tags["expect"] = strconv.Itoa(c.BootstrapExpect)
 	}
@@ -321,12 +337,14 @@ func (s *Server) watchMembers() {
 	s.servers() // updates the address book
 	s.acl.MembersChanged()
 	s.duties.MembersChanged(s.pool.Members())
-	select {
-	case <-s.founding.decided:
-	case <-s.ctx.Done():
-		return
+	if s.config.isSole() {
+		select {
+		case <-s.founding.asked:
+		case <-s.ctx.Done():
+			return
+		}
 	}
-	done := s.founding.joins || s.tryBootstrap()
+	done := s.tryBootstrap()
 	logged := ""
 	for {
 		var retry <-chan time.Time

@@ -84,6 +84,10 @@ func (s *Server) explainNoLeader(err error) error {
 	if len(group) == 0 {
 		return fmt.Errorf("%w: %s", err, s.whyNoGroup())
 	}
+	if s.Raft().AwaitsRecovery() && len(group) > 1 {
+		return fmt.Errorf("%w: this server has been recovered, and waits for the others in its peers.json; recover "+
+			"all of them with the same file and the same release", err)
+	}
 	known := s.servers()
 	voters, alive := 0, 0
 	for _, m := range group {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"path/filepath"
 
 	"tribune/impl/api"
 	"tribune/impl/event"
@@ -49,7 +48,7 @@ func (s *Server) openWANPool(ctx context.Context, lanTags map[string]string) {
 	pool, err := gossip.Start(ctx, gossip.Config{
 		Name: wan.MemberName(c.NodeName, c.Datacenter), Bind: c.WAN.Bind.String(), Advertise: c.WAN.Advertise,
 		WAN: true, Tags: tags, Cluster: s.cluster.ID(), Admit: gossip.OnlyWAN, Settings: settings,
-		PeersFile: filepath.Join(c.DataDir, "serf", "wan-peers.json"),
+		PeersFile: c.peersFile("wan"),
 		Logger:    logging.Component(s.log, "wan"), Metrics: c.Metrics,
 	})
 	if err != nil {

@@ -327,6 +327,11 @@ func (t *Txn) SetIndex(name string, index uint64) error {
 	if err != nil || current >= index {
 		return err
 	}
+	return t.ReplaceIndex(name, index)
+}
+
+// ReplaceIndex is like SetIndex, but may lower the value. It is for names whose value is no raft index.
+func (t *Txn) ReplaceIndex(name string, index uint64) error {
 	if err := t.Insert(indexTable, &tableIndex{Table: name, Index: index}); err != nil {
 		return fmt.Errorf("store: index of %s: %w", name, err)
 	}

@@ -1,12 +1,13 @@
 // Package clusterid defines the identity of a cluster: the servers and client agents of one datacenter.
 //
-// A leader commits the ID once, and it never changes: a restore and a recovery keep it. Raft, RPC and gossip
-// verify it, so that a reused address or a mistaken join does not mix two clusters. It guards against accidents, and is
-// no secret.
+// A leader commits the ID once. A restore keeps it, and a recovery derives a related one, since it begins another history.
+// Raft, RPC and gossip verify the ID, so that a reused address or a mistaken join does not mix two clusters. It guards
+// against accidents, and is no secret.
 package clusterid
 
 import (
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -32,6 +33,22 @@ func New(now time.Time) ID {
 
 // NewDev returns the ID for the cluster of an agent in development mode. It has no time.
 func NewDev() ID { return New(time.UnixMilli(0)) }
+
+// Recovered returns the ID of the cluster that a recovery makes of id. Recoveries with the same key give the same ID, also if
+// one is repeated.
+func (id ID) Recovered(key string) ID {
+	created := id >> randomBits
+	sum := ID(crc32.ChecksumIEEE([]byte(key)))
+	return created<<randomBits | (1 + sum%(1<<randomBits-1))
+}
+
+// Related reports whether two clusters stem from one through recoveries. All clusters in development mode are related too.
+func (id ID) Related(other ID) bool {
+	return id.Conflicts(other) && id>>randomBits == other>>randomBits
+}
+
+// IsDev reports whether id stems from NewDev.
+func (id ID) IsDev() bool { return id != None && id>>randomBits == 0 }
 
 // Parse is the reverse of String. It returns None for any other text.
 func Parse(text string) ID {
@@ -59,8 +76,7 @@ func (id ID) Conflicts(other ID) bool { return id != None && other != None && id
 // Excludes reports whether agents with the two IDs must not share a gossip pool. Agents in development mode may, since
 // each creates a cluster at its start, and has no data to lose.
 func (id ID) Excludes(other ID) bool {
-	const firstWithTime = 1 << randomBits
-	bothDev := id < firstWithTime && other < firstWithTime
+	bothDev := id.IsDev() && other.IsDev()
 	return id.Conflicts(other) && !bothDev
 }
 
@@ -77,6 +93,10 @@ func (e *MismatchError) Error() string {
 		return fmt.Sprintf("%s %s", e.Agent, waits)
 	case e.Want == Undecided:
 		return fmt.Sprintf("%s belongs to cluster %v, but this agent %s", e.Agent, e.Got, waits)
+	case e.Got.Related(e.Want) && !e.Got.IsDev():
+		return fmt.Sprintf("%s belongs to cluster %v, not to cluster %v: a recovery has parted the two. On each server of "+
+			"the one that you give up, move raft out of its data_dir; see \"Recover a lost majority\" in docs/runbook.md",
+			e.Agent, e.Got, e.Want)
 	}
 	return fmt.Sprintf("%s belongs to cluster %v, not to cluster %v: check the address, and force-leave a member that no "+
 		"longer has it. To move a client agent, restart it with only the other cluster in retry_join. To move a server, "+

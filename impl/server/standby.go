@@ -1,0 +1,98 @@
+package server
+
+import (
+	"path/filepath"
+	"slices"
+	"time"
+
+	"tribune/impl/consensus"
+	"tribune/impl/gossip"
+	"tribune/impl/leader"
+)
+
+// A rolling update starts the successor of an only server before it stops that server. Both are set up to run alone, so
+// neither may come to need the other: the successor gets the data, but no vote (leader.Standby). If the voter is gone,
+// the successor creates its own cluster, as its settings say. It does so by a recovery, which keeps the data.
+
+const (
+	standbyInterval = time.Second
+	// standbyRounds is the number of intervals for which the voter must be gone: longer than a restart takes. Unlike a
+	// time, it does not pass while this server is paused.
+	standbyRounds = 30
+)
+
+// standBy takes over from the only voter when that is gone, until the server closes.
+func (s *Server) standBy() {
+	gone := 0
+	for {
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-time.After(standbyInterval):
+		}
+		gone++
+		if !s.hasLostItsVoter() {
+			gone = 0
+		}
+		if gone < standbyRounds {
+			continue
+		}
+		gone = 0
+		select {
+		case <-s.ctx.Done():
+		case s.raft.takeOver <- struct{}{}:
+		}
+	}
+}
+
+// hasLostItsVoter reports whether this server stands by for a server that is down. A server that has not caught up since
+// its start does not: its data may be of any age.
+func (s *Server) hasLostItsVoter() bool {
+	if id, _ := s.Raft().Leader(); id != "" || s.Raft().Closed() || !s.Raft().CaughtUp() {
+		return false
+	}
+	group, _ := s.Raft().Servers() // after an error there is no standby
+	servers := s.servers()
+	standby, ok := leader.Standby(group, servers)
+	isOtherAlive := func(other gossip.Server) bool {
+		inGroup := slices.ContainsFunc(group, func(m consensus.Server) bool { return m.ID == other.ID })
+		return inGroup && other.ID != standby.ID && other.Status == gossip.StatusAlive
+	}
+	return ok && standby.ID == s.Raft().ID() && !slices.ContainsFunc(servers, isOtherAlive)
+}
+
+// takeOver recovers the cluster with this server alone. An error stops the server.
+func (s *Server) takeOver() error {
+	// A recovery restores the last snapshot before it applies the log. Without one it would apply entries a second time.
+	err := s.Raft().Snapshot()
+	if err == nil {
+		self := consensus.Server{ID: s.Raft().ID(), Address: s.config.RPC.Advertise.String(), Voter: true}
+		_, err = consensus.WritePeers(filepath.Join(s.config.DataDir, "raft"), []consensus.Server{self})
+	}
+	if err != nil {
+		s.log.Error("could not take over from the only voter, retrying", "error", err)
+		return nil
+	}
+	s.log.Warn("the only voter is gone: this server continues alone with its copy of the data")
+	s.raft.shortage.Store(&shortage{"this server takes over from the only voter", "it leads"})
+	if err := s.Raft().Close(); err != nil {
+		return err
+	}
+	if err := s.reopenRaft(); err != nil {
+		return err
+	}
+	s.wg.Go(s.adoptCluster)
+	return nil
+}
+
+// promoteStandby gives a vote to the server that stands by for this leader, which is about to leave.
+func (s *Server) promoteStandby() {
+	group, _ := s.Raft().Servers() // after an error there is no standby
+	standby, ok := leader.Standby(group, s.servers())
+	if !ok || !(dutyServer{s}).CaughtUp(s.ctx, standby) {
+		return
+	}
+	if err := s.Raft().AddVoter(standby.ID, standby.Address); err != nil {
+		s.log.Warn("leaving: could not give the successor a vote", "error", err)
+	}
+}
