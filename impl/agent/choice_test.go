@@ -9,7 +9,7 @@ import (
 	"tribune/sim/simnet"
 )
 
-// These tests show the rule by which a client agent chooses its cluster; see docs/agent.md.
+// These tests show how an agent chooses its cluster, in situations that the table of deployments lacks.
 
 const (
 	emptyDisk       = `data_dir = "/data/empty"`
@@ -17,31 +17,11 @@ const (
 	addedServer     = `server = true ` + joinThree
 )
 
-// bootstrappedCluster starts three servers, of which s1 keeps the setting bootstrap, and writes the key "data".
-func (s site) bootstrappedCluster() {
-	s1 := s.settled("s1", 1, bootstrapServer)
-	s.run("s2", 2, addedServer)
-	s.run("s3", 3, addedServer)
-	s1.admin("PUT /v1/kv/data")
-	time.Sleep(20 * time.Second)
-}
-
 func (s site) wantCluster(a, server aclAgent, when string) {
 	s.Helper()
 	if got, want := a.clusterID(), server.clusterID(); got != want {
 		s.Errorf("%s, cluster_id = %q, want %q", when, got, want)
 	}
-}
-
-func TestReinstalledBootstrapServerJoinsItsCluster(t *testing.T) {
-	inSite(t, func(s site) {
-		s.bootstrappedCluster()
-		s.crash("s1")
-		s1 := s.run("s1", 1, bootstrapServer, emptyDisk)
-		s1.await(time.Minute, "GET /v1/kv/?keys", "data")
-		time.Sleep(time.Second)
-		s.wantCluster(s1, s.running["s2"], "after the start with an empty disk")
-	})
 }
 
 func TestBootstrapServerWaitsForTheServerPort(t *testing.T) {
@@ -98,6 +78,29 @@ func TestBootstrapServerCreatesACluster(t *testing.T) {
 	}
 }
 
+func TestBootstrapServerOutwaitsFailingLookups(t *testing.T) {
+	inSite(t, func(s site) {
+		server := s.run("s1", 1, singleServer, `retry_join = ["nowhere.example", "127.0.0.2"]`)
+		time.Sleep(15 * time.Second)
+		server.expect(root, "PUT /v1/kv/k", 500, "waits for lookups that fail")
+		server.await(20*time.Second, "PUT /v1/kv/k", "true")
+	})
+}
+
+func TestStandbyOutwaitsRestartAndThenTakesOver(t *testing.T) {
+	inSite(t, func(s site) {
+		s.settled("s1", 1, singleServer)
+		standby := s.settled("s2", 2, singleServer, joinFirst)
+		time.Sleep(20 * time.Second)
+		s.crash("s1")
+		time.Sleep(25 * time.Second)
+		s.settled("s1", 1, singleServer).admin("PUT /v1/kv/k kept")
+		standby.await(20*time.Second, "GET /v1/kv/k?raw&stale", "kept")
+		s.crash("s1")
+		standby.await(time.Minute, "GET /v1/kv/k?raw&consistent", "kept")
+	})
+}
+
 func TestClientAgentSavesItsClusterOnceTheDiskWorks(t *testing.T) {
 	inSite(t, func(s site) {
 		const file = "/data/c/serf/cluster.json"
@@ -115,36 +118,6 @@ func TestClientAgentSavesItsClusterOnceTheDiskWorks(t *testing.T) {
 		if content, err := os.ReadFile(file); err != nil {
 			s.Errorf("ReadFile(%s) 10s after it became writable = %q, %v; want the cluster's ID", file, content, err)
 		}
-	})
-}
-
-func TestClientAgentsReturnToTheMajority(t *testing.T) {
-	inSite(t, func(s site) {
-		s.bootstrappedCluster()
-		old := s.settled("old", 5, joinThree)
-		s.crash("s1", "s2", "s3")
-		empty := s.run("s1", 1, bootstrapServer, emptyDisk)
-		young := s.settled("young", 6, joinThree) // the two other servers have never heard of it
-		time.Sleep(20 * time.Second)
-		if old.clusterID() == empty.clusterID() {
-			s.Error("a client agent has moved within 30s of the failure of its servers")
-		}
-		old.await(time.Minute, "PUT /v1/kv/probe", "true")
-		s.run("s2", 2, addedServer)
-		s.run("s3", 3, addedServer)
-		old.await(15*time.Second, "GET /v1/kv/?keys", "data")
-		young.await(15*time.Second, "GET /v1/kv/?keys", "data")
-	})
-}
-
-func TestClientAgentStaysWithWorkingServers(t *testing.T) {
-	inSite(t, func(s site) {
-		_, s2, _ := s.threeServers()
-		client := s.settled("c", 5, joinFirst)
-		s.crash("s1")
-		s.settled("s1", 1, singleServer, emptyDisk)
-		time.Sleep(2 * time.Minute)
-		s.wantCluster(client, s2, "after the only server in retry_join was reinstalled")
 	})
 }
 

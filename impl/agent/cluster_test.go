@@ -17,6 +17,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/config"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/clusterid"
 	"tribune/internal/testenv"
 )
 
@@ -213,21 +214,6 @@ func TestClientAgentsFollowNewServers(t *testing.T) {
 	}
 }
 
-func TestClientAgentReturnsToItsFormerServer(t *testing.T) {
-	inSite(t, func(s site) {
-		s.settled("s1", 1, singleServer).admin("PUT /v1/kv/k old")
-		client := s.settled("c", 5, joinFirst)
-		s.leave("s1")
-		time.Sleep(time.Minute)
-		s.run("s1", 1, singleServer, `data_dir = "/data/empty"`)
-		client.await(30*time.Second, "PUT /v1/kv/k new", "true")
-		s.leave("s1")
-		time.Sleep(time.Minute)
-		s.run("s1", 1, singleServer)
-		client.await(30*time.Second, "GET /v1/kv/k?raw", "old")
-	})
-}
-
 func TestRebuiltDatacenterRejoinsFederation(t *testing.T) {
 	inSite(t, func(s site) {
 		const remote = `datacenter = "dc2" retry_join_wan = ["127.0.0.1"] retry_interval_wan = "5s"`
@@ -360,7 +346,7 @@ func TestLongFormerServerLosesItsVote(t *testing.T) {
 func TestPeersFileTakesNodeIDs(t *testing.T) {
 	inSite(t, func(s site) {
 		s1, _, _ := s.threeServers()
-		want := s1.clusterID()
+		before := s1.clusterID()
 		s.crash("s1", "s2", "s3")
 		peers := fmt.Sprintf(`[{"id": %q, "address": "127.0.0.7:8300"}, {"id": %q, "address": "127.0.0.1:8300"}]`,
 			nodeID(1), strings.ToUpper(nodeID(2)))
@@ -370,8 +356,8 @@ func TestPeersFileTakesNodeIDs(t *testing.T) {
 			}
 		}
 		s.run("s2", 1, oneOfThree)
-		if got := s.settled("s1", 7, oneOfThree).clusterID(); got != want || got == "" {
-			s.Errorf("after the recovery, cluster_id = %q, want %q", got, want)
+		if got := s.settled("s1", 7, oneOfThree).clusterID(); !clusterid.Parse(got).Related(clusterid.Parse(before)) {
+			s.Errorf("after the recovery, cluster_id = %q, want one that is related to %q", got, before)
 		}
 	})
 }

@@ -1,47 +1,63 @@
 package client
 
 import (
-	"fmt"
-	"strings"
 	"testing"
+	"time"
 
-	"tribune/impl/gossip"
+	"tribune/impl/internal/census"
 	"tribune/impl/internal/clusterid"
 )
 
-// sightings reads words such as "sA" (a server of cluster A), "cB" (a client agent of cluster B) and "-" (no response).
-func sightings(text string) (found []gossip.Sighting) {
-	for i, word := range strings.Fields(text) {
-		s := gossip.Sighting{Address: fmt.Sprint(i)}
-		if word != "-" {
-			s.IsServer = word[0] == 's'
-			s.Cluster = clusterid.Parse(word[1:])
-			s.Servers = []gossip.Server{{}}
-		}
-		found = append(found, s)
+func TestChoose(t *testing.T) {
+	own := clusterid.New(time.UnixMilli(1))
+	stranger := clusterid.New(time.UnixMilli(2))
+	relative := own ^ 1
+	works := func(id clusterid.ID, servers ...string) census.Cluster {
+		return census.Cluster{ID: id, Servers: servers, Works: true}
 	}
-	return found
-}
+	waits := func(id clusterid.ID, servers ...string) census.Cluster {
+		return census.Cluster{ID: id, Servers: servers}
+	}
+	silent := waits(own)
 
-func TestMostServersWin(t *testing.T) {
-	for _, c := range []struct{ own, found, want string }{
-		{"A", "- - -", "A"},
-		{"A", "sB sA", "A"},
-		{"A", "sB sA sB", "B"},
-		{"A", "cA cA sB", "B"},
-		{"A", "cB", "B"},
-		{"A", "sB cA sA cB cB", "B"},
-		{"C", "sB sA", "B"},
-		{"C", "sA sB sB", "B"},
-		{"A", "s0 s0 sA", "0"},
+	type option func(*situation, clusterid.ID)
+	named := func(s *situation, id clusterid.ID) { s.named = append(s.named, id) }
+	awaited := func(s *situation, id clusterid.ID) { s.Awaited = append(s.Awaited, id) }
+	branch := func(s *situation, id clusterid.ID) { s.Branches = append(s.Branches, id) }
+	redirected := func(s *situation, _ clusterid.ID) { s.redirected = true }
+	joined := func(s *situation, _ clusterid.ID) { s.byOperator = true }
+	forLong := func(s *situation, _ clusterid.ID) { s.downFor = outageGrace }
+
+	for _, c := range []struct {
+		name       string
+		own, other census.Cluster
+		options    []option
+		want       reason
+	}{
+		{"a larger stranger", works(own, "a"), works(stranger, "x", "y"), []option{named}, ""},
+		{"a new retry_join", works(own, "a"), works(stranger, "x"), []option{named, redirected}, wasSent},
+		{"a join during an election", waits(own, "a"), works(stranger, "x"), []option{named, joined}, ""},
+		{"a join after a loss", silent, works(stranger, "x"), []option{named, joined}, wasSent},
+		{"a short outage", silent, works(stranger, "a"), []option{named}, ""},
+		{"a long outage", waits(own, "b"), works(stranger, "a"), []option{named, forLong}, isDown},
+		{"a stranger without a leader", silent, waits(stranger, "x"), []option{named, forLong}, ""},
+		{"a stranger that nothing names", silent, works(stranger, "a", "b"), []option{forLong}, ""},
+		{"a replacement in place", silent, works(stranger, "a", "b"), []option{named}, isDown},
+		{"a recovery", silent, works(relative, "a"), nil, isRecovered},
+		{"a recovery during an election", waits(own, "b"), works(relative, "a"), nil, ""},
+		{"lost servers during a restart", silent, works(relative, "x", "y"), []option{named, branch}, ""},
+		{"a recovery that is given up", silent, works(relative, "x", "y"), []option{branch, forLong}, isDown},
+		{"the former cluster", works(own, "a"), works(stranger, "x"), []option{awaited}, isBack},
+		{"a forgotten server", works(own, "a", "b"), works(stranger, "x"), []option{awaited}, ""},
+		{"the recovered cluster again", works(own, "a", "b"), works(relative, "x"), []option{awaited, branch}, isBack},
 	} {
-		own := clusterid.Parse(c.own)
-		got := own
-		if ours, rival := count(sightings(c.found), own); rival.beats(ours) {
-			got = rival.cluster
+		s := situation{running: census.Result{c.own, c.other}}
+		s.affiliation = affiliation{Cluster: own, ServerAddresses: []string{"a", "b"}}
+		for _, apply := range c.options {
+			apply(&s, c.other.ID)
 		}
-		if want := clusterid.Parse(c.want); got != want {
-			t.Errorf("an agent of cluster %s that finds %q takes cluster %v, want %v", c.own, c.found, got, want)
+		if _, got := s.choose(); got != c.want {
+			t.Errorf("%s: choose() has the reason %q, want %q", c.name, got, c.want)
 		}
 	}
 }

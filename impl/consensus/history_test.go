@@ -78,10 +78,6 @@ func TestServerWithAnotherHistoryStops(t *testing.T) {
 		"the last one is replaced":     func(l fakeLeader) (bool, error) { return l.tryAppend(3, 9, 2, 12, entries(3, 10, 12)) },
 		"the previous entry differs":   func(l fakeLeader) (bool, error) { return l.tryAppend(3, 10, 3, 11, entries(3, 11, 11)) },
 		"a shorter snapshot differs":   func(l fakeLeader) (bool, error) { return l.tryInstall(3, 8, 3, "other") },
-		"a later era continues the log": func(l fakeLeader) (bool, error) {
-			return l.tryAppend(firstEraTerm+1, 10, 2, 11, entries(firstEraTerm+1, 11, 11))
-		},
-		"a heartbeat of a later era": func(l fakeLeader) (bool, error) { return l.tryAppend(firstEraTerm+1, 0, 0, 0, nil) },
 	} {
 		for _, snapshot := range []bool{false, true} {
 			onMachine(t, fmt.Sprintf("%s, snapshot %t", name, snapshot), func(t *testing.T, _ *lab.Machine) {
@@ -99,6 +95,20 @@ func TestServerWithAnotherHistoryStops(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestLaterEraIsRefusedAndStopsNoServer(t *testing.T) {
+	onMachine(t, "follower", func(t *testing.T, _ *lab.Machine) {
+		applyTen(t, false)
+		n, _, leader := startFollowerIn(t, raftDir)
+		defer stop(t, n)
+		if ok, err := leader.tryAppend(firstEraTerm+1, 10, 2, 11, entries(firstEraTerm+1, 11, 11)); ok || err == nil {
+			t.Errorf("AppendEntries() of a later era = %t, %v; want an error", ok, err)
+		}
+		if !leader.append(2, 10, 2, 11, entries(2, 11, 11)) {
+			t.Error("AppendEntries() of the server's own leader was refused afterwards, want success")
+		}
+	})
 }
 
 // raft has passed the entries to the state machine, which is still busy with the first.
@@ -185,10 +195,9 @@ func TestRecoveryBeginsOneEra(t *testing.T) {
 	})
 	onMachine(t, "of a server that has stopped", func(t *testing.T, _ *lab.Machine) {
 		applyTen(t, false)
-		n, _, _ := startFollowerIn(t, raftDir)
-		if err := n.ObserveTerm("b:1", firstEraTerm); err == nil {
-			t.Error("ObserveTerm() of a later era = nil, want an error")
-		}
+		n, _, leader := startFollowerIn(t, raftDir)
+		_, _ = leader.tryAppend(3, 5, 2, 6, entries(3, 6, 6))
+		wantFailure(t, n, "differ from its cluster's")
 		stop(t, n)
 		recoverWithPeers(t)
 		for range 2 {

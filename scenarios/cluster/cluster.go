@@ -69,6 +69,7 @@ type Cluster struct {
 	losses         []*Loss              // in the order in which they were recorded
 	unsureRestores []*Loss              // those of restores whose command has failed
 	outsiders      map[string]*outsider // by server
+	newAgents      []string             // those that have started empty beside outsiders
 }
 
 // Lock is a lock that clients of the run compete for.

@@ -52,10 +52,10 @@ func (c *Cluster) beginLoss(from time.Duration) *Loss {
 
 // An outsider is a server whose data may not be those of the cluster.
 type outsider struct {
-	loss      *Loss         // it lasts until its last outsider is admitted
-	process   release.Agent // nil unless it runs
-	register  func()        // shows the process to the checks
-	repairing bool
+	loss     *Loss         // it lasts until its last outsider is admitted
+	process  release.Agent // nil unless it runs
+	register func()        // shows the process to the checks
+	repairAt time.Duration // when the operator removes its raft data; 0: not before the end of the faults
 }
 
 const raftDir = "/data/raft"
@@ -70,7 +70,11 @@ func (c *Cluster) setAside(loss *Loss, servers ...string) {
 }
 
 // setAsideIfEmpty makes a server an outsider if it starts without a log, and can get another log than the cluster's.
+// It notes an empty client agent likewise: that one may join an outsider's cluster, and stays while that works.
 func (c *Cluster) setAsideIfEmpty(name string) {
+	if len(c.outsiders) > 0 && c.World.Node(name).Disk().Content("/data/serf/cluster.json") == nil {
+		c.newAgents = append(c.newAgents, name)
+	}
 	mayStray := c.hasBootstrap(name) || len(c.outsiders) > 0
 	if !mayStray || c.outsiders[name] != nil || !slices.Contains(c.Plan.ServerNames(), name) {
 		return
@@ -85,19 +89,16 @@ func (c *Cluster) hasBootstrap(name string) bool {
 	return name == c.bootstrap && c.monitor != nil && len(c.monitor.commits) > 0
 }
 
-// watchOutsiders admits the outsiders that the leader has added. Like an operator, it repairs those that refuse to start.
+// watchOutsiders admits the outsiders that the leader has added. Like an operator, it repairs those that stay out.
 func (c *Cluster) watchOutsiders() {
 	for _, name := range slices.Sorted(maps.Keys(c.outsiders)) {
 		o := c.outsiders[name]
 		switch {
 		case o.process != nil && c.inLeadersGroup(o.process.Raft().Status().ID):
 			c.admit(name)
-		case !o.repairing && c.World.Node(name).Disk().Content(raftDir+"/diverged") != nil:
-			o.repairing = true
-			c.World.Go(func() {
-				c.removeRaftData(name)
-				o.repairing = false
-			})
+		case o.repairAt > 0 && c.World.Now() >= o.repairAt:
+			o.repairAt = 0
+			c.World.Go(func() { c.removeRaftData(name) })
 		}
 	}
 }
@@ -173,7 +174,8 @@ func (c *Cluster) EndLosses() time.Duration {
 	return c.World.Now() - began
 }
 
-// agentsReadMajority reports whether every client agent reads a key that the leader has just written.
+// agentsReadMajority reports whether every client agent from before the outsiders reads a key that the leader has just
+// written.
 func (c *Cluster) agentsReadMajority() (bool, string) {
 	const path = "/v1/kv/majority"
 	leader, value := c.Leader(), c.World.Now().String()
@@ -184,6 +186,9 @@ func (c *Cluster) agentsReadMajority() (bool, string) {
 		return false, fmt.Sprintf("a write at the leader %s returns %d %s", leader, status, text)
 	}
 	for _, agent := range c.Plan.AgentNames() {
+		if slices.Contains(c.newAgents, agent) {
+			continue
+		}
 		if status, text := c.Request(agent, http.MethodGet, path+"?raw&consistent", ""); text != value {
 			time.Sleep(time.Second) // keeps the log small
 			return false, fmt.Sprintf("%s returns %d %q for a key to which %s has just written %q", agent, status, text, leader, value)

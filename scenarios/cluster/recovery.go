@@ -54,11 +54,14 @@ func (r *recovery) try(ctx context.Context) error {
 }
 
 // startLostServers lets the lost servers start again. The runbook says to move their raft data away first, but the operator
-// forgets that for half of them, as when a machine reboots by itself.
+// forgets that for half of them, as when a machine reboots by itself, and makes up for it when they have stayed out.
 func (r *recovery) startLostServers() {
+	const noticeTime = 10 * time.Second
 	for _, name := range r.lost {
 		if r.rand.IntN(2) == 0 {
 			r.removeRaftData(name)
+		} else {
+			r.outsiders[name].repairAt = r.World.Now() + noticeTime
 		}
 		r.Up(name)
 	}

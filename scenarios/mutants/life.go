@@ -29,10 +29,10 @@ func lifeMutants() []Mutant {
 		Bug: "a client agent moves to another cluster although its own servers work",
 		Patches: []overlay.Patch{{
 			Name: "client-deserts",
-			Why:  "only the addresses of the join have a vote",
+			Why:  "the agent takes its own servers for silent",
 			File: "tribune/impl/client/choice.go",
-			Old:  "ours.servers += k.otherVotes(ctx, found, from)",
-			New:  "",
+			Old:  "own := s.running.Find(s.Cluster)",
+			New:  "own := census.Cluster{ID: s.Cluster}",
 		}},
 	}, {
 		Name: "swapped-addresses", Area: "raft", Scenario: "swapped-addresses.yaml", MaxSeeds: 3,

@@ -9,10 +9,10 @@ func operatorMutants() []Mutant {
 		Bug: "a server from before a recovery joins the recovered cluster, and keeps the state of its old log",
 		Patches: []overlay.Patch{{
 			Name: "diverged-replica-era",
-			Why:  "a recovery begins no era",
+			Why:  "a recovery keeps the cluster's ID, and begins no era",
 			File: "tribune/impl/consensus/recover.go",
-			Old:  "first := (Era(recovered.Term) + 1) * termsPerEra",
-			New:  "first := recovered.Term",
+			Old:  "return s.beginHistory(c, era, recovery)",
+			New:  "_ = recovery; return nil",
 		}, {
 			Name: "diverged-replica-history",
 			Why:  "the leader may contradict an applied entry",
@@ -30,23 +30,27 @@ func operatorMutants() []Mutant {
 		Name: "client-in-empty-cluster", Area: "forwarding", Scenario: "empty-bootstrap-server.yaml", MaxSeeds: 10,
 		Bug: "a client agent moves to the cluster of an empty server with bootstrap, and stays when its own servers are back",
 		Patches: []overlay.Patch{{
-			Name: "client-in-empty-cluster-grace",
-			Why:  "a server loses its vote as soon as it fails",
+			Name: "client-in-empty-cluster",
+			Why:  "the agent never returns to its former cluster",
 			File: "tribune/impl/client/choice.go",
-			Old:  "mayReturn := !s.Leads() && from == fromRetryJoin",
-			New:  "mayReturn := false",
+			Old:  "case isAwaited && other.Works",
+			New:  "case false && isAwaited && other.Works",
 		}, {
-			Name: "client-in-empty-cluster-field",
-			Why:  "the agent remembers its former cluster",
-			File: "tribune/impl/client/cluster.go",
-			Old:  "type clusterState struct {",
-			New:  "type clusterState struct {\n\tformer clusterid.ID",
-		}, {
-			Name: "client-in-empty-cluster-return",
-			Why:  "it never returns to that cluster",
-			File: "tribune/impl/client/cluster.go",
-			Old:  "	if own.Known() {\n",
-			New:  "	if best == k.cluster.former {\n\t\treturn false\n\t}\n\tif own.Known() {\n\t\tk.cluster.former = own\n",
+			Name: "client-in-empty-cluster-grace",
+			Why:  "it leaves a cluster as soon as that is down",
+			File: "tribune/impl/client/choice.go",
+			Old:  "case s.downFor >= outageGrace ||",
+			New:  "case true ||",
+		}},
+	}, {
+		Name: "forever-leaving", Area: "gossip", Scenario: "restart-during-leave.yaml", MaxSeeds: 5,
+		Bug: "a client agent that starts while its server leaves does not use that server when it returns",
+		Patches: []overlay.Patch{{
+			Name: "forever-leaving",
+			Why:  "no event says that a member is no longer leaving",
+			File: "tribune/impl/gossip/leaving.go",
+			Old:  "p.reportUpdate(ctx, m)",
+			New:  "",
 		}},
 	}}
 }

@@ -42,8 +42,6 @@ func TestLongEachRequestAndTableIsExercised(t *testing.T) {
 	}
 	delete(used, "request Raft.Claim") // sent only by a starting server whose address differs from the one in raft
 	delete(used, "request Raft.Index") // sent only by followers of 0.2.0, as in upgrade storms
-	// Sent only to a server from before a recovery. The tests of package server cover it.
-	delete(used, "request Raft.Recovered")
 	// Sent only by a secondary datacenter whose built-in CA is in use. The tests of package agent cover it.
 	delete(used, "request ConnectCA.CrossSign")
 	for _, name := range slices.Sorted(maps.Keys(used)) {
