@@ -1,6 +1,6 @@
 # The targets are shortcuts for go commands and scripts. Building and `go test ./...` do not need make.
 
-.PHONY: all dist docs test test-long check interop platforms client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
+.PHONY: all dist docs test test-long check deployments interop platforms client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
 all: bin/tribune bin/simctl
 
 bin/tribune: FORCE
@@ -32,6 +32,11 @@ test-long:
 
 check:
 	./.ci/run
+
+# Runs the whole table of deployments, and 300 pairs of events (docs/deployments.md), in about ten minutes.
+deployments:
+	cd scenarios/internal/deployments && TRIBUNE_LONG=1 go test -timeout 2h -run '$(ONLY)' -v \
+		-all -pairs 300 -seed $(or $(SEED),1) -earlier 1eac0f39,ad55ae98,def6b98e $(FLAGS)
 
 # Tests real clients against real agents on loopback (docs/interop.md). As root on Debian without
 # systemd, as in a container, it installs the packages in INTEROP. Elsewhere install them yourself,
