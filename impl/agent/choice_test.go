@@ -101,6 +101,21 @@ func TestStandbyOutwaitsRestartAndThenTakesOver(t *testing.T) {
 	})
 }
 
+func TestRetryMaxOutlastsTheWaitForTheFormerCluster(t *testing.T) {
+	inSite(t, func(s site) {
+		const twice = `retry_max = 2`
+		s.settled("s1", 1, singleServer)
+		s.settled("c", 5, joinThree, twice)
+		s.crash("s1", "c")
+		s.settled("s2", 2, singleServer)
+		select {
+		case <-s.run("c", 5, joinThree, twice).agent.Joined():
+		case <-time.After(time.Minute):
+			s.Error("Joined() is open after a minute, want the agent to have joined the new cluster")
+		}
+	})
+}
+
 func TestClientAgentSavesItsClusterOnceTheDiskWorks(t *testing.T) {
 	inSite(t, func(s site) {
 		const file = "/data/c/serf/cluster.json"
@@ -152,6 +167,7 @@ func TestRestartFollowsTheConfiguration(t *testing.T) {
 		"crash":                 {func(s site) { s.crash("c") }, joinOther, "other"},
 		"leave":                 {func(s site) { s.leave("c") }, joinOther, "other"},
 		"leave, and no file":    {func(s site) { s.leave("c"); forget(s) }, joinOther, "other"},
+		"a list with the agent": {func(s site) { s.crash("c") }, `retry_join = ["127.0.0.5", "127.0.0.9"]`, "other"},
 		"a tie":                 {func(s site) { s.leave("c") }, joinBoth, "s1"},
 		"a tie, and no file":    {func(s site) { forget(s); s.leave("c") }, joinBoth, "other"},
 		"an address of nothing": {func(s site) { s.crash("c") }, `retry_join = ["127.0.0.8"]`, "s1"},

@@ -10,6 +10,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/client"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/clusterid"
 	"tribune/impl/internal/discover"
 )
 
@@ -17,6 +18,7 @@ import (
 // attempts, if that is set, it makes Wait return ErrNotJoined.
 func (a *Agent) retryJoin() {
 	j := a.config.Join
+	began := time.Now()
 	for attempt := 1; ; attempt++ {
 		n, err := a.joinLAN()
 		if err == nil {
@@ -26,7 +28,9 @@ func (a *Agent) retryJoin() {
 			a.keepJoining()
 			return
 		}
-		if j.Max > 0 && attempt >= j.Max {
+		// A client agent waits for its own cluster before it goes to another, and would begin again after each exit.
+		mayMove := a.Server() == nil && clusterid.IsMismatch(err) && time.Since(began) < time.Minute
+		if j.Max > 0 && attempt >= j.Max && !mayMove {
 			a.fail(fmt.Errorf("%w (attempts: %d): %w", ErrNotJoined, attempt, err))
 			return
 		}

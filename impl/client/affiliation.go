@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,6 +23,8 @@ type affiliation struct {
 	Cluster    clusterid.ID
 	Datacenter string
 
+	// Era is the number of recoveries in Cluster's past.
+	Era uint64 `json:",omitempty"`
 	// RetryJoinSum is the checksum of the retry_join with which the agent has come to Cluster. The setting may hold secrets.
 	RetryJoinSum uint32 `json:",omitempty"`
 	// JoinAddresses are those of an operator's joins.
@@ -51,15 +54,15 @@ func (c Config) affiliationFile() string { return filepath.Join(c.DataDir, "serf
 
 func (c Config) peersFile() string { return filepath.Join(c.DataDir, "serf", "lan-peers.json") }
 
-// retryJoinSum returns a checksum of the entries of retry_join in any order. It is 0 if there are none.
+// retryJoinSum returns a checksum of the entries of retry_join in any order. It is never 0.
 func (c Config) retryJoinSum() uint32 {
 	entries := slices.Sorted(slices.Values(c.RetryJoin))
-	return crc32.ChecksumIEEE([]byte(strings.Join(entries, "\n")))
+	return crc32.ChecksumIEEE([]byte(strings.Join(entries, "\n"))) | 1
 }
 
 // loadAffiliation returns the affiliation with which an agent starts. After an error it has no cluster.
 func loadAffiliation(c Config) (affiliation, error) {
-	none := affiliation{Datacenter: c.Datacenter}
+	none := affiliation{Datacenter: c.Datacenter, RetryJoinSum: c.retryJoinSum()}
 	b, err := os.ReadFile(c.affiliationFile())
 	if errors.Is(err, fs.ErrNotExist) {
 		// A new machine may have the address of a member that some cluster still looks for. An agent with a list of
@@ -79,7 +82,8 @@ func loadAffiliation(c Config) (affiliation, error) {
 	if a.Datacenter != c.Datacenter {
 		return none, nil
 	}
-	if a.RetryJoinSum != c.retryJoinSum() { // the new setting replaces all that would lead elsewhere
+	a.RetryJoinSum = cmp.Or(a.RetryJoinSum, c.retryJoinSum()) // an upgrade is no change of the setting
+	if a.RetryJoinSum != c.retryJoinSum() {                   // the new setting replaces all that would lead elsewhere
 		a.JoinAddresses = nil
 		a.ServerAddresses = nil
 		a.Awaited = nil

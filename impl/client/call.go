@@ -47,6 +47,9 @@ func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
 			return cutOff
 		}
 		noLeader := fault.Of(err) == fault.NoLeader && c.IsLocal(k.config.Datacenter)
+		if noLeader {
+			k.noteNoLeader()
+		}
 		switch {
 		case c.Retryable(err):
 		case noLeader && watchesLeader && time.Now().Before(k.contact.Deadline()):

@@ -57,9 +57,9 @@ func (s situation) choose() (clusterid.ID, reason) {
 // attraction returns the reason to go from the agent's own cluster to another, or "" if there is none.
 func (s situation) attraction(own, other census.Cluster) reason {
 	isNamed := slices.Contains(s.named, other.ID)
-	isAwaited := slices.Contains(s.Awaited, other.ID)
+	isAwaited := s.indexOfAwaited(other.ID) >= 0
 	isRelated := own.ID.Related(other.ID)
-	isSuccessor := isRelated && !slices.Contains(s.Branches, other.ID)
+	isSuccessor := isRelated && other.Era >= s.Era && !slices.Contains(s.Branches, other.ID)
 	ownIsSilent := len(own.Servers) == 0
 	// A forgotten server that boots again must not empty the larger cluster that has replaced it.
 	ownIsStronger := own.Works && !isRelated && len(own.Servers) > len(other.Servers)
@@ -74,9 +74,11 @@ func (s situation) attraction(own, other census.Cluster) reason {
 		return hadNone
 	case ownIsSilent && isNamed && s.byOperator:
 		return wasSent
+	case isSuccessor && ownIsSilent:
+		return isRecovered // without waiting for its leader, since lost servers may return soon
 	case !other.Works:
 		return ""
-	case isSuccessor && (ownIsSilent || s.downFor >= outageGrace):
+	case isSuccessor && s.downFor >= outageGrace:
 		return isRecovered
 	case s.downFor >= outageGrace || ownIsSilent && s.hasAllAddresses(other):
 		return isDown
@@ -91,6 +93,14 @@ func (s situation) hasAllAddresses(other census.Cluster) bool {
 	return len(s.ServerAddresses) > 0 && !slices.ContainsFunc(s.ServerAddresses, isFree)
 }
 
+// indexOfAwaited returns the place in Awaited of a cluster, or of the one from which it has been recovered, or else -1.
+func (a affiliation) indexOfAwaited(id clusterid.ID) int {
+	maySucceed := !slices.Contains(a.Branches, id)
+	return slices.IndexFunc(a.Awaited, func(awaited clusterid.ID) bool {
+		return awaited == id || maySucceed && awaited.Related(id)
+	})
+}
+
 // moved returns the affiliation after a move to another cluster.
 func (a affiliation) moved(to clusterid.ID, why reason) affiliation {
 	switch why {
@@ -98,7 +108,9 @@ func (a affiliation) moved(to clusterid.ID, why reason) affiliation {
 		a.Awaited = nil
 		a.JoinAddresses = nil
 	case isBack:
-		a.Awaited = a.Awaited[:slices.Index(a.Awaited, to)]
+		a.Awaited = a.Awaited[:a.indexOfAwaited(to)]
+	case isRecovered:
+		a.Awaited = slices.DeleteFunc(a.Awaited, to.Related)
 	case isDown:
 		a.Awaited = remember(a.Awaited, a.Cluster)
 	}
@@ -106,6 +118,7 @@ func (a affiliation) moved(to clusterid.ID, why reason) affiliation {
 		a.Branches = remember(a.Branches, a.Cluster)
 	}
 	a.Cluster = to
+	a.Era = 0
 	a.ServerAddresses = nil
 	return a
 }

@@ -26,6 +26,8 @@ func TestChoose(t *testing.T) {
 	branch := func(s *situation, id clusterid.ID) { s.Branches = append(s.Branches, id) }
 	redirected := func(s *situation, _ clusterid.ID) { s.redirected = true }
 	joined := func(s *situation, _ clusterid.ID) { s.byOperator = true }
+	older := func(s *situation, _ clusterid.ID) { s.Era = 1 }
+	succeedsAwaited := func(s *situation, id clusterid.ID) { s.Awaited = append(s.Awaited, id^1) }
 	forLong := func(s *situation, _ clusterid.ID) { s.downFor = outageGrace }
 
 	for _, c := range []struct {
@@ -48,6 +50,8 @@ func TestChoose(t *testing.T) {
 		{"lost servers during a restart", silent, works(relative, "x", "y"), []option{named, branch}, ""},
 		{"a recovery that is given up", silent, works(relative, "x", "y"), []option{branch, forLong}, isDown},
 		{"the former cluster", works(own, "a"), works(stranger, "x"), []option{awaited}, isBack},
+		{"the former cluster, recovered", works(own, "a"), works(stranger, "x"), []option{succeedsAwaited}, isBack},
+		{"lost servers that it never knew", silent, works(relative, "x", "y"), []option{named, older}, ""},
 		{"a forgotten server", works(own, "a", "b"), works(stranger, "x"), []option{awaited}, ""},
 		{"the recovered cluster again", works(own, "a", "b"), works(relative, "x"), []option{awaited, branch}, isBack},
 	} {

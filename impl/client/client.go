@@ -93,6 +93,9 @@ type Client struct {
 	stop context.CancelFunc
 	wait sync.WaitGroup
 
+	member        context.Context // ends when the agent leaves, or with ctx
+	endMembership context.CancelFunc
+
 	closeOnce sync.Once
 	closeErr  error
 }
@@ -116,6 +119,7 @@ func New(ctx context.Context, c Config) (*Client, error) {
 	k.Stubs = request.NewStubs(k)
 	k.contact = cutoff.NewTracker(k.askForConfirmation)
 	k.ctx, k.stop = context.WithCancel(context.Background())
+	k.member, k.endMembership = context.WithCancel(k.ctx)
 	remembered, err := loadAffiliation(c)
 	if err != nil {
 		k.log.Warn("could not read the ID of the cluster; this agent will belong to the first that it joins", "error", err)
@@ -182,10 +186,12 @@ func (k *Client) updateServers() {
 			continue
 		}
 		listed.addresses = append(listed.addresses, s.Gossip)
+		listed.era = max(listed.era, s.Era)
 		if s.Status == gossip.StatusAlive {
 			usable = append(usable, s.Address)
 		}
 	}
+	k.cluster.mostFailed.Store(2*len(usable) <= len(listed.addresses))
 	if len(usable) > 0 {
 		k.cluster.listed.Store(&listed)
 	}

@@ -25,6 +25,8 @@ type clusterState struct {
 	askedOnce   sync.Once
 	epoch       atomic.Pointer[epoch]
 	settled     atomic.Bool                             // see Client.Settled
+	mostFailed  atomic.Bool                             // gossip lists at least half of the servers as failed
+	leaderless  atomic.Bool                             // see noteNoLeader; the next look resets it
 	unannounced atomic.Bool                             // the agent has moved, and not signaled replaced yet
 	refusal     atomic.Pointer[clusterid.MismatchError] // of the last look; may be nil
 	listed      atomic.Pointer[listedServers]           // news for noteServers; may be nil
@@ -37,7 +39,6 @@ type clusterState struct {
 	retryAddresses []string // the gossip addresses to which retry_join has resolved last
 	isSeed         bool     // the agent's own is among them, so others find the cluster through it
 	outage         outage
-	hasLeft        bool
 }
 
 func (s *clusterState) init(a affiliation) {
@@ -66,8 +67,8 @@ func newEpoch() *epoch {
 // Replaced returns a channel that receives when the agent has moved to another cluster; it must have a single reader.
 func (k *Client) Replaced() <-chan struct{} { return k.cluster.replaced }
 
-// Alerts returns a channel that receives when the agent has met another cluster, so that RetryJoin may have a new
-// result; it must have a single reader.
+// Alerts returns a channel that receives when the agent has met another cluster or its own is down, so that RetryJoin
+// may have a new result; it must have a single reader.
 func (k *Client) Alerts() <-chan struct{} { return k.cluster.alerts }
 
 // Settled reports whether, in the last RetryJoin, at least half of the addresses led to the agent's cluster and none to
@@ -146,14 +147,15 @@ func (k *Client) adoptFromServers() {
 // leaveCluster ends the agent's looks. If nothing leads back at its next start, it forgets its cluster, so that any may
 // take it.
 func (k *Client) leaveCluster() {
+	k.endMembership()
+	if len(k.config.RetryJoin) > 0 || k.config.Gossip.Rejoin {
+		return
+	}
 	s := &k.cluster
 	s.choosing.Lock()
 	defer s.choosing.Unlock()
-	s.hasLeft = true
-	if len(k.config.RetryJoin) == 0 && !k.config.Gossip.Rejoin {
-		s.affiliation = affiliation{Datacenter: s.Datacenter}
-		k.save()
-	}
+	s.affiliation = affiliation{Datacenter: s.Datacenter}
+	k.save()
 }
 
 // errNoServers returns the error of a request for which the agent has no server.

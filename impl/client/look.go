@@ -17,6 +17,7 @@ type leads struct {
 	named      []gossip.Sighting // those of retry_join, and of an operator's joins
 	others     []gossip.Sighting // those of the remembered servers, and of the strangers that have made contact
 	byOperator bool              // named has only the addresses of a join that an operator runs now
+	byContact  bool              // named has the others, since the agent has no addresses of its own
 }
 
 func (l leads) all() []gossip.Sighting { return slices.Concat(l.named, l.others) }
@@ -38,10 +39,11 @@ func (k *Client) look(ctx context.Context, l leads) (targets []string) {
 	defer k.save()
 	named := clustersOf(l.named)
 	isForeign := func(id clusterid.ID) bool { return id != s.Cluster }
+	isNew := s.Cluster == clusterid.Undecided || s.Cluster == clusterid.None && !k.HasServers()
 	switch {
 	case !slices.ContainsFunc(clustersOf(l.all()), isForeign):
 		s.refusal.Store(nil)
-	case !s.Cluster.Known() && len(named) == 1:
+	case isNew && len(named) == 1:
 		k.move(named[0], hadNone) // the common start needs no census
 	default:
 		targets = k.decide(ctx, l)
@@ -75,6 +77,7 @@ func (k *Client) decide(ctx context.Context, l leads) (servers []string) {
 		return nil
 	}
 	own := running.Find(s.Cluster)
+	s.Era = max(s.Era, own.Era)
 	s.outage.observe(own.Works, time.Now())
 	for _, other := range running {
 		if own.Works && own.ID.Related(other.ID) {
@@ -100,7 +103,7 @@ func (k *Client) decide(ctx context.Context, l leads) (servers []string) {
 func (k *Client) isRedirected(l leads) bool {
 	s := &k.cluster
 	isChanged := s.Cluster.Known() && s.RetryJoinSum != k.config.retryJoinSum()
-	if !isChanged || l.byOperator || s.isSeed || slices.Contains(clustersOf(l.named), s.Cluster) {
+	if !isChanged || l.byOperator || l.byContact || slices.Contains(clustersOf(l.named), s.Cluster) {
 		return false
 	}
 	// After a power failure, a server of the agent's cluster may be about to start at an address that leads nowhere.

@@ -32,20 +32,20 @@ type watcher struct {
 	lastLook time.Time
 }
 
-// watchCluster reacts to strangers and to a lack of servers, until the client closes.
+// watchCluster reacts to strangers and to a lack of servers, until the agent leaves or closes.
 func (k *Client) watchCluster() {
 	w := watcher{Client: k}
 	tick := time.NewTimer(watchInterval)
 	defer tick.Stop()
 	for {
 		select {
-		case <-k.ctx.Done():
+		case <-k.member.Done():
 			return
 		case stranger := <-k.pool.Strangers():
 			w.meet(stranger)
 		case <-tick.C:
 			if targets := w.lookIfDue(); len(targets) > 0 {
-				if _, err := k.pool.Join(k.ctx, targets); err != nil {
+				if _, err := k.pool.Join(k.member, targets); err != nil {
 					k.log.Debug("could not join the cluster", "error", err)
 				}
 			}
@@ -57,7 +57,7 @@ func (k *Client) watchCluster() {
 
 func (w *watcher) meet(stranger gossip.Stranger) {
 	if stranger.Invites {
-		if _, err := w.joinForOperator(w.ctx, []string{stranger.Address}, w.pool.Join); err != nil {
+		if _, err := w.joinForOperator(w.member, []string{stranger.Address}, w.pool.Join); err != nil {
 			w.log.Warn("not following a join that an operator ran at another agent", "error", err)
 		}
 		return
@@ -78,7 +78,7 @@ func (w *watcher) lookIfDue() []string {
 	s := &w.cluster
 	s.choosing.Lock()
 	defer s.choosing.Unlock()
-	if s.hasLeft {
+	if w.member.Err() != nil {
 		return nil
 	}
 	w.noteServers()
@@ -87,15 +87,16 @@ func (w *watcher) lookIfDue() []string {
 		s.outage.observe(false, time.Now())
 		w.meetUnusableServers()
 	}
-	inDoubt := !w.HasServers() || len(w.contacts) > 0 || w.isPending()
+	inDoubt := !w.HasServers() || s.leaderless.Load() || len(w.contacts) > 0 || w.isPending()
 	isUrgent := w.lastNews.After(w.lastLook) || w.isPending()
 	if !inDoubt || !isUrgent && time.Since(w.lastLook) < quietInterval {
 		return nil
 	}
 
 	before := s.Cluster
+	s.leaderless.Store(false)
 	w.lastLook = time.Now()
-	targets := w.look(w.ctx, w.survey())
+	targets := w.look(w.member, w.survey())
 	if !w.isPending() {
 		w.contacts = nil
 	}
@@ -132,7 +133,7 @@ func (w *watcher) meetUnusableServers() {
 func (w *watcher) survey() leads {
 	s := &w.cluster
 	ask := func(addresses []string) []gossip.Sighting {
-		ctx, cancel := context.WithTimeout(w.ctx, surveyTimeout)
+		ctx, cancel := context.WithTimeout(w.member, surveyTimeout)
 		defer cancel()
 		return w.pool.Survey(ctx, addresses)
 	}
@@ -143,9 +144,18 @@ func (w *watcher) survey() leads {
 	// Nothing tells such an agent where its cluster is, so the cluster must come to it.
 	isJoinedByOthers := s.isSeed || len(w.config.RetryJoin) == 0 && len(s.JoinAddresses) == 0
 	if isJoinedByOthers && len(clustersOf(l.named)) == 0 {
-		return leads{named: l.others}
+		return leads{named: l.others, byContact: true}
 	}
 	return l
+}
+
+// noteNoLeader reacts to a server that knows no leader. If most servers have failed, that is no mere election, and the
+// agent's addresses may lead to their replacement.
+func (k *Client) noteNoLeader() {
+	if k.cluster.mostFailed.Load() {
+		k.cluster.leaderless.Store(true)
+		signal(k.cluster.alerts)
+	}
 }
 
 // noteServers remembers the servers that gossip lists. While none is alive it keeps the last, which may be
@@ -153,11 +163,13 @@ func (w *watcher) survey() leads {
 func (k *Client) noteServers() {
 	if listed := k.cluster.listed.Swap(nil); listed != nil && listed.cluster == k.cluster.Cluster {
 		k.cluster.ServerAddresses = listed.addresses
+		k.cluster.Era = max(k.cluster.Era, listed.era)
 	}
 }
 
 // listedServers are the gossip addresses of a cluster's servers that are alive or have failed.
 type listedServers struct {
 	cluster   clusterid.ID
+	era       uint64
 	addresses []string
 }

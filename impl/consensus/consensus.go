@@ -42,6 +42,8 @@ type Config struct {
 	Admit func(id, address string) error
 	// Cluster keeps the requests of other clusters out; see envelope.go. It may be nil.
 	Cluster Cluster
+	// Runs, if set, reports whether a server responds, and has a log of the given cluster and Era.
+	Runs func(m Server, cluster clusterid.ID, era uint64) bool
 	// Recovering, if set, is called in a recovery when FSM has applied the whole log, before a snapshot replaces the log.
 	// It returns the ID of the recovered cluster for StoredCluster, or clusterid.None to keep the stored one.
 	Recovering func(Recovery) (clusterid.ID, error)

@@ -60,20 +60,19 @@ func (n *Node) recover(c Config, settings *raft.Config, newest raft.SnapshotMeta
 		return fmt.Errorf("%s: this server has no data to recover; write the file on one that has, and start this "+
 			"one without it", file)
 	}
-	era, begun, err := s.nextEra(newest)
+	if damage == nil && s.majorityRuns(c, group, next.Servers) {
+		c.Logger.Warn("not recovering: the other servers in peers.json still run as a majority of the raft group",
+			"group", describe(group))
+		return errors.Join(system.Remove(file), system.SyncDir(c.Dir))
+	}
+
+	era, err := s.nextEra(newest)
 	if err != nil {
 		return err
 	}
 	moved := !slices.ContainsFunc(group, func(m raft.Server) bool {
 		return string(m.ID) == s.id && string(m.Address) == c.Stream.Addr().String()
 	})
-	sameGroup := slices.Equal(sortedByID(group), sortedByID(next.Servers))
-	if sameGroup && !moved && !begun && damage == nil {
-		// The same majority is needed as before, and the other servers may have it. Start scripts write such files.
-		c.Logger.Warn("peers.json names the raft group as it is, so there is nothing to recover", "group", describe(group))
-		return errors.Join(system.Remove(file), system.SyncDir(c.Dir))
-	}
-
 	recovery := Recovery{Key: recoveryKey(era, next.Servers), Moved: moved}
 	fsm := &recoveryFSM{FSM: c.FSM, applied: func() error { return s.beginHistory(c, era, recovery) }}
 	if err := raft.RecoverCluster(settings, fsm, s.log, s.log, s.snapshots, nil, next); err != nil {
@@ -88,8 +87,24 @@ func (n *Node) recover(c Config, settings *raft.Config, newest raft.SnapshotMeta
 	return errors.Join(system.Remove(file), system.SyncDir(c.Dir))
 }
 
-func sortedByID(group []raft.Server) []raft.Server {
-	return slices.SortedFunc(slices.Values(group), func(a, b raft.Server) int { return cmp.Compare(a.ID, b.ID) })
+// majorityRuns reports whether the other servers that peers.json names are a majority of the group, and run with this
+// server's history. A recovery would then only shut this server out. Start scripts write such files.
+func (s *storage) majorityRuns(c Config, group, named []raft.Server) bool {
+	cluster, clusterErr := s.log.GetUint64([]byte(clusterKey))
+	term, termErr := s.log.GetUint64([]byte(termKey))
+	if c.Runs == nil || clusterErr != nil || termErr != nil {
+		return false
+	}
+	voters := slices.DeleteFunc(slices.Clone(group), func(m raft.Server) bool { return m.Suffrage != raft.Voter })
+	running := 0
+	for _, m := range named {
+		isVoter := slices.ContainsFunc(voters, func(v raft.Server) bool { return v.ID == m.ID })
+		other := Server{ID: string(m.ID), Address: string(m.Address)}
+		if isVoter && other.ID != s.id && c.Runs(other, clusterid.ID(cluster), Era(term)) {
+			running++
+		}
+	}
+	return running > len(voters)/2
 }
 
 // recoveryKey returns Recovery.Key. Several servers must derive it from what they have in common. A single one need not,
@@ -98,26 +113,23 @@ func recoveryKey(era uint64, group []raft.Server) string {
 	if len(group) == 1 {
 		return rand.Text()
 	}
-	return fmt.Sprint(era, " ", describe(sortedByID(group)))
+	sorted := slices.SortedFunc(slices.Values(group), func(a, b raft.Server) int { return cmp.Compare(a.ID, b.ID) })
+	return fmt.Sprint(era, " ", describe(sorted))
 }
 
-// nextEra returns the era after that of the last entry, and whether an earlier attempt has begun it. The era does not
-// follow from the stored term, so a server that repeats an interrupted recovery gets the same era as its peers.
-func (s *storage) nextEra(newest raft.SnapshotMeta) (era uint64, begun bool, err error) {
+// nextEra returns the era after that of the last entry. It does not follow from the stored term, so a server that repeats an
+// interrupted recovery gets the same era as its peers.
+func (s *storage) nextEra(newest raft.SnapshotMeta) (uint64, error) {
 	last := raft.Log{Term: newest.Term}
 	index, err := s.log.LastIndex()
 	if err == nil && index > newest.Index {
 		err = s.log.GetLog(index, &last)
 	}
-	if err != nil {
-		return 0, false, err
-	}
-	era = Era(last.Term) + 1
-	term, err := s.log.GetUint64([]byte(termKey))
-	return era, Era(term) >= era, err
+	return Era(last.Term) + 1, err
 }
 
-// beginHistory moves the term into an era, and stores the ID of the recovered cluster.
+// beginHistory moves the term into an era, and stores the ID of the recovered cluster. That comes before the snapshot, so
+// that a server whose recovery is interrupted cannot take that snapshot back to its former cluster.
 func (s *storage) beginHistory(c Config, era uint64, r Recovery) error {
 	term, err := s.log.GetUint64([]byte(termKey))
 	if err != nil {

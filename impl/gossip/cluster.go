@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -126,11 +127,11 @@ func (c *clusters) verify(m *serf.Member) error {
 		return nil
 	}
 	want := c.of(m.Tags[tagDatacenter])
+	if want.Conflicts(got) && m.Status == serf.StatusAlive && got.Known() {
+		c.meet(Stranger{Cluster: got, Address: address(*m)})
+	}
 	if !want.Excludes(got) {
 		return nil
-	}
-	if m.Status == serf.StatusAlive && got.Known() {
-		c.meet(Stranger{Cluster: got, Address: address(*m)})
 	}
 	// A server that is listed as alive has been replaced in place. In the WAN pool, whose messages have no labels, it would
 	// keep its former tags for as long as it responds to probes. So the news is accepted.
@@ -195,6 +196,31 @@ func (p *Pool) SetCluster(id clusterid.ID) {
 	signal(p.serversChanged)
 }
 
+// SetEra announces this server's Server.Era in the background.
+func (p *Pool) SetEra(era uint64) {
+	if era == 0 {
+		return
+	}
+	p.tagsMu.Lock()
+	defer p.tagsMu.Unlock()
+	tags := maps.Clone(p.serfSettings.Tags)
+	tags[tagEra] = strconv.FormatUint(era, 10)
+	if p.fits(tags) {
+		p.serfSettings.Tags = tags
+		_ = p.serf.Memberlist().UpdateNode(time.Nanosecond) // its only error is the timeout
+	}
+}
+
+// fits reports whether memberlist can carry the tags, and logs an error if not.
+func (p *Pool) fits(tags map[string]string) bool {
+	b, err := p.codec.Encode(tags)
+	if err != nil || len(b) >= memberlist.MetaMaxSize {
+		p.log.Error("the gossip tags have no room for the cluster's ID; use a shorter datacenter name")
+		return false
+	}
+	return true
+}
+
 // withCluster returns a copy of tags with this agent's cluster, if that is known and fits.
 func (p *Pool) withCluster(tags map[string]string) map[string]string {
 	extended := map[string]string{}
@@ -208,8 +234,7 @@ func (p *Pool) withCluster(tags map[string]string) map[string]string {
 	if p.labels != nil {
 		extended[tagLabels] = "1"
 	}
-	if b, err := p.codec.Encode(extended); err != nil || len(b) >= memberlist.MetaMaxSize {
-		p.log.Error("the gossip tags have no room for the cluster's ID; use a shorter datacenter name")
+	if !p.fits(extended) {
 		return maps.Clone(tags)
 	}
 	return extended
@@ -217,6 +242,8 @@ func (p *Pool) withCluster(tags map[string]string) map[string]string {
 
 // RecentServers returns the gossip addresses of the servers of this agent's cluster that are alive, or have failed within
 // the given time.
+//
+// Deprecated: Use [Pool.Servers].
 func (p *Pool) RecentServers(within time.Duration) []string {
 	var found []string
 	for _, m := range p.members() {

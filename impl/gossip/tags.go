@@ -16,7 +16,7 @@ import (
 	"tribune/impl/internal/feature"
 )
 
-// The gossip tags of agents, and the values of the role tag. All of these except raft_id and sole have Consul's names.
+// The gossip tags of agents, and the values of the role tag. All of these except raft_id, sole and era have Consul's names.
 const (
 	tagRole       = "role"
 	tagDatacenter = "dc"
@@ -25,6 +25,7 @@ const (
 	tagServerID   = "raft_id" // a server's raft ID, if it differs from the node ID
 	tagExpect     = "expect"  // a server's bootstrap_expect
 	tagSole       = "sole"    // see Server.Sole
+	tagEra        = "era"     // see Server.Era
 
 	tagSegment = "segment" // in Consul: the network segment, empty in the Community Edition
 
@@ -57,6 +58,7 @@ type Server struct {
 	Sole       bool         // needs no other server to create a cluster, and can stand by for another such
 	Identifies bool         // runs a release with cluster IDs
 	Cluster    clusterid.ID // clusterid.None if it does not know its cluster
+	Era        uint64       // the number of recoveries in its cluster's past
 }
 
 // ServerOf returns a member as a server; ok is false unless it is a server of the datacenter.
@@ -65,7 +67,8 @@ func ServerOf(m api.Member, datacenter string) (s Server, ok bool) {
 		m.Tags[tagPort] == "" {
 		return Server{}, false
 	}
-	expect, _ := strconv.Atoi(m.Tags[tagExpect]) // without the tag it is 0
+	expect, _ := strconv.Atoi(m.Tags[tagExpect])        // without the tag it is 0
+	era, _ := strconv.ParseUint(m.Tags[tagEra], 10, 64) // likewise
 	_, tagged := m.Tags[tagSegment]
 	return Server{
 		Name:    m.Name,
@@ -79,6 +82,7 @@ func ServerOf(m api.Member, datacenter string) (s Server, ok bool) {
 		Sole:       m.Tags[tagSole] != "",
 		Identifies: feature.ClusterID.AnnouncedIn(m.Tags),
 		Cluster:    clusterOf(m.Tags),
+		Era:        era,
 	}, true
 }
 

@@ -110,14 +110,14 @@ func (g *groupSyncer) admissible(ctx context.Context, members []consensus.Server
 
 // promote makes a non-voter a voter once it has caught up (see Server.CaughtUp; Ongaro's thesis, section 4.2.1).
 // If the group has at least Expect voters, a non-voter must also stay caught up for the stabilization period.
-// promote reports whether the group had no non-voters, apart from a Standby; it returns false after an error.
+// promote reports whether the group had no non-voters; it returns false after an error.
 func (g *groupSyncer) promote(ctx context.Context, stabilization time.Duration) (allVoters bool) {
 	members, err := g.Server.Group()
 	if err != nil {
 		return false
 	}
 	if _, ok := Standby(members, g.Server.Servers()); ok {
-		return true
+		stabilization = max(stabilization, standbyTime)
 	}
 	voters := 0
 	for _, m := range members {
@@ -153,8 +153,12 @@ func (g *groupSyncer) promote(ctx context.Context, stabilization time.Duration) 
 	return allVoters
 }
 
-// Standby returns the non-voter of a group of two servers that are each set up to run alone. It gets no vote, since two
-// voters have no leader when either stops.
+// standbyTime is longer than the overlap of a rolling update. Servers that run together for longer are meant to stay one
+// cluster, which a reboot or a partition must not split.
+const standbyTime = 10 * time.Minute
+
+// Standby returns the non-voter of a group of two servers that are each set up to run alone. It gets no vote for
+// standbyTime, since two voters have no leader when either stops.
 func Standby(group []consensus.Server, seen []gossip.Server) (standby consensus.Server, ok bool) {
 	if len(group) != 2 {
 		return consensus.Server{}, false

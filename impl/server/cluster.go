@@ -84,6 +84,7 @@ func (s *Server) adoptCluster() {
 	announce := func(id clusterid.ID) error {
 		s.founding.deciding.Lock()
 		defer s.founding.deciding.Unlock()
+		s.pool.SetEra(consensus.Era(s.Raft().Status().Term))
 		return s.announceCluster(id)
 	}
 	for {

@@ -41,7 +41,7 @@ func (s *Server) openRaft(ctx context.Context) error {
 		s.fsm = empty // a failed recovery may have replayed the log into the last one
 		node, err := consensus.Open(consensus.Config{
 			ID: c.NodeID, NewID: c.Raft.NewID, Dir: filepath.Join(c.DataDir, "raft"), FSM: s.fsm,
-			Stream: s.port.Raft(), Cluster: &s.cluster, Recovering: s.beginRecoveredCluster,
+			Stream: s.port.Raft(), Cluster: &s.cluster, Runs: s.runsWithHistory, Recovering: s.beginRecoveredCluster,
 			Address: s.addressBook.lookup, Admit: s.addressBook.admit, Logger: s.log, Multiplier: c.Raft.Multiplier,
 			Alone: c.Raft.Alone, Compaction: c.Raft.Compaction, Sizes: c.Limits.Sizes,
 		})

@@ -1,10 +1,12 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"tribune/impl/gossip"
 	"tribune/impl/internal/census"
@@ -22,6 +24,7 @@ type founding struct {
 
 	deciding sync.Mutex  // held while the server changes its cluster's ID, or creates a group
 	joins    atomic.Bool // the last decision has found a cluster
+	missed   time.Time   // since when that cluster has not been found; zero: it has
 }
 
 func (f *founding) setAsked() { f.askedOnce.Do(func() { close(f.asked) }) }
@@ -87,14 +90,12 @@ func (s *Server) decideFounding(existing census.Cluster, found bool) {
 	if s.hasLog() {
 		return
 	}
-	joined := s.founding.joins.Swap(found)
 	if !found {
-		if joined {
-			s.log.Warn("the cluster for which this server has waited no longer runs")
-			_ = s.announceCluster(s.config.newCluster()) // a failed write reaches superviseRaft
-		}
+		s.missCluster()
 		return
 	}
+	joined := s.founding.joins.Swap(true)
+	s.founding.missed = time.Time{}
 	if existing.Err != nil {
 		s.log.Warn("a server responds to gossip but not on its server port: check the firewall and the TLS settings",
 			"error", existing.Err)
@@ -106,4 +107,20 @@ func (s *Server) decideFounding(existing census.Cluster, found bool) {
 	}
 	// The ID in gossip keeps other clusters from taking the server. It serves the cluster only once it has its log.
 	s.pool.SetCluster(existing.ID)
+}
+
+// missCluster ends the wait for a cluster that has been down for longer than a restart takes. The caller holds
+// s.founding.deciding.
+func (s *Server) missCluster() {
+	f := &s.founding
+	if !f.joins.Load() {
+		return
+	}
+	f.missed = cmp.Or(f.missed, time.Now())
+	if time.Since(f.missed) < restartTime {
+		return
+	}
+	s.log.Warn("the cluster for which this server has waited no longer runs")
+	f.joins.Store(false)
+	_ = s.announceCluster(s.config.newCluster()) // a failed write reaches superviseRaft
 }

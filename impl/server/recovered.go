@@ -9,7 +9,18 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/gossip"
 	"tribune/impl/internal/clusterid"
+	"tribune/impl/rpc"
 )
+
+// runsWithHistory implements consensus.Config.Runs.
+func (s *Server) runsWithHistory(m consensus.Server, cluster clusterid.ID, era uint64) bool {
+	client := rpc.NewTLSClient(s.config.TLS, s.config.Datacenter).ForCluster(func() clusterid.ID { return cluster })
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(s.ctx, startupRPCTimeout)
+	defer cancel()
+	p, err := rpc.Call[progress](ctx, client, m.Address, methodProgress, empty{})
+	return err == nil && p.ID == m.ID && p.Last > 0 && consensus.Era(p.Term) == era
+}
 
 // beginRecoveredCluster implements consensus.Config.Recovering.
 //

@@ -11,7 +11,7 @@ import (
 )
 
 // A rolling update starts the successor of an only server before it stops that server. Both are set up to run alone, so
-// neither may come to need the other: the successor gets the data, but no vote (leader.Standby). If the voter is gone,
+// neither may come to need the other: the successor gets the data, but no vote yet (leader.Standby). If the voter is gone,
 // the successor creates its own cluster, as its settings say. It does so by a recovery, which keeps the data.
 
 const (

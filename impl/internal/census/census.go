@@ -25,6 +25,7 @@ const timeout = 3 * time.Second
 // A Cluster is one of which a server with a raft group runs.
 type Cluster struct {
 	ID      clusterid.ID // clusterid.None if it has none yet, or runs a release without IDs
+	Era     uint64       // see gossip.Server.Era
 	Servers []string     // gossip addresses of the servers that have responded
 	// Works is set unless each of them has said that it knows no leader. A server that responds only to gossip may have
 	// one: a firewall or an outdated certificate can keep this agent from asking.
@@ -33,7 +34,7 @@ type Cluster struct {
 	Err error
 }
 
-// A Result lists clusters. Those that work come first, and among equals those with more servers.
+// A Result lists clusters. Those that work come first, then those with more servers, then those of a later era.
 type Result []Cluster
 
 // Find returns the cluster with an ID. It has no servers if it does not run.
@@ -90,7 +91,7 @@ func (t Taker) ask(ctx context.Context, client *rpc.Client, address string) Clus
 		return Cluster{}
 	}
 	leader, err := rpc.Call[string](ctx, client, server.Address, request.RaftLeader().Name, api.QueryOptions{})
-	return Cluster{ID: id, Servers: []string{address}, Works: err != nil || leader != "", Err: err}
+	return Cluster{ID: id, Era: server.Era, Servers: []string{address}, Works: err != nil || leader != "", Err: err}
 }
 
 // identify returns the server that responds at a gossip address, and its cluster.
@@ -119,13 +120,14 @@ func merge(responses []Cluster) Result {
 		default:
 			all[i].Servers = append(all[i].Servers, r.Servers...)
 			all[i].Works = all[i].Works || r.Works
+			all[i].Era = max(all[i].Era, r.Era)
 			all[i].Err = cmp.Or(all[i].Err, r.Err)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Cluster) int {
 		switch {
 		case a.Works == b.Works:
-			return cmp.Compare(len(b.Servers), len(a.Servers))
+			return cmp.Or(cmp.Compare(len(b.Servers), len(a.Servers)), cmp.Compare(b.Era, a.Era))
 		case a.Works:
 			return -1
 		}

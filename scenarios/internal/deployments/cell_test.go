@@ -76,6 +76,7 @@ func (s *site) play(steps []step) {
 		s.violate(noLockout, "the site does not form: %q", append(s.flaws(), s.unmet()...))
 		return
 	}
+	time.Sleep(2 * beatInterval) // so that each server has some keys
 	var happening sync.WaitGroup
 	for _, step := range steps {
 		happening.Go(func() {

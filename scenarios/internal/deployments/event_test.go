@@ -189,7 +189,8 @@ func visit(s *site, m *machine) {
 	visitor.losePower()
 }
 
-func pause(_ *site, m *machine) {
+func pause(s *site, m *machine) {
+	m.paused = s.world.Now()
 	resume := m.node.Pause()
 	time.Sleep(aWhile)
 	resume()
@@ -249,7 +250,9 @@ func foreignServer(s *site, m *machine) {
 
 func foreignClient(s *site, m *machine) {
 	server := s.startForeignCluster()
-	takeAddress(s.addAnother("foreign", settings{RetryJoin: []string{server.address()}}), m)
+	stranger := s.addAnother("foreign", settings{RetryJoin: []string{server.address()}})
+	stranger.moving = true // the site must not take it
+	takeAddress(stranger, m)
 }
 
 // moveAway moves an agent to another cluster as the runbook says. The agent has rejoin_after_leave.

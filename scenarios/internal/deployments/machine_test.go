@@ -40,17 +40,21 @@ type machine struct {
 	busy     bool          // an event works on it
 	wanted   bool          // the operator has started its agent, and not stopped it
 	started  time.Duration // when
+	stopped  time.Duration // when the operator last ended it
+	paused   time.Duration // when its last pause began
 	joined   []string      // the address of the operator's last join here
 	lastLine string        // of its output
 	refused  bool          // its process has logged a mismatch
 
 	// What the observer knows. An empty disk resets it.
-	heard    beat       // the last result of its blocking query
-	past     []*cluster // the clusters that have served it
-	log      *cluster   // the cluster whose raft log it has, if any
-	recovery *recovery  // its peers.json, until it leads or is served
-	left     bool       // it has left since it was last served
-	moving   bool       // the operator has changed its retry_join, and no other cluster has served it yet
+	heard       beat       // the last result of its blocking query
+	past        []*cluster // the clusters that have served it
+	log         *cluster   // the cluster whose raft log it has, if any
+	keys        []string   // that this log must have
+	recovery    *recovery  // its peers.json, until it leads or is served
+	left        bool       // it has left since it was last served
+	sawRecovery bool       // it has run undisturbed while a recovered cluster began
+	moving      bool       // it has a new retry_join, whose cluster has not served it yet
 }
 
 // add sets up a machine, but does not start it.
@@ -118,6 +122,7 @@ func (m *machine) ending(how string) {
 	m.site.checkRuns(m)
 	m.site.logf("%s %s", m.name, how)
 	m.wanted = false
+	m.stopped = m.site.world.Now()
 }
 
 // stop sends SIGTERM, on which a client agent leaves.
@@ -154,6 +159,7 @@ func (m *machine) leave() bool {
 
 func (m *machine) hasLeft() {
 	m.left = true
+	m.sawRecovery = m.sawRecovery && len(m.settings.RetryJoin) > 0
 	m.joined = nil
 }
 
@@ -176,6 +182,8 @@ func (m *machine) forget() {
 	m.heard = beat{}
 	m.past = nil
 	m.log = nil
+	m.keys = nil
+	m.sawRecovery = false
 	m.recovery = nil
 }
 

@@ -28,7 +28,7 @@ type cluster struct {
 	recovery *recovery // the one that created it, if any
 
 	leader   *machine
-	voters   []*machine // as the leader last listed them
+	voters   []*machine // as one of its servers last listed them
 	keys     []string   // that it has acknowledged; each beat adds one
 	serial   int        // of the last beat that it has acknowledged
 	lastBeat time.Duration
@@ -102,11 +102,9 @@ func (s *site) writeBeats(m *machine) {
 func (s *site) clusterOfLeader(m *machine, last beat) *cluster {
 	switch r := m.recovery; {
 	case r != nil:
-		if last.cluster == nil {
-			s.violate(keepsData, "%s has no data after its recovery", m.name)
-		}
 		if r.result == nil {
 			r.result = s.newCluster(m, r)
+			r.result.keys = slices.Clone(r.keys)
 		}
 		return r.result
 	case last.cluster == nil:
@@ -133,6 +131,7 @@ func (s *site) writeBeat(leader *machine, c *cluster) {
 		return
 	}
 	if !s.works(c) {
+		s.checkOutage(c)
 		c.since = s.world.Now()
 		s.logf("%v works, and %s leads it", c, leader.name)
 	}
@@ -140,35 +139,39 @@ func (s *site) writeBeat(leader *machine, c *cluster) {
 	c.serial++
 	c.lastBeat = s.world.Now()
 	c.keys = append(c.keys, "kept/"+text)
-	s.readVoters(c)
+	s.readVoters(c, leader, time.Second) // a request that waits for a lost server must not delay the next beat
 }
 
-func (s *site) readVoters(c *cluster) {
+// readVoters updates the voters of a cluster from one of its servers.
+func (s *site) readVoters(c *cluster, at *machine, timeout time.Duration) {
 	var group struct {
 		Servers []struct {
-			Node  string
-			Voter bool
+			Node, Address string
+			Voter         bool
 		}
 	}
-	if !s.get(c.leader, "/v1/operator/raft/configuration").decode(&group) {
+	if !s.request(at, http.MethodGet, "/v1/operator/raft/configuration?stale", "", timeout).decode(&group) {
 		return
 	}
 	c.voters = nil
 	for _, server := range group.Servers {
 		if server.Voter {
-			c.voters = append(c.voters, s.named(server.Node))
+			c.voters = append(c.voters, s.find(server.Node, server.Address))
 		}
 	}
 }
 
-// named returns a machine, or nil for a voter that gossip does not know.
-func (s *site) named(name string) *machine {
+// find returns the machine of a voter, or nil. It goes by the address if gossip does not know the name.
+func (s *site) find(name, address string) (found *machine) {
 	for _, m := range s.machines {
 		if m.name == name {
 			return m
 		}
+		if m.address()+":8300" == address {
+			found = m
+		}
 	}
-	return nil
+	return found
 }
 
 func (s *site) parseBeat(text string) beat {
@@ -184,7 +187,10 @@ func (s *site) watch(m *machine) {
 	const wait = 10 * time.Second
 	index := "0"
 	for {
-		r := s.request(m, http.MethodGet, fmt.Sprintf("/v1/kv/beat?raw&wait=%v&index=%s", wait, index), "", 2*wait)
+		r := s.request(m, http.MethodGet, fmt.Sprintf("/v1/kv/beat?raw&wait=%v&index=%s", wait, index), "", wait+aWhile)
+		if r.status == http.StatusInternalServerError && index != "0" {
+			s.checkFailedQuery(m, r)
+		}
 		if !r.ok() {
 			index = "0"
 			time.Sleep(time.Second)
@@ -206,6 +212,9 @@ func (s *site) hear(m *machine, b beat) {
 		s.checkChange(m, m.heard.cluster, b.cluster)
 	}
 	m.heard = b
+	if n := len(b.cluster.keys); n > 1 && m.settings.Server {
+		m.keys = b.cluster.keys[:n-1] // the last may not be on its disk yet
+	}
 	m.left = false
 	if !slices.Contains(m.past, b.cluster) {
 		m.past = append(m.past, b.cluster)

@@ -41,6 +41,32 @@ func (s *site) checkRuns(m *machine) {
 	}
 }
 
+// isDisturbed reports whether the operator has ended or paused one of the servers shortly before a time, or since.
+func isDisturbed(servers []*machine, t time.Duration) bool {
+	return slices.ContainsFunc(servers, func(m *machine) bool {
+		if m == nil || !m.wanted {
+			return true
+		}
+		last := max(m.stopped, m.paused)
+		return last > 0 && max(last, m.started) > t-time.Minute
+	})
+}
+
+// checkOutage checks that a cluster has had a reason for the beats that are missing.
+func (s *site) checkOutage(c *cluster) {
+	if c.serial > 0 && !isDisturbed(append(slices.Clone(c.voters), c.leader), c.lastBeat) {
+		s.violate(noHarm, "%v has accepted no write for %v", c, s.world.Now()-c.lastBeat)
+	}
+}
+
+// checkFailedQuery checks that a blocking query has had a reason to fail. A pause of its own agent is none.
+func (s *site) checkFailedQuery(m *machine, r response) {
+	c := m.heard.cluster
+	if c != nil && m.wanted && !isDisturbed(without(c.voters, m), s.world.Now()) {
+		s.violate(noHarm, "a blocking query at %s has failed: %s", m.name, r.body)
+	}
+}
+
 // successorOf returns the latest cluster by which the operator has replaced c in a recovery, or nil.
 func (s *site) successorOf(c *cluster) *cluster {
 	if c == nil {
@@ -106,7 +132,7 @@ func (s *site) unmet() (all []string) {
 		switch {
 		case s.works(c):
 			all = append(all, s.compareVoters(c)...)
-		case s.hasMajority(c) && s.successorOf(c) == nil:
+		case s.successorOf(c) == nil && s.hasMajority(c):
 			all = append(all, noHarm.violation("%v has a majority, and no leader", c))
 		}
 	}
@@ -123,6 +149,9 @@ func (s *site) unmet() (all []string) {
 
 // hasMajority reports whether most voters of a cluster run with its log.
 func (s *site) hasMajority(c *cluster) bool {
+	if c.leader != nil && c.leader.log == c && c.leader.recovery == nil {
+		s.readVoters(c, c.leader, aWhile) // the group may have changed after the last beat
+	}
 	intact := 0
 	for _, m := range c.voters {
 		if m != nil && m.wanted && m.log == c && m.recovery == nil && !m.left {
@@ -138,6 +167,7 @@ func (s *site) compareVoters(c *cluster) (all []string) {
 		s.get(m, "/v1/kv/kept/?keys&stale").decode(&keys)
 		return keys
 	}
+	s.readVoters(c, c.leader, aWhile)
 	want := keysAt(c.leader)
 	if i := slices.IndexFunc(c.keys, func(key string) bool { return !slices.Contains(want, key) }); i >= 0 {
 		all = append(all, keepsData.violation("%v has lost the key %s", c, c.keys[i]))
@@ -164,6 +194,8 @@ func (s *site) serviceFault(m *machine) string {
 	switch {
 	case m.moving:
 		return fmt.Sprintf("has not left %v", c)
+	case !m.settings.Server && s.works(s.successorOf(c)) && m.sawRecovery:
+		return fmt.Sprintf("has not followed the recovery of %v", c)
 	case !isListed:
 		return fmt.Sprintf("has no passing service in %v", c)
 	case mustVote && !slices.Contains(c.voters, m):

@@ -9,6 +9,7 @@ import (
 // A recovery is a peers.json that the operator has given to servers.
 type recovery struct {
 	of     *cluster
+	keys   []string // that all its servers have
 	result *cluster // nil until one of the servers leads
 	// replaces is set if the operator has stopped all servers first, so that the client agents must follow.
 	replaces bool
@@ -28,6 +29,13 @@ func (m *machine) writePeers(r *recovery, group ...*machine) {
 	}
 	m.site.logf("%s gets a peers.json with %v", m.name, addressesOf(group))
 	m.provideJSON("/data/raft/peers.json", entries)
+	m.beginRecovery(r)
+}
+
+func (m *machine) beginRecovery(r *recovery) {
+	if r.keys == nil || len(m.keys) < len(r.keys) {
+		r.keys = m.keys
+	}
 	m.recovery = r
 }
 
@@ -52,6 +60,9 @@ func (s *site) recoverWith(survivors ...*machine) bool {
 		m.start()
 	}
 	time.Sleep(aWhile)
+	for _, m := range s.clients {
+		m.sawRecovery = !isDisturbed([]*machine{m}, s.world.Now())
+	}
 	return true
 }
 
@@ -125,7 +136,7 @@ func recoverBesideMajority(_ *site, m *machine) {
 		m.stop()
 		m.run("recover", "-write", "/data")
 		m.node.Wait()
-		m.recovery = &recovery{of: m.log}
+		m.beginRecovery(&recovery{of: m.log})
 		m.start()
 	}
 }
@@ -139,6 +150,7 @@ func rehearse(s *site, original *machine) {
 	spare := s.addAnother("spare", settings{Server: true})
 	spare.node.CloneDisk(original.node)
 	spare.log = original.log
+	spare.keys = original.keys
 	spare.writePeers(&recovery{of: original.log}, spare)
 	spare.start()
 	time.Sleep(longWhile)
