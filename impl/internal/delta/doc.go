@@ -13,5 +13,5 @@
 //
 //   - sender.go and receiver.go are the two sides.
 //   - edits.go computes and applies edits; items.go identifies and compares the items.
-//   - store.go keeps lists within a limit in bytes.
+//   - store.go keeps lists within a limit in bytes; history.go drops those that are superseded.
 package delta

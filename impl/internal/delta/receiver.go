@@ -101,6 +101,7 @@ func expand[T Item](ctx context.Context, r *Receiver, query queryKey, resp *api.
 		return fault.New(fault.Internal, "apply the differences of a list that a server sent: %w", err)
 	}
 	r.lists.mu.Lock()
+	supersede(&r.lists, query, l)
 	keep(&r.lists, query, l)
 	r.lists.mu.Unlock()
 	if d.Base != "" {
@@ -142,5 +143,5 @@ func assemble[T Item](r *Receiver, d *api.ListDelta, added []T) (*list[T], error
 	if err != nil {
 		return nil, err
 	}
-	return newList(d.Name, entries), nil
+	return newList(d.Name, entries, fresh), nil
 }

@@ -77,7 +77,7 @@ func describe[T Item](s *Sender, method string, r *api.CatalogRequest, items []*
 	if err != nil { // two items have the same ID
 		return nil, items
 	}
-	name, kept := nameOf(s, query, entries)
+	name, kept := nameOf(s, query, keyOf(method, r.Token, r), entries, fresh)
 	switch {
 	case !kept:
 		return nil, items
@@ -89,13 +89,15 @@ func describe[T Item](s *Sender, method string, r *api.CatalogRequest, items []*
 
 // nameOf keeps entries as the latest result of a query, and returns its name. An equal result keeps its name, so all
 // agents that follow a list name the same base, and their queries can share one execution.
-func nameOf[T Item](s *Sender, query queryKey, entries []*entry[T]) (name string, kept bool) {
+func nameOf[T Item](s *Sender, query, withToken queryKey, entries, fresh []*entry[T]) (name string, kept bool) {
 	s.lists.mu.Lock()
 	defer s.lists.mu.Unlock()
 	sameItem := func(a, b *entry[T]) bool { return a == b || equal(a.item, b.item) }
 	if l := latest[T](&s.lists, query); l != nil && slices.EqualFunc(l.entries, entries, sameItem) {
+		supersede(&s.lists, withToken, l)
 		return l.name, true
 	}
-	l := newList(rand.Text(), entries)
+	l := newList(rand.Text(), entries, fresh)
+	supersede(&s.lists, withToken, l)
 	return l.name, keep(&s.lists, query, l)
 }

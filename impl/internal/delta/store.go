@@ -18,14 +18,24 @@ type list[T Item] struct {
 	name    string
 	entries []*entry[T]
 	size    int // in bytes, as if it shared no entry with another list
+	ownSize int // in bytes, without the entries that it took over from its base
 }
 
-func newList[T Item](name string, entries []*entry[T]) *list[T] {
-	l := &list[T]{name: name, entries: entries, size: len(name)}
-	for _, e := range entries {
-		l.size += e.size
+// newList returns a list of entries, of which those in fresh belong to no other list.
+func newList[T Item](name string, entries, fresh []*entry[T]) *list[T] {
+	const pointerSize = 8
+	return &list[T]{
+		name: name, entries: entries,
+		size:    len(name) + totalSize(entries),
+		ownSize: slotOverhead + pointerSize*len(entries) + totalSize(fresh),
 	}
-	return l
+}
+
+func totalSize[T Item](entries []*entry[T]) (size int) {
+	for _, e := range entries {
+		size += e.size
+	}
+	return size
 }
 
 // A queryKey is equal for queries whose results are likely to be alike. It is a hash, since requests may be large.
@@ -58,13 +68,14 @@ type store struct {
 
 // A slotKey has either the name of a list, or a query.
 type slotKey struct {
-	name  string
-	query queryKey
+	name      string
+	query     queryKey
+	isHistory bool // the slot has the versions of the query, and not its latest list
 }
 
 type slot struct {
 	key   slotKey
-	value any // for a name, a *list of one of the types of Item; for a query, a name
+	value any // for a name, a *list of one of the types of Item; for a query, a name or a []version
 	size  int
 }
 
@@ -84,13 +95,17 @@ func (s *store) put(key slotKey, value any, size int) {
 	if s.slots == nil {
 		s.slots = map[slotKey]*lru.Element{}
 	}
-	if old := s.slots[key]; old != nil {
-		s.remove(old)
-	}
+	s.drop(key)
 	s.slots[key] = s.recent.PushFront(slot{key, value, size + slotOverhead})
 	s.size += size + slotOverhead
 	for s.size > s.limit {
 		s.remove(s.recent.Back())
+	}
+}
+
+func (s *store) drop(key slotKey) {
+	if element := s.slots[key]; element != nil {
+		s.remove(element)
 	}
 }
 
