@@ -267,6 +267,24 @@ func TestRaftInstallsEverySnapshotThatItCanRead(t *testing.T) {
 	})
 }
 
+func TestRaftRemembersTheEndOfADroppedLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		tail := []*raft.Log{{Index: 1, Term: 2}, {Index: 2, Term: 2}, {Index: 3, Term: 2}}
+		b.receive(&raft.AppendEntriesRequest{RPCHeader: leaderHeader(), Term: 2, Entries: tail}, nil)
+		const emptyList = "\x90" // a state of raft.MockFSM
+		b.receive(&raft.InstallSnapshotRequest{
+			RPCHeader: leaderHeader(), SnapshotVersion: raft.SnapshotVersionMax, Term: 3, LastLogIndex: 2, LastLogTerm: 3,
+			Configuration: raft.EncodeConfiguration(raft.Configuration{}), Size: int64(len(emptyList)),
+		}, strings.NewReader(emptyList))
+		next := &raft.AppendEntriesRequest{RPCHeader: leaderHeader(), Term: 3, Entries: []*raft.Log{{Index: 3, Term: 3}}}
+		accepted := b.receive(next, nil).Response.(*raft.AppendEntriesResponse).Success
+		if got := b.raft.Stats()["last_log_index"]; got != "3" || accepted {
+			t.Errorf("after a snapshot up to entry 2: last_log_index %q, entry 3 accepted: %t; want 3 and false", got, accepted)
+		}
+	})
+}
+
 // loopback is a raft.StreamLayer whose only peer is itself. It records the calls on the connections that it dials.
 type loopback struct {
 	accepted chan net.Conn

@@ -282,7 +282,7 @@ func (n *Node) Closed() bool {
 
 // Failed returns a channel that receives the Node's first failure: a failed write to the log or the stable store, an entry
 // that the FSM cannot apply, or data that differ from the cluster's. The Node then no longer takes part in the group and
-// should be closed.
+// should be closed. See also ErrMustReopen.
 func (n *Node) Failed() <-chan error { return n.log.failed }
 
 // Leadership returns a channel that receives true when this server becomes the leader, and false when it

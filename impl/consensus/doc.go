@@ -47,6 +47,7 @@
 //   - raft ignores a request's field Leader if the header has an address.
 //   - A follower does not compare a previous entry with index 0.
 //   - Stats reports the index of the newest snapshot.
+//   - After it has installed a snapshot, raft still takes the end of the dropped log for its last entry, as Stats shows.
 //   - If reading a snapshot fails, raft keeps its log and responds with that error. Otherwise it installs the snapshot,
 //     even one that ends before its own.
 //   - A leader that has dropped its first entry sends its snapshot to a follower that reports an empty log.

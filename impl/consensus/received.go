@@ -77,9 +77,9 @@ func (r impatientReader) Read(b []byte) (int, error) {
 	return r.conn.Read(b)
 }
 
-// confirmCovered wraps the response channel of an InstallSnapshot RPC. The returned channel forwards raft's
-// response, with errAlreadyCovered turned into success.
-func (t serialTransport) confirmCovered(out chan<- raft.RPCResponse) chan<- raft.RPCResponse {
+// finishInstall wraps the response channel of an InstallSnapshot RPC. The returned channel forwards raft's
+// response, with errAlreadyCovered turned into success, and then calls checkLogEnd.
+func (t serialTransport) finishInstall(out chan<- raft.RPCResponse) chan<- raft.RPCResponse {
 	responses := make(chan raft.RPCResponse, 1)
 	t.wg.Go(func() {
 		select {
@@ -89,10 +89,28 @@ func (t serialTransport) confirmCovered(out chan<- raft.RPCResponse) chan<- raft
 				resp.Error = nil
 			}
 			out <- resp // the channel is buffered
+			t.node.checkLogEnd()
 		case <-t.stop:
 		}
 	})
 	return responses
+}
+
+// ErrMustReopen is the failure of a Node that has lost nothing, but can continue only after Close and Reopen.
+var ErrMustReopen = errors.New("a snapshot has replaced a longer raft log")
+
+// checkLogEnd makes the Node fail if raft takes a dropped entry for its last one. raft 1.8 drops the log when it installs
+// a snapshot, but remembers the log's last entry until it stores another. If the snapshot does not end after that entry,
+// as with the uncommitted writes of a former leader, raft reports it as its progress and in elections, and refuses all
+// entries up to its index. raft reads the end of the log only when it starts.
+func (n *Node) checkLogEnd() {
+	// raft's index comes first: if it belongs to an entry after the snapshot, the log is no longer empty below.
+	remembered := n.raftStat("last_log_index")
+	stored, err := n.log.LastIndex()
+	dropped := err == nil && stored == 0 && remembered > 0
+	if dropped && remembered >= n.lastSnapshot() {
+		_ = n.log.fail(ErrMustReopen) // the Node's owner gets the error
+	}
 }
 
 // trimCovered removes the entries that this server's snapshot covers from a request whose previous entry
@@ -126,9 +144,12 @@ func limitCommit(req *raft.AppendEntriesRequest) {
 }
 
 // lastSnapshot returns the index of the last entry in raft's newest snapshot, 0 without a snapshot.
-func (n *Node) lastSnapshot() uint64 {
-	index, _ := strconv.ParseUint(n.raft.Stats()["last_snapshot_index"], 10, 64) // raft formats it as a decimal number
-	return index
+func (n *Node) lastSnapshot() uint64 { return n.raftStat("last_snapshot_index") }
+
+// raftStat returns a number for which raft has no method.
+func (n *Node) raftStat(name string) uint64 {
+	value, _ := strconv.ParseUint(n.raft.Stats()[name], 10, 64) // raft formats it as a decimal number
+	return value
 }
 
 // hasEntry reports whether an entry is applied, queued for the state machine, or in the log. A provisional state

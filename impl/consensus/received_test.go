@@ -333,3 +333,23 @@ func TestFollowerCommitsOnlyEntriesOfItsLeader(t *testing.T) {
 	}
 	f.waitFor(t, "1 of 2", "2 of 2", "3 of 2", "4 of 3", "5 of 3", "6 of 3")
 }
+
+func TestNodeMustReopenIfSnapshotDoesNotEndAfterItsLog(t *testing.T) {
+	for last, want := range map[uint64]error{0: nil, 9: nil, 10: consensus.ErrMustReopen, 11: consensus.ErrMustReopen} {
+		lab.Test(t, func(t *testing.T, _ *lab.Lab) {
+			n, _, leader := startFollowerIn(t, "/raft")
+			defer stop(t, n)
+			if !leader.append(2, 0, 0, 0, entries(2, 1, last)) || !leader.install(3, 10, 3, "one") {
+				t.Fatal("AppendEntries() or InstallSnapshot() was refused, want success")
+			}
+			var got error
+			select {
+			case got = <-n.Failed():
+			case <-time.After(time.Second):
+			}
+			if !errors.Is(got, want) {
+				t.Errorf("Failed() = %v after snapshot 10 replaced a log of %d entries, want %v", got, last, want)
+			}
+		})
+	}
+}

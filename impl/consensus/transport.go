@@ -66,7 +66,7 @@ func (t serialTransport) forward() {
 			case *raft.InstallSnapshotRequest:
 				rpc = t.limitSilence(rpc)
 				rpc.Reader = receivedSnapshot{rpc.Reader, t.node, c.LastLogIndex, c.LastLogTerm}
-				rpc.RespChan = t.confirmCovered(rpc.RespChan)
+				rpc.RespChan = t.finishInstall(rpc.RespChan)
 			}
 			select {
 			case t.inbox <- rpc:

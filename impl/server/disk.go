@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -62,7 +63,8 @@ func (s *Server) openRaft(ctx context.Context) error {
 	}
 }
 
-// superviseRaft reopens the raft node if it fails because of a shortage. Any other raft failure stops the server.
+// superviseRaft reopens the raft node if it asks for that, or fails because of a shortage. Any other raft failure stops
+// the server.
 func (s *Server) superviseRaft() {
 	for {
 		var err error
@@ -71,37 +73,48 @@ func (s *Server) superviseRaft() {
 			return
 		case err = <-s.Raft().Failed():
 		}
-		lack := shortageOf(err)
-		if lack == nil {
-			lack = shortageOf(s.Raft().CheckFreeSpace())
-		}
-		if lack == nil && consensus.IsRotationFailure(err) {
-			lack = &shortage{"this server could not create a file of its raft log", "a retry succeeds"}
-		}
-		if lack == nil {
+		var pause time.Duration
+		if errors.Is(err, consensus.ErrMustReopen) {
+			s.raft.shortage.Store(&shortage{"this server has installed a snapshot", "it has reopened its raft log"})
+			s.log.Info("reopening the raft log", "reason", err)
+		} else if lack := s.findShortage(err); lack != nil {
+			s.raft.shortage.Store(lack)
+			s.log.Error(lack.cause+": it refuses writes and takes no part in the raft group until "+lack.until, "error", err)
+			pause = diskPollInterval
+		} else {
 			s.raft.failed <- err
 			return
 		}
-		s.raft.shortage.Store(lack)
-		s.log.Error(lack.cause+": it refuses writes and takes no part in the raft group until "+lack.until, "error", err)
 		if err := s.Raft().Close(); err != nil {
 			s.log.Debug("closing the failed raft log", "error", err)
 		}
-		if err := s.reopenRaft(); err != nil {
+		if err := s.reopenRaft(pause); err != nil {
 			s.raft.failed <- err
 			return
 		}
 	}
 }
 
-// reopenRaft retries reopening the raft node while there is a shortage. It returns nil on success or when the
-// server closes.
-func (s *Server) reopenRaft() error {
-	for {
+// findShortage returns the shortage that explains a failure of the raft node, or nil.
+func (s *Server) findShortage(err error) *shortage {
+	lack := shortageOf(err)
+	if lack == nil {
+		lack = shortageOf(s.Raft().CheckFreeSpace())
+	}
+	if lack == nil && consensus.IsRotationFailure(err) {
+		lack = &shortage{"this server could not create a file of its raft log", "a retry succeeds"}
+	}
+	return lack
+}
+
+// reopenRaft reopens the raft node after a pause, and retries while there is a shortage. It returns nil on success or
+// when the server closes.
+func (s *Server) reopenRaft(pause time.Duration) error {
+	for ; ; pause = diskPollInterval {
 		select {
 		case <-s.ctx.Done():
 			return nil
-		case <-time.After(diskPollInterval):
+		case <-time.After(pause):
 		}
 		node, err := s.Raft().Reopen(s.port.Raft())
 		if err == nil {
