@@ -28,6 +28,8 @@ import (
 type localAgent struct {
 	*testing.T
 	host.Host
+	lab      *lab.Lab
+	machine  *lab.Machine
 	agent    *agent.Agent
 	commands func(context.Context, system.Command) (int, error) // fakes child processes
 }
@@ -42,7 +44,7 @@ func withLocalAgent(t *testing.T, f func(a *localAgent), configure ...func(*conf
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		m := l.Machine("m1", "10.0.0.1")
 		m.Enter()
-		a := &localAgent{T: t, Host: m.Host()}
+		a := &localAgent{T: t, Host: m.Host(), lab: l, machine: m}
 		l.Commands = func(ctx context.Context, c system.Command) (int, error) { return a.commands(ctx, c) }
 		c := config.Default()
 		c.DataDir = "/data"
@@ -429,13 +431,7 @@ func TestLockOutlastsFailedRenewals(t *testing.T) {
 		start := time.Now()
 		renewalHangs := func(path string) bool { return strings.Contains(path, "/renew/") && time.Since(start) < 28*time.Second }
 		a.withProxy(renewalHangs, func(address string) {
-			a.commands = func(ctx context.Context, _ system.Command) (int, error) {
-				select {
-				case <-ctx.Done():
-				case <-time.After(time.Minute):
-				}
-				return 0, ctx.Err()
-			}
+			a.commands = workForAMinute
 			line := "lock -http-addr " + address + " app child"
 			if status, _, stderr := a.run(line, 0); status != 0 {
 				a.Errorf("%s: status %d, stderr %q; want 0", line, status, stderr)
@@ -466,5 +462,61 @@ func TestLockStopsChildIfAgentHangs(t *testing.T) {
 				freeze = time.Now().Add(time.Minute)
 			}
 		})
+	})
+}
+
+// workForAMinute is a child process.
+func workForAMinute(ctx context.Context, _ system.Command) (int, error) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(time.Minute):
+	}
+	return 0, ctx.Err()
+}
+
+func TestLockOutlastsPauseOfItsMachine(t *testing.T) {
+	withLocalAgent(t, func(a *localAgent) {
+		a.commands = workForAMinute
+		a.lab.Machine("hypervisor", "10.0.0.9").Do(func() {
+			go func() {
+				time.Sleep(8 * time.Second)
+				defer a.machine.Pause()()
+				time.Sleep(20 * time.Second)
+			}()
+		})
+		if status, _, stderr := a.run("lock -monitor-retry 0 app child", 0); status != 0 || stderr != "" {
+			a.Errorf("lock with a pause of 20s: status %d, stderr %q; want 0 and no error", status, stderr)
+		}
+	})
+}
+
+func TestLockStopsChildIfItsDatacenterIsCutOff(t *testing.T) {
+	withLocalAgent(t, func(a *localAgent) {
+		c := config.Default()
+		c.DataDir = "/data"
+		c.Datacenter = "west"
+		c.Server = true
+		c.BootstrapExpect = 1
+		c.WAN.Join.Retry = []string{"10.0.0.1"}
+		remote := a.lab.Machine("west", "10.0.0.2")
+		remote.Enter()
+		west, err := agent.New(a.Context(), c, slog.New(slog.DiscardHandler))
+		if err != nil {
+			a.Fatal(err)
+		}
+		defer remote.Do(func() { _ = west.Close() })
+		a.machine.Enter()
+		time.Sleep(20 * time.Second)
+		var ranOn time.Duration
+		a.commands = func(ctx context.Context, c system.Command) (int, error) {
+			remote.Cut()
+			cut := time.Now()
+			defer func() { ranOn = time.Since(cut) }()
+			return workForAMinute(ctx, c)
+		}
+		const line = "lock -datacenter west -monitor-retry 60 app child"
+		if _, _, stderr := a.run(line, 0); !strings.Contains(stderr, "could not be renewed") || ranOn > 15*time.Second {
+			a.Errorf("%s: the child ran for %v after the cut, stderr %q; want at most 15s and the failed renewal", line, ranOn, stderr)
+		}
 	})
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	capi "github.com/hashicorp/consul/api"
-	"golang.org/x/sync/errgroup"
 
 	"tribune/impl/api"
 	"tribune/impl/internal/cutoff"
@@ -18,8 +17,6 @@ const (
 	// sessionTimeout limits a request about a session. It exceeds an agent's wait for a leader.
 	sessionTimeout = 10 * time.Second
 	renewInterval  = sessionTTL / 3
-	// renewalOverdue is the age of the last confirmation from which the agent is asked for its own.
-	renewalOverdue = renewInterval + time.Second
 )
 
 // A keptSession is renewed in the background. RenewPeriodic of Consul's client would wait forever for an agent that
@@ -29,9 +26,7 @@ type keptSession struct {
 	client  *capi.Client
 	stop    context.CancelFunc
 	renewer sync.WaitGroup
-
-	mu        sync.Mutex
-	confirmed time.Time // see package cutoff; a renewal is a confirmation too
+	contact *cutoff.Tracker // a renewal is a confirmation too
 }
 
 // keepSession creates a session with sessionTTL, which the caller must destroy.
@@ -43,6 +38,7 @@ func (c *call) keepSession(client *capi.Client, entry *capi.SessionEntry) (*kept
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	s := &keptSession{id: id, client: client, stop: stop}
+	s.contact = cutoff.NewTracker(s.askAgent)
 	s.renewer.Go(func() { s.renew(ctx) })
 	return s, nil
 }
@@ -66,25 +62,10 @@ func (s *keptSession) renew(ctx context.Context) {
 		case entry == nil:
 			return // callers notice a lost session from its keys
 		default:
-			s.confirm(sent)
+			s.contact.Confirm(sent)
 			pause = renewInterval - time.Since(sent)
 		}
 	}
-}
-
-func (s *keptSession) confirm(at time.Time) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if at.After(s.confirmed) {
-		s.confirmed = at
-	}
-}
-
-// unconfirmed returns the time since the last confirmation.
-func (s *keptSession) unconfirmed() time.Duration {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return time.Since(s.confirmed)
 }
 
 // watch is called when the session has acquired a lock. It returns a channel that is closed when lost is, or when there
@@ -93,53 +74,41 @@ func (s *keptSession) unconfirmed() time.Duration {
 // The agent applies the same bound to the query that watches the lock, but the agent may hang. Its node then fails
 // after 5 s or more, and the lock-delay follows. So a child that takes all of lockGrace is still gone in time.
 func (s *keptSession) watch(lost <-chan struct{}) (_ <-chan struct{}, end func() error) {
-	s.confirm(time.Now())
-	doubted := make(chan struct{})
-	ctx, cancel := context.WithCancel(context.Background())
-	var watchers errgroup.Group
-	watchers.Go(func() error {
-		s.followAgent(ctx)
-		return nil
+	s.contact.Confirm(time.Now())
+	ctx, release := s.contact.Guard(context.Background())
+	var watchers sync.WaitGroup
+	watchers.Go(func() { s.contact.Run(ctx) })
+	watchers.Go(func() {
+		select {
+		case <-lost:
+			release()
+		case <-ctx.Done():
+		}
 	})
-	watchers.Go(func() error {
-		defer close(doubted)
-		for s.unconfirmed() < cutoff.Bound {
-			select {
-			case <-lost:
-				return nil
-			case <-ctx.Done():
-				return nil
-			case <-time.After(cutoff.Bound - s.unconfirmed()):
-			}
+	return ctx.Done(), func() error {
+		release()
+		watchers.Wait()
+		if cutoff.Err(ctx) == nil {
+			return nil
 		}
 		return fmt.Errorf("gave up the lock: its session could not be renewed for %v; check the agent and its servers",
 			cutoff.Bound)
-	})
-	return doubted, func() error {
-		cancel()
-		return watchers.Wait()
 	}
 }
 
-// followAgent takes over the agent's confirmations while a renewal is overdue, until ctx ends. No renewal succeeds during
-// an election, but no session ends then either.
-func (s *keptSession) followAgent(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(max(renewalOverdue-s.unconfirmed(), lockRetryPause)):
-		}
-		if s.unconfirmed() < renewalOverdue {
-			continue
-		}
-		sent := time.Now()
-		var response api.Confirmation
-		_, err := s.client.Raw().Query("/v1/status/confirmation", &response, new(capi.QueryOptions).WithContext(ctx))
-		if err == nil { // an agent of Consul, or of an earlier release, responds with status 404
-			s.confirm(sent.Add(-time.Duration(response.Age)))
-		}
+// askAgent implements cutoff.AskFunc, with the agent's confirmation for the session's datacenter. No renewal succeeds
+// during an election, but no session ends then either.
+func (s *keptSession) askAgent(ctx context.Context, attempt int) time.Time {
+	if attempt == 0 {
+		return time.Time{} // a renewal is due at the same time, and normally suffices
 	}
+	sent := time.Now()
+	var response api.Confirmation
+	_, err := s.client.Raw().Query("/v1/status/confirmation", &response, new(capi.QueryOptions).WithContext(ctx))
+	if err != nil { // an agent of Consul, or of a release before 0.5.0, responds with status 404
+		return time.Time{}
+	}
+	return sent.Add(-time.Duration(response.Age))
 }
 
 // destroy ends the session.

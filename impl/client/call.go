@@ -119,3 +119,7 @@ func (k *Client) askForConfirmation(ctx context.Context, attempt int) time.Time 
 	}
 	return cutoff.Ask(ctx, k.rpc, address, "")
 }
+
+// hasOnlyServer reports whether the restart of one server is an outage for this agent. Such a cluster is small enough for
+// frequent confirmations.
+func (k *Client) hasOnlyServer() bool { return k.servers.count() == 1 }

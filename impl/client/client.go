@@ -114,6 +114,7 @@ func New(ctx context.Context, c Config) (*Client, error) {
 	}
 	k.Stubs = request.NewStubs(k)
 	k.contact = cutoff.NewTracker(k.askForConfirmation)
+	k.contact.Eager = k.hasOnlyServer
 	k.ctx, k.stop = context.WithCancel(context.Background())
 	k.cluster.init()
 	cluster, err := startingCluster(c)

@@ -7,6 +7,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/request"
 )
 
 // Contact tells how recently an agent was in contact with its cluster.
@@ -19,6 +20,19 @@ func (s *server) statusConfirmation(_ http.ResponseWriter, r *http.Request) (any
 	if s.Contact == nil {
 		return nil, fault.New(fault.NotFound, "this agent does not track confirmations")
 	}
+	if dc := datacenter(r.URL.Query()); dc != "" && dc != s.Agent.Identity().Datacenter {
+		return s.remoteConfirmation(r.Context(), dc)
+	}
 	age := s.Contact.ConfirmationAge(r.Context())
 	return api.Confirmation{Age: api.Duration(age)}, nil
+}
+
+// remoteConfirmation asks a server of another datacenter, about whose sessions the agent's own confirmation says nothing.
+func (s *server) remoteConfirmation(ctx context.Context, dc string) (api.Confirmation, error) {
+	sent := time.Now()
+	age, err := request.Confirmation().Do(ctx, s.Backend, api.QueryOptions{Datacenter: dc})
+	if err != nil {
+		return api.Confirmation{}, err
+	}
+	return api.Confirmation{Age: api.Duration(age + time.Since(sent))}, nil
 }

@@ -2,9 +2,11 @@ package server
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/consensus"
 	"tribune/impl/internal/cutoff"
 )
 
@@ -41,6 +43,9 @@ func (s *Server) lastConfirmation(ctx context.Context) time.Time {
 // askForConfirmation returns the time of a confirmation by other servers, or the zero time.
 func (s *Server) askForConfirmation() time.Time {
 	asked := time.Now()
+	if s.isOnlyVoter() { // after a restart, it need not wait to see whether another server leads
+		return asked
+	}
 	if s.electing() && s.majorityElects() {
 		return asked
 	}
@@ -54,7 +59,18 @@ func (s *Server) askForConfirmation() time.Time {
 	return cutoff.Ask(ctx, s.client, address, fromFollower.prefix())
 }
 
-// confirmation passes this server's confirmation on to a client agent or a follower.
+// isOnlyVoter reports whether this server takes part in raft, and is a majority by itself.
+func (s *Server) isOnlyVoter() bool {
+	node := s.Raft()
+	group, err := node.Servers()
+	if err != nil || node.Closed() {
+		return false
+	}
+	voters := slices.DeleteFunc(group, func(m consensus.Server) bool { return !m.Voter })
+	return len(voters) == 1 && voters[0].ID == node.ID()
+}
+
+// confirmation passes this server's confirmation on to a client agent, a follower or another datacenter.
 func (s *Server) confirmation(ctx context.Context, c *call, _ api.QueryOptions) (time.Duration, error) {
 	if c.origin == fromFollower { // two followers may take each other for the leader
 		return cutoff.AgeOf(s.Raft().Fresh()), nil

@@ -7,6 +7,8 @@
 // A confirmation is a moment at which the agent reached a leader that had its majority, or a majority of voters that
 // had no leader. In the first case the agent would have learned that the session had ended, and in the second case
 // nobody could end it. So a session that ends unnoticed ends after the last confirmation, and its lock-delay begins then.
+//
+// A process that was paused has had no chance to renew its confirmation, so it asks before it gives up.
 package cutoff
 
 import (
@@ -29,6 +31,9 @@ const (
 	// askInterval is the pause between requests for a confirmation. A request does not wait for the previous one, whose
 	// server may be silent.
 	askInterval = time.Second
+	// minAttempts is how many requests must have failed before the agent counts as cut off. Only after a pause have there
+	// been fewer by the end of Bound. One is too few, since it may date from before the pause.
+	minAttempts = 2
 	// maxAge is the age that is reported for an agent that was never confirmed.
 	maxAge = 365 * 24 * time.Hour
 )
@@ -39,6 +44,10 @@ type AskFunc func(ctx context.Context, attempt int) time.Time
 
 // A Tracker knows when its agent was last confirmed. It asks for confirmations only while a request depends on them.
 type Tracker struct {
+	// Eager reports whether to ask every second, which leaves nearly all of Bound to ride out an outage. It may be nil, and
+	// must be set before Run.
+	Eager func() bool
+
 	ask  AskFunc
 	wake chan struct{} // receives when there is a guard again
 
@@ -65,21 +74,28 @@ func (t *Tracker) Run(ctx context.Context) {
 	defer asking.Wait()
 	attempts := 0
 	for {
-		age, needed := t.expire()
+		age, needed := t.status()
+		if age < refreshAge {
+			attempts = 0
+		}
+		mayExpire := attempts >= minAttempts
+		if age >= Bound && mayExpire {
+			t.expire()
+		}
+		eager := t.Eager != nil && t.Eager()
 		var next <-chan time.Time
 		var wake <-chan struct{}
 		switch {
 		case !needed:
 			wake = t.wake
-		case age < refreshAge:
-			attempts = 0
+		case age < refreshAge && !eager:
 			next = time.After(refreshAge - age)
 		default:
 			attempt := attempts
 			attempts++
 			asking.Go(func() { t.askOnce(ctx, attempt) })
 			pause := askInterval
-			if age < Bound {
+			if age < Bound && mayExpire {
 				pause = min(pause, Bound-age)
 			}
 			next = time.After(pause)
@@ -93,28 +109,33 @@ func (t *Tracker) Run(ctx context.Context) {
 	}
 }
 
-// expire ends the guarded requests if the agent is cut off. It returns the age of the confirmation, and reports whether
-// any request depends on it.
-func (t *Tracker) expire() (age time.Duration, needed bool) {
+// status returns the age of the confirmation, and reports whether any request depends on it.
+func (t *Tracker) status() (age time.Duration, needed bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	age = time.Since(t.confirmed)
-	if age < Bound {
-		return age, len(t.guards) > 0
-	}
+	return time.Since(t.confirmed), len(t.guards) > 0
+}
+
+// expire ends the guarded requests of an agent that is cut off.
+func (t *Tracker) expire() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for g := range t.guards {
 		// An idle agent lets its confirmation lapse, so a new request gets the usual time to find a leader.
 		if time.Since(g.arrived) >= request.HoldTimeout {
 			g.cancel(cutOffError{})
 		}
 	}
-	return age, len(t.guards) > 0
 }
 
 func (t *Tracker) askOnce(ctx context.Context, attempt int) {
 	ctx, cancel := context.WithTimeout(ctx, Bound-refreshAge)
 	defer cancel()
-	confirmed := t.ask(ctx, attempt)
+	t.Confirm(t.ask(ctx, attempt))
+}
+
+// Confirm records the time of a confirmation, unless a later one is known.
+func (t *Tracker) Confirm(confirmed time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if confirmed.After(t.confirmed) {
