@@ -92,11 +92,12 @@ func (c agentCall) run(args []string) (err error) {
 	}
 	s := a.Config()
 	if s.PIDFile != "" {
-		if err := writePID(s.PIDFile); err != nil {
+		removePID, err := c.writePID(s.PIDFile)
+		if err != nil {
 			return errors.Join(fmt.Errorf("pid_file: %w", err), a.Close())
 		}
 		defer func() {
-			if err := os.Remove(s.PIDFile); err != nil {
+			if err := removePID(); err != nil {
 				log.Warn("could not remove the pid_file", "error", err)
 			}
 		}()
@@ -201,13 +202,24 @@ func (c agentCall) printBanner(a *agent.Agent, s config.Config) {
 
 // writePID writes the ID of this process to a file that all users may read. It writes in place, since
 // the file may already exist in a directory in which the agent cannot create files.
-func writePID(name string) error {
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+func (c *call) writePID(name string) (remove func() error, err error) {
+	out, err := c.resolveOutput(name)
 	if err != nil {
-		return err
+		return nil, err
+	}
+	var f io.WriteCloser
+	if out.IsStream {
+		f, err = out.openStream()
+		remove = func() error { return nil }
+	} else {
+		f, err = os.OpenFile(out.Path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+		remove = func() error { return os.Remove(out.Path) }
+	}
+	if err != nil {
+		return nil, err
 	}
 	_, err = fmt.Fprintln(f, os.Getpid())
-	return errors.Join(err, f.Close())
+	return remove, errors.Join(err, f.Close())
 }
 
 // maxLogDelay is how long the log waits for the banner. An agent that takes longer to start may be waiting for

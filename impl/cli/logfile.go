@@ -17,6 +17,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"tribune/impl/cli/internal/outfile"
 	"tribune/impl/config"
 )
 
@@ -43,6 +44,14 @@ func openLogFile(s config.LogFile, defaultName string, console io.Writer) (*logF
 	if strings.HasSuffix(filepath.ToSlash(name), "/") {
 		name += defaultName
 	}
+	target, err := outfile.Resolve(name)
+	if err != nil {
+		return nil, err
+	}
+	name = target.Path
+	if target.IsStream {
+		s = config.LogFile{} // no rotation
+	}
 	ext := filepath.Ext(name)
 	l := &logFile{settings: s, name: name, stem: strings.TrimSuffix(name, ext),
 		ext: cmp.Or(ext, ".log"), console: console}
@@ -52,7 +61,7 @@ func openLogFile(s config.LogFile, defaultName string, console io.Writer) (*logF
 	if err := l.open(); err != nil {
 		return nil, err
 	}
-	// An agent that restarts often must rotate too. A device or a link, such as /dev/stdout, has no age.
+	// An agent that restarts often must rotate too. A stream has no age.
 	if info, err := os.Lstat(name); err == nil && info.Mode().IsRegular() && info.Size() > 0 {
 		l.begun = cmp.Or(firstEntryTime(name), info.ModTime())
 	}

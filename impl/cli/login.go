@@ -4,6 +4,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 
@@ -43,7 +44,7 @@ func loginCommand() command {
 	}
 }
 
-// login logs in, and replaces the file sink by one with the token's secret.
+// login logs in, and writes the token's secret to the file sink.
 func (c *call) login(params *capi.ACLLoginParams, sink string) error {
 	config := c.config()
 	config.Token, config.TokenFile = api.ACLAnonymousSecret, "" // CONSUL_HTTP_TOKEN_FILE may name the missing sink
@@ -51,28 +52,61 @@ func (c *call) login(params *capi.ACLLoginParams, sink string) error {
 	if err != nil {
 		return err
 	}
-	// Create the file first, so that a wrong path does not leave a token that nobody knows.
-	if err := os.MkdirAll(filepath.Dir(sink), 0o755); err != nil {
-		return c.failf("Error writing token to file sink: %v", err)
-	}
-	file, err := os.CreateTemp(filepath.Dir(sink), filepath.Base(sink)+".*.tmp")
+	// Open the file first, so that a wrong path does not leave a token that nobody knows.
+	file, err := c.openSink(sink)
 	if err != nil {
 		return c.failf("Error writing token to file sink: %v", err)
 	}
-	defer os.Remove(file.Name()) // fails after the rename
 	defer file.Close()
 	token, _, err := client.ACL().Login(params, nil)
 	if err != nil {
 		return c.failf("Error logging in: %v", err)
 	}
-	_, err = file.WriteString(token.SecretID)
-	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
-		err = system.Rename(file.Name(), sink)
-	}
-	if err != nil {
+	if _, err := io.WriteString(file, token.SecretID); err != nil {
 		_, _ = client.ACL().Logout(&capi.WriteOptions{Token: token.SecretID}) // the first error is reported
 		return c.failf("Error writing token to file sink: %v", err)
 	}
+	return nil
+}
+
+// openSink returns a writer that takes a secret in a single Write. Without that, the file stays as it is.
+func (c *call) openSink(name string) (io.WriteCloser, error) {
+	out, err := c.resolveOutput(name)
+	if err != nil {
+		return nil, err
+	}
+	if out.IsStream && !out.IsForeign { // another user's pipe in /tmp must not get the secret
+		return out.openStream()
+	}
+	dir := filepath.Dir(out.Path)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	temp, err := os.CreateTemp(dir, filepath.Base(out.Path)+".*.tmp")
+	if err != nil {
+		return nil, err
+	}
+	return replacement{temp, out.Path}, nil
+}
+
+// A replacement is a temporary file that its only Write renames to path.
+type replacement struct {
+	temp *os.File
+	path string
+}
+
+func (r replacement) Write(content []byte) (int, error) {
+	n, err := r.temp.Write(content)
+	if err := errors.Join(err, r.temp.Sync(), r.temp.Close()); err != nil {
+		return n, err
+	}
+	return n, system.Rename(r.temp.Name(), r.path)
+}
+
+// Close removes what a failure has left. Both steps fail after a successful Write.
+func (r replacement) Close() error {
+	_ = r.temp.Close()
+	_ = os.Remove(r.temp.Name())
 	return nil
 }
 

@@ -7,7 +7,6 @@ import (
 	"io"
 
 	"tribune/impl/internal/backup/recovery"
-	"tribune/impl/internal/backup/snapshot"
 )
 
 func recoverCommand() command {
@@ -31,6 +30,11 @@ func (c *call) recover(dirs []string, save string, write bool) error {
 	if len(dirs) == 0 {
 		return errors.New("give the data directory of at least one stopped server")
 	}
+	out, err := c.resolveOutput(save)
+	if err != nil {
+		return err
+	}
+	defer c.divertMessages(out)()
 	defer c.startProgress("Reading the raft data", 0).stop()
 	var survivors []recovery.Survivor
 	for _, dir := range dirs {
@@ -52,7 +56,7 @@ func (c *call) recover(dirs []string, save string, write bool) error {
 		if err != nil {
 			return err
 		}
-		if err := snapshot.SaveFile(save, s.Write, snapshot.Verify); err != nil {
+		if err := out.saveArchive(s.Write); err != nil {
 			return err
 		}
 		fmt.Fprintf(c.Stdout, "\nSaved the chosen server's state to %s.\n", save)

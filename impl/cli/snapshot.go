@@ -93,20 +93,28 @@ func (c *call) saveSnapshot(name, fields string) error {
 	if err != nil {
 		return err
 	}
-	if fields != "" {
+	out, err := c.resolveOutput(name)
+	if fields != "" && !out.IsStream {
 		if name, err = c.appendToName(client, name, strings.Split(fields, ",")); err != nil {
 			return err
 		}
+		out, err = c.resolveOutput(name)
 	}
-	save := snapshot.SaveFile
-	messages := c.Stdout
-	if isPipeOrDevice(name) {
-		save = saveToPipe
-		messages = c.Stderr // the pipe may be the standard output
+	if err == nil {
+		err = c.downloadTo(client, out)
 	}
+	if err != nil {
+		return c.failf("Error saving snapshot: %v", err)
+	}
+	return nil
+}
+
+// downloadTo saves a snapshot of a cluster's state, and prints its index.
+func (c *call) downloadTo(client *capi.Client, out output) error {
+	defer c.divertMessages(out)()
 	var index uint64
 	p := c.startProgress("Saving the snapshot", 0)
-	err = save(name, func(file io.Writer) error {
+	err := out.saveArchive(func(file io.Writer) error {
 		body, meta, err := client.Snapshot().Save(c.query().WithContext(c.signalContext()))
 		if err != nil {
 			return err
@@ -115,39 +123,13 @@ func (c *call) saveSnapshot(name, fields string) error {
 		index = meta.LastIndex
 		_, err = io.Copy(io.MultiWriter(file, p), body)
 		return err
-	}, snapshot.Verify)
+	})
 	p.stop()
 	if err != nil {
-		return c.failf("Error saving snapshot: %v", err)
+		return err
 	}
-	_, err = fmt.Fprintf(messages, "Saved and verified snapshot to index %d\n", index)
+	_, err = fmt.Fprintf(c.Stdout, "Saved and verified snapshot to index %d\n", index)
 	return err
-}
-
-func isPipeOrDevice(name string) bool {
-	info, err := os.Stat(name)
-	return err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeDevice) != 0
-}
-
-// saveToPipe is like snapshot.SaveFile, which would replace the pipe with a file. It keeps the archive in memory, so
-// that the reader gets only a verified one, and may take any time.
-func saveToPipe(name string, write func(io.Writer) error, verify func(archive.Source) error) error {
-	pipe, err := os.OpenFile(name, os.O_WRONLY, 0) // first, so that the reader also gets its end of file after an error
-	if err != nil {
-		return err
-	}
-	defer pipe.Close()
-	var content bytes.Buffer
-	if err := write(&content); err != nil {
-		return err
-	}
-	if err := verify(archive.Stream(bytes.NewReader(content.Bytes()))); err != nil {
-		return fmt.Errorf("verify the archive: %w", err)
-	}
-	if _, err := content.WriteTo(pipe); err != nil {
-		return err
-	}
-	return pipe.Close()
 }
 
 // appendToName inserts the values of the -append-filename fields before the extension of a file name.
