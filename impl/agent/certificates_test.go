@@ -284,3 +284,27 @@ func TestSnapshotFileNamesAndRaftFiles(t *testing.T) {
 		m.wantCommand("snapshot inspect /short.snap", 1, "/short.snap is corrupt")
 	})
 }
+
+func TestCertificateIsRenewedWithCurrentToken(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		ca := tlstest.NewCA(w.T)
+		w.machine(1).installCerts(ca, ca.Issue(serverName))
+		s := w.server(1, strictTLS, allowAutoEncrypt)
+		const rules = `node "m2" { policy = "write" }`
+		old, current := s.grant("old", rules), s.grant("current", rules)
+		w.machine(2).installCerts(ca, pki.Pair{})
+		c := w.client(2, useAutoEncrypt, `acl { tokens { agent = "`+old.SecretID+`" } }`)
+		first := c.presentedChain()[0].NotAfter
+		c.admin(`PUT /v1/agent/token/agent {"Token":%q}`, current.SecretID)
+		s.admin("DELETE /v1/acl/token/%s", old.AccessorID)
+		time.Sleep(time.Minute)
+		// The server refuses the expired certificate at the next handshake, which saves simulating days of gossip.
+		s.labMachine.Jump(api.CALeafTTL)
+		c.labMachine.Jump(api.CALeafTTL)
+		w.lab.Net().ResetConns(s.labMachine.Name())
+		time.Sleep(time.Minute)
+		if got := c.presentedChain()[0].NotAfter; !got.After(first) {
+			w.Errorf("the agent still presents the certificate that expired at %v, want a new one", got)
+		}
+	})
+}

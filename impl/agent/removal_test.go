@@ -182,3 +182,26 @@ func TestEveryServerReportsGroupHealth(t *testing.T) {
 		check(0, 1, 2)
 	})
 }
+
+func TestReapedNodeLeavesTheCatalog(t *testing.T) {
+	inWorld(t, func(w world) {
+		server := w.startWANAgent(1, func(c *config.Config) { c.ReconnectTimeout = 3 * time.Minute })
+		defer server.stop()
+		client := w.startMember(2, false)
+		time.Sleep(15 * time.Second)
+		client.stop()
+		time.Sleep(2 * time.Minute)
+		server.expect("GET", "/v1/health/node/m2", "", http.StatusOK, `"Status":"critical"`)
+		for deadline := time.Now().Add(2 * time.Minute); server.memberStatus("/v1/agent/members", "m2") != 0; {
+			if time.Now().After(deadline) {
+				w.Fatal("GET /v1/agent/members lists m2 a minute after reconnect_timeout, want it reaped")
+			}
+			time.Sleep(time.Second)
+		}
+		time.Sleep(5 * time.Second)
+		var nodes []api.Node
+		if server.getJSON("/v1/catalog/nodes", &nodes); len(nodes) != 1 {
+			w.Errorf("GET /v1/catalog/nodes = %+v after gossip has reaped m2, want only m1", nodes)
+		}
+	})
+}

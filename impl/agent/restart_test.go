@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"sync"
 	"testing"
@@ -229,5 +230,18 @@ func TestLeaderStopsWithoutSuccessor(t *testing.T) {
 		if took := time.Since(start); took > 4*time.Second {
 			s.Errorf("Drain() on an isolated leader took %v, want at most 4s", took)
 		}
+	})
+}
+
+func TestDrainingServerReportsCompletedWrite(t *testing.T) {
+	withOnlyServer(t, func(server, client *wanAgent) {
+		time.AfterFunc(time.Second, server.disk.Stall())
+		var writer sync.WaitGroup
+		// A write that is repeated after its success would return false.
+		writer.Go(func() { client.expect("PUT", "/v1/kv/new?cas=0", "", http.StatusOK, "true") })
+		time.Sleep(100 * time.Millisecond)
+		server.stop()
+		*server = server.startWANAgent(1)
+		writer.Wait()
 	})
 }

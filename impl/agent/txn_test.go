@@ -2,6 +2,7 @@ package agent_test
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -219,5 +220,44 @@ func TestTransactionResponses(t *testing.T) {
 		if status, response, err := m.request(a, "GET", "/v1/txn", ""); status != 405 || err != nil {
 			w.Errorf("GET /v1/txn = %d %s, %v; want 405", status, response, err)
 		}
+	})
+}
+
+func TestTransactionsLeaveLocksAlone(t *testing.T) {
+	inWorld(t, func(w world) {
+		a := w.startWANAgent(1)
+		defer a.stop()
+		time.Sleep(10 * time.Second)
+		session, _, err := a.client(a.agent).Session().Create(nil, nil)
+		w.must(err)
+
+		// Only the verb lock acquires a key, whether the key is new or not.
+		for _, verb := range []string{"set", "cas"} {
+			write := fmt.Sprintf(`[{"KV": {"Verb": %q, "Key": %[1]q, "Session": %q}}]`, verb, session)
+			a.expect("PUT", "/v1/txn", write, http.StatusOK, `"LockIndex":0`)
+			a.expect("PUT", "/v1/kv/"+verb+"?release="+session, "", http.StatusOK, "false")
+			a.expect("PUT", "/v1/txn", strings.Replace(write, verb, "set", 1), http.StatusOK, `"LockIndex":0`)
+			a.expect("PUT", "/v1/kv/"+verb+"?release="+session, "", http.StatusOK, "false")
+		}
+
+		// The end of a session that is rolled back starts no lock-delay.
+		a.expect("PUT", "/v1/kv/lock?acquire="+session, "", http.StatusOK, "true")
+		const failing = `[{"Node": {"Verb": "delete", "Node": {"Node": "m1"}}}, {"KV": {"Verb": "get", "Key": "missing"}}]`
+		a.expect("PUT", "/v1/txn", failing, http.StatusConflict, `"OpIndex":1`)
+		a.expect("PUT", "/v1/kv/lock?release="+session, "", http.StatusOK, "true")
+		a.expect("PUT", "/v1/kv/lock?acquire="+session, "", http.StatusOK, "true")
+	})
+}
+
+func TestConsistentTransactionFailsAtDeposedLeader(t *testing.T) {
+	withLockSite(t, 3, func(s *lockSite) {
+		i := s.leader()
+		leader := wanAgent{s.machine(i + 1), s.servers[i]}
+		const read = `[{"KV": {"Verb": "get", "Key": "lock"}}]`
+		leader.expect("PUT", "/v1/txn?consistent", read, http.StatusOK, "")
+		leader.labMachine.Cut() // until its lease ends, it cannot tell whether it has a successor
+		defer leader.labMachine.Heal()
+		leader.expect("PUT", "/v1/txn", read, http.StatusOK, "")
+		leader.expect("PUT", "/v1/txn?consistent", read, http.StatusInternalServerError, "")
 	})
 }

@@ -11,6 +11,7 @@ import (
 
 	"tribune/impl/agent"
 	"tribune/impl/config"
+	"tribune/impl/gossip"
 )
 
 // A wanAgent is one agent of a WAN federation, with its machine.
@@ -182,4 +183,23 @@ func TestServerStartsWithoutWANPool(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Gossip alone tries a failed member only twice a minute.
+func TestServerRejoinsWANPoolOnceProbesReachIt(t *testing.T) {
+	inFederation(t, func(_, server1, server2 wanAgent) {
+		wantStatus := func(when string, want int) {
+			if got := server1.memberStatus("/v1/agent/members?wan=1", "m2.dc2"); got != want {
+				server1.Errorf("GET /v1/agent/members?wan=1 lists m2.dc2 with status %d %s, want %d", got, when, want)
+			}
+		}
+		for range 4 {
+			server2.labMachine.Cut()
+			time.Sleep(3 * time.Minute)
+			wantStatus("during a partition", gossip.StatusFailed)
+			server2.labMachine.Heal()
+			time.Sleep(8 * time.Second)
+			wantStatus("8s after a partition", gossip.StatusAlive)
+		}
+	})
 }

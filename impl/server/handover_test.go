@@ -118,3 +118,17 @@ func TestTransferWaitsForRestartedServer(t *testing.T) {
 		}
 	})
 }
+
+func TestWritesGoOnAfterFailedTransfer(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.startCluster(3)
+		leader, target := w.leader(), w.follower()
+		time.Sleep(5 * time.Second)
+		// The target is up to date and passes the check, but cannot store the term of its election.
+		defer w.machine(target).Disk().Stall()()
+		if err := w.transfer(leader, id(target)); err == nil || !strings.Contains(err.Error(), "transfer the leadership to") {
+			w.Errorf("TransferLeadership() = %v, want a failure of the transfer itself", err)
+		}
+		w.mustPut(leader, "key", "")
+	})
+}
