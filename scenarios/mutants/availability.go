@@ -40,6 +40,16 @@ func availabilityMutants() []Mutant {
 			"an agent that is cut off retries a blocking query until the lock that it watches may have a new holder",
 			"internal/cutoff/cutoff.go", "const Bound = 15 * time.Second", "const Bound = time.Minute",
 		},
+		{ // Release 0.5.0 had this one and the next.
+			"wrong-datacenter-confirms", "locks", "steps-remote-confirmation.yaml",
+			"an agent confirms its contact with a datacenter that it cannot reach, so the holder of a lock there goes on",
+			"httpapi/confirmation.go", "dc != s.Agent.Identity().Datacenter", "false",
+		},
+		{
+			"dropped-log-remembered", "raft", "snapshot-before-log-end.yaml",
+			"a server refuses all entries after a snapshot that ends before its log",
+			"consensus/received.go", "t.node.checkLogEnd()", "",
+		},
 		{
 			"leave-fails-writes", "forwarding", "followers-leave.yaml",
 			"a client agent closes its connection to a server that leaves, with writes in flight",
