@@ -78,7 +78,7 @@ func (s *Server) takeOver() error {
 	if err := s.Raft().Close(); err != nil {
 		return err
 	}
-	if err := s.reopenRaft(); err != nil {
+	if err := s.reopenRaft(0); err != nil {
 		return err
 	}
 	s.wg.Go(s.adoptCluster)
