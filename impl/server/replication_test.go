@@ -27,6 +27,10 @@ func TestFormerLeaderReplicatesAfterSnapshotThatEndsBeforeItsLog(t *testing.T) {
 		for i := range 5 {
 			w.mustPut(leader, "key", fmt.Sprint(i))
 		}
+		// This leader's first request to the former one is still pending, and would truncate its log.
+		w.must(w.transfer(leader, ""))
+		leader = w.leader()
+		w.mustPut(leader, "key", "")
 		w.must(w.server(leader).Raft().Snapshot())
 		if end := w.server(leader).Raft().Status().Last; end+10 > tail {
 			w.Fatalf("the snapshot ends at %d and the former leader's log at %d, want a much longer log", end, tail)
