@@ -336,7 +336,7 @@ func TestNetworkTransportWorksAsAssumed(t *testing.T) {
 		for range 2 {
 			go func() {
 				rpc := <-transport.Consumer()
-				rpc.Respond(termReport{7}, errEarlierEra)
+				rpc.Respond(&raft.RequestPreVoteResponse{Term: 7}, errEarlierEra)
 			}()
 			var resp raft.RequestPreVoteResponse
 			if err := transport.RequestPreVote("id", "address", &raft.RequestPreVoteRequest{}, &resp); err == nil || resp.Term != 7 {
