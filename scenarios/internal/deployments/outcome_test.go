@@ -62,7 +62,8 @@ func (s *site) checkOutage(c *cluster) {
 // checkFailedQuery checks that a blocking query has had a reason to fail. A pause of its own agent is none.
 func (s *site) checkFailedQuery(m *machine, r response) {
 	c := m.heard.cluster
-	if c != nil && m.wanted && !isDisturbed(without(c.voters, m), s.world.Now()) {
+	restarts := !m.wanted || s.world.Now()-m.started < aWhile
+	if c != nil && !restarts && !isDisturbed(without(c.voters, m), s.world.Now()) {
 		s.violate(noHarm, "a blocking query at %s has failed: %s", m.name, r.body)
 	}
 }
