@@ -97,7 +97,9 @@ func TestStandbyOutwaitsRestartAndThenTakesOver(t *testing.T) {
 		s.settled("s1", 1, singleServer).admin("PUT /v1/kv/k kept")
 		standby.await(20*time.Second, "GET /v1/kv/k?raw&stale", "kept")
 		s.crash("s1")
+		empty := s.run("s1", 1, singleServer, joinThree, emptyDisk)
 		standby.await(time.Minute, "GET /v1/kv/k?raw&consistent", "kept")
+		empty.await(time.Minute, "GET /v1/kv/k?raw&consistent", "kept")
 	})
 }
 

@@ -230,6 +230,27 @@ func TestRebuiltDatacenterRejoinsFederation(t *testing.T) {
 	})
 }
 
+func TestOtherDatacenterPrefersRecoveredServerToLostOnes(t *testing.T) {
+	inSite(t, func(s site) {
+		const remote = `datacenter = "dc2" retry_join_wan = ["127.0.0.1"] retry_interval_wan = "5s"`
+		const read = "GET /v1/kv/k?raw&dc=dc1"
+		s.threeServers()
+		other := s.settled("r1", 9, singleServer, remote)
+		s.crash("s1", "s2", "s3")
+		if err := os.WriteFile("/data/s3/raft/peers.json", []byte(`["127.0.0.3:8300"]`), 0o600); err != nil {
+			s.Fatal(err)
+		}
+		s.settled("s3", 3, oneOfThree).admin("PUT /v1/kv/k recovered")
+		other.await(10*time.Second, read, "recovered")
+
+		s.run("s1", 1, oneOfThree)
+		s.settled("s2", 2, oneOfThree).admin("PUT /v1/kv/k lost")
+		other.expect(root, read, 200, "recovered")
+		s.crash("r1")
+		s.settled("r1", 9, singleServer, remote).expect(root, read, 200, "recovered")
+	})
+}
+
 func TestRestartedServerWithoutLeader(t *testing.T) {
 	inSite(t, func(s site) {
 		s1, _, _ := s.threeServers()

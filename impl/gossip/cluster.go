@@ -41,6 +41,7 @@ type clusters struct {
 type liveServer struct {
 	address, datacenter string
 	cluster             clusterid.ID
+	era                 uint64
 }
 
 func clusterOf(tags map[string]string) clusterid.ID {
@@ -48,6 +49,11 @@ func clusterOf(tags map[string]string) clusterid.ID {
 		return clusterid.None
 	}
 	return clusterid.Parse(tags[tagCluster])
+}
+
+func eraOf(tags map[string]string) uint64 {
+	era, _ := strconv.ParseUint(tags[tagEra], 10, 64) // without the tag it is 0
+	return era
 }
 
 func (c *clusters) ownID() clusterid.ID { return clusterid.ID(c.own.Load()) }
@@ -80,7 +86,7 @@ func (c *clusters) record(e serf.MemberEvent) (ofServer bool) {
 		_, wasServer := c.servers[m.Name]
 		ofServer = ofServer || wasServer || m.Tags[tagRole] == roleServer
 		if m.Tags[tagRole] == roleServer && m.Status == serf.StatusAlive && e.Type != serf.EventMemberReap {
-			c.servers[m.Name] = liveServer{address(m), m.Tags[tagDatacenter], clusterOf(m.Tags)}
+			c.servers[m.Name] = liveServer{address(m), m.Tags[tagDatacenter], clusterOf(m.Tags), eraOf(m.Tags)}
 		} else {
 			delete(c.servers, m.Name)
 		}
@@ -98,7 +104,7 @@ func (c *clusters) of(datacenter string) clusterid.ID {
 	best := clusterid.None
 	most := 0
 	for _, s := range c.servers {
-		if s.datacenter != datacenter || s.cluster == clusterid.None {
+		if s.datacenter != datacenter || s.cluster == clusterid.None || c.isSucceeded(s) {
 			continue
 		}
 		n := c.countLike(s)
@@ -108,6 +114,16 @@ func (c *clusters) of(datacenter string) clusterid.ID {
 		}
 	}
 	return best
+}
+
+// isSucceeded reports whether a live server has recovered the cluster of s. The caller holds c.mu.
+func (c *clusters) isSucceeded(s liveServer) bool {
+	for _, other := range c.servers {
+		if other.era > s.era && other.datacenter == s.datacenter && other.cluster.Related(s.cluster) {
+			return true
+		}
+	}
+	return false
 }
 
 // countLike returns the number of live servers with the datacenter and the cluster of s. The caller holds c.mu.
@@ -133,6 +149,10 @@ func (c *clusters) verify(m *serf.Member) error {
 	if !want.Excludes(got) {
 		return nil
 	}
+	// Another datacenter may have been recovered. Its lost servers must not keep the recovered ones out.
+	if want.Related(got) && m.Tags[tagDatacenter] != c.datacenter {
+		return nil
+	}
 	// A server that is listed as alive has been replaced in place. In the WAN pool, whose messages have no labels, it would
 	// keep its former tags for as long as it responds to probes. So the news is accepted.
 	c.mu.Lock()
@@ -154,7 +174,12 @@ func (c *clusters) verifyList(members []*serf.Member) error {
 			shared[dc] = true
 		}
 	}
+	// Other datacenters list both sides of a recovery of this one.
+	isFederated := slices.ContainsFunc(members, func(m *serf.Member) bool { return m.Tags[tagDatacenter] != c.datacenter })
 	for _, m := range members {
+		if isFederated && c.ownID().Related(clusterOf(m.Tags)) {
+			continue
+		}
 		if err := c.verify(m); err != nil && !shared[m.Tags[tagDatacenter]] {
 			return err
 		}
@@ -177,7 +202,7 @@ func (p *Pool) ownMembers() []serf.Member {
 func (p *Pool) Cluster() clusterid.ID { return p.admission.clusters.ownID() }
 
 // ClusterOf returns the cluster that the pool admits for a datacenter: this agent's own, or else that of most live
-// servers there. It is clusterid.None if the pool admits any.
+// servers there, unless it has been recovered. It is clusterid.None if the pool admits any.
 func (p *Pool) ClusterOf(datacenter string) clusterid.ID { return p.admission.clusters.of(datacenter) }
 
 // Strangers returns a channel that receives the agents of other clusters. They are dropped while nobody reads it.

@@ -67,8 +67,7 @@ func ServerOf(m api.Member, datacenter string) (s Server, ok bool) {
 		m.Tags[tagPort] == "" {
 		return Server{}, false
 	}
-	expect, _ := strconv.Atoi(m.Tags[tagExpect])        // without the tag it is 0
-	era, _ := strconv.ParseUint(m.Tags[tagEra], 10, 64) // likewise
+	expect, _ := strconv.Atoi(m.Tags[tagExpect]) // without the tag it is 0
 	_, tagged := m.Tags[tagSegment]
 	return Server{
 		Name:    m.Name,
@@ -82,7 +81,7 @@ func ServerOf(m api.Member, datacenter string) (s Server, ok bool) {
 		Sole:       m.Tags[tagSole] != "",
 		Identifies: feature.ClusterID.AnnouncedIn(m.Tags),
 		Cluster:    clusterOf(m.Tags),
-		Era:        era,
+		Era:        eraOf(m.Tags),
 	}, true
 }
 

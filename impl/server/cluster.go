@@ -91,6 +91,7 @@ func (s *Server) adoptCluster() {
 		id, _ := fsm.ClusterID(s.fsm.Store().Read()) // every store has the table of indexes
 		if id != clusterid.None && announce(id) == nil {
 			s.log.Info("this server belongs to a cluster", "cluster", id)
+			s.announceRecoveryInWAN()
 			return
 		}
 		select {

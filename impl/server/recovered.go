@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"tribune/impl/consensus"
 	"tribune/impl/fault"
@@ -34,6 +35,22 @@ func (s *Server) beginRecoveredCluster(r consensus.Recovery) (clusterid.ID, erro
 		}
 	}
 	return s.fsm.RecoverClusterID(r.Key)
+}
+
+// announceRecoveryInWAN makes other datacenters prefer this cluster to those from which it was recovered. It first waits
+// for a leader, since a recovery that elects none has replaced nothing.
+func (s *Server) announceRecoveryInWAN() {
+	if s.wan.err != nil {
+		return
+	}
+	for s.Raft().AwaitsRecovery() {
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-time.After(clusterPollInterval):
+		}
+	}
+	s.wan.pool.SetEra(consensus.Era(s.Raft().Status().Term))
 }
 
 var errOtherEra = errors.New("a recovery has parted its data from this cluster's: " +

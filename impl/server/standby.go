@@ -23,6 +23,7 @@ const (
 
 // standBy takes over from the only voter when that is gone, until the server closes.
 func (s *Server) standBy() {
+	voter := "" // the raft ID of the server for which this one stands by
 	gone := 0
 	for {
 		select {
@@ -31,7 +32,8 @@ func (s *Server) standBy() {
 		case <-time.After(standbyInterval):
 		}
 		gone++
-		if !s.hasLostItsVoter() {
+		voter = s.standsByFor(voter)
+		if voter == "" || !s.hasLost(voter) {
 			gone = 0
 		}
 		if gone < standbyRounds {
@@ -45,20 +47,36 @@ func (s *Server) standBy() {
 	}
 }
 
-// hasLostItsVoter reports whether this server stands by for a server that is down. A server that has not caught up since
-// its start does not: its data may be of any age.
-func (s *Server) hasLostItsVoter() bool {
+// standsByFor returns the raft ID of the voter for which this server stands by, or "". It needs its last result, since
+// gossip forgets a server when an empty one takes its name.
+func (s *Server) standsByFor(last string) string {
+	if s.Raft().IsLeader() {
+		return ""
+	}
+	group, _ := s.Raft().Servers() // after an error there is no standby
+	voters := slices.DeleteFunc(slices.Clone(group), func(m consensus.Server) bool { return !m.Voter })
+	if len(group) != 2 || len(voters) != 1 || voters[0].ID == s.Raft().ID() {
+		return ""
+	}
+	if voters[0].ID == last {
+		return last
+	}
+	if _, ok := leader.Standby(group, s.servers()); !ok {
+		return ""
+	}
+	s.log.Warn("this server stands by without a vote, and continues alone if the only voter stays down", "voter", voters[0].Address)
+	return voters[0].ID
+}
+
+// hasLost reports whether the only voter is down, and this server can take its place. A server that has not caught up since
+// its start cannot: its data may be of any age.
+func (s *Server) hasLost(voter string) bool {
 	if id, _ := s.Raft().Leader(); id != "" || s.Raft().Closed() || !s.Raft().CaughtUp() {
 		return false
 	}
-	group, _ := s.Raft().Servers() // after an error there is no standby
-	servers := s.servers()
-	standby, ok := leader.Standby(group, servers)
-	isOtherAlive := func(other gossip.Server) bool {
-		inGroup := slices.ContainsFunc(group, func(m consensus.Server) bool { return m.ID == other.ID })
-		return inGroup && other.ID != standby.ID && other.Status == gossip.StatusAlive
-	}
-	return ok && standby.ID == s.Raft().ID() && !slices.ContainsFunc(servers, isOtherAlive)
+	return !slices.ContainsFunc(s.servers(), func(other gossip.Server) bool {
+		return other.ID == voter && other.Status == gossip.StatusAlive
+	})
 }
 
 // takeOver recovers the cluster with this server alone. An error stops the server.
@@ -73,7 +91,7 @@ func (s *Server) takeOver() error {
 		s.log.Error("could not take over from the only voter, retrying", "error", err)
 		return nil
 	}
-	s.log.Warn("the only voter is gone: this server continues alone with its copy of the data")
+	s.log.Warn("the only voter is gone: this server has written peers.json, and continues alone with its copy of the data")
 	s.raft.shortage.Store(&shortage{"this server takes over from the only voter", "it leads"})
 	if err := s.Raft().Close(); err != nil {
 		return err

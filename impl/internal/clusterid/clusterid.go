@@ -94,8 +94,8 @@ func (e *MismatchError) Error() string {
 	case e.Want == Undecided:
 		return fmt.Sprintf("%s belongs to cluster %v, but this agent %s", e.Agent, e.Got, waits)
 	case e.Got.Related(e.Want) && !e.Got.IsDev():
-		return fmt.Sprintf("%s belongs to cluster %v, not to cluster %v: a recovery has parted the two. On each server of "+
-			"the one that you give up, move raft out of its data_dir; see \"Recover a lost majority\" in docs/runbook.md",
+		return fmt.Sprintf("%s belongs to cluster %v, not to cluster %v: a recovery has parted the two. Client agents "+
+			"follow by themselves; if a server stays out, see \"Recover a lost majority\" in docs/runbook.md",
 			e.Agent, e.Got, e.Want)
 	}
 	return fmt.Sprintf("%s belongs to cluster %v, not to cluster %v: check the address, and force-leave a member that no "+

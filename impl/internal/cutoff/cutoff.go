@@ -32,7 +32,7 @@ const (
 	// server may be silent.
 	askInterval = time.Second
 	// minAttempts is how many requests must have failed before the agent counts as cut off. Only after a pause have there
-	// been fewer by the end of Bound. One is too few, since the server may have closed the connection meanwhile.
+	// been fewer by the end of Bound. One is too few, since it may date from before the pause.
 	minAttempts = 2
 	// maxAge is the age that is reported for an agent that was never confirmed.
 	maxAge = 365 * 24 * time.Hour
@@ -73,14 +73,11 @@ func (t *Tracker) Run(ctx context.Context) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	attempts := 0
-	var lastAge time.Duration // in the previous round
 	for {
 		age, needed := t.status()
-		wasPaused := lastAge < Bound && age-lastAge > refreshAge
-		if age < refreshAge || wasPaused {
+		if age < refreshAge {
 			attempts = 0
 		}
-		lastAge = age
 		mayExpire := attempts >= minAttempts
 		if age >= Bound && mayExpire {
 			t.expire()
