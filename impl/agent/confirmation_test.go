@@ -68,8 +68,8 @@ func TestPausedAgentThatIsCutOffFailsItsQueries(t *testing.T) {
 			client.pause(cutoff.Bound, client.machine)
 			resumed = time.Now()
 		})
-		if took := time.Since(resumed).Round(time.Second); took > 2*time.Second {
-			client.Errorf("the blocking query failed %v after the pause, want at most 2s", took)
+		if took := time.Since(resumed).Round(time.Second); took > 3*time.Second {
+			client.Errorf("the blocking query failed %v after the pause, want at most 3s", took)
 		}
 	})
 }

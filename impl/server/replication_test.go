@@ -7,10 +7,14 @@ import (
 	"time"
 
 	"tribune/impl/server"
+	"tribune/netmodel"
+	"tribune/sim/simnet"
 )
 
 func TestFormerLeaderReplicatesAfterSnapshotThatEndsBeforeItsLog(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
+		// Without latency, a leader and a follower that refuses its entries would keep virtual time from passing.
+		w.lab.Net().Add(simnet.Slow("latency", nil, netmodel.Between(5*time.Millisecond, 10*time.Millisecond)))
 		shortLog := func(c *server.Config) { c.Raft.Compaction.Trailing = 1 }
 		w.startMeasured(3, func(_ int, c *server.Config) { shortLog(c) })
 		former := w.leader()

@@ -32,8 +32,9 @@ const (
 	// server may be silent.
 	askInterval = time.Second
 	// minAttempts is how many requests must have failed before the agent counts as cut off. Only after a pause have there
-	// been fewer by the end of Bound. One is too few, since it may date from before the pause.
-	minAttempts = 2
+	// been fewer by the end of Bound. The first may date from before the pause, and the second may use a connection
+	// that the server has closed meanwhile.
+	minAttempts = 3
 	// maxAge is the age that is reported for an agent that was never confirmed.
 	maxAge = 365 * 24 * time.Hour
 )
