@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -70,7 +71,10 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 		return strings.Replace(string(out), o.Package+".test\n", "main\n", 1)
 	}
 	args := slices.Concat([]string{"-o", output}, flags, []string{o.Package})
-	cmd := t.command(ctx, slices.Concat(subcommand, []string{logFlag}, args)...)
+	machine := resources{cores: runtime.GOMAXPROCS(0), memory: availableMemory(os.DirFS("/"))}
+	tunedEnv, tunedFlags := machine.tuning(os.Getenv, append(strings.Fields(t.GOFLAGS), flags...))
+	cmd := t.command(ctx, slices.Concat(subcommand, []string{logFlag}, tunedFlags, args)...)
+	cmd.Env = append(cmd.Env, tunedEnv...)
 	cmd.Stderr = log
 	// The build has its own process group, so that one signal stops the go command and all its compilers.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGINT}

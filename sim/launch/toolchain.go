@@ -59,8 +59,7 @@ func findTool(m module, env ...string) (*tool, error) {
 func (t *tool) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, t.path, args...)
 	cmd.Dir = t.module.dir
-	// Fewer garbage collections save the compiler a seventh of its time. The user's GOGC comes later, and wins.
-	cmd.Env = slices.Concat([]string{"GOGC=400"}, cmd.Environ(), t.env)
+	cmd.Env = append(cmd.Environ(), t.env...)
 	return cmd
 }
 
