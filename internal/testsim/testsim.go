@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"syscall"
 	"testing"
 
 	"tribune/sim/launch"
@@ -37,17 +38,35 @@ var build = sync.OnceValues(func() (string, error) {
 })
 
 // trackSources makes go test discard its cached result when the simulator's sources change. It does so for the files
-// in each directory that a test has opened. Imports are not enough, since the linker drops code that only runs call.
+// whose status a test has read. Imports are not enough, since the linker drops code that only runs call.
 func trackSources() error {
 	root, err := launch.Sources()
 	if err != nil {
 		return err
 	}
+	track := func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			_, _ = os.Stat(filepath.Join(root, name)) // only the call matters
+		}
+		return err
+	}
 	for _, name := range []string{"go.mod", "cmd/simctl", "impl", "internal", "linearizability", "netmodel", "scenarios", "sim"} {
-		err := filepath.WalkDir(filepath.Join(root, name), func(_ string, _ fs.DirEntry, err error) error { return err })
-		if err != nil {
+		if err := fs.WalkDir(untrackedFS(root), name, track); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// untrackedFS is like os.DirFS, but go test does not see what it opens. A directory must not be tracked, since any
+// temporary file changes its modification time.
+type untrackedFS string
+
+func (root untrackedFS) Open(name string) (fs.File, error) {
+	path := filepath.Join(string(root), name)
+	fd, err := syscall.Open(path, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
+	if err != nil {
+		return nil, &fs.PathError{Op: "open", Path: path, Err: err}
+	}
+	return os.NewFile(uintptr(fd), path), nil
 }

@@ -12,6 +12,12 @@ import (
 // ReportDir is the default directory for reports.
 const ReportDir = "runs"
 
+// Modes of access(2).
+const (
+	searchOK = 1
+	writeOK  = 2
+)
+
 // CheckOutputFile checks an output file up front, so that a long run does not fail at its end. It rejects YAML
 // files, which are probably scenarios that the option consumed by mistake.
 func CheckOutputFile(option, name string) error {
@@ -32,7 +38,6 @@ func CheckCreatable(option, name string) error {
 		if info.IsDir() {
 			return fmt.Errorf("%w: %s %s: it is a directory", ErrInput, option, name)
 		}
-		const writeOK = 2 // W_OK of access(2)
 		if err := syscall.Access(name, writeOK); err != nil {
 			return fmt.Errorf("%w: %s %s: %w", ErrInput, option, name, err)
 		}
@@ -59,6 +64,9 @@ func CheckWritableDir(option, dir string) error {
 		}
 		return fmt.Errorf("%w: %s %s: %w", ErrInput, option, dir, err)
 	}
+	if isPlainlyWritable(existing) {
+		return nil // a probe would change its modification time, on which caches such as that of go test depend
+	}
 	probe, err := os.CreateTemp(existing, ".simctl-*")
 	if err == nil {
 		err = errors.Join(probe.Close(), os.Remove(probe.Name()))
@@ -67,4 +75,15 @@ func CheckWritableDir(option, dir string) error {
 		return fmt.Errorf("%w: %s %s: %w", ErrInput, option, dir, err)
 	}
 	return nil
+}
+
+// isPlainlyWritable reports whether the permissions of a directory let this process create files in it. For root,
+// access(2) alone would also accept /proc.
+func isPlainlyWritable(dir string) bool {
+	info, err := os.Stat(dir)
+	if err != nil || !info.IsDir() {
+		return false
+	}
+	hasWriteBit := info.Mode()&0o222 != 0
+	return hasWriteBit && syscall.Access(dir, writeOK|searchOK) == nil
 }
