@@ -70,7 +70,7 @@ func (w *agentFuzzers) Start() []*sim.Node {
 
 func (w *agentFuzzers) run(l *loop) {
 	var err error
-	for err == nil && l.waitsFor != "" && !w.ended && !w.Closed() {
+	for err == nil && l.waitsFor != "" && !w.ended && !w.Cluster.Closed() {
 		switch {
 		case w.outdated(l) && !l.dns:
 			l.waitsFor = ""
@@ -92,8 +92,8 @@ func (w *agentFuzzers) run(l *loop) {
 // outdated reports whether a fault has changed a machine that the model of a loop describes: its agent's or, for DNS, a
 // server's.
 func (w *agentFuzzers) outdated(l *loop) bool {
-	return w.Affected(nemesis.ChangesMachine, 0, l.agent) ||
-		l.dns && w.Affected(nemesis.ChangesMachine|nemesis.LeavesCluster, 0, w.Plan.ServerNames()...)
+	return w.Cluster.Affected(nemesis.ChangesMachine, 0, l.agent) ||
+		l.dns && w.Cluster.Affected(nemesis.ChangesMachine|nemesis.LeavesCluster, 0, w.Plan.ServerNames()...)
 }
 
 func (w *agentFuzzers) violate(l *loop, err error) {
@@ -110,7 +110,7 @@ func (w *agentFuzzers) violate(l *loop, err error) {
 func (w *agentFuzzers) Settle(*verdict.Recovered) {
 	limit := w.Plan.Scenario.Recovery.Services.Duration
 	for _, l := range w.loops {
-		if !w.Until(w.Remaining(limit), func() (bool, string) { return l.waitsFor == "", "" }).OK {
+		if !w.Cluster.Until(w.Remaining(limit), func() (bool, string) { return l.waitsFor == "", "" }).OK {
 			w.violate(l, fmt.Errorf("%v after the faults, its fuzzer still waits for %s", limit, l.waitsFor))
 		}
 	}

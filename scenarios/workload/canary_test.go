@@ -302,11 +302,11 @@ func lockControls() map[string]func(*run) {
 			})
 		},
 		"session of a node that left": func(r *run) {
-			r.Close() // so that s1 is not started when the fault ends
+			r.Cluster.Close() // so that s1 is not started when the fault ends
 			c := r.contender(lockTTL / 2)
 			c.creator = "s1"
 			c.created = r.World.Now()
-			r.Nemesis.Inject(nemesis.Injection{Fault: nemesis.Fault{Kind: faults.Leave, Target: "s1"}, For: second,
+			r.Cluster.Nemesis.Inject(nemesis.Injection{Fault: nemesis.Fault{Kind: faults.Leave, Target: "s1"}, For: second,
 				Hits: []string{"s1"}})
 			c.checkEnded()
 			time.Sleep(2 * second)

@@ -62,7 +62,7 @@ func (l *lock) compete(i, number int, name string) sim.Program {
 // operate returns the program of the operator, which destroys the sessions that DestroySession passes to it.
 func (l *lock) operate(number int, name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		c, err := l.NewClient(number, name, h.Network(), l.Timeout())
+		c, err := l.NewClient(number, name, h.Network(), l.Cluster.Timeout())
 		if err != nil {
 			return err
 		}
@@ -91,7 +91,7 @@ func (l *lock) newContender(i, number int, name string, n host.Network) (*conten
 		c.validFor = healthValidity
 	}
 	var err error
-	c.Client, err = l.NewClientOf(agents, number, name, n, l.Timeout())
+	c.Client, err = l.NewClientOf(agents, number, name, n, l.Cluster.Timeout())
 	return c, err
 }
 
@@ -265,7 +265,7 @@ func (c *contender) recordAlive(requested time.Time, virtualTime time.Duration) 
 // checkEnded reports a session that ended too early: before its TTL was over by the fastest clock, or
 // while its health checks passed. A session may end early if it is destroyed, or if its node leaves the cluster.
 func (c *contender) checkEnded() {
-	if c.Affected(nemesis.EndsMembership, c.created, c.creator) {
+	if c.Cluster.Affected(nemesis.EndsMembership, c.created, c.creator) {
 		return
 	}
 	if c.machine != nil {

@@ -147,7 +147,7 @@ func (s *resolver) maxSilence() time.Duration {
 // createPreparedQueries creates a prepared query for each service. It accepts one that already exists, since an
 // earlier request may have succeeded without a response.
 func (s *resolver) createPreparedQueries(ctx context.Context, h host.Host) error {
-	c, err := s.NewClient(0, "resolver", h.Network(), s.Timeout())
+	c, err := s.NewClient(0, "resolver", h.Network(), s.Cluster.Timeout())
 	if err != nil {
 		return err
 	}

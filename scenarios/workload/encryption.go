@@ -64,7 +64,7 @@ func (e *encryption) Start() []*sim.Node {
 		}
 		e.StartClients([]*sim.Node{e.rotator}, 0, e.rotateKeys)
 		e.prober.Start(e.probeValidity)
-		for _, name := range e.Secrets.Names {
+		for _, name := range e.Cluster.Secrets.Names {
 			e.World.Go(func() { e.rotateCertificates(name) })
 		}
 	})
@@ -72,17 +72,17 @@ func (e *encryption) Start() []*sim.Node {
 }
 
 // inFaultPhase reports whether the fault phase continues.
-func (e *encryption) inFaultPhase() bool { return !e.Machines.Calm && !e.Closed() }
+func (e *encryption) inFaultPhase() bool { return !e.Machines.Calm && !e.Cluster.Closed() }
 
 // rollOut takes all agents through the stages, and reports whether it finished.
 func (e *encryption) rollOut() bool {
 	rng := e.World.Stream("roll-out")
 	for stage := secrets.Installed; stage <= secrets.Enforced; stage++ {
-		for _, i := range rng.Perm(len(e.Secrets.Names)) {
+		for _, i := range rng.Perm(len(e.Cluster.Secrets.Names)) {
 			if !e.inFaultPhase() {
 				return false
 			}
-			e.restartForStage(e.Secrets.Names[i], stage)
+			e.restartForStage(e.Cluster.Secrets.Names[i], stage)
 		}
 	}
 	return true
@@ -92,16 +92,16 @@ func (e *encryption) restartForStage(name string, stage secrets.Stage) {
 	start := e.World.Now()
 	wasHealthy, _ := e.healthy()
 	e.World.Recordf(trace.Op, e.rotator.Name(), name, "restart for stage %d of the roll-out", stage)
-	e.Secrets.Agents[name].Stage = stage
-	e.Down(name, func() {
+	e.Cluster.Secrets.Agents[name].Stage = stage
+	e.Cluster.Down(name, func() {
 		if node := e.World.Node(name); errors.Is(node.Stop(stopTimeout), sim.ErrStopTimeout) {
 			node.Kill()
 		}
 	})
 	time.Sleep(time.Second)
-	e.Up(name)
-	e.checkRestart(name, stage, e.Until(rolloutLimit, func() (bool, string) {
-		if e.Closed() || e.World.Now() > start+rolloutPause && (!wasHealthy || e.disturbedSince(start-stopTimeout)) {
+	e.Cluster.Up(name)
+	e.checkRestart(name, stage, e.Cluster.Until(rolloutLimit, func() (bool, string) {
+		if e.Cluster.Closed() || e.World.Now() > start+rolloutPause && (!wasHealthy || e.disturbedSince(start-stopTimeout)) {
 			return true, ""
 		}
 		return e.healthy()
@@ -120,20 +120,20 @@ func (e *encryption) healthy() (bool, string) {
 		return false, reason
 	}
 	for _, name := range e.Plan.ServerNames() {
-		if a := e.Agent(name); a != nil {
+		if a := e.Cluster.Agent(name); a != nil {
 			if _, address := a.Server().Raft().Leader(); address == "" {
 				return false, name + " knows no leader"
 			}
 		}
 	}
-	return e.Leader() != "", "no server leads"
+	return e.Cluster.Leader() != "", "no server leads"
 }
 
 func (e *encryption) disturbedSince(t time.Duration) bool {
 	heavyLoss := slices.ContainsFunc(e.Plan.Scenario.AllFaults(), func(f spec.Fault) bool {
 		return f.Kind == "loss" && f.Rate > lightLoss
 	})
-	return slices.ContainsFunc(e.Nemesis.Log(), func(f nemesis.FaultRecord) bool {
+	return slices.ContainsFunc(e.Cluster.Nemesis.Log(), func(f nemesis.FaultRecord) bool {
 		return base.LastedUntil(f, t) && (f.Kind != "loss" || heavyLoss)
 	})
 }

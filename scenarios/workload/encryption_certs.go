@@ -48,20 +48,20 @@ func (e *encryption) rotateCertificates(name string) {
 			case rng.IntN(2) == 0:
 				e.reloadBadFile(name, a, rng)
 			case expiring && rng.IntN(2) == 0: // peers with skewed clocks may never see this certificate as valid
-				e.install(name, a, e.Secrets.IssueBetween(name, time.Now().Add(-time.Second), time.Now().Add(shortValidity)))
+				e.install(name, a, e.Cluster.Secrets.IssueBetween(name, time.Now().Add(-time.Second), time.Now().Add(shortValidity)))
 			default:
-				e.install(name, a, e.Secrets.Issue(name))
+				e.install(name, a, e.Cluster.Secrets.Issue(name))
 			}
 		})
 	}
-	for renewed := !expiring; !renewed && !e.Closed(); time.Sleep(base.RetryDelay) {
-		e.inAgent(name, func(a *agent.Agent) { renewed = e.install(name, a, e.Secrets.Issue(name)) })
+	for renewed := !expiring; !renewed && !e.Cluster.Closed(); time.Sleep(base.RetryDelay) {
+		e.inAgent(name, func(a *agent.Agent) { renewed = e.install(name, a, e.Cluster.Secrets.Issue(name)) })
 	}
 }
 
 // inAgent calls f in the process of an agent, or does nothing if the agent is down.
 func (e *encryption) inAgent(name string, f func(*agent.Agent)) {
-	if a := e.Agent(name); a != nil {
+	if a := e.Cluster.Agent(name); a != nil {
 		e.World.Node(name).Do(func() { f(a) })
 	}
 }
@@ -69,8 +69,8 @@ func (e *encryption) inAgent(name string, f func(*agent.Agent)) {
 // install reloads an agent with a certificate, and reports whether that succeeded. Disk and clock faults can make
 // it fail.
 func (e *encryption) install(name string, a *agent.Agent, pair pki.Pair) bool {
-	e.Secrets.Agents[name].Cert = pair
-	err := e.Secrets.Write(pair)
+	e.Cluster.Secrets.Agents[name].Cert = pair
+	err := e.Cluster.Secrets.Write(pair)
 	if err == nil {
 		err = a.Reload()
 	}
@@ -84,17 +84,17 @@ func (e *encryption) install(name string, a *agent.Agent, pair pki.Pair) bool {
 // reloadBadFile reloads an agent with new services, metadata and a new certificate, but with one damaged TLS file.
 // It checks that the reload fails and changes nothing.
 func (e *encryption) reloadBadFile(name string, a *agent.Agent, rng *rand.Rand) {
-	pair := e.Secrets.Issue(name)
+	pair := e.Cluster.Secrets.Issue(name)
 	damages := []struct{ file, content string }{
 		{secrets.CertFile, pair.Cert[:rng.IntN(len(pair.Cert)/2)]},
-		{secrets.KeyFile, e.Secrets.Agents[name].Cert.Key},
+		{secrets.KeyFile, e.Cluster.Secrets.Agents[name].Cert.Key},
 		{secrets.CAFile, ""},
 	}
 	damage := damages[rng.IntN(len(damages))]
-	if e.Secrets.Write(pair) != nil || os.WriteFile(damage.file, []byte(damage.content), 0o600) != nil {
+	if e.Cluster.Secrets.Write(pair) != nil || os.WriteFile(damage.file, []byte(damage.content), 0o600) != nil {
 		return
 	}
-	c := e.Secrets.Agents[name].Config
+	c := e.Cluster.Secrets.Agents[name].Config
 	original, before := *c, presentedCertificate()
 	c.Services = []api.ServiceDefinition{{Name: failedReloadMarker}}
 	c.NodeMeta = map[string]string{failedReloadMarker: "true"}
@@ -171,7 +171,7 @@ func wrongPeers() []wrongPeer {
 func (e *encryption) probeIdentity(ctx context.Context, n host.Network, server string, rng *rand.Rand) {
 	peers := wrongPeers()
 	p := peers[rng.IntN(len(peers))]
-	err := sendOverTLS(ctx, n, p.port.address(server), e.Secrets.IssueFor(p.identity, p.trusted), p.port.request)
+	err := sendOverTLS(ctx, n, p.port.address(server), e.Cluster.Secrets.IssueFor(p.identity, p.trusted), p.port.request)
 	e.World.Recordf(trace.Op, e.prober.Name(), server, "%v: %v", p, err)
 	e.checkRefused(server, p, err)
 }
@@ -214,12 +214,12 @@ func (e *encryption) probeValidity(ctx context.Context, h host.Host, _ *slog.Log
 		}
 		p.notBefore = p.start.Add(time.Duration(rng.IntN(60)-40) * time.Second).Truncate(time.Second)
 		p.notAfter = p.notBefore.Add(20 * time.Second)
-		err := sendOverTLS(ctx, h.Network(), p.address, e.Secrets.IssueBetween(name, p.notBefore, p.notAfter), port.request)
+		err := sendOverTLS(ctx, h.Network(), p.address, e.Cluster.Secrets.IssueBetween(name, p.notBefore, p.notAfter), port.request)
 		p.accepted = err == nil
 		e.inAgent(name, func(*agent.Agent) { p.end = time.Now() })
 		e.World.Recordf(trace.Op, e.prober.Name(), name, "port %d with a certificate valid from %v to %v: %v", port.number,
 			p.notBefore.Sub(p.start).Round(time.Second), p.notAfter.Sub(p.start).Round(time.Second), err)
-		if !p.end.IsZero() && !e.Affected(nemesis.SetsClock, start, name) {
+		if !p.end.IsZero() && !e.Cluster.Affected(nemesis.SetsClock, start, name) {
 			e.checkValidity(p)
 		}
 	}

@@ -37,7 +37,7 @@ func countKeys(pools []*api.KeyringResponse) keyCounts {
 // rotateKeys replaces the gossip key repeatedly. As docs/security.md prescribes, it takes the next step
 // only when the keyring list shows that the previous step has reached all agents.
 func (e *encryption) rotateKeys(ctx context.Context, c *base.Client) {
-	keyrings := len(e.Secrets.Names) + len(e.Plan.ServerNames()) + len(e.Plan.RemoteServers()) // servers have two keyrings
+	keyrings := len(e.Cluster.Secrets.Names) + len(e.Plan.ServerNames()) + len(e.Plan.RemoteServers()) // servers have two keyrings
 	write := (&api.WriteOptions{RelayFactor: 1}).WithContext(ctx)
 	distributedKey := "" // the newest key that all agents have listed
 	for generation := 1; e.inFaultPhase(); c.Pause(ctx, time.Second/2) {
@@ -72,7 +72,7 @@ func (e *encryption) rotateKeys(ctx context.Context, c *base.Client) {
 }
 
 func (e *encryption) checkKeys(counts keyCounts, distributedKey string) {
-	if e.Affected(nemesis.LosesDisk, 0, e.Secrets.Names...) {
+	if e.Cluster.Affected(nemesis.LosesDisk, 0, e.Cluster.Secrets.Names...) {
 		return // a new disk gets the keys of another agent, which may lack the newest
 	}
 	if n := counts.installed[distributedKey]; distributedKey != "" && n < counts.keyrings {

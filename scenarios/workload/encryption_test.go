@@ -22,10 +22,10 @@ func encryptionCanaries() map[string]func(*run) {
 		"certificate validity, not yet valid": acceptCertValidFrom(second),
 		"availability during a roll-out": func(r *run) {
 			e := &encryption{Env: r.Env}
-			e.checkRestart("s1", secrets.Outgoing, e.Until(0, e.healthy))
+			e.checkRestart("s1", secrets.Outgoing, e.Cluster.Until(0, e.healthy))
 		},
 		"durable gossip keys": func(r *run) {
-			r.Secrets = &secrets.Store{Names: []string{"s1"}}
+			r.Cluster.Secrets = &secrets.Store{Names: []string{"s1"}}
 			(&encryption{Env: r.Env}).checkKeys(countKeys([]*api.KeyringResponse{
 				{NumNodes: 3, Keys: map[string]int{"new": 3}}, {NumNodes: 4, Keys: map[string]int{"new": 3, "old": 1}},
 			}), "new")

@@ -71,18 +71,18 @@ func (e *events) Settle(r *verdict.Recovered) {
 		return
 	}
 	e.settling = true
-	r.Events = e.Until(e.Plan.Scenario.Recovery.Events.Duration, e.settled)
-	e.StopClients(e.senders)
+	r.Events = e.Cluster.Until(e.Plan.Scenario.Recovery.Events.Duration, e.settled)
+	e.Cluster.StopClients(e.senders)
 }
 
 // Report implements Workload.
-func (e *events) Report(*verdict.Result) { e.CheckRunning("listener") }
+func (e *events) Report(*verdict.Result) { e.Cluster.CheckRunning("listener") }
 
 // send returns a program that sends events, each through a random agent.
 func (e *events) send(number int, name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		members := e.Plan.MemberNames()
-		c, err := e.NewClientOf(members, number, name, h.Network(), e.Timeout())
+		c, err := e.NewClientOf(members, number, name, h.Network(), e.Cluster.Timeout())
 		if err != nil {
 			return err
 		}
@@ -107,7 +107,7 @@ func (e *events) send(number int, name string) sim.Program {
 // listen is the program of the listener.
 func (e *events) listen(ctx context.Context, h host.Host, _ *slog.Logger) error {
 	members := e.Plan.MemberNames()
-	c, err := e.NewClientOf(members, 3999, "listener", h.Network(), e.Timeout())
+	c, err := e.NewClientOf(members, 3999, "listener", h.Network(), e.Cluster.Timeout())
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func checkFalseFailures(env *base.Env, failures []meter.FalseFailure) {
 	}
 	for _, failure := range failures {
 		explains := func(f nemesis.FaultRecord) bool { return explainsFailure(s, f, failure) }
-		if !slices.ContainsFunc(env.Nemesis.Log(), explains) {
+		if !slices.ContainsFunc(env.Cluster.Nemesis.Log(), explains) {
 			invariant.NoFalseFailure.Violate(env.World, "the catalog marked %s as failed at %v, although it ran and could "+
 				"reach the majority; no fault explains that", failure.Member, failure.At.Round(time.Millisecond))
 		}

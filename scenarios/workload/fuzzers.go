@@ -99,7 +99,7 @@ func (w *fuzzers) nodes() []*sim.Node {
 // and, with ACLs, has a management token, which the tenants may have to bootstrap. With an earlier release the
 // model is not used, and the requests serve to make the states of the releases differ.
 func (w *fuzzers) ready() bool {
-	if leader := w.Agent(w.Leader()); leader != nil && !w.upgraded {
+	if leader := w.Cluster.Agent(w.Cluster.Leader()); leader != nil && !w.upgraded {
 		state, err := fsm.Export(leader.Server().ReadState())
 		w.upgraded = err == nil && state.Feature != 0
 	}

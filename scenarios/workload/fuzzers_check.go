@@ -29,7 +29,7 @@ func (w *fuzzers) Report(r *verdict.Result) {
 	}}
 	h.Disturbed, h.Stalled = w.disturbances()
 	logEnd := h.End + time.Hour // the monitor may see the last commits only now
-	for _, l := range w.Losses() {
+	for _, l := range w.Cluster.Losses() {
 		h = endAt(h, l.From)
 		logEnd = h.End
 	}

@@ -26,7 +26,7 @@ type locks struct {
 func newLocks(s *base.Env) Workload {
 	l := &locks{lock: newLock(s)}
 	if s.Plan.Scenario.Workload.Groups[spec.Contenders] > 0 {
-		s.Lock = l
+		s.Cluster.Lock = l
 		l.operator = s.AddNode("operator")
 		l.contenders = s.AddGroup(contendersGroup)
 	}
@@ -56,7 +56,7 @@ func (l *locks) Start() []*sim.Node {
 		n.Start(l.compete(i, first+i, n.Name()))
 	}
 	if l.usesHealthChecks() && l.Plan.Scenario.Checks.Bounds != "" {
-		l.Every(cluster.CheckInterval, l.checkSessions)
+		l.Cluster.Every(cluster.CheckInterval, l.checkSessions)
 	}
 	return append([]*sim.Node{l.operator}, l.contenders...)
 }
@@ -64,7 +64,7 @@ func (l *locks) Start() []*sim.Node {
 // Settle implements Workload.
 func (l *locks) Settle(r *verdict.Recovered) {
 	if len(l.contenders) > 0 {
-		r.Lock = l.Until(l.Plan.Scenario.Recovery.Lock.Duration, l.reacquired)
+		r.Lock = l.Cluster.Until(l.Plan.Scenario.Recovery.Lock.Duration, l.reacquired)
 	}
 }
 
@@ -209,7 +209,7 @@ func (l *lock) earliestEnd(session string) (end time.Duration) {
 			end = max(end, o.Call)
 		}
 	}
-	memberLeft := l.Affected(nemesis.EndsMembership, 0, l.Plan.MemberNames()...)
+	memberLeft := l.Cluster.Affected(nemesis.EndsMembership, 0, l.Plan.MemberNames()...)
 	if started, known := l.ttlStart[session]; known && !l.destroyed[session] && !memberLeft {
 		end = max(end, started+l.Plan.Scenario.Earliest(lockTTL))
 	}
@@ -231,7 +231,7 @@ func (l *lock) recordWrite(client, session string, token uint64) {
 	r := &l.resource
 	r.writes++
 	switch {
-	case len(l.Losses()) > 0: // a lost acquisition lets the next holder have the same token, at the same time
+	case len(l.Cluster.Losses()) > 0: // a lost acquisition lets the next holder have the same token, at the same time
 		return
 	case token < r.token:
 		r.late = append(r.late, fmt.Sprintf("at %v %s with token %d, after token %d", l.World.Now(), client, token,

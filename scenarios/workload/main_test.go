@@ -166,7 +166,7 @@ func TestFalsePositiveWindowCoversTheFailureDetector(t *testing.T) {
 		suspicion := float64(c.SuspicionMult*c.SuspicionMaxTimeoutMult) * max(1,
 			math.Log10(float64(members))) * float64(c.ProbeInterval)
 		want := time.Duration(c.AwarenessMaxMultiplier)*c.ProbeInterval + time.Duration(suspicion) + time.Second
-		w := &services{Env: &base.Env{Cluster: &cluster.Cluster{Plan: spec.NewPlan(s, 1)}}}
+		w := &services{Env: &base.Env{Plan: new(spec.NewPlan(s, 1))}}
 		if got := w.falsePositiveWindow(); got < want {
 			t.Errorf("falsePositiveWindow() for %d members = %v, want at least %v", members, got, want)
 		}

@@ -41,7 +41,7 @@ func (s *Set) StopProbe() { s.StopClient(find[*keys](s).probe) }
 
 func probeProgram(s *base.Env, successTime chan<- time.Duration) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		c, err := s.NewClient(s.Plan.Scenario.Topology.Clients+1, "probe", h.Network(), s.Timeout())
+		c, err := s.NewClient(s.Plan.Scenario.Topology.Clients+1, "probe", h.Network(), s.Cluster.Timeout())
 		if err != nil {
 			return err
 		}
@@ -81,7 +81,7 @@ func (s *Set) ReadAll() (wait func() error) {
 
 func readerProgram(s *base.Env, b *bank, done chan<- error) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		c, err := s.NewClient(s.Plan.Scenario.Topology.Clients+2, "reader", h.Network(), s.Timeout())
+		c, err := s.NewClient(s.Plan.Scenario.Topology.Clients+2, "reader", h.Network(), s.Cluster.Timeout())
 		if err != nil {
 			done <- err
 			return err

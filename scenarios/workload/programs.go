@@ -94,7 +94,7 @@ func (w *programs) Settle(r *verdict.Recovered) {
 	if len(w.nodes) == 0 {
 		return
 	}
-	r.Programs = w.Until(programRecoveryLimit, w.settled)
+	r.Programs = w.Cluster.Until(programRecoveryLimit, w.settled)
 	if r.Programs.OK {
 		w.lock.recovered = true
 		w.semaphore.recovered = true

@@ -158,7 +158,7 @@ func startRecovered(ctx context.Context, survivors []string, address string) (_ 
 // mayFailWith reports whether a recovery is allowed to fail with this error.
 func (r recoverer) mayFailWith(err error) bool {
 	return strings.Contains(err.Error(), "no data to recover") || strings.Contains(err.Error(), "not in its own raft group") ||
-		r.Affected(nemesis.LosesDisk, 0, r.Plan.ServerNames()...)
+		r.Cluster.Affected(nemesis.LosesDisk, 0, r.Plan.ServerNames()...)
 }
 
 func (r recoverer) checkRecovered(survivors []string, output string, hasWrite bool, err error) {

@@ -33,7 +33,7 @@ func recoveries(w *sim.World) map[string]string {
 			found["no canary"] += "after removing the canary " + name + ": " + reason + "\n"
 		}
 	}
-	h.Close()
+	h.Cluster.Close()
 	return found
 }
 
@@ -83,14 +83,14 @@ func (h *healedRun) firstFailure() string {
 		h.events.settled, h.Monitor.Group,
 		h.programs.settled,
 	} {
-		if got := h.Until(2*minute, condition); !got.OK {
+		if got := h.Cluster.Until(2*minute, condition); !got.OK {
 			return got.Text
 		}
 	}
 	return ""
 }
 
-func (h *healedRun) hasLeader() (bool, string) { return h.Leader() != "", "no server leads" }
+func (h *healedRun) hasLeader() (bool, string) { return h.Cluster.Leader() != "", "no server leads" }
 
 // failureReason evaluates a condition once, and returns why it fails, or "" if it holds.
 func failureReason(condition func() (bool, string)) string {
@@ -114,7 +114,7 @@ func withValue[T any](value *T, other T, condition func() (bool, string)) func()
 // withoutAgents returns a canary that evaluates a condition with all agents hidden.
 func (h *healedRun) withoutAgents(condition func() (bool, string)) func() string {
 	return func() string {
-		agents, processes := h.Agents(), h.Processes()
+		agents, processes := h.Cluster.Agents(), h.Cluster.Processes()
 		defer maps.Copy(agents, maps.Clone(agents))
 		defer maps.Copy(processes, maps.Clone(processes))
 		clear(agents)
@@ -154,7 +154,7 @@ func (h *healedRun) canaries() map[string]func() string {
 		"Programs, without the lock":      withValue(&h.programs.all[0].lockAcquired, 0, h.programs.settled),
 		"Programs, without a slot":        withValue(&h.programs.all[0].slotAcquired, 0, h.programs.settled),
 		"Programs, without the services":  withValue(&h.programs.all[0].found, nil, h.programs.settled),
-		"Members":                         withValue(&h.Plan, spec.NewPlan(larger, 1), h.Monitor.Members),
+		"Members":                         withValue(h.Plan, spec.NewPlan(larger, 1), h.Monitor.Members),
 		"Watches, outdated key":           withValue(&h.watches.keys.all[0].value, "a", h.watches.settled),
 		"Watches, outdated prefix":        withValue(&h.watches.prefixes.all[0].list, "p/a=1@5 ", h.watches.settled),
 		"Watches, outdated checks": withValue(&h.watches.health.all,
@@ -218,7 +218,7 @@ func (h *healedRun) catalogCanaries() map[string]func() string {
 func (h *healedRun) send(request func(c *capi.Client) error) {
 	n := h.AddNode(fmt.Sprint("sender", len(h.World.Nodes())))
 	n.Start(func(_ context.Context, host host.Host, _ *slog.Logger) error {
-		c, err := h.NewClient(0, n.Name(), host.Network(), h.Timeout())
+		c, err := h.NewClient(0, n.Name(), host.Network(), h.Cluster.Timeout())
 		if err != nil {
 			return err
 		}

@@ -37,7 +37,7 @@ func (s *services) registrar(name string) sim.Program {
 			c := api.DefaultNonPooledConfig()
 			c.Address = net.JoinHostPort(a, fmt.Sprint(base.HTTPPort))
 			c.Transport = transport
-			c.HttpClient = &http.Client{Transport: s.WithRequestCounter(name, transport), Timeout: s.Timeout()}
+			c.HttpClient = &http.Client{Transport: s.WithRequestCounter(name, transport), Timeout: s.Cluster.Timeout()}
 			client, err := api.NewClient(c)
 			if err != nil {
 				return err
@@ -101,7 +101,7 @@ func (s *services) changeService(registrar string, round int, clients map[string
 func (s *services) recordOf(agent string) *record {
 	r := s.records[agent]
 	// A request may have been in flight when the fault ended.
-	if s.Affected(nemesis.LosesDisk, r.current-s.Timeout(), agent) {
+	if s.Cluster.Affected(nemesis.LosesDisk, r.current-s.Cluster.Timeout(), agent) {
 		r.allowLoss()
 	}
 	r.current = s.World.Now()

@@ -119,7 +119,7 @@ func (rn *renamer) handleClaim(agent string, err error) {
 		return
 	}
 	time.Sleep(2 * cluster.CheckInterval) // the monitor sees a death a little later than the leader
-	if !rn.Monitor.Suspected(agent) && !rn.Affected(nemesis.EndsMembership, 0, agent) {
+	if !rn.Monitor.Suspected(agent) && !rn.Cluster.Affected(nemesis.EndsMembership, 0, agent) {
 		invariant.ReservedNodeNames.Violate(rn.World,
 			"%s renamed its node to %s, the name of an agent that did not seem dead", rn.Name, agent)
 		return
@@ -140,7 +140,7 @@ func (rn *renamer) releaseName() {
 	if !slices.Contains(rn.Plan.AgentNames(), rn.nodeName) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), rn.Timeout())
+	ctx, cancel := context.WithTimeout(context.Background(), rn.Cluster.Timeout())
 	defer cancel()
 	for err := rn.register(ctx, rn.service()); err != nil && ctx.Err() == nil; err = rn.register(ctx, rn.service()) {
 		rn.Switch()

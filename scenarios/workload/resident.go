@@ -143,7 +143,7 @@ func (r *resident) retry(ctx context.Context, write func(context.Context) error)
 
 // time sends a request, passes its outcome to the meter, and reports whether it succeeded.
 func (r *resident) time(ctx context.Context, request meter.Request, send func(context.Context) error) bool {
-	ctx, cancel := context.WithTimeout(ctx, r.Timeout())
+	ctx, cancel := context.WithTimeout(ctx, r.Cluster.Timeout())
 	defer cancel()
 	request.Member = r.member
 	request.Local = true

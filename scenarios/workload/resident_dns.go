@@ -41,7 +41,7 @@ func (r *resident) resolveQuery(ctx context.Context, queries *api.PreparedQuery)
 
 // createQuery creates the prepared query. Every resident that needs it tries, since any of them may be cut off.
 func (r *resident) createQuery(ctx context.Context, queries *api.PreparedQuery) error {
-	ctx, cancel := context.WithTimeout(ctx, r.Timeout())
+	ctx, cancel := context.WithTimeout(ctx, r.Cluster.Timeout())
 	defer cancel()
 	failover := api.QueryFailoverOptions{NearestN: r.settings.Failover.Nearest, Datacenters: r.settings.Failover.Datacenters}
 	_, _, err := queries.Create(&api.PreparedQueryDefinition{
@@ -74,7 +74,7 @@ func (r *resident) resolve(ctx context.Context, name string, remote []string, re
 			reachable := host == r.node.Name() || !cuts.Separate(r.node.Name(), host)
 			return meter.Instance{
 				Usable: reachable && r.World.Node(host).Powered(),
-				Named:  slices.Contains(found, r.AddressOf(host)),
+				Named:  slices.Contains(found, r.Cluster.AddressOf(host)),
 			}
 		}
 		for _, m := range local {

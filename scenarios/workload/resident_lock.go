@@ -74,7 +74,7 @@ func (l *residentLock) step(ctx context.Context) error {
 }
 
 func (l *residentLock) create(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, l.Timeout())
+	ctx, cancel := context.WithTimeout(ctx, l.Cluster.Timeout())
 	defer cancel()
 	entry := &api.SessionEntry{
 		Name:      residentSession,
@@ -93,7 +93,7 @@ func (l *residentLock) create(ctx context.Context) error {
 }
 
 func (l *residentLock) renew(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, l.Timeout())
+	ctx, cancel := context.WithTimeout(ctx, l.Cluster.Timeout())
 	defer cancel()
 	call := l.World.Now()
 	renewed, _, err := l.client.Session().Renew(l.session, (&api.WriteOptions{}).WithContext(ctx))
@@ -133,7 +133,7 @@ func (l *residentLock) watch(ctx context.Context, wait time.Duration) (holder st
 }
 
 func (l *residentLock) acquire(ctx context.Context) error {
-	request, cancel := context.WithTimeout(ctx, l.Timeout())
+	request, cancel := context.WithTimeout(ctx, l.Cluster.Timeout())
 	defer cancel()
 	l.index = 0
 	done, _, err := l.client.KV().Acquire(&api.KVPair{Key: l.key, Session: l.session},

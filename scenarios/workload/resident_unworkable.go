@@ -12,7 +12,7 @@ func (w *residents) awaitFirstWrites() {
 	if w.unworkable() == "" {
 		return
 	}
-	w.Until(w.Remaining(w.Plan.Scenario.Recovery.Members.Duration), func() (bool, string) {
+	w.Cluster.Until(w.Remaining(w.Plan.Scenario.Recovery.Members.Duration), func() (bool, string) {
 		return w.unworkable() == "", ""
 	})
 }

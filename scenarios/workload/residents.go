@@ -51,7 +51,7 @@ func newResidents(env *base.Env) Workload {
 	w.assignTasks()
 	if s.FailsOver() {
 		for group := range env.Machines.Groups {
-			env.RemoteServices = append(env.RemoteServices, api.ServiceDefinition{Name: machine.ServiceName(machine.Job, group)})
+			env.Cluster.RemoteServices = append(env.Cluster.RemoteServices, api.ServiceDefinition{Name: machine.ServiceName(machine.Job, group)})
 		}
 	}
 	return w
@@ -72,8 +72,8 @@ func (w *residents) assignTasks() {
 	resolvers := map[audience]int{}
 	writers := map[string]int{}
 	lookups := 0
-	targets := faultTargets(&w.Plan)
-	for _, name := range residences(&w.Plan) {
+	targets := faultTargets(w.Plan)
+	for _, name := range residences(w.Plan) {
 		r := &residence{node: w.World.Node(name), holds: s.IsSite()}
 		r.member, _ = w.Observer.Meter.Index(name)
 		zone := s.ZoneOf(name)
@@ -153,7 +153,7 @@ func describeResidents(s spec.Scenario) string {
 // Start implements Workload.
 func (w *residents) Start() []*sim.Node {
 	if len(w.all) > 0 {
-		w.Every(cluster.PollInterval, w.followPower)
+		w.Cluster.Every(cluster.PollInterval, w.followPower)
 	}
 	return nil
 }
@@ -179,7 +179,7 @@ func (w *residents) followPower() {
 // Settle implements Workload. It lets the outage of each resident end, so that its length is known.
 func (w *residents) Settle(*verdict.Recovered) {
 	waits := func(r *residence) bool { return r.writes && (r.current == nil || r.current.lastWrite < w.Healed) }
-	w.Until(w.Remaining(w.Plan.Scenario.Recovery.Write.Duration), func() (bool, string) {
+	w.Cluster.Until(w.Remaining(w.Plan.Scenario.Recovery.Write.Duration), func() (bool, string) {
 		return !slices.ContainsFunc(w.all, waits), ""
 	})
 	w.awaitFirstWrites()
@@ -191,7 +191,7 @@ func (w *residents) Report(r *verdict.Result) {
 	s := w.Plan.Scenario
 	if s.IsSite() { // lock-delays and cached answers outlast the recovery of the cluster
 		limit := max(s.Recovery.Lock.Duration, s.Recovery.Services.Duration)
-		w.Until(w.Remaining(limit), func() (bool, string) { return w.done(), "" })
+		w.Cluster.Until(w.Remaining(limit), func() (bool, string) { return w.done(), "" })
 	}
 	w.stopped = true
 	r.Unworkable = w.unworkable()

@@ -26,7 +26,7 @@ import (
 // Report implements Workload. Restores overlap and often have unknown outcomes, so their effects are checked
 // in the committed log. Monitor.Replay checks that the servers have the state that this log produces.
 func (w *restorers) Report(r *verdict.Result) {
-	byOperator := w.Injected(faults.SnapshotRestore, 0, w.Plan.MemberNames()...)
+	byOperator := w.Cluster.Injected(faults.SnapshotRestore, 0, w.Plan.MemberNames()...)
 	if w.Plan.Scenario.Workload.Groups[spec.Restorers] == 0 && !byOperator {
 		return
 	}

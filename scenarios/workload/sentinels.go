@@ -104,7 +104,7 @@ func (s *sentinels) Start() []*sim.Node {
 // repeat calls step in the background, with pauses, until the fault phase ends.
 func (s *sentinels) repeat(step func()) {
 	s.World.Go(func() {
-		for !s.Machines.Calm && !s.Closed() {
+		for !s.Machines.Calm && !s.Cluster.Closed() {
 			step()
 			time.Sleep(sentinelPause)
 		}
@@ -115,12 +115,12 @@ func (s *sentinels) repeat(step func()) {
 func (s *sentinels) sample() {
 	previous := s.World.Now() - sentinelPause
 	for _, server := range s.Plan.ServerNames() {
-		h, a := s.held[server], s.Process(server)
+		h, a := s.held[server], s.Cluster.Process(server)
 		process := s.World.Node(server).Starts()
 		switch {
-		case s.Affected(forgets, previous, server):
+		case s.Cluster.Affected(forgets, previous, server):
 			*h = holding{}
-		case a == nil || process != h.process || s.Affected(nemesis.DelaysTimers|nemesis.ShutsDown, previous, server):
+		case a == nil || process != h.process || s.Cluster.Affected(nemesis.DelaysTimers|nemesis.ShutsDown, previous, server):
 			*h = holding{index: h.index, process: process}
 		default:
 			h.applied = append(h.applied, a.Raft().Status().Applied)
@@ -133,14 +133,14 @@ func (s *sentinels) sample() {
 }
 
 func (s *sentinels) addMarker() {
-	leader := s.Leader()
+	leader := s.Cluster.Leader()
 	if leader == "" || s.RestoresPending > 0 {
 		return
 	}
 	call := s.World.Now()
 	name := fmt.Sprint("marker-", len(s.markers)+1)
 	node := base.ExternalPrefix + "-markers"
-	status, text := s.Request(leader, http.MethodPut, "/v1/txn", fmt.Sprintf(`[
+	status, text := s.Cluster.Request(leader, http.MethodPut, "/v1/txn", fmt.Sprintf(`[
 		{"KV": {"Verb": "set", "Key": %[1]q}},
 		{"Node": {"Verb": "set", "Node": {"Node": %[2]q, "Address": "192.0.2.1"}}},
 		{"Service": {"Verb": "set", "Node": %[2]q, "Service": {"ID": %[1]q, "Service": %[1]q}}}]`, name, node))
@@ -168,7 +168,7 @@ type readResult struct {
 }
 
 func (s *sentinels) readKey(machine, marker string) readResult {
-	status, text := s.Request(machine, http.MethodGet, "/v1/kv/"+marker+"?stale", "")
+	status, text := s.Cluster.Request(machine, http.MethodGet, "/v1/kv/"+marker+"?stale", "")
 	if status == http.StatusOK || status == http.StatusNotFound {
 		return readResult{denied: status == http.StatusNotFound}
 	}
@@ -176,7 +176,7 @@ func (s *sentinels) readKey(machine, marker string) readResult {
 }
 
 func (s *sentinels) readService(machine, marker string) readResult {
-	status, text := s.Request(machine, http.MethodGet, "/v1/health/service/"+marker+"?stale", "")
+	status, text := s.Cluster.Request(machine, http.MethodGet, "/v1/health/service/"+marker+"?stale", "")
 	if status == http.StatusOK {
 		return readResult{denied: text == "[]"}
 	}
@@ -227,7 +227,7 @@ func (s *sentinels) readMarker(machine string, read markerRead) {
 		c := s.begin(machine)
 		result := read.send(machine, m.name)
 		s.checkReadFailure(c, read.of+" "+m.name, result)
-		if result.denied && !s.Affected(forgets, sampled, involved...) {
+		if result.denied && !s.Cluster.Affected(forgets, sampled, involved...) {
 			invariant.NoFalseAbsence.Violate(s.World, "%s says that there is no %s %s, which was written at index %d; %v "+
 				"had held index %d for %v", machine, read.of, m.name, m.index, sources, held, holdTime)
 		}
@@ -245,8 +245,8 @@ type localCall struct {
 }
 
 func (s *sentinels) begin(machine string) localCall {
-	c := localCall{machine: machine, at: s.World.Now(), process: s.World.Node(machine).Starts(), serving: s.Process(machine) != nil}
-	if a := s.Agent(machine); a != nil && a.Server() != nil && a.Server().Raft().CaughtUp() {
+	c := localCall{machine: machine, at: s.World.Now(), process: s.World.Node(machine).Starts(), serving: s.Cluster.Process(machine) != nil}
+	if a := s.Cluster.Agent(machine); a != nil && a.Server() != nil && a.Server().Raft().CaughtUp() {
 		if s.firstCaughtUp[machine].process != c.process {
 			s.firstCaughtUp[machine] = c
 		}
@@ -258,8 +258,8 @@ func (s *sentinels) begin(machine string) localCall {
 // disturbed reports whether the agent was down during a call, or a fault with one of the effects has just hit it.
 func (s *sentinels) disturbed(c localCall, by nemesis.Effects) bool {
 	node := s.World.Node(c.machine)
-	down := !c.serving || !node.Running() || s.KeptDown(c.machine) || node.Starts() != c.process
-	return down || s.Affected(by|stopsAgent, c.at-promptLimit, c.machine)
+	down := !c.serving || !node.Running() || s.Cluster.KeptDown(c.machine) || node.Starts() != c.process
+	return down || s.Cluster.Affected(by|stopsAgent, c.at-promptLimit, c.machine)
 }
 
 // checkReadFailure requires that a fault explains the failure of a stale read.
@@ -290,7 +290,7 @@ func (s *sentinels) needsRecoveringCluster(c localCall) bool {
 		return true
 	}
 	recovery := max(scenario.Recovery.Write.Duration, scenario.Recovery.Members.Duration)
-	return slices.ContainsFunc(s.Nemesis.Log(), func(f nemesis.FaultRecord) bool {
+	return slices.ContainsFunc(s.Cluster.Nemesis.Log(), func(f nemesis.FaultRecord) bool {
 		// After a change of machines or members, the majority may be gone until the faults end.
 		return f.Effects.Any(^passing) || !f.Effects.Only(nemesis.SetsClock) && base.LastedUntil(f, c.at-recovery)
 	})
@@ -307,11 +307,11 @@ func (s *sentinels) useAgent(machine string) {
 		{http.MethodPut, "check/pass/service:sentinel", ""},
 		{http.MethodPut, "service/deregister/sentinel", ""},
 	} {
-		if s.Machines.Calm || s.Process(machine) == nil || s.World.Node(machine).Starts() != process {
+		if s.Machines.Calm || s.Cluster.Process(machine) == nil || s.World.Node(machine).Starts() != process {
 			return
 		}
 		c, path := s.begin(machine), "/v1/agent/"+r.path
-		status, text := s.Request(machine, r.method, path, r.body)
+		status, text := s.Cluster.Request(machine, r.method, path, r.body)
 		s.checkLocal(c, r.method+" "+path, status, text)
 		if status != http.StatusOK {
 			return
@@ -324,7 +324,7 @@ func (s *sentinels) useAgent(machine string) {
 func (s *sentinels) scrape(machine string, prometheus bool) {
 	const interval = 10 * time.Second
 	time.Sleep(interval)
-	if s.Machines.Calm || s.Closed() || s.Process(machine) == nil {
+	if s.Machines.Calm || s.Cluster.Closed() || s.Cluster.Process(machine) == nil {
 		return
 	}
 	path := "/v1/agent/metrics"
@@ -332,7 +332,7 @@ func (s *sentinels) scrape(machine string, prometheus bool) {
 		path += "?format=prometheus"
 	}
 	c := s.begin(machine)
-	status, text := s.Request(machine, http.MethodGet, path, "")
+	status, text := s.Cluster.Request(machine, http.MethodGet, path, "")
 	s.checkLocal(c, "GET "+path, status, text)
 }
 

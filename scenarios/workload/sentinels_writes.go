@@ -38,7 +38,7 @@ type refusal struct {
 // checkLeaderWrite checks the outcome of a write that was sent to the leader at the time call.
 func (s *sentinels) checkLeaderWrite(leader string, call time.Duration, status int, text string) {
 	scenario := s.Plan.Scenario
-	hasMajority := s.Leader() == leader && slices.Contains(s.Monitor.AbleMajority(), leader)
+	hasMajority := s.Cluster.Leader() == leader && slices.Contains(s.Monitor.AbleMajority(), leader)
 	if status == http.StatusOK || !hasMajority || !base.HasTimingGuarantees(scenario) {
 		s.refusal = refusal{}
 		return
@@ -61,7 +61,7 @@ func (s *sentinels) checkRefusal(since, limit time.Duration, lastError string) {
 // lastChange returns the last time at which a fault began or ended. The end of a transfer does not count, since a transfer
 // must not keep writes waiting for as long as it takes.
 func (s *sentinels) lastChange() (last time.Duration) {
-	for _, f := range s.Nemesis.Log() {
+	for _, f := range s.Cluster.Nemesis.Log() {
 		if f.Effects == 0 {
 			continue
 		}
@@ -89,15 +89,17 @@ func (s *sentinels) startBystanders() {
 
 // standBy writes at a machine's agent during each orderly change, until the first fault that may fail writes there.
 func (s *sentinels) standBy(machine string) {
-	write := func() (int, string) { return s.Request(machine, http.MethodPut, "/v1/kv/sentinel/"+machine, "") }
+	write := func() (int, string) {
+		return s.Cluster.Request(machine, http.MethodPut, "/v1/kv/sentinel/"+machine, "")
+	}
 	for joined := false; !joined; time.Sleep(sentinelPause) {
-		if s.Machines.Calm || s.Closed() || len(s.Nemesis.Log()) > 0 {
+		if s.Machines.Calm || s.Cluster.Closed() || len(s.Cluster.Nemesis.Log()) > 0 {
 			return
 		}
 		status, _ := write()
 		joined = status == http.StatusOK
 	}
-	for !s.Machines.Calm && !s.Closed() && s.undisturbed(machine) {
+	for !s.Machines.Calm && !s.Cluster.Closed() && s.undisturbed(machine) {
 		call := s.World.Now()
 		if s.changing(changeTime) {
 			status, text := write()
@@ -120,7 +122,7 @@ func (s *sentinels) checkBystander(machine string, call time.Duration, status in
 
 // changing reports whether an orderly change is in progress that began less than age ago.
 func (s *sentinels) changing(age time.Duration) bool {
-	return slices.ContainsFunc(s.Nemesis.Log(), func(f nemesis.FaultRecord) bool {
+	return slices.ContainsFunc(s.Cluster.Nemesis.Log(), func(f nemesis.FaultRecord) bool {
 		return f.Effects.Any(orderlyChange) && f.Until == 0 && s.World.Now()-f.At < age
 	})
 }
@@ -128,7 +130,7 @@ func (s *sentinels) changing(age time.Duration) bool {
 // undisturbed reports whether all faults so far were orderly changes of at most one server, and have left a machine running.
 func (s *sentinels) undisturbed(machine string) bool {
 	changed := map[string]bool{} // servers
-	for _, f := range s.Nemesis.Log() {
+	for _, f := range s.Cluster.Nemesis.Log() {
 		stops := f.Effects.Any(nemesis.ShutsDown)
 		switch {
 		case f.Effects == 0:

@@ -38,8 +38,8 @@ type services struct {
 func newServices(env *base.Env) Workload {
 	s := &services{Env: env, records: map[string]*record{}, lastListed: map[string]uint64{},
 		dns: &resolver{Env: env, last: map[string]resolution{}}}
-	s.Notify = s.Machines.Restarted
-	s.Services = s.Machines
+	s.Cluster.Notify = s.Machines.Restarted
+	s.Cluster.Services = s.Machines
 	for i, name := range s.Plan.AgentNames() {
 		s.records[name] = newRecord()
 		s.Machines.Add(i)
@@ -89,7 +89,7 @@ func (s *services) startMachines() {
 func (s *services) Start() []*sim.Node {
 	if len(s.Machines.ByAgent) > 0 {
 		s.dns.node.Start(s.dns.resolve)
-		s.Every(cluster.CheckInterval, s.checkGroup)
+		s.Cluster.Every(cluster.CheckInterval, s.checkGroup)
 	}
 	for _, n := range s.registrars {
 		n.Start(s.registrar(n.Name()))
@@ -130,7 +130,7 @@ func (s *services) checkGroup() {
 	}
 	now := s.World.Now()
 	for _, m := range s.Machines.Groups[group] {
-		found, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(s.NodeName(m.Agent)))
+		found, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(s.Cluster.NodeName(m.Agent)))
 		if err != nil {
 			continue
 		}
@@ -148,7 +148,7 @@ func (s *services) extendSuspicions() {
 		if known && !s.Monitor.Suspected(name) {
 			continue
 		}
-		found, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(s.NodeName(name)))
+		found, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(s.Cluster.NodeName(name)))
 		if err != nil || !alive(found.Items) {
 			s.Monitor.Suspect(name)
 		}
@@ -187,7 +187,7 @@ func (s *services) checkNodesStay(nodes []api.Node, index uint64) {
 		case s.Removed[name]:
 		case found:
 			s.lastListed[name] = max(lastIndex, index)
-		case s.Affected(nemesis.EndsMembership, 0, name):
+		case s.Cluster.Affected(nemesis.EndsMembership, 0, name):
 		case known && index >= lastIndex: // the leader is not behind
 			delete(s.lastListed, name)
 			invariant.NodesStayInCatalog.Violate(s.World, "%s was deregistered, but did not leave", name)
@@ -225,11 +225,11 @@ func (s *services) Settle(r *verdict.Recovered) {
 	if len(s.Machines.ByAgent) == 0 {
 		return
 	}
-	r.Services = s.Until(s.Remaining(s.Plan.Scenario.Recovery.Services.Duration), s.settled)
+	r.Services = s.Cluster.Until(s.Remaining(s.Plan.Scenario.Recovery.Services.Duration), s.settled)
 	canRest := s.Plan.Scenario.Network.Loss <= maxQuietLoss
 	if r.Services.OK && canRest && !s.Plan.Scenario.Recovery.Brief {
 		time.Sleep(s.Remaining(s.falsePositiveWindow()))
-		s.Until(maxRepairTime, s.settledWithAddresses)
+		s.Cluster.Until(maxRepairTime, s.settledWithAddresses)
 		s.checkQuiescent(s.settledInGroups)
 	}
 }
@@ -239,11 +239,11 @@ func (s *services) Settle(r *verdict.Recovered) {
 // with only the address "lan". The agent adds the others at its next full sync.
 func (s *services) settledWithAddresses() (bool, string) {
 	for _, name := range s.Plan.AgentNames() {
-		a := s.Process(name)
+		a := s.Cluster.Process(name)
 		if a == nil {
 			return false, name + " is not running"
 		}
-		found, err := cluster.Query(s.Cluster, (*server.Server).NodeServices, catalogRequest(s.NodeName(name)))
+		found, err := cluster.Query(s.Cluster, (*server.Server).NodeServices, catalogRequest(s.Cluster.NodeName(name)))
 		if err != nil {
 			return false, err.Error()
 		}
@@ -257,7 +257,7 @@ func (s *services) settledWithAddresses() (bool, string) {
 
 // Report implements Workload. With workload.max_stale, it checks the age of the DNS answers.
 func (s *services) Report(r *verdict.Result) {
-	s.CheckRunning("resolver")
+	s.Cluster.CheckRunning("resolver")
 	if err := s.dns.checkAge(s.Monitor.Entries(), s.Monitor.Commits()); err != nil {
 		r.Figures.Unreplayed = err.Error()
 	}
@@ -285,7 +285,7 @@ func (s *services) settledInGroups() (bool, string) {
 // set, it also checks the list of nodes, and DNS.
 func (s *services) agrees(agents []*machine.Machine, withNodesAndDNS bool) (bool, string) {
 	for _, m := range agents {
-		a := s.Process(m.Agent)
+		a := s.Cluster.Process(m.Agent)
 		if a == nil {
 			return false, m.Agent + " is not running"
 		}
@@ -302,11 +302,11 @@ func (s *services) agrees(agents []*machine.Machine, withNodesAndDNS bool) (bool
 	}
 	var found []string
 	for _, n := range nodes.Items {
-		if !strings.HasPrefix(n.Node, base.ExternalPrefix) && !s.Orphaned(n.Node) {
+		if !strings.HasPrefix(n.Node, base.ExternalPrefix) && !s.Cluster.Orphaned(n.Node) {
 			found = append(found, n.Node)
 		}
 	}
-	want := s.NodeNames(s.Plan.MemberNames())
+	want := s.Cluster.NodeNames(s.Plan.MemberNames())
 	if slices.Sort(want); !slices.Equal(found, want) {
 		return false, "the nodes differ: " + diff.Lists(found, "in the catalog", want, "in the cluster")
 	}
@@ -346,7 +346,7 @@ func (s *services) checkQuiescent(settled func() (bool, string)) {
 
 // commitIndex returns the leader's commit index, or math.MaxUint64 if there is no leader.
 func (s *services) commitIndex() uint64 {
-	if leader := s.LeadingAgent(); leader != nil {
+	if leader := s.Cluster.LeadingAgent(); leader != nil {
 		return leader.Server().Raft().Status().Committed
 	}
 	return math.MaxUint64
@@ -355,14 +355,14 @@ func (s *services) commitIndex() uint64 {
 // checkNoWrites reports (de)registrations of client agents in the raft log after an index at which the catalog
 // agreed with all of them.
 func (s *services) checkNoWrites(since uint64) {
-	name := s.Leader()
-	leader := s.Agents()[name]
+	name := s.Cluster.Leader()
+	leader := s.Cluster.Agents()[name]
 	if leader == nil || since == math.MaxUint64 || s.delaysOutputs() {
 		return
 	}
 	raft := leader.Server().Raft()
 	s.checkCommands(since, raft.Status().Committed, func(i uint64) ([]byte, error) {
-		entry, err := s.Entry(name, raft, i)
+		entry, err := s.Cluster.Entry(name, raft, i)
 		return entry.Data, err
 	})
 }
@@ -393,11 +393,11 @@ func (s *services) mismatch(m *machine.Machine, a release.Agent) string {
 	if !a.Local().InSync() {
 		return "the agent is not in sync"
 	}
-	services, err := cluster.Query(s.Cluster, (*server.Server).NodeServices, catalogRequest(s.NodeName(m.Agent)))
+	services, err := cluster.Query(s.Cluster, (*server.Server).NodeServices, catalogRequest(s.Cluster.NodeName(m.Agent)))
 	if err != nil {
 		return err.Error()
 	}
-	checks, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(s.NodeName(m.Agent)))
+	checks, err := cluster.Query(s.Cluster, (*server.Server).NodeChecks, catalogRequest(s.Cluster.NodeName(m.Agent)))
 	if err != nil {
 		return err.Error()
 	}

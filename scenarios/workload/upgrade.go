@@ -91,7 +91,7 @@ func (w *featureProbe) readClusterID(ctx context.Context, _ *base.Client, agent 
 func (w *featureProbe) checkAllIdentify(datacenter string, members []agentapi.Member) {
 	for _, m := range members {
 		server, isServer := gossip.ServerOf(m, datacenter)
-		if isServer && !server.Identifies && w.NeverUpgraded(m.Name) {
+		if isServer && !server.Identifies && w.Cluster.NeverUpgraded(m.Name) {
 			invariant.NewFeatures.Violate(w.World, "the cluster has an ID, which shuts out %s: it has yet to be upgraded", m.Name)
 		}
 	}
@@ -122,7 +122,7 @@ func (w *featureProbe) Start() []*sim.Node {
 
 func (w *featureProbe) program(name string) sim.Program {
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		c, err := w.NewClientOf(w.Plan.ServerNames(), 0, name, h.Network(), w.Timeout())
+		c, err := w.NewClientOf(w.Plan.ServerNames(), 0, name, h.Network(), w.Cluster.Timeout())
 		if err != nil {
 			return err
 		}
@@ -133,15 +133,15 @@ func (w *featureProbe) program(name string) sim.Program {
 
 // try sends the request to the leader, if that runs the current release. An earlier one knows no reason to refuse it.
 func (w *featureProbe) try(ctx context.Context, c *base.Client) {
-	name := w.Leader()
-	leader := w.Agent(name)
+	name := w.Cluster.Leader()
+	leader := w.Cluster.Agent(name)
 	if leader == nil {
 		return
 	}
 	term := leader.Server().Raft().Status().Term
 	err := w.request(ctx, c, c.APIs[slices.Index(c.Endpoints, name)])
 	w.World.Recordf(trace.Op, c.Name, name, "request that needs a new feature: %v", err)
-	if s := leader.Server().Raft().Status(); w.Agent(name) == leader && s.Leader && s.Term == term { // it did not forward it
+	if s := leader.Server().Raft().Status(); w.Cluster.Agent(name) == leader && s.Leader && s.Term == term { // it did not forward it
 		w.check(name, err)
 	}
 }
@@ -150,7 +150,7 @@ func (w *featureProbe) try(ctx context.Context, c *base.Client) {
 func (w *featureProbe) check(leader string, err error) {
 	w.last = err
 	servers := w.Plan.ServerNames()
-	old := slices.IndexFunc(servers, w.NeverUpgraded)
+	old := slices.IndexFunc(servers, w.Cluster.NeverUpgraded)
 	status, _ := errors.AsType[api.StatusError](err)
 	switch {
 	case err == nil && old >= 0 && !w.Plan.Scenario.Upgrade.Has(spec.FeatureWriteRules):
@@ -165,13 +165,13 @@ func (w *featureProbe) check(leader string, err error) {
 
 // Settle implements Workload.
 func (w *featureProbe) Settle(*verdict.Recovered) {
-	if len(w.nodes) > 0 && w.AllUpgraded(w.Plan.ServerNames()) {
+	if len(w.nodes) > 0 && w.Cluster.AllUpgraded(w.Plan.ServerNames()) {
 		w.expectSuccess(w.Remaining(w.Plan.Scenario.Recovery.Members.Duration))
 	}
 }
 
 func (w *featureProbe) expectSuccess(limit time.Duration) {
-	if !w.Until(limit, func() (bool, string) { return w.works, "" }).OK {
+	if !w.Cluster.Until(limit, func() (bool, string) { return w.works, "" }).OK {
 		invariant.NewFeatures.Violate(w.World, "all servers are upgraded, but a request with a new feature "+
 			"has never worked; the last error: %v", w.last)
 	}

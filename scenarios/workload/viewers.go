@@ -68,7 +68,7 @@ func (w *viewers) Settle(*verdict.Recovered) {
 }
 
 func (w *viewers) expectUpdates(limit time.Duration) {
-	if !w.Until(limit, func() (bool, string) { return len(w.updated) == len(w.nodes), "" }).OK {
+	if !w.Cluster.Until(limit, func() (bool, string) { return len(w.updated) == len(w.nodes), "" }).OK {
 		invariant.PageIsLive.Violate(w.World, "the open pages of only %d of %d viewers showed a change within %v",
 			len(w.updated), len(w.nodes), limit)
 	}

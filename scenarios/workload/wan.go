@@ -76,7 +76,7 @@ func (w *wan) Start() (nodes []*sim.Node) {
 		}
 		n := addNode(name)
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-			c, err := w.NewClientOf(agents, number, name, h.Network(), w.Timeout())
+			c, err := w.NewClientOf(agents, number, name, h.Network(), w.Cluster.Timeout())
 			if err == nil {
 				work(ctx, c, h.Network())
 			}
@@ -172,7 +172,7 @@ func (w *wan) checkResponse(faults base.FaultLog, r base.Route, o linearizabilit
 // Settle implements Workload.
 func (w *wan) Settle(r *verdict.Recovered) {
 	if len(w.routes) > 0 {
-		r.Datacenters = w.Until(w.Remaining(w.Plan.Scenario.Recovery.Converge.Duration), w.settled)
+		r.Datacenters = w.Cluster.Until(w.Remaining(w.Plan.Scenario.Recovery.Converge.Duration), w.settled)
 	}
 }
 

@@ -50,7 +50,7 @@ func (w *healthWatchers) start() {
 	}
 }
 
-func (w *healthWatchers) stop() { w.StopClients(w.nodes) }
+func (w *healthWatchers) stop() { w.Cluster.StopClients(w.nodes) }
 
 func (w *healthWatchers) clients() (all []*watcher) {
 	for _, h := range w.all {

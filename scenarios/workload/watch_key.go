@@ -45,7 +45,7 @@ func (w *keyWatchers) start() {
 	}
 }
 
-func (w *keyWatchers) stop() { w.StopClients(w.nodes) }
+func (w *keyWatchers) stop() { w.Cluster.StopClients(w.nodes) }
 
 func (w *keyWatchers) clients() (all []*watcher) {
 	for _, k := range w.all {

@@ -56,7 +56,7 @@ func (w *prefixWatchers) start() {
 	}
 }
 
-func (w *prefixWatchers) stop() { w.StopClients(w.nodes) }
+func (w *prefixWatchers) stop() { w.Cluster.StopClients(w.nodes) }
 
 func (w *prefixWatchers) clients() (all []*watcher) {
 	for _, p := range w.all {

@@ -67,7 +67,7 @@ func (c *watcher) checkWakeUp(start time.Duration, keyPattern string, classify f
 		}
 		// A paused leader may have queries that end while it is paused. When it resumes, it responds to them
 		// with its old state before it notices that another server leads.
-		if !c.Affected(nemesis.PausesProcess, start, c.Plan.ServerNames()...) {
+		if !c.Cluster.Affected(nemesis.PausesProcess, start, c.Plan.ServerNames()...) {
 			invariant.WakeUp.Violate(c.World,
 				"%s waited from %v to %v for %s, although a %s of %s completed at %v", c.Name,
 				start, now, keyPattern, o.Kind, o.Key, o.Return)

@@ -39,7 +39,7 @@ func (w *watches) Start() []*sim.Node {
 		group.start()
 	}
 	if len(w.health.nodes) > 0 && w.Plan.Scenario.Checks.Bounds != "" {
-		w.Every(cluster.CheckInterval, func() { w.health.checkTimely(w.World.Now()) })
+		w.Cluster.Every(cluster.CheckInterval, func() { w.health.checkTimely(w.World.Now()) })
 	}
 	return nil
 }
@@ -47,7 +47,7 @@ func (w *watches) Start() []*sim.Node {
 // Settle implements Workload. The queries in flight must end as well.
 func (w *watches) Settle(r *verdict.Recovered) {
 	if len(w.clients()) > 0 {
-		r.Watches = w.Until(w.Plan.Scenario.Recovery.Converge.Duration, w.settled)
+		r.Watches = w.Cluster.Until(w.Plan.Scenario.Recovery.Converge.Duration, w.settled)
 		w.checkQueriesEnd()
 	}
 	for _, group := range w.all() {
@@ -78,7 +78,7 @@ func (w *watches) checkQueriesEnd() {
 	since := w.World.Now()
 	for _, c := range w.clients() {
 		limit := w.QueryTimeout(c.wait) + base.RetryDelay + s.Latest(c.wait+c.wait/16) + endSlack
-		ended := w.Until(max(since+limit-w.World.Now(), 0), func() (bool, string) { return c.lastResponse > since, "" })
+		ended := w.Cluster.Until(max(since+limit-w.World.Now(), 0), func() (bool, string) { return c.lastResponse > since, "" })
 		if !ended.OK {
 			invariant.BlockingQueriesEnd.Violate(w.World,
 				"%s waits for up to %v, and none of its queries has succeeded since %v", c.Name, c.wait, since)

@@ -94,7 +94,7 @@ func watchControls() map[string]func(*run) {
 			n := r.World.Node("s2")
 			n.Start(func(ctx context.Context, _ host.Host, _ *slog.Logger) error { <-ctx.Done(); return nil })
 			r.watchKey("", idleServer{write: put("x"), onQuery: func() {
-				r.Nemesis.Inject(nemesis.Injection{Fault: nemesis.Fault{Kind: "pause"}, For: second, Hits: []string{"s2"}})
+				r.Cluster.Nemesis.Inject(nemesis.Injection{Fault: nemesis.Fault{Kind: "pause"}, For: second, Hits: []string{"s2"}})
 			}})
 			n.Kill()
 		},

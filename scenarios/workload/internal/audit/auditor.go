@@ -132,9 +132,9 @@ func (a *auditor) restart(agent string, stop func(*sim.Node)) {
 	if a.err != nil {
 		return
 	}
-	a.Down(agent, func() { stop(a.World.Node(agent)) })
+	a.Cluster.Down(agent, func() { stop(a.World.Node(agent)) })
 	time.Sleep(auditPoll)
-	a.Up(agent)
+	a.Cluster.Up(agent)
 	a.within(auditTimeout, agent+" serves a consistent read", func() bool {
 		return a.try(agent, "GET /v1/catalog/nodes?consistent", nil).Status == http.StatusOK
 	})

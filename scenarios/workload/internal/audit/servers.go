@@ -35,7 +35,7 @@ func auditCompaction(a *auditor) {
 	settings, servers := a.Plan.Scenario.Agent, a.Plan.ServerNames()
 	// logRange returns the first and last index of a server's log, or zeros if the server is down.
 	logRange := func(name string) (first, last uint64) {
-		if agent := a.Agent(name); agent != nil {
+		if agent := a.Cluster.Agent(name); agent != nil {
 			s := agent.Server().Raft().Status()
 			return s.First, s.Last
 		}
@@ -43,7 +43,7 @@ func auditCompaction(a *auditor) {
 	}
 	var keys []string
 	for round := range retained + 1 {
-		_, before := logRange(a.Leader())
+		_, before := logRange(a.Cluster.Leader())
 		for i := range settings.SnapshotThreshold + settings.TrailingLogs + 1 {
 			keys = append(keys, fmt.Sprintf("audit/%d/%03d", round, i))
 			a.put("s1", "/v1/kv/"+keys[len(keys)-1], "1")
@@ -68,7 +68,7 @@ func auditCompaction(a *auditor) {
 			return err == nil && len(files) == retained
 		})
 	}
-	follower := servers[slices.IndexFunc(servers, func(name string) bool { return name != a.Leader() })]
+	follower := servers[slices.IndexFunc(servers, func(name string) bool { return name != a.Cluster.Leader() })]
 	a.restart(follower, (*sim.Node).Crash)
 	a.sleep(5 * time.Second) // a server that has just restarted may forward stale reads to the leader
 	listed := fetch[[]string](a, follower, "/v1/kv/audit/?keys&stale")

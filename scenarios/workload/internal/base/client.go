@@ -46,7 +46,7 @@ func (s *Env) StartClients(nodes []*sim.Node, first int, run func(context.Contex
 			if first > 0 {
 				number = first + i
 			}
-			c, err := s.NewClient(number, n.Name(), h.Network(), s.Timeout())
+			c, err := s.NewClient(number, n.Name(), h.Network(), s.Cluster.Timeout())
 			if err != nil {
 				return err
 			}
@@ -60,7 +60,7 @@ func (s *Env) StartClients(nodes []*sim.Node, first int, run func(context.Contex
 
 // QueryTimeout returns the time for which a client waits for the response to a blocking query.
 func (s *Env) QueryTimeout(wait time.Duration) time.Duration {
-	return s.Plan.Scenario.Latest(wait) + s.Timeout()
+	return s.Plan.Scenario.Latest(wait) + s.Cluster.Timeout()
 }
 
 // NewClient returns a client that waits for a response for up to timeout. number identifies the client in
@@ -169,7 +169,7 @@ func (c *Client) Operate(ctx context.Context, o linearizability.Op) linearizabil
 	o.ServedBy = agent
 	o.Call = c.World.Now()
 	c.World.Recordf(trace.Op, c.Name, agent, "%s %s %s", o.Kind, o.Key, o.Value)
-	ctx, cancel := context.WithTimeout(ctx, c.Timeout())
+	ctx, cancel := context.WithTimeout(ctx, c.Cluster.Timeout())
 	err := c.perform(ctx, &o)
 	cancel()
 	o.Return = c.World.Now()
@@ -245,7 +245,7 @@ const UnknownAge = 365 * 24 * time.Hour
 // or default-mode read to any server. Such reads need not be monotonic.
 func (c *Client) MayBeForwarded(mode string) bool {
 	w := c.Plan.Scenario.Workload
-	viaClientAgent := w.Via == "agents" || c.RolesChanged()
+	viaClientAgent := w.Via == "agents" || c.Cluster.RolesChanged()
 	return mode == "stale" && w.MaxStale.Duration > 0 || mode != "consistent" && viaClientAgent
 }
 

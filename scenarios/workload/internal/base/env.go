@@ -15,6 +15,7 @@ import (
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/observer"
 	"tribune/scenarios/machine"
+	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
 )
@@ -33,7 +34,11 @@ type Workload interface {
 
 // Env is what the workloads of a run share: the cluster, and what one workload must know about the others.
 type Env struct {
-	*cluster.Cluster
+	// Cluster is not embedded: the compiler would wrap each of its methods for every type that embeds an Env.
+	Cluster *cluster.Cluster
+	World   *sim.World
+	Plan    *spec.Plan // points into Cluster, since the copy of a run continues with another plan
+
 	Monitor  *cluster.Monitor
 	Machines *machine.Set
 	Observer *observer.Observer
@@ -56,7 +61,10 @@ type Env struct {
 
 // New returns the shared state of a run. It counts the requests of the clients in groups.
 func New(c *cluster.Cluster, m *cluster.Monitor, groups []Group) *Env {
-	s := &Env{Cluster: c, Monitor: m, Machines: machine.New(c), Observer: observer.New(c), Removed: map[string]bool{}}
+	s := &Env{
+		Cluster: c, World: c.World, Plan: &c.Plan,
+		Monitor: m, Machines: machine.New(c), Observer: observer.New(c), Removed: map[string]bool{},
+	}
 	s.AdminSecret = c.ManagementSecret()
 	s.initRequestCounters(groups)
 	return s

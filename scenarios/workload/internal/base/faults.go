@@ -44,7 +44,7 @@ type FaultLog struct {
 
 // FaultLog returns the faults that have been injected so far.
 func (s *Env) FaultLog() FaultLog {
-	return FaultLog{s.Plan.Scenario, s.Nemesis.Log(), s.Monitor.FederatedAt()}
+	return FaultLog{s.Plan.Scenario, s.Cluster.Nemesis.Log(), s.Monitor.FederatedAt()}
 }
 
 // LastedUntil reports whether a fault had not ended before t.

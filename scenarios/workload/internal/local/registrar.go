@@ -128,7 +128,7 @@ func (r *Registrar) apply(c agentmodel.Change) error {
 	// After several changes that the catalog missed, an older write may arrive late. So may the leader's removal of
 	// a node that left or was renamed. Only a full sync repairs that.
 	limit := retryLimit
-	leaves := r.Affected(nemesis.EndsMembership, 0, r.agent.Name())
+	leaves := r.Cluster.Affected(nemesis.EndsMembership, 0, r.agent.Name())
 	if !r.followed || leaves || r.Removed[r.agent.Name()] {
 		limit = fullSyncLimit
 	}
@@ -218,8 +218,8 @@ func (r *Registrar) culprit() string {
 func (r *Registrar) compareCatalog(call time.Duration) error {
 	var node struct{ Services map[string]agentmodel.Service }
 	var checks []agentmodel.ListedCheck
-	if r.lagIndex = 0; r.Leader() != "" {
-		r.committed = r.Process(r.Leader()).Raft().Status().Committed
+	if r.lagIndex = 0; r.Cluster.Leader() != "" {
+		r.committed = r.Cluster.Process(r.Cluster.Leader()).Raft().Status().Committed
 	}
 	for _, read := range []struct {
 		path   string

@@ -52,7 +52,7 @@ func (w *workload) Start() []*sim.Node {
 		c := &client{methods: map[string]*method{}, waitingFor: "the end of its setup"}
 		w.all = append(w.all, c)
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) (err error) {
-			if c.Client, err = w.NewClientOf(w.Plan.MemberNames(), 0, n.Name(), h.Network(), w.Timeout()); err != nil {
+			if c.Client, err = w.NewClientOf(w.Plan.MemberNames(), 0, n.Name(), h.Network(), w.Cluster.Timeout()); err != nil {
 				return err
 			}
 			l, err := h.Network().Listen(ctx, "tcp", ":80")
@@ -138,7 +138,7 @@ func (w *workload) Settle(*verdict.Recovered) {
 			return
 		}
 		settled := func() (bool, string) { return c.waitingFor == "", c.waitingFor }
-		if r := w.Until(w.Remaining(w.Plan.Scenario.Recovery.Services.Duration), settled); !r.OK {
+		if r := w.Cluster.Until(w.Remaining(w.Plan.Scenario.Recovery.Services.Duration), settled); !r.OK {
 			invariant.ValidLoginWorks.Violate(w.World, "after the faults, %s%d still waits for %s", Group.Nodes, i+1, r.Text)
 		}
 	}

@@ -53,8 +53,8 @@ type observation struct {
 
 func (c *client) observe() observation {
 	o := observation{at: c.World.Now(), clock: time.Now()} // the clocks of clients are exact
-	if name := c.Leader(); name != "" {
-		o.leader = leader{name, c.Process(name).Raft().Status().Term}
+	if name := c.Cluster.Leader(); name != "" {
+		o.leader = leader{name, c.Cluster.Process(name).Raft().Status().Term}
 		o.clock = o.clock.Add(c.World.Node(name).Clock().Skew)
 	}
 	return o

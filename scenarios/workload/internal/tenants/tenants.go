@@ -79,7 +79,7 @@ func (w *workload) Start() []*sim.Node {
 		t := &tenant{group: w, home: i % max(len(w.Plan.Scenario.Datacenters), 1), waitingFor: "the end of its setup"}
 		w.all = append(w.all, t)
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) (err error) {
-			if t.Client, err = w.NewClientOf(agents, 0, n.Name(), h.Network(), max(w.Timeout(), tokenWait+time.Second)); err == nil {
+			if t.Client, err = w.NewClientOf(agents, 0, n.Name(), h.Network(), max(w.Cluster.Timeout(), tokenWait+time.Second)); err == nil {
 				t.run(ctx)
 			}
 			return err
@@ -167,7 +167,7 @@ func (t *tenant) agentIn(dc int) int {
 // Settle implements base.Workload.
 func (w *workload) Settle(r *verdict.Recovered) {
 	if len(w.all) > 0 {
-		r.Tokens = w.Until(w.Remaining(w.Plan.Scenario.Recovery.Services.Duration), w.settled)
+		r.Tokens = w.Cluster.Until(w.Remaining(w.Plan.Scenario.Recovery.Services.Duration), w.settled)
 	}
 }
 
