@@ -48,6 +48,7 @@ type Disk struct {
 	epoch int   // incremented by Kill; handles from earlier epochs are invalid
 	locks map[string]bool
 
+	activity  Activity
 	observers []Observer
 	mapped    []*inode // files with a Mapping
 
@@ -136,11 +137,29 @@ func (d *Disk) Used() int64 {
 	return d.used
 }
 
+// Activity counts what programs have asked of a disk.
+type Activity struct {
+	Operations int // that have begun; see FailRule.Op
+	Syncs      int // of files and directories
+	Failures   int // injected errors, and writes without space
+}
+
+// Activity returns the counts since the disk was created.
+func (d *Disk) Activity() Activity {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.activity
+}
+
 // beginOp begins an operation. It waits for the end of a stall and for the operation's duration. It
 // returns an injected error, or fs.ErrClosed if the process ended meanwhile. The caller must not
 // hold the lock.
 func (d *Disk) beginOp(op, name string, latency func(Options) netmodel.Dist) error {
 	d.mu.Lock()
+	d.activity.Operations++
+	if op == "sync" || op == "syncdir" {
+		d.activity.Syncs++
+	}
 	epoch := d.epoch
 	for d.stalled != nil {
 		stallEnd := d.stalled
@@ -175,6 +194,9 @@ func (d *Disk) beginOp(op, name string, latency func(Options) netmodel.Dist) err
 }
 
 func (d *Disk) record(kind trace.Kind, name string, size int64, sum uint64, text string) {
+	if kind == trace.DiskFail {
+		d.activity.Failures++
+	}
 	d.rec.Record(trace.Event{At: d.sched.Now(), Node: d.name, Kind: kind, Peer: name, Size: size, Sum: sum, Text: text})
 }
 

@@ -50,7 +50,12 @@ type Rule struct {
 	Each bool
 	// Start is called once for each link direction, at its first matching packet, and returns its Decide function.
 	Start func() Decide
+	// OnEffect, if not nil, is called for each packet that the rule drops, delays or copies. It must neither block nor use
+	// the network.
+	OnEffect func()
 
+	// delays marks a rule that can add to the latency of its links; see Delays.
+	delays bool
 	// dropsAll, if not nil, reports whether the rule drops every matching packet at a time; see Cuts.
 	dropsAll func(now time.Duration) bool
 }
@@ -66,6 +71,8 @@ type Verdict struct {
 	copies    []time.Duration
 	droppedBy string
 }
+
+func (v Verdict) hasEffect() bool { return v.lost || v.delay > 0 || len(v.copies) > 0 }
 
 // Pass delivers the packet unchanged.
 func Pass() Verdict { return Verdict{} }
@@ -97,6 +104,9 @@ func (l *link) applyRules(n *Network, p *Packet, now time.Duration) Verdict {
 	var sum Verdict
 	for _, r := range n.rules {
 		v := l.applyRule(n, r, p, now)
+		if r.OnEffect != nil && v.hasEffect() {
+			r.OnEffect()
+		}
 		if v.lost && !sum.lost {
 			sum.lost = true
 			sum.droppedBy = r.Name
@@ -175,9 +185,10 @@ func Lose(name string, m Match, loss netmodel.Loss) Rule {
 // Slow adds latency.
 func Slow(name string, m Match, extra netmodel.Dist) Rule {
 	return Rule{
-		Name:  name,
-		Match: m,
-		Start: stateless(func(_ *Packet, _ time.Duration, r *rand.Rand) Verdict { return Delay(extra.Draw(r)) }),
+		Name:   name,
+		Match:  m,
+		delays: true,
+		Start:  stateless(func(_ *Packet, _ time.Duration, r *rand.Rand) Verdict { return Delay(extra.Draw(r)) }),
 	}
 }
 
@@ -202,7 +213,7 @@ func Duplicate(name string, m Match, p float64, spread time.Duration) Rule {
 // Reorder delays packets with probability p by up to spread, so that later ones overtake them. A
 // fragmented datagram has the delay of its slowest fragment. Streams restore the order, as TCP does.
 func Reorder(name string, m Match, p float64, spread time.Duration) Rule {
-	return Rule{Name: name, Match: m, Each: true, Start: stateless(func(pkt *Packet, _ time.Duration,
+	return Rule{Name: name, Match: m, Each: true, delays: p > 0, Start: stateless(func(pkt *Packet, _ time.Duration,
 		r *rand.Rand) Verdict {
 		var delay time.Duration
 		for range pkt.wirePackets() {
@@ -230,7 +241,7 @@ func Gray(name string, m Match, limit int) Rule {
 // Throttle limits each link direction to a bandwidth in bits per second. Packets wait in a queue, and are lost when it
 // is full, as on a link with this Bandwidth in its model.
 func Throttle(name string, m Match, bandwidth int64) Rule {
-	return Rule{Name: name, Match: m, Each: true, Start: func() Decide {
+	return Rule{Name: name, Match: m, Each: true, delays: true, Start: func() Decide {
 		var queue bottleneck
 		return func(p *Packet, now time.Duration, _ *rand.Rand) Verdict {
 			wait, full := queue.enqueue(p.Size, bandwidth, now, 0)
