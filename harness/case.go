@@ -186,7 +186,7 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, t
 		Case: c, Fingerprint: facts.Fingerprint, Reached: nemesis.Reached(facts.Passages, facts.Faults),
 		Virtual: facts.Virtual, Healed: facts.Healed, History: result.History, Faults: facts.Faults, Roles: result.Roles,
 		Violations: facts.Violations, Ends: result.Ends, Said: facts.Stderr, hits: facts.Passages,
-		afterFaults: result.AfterFaults, atEnd: result.AtEnd, health: result.Health, missed: facts.Missed,
+		afterFaults: result.AfterFaults, atEnd: result.AtEnd, health: result.Health, missed: withoutIneffective(facts.Missed),
 		loopback: result.Loopback, details: result.Details, blocks: facts.Blocks, realTime: time.Since(start),
 		Recoveries: result.Recoveries, Deadlocks: facts.Deadlocks, unstarted: result.Unstarted, lostNames: result.LostNames,
 	}

@@ -98,3 +98,9 @@ func (c Case) withOptional(missed []nemesis.Miss) Case {
 	c.generated = false
 	return c
 }
+
+// withoutIneffective drops the faults that were injected and changed nothing. They are no gap here: what a fault finds
+// depends on the program, which may well have no use for its disk.
+func withoutIneffective(missed []nemesis.Miss) []nemesis.Miss {
+	return slices.DeleteFunc(missed, func(m nemesis.Miss) bool { return m.Cause == nemesis.NoEffect })
+}

@@ -15,6 +15,14 @@ func TestErrorsIncludeHints(t *testing.T) {
 		"faults: [{kind: kill, until: 5s}]":      `unknown key "until"; did you mean "for"?`,
 		"faults: [{kind: kill, duration: 5s}]":   `unknown key "duration"; did you mean "for"?`,
 		"faults: [{kind: kill, trigger: x}]":     `unknown key "trigger"; did you mean "on"?`,
+		"faults: [{kind: crash}]":                `there is no fault "crash"; did you mean "kill" or "power"?`,
+		"faults: [{kind: packet-loss}]":          `did you mean "loss"?`,
+		"faults: [{kind: power_loss}]":           `did you mean "power"?`,
+		"faults: [{kind: Clock Skew}]":           `did you mean "clock-jump" or "clock-drift"?`,
+		"faults: [{kind: slow-disk}]":            `did you mean "disk-slow"?`,
+		"faults: [{kind: network-delay}]":        `did you mean "slow-link"?`,
+		"faults: [{kind: partiton}]":             `did you mean "partition"?`,
+		"faults: [{rate: 200ppb}]":               `for clock-drift a factor such as 1.1, +10% or 200ppm`,
 		"topology: {machines: 3}":                `unknown key "machines" (valid here: servers, agents, clients, zones)`,
 		"faults: [{kind: partition}]":            `or groups such as [[a, b], [c]]`,
 		"faults: [{kind: partition, groups: 2}]": `groups takes lists of nodes, such as [[a, b], [c]], not "2"`,
@@ -31,13 +39,16 @@ func TestErrorsIncludeHints(t *testing.T) {
 
 func TestSignedClockPercentagesAreRelative(t *testing.T) {
 	for text, want := range map[string]float64{
-		"faults: [{kind: clock-drift, target: s1, rate: +10%}]": 1.1,
-		"faults: [{rate: -10%, kind: Clock-Drift, target: s1}]": 0.9,
-		"faults: [{kind: clock-drift, target: s1, rate: 110%}]": 1.1,
-		"faults: [{kind: clock-drift, target: s1, rate: +1.5}]": 1.5,
-		"faults: [{kind: loss, rate: +10%}]":                    0.1,
-		"clocks: {rates: [-5%, +5%]}":                           0.95,
-		"clocks: {rates: [80%, 1.25]}":                          0.8,
+		"faults: [{kind: clock-drift, target: s1, rate: +10%}]":  1.1,
+		"faults: [{rate: -10%, kind: Clock-Drift, target: s1}]":  0.9,
+		"faults: [{kind: clock-drift, target: s1, rate: 110%}]":  1.1,
+		"faults: [{kind: clock-drift, target: s1, rate: +1.5}]":  1.5,
+		"faults: [{kind: loss, rate: +10%}]":                     0.1,
+		"faults: [{kind: clock-drift, target: s1, rate: 50ppm}]": 1.00005,
+		"faults: [{kind: loss, rate: 200ppm}]":                   0.0002,
+		"clocks: {rates: [-200 PPM, 200ppm]}":                    0.9998,
+		"clocks: {rates: [-5%, +5%]}":                            0.95,
+		"clocks: {rates: [80%, 1.25]}":                           0.8,
 	} {
 		s, err := format.Parse("x.yaml", []byte(text))
 		if err != nil {
@@ -61,6 +72,8 @@ allow: {failing: [cas]}
 faults:
   - {kind: partition, groups: [[S1, s2], [s3]], optional: true}
   - {kind: kill, target: follower, at: 5s}
+  - {kind: partition, groups: [[leader, follower], [follower]], at: 6s}
+  - {kind: transfer-leader, target: s2, with: s2, at: 7s}
 `))
 	if err != nil {
 		t.Fatal(err)

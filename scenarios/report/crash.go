@@ -154,6 +154,9 @@ func (s *traceParser) kindOf(f verdict.Fault) string {
 // plan names roles, such as the leader, rather than nodes, and a role may resolve to a client, so for an injection
 // with one or two targets, describes tries each word of the text as a target.
 func (s *traceParser) describes(text string, injection spec.Injection, nodes []string) bool {
+	if injection.Groups != "" { // the text has nodes in the place of roles
+		return strings.HasPrefix(text, "a partition between {")
+	}
 	candidates := [][]string{injection.Hits}
 	names := slices.Concat(injection.Hits, regexp.MustCompile(`[\w-]+`).FindAllString(text, -1))
 	switch len(injection.Hits) {

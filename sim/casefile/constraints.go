@@ -45,6 +45,9 @@ func describeValid(t reflect.Type, tag reflect.StructTag) string {
 		what = "a duration with a unit"
 	case t.Kind() == reflect.Bool:
 		return "true or false"
+	case tag.Get(factor) != "":
+		_, condition, _ := strings.Cut(tag.Get(factor), "=")
+		return "a probability such as 0.1 or 10%, or for " + condition + " a factor such as 1.1, +10% or 200ppm"
 	case t.Kind() == reflect.Float64 && takes == fraction:
 		what = "a number from 0 to 1 or a percentage"
 	case t.Kind() == reflect.Float64 && takes == factor:

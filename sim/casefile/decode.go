@@ -15,12 +15,12 @@ import (
 // decoder converts a document to a struct. The library's own decoder is not used, since its errors
 // name Go types.
 type decoder struct {
-	lines         Lines
-	anchors       anchors
-	known         []string // the paths of all valid keys, such as workload.rate
-	depth         int
-	values        int             // number of values read
-	signedPercent map[string]bool // by path: the number is a percentage with a sign
+	lines      Lines
+	anchors    anchors
+	known      []string // the paths of all valid keys, such as workload.rate
+	depth      int
+	values     int             // number of values read
+	isRelative map[string]bool // by path: the number is a percentage with a sign, or in ppm
 }
 
 // anchors resolves aliases to their values. A document may define an anchor more than once.
@@ -136,9 +136,10 @@ func (d *decoder) value(path string, n ast.Node, into reflect.Value, tag reflect
 	}
 	if into.Kind() == reflect.Float64 {
 		text := nodeText(n)
-		d.signedPercent[path] = strings.HasSuffix(text, "%") && (text[0] == '+' || text[0] == '-')
+		isSignedPercent := strings.HasSuffix(text, "%") && (text[0] == '+' || text[0] == '-')
+		d.isRelative[path] = isSignedPercent || strings.HasSuffix(strings.ToLower(text), "ppm")
 		if takes == factor {
-			d.convertSignedPercent(path, into)
+			d.convertRelative(path, into)
 		}
 	}
 	return nil
@@ -167,7 +168,7 @@ func shortField(t reflect.Type) (reflect.StructField, bool) {
 	return reflect.StructField{}, false
 }
 
-// applyFactorTags calls convertSignedPercent for each field of struct v whose tag factor:"KEY=VALUE" matches the
+// applyFactorTags calls convertRelative for each field of struct v whose tag factor:"KEY=VALUE" matches the
 // value of KEY in v.
 func (d *decoder) applyFactorTags(path string, v reflect.Value) {
 	for f, value := range v.Fields() {
@@ -176,14 +177,14 @@ func (d *decoder) applyFactorTags(path string, v reflect.Value) {
 			continue
 		}
 		if other, ok := fieldOf(v, key); ok && other.value.String() == want {
-			d.convertSignedPercent(strings.TrimPrefix(path+"."+keyOf(f), "."), value)
+			d.convertRelative(strings.TrimPrefix(path+"."+keyOf(f), "."), value)
 		}
 	}
 }
 
-// convertSignedPercent adds 1 to a factor that was written as a signed percentage, so that +10% becomes 1.1.
-func (d *decoder) convertSignedPercent(path string, v reflect.Value) {
-	if d.signedPercent[path] {
+// convertRelative adds 1 to a factor that was written as a signed percentage or in ppm, so that +10% becomes 1.1.
+func (d *decoder) convertRelative(path string, v reflect.Value) {
+	if d.isRelative[path] {
 		v.SetFloat(1 + v.Float())
 	}
 }
@@ -430,14 +431,17 @@ func decimalDigits(n ast.Node, value string) string {
 	return value
 }
 
-func parseFloat(n ast.Node, value string, allowPercent bool) (float64, bool) {
-	value = decimalDigits(n, value)
-	digits, isPercent := strings.CutSuffix(value, "%")
-	v, err := strconv.ParseFloat(strings.TrimSpace(digits), 64)
-	if isPercent {
-		v /= 100
+// parseFloat parses a number. If allowParts is set, it may end in % or ppm.
+func parseFloat(n ast.Node, value string, allowParts bool) (float64, bool) {
+	value = strings.ToLower(decimalDigits(n, value))
+	whole := 1.0
+	if digits, found := strings.CutSuffix(value, "%"); found && allowParts {
+		value, whole = digits, 100
+	} else if digits, found := strings.CutSuffix(value, "ppm"); found && allowParts {
+		value, whole = digits, 1e6
 	}
-	return v, err == nil && (allowPercent || !isPercent) && !math.IsNaN(v) && !math.IsInf(v, 0)
+	v, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
+	return v / whole, err == nil && !math.IsNaN(v) && !math.IsInf(v, 0)
 }
 
 // nodeText returns a scalar as text. It removes typographic quotation marks around an unquoted scalar, since

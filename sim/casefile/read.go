@@ -26,8 +26,8 @@ import (
 // extends its values:
 //
 //   - word: a word in any letter case; it is converted to lower case
-//   - share: a fraction, written as a number or as a percentage such as 5%
-//   - factor: the same, but a signed percentage is relative to 1: +10% is 1.1
+//   - share: a fraction, written as a number, as a percentage such as 5%, or as 200ppm
+//   - factor: the same, but ppm and a signed percentage are relative to 1: +10% is 1.1
 //   - positive: above zero, if the file gives a value
 //   - bandwidth: bits per second, also with a unit such as Mbit
 //   - names: a string, or a list whose entries are then joined by commas
@@ -67,7 +67,7 @@ func read(data []byte, into any, settings []Setting) (Lines, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := decoder{lines: Lines{}, anchors: findAnchors(document), signedPercent: map[string]bool{},
+	d := decoder{lines: Lines{}, anchors: findAnchors(document), isRelative: map[string]bool{},
 		known: keys("", reflect.ValueOf(into).Elem())}
 	for _, s := range settings {
 		if document, err = d.apply(document, s); err != nil {

@@ -118,6 +118,9 @@ func (n *Nemesis) perform(s Injection, entry int, targets []string) {
 	n.world.Go(func() {
 		wg.Wait()
 		delete(n.active, id)
+		if !n.effective[s.name()] && len(targets) > 0 { // a zone may be empty
+			n.log[entry].NoEffect = "it " + n.log[entry].Outcomes[0]
+		}
 		n.log[entry].Until = n.world.Now()
 		n.announce(s, endedPrefix+n.log[entry].Text)
 		close(done)
@@ -140,6 +143,9 @@ func (n *Nemesis) operate(healed context.Context, s Injection, entry int, target
 		if err == nil || attempts > s.Retries || !sleep(healed, retryPause) {
 			break
 		}
+	}
+	if err == nil {
+		n.markEffective(s)
 	}
 	outcome := describeOutcome(target, attempts, err)
 	n.log[entry].Outcomes = append(slices.Clone(n.log[entry].Outcomes), outcome)

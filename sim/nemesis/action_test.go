@@ -73,6 +73,8 @@ func actionCases() map[string]testCase {
 		"the end of the fault phase waits for an attempt": actionCase(wantActions(
 			"7.95s to 8.05s n1 is flushed; succeeded for n1"),
 			timed("flush", "n1", 7950*ms, 0)),
+		"the target gets its own command": actionCase(wantActions("1s to 1.1s n1 is flushed, through n1; succeeded for n1"),
+			timed("flush", "first", second, 0, func(f *nemesis.Fault) { f.With = "n1" })),
 		"a lasting action is undone": actionCase(func(s *fixture) {
 			s.checkActions("1s to 4s n1 is drained, through n2; succeeded for n1")
 			for _, e := range s.events {

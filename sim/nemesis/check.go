@@ -67,6 +67,9 @@ func (c *checker) checkFault(end time.Duration) {
 		c.fail("", "a fault needs a kind: one of %s", strings.Join(c.topology.KindNames(), ", "))
 		return
 	case !known:
+		if hint := c.topology.suggestKinds(f.Kind); hint != "" {
+			c.fail("kind", "kind: there is no fault %q; did you mean %s?", f.Kind, hint)
+		}
 		c.oneOf("kind", "kind of fault", f.Kind, c.topology.KindNames())
 		return
 	}

@@ -11,7 +11,7 @@
 //     and kinds_disk.go define the kinds; kinds_release.go: upgrades and downgrades; effects.go: what they do
 //     to a program; kinds_life.go: nodes that change their address, name or disk.
 //   - action.go: an operator's actions, which a case schedules like faults.
-//   - topology.go, check.go: the possible targets, and the validation of faults.
+//   - topology.go, check.go: the possible targets, and the validation of faults; synonyms.go: hints at a kind.
 //   - link.go: faults of a single link; groups.go: partitions with named sides; sites.go, zones.go: groups of nodes.
 //   - targets.go: lists and shares of nodes as targets, at once or one after another.
 //   - draw.go: an Injection is a fault at one time. Its random targets and jitter are chosen in advance, from
@@ -22,5 +22,6 @@
 //   - anchor.go: replacing the times of faults by triggers.
 //   - branch.go, future.go, branch_smaller.go: branches of a run, their generation and their reduction.
 //   - describe.go: descriptions of injections.
-//   - nemesis.go: running and ending injections, and their log; missed.go, files.go: faults that were never injected.
+//   - nemesis.go: running and ending injections, and their log; missed.go, files.go: faults that were never injected;
+//     ineffective.go: those that changed nothing.
 package nemesis

@@ -137,7 +137,7 @@ func (c Topology) triggeredInjections(id string, f Fault, r *rand.Rand) []Inject
 
 // pickNodes chooses the nodes of an injection.
 func (c Topology) pickNodes(s *Injection, r *rand.Rand) {
-	for _, name := range append(c.entries(s.Target), s.otherEnd()) {
+	for _, name := range slices.Concat(c.entries(s.Target), s.Groups.names(), []string{s.otherEnd()}) {
 		if role, _ := c.role(name); role.ComplementOf != "" {
 			s.Candidates = shuffle(c.Servers, r)
 		}
@@ -174,7 +174,7 @@ func (c Topology) chooseTargets(f Fault, r *rand.Rand) []string {
 	case isShare:
 		return c.chooseShare(fraction, r)
 	case f.Groups != "":
-		return slices.Concat(f.Groups.sideNames()...)
+		return f.Groups.names()
 	case f.dividesAll():
 		members := slices.Concat(shuffled, c.Others)
 		if len(c.Others) > 0 {

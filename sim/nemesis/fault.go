@@ -42,16 +42,16 @@ type Fault struct {
 	Aim  `yaml:",inline"`
 
 	// Rate is a probability, or a clock's rate relative to true time.
-	Rate float64 `yaml:"rate" takes:"share" factor:"kind=clock-drift" hint:"probability,percent"`
+	Rate float64 `yaml:"rate" takes:"share" factor:"kind=clock-drift" hint:"probability,percent,ppm,drift"`
 
-	Duplicate float64  `yaml:"duplicate" takes:"share"`        // probability that a packet is duplicated
-	Reorder   float64  `yaml:"reorder" takes:"share"`          // probability that a packet is reordered
-	By        Duration `yaml:"by" hint:"delay,latency,offset"` // a delay, a clock's jump, or the down time of a flap
-	Period    Duration `yaml:"period"`                         // the length of one down-and-up cycle of a flap
-	Size      int      `yaml:"size"`                           // bytes; for bit-rot, bits
-	Bandwidth int64    `yaml:"bandwidth" takes:"bandwidth"`    // bits per second of each link direction
-	Protocol  string   `yaml:"protocol" takes:"word"`          // tcp or udp
-	File      string   `yaml:"file"`                           // file name pattern (simdisk.Matches) of the fault and its trigger
+	Duplicate float64  `yaml:"duplicate" takes:"share"`             // probability that a packet is duplicated
+	Reorder   float64  `yaml:"reorder" takes:"share"`               // probability that a packet is reordered
+	By        Duration `yaml:"by" hint:"delay,latency,offset,skew"` // a delay, a clock's jump, or the down time of a flap
+	Period    Duration `yaml:"period"`                              // the length of one down-and-up cycle of a flap
+	Size      int      `yaml:"size"`                                // bytes; for bit-rot, bits
+	Bandwidth int64    `yaml:"bandwidth" takes:"bandwidth"`         // bits per second of each link direction
+	Protocol  string   `yaml:"protocol" takes:"word"`               // tcp or udp
+	File      string   `yaml:"file"`                                // file name pattern (simdisk.Matches) of the fault and its trigger
 
 	// Retries is the number of further attempts if an action fails; see [Action].
 	Retries int `yaml:"retries" hint:"retry,attempts" json:",omitzero"`

@@ -11,7 +11,8 @@ import (
 )
 
 // Groups names the sides of a partition, such as "s1, s2 | s3, s4". A file may also have them as lists:
-// [[s1, s2], [s3, s4]]. The name of a [Site] stands for its nodes. The other nodes of the topology, if any, form one
+// [[s1, s2], [s3, s4]]. The name of a [Site] stands for its nodes, and that of a [Role] for the node that has it when
+// the partition begins, wherever else that node is named. The other nodes of the topology, if any, form one
 // more side. Groups is a string so that a Fault is comparable.
 type Groups string
 
@@ -53,11 +54,44 @@ func (g Groups) sideNames() (sides [][]string) {
 	return sides
 }
 
+// names returns the names of all sides.
+func (g Groups) names() []string { return slices.Concat(g.sideNames()...) }
+
+// withHolders replaces the roles by the nodes that have them. hits are those of the injection, and targets the same
+// with these nodes.
+func (g Groups) withHolders(hits, targets []string) Groups {
+	holders := map[string][]string{} // by role
+	isHolder := map[string]bool{}
+	for i, name := range hits {
+		if node := targets[i]; node != name {
+			holders[name] = append(holders[name], node)
+			isHolder[node] = true
+		}
+	}
+	var sides []string
+	for _, names := range g.sideNames() {
+		var side []string
+		for _, name := range names {
+			if nodes := holders[name]; len(nodes) > 0 {
+				side = append(side, nodes[0])
+				holders[name] = nodes[1:]
+			} else if !isHolder[name] {
+				side = append(side, name)
+			}
+		}
+		if len(side) > 0 {
+			sides = append(sides, strings.Join(side, ", "))
+		}
+	}
+	return Groups(strings.Join(sides, " | "))
+}
+
 // sides returns the nodes on each side of a partition, including the side of those that are not named.
 func (c Topology) sides(g Groups) [][]string {
 	sides := g.sideNames()
-	for i := range sides {
-		sides[i] = c.expand(sides[i])
+	for i, names := range sides {
+		elsewhere := except(g.names(), names) // the holder of a role leaves the side of its zone
+		sides[i] = except(c.expand(names), elsewhere)
 	}
 	if rest := except(c.members(), slices.Concat(sides...)); len(rest) > 0 {
 		sides = append(sides, rest)
@@ -71,7 +105,9 @@ func (c Topology) describeSides(g Groups) string {
 	for _, side := range g.sideNames() {
 		parts = append(parts, "{"+strings.Join(side, ", ")+"}")
 	}
-	if len(c.sides(g)) > len(parts) {
+	unnamed := except(c.members(), c.expand(g.names()))
+	roles := slices.DeleteFunc(except(g.names(), c.members()), c.isPlace)
+	if len(unnamed) > len(roles) {
 		parts = append(parts, "the other nodes")
 	}
 	return "a partition between " + strings.Join(parts, " and ")
@@ -90,13 +126,26 @@ func (c *checker) groups() {
 	for _, s := range c.topology.places() {
 		known = append(known, s.Name)
 	}
+	for _, r := range c.topology.Roles {
+		if !r.Outside {
+			known = append(known, r.Name)
+		}
+	}
 	var seen []string
 	for _, side := range f.Groups.sideNames() {
 		if len(side) == 0 {
 			c.fail("groups", "groups: a side has no nodes")
 		}
 		for _, name := range side {
-			if !slices.Contains(known, name) {
+			if role, _ := c.topology.role(name); role.ComplementOf != "" {
+				continue // each mention stands for another node
+			}
+			_, isShare := c.topology.share(name)
+			switch {
+			case slices.Contains(known, name):
+			case isShare || slices.Contains(c.topology.targetNames(), name):
+				c.fail("groups", "groups: %s cannot be on a side; use the shape isolate, and make it the target", name)
+			default:
 				c.fail("groups", "groups: there is no node %q; there are %s%s", name, strings.Join(known, ", "),
 					casefile.DidYouMean(name, known))
 			}

@@ -31,6 +31,9 @@ type Kind struct {
 	// begin injects the fault into nodes and returns the function that ends the fault; nil for a custom
 	// kind, which Cluster.Begin injects.
 	begin func(n *Nemesis, s Injection, targets []string) (end func())
+	// noEffect says why an injection has changed nothing, unless begin calls Nemesis.markEffective. It is empty for a
+	// kind that always changes something.
+	noEffect string
 	// describe replaces Words if the description depends on the fault's fields.
 	describe func(s Injection, loc location) string
 	// check reports wrong values of the fields; may be nil.

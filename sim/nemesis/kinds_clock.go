@@ -37,8 +37,9 @@ func clockJump() Kind {
 func clockDrift() Kind {
 	return Kind{
 		Name: "clock-drift", Takes: []string{"target!", "rate!"},
-		Effects: ChangesClockRate,
-		begin: onEach(func(_ *Nemesis, s Injection, node *sim.Node) func() {
+		Effects:  ChangesClockRate,
+		noEffect: noProcess,
+		begin: onProcesses(func(_ *Nemesis, s Injection, node *sim.Node) func() {
 			c := sim.ClockAt(s.Rate)
 			return node.Drift(c.Num, c.Den)
 		}),
@@ -48,7 +49,7 @@ func clockDrift() Kind {
 		check: func(c *checker) {
 			rate := c.fault.Rate
 			if !(rate >= 0.1 && rate <= 10) { // this form also rejects NaN
-				c.fail("rate", "rate: %v of true time is not between 0.1 and 10", rate)
+				c.fail("rate", "rate: %v of true time is not between 0.1 and 10; write a drift as +5%%, -5%% or 200ppm", rate)
 			} else if !sim.ClockAt(rate).HasDrift() {
 				c.fail("rate", "rate: %v of true time rounds to 1 (no drift): rates have a precision of 0.00001", rate)
 			}

@@ -16,8 +16,9 @@ const maxBits = 1_000_000 // the maximum number of bits that one bit-rot injecti
 func diskFull() Kind {
 	return Kind{
 		Name: "disk-full", Takes: []string{"target!"}, Words: "the disk of %s is full",
-		Effects: FailsDisk,
-		begin: onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() {
+		Effects:  FailsDisk,
+		noEffect: "no write needed more space",
+		begin: onDisks(diskFailures, func(_ *Nemesis, _ Injection, node *sim.Node) func() {
 			return node.Disk().Limit(node.Disk().Used() + 1)
 		}),
 	}
@@ -26,8 +27,9 @@ func diskFull() Kind {
 func diskSlow() Kind {
 	return Kind{
 		Name: "disk-slow", Takes: []string{"target!", "by!"},
-		Effects: DelaysDisk,
-		begin: onEach(func(_ *Nemesis, s Injection, node *sim.Node) func() {
+		Effects:  DelaysDisk,
+		noEffect: "its target synced nothing",
+		begin: onDisks(diskSyncs, func(_ *Nemesis, s Injection, node *sim.Node) func() {
 			return node.Disk().Slow(netmodel.LogNormal(s.By.Duration, 0.5))
 		}),
 		describe: func(s Injection, loc location) string {
@@ -41,16 +43,18 @@ func diskSlow() Kind {
 func diskStall() Kind {
 	return Kind{
 		Name: "disk-stall", Takes: []string{"target!"}, Words: "the disk of %s stalls",
-		Effects: DelaysDisk,
-		begin:   onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() { return node.Disk().Stall() }),
+		Effects:  DelaysDisk,
+		noEffect: "its target did not use the disk",
+		begin:    onDisks(diskOperations, func(_ *Nemesis, _ Injection, node *sim.Node) func() { return node.Disk().Stall() }),
 	}
 }
 
 func diskError() Kind {
 	return Kind{
 		Name: "disk-error", Takes: []string{"target!", "rate!", "file"},
-		Effects: FailsDisk | LosesUnsynced,
-		begin: onEach(func(n *Nemesis, s Injection, node *sim.Node) func() {
+		Effects:  FailsDisk | LosesUnsynced,
+		noEffect: "no sync failed",
+		begin: onDisks(diskFailures, func(n *Nemesis, s Injection, node *sim.Node) func() {
 			matched := n.fileMatched(s)
 			note := func(_, _ string) bool {
 				matched.Store(true)

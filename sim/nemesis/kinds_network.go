@@ -35,16 +35,8 @@ type matchers struct {
 // onNetwork returns the begin function of a kind that adds rules to the network.
 func onNetwork(rules func(*Nemesis, Injection, matchers) []simnet.Rule) func(*Nemesis, Injection, []string) func() {
 	return func(n *Nemesis, s Injection, targets []string) func() {
-		var removes []func()
 		topology := n.topology.withClients(n.clientsOfZones(s))
-		for _, r := range rules(n, s, s.matchers(topology, targets)) {
-			removes = append(removes, n.world.Net().Add(r))
-		}
-		return func() {
-			for _, remove := range removes {
-				remove()
-			}
-		}
+		return n.addRules(s, rules(n, s, s.matchers(topology, targets))...)
 	}
 }
 
@@ -115,7 +107,8 @@ func (s Injection) cut(targets, names []string) simnet.Match {
 func partition() Kind {
 	return Kind{
 		Name: "partition", Takes: []string{"shape!", "groups", "target", "with", "to", "cuts", "protocol"},
-		Effects: LosesMessages,
+		Effects:  LosesMessages,
+		noEffect: noPacket,
 		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
 			return []simnet.Rule{simnet.Block(s.name(), m.cut)}
 		}),
@@ -159,7 +152,8 @@ func (s Injection) describePartition(loc location) string {
 func flap() Kind {
 	return Kind{
 		Name: "flap", Takes: []string{"target!", "with", "to", "by!", "period!"},
-		Effects: LosesMessages,
+		Effects:  LosesMessages,
+		noEffect: noPacket,
 		begin: onNetwork(func(n *Nemesis, s Injection, m matchers) []simnet.Rule {
 			return []simnet.Rule{simnet.Flap(s.name(), m.links, n.world.Now(), s.By.Duration, s.Period.Duration)}
 		}),
@@ -183,7 +177,8 @@ func flap() Kind {
 func loss() Kind {
 	return Kind{
 		Name: "loss", Takes: []string{"rate", "duplicate", "reorder", "by", "protocol", "target", "with", "to"},
-		Effects: LosesMessages | DelaysMessages | ReachesClients,
+		Effects:  LosesMessages | DelaysMessages | ReachesClients,
+		noEffect: noPacket,
 		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
 			spread := max(s.By.Duration, 10*time.Millisecond)
 			return []simnet.Rule{
@@ -224,7 +219,8 @@ func loss() Kind {
 func slowLink() Kind {
 	return Kind{
 		Name: "slow-link", Takes: []string{"target!", "with", "to", "by!"},
-		Effects: DelaysMessages,
+		Effects:  DelaysMessages,
+		noEffect: noPacket,
 		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
 			return []simnet.Rule{simnet.Slow(s.name(), m.links, netmodel.LogNormal(s.By.Duration, 0.3))}
 		}),
@@ -240,7 +236,8 @@ func slowLink() Kind {
 func gray() Kind {
 	return Kind{
 		Name: "gray", Takes: []string{"target!", "with", "to", "size!"},
-		Effects: LosesMessages,
+		Effects:  LosesMessages,
+		noEffect: noPacket,
 		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
 			return []simnet.Rule{simnet.Gray(s.name(), m.links, s.Size)}
 		}),
@@ -265,7 +262,8 @@ const minBandwidth = 1000
 func throttle() Kind {
 	return Kind{
 		Name: "throttle", Takes: []string{"target!", "with", "to", "bandwidth!"},
-		Effects: LosesMessages | DelaysMessages,
+		Effects:  LosesMessages | DelaysMessages,
+		noEffect: noPacket,
 		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
 			return []simnet.Rule{simnet.Throttle(s.name(), m.links, s.Bandwidth)}
 		}),
@@ -286,10 +284,13 @@ func throttle() Kind {
 func reset() Kind {
 	return Kind{
 		Name: "reset", Takes: []string{"target!"}, Instant: true, Words: "all connections of %s are reset",
-		Effects: LosesMessages | ReachesClients,
-		begin: func(n *Nemesis, _ Injection, targets []string) func() {
+		Effects:  LosesMessages | ReachesClients,
+		noEffect: "its target had no connection",
+		begin: func(n *Nemesis, s Injection, targets []string) func() {
 			for _, name := range targets {
-				n.world.Net().ResetConns(name)
+				if n.world.Net().ResetConns(name) > 0 {
+					n.markEffective(s)
+				}
 			}
 			return func() {}
 		},
@@ -301,9 +302,10 @@ func reset() Kind {
 func forget() Kind {
 	return Kind{
 		Name: "forget", Takes: []string{"target!"}, Words: "the network forgets the connections of %s: their packets are lost",
-		Effects: LosesMessages | ReachesClients,
+		Effects:  LosesMessages | ReachesClients,
+		noEffect: noPacket,
 		begin: func(n *Nemesis, s Injection, targets []string) func() {
-			return n.world.Net().Add(simnet.Block(s.name(), n.world.Net().Streams(targets...)))
+			return n.addRules(s, simnet.Block(s.name(), n.world.Net().Streams(targets...)))
 		},
 	}
 }

@@ -10,8 +10,11 @@ import (
 // stopTimeout is the timeout for a graceful stop, after which the process is killed.
 const stopTimeout = 30 * time.Second
 
+// A nodeFault injects a fault into one node.
+type nodeFault func(*Nemesis, Injection, *sim.Node) (end func())
+
 // onEach returns the begin function of a kind that affects each node separately.
-func onEach(begin func(*Nemesis, Injection, *sim.Node) (end func())) func(*Nemesis, Injection, []string) func() {
+func onEach(begin nodeFault) func(*Nemesis, Injection, []string) func() {
 	return func(n *Nemesis, s Injection, targets []string) func() {
 		var ends []func()
 		for _, name := range targets {
@@ -28,8 +31,9 @@ func onEach(begin func(*Nemesis, Injection, *sim.Node) (end func())) func(*Nemes
 func kill() Kind {
 	return Kind{
 		Name: "kill", Takes: []string{"target!"}, Restarts: true, Words: "kill -9 of %s",
-		Effects: EndsProcess,
-		begin: onEach(func(n *Nemesis, _ Injection, node *sim.Node) func() {
+		Effects:  EndsProcess,
+		noEffect: noProcess,
+		begin: onProcesses(func(n *Nemesis, _ Injection, node *sim.Node) func() {
 			n.cluster.Down(node.Name(), node.Kill)
 			return func() { n.cluster.Up(node.Name()) }
 		}),
@@ -39,8 +43,12 @@ func kill() Kind {
 func power() Kind {
 	return Kind{
 		Name: "power", Takes: []string{"target!"}, Restarts: true, Words: "power failure of %s",
-		Effects: EndsProcess | LosesUnsynced,
-		begin: onEach(func(n *Nemesis, _ Injection, node *sim.Node) func() {
+		Effects:  EndsProcess | LosesUnsynced,
+		noEffect: noProcess,
+		begin: onProcesses(func(n *Nemesis, s Injection, node *sim.Node) func() {
+			if node.Powered() { // even without a process, its disk may lose data
+				n.markEffective(s)
+			}
 			n.cluster.Down(node.Name(), func() {
 				node.Crash()
 				n.recordLosses(node.Name(), node.Disk().Losses())
@@ -53,8 +61,9 @@ func power() Kind {
 func restart() Kind {
 	return Kind{
 		Name: "restart", Takes: []string{"target!"}, Restarts: true, Words: "graceful restart of %s",
-		Effects: EndsProcess | ShutsDown,
-		begin: onEach(func(n *Nemesis, _ Injection, node *sim.Node) func() {
+		Effects:  EndsProcess | ShutsDown,
+		noEffect: noProcess,
+		begin: onProcesses(func(n *Nemesis, _ Injection, node *sim.Node) func() {
 			n.world.Go(func() {
 				n.cluster.Down(node.Name(), func() {
 					if err := node.Stop(stopTimeout); errors.Is(err, sim.ErrStopTimeout) {
@@ -70,15 +79,22 @@ func restart() Kind {
 func pause() Kind {
 	return Kind{
 		Name: "pause", Takes: []string{"target!"}, Words: "%s is paused",
-		Effects: PausesProcess,
-		begin:   onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() { return node.Pause() }),
+		Effects:  PausesProcess,
+		noEffect: noProcess,
+		begin: onEach(func(n *Nemesis, s Injection, node *sim.Node) func() {
+			if node.Running() { // a later process is not paused
+				n.markEffective(s)
+			}
+			return node.Pause()
+		}),
 	}
 }
 
 func noDescriptors() Kind {
 	return Kind{
 		Name: "no-descriptors", Takes: []string{"target!"}, Words: "%s runs out of file descriptors",
-		Effects: DeniesDescriptors,
-		begin:   onEach(func(_ *Nemesis, _ Injection, node *sim.Node) func() { return node.DenyDescriptors() }),
+		Effects:  DeniesDescriptors,
+		noEffect: noProcess,
+		begin:    onProcesses(func(_ *Nemesis, _ Injection, node *sim.Node) func() { return node.DenyDescriptors() }),
 	}
 }

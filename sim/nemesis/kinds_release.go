@@ -28,6 +28,7 @@ func (f Fault) ChangesRelease() bool { return f.Kind == Upgrade || f.Kind == Dow
 func changeRelease(name, words string, current bool) Kind {
 	k := restart()
 	k.Name, k.Words = name, words
+	k.noEffect = "" // it also changes a node that is down
 	k.begin = func(n *Nemesis, s Injection, targets []string) func() {
 		for _, node := range targets {
 			n.cluster.(Upgrader).Install(node, current)

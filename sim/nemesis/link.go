@@ -45,10 +45,12 @@ func (c *checker) link() {
 				strings.Join(ends, ", "), casefile.DidYouMean(name, ends))
 		}
 	}
+	kind, _ := c.topology.kind(f.Kind)
 	switch {
 	case f.Target == "":
 		c.fail("", "a fault of a single link needs target, the other end")
 	case f.Target != f.otherEnd():
+	case kind.isAction && !c.topology.isRandom(f.Target): // the target gets its own command
 	case !c.topology.isRandom(f.Target):
 		c.fail("target", "target: both ends of the link are %s", f.Target)
 	case f.Target == "random" && len(c.topology.Servers) < 2, f.Target == c.topology.Other && len(c.topology.Others) < 2:

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Miss describes a fault that was never injected, or that found no file to affect.
+// Miss describes a fault that was never injected, or that had no effect.
 type Miss struct {
 	Number   int // 1-based position in AllFaults
 	Kind     string
@@ -15,7 +15,7 @@ type Miss struct {
 	Reason   string // the cause in words
 }
 
-// Cause is the reason why a fault was not injected.
+// Cause is the reason why a fault was missed.
 type Cause string
 
 // The causes.
@@ -25,6 +25,7 @@ const (
 	NoTrigger Cause = "no trigger" // too few hits of its trigger counted, or it was due after the fault phase
 	TooLate   Cause = "too late"   // its time is after the fault phase, or a branch cancelled it
 	NoFile    Cause = "no file"    // it was injected, but its pattern matched no file
+	NoEffect  Cause = "no effect"  // it was injected, but changed nothing; or it is an action, and never succeeded
 )
 
 // skip is an injection without a target.
@@ -34,8 +35,8 @@ type skip struct {
 	role  string // the role that no node held; "" if both ends of the link were one node
 }
 
-// Missed lists the faults of a case that were never injected. Call it after Heal. Faults count as optional if a later
-// branch replaces them or sets the length of the fault phase.
+// Missed lists the faults of a case that were never injected, or had no effect. Call it after Heal. Faults count as
+// optional if a later branch replaces them or sets the length of the fault phase.
 func (n *Nemesis) Missed(faults []Fault, branches []Branch) []Miss {
 	ids, numOptional := IDs(faults), 0
 	for _, b := range branches {
@@ -48,7 +49,8 @@ func (n *Nemesis) Missed(faults []Fault, branches []Branch) []Miss {
 	}
 	var all []Miss
 	for i, f := range AllFaults(faults, branches) {
-		if !slices.Contains(n.faultIDs, ids[i]) || n.matchedNoFile(ids[i], f) {
+		isIneffective := n.matchedNoFile(ids[i], f) || n.whyIneffective(ids[i]) != ""
+		if isIneffective || !slices.Contains(n.faultIDs, ids[i]) {
 			m := Miss{Number: i + 1, Kind: f.Kind, Optional: f.Optional || i < numOptional}
 			m.Cause, m.Reason = n.diagnose(ids[i], f)
 			all = append(all, m)
@@ -57,10 +59,13 @@ func (n *Nemesis) Missed(faults []Fault, branches []Branch) []Miss {
 	return all
 }
 
-// diagnose returns the reason why a fault was never injected.
+// diagnose returns the reason why a fault was missed.
 func (n *Nemesis) diagnose(id string, f Fault) (Cause, string) {
 	if n.matchedNoFile(id, f) {
 		return NoFile, fmt.Sprintf("nothing within its reach matched the pattern %q", f.File)
+	}
+	if reason := n.whyIneffective(id); reason != "" {
+		return NoEffect, reason
 	}
 	if i := slices.IndexFunc(n.skipped, func(s skip) bool { return s.fault == id }); i >= 0 {
 		s := n.skipped[i]

@@ -27,6 +27,7 @@ type FaultRecord struct {
 	Text      string
 	Lost      []string `json:",omitempty"` // after a power failure: by node, what its disk lost
 	Outcomes  []string `json:",omitempty"` // of an action: by target, whether it succeeded
+	NoEffect  string   `json:",omitempty"` // once it has ended: why it changed nothing, or how an action failed for all targets
 
 	Sides [][]string `json:",omitempty"` // the groups of nodes that a partition separates; none for a ring
 }
@@ -47,19 +48,20 @@ func (s FaultRecord) Description() string {
 
 // Nemesis injects faults into a world. Call its methods from goroutines of the world.
 type Nemesis struct {
-	world    *sim.World
-	topology Topology
-	cluster  Cluster
-	triggers *triggers       // nil before Arm
-	timed    *event.Agenda   // nil before Schedule
-	active   map[int]func()  // injections in progress, with functions that end them
-	next     int             // the next key of active
-	repairs  []chan struct{} // of repairs and actions; closed when done
-	log      []FaultRecord
-	faultIDs []string // for each entry of the log, the ID of its fault
-	skipped  []skip
-	matched  map[string]*atomic.Bool // by fault ID; see fileMatched
-	ended    bool                    // Heal was called
+	world     *sim.World
+	topology  Topology
+	cluster   Cluster
+	triggers  *triggers       // nil before Arm
+	timed     *event.Agenda   // nil before Schedule
+	active    map[int]func()  // injections in progress, with functions that end them
+	next      int             // the next key of active
+	repairs   []chan struct{} // of repairs and actions; closed when done
+	log       []FaultRecord
+	faultIDs  []string // for each entry of the log, the ID of its fault
+	skipped   []skip
+	matched   map[string]*atomic.Bool // by fault ID; see fileMatched
+	effective map[string]bool         // by Injection.name; see markEffective
+	ended     bool                    // Heal was called
 }
 
 const (
@@ -69,7 +71,10 @@ const (
 
 // New returns a Nemesis without injections.
 func New(w *sim.World, c Topology, cluster Cluster) *Nemesis {
-	return &Nemesis{world: w, topology: c, cluster: cluster, active: map[int]func(){}, matched: map[string]*atomic.Bool{}}
+	return &Nemesis{
+		world: w, topology: c, cluster: cluster,
+		active: map[int]func(){}, matched: map[string]*atomic.Bool{}, effective: map[string]bool{},
+	}
 }
 
 // Schedule arranges for the injections that have no trigger to begin at their times, unless a branch cancels
@@ -108,6 +113,9 @@ func (n *Nemesis) Inject(s Injection) {
 		n.skipped = append(n.skipped, skip{s.ID, n.world.Now(), vacantRole})
 		return
 	}
+	if s.Groups != "" {
+		s.Groups = s.Groups.withHolders(s.Hits, targets)
+	}
 	n.faultIDs = append(n.faultIDs, s.ID)
 	text := n.topology.Describe(s, targets)
 	if s.On != "" {
@@ -120,7 +128,8 @@ func (n *Nemesis) Inject(s Injection) {
 		Nodes: n.topology.expand(targets), Sites: n.topology.onlySites(targets), Effects: n.topology.EffectsOf(s.Fault),
 	})
 	n.log[entry].Sides = n.topology.partitionSides(s, targets)
-	if kind, _ := n.topology.kind(s.Kind); kind.isAction {
+	kind, _ := n.topology.kind(s.Kind)
+	if kind.isAction {
 		n.perform(s, entry, targets)
 		return
 	}
@@ -131,6 +140,9 @@ func (n *Nemesis) Inject(s Injection) {
 		defer s.abortOnPanic()
 		delete(n.active, id)
 		end()
+		if !n.effective[s.name()] {
+			n.log[entry].NoEffect = kind.noEffect
+		}
 		n.log[entry].Until = n.world.Now()
 		n.announce(s, endedPrefix+text)
 	}
@@ -172,6 +184,9 @@ func (n *Nemesis) targets(s Injection) (targets []string, vacantRole string) {
 		}
 	}
 	if s.otherEnd() != "" && targets[0] == targets[1] {
+		if kind, _ := n.topology.kind(s.Kind); kind.isAction && s.Spare == "" {
+			return targets, "" // the target gets its own command
+		}
 		if s.Spare == "" {
 			return nil, ""
 		}

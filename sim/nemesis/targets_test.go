@@ -35,6 +35,12 @@ func targetCases() map[string]testCase {
 			s.checkLog("1s a partition between {n1, n3} and {n2}")
 			s.checkDropped(map[string]int{"n1>n2": 10, "n2>n1": 10, "n2>n3": 10, "n3>n2": 10})
 		}},
+		"has roles on its sides": {faults: sides("rest, rest | first"), program: sendDatagrams, check: func(s *fixture) {
+			s.checkDropped(map[string]int{"n1>n2": 10, "n2>n1": 10, "n1>n3": 10, "n3>n1": 10})
+		}},
+		"moves a node to the side of its role": {faults: sides("n1, n2 | first, n3"), check: func(s *fixture) {
+			s.checkLog("1s a partition between {n2} and {n1, n3}")
+		}},
 		"targets a shared role": {
 			faults: []nemesis.Fault{timed("reset", "rest", time.Second, 0, every)},
 			check:  func(s *fixture) { s.checkResetNodes("n2", "n3") },
@@ -104,8 +110,10 @@ func TestMinority(t *testing.T) {
 func TestCheckGroups(t *testing.T) {
 	sides := func(g nemesis.Groups) nemesis.Fault { return nemesis.Fault{Kind: "partition", Groups: g} }
 	checkInvalid(t, []invalidFault{
-		{`groups: there is no node "n4"; there are n1, n2, n3; did you mean "n1"?`, sides("n1 | n4")},
+		{`groups: there is no node "n4"; there are n1, n2, n3, first, rest, not-first; did you mean "n1"?`, sides("n1 | n4")},
 		{`groups: n1 is named twice`, sides("n1, n2 | n1")},
+		{`groups: first is named twice`, sides("first | first")},
+		{`groups: minority cannot be on a side; use the shape isolate, and make it the target`, sides("minority")},
 		{`groups: a side has no nodes`, sides("n1 |")},
 		{`groups: all nodes are on one side; write the sides as in [[a, b], [c]]`, sides("n1, n2, n3")},
 		{`groups: cannot be combined with 'shape', 'target', 'with' or 'to'`,

@@ -62,7 +62,7 @@ type Facts struct {
 	Carried     uint64        // bytes that the network delivered
 	PeakMemory  uint64        // peak RSS in bytes of the run's process, or of its parent before the run if higher
 	Faults      []nemesis.FaultRecord
-	Missed      []nemesis.Miss   // faults that were never injected
+	Missed      []nemesis.Miss   // faults that were never injected, or had no effect
 	Deadlocks   []string         // see sim.World.Deadlocks
 	Passages    []nemesis.Hit    // hits of triggers
 	Blocks      []explore.Moment `json:",omitempty"` // with Options.Blocks
