@@ -7,6 +7,7 @@ agent: {bootstrap: s1}
 workload: {rate: 2, via: agents, mix: {get: 50, put: 50}}
 duration: 55s
 recovery: {brief: true}
+allow: {unchecked: true} # the operator may lose writes
 faults:
   - {kind: power, target: [s2, s3], at: 6s, for: 45s}
   - {kind: wipe, target: s1, at: 6s, for: 2s}

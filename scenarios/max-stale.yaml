@@ -7,6 +7,7 @@ topology: {servers: 5, agents: 4, clients: 10}
 workload: {rate: 150, keys: 3, reads: stale, max_stale: 1s, mix: {get: 80, put: 15, cas: 3, delete: 2}}
 agent: {raft_snapshot_threshold: 200, raft_trailing_logs: 50}
 duration: 90s
+allow: {unchecked: true} # stale reads need not be linearizable
 faults:
   - {kind: partition, shape: halves, at: 10s, every: 30s, for: 14s, jitter: 4s}
   - {kind: partition, shape: isolate, target: random, at: 26s, every: 25s, for: 10s, jitter: 4s}

@@ -7,6 +7,7 @@ topology: {servers: 5, clients: 10}
 workload: {rate: 150, keys: 3, reads: stale, mix: {get: 80, put: 15, cas: 3, delete: 2}, stick: true}
 agent: {raft_snapshot_threshold: 200, raft_trailing_logs: 50}
 duration: 90s
+allow: {unchecked: true} # stale reads need not be linearizable
 faults:
   - {kind: partition, shape: halves, at: 10s, every: 30s, for: 9s, jitter: 4s}
   - {kind: partition, shape: isolate, target: random, at: 22s, every: 25s, for: 6s, jitter: 4s}

@@ -34,6 +34,7 @@ func variation(storm spec.Scenario, seed uint64) spec.Scenario {
 	s.Recovery = laterRecovery(s.Recovery, storm.Recovery)
 	s.Limits = storm.Limits
 	s.Allow.MissedFaults = true
+	s.Allow.Unchecked = true
 	if !Sensitive(s) {
 		perturb(&s, sim.Stream(seed, "draw variation"))
 		shorten(&s)

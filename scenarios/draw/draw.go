@@ -240,6 +240,7 @@ func (d *generator) generate() spec.Scenario {
 	d.faults()
 	d.adjustChecks()
 	d.s.Allow.MissedFaults = true // generated faults, times and nodes need not fit each other
+	d.s.Allow.Unchecked = true
 	return d.s
 }
 

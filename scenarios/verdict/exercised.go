@@ -1,6 +1,7 @@
 package verdict
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -37,12 +38,18 @@ func OperationKinds() []string {
 func (r *Result) CheckExercised(s spec.Scenario) {
 	e := &r.Exercised
 	e.AddFaults(r.Faults, r.Missed, s.Allow)
-	e.AddOperations(r.operations(), s.Allow)
+	e.DiscountIneffective(r.Faults)
+	end := s.End() // Healed may be later, since it includes the wait for actions and repairs
+	if r.Healed > 0 {
+		end = min(end, r.Healed)
+	}
+	e.AddOperations(r.operations(end), s.Allow)
 	for _, c := range r.Requests {
 		e.Operations = append(e.Operations, exercise.Count{Kind: "by " + c.Group, N: c.Succeeded})
 		if c.Succeeded == 0 {
 			e.Add(exercise.Warning, slices.Contains(s.Allow.Failing, c.Group),
-				"no request of the %s succeeded: %d tried, the last failed with: %s", c.Group, c.Tried, c.LastError)
+				"no request of the %s succeeded: %d tried, the last failed with: %s", c.Group, c.Tried,
+				cmp.Or(c.LastError, "no response in the fault phase"))
 		}
 	}
 	if r.Unworkable != "" {
@@ -53,15 +60,15 @@ func (r *Result) CheckExercised(s spec.Scenario) {
 			"repeated without refused operations", check)
 	}
 	r.warnOfEarlyOutage(s.Checks.Outage.Duration)
+	r.warnOfUndecidedLimits(s.Allow)
+	r.reportStaleReads(s)
+	r.reportLosses(s.Allow)
 	if s.Checks.Linearizable == spec.Either {
 		e.Add(exercise.Note, true, "not checked: linearizable, which is set to %q", spec.Either)
 	}
 	if r.Figures.Unreplayed != "" {
 		// This is only a note, since a snapshot may remove entries before the monitor has seen them.
 		e.Add(exercise.Note, true, "not checked: at least one property that needs the whole committed log")
-	}
-	if len(r.Losses) > 0 {
-		e.Add(exercise.Note, true, "weakened from %v on: the operator may have lost writes", r.firstLoss().Round(time.Millisecond))
 	}
 	if s.Upgrades() {
 		e.Add(exercise.Note, true, "weakened for nodes on %s: coordinates, certificates and reloads, the final backup and "+
@@ -85,9 +92,14 @@ func (r *Result) CheckExercised(s spec.Scenario) {
 
 // operations returns the KV operations, the transactions and the attempts to acquire the lock. Few operations run
 // after the fault phase, so a KV operation counts as sent to a healthy cluster if the same client's previous one was
-// a successful write.
-func (r *Result) operations() []exercise.Attempt {
+// a successful write. That phase lasted until end.
+func (r *Result) operations(end time.Duration) []exercise.Attempt {
 	var all []exercise.Attempt
+	add := func(call, ret time.Duration, a exercise.Attempt) {
+		a.CalledLate = call >= end
+		a.ReturnedLate = ret >= end
+		all = append(all, a)
+	}
 	wrote := map[int]bool{} // by client
 	for _, o := range r.History {
 		a := exercise.Attempt{Kind: string(o.Kind), Succeeded: o.Outcome == linearizability.OK, Healthy: wrote[o.Client],
@@ -101,10 +113,10 @@ func (r *Result) operations() []exercise.Attempt {
 			a.Refused = !o.Done
 		}
 		wrote[o.Client] = a.Succeeded && o.Kind != linearizability.Get
-		all = append(all, a)
+		add(o.Call, o.Return, a)
 	}
 	for _, t := range r.Transactions {
-		all = append(all, exercise.Attempt{Kind: transaction, Succeeded: t.Outcome == linearizability.OK,
+		add(t.Call, t.Return, exercise.Attempt{Kind: transaction, Succeeded: t.Outcome == linearizability.OK,
 			Refused: !t.Done, Error: t.Error})
 	}
 	if r.Lock == nil {
@@ -112,7 +124,7 @@ func (r *Result) operations() []exercise.Attempt {
 	}
 	for _, o := range r.Lock.History {
 		if o.Kind == linearizability.LockAcquire {
-			all = append(all, exercise.Attempt{Kind: acquire, Succeeded: o.Outcome == linearizability.OK,
+			add(o.Call, o.Return, exercise.Attempt{Kind: acquire, Succeeded: o.Outcome == linearizability.OK,
 				Refused: !o.Done, Error: o.Error})
 		}
 	}

@@ -4,8 +4,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"tribune/linearizability"
+	"tribune/scenarios/measure"
+	"tribune/scenarios/outage"
 	"tribune/scenarios/spec"
 	"tribune/sim/nemesis"
 )
@@ -16,6 +19,13 @@ func TestCheckExercised(t *testing.T) {
 	cas := linearizability.Op{Client: 1, Kind: linearizability.CAS, Outcome: linearizability.Failed, Error: "500"}
 	failingCAS := Result{History: slices.Repeat([]linearizability.Op{put, cas}, 5)}
 	missed := Result{Faults: []Fault{{Kind: "loss"}}, Missed: []nemesis.Miss{{Number: 2, Kind: "kill", Reason: "why"}}}
+	ineffective := Result{
+		Faults: []Fault{{Kind: "loss", NoEffect: "why"}},
+		Missed: []nemesis.Miss{{Number: 1, Kind: "loss", Cause: nemesis.NoEffect, Reason: "why"}},
+	}
+	latePut := put
+	latePut.Return = time.Hour
+	restored := Result{Losses: []outage.Span{{From: time.Second, To: 3 * time.Second}}}
 	unchanged := func(*spec.Scenario) {}
 	strict := func(s *spec.Scenario) { s.Strict = true }
 	for _, c := range []struct {
@@ -36,6 +46,16 @@ func TestCheckExercised(t *testing.T) {
 			"0 by listers; faults: none; warning: no request of the listers succeeded: 9 tried, the last failed with: 403"},
 		{"a fault is missed", missed, unchanged, true, "faults: 1 loss; warning: fault 2 (kill) was never injected: why"},
 		{"a fault is missed in a strict run", missed, strict, false, "failure: fault 2 (kill)"},
+		{"a fault has no effect", ineffective, unchanged, true, "faults: 0 loss; warning: fault 1 (loss) showed no effect: why"},
+		{"a fault has no effect in a strict run", ineffective, strict, false, "failure: fault 1 (loss)"},
+		{"a generated fault has no effect", ineffective, func(s *spec.Scenario) { s.Allow.MissedFaults = true }, true,
+			"note: optional faults that showed no effect: 1 loss"},
+		{"a write hangs until the faults end", Result{History: []linearizability.Op{latePut}}, unchanged, true,
+			"0 put; faults: none; warning: no put succeeded in the fault phase"},
+		{"the reads are stale", Result{History: []linearizability.Op{stale}}, func(s *spec.Scenario) { s.Workload.Reads = "stale" },
+			true, "warning: not checked: the linearizability of 1 stale read"},
+		{"a restore in a strict run", restored, strict, false, "failure: not checked: the writes from 1.0 s to 3.0 s"},
+		{"an expected restore", restored, func(s *spec.Scenario) { s.Allow.Unchecked = true }, true, "note: not checked: the writes"},
 		{"a check is weakened", Result{Weakened: []string{"locks"}}, unchanged, true, "warning: the check locks was weakened"},
 		{"a check is weakened in a strict run", Result{Weakened: []string{"locks"}}, strict, false, "was weakened"},
 		{"a check is off", Result{}, func(s *spec.Scenario) { s.Checks.Linearizable = spec.Either }, true,
@@ -55,5 +75,45 @@ func TestRelaxedSearchIsRecorded(t *testing.T) {
 	r.object("locks", spec.Holds, "", linearizability.Result{Verdict: linearizability.Holds, Relaxed: []string{"lock"}}, nil)
 	if !slices.Equal(r.Weakened, []string{"locks"}) {
 		t.Errorf("after object() with a relaxed result, Weakened = %q, want [locks]", r.Weakened)
+	}
+}
+
+func TestChecksSayWhatTheyLeftOut(t *testing.T) {
+	r := Result{
+		History: []linearizability.Op{{Kind: linearizability.Get, Mode: "stale", Outcome: linearizability.OK}},
+		Losses:  []outage.Span{{From: time.Second, To: 3 * time.Second}},
+	}
+	r.Check(spec.Defaults().Checks)
+	r.CheckExercised(spec.Defaults())
+	if got, want := r.Verdicts[0].Text, "0 operations; 1 stale read left out; 1.0 s to 3.0 s left out"; got != want {
+		t.Errorf("after CheckExercised(), linearizable has the text %q, want %q", got, want)
+	}
+}
+
+func TestLimitOnALowerBound(t *testing.T) {
+	limit, err := measure.ParseLimit("detection", "30s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		amount          float64
+		atLeast, strict bool
+		want            string
+		ok              bool
+	}{
+		{amount: 15, strict: true, want: spec.Holds, ok: true},
+		{amount: 15, atLeast: true, want: undecided, ok: true},
+		{amount: 15, atLeast: true, strict: true, want: undecided},
+		{amount: 31, atLeast: true, want: spec.Violated},
+	} {
+		s := spec.Defaults()
+		s.Strict = c.strict
+		var r Result
+		r.Measures.Values = []measure.Value{{Name: measure.Detection, Amount: c.amount, AtLeast: c.atLeast}}
+		r.CheckLimits([]measure.Limit{limit})
+		r.CheckExercised(s)
+		if got := r.Verdicts[0].Got; got != c.want || r.OK() != c.ok {
+			t.Errorf("%+v: the limit's verdict is %s and OK() = %t, want %s and %t", c, got, r.OK(), c.want, c.ok)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"tribune/linearizability"
 	"tribune/scenarios/measure"
 	"tribune/scenarios/spec"
 	"tribune/sim/exercise"
@@ -13,6 +14,9 @@ import (
 // Limits is the name of the check that each limit has something to bound. It differs from the names of the limits'
 // own checks, so that shrinking does not take a run without the measure for one that exceeds the limit.
 const Limits = "limits"
+
+// undecided is the verdict on a limit that only a lower bound satisfies. It does not fail the run.
+const undecided = string(linearizability.Undecided)
 
 // CheckLimits adds a verdict for each limit, under the limit's key. Call it before CheckExercised.
 func (r *Result) CheckLimits(limits []measure.Limit) {
@@ -26,12 +30,25 @@ func (r *Result) CheckLimits(limits []measure.Limit) {
 				fmt.Sprintf("%s has a limit but was not measured: it needs %s", limit.Key(), limit.Needs))
 		case v.Amount > limit.Max:
 			r.verdict(limit.Key(), spec.Holds, spec.Violated, fmt.Sprintf("%v, above the limit of %s: %s", v, bound, v.Where()))
+		case v.AtLeast: // see warnOfUndecidedLimits
+			r.Verdicts = append(r.Verdicts, Verdict{
+				Check: limit.Key(), Expected: spec.Holds, Got: undecided, OK: true, Text: fmt.Sprintf("%v, limit %s", v, bound),
+			})
 		default:
 			r.verdict(limit.Key(), spec.Holds, spec.Holds, fmt.Sprintf("%v, limit %s", v, bound))
 		}
 	}
 	if len(unmeasured) > 0 {
 		r.problems(Limits, spec.Holds, "", unmeasured)
+	}
+}
+
+func (r *Result) warnOfUndecidedLimits(allow exercise.Allow) {
+	for _, v := range r.Verdicts {
+		if v.OK && v.Got == undecided {
+			r.Exercised.Add(exercise.Warning, allow.Weakened, "the limit on %s is undecided (%s): the fault, the request or "+
+				"the run ended before the awaited event", v.Check, v.Text)
+		}
 	}
 }
 

@@ -2,7 +2,7 @@
 //
 //   - result.go: the result, as a run's process sends it and a report keeps it.
 //   - check.go: the checks; history.go: the checks of operation histories; verdict.go: their verdicts.
-//   - limits.go: the limits on measures.
+//   - limits.go: the limits on measures; omissions.go: what the checks left out.
 //   - exercised.go: what the run exercised, and what it did not; steps.go: the result of a stepwise run.
 //   - invariants.go: the invariants of raft and of the cluster as a whole, and the names of violated ones.
 //
@@ -39,9 +39,9 @@ type Result struct {
 	Ops          Counts
 	Verdicts     []Verdict
 	Faults       []Fault
-	Missed       []nemesis.Miss   `json:",omitempty"` // faults that were never injected
+	Missed       []nemesis.Miss   `json:",omitempty"` // faults that were never injected, or had no effect
 	Deadlocks    []string         `json:",omitempty"` // goroutines that were stuck on locks
-	Requests     []Requests       `json:",omitempty"` // request counts by client group
+	Requests     []Requests       `json:",omitempty"` // those of the fault phase, by client group
 	Exercised    exercise.Summary `json:",omitzero"`
 	Passages     []nemesis.Hit    // hits of triggers, if runner.Order requests them
 	Blocks       []explore.Moment `json:"-"` // when each block of code first ran, if runner.Order requests that
@@ -90,6 +90,15 @@ func (r Result) OK() bool {
 
 // Counts are numbers of operations by outcome.
 type Counts struct{ OK, Failed, Unknown int }
+
+// String describes the counts. As in the measure requests_failed, an operation has failed if it got an error or no response.
+func (c Counts) String() string {
+	text := fmt.Sprintf("%d succeeded, %d failed", c.OK, c.Failed+c.Unknown)
+	if c.Unknown > 0 {
+		text += fmt.Sprintf(" (%d of them with an unknown outcome)", c.Unknown)
+	}
+	return text
+}
 
 // Add counts an operation.
 func (c *Counts) Add(o linearizability.Outcome) {

@@ -163,6 +163,7 @@ type Set struct {
 	env       *base.Env
 	workloads []Workload
 	writers   []*sim.Node
+	requests  []verdict.Requests // those of the fault phase
 }
 
 // New returns the workloads of a cluster, with clients that do not run yet.
@@ -210,6 +211,7 @@ func (s *Set) Calm() {
 	}
 	s.env.Observer.Heal()
 	s.env.Machines.Calm = true
+	s.requests = s.env.RequestCounts()
 	if s.Plan.Scenario.Workload.Sessions == spec.SessionsHealth {
 		s.env.Machines.JobsUp()
 	}
@@ -238,5 +240,5 @@ func (s *Set) Report(r *verdict.Result) {
 	for _, w := range s.workloads {
 		w.Report(r)
 	}
-	r.Requests = s.env.RequestCounts()
+	r.Requests = s.requests
 }

@@ -48,6 +48,9 @@ type Allow struct {
 	Down []string `yaml:"down" example:"[a]"`
 	// Weakened accepts a check that was completed only in a weaker form, and a skipped reference model check.
 	Weakened bool `yaml:"weakened"`
+	// Unchecked accepts that checks leave out what promises nothing: stale reads, and what follows an operator's loss of
+	// writes. Only scenarios have such gaps. Generated ones set it.
+	Unchecked bool `yaml:"unchecked" json:",omitempty"`
 }
 
 // Union returns what a or b allows.
@@ -57,6 +60,7 @@ func (a Allow) Union(b Allow) Allow {
 		Failing:      slices.Concat(a.Failing, b.Failing),
 		Down:         slices.Concat(a.Down, b.Down),
 		Weakened:     a.Weakened || b.Weakened,
+		Unchecked:    a.Unchecked || b.Unchecked,
 	}
 }
 

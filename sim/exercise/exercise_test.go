@@ -22,6 +22,7 @@ func TestAddOperations(t *testing.T) {
 	succeeded := attempts(2, exercise.Attempt{Succeeded: true})
 	failed := attempts(5, exercise.Attempt{Healthy: true})
 	refused := attempts(5, exercise.Attempt{Succeeded: true, Refused: true})
+	late := attempts(1, exercise.Attempt{Succeeded: true, CalledLate: true, ReturnedLate: true})
 	const noneSucceeded = "no put succeeded: 5 tried, the last failed with: timeout"
 	for _, c := range []struct {
 		name     string
@@ -40,6 +41,9 @@ func TestAddOperations(t *testing.T) {
 			"no put succeeded while the system seemed healthy: 5 tried; the last error was: timeout")},
 		{"is always refused", refused, nil, "5 put",
 			gap(exercise.Warning, "no put is known to have taken effect: 5 were refused")},
+		{"succeeds only after the faults", slices.Concat(failed, late), nil, "0 put",
+			gap(exercise.Warning, "no put succeeded in the fault phase: 5 tried")},
+		{"is tried only after the faults", late, nil, "", nil},
 		{"is often refused", slices.Concat(refused, succeeded), nil, "7 put", nil},
 		{"is rare, and refused", refused[:1], nil, "1 put", nil},
 	} {

@@ -6,7 +6,8 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// AddFaults counts the injected faults, and adds gaps for the missed faults, which were never injected.
+// AddFaults counts the injected faults, and adds gaps for the missed faults, which were never injected or had
+// no effect. The latter is always a warning.
 //
 // Whether a trigger fires, or a node has a role such as leader, may depend on the seed, so such a gap is a warning. It
 // is a failure if its cause is nemesis.TooEarly, or if it leaves the run without any fault and its cause is not
@@ -15,24 +16,40 @@ func (s *Summary) AddFaults(injected []nemesis.FaultRecord, missed []nemesis.Mis
 	for _, f := range injected {
 		s.Faults = add(s.Faults, Count{f.Kind, 1})
 	}
-	var optional []Count
+	var optional, ineffective []Count
 	for _, m := range missed {
-		if m.Cause == nemesis.NoFile {
-			s.Add(Warning, m.Optional || allow.MissedFaults, "fault %d (%s) affected no file: %s", m.Number, m.Kind, m.Reason)
-			continue
-		}
-		if m.Optional || allow.MissedFaults {
+		isOptional := m.Optional || allow.MissedFaults
+		switch {
+		case m.Cause == nemesis.NoFile:
+			s.Add(Warning, isOptional, "fault %d (%s) affected no file: %s", m.Number, m.Kind, m.Reason)
+		case m.Cause == nemesis.NoEffect && isOptional:
+			ineffective = add(ineffective, Count{m.Kind, 1})
+		case m.Cause == nemesis.NoEffect:
+			s.Add(Warning, false, "fault %d (%s) showed no effect: %s", m.Number, m.Kind, m.Reason)
+		case isOptional:
 			optional = add(optional, Count{m.Kind, 1})
-			continue
+		default:
+			severity := Warning
+			if m.Cause == nemesis.TooEarly || len(injected) == 0 && m.Cause != nemesis.TooLate {
+				severity = Failure
+			}
+			s.Add(severity, false, "fault %d (%s) was never injected: %s", m.Number, m.Kind, m.Reason)
 		}
-		severity := Warning
-		if m.Cause == nemesis.TooEarly || len(injected) == 0 && m.Cause != nemesis.TooLate {
-			severity = Failure
-		}
-		s.Add(severity, false, "fault %d (%s) was never injected: %s", m.Number, m.Kind, m.Reason)
 	}
 	if len(optional) > 0 {
 		s.Add(Note, true, "optional faults that were never injected: %s", List(optional))
+	}
+	if len(ineffective) > 0 {
+		s.Add(Note, true, "optional faults that showed no effect: %s", List(ineffective))
+	}
+}
+
+// DiscountIneffective takes the injections without an effect out of the counts of AddFaults.
+func (s *Summary) DiscountIneffective(injected []nemesis.FaultRecord) {
+	for _, f := range injected {
+		if f.NoEffect != "" {
+			s.Faults = add(s.Faults, Count{f.Kind, -1})
+		}
 	}
 }
 

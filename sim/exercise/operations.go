@@ -12,6 +12,10 @@ type Attempt struct {
 	Refused   bool   // it had no effect, like a compare-and-swap with an old index; ignored unless Succeeded
 	Healthy   bool   // the system is presumed to have been healthy, so a failure is unexpected
 	Error     string // if it did not succeed
+
+	// CalledLate and ReturnedLate say that this happened after the fault phase. Such a success shows that the kind works,
+	// but not that it met a fault, so it is not counted.
+	CalledLate, ReturnedLate bool
 }
 
 // minConclusive is the minimum number of failed or refused attempts that is unlikely to be chance.
@@ -19,13 +23,17 @@ const minConclusive = 5
 
 // tally counts the attempts of one kind.
 type tally struct {
-	tried, succeeded, refused int
-	healthy, healthySucceeded int
-	lastError                 string
+	tried, succeeded, refused    int
+	healthy, healthySucceeded    int
+	triedInTime, succeededInTime int // within the fault phase
+	lastError                    string
 }
 
 func (t *tally) add(a Attempt) {
 	t.tried++
+	if !a.CalledLate {
+		t.triedInTime++
+	}
 	if a.Healthy {
 		t.healthy++
 	}
@@ -34,6 +42,9 @@ func (t *tally) add(a Attempt) {
 		return
 	}
 	t.succeeded++
+	if !a.ReturnedLate {
+		t.succeededInTime++
+	}
 	if a.Refused {
 		t.refused++
 	}
@@ -45,7 +56,7 @@ func (t *tally) add(a Attempt) {
 // AddOperations counts the operations that succeeded, and adds gaps for the kinds that did not. A kind that never
 // succeeded is a failure if it was tried often enough in a healthy system, and otherwise a warning. A kind that
 // succeeded, but never in a healthy system or never with an effect, is a warning if there were enough attempts to tell.
-// Kinds in allow.Failing only get a note.
+// So is one that succeeded only after the fault phase. Kinds in allow.Failing only get a note.
 func (s *Summary) AddOperations(attempts []Attempt, allow Allow) {
 	kinds := map[string]*tally{}
 	for _, a := range attempts {
@@ -56,7 +67,9 @@ func (s *Summary) AddOperations(attempts []Attempt, allow Allow) {
 	}
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
 		t, allowed := kinds[kind], slices.Contains(allow.Failing, kind)
-		s.Operations = add(s.Operations, Count{kind, t.succeeded})
+		if t.triedInTime > 0 {
+			s.Operations = add(s.Operations, Count{kind, t.succeededInTime})
+		}
 		switch {
 		case t.succeeded == 0:
 			severity := Warning
@@ -64,6 +77,8 @@ func (s *Summary) AddOperations(attempts []Attempt, allow Allow) {
 				severity = Failure
 			}
 			s.Add(severity, allowed, "no %s succeeded: %d tried, the last failed with: %s", kind, t.tried, t.lastError)
+		case t.triedInTime > 0 && t.succeededInTime == 0:
+			s.Add(Warning, allowed, "no %s succeeded in the fault phase: %d tried", kind, t.triedInTime)
 		case t.healthy >= minConclusive && t.healthySucceeded == 0:
 			s.Add(Warning, allowed, "no %s succeeded while the system seemed healthy: %d tried; the last error was: %s",
 				kind, t.healthy, t.lastError)

@@ -80,6 +80,7 @@ func (s *storm) finish() spec.Scenario {
 	}
 	s.Checks.Lag.Duration = spec.DefaultLag(s.Agent.RaftMultiplier)
 	s.Allow.MissedFaults = true // a trigger need not fire
+	s.Allow.Unchecked = true
 	return s.Scenario
 }
 

@@ -15,8 +15,10 @@ import (
 	"tribune/scenarios/draw"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
 	"tribune/sim/exercise"
 	"tribune/sim/launch"
+	"tribune/sim/nemesis"
 )
 
 // TestPackage runs the first seed of each scenario that belongs to the named subdirectory.
@@ -96,8 +98,9 @@ func shipped(t *testing.T) []Scenario {
 // maxSeeds is the number of seeds in one of which a scenario must inject all its faults.
 const maxSeeds = 20
 
-// TestSeed runs a scenario's i'th seed as a parallel subtest. If the first seed leaves something unexercised, such as a
-// trigger, the following ones run until one does not. Additional seeds are for variety, and need not fire each trigger.
+// TestSeed runs a scenario's i'th seed as a parallel subtest. The first seed must have no warning. Only whether a fault
+// strikes may depend on luck: if one is missed, the following seeds run until none is. Additional seeds are for variety,
+// and need not fire each trigger.
 func TestSeed(t *testing.T, s Scenario, i int) {
 	seed := max(s.Seed, 1) + uint64(i)
 	s.Plain = i%2 == 1 // the checks must also pass when clients use package net
@@ -105,16 +108,21 @@ func TestSeed(t *testing.T, s Scenario, i int) {
 		t.Parallel()
 		var warnings []string
 		for n := range uint64(maxSeeds) {
-			if warnings = mustPass(t, s, seed+n); len(warnings) == 0 || i > 0 || s.Storm {
+			r := mustPass(t, s, seed+n)
+			warnings = r.Exercised.Texts(exercise.Warning)
+			if len(warnings) == 0 || i > 0 || s.Storm {
 				return
+			}
+			if !slices.ContainsFunc(r.Missed, func(m nemesis.Miss) bool { return !m.Optional }) {
+				t.Fatalf("seed %d has the warnings %q, want none", seed+n, warnings)
 			}
 		}
 		t.Errorf("the check exercised warns under each of %d seeds, want one without warnings; the last: %q", maxSeeds, warnings)
 	})
 }
 
-// mustPass runs a scenario, and returns the warnings of the check exercised.
-func mustPass(t *testing.T, s Scenario, seed uint64) (warnings []string) {
+// mustPass runs a scenario, and returns its result.
+func mustPass(t *testing.T, s Scenario, seed uint64) verdict.Result {
 	order := runner.Order{Scenario: s.Scenario, Seed: seed}
 	r, err := runner.Run(t.Context(), testsim.Binary(t), order, launch.Perturb{}, runner.Listener{})
 	if err != nil {
@@ -134,5 +142,5 @@ func mustPass(t *testing.T, s Scenario, seed uint64) (warnings []string) {
 	if t.Failed() {
 		t.Fatalf("to reproduce: go run ./cmd/simctl run -plain=%t -seed %d scenarios/%s", s.Plain, seed, s.File)
 	}
-	return r.Exercised.Texts(exercise.Warning)
+	return r
 }
