@@ -75,3 +75,16 @@ limits: {write_outage: 5s, false_failures: 0, detection: 1m}
 		}
 	}
 }
+
+// TestCoordinatesOnSlowLinks slows the round trips from 20 ms to 100 ms. Held against the former, the error would be 4.
+func TestCoordinatesOnSlowLinks(t *testing.T) {
+	t.Parallel()
+	r := runText(t, `
+topology: {servers: 3, clients: 1}
+network: {latency: 10ms}
+workload: {rate: 1}
+duration: 60s
+faults: [{kind: slow-link, target: all, by: 40ms, for: 60s}]
+`)
+	checkRanges(t, r, []measureRange{{measure.CoordinateError, "", 0, 0.5}})
+}

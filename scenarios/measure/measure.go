@@ -51,6 +51,8 @@ type Definition struct {
 	Needs   string // what a run must have for the measure to apply
 	ByZone  bool   // a run with zones also has a value for each zone
 
+	// Label says which statistic the amount is, unless it is a worst case, a count or a share.
+	Label string
 	// Detail is the format in which Value.Detail is displayed, if the measure has one.
 	Detail     string
 	DetailUnit Unit
@@ -66,12 +68,12 @@ func Table() []Definition {
 		{
 			Name: WriteLatency, Unit: Seconds, ByZone: true, Needs: "writes",
 			Meaning: "the 99th percentile of the time that a write took",
-			Detail:  "p99; median %s", DetailUnit: Seconds,
+			Label:   "p99", Detail: "median %s", DetailUnit: Seconds,
 		},
 		{
 			Name: ReadLatency, Unit: Seconds, ByZone: true, Needs: "reads",
 			Meaning: "the 99th percentile of the time that a read took",
-			Detail:  "p99; median %s", DetailUnit: Seconds,
+			Label:   "p99", Detail: "median %s", DetailUnit: Seconds,
 		},
 		{
 			Name: RequestsFailed, Unit: Fraction, ByZone: true, Needs: "reads or writes",
@@ -83,12 +85,12 @@ func Table() []Definition {
 		},
 		{
 			Name: GossipConvergence, Unit: Seconds, Needs: "at least two nodes",
-			Meaning: "the longest time from a join, a failure or a healed partition until the members agreed with the truth",
+			Meaning: "the longest time from a join, a failure, a partition or its end until the members agreed with the truth",
 		},
 		{
 			Name: CoordinateError, Unit: Fraction, Needs: "at least two nodes with coordinates",
-			Meaning: "the median relative error of the round-trip times that the agents' coordinates predict, at the end",
-			Detail:  "or %s", DetailUnit: Seconds,
+			Meaning: "the median relative error of the round-trip times that coordinates predict, at the end of the fault phase",
+			Label:   "median", Detail: "absolute %s", DetailUnit: Seconds,
 		},
 		{
 			Name: Detection, Unit: Seconds, Needs: "a node that dies or is cut off",
@@ -141,7 +143,7 @@ func Table() []Definition {
 		{
 			Name: Traffic, Unit: BytesPerSecond, Needs: "at least two nodes",
 			Meaning: "what an agent sent to other agents in the fault phase, on average",
-			Detail:  "%s between zones", DetailUnit: BytesPerSecond,
+			Label:   "per agent", Detail: "%s between zones", DetailUnit: BytesPerSecond,
 		},
 	}
 }

@@ -98,8 +98,8 @@ func TestLines(t *testing.T) {
 		{Name: measure.FalseFailures},
 	}}
 	want := `                  site    east  west
-write_outage      12.1 s        ≥ 120 s  a1 at 60.0 s
-coordinate_error  7 %                    or 0.04 ms
+write_outage      12.1 s        ≥ 120 s  longest: a1 at 60.0 s
+coordinate_error  7 %                    median; absolute 0.04 ms
 false_failures    0`
 	if got := strings.Join(results.Lines(), "\n"); got != want {
 		t.Errorf("Lines() =\n%s\nwant\n%s", got, want)

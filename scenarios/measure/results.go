@@ -37,16 +37,19 @@ func (v Value) String() string {
 	return d.Unit.Format(v.Amount)
 }
 
-// Note returns the second figure for display or, if the measure has none, where the worst case was.
+// Note returns the label of the amount and the second figure for display or, if the measure has neither, where the
+// worst or the first case was.
 func (v Value) Note() string {
 	d, _ := Lookup(v.Name)
 	switch {
-	case d.Detail == "":
-		return v.Where()
-	case v.Detail == 0:
-		return ""
+	case d.Detail != "" && v.Detail != 0:
+		return d.Label + "; " + fmt.Sprintf(d.Detail, d.DetailUnit.Format(v.Detail))
+	case d.Label != "" || v.Node == "":
+		return d.Label
+	case d.Unit == Seconds:
+		return "longest: " + v.Where()
 	}
-	return fmt.Sprintf(d.Detail, d.DetailUnit.Format(v.Detail))
+	return "first: " + v.Where()
 }
 
 // Where returns Node and At for display, or "" if there is no node.

@@ -20,7 +20,8 @@ type Estimate struct {
 	Predicted, True time.Duration
 }
 
-// SetEstimates records the error of the coordinates. The last call with any estimates gives coordinate_error.
+// SetEstimates records the error of the coordinates. The last call with any estimates before the end of the fault phase
+// gives coordinate_error. At that end all slow links become fast, and the run does not wait for the coordinates to follow.
 func (m *Meter) SetEstimates(now time.Duration, estimates []Estimate) {
 	if len(estimates) == 0 {
 		return
@@ -34,8 +35,7 @@ func (m *Meter) SetEstimates(now time.Duration, estimates []Estimate) {
 	worst := estimates[floats.MaxIdx(relative)]
 	slices.Sort(relative)
 	median := stat.Quantile(0.5, stat.Empirical, relative, nil)
-	m.coordinates = append(m.coordinates, measure.Point{At: now, Amount: median})
-	m.set(measure.Value{
+	m.coordinates = append(m.coordinates, measure.Value{
 		Name:   measure.CoordinateError,
 		Amount: median,
 		Detail: spread.Of(absolute).P50.Seconds(),
@@ -44,6 +44,18 @@ func (m *Meter) SetEstimates(now time.Duration, estimates []Estimate) {
 	})
 }
 
+func (m *Meter) measureCoordinates() {
+	for i, v := range m.coordinates {
+		if v.At < m.healed || i == 0 { // a fault phase may be too short for a sample
+			m.set(v)
+		}
+	}
+}
+
 func (m *Meter) coordinateSeries() measure.Series {
-	return measure.Series{Plot: measure.CoordinatePlot, Label: "members", Interval: CoordinateInterval, Points: m.coordinates}
+	series := measure.Series{Plot: measure.CoordinatePlot, Label: "members", Interval: CoordinateInterval}
+	for _, v := range m.coordinates {
+		series.Points = append(series.Points, measure.Point{At: v.At, Amount: v.Amount})
+	}
+	return series
 }

@@ -11,7 +11,7 @@ import (
 const agreementInterval = time.Second
 
 // gossip follows the members' views of each other. The change of a member has converged when all others are right
-// about that member, and the end of a cut when all are right about all.
+// about that member, and the start or the end of a cut when all are right about all.
 type gossip struct {
 	views    [][]bool // by observer and subject: the subject seems alive
 	outdated bool     // views or the truth have changed since the last comparison

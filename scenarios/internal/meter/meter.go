@@ -41,7 +41,7 @@ type Meter struct {
 	detections  []time.Duration
 	undetected  int
 	events      events
-	coordinates []measure.Point
+	coordinates []measure.Value
 
 	falseFailures []FalseFailure
 
@@ -129,6 +129,7 @@ func (m *Meter) Finish(now time.Duration) measure.Results {
 		m.StopLookups(now, i)
 		m.StopHolder(now, i)
 	}
+	m.measureCoordinates()
 	m.measureEvents(now)
 	m.measureRequests()
 	m.measureRemoteRequests()

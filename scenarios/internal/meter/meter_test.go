@@ -193,6 +193,37 @@ func TestKnownValues(t *testing.T) {
 			},
 		},
 		{
+			name: "a cut that nobody notices",
+			script: func(s *site) {
+				s.isolate(a1)
+				s.until(25 * sec)
+				s.isolate()
+			},
+			want: []measure.Value{{Name: measure.GossipConvergence, Amount: 15, AtLeast: true, At: 10 * sec, Node: "a2"}},
+		},
+		{
+			name: "a cut that both sides notice",
+			script: func(s *site) {
+				s.isolate(a1)
+				s.until(14 * sec)
+				s.allSee(a1, false)
+				s.until(17 * sec)
+				for other := range size {
+					s.See(a1, other, false)
+				}
+			},
+			want: []measure.Value{{Name: measure.GossipConvergence, Amount: 7, At: 10 * sec, Node: "a1"}},
+		},
+		{
+			name: "a link that becomes fast when the faults end",
+			script: func(s *site) {
+				s.SetEstimates(86*sec, []meter.Estimate{{Predicted: 50 * ms, True: 100 * ms}})
+				s.SetEstimates(88*sec, []meter.Estimate{{Predicted: 90 * ms, True: 100 * ms}})
+				s.SetEstimates(90*sec, []meter.Estimate{{Predicted: 90 * ms, True: 20 * ms}})
+			},
+			want: []measure.Value{{Name: measure.CoordinateError, Amount: 0.1, Detail: 0.01, At: 88 * sec, Node: "s1"}},
+		},
+		{
 			name:   "a graceful leave",
 			script: func(s *site) { s.Leave(s.now, a1) },
 			absent: []measure.Name{measure.Detection},

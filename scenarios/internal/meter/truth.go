@@ -86,22 +86,19 @@ func (m *Meter) changed(now time.Duration, member int) {
 // SetCuts records which pairs of members cannot exchange packets.
 func (m *Meter) SetCuts(now time.Duration, isCut func(a, b int) bool) {
 	cut := m.truth.cut
-	var changed, healed bool
+	changed := false
 	for a := range cut {
 		for b := range a {
 			if isCut(a, b) != cut[a][b] {
 				cut[a][b] = !cut[a][b]
 				cut[b][a] = cut[a][b]
 				changed = true
-				healed = healed || !cut[a][b]
 			}
 		}
 	}
 	if changed {
 		m.truth.outdated = true
 		m.abandonConvergence(now)
-	}
-	if healed {
 		m.gossip.networkChange.at = now
 	}
 }

@@ -1,7 +1,7 @@
 package observer
 
 import (
-	"math/rand/v2"
+	"slices"
 	"time"
 
 	"tribune/impl/api"
@@ -9,6 +9,7 @@ import (
 	"tribune/linearizability/spread"
 	"tribune/scenarios/internal/meter"
 	"tribune/sim"
+	"tribune/sim/simnet"
 )
 
 const (
@@ -16,12 +17,16 @@ const (
 	maxPairs = 500
 	// roundTrips is the number of draws from a link's model that give its median, to about 1 % on a LAN.
 	roundTrips = 1001
+	// probeSize is about the size in bytes of a ping or an ack, with headers.
+	probeSize = 150
 )
 
-// A pair is two members, with the median round-trip time of their link without faults.
+// A pair is two members.
 type pair struct {
 	a, b int
-	rtt  time.Duration
+
+	rtt       time.Duration // the median round-trip time under these delays; 0 until it is needed
+	out, back simnet.Delays
 }
 
 func (o *Observer) choosePairs() []pair {
@@ -33,28 +38,33 @@ func (o *Observer) choosePairs() []pair {
 	}
 	random := sim.Stream(o.cluster.Plan.Seed, "observer")
 	random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	var chosen []pair
-	for _, p := range all[:min(len(all), maxPairs)] {
-		p.rtt = o.medianRoundTrip(o.names[p.a], o.names[p.b], random)
-		if p.rtt > 0 {
-			chosen = append(chosen, p)
-		}
-	}
-	return chosen
+	return slices.Clone(all[:min(len(all), maxPairs)])
 }
 
-func (o *Observer) medianRoundTrip(a, b string, random *rand.Rand) time.Duration {
-	model := o.cluster.World.Net().Model()
-	out := model.Link(a, b).Latency
-	back := model.Link(b, a).Latency
+// medianRoundTrip returns the median round-trip time of a pair, with the faults that delay its probes now.
+func (o *Observer) medianRoundTrip(p *pair) time.Duration {
+	network := o.cluster.World.Net()
+	a, b := o.names[p.a], o.names[p.b]
+	out := network.Delays(simnet.Packet{From: a, To: b, Protocol: simnet.UDP, Size: probeSize})
+	back := network.Delays(simnet.Packet{From: b, To: a, Protocol: simnet.UDP, Size: probeSize})
+	if p.rtt > 0 && out.Equal(p.out) && back.Equal(p.back) {
+		return p.rtt
+	}
+
+	random := sim.Stream(o.cluster.Plan.Seed, "observer "+a+" "+b)
+	linkOut := network.Model().Link(a, b).Latency
+	linkBack := network.Model().Link(b, a).Latency
 	times := make([]time.Duration, roundTrips)
 	for i := range times {
-		times[i] = out.Draw(random) + back.Draw(random)
+		times[i] = linkOut.Draw(random) + out.Draw(random) + linkBack.Draw(random) + back.Draw(random)
 	}
-	return spread.Of(times).P50
+	p.out, p.back = out, back
+	p.rtt = spread.Of(times).P50
+	return p.rtt
 }
 
-// readCoordinates compares the coordinates of the running agents of the current release with the truth.
+// readCoordinates compares the coordinates of the running agents of the current release with the truth. A pair that is
+// cut off has no round-trip time.
 func (o *Observer) readCoordinates() {
 	coordinates := make([][]api.NodeCoordinate, len(o.names))
 	for member, name := range o.names {
@@ -67,9 +77,13 @@ func (o *Observer) readCoordinates() {
 		}
 	}
 	var estimates []meter.Estimate
-	for _, p := range o.pairs {
-		if predicted := coordinate.Distance(coordinates[p.a], coordinates[p.b]); predicted != coordinate.Unknown {
-			estimates = append(estimates, meter.Estimate{Member: p.a, Predicted: predicted, True: p.rtt})
+	for i, p := range o.pairs {
+		predicted := coordinate.Distance(coordinates[p.a], coordinates[p.b])
+		if predicted == coordinate.Unknown || o.cuts.Separate(o.names[p.a], o.names[p.b]) {
+			continue
+		}
+		if rtt := o.medianRoundTrip(&o.pairs[i]); rtt > 0 {
+			estimates = append(estimates, meter.Estimate{Member: p.a, Predicted: predicted, True: rtt})
 		}
 	}
 	o.Meter.SetEstimates(o.cluster.World.Now(), estimates)
