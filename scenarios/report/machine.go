@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"tribune/scenarios/measure"
 	"tribune/scenarios/runner"
 	"tribune/sim/exercise"
+	"tribune/sim/nemesis"
 )
 
 // Summary is the summary of a run for other programs: a line of `simctl run -json`.
@@ -47,6 +49,9 @@ type Summary struct {
 	AtLeast  []string                            `json:"at_least,omitempty"`
 	Values   []measure.Value                     `json:"-"` // for statistics over many runs
 
+	// MissedFaults counts by kind the planned injections that did not happen, and the faults without an effect.
+	MissedFaults map[string]int `json:"-"`
+
 	// Notes say where the run did less, or something else, than its file may seem to say. Unmeasured has a note on
 	// each measure that the run could not take.
 	Notes      []string `json:"notes,omitempty"`
@@ -71,6 +76,7 @@ func Summarize(r Run, dir string, err error) Summary {
 	}
 	s.addMeasures(result.Measures)
 	s.Values = result.Measures.Values
+	s.MissedFaults = missedFaults(r)
 	if !s.OK && p.Scenario.Config != nil && r.Mutant == "" {
 		s.Unworkable = result.Unworkable
 	}
@@ -84,6 +90,26 @@ func Summarize(r Run, dir string, err error) Summary {
 		}
 	}
 	return s
+}
+
+func missedFaults(r Run) map[string]int {
+	missed := map[string]int{}
+	for _, planned := range r.Plan.Strikes {
+		missed[planned.Kind]++
+	}
+	for _, injected := range r.Result.Faults {
+		missed[injected.Kind]--
+	}
+	for _, m := range r.Result.Missed {
+		if m.Cause == nemesis.NoEffect || m.Cause == nemesis.NoFile {
+			missed[m.Kind]++
+		}
+	}
+	maps.DeleteFunc(missed, func(_ string, n int) bool { return n <= 0 })
+	if len(missed) == 0 {
+		return nil
+	}
+	return missed
 }
 
 func (s *Summary) addMeasures(results measure.Results) {

@@ -199,7 +199,7 @@ func (v *variant) warnings(earlier []*variant) []string {
 func columnOf(name string, runs []report.Summary) compare.Column {
 	c := compare.Column{Name: name}
 	for _, s := range runs {
-		c.Runs = append(c.Runs, compare.Run{Seed: s.Seed, Values: s.Values})
+		c.Runs = append(c.Runs, compare.Run{Seed: s.Seed, Values: s.Values, MissedFaults: s.MissedFaults})
 	}
 	return c
 }

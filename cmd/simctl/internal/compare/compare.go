@@ -2,6 +2,7 @@
 //
 //   - variants.go: the variants that files and settings stand for.
 //   - sample.go: quantiles and their confidence intervals; difference.go: the test of two samples.
+//   - pairs.go: which runs can be compared.
 //   - conclusion.go, table.go: what a comparison says; text.go, page.go, csv.go: its forms of output.
 package compare
 
@@ -15,6 +16,8 @@ import (
 type Run struct {
 	Seed   uint64
 	Values []measure.Value // none if the run ended without a result
+	// MissedFaults counts by kind the faults that were planned and did not strike.
+	MissedFaults map[string]int
 }
 
 // A Column holds the runs of one variant.

@@ -56,7 +56,10 @@ func TestComparison(t *testing.T) {
 	for _, tt := range []struct{ base, other, cell, conclusion string }{
 		{"1 2 3 4 5 6", "2 4 6 8 10 12", "6 s (worse)", "detection is worse in 6 of 6 seeds: the median is 6 s instead of 3 s."},
 		{"1 2 3 4 5 6", "1 2 3 4 5 6", "3 s", alike},
-		{"1 1 1 1 1", "9 9 9 9 9", "9 s", "Too few seeds to compare detection: it takes 6 with a value in both variants."},
+		{"1 1 1 1 1", "9 9 9 9 9", "9 s", "Too few seeds to compare detection: it takes 6 with a value in both variants, after the same faults."},
+		{"9 9 9 9 9 9", "8.9 8.9 8.9 8.9 8.9 1", "8.9 s", "No evidence of a difference of more than 5 % in detection."},
+		{"9 9 9 9 9 9", "9.1 9.1 9.1 9.1 9.1 20", "9.1 s", "No evidence of a difference of more than 5 % in detection."},
+		{"9 9 9 9 9 9", "8.9 8 8 8 8 8", "8 s (better)", "detection is better in 6 of 6 seeds: the median is 8 s instead of 9 s."},
 		{"9 9 9 9 9 9 9 9 9 9", "1 2 3 4 5 6 7 8 8 10", "5 s (better)", "detection is better in 9 of 10 seeds: the median is 5 s instead of 9 s."},
 		{"0 0 0 0 0 0 0 0 0 0 0 0", "0 0 0 0 0 0 1 1 1 1 1 1", "0 s (worse)", "detection is worse in 6 of 12 seeds: both medians are 0 s."},
 		{"5 5 5 5 5 5", "9+ 9+ 9+ 9+ 9+ 9+", "≥ 9 s (worse)", "detection is worse in 6 of 6 seeds: the median is at least 9 s instead of 5 s."},
@@ -175,7 +178,7 @@ func TestEqualVariantsKeepTheLevel(t *testing.T) {
 			for seed := range seeds {
 				if r.Float64() >= tt.missing {
 					amount := tt.draw()
-					runs = append(runs, Run{seed, detection(min(amount, end), amount > end)})
+					runs = append(runs, Run{Seed: seed, Values: detection(min(amount, end), amount > end)})
 				}
 			}
 			return sampleOf(runs, measure.Detection, "")
@@ -278,6 +281,32 @@ func TestPageLeadsWithTheConclusion(t *testing.T) {
 		var found bool
 		if _, rest, found = strings.Cut(rest, want); !found {
 			t.Fatalf("index.html lacks %q, or has it too early:\n%s", want, page)
+		}
+	}
+}
+
+func TestOnlyRunsWithTheSameFaultsArePaired(t *testing.T) {
+	for _, tt := range []struct {
+		missed [2]int // by variant: the number of first seeds without the partition
+		want   string
+	}{
+		{[2]int{0, 8}, "8 of 8 seeds cannot be compared, since different faults struck. " +
+			"Planned faults did not strike with b: partition in 8 seeds. Too few seeds"},
+		{[2]int{0, 2}, "2 of 8 seeds cannot be compared, since different faults struck. " +
+			"Planned faults did not strike with b: partition in 2 seeds. detection is better in 6 of 6 seeds: the median is 5 s"},
+		{[2]int{1, 1}, "Planned faults did not strike with a: partition in 1 seed. " +
+			"Planned faults did not strike with b: partition in 1 seed. detection is better in 8 of 8 seeds: the median is 4 s"},
+	} {
+		columns := []Column{column("a", "9 9 9 9 9 9 9 9"), column("b", "1 2 3 4 5 6 7 8")}
+		for i, seeds := range tt.missed {
+			for seed := range seeds {
+				columns[i].Runs[seed].MissedFaults = map[string]int{"partition": 1}
+			}
+		}
+		c, _ := New(columns)
+		got := strings.Join(strings.Fields(c.Text(nil, 100)), " ")
+		if want := "With b instead of a: " + tt.want; !strings.HasPrefix(got, want) {
+			t.Errorf("Text() with %v missed faults = %q, want the prefix %q", tt.missed, got, want)
 		}
 	}
 }

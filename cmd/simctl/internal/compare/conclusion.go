@@ -9,6 +9,7 @@ import (
 // A conclusion says in plain words how one variant differs from the first.
 type conclusion struct {
 	Variant, Base string
+	Caveats       []string // sentences on faults that did not strike
 	Differences   []string // a sentence for each measure that differs
 	Rest          []string // a sentence for all that do not, and one for all that the runs cannot decide
 }
@@ -24,7 +25,8 @@ func (c Comparison) conclusions() []conclusion {
 
 func (c Comparison) conclude(column int) conclusion {
 	result := conclusion{Variant: c.columns[column].Name, Base: c.columns[0].Name}
-	var alike, undecided []string
+	result.Caveats = describeMissedFaults(c.columns[0], c.columns[column])
+	var alike, slight, undecided []string
 	for _, rows := range c.byMeasure() {
 		site := rows[0]
 		name := string(site.Name)
@@ -39,15 +41,22 @@ func (c Comparison) conclude(column int) conclusion {
 			result.Differences = append(result.Differences, name+" was not measured with "+result.Variant+".")
 		case site.difference(column).pairs < minSeeds:
 			undecided = append(undecided, name)
+		case site.difference(column).significant():
+			slight = append(slight, name)
 		default:
 			alike = append(alike, name)
 		}
+	}
+	if len(slight) > 0 {
+		result.Rest = append(result.Rest,
+			fmt.Sprintf("No evidence of a difference of more than %g %% in %s.", 100*leastEffect, enumerate(slight)))
 	}
 	if len(alike) > 0 {
 		result.Rest = append(result.Rest, "No evidence of a difference in "+enumerate(alike)+".")
 	}
 	if len(undecided) > 0 {
-		result.Rest = append(result.Rest, fmt.Sprintf("Too few seeds to compare %s: it takes %d with a value in both variants.",
+		result.Rest = append(result.Rest, fmt.Sprintf(
+			"Too few seeds to compare %s: it takes %d with a value in both variants, after the same faults.",
 			enumerate(undecided), minSeeds))
 	}
 	return result
@@ -93,7 +102,9 @@ func describeDifference(rows []row, column int) string {
 	return sentence + "."
 }
 
+// describeMedians compares the medians of the runs that form pairs.
 func describeMedians(base, other sample) string {
+	base, other = base.pairedWith(other), other.pairedWith(base)
 	inWords := func(s sample) string { return strings.Replace(s.median().String(), "≥", "at least", 1) }
 	if inWords(base) == inWords(other) {
 		return "both medians are " + inWords(base)

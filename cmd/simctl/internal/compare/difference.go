@@ -1,19 +1,21 @@
 package compare
 
+// leastEffect is the share of the larger of two values up to which their difference is negligible.
+const leastEffect = 0.05
+
 // A difference is the result of a sign test, which compares two variants seed by seed.
 //
 // Runs of one seed share their faults, so the samples are not independent, as benchstat's U test would assume. And
 // the order of two values is often certain although one is a lower bound, whereas the size of their difference is not.
 type difference struct {
-	pairs         int // seeds for which both variants have a value
+	pairs         int // seeds for which both variants have a value, after the same faults
 	higher, lower int // pairs in which the other value is certainly above or below that of the base
+
+	muchHigher, muchLower int // those of them that differ by more than leastEffect
 }
 
 func differenceOf(base, other sample) difference {
-	bySeed := map[uint64]observation{}
-	for _, o := range base {
-		bySeed[o.seed] = o
-	}
+	bySeed := base.partners(other)
 	var d difference
 	for _, o := range other {
 		b, ok := bySeed[o.seed]
@@ -24,12 +26,20 @@ func differenceOf(base, other sample) difference {
 		switch {
 		case o.Amount > b.upper():
 			d.higher++
+			if isMuchBelow(b.Amount, o.Amount) {
+				d.muchHigher++
+			}
 		case o.upper() < b.Amount:
 			d.lower++
+			if isMuchBelow(o.Amount, b.Amount) {
+				d.muchLower++
+			}
 		}
 	}
 	return d
 }
+
+func isMuchBelow(low, high float64) bool { return high-low > leastEffect*high }
 
 // p returns the probability that equal variants give a result at least as uneven.
 func (d difference) p() float64 { return twoTailed(min(d.higher, d.lower), d.higher+d.lower) }
@@ -45,12 +55,15 @@ const (
 	worse      verdict = "worse"
 )
 
+// verdict requires a significant difference, which is not negligible in most of the pairs that show it.
 func (d difference) verdict() verdict {
 	switch {
 	case !d.significant():
 		return noEvidence
-	case d.lower > d.higher: // for each measure, less is better
+	case d.lower > d.higher && d.muchLower > d.lower/2: // for each measure, less is better
 		return better
+	case d.higher > d.lower && d.muchHigher > d.higher/2:
+		return worse
 	}
-	return worse
+	return noEvidence
 }

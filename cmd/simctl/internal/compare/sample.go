@@ -18,10 +18,11 @@ const (
 	minSeeds = 6
 )
 
-// An observation is a value with the seed of its run.
+// An observation is a value with the seed and the missed faults of its run.
 type observation struct {
 	measure.Value
-	seed uint64
+	seed         uint64
+	missedFaults map[string]int
 }
 
 // upper returns the most that the true amount can be.
@@ -40,7 +41,7 @@ func sampleOf(runs []Run, name measure.Name, zone string) sample {
 	for _, run := range runs {
 		results := measure.Results{Values: run.Values}
 		if v, ok := results.Get(name, zone); ok {
-			s = append(s, observation{v, run.Seed})
+			s = append(s, observation{v, run.Seed, run.MissedFaults})
 		}
 	}
 	slices.SortFunc(s, func(a, b observation) int {

@@ -61,7 +61,7 @@ func number(column int) string { return fmt.Sprint("variant ", column+1) }
 func (c Comparison) legend() string {
 	sentences := []string{
 		"Less is better. A variant is called better or worse than the first if it is so in more seeds than chance " +
-			"explains (sign test, p ≤ 0.05). Even so, up to one row in 20 differs by chance.",
+			"explains (sign test, p ≤ 0.05), and mostly by more than 5 %. Even so, up to one row in 20 differs by chance.",
 	}
 	isLowerBound := func(s sample) bool { return len(s) > 0 && s.median().AtLeast }
 	if slices.ContainsFunc(c.rows, func(r row) bool { return slices.ContainsFunc(r.samples, isLowerBound) }) {

@@ -38,7 +38,7 @@ func (c Comparison) Text(remarks []string, width int) string {
 		} else {
 			b.WriteString(wrap("", "", with, width) + wrap("", "", instead, width))
 		}
-		for _, sentence := range slices.Concat(conclusion.Differences, conclusion.Rest) {
+		for _, sentence := range slices.Concat(conclusion.Caveats, conclusion.Differences, conclusion.Rest) {
 			b.WriteString(wrap("  ", "    ", sentence, width))
 		}
 		b.WriteString("\n")
