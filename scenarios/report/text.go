@@ -45,8 +45,7 @@ func Text(run Run, d page.Data) string {
 		fmt.Fprintf(&b, "\nThe run crashed (%s). This report is from its trace.\nOutput of the process:\n\n%s\n",
 			d.Died.End, d.Died.Output)
 	}
-	fmt.Fprintf(&b, "\n%d key/value operations done, %d failed without effect, %d with unknown outcome.\n",
-		r.Ops.OK, r.Ops.Failed, r.Ops.Unknown)
+	fmt.Fprintf(&b, "\nKey/value operations: %v.\n", r.Ops)
 	fmt.Fprintf(&b, "%v of virtual time in %v of real time.\n", r.Virtual, run.Took.Round(time.Millisecond))
 	if d.Died == nil {
 		b.WriteString(statistics(run))

@@ -72,7 +72,7 @@ func (b *batch) run(ctx context.Context, jobs []job) ([]report.Summary, error) {
 	b.line.Clear()
 	b.options.printDistributions(all)
 	b.options.printUnmeasured(all)
-	b.printSummary()
+	b.printSummary(all)
 	return all, err
 }
 
@@ -166,7 +166,7 @@ func (b *batch) progress() string {
 }
 
 // printSummary prints the number of runs and of those that passed, and a confidence interval of the failure rate.
-func (b *batch) printSummary() {
+func (b *batch) printSummary(all []report.Summary) {
 	if b.done == 0 {
 		return
 	}
@@ -175,9 +175,10 @@ func (b *batch) printSummary() {
 	}
 	b.printWarnings()
 	low, high := mutants.Wilson(b.failed, b.done)
-	b.options.printf("%d of %d runs as expected: %v of virtual time in %v. The failure rate is between "+
+	b.options.printf("%d of %d runs as expected: %v of virtual time in %v%s. The failure rate is between "+
 		"%.2g and %.2g (95 %% confidence).\n",
-		b.done-b.failed, b.done, b.virtualTime.Round(time.Second), time.Since(b.started).Round(time.Second), low, high)
+		b.done-b.failed, b.done, b.virtualTime.Round(time.Second), time.Since(b.started).Round(time.Second),
+		withWarnings(all), low, high)
 }
 
 // printWarnings prints the number of runs with warnings, and the first warning.

@@ -34,7 +34,7 @@ func (o runOptions) printResult(run report.Run) {
 			label = fmt.Sprintf("  FAILED %-12s ", v.Check)
 		}
 		outcome := v.Got
-		if v.Expected != v.Got {
+		if !v.OK {
 			outcome += ", expected " + v.Expected
 		} else if v.Expected == "violated" {
 			outcome += ", as expected"
@@ -53,9 +53,8 @@ func (o runOptions) printResult(run report.Run) {
 		o.printf("  stuck        %s\n", strings.ReplaceAll(r.Deadlocks[0], "\n", "\n"+findingIndent))
 	}
 	o.printMeasures(r.Measures)
-	o.printf("  operations   %d done, %d failed, %d with unknown outcome; %s, %s\n",
-		r.Ops.OK, r.Ops.Failed, r.Ops.Unknown,
-		text.Count(len(r.Faults), "fault"), text.Count(len(r.Leaders), "election"))
+	o.printf("  operations   %v\n", r.Ops)
+	o.printf("  cluster      %s injected, %s\n", text.Count(len(r.Faults), "fault"), text.Count(len(r.Leaders), "election"))
 	took, turns := run.Took.Seconds(), r.Figures.Turns
 	if o.details {
 		o.printf("  schedule     %v: %d turns of goroutines, %d preemptions; "+
@@ -100,7 +99,11 @@ func (o runOptions) printExercised(v verdict.Verdict, e exercise.Summary) {
 func (o runOptions) printPass(r verdict.Result) {
 	var checks []string
 	for _, v := range r.Verdicts {
-		if v.Check != verdict.Exercised {
+		switch {
+		case v.Check == verdict.Exercised:
+		case v.Got != v.Expected:
+			checks = append(checks, v.Check+" ("+v.Got+")")
+		default:
 			checks = append(checks, v.Check)
 		}
 	}
@@ -170,14 +173,10 @@ func (o runOptions) printSummary(all []report.Summary) {
 	}
 	run := all[0]
 	if len(failed) == 0 {
-		line := "PASS: every check came out as expected"
-		if warnings := countWarnings(all); warnings > 0 {
-			line += ", with " + text.Count(warnings, "warning") + " (see above)"
-		}
-		o.println(line)
+		o.println("PASS: every check came out as expected" + withWarnings(all))
 	} else {
 		run = failed[0]
-		o.printf("FAIL: %s failed\n", text.Count(len(failed), "run"))
+		o.printf("FAIL: %s failed%s\n", text.Count(len(failed), "run"), withWarnings(all))
 	}
 	if run.Report != "" {
 		o.printf("To see the report: xdg-open %s\n", text.ShellQuote(filepath.Join(run.Report, report.PageFile)))
@@ -190,10 +189,14 @@ func (o runOptions) printSummary(all []report.Summary) {
 	o.printf("For a report: %s %s %s\n", cmdline.Invocation(os.Args[0]), shellWords(args), text.ShellQuote(run.File))
 }
 
-// countWarnings counts the warnings of runs.
-func countWarnings(all []report.Summary) (n int) {
+// withWarnings returns the end of a summary that counts the warnings of runs, or "" if they have none.
+func withWarnings(all []report.Summary) string {
+	n := 0
 	for _, s := range all {
 		n += len(s.Warnings)
 	}
-	return n
+	if n == 0 {
+		return ""
+	}
+	return ", with " + text.Count(n, "warning") + " (see above)"
 }

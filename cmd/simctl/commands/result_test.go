@@ -35,3 +35,10 @@ func TestResultHasViolationOnce(t *testing.T) {
 		t.Errorf("printResult():\n%s\nwant the cause once", got)
 	}
 }
+
+func TestResultCountsTimeoutsAsFailed(t *testing.T) {
+	got := printedResult(verdict.Result{Ops: verdict.Counts{OK: 90, Failed: 3, Unknown: 7}})
+	if want := "90 succeeded, 10 failed (7 of them with an unknown outcome)"; !strings.Contains(got, want) {
+		t.Errorf("printResult():\n%s\nwant %q", got, want)
+	}
+}

@@ -270,8 +270,8 @@ func (d *display) progress(p runner.Progress) {
 			phase = fmt.Sprintf("%3.0f %%", 100*p.At.Seconds()/end.Seconds())
 		}
 		leader := cmp.Or(p.Leader, "no server")
-		return d.position + fmt.Sprintf("  %s  virtual %v  %s active  %d done, %d failed, %d unknown  %s leads", phase,
-			p.At.Round(time.Second), text.Count(p.Faults, "fault"), p.Ops-p.Failed, p.Failed-p.Unknown, p.Unknown, leader)
+		return d.position + fmt.Sprintf("  %s  virtual %v  %s active  %d succeeded, %d failed  %s leads", phase,
+			p.At.Round(time.Second), text.Count(p.Faults, "fault"), p.Ops-p.Failed, p.Failed, leader)
 	})
 }
 
