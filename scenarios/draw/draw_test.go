@@ -282,6 +282,7 @@ func TestSensitiveScenariosKeepTheirFaults(t *testing.T) {
 		generated := draw.Scenario(s, 5)
 		s.Seed = 5
 		s.Allow.MissedFaults = true // set in every generated scenario
+		s.Allow.Unchecked = true
 		if !reflect.DeepEqual(generated, s) {
 			t.Errorf("Scenario(%s) =\n%swant it unchanged", file, format.Write(generated, ""))
 		}

@@ -31,7 +31,7 @@ func ineffectiveCases() map[string]testCase {
 		"a stalled idle disk":      {sendDatagrams, into("disk-stall", "n1"), "its target did not use the disk"},
 		"a slow disk":              {count, into("disk-slow", "n1", by(ms)), ""},
 		"a stalled disk":           {count, into("disk-stall", "n1"), ""},
-		"disk errors":              {count, into("disk-error", "n1", rate(1)), ""},
+		"disk errors":              {count, into("disk-error", "n1", rate(1), file("/")), ""},
 		"very rare disk errors":    {count, into("disk-error", "n1", rate(1e-12)), "no sync failed"},
 		"a pause of a dead node":   {count, into("pause", "n3", longer), "its target was down"},
 		"a repeated pause":         {count, into("pause", "n3", later), ""},
