@@ -140,7 +140,7 @@ func findContradiction(history []Op, ops []int, key string, limit time.Duration)
 		callTime:   func(i int) time.Duration { return history[i].Call },
 		returnTime: func(i int) (time.Duration, bool) { return history[i].Return, history[i].Outcome == OK },
 		check: func(ops []int, at, limit time.Duration) porcupine.CheckResult {
-			return porcupine.CheckOperationsTimeout(model, operations(prune(knownAt(history, ops, at))), limit)
+			return porcupine.CheckOperationsTimeout(model, operations(simplify(knownAt(history, ops, at))), limit)
 		},
 		removable: func(ops []int) []int { return removableOps(history, ops) },
 	}
@@ -429,8 +429,8 @@ const (
 
 // Focus returns a result for the first anomaly's key, with a smaller visualization. Its history ends where the
 // anomalies prove the contradiction and, if it is still long, omits reads and unobserved writes from long before
-// that. Focus checks the smaller history again, for up to limit of real time. It returns the original result if that
-// search finds no violation, if there are no anomalies, or if the first one names no operations.
+// that. Focus checks the smaller history again, for up to limit of real time if it has no simple anomaly. It returns the
+// original result if it finds no violation, if there are no anomalies, or if the first one names no operations.
 func (r Result) Focus(history []Op, anomalies []Anomaly, limit time.Duration) Result {
 	if len(anomalies) == 0 || len(anomalies[0].Ops) == 0 {
 		return r
@@ -468,14 +468,19 @@ func (r Result) Focus(history []Op, anomalies []Anomaly, limit time.Duration) Re
 			return isRemovable && !named[history[i].ID] && history[i].Return < cutoff-visualizedWindow
 		})
 	}
+	known := knownAt(history, ops, cutoff)
+	focused := Result{Verdict: Violated, Ops: len(ops), Keys: []string{key}}
+	if isRefuted(key, known) {
+		focused.refuted = map[string][]Op{key: known}
+		return focused
+	}
 	model := registerModel()
-	result, info := porcupine.CheckOperationsVerbose(model, operations(prune(knownAt(history, ops, cutoff))), limit)
+	result, info := porcupine.CheckOperationsVerbose(model, operations(simplify(known)), limit)
 	if result != porcupine.Illegal {
 		return r
 	}
-	f := Result{Verdict: Violated, Ops: len(ops), Keys: []string{key}, checked: map[string]searchResult{}}
-	f.checked[key] = searchResult{model, info}
-	return f
+	focused.checked = map[string]searchResult{key: {model, info}}
+	return focused
 }
 
 // knownAt returns operations as known at a time: pending writes have an unknown outcome, and

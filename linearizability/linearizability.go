@@ -84,6 +84,7 @@ type Result struct {
 	Keys    []string                // the keys (or groups of keys, or "lock") that are not linearizable
 	Relaxed []string                // keys (or "lock") rechecked without their refused operations; see Check
 	checked map[string]searchResult // the search of each key in Keys, for Visualization
+	refuted map[string][]Op         // in its place, the history of a key that needed no search
 }
 
 // searchResult is what porcupine needs to visualize a search.
@@ -94,10 +95,13 @@ type searchResult struct {
 
 // Check checks a history, key by key: linearizability is local, so a history is linearizable if
 // each key's history is. It skips reads without a result and writes that failed, since they constrain
-// nothing. The budget is for each search. If a key's search exceeds it, Check searches again without the key's
+// nothing. A key with one of the simple anomalies of [Explain] is violated without a search, but only porcupine's search
+// finds that a key holds.
+//
+// The budget is for each search. If a key's search exceeds it, Check searches again without the key's
 // refused CAS and DeleteCAS operations (Outcome is OK and Done is false), if any, and lists the key in Result.Relaxed.
 func Check(history []Op, budget Budget) Result {
-	r := Result{Verdict: Holds, checked: map[string]searchResult{}}
+	r := Result{Verdict: Holds, checked: map[string]searchResult{}, refuted: map[string][]Op{}}
 	byKey := map[string][]Op{}
 	for _, o := range history {
 		if o.Outcome == Failed || o.Kind == Get && o.Outcome != OK {
@@ -108,7 +112,13 @@ func Check(history []Op, budget Budget) Result {
 	}
 	model := registerModel()
 	for _, key := range sortedKeys(byKey) {
-		history := prune(byKey[key])
+		if isRefuted(key, byKey[key]) {
+			r.Verdict = Violated
+			r.Keys = append(r.Keys, key)
+			r.refuted[key] = byKey[key]
+			continue
+		}
+		history := simplify(byKey[key])
 		result, info := budget.search(model, operations(history))
 		if result == porcupine.Unknown {
 			if relaxed := prune(withoutRefusals(history)); len(relaxed) < len(history) {
@@ -148,6 +158,9 @@ func (r Result) Visualization() string {
 		return ""
 	}
 	c := r.checked[r.Keys[0]]
+	if history, ok := r.refuted[r.Keys[0]]; ok {
+		c = searchForPicture(history)
+	}
 	var b strings.Builder
 	if err := porcupine.Visualize(c.model, c.info, &b); err != nil {
 		return ""
@@ -163,6 +176,9 @@ func sortedKeys[V any](m map[string]V) []string {
 	slices.Sort(keys)
 	return keys
 }
+
+// simplify removes the operations of a key that cannot change its verdict.
+func simplify(history []Op) []Op { return withoutImpliedReads(prune(history)) }
 
 // prune removes writes with an unknown outcome and a value that was never read. Each could
 // take effect at any later moment, so many of them make the search long. A valid order stays
@@ -204,26 +220,33 @@ func withoutRefusals(history []Op) []Op {
 }
 
 // operations converts a key's history to porcupine's form. An operation with an unknown
-// outcome may take effect at any time after its call. Its client continues under a new client ID,
-// since porcupine's visualization draws the operations of a client in one row.
+// outcome may take effect at any time after its call. porcupine's visualization draws the operations of a client ID in
+// one row, so a client gets further IDs for operations that overlap.
 func operations(history []Op) []porcupine.Operation {
-	newID := map[int]int{}
 	next := 0
 	for _, o := range history {
 		next = max(next, o.Client+1)
 	}
+	rows := map[int][]int{}      // by client
+	busyUntil := map[int]int64{} // by row
 	var all []porcupine.Operation
 	for _, o := range history {
-		client, renamed := newID[o.Client]
-		if !renamed {
-			client = o.Client
-		}
-		p := porcupine.Operation{ClientId: client, Input: o, Call: int64(o.Call), Output: o, Return: int64(o.Return)}
+		p := porcupine.Operation{ClientId: o.Client, Input: o, Call: int64(o.Call), Output: o, Return: int64(o.Return)}
 		if o.Outcome == Unknown {
 			p.Return = math.MaxInt64
-			newID[o.Client] = next
+		}
+		own := rows[o.Client]
+		switch free := slices.IndexFunc(own, func(row int) bool { return busyUntil[row] <= p.Call }); {
+		case free >= 0:
+			p.ClientId = own[free]
+		case len(own) == 0:
+			rows[o.Client] = []int{o.Client}
+		default:
+			p.ClientId = next
+			rows[o.Client] = append(own, next)
 			next++
 		}
+		busyUntil[p.ClientId] = p.Return
 		all = append(all, p)
 	}
 	return all

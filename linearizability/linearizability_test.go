@@ -155,8 +155,8 @@ func TestReadOfUnwrittenValueIsViolation(t *testing.T) {
 	})
 }
 
-// hardHistory returns a history that needs a long search: many concurrent writes, and at the end a read of a
-// value that was never written.
+// hardHistory returns a history that needs a long search: many concurrent writes, and at the end a CAS that
+// succeeds as if the key did not exist.
 func hardHistory(writes int) []op {
 	var all []op
 	for i := range writes {
@@ -165,7 +165,7 @@ func hardHistory(writes int) []op {
 		})
 	}
 	return append(all, op{
-		Client: 999, Key: "x", Kind: linearizability.Get, Found: true, Seen: "unwritten", Outcome: ok, Call: 200,
+		Client: 999, Key: "x", Kind: linearizability.CAS, Value: "first", Done: true, Outcome: ok, Call: 200,
 		Return: 201,
 	})
 }
@@ -178,6 +178,33 @@ func TestSearchStopsAtItsBudget(t *testing.T) {
 	}
 	if r := linearizability.Check(hardHistory(6), 100_000); r.Verdict != linearizability.Violated {
 		t.Errorf("Check() with a sufficient budget = %s, want violated", r.Verdict)
+	}
+}
+
+func TestStaleReadNeedsNoSearch(t *testing.T) {
+	h := append(hardHistory(30)[:30],
+		op{Key: "x", Kind: linearizability.Put, Value: "new", Outcome: ok, Call: 200, Return: 201},
+		op{Key: "x", Kind: linearizability.Get, Found: true, Seen: "v3", Outcome: ok, Call: 202, Return: 203})
+	if r := linearizability.Check(h, 1); r.Verdict != linearizability.Violated {
+		t.Errorf("Check() of a stale read, with a budget of one step = %s, want violated", r.Verdict)
+	}
+}
+
+// The search tries the write that was called first, and learns only after the reads that it took effect last.
+func TestWaitingReadsKeepTheSearchShort(t *testing.T) {
+	for _, first := range []op{{Kind: linearizability.Put, Value: "a"}, {Kind: linearizability.Delete}} {
+		first.Outcome = ok
+		first.Return = 1000
+		h := []op{first, {Kind: linearizability.Put, Value: "b", Outcome: ok, Call: 500, Return: 1000}}
+		get := op{Kind: linearizability.Get, Found: first.Value != "", Seen: first.Value, Outcome: ok}
+		for i := range time.Duration(200) {
+			get.Call, get.Return = 1+i, 1000+i
+			h = append(h, get)
+		}
+		get.Call, get.Return = 2000, 2001
+		if r := linearizability.Check(append(h, get), 1000); r.Verdict != linearizability.Holds {
+			t.Errorf("Check() of 200 reads that wait with a %s = %s, want holds", first.Kind, r.Verdict)
+		}
 	}
 }
 

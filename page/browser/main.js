@@ -270,7 +270,8 @@ function bindControls(app) {
   on("filter-key", "change", (e) => { filter.key = e.target.value; app.applyFilter(); });
   on("messages", "change", (e) => { filter.messages = e.target.value; app.redraw(); });
   addOptions("filter-node", run.nodes.map((n) => n.name));
-  addOptions("filter-key", [...new Set(run.ops.map((o) => o.key))].sort());
+  // A scenario has hundreds of unique keys, with one operation each.
+  addOptions("filter-key", [...new Set(run.ops.map((o) => o.key))].filter((key) => !/^unique\//.test(key)).sort());
   for (const id of ["previous", "next"]) document.getElementById(id).disabled = run.findings.length === 0;
   addToggles(app, "outcomes", OUTCOMES, filter.outcomes);
   addToggles(app, "kinds", KINDS.filter((k) => k !== "plots" || run.measures.plots.length > 0), filter.kinds);

@@ -66,19 +66,26 @@ func headAndTail(text string) string {
 type traceParser struct {
 	plan           spec.Plan
 	result         verdict.Result
-	pending        map[int]int       // by client: the index in result.History of its unfinished operation
+	pending        map[call]int      // the index in result.History of each unfinished operation
 	currentLeaders map[string]int    // by current leader: its index in result.Leaders
 	terms          map[string]uint64 // by server: the term of the last election that it won
 
 	callPattern, returnPattern *regexp.Regexp // match the trace lines of operations
 }
 
+// A call identifies an operation. A client may have many under way.
+type call struct {
+	client int
+	key    string
+	at     time.Duration
+}
+
 func newTraceParser(p spec.Plan) *traceParser {
 	const op = `^(get|put|cas|delete|delete-cas) (\S+) `
 	return &traceParser{
-		plan: p, pending: map[int]int{}, currentLeaders: map[string]int{}, terms: map[string]uint64{},
+		plan: p, pending: map[call]int{}, currentLeaders: map[string]int{}, terms: map[string]uint64{},
 		callPattern:   regexp.MustCompile(op + `(.*)$`),
-		returnPattern: regexp.MustCompile(op + `returns (\S+) done=(true|false) found=(true|false) (\S*)@(\d+) ?(.*)$`),
+		returnPattern: regexp.MustCompile(op + `returns (\S+) after (\S+) done=(true|false) found=(true|false) (\S*)@(\d+) ?(.*)$`),
 	}
 }
 
@@ -200,22 +207,24 @@ func (s *traceParser) op(e trace.Event) {
 	}
 	r := &s.result
 	if m := s.returnPattern.FindStringSubmatch(e.Text); m != nil {
-		i, ok := s.pending[client]
+		took, _ := time.ParseDuration(m[4]) // the client has printed a duration
+		called := call{client, m[2], e.At - took}
+		i, ok := s.pending[called]
 		if !ok {
 			return
 		}
-		delete(s.pending, client)
+		delete(s.pending, called)
 		o := &r.History[i]
 		o.Return = e.At
 		o.Outcome = linearizability.Outcome(m[3])
-		o.Done = m[4] == "true"
-		o.Found = m[5] == "true"
-		o.Seen = m[6]
-		o.Error = m[8]
-		o.SeenAt, _ = strconv.ParseUint(m[7], 10, 64) // the pattern matches only digits
+		o.Done = m[5] == "true"
+		o.Found = m[6] == "true"
+		o.Seen = m[7]
+		o.Error = m[9]
+		o.SeenAt, _ = strconv.ParseUint(m[8], 10, 64) // the pattern matches only digits
 		r.Ops.Add(o.Outcome)
 	} else if m := s.callPattern.FindStringSubmatch(e.Text); m != nil {
-		s.pending[client] = len(r.History)
+		s.pending[call{client, m[2], e.At}] = len(r.History)
 		o := linearizability.Op{ID: len(r.History), Client: client, Kind: linearizability.Kind(m[1]), Key: m[2],
 			Value: m[3], Call: e.At, Outcome: linearizability.Unknown, ServedBy: e.Peer}
 		if o.Kind == linearizability.Get {

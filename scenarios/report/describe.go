@@ -28,7 +28,7 @@ func describeCheck(check string) string {
 		"staleness": "Consistent reads are current. A stale read is no older than the age in its response plus " +
 			"the scenario's lag.",
 		"behind":  "Default reads are no older than the scenario allows.",
-		"durable": "No acknowledged write is missing at the end.",
+		"durable": "At the end, each acknowledged write of a unique key is there, and each shared key has its last value.",
 		"outage": "In the fault phase, once a write has succeeded, no attempt to write precedes the next success by " +
 			"more than the scenario allows.",
 		"leaks":           "Processes release goroutines, TCP connections, watch channels and memory.",

@@ -418,13 +418,13 @@ func crashedRun(t *testing.T) (r report.Run, recording []byte) {
 	}
 	events = append(events[:4],
 		trace.Event{At: 100 * ms, Node: "c1", Kind: trace.Op, Peer: "s1", Text: "put k c1-1"},
-		trace.Event{At: 110 * ms, Node: "c1", Kind: trace.Op, Peer: "s1", Text: "put k returns ok done=false " +
+		trace.Event{At: 110 * ms, Node: "c1", Kind: trace.Op, Peer: "s1", Text: "put k returns ok after 10ms done=false " +
 			"found=false @0 "},
 		trace.Event{At: 120 * ms, Node: "c2", Kind: trace.Op, Peer: "s2", Text: "get k "},
-		trace.Event{At: 130 * ms, Node: "c2", Kind: trace.Op, Peer: "s2", Text: "get k returns ok done=false " +
+		trace.Event{At: 130 * ms, Node: "c2", Kind: trace.Op, Peer: "s2", Text: "get k returns ok after 10ms done=false " +
 			"found=true c1-1@9 "},
 		trace.Event{At: 140 * ms, Node: "c2", Kind: trace.Op, Peer: "s2", Text: "delete k "},
-		trace.Event{At: 150 * ms, Node: "c2", Kind: trace.Op, Peer: "s2", Text: "delete k returns failed done=false " +
+		trace.Event{At: 150 * ms, Node: "c2", Kind: trace.Op, Peer: "s2", Text: "delete k returns failed after 10ms done=false " +
 			"found=false @0 No cluster leader"},
 		trace.Event{At: 200 * ms, Node: "s1", Kind: trace.Log, Text: "INFO election won part=raft term=2 tally=2"},
 		trace.Event{At: 200 * ms, Node: "s1", Kind: trace.Log, Text: "INFO entering leader state part=raft"},

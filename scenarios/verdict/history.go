@@ -45,9 +45,7 @@ func (r *Result) versions(c spec.Checks) {
 		modes = append(modes, fmt.Sprintf("%s: %v", mode, r.Figures.Staleness[mode]))
 	}
 	r.problems("staleness", c.Staleness, strings.Join(modes, "; "), versions.TooOld(history, c.Lag.Duration))
-	d := versions.Durable(slices.Concat(history, versions.OfTransactions(r.keptTransactions())))
-	r.problems("durable", c.Durable, fmt.Sprintf("%d acknowledged writes, %d keys read in the end", d.Acknowledged,
-		d.Keys), d.Lost)
+	r.durable(c.Durable, history)
 }
 
 // transactions checks transactions, each group of keys separately.

@@ -2,7 +2,7 @@
 //
 //   - result.go: the result, as a run's process sends it and a report keeps it.
 //   - check.go: the checks; history.go: the checks of operation histories; verdict.go: their verdicts.
-//   - limits.go: the limits on measures.
+//   - durable.go: the check for lost writes; limits.go: the limits on measures.
 //   - exercised.go: what the run exercised, and what it did not; steps.go: the result of a stepwise run.
 //   - invariants.go: the invariants of raft and of the cluster as a whole, and the names of violated ones.
 //
@@ -52,6 +52,7 @@ type Result struct {
 	Stepped      *Stepped `json:",omitempty"`
 	Lock         *Locking
 	History      []linearizability.Op
+	Unique       *Listing              `json:",omitempty"` // the unique keys at the end; nil if they were not read
 	Transactions []linearizability.Txn // those of the bank clients; nil if there are no such clients
 	Losses       []outage.Span         `json:",omitempty"` // the periods whose writes an operator may have lost; see cluster.Loss
 	Figures      Figures

@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"tribune/impl/text"
 	"tribune/linearizability"
+	"tribune/scenarios/internal/meter"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload/internal/base"
@@ -21,13 +21,21 @@ type keys struct {
 	*base.Env
 	base.NoResults
 	nodes         []*sim.Node
-	probe, reader *sim.Node // see probe.go
+	probe, reader *sim.Node        // see probe.go
+	listing       *verdict.Listing // nil until the reader has read the unique keys
+
+	sender     sender
+	throttle   *throttle
+	unfinished *unfinishedWrites
 }
 
 func newKeys(s *base.Env) Workload {
 	k := &keys{Env: s, nodes: s.AddNodes("c", s.Plan.Scenario.Topology.Clients)}
 	k.probe = s.AddNode("probe")
 	k.reader = s.AddNode("reader")
+	k.sender = sender{world: s.World, record: k.record, active: k.mayOperate}
+	k.throttle = newThrottle(len(k.nodes))
+	k.unfinished = newUnfinishedWrites(len(s.Plan.Endpoints()))
 	return k
 }
 
@@ -41,13 +49,14 @@ func describeKeys(s spec.Scenario) string {
 		}
 	}
 	fmt.Fprintf(&b,
-		"Together the clients aim for %g operations/s on %s (weights: %s), with %s reads, and talk to %s.\n",
+		"Together the clients start %g operations/s on %s (weights: %s), with %s reads, and talk to %s.\n",
 		w.Rate, text.Count(w.Keys, "key"), strings.Join(mix, ", "), w.Reads, w.Via)
-	onFailure := "switches to a random one of them after an error"
+	choice := "asks them in turn"
 	if w.Stick {
-		onFailure = "stays with one of them"
+		choice = "stays with one of them"
 	}
-	fmt.Fprintf(&b, "Each abandons an operation after %v, and %s.", w.Timeout, onFailure)
+	fmt.Fprintf(&b, "Each abandons an operation after %v, and %s.", w.Timeout, choice)
+	fmt.Fprintf(&b, "\nNone waits for earlier responses. One in %d of the values that they write goes to a unique key.", uniqueOneIn)
 	if w.MaxStale.Duration > 0 {
 		fmt.Fprintf(&b, "\nStale reads, and the DNS of client agents, allow data to be %v old.", w.MaxStale)
 	}
@@ -59,33 +68,24 @@ func describeKeys(s spec.Scenario) string {
 
 // Start implements Workload.
 func (k *keys) Start() []*sim.Node {
-	return k.StartClients(k.nodes, 1, k.work)
+	return k.StartClients(k.nodes, 1, func(ctx context.Context, c *base.Client) {
+		(&kvClient{keys: k, client: c}).run(ctx)
+	})
 }
 
 // Report implements Workload.
-func (k *keys) Report(r *verdict.Result) { r.History = k.History }
+func (k *keys) Report(r *verdict.Result) {
+	r.History = k.History
+	r.Unique = k.listing
+}
 
-// work executes one operation after the other, with pauses derived from the scenario's rate. It skips operations
-// while a restore could still undo them.
-func (k *keys) work(ctx context.Context, c *base.Client) {
-	w := k.Plan.Scenario.Workload
-	if w.Stick && len(k.nodes) >= len(c.Endpoints) {
-		c.Current = (c.Ordinal - 1) % len(c.Endpoints) // so that each side of a partition has clients
-	}
-	mean := float64(len(k.nodes)) / w.Rate * float64(time.Second)
-	for {
-		// Uniformly distributed around the mean, so that clients do not run in lockstep.
-		base.Sleep(ctx, time.Duration((0.5+c.Rand.Float64())*mean))
-		if ctx.Err() != nil {
-			return
-		}
-		if k.RestoresPending > 0 {
-			continue
-		}
-		o := c.Operate(ctx, k.generate(c))
-		if o.Kind != linearizability.Get && w.Twice > 0 && c.Rand.Float64() < w.Twice {
-			c.Operate(ctx, linearizability.Op{Kind: linearizability.Put, Key: o.Key, Value: c.NewValue()})
-		}
+// mayOperate reports whether no restore can undo the clients' writes any more.
+func (k *keys) mayOperate() bool { return k.RestoresPending == 0 }
+
+// record passes a request that has returned to the meter. A site measures its applications instead.
+func (k *keys) record(request meter.Request) {
+	if !k.Plan.Scenario.IsSite() {
+		k.Observer.Meter.AddRequest(request)
 	}
 }
 

@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/host"
 	"tribune/linearizability"
@@ -61,6 +64,7 @@ func probeProgram(s *base.Env, successTime chan<- time.Duration) sim.Program {
 const (
 	readTries   = 20
 	readPause   = 500 * time.Millisecond
+	listTimeout = time.Minute      // for the list of unique keys, which may be too long for the timeout of one operation
 	readTimeout = 30 * time.Minute // for all keys, if the network or the servers do not respond
 )
 
@@ -68,7 +72,7 @@ const (
 // it returns waits for the reads and returns the first error.
 func (s *Set) ReadAll() (wait func() error) {
 	done := make(chan error, 1)
-	find[*keys](s).reader.Start(readerProgram(s.env, find[*bank](s), done))
+	find[*keys](s).reader.Start(readerProgram(find[*keys](s), find[*bank](s), done))
 	return func() error {
 		select {
 		case err := <-done:
@@ -79,7 +83,8 @@ func (s *Set) ReadAll() (wait func() error) {
 	}
 }
 
-func readerProgram(s *base.Env, b *bank, done chan<- error) sim.Program {
+func readerProgram(k *keys, b *bank, done chan<- error) sim.Program {
+	s := k.Env
 	return func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 		c, err := s.NewClient(s.Plan.Scenario.Topology.Clients+2, "reader", h.Network(), s.Cluster.Timeout())
 		if err != nil {
@@ -88,7 +93,7 @@ func readerProgram(s *base.Env, b *bank, done chan<- error) sim.Program {
 		}
 		var keys []string
 		for _, o := range s.History {
-			if !slices.Contains(keys, o.Key) {
+			if !strings.HasPrefix(o.Key, verdict.UniquePrefix) && !slices.Contains(keys, o.Key) {
 				keys = append(keys, o.Key)
 			}
 		}
@@ -107,7 +112,33 @@ func readerProgram(s *base.Env, b *bank, done chan<- error) sim.Program {
 				return nil
 			}
 		}
+		if k.listing, err = listUniqueKeys(ctx, s, h.Network()); err != nil {
+			done <- err
+			return nil
+		}
 		done <- b.readAll(ctx, c)
 		return nil
 	}
+}
+
+// listUniqueKeys reads all unique keys in one request.
+func listUniqueKeys(ctx context.Context, s *base.Env, network host.Network) (*verdict.Listing, error) {
+	c, err := s.NewClient(0, "reader", network, max(listTimeout, s.Cluster.Timeout()))
+	if err != nil {
+		return nil, err
+	}
+	options := (&api.QueryOptions{RequireConsistent: true}).WithContext(ctx)
+	for range readTries {
+		listing := &verdict.Listing{Call: s.World.Now(), Values: map[string]string{}}
+		var pairs api.KVPairs
+		if pairs, _, err = c.API().KV().List(verdict.UniquePrefix, options); err == nil {
+			for _, p := range pairs {
+				listing.Values[p.Key] = string(p.Value)
+			}
+			return listing, nil
+		}
+		c.Switch()
+		time.Sleep(readPause)
+	}
+	return nil, fmt.Errorf("the keys under %s cannot be read: %w", verdict.UniquePrefix, err)
 }

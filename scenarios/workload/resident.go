@@ -19,9 +19,6 @@ import (
 const (
 	loopback         = "127.0.0.1"
 	residentInterval = time.Second // between two writes of a resident, and between two reads
-	// residentRetry is the pause before a resident repeats a request that failed. It is the precision with which
-	// the end of an outage is known.
-	residentRetry = 100 * time.Millisecond
 )
 
 // A residence is the machine of an agent, with the tasks of the application on it.
@@ -46,9 +43,7 @@ type resident struct {
 	*residence
 	crashes int // of the machine, before the resident started
 	cancel  context.CancelFunc
-
-	lastWrite time.Duration // when a write last succeeded
-	retrying  bool          // a goroutine repeats a failed write
+	sender  sender
 }
 
 // alive reports whether the resident's machine has had power since its start. What a dead resident's requests return
@@ -93,8 +88,7 @@ func (r *resident) run(ctx context.Context) {
 	tasks.Wait()
 }
 
-// useKey writes and reads a key at a fixed rate. It does not wait for responses, which would leave the slow periods
-// with the fewest samples (coordinated omission).
+// useKey writes and reads a key at a fixed rate.
 func (r *resident) useKey(ctx context.Context, kv *api.KV) {
 	key := "resident/" + r.node.Name()
 	write := func(ctx context.Context) error {
@@ -103,7 +97,6 @@ func (r *resident) useKey(ctx context.Context, kv *api.KV) {
 		r.writeErr = err
 		if err == nil {
 			r.wrote = true
-			r.lastWrite = r.World.Now()
 		}
 		return err
 	}
@@ -114,10 +107,10 @@ func (r *resident) useKey(ctx context.Context, kv *api.KV) {
 		return err
 	}
 	var requests sync.WaitGroup
-	for r.writing && r.alive() {
+	for r.mayWrite() {
 		requests.Go(func() {
 			if !r.time(ctx, meter.Request{Write: true}, write) {
-				r.retry(ctx, write)
+				r.sender.retry(ctx, func() { r.time(ctx, meter.Request{Write: true, Retry: true}, write) })
 			}
 		})
 		base.Sleep(ctx, residentInterval/2)
@@ -127,32 +120,22 @@ func (r *resident) useKey(ctx context.Context, kv *api.KV) {
 	requests.Wait()
 }
 
-// retry repeats a write that has just failed until some write succeeds, unless another goroutine already does so.
-// Otherwise the shortest outage would last until the next regular write.
-func (r *resident) retry(ctx context.Context, write func(context.Context) error) {
-	if r.retrying {
-		return
-	}
-	r.retrying = true
-	defer func() { r.retrying = false }()
-	for failed := r.World.Now(); r.writing && r.alive() && r.lastWrite <= failed; {
-		base.Sleep(ctx, residentRetry)
-		r.time(ctx, meter.Request{Write: true, Retry: true}, write)
-	}
-}
+// mayWrite reports whether the resident still uses its key.
+func (r *resident) mayWrite() bool { return r.writing && r.alive() }
 
-// time sends a request, passes its outcome to the meter, and reports whether it succeeded.
+// time sends a request with the scenario's timeout, measures it, and reports whether it succeeded.
 func (r *resident) time(ctx context.Context, request meter.Request, send func(context.Context) error) bool {
 	ctx, cancel := context.WithTimeout(ctx, r.Cluster.Timeout())
 	defer cancel()
+	return r.sender.measure(request, func() bool { return send(ctx) == nil })
+}
+
+// record passes a request that has returned to the meter.
+func (r *resident) record(request meter.Request) {
 	request.Member = r.member
 	request.Local = true
 	request.Crashes = r.crashes
-	request.Call = r.World.Now()
-	request.OK = send(ctx) == nil
-	request.Return = r.World.Now()
 	if r.alive() {
 		r.Observer.Meter.AddRequest(request)
 	}
-	return request.OK
 }

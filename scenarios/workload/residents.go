@@ -170,6 +170,7 @@ func (w *residents) followPower() {
 		if home.current == nil && home.node.Powered() && !w.stopped {
 			ctx, cancel := context.WithCancel(context.Background())
 			r := &resident{residents: w, residence: home, crashes: home.node.Crashes(), cancel: cancel}
+			r.sender = sender{world: w.World, record: r.record, active: r.mayWrite}
 			home.current = r
 			w.World.Go(func() { r.run(ctx) })
 		}
@@ -178,7 +179,9 @@ func (w *residents) followPower() {
 
 // Settle implements Workload. It lets the outage of each resident end, so that its length is known.
 func (w *residents) Settle(*verdict.Recovered) {
-	waits := func(r *residence) bool { return r.writes && (r.current == nil || r.current.lastWrite < w.Healed) }
+	waits := func(r *residence) bool {
+		return r.writes && (r.current == nil || r.current.sender.lastWrite < w.Healed)
+	}
 	w.Cluster.Until(w.Remaining(w.Plan.Scenario.Recovery.Write.Duration), func() (bool, string) {
 		return !slices.ContainsFunc(w.all, waits), ""
 	})
@@ -211,7 +214,7 @@ func (w *residents) Report(r *verdict.Result) {
 }
 
 // measureHistory passes to the meter the operations from the first datacenter on the keys of others and, unless the
-// residents write, those of the KV clients.
+// residents write, those of the probe, which ends the last outage of the KV clients.
 func (w *residents) measureHistory() {
 	s := w.Plan.Scenario
 	destinations := map[int]int{} // by the number of the client
@@ -234,7 +237,7 @@ func (w *residents) measureHistory() {
 		}
 		if dc, isRemote := destinations[o.Client]; isRemote {
 			w.Observer.Meter.AddRemoteRequest(dc, request)
-		} else if o.Client <= probe && !s.IsSite() {
+		} else if o.Client == probe && !s.IsSite() {
 			w.Observer.Meter.AddRequest(request)
 		}
 	}

@@ -8,7 +8,8 @@
 //
 //   - internal/base: what all workloads share, such as the client. internal/tenants: clients that test ACLs.
 //     internal/logins: clients that log in with JWTs. internal/audit: scripted tests of single features.
-//   - keys.go: reads and writes of keys.
+//   - keys.go: reads and writes of keys, by the clients of keys_client.go; keys_unfinished.go and keys_throttle.go bound
+//     their cost. sender.go times their requests, and those of residents.
 //   - services.go: services and health checks of client agents; registrars.go: clients that register
 //     services (records.go); dns.go: the DNS of the agents.
 //   - bank.go: transfers between accounts, with transactions.

@@ -276,13 +276,22 @@ func TestKnownValues(t *testing.T) {
 			absent: []measure.Name{measure.WriteOutage, measure.WriteLatency},
 		},
 		{
-			name: "the end of the fault phase cancels a request",
+			name: "a request fails after the end of the fault phase",
 			script: func(s *site) {
 				s.AddRequest(meter.Request{Member: s2, OK: true, Return: 9 * sec})
 				s.AddRequest(meter.Request{Member: s2, OK: true, Call: 10 * sec, Return: 11 * sec})
 				s.AddRequest(meter.Request{Member: s2, Call: 89 * sec, Return: 90 * sec})
 			},
-			want: []measure.Value{{Name: measure.RequestsFailed}},
+			want: []measure.Value{{Name: measure.RequestsFailed, Amount: 0.5, At: 89 * sec, Node: "s2"}},
+		},
+		{
+			name: "a write hangs while later ones succeed",
+			script: func(s *site) {
+				s.write(a1, 10*sec, 20*sec, true)
+				s.AddRequest(meter.Request{Member: a1, Local: true, Write: true, Call: 20 * sec, Return: 25 * sec})
+				s.write(a1, 22*sec, 90*sec, true)
+			},
+			want: []measure.Value{{Name: measure.WriteOutage, Amount: 2.01, At: 20 * sec, Node: "a1"}},
 		},
 		{
 			name: "one application of a zone waits, and the other does not",

@@ -17,6 +17,7 @@ type Request struct {
 	Crashes      int  // of that machine so far; each ends its application
 	Write        bool
 	Retry        bool // it repeats a failed write, and serves only to find the end of the outage
+	Skipped      int  // it also stands for so many requests that were due just before it, and were not sent
 	OK           bool
 	Call, Return time.Duration
 }
@@ -51,7 +52,11 @@ func (m *Meter) zoneOf(r Request) string {
 }
 
 // AddRequest records a request that has returned.
-func (m *Meter) AddRequest(r Request) { m.requests = append(m.requests, r) }
+func (m *Meter) AddRequest(r Request) {
+	for range 1 + r.Skipped {
+		m.requests = append(m.requests, r)
+	}
+}
 
 func filter(all []Request, keep func(Request) bool) []Request {
 	return slices.DeleteFunc(slices.Clone(all), func(r Request) bool { return !keep(r) })
@@ -73,12 +78,10 @@ func groupBy[K comparable](all []Request, keyOf func(Request) K) [][]Request {
 	return groups
 }
 
+func byCall(a, b Request) int   { return cmp.Compare(a.Call, b.Call) }
 func byReturn(a, b Request) int { return cmp.Compare(a.Return, b.Return) }
 
 func (m *Meter) inFaultPhase(r Request) bool { return r.Call < m.healed }
-
-// wasCanceled reports whether the end of the fault phase has stopped the client of r. Applications go on.
-func (m *Meter) wasCanceled(r Request) bool { return !r.Local && !r.OK && r.Return >= m.healed }
 
 // measureRequests measures the outage of each sender, and the latencies and failures of each zone.
 func (m *Meter) measureRequests() {
@@ -87,11 +90,7 @@ func (m *Meter) measureRequests() {
 	for _, requests := range groupBy(m.requests, Request.sender) {
 		writes := m.afterStartup(filter(requests, isWrite))
 		reads := m.afterStartup(filter(requests, isRead))
-		if requests[0].Local {
-			m.measureWaits(key{measure.WriteOutage, m.zoneOf(requests[0])}, writes)
-		} else {
-			m.measureCommonOutage(writes)
-		}
+		m.measureOutage(key{measure.WriteOutage, m.zoneOf(requests[0])}, writes)
 		measured = append(append(measured, writes...), reads...)
 	}
 	// Retries follow each other quickly, and would give an outage more weight than its share of the time.
@@ -151,10 +150,6 @@ func (m *Meter) measureLatency(k key, requests []Request) {
 }
 
 func (m *Meter) measureFailures(zone string, requests []Request) {
-	requests = slices.DeleteFunc(slices.Clone(requests), m.wasCanceled)
-	if len(requests) == 0 {
-		return
-	}
 	var f failures
 	for _, r := range requests {
 		f.all++
@@ -173,7 +168,7 @@ func (m *Meter) requestSeries() []measure.Series {
 	regular := filter(m.requests, isRegular)
 	outcomes := shares{}
 	for _, r := range regular {
-		if r.Local || m.inFaultPhase(r) && !m.wasCanceled(r) {
+		if r.Local || m.inFaultPhase(r) {
 			outcomes.add(m.zoneOf(r), r.Call, r.OK)
 		}
 	}

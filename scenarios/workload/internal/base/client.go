@@ -31,10 +31,16 @@ type Client struct {
 	Endpoints []string      // the agents that it talks to
 	APIs      []*api.Client // one API client for each of Endpoints
 	Rand      *rand.Rand
-	Current   int               // index of its current agent in Endpoints and APIs
-	Seen      map[string]uint64 // by key: the ModifyIndex in its last successful get, if that found the key
-	Writes    int               // number of values that it has made
-	indexes   map[string]uint64 // the last X-Consul-Index by scope; see CheckMonotonic
+	Current   int                  // index of its current agent in Endpoints and APIs
+	Seen      map[string]uint64    // by key: the ModifyIndex in its last successful get, if that found the key
+	Writes    int                  // number of values that it has made
+	indexes   map[string]seenIndex // the highest by scope; see CheckMonotonic
+}
+
+// A seenIndex is an X-Consul-Index, with the time at which a response first had it.
+type seenIndex struct {
+	index uint64
+	at    time.Duration
 }
 
 // StartClients starts a client on each node, and returns nodes. first is the first client's number in the histories
@@ -73,7 +79,7 @@ func (s *Env) NewClient(number int, name string, n host.Network, timeout time.Du
 func (s *Env) NewPlainClient(agents []string, name string) *Client {
 	return &Client{
 		Env: s, Name: name, Endpoints: agents, Rand: s.World.Stream("client " + name),
-		Seen: map[string]uint64{}, indexes: map[string]uint64{},
+		Seen: map[string]uint64{}, indexes: map[string]seenIndex{},
 	}
 }
 
@@ -161,16 +167,26 @@ func (c *Client) RepeatOnRandomAgent(ctx context.Context, interval time.Duration
 	})
 }
 
-// Operate executes an operation and adds it to the history.
+// Operate executes an operation at the current agent, and adds it to the history. After an error the client switches
+// agents, unless the scenario says that clients stick.
 func (c *Client) Operate(ctx context.Context, o linearizability.Op) linearizability.Op {
-	agent := c.Endpoints[c.Current]
+	o = c.OperateAt(ctx, c.Current, o)
+	if o.Outcome != linearizability.OK && !c.Plan.Scenario.Workload.Stick {
+		c.Switch()
+	}
+	return o
+}
+
+// OperateAt executes an operation at one of c.Endpoints, and adds it to the history. Calls may overlap.
+func (c *Client) OperateAt(ctx context.Context, endpoint int, o linearizability.Op) linearizability.Op {
+	agent := c.Endpoints[endpoint]
 	o.ID = c.NewID()
 	o.Client = c.Number
 	o.ServedBy = agent
 	o.Call = c.World.Now()
 	c.World.Recordf(trace.Op, c.Name, agent, "%s %s %s", o.Kind, o.Key, o.Value)
 	ctx, cancel := context.WithTimeout(ctx, c.Cluster.Timeout())
-	err := c.perform(ctx, &o)
+	err := c.perform(ctx, c.APIs[endpoint].KV(), &o)
 	cancel()
 	o.Return = c.World.Now()
 	o.Outcome = Outcome(err)
@@ -180,23 +196,19 @@ func (c *Client) Operate(ctx context.Context, o linearizability.Op) linearizabil
 		if o.Outcome == linearizability.Unknown {
 			c.UnknownOps++
 		}
-		if !c.Plan.Scenario.Workload.Stick {
-			c.Switch()
-		}
 	}
-	c.World.Recordf(trace.Op, c.Name, agent, "%s %s returns %s done=%t found=%t %s@%d %s", o.Kind, o.Key, o.Outcome,
-		o.Done, o.Found, o.Seen, o.SeenAt, o.Error)
+	c.World.Recordf(trace.Op, c.Name, agent, "%s %s returns %s after %v done=%t found=%t %s@%d %s", o.Kind, o.Key, o.Outcome,
+		o.Return-o.Call, o.Done, o.Found, o.Seen, o.SeenAt, o.Error)
 	c.History = append(c.History, o)
 	return o
 }
 
-func (c *Client) perform(ctx context.Context, o *linearizability.Op) error {
-	kv := c.API().KV()
+func (c *Client) perform(ctx context.Context, kv *api.KV, o *linearizability.Op) error {
 	write := (&api.WriteOptions{Datacenter: datacenterOfKey(o.Key)}).WithContext(ctx)
 	var err error
 	switch o.Kind {
 	case linearizability.Get:
-		return c.get(ctx, o)
+		return c.get(ctx, kv, o)
 	case linearizability.Put:
 		_, err = kv.Put(&api.KVPair{Key: o.Key, Value: []byte(o.Value)}, write)
 	case linearizability.CAS:
@@ -209,14 +221,15 @@ func (c *Client) perform(ctx context.Context, o *linearizability.Op) error {
 	return err
 }
 
-func (c *Client) get(ctx context.Context, o *linearizability.Op) error {
+func (c *Client) get(ctx context.Context, kv *api.KV, o *linearizability.Op) error {
 	q := (&api.QueryOptions{AllowStale: o.Mode == "stale", RequireConsistent: o.Mode == "consistent"}).WithContext(ctx)
 	q.Datacenter = datacenterOfKey(o.Key)
 	incarnation := c.World.Node(o.ServedBy).Starts()
-	pair, meta, err := c.API().KV().Get(o.Key, q)
+	pair, meta, err := kv.Get(o.Key, q)
 	if err != nil {
 		return err
 	}
+	o.Return = c.World.Now()
 	o.Contact = meta.LastContact
 	o.KnownLeader = meta.KnownLeader
 	delete(c.Seen, o.Key)
@@ -250,17 +263,22 @@ func (c *Client) MayBeForwarded(mode string) bool {
 }
 
 // CheckMonotonic checks that the index of a key does not decrease: in stale reads on one process of a server, and in
-// consistent reads on all servers.
+// consistent reads on all servers. Reads that overlap may return in any order.
 func (c *Client) CheckMonotonic(o linearizability.Op, index uint64) {
 	scope := fmt.Sprintf("%s, process %d, key %s", o.ServedBy, o.Life, o.Key)
 	if o.Mode == "consistent" {
 		scope = "consistent, key " + o.Key
 	}
-	if index < c.indexes[scope] {
-		invariant.MonotonicIndex.Violate(c.World, "%s: X-Consul-Index went from %d to %d in a %s read", scope,
-			c.indexes[scope], index, o.Mode)
+	highest := c.indexes[scope]
+	overlaps := o.Call < highest.at
+	if index == highest.index || index < highest.index && overlaps {
+		return
 	}
-	c.indexes[scope] = index
+	if index < highest.index {
+		invariant.MonotonicIndex.Violate(c.World, "%s: X-Consul-Index went from %d to %d in a %s read", scope,
+			highest.index, index, o.Mode)
+	}
+	c.indexes[scope] = seenIndex{index, o.Return}
 }
 
 // Outcome classifies an operation by its error, which may be nil.
