@@ -91,8 +91,8 @@ func (r *Result) CheckExercised(s spec.Scenario) {
 }
 
 // operations returns the KV operations, the transactions and the attempts to acquire the lock. Few operations run
-// after the fault phase, so a KV operation counts as sent to a healthy cluster if the same client's previous one was
-// a successful write. That phase lasted until end.
+// after the fault phase, so a KV operation counts as sent to a healthy cluster if the same client's previous one at
+// the same agent was a successful write. The fault phase lasted until end.
 func (r *Result) operations(end time.Duration) []exercise.Attempt {
 	var all []exercise.Attempt
 	add := func(call, ret time.Duration, a exercise.Attempt) {
@@ -100,9 +100,14 @@ func (r *Result) operations(end time.Duration) []exercise.Attempt {
 		a.ReturnedLate = ret >= end
 		all = append(all, a)
 	}
-	wrote := map[int]bool{} // by client
+	type route struct {
+		client int
+		agent  string
+	}
+	wrote := map[route]bool{}
 	for _, o := range r.History {
-		a := exercise.Attempt{Kind: string(o.Kind), Succeeded: o.Outcome == linearizability.OK, Healthy: wrote[o.Client],
+		via := route{o.Client, o.ServedBy}
+		a := exercise.Attempt{Kind: string(o.Kind), Succeeded: o.Outcome == linearizability.OK, Healthy: wrote[via],
 			Error: o.Error}
 		switch {
 		case o.Kind == linearizability.Get && o.Mode == "default":
@@ -112,7 +117,7 @@ func (r *Result) operations(end time.Duration) []exercise.Attempt {
 		case o.Kind == linearizability.CAS, o.Kind == linearizability.DeleteCAS:
 			a.Refused = !o.Done
 		}
-		wrote[o.Client] = a.Succeeded && o.Kind != linearizability.Get
+		wrote[via] = a.Succeeded && o.Kind != linearizability.Get
 		add(o.Call, o.Return, a)
 	}
 	for _, t := range r.Transactions {
