@@ -20,8 +20,8 @@ func TestErrorsNameTheExpectedValue(t *testing.T) {
 			`for: 5s, target: random}, not "partition"`,
 		"topology:\n  - servers\n": "x.yaml:2: topology takes keys and values, " +
 			"such as {servers: 5, clients: 5}, not a list",
-		"faults: [{kind: loss, rate: some}]\n": `x.yaml:1: rate takes a number from 0 to 1 or a percentage, such as 0.05 ` +
-			`or 5%, not "some"`,
+		"faults: [{kind: loss, rate: some}]\n": `x.yaml:1: rate takes a probability such as 0.1 or 10%, ` +
+			`or for clock-drift a factor such as 1.1, +10% or 200ppm, not "some"`,
 		"faults: [{kind: kill, target: s1, for: 0s}]\n": `x.yaml:1: for takes a positive duration with a unit, ` +
 			`such as 300ms, 10s or 5m, not "0s"`,
 		"faults: [{kind: kill, target: here, on: elected, times: 0}]\n": `x.yaml:1: times takes a positive whole number, ` +
