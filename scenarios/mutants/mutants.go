@@ -126,6 +126,7 @@ func written() []Mutant {
 		indexlessSegment(),
 		leakedBacklog(),
 		earlyAck(),
+		uncommittedAck(),
 		forgottenVote(),
 		unstoredVote(),
 		noPreVote(),

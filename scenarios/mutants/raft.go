@@ -30,6 +30,27 @@ func earlyAck() Mutant {
 	}
 }
 
+func uncommittedAck() Mutant {
+	const commit = "	index, response, err := s.commitAs(ctx, c, fsm.KVSType, &r)\n"
+	return Mutant{
+		Name:     "uncommitted-ack",
+		Area:     "raft",
+		Bug:      "a leader that steps down acknowledges the puts that it has not committed",
+		Scenario: "leader-isolated.yaml",
+		MaxSeeds: 5,
+		Patches: []overlay.Patch{{
+			Name: "uncommitted-ack",
+			Why:  "the next leader does not have them",
+			File: "tribune/impl/server/kv.go",
+			Old:  commit,
+			New: commit + `	if r.Op == api.KVSet && fault.Of(err) == fault.Unknown {
+		response, err = true, nil
+	}
+`,
+		}},
+	}
+}
+
 // forgottenVote does not store the vote. raft has no copy in memory, so a server can vote again in the same
 // term, even without a restart.
 func forgottenVote() Mutant {

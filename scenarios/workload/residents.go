@@ -51,7 +51,8 @@ func newResidents(env *base.Env) Workload {
 	w.assignTasks()
 	if s.FailsOver() {
 		for group := range env.Machines.Groups {
-			env.Cluster.RemoteServices = append(env.Cluster.RemoteServices, api.ServiceDefinition{Name: machine.ServiceName(machine.Job, group)})
+			service := api.ServiceDefinition{Name: machine.ServiceName(machine.Job, group)}
+			env.Cluster.RemoteServices = append(env.Cluster.RemoteServices, service)
 		}
 	}
 	return w

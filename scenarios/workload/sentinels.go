@@ -245,7 +245,8 @@ type localCall struct {
 }
 
 func (s *sentinels) begin(machine string) localCall {
-	c := localCall{machine: machine, at: s.World.Now(), process: s.World.Node(machine).Starts(), serving: s.Cluster.Process(machine) != nil}
+	c := localCall{machine: machine, at: s.World.Now(), process: s.World.Node(machine).Starts()}
+	c.serving = s.Cluster.Process(machine) != nil
 	if a := s.Cluster.Agent(machine); a != nil && a.Server() != nil && a.Server().Raft().CaughtUp() {
 		if s.firstCaughtUp[machine].process != c.process {
 			s.firstCaughtUp[machine] = c

@@ -79,7 +79,8 @@ func (w *workload) Start() []*sim.Node {
 		t := &tenant{group: w, home: i % max(len(w.Plan.Scenario.Datacenters), 1), waitingFor: "the end of its setup"}
 		w.all = append(w.all, t)
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) (err error) {
-			if t.Client, err = w.NewClientOf(agents, 0, n.Name(), h.Network(), max(w.Cluster.Timeout(), tokenWait+time.Second)); err == nil {
+			timeout := max(w.Cluster.Timeout(), tokenWait+time.Second)
+			if t.Client, err = w.NewClientOf(agents, 0, n.Name(), h.Network(), timeout); err == nil {
 				t.run(ctx)
 			}
 			return err

@@ -1,0 +1,84 @@
+package scenarios_test
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"tribune/internal/testenv"
+	"tribune/linearizability"
+	"tribune/scenarios/format"
+	"tribune/scenarios/mutants"
+	"tribune/scenarios/runner"
+	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
+	"tribune/sim/launch"
+)
+
+// readmeScenario returns the README's mine.yaml, which cuts off the leader, and then the power of its successor.
+func readmeScenario(t *testing.T) spec.Scenario {
+	t.Helper()
+	page, err := os.ReadFile("../README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, rest, _ := strings.Cut(string(page), "```yaml\n")
+	text, _, _ := strings.Cut(rest, "```")
+	s, err := format.Parse("mine.yaml", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return *s
+}
+
+func TestReadmeScenarioAsksBothLeaders(t *testing.T) {
+	t.Parallel()
+	r := run(t, readmeScenario(t), 1, launch.Perturb{})
+	if !r.OK() || len(r.Faults) != 2 || len(r.Leaders) < 2 {
+		t.Fatalf("Run() = %+v with the faults %+v, want it to pass with two, and an election", r.Verdicts, r.Faults)
+	}
+	cut, power := r.Faults[0], r.Faults[1]
+	var asked, acknowledged int
+	for _, o := range r.History {
+		if o.Call < cut.At || o.Call >= cut.Until {
+			continue
+		}
+		if o.ServedBy == r.Leaders[0].Server {
+			asked++
+		}
+		if o.Kind != linearizability.Get && o.Outcome == linearizability.OK && o.Return < power.At {
+			acknowledged++
+		}
+	}
+	if asked < 50 || acknowledged == 0 {
+		t.Errorf("the cut-off leader got %d requests, and the new one acknowledged %d writes; want at least 50 and 1",
+			asked, acknowledged)
+	}
+}
+
+func TestLongReadmeScenarioFindsLostWrites(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	all := mutants.All()
+	mutant := all[slices.IndexFunc(all, func(m mutants.Mutant) bool { return m.Name == "uncommitted-ack" })]
+	binary, err := launch.Build(launch.Options{Package: "tribune/cmd/simctl", Patches: mutant.Patches})
+	if err != nil {
+		t.Fatal(err)
+	}
+	countsLostWrites := func(v verdict.Verdict) bool {
+		return v.Check == "durable" && !v.OK && strings.Contains(v.Text, verdict.UniquePrefix)
+	}
+	const seeds = 20 // the leader gets only a few puts before it steps down
+	for seed := range uint64(seeds) {
+		order := runner.Order{Scenario: readmeScenario(t), Seed: seed + 1}
+		r, err := runner.Run(t.Context(), binary, order, launch.Perturb{}, runner.Listener{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if slices.ContainsFunc(r.Verdicts, countsLostWrites) {
+			return
+		}
+	}
+	t.Errorf("with the mutant %s, durable finds no lost write in %d seeds", mutant.Name, seeds)
+}
