@@ -3,10 +3,10 @@ about: >
   leader sends the snapshot again, the follower must acknowledge that it already has it.
 topics: [network, raft]
 topology: {servers: 3, clients: 4}
-agent: {raft_snapshot_threshold: 50, raft_trailing_logs: 5}
+disk: {sync: 4ms}
+agent: {raft_snapshot_threshold: 100, raft_trailing_logs: 5}
 workload: {rate: 4, keys: 3, mix: {get: 30, put: 70}}
-duration: 38s
-seed: 3
+duration: 66s
 faults:
-  - {kind: partition, shape: isolate, target: random, at: 8s, for: 20s}
-  - {kind: gray, target: peer, on: snapshot-sent, at: 28s, for: 8500ms, size: 900}
+  - {kind: partition, shape: isolate, target: random, at: 8s, for: 40s}
+  - {kind: pause, target: peer, on: snapshot-sent, at: 48s, for: 12s}

@@ -204,7 +204,7 @@ func overtakenSnapshot() Mutant {
 		Bug:      "a server treats its own snapshot as the newest, although a later one was installed meanwhile",
 		Origin:   "hashicorp/raft#248",
 		Scenario: "overtaken-snapshots.yaml",
-		MaxSeeds: 20,
+		MaxSeeds: 40,
 		Patches: []overlay.Patch{{
 			Name: "overtaken-snapshot",
 			Why:  "the server assumes that its log ends with its own snapshot, and refuses the leader's entries",
