@@ -51,7 +51,8 @@ func newResidents(env *base.Env) Workload {
 	w.assignTasks()
 	if s.FailsOver() {
 		for group := range env.Machines.Groups {
-			env.RemoteServices = append(env.RemoteServices, api.ServiceDefinition{Name: machine.ServiceName(machine.Job, group)})
+			service := api.ServiceDefinition{Name: machine.ServiceName(machine.Job, group)}
+			env.Cluster.RemoteServices = append(env.Cluster.RemoteServices, service)
 		}
 	}
 	return w
@@ -72,8 +73,8 @@ func (w *residents) assignTasks() {
 	resolvers := map[audience]int{}
 	writers := map[string]int{}
 	lookups := 0
-	targets := faultTargets(&w.Plan)
-	for _, name := range residences(&w.Plan) {
+	targets := faultTargets(w.Plan)
+	for _, name := range residences(w.Plan) {
 		r := &residence{node: w.World.Node(name), holds: s.IsSite()}
 		r.member, _ = w.Observer.Meter.Index(name)
 		zone := s.ZoneOf(name)
@@ -153,7 +154,7 @@ func describeResidents(s spec.Scenario) string {
 // Start implements Workload.
 func (w *residents) Start() []*sim.Node {
 	if len(w.all) > 0 {
-		w.Every(cluster.PollInterval, w.followPower)
+		w.Cluster.Every(cluster.PollInterval, w.followPower)
 	}
 	return nil
 }
@@ -170,6 +171,7 @@ func (w *residents) followPower() {
 		if home.current == nil && home.node.Powered() && !w.stopped {
 			ctx, cancel := context.WithCancel(context.Background())
 			r := &resident{residents: w, residence: home, crashes: home.node.Crashes(), cancel: cancel}
+			r.sender = sender{world: w.World, record: r.record, active: r.mayWrite}
 			home.current = r
 			w.World.Go(func() { r.run(ctx) })
 		}
@@ -178,8 +180,10 @@ func (w *residents) followPower() {
 
 // Settle implements Workload. It lets the outage of each resident end, so that its length is known.
 func (w *residents) Settle(*verdict.Recovered) {
-	waits := func(r *residence) bool { return r.writes && (r.current == nil || r.current.lastWrite < w.Healed) }
-	w.Until(w.Remaining(w.Plan.Scenario.Recovery.Write.Duration), func() (bool, string) {
+	waits := func(r *residence) bool {
+		return r.writes && (r.current == nil || r.current.sender.lastWrite < w.Healed)
+	}
+	w.Cluster.Until(w.Remaining(w.Plan.Scenario.Recovery.Write.Duration), func() (bool, string) {
 		return !slices.ContainsFunc(w.all, waits), ""
 	})
 	w.awaitFirstWrites()
@@ -191,7 +195,7 @@ func (w *residents) Report(r *verdict.Result) {
 	s := w.Plan.Scenario
 	if s.IsSite() { // lock-delays and cached answers outlast the recovery of the cluster
 		limit := max(s.Recovery.Lock.Duration, s.Recovery.Services.Duration)
-		w.Until(w.Remaining(limit), func() (bool, string) { return w.done(), "" })
+		w.Cluster.Until(w.Remaining(limit), func() (bool, string) { return w.done(), "" })
 	}
 	w.stopped = true
 	r.Unworkable = w.unworkable()
@@ -211,7 +215,7 @@ func (w *residents) Report(r *verdict.Result) {
 }
 
 // measureHistory passes to the meter the operations from the first datacenter on the keys of others and, unless the
-// residents write, those of the KV clients.
+// residents write, those of the probe, which ends the last outage of the KV clients.
 func (w *residents) measureHistory() {
 	s := w.Plan.Scenario
 	destinations := map[int]int{} // by the number of the client
@@ -234,7 +238,7 @@ func (w *residents) measureHistory() {
 		}
 		if dc, isRemote := destinations[o.Client]; isRemote {
 			w.Observer.Meter.AddRemoteRequest(dc, request)
-		} else if o.Client <= probe && !s.IsSite() {
+		} else if o.Client == probe && !s.IsSite() {
 			w.Observer.Meter.AddRequest(request)
 		}
 	}

@@ -8,7 +8,8 @@
 //
 //   - internal/base: what all workloads share, such as the client. internal/tenants: clients that test ACLs.
 //     internal/logins: clients that log in with JWTs. internal/audit: scripted tests of single features.
-//   - keys.go: reads and writes of keys.
+//   - keys.go: reads and writes of keys, by the clients of keys_client.go; keys_unfinished.go and keys_throttle.go bound
+//     their cost. sender.go times their requests, and those of residents.
 //   - services.go: services and health checks of client agents; registrars.go: clients that register
 //     services (records.go); dns.go: the DNS of the agents.
 //   - bank.go: transfers between accounts, with transactions.
@@ -163,6 +164,7 @@ type Set struct {
 	env       *base.Env
 	workloads []Workload
 	writers   []*sim.Node
+	requests  []verdict.Requests // those of the fault phase
 }
 
 // New returns the workloads of a cluster, with clients that do not run yet.
@@ -210,6 +212,7 @@ func (s *Set) Calm() {
 	}
 	s.env.Observer.Heal()
 	s.env.Machines.Calm = true
+	s.requests = s.env.RequestCounts()
 	if s.Plan.Scenario.Workload.Sessions == spec.SessionsHealth {
 		s.env.Machines.JobsUp()
 	}
@@ -238,5 +241,5 @@ func (s *Set) Report(r *verdict.Result) {
 	for _, w := range s.workloads {
 		w.Report(r)
 	}
-	r.Requests = s.env.RequestCounts()
+	r.Requests = s.requests
 }

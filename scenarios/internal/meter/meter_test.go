@@ -193,6 +193,37 @@ func TestKnownValues(t *testing.T) {
 			},
 		},
 		{
+			name: "a cut that nobody notices",
+			script: func(s *site) {
+				s.isolate(a1)
+				s.until(25 * sec)
+				s.isolate()
+			},
+			want: []measure.Value{{Name: measure.GossipConvergence, Amount: 15, AtLeast: true, At: 10 * sec, Node: "a2"}},
+		},
+		{
+			name: "a cut that both sides notice",
+			script: func(s *site) {
+				s.isolate(a1)
+				s.until(14 * sec)
+				s.allSee(a1, false)
+				s.until(17 * sec)
+				for other := range size {
+					s.See(a1, other, false)
+				}
+			},
+			want: []measure.Value{{Name: measure.GossipConvergence, Amount: 7, At: 10 * sec, Node: "a1"}},
+		},
+		{
+			name: "a link that becomes fast when the faults end",
+			script: func(s *site) {
+				s.SetEstimates(86*sec, []meter.Estimate{{Predicted: 50 * ms, True: 100 * ms}})
+				s.SetEstimates(88*sec, []meter.Estimate{{Predicted: 90 * ms, True: 100 * ms}})
+				s.SetEstimates(90*sec, []meter.Estimate{{Predicted: 90 * ms, True: 20 * ms}})
+			},
+			want: []measure.Value{{Name: measure.CoordinateError, Amount: 0.1, Detail: 0.01, At: 88 * sec, Node: "s1"}},
+		},
+		{
 			name:   "a graceful leave",
 			script: func(s *site) { s.Leave(s.now, a1) },
 			absent: []measure.Name{measure.Detection},
@@ -276,13 +307,22 @@ func TestKnownValues(t *testing.T) {
 			absent: []measure.Name{measure.WriteOutage, measure.WriteLatency},
 		},
 		{
-			name: "the end of the fault phase cancels a request",
+			name: "a request fails after the end of the fault phase",
 			script: func(s *site) {
 				s.AddRequest(meter.Request{Member: s2, OK: true, Return: 9 * sec})
 				s.AddRequest(meter.Request{Member: s2, OK: true, Call: 10 * sec, Return: 11 * sec})
 				s.AddRequest(meter.Request{Member: s2, Call: 89 * sec, Return: 90 * sec})
 			},
-			want: []measure.Value{{Name: measure.RequestsFailed}},
+			want: []measure.Value{{Name: measure.RequestsFailed, Amount: 0.5, At: 89 * sec, Node: "s2"}},
+		},
+		{
+			name: "a write hangs while later ones succeed",
+			script: func(s *site) {
+				s.write(a1, 10*sec, 20*sec, true)
+				s.AddRequest(meter.Request{Member: a1, Local: true, Write: true, Call: 20 * sec, Return: 25 * sec})
+				s.write(a1, 22*sec, 90*sec, true)
+			},
+			want: []measure.Value{{Name: measure.WriteOutage, Amount: 2.01, At: 20 * sec, Node: "a1"}},
 		},
 		{
 			name: "one application of a zone waits, and the other does not",
