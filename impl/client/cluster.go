@@ -85,8 +85,8 @@ func (k *Client) RetryJoin(ctx context.Context, addresses []string) (int, error)
 	found := k.pool.Survey(ctx, resolved)
 
 	s.choosing.Lock()
+	s.retryAddresses = resolved // even if the lookup has failed: the old addresses may have gone to others
 	if len(resolved) > 0 {
-		s.retryAddresses = resolved
 		s.isSeed = slices.Contains(resolved, k.config.LANAdvertise.String())
 	}
 	targets := k.look(ctx, leads{named: found})

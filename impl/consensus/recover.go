@@ -70,8 +70,8 @@ func (n *Node) recover(c Config, settings *raft.Config, newest raft.SnapshotMeta
 	if err != nil {
 		return err
 	}
-	moved := !slices.ContainsFunc(group, func(m raft.Server) bool {
-		return string(m.ID) == s.id && string(m.Address) == c.Stream.Addr().String()
+	moved := slices.ContainsFunc(group, func(m raft.Server) bool {
+		return string(m.ID) == s.id && string(m.Address) != c.Stream.Addr().String()
 	})
 	recovery := Recovery{Key: recoveryKey(era, next.Servers), Moved: moved}
 	fsm := &recoveryFSM{FSM: c.FSM, applied: func() error { return s.beginHistory(c, era, recovery) }}

@@ -42,19 +42,21 @@ type machine struct {
 	started  time.Duration // when
 	stopped  time.Duration // when the operator last ended it
 	paused   time.Duration // when its last pause began
+	leftAt   time.Duration // when it last left
 	joined   []string      // the address of the operator's last join here
 	lastLine string        // of its output
 	refused  bool          // its process has logged a mismatch
 
 	// What the observer knows. An empty disk resets it.
-	heard       beat       // the last result of its blocking query
-	past        []*cluster // the clusters that have served it
-	log         *cluster   // the cluster whose raft log it has, if any
-	keys        []string   // that this log must have
-	recovery    *recovery  // its peers.json, until it leads or is served
-	left        bool       // it has left since it was last served
-	sawRecovery bool       // it has run undisturbed while a recovered cluster began
-	moving      bool       // it has a new retry_join, whose cluster has not served it yet
+	heard                 beat          // the last result of its blocking query
+	firstHeard, lastHeard time.Duration // when its process first got a beat, and when any last did
+	past                  []*cluster    // the clusters that have served it
+	log                   *cluster      // the cluster whose raft log it has, if any
+	keys                  []string      // that this log must have
+	recovery              *recovery     // its peers.json, until it leads or is served
+	left                  bool          // it has left since it was last served
+	sawRecovery           bool          // it has run undisturbed while a recovered cluster began
+	moving                bool          // it has a new retry_join, whose cluster has not served it yet
 }
 
 // add sets up a machine, but does not start it.
@@ -159,6 +161,7 @@ func (m *machine) leave() bool {
 
 func (m *machine) hasLeft() {
 	m.left = true
+	m.leftAt = m.site.world.Now()
 	m.sawRecovery = m.sawRecovery && len(m.settings.RetryJoin) > 0
 	m.joined = nil
 }

@@ -212,6 +212,10 @@ func (s *site) hear(m *machine, b beat) {
 		s.checkChange(m, m.heard.cluster, b.cluster)
 	}
 	m.heard = b
+	m.lastHeard = s.world.Now()
+	if m.firstHeard < m.started || m.firstHeard == 0 {
+		m.firstHeard = m.lastHeard
+	}
 	if n := len(b.cluster.keys); n > 1 && m.settings.Server {
 		m.keys = b.cluster.keys[:n-1] // the last may not be on its disk yet
 	}

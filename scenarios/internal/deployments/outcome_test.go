@@ -63,7 +63,11 @@ func (s *site) checkOutage(c *cluster) {
 func (s *site) checkFailedQuery(m *machine, r response) {
 	c := m.heard.cluster
 	restarts := !m.wanted || s.world.Now()-m.started < aWhile
-	if c != nil && !restarts && !isDisturbed(without(c.voters, m), s.world.Now()) {
+	if c == nil || restarts {
+		return
+	}
+	wasDown := m != c.leader && s.world.Now()-c.since < aWhile
+	if !wasDown && !isDisturbed(without(c.voters, m), s.world.Now()) {
 		s.violate(noHarm, "a blocking query at %s has failed: %s", m.name, r.body)
 	}
 }
@@ -102,7 +106,11 @@ func (s *site) checkChange(m *machine, from, to *cluster) {
 	if m.left && len(m.settings.RetryJoin) == 0 {
 		return // it goes where the operator's next join leads
 	}
-	returns := slices.Contains(m.past, to) && s.successorOf(to) != from
+	if len(from.voters) == 1 && from.leader.leftAt > m.lastHeard {
+		return // its only server has left it
+	}
+	leadsOnTo := func(former *cluster) bool { return former == to || former != from && s.successorOf(former) == to }
+	returns := slices.ContainsFunc(m.past, leadsOnTo) && s.successorOf(to) != from
 	if s.workedSince(from, s.world.Now()-2*beatInterval) && !returns {
 		s.violate(noHarm, "%s has gone from %v to %v", m.name, from, to)
 	}
@@ -120,7 +128,7 @@ func (s *site) checkFounding(m *machine) {
 	}
 	for _, other := range s.leadsTo(m) {
 		c := s.serving(other)
-		if s.workedSince(c, m.started) && other.started < m.started && !other.busy {
+		if s.workedSince(c, m.started) && other.firstHeard < m.started && !other.busy {
 			s.violate(keepsData, "%s has created a cluster, although its retry_join leads to %v", m.name, c)
 			return
 		}
