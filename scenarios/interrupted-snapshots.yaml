@@ -9,7 +9,7 @@ duration: 100s
 faults:
   - {kind: partition, shape: isolate, target: s2, at: 8s, every: 20s, for: 10s}
   - {kind: power, target: peer, on: snapshot-sent, after: 2ms, at: 8s, for: 2s}
-  - {kind: power, target: here, on: snapshot-received, at: 20s, for: 2s}
+  - {kind: power, target: here, on: snapshot-received, at: 35s, for: 2s} # a later transfer than log-replaced gets
   - {kind: kill, target: here, on: snapshot-sent, at: 40s, after: 5ms, for: 3s}
   - {kind: power, target: here, on: snapshot-installed, at: 60s, for: 2s}
   - {kind: power, target: here, on: snapshot-written, at: 10s, for: 2s}
