@@ -33,19 +33,14 @@ func applyClusterID(tx *store.Txn, index uint64, id clusterid.ID) error {
 	return errors.Join(feature.Enable(tx, feature.ClusterID), importClusterID(tx, id))
 }
 
-// RecoverClusterID replaces the cluster's ID by its clusterid.ID.Recovered, and returns that. A cluster without an ID stays
-// without. It bypasses the log, so only a recovery may call it, which replaces the log by a snapshot.
-func (f *FSM) RecoverClusterID(key string) (clusterid.ID, error) {
+// ReplaceClusterID changes the cluster's ID. It bypasses the log, so only a recovery may call it, which replaces the log by
+// a snapshot.
+func (f *FSM) ReplaceClusterID(id clusterid.ID) error {
 	tx := f.store.Write()
 	defer tx.Abort()
-	id, err := ClusterID(tx)
-	if err != nil || id == clusterid.None {
-		return clusterid.None, err
-	}
-	id = id.Recovered(key)
 	if err := tx.ReplaceIndex(clusterIndex, uint64(id)); err != nil {
-		return clusterid.None, err
+		return err
 	}
 	tx.Commit()
-	return id, nil
+	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"tribune/impl/consensus"
 	"tribune/impl/fault"
+	"tribune/impl/fsm"
 	"tribune/impl/gossip"
 	"tribune/impl/internal/clusterid"
 	"tribune/impl/rpc"
@@ -34,7 +35,12 @@ func (s *Server) beginRecoveredCluster(r consensus.Recovery) (clusterid.ID, erro
 			return clusterid.None, fmt.Errorf("forget the members of the former cluster: %w", err)
 		}
 	}
-	return s.fsm.RecoverClusterID(r.Key)
+	former, err := fsm.ClusterID(s.ReadState())
+	if err != nil || former == clusterid.None { // a cluster without an ID gets one from its leader
+		return clusterid.None, err
+	}
+	id := former.Recovered(r.Key)
+	return id, s.fsm.ReplaceClusterID(id)
 }
 
 // announceRecoveryInWAN makes other datacenters prefer this cluster to those from which it was recovered. It first waits

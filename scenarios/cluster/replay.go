@@ -52,6 +52,9 @@ func (m *Monitor) replay(commonState func() (replica, error)) (gap error) {
 		if m.replica, err = Replay(entries, nil); err != nil {
 			return false, err.Error()
 		}
+		if err := m.replayRecovery(servers); err != nil {
+			return false, err.Error()
+		}
 		replayed := replica{tables: m.replica.Store().Read()}
 		switch replayed.digest, err = m.replica.Digest(); {
 		case err != nil:
@@ -67,6 +70,23 @@ func (m *Monitor) replay(commonState func() (replica, error)) (gap error) {
 		violated.Violate(m.cluster.World, "%s", text)
 	}
 	return gap
+}
+
+// replayRecovery gives the replayed state the servers' cluster ID, if a recovery may have derived that from the one in the
+// log. No entry records that change.
+func (m *Monitor) replayRecovery(servers replica) error {
+	if len(m.cluster.losses) == 0 {
+		return nil
+	}
+	logged, err := fsm.ClusterID(m.replica.Store().Read())
+	if err != nil {
+		return err
+	}
+	current, err := fsm.ClusterID(servers.tables)
+	if err != nil || !logged.Related(current) {
+		return err
+	}
+	return m.replica.ReplaceClusterID(current)
 }
 
 // blame returns the invariant and the message for a mismatch between the servers and their log. If snapshots lose
