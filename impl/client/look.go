@@ -88,15 +88,17 @@ func (k *Client) decide(ctx context.Context, l leads) (servers []string) {
 		affiliation: s.affiliation, running: running, named: clustersOf(l.named),
 		redirected: k.isRedirected(l), byOperator: l.byOperator, downFor: s.outage.duration(time.Now()),
 	}.choose()
-	if why != "" {
-		k.move(id, why)
-		return running.Find(id).Servers
+	if why == "" {
+		k.noteRefusal(l.named)
 	}
-	k.noteRefusal(l.named)
-	if k.HasServers() {
+	k.move(id, why)
+	if why == "" && k.HasServers() {
 		return nil
 	}
-	return own.Servers
+	// Gossip may list these servers only later, as when one has taken the name of a failed member.
+	servers = running.Find(id).Servers
+	s.ServerAddresses = remember(s.ServerAddresses, servers...)
+	return servers
 }
 
 // isRedirected reports whether retry_join has been changed, and no longer leads to the agent's cluster.

@@ -265,21 +265,6 @@ func (p *Pool) withCluster(tags map[string]string) map[string]string {
 	return extended
 }
 
-// RecentServers returns the gossip addresses of the servers of this agent's cluster that are alive, or have failed within
-// the given time.
-//
-// Deprecated: Use [Pool.Servers].
-func (p *Pool) RecentServers(within time.Duration) []string {
-	var found []string
-	for _, m := range p.members() {
-		recent := m.Status == serf.StatusAlive || m.Status == serf.StatusFailed && p.admission.moves.failedWithin(m.Name, within)
-		if m.Tags[tagRole] == roleServer && recent {
-			found = append(found, address(m))
-		}
-	}
-	return found
-}
-
 // reachesServers reports whether this is a client agent that lists a live server of its cluster.
 func (p *Pool) reachesServers() bool {
 	c := &p.admission.clusters

@@ -224,6 +224,10 @@ func (s *site) lockout(m *machine) string {
 	}
 	noLogs := !slices.ContainsFunc(s.servers, func(m *machine) bool { return m.log != nil })
 	hasOtherLog := m.recovery != nil || m.log != nil && m.log != named
+	if m.settings.Server && m.log == nil && m.refused { // it may have got a log too briefly for a beat
+		var group []string
+		hasOtherLog = s.get(m, "/v1/status/peers").decode(&group) && len(group) > 0
+	}
 	switch {
 	case s.works(own) && !m.left && m.recovery == nil:
 		return fmt.Sprintf("is no longer served by its %v", own)
