@@ -2,6 +2,7 @@ package agent_test
 
 import (
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -100,6 +101,35 @@ func TestStandbyOutwaitsRestartAndThenTakesOver(t *testing.T) {
 		empty := s.run("s1", 1, singleServer, joinThree, emptyDisk)
 		standby.await(time.Minute, "GET /v1/kv/k?raw&consistent", "kept")
 		empty.await(time.Minute, "GET /v1/kv/k?raw&consistent", "kept")
+	})
+}
+
+func TestStandbyGetsItsVoteAfterTenMinutes(t *testing.T) {
+	inSite(t, func(s site) {
+		const slow = `performance { raft_multiplier = 10 }`
+		s.settled("s1", 1, singleServer, slow)
+		standby := s.settled("s2", 2, singleServer, joinFirst, slow)
+		for _, c := range []struct {
+			pause  time.Duration
+			voters int
+		}{{9 * time.Minute, 1}, {90 * time.Second, 2}} {
+			time.Sleep(c.pause)
+			group := standby.expect(root, "GET /v1/operator/raft/configuration", 200, `"s2"`).body
+			if got := strings.Count(group, `"Voter":true`); got != c.voters {
+				s.Errorf("after a further %v the raft group is %s, want %d voters", c.pause, group, c.voters)
+			}
+		}
+	})
+}
+
+// The new cluster makes no contact, and a server of the old one still responds.
+func TestClientAgentLeavesAMinorityForItsReplacement(t *testing.T) {
+	inSite(t, func(s site) {
+		s.threeServers()
+		client := s.settled("c", 5, joinThree, `retry_join = ["127.0.0.9"]`)
+		s.crash("s1", "s2")
+		s.settled("new", 9, singleServer).admin("PUT /v1/kv/k new")
+		client.await(3*time.Minute, "GET /v1/kv/k?raw", "new")
 	})
 }
 

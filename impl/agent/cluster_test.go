@@ -383,6 +383,23 @@ func TestPeersFileTakesNodeIDs(t *testing.T) {
 	})
 }
 
+func TestPeersFileOnOneServer(t *testing.T) {
+	inSite(t, func(s site) {
+		restartWithFile := func() aclAgent {
+			const peers = `["127.0.0.1:8300", "127.0.0.2:8300", "127.0.0.3:8300"]`
+			s.crash("s3")
+			if err := os.WriteFile("/data/s3/raft/peers.json", []byte(peers), 0o600); err != nil {
+				s.Fatal(err)
+			}
+			return s.run("s3", 3, oneOfThree)
+		}
+		s.threeServers()
+		restartWithFile().await(time.Minute, "PUT /v1/kv/k", "true") // the majority runs, so nothing is recovered
+		s.crash("s1", "s2")
+		restartWithFile().expect(root, "PUT /v1/kv/k", 500, "with the same file and the same release")
+	})
+}
+
 func TestWholeSiteIsRenamed(t *testing.T) {
 	inSite(t, func(s site) {
 		s.settled("s1", 1, singleServer, withWeb)

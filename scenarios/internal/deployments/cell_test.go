@@ -85,6 +85,9 @@ func (s *site) play(steps []step) {
 		})
 	}
 	happening.Wait()
+	if len(steps) == 1 {
+		s.checkHappened(steps[0])
+	}
 
 	// A client agent must come to the same result without what it knew while it ran.
 	time.Sleep(calmTime / 2)

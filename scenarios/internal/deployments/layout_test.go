@@ -68,6 +68,8 @@ type site struct {
 	servers  []*machine // those that the layout should have now
 	clients  []*machine
 
+	recoveries []*recovery // those that replace a cluster
+
 	addresses      int // how many have been given out
 	failingLookups int // the number of events that keep serversName from resolving
 	hostsVersion   int

@@ -11,9 +11,10 @@ import (
 type outcome string
 
 const (
-	noHarm    outcome = "a cluster that works is not harmed"
-	noLockout outcome = "nobody is locked out"
-	keepsData outcome = "no data are lost or mixed"
+	noHarm     outcome = "a cluster that works is not harmed"
+	noLockout  outcome = "nobody is locked out"
+	keepsData  outcome = "no data are lost or mixed"
+	takesPlace outcome = "the event takes place"
 )
 
 // A result is what has become of a cell.
@@ -32,6 +33,19 @@ func (s *site) violate(o outcome, format string, args ...any) {
 	text := o.violation(format, args...)
 	s.logf("VIOLATION: %s", text)
 	s.result.Violations = append(s.result.Violations, text)
+}
+
+// checkHappened checks that an event has taken place. Only in a pair may the other event prevent it.
+func (s *site) checkHappened(only step) {
+	isAffected := func(m *machine) bool { return m.paused > 0 || m.node.Starts() > 1 || !m.node.Running() }
+	if !slices.ContainsFunc(s.machines, isAffected) {
+		s.violate(takesPlace, "%s has affected no agent", only.Event)
+	}
+	for _, r := range s.recoveries {
+		if !s.await(settleTime, func() bool { return r.result != nil }) {
+			s.violate(takesPlace, "a recovery of %v has elected no leader", r.of)
+		}
+	}
 }
 
 // checkRuns checks that an agent has not ended by itself. One with data from before a recovery may.
@@ -159,7 +173,7 @@ func (s *site) unmet() (all []string) {
 // hasMajority reports whether most voters of a cluster run with its log.
 func (s *site) hasMajority(c *cluster) bool {
 	if c.leader != nil && c.leader.log == c && c.leader.recovery == nil {
-		s.readVoters(c, c.leader, aWhile) // the group may have changed after the last beat
+		s.readVoters(c, aWhile) // the group may have changed after the last beat
 	}
 	intact := 0
 	for _, m := range c.voters {
@@ -176,7 +190,7 @@ func (s *site) compareVoters(c *cluster) (all []string) {
 		s.get(m, "/v1/kv/kept/?keys&stale").decode(&keys)
 		return keys
 	}
-	s.readVoters(c, c.leader, aWhile)
+	s.readVoters(c, aWhile)
 	want := keysAt(c.leader)
 	if i := slices.IndexFunc(c.keys, func(key string) bool { return !slices.Contains(want, key) }); i >= 0 {
 		all = append(all, keepsData.violation("%v has lost the key %s", c, c.keys[i]))

@@ -55,6 +55,7 @@ func (s *site) recoverWith(survivors ...*machine) bool {
 	}
 	time.Sleep(shortWhile)
 	r := &recovery{of: survivors[0].log, replaces: true}
+	s.recoveries = append(s.recoveries, r)
 	for _, m := range survivors {
 		m.writePeers(r, survivors...)
 		m.start()
