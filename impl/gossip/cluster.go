@@ -215,9 +215,8 @@ func (p *Pool) SetCluster(id clusterid.ID) {
 	}
 	p.tagsMu.Lock()
 	defer p.tagsMu.Unlock()
-	// This is serf's SetTags without its wait for the broadcast, which not even a shutdown ends.
 	p.serfSettings.Tags = p.withCluster(p.serfSettings.Tags)
-	_ = p.serf.Memberlist().UpdateNode(time.Nanosecond) // its only error is the timeout
+	p.broadcastTags()
 	signal(p.serversChanged)
 }
 
@@ -232,8 +231,14 @@ func (p *Pool) SetEra(era uint64) {
 	tags[tagEra] = strconv.FormatUint(era, 10)
 	if p.fits(tags) {
 		p.serfSettings.Tags = tags
-		_ = p.serf.Memberlist().UpdateNode(time.Nanosecond) // its only error is the timeout
+		p.broadcastTags()
 	}
+}
+
+// broadcastTags announces this agent with its current tags. Unlike serf's SetTags, it does not wait for the broadcast, a wait
+// that not even a shutdown ends. The caller holds p.tagsMu.
+func (p *Pool) broadcastTags() {
+	_ = p.serf.Memberlist().UpdateNode(time.Nanosecond) // its only error is the timeout
 }
 
 // fits reports whether memberlist can carry the tags, and logs an error if not.

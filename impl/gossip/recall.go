@@ -219,7 +219,7 @@ func (p *Pool) serveRecalls(ctx context.Context) {
 func (p *Pool) raiseIncarnation() {
 	p.tagsMu.Lock()
 	defer p.tagsMu.Unlock()
-	_ = p.serf.Memberlist().UpdateNode(time.Nanosecond) // its only error is the timeout
+	p.broadcastTags()
 }
 
 // Reunited returns a channel that receives when a partition may have ended: this agent was recalled, or a failed server

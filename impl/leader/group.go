@@ -52,7 +52,7 @@ func (g *groupSyncer) sync(ctx context.Context) (done bool) {
 			return false
 		}
 	}
-	allVoters := g.promote(ctx, time.Duration(settings.ServerStabilizationTime))
+	allVoters := g.promote(ctx, seen, time.Duration(settings.ServerStabilizationTime))
 	return allVoters && len(plan) == 0 && len(g.missing) == 0 && len(g.failed) < 2
 }
 
@@ -111,12 +111,12 @@ func (g *groupSyncer) admissible(ctx context.Context, members []consensus.Server
 // promote makes a non-voter a voter once it has caught up (see Server.CaughtUp; Ongaro's thesis, section 4.2.1).
 // If the group has at least Expect voters, a non-voter must also stay caught up for the stabilization period.
 // promote reports whether the group had no non-voters; it returns false after an error.
-func (g *groupSyncer) promote(ctx context.Context, stabilization time.Duration) (allVoters bool) {
+func (g *groupSyncer) promote(ctx context.Context, seen []gossip.Server, stabilization time.Duration) (allVoters bool) {
 	members, err := g.Server.Group()
 	if err != nil {
 		return false
 	}
-	if _, ok := Standby(members, g.Server.Servers()); ok {
+	if _, ok := Standby(members, seen); ok {
 		stabilization = max(stabilization, standbyTime)
 	}
 	voters := 0

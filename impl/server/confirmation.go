@@ -66,8 +66,17 @@ func (s *Server) isOnlyVoter() bool {
 	if err != nil || node.Closed() {
 		return false
 	}
-	voters := slices.DeleteFunc(group, func(m consensus.Server) bool { return !m.Voter })
-	return len(voters) == 1 && voters[0].ID == node.ID()
+	voter, ok := onlyVoter(group)
+	return ok && voter.ID == node.ID()
+}
+
+// onlyVoter returns the voter of a group that has exactly one.
+func onlyVoter(group []consensus.Server) (voter consensus.Server, ok bool) {
+	voters := slices.DeleteFunc(slices.Clone(group), func(m consensus.Server) bool { return !m.Voter })
+	if len(voters) != 1 {
+		return consensus.Server{}, false
+	}
+	return voters[0], true
 }
 
 // confirmation passes this server's confirmation on to a client agent, a follower or another datacenter.

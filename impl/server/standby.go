@@ -54,18 +54,18 @@ func (s *Server) standsByFor(last string) string {
 		return ""
 	}
 	group, _ := s.Raft().Servers() // after an error there is no standby
-	voters := slices.DeleteFunc(slices.Clone(group), func(m consensus.Server) bool { return !m.Voter })
-	if len(group) != 2 || len(voters) != 1 || voters[0].ID == s.Raft().ID() {
+	voter, ok := onlyVoter(group)
+	if len(group) != 2 || !ok || voter.ID == s.Raft().ID() {
 		return ""
 	}
-	if voters[0].ID == last {
+	if voter.ID == last {
 		return last
 	}
 	if _, ok := leader.Standby(group, s.servers()); !ok {
 		return ""
 	}
-	s.log.Warn("this server stands by without a vote, and continues alone if the only voter stays down", "voter", voters[0].Address)
-	return voters[0].ID
+	s.log.Warn("this server stands by without a vote, and continues alone if the only voter stays down", "voter", voter.Address)
+	return voter.ID
 }
 
 // hasLost reports whether the only voter is down, and this server can take its place. A server that has not caught up since
