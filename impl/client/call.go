@@ -39,10 +39,11 @@ func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
 		defer release()
 	}
 	var retries request.Retries
-	untried := k.servers.count() - 1 // servers that may still get their turn after a refusal for lack of a leader
+	arrived := time.Now()
 	for {
 		start := time.Now()
-		err := k.send(ctx, c)
+		address := k.servers.pick()
+		err := k.send(ctx, c, address)
 		if cutOff := cutoff.Err(ctx); cutOff != nil && err != nil {
 			return cutOff
 		}
@@ -54,10 +55,9 @@ func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
 		case c.Retryable(err):
 		case noLeader && watchesLeader && time.Now().Before(k.contact.Deadline()):
 			// This agent is confirmed, so only the server is cut off.
-		case noLeader && untried > 0 && k.contact.ConfirmedSince(start):
-			// The server has used up the time for retries, while this agent reached a leader or a majority. A program
-			// gives up its session when a renewal fails that late, so each other server gets its turn.
-			untried--
+		case noLeader && time.Since(arrived) < cutoff.Bound && k.replaceCutOff(ctx, address, start):
+			// The server has used up the time for retries, while another reached a leader or a majority. A program
+			// gives up its session when a renewal fails that late, so the other server gets its turn.
 			retries.Restart()
 		default:
 			return err
@@ -80,8 +80,8 @@ func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
 	}
 }
 
-// send sends a request to the current server.
-func (k *Client) send(ctx context.Context, c *request.Call) error {
+// send sends a request to the server at address, which is empty if there is none.
+func (k *Client) send(ctx context.Context, c *request.Call, address string) error {
 	timeout := k.config.RPC.Timeout
 	if c.Kind != request.Write {
 		if timeout <= 0 || timeout > readTimeout {
@@ -89,7 +89,6 @@ func (k *Client) send(ctx context.Context, c *request.Call) error {
 		}
 		timeout += c.Attempt(k.config.Query)
 	}
-	address := k.servers.pick()
 	if address == "" {
 		return k.errNoServers()
 	}
@@ -100,7 +99,7 @@ func (k *Client) send(ctx context.Context, c *request.Call) error {
 		defer cancel()
 	}
 	k.requests.Inc()
-	err := k.rpc.Invoke(attemptCtx, address, c.Name, c.Request, c.Response)
+	err := c.Forward(attemptCtx, k.rpc, address, "")
 	if err != nil && !errors.Is(ctx.Err(), context.Canceled) { // a cancelled request is not the server's failure
 		k.failed.Inc()
 		switch fault.Of(err) {
@@ -110,19 +109,3 @@ func (k *Client) send(ctx context.Context, c *request.Call) error {
 	}
 	return err
 }
-
-// ConfirmationAge returns how long ago this agent last reached a leader, or a majority that was electing one.
-func (k *Client) ConfirmationAge(ctx context.Context) time.Duration { return k.contact.Age(ctx) }
-
-// askForConfirmation implements cutoff.AskFunc. It begins with the current server, and then takes the others in turn.
-func (k *Client) askForConfirmation(ctx context.Context, attempt int) time.Time {
-	address := k.servers.at(attempt)
-	if address == "" {
-		return time.Time{}
-	}
-	return cutoff.Ask(ctx, k.rpc, address, "")
-}
-
-// hasOnlyServer reports whether the restart of one server is an outage for this agent. Such a cluster is small enough for
-// frequent confirmations.
-func (k *Client) hasOnlyServer() bool { return k.servers.count() == 1 }

@@ -5,7 +5,8 @@
 //   - servers.go keeps the list of servers and chooses one.
 //   - cluster.go joins a cluster. look.go finds the clusters, watch.go says when, choice.go decides between them, and
 //     affiliation.go remembers the result across restarts.
-//   - call.go sends a request to a server, and to another one after a retryable error.
+//   - call.go sends a request to a server, and to another one after a retryable error. failover.go replaces a
+//     server that is silent or cut off.
 //   - enroll.go requests the agent's TLS certificate.
 //   - authority.go and operator.go forward the requests for the certificate authority and for operators.
 package client
@@ -145,7 +146,7 @@ func New(ctx context.Context, c Config) (*Client, error) {
 	if err != nil {
 		return nil, errors.Join(err, k.Close())
 	}
-	k.rpc.ForCluster(k.pool.Cluster)
+	k.rpc.ForCluster(k.pool.Cluster).WithFailover(k.replaceSilent)
 	k.wait.Go(k.watchMembers)
 	k.wait.Go(func() { k.contact.Run(k.ctx) })
 	k.wait.Go(k.watchCluster)
@@ -215,9 +216,7 @@ func (k *Client) disconnect(address string) {
 	const probeTimeout = time.Second
 	ctx, cancel := context.WithTimeout(k.ctx, probeTimeout)
 	defer cancel()
-	start := time.Now()
-	_, _ = rpc.Call[string](ctx, k.rpc, address, request.RaftLeader().Name, api.QueryOptions{}) // a refusal is a response too
-	if time.Since(start) < probeTimeout {
+	if k.rpc.Responds(ctx, address) || ctx.Err() == nil { // a server that leaves refuses the ping
 		select {
 		case <-k.ctx.Done():
 		case <-time.After(readTimeout):

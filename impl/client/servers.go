@@ -76,6 +76,22 @@ func (s *servers) markFailed(address string) {
 	}
 }
 
+// prefer makes a server the current one, if it is in the list.
+func (s *servers) prefer(address string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if i := slices.Index(s.list, address); i > 0 {
+		s.list = slices.Insert(slices.Delete(s.list, i, i+1), 0, address)
+	}
+}
+
+// all returns a copy of the list.
+func (s *servers) all() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.list)
+}
+
 func (s *servers) count() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -20,7 +20,9 @@ func (c Compaction) withDefaults() Compaction {
 // it is too short, SetCompaction returns an error and changes nothing.
 func (n *Node) SetCompaction(c Compaction) error {
 	c = c.withDefaults()
-	rc := n.raft.ReloadableConfig() // only this function changes it
+	n.reloadMu.Lock()
+	defer n.reloadMu.Unlock()
+	rc := n.raft.ReloadableConfig()
 	rc.SnapshotThreshold = c.Threshold
 	rc.SnapshotInterval = c.Interval
 	rc.TrailingLogs = c.Trailing

@@ -99,6 +99,12 @@ type Node struct {
 	lease      time.Duration
 	diverged   sync.Once // writes divergedFile
 
+	// See succession.go.
+	timeout       time.Duration                 // of heartbeats and elections
+	lastLeader    atomic.Pointer[raft.ServerID] // nil until a leader is known
+	leaderChanges chan struct{}
+	reloadMu      sync.Mutex // held during a change of raft's configuration
+
 	// See committed.go.
 	noteIntact bool // the file was intact at the start
 	noteLinked bool // its directory entry is durable
@@ -115,10 +121,10 @@ type Node struct {
 // c.FSM must be empty. It stays empty if a write fails, as on a full disk, so the caller can try again. It may no
 // longer be empty after a failure to read or apply the data, or to recover from peers.json.
 func Open(c Config) (*Node, error) {
-	return open(c, &Node{leadership: make(chan bool, 1), state: &state{FSM: c.FSM}})
+	return open(c, &Node{leadership: make(chan bool, 1), leaderChanges: make(chan struct{}, 1), state: &state{FSM: c.FSM}})
 }
 
-// open starts a Node that takes over the state machine and the leadership channel of previous, and its results
+// open starts a Node that takes over the state machine and the channels of previous, and its results
 // of Fresh and CaughtUp.
 func open(c Config, previous *Node) (*Node, error) {
 	c.Sizes = c.Sizes.WithDefaults()
@@ -138,7 +144,7 @@ func open(c Config, previous *Node) (*Node, error) {
 		return nil, fmt.Errorf("the raft log in %s cannot be opened: %w", dir, err)
 	}
 	n := &Node{storage: storage{log: newGuard(log, c.Dir), snapshots: snapshots}, config: c, opened: time.Now(),
-		leadership: previous.leadership, state: previous.state}
+		leadership: previous.leadership, leaderChanges: previous.leaderChanges, state: previous.state}
 	n.Group = Group{n}
 	n.contact.hasApplied = n.hasApplied
 	n.contact.fresh = previous.contact.fresh
@@ -184,7 +190,9 @@ func (n *Node) start(c Config) error {
 		n.serial.close()
 		return err
 	}
+	n.raft.RegisterObserver(raft.NewObserver(nil, false, n.observeLeader))
 	n.serial.wg.Go(n.serial.forward)
+	n.serial.wg.Go(n.watchTimeout)
 	n.stopNotes = n.startNotes()
 	return nil
 }
@@ -237,6 +245,7 @@ func (n *Node) settings(c Config) *raft.Config {
 	rc.HeartbeatTimeout = timeout
 	rc.ElectionTimeout = timeout
 	rc.LeaderLeaseTimeout = lease
+	n.timeout = timeout
 	n.lease = lease
 	rc.NotifyCh = n.leadership
 	rc.BatchApplyCh = true // the queue takes a whole wave before raft wakes up

@@ -11,7 +11,7 @@
 // such entries is kept out (history.go).
 //
 // Pre-vote (Ongaro's thesis, section 9.6) is on, so a server that was cut off does not depose the
-// leader when it returns.
+// leader when it returns. After the loss of a leader, the followers ask for pre-votes in turn (succession.go).
 //
 // # The transport
 //
@@ -52,6 +52,12 @@
 //     even one that ends before its own.
 //   - A leader that has dropped its first entry sends its snapshot to a follower that reports an empty log.
 //   - A response reaches the caller together with an error, and names the server that sent it.
+//
+// The succession of a leader (succession.go) assumes:
+//   - When its HeartbeatTimeout is lowered, a follower checks its last contact at once, against the new timeout.
+//   - A follower refuses pre-votes until it has made that check, and a candidate grants them.
+//   - A candidate sends its requests for pre-votes on goroutines of their own, and takes an empty response for a refusal.
+//   - An observer's filter sees each change of the leader.
 //
 // envelopeTransport (envelope.go) assumes:
 //   - raft refuses a request with an unknown protocol version.

@@ -185,9 +185,12 @@ func (t serialTransport) RequestVote(id raft.ServerID, target raft.ServerAddress
 	return errors.Join(err, t.checkResponse(id, target, resp.RPCHeader, resp.Term))
 }
 
-// RequestPreVote asks a server whether it would grant its vote.
+// RequestPreVote asks a server whether it would grant its vote, once it is this server's turn (see succession.go).
 func (t serialTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest,
 	resp *raft.RequestPreVoteResponse) error {
+	if !t.node.awaitTurn(args.Term) {
+		return nil // the empty response is a refusal
+	}
 	err := pastDeadConnections(func() error { return t.envelopeTransport.RequestPreVote(id, target, args, resp) })
 	return errors.Join(err, t.checkResponse(id, target, resp.RPCHeader, resp.Term))
 }

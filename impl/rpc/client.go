@@ -13,9 +13,11 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/status"
 
 	"tribune/impl/fault"
 	"tribune/impl/internal/clusterid"
@@ -30,10 +32,12 @@ type Client struct {
 	ctx    context.Context // ends when the client closes
 	stop   context.CancelFunc
 
-	cluster func() clusterid.ID // see ForCluster; may be nil
+	cluster  func() clusterid.ID // see ForCluster; may be nil
+	failover Failover            // see WithFailover; may be nil
+	probes   sync.WaitGroup      // the goroutines of links whose server is silent
 
 	mu     sync.Mutex
-	conns  map[string]*grpc.ClientConn
+	links  map[string]*link // by address
 	closed bool
 }
 
@@ -44,7 +48,7 @@ func NewClient() *Client { return NewTLSClient(nil, "") }
 
 // NewTLSClient returns a client for the servers of one datacenter, with the TLS settings in store.
 func NewTLSClient(store *tlsconfig.Store, datacenter string) *Client {
-	c := &Client{codec: newCodec(), conns: map[string]*grpc.ClientConn{}}
+	c := &Client{codec: newCodec(), links: map[string]*link{}}
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	c.dialer = dialer{owner: c.ctx, tls: store, datacenter: datacenter}
 	return c
@@ -56,7 +60,9 @@ func (c *Client) Close() error {
 	c.closed = true
 	c.mu.Unlock()
 	c.stop()
-	return c.Keep(nil)
+	err := c.Keep(nil)
+	c.probes.Wait()
+	return err
 }
 
 // Keep closes the connections to all servers except the ones at the given addresses.
@@ -64,10 +70,10 @@ func (c *Client) Keep(addresses []string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var errs []error
-	for _, a := range slices.Sorted(maps.Keys(c.conns)) {
+	for _, a := range slices.Sorted(maps.Keys(c.links)) {
 		if !slices.Contains(addresses, a) {
-			errs = append(errs, c.conns[a].Close())
-			delete(c.conns, a)
+			errs = append(errs, c.links[a].close())
+			delete(c.links, a)
 		}
 	}
 	return errors.Join(errs...)
@@ -77,22 +83,23 @@ func (c *Client) Keep(addresses []string) error {
 func (c *Client) Drop(address string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if conn := c.conns[address]; conn != nil {
-		_ = conn.Close() // fails only if it was closed before
-		delete(c.conns, address)
+	if l := c.links[address]; l != nil {
+		_ = l.close() // fails only if it was closed before
+		delete(c.links, address)
 	}
 }
 
-func (c *Client) conn(address string) (*grpc.ClientConn, error) {
+// link returns the link to a server. A new one connects at its first request.
+func (c *Client) link(address string) (*link, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
 		return nil, fault.New(fault.Unavailable, "this agent is shutting down")
 	}
-	if conn := c.conns[address]; conn != nil {
-		return conn, nil
+	if l := c.links[address]; l != nil {
+		return l, nil
 	}
-	var conn *grpc.ClientConn
+	l := newLink(c, address)
 	conn, err := grpc.NewClient("passthrough:///"+address,
 		grpc.WithTransportCredentials(insecure.NewCredentials()), // the dialer adds TLS
 		grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
@@ -101,7 +108,7 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 				return nil, err
 			}
 			limitUnacknowledged(socket)
-			return watchSilence(socket, func() { ping(conn) }), nil
+			return watchSilence(heardConn{socket, l}, l.keepAlive), nil
 		}),
 		grpc.WithNoProxy(),
 		grpc.WithInitialWindowSize(streamWindow),
@@ -121,15 +128,16 @@ func (c *Client) conn(address string) (*grpc.ClientConn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("rpc: connect to %s: %w", address, err)
 	}
-	c.conns[address] = conn
-	return conn, nil
+	l.conn = conn
+	c.links[address] = l
+	return l, nil
 }
 
-// ping calls a method that no server has, since gRPC offers no way to send a ping. Any response will do.
-func ping(conn *grpc.ClientConn) {
-	ctx, cancel := context.WithTimeout(context.Background(), keepaliveTimeout)
-	defer cancel()
-	_ = conn.Invoke(ctx, "/keepalive/Ping", &struct{}{}, &struct{}{})
+// ping reports whether a server responds before ctx ends. It calls a method that no server has, since gRPC offers no way
+// to send a ping.
+func ping(ctx context.Context, conn *grpc.ClientConn) bool {
+	err := conn.Invoke(ctx, "/keepalive/Ping", &struct{}{}, &struct{}{})
+	return status.Code(err) == codes.Unimplemented
 }
 
 // Call sends a request to the server at address and returns its response. An error has the fault.Kind
@@ -145,10 +153,14 @@ func Call[Response any](ctx context.Context, c *Client, address, method string, 
 
 // Invoke is like Call, but decodes the response into a pointer, whose earlier content it discards.
 func (c *Client) Invoke(ctx context.Context, address, method string, request, response any) error {
-	conn, err := c.conn(address)
+	l, err := c.link(address)
 	if err != nil {
 		return err
 	}
+	return c.invoke(ctx, l.conn, method, request, response)
+}
+
+func (c *Client) invoke(ctx context.Context, conn *grpc.ClientConn, method string, request, response any) error {
 	ctx = c.withCluster(ctx)
 	if stream, ok := response.(*Stream); ok {
 		return stream.open(ctx, conn, "/"+service+"/"+method, request)

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"google.golang.org/grpc/connectivity"
-
 	"tribune/impl/fault"
 )
 
@@ -14,20 +12,14 @@ import (
 //
 // Deprecated: Give the request a context with a deadline.
 func (c *Client) AwaitDial(ctx context.Context, address string, deadline time.Time) error {
-	conn, err := c.conn(address)
+	l, err := c.link(address)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	for {
-		state := conn.GetState()
-		if state != connectivity.Idle && state != connectivity.Connecting {
-			return nil
-		}
-		conn.Connect()
-		if !conn.WaitForStateChange(ctx, state) {
-			return fault.New(fault.Unavailable, "rpc error: connect to %s: %w", address, ctx.Err())
-		}
+	if l.awaitDial(ctx) != nil {
+		return fault.New(fault.Unavailable, "rpc error: connect to %s: %w", address, ctx.Err())
 	}
+	return nil
 }

@@ -9,13 +9,8 @@ import (
 	"tribune/impl/internal/request"
 )
 
-const (
-	// holdTimeout is how long a request waits for a leader before it is refused.
-	holdTimeout = request.HoldTimeout
-	// leaderTimeout is how long the leader may take for a forwarded read or idempotent write, in addition to the
-	// wait of a blocking query. Other writes have no such timeout, since giving up leaves their outcome unknown.
-	leaderTimeout = 5 * time.Second
-)
+// holdTimeout is how long a request waits for a leader before it is refused.
+const holdTimeout = request.HoldTimeout
 
 // retryable reports whether c may be sent to the leader again after the error err.
 func (c *call) retryable(err error) bool {
@@ -28,7 +23,7 @@ func (c *call) retryable(err error) bool {
 // It does not retry while the raft node is closed, or if c came from a follower, which does the retrying itself.
 func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 	if c.origin == fromFollower {
-		return s.tryLeader(ctx, c, c.Attempt(s.config.Times.Query))
+		return s.tryLeader(ctx, c)
 	}
 	stopping := s.serving
 	if c.origin == fromSelf {
@@ -44,7 +39,7 @@ func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 	retries.Restart()
 	for {
 		start := time.Now()
-		err := s.tryLeader(ctx, c, c.Attempt(s.config.Times.Query))
+		err := s.tryLeader(ctx, c)
 		if cutOff := cutoff.Err(ctx); cutOff != nil {
 			return s.explainNoLeader(cutOff)
 		}
@@ -72,8 +67,9 @@ func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 	}
 }
 
-// tryLeader sends c once to the presumed leader, which may block for up to wait.
-func (s *Server) tryLeader(ctx context.Context, c *call, wait time.Duration) error {
+// tryLeader sends c once to the presumed leader. It sets no timeout: followLeader withdraws c if that server is lost.
+func (s *Server) tryLeader(ctx context.Context, c *call) error {
+	c.Attempt(s.config.Times.Query)
 	if ended, leads := s.leads(); leads {
 		defer s.metrics.observeLatency(c.Name, time.Now())
 		return s.execute(ctx, c, ended)
@@ -91,10 +87,26 @@ func (s *Server) tryLeader(ctx context.Context, c *call, wait time.Duration) err
 	if err := s.acl.CheckLeaderEnforces(address); err != nil && c.endpoint.checkACL != nil {
 		return err
 	}
-	if c.Kind != request.Write {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, wait+leaderTimeout)
-		defer cancel()
+	return c.Forward(ctx, s.client, address, fromFollower.prefix())
+}
+
+// followLeader withdraws the forwarded requests from a server that no longer counts as the leader. A blocking query
+// would otherwise wait there unnoticed, while the next leader confirms this server (package cutoff).
+func (s *Server) followLeader() {
+	for {
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-s.Raft().LeaderChanges():
+			_, leader := s.Raft().Leader()
+			s.client.WithdrawAllBut(leader)
+		}
 	}
-	return s.client.Invoke(ctx, address, fromFollower.prefix()+c.Name, c.Request, c.Response)
+}
+
+// isFormerLeader implements rpc.Failover, for a request that chose its server just before followLeader acted. Only the
+// leader can take a forwarded request, so the request waits while a silent server still counts as the leader.
+func (s *Server) isFormerLeader(_ context.Context, silent string) bool {
+	_, leader := s.Raft().Leader()
+	return leader != silent
 }

@@ -244,6 +244,7 @@ func New(ctx context.Context, c Config) (*Server, error) {
 		s.wg.Go(s.standBy)
 	}
 	s.wg.Go(s.watchLeadership)
+	s.wg.Go(s.followLeader)
 	s.wg.Go(func() { s.quorum.run(s.ctx, s.confirmTerm) })
 	s.wg.Go(func() { s.mirror.plain.run(s.ctx, func() *store.Txn { return s.fetchLeaderState(false) }) })
 	s.wg.Go(func() { s.mirror.consistent.run(s.ctx, func() *store.Txn { return s.fetchLeaderState(true) }) })
@@ -263,7 +264,7 @@ func (s *Server) open(ctx context.Context) error {
 		return err
 	}
 	s.port.Limit(c.Limits.Port)
-	s.client = rpc.NewTLSClient(c.TLS, c.Datacenter).ForCluster(s.cluster.ID)
+	s.client = rpc.NewTLSClient(c.TLS, c.Datacenter).ForCluster(s.cluster.ID).WithFailover(s.isFormerLeader)
 	s.port.MuteRaft(true) // until checkCopy has ruled out a copied data directory
 	if err := s.openRaft(ctx); err != nil {
 		return err

@@ -138,7 +138,7 @@ func (s *Server) forwardToDatacenter(ctx context.Context, c *call) error {
 	s.metrics.crossDC.Inc()
 	return s.wan.router.Forward(ctx, c.Call, func(client *rpc.Client, address string) error {
 		c.Attempt(s.config.Times.Query)
-		return client.Invoke(ctx, address, fromRemote.prefix()+c.Name, c.Request, c.Response)
+		return c.Forward(ctx, client, address, fromRemote.prefix())
 	})
 }
 

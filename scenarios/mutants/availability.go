@@ -53,7 +53,7 @@ func availabilityMutants() []Mutant {
 		{
 			"leave-fails-writes", "forwarding", "followers-leave.yaml",
 			"a client agent closes its connection to a server that leaves, with writes in flight",
-			"client/client.go", "if time.Since(start) < probeTimeout {", "if time.Since(start) < 0 {",
+			"client/client.go", "if k.rpc.Responds(ctx, address) || ctx.Err() == nil {", "if ctx.Err() == nil && false {",
 		},
 		{
 			"leader-shrinks-group", "membership", "leader-with-bootstrap.yaml",

@@ -172,13 +172,6 @@ func (t *Tracker) Deadline() time.Time {
 	return t.confirmed.Add(Bound)
 }
 
-// ConfirmedSince reports whether the agent has been confirmed after the time start.
-func (t *Tracker) ConfirmedSince(start time.Time) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.confirmed.After(start)
-}
-
 // Age returns the age of the last confirmation. If that is due for renewal, Age first waits briefly for a new one.
 func (t *Tracker) Age(ctx context.Context) time.Duration {
 	ctx, cancel := context.WithTimeout(ctx, 2*askInterval)
@@ -223,7 +216,8 @@ func Err(ctx context.Context) error {
 // prefix is put before the names of the requests. The result errs on the early side, by the delay of the request.
 func Ask(ctx context.Context, client *rpc.Client, address, prefix string) time.Time {
 	sent := time.Now()
-	age, err := rpc.Call[time.Duration](ctx, client, address, prefix+request.Confirmation().Name, api.QueryOptions{})
+	var age time.Duration
+	err := client.Forward(ctx, address, prefix+request.Confirmation().Name, rpc.Repeatable, api.QueryOptions{}, &age)
 	if err == nil {
 		return sent.Add(-age)
 	}

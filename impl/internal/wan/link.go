@@ -63,7 +63,25 @@ func newLink(ctx context.Context, c Config, datacenter string, servers []string,
 		wake: make(chan struct{}, 1), recovered: recovered, probed: make(chan struct{}),
 	}
 	l.ctx, l.stop = context.WithCancel(ctx)
+	l.requests.WithFailover(l.replaceSilent)
 	return l
+}
+
+// replaceSilent implements rpc.Failover. If the server that it chooses has no leader, the next probe finds that out.
+func (l *link) replaceSilent(ctx context.Context, silent string) bool {
+	l.mu.Lock()
+	others := slices.DeleteFunc(slices.Clone(l.servers), func(address string) bool { return address == silent })
+	l.mu.Unlock()
+	other := rpc.First(ctx, others, l.requests.Responds)
+	if other == "" {
+		return false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.state.server == silent {
+		l.state.server = other
+	}
+	return true
 }
 
 func (l *link) setServers(servers []string) {

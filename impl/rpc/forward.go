@@ -1,0 +1,113 @@
+package rpc
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"tribune/impl/fault"
+)
+
+// Kind says how a forwarded request is treated if its server is silent.
+type Kind int
+
+const (
+	// Once is a request that stays with its server once it has been sent, such as a write.
+	Once Kind = iota
+	// Repeatable is a request that may be withdrawn at any time, such as a read.
+	Repeatable
+	// Blocking is like Repeatable, but its response is never overdue.
+	Blocking
+)
+
+// A Failover reports whether another server can take the requests for the silent one at address. If so, their next
+// attempts must go there. It must return when ctx ends.
+type Failover func(ctx context.Context, silent string) bool
+
+// WithFailover makes c call f while a server is silent, and returns c. It must be called before the first request.
+func (c *Client) WithFailover(f Failover) *Client {
+	c.failover = f
+	return c
+}
+
+// Forward is like Invoke, for a request that another server could take. While the server at address is silent, the
+// request waits. If it is withdrawn, the error is of kind fault.Unavailable, or fault.Unknown if it has been sent.
+// A request of kind Once is never withdrawn after it has been sent.
+func (c *Client) Forward(ctx context.Context, address, method string, kind Kind, request, response any) (err error) {
+	l, err := c.link(address)
+	if err != nil {
+		return err
+	}
+	start := time.Now()
+	l.begin(kind)
+	defer func() { l.end(kind, time.Since(start), err == nil) }()
+	if kind == Once && l.usable() {
+		return c.invoke(ctx, l.conn, method, request, response)
+	}
+
+	movableCtx, release := l.untilWithdrawn(ctx)
+	defer release()
+	if err := l.awaitUsable(movableCtx); err != nil {
+		return fault.New(fault.Unavailable, "rpc error: the server at %s does not respond: %w", address, err)
+	}
+	if kind == Once {
+		release()
+		return c.invoke(ctx, l.conn, method, request, response)
+	}
+	return c.invoke(movableCtx, l.conn, method, request, response)
+}
+
+// Withdraw ends the forwarded requests to the server at address, except those of kind Once that have been sent.
+func (c *Client) Withdraw(address string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if l := c.links[address]; l != nil {
+		l.withdraw()
+	}
+}
+
+// WithdrawAllBut is like Withdraw for all other servers than the one at address.
+func (c *Client) WithdrawAllBut(address string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, other := range slices.Sorted(maps.Keys(c.links)) {
+		if other != address {
+			c.links[other].withdraw()
+		}
+	}
+}
+
+// Blocked returns the sorted addresses of the servers at which requests of kind Blocking are pending.
+func (c *Client) Blocked() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	addresses := slices.Sorted(maps.Keys(c.links))
+	return slices.DeleteFunc(addresses, func(a string) bool { return !c.links[a].hasBlocked() })
+}
+
+// Responds reports whether the server at address responds to a ping before ctx ends.
+func (c *Client) Responds(ctx context.Context, address string) bool {
+	l, err := c.link(address)
+	return err == nil && ping(ctx, l.conn)
+}
+
+// First calls ask for all addresses concurrently. It returns the first address for which the result is true, or "".
+// The function ask must return when its context ends.
+func First(ctx context.Context, addresses []string, ask func(ctx context.Context, address string) bool) (first string) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var found sync.Once
+	var asking sync.WaitGroup
+	for _, address := range addresses {
+		asking.Go(func() {
+			if ask(ctx, address) {
+				found.Do(func() { first = address })
+				cancel()
+			}
+		})
+	}
+	asking.Wait()
+	return first
+}

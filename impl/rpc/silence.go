@@ -1,0 +1,270 @@
+package rpc
+
+import (
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
+)
+
+// A server that has lost its power, is frozen or is cut off closes no connection, and the keepalive takes seconds to
+// notice that. Requests that are sent with Client.Forward notice it sooner:
+//
+//  1. A response is overdue if the server has sent nothing at all for minOverdue plus two round trips. The server
+//     then counts as silent, and gets a ping. Its next bytes end the silence, whatever they belong to.
+//  2. While the server is silent, new requests wait without being sent.
+//  3. If the silence lasts as long again, the client's Failover looks for another server. Only if it finds one, the
+//     waiting requests and the pending reads are withdrawn, so that their callers send them there.
+//
+// So a slow server costs pings but no repeated reads, unless another server is faster. A write that was sent stays.
+
+// minOverdue is how long a server on a fast link may send nothing while a response is due.
+const minOverdue = 200 * time.Millisecond
+
+// A link is the connection to one server, and what is known about that server's silence.
+type link struct {
+	client  *Client
+	address string
+	conn    *grpc.ClientConn
+
+	created  time.Time
+	lastRead atomic.Int64            // since created
+	silence  atomic.Pointer[silence] // nil unless the server is silent
+
+	mu      sync.Mutex
+	closed  bool
+	due     int           // requests whose response is due, which excludes blocking queries
+	blocked int           // blocking queries
+	timer   *time.Timer   // calls checkOverdue; runs only while a response is due
+	rtt     time.Duration // the duration of the last ping, or of a faster request since
+	movable map[*movable]struct{}
+}
+
+// A silence lasts from a ping until the server sends anything, or the connection fails.
+type silence struct {
+	ctx context.Context // ends with the silence
+	end context.CancelFunc
+}
+
+// A movable is a request that may be withdrawn.
+type movable struct{ cancel context.CancelCauseFunc }
+
+// errWithdrawn is the cause with which the context of a withdrawn request ends.
+var errWithdrawn = errors.New("the request was withdrawn in favour of another server")
+
+func newLink(c *Client, address string) *link {
+	l := &link{client: c, address: address, created: time.Now(), movable: map[*movable]struct{}{}}
+	l.timer = time.AfterFunc(time.Hour, l.checkOverdue)
+	l.timer.Stop()
+	return l
+}
+
+// close closes the connection. That fails the pings, which ends the goroutines of the link.
+func (l *link) close() error {
+	l.mu.Lock()
+	l.closed = true
+	l.timer.Stop()
+	l.mu.Unlock()
+	return l.conn.Close()
+}
+
+// keepAlive makes a live server send something; see watchedConn.
+func (l *link) keepAlive() {
+	ctx, cancel := context.WithTimeout(context.Background(), keepaliveTimeout)
+	defer cancel()
+	ping(ctx, l.conn)
+}
+
+// A heardConn tells its link of all bytes that arrive.
+type heardConn struct {
+	net.Conn
+	link *link
+}
+
+func (c heardConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if n > 0 {
+		c.link.heard()
+	}
+	return n, err
+}
+
+// heard records that the server has sent bytes.
+func (l *link) heard() {
+	l.lastRead.Store(int64(time.Since(l.created)))
+	if s := l.silence.Load(); s != nil {
+		l.endSilence(s)
+	}
+}
+
+// endSilence ends s, unless it has ended already.
+func (l *link) endSilence(s *silence) {
+	if !l.silence.CompareAndSwap(s, nil) {
+		return
+	}
+	s.end()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.due > 0 && !l.closed {
+		l.timer.Reset(l.overdue())
+	}
+}
+
+// overdue returns how long the server may send nothing while a response is due. The caller holds l.mu.
+func (l *link) overdue() time.Duration { return minOverdue + 2*l.rtt }
+
+// begin records that a request of a kind is pending. The caller must call end.
+func (l *link) begin(kind Kind) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if kind == Blocking {
+		l.blocked++
+		return
+	}
+	l.due++
+	if l.due == 1 && !l.closed {
+		l.timer.Reset(l.overdue())
+	}
+}
+
+// end records that a request has ended after the time took.
+func (l *link) end(kind Kind, took time.Duration, succeeded bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if succeeded {
+		l.rtt = min(l.rtt, took) // the last ping may have met a pause of either side
+	}
+	if kind == Blocking {
+		l.blocked--
+		return
+	}
+	l.due--
+	if l.due == 0 {
+		l.timer.Stop()
+	}
+}
+
+// checkOverdue begins a silence if a response is overdue.
+func (l *link) checkOverdue() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.closed || l.due == 0 || l.silence.Load() != nil {
+		return
+	}
+	overdue := l.overdue()
+	quiet := time.Since(l.created) - time.Duration(l.lastRead.Load())
+	if quiet < overdue {
+		l.timer.Reset(overdue - quiet)
+		return
+	}
+	s := &silence{}
+	s.ctx, s.end = context.WithCancel(l.client.ctx)
+	l.silence.Store(s)
+	l.client.probes.Go(func() { l.probe(s) })
+	if l.client.failover != nil {
+		l.client.probes.Go(func() { l.seekFailover(s, overdue) })
+	}
+}
+
+// probe pings the silent server, and measures the round-trip time.
+func (l *link) probe(s *silence) {
+	defer l.endSilence(s)
+	start := time.Now()
+	if !ping(l.client.ctx, l.conn) {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.rtt = time.Since(start)
+}
+
+// seekFailover withdraws the requests whenever another server can take them, until the silence ends.
+func (l *link) seekFailover(s *silence, pause time.Duration) {
+	for {
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+		if !l.hasMovable() {
+			continue
+		}
+		found := l.client.failover(s.ctx, l.address)
+		if found && s.ctx.Err() == nil {
+			l.withdraw()
+		}
+	}
+}
+
+func (l *link) hasMovable() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.movable) > 0
+}
+
+func (l *link) hasBlocked() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.blocked > 0
+}
+
+// untilWithdrawn returns a context that withdraw ends. The caller must call release.
+func (l *link) untilWithdrawn(ctx context.Context) (_ context.Context, release func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	m := &movable{cancel}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.movable[m] = struct{}{}
+	return ctx, func() {
+		cancel(nil)
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		delete(l.movable, m)
+	}
+}
+
+// withdraw ends the requests that have not been sent, and those that may be repeated.
+func (l *link) withdraw() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for m := range l.movable {
+		m.cancel(errWithdrawn)
+	}
+}
+
+// usable reports whether a request can be sent without waiting.
+func (l *link) usable() bool {
+	return l.silence.Load() == nil && l.conn.GetState() == connectivity.Ready
+}
+
+// awaitUsable waits until the server is not silent, and an attempt to connect has succeeded or failed. gRPC would wait
+// for the latter too, but a write that is withdrawn from gRPC may have been sent.
+func (l *link) awaitUsable(ctx context.Context) error {
+	if s := l.silence.Load(); s != nil {
+		select {
+		case <-s.ctx.Done():
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	return l.awaitDial(ctx)
+}
+
+// awaitDial connects if necessary, and waits until that has succeeded or failed.
+func (l *link) awaitDial(ctx context.Context) error {
+	for {
+		state := l.conn.GetState()
+		if state != connectivity.Idle && state != connectivity.Connecting {
+			return nil
+		}
+		l.conn.Connect()
+		if !l.conn.WaitForStateChange(ctx, state) {
+			return context.Cause(ctx)
+		}
+	}
+}
