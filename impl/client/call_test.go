@@ -5,14 +5,12 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
-	"tribune/impl/internal/cutoff"
 	"tribune/impl/internal/request"
 	"tribune/impl/metrics"
 	"tribune/impl/rpc"
@@ -47,7 +45,7 @@ func TestCancelledRequestIsNotServerFailure(t *testing.T) {
 		switches    bool
 	}{{"cancelled request", cancelled, false}, {"deadline passed", expired, true}, {"port closed", t.Context(), true}} {
 		before := k.servers.pick()
-		err := k.send(c.ctx, request.Register().NewCall(&api.RegisterRequest{}, &api.WriteResponse{}))
+		err := k.send(c.ctx, request.Register().NewCall(&api.RegisterRequest{}, &api.WriteResponse{}), before)
 		if after := k.servers.pick(); err == nil || (after != before) != c.switches {
 			t.Errorf("%s: send() = %v, current server %s -> %s; want an error, server changed = %t",
 				c.description, err, before, after, c.switches)
@@ -58,15 +56,17 @@ func TestCancelledRequestIsNotServerFailure(t *testing.T) {
 	}
 }
 
-// serveRenewals starts a server that handles the renewals of sessions with renew, and returns its address.
-func serveRenewals(t *testing.T, renew func() error) string {
+// serveRenewals starts a server that handles the renewals of sessions with renew, and whose confirmation has the given
+// age. It returns the server's address.
+func serveRenewals(t *testing.T, age time.Duration, renew func() error) string {
 	address := closedPorts(t, 1)[0]
 	noLegacy := func(netip.Addr) bool { return false }
 	port, err := rpc.Listen(address, netip.MustParseAddrPort(address), noLegacy, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := rpc.Serve(port, rpc.Handle(api.MethodSessionRenew,
+	confirm := func(context.Context, api.QueryOptions) (time.Duration, error) { return age, nil }
+	server := rpc.Serve(port, rpc.Handle(request.Confirmation().Name, confirm), rpc.Handle(api.MethodSessionRenew,
 		func(context.Context, api.SessionRequest) (api.List[api.Session], error) {
 			return api.List[api.Session]{}, renew()
 		}))
@@ -77,34 +77,25 @@ func serveRenewals(t *testing.T, renew func() error) string {
 	return address
 }
 
-func TestConfirmedAgentTriesEachServerAfterNoLeader(t *testing.T) {
+func TestConfirmedServerGetsItsTurnAfterNoLeader(t *testing.T) {
 	for _, c := range []struct {
 		description  string
-		confirmed    bool // whether the agent is confirmed during each attempt
+		age          time.Duration // of the servers' confirmations
 		datacenter   string
 		refusals     int32
 		wantAttempts int32
 		wantErr      bool
 	}{
-		{"only the server is cut off", true, "", 1, 2, false},
-		{"the agent is not confirmed", false, "", 1, 1, true},
-		{"no server has a leader", true, "", 10, 3, true},
-		{"another datacenter has no leader", true, "dc2", 1, 1, true},
+		{"only the server is cut off", 0, "", 1, 2, false},
+		{"the election takes long", 0, "", 2, 3, false},
+		{"no server is confirmed", time.Hour, "", 1, 1, true},
+		{"another datacenter has no leader", 0, "dc2", 1, 1, true},
 	} {
 		t.Run(c.description, func(t *testing.T) {
 			registry := metrics.New()
 			k := &Client{ctx: t.Context(), rpc: rpc.NewClient(), requests: registry.Counter("requests", "", nil),
 				failed: registry.Counter("failed", "", nil)}
 			defer func() { _ = k.rpc.Close() }()
-
-			// The confirmation lies in the future, so that it is later than the start of every attempt.
-			k.contact = cutoff.NewTracker(func(context.Context, int) time.Time { return time.Now().Add(time.Hour) })
-			var tracking sync.WaitGroup
-			t.Cleanup(tracking.Wait)
-			tracking.Go(func() { k.contact.Run(t.Context()) })
-			for c.confirmed && !k.contact.ConfirmedSince(time.Now()) {
-				k.contact.Age(t.Context()) // asks for a confirmation
-			}
 
 			var attempts atomic.Int32
 			renew := func() error {
@@ -113,7 +104,7 @@ func TestConfirmedAgentTriesEachServerAfterNoLeader(t *testing.T) {
 				}
 				return nil
 			}
-			k.servers.set([]string{serveRenewals(t, renew), serveRenewals(t, renew), serveRenewals(t, renew)})
+			k.servers.set([]string{serveRenewals(t, c.age, renew), serveRenewals(t, c.age, renew)})
 			call := request.SessionRenew().NewCall(&api.SessionRequest{}, &api.List[api.Session]{})
 			call.Datacenter = c.datacenter
 			err := k.sendWithRetries(t.Context(), call)

@@ -216,7 +216,8 @@ func (k *Client) disconnect(address string) {
 	const probeTimeout = time.Second
 	ctx, cancel := context.WithTimeout(k.ctx, probeTimeout)
 	defer cancel()
-	if k.rpc.Responds(ctx, address) || ctx.Err() == nil { // a server that leaves refuses the ping
+	k.rpc.Responds(ctx, address)
+	if silent := ctx.Err() != nil; !silent { // a server that leaves may also refuse the ping
 		select {
 		case <-k.ctx.Done():
 		case <-time.After(readTimeout):

@@ -32,6 +32,13 @@ func TestServersMatchModel(t *testing.T) {
 					rt.Fatalf("after markFailed(%s): list = %v, want that server last", a, s.list)
 				}
 			},
+			"prefer": func(rt *rapid.T) {
+				a := rapid.SampledFrom(names).Draw(rt, "server")
+				s.prefer(a)
+				if slices.Contains(usable, a) && s.pick() != a {
+					rt.Fatalf("after prefer(%s): list = %v, want that server first", a, s.list)
+				}
+			},
 			"": func(rt *rapid.T) {
 				got := slices.Sorted(slices.Values(s.list))
 				want := slices.Sorted(slices.Values(usable))

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -36,6 +37,8 @@ type bareRaft struct {
 	inbox          chan raft.RPC
 	onAppend       func(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error
 	snapshotsSent  chan uint64
+	preVotesSent   atomic.Int32
+	preVoteDelay   time.Duration
 }
 
 func (b *bareRaft) Consumer() <-chan raft.RPC        { return b.inbox }
@@ -55,6 +58,14 @@ func (b *bareRaft) InstallSnapshot(_ raft.ServerID, _ raft.ServerAddress, args *
 	resp *raft.InstallSnapshotResponse, _ io.Reader) error {
 	*resp = raft.InstallSnapshotResponse{Term: args.Term, Success: true}
 	b.snapshotsSent <- args.LastLogIndex
+	return nil
+}
+
+// RequestPreVote leaves the response empty.
+func (b *bareRaft) RequestPreVote(raft.ServerID, raft.ServerAddress, *raft.RequestPreVoteRequest,
+	*raft.RequestPreVoteResponse) error {
+	b.preVotesSent.Add(1)
+	time.Sleep(b.preVoteDelay)
 	return nil
 }
 
@@ -233,6 +244,57 @@ func TestRaftFollowerReadsRequestsAsAssumed(t *testing.T) {
 		wrapped.ProtocolVersion = envelopeVersion
 		if got := b.receive(wrapped, nil); !errors.Is(got.Error, raft.ErrUnsupportedProtocol) {
 			t.Errorf("the error for an envelope = %v, want %v", got.Error, raft.ErrUnsupportedProtocol)
+		}
+	})
+}
+
+func TestRaftFollowerChecksItsContactWhenWoken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		b.preVoteDelay = 100 * time.Millisecond
+		var leaders []raft.ServerID
+		b.raft.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
+			if change, ok := o.Data.(raft.LeaderObservation); ok {
+				leaders = append(leaders, change.LeaderID)
+			}
+			return false
+		}))
+		group := []raft.Server{{ID: "self", Address: "self"}, {ID: "leader", Address: "address"}, {ID: "rival", Address: "rival"}}
+		if err := b.raft.BootstrapCluster(raft.Configuration{Servers: group}).Error(); err != nil {
+			t.Fatal(err)
+		}
+		grants := func() bool {
+			header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("rival"), Addr: []byte("rival")}
+			request := &raft.RequestPreVoteRequest{RPCHeader: header, Term: 3, LastLogIndex: 1, LastLogTerm: 1}
+			return b.receive(request, nil).Response.(*raft.RequestPreVoteResponse).Granted
+		}
+		node := &Node{raft: b.raft}
+		timeout := b.raft.ReloadableConfig().HeartbeatTimeout
+
+		b.receive(&raft.AppendEntriesRequest{RPCHeader: leaderHeader(), Term: 2}, nil)
+		time.Sleep(timeout - time.Nanosecond)
+		node.wakeFollower() // this also moves raft's own next check beyond the end of the test
+		synctest.Wait()
+		time.Sleep(time.Nanosecond)
+		if granted := grants(); granted || b.raft.State() != raft.Follower {
+			t.Errorf("woken just before its timeout: state %v, pre-vote granted: %t; want a follower that refuses",
+				b.raft.State(), granted)
+		}
+
+		node.wakeFollower()
+		synctest.Wait()
+		if granted, sent := grants(), b.preVotesSent.Load(); !granted || sent != 2 {
+			t.Errorf("woken at its timeout: %d requests for pre-votes pending, pre-vote granted: %t; want 2 and true", sent, granted)
+		}
+		time.Sleep(2 * b.preVoteDelay)
+		if b.raft.State() != raft.Candidate || b.raft.CurrentTerm() != 2 {
+			t.Errorf("after empty responses: state %v in term %d, want a candidate in term 2", b.raft.State(), b.raft.CurrentTerm())
+		}
+		if got := b.raft.ReloadableConfig().HeartbeatTimeout; got != timeout {
+			t.Errorf("HeartbeatTimeout after wakeFollower() = %v, want %v", got, timeout)
+		}
+		if want := []raft.ServerID{"leader", ""}; !slices.Equal(leaders, want) {
+			t.Errorf("the observer's filter saw the leaders %q, want %q", leaders, want)
 		}
 	})
 }

@@ -2,7 +2,6 @@ package consensus
 
 import (
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -16,6 +15,9 @@ import (
 // moment, so they take turns instead. For example, s2 leads s1, s2 and s3, with a timeout of 5 s. After its crash, s1
 // asks for pre-votes at 5.15 s. If s1 is down or its log is shorter, s3 asks at 5.95 s. If both fail, raft's own
 // random election timeouts follow.
+//
+// On a slow link, the request of s1 may arrive when s3 has its turn already. Then s3 holds back the pre-votes that it
+// gets, until s1 has had the time to win.
 
 const (
 	// firstTurn is how long the first candidate waits for the timeouts of the other followers. A leader's messages are
@@ -63,42 +65,61 @@ func (n *Node) wakeFollower() {
 	}
 }
 
-// awaitTurn waits until this candidate may ask for pre-votes for a term, and reports whether it still needs them.
-// Only the first election after the loss of a leader has to wait.
-func (n *Node) awaitTurn(term uint64) bool {
-	lastLeader := n.lastLeader.Load()
-	if lastLeader == nil {
-		return true
-	}
-	group := n.raft.GetConfiguration().Configuration().Servers
-	turn := n.timeout + turnDelay(placeInSuccession(group, raft.ServerID(n.id), *lastLeader), n.timeout)
+// takeTurn calls ask for a pre-vote for a term when it is this candidate's turn, and reports whether the response still
+// counts. Only the first election after the loss of a leader has to wait.
+func (n *Node) takeTurn(term uint64, ask func()) bool {
+	place, ok := n.place(raft.ServerID(n.id))
+	turn := n.timeout + firstTurn + time.Duration(place)*n.turnLength()
 	silence := n.Contact()
-	if silence >= turn {
+	if !ok || silence >= turn {
+		ask()
 		return true
 	}
+	if !n.staysCandidate(term, turn-silence) {
+		return false
+	}
+	ask()
+	asked := n.predecessorAsked.Load()
+	return asked == nil || n.staysCandidate(term, n.turnLength()-time.Since(*asked))
+}
+
+func (n *Node) turnLength() time.Duration { return minTurn + n.timeout/turnsPerTimeout }
+
+// staysCandidate waits for d, and reports whether this server then still needs pre-votes for a term.
+func (n *Node) staysCandidate(term uint64, d time.Duration) bool {
 	select {
 	case <-n.log.closing:
 		return false
-	case <-time.After(turn - silence):
+	case <-time.After(d):
+		return n.raft.State() == raft.Candidate && n.raft.CurrentTerm() < term
 	}
-	return n.raft.State() == raft.Candidate && n.raft.CurrentTerm() < term
 }
 
-// placeInSuccession returns how many voters have their turn before the server self.
-func placeInSuccession(group []raft.Server, self, lastLeader raft.ServerID) int {
-	successors := slices.DeleteFunc(slices.Clone(group), func(s raft.Server) bool {
-		return s.Suffrage != raft.Voter || s.ID == lastLeader
-	})
-	place := slices.IndexFunc(successors, func(s raft.Server) bool { return s.ID == self })
-	if place < 0 { // a leader that has stepped down comes last, since the others have heard from it more recently
-		return len(successors)
+// notePreVote records the arrival of another candidate's request, if that one has an earlier turn.
+func (n *Node) notePreVote(candidate raft.ServerID) {
+	own, _ := n.place(raft.ServerID(n.id))
+	if other, ok := n.place(candidate); ok && other < own {
+		n.predecessorAsked.Store(new(time.Now()))
 	}
-	return place
 }
 
-// turnDelay returns how long after its timeout a candidate has its turn.
-func turnDelay(place int, timeout time.Duration) time.Duration {
-	return firstTurn + time.Duration(place)*(minTurn+timeout/turnsPerTimeout)
+// place returns how many voters have their turn before the server id. ok is false if no leader has been known yet.
+func (n *Node) place(id raft.ServerID) (place int, ok bool) {
+	lastLeader := n.lastLeader.Load()
+	if lastLeader == nil {
+		return 0, false
+	}
+	for _, s := range n.raft.GetConfiguration().Configuration().Servers {
+		switch {
+		case s.Suffrage != raft.Voter:
+		case s.ID == *lastLeader: // if it has only stepped down, it comes last
+		case s.ID == id:
+			return place, true
+		default:
+			place++
+		}
+	}
+	return place, true
 }
 
 // observeLeader is the filter of a raft.Observer without a channel. raft calls it on its main goroutine.

@@ -63,6 +63,8 @@ func (t serialTransport) forward() {
 				}
 				limitCommit(c)
 				t.node.trimCovered(c)
+			case *raft.RequestPreVoteRequest:
+				t.node.notePreVote(raft.ServerID(c.ID))
 			case *raft.InstallSnapshotRequest:
 				rpc = t.limitSilence(rpc)
 				rpc.Reader = receivedSnapshot{rpc.Reader, t.node, c.LastLogIndex, c.LastLogTerm}
@@ -188,11 +190,15 @@ func (t serialTransport) RequestVote(id raft.ServerID, target raft.ServerAddress
 // RequestPreVote asks a server whether it would grant its vote, once it is this server's turn (see succession.go).
 func (t serialTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest,
 	resp *raft.RequestPreVoteResponse) error {
-	if !t.node.awaitTurn(args.Term) {
-		return nil // the empty response is a refusal
+	var err error
+	ask := func() {
+		err = pastDeadConnections(func() error { return t.envelopeTransport.RequestPreVote(id, target, args, resp) })
+		err = errors.Join(err, t.checkResponse(id, target, resp.RPCHeader, resp.Term))
 	}
-	err := pastDeadConnections(func() error { return t.envelopeTransport.RequestPreVote(id, target, args, resp) })
-	return errors.Join(err, t.checkResponse(id, target, resp.RPCHeader, resp.Term))
+	if !t.node.takeTurn(args.Term, ask) {
+		resp.Granted = false
+	}
+	return err
 }
 
 // leads reports whether this server is the leader in term and has the server id in its group.

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"time"
 
 	"tribune/impl/fault"
 )
@@ -35,14 +34,13 @@ func (c *Client) WithFailover(f Failover) *Client {
 // Forward is like Invoke, for a request that another server could take. While the server at address is silent, the
 // request waits. If it is withdrawn, the error is of kind fault.Unavailable, or fault.Unknown if it has been sent.
 // A request of kind Once is never withdrawn after it has been sent.
-func (c *Client) Forward(ctx context.Context, address, method string, kind Kind, request, response any) (err error) {
+func (c *Client) Forward(ctx context.Context, address, method string, kind Kind, request, response any) error {
 	l, err := c.link(address)
 	if err != nil {
 		return err
 	}
-	start := time.Now()
 	l.begin(kind)
-	defer func() { l.end(kind, time.Since(start), err == nil) }()
+	defer l.end(kind)
 	if kind == Once && l.usable() {
 		return c.invoke(ctx, l.conn, method, request, response)
 	}
@@ -56,7 +54,19 @@ func (c *Client) Forward(ctx context.Context, address, method string, kind Kind,
 		release()
 		return c.invoke(ctx, l.conn, method, request, response)
 	}
-	return c.invoke(movableCtx, l.conn, method, request, response)
+	err = c.invoke(movableCtx, l.conn, method, request, response)
+	if fault.Of(err) == fault.Unknown && context.Cause(movableCtx) == errWithdrawn {
+		return fault.New(fault.Unknown, "rpc error: the server at %s has not responded: %w", address, errWithdrawn)
+	}
+	return err
+}
+
+// Suspect tells c that other messages of the server at address are overdue. Unless that server has just sent something,
+// it then counts as silent, so the next write is not needed to find that out.
+func (c *Client) Suspect(address string) {
+	if l, err := c.link(address); err == nil {
+		l.suspect()
+	}
 }
 
 // Withdraw ends the forwarded requests to the server at address, except those of kind Once that have been sent.

@@ -15,16 +15,22 @@ import (
 // A server that has lost its power, is frozen or is cut off closes no connection, and the keepalive takes seconds to
 // notice that. Requests that are sent with Client.Forward notice it sooner:
 //
-//  1. A response is overdue if the server has sent nothing at all for minOverdue plus two round trips. The server
-//     then counts as silent, and gets a ping. Its next bytes end the silence, whatever they belong to.
+//  1. A response is overdue if the server has sent nothing at all for minOverdue plus twice the link's delay. The
+//     server then counts as silent, and gets a ping. Its next bytes end the silence, whatever they belong to.
 //  2. While the server is silent, new requests wait without being sent.
 //  3. If the silence lasts as long again, the client's Failover looks for another server. Only if it finds one, the
 //     waiting requests and the pending reads are withdrawn, so that their callers send them there.
 //
-// So a slow server costs pings but no repeated reads, unless another server is faster. A write that was sent stays.
+// The link's delay is the longest recent silence that the server has ended. That is normally a round trip, but includes
+// the stalls of a lossy link or an overloaded server, so reads do not move back and forth between such servers.
+// A write that was sent stays with its server.
 
-// minOverdue is how long a server on a fast link may send nothing while a response is due.
-const minOverdue = 200 * time.Millisecond
+const (
+	// minOverdue is how long a server on a fast link may send nothing while a response is due.
+	minOverdue = 200 * time.Millisecond
+	// delayMemory is how long a silence counts as recent.
+	delayMemory = 30 * time.Second
+)
 
 // A link is the connection to one server, and what is known about that server's silence.
 type link struct {
@@ -41,14 +47,16 @@ type link struct {
 	due     int           // requests whose response is due, which excludes blocking queries
 	blocked int           // blocking queries
 	timer   *time.Timer   // calls checkOverdue; runs only while a response is due
-	rtt     time.Duration // the duration of the last ping, or of a faster request since
+	delay   time.Duration // see recentDelay
+	delayAt time.Time     // when that silence ended
 	movable map[*movable]struct{}
 }
 
 // A silence lasts from a ping until the server sends anything, or the connection fails.
 type silence struct {
-	ctx context.Context // ends with the silence
-	end context.CancelFunc
+	began time.Time
+	ctx   context.Context // ends with the silence
+	end   context.CancelFunc
 }
 
 // A movable is a request that may be withdrawn.
@@ -97,26 +105,43 @@ func (c heardConn) Read(b []byte) (int, error) {
 // heard records that the server has sent bytes.
 func (l *link) heard() {
 	l.lastRead.Store(int64(time.Since(l.created)))
-	if s := l.silence.Load(); s != nil {
-		l.endSilence(s)
+	s := l.silence.Load()
+	if s == nil {
+		return
 	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if lasted := time.Since(s.began); lasted > l.recentDelay() {
+		l.delay = lasted
+		l.delayAt = time.Now()
+	}
+	l.endSilence(s)
 }
 
-// endSilence ends s, unless it has ended already.
+// endSilence ends s, unless it has ended already. The caller holds l.mu.
 func (l *link) endSilence(s *silence) {
 	if !l.silence.CompareAndSwap(s, nil) {
 		return
 	}
 	s.end()
-	l.mu.Lock()
-	defer l.mu.Unlock()
 	if l.due > 0 && !l.closed {
 		l.timer.Reset(l.overdue())
 	}
 }
 
+// recentDelay returns the longest recent silence that the server has ended. The caller holds l.mu.
+func (l *link) recentDelay() time.Duration {
+	if time.Since(l.delayAt) > delayMemory {
+		return 0
+	}
+	return l.delay
+}
+
 // overdue returns how long the server may send nothing while a response is due. The caller holds l.mu.
-func (l *link) overdue() time.Duration { return minOverdue + 2*l.rtt }
+func (l *link) overdue() time.Duration { return minOverdue + 2*l.recentDelay() }
+
+// quiet returns how long the server has sent nothing.
+func (l *link) quiet() time.Duration { return time.Since(l.created) - time.Duration(l.lastRead.Load()) }
 
 // begin records that a request of a kind is pending. The caller must call end.
 func (l *link) begin(kind Kind) {
@@ -132,13 +157,10 @@ func (l *link) begin(kind Kind) {
 	}
 }
 
-// end records that a request has ended after the time took.
-func (l *link) end(kind Kind, took time.Duration, succeeded bool) {
+// end records that a request has ended.
+func (l *link) end(kind Kind) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if succeeded {
-		l.rtt = min(l.rtt, took) // the last ping may have met a pause of either side
-	}
 	if kind == Blocking {
 		l.blocked--
 		return
@@ -153,34 +175,46 @@ func (l *link) end(kind Kind, took time.Duration, succeeded bool) {
 func (l *link) checkOverdue() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.closed || l.due == 0 || l.silence.Load() != nil {
+	if l.closed || l.due == 0 {
 		return
 	}
-	overdue := l.overdue()
-	quiet := time.Since(l.created) - time.Duration(l.lastRead.Load())
-	if quiet < overdue {
-		l.timer.Reset(overdue - quiet)
+	if left := l.overdue() - l.quiet(); left > 0 {
+		l.timer.Reset(left)
 		return
 	}
-	s := &silence{}
+	l.beginSilence()
+}
+
+// suspect is like checkOverdue, whether or not a response is due.
+func (l *link) suspect() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.closed && l.quiet() >= l.overdue() {
+		l.beginSilence()
+	}
+}
+
+// beginSilence begins a silence, unless there is one. The caller holds l.mu.
+func (l *link) beginSilence() {
+	if l.silence.Load() != nil {
+		return
+	}
+	s := &silence{began: time.Now()}
 	s.ctx, s.end = context.WithCancel(l.client.ctx)
 	l.silence.Store(s)
 	l.client.probes.Go(func() { l.probe(s) })
 	if l.client.failover != nil {
-		l.client.probes.Go(func() { l.seekFailover(s, overdue) })
+		pause := l.overdue()
+		l.client.probes.Go(func() { l.seekFailover(s, pause) })
 	}
 }
 
-// probe pings the silent server, and measures the round-trip time.
+// probe pings the silent server. If the ping fails, so has the connection, and the next one gets a fresh start.
 func (l *link) probe(s *silence) {
-	defer l.endSilence(s)
-	start := time.Now()
-	if !ping(l.client.ctx, l.conn) {
-		return
-	}
+	ping(l.client.ctx, l.conn)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.rtt = time.Since(start)
+	l.endSilence(s)
 }
 
 // seekFailover withdraws the requests whenever another server can take them, until the silence ends.

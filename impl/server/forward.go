@@ -9,8 +9,12 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// holdTimeout is how long a request waits for a leader before it is refused.
-const holdTimeout = request.HoldTimeout
+const (
+	// holdTimeout is how long a request waits for a leader before it is refused.
+	holdTimeout = request.HoldTimeout
+	// leaderOverdue is the age of raft's last contact from which the leader is suspected. It sends ten messages a second.
+	leaderOverdue = 500 * time.Millisecond
+)
 
 // retryable reports whether c may be sent to the leader again after the error err.
 func (c *call) retryable(err error) bool {
@@ -86,6 +90,9 @@ func (s *Server) tryLeader(ctx context.Context, c *call) error {
 	}
 	if err := s.acl.CheckLeaderEnforces(address); err != nil && c.endpoint.checkACL != nil {
 		return err
+	}
+	if s.Raft().Contact() > leaderOverdue {
+		s.client.Suspect(address)
 	}
 	return c.Forward(ctx, s.client, address, fromFollower.prefix())
 }

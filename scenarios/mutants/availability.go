@@ -20,6 +20,21 @@ func availabilityMutants() []Mutant {
 			"a leader that is stopped leaves its followers to wait for an election",
 			"server/drain.go", `s.handOver("", stopHandOverTimeout)`, "error(nil)",
 		},
+		{ // Release 0.5.0 had this one and the next.
+			"timeout-noticed-late", "raft", "site-server-lost.yaml",
+			"followers notice the loss of their leader up to two timeouts late",
+			"consensus/succession.go", "n.wakeFollower()", "",
+		},
+		{
+			"silent-server-used", "forwarding", "site-server-lost.yaml",
+			"requests keep going to a server that has lost its power",
+			"rpc/silence.go", "const minOverdue = 200 * time.Millisecond", "const minOverdue = time.Minute",
+		},
+		{
+			"query-left-behind", "forwarding", "audit-outages.yaml",
+			"a blocking query hangs at a silent server, while another server confirms its agent",
+			"rpc/silence.go", "m.cancel(errWithdrawn)", "_ = m",
+		},
 		{ // Release 0.4.0 had this one.
 			"transfer-to-stopped-server", "raft", "steps-unfit-successor.yaml",
 			"the leader hands over to a server that is down, and refuses writes while it waits for that server",
@@ -53,7 +68,7 @@ func availabilityMutants() []Mutant {
 		{
 			"leave-fails-writes", "forwarding", "followers-leave.yaml",
 			"a client agent closes its connection to a server that leaves, with writes in flight",
-			"client/client.go", "if k.rpc.Responds(ctx, address) || ctx.Err() == nil {", "if ctx.Err() == nil && false {",
+			"client/client.go", "silent := ctx.Err() != nil; !silent {", "silent := true; !silent {",
 		},
 		{
 			"leader-shrinks-group", "membership", "leader-with-bootstrap.yaml",

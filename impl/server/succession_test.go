@@ -1,0 +1,126 @@
+package server_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/server"
+	"tribune/netmodel"
+	"tribune/sim/simnet"
+)
+
+// defaultTimeout is raft's timeout in startDefaultCluster.
+const defaultTimeout = 5 * time.Second
+
+// startDefaultCluster starts n servers with the default timing. It returns the leader, and the followers in the order
+// of their turns.
+func (w *world) startDefaultCluster(n int) (leader int, followers []int) {
+	w.Helper()
+	for i := 1; i <= n; i++ {
+		w.start(i, func(c *server.Config) { c.Raft.Multiplier = 5 })
+	}
+	for i := 2; i <= n; i++ {
+		w.join(i, 1)
+	}
+	leader = w.leader()
+	time.Sleep(time.Second)
+	group, err := w.server(leader).Raft().Servers()
+	if err != nil {
+		w.Fatal(err)
+	}
+	for _, m := range group {
+		for i := 1; i <= n; i++ {
+			if i != leader && m.Address == addr(i).String()+":8300" {
+				followers = append(followers, i)
+			}
+		}
+	}
+	return leader, followers
+}
+
+// wantSuccessor cuts off the leader. A successor must be elected in the next term, in the time from earliest to latest.
+func (w *world) wantSuccessor(leader int, followers []int, earliest, latest time.Duration) {
+	w.Helper()
+	term := w.server(leader).Raft().Status().Term
+	w.machine(leader).Cut()
+	defer w.machine(leader).Heal()
+	start := time.Now()
+	successor := -1
+	w.waitFor(time.Minute, "a successor", func() bool {
+		successor = slices.IndexFunc(followers, func(i int) bool { return w.server(i).Raft().IsLeader() })
+		return successor >= 0
+	})
+	took := time.Since(start)
+	got := w.server(followers[successor]).Raft().Status().Term
+	if got != term+1 || took < earliest || took > latest {
+		w.Errorf("follower number %d leads term %d after %v, want term %d after %v to %v",
+			successor+1, got, took, term+1, earliest, latest)
+	}
+}
+
+func TestSuccessorIsElectedSoonAfterTheTimeout(t *testing.T) {
+	for _, servers := range []int{3, 5} {
+		t.Run(fmt.Sprint(servers, " servers"), func(t *testing.T) {
+			inWorld(t, servers, func(w *world) {
+				leader, followers := w.startDefaultCluster(servers)
+				w.wantSuccessor(leader, followers, defaultTimeout, defaultTimeout+250*time.Millisecond)
+			})
+		})
+	}
+}
+
+func TestSecondCandidateFollowsOneWithAShorterLog(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		toFirst := simnet.OneWay([]string{w.machine(leader).Name()}, []string{w.machine(followers[0]).Name()})
+		defer w.lab.Net().Add(simnet.Block("no entries", toFirst))()
+		w.mustPut(leader, "k", "v")
+		w.wantSuccessor(leader, followers, defaultTimeout+800*time.Millisecond, defaultTimeout+1100*time.Millisecond)
+	})
+}
+
+// The request of the first candidate needs a handshake, and arrives at about the turn of the second.
+func TestSlowLinkSplitsNoVote(t *testing.T) {
+	for latency := 200 * time.Millisecond; latency <= 350*time.Millisecond; latency += 50 * time.Millisecond {
+		t.Run(latency.String(), func(t *testing.T) {
+			inWorld(t, 3, func(w *world) {
+				leader, followers := w.startDefaultCluster(3)
+				between := simnet.Between([]string{w.machine(followers[0]).Name()}, []string{w.machine(followers[1]).Name()})
+				// The second candidate has a connection from the first election, and the first has none.
+				w.close(followers[0])
+				w.start(followers[0], func(c *server.Config) { c.Raft.Multiplier = 5 })
+				time.Sleep(3 * time.Second)
+				defer w.lab.Net().Add(simnet.Slow("long", between, netmodel.Constant(latency)))()
+				w.wantSuccessor(leader, followers, defaultTimeout, 2*defaultTimeout)
+			})
+		})
+	}
+}
+
+func TestBlockingQueryFollowsTheLeader(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		index := w.mustPut(leader, "k", "old")
+		results := make(chan string, 1)
+		w.machine(followers[1]).Go(func() {
+			value, _, err := w.get(followers[1], "k", api.QueryOptions{MinQueryIndex: index})
+			results <- fmt.Sprint(value, " ", err)
+		})
+		time.Sleep(time.Second)
+		w.machine(followers[0]).Enter()
+		defer w.machine(leader).Pause()()
+		w.mustPut(w.leader(leader), "k", "new")
+		select {
+		case got := <-results:
+			if want := "new <nil>"; got != want {
+				w.Errorf("the blocking query returned %q, want %q", got, want)
+			}
+		case <-time.After(time.Second):
+			w.Error("the blocking query still waits a second after the write, want its result")
+			<-results
+		}
+	})
+}
