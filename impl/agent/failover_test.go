@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"tribune/impl/config"
+	"tribune/impl/internal/cutoff"
+	"tribune/internal/testenv"
 	"tribune/sim/simnet"
 )
 
@@ -85,18 +87,50 @@ func TestReadsLeaveASilentServer(t *testing.T) {
 	}
 }
 
+// changeOfNewKey writes the key k, and returns the path of a blocking query for its next change.
+func changeOfNewKey(a wanAgent) string {
+	_, result, _ := a.request(a.agent, "PUT", "/v1/txn", `[{"KV": {"Verb": "set", "Key": "k"}}]`)
+	index := regexp.MustCompile(`"ModifyIndex":(\d+)`).FindStringSubmatch(result)
+	if index == nil {
+		a.Fatalf("PUT /v1/txn = %s, want an index", result)
+	}
+	return "/v1/kv/k?raw&index=" + index[1]
+}
+
+// A holder must hear of the end of its session, or get an error, before the lock-delay has passed.
+func TestLongBlockingQueryEndsInTimeAfterACutInTwoSteps(t *testing.T) {
+	testenv.Long(t)
+	for isolated := 3500 * time.Millisecond; isolated < 9*time.Second; isolated += 350 * time.Millisecond {
+		withThreeServers(t, joinServers(3, false), func(servers []wanAgent, a wanAgent) {
+			used, others := serverInUse(a, "", servers)
+			query := changeOfNewKey(a)
+			ended := make(chan time.Time, 1)
+			go func() {
+				_, _, _ = a.request(a.agent, "GET", query, "") // either outcome tells the holder
+				ended <- time.Now()
+			}()
+			time.Sleep(time.Second)
+			link := simnet.Between([]string{a.labMachine.Name()}, []string{used.labMachine.Name()})
+			defer a.lab.Net().Add(simnet.Block("first cut", link))()
+			others[0].expect("PUT", "/v1/kv/k", "new", http.StatusOK, "true")
+			changed := time.Now()
+			time.Sleep(isolated)
+			a.labMachine.Cut()
+			if took := (<-ended).Sub(changed); took > cutoff.Bound {
+				a.Errorf("isolated after %v: the query ended %v after the change, want at most %v", isolated, took, cutoff.Bound)
+			}
+		})
+	}
+}
+
 func TestBlockingQueryLeavesAServerThatIsCutOff(t *testing.T) {
 	withThreeServers(t, joinServers(3, false), func(servers []wanAgent, a wanAgent) {
 		used, others := serverInUse(a, "", servers)
-		_, result, _ := a.request(a.agent, "PUT", "/v1/txn", `[{"KV": {"Verb": "set", "Key": "k"}}]`)
-		index := regexp.MustCompile(`"ModifyIndex":(\d+)`).FindStringSubmatch(result)
-		if index == nil {
-			a.Fatalf("PUT /v1/txn = %s, want an index", result)
-		}
+		query := changeOfNewKey(a)
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			a.expect("GET", "/v1/kv/k?raw&index="+index[1], "", http.StatusOK, "new")
+			a.expect("GET", query, "", http.StatusOK, "new")
 		}()
 		time.Sleep(time.Second)
 		defer cutFromServers(used, others)()

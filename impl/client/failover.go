@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// askTimeout is how long a server may take to say when it was confirmed. It may have to ask other servers first.
+	// askTimeout is how long a refused request waits to hear of a confirmed server, which may have to ask others first.
 	askTimeout = 3 * time.Second
 	// maxConfirmationLag is how much older than another server's confirmation that of a healthy server can be.
 	maxConfirmationLag = 3 * time.Second
@@ -24,8 +24,10 @@ func (k *Client) replaceSilent(ctx context.Context, silent string) bool {
 // replaceCutOff looks for another server than the one at address that has been confirmed after the time since. It makes
 // that server the current one, and reports whether it found one.
 func (k *Client) replaceCutOff(ctx context.Context, address string, since time.Time) bool {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
 	return k.replace(ctx, address, func(ctx context.Context, other string) bool {
-		return k.confirmationOf(ctx, other).After(since)
+		return cutoff.Ask(ctx, k.rpc, other, "").After(since)
 	})
 }
 
@@ -34,13 +36,6 @@ func (k *Client) replace(ctx context.Context, address string, suits func(context
 	found := rpc.First(ctx, others, suits)
 	k.servers.prefer(found)
 	return found != ""
-}
-
-// confirmationOf returns the time at which a server was last confirmed, or the zero time.
-func (k *Client) confirmationOf(ctx context.Context, address string) time.Time {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	return cutoff.Ask(ctx, k.rpc, address, "")
 }
 
 // ConfirmationAge returns how long ago this agent last reached a leader, or a majority that was electing one.
@@ -64,11 +59,13 @@ func (k *Client) askForConfirmation(ctx context.Context, attempt int) time.Time 
 		if other == address {
 			continue
 		}
-		switch theirs := k.confirmationOf(ctx, other); {
-		case confirmed.Sub(theirs) > maxConfirmationLag:
+		theirs := cutoff.Ask(ctx, k.rpc, other, "")
+		if confirmed.Sub(theirs) > maxConfirmationLag {
+			// This confirmation still does not count, since the queries may not get through to their new server.
 			k.servers.prefer(address)
 			k.rpc.Withdraw(other)
-		case theirs.Before(oldest):
+		}
+		if theirs.Before(oldest) {
 			oldest = theirs
 		}
 	}

@@ -31,17 +31,18 @@ const (
 
 // watchTimeout makes raft check its last contact whenever that has become one timeout old, until the Node closes.
 func (n *Node) watchTimeout() {
-	var checked time.Time // the last contact for which raft was woken; without any contact, raft's own timer applies
+	var checked time.Time // the last contact that has timed out
 	for {
 		contact := n.raft.LastContact()
 		silence := time.Since(contact)
 		left := n.timeout - silence
 		if silence >= n.timeout {
-			if !contact.Equal(checked) && n.raft.State() == raft.Follower {
+			hasTurn := n.lastLeader.Load() != nil // or else only raft's random delays keep the candidates apart
+			if hasTurn && !contact.Equal(checked) && n.raft.State() == raft.Follower {
 				n.wakeFollower()
 			}
 			checked = contact
-			left = n.timeout // no later contact can expire sooner
+			left = max(n.timeout, baseTimeout) // no later contact can expire sooner, except on a server that is alone
 		}
 		select {
 		case <-n.log.closing:
@@ -70,12 +71,11 @@ func (n *Node) wakeFollower() {
 func (n *Node) takeTurn(term uint64, ask func()) bool {
 	place, ok := n.place(raft.ServerID(n.id))
 	turn := n.timeout + firstTurn + time.Duration(place)*n.turnLength()
-	silence := n.Contact()
-	if !ok || silence >= turn {
+	if !ok || n.Contact() >= turn {
 		ask()
 		return true
 	}
-	if !n.staysCandidate(term, turn-silence) {
+	if !n.staysCandidate(term, turn-n.Contact()) {
 		return false
 	}
 	ask()

@@ -28,6 +28,8 @@ import (
 const (
 	// minOverdue is how long a server on a fast link may send nothing while a response is due.
 	minOverdue = 200 * time.Millisecond
+	// maxDelay limits a link's delay, which would otherwise include a long pause of the server or of this process.
+	maxDelay = time.Second
 	// delayMemory is how long a silence counts as recent.
 	delayMemory = 30 * time.Second
 )
@@ -111,7 +113,7 @@ func (l *link) heard() {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if lasted := time.Since(s.began); lasted > l.recentDelay() {
+	if lasted := min(time.Since(s.began), maxDelay); lasted >= l.recentDelay() {
 		l.delay = lasted
 		l.delayAt = time.Now()
 	}

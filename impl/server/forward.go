@@ -114,6 +114,8 @@ func (s *Server) followLeader() {
 // isFormerLeader implements rpc.Failover, for a request that chose its server just before followLeader acted. Only the
 // leader can take a forwarded request, so the request waits while a silent server still counts as the leader.
 func (s *Server) isFormerLeader(_ context.Context, silent string) bool {
-	_, leader := s.Raft().Leader()
-	return leader != silent
+	node := s.Raft()
+	_, leader := node.Leader()
+	timedOut := node.Contact() > 2*node.Lease() // raft itself does not notice that while it waits for the disk or a snapshot
+	return leader != silent || timedOut
 }
