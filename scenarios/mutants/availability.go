@@ -28,7 +28,7 @@ func availabilityMutants() []Mutant {
 		{
 			"silent-server-used", "forwarding", "site-server-lost.yaml",
 			"requests keep going to a server that has lost its power",
-			"rpc/silence.go", "const minOverdue = 200 * time.Millisecond", "const minOverdue = time.Minute",
+			"rpc/silence.go", "return minOverdue + 2*l.recentDelay()", "return time.Minute + 2*l.recentDelay()",
 		},
 		{
 			"query-left-behind", "forwarding", "audit-outages.yaml",
