@@ -37,7 +37,8 @@ type cluster struct {
 // process is the process of a server.
 type process struct {
 	*exec.Cmd
-	stop   context.CancelFunc // sends SIGTERM
+	stop   context.CancelFunc // sends SIGTERM, or SIGKILL if abrupt is set
+	abrupt *atomic.Bool
 	exited chan struct{}
 }
 
@@ -86,6 +87,21 @@ func (c *cluster) restart(i int) (err error) {
 	return err
 }
 
+// kill ends a server without warning, and waits until it has exited.
+func (c *cluster) kill(i int) {
+	p := c.processes[i]
+	p.abrupt.Store(true)
+	p.stop()
+	<-p.exited
+}
+
+// freeze suspends a server until the cluster closes.
+func (c *cluster) freeze(i int) error {
+	p := c.processes[i]
+	p.abrupt.Store(true) // it could not handle SIGTERM
+	return p.Process.Signal(syscall.SIGSTOP)
+}
+
 func (c *cluster) launch(i int) (process, error) {
 	log, err := os.Create(c.servers[i].logFile())
 	if err != nil {
@@ -94,9 +110,14 @@ func (c *cluster) launch(i int) (process, error) {
 	defer log.Close() // the process has its own descriptor
 	command := c.system.command(c.servers, i)
 	ctx, stop := context.WithCancel(c.ctx)
-	p := process{exec.CommandContext(ctx, command[0], command[1:]...), stop, make(chan struct{})}
+	p := process{exec.CommandContext(ctx, command[0], command[1:]...), stop, new(atomic.Bool), make(chan struct{})}
 	p.Stdout, p.Stderr = log, log
-	p.Cancel = func() error { return p.Process.Signal(syscall.SIGTERM) }
+	p.Cancel = func() error {
+		if p.abrupt.Load() {
+			return p.Process.Kill()
+		}
+		return p.Process.Signal(syscall.SIGTERM)
+	}
 	p.WaitDelay = gracePeriod
 	// With a separate process group, the terminal's interrupt reaches only this process, which then stops
 	// the servers.

@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -126,6 +127,25 @@ func TestLongInterruptStopsTheServers(t *testing.T) {
 	}
 }
 
+func TestLongLostServersGetNoWarning(t *testing.T) {
+	testenv.Long(t)
+	c, err := start(t.Context(), fakeSystem{"Other", "serve"}, 3, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.close()
+	c.kill(0)
+	if err := errors.Join(c.freeze(1), context.Cause(c.ctx)); err != nil {
+		t.Fatalf("after kill(0) and freeze(1): %v, want a cluster that still runs", err)
+	}
+	c.close()
+	for i, want := range []syscall.Signal{syscall.SIGKILL, syscall.SIGKILL, syscall.SIGTERM} {
+		if got := c.processes[i].ProcessState.Sys().(syscall.WaitStatus).Signal(); got != want {
+			t.Errorf("server %d ended with the signal %q, want %q", i, got, want)
+		}
+	}
+}
+
 // TestLongTribuneAcceptsAllRequests sends each request to a real server.
 func TestLongTribuneAcceptsAllRequests(t *testing.T) {
 	testenv.Long(t)
@@ -155,15 +175,19 @@ func TestLongTribuneAcceptsAllRequests(t *testing.T) {
 			t.Errorf("p50 to the last watcher = %v s, want the changes delivered", p50)
 		}
 	})
-	t.Run("rolling restart", func(t *testing.T) {
-		s.duration = 10 * time.Millisecond
-		if err := s.measureRollingRestart(t.Context(), s.variants(true)[0].(consul), 1); err != nil {
-			t.Fatal(err)
-		}
-		if outage := s.results.median(key{base, pathServers, rollingRestart, longestOutage}); !(outage >= writePause.Seconds()) {
-			t.Errorf("longest outage = %v s, want at least the pause between two writes", outage)
-		}
-	})
+	// A follower waits for 5 s after its last contact, which may precede the loss of the leader.
+	const election = 4 * time.Second
+	for op, least := range map[operation]time.Duration{rollingRestart: writePause, killedLeader: election, frozenLeader: election} {
+		t.Run(string(op), func(t *testing.T) {
+			s.duration = 10 * time.Millisecond
+			if err := s.measureDisruption(t.Context(), s.variants(true)[0].(consul), op, 1); err != nil {
+				t.Fatal(err)
+			}
+			if outage := s.results.median(key{base, pathServers, op, longestOutage}); !(outage >= least.Seconds()) {
+				t.Errorf("longest outage = %v s, want at least %v", outage, least)
+			}
+		})
+	}
 	t.Run("recovery", func(t *testing.T) {
 		if err := s.measureRecovery(t.Context(), s.systems[0], 100); err != nil {
 			t.Fatal(err)
@@ -262,6 +286,23 @@ func TestLongestGapIncludesAnOutageAtTheEnd(t *testing.T) {
 			t.Errorf("longestGap() = %v, %v; want %v", got, err, want)
 		}
 	})
+}
+
+func TestOverviewShowsEachRoundOfEachDisruption(t *testing.T) {
+	ours := fakeSystem{label: base}
+	s := study{options: options{part: partSite, only: "leader"}, systems: []system{ours}, results: results{}}
+	s.results.add(ours, pathServers, killedLeader, map[metric]float64{longestOutage: 5})
+	s.results.add(ours, pathServers, killedLeader, map[metric]float64{longestOutage: 6})
+	s.results.add(ours, pathServers, frozenLeader, map[metric]float64{failures: 7})
+	var out strings.Builder
+	for _, table := range s.overview() {
+		writeMarkdown(&out, table)
+	}
+	const want = "| killed leader, each round | Tribune |\n|---|---|\n| longest outage of writes, s | 5.0, 6.0 |\n\n" +
+		"| frozen leader, each round | Tribune |\n|---|---|\n| failed writes | 7 |\n\n"
+	if out.String() != want {
+		t.Errorf("overview() = %q, want %q", &out, want)
+	}
 }
 
 func TestScheduleKeepsItsRate(t *testing.T) {

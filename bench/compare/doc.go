@@ -9,7 +9,7 @@
 //   - cluster.go: server processes; load.go: clients that measure them.
 //   - paths.go: requests at the leader or through a follower; recovery.go: restarts and restores.
 //   - site.go: the load of a site; watchers.go: its blocking queries; failures.go: its errors.
-//   - rolling.go: the rolling restart of a site's servers.
+//   - disruptions.go: the rolling restart of a site's servers, and the loss of their leader.
 //   - study.go: the rounds, each of which measures every system.
 //   - results.go: ratios and their confidence intervals; report.go: the page; overview.go: its main tables.
 package main

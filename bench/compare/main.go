@@ -42,7 +42,7 @@ func main() {
 	flag.StringVar(&o.part, "part", partAll, "measure only one `PART`: operations (each one, with clients at all servers),\n"+
 		"paths (writes, reads through a follower, protected reads, restart and restore),\n"+
 		"site (client agents, watchers, DNS and changes at a fixed rate; the memory of blocking queries;\n"+
-		"a rolling restart), or\n"+
+		"a rolling restart; a killed and a frozen leader), or\n"+
 		"summary (paths and site, with one round of restart and restore)")
 	flag.StringVar(&o.baseline, "baseline", "", "also measure `PROGRAM`, another build of Tribune")
 	flag.BoolVar(&o.protect, "protect", false,

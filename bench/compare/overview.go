@@ -35,24 +35,28 @@ func (s *study) overview() []paper.Table {
 	for _, op := range s.selectedRecoveries() {
 		s.addRow(&recovery, string(op)+", processor ms", 1, op, column{metric: cpuTime, factor: 1e3})
 	}
-	tables := []paper.Table{withoutEmptyColumns(site), s.rollingTable(), withoutEmptyColumns(paths), withoutEmptyColumns(recovery)}
+	tables := []paper.Table{withoutEmptyColumns(site)}
+	for _, op := range s.selectedDisruptions() {
+		tables = append(tables, s.disruptionTable(op))
+	}
+	tables = append(tables, withoutEmptyColumns(paths), withoutEmptyColumns(recovery))
 	return slices.DeleteFunc(tables, func(t paper.Table) bool { return len(t.Rows) == 0 })
 }
 
-// rollingTable returns the table of the rolling restart. It shows each round, since a median would hide a rare loss.
-func (s *study) rollingTable() paper.Table {
-	t := s.newTable("rolling-restart", "rolling restart, each round")
+// disruptionTable returns the table of a disruption. It shows each round, since a median would hide a rare loss.
+func (s *study) disruptionTable(op operation) paper.Table {
+	t := s.newTable(strings.ReplaceAll(string(op), " ", "-"), string(op)+", each round")
 	for _, r := range []struct {
 		metric
 		title, format string
 	}{
 		{longestOutage, "longest outage of writes, s", "%.1f"},
 		{failures, "failed writes", "%.0f"},
-		{lostLocks, fmt.Sprintf("lost locks, of %d", rollingAgents), "%.0f"},
+		{lostLocks, fmt.Sprintf("lost locks, of %d", disruptionAgents), "%.0f"},
 	} {
 		rounds := func(system string) string {
 			var values []string
-			for _, v := range s.results[key{system, pathServers, rollingRestart, r.metric}] {
+			for _, v := range s.results[key{system, pathServers, op, r.metric}] {
 				values = append(values, fmt.Sprintf(r.format, v))
 			}
 			return strings.Join(values, ", ")

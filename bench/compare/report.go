@@ -304,7 +304,7 @@ func (s *study) method() paper.Section {
 			"etcd is measured with a connection for each client, and with one for each server that the clients share. The " +
 				"higher throughput counts.",
 			s.describeSites(),
-			s.describeRollingRestart(),
+			s.describeDisruptions(),
 			"When a service is registered with an agent, both Tribune and Consul write it to the catalog before they respond.",
 		},
 		Tables: []paper.Table{t},

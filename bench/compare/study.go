@@ -37,7 +37,7 @@ const (
 	partAll        = "all"
 	partOperations = "operations" // each operation, with clients at all servers
 	partPaths      = "paths"      // see paths.go and recovery.go
-	partSite       = "site"       // see site.go and rolling.go
+	partSite       = "site"       // see site.go and disruptions.go
 	partSummary    = "summary"    // paths and site, with only one round of the recoveries
 )
 
@@ -86,9 +86,9 @@ func (s *study) trials() (trials []trial) {
 			return s.measureSite(ctx, sys.(consul), load, sizeOf(load))
 		}})
 	}
-	if s.selects(partSite, rollingRestart) {
-		trials = append(trials, trial{s.variants(true), min(s.rounds, rollingRounds), func(ctx context.Context, sys system) error {
-			return s.measureRollingRestart(ctx, sys.(consul), rollingAgents)
+	for _, op := range s.selectedDisruptions() {
+		trials = append(trials, trial{s.variants(true), min(s.rounds, disruptionRounds), func(ctx context.Context, sys system) error {
+			return s.measureDisruption(ctx, sys.(consul), op, disruptionAgents)
 		}})
 	}
 	if s.selects(partSite, waitingQueries) {

@@ -15,29 +15,46 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// rollingRestart is the graceful restart of each server in turn, while applications write and hold locks.
-const rollingRestart operation = "rolling restart"
+// The disruptions of a site's servers, during which applications write and hold locks.
+const (
+	rollingRestart operation = "rolling restart" // the graceful restart of each server in turn
+	killedLeader   operation = "killed leader"   // SIGKILL: the kernel closes its connections
+	frozenLeader   operation = "frozen leader"   // SIGSTOP: its connections stay open, and nothing responds
+)
 
 const (
-	rollingRounds = 3
-	rollingAgents = 9 // each has a writer and a lock holder
-	writePause    = 100 * time.Millisecond
+	disruptionRounds = 3
+	disruptionAgents = 9 // each has a writer and a lock holder
+	writePause       = 100 * time.Millisecond
 )
+
+// selectedDisruptions returns the disruptions to measure.
+func (s *study) selectedDisruptions() []operation {
+	all := []operation{rollingRestart, killedLeader, frozenLeader}
+	return slices.DeleteFunc(all, func(op operation) bool { return !s.selects(partSite, op) })
+}
 
 // restartPause returns how long a restarted server runs before the next one stops.
 func (o options) restartPause() time.Duration { return 5 * o.duration }
 
-// describeRollingRestart returns the method, for the report.
-func (s *study) describeRollingRestart() string {
+// aftermath returns how long the clients go on once a lost leader has a successor. Requests may still fail then, until
+// gossip has detected the loss.
+func (o options) aftermath() time.Duration { return 15 * o.duration }
+
+// describeDisruptions returns the method, for the report.
+func (s *study) describeDisruptions() string {
 	return fmt.Sprintf("In a rolling restart, each of three protected servers with the default raft timing gets SIGTERM, the "+
 		"leader last, and starts again once it has exited. The next one stops %v after a consistent read has succeeded there, "+
-		"if autopilot reports the cluster healthy. At each of %d client agents, one client writes a key with pauses of %v, and "+
+		"if autopilot reports the cluster healthy. A killed leader of such a cluster gets SIGKILL, and a frozen one SIGSTOP. "+
+		"Neither returns, and the clients go on for %v after the next leader has taken over. "+
+		"At each of %d client agents, one client writes a key with pauses of %v, and "+
 		"another holds a lock with Consul's Go client and the retries of consul lock. An outage is the time between two "+
-		"successful writes of one client.", s.restartPause(), rollingAgents, writePause)
+		"successful writes of one client, which waits for each response without a timeout.",
+		s.restartPause(), s.aftermath(), disruptionAgents, writePause)
 }
 
-// measureRollingRestart starts three servers and the client agents, and restarts each server once.
-func (s *study) measureRollingRestart(ctx context.Context, sys consul, agents int) error {
+// measureDisruption starts three servers and the client agents, and disrupts the servers once.
+func (s *study) measureDisruption(ctx context.Context, sys consul, op operation, agents int) error {
 	sys.defaultTiming = true
 	return s.withSite(ctx, sys, siteSize{agents: agents}, func(servers *cluster, t *site) error {
 		ctx := t.entry.ctx
@@ -51,8 +68,8 @@ func (s *study) measureRollingRestart(ctx context.Context, sys consul, agents in
 			locks = append(locks, lock)
 		}
 		t.failed.reset()
-		outage, err := t.whileWriting(ctx, func() error { return s.restartServers(ctx, servers) })
-		t.failed.print(os.Stderr, fmt.Sprintf("%s, %s", sys.name(), rollingRestart))
+		outage, err := t.whileWriting(ctx, func() error { return s.disrupt(ctx, servers, op) })
+		t.failed.print(os.Stderr, fmt.Sprintf("%s, %s", sys.name(), op))
 		if err != nil {
 			return err
 		}
@@ -62,44 +79,77 @@ func (s *study) measureRollingRestart(ctx context.Context, sys consul, agents in
 				lost++
 			}
 		}
-		s.results.add(sys, pathServers, rollingRestart, map[metric]float64{
+		s.results.add(sys, pathServers, op, map[metric]float64{
 			longestOutage: outage.Seconds(), failures: float64(t.failed.total()), lostLocks: float64(lost),
 		})
 		return nil
 	})
 }
 
-// restartServers restarts the followers, and then the leader.
-func (s *study) restartServers(ctx context.Context, servers *cluster) error {
+// disrupt waits until the servers are healthy, and then carries out a disruption.
+func (s *study) disrupt(ctx context.Context, servers *cluster, op operation) error {
 	l, err := servers.connectClients(pathServers, func(client int) int { return client })
 	if err != nil {
 		return err
 	}
 	defer l.close()
-	settle := func(i int) error {
-		if err := l.retry(ctx, l.clients[i], kvConsistent, 0); err != nil {
-			return err
-		}
-		time.Sleep(s.restartPause())
-		return l.retry(ctx, l.clients[i], clusterHealth, 0)
-	}
-	if err := errors.Join(l.retry(ctx, l.clients[0], kvWrite, 0), settle(0)); err != nil {
+	if err := errors.Join(l.retry(ctx, l.clients[0], kvWrite, 0), s.settle(ctx, l, 0)); err != nil {
 		return err
 	}
 	leader, err := l.findLeader(ctx)
 	if err != nil {
 		return err
 	}
-	for step := range pathServers {
-		i := (leader + 1 + step) % pathServers
-		if err := servers.restart(i); err != nil {
+	switch op {
+	case rollingRestart:
+		return s.restartServers(ctx, l, leader)
+	case killedLeader:
+		servers.kill(leader)
+	case frozenLeader:
+		if err := servers.freeze(leader); err != nil {
 			return err
 		}
-		if err := settle(i); err != nil {
+	}
+	if err := l.awaitSuccessor(ctx, leader); err != nil {
+		return err
+	}
+	time.Sleep(s.aftermath())
+	return nil
+}
+
+// settle waits until server i has served for restartPause, and reports the cluster healthy.
+func (s *study) settle(ctx context.Context, l *load, i int) error {
+	if err := l.retry(ctx, l.clients[i], kvConsistent, 0); err != nil {
+		return err
+	}
+	time.Sleep(s.restartPause())
+	return l.retry(ctx, l.clients[i], clusterHealth, 0)
+}
+
+// restartServers restarts the followers, and then the leader.
+func (s *study) restartServers(ctx context.Context, l *load, leader int) error {
+	for step := range pathServers {
+		i := (leader + 1 + step) % pathServers
+		if err := l.cluster.restart(i); err != nil {
+			return err
+		}
+		if err := s.settle(ctx, l, i); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// awaitSuccessor waits until a server other than the lost one leads.
+func (l *load) awaitSuccessor(ctx context.Context, lost int) error {
+	survivors := slices.Delete(slices.Clone(l.clients), lost, lost+1)
+	leads := func(c client) bool { return c.requests[leadership](ctx, 0) == nil }
+	return l.cluster.retry(ctx, survivors[0].server, leadership, func() error {
+		if !slices.ContainsFunc(survivors, leads) {
+			return errors.New("the lost leader has no successor")
+		}
+		return nil
+	})
 }
 
 // whileWriting calls f while a client writes at each agent, and returns the longest outage that one of them saw.
