@@ -4,27 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"net"
 	"net/netip"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/raft"
-
+	"tribune/impl/consensus"
 	"tribune/impl/host"
 	"tribune/netmodel"
 	"tribune/sim"
 )
-
-// group is a raft group. Its leader is killed repeatedly.
-type group struct {
-	world   *sim.World
-	servers []*sim.Node
-	timeout time.Duration
-	elected chan string // receives the name of each new leader
-}
 
 const (
 	raftPort    = 8300
@@ -33,118 +21,187 @@ const (
 
 func serverAddress(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 2, 0, byte(i + 1)}) }
 
-// streamLayer connects raft to the simulated network.
-type streamLayer struct {
-	net.Listener
-	network host.Network
+// The median one-way latencies between the servers.
+const (
+	lanLatency     = 250 * time.Microsecond // that of netmodel.LAN
+	distantLatency = 30 * time.Millisecond
+)
+
+// writesBeforeCrash is enough for the followers' requests to get out of step, so that their logs may differ.
+const writesBeforeCrash = 20
+
+// A succession is a setting in which the leader of a raft group is killed repeatedly.
+type succession struct {
+	servers int
+	latency time.Duration
+	writes  bool // writes are in flight when the leader dies
+	agent   bool // the servers run package consensus, and not hashicorp/raft alone
 }
 
-// Dial implements raft.StreamLayer.
-func (s streamLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
-	defer cancel()
-	return s.network.Dial(ctx, "tcp", string(address))
+// successions returns the settings of hashicorp/raft. Each is also measured withAgent.
+func successions() (all []succession) {
+	for _, latency := range []time.Duration{lanLatency, distantLatency} {
+		for _, writes := range []bool{false, true} {
+			for _, servers := range []int{3, 5} {
+				all = append(all, succession{servers: servers, latency: latency, writes: writes})
+			}
+		}
+	}
+	return all
 }
 
-// nopFSM is a state machine without state.
-type nopFSM struct{}
+func (s succession) withAgent() succession {
+	s.agent = true
+	return s
+}
 
-func (nopFSM) Apply(*raft.Log) any                 { return nil }
-func (nopFSM) Snapshot() (raft.FSMSnapshot, error) { return nil, errors.New("there is no state") }
-func (nopFSM) Restore(io.ReadCloser) error         { return nil }
+func (s succession) name() string {
+	name := fmt.Sprintf("%d servers", s.servers)
+	if s.latency != lanLatency {
+		name += fmt.Sprintf(", %d ms", s.latency.Milliseconds())
+	}
+	if s.writes {
+		name += ", writes"
+	}
+	if s.agent {
+		name += ", Tribune"
+	}
+	return name
+}
 
-// start starts a server with an empty log. Without bootstrap, as after a restart, the server gets the
-// configuration from the leader.
-func (g *group) start(i int, bootstrap bool) {
-	n := g.servers[i]
-	address := netip.AddrPortFrom(serverAddress(i), raftPort).String()
-	n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-		listener, err := h.Network().Listen(ctx, "tcp", address)
+func (s succession) network() netmodel.Model {
+	if s.latency == lanLatency {
+		return netmodel.LAN()
+	}
+	const sigma = .15 // as in netmodel.WAN
+	return netmodel.Uniform{Called: "distant", Each: netmodel.Link{Latency: netmodel.LogNormal(s.latency, sigma)}}
+}
+
+// run measures elections. The series "times" has the time from a leader's death to the next leader, in units of T, and
+// "terms" the number of terms that this took.
+func (s succession) run(w *sim.World, count int) (Series, error) {
+	g := s.startGroup(w)
+	leader, err := g.awaitLeader()
+	if err != nil {
+		return nil, err
+	}
+	r := w.Stream("elections")
+	upTo := func(d time.Duration) time.Duration { return time.Duration(r.Int64N(int64(d))) }
+	series := Series{}
+	for range count {
+		// Long enough for the restarted server to catch up, and for timers to desynchronize.
+		time.Sleep(5*raftTimeout + upTo(5*raftTimeout))
+		for len(g.elected) > 0 {
+			leader = <-g.elected
+		}
+		node := g.nodes[leader.server]
+		if s.writes {
+			for range writesBeforeCrash {
+				node.Go(leader.write)
+				time.Sleep(upTo(2 * s.latency)) // less than a round trip
+			}
+		}
+		killedAt := w.Now()
+		node.Kill()
+		next, err := g.awaitLeader()
+		if err != nil {
+			return nil, err
+		}
+		series["times"] = append(series["times"], (w.Now()-killedAt).Seconds()/raftTimeout.Seconds())
+		series["terms"] = append(series["terms"], float64(next.term-leader.term))
+		g.start(leader.server)
+		leader = next
+	}
+	return series, nil
+}
+
+// group is a raft group. Its slices have an element for each server.
+type group struct {
+	members []consensus.Server
+	nodes   []*sim.Node
+	openers []opener
+	elected chan victory
+}
+
+// A victory is the start of a server's leadership.
+type victory struct {
+	server int
+	term   uint64
+	write  func() // must run on the server's node
+}
+
+func (s succession) startGroup(w *sim.World) *group {
+	g := &group{elected: make(chan victory, 16)}
+	for i := range s.servers {
+		name := fmt.Sprintf("s%d", i+1)
+		ip := serverAddress(i)
+		g.members = append(g.members, consensus.Server{ID: name, Address: netip.AddrPortFrom(ip, raftPort).String()})
+		g.nodes = append(g.nodes, w.AddNode(sim.NodeConfig{Name: name, Addrs: []netip.Addr{ip}}))
+	}
+	newOpener := libraryOpener
+	if s.agent {
+		newOpener = agentOpener
+	}
+	for i, m := range g.members {
+		g.openers = append(g.openers, newOpener(m.ID, g.members))
+		g.start(i)
+	}
+	return g
+}
+
+// start starts the process of server i.
+func (g *group) start(i int) {
+	g.nodes[i].Start(func(ctx context.Context, h host.Host, logger *slog.Logger) error {
+		listener, err := h.Network().Listen(ctx, "tcp", g.members[i].Address)
 		if err != nil {
 			return err
 		}
-		logger := hclog.NewNullLogger()
-		transport := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-			Stream: streamLayer{listener, h.Network()}, MaxPool: 3, Timeout: g.timeout, Logger: logger,
-		})
-		c := raft.DefaultConfig()
-		c.LocalID = raft.ServerID(n.Name())
-		c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = g.timeout, g.timeout, g.timeout/2
-		c.Logger = logger
-		leaderCh := make(chan bool, 16)
-		c.NotifyCh = leaderCh
-		store := raft.NewInmemStore()
-		r, err := raft.NewRaft(c, nopFSM{}, store, store, raft.NewDiscardSnapshotStore(), transport)
+		r, err := g.openers[i](streamLayer{listener, h.Network()}, logger)
 		if err != nil {
 			return err
-		}
-		if bootstrap {
-			var all raft.Configuration
-			for k, s := range g.servers {
-				all.Servers = append(all.Servers, raft.Server{
-					ID: raft.ServerID(s.Name()), Address: raft.ServerAddress(netip.AddrPortFrom(serverAddress(k), raftPort).String()),
-				})
-			}
-			if err := r.BootstrapCluster(all).Error(); err != nil {
-				return err
-			}
 		}
 		for {
 			select {
-			case won := <-leaderCh:
+			case won := <-r.leadership:
 				if won {
-					g.elected <- n.Name()
+					g.elected <- victory{i, r.term(), r.write}
 				}
 			case <-ctx.Done():
-				return r.Shutdown().Error()
+				return r.close()
 			}
 		}
 	})
 }
 
-// elections measures the time from a leader's death to the next leader, in units of T.
-func elections(w *sim.World, servers, count int) (Series, error) {
-	g := &group{world: w, timeout: raftTimeout, elected: make(chan string, 16)}
-	for i := range servers {
-		name := fmt.Sprintf("s%d", i+1)
-		g.servers = append(g.servers, w.AddNode(sim.NodeConfig{Name: name, Addrs: []netip.Addr{serverAddress(i)}}))
+// awaitLeader waits for the next election. It fails if a server has failed, since the others would elect without it.
+func (g *group) awaitLeader() (v victory, err error) {
+	const limit = 100 * raftTimeout
+	select {
+	case v = <-g.elected:
+	case <-time.After(limit):
+		err = fmt.Errorf("no leader was elected within %v", limit)
 	}
-	for i := range servers {
-		g.start(i, true)
+	for _, n := range g.nodes {
+		err = errors.Join(err, n.Err())
 	}
-	r := w.Stream("elections")
-	leader := <-g.elected
-	s := Series{}
-	for range count {
-		// Long enough for the restarted server to catch up, and for timers to desynchronize.
-		time.Sleep(5*g.timeout + time.Duration(r.Int64N(int64(5*g.timeout))))
-		for len(g.elected) > 0 {
-			leader = <-g.elected
-		}
-		killedAt := w.Now()
-		w.Node(leader).Kill()
-		next := <-g.elected
-		s["times"] = append(s["times"], (w.Now()-killedAt).Seconds()/g.timeout.Seconds())
-		for i, n := range g.servers {
-			if n.Name() == leader {
-				g.start(i, false)
-			}
-		}
-		leader = next
-	}
-	return s, nil
+	return v, err
 }
 
+// timePerElection is the approximate processor time of a run for each of its elections.
+const timePerElection = 25 * time.Millisecond
+
 func electionCases(quick bool) (cases []Case) {
-	seeds, count := 10, 100
+	seeds, count := 5, 100
 	if quick {
-		seeds, count = 3, 40
+		seeds, count = 2, 40
 	}
-	for _, servers := range []int{3, 5} {
-		cases = append(cases, Case{
-			Name: fmt.Sprintf("%d servers", servers), Seeds: seeds, Model: netmodel.LAN(),
-			Run: func(w *sim.World) (Series, error) { return elections(w, servers, count) },
-		})
+	for _, library := range successions() {
+		for _, s := range []succession{library, library.withAgent()} {
+			cases = append(cases, Case{
+				Name: s.name(), Seeds: seeds, Model: s.network(), Usual: time.Duration(count) * timePerElection,
+				Run: func(w *sim.World) (Series, error) { return s.run(w, count) },
+			})
+		}
 	}
 	return cases
 }

@@ -37,7 +37,7 @@ func reportElections(r *Results) paper.Section {
 		Method: []string{
 			"The leader of a group of hashicorp/raft is killed, and the time until the next one is elected is measured, in " +
 				"units of the election timeout T (1 s by default; Consul's default is 5 s). Messages take about a quarter " +
-				"of a millisecond, and the log is in memory.",
+				"of a millisecond, and writes to the log take no time.",
 			"In the Raft paper each heartbeat restarts a follower's timer, so that the first of s followers becomes a " +
 				"candidate T (1 + 1/(s+1)) after the last heartbeat, on average. " +
 				"In hashicorp/raft the timer fires every T to 2T regardless of " +
@@ -97,6 +97,7 @@ func reportElections(r *Results) paper.Section {
 		Tolerance: "the published value is read off a chart",
 	})
 	s.Tables, s.Figures = []paper.Table{t}, []paper.Figure{f}
+	addSuccession(&s, r)
 	return s
 }
 

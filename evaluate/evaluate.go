@@ -8,7 +8,7 @@
 //   - evaluate.go: studies and their results; run.go: running them in child processes;
 //     queue.go: parallel execution and the estimate of the remaining time; journal.go: resuming an evaluation.
 //   - paper: the report, a package of its own.
-//   - member.go, filter.go, memberlists.go, relay.go: gossip members in a world.
+//   - member.go, filter.go, memberlists.go, relay.go: gossip members in a world; replicas.go: raft servers.
 //   - coordinates.go, live.go, dissemination.go, detection.go, loss.go, elections.go, wan.go: the studies;
 //     *_report.go: their sections of the report.
 package evaluate

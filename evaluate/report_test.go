@@ -1,6 +1,7 @@
 package evaluate
 
 import (
+	"slices"
 	"testing"
 
 	"tribune/evaluate/paper"
@@ -15,6 +16,33 @@ func TestSettlingTime(t *testing.T) {
 	} {
 		if got := settlingTime(paper.Line{X: []float64{10, 25, 50}, Y: errs}, 2); got != want {
 			t.Errorf("settlingTime(%v) = %q, want %q", errs, got, want)
+		}
+	}
+}
+
+func TestSplitVoteClaim(t *testing.T) {
+	elections := func(splits int) []Series {
+		terms := slices.Repeat([]float64{1}, 1000-splits)
+		return []Series{{"terms": terms}, {"terms": slices.Repeat([]float64{2}, splits)}}
+	}
+	library := successions()[0]
+	for _, c := range []struct {
+		agent, library int // split votes in 1,000 elections
+		want           paper.Verdict
+	}{
+		{0, 0, paper.Holds},
+		{0, 30, paper.Holds},
+		{33, 30, paper.Holds},
+		{10, 0, paper.Differs},
+		{60, 30, paper.Differs},
+	} {
+		results := &Results{cases: map[string][]Series{
+			library.withAgent().name(): elections(c.agent),
+			library.name():             elections(c.library),
+		}}
+		if got := splitVoteClaim(results, library).Verdict(); got != c.want {
+			t.Errorf("splitVoteClaim() for %d split votes against the library's %d: verdict = %v, want %v",
+				c.agent, c.library, got, c.want)
 		}
 	}
 }
