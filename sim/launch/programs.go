@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -91,8 +92,15 @@ func (t *tool) currentProgram(program string, flags []string) (p linkedProgram, 
 	if p.patches, err = t.export(program); err == nil {
 		p.isStandard, err = t.packages([]string{program}, false, flags)
 	}
+	if err != nil && missingRequirement.MatchString(err.Error()) {
+		err = fmt.Errorf("%w\nno package imports the program %s, so go mod tidy drops what it needs; name it in go.mod:\n"+
+			"\tgo mod edit -tool=%[2]s && go mod tidy", err, program)
+	}
 	return p, err
 }
+
+// missingRequirement matches the go command's errors about a module that go.mod or go.sum lacks.
+var missingRequirement = regexp.MustCompile(`missing go\.sum entry|updates to go\.mod needed|no required module provides`)
 
 // packages returns pkgs and their transitive dependencies, keyed by symbolPrefix. The value is true for packages of
 // the standard library.

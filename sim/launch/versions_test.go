@@ -229,3 +229,29 @@ func TestTestCommand(t *testing.T) {
 		}
 	}
 }
+
+func TestProgramWithoutChecksumsAsksForAToolLine(t *testing.T) {
+	serveModules(t, moduleVersion{"lib.test/exclusive", "v1.0.0"})
+	dir := t.TempDir()
+	writeFiles(t, dir, map[string]string{
+		"app/go.mod":  "module app.test\ngo 1.26\nrequire lib.test/exclusive v1.0.0\n",
+		"app/main.go": "package main\nimport _ \"lib.test/exclusive\"\nfunc main() {}\n",
+		"test/go.mod": "module mine.test\ngo 1.26\nrequire app.test v0.0.0\nreplace app.test => ../app\n",
+	})
+	testTool, err := findTool(module{"mine.test", filepath.Join(dir, "test")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const advice = "go mod edit -tool=app.test && go mod tidy"
+	if _, err := testTool.currentProgram("app.test", nil); err == nil || !strings.Contains(err.Error(), advice) {
+		t.Fatalf("currentProgram(app.test) = %v, want an error with %q", err, advice)
+	}
+	for command := range strings.SplitSeq(advice, " && ") {
+		if _, err := testTool.run(strings.Fields(command)[1:]...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := testTool.currentProgram("app.test", nil); err != nil {
+		t.Errorf("currentProgram(app.test) after %q = %v, want no error", advice, err)
+	}
+}
