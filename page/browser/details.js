@@ -111,13 +111,14 @@ class Details {
     ].filter(Boolean);
   }
 
-  // conditionsAt lists the roles (such as leader), faults, and paused or down nodes (except clients) at a time.
+  // conditionsAt lists the roles (such as leader), faults, paused nodes, and down nodes other than clients, at a time.
   conditionsAt(time) {
     const { faults, terms, states, nodes } = this.app.run;
+    const isUnusual = (s) => s.state === "paused" || (s.state === "down" && nodes[s.node].role !== "client");
     return [
       ...terms.filter((r) => r.from <= time && time <= r.until).map((r) => [r.from, `${this.name(r.node)} was the ${r.role}${termSuffix(r)}`, r, 0]),
       ...faults.filter((f) => f.from <= time && time <= f.until).map((f) => [f.from, f.text, f, 2]),
-      ...states.filter((s) => s.state !== "up" && s.from <= time && time < s.until && nodes[s.node].role !== "client").map((s) => [s.from, `${this.name(s.node)} is ${s.state} (${s.why})`, s, 2]),
+      ...states.filter((s) => isUnusual(s) && s.from <= time && time < s.until).map((s) => [s.from, `${this.name(s.node)} is ${s.state} (${s.why})`, s, 2]),
     ];
   }
 

@@ -114,6 +114,7 @@ function drawLane(scene, lane) {
       return drawEvents(scene, lane, scene.run.worldEvents.filter((e) => e.shown));
     }
     if (lane.kind === "server" || lane.kind === "agent") drawAgent(scene, lane);
+    if (lane.kind === "client") drawPauses(scene, lane);
     drawOps(scene, lane);
     drawEvents(scene, lane, lane.node.shownEvents);
   });
@@ -150,6 +151,11 @@ function drawAgent(scene, lane) {
   if (scene.filter.kinds.has("leaders")) for (const interval of lane.node.terms) drawTerm(scene, lane, interval);
   for (const f of lane.node.faults) drawSideLabel(scene, lane, f);
   if (scene.filter.kinds.has("clocks")) drawClock(scene, lane);
+}
+
+// drawPauses draws the pauses of a client, such as those of the holder of a lock. Its other states say nothing about the system.
+function drawPauses(scene, lane) {
+  for (const interval of lane.node.states) if (interval.state === "paused") drawState(scene, lane, interval);
 }
 
 function drawState(scene, lane, interval) {

@@ -55,7 +55,8 @@ function passedVerdicts(app, verdicts, open) {
 
 function verdictCard(app, v) {
   const asExpected = v.got === "violated" ? "violated, as expected" : v.got;
-  const status = v.ok ? asExpected : `${v.got}, expected ${v.expected}`;
+  const failure = v.expected === "holds" && v.got === "violated" ? "failed" : `${v.got}, expected ${v.expected}`;
+  const status = v.ok ? asExpected : failure;
   const findings = app.run.findings.filter((f) => f.check === v.check);
   return make("div", { class: "verdict" + (v.ok ? "" : " bad") + (findings.length > 0 ? " long" : "") },
     make("div", {}, make("span", { class: "mark" }, v.ok ? "✓" : "✗"), make("span", { class: "name" }, v.check), ` ${status}`, v.text ? make("span", { class: "text" }, " · " + v.text) : ""),
