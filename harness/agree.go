@@ -139,7 +139,7 @@ func (rs responses) anomalies(suffix string, history []linearizability.Op) (list
 			switch {
 			case o.Outcome != linearizability.OK:
 				list = append(list, linearizability.Anomaly{
-					Kind: linearizability.AnomalyKind("a node does not respond " + suffix),
+					Kind: linearizability.AnomalyKind(noResponse + suffix),
 					At:   o.Call, Ops: []int{o.ID},
 					Text: fmt.Sprintf("%s on %s: %s", describeRequest(o), o.ServedBy, o.Error),
 				})
@@ -149,7 +149,7 @@ func (rs responses) anomalies(suffix string, history []linearizability.Op) (list
 				a, b := excerpts(describeResponse(*first), describeResponse(o))
 				kind, reason := classifyDifference(*first, o, history)
 				list = append(list, linearizability.Anomaly{
-					Kind: linearizability.AnomalyKind(kind + " " + suffix),
+					Kind: linearizability.AnomalyKind(kind + suffix),
 					At:   o.Call, Ops: []int{o.ID, first.ID},
 					Text: fmt.Sprintf("%s returns %s on %s, and %s on %s%s",
 						describeRequest(o), a, first.ServedBy, b, o.ServedBy, reason),
@@ -168,22 +168,21 @@ func classifyDifference(a, b linearizability.Op, history []linearizability.Op) (
 	}
 	switch {
 	case a.SeenAt > 0 && a.SeenAt == b.SeenAt:
-		return "the nodes have diverged", fmt.Sprintf(", both at version %d", a.SeenAt)
+		return nodesDiverged, fmt.Sprintf(", both at version %d", a.SeenAt)
 	case a.SeenAt > 0:
-		return "a node lags", fmt.Sprintf("; %s is at version %d, and %s at %d", a.ServedBy, a.SeenAt, b.ServedBy, b.SeenAt)
+		return nodeLags, fmt.Sprintf("; %s is at version %d, and %s at %d", a.ServedBy, a.SeenAt, b.ServedBy, b.SeenAt)
 	}
 	// Without versions, a node lags if the other one has had its state, but not the other way round.
-	const undecided = "the nodes disagree"
 	lagging, ahead := a, b
 	at, passed := lastReturned(a, b, history)
 	otherAt, otherPassed := lastReturned(b, a, history)
 	if passed == otherPassed {
-		return undecided, ""
+		return nodesDisagree, ""
 	}
 	if otherPassed {
 		lagging, ahead, at = b, a, otherAt
 	}
-	return undecided, fmt.Sprintf("; %s lags: %s gave that response at %.3f s", lagging.ServedBy, ahead.ServedBy, at.Seconds())
+	return nodesDisagree, fmt.Sprintf("; %s lags: %s gave that response at %.3f s", lagging.ServedBy, ahead.ServedBy, at.Seconds())
 }
 
 // lastReturned returns when the node that served other last gave the response of o, before it served other.
@@ -215,7 +214,7 @@ func (rs responses) withoutFailures(skip func(node string) bool) (filtered respo
 // ignored in the comparison after the faults, and in the final one if the node is in down.
 func (r *Result) disagreements(down []string) []linearizability.Anomaly {
 	atEnd := r.atEnd.withoutFailures(func(node string) bool { return slices.Contains(down, node) })
-	if all := atEnd.anomalies("in the end", r.History); len(all) > 0 {
+	if all := atEnd.anomalies(inTheEnd, r.History); len(all) > 0 {
 		return all
 	}
 	afterFaults := r.afterFaults.withoutFailures(func(string) bool { return true })
@@ -228,7 +227,7 @@ func (r *Result) disagreements(down []string) []linearizability.Anomaly {
 			r.History = append(r.History, ops[i])
 		}
 	}
-	return afterFaults.anomalies("after the faults", r.History)
+	return afterFaults.anomalies(afterTheFaults, r.History)
 }
 
 // unresponsiveAfterFaults returns a node that did not respond successfully in the comparison after the faults, or "".

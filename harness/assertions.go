@@ -32,7 +32,7 @@ type assertion struct {
 }
 
 // assertionProblem begins the kind of the problem of an assertion that fails.
-const assertionProblem = "an assertion fails: "
+const assertionProblem = KindAssertionFails + ": "
 
 // observeAssertions turns the assertions that must always hold into invariants, and the others into goals.
 func (r *run) observeAssertions() {

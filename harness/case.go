@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"tribune/harness/internal/checker"
 	"tribune/linearizability"
 	"tribune/netmodel"
 	"tribune/page"
@@ -97,7 +98,10 @@ type Result struct {
 	hits               []nemesis.Hit
 	blocks             []explore.Moment // when each block of code first ran, if Search.Cover is set
 	verdict            linearizability.Result
-	details            []opDetail    // see childResult.Details
+	details            []opDetail // for this field and the next three, see childResult
+	finalPhase         int
+	overdue            []linearizability.Anomaly
+	pauses             []checker.Pause
 	weakened           string        // the part of a typedWorkload's check that could not be done, if any
 	realTime           time.Duration // length of the run, in real time
 }
@@ -128,6 +132,10 @@ type childResult struct {
 	Ends       []End
 	Recoveries []sim.Recovery
 	Broken     string // why the run cannot be checked
+
+	FinalPhase int                       // the length of the history before the final phase; 0 if there is none
+	Overdue    []linearizability.Anomaly // the answers that the final phase did not get
+	Pauses     []checker.Pause           // of the holders of locks
 
 	AfterFaults, AtEnd responses
 	Health             []health // in the order of System.Nodes
@@ -191,6 +199,7 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, t
 		Recoveries: result.Recoveries, Deadlocks: facts.Deadlocks, unstarted: result.Unstarted, lostNames: result.LostNames,
 	}
 	r.Kills, r.Goals = result.Kills, result.Goals
+	r.finalPhase, r.overdue, r.pauses = result.FinalPhase, result.Overdue, result.Pauses
 	switch {
 	case err != nil:
 	case result.Broken != "":

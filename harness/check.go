@@ -8,40 +8,36 @@ import (
 	"strings"
 	"time"
 
+	"tribune/harness/internal/checker"
 	"tribune/linearizability"
 )
 
 // check sets the problems of a run, if it has any. An error means that the run cannot be checked.
 func (r *Result) check(s System) (err error) {
 	r.addFailures(s)
-	usable := !r.fails() && r.unstarted == "" && !r.stalled() // otherwise the responses of the nodes mean nothing
+	compare := false // the responses of the nodes to System.Agree mean something
 	workload, typed := s.Workload.(typedWorkload)
 	switch {
 	case r.fails():
 	case r.unstarted != "":
-		r.Problem = "a node never starts: " + r.unstarted + r.describeEnds()
+		r.add(s.judge(newProblem(KindNeverStarts, r.unstarted+r.describeEnds())))
 	case r.stalled():
-		r.Problem = "nothing works: " + r.diagnose()
-	case typed:
-		usable, err = r.checkTyped(workload)
-	case s.Check != nil:
-		r.Problem, err = callChecker("Check", s.Check, r.History)
-	case s.Anomalies != nil:
-		if r.Anomalies, err = callChecker("Anomalies", s.Anomalies, r.History); err == nil {
-			err = r.adoptAnomalies()
+		r.add(s.judge(newProblem(KindNothingWorks, r.diagnose())))
+		if typed && !r.fails() { // the problem is accepted, and only the failures of the final phase are its consequences
+			anomalies, _ := r.checkTyped(s, workload)
+			r.addAnomalies(s, anomalies)
 		}
-	case len(s.Keys) > 0 && r.neverFound() != "":
-		r.Problem = r.neverFound()
-	case s.Consistency == Eventual:
-		err = r.checkEventual()
+	case typed:
+		var anomalies []linearizability.Anomaly
+		anomalies, compare = r.checkTyped(s, workload)
+		r.addAnomalies(s, append(anomalies, r.overdue...))
 	default:
-		err = r.checkLinearizability()
+		compare = true
+		if err := r.checkHistory(s); err != nil {
+			return err
+		}
 	}
-	if err != nil {
-		return err
-	}
-	r.addVerdict(s)
-	if usable {
+	if compare {
 		r.addAnomalies(s, r.disagreements(s.Allow.Union(r.Case.Allow).Down))
 	}
 	r.checkExercised(s)
@@ -50,14 +46,38 @@ func (r *Result) check(s System) (err error) {
 	return r.checkGoals(s)
 }
 
-// adoptAnomalies validates the anomalies that System.Anomalies returned, and makes the first one the run's problem.
-func (r *Result) adoptAnomalies() error {
+// checkHistory adds the problems in the history of a system without a typedWorkload.
+func (r *Result) checkHistory(s System) error {
+	switch {
+	case s.Check != nil:
+		text, err := callChecker("Check", s.Check, r.History)
+		if text != "" {
+			r.add(s.judge(textProblem(text)))
+		}
+		return err
+	case s.Anomalies != nil:
+		anomalies, err := callChecker("Anomalies", s.Anomalies, r.History)
+		if err != nil {
+			return err
+		}
+		return r.adoptAnomalies(s, anomalies)
+	case len(s.Keys) > 0 && r.neverFound() != "":
+		r.add(s.judge(newProblem(KindNoValue, r.neverFound())))
+		return nil
+	case s.Consistency == Eventual:
+		return r.checkEventual(s)
+	}
+	return r.checkLinearizability(s)
+}
+
+// adoptAnomalies validates and adds anomalies such as those that System.Anomalies returns, which may lack their time.
+func (r *Result) adoptAnomalies(s System, anomalies []linearizability.Anomaly) error {
 	callTimes := map[int]time.Duration{} // by operation ID
 	for _, o := range r.History {
 		callTimes[o.ID] = o.Call
 	}
-	for i := range r.Anomalies {
-		a := &r.Anomalies[i]
+	for i := range anomalies {
+		a := &anomalies[i]
 		for _, id := range a.Ops {
 			if _, known := callTimes[id]; !known {
 				return fmt.Errorf("the system's Anomalies names operation %d, which is not in the history "+
@@ -68,26 +88,12 @@ func (r *Result) adoptAnomalies() error {
 			a.At = cmp.Or(a.At, callTimes[a.Ops[0]])
 		}
 	}
-	if len(r.Anomalies) > 0 {
-		r.Problem = formatAnomaly(r.Anomalies[0])
-	}
+	r.addAnomalies(s, anomalies)
 	return nil
 }
 
 // formatAnomaly formats an anomaly as one line.
 func formatAnomaly(a linearizability.Anomaly) string { return fmt.Sprintf("%s: %s", a.Kind, a.Text) }
-
-// panicProblem is the prefix of a Result.Problem that reports a node's panic.
-const panicProblem = "a node panics"
-
-// recoveryProblem is the prefix of a Result.Problem that reports a panic that a node has recovered.
-const recoveryProblem = "a handler panics"
-
-// notLinearizable is the kind of the problem that the default check finds.
-const notLinearizable = "not linearizable"
-
-// undecidedProblem is Result.Problem when the history could not be checked in full.
-const undecidedProblem = "undecided: the linearizability check reached its search limit"
 
 // panicPrefix is the prefix of End.Text after a panic.
 const panicPrefix = "panic: "
@@ -101,7 +107,13 @@ func (r *Result) stalled() bool {
 // opsAfterFaults returns the clients' operations that began after the end of all faults, and that can show
 // whether the system works.
 func (r *Result) opsAfterFaults() []linearizability.Op {
-	return slices.DeleteFunc(r.generatedOps(), func(o linearizability.Op) bool { return o.Call < r.Healed || r.isPassive(o) })
+	ops := slices.DeleteFunc(r.generatedOps(), func(o linearizability.Op) bool { return o.Call < r.Healed || r.isPassive(o) })
+	for _, o := range r.finalSuccesses() {
+		if o.Kind == checker.Acquire { // a lease may outlast the clients
+			ops = append(ops, o)
+		}
+	}
+	return ops
 }
 
 // generatedOps returns the operations that Generate returned, without those of System.Agree.
@@ -119,6 +131,9 @@ func (r *Result) diagnose() string {
 	}
 	if n := len(ops); n > 0 {
 		text += fmt.Sprintf("; the last operation failed with: %s", ops[n-1].Error)
+	}
+	if len(r.overdue) > 0 {
+		text += "; then " + r.overdue[0].Text
 	}
 	return text
 }
@@ -149,7 +164,7 @@ func callChecker[T any](name string, check func([]linearizability.Op) T, history
 const explainTimeout = time.Second
 
 // checkLinearizability is the default check.
-func (r *Result) checkLinearizability() error {
+func (r *Result) checkLinearizability(s System) error {
 	history := r.generatedOps()
 	if err := validateHistory(history); err != nil {
 		return err
@@ -158,9 +173,9 @@ func (r *Result) checkLinearizability() error {
 	switch r.verdict.Verdict {
 	case linearizability.Holds:
 	case linearizability.Undecided:
-		r.Problem = undecidedProblem
+		r.add(s.judge(newProblem(KindUndecided, "the linearizability check reached its search limit")))
 	default:
-		r.Problem = notLinearizable + ": the history of " + strings.Join(r.verdict.Keys, ", ")
+		r.add(s.judge(newProblem(KindNotLinearizable, "the history of "+strings.Join(r.verdict.Keys, ", "))))
 	}
 	return nil
 }
@@ -168,7 +183,7 @@ func (r *Result) checkLinearizability() error {
 // explain sets r.Anomalies if the default check found that the history is not linearizable. It may
 // take longer than the run.
 func (r *Result) explain() {
-	if r.verdict.Verdict == linearizability.Violated && r.reported.Kind == notLinearizable {
+	if r.verdict.Verdict == linearizability.Violated && r.reported.Kind == KindNotLinearizable {
 		r.Anomalies = linearizability.Explain(r.generatedOps(), r.verdict, explainTimeout)
 	}
 }

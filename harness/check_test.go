@@ -30,7 +30,7 @@ func TestWeakenedLinearizabilityCheckIsReported(t *testing.T) {
 }
 
 func TestAllowedPanicsAreNotFindings(t *testing.T) {
-	for mayPanic, want := range map[bool][]string{false: {"one leader", panicProblem}, true: {"one leader"}} {
+	for mayPanic, want := range map[bool][]string{false: {"one leader", KindPanic}, true: {"one leader"}} {
 		r := Result{
 			Violations: []sim.Violation{{Invariant: "one leader"}},
 			Ends:       []End{{Node: "a", Text: panicPrefix + "disk full"}},

@@ -8,12 +8,11 @@ import (
 
 // checkEventual is the default check for the consistency Eventual. System.Agree checks that the nodes converge; this
 // checks that they do not converge on something that no client has written.
-func (r *Result) checkEventual() error {
+func (r *Result) checkEventual(s System) error {
 	if err := validateHistory(r.generatedOps()); err != nil {
 		return err
 	}
-	r.Anomalies = append(r.unwrittenValues(), r.missingKeys()...)
-	return r.adoptAnomalies()
+	return r.adoptAnomalies(s, append(r.unwrittenValues(), r.missingKeys()...))
 }
 
 // unwrittenValues finds the reads of a value that no write to their key can have stored by then.

@@ -2,7 +2,6 @@ package harness_test
 
 import (
 	"context"
-	"fmt"
 	"log"
 	"net"
 	"net/rpc"
@@ -12,7 +11,8 @@ import (
 	"tribune/sim"
 )
 
-// These examples adapt a service that speaks net/rpc. The directory examples/found has adapters for etcd and NATS.
+// These examples adapt a service that speaks net/rpc. The directory examples/found has adapters for etcd and NATS,
+// and examples/tribune for Consul's client.
 
 // dialRPC connects to the node that the harness has chosen.
 func dialRPC(ctx context.Context, c *harness.Client) (*rpc.Client, error) {
@@ -113,15 +113,13 @@ func ExampleQueue() {
 			_, err := callRPC[bool](ctx, c, "Queue.Add", [2]string{queue, value})
 			return err
 		},
-		Dequeue: func(ctx context.Context, c *rpc.Client, queue string) (string, error) {
+		Receive: func(ctx context.Context, c *rpc.Client, queue string) (string, func(context.Context) error, error) {
 			value, err := callRPC[string](ctx, c, "Queue.Receive", queue)
-			if err != nil {
-				return "", fmt.Errorf("%w: %w", harness.ErrNotApplied, err) // only an acknowledgment removes a message
+			acknowledge := func(ctx context.Context) error {
+				_, err := callRPC[bool](ctx, c, "Queue.Acknowledge", value)
+				return err
 			}
-			if value != "" {
-				_, err = callRPC[bool](ctx, c, "Queue.Acknowledge", value)
-			}
-			return value, err
+			return value, acknowledge, err
 		},
 		Duplicates: true,
 	})

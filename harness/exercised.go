@@ -23,15 +23,15 @@ func (r *Result) checkExercised(s System) {
 	e.AddOperations(r.attempts(), allow)
 	e.AddFaults(r.Faults, r.missed, Allow{MissedFaults: allow.MissedFaults || r.Case.generated})
 	if keys := r.verdict.Relaxed; len(keys) > 0 {
-		e.Add(exercise.Warning, allow.Weakened, "the check was weakened: the search for a linearization of %s reached its "+
+		e.Add(exercise.Warning, allow.Weakened, KindWeakened+": the search for a linearization of %s reached its "+
 			"limit, and was repeated without the conditional writes whose condition failed", strings.Join(keys, ", "))
 	}
 	if r.weakened != "" {
-		e.Add(exercise.Warning, allow.Weakened, "the check was weakened: %s", r.weakened)
+		e.Add(exercise.Warning, allow.Weakened, KindWeakened+": %s", r.weakened)
 	}
 	if node := r.unresponsiveAfterFaults(); node != "" {
 		e.Add(exercise.Warning, allow.Weakened || slices.Contains(allow.Down, node),
-			"the check was weakened: %s did not respond successfully when the nodes were compared after the faults",
+			KindWeakened+": %s did not respond successfully when the nodes were compared after the faults",
 			node)
 	}
 	if s.Strict {
@@ -41,14 +41,14 @@ func (r *Result) checkExercised(s System) {
 		return
 	}
 	for _, failure := range e.Texts(exercise.Failure) {
-		r.add(s.judge(Problem{Text: failure}))
+		r.add(s.judge(textProblem(failure)))
 	}
 }
 
 // attempts returns the clients' operations. The system counts as healthy once the faults have ended.
 func (r *Result) attempts() []exercise.Attempt {
 	var all []exercise.Attempt
-	for _, o := range r.generatedOps() {
+	for _, o := range append(r.generatedOps(), r.finalSuccesses()...) {
 		all = append(all, exercise.Attempt{
 			Kind: string(o.Kind), Succeeded: o.Outcome == linearizability.OK, Healthy: o.Call >= r.Healed, Error: o.Error,
 			Refused: !o.Done && (o.Kind == linearizability.CAS || o.Kind == linearizability.DeleteCAS),

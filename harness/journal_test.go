@@ -31,7 +31,8 @@ type journal struct {
 	changed   chan struct{} // closed by the next change or request for progress
 	pokes     int           // requests for progress
 	requests  int
-	expires   time.Time // the end of the lock's lease
+	expires   time.Time           // the end of the lock's lease
+	hidden    map[int64]time.Time // by revision: when a message that was received is offered again
 }
 
 // journalRequest is a request to a journal. Each has a connection of its own.
@@ -54,6 +55,7 @@ const journalLease = 300 * time.Millisecond
 
 func (j *journal) main() {
 	j.changed, j.expires = make(chan struct{}), time.Now().Add(journalLease)
+	j.hidden = map[int64]time.Time{}
 	if j.node == "a" {
 		j.load()
 	} else {
@@ -185,7 +187,17 @@ func (j *journal) execute(r journalRequest) (response journalResponse) {
 	case "append":
 		return j.append(r.Key, r.Txn.Then[0].Value)
 	case "dequeue":
-		response.Value = j.dequeue()
+		if e, ok := j.oldestMessage(); ok {
+			j.put("taken", fmt.Sprint(e.Revision))
+			response.Value = e.Value
+		}
+	case "receive":
+		if e, ok := j.oldestMessage(); ok {
+			j.hidden[e.Revision] = time.Now().Add(journalLease)
+			response.Value, response.Revision = e.Value, e.Revision
+		}
+	case "acknowledge":
+		j.put("taken", fmt.Sprint(r.Revision))
 	default:
 		return j.lock(r)
 	}
@@ -321,26 +333,27 @@ func (j *journal) append(key, value string) (r journalResponse) {
 	return r
 }
 
-// dequeue removes the oldest message of the queue x. An event of the key "taken" records its revision.
-func (j *journal) dequeue() string {
+// oldestMessage returns the next message of the queue x. An event of the key "taken" has the revision of a removed one.
+func (j *journal) oldestMessage() (_ harness.Event, ok bool) {
 	var waiting []harness.Event
 	for _, events := range j.changes {
 		switch e := events[0]; e.Key {
 		case "x":
-			waiting = append(waiting, e)
+			until, received := j.hidden[e.Revision]
+			if !received || time.Now().After(until) && j.bug != "never offers a message again" {
+				waiting = append(waiting, e)
+			}
 		case "taken":
 			waiting = slices.DeleteFunc(waiting, func(w harness.Event) bool { return fmt.Sprint(w.Revision) == e.Value })
 		}
 	}
 	if len(waiting) == 0 {
-		return ""
+		return harness.Event{}, false
 	}
-	e := waiting[0]
 	if j.has("takes the newest") {
-		e = waiting[len(waiting)-1]
+		return waiting[len(waiting)-1], true
 	}
-	j.put("taken", fmt.Sprint(e.Revision))
-	return e.Value
+	return waiting[0], true
 }
 
 // lock executes an acquire, renew or release. The token of a grant is the revision at which the key became "held".

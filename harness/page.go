@@ -98,7 +98,7 @@ func (r Result) pageVerdict() page.Verdict {
 		return v
 	}
 	v.Got = "violated"
-	if r.Problem == undecidedProblem {
+	if r.reported.Kind == KindUndecided {
 		v.Got = "undecided"
 	}
 	v.Findings = slices.Clone(r.failures)
@@ -106,15 +106,15 @@ func (r Result) pageVerdict() page.Verdict {
 		v.Findings = append(v.Findings, page.Finding{Kind: string(a.Kind), Text: a.Text, At: int64(a.At), Ops: a.Ops})
 	}
 	if len(v.Findings) > 0 {
-		if len(r.Anomalies) == 0 || formatAnomaly(r.Anomalies[0]) != r.Problem { // do not repeat the first anomaly
+		if r.reported.anomaly == nil { // do not repeat the first anomaly
 			v.Text = r.Problem
 		}
 		return v
 	}
 	// The problem, such as one from System.Check, identifies no operation or time, so the finding points at the end
 	// of the run. If the system stopped working, it points at the end of the fault phase.
-	kind, text, _ := strings.Cut(r.Problem, ": ")
-	f := page.Finding{Kind: kind, Text: text, At: int64(r.Virtual)}
+	f := r.reported.finding
+	f.At = int64(r.Virtual)
 	if r.stalled() {
 		f.At = int64(r.Healed)
 	}

@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -14,21 +13,39 @@ import (
 
 // Problem is one of the things that are wrong with a run.
 type Problem struct {
-	// Kind is equal for problems that probably have the same cause. It is the Text up to its first colon, without digits.
-	// For a panic or an assertion it goes on with the message, such as "a node panics: index N is missing".
+	// Kind is equal for problems that probably have the same cause. It is one of the constants such as
+	// KindLostMessage, or else the Text up to its first colon, without digits. For a panic or an assertion it goes on with
+	// the message, such as "a node panics: index N is missing".
 	Kind string
 	Text string
 	// Accepted is the entry of System.Accept that matches the problem, or else zero.
 	Accepted Accepted
 
+	anomaly   *linearizability.Anomaly  // the one that Text describes, if any
 	anomalies []linearizability.Anomaly // all that the same check has found and that are not accepted
-	finding   page.Finding              // of a violation or a panic
+	finding   page.Finding              // unless it is an anomaly
 	stack     string                    // of a panic
+}
+
+// newProblem returns a problem whose text begins with its kind.
+func newProblem(kind, details string) Problem {
+	return Problem{Kind: kind, Text: kind + ": " + details, finding: page.Finding{Kind: kind, Text: details}}
+}
+
+// anomalyProblem returns the problem of an anomaly, whose kind a user's check may have chosen.
+func anomalyProblem(a linearizability.Anomaly) Problem {
+	return Problem{Kind: signature(string(a.Kind) + ":"), Text: formatAnomaly(a), anomaly: &a}
+}
+
+// textProblem returns the problem that a text from outside this package describes.
+func textProblem(text string) Problem {
+	kind, details, _ := strings.Cut(text, ": ")
+	return Problem{Kind: signature(text), Text: text, finding: page.Finding{Kind: kind, Text: details}}
 }
 
 // Accepted describes a known problem, which fails no run; see [System].Accept.
 type Accepted struct {
-	// Kind is the Kind of a [Problem], as a survey prints it, or the part before its colon, such as "a node panics".
+	// Kind is the Kind of a [Problem], such as KindLostMessage, or the part before its colon, such as KindPanic.
 	Kind string
 	// Text, if not empty, must occur in the problem's text, such as "no space left on device".
 	Text string
@@ -55,7 +72,7 @@ func (a Accepted) matches(p Problem) bool {
 func (s System) validateAccept() error {
 	for i, a := range s.Accept {
 		if strings.TrimSpace(a.Kind) == "" || strings.TrimSpace(a.Reason) == "" {
-			return fmt.Errorf("System.Accept[%d] needs a Kind, such as %q, and a Reason", i, panicProblem)
+			return fmt.Errorf("System.Accept[%d] needs a Kind, such as %q, and a Reason", i, KindPanic)
 		}
 	}
 	return nil
@@ -63,9 +80,8 @@ func (s System) validateAccept() error {
 
 func (p Problem) isAccepted() bool { return p.Accepted != Accepted{} }
 
-// judge returns p with its kind, unless it has one, and with the entry that accepts it.
+// judge returns p with the entry that accepts it.
 func (s System) judge(p Problem) Problem {
-	p.Kind = cmp.Or(p.Kind, signature(p.Text))
 	if i := slices.IndexFunc(s.Accept, func(a Accepted) bool { return a.matches(p) }); i >= 0 {
 		p.Accepted = s.Accept[i]
 	}
@@ -94,7 +110,7 @@ func (r *Result) addFailures(s System) {
 		}
 	}
 	for _, v := range r.Violations {
-		p := Problem{Text: fmt.Sprintf("%s: %s, at %v", v.Invariant, v.Text, v.At)}
+		p := Problem{Kind: signature(v.Invariant + ":"), Text: fmt.Sprintf("%s: %s, at %v", v.Invariant, v.Text, v.At)}
 		p.finding = page.Finding{Kind: v.Invariant, Text: v.Text, At: int64(v.At)}
 		if strings.HasPrefix(v.Invariant, assertionProblem) { // the message identifies an assertion
 			p.Kind = v.Invariant
@@ -109,14 +125,14 @@ func (r *Result) addFailures(s System) {
 		if !ok {
 			continue
 		}
-		p := newPanic(panicProblem, e.Node, e.At, message, r.stackOf(e.Node, message))
+		p := newPanic(KindPanic, e.Node, e.At, message, r.stackOf(e.Node, message))
 		if e.Logged != "" {
 			p.Text += "; it logged: " + e.Logged
 		}
 		add(p)
 	}
 	for _, p := range r.Recoveries {
-		add(newPanic(recoveryProblem, p.Node, p.At, p.Text, ""))
+		add(newPanic(KindHandlerPanic, p.Node, p.At, p.Text, ""))
 	}
 }
 
@@ -159,23 +175,12 @@ func (r *Result) stackOf(node, message string) string {
 	return stack
 }
 
-// addVerdict adds what a check of the history has left in r.Problem and r.Anomalies.
-func (r *Result) addVerdict(s System) {
-	switch {
-	case r.Problem == "":
-	case len(r.Anomalies) > 0 && r.Problem == formatAnomaly(r.Anomalies[0]):
-		r.addAnomalies(s, r.Anomalies)
-	default:
-		r.add(s.judge(Problem{Text: r.Problem, anomalies: r.Anomalies}))
-	}
-}
-
 // addAnomalies adds the anomalies that one check has found.
 func (r *Result) addAnomalies(s System, anomalies []linearizability.Anomaly) {
 	var problems []Problem
 	var unaccepted []linearizability.Anomaly
 	for _, a := range anomalies {
-		p := s.judge(Problem{Text: formatAnomaly(a)})
+		p := s.judge(anomalyProblem(a))
 		problems = append(problems, p)
 		if !p.isAccepted() {
 			unaccepted = append(unaccepted, a)
@@ -196,16 +201,23 @@ func (r *Result) report() {
 		}
 	}
 	r.Problem, r.Anomalies = r.reported.Text, r.reported.anomalies
-	// If the problem is not the first of its check, the anomalies of its kind come first.
-	if first := slices.IndexFunc(r.Anomalies, func(a linearizability.Anomaly) bool { return formatAnomaly(a) == r.Problem }); first > 0 {
-		ofKind := func(a linearizability.Anomaly) bool { return a.Kind == r.reported.anomalies[first].Kind }
-		r.Anomalies = slices.Concat(
-			slices.DeleteFunc(slices.Clone(r.Anomalies), func(a linearizability.Anomaly) bool { return !ofKind(a) }),
-			slices.DeleteFunc(slices.Clone(r.Anomalies), ofKind))
+	if r.reported.anomaly == nil {
+		return
 	}
+	// The anomalies of the problem's kind come first.
+	var ofKind, others []linearizability.Anomaly
+	for _, a := range r.Anomalies {
+		if a.Kind == r.reported.anomaly.Kind {
+			ofKind = append(ofKind, a)
+		} else {
+			others = append(others, a)
+		}
+	}
+	r.Anomalies = append(ofKind, others...)
 }
 
-// signature identifies the kind of a problem: it returns the text before the first colon, without
+// signature identifies the kind of a problem whose wording is not that of this package:
+// it returns the text before the first colon, without
 // digits, or "a problem" if that is blank. It is empty only for an empty problem.
 func signature(problem string) string {
 	kind, _, _ := strings.Cut(problem, ":")

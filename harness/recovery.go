@@ -105,6 +105,6 @@ func (r *Result) checkRecovery(s System, allow exercise.Allow) {
 		default:
 			continue
 		}
-		r.Exercised.Add(severity, slices.Contains(allow.Down, h.Node), "a node does not recover: %s %s", h.Node, symptom)
+		r.Exercised.Add(severity, slices.Contains(allow.Down, h.Node), KindNoRecovery+": %s %s", h.Node, symptom)
 	}
 }

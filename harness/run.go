@@ -115,10 +115,14 @@ func (r *run) Recover(time.Duration) {
 	r.awaitComparison()
 	time.Sleep(r.system.Settle)
 	r.draining = true
-	r.await(r.clientTimeLimit(), r.clients...)
+	limit := r.clientTimeLimit()
+	if r.generator != nil { // the holder of a lock goes on to release it
+		limit *= 2
+	}
+	r.await(limit, r.clients...)
 	r.result.Loopback, r.result.Unstarted = r.loopback(), r.describeUnstarted()
 	r.compareAtEnd()
-	r.readAtEnd()
+	r.runFinalPhase()
 	r.inspectNodes()
 	r.shutDown()
 	close(r.stop)
@@ -162,13 +166,8 @@ func (r *run) await(limit time.Duration, clients ...*sim.Node) {
 	const grace = 10 * time.Second
 	deadline := time.After(limit + grace)
 	for _, n := range clients {
-		done := make(chan struct{})
-		go func() {
-			n.Wait()
-			close(done)
-		}()
 		select {
-		case <-done:
+		case <-exited(n):
 			if err := n.Err(); err != nil {
 				r.result.Broken = fmt.Sprintf("%s exited in Generate or Do: %v", n.Name(), err)
 				return
@@ -178,6 +177,16 @@ func (r *run) await(limit time.Duration, clients ...*sim.Node) {
 			return
 		}
 	}
+}
+
+// exited returns a channel that is closed when the process of a node has ended, with the world at the latest.
+func exited(n *sim.Node) <-chan struct{} {
+	done := make(chan struct{})
+	go func() {
+		n.Wait()
+		close(done)
+	}()
+	return done
 }
 
 // loopback describes a node that has TCP listeners on loopback addresses only, which other machines
@@ -372,7 +381,8 @@ func (r *run) startOn(n *sim.Node, number int, work func(context.Context, *Clien
 // runClient executes a client's operations, one after the other.
 func (r *run) runClient(ctx context.Context, c *Client) {
 	r.awaitStartup()
-	for final := 0; final < finalOperations; {
+	// A client does not leave with a lock, which may never expire.
+	for final := 0; final < finalOperations || c.session.holdsLock(); {
 		// Uniform jitter around the mean keeps clients from running in lockstep.
 		time.Sleep(time.Duration((0.5 + c.Rand().Float64()) * float64(r.system.Every)))
 		if r.draining {

@@ -28,7 +28,7 @@ type typedWorkload interface {
 	// begin returns the generator of a run. rng draws what the run emphasizes, so that cases differ in their mix of
 	// operations: a bug that many operations reach would otherwise hide the rarer ones in every case.
 	begin(r *run, rng *rand.Rand) generator
-	check(history []checker.Op) checker.Result
+	check(run checker.Run) checker.Result
 }
 
 // connection is a value that the user's Connect has returned.
@@ -54,8 +54,8 @@ func connectWith[C any](ctx context.Context, c *Client, open func(context.Contex
 // A generator generates the operations of all clients of a run.
 type generator interface {
 	next(s *session) request
-	// finalRead reads the system's data after the clients are done. It must return when s.ctx ends.
-	finalRead(s *session)
+	// finish demands that everything works again, after the clients are done.
+	finish(f *finalPhase)
 }
 
 // A request is an operation, and the function that executes it and fills in its response.
@@ -110,31 +110,6 @@ func (s *System) configureOneKey() error {
 	return nil
 }
 
-// checkTyped is the check of a system with a typedWorkload. It reports whether the system's data is consistent; if it
-// is not, a comparison of the nodes would mistake one that has diverged for one that lags.
-func (r *Result) checkTyped(w typedWorkload) (consistent bool, err error) {
-	details := map[opKey][]checker.Detail{}
-	for _, d := range r.details {
-		details[d.Of] = append(details[d.Of], d.Detail)
-	}
-	history := make([]checker.Op, len(r.History))
-	for i, o := range r.History {
-		history[i].Op = o
-		if waiting := details[keyOf(o)]; len(waiting) > 0 {
-			history[i].Detail, details[keyOf(o)] = waiting[0], waiting[1:]
-		}
-	}
-	result := w.check(history)
-	r.Anomalies, r.weakened = result.Anomalies, result.Weakened
-	return !result.Contradictory, r.adoptAnomalies()
-}
-
-// isPassive reports whether an operation is a local read or the response of a stream, in a typedWorkload. A node can
-// serve those even if the system never accepts a write again.
-func (r *Result) isPassive(o linearizability.Op) bool {
-	return len(r.details) > 0 && (o.Kind == checker.Watch || o.Kind == checker.Subscribe || o.Mode == checker.Local)
-}
-
 // A session is the state of one client of a typedWorkload.
 type session struct {
 	ctx       context.Context // ends when the client is done
@@ -184,6 +159,9 @@ func (r *run) withSession(work func(context.Context, *Client)) func(context.Cont
 	}
 }
 
+// holdsLock reports whether the client has yet to release a lock. s may be nil.
+func (s *session) holdsLock() bool { return s != nil && s.holding != nil }
+
 func (s *session) generate() linearizability.Op {
 	if s.client.Rand().IntN(20) == 0 { // otherwise all clients could stay with one node
 		s.client.At = pick(s.client.Rand(), s.client.Nodes...)
@@ -213,7 +191,8 @@ func (s *session) do(ctx context.Context, o *linearizability.Op) error {
 		*l = link{conn, closeConn}
 	}
 	err := next.send(ctx, l.conn, o, &next.detail)
-	answered := errors.Is(err, ErrCompacted) || errors.Is(err, ErrLocked)
+	next.detail.Compacted = errors.Is(err, ErrCompacted)
+	answered := next.detail.Compacted || errors.Is(err, ErrLocked) || errors.Is(err, errIgnored)
 	if err != nil && !answered && s.holding == nil { // a Grant may need its connection
 		l.drop()
 	}
@@ -222,29 +201,6 @@ func (s *session) do(ctx context.Context, o *linearizability.Op) error {
 
 func (r *run) addDetail(o linearizability.Op, d checker.Detail) {
 	r.result.Details = append(r.result.Details, opDetail{keyOf(o), d})
-}
-
-// perform executes a request of the final read, and returns its operation.
-func (s *session) perform(next request) linearizability.Op {
-	s.pending = &next
-	return s.run.appendHistory(s.run.execute(s.ctx, s.client, next.op))
-}
-
-// finalReadLimit limits the time of a final read. One that works takes far less.
-const finalReadLimit = 10 * time.Minute
-
-// readAtEnd has an extra client do the final read of a typedWorkload.
-func (r *run) readAtEnd() {
-	if r.generator == nil || r.result.Broken != "" {
-		return
-	}
-	client := r.startClient(r.c.Clients+1, func(ctx context.Context, c *Client) {
-		ctx, cancel := context.WithTimeout(ctx, finalReadLimit)
-		defer cancel()
-		c.session.ctx = ctx
-		r.generator.finalRead(c.session)
-	})
-	r.await(finalReadLimit+r.clientTimeLimit(), client)
 }
 
 // sleep waits for d, and reports whether ctx is still alive.

@@ -15,7 +15,7 @@ import (
 // storeFeatures are the optional parts of a Store.
 type storeFeatures struct {
 	deletes, swaps, txns, compactions, watches, progress bool
-	prefixes, pastReads, localReads                      bool
+	prefixes, pastReads, localReads, coalesces           bool
 	maxValueSize                                         int
 }
 
@@ -214,19 +214,4 @@ func (g *storeGenerator) newStream(rng *rand.Rand) checker.Stream {
 	}
 	s.Now = s.From == 0
 	return s
-}
-
-// finalRead watches all of the store's remaining history on each node.
-func (g *storeGenerator) finalRead(s *session) {
-	if !g.watches {
-		return
-	}
-	stream := checker.Stream{From: g.compacted + 1}
-	if !g.prefixes {
-		stream.Key = g.keys[0]
-	}
-	s.readToEnd(g, stream, func() request {
-		put := checker.Step{Kind: linearizability.Put, Key: g.keys[0], Value: g.values.name(s.client, "")}
-		return g.writeRequest(linearizability.Put, checker.Txn{Then: []checker.Step{put}})
-	})
 }

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -148,7 +149,8 @@ func (g *storeGenerator) requireRevision(what, key string, revision int64) {
 
 func (g *storeGenerator) compactRequest(revision int64) request {
 	return request{
-		op: linearizability.Op{Kind: checker.Compact, Key: fmt.Sprintf("at revision %d", revision)},
+		op:     linearizability.Op{Kind: checker.Compact, Key: fmt.Sprintf("at revision %d", revision)},
+		detail: checker.Detail{Revision: revision},
 		send: func(ctx context.Context, conn connection, _ *linearizability.Op, _ *checker.Detail) error {
 			return g.store.compact(ctx, conn, revision)
 		},
@@ -173,6 +175,9 @@ func (g *storeGenerator) stream(ctx context.Context, conn connection, s checker.
 				item.Value = nameOf(e.Value)
 			}
 			items = append(items, item)
+		}
+		if g.coalesces { // the response is a difference of two states, which has no order
+			slices.SortStableFunc(items, func(a, b checker.Item) int { return cmp.Compare(a.Position, b.Position) })
 		}
 		deliver(items, r.Progress)
 	})

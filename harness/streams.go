@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -110,7 +109,7 @@ func (s *session) follow(ctx context.Context, r reader, f *follower) {
 			lifetime = logUniform(f.rng, 2*every, 50*every)
 		}
 		streamCtx, cancel := context.WithTimeout(ctx, lifetime)
-		resume, err := r.read(streamCtx, stream, func(*checker.Detail) {
+		resume, err := r.read(streamCtx, s.run.newStream(stream), func(*checker.Detail) {
 			if f.slow {
 				sleep(streamCtx, logUniform(f.rng, every, 10*every))
 			}
@@ -136,12 +135,18 @@ type reader struct {
 	node    string
 }
 
-// read reads a stream until it fails or ctx ends; only the former is an error. It calls received after each response,
+// newStream returns a stream that is opened now, with a number of its own.
+func (r *run) newStream(s checker.Stream) checker.Stream {
+	r.streams++
+	s.Number = r.streams
+	s.Opened = r.world.Now()
+	return s
+}
+
+// read reads a new stream until it fails or ctx ends; only the former is an error. It calls received after each response,
 // and returns the stream that would resume this one.
 func (r reader) read(ctx context.Context, stream checker.Stream, received func(*checker.Detail)) (checker.Stream, error) {
 	run := r.session.run
-	run.streams++
-	stream.Number = run.streams
 	kind, key := r.source.describeStream(stream)
 	run.record(r.session.client.Name, r.node, string(kind), key)
 	resume, ended := stream, false
@@ -180,7 +185,7 @@ func (r reader) record(d checker.Delivery, err error) *checker.Detail {
 	}
 	run.record(client.Name, r.node, string(o.Kind), o.Key, "returns", string(o.Outcome), o.Seen, o.Error)
 	run.appendHistory(o)
-	run.addDetail(o, checker.Detail{Delivery: &d})
+	run.addDetail(o, checker.Detail{Delivery: &d, Compacted: errors.Is(err, ErrCompacted)})
 	return &run.result.Details[len(run.result.Details)-1].Detail
 }
 
@@ -200,60 +205,4 @@ func describeDelivery(d checker.Delivery) string {
 		parts = append(parts, fmt.Sprintf("progress to %d", d.Progress))
 	}
 	return strings.Join(parts, ", ")
-}
-
-// readToEnd is the final read of a stream. It writes one more value, and reads the stream from each node up to that value.
-func (s *session) readToEnd(from source, stream checker.Stream, write func() request) {
-	var last linearizability.Op
-	for tries := 0; last.Outcome != linearizability.OK; tries++ {
-		if tries == finalOperations || !sleep(s.ctx, s.run.system.Every) {
-			return
-		}
-		s.client.Operations++
-		last = s.perform(write())
-	}
-	for _, node := range s.client.Nodes {
-		if s.run.world.Node(node).Running() && s.run.health(node).Failures == 0 { // otherwise see checkRecovery
-			s.client.At = node
-			s.readUpTo(from, stream, last.Value)
-		}
-	}
-}
-
-// readUpTo reads a stream from the client's node until it delivers a value. If the last attempt neither delivers the
-// value nor fails, the stream has stalled. A node may refuse streams, for example because it is not the leader.
-func (s *session) readUpTo(from source, stream checker.Stream, value string) {
-	const attempts = 3
-	system := s.run.system
-	mayBeDown := slices.Contains(system.Allow.Union(s.run.c.Allow).Down, s.client.At)
-	for attempt := 1; attempt <= attempts && sleep(s.ctx, system.Every); attempt++ {
-		conn, closeConn, err := s.connectForStreams(s.client)
-		if err != nil {
-			continue
-		}
-		r := reader{s, from, conn, s.client.At}
-		ctx, cancel := context.WithCancel(s.ctx)
-		silence := time.AfterFunc(system.Settle+system.Timeout, cancel)
-		complete := false
-		_, err = r.read(ctx, stream, func(d *checker.Detail) {
-			items := d.Delivery.Items
-			if len(items) > 0 {
-				silence.Reset(system.Settle + system.Timeout)
-			}
-			if slices.ContainsFunc(items, func(i checker.Item) bool { return i.Value == value }) {
-				d.Complete, complete = true, true
-				cancel()
-			}
-		})
-		silence.Stop()
-		cancel()
-		closeConn()
-		if complete {
-			return
-		}
-		if attempt == attempts && err == nil && s.ctx.Err() == nil && !mayBeDown {
-			stream.Number = s.run.streams
-			r.record(checker.Delivery{Stream: stream, Missing: value}, fmt.Errorf("%s does not arrive", value))
-		}
-	}
 }

@@ -112,7 +112,7 @@ func (r *Result) neverFound() string {
 	if misses < minComparisons {
 		return ""
 	}
-	return fmt.Sprintf("no read shows a value: %d reads found nothing after a write of their key, such as %s; "+
+	return fmt.Sprintf("%d reads found nothing after a write of their key, such as %s; "+
 		"check the Workload's Get", misses, example)
 }
 

@@ -29,10 +29,12 @@ type Lock[C any] struct {
 	Acquire func(ctx context.Context, conn C, lock string) (Grant, error)
 
 	// Lease, if not 0, is the time for which a holder relies on the lock, from its call of Acquire or of the last
-	// successful Renew. Leave a margin for the drift of the nodes' clocks.
+	// successful Renew. Leave a margin for the drift of the nodes' clocks. Without a fault, Renew must not find the lock
+	// lost within that time. After the faults, the harness waits five times as long for a lock that was not released.
 	Lease time.Duration
-	// Fenced demands that the token of each grant is higher than those of earlier grants. Without a Lease, a holder then
-	// does not rely on the lock: the resource that the lock protects would refuse its old token.
+	// Fenced demands that the token of each grant is higher than those of earlier grants, except that a client may get
+	// its own again. Without a Lease, a holder then does not rely on the lock: the resource that the lock protects would
+	// refuse its old token.
 	Fenced bool
 }
 
@@ -70,17 +72,18 @@ func (l Lock[C]) begin(r *run, rng *rand.Rand) generator {
 	acquire := func(ctx context.Context, conn connection, lock string) (Grant, error) {
 		return l.Acquire(ctx, as[C](conn), lock)
 	}
-	return &lockGenerator{acquire: acquire, fenced: l.Fenced, pauses: pick(rng, 0, 5, 20),
+	return &lockGenerator{acquire: acquire, lease: l.Lease, fenced: l.Fenced, pauses: pick(rng, 0, 5, 20),
 		longestPause: 3 * max(l.Lease, r.system.Timeout)}
 }
 
-func (l Lock[C]) check(history []checker.Op) checker.Result {
-	return checker.Lock(history, checker.LockRules{Lease: l.Lease, Fenced: l.Fenced})
+func (l Lock[C]) check(run checker.Run) checker.Result {
+	return checker.Lock(run, checker.LockRules{Lease: l.Lease, Fenced: l.Fenced})
 }
 
 // lockGenerator generates the operations of a Lock.
 type lockGenerator struct {
 	acquire      func(ctx context.Context, conn connection, lock string) (Grant, error)
+	lease        time.Duration
 	fenced       bool
 	pauses       int // percentage of a holder's operations before which it is paused
 	longestPause time.Duration
@@ -119,6 +122,8 @@ func (s *session) pause(d time.Duration) {
 	if d = min(d, s.run.c.end()-world.Now()); d <= 0 {
 		return
 	}
+	period := checker.Period{From: world.Now(), Until: world.Now() + d}
+	s.run.result.Pauses = append(s.run.result.Pauses, checker.Pause{Client: s.client.Number, Period: period})
 	node := world.Node(s.client.Name)
 	world.After(0, func() { world.After(d, node.Pause()) }) // a process cannot pause itself
 	sleep(s.ctx, d)
@@ -171,5 +176,45 @@ func releaseRequest(s *session, t *tenure) request {
 	}
 }
 
-// finalRead does nothing, since a lock has no data.
-func (*lockGenerator) finalRead(*session) {}
+// finish acquires, renews and releases each lock.
+func (g *lockGenerator) finish(f *finalPhase) {
+	for _, lock := range f.run.system.Keys {
+		acquire := f.sending(func() request { return g.acquireRequest(f.session, lock) })
+		if _, acquired := f.demand(checker.Acquire, lock, acquire); !acquired {
+			continue
+		}
+		// holding returns a probe that uses the client's grant, after getting a new one if that is gone.
+		holding := func(use func(t *tenure) (linearizability.Op, bool)) probe {
+			return func(node string) (linearizability.Op, bool) {
+				if f.holding == nil {
+					if o, acquired := acquire(node); !acquired {
+						return o, false
+					}
+				}
+				return use(f.holding)
+			}
+		}
+		f.demand(checker.Renew, lock, holding(f.renew))
+		f.demand(checker.Release, lock, holding(f.release))
+	}
+}
+
+// renew renews a grant, and reports whether it still holds the lock. If not, it releases the grant.
+func (f *finalPhase) renew(t *tenure) (linearizability.Op, bool) {
+	if t.Renew == nil {
+		return linearizability.Op{}, true
+	}
+	o := f.perform(t.node, renewRequest(t))
+	if !o.Done {
+		f.release(t) // the next attempt shows whether the lock is free
+	}
+	return o, o.Done
+}
+
+// release releases a grant, with as many calls as any client makes, and reports whether one succeeded.
+func (f *finalPhase) release(t *tenure) (o linearizability.Op, released bool) {
+	for f.holding != nil {
+		o = f.perform(t.node, releaseRequest(f.session, t))
+	}
+	return o, o.Outcome == linearizability.OK
+}

@@ -12,11 +12,10 @@ import (
 )
 
 // Log is the [Workload] of an ordered log that all consumers read, such as a stream of NATS JetStream or a partition of
-// Kafka. Its functions adapt the log's client, whose connections have the type C. All but Close are required.
+// Kafka. Its functions adapt the log's client, whose connections have the type C. Connect, Append and Subscribe are required.
 //
-// The [System]'s Keys are the names of the logs; by default there is one, x. A log is empty at first, and must keep all
-// its messages. Each message has an offset, which is not negative and is higher than those before it. Offsets need not be
-// consecutive.
+// The [System]'s Keys are the names of the logs; by default there is one, x. A log is empty at first. Each message has an
+// offset, which is not negative and is higher than those before it. Offsets need not be consecutive.
 type Log[C any] struct {
 	// Connect opens a connection to the node c.At. The connection must outlive ctx. After an error, the harness closes
 	// it and opens another one.
@@ -33,6 +32,9 @@ type Log[C any] struct {
 
 	// Duplicates allows a message to be stored at several offsets, and a subscription to deliver an offset again.
 	Duplicates bool
+	// DropsOldMessages allows the log to discard its oldest messages at any time. A subscription that needs one of them
+	// continues with the oldest that is left, or returns ErrCompacted.
+	DropsOldMessages bool
 	// MaxValueSize is the size in bytes up to which some cases pad their values; 0: values have about 15 bytes.
 	MaxValueSize int
 }
@@ -60,10 +62,14 @@ func (l Log[C]) connect(ctx context.Context, c *Client) (connection, func(), err
 }
 
 func (l Log[C]) begin(r *run, rng *rand.Rand) generator {
-	return newLogGenerator(r, rng, l, l.MaxValueSize)
+	g := newLogGenerator(r, rng, l, l.MaxValueSize)
+	g.dropsOld = l.DropsOldMessages
+	return g
 }
 
-func (l Log[C]) check(history []checker.Op) checker.Result { return checker.Log(history, l.Duplicates) }
+func (l Log[C]) check(run checker.Run) checker.Result {
+	return checker.Log(run, checker.LogRules{Duplicates: l.Duplicates, DropsOld: l.DropsOldMessages})
+}
 
 // logClient is a Log without its type parameter.
 type logClient interface {
@@ -81,11 +87,12 @@ func (l Log[C]) subscribe(ctx context.Context, conn connection, log string, from
 
 // logGenerator generates the operations of a Log.
 type logGenerator struct {
-	log     logClient
-	names   []string
-	latest  []int64 // by log: the highest offset that a client knows
-	values  values
-	streams streamPlan
+	log      logClient
+	names    []string
+	latest   []int64 // by log: the highest offset that a client knows
+	values   values
+	streams  streamPlan
+	dropsOld bool
 }
 
 func newLogGenerator(r *run, rng *rand.Rand, log logClient, maxSize int) *logGenerator {
@@ -137,9 +144,17 @@ func (g *logGenerator) stream(ctx context.Context, conn connection, s checker.St
 	})
 }
 
-// finalRead reads each log from its start, on each node.
-func (g *logGenerator) finalRead(s *session) {
-	for _, log := range g.names {
-		s.readToEnd(g, checker.Stream{Key: log}, func() request { return g.appendRequest(s.client, log) })
+// finish reads each log from its start, on each node.
+func (g *logGenerator) finish(f *finalPhase) {
+	for i, log := range g.names {
+		add := func() request { return g.appendRequest(f.client, log) }
+		read := finalRead{
+			finalPhase: f, source: g, stream: checker.Stream{Key: log},
+			latest: func() int64 { return g.latest[i] }, mark: add, live: []func() request{add, add},
+		}
+		read.read()
+		if g.dropsOld { // a second read shows which messages the log still had during the first
+			read.read()
+		}
 	}
 }

@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 
 	"tribune/harness/internal/checker"
@@ -10,7 +11,7 @@ import (
 )
 
 // Queue is the [Workload] of a queue that gives each message to one of its consumers. Its functions adapt the queue's
-// client, whose connections have the type C. All but Close are required.
+// client, whose connections have the type C. Connect, Enqueue, and either Dequeue or Receive are required.
 //
 // The [System]'s Keys are the names of the queues; by default there is one, x. In the end a client dequeues until each
 // queue has been empty for System.Settle, so a message that was not acknowledged must be offered again within that time.
@@ -26,8 +27,12 @@ type Queue[C any] struct {
 	Enqueue func(ctx context.Context, conn C, queue, value string) error
 	// Dequeue receives a message and removes it, for example by an acknowledgment. It returns "" if the queue has none.
 	// If the removal fails, Dequeue returns the value with the error. An error without a value excuses the loss of any one
-	// message, unless it wraps ErrNotApplied.
+	// message, unless it wraps ErrNotApplied. Dequeue may also wait for a message until ctx ends.
 	Dequeue func(ctx context.Context, conn C, queue string) (value string, err error)
+	// Receive is the alternative to Dequeue for a queue that keeps a message until it is acknowledged. It returns a
+	// message, or "", and the function that acknowledges it. Consumers then abandon some messages: they do not call
+	// acknowledge, and may close their connection.
+	Receive func(ctx context.Context, conn C, queue string) (value string, acknowledge func(context.Context) error, err error)
 
 	// Duplicates allows a message to be dequeued successfully more than once.
 	Duplicates bool
@@ -43,8 +48,11 @@ func (q Queue[C]) Do(ctx context.Context, c *Client, o *linearizability.Op) erro
 }
 
 func (q Queue[C]) configure(s *System) error {
-	if q.Connect == nil || q.Enqueue == nil || q.Dequeue == nil {
-		return errors.New("a Queue needs Connect, Enqueue and Dequeue")
+	switch {
+	case q.Connect == nil || q.Enqueue == nil || q.Dequeue == nil && q.Receive == nil:
+		return errors.New("a Queue needs Connect, Enqueue and Dequeue, or Receive in place of Dequeue")
+	case q.Dequeue != nil && q.Receive != nil:
+		return errors.New("a Queue has both Dequeue and Receive: leave out one")
 	}
 	return errors.Join(s.configureOneKey(), inRange("MaxValueSize", q.MaxValueSize, 0, maxValueSize))
 }
@@ -54,18 +62,23 @@ func (q Queue[C]) connect(ctx context.Context, c *Client) (connection, func(), e
 }
 
 func (q Queue[C]) begin(r *run, rng *rand.Rand) generator {
-	return &queueGenerator{queue: q, names: r.system.Keys, values: newValues(rng, q.MaxValueSize),
-		enqueues: pick(rng, 40, 50, 70)}
+	g := &queueGenerator{run: r, queue: q, names: r.system.Keys, values: newValues(rng, q.MaxValueSize),
+		enqueues: pick(rng, 40, 50, 70), acknowledges: q.Receive != nil}
+	if g.acknowledges {
+		g.abandons = pick(rng, 0, 5, 5, 30)
+	}
+	return g
 }
 
-func (q Queue[C]) check(history []checker.Op) checker.Result {
-	return checker.Queue(history, checker.QueueRules{Duplicates: q.Duplicates, FIFO: q.FIFO})
+func (q Queue[C]) check(run checker.Run) checker.Result {
+	return checker.Queue(run, checker.QueueRules{Duplicates: q.Duplicates, FIFO: q.FIFO})
 }
 
 // queueClient is a Queue without its type parameter.
 type queueClient interface {
 	enqueue(ctx context.Context, conn connection, queue, value string) error
 	dequeue(ctx context.Context, conn connection, queue string) (string, error)
+	receive(ctx context.Context, conn connection, queue string) (string, func(context.Context) error, error)
 }
 
 func (q Queue[C]) enqueue(ctx context.Context, conn connection, queue, value string) error {
@@ -76,64 +89,78 @@ func (q Queue[C]) dequeue(ctx context.Context, conn connection, queue string) (s
 	return q.Dequeue(ctx, as[C](conn), queue)
 }
 
+func (q Queue[C]) receive(ctx context.Context, conn connection, queue string) (string, func(context.Context) error, error) {
+	return q.Receive(ctx, as[C](conn), queue)
+}
+
 // queueGenerator generates the operations of a Queue.
 type queueGenerator struct {
-	queue    queueClient
-	names    []string
-	values   values
-	enqueues int // percentage of the operations; above 50, the queues grow
+	run          *run
+	queue        queueClient
+	names        []string
+	values       values
+	enqueues     int  // percentage of the operations; above 50, the queues grow
+	acknowledges bool // the queue has Receive
+	abandons     int  // percentage of the dequeues that do not acknowledge their message
 }
+
+// The ways in which a consumer abandons a message. Some queues offer it again after a timeout, and others when the
+// connection is closed.
+var (
+	errIgnored      = fmt.Errorf("%w: the consumer does not acknowledge", ErrNotApplied)
+	errDisconnected = fmt.Errorf("%w: the consumer disconnects and does not acknowledge", ErrNotApplied)
+)
 
 func (g *queueGenerator) next(s *session) request {
 	rng := s.client.Rand()
 	queue := pick(rng, g.names...)
-	if rng.IntN(100) >= g.enqueues {
-		return g.dequeueRequest(queue, false)
+	switch {
+	case rng.IntN(100) < g.enqueues:
+		return g.enqueueRequest(s.client, queue)
+	case g.abandons > 0 && !g.run.draining && rng.IntN(100) < g.abandons:
+		return g.dequeueRequest(queue, pick(rng, errIgnored, errDisconnected))
 	}
+	return g.dequeueRequest(queue, nil)
+}
+
+func (g *queueGenerator) enqueueRequest(c *Client, queue string) request {
 	return request{
-		op: linearizability.Op{Kind: checker.Enqueue, Key: queue, Value: g.values.name(s.client, "")},
+		op: linearizability.Op{Kind: checker.Enqueue, Key: queue, Value: g.values.name(c, "")},
 		send: func(ctx context.Context, conn connection, o *linearizability.Op, _ *checker.Detail) error {
 			return g.queue.enqueue(ctx, conn, queue, padded(o.Value))
 		},
 	}
 }
 
-// dequeueRequest returns a dequeue. If last is set, an empty response completes the final read.
-func (g *queueGenerator) dequeueRequest(queue string, last bool) request {
+// dequeueRequest returns a dequeue. If abandon is not nil, the dequeue fails with it instead of acknowledging a message.
+func (g *queueGenerator) dequeueRequest(queue string, abandon error) request {
 	return request{
 		op: linearizability.Op{Kind: checker.Dequeue, Key: queue},
-		send: func(ctx context.Context, conn connection, o *linearizability.Op, d *checker.Detail) error {
-			value, err := g.queue.dequeue(ctx, conn, queue)
+		send: func(ctx context.Context, conn connection, o *linearizability.Op, _ *checker.Detail) error {
+			value, err := g.take(ctx, conn, queue, abandon)
 			o.Seen, o.Found = nameOf(value), value != ""
-			d.Complete = last && err == nil && !o.Found
 			return err
 		},
 	}
 }
 
-// finalRead drains each queue. It takes the nodes in turn, since each may hold messages of its own.
-func (g *queueGenerator) finalRead(s *session) {
-	nodes, system := s.client.Nodes, s.run.system
-	for _, queue := range g.names {
-		// The queue counts as empty after so many responses without a message, which take at least Settle.
-		enough := finalOperations * len(nodes)
-		pause := system.Settle / (finalOperations - 1)
-		// The limit ends the read if a queue keeps failing, or repeats its messages forever.
-		limit := 2*len(s.run.result.History) + 10*enough
-		node := 0
-		for empty := 0; empty < enough && limit > 0 && sleep(s.ctx, system.Every/10+1); limit-- {
-			s.client.At = nodes[node]
-			o := s.perform(g.dequeueRequest(queue, empty == enough-1))
-			if o.Found {
-				empty = 0
-				continue
-			}
-			if o.Outcome == linearizability.OK {
-				empty++
-			}
-			if node = (node + 1) % len(nodes); node == 0 {
-				sleep(s.ctx, pause)
-			}
-		}
+// take receives a message and removes it, with the result of Queue.Dequeue.
+func (g *queueGenerator) take(ctx context.Context, conn connection, queue string, abandon error) (string, error) {
+	if !g.acknowledges {
+		return g.queue.dequeue(ctx, conn, queue)
 	}
+	value, acknowledge, err := g.queue.receive(ctx, conn, queue)
+	switch {
+	case err != nil: // only an acknowledgment removes a message
+		return "", fmt.Errorf("%w: %w", ErrNotApplied, err)
+	case value == "":
+		return "", nil
+	case acknowledge == nil:
+		g.run.result.Broken = "the Queue's Receive returned a message without a function that acknowledges it: " +
+			"return one, or set Dequeue instead"
+		return value, nil
+	case abandon != nil:
+		return value, fmt.Errorf("%w %s", abandon, nameOf(value))
+	}
+	return value, acknowledge(ctx)
 }

@@ -37,7 +37,7 @@ type Store[C any] struct {
 	CompareAndSwap func(ctx context.Context, conn C, c Condition, value string) (swapped bool, revision int64, err error)
 	// Txn executes a transaction. Its steps include deletes only if Delete is set.
 	Txn func(ctx context.Context, conn C, t Txn) (TxnResult, error)
-	// Compact lets the store discard its history before a revision.
+	// Compact lets the store discard its history before a revision. If it is set, nothing else may compact the store.
 	Compact func(ctx context.Context, conn C, revision int64) error
 	// Watch passes each response of a watch to deliver, one at a time, until the watch fails or ctx ends. deliver may
 	// block. Watches have connections of their own, on which calls of Watch and RequestProgress overlap.
@@ -51,11 +51,14 @@ type Store[C any] struct {
 	PastReads bool
 	// LocalReads says that Get supports Read.Local. Unless System.Agree is set, the replicas must then agree on all keys.
 	LocalReads bool
+	// Coalesces allows a watch to skip a change that a later one of the same key has replaced, as a blocking query does.
+	// An Event with Deleted then says only that the key is absent at its Revision, even if it never existed.
+	Coalesces bool
 	// MaxValueSize is the size in bytes up to which some cases pad their values; 0: values have about 15 bytes.
 	MaxValueSize int
 }
 
-// ErrCompacted means that a [Store] no longer has the revision that was requested. It wraps [ErrNotApplied].
+// ErrCompacted means that a [Store] no longer has the revision that was requested, or a [Log] the offset. It wraps [ErrNotApplied].
 var ErrCompacted = fmt.Errorf("%w: the revision is compacted", ErrNotApplied)
 
 // A Read is a request to read from a [Store]. It must be linearizable, unless Local is set.
@@ -137,7 +140,8 @@ func (s Store[C]) Do(ctx context.Context, c *Client, o *linearizability.Op) erro
 func (s Store[C]) features() storeFeatures {
 	return storeFeatures{deletes: s.Delete != nil, swaps: s.CompareAndSwap != nil, txns: s.Txn != nil,
 		compactions: s.Compact != nil, watches: s.Watch != nil, progress: s.RequestProgress != nil,
-		prefixes: s.Prefixes, pastReads: s.PastReads, localReads: s.LocalReads, maxValueSize: s.MaxValueSize}
+		prefixes: s.Prefixes, pastReads: s.PastReads, localReads: s.LocalReads, coalesces: s.Coalesces,
+		maxValueSize: s.MaxValueSize}
 }
 
 func (s Store[C]) configure(system *System) error {
@@ -158,7 +162,9 @@ func (s Store[C]) begin(r *run, rng *rand.Rand) generator {
 	return newStoreGenerator(r, rng, s, s.features())
 }
 
-func (s Store[C]) check(history []checker.Op) checker.Result { return checker.Store(history) }
+func (s Store[C]) check(run checker.Run) checker.Result {
+	return checker.Store(run, checker.StoreRules{Coalesces: s.Coalesces, CompactsItself: s.Compact == nil})
+}
 
 // storeClient is a Store without its type parameter.
 type storeClient interface {

@@ -130,6 +130,20 @@ func journalQueue() harness.Queue[string] {
 	}
 }
 
+// acknowledgedQueue offers a message again unless it is acknowledged in time, so two consumers may remove it.
+func acknowledgedQueue() harness.Queue[string] {
+	q := journalQueue()
+	q.Dequeue, q.Duplicates = nil, true
+	q.Receive = func(ctx context.Context, node, _ string) (string, func(context.Context) error, error) {
+		r, err := askJournal(ctx, node, journalRequest{Verb: "receive"})
+		return r.Value, func(ctx context.Context) error {
+			_, err := askJournal(ctx, node, journalRequest{Verb: "acknowledge", Revision: r.Revision})
+			return err
+		}, err
+	}
+	return q
+}
+
 func journalLock(lease time.Duration, fenced bool) harness.Lock[string] {
 	return harness.Lock[string]{
 		Connect: connectToJournal, Lease: lease, Fenced: fenced,
@@ -162,7 +176,7 @@ func journalWorkloads() map[string]harness.Workload {
 	return map[string]harness.Workload{
 		"store": journalStore(), "plain store": plainStore(), "unwatched store": unwatched, "incomplete store": incomplete,
 		"log": journalLog(), "log with duplicates": tolerantLog,
-		"queue": journalQueue(), "queue with duplicates": tolerantQueue,
+		"queue": journalQueue(), "queue with duplicates": tolerantQueue, "acknowledged queue": acknowledgedQueue(),
 		"lease": journalLock(journalLease, true), "fenced lock": journalLock(0, true), "mutex": journalLock(0, false),
 	}
 }
@@ -211,22 +225,28 @@ func journalName(workload, bug string) string {
 	return strings.TrimSpace("journal " + workload + " " + bug)
 }
 
-// journalSystems returns each workload on the correct journal, and those of journalBugs.
+// journalSystem returns a workload on a journal with a bug. A store or log has a replica.
+func journalSystem(w harness.Workload, bug string) harness.System {
+	s := harness.System{
+		Nodes:    []string{"a"},
+		Main:     func(node string) sim.Main { return sim.Main{Func: (&journal{node: node, bug: bug}).main} },
+		Workload: w, Clients: 2,
+		Duration: 2 * time.Second, Settle: time.Second, Timeout: 300 * time.Millisecond,
+		Faults: nemesis.Mix{Kinds: []string{"partition", "loss", "slow-link", "kill", "power", "pause"}},
+	}
+	switch w.(type) {
+	case harness.Store[string], harness.Log[string]:
+		s.Nodes = []string{"a", "b"}
+	}
+	s.Disk.Ordered = true
+	return s
+}
+
+// journalSystems returns each workload on the correct journal, and those of journalBugs and answerTests.
 func journalSystems() harness.Systems {
-	all, workloads := harness.Systems{}, journalWorkloads()
+	all, workloads := answerSystems(), journalWorkloads()
 	add := func(workload, bug string) {
-		s := harness.System{
-			Nodes:    []string{"a"},
-			Main:     func(node string) sim.Main { return sim.Main{Func: (&journal{node: node, bug: bug}).main} },
-			Workload: workloads[workload], Clients: 2,
-			Duration: 2 * time.Second, Settle: time.Second, Timeout: 300 * time.Millisecond,
-			Faults: nemesis.Mix{Kinds: []string{"partition", "loss", "slow-link", "kill", "power", "pause"}},
-		}
-		if strings.Contains(workload, "store") || strings.Contains(workload, "log") {
-			s.Nodes = []string{"a", "b"}
-		}
-		s.Disk.Ordered = true
-		all[journalName(workload, bug)] = s
+		all[journalName(workload, bug)] = journalSystem(workloads[workload], bug)
 	}
 	for workload := range workloads {
 		add(workload, "")
@@ -278,7 +298,8 @@ func TestLongTypedWorkloadsNameEachAnomaly(t *testing.T) {
 
 func TestLongTypedWorkloadsPassOnACorrectProgram(t *testing.T) {
 	testenv.Long(t)
-	for workload, cases := range map[string]uint64{"store": 200, "log": 200, "queue": 200, "lease": 200, "plain store": 20} {
+	for workload, cases := range map[string]uint64{"store": 200, "log": 200, "queue": 200, "lease": 200, "plain store": 20,
+		"acknowledged queue": 100} {
 		t.Run(workload, func(t *testing.T) {
 			systems().Test(t, journalName(workload, ""), harness.Search{Last: cases, Shrink: -1})
 		})
@@ -355,12 +376,15 @@ func TestIncompleteResultOfATxnIsAnError(t *testing.T) {
 func TestInvalidTypedWorkloadsAreRefused(t *testing.T) {
 	withoutWatch, hugeValues := journalStore(), journalLog()
 	withoutWatch.Watch, hugeValues.MaxValueSize = nil, 1<<30
+	twoWays := acknowledgedQueue()
+	twoWays.Dequeue = journalQueue().Dequeue
 	get := []linearizability.Op{{Kind: linearizability.Get, Key: "x"}}
 	for want, s := range map[string]harness.System{
 		"a Store needs Connect, Get and Put":         {Workload: harness.Store[string]{}},
 		"a Log needs Connect, Append and Subscribe":  {Workload: harness.Log[string]{}},
 		"a Queue needs Connect, Enqueue and Dequeue": {Workload: harness.Queue[string]{}},
 		"a Lock needs Connect and Acquire":           {Workload: &harness.Lock[string]{}},
+		"both Dequeue and Receive":                   {Workload: twoWays},
 		"RequestProgress needs Watch":                {Workload: withoutWatch},
 		"MaxValueSize is 1073741824":                 {Workload: hugeValues},
 		"Lease is -1s":                               {Workload: journalLock(-time.Second, false)},

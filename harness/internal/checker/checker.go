@@ -9,7 +9,6 @@
 package checker
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"sort"
@@ -46,9 +45,40 @@ type Detail struct {
 	Position int64     `json:",omitempty"`
 	Txn      *Txn      `json:",omitempty"` // for a read or write of a store
 	Delivery *Delivery `json:",omitempty"` // for a watch or a subscription
-	// Complete marks the end of a final read, which began after all other operations: the delivery of the last
-	// write, or the dequeue that left the queue empty.
+	Revision int64     `json:",omitempty"` // that a compaction requests
+	// Compacted says that the request was refused, since the system has discarded the positions that it needs.
+	Compacted bool `json:",omitempty"`
+	// Complete marks the end of a final read: the delivery of a write that began after the clients were done, or the
+	// dequeue that left the queue empty.
 	Complete bool `json:",omitempty"`
+	// Idle marks a dequeue that waited in vain, after all nodes had found the queue empty. It has removed nothing.
+	Idle bool `json:",omitempty"`
+}
+
+// A Run is what the checkers know about a run.
+type Run struct {
+	History []Op
+	// Accepts reports whether an anomaly is a known problem, which must hide only its own consequences. It may be nil.
+	Accepts func(linearizability.Anomaly) bool
+	// Faults are the periods in which a fault, or the recovery from it, may have affected the system.
+	Faults []Period
+	Pauses []Pause
+}
+
+// A Period is an interval of a run's time.
+type Period struct{ From, Until time.Duration }
+
+func (p Period) overlaps(from, until time.Duration) bool { return p.From <= until && from <= p.Until }
+
+// A Pause is a period in which the process of a client was stopped.
+type Pause struct {
+	Client int
+	Period
+}
+
+// disturbed reports whether a fault may have affected the system between two times.
+func (r Run) disturbed(from, until time.Duration) bool {
+	return slices.ContainsFunc(r.Faults, func(p Period) bool { return p.overlaps(from, until) })
 }
 
 // String describes the operation for the text of an anomaly.
@@ -71,58 +101,6 @@ type Result struct {
 	Weakened  string                    // says which part of the check could not be done; "" if none
 	// Contradictory says that a store has shown data that fits no single history, for example on replicas that have diverged.
 	Contradictory bool
-}
-
-// maxPerKind limits the anomalies of one kind. The first ones are the most useful.
-const maxPerKind = 20
-
-// finding is an anomaly, and the time by which all its operations had returned.
-type finding struct {
-	linearizability.Anomaly
-	provenAt time.Duration
-}
-
-type findings []finding
-
-// add adds an anomaly. The first operation is the one with the impossible result; the others may be nil or repeated.
-func (f *findings) add(kind linearizability.AnomalyKind, key string, ops []*Op, format string, args ...any) {
-	next := finding{Anomaly: linearizability.Anomaly{Kind: kind, Key: key, At: ops[0].Call, Text: fmt.Sprintf(format, args...)}}
-	for _, o := range ops {
-		if o != nil && !slices.Contains(next.Ops, o.ID) {
-			next.Ops = append(next.Ops, o.ID)
-			next.provenAt = max(next.provenAt, o.Return)
-		}
-	}
-	*f = append(*f, next)
-}
-
-// anomalies returns the anomalies in the order in which they were proven.
-func (f findings) anomalies() (all []linearizability.Anomaly) {
-	f.sort()
-	counts := map[linearizability.AnomalyKind]int{}
-	for _, x := range f {
-		if counts[x.Kind]++; counts[x.Kind] <= maxPerKind {
-			all = append(all, x.Anomaly)
-		}
-	}
-	return all
-}
-
-func (f findings) sort() {
-	slices.SortStableFunc(f, func(a, b finding) int { return cmp.Compare(a.provenAt, b.provenAt) })
-}
-
-// withoutConsequences returns the first contradiction in a system's data, and the other anomalies that were proven
-// before it. Once a position has two contents, correct reads and streams look wrong too, so later anomalies would
-// report one bug under many names.
-func withoutConsequences(contradictions, others findings) []linearizability.Anomaly {
-	if len(contradictions) == 0 {
-		return others.anomalies()
-	}
-	contradictions.sort()
-	first := contradictions[0]
-	others = slices.DeleteFunc(others, func(f finding) bool { return f.provenAt >= first.provenAt })
-	return append([]linearizability.Anomaly{first.Anomaly}, others.anomalies()...)
 }
 
 // A mark is a number that an operation has established by its return.

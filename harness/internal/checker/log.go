@@ -1,6 +1,10 @@
 package checker
 
-import "tribune/linearizability"
+import (
+	"slices"
+
+	"tribune/linearizability"
+)
 
 // The anomalies of logs and queues, besides those of streams.
 const (
@@ -14,54 +18,124 @@ const (
 // incompleteRead is Result.Weakened if lost messages cannot be told from those that were not read yet.
 const incompleteRead = "the final read did not reach the end, so lost messages may go unnoticed"
 
-// Log checks the history of logs. The key of an operation or item is the name of its log. With duplicates, a message may
-// have several offsets, and a stream may deliver an offset again.
-func Log(history []Op, duplicates bool) Result {
-	ops := pointers(history)
-	appends := writesOf(ops, Append)
-	var (
-		contradictions, others findings
-		facts                  []fact
-		byOffset               = map[slot]fact{}
-		byValue                = map[keyValue]fact{}
-		ends                   = map[string]highWater{}
-	)
-	for _, o := range ops {
+// LogRules are the promises in which logs differ.
+type LogRules struct {
+	Duplicates bool // a message may have several offsets, and a stream may deliver an offset again
+	DropsOld   bool // a node may discard its oldest messages at any time
+}
+
+// log is the state of the check of logs.
+type log struct {
+	Run
+	LogRules
+	ops     []*Op
+	appends map[keyValue]*Op
+	void    map[keyValue]bool // the messages that are lost, and those that have taken their place
+
+	contradictions findings // in the log's data
+	others         findings
+}
+
+// Log checks the history of logs. The key of an operation or item is the name of its log.
+func Log(r Run, rules LogRules) Result {
+	l := &log{Run: r, LogRules: rules, ops: pointers(r.History), void: map[keyValue]bool{}}
+	l.appends = writesOf(l.ops, Append)
+	lost, weakened := l.findLost()
+	if !r.acceptsAll(lost) { // the run fails anyway, and the loss probably explains the other anomalies
+		return Result{Anomalies: r.anomalies(lost)}
+	}
+	l.findDisplaced()
+	l.checkSubscriptions(l.checkMessages())
+	anomalies := append(r.anomalies(lost), r.withoutConsequences(l.contradictions, l.others)...)
+	return Result{Anomalies: anomalies, Weakened: weakened}
+}
+
+// checkMessages checks the value and the offset of each message, and returns those that have a valid place in a log.
+func (l *log) checkMessages() (facts []fact) {
+	checked := map[Item]bool{}
+	byOffset := map[slot]fact{}
+	byValue := map[keyValue]fact{}
+	ends := map[string]highWater{}
+	for _, o := range l.ops {
 		for _, item := range messages(o) {
-			writer := appends[keyValue{item.Key, item.Value}]
-			if !contradictions.checkOrigin(item.Key, item.Value, o, writer) {
+			writer := l.appends[item.value()]
+			if checked[item] || !l.contradictions.checkOrigin(item.Key, item.Value, o, writer) {
+				continue
+			}
+			checked[item] = true
+			f := fact{item, o}
+			if other, stored := byValue[item.value()]; stored && !l.Duplicates {
+				l.others.add(DuplicateMessage, item.Key, []*Op{o, other.source, writer}, "%v shows %v, but %v showed it at offset %d",
+					o, item, other.source, other.Position)
+			}
+			byValue[item.value()] = f
+			if l.void[item.value()] {
 				continue
 			}
 			if other, taken := byOffset[item.slot()]; taken {
-				if other.Value != item.Value {
-					contradictions.add(TwoMessages, item.Key, []*Op{o, other.source}, "%v shows %v, but %v showed %v",
-						o, item, other.source, other.Item)
-				}
+				l.contradictions.add(TwoMessages, item.Key, []*Op{o, other.source}, "%v shows %v, but %v showed %v",
+					o, item, other.source, other.Item)
 				continue
 			}
 			end := ends[item.Key]
 			if m, ok := end.before(writer.Call); ok && item.Position < m.number {
-				contradictions.add(OffsetWentBack, item.Key, []*Op{o, writer, m.op},
+				l.contradictions.add(OffsetWentBack, item.Key, []*Op{o, writer, m.op},
 					"%v has offset %d, but %v had shown offset %d", writer, item.Position, m.op, m.number)
 			}
-			if other, stored := byValue[keyValue{item.Key, item.Value}]; stored && !duplicates {
-				others.add(DuplicateMessage, item.Key, []*Op{o, other.source, writer}, "%v shows %v, but %v showed it at offset %d",
-					o, item, other.source, other.Position)
-			}
-			f := fact{item, o}
 			facts = append(facts, f)
 			byOffset[item.slot()] = f
-			byValue[keyValue{item.Key, item.Value}] = f
 			end.raise(item.Position, o)
 			ends[item.Key] = end
 		}
 	}
-	lost, weakened := lostFromLog(ops, appends)
-	if len(lost) > 0 { // the offsets of lost messages are often used again, which explains the other anomalies
-		return Result{Anomalies: lost.anomalies()}
+	return facts
+}
+
+func (l *log) checkSubscriptions(facts []fact) {
+	var streams []*streamCheck
+	rules := streamRules{redelivers: l.Duplicates, void: l.void}
+	if l.DropsOld {
+		// By response: the streams that were opened after it, and yet got an older message.
+		witnesses := map[*Op][]*streamCheck{}
+		rules.maySkip = func(_ *streamCheck, f fact, next *Op) bool {
+			if _, known := witnesses[next]; !known {
+				witnesses[next] = olderStreams(streams, next)
+			}
+			return !slices.ContainsFunc(witnesses[next], func(w *streamCheck) bool { return w.showsKept(f, next.ServedBy) })
+		}
 	}
-	others = append(others, checkStreams(ops, facts, duplicates)...)
-	return Result{Anomalies: withoutConsequences(contradictions, others), Weakened: weakened}
+	streams = readStreams(l.Run, l.ops, rules)
+	l.others = append(l.others, checkStreams(streams, facts)...)
+	for _, o := range l.ops {
+		if o.Compacted && !l.DropsOld && len(l.void) == 0 { // otherwise it is a consequence of the loss
+			l.others.add(UnfoundedRefusal, o.Key, []*Op{o}, "%v was refused as compacted, but the log must keep all messages", o)
+		}
+	}
+}
+
+// olderStreams returns the streams of the same log that were opened after a response, and begin before its last message.
+func olderStreams(streams []*streamCheck, o *Op) (older []*streamCheck) {
+	last := o.Delivery.Items[len(o.Delivery.Items)-1]
+	for _, s := range streams {
+		if s.Key == last.Key && s.Opened > o.Return && len(s.items) > 0 && s.items[0].number < last.Position {
+			older = append(older, s)
+		}
+	}
+	return older
+}
+
+// showsKept reports whether the stream shows that a message was not yet due to be dropped when it was opened, although
+// an earlier stream from a node has skipped it.
+func (s *streamCheck) showsKept(message fact, node string) bool {
+	if s.items[0].number > message.Position {
+		return false
+	}
+	if s.Final {
+		return s.node == node
+	}
+	// Before the end, a replica that lags may have older messages than the others. But it would have this one, too.
+	_, passed := s.items.above(message.Position)
+	return passed && s.delivered[message.slot()] == nil
 }
 
 // writesOf indexes the operations of a kind by their key and value.
@@ -84,47 +158,4 @@ func messages(o *Op) []Item {
 		return []Item{{Position: o.Position, Key: o.Key, Value: o.Value}}
 	}
 	return nil
-}
-
-// lostFromLog finds the messages that were acknowledged or delivered, but are in no complete final read of their log.
-func lostFromLog(ops []*Op, appends map[keyValue]*Op) (lost findings, weakened string) {
-	finalStreams := map[int]bool{}
-	finalRead := map[string]*Op{} // by log
-	for _, o := range ops {
-		if o.Complete {
-			finalStreams[o.Delivery.Number] = true
-			finalRead[o.Delivery.Key] = o
-		}
-	}
-	settled := map[keyValue]bool{} // kept by the log, or reported already
-	for _, o := range ops {
-		if o.Delivery != nil && finalStreams[o.Delivery.Number] {
-			for _, item := range o.Delivery.Items {
-				settled[keyValue{item.Key, item.Value}] = true
-			}
-		}
-	}
-	for _, o := range ops {
-		shown := messages(o)
-		if o.Kind == Append && o.succeeded() {
-			shown = []Item{{Key: o.Key, Value: o.Value}} // even without an offset
-		}
-		for _, item := range shown {
-			message := keyValue{item.Key, item.Value}
-			writer, read := appends[message], finalRead[item.Key]
-			switch {
-			case settled[message] || writer == nil || writer.Outcome == linearizability.Failed:
-			case read == nil:
-				weakened = incompleteRead
-			case writer.succeeded():
-				lost.add(LostMessage, item.Key, []*Op{writer, read}, "%v was acknowledged, but %v reached the end without it",
-					writer, read)
-			default:
-				lost.add(LostMessage, item.Key, []*Op{o, writer, read}, "%v delivered %v, but %v reached the end without it",
-					o, item, read)
-			}
-			settled[message] = true
-		}
-	}
-	return lost, weakened
 }

@@ -1,8 +1,9 @@
 package checker
 
 import (
+	"cmp"
 	"slices"
-	"time"
+	"sort"
 
 	"tribune/linearizability"
 )
@@ -15,12 +16,12 @@ type QueueRules struct {
 
 // Queue checks the history of queues. The key of an operation is the name of its queue. Seen is the message of a
 // dequeue, if it received one, even if it then failed.
-func Queue(history []Op, rules QueueRules) Result {
+func Queue(run Run, rules QueueRules) Result {
 	var r Result
 	var all findings
 	var names []string
 	byQueue := map[string][]*Op{}
-	for _, o := range pointers(history) {
+	for _, o := range pointers(run.History) {
 		if byQueue[o.Key] == nil {
 			names = append(names, o.Key)
 		}
@@ -38,7 +39,7 @@ func Queue(history []Op, rules QueueRules) Result {
 			r.Weakened = incompleteRead
 		}
 	}
-	r.Anomalies = all.anomalies()
+	r.Anomalies = run.anomalies(all)
 	return r
 }
 
@@ -49,6 +50,7 @@ type queue struct {
 	first    map[string]*Op // by message: the first call of a dequeue that received it
 	removed  map[string]*Op // by message: a dequeue that may have removed it; one that did, if there is one
 	blind    []*Op          // dequeues that may have removed a message without receiving it
+	failed   []*Op          // dequeues that may have hidden a message for a while without receiving it
 	findings *findings
 }
 
@@ -59,7 +61,10 @@ func (q *queue) checkDequeues(duplicates bool) {
 			continue
 		}
 		if o.Seen == "" {
-			if o.Outcome == linearizability.Unknown {
+			if !o.succeeded() {
+				q.failed = append(q.failed, o)
+			}
+			if o.Outcome == linearizability.Unknown && !o.Idle {
 				q.blind = append(q.blind, o)
 			}
 			continue
@@ -79,29 +84,48 @@ func (q *queue) checkDequeues(duplicates bool) {
 	}
 }
 
-// checkOrder reports a message that left the queue before one that was enqueued earlier was even requested.
-func (q *queue) checkOrder() {
-	var requested highWater // for the acknowledged messages: when their first dequeue was called
+// An overtaking is a message that was received before an older one was even requested. Both are given by their enqueues.
+type overtaking struct{ older, newer *Op }
+
+// overtakings returns the first overtaking of each acknowledged message, in the order in which they happened.
+func (q *queue) overtakings() (all []overtaking) {
+	var received []*Op // the enqueues whose messages were received, in the order of their calls
 	for _, o := range q.ops {
-		if first := q.first[o.Value]; o.Kind == Enqueue && o.succeeded() && first != nil {
-			requested.raise(int64(first.Call), o)
+		if o.Kind == Enqueue && q.first[o.Value] != nil {
+			received = append(received, o)
 		}
 	}
-	for _, o := range q.ops {
-		dequeue := q.first[o.Value]
-		if o.Kind != Enqueue || dequeue == nil {
+	slices.SortStableFunc(received, func(a, b *Op) int { return cmp.Compare(a.Call, b.Call) })
+	byReceipt := func(a, b *Op) int { return cmp.Compare(q.first[a.Value].Return, q.first[b.Value].Return) }
+	earliest := slices.Clone(received) // at i: the one of received[i:] that was received first
+	for i := len(earliest) - 2; i >= 0; i-- {
+		earliest[i] = slices.MinFunc(earliest[i:i+2], byReceipt)
+	}
+	for _, older := range received {
+		i := sort.Search(len(received), func(i int) bool { return received[i].Call > older.Return })
+		if !older.succeeded() || i == len(received) {
 			continue
 		}
-		older, ok := requested.before(o.Call)
-		if !ok || time.Duration(older.number) <= dequeue.Return {
+		if newer := earliest[i]; q.first[newer.Value].Return < q.first[older.Value].Call {
+			all = append(all, overtaking{older, newer})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b overtaking) int { return byReceipt(a.newer, b.newer) })
+	return all
+}
+
+// checkOrder reports the messages that were overtaken. Each dequeue that failed excuses one: it may have held that
+// message until the queue offered it again.
+func (q *queue) checkOrder() {
+	holders := slices.SortedFunc(slices.Values(q.failed), func(a, b *Op) int { return cmp.Compare(a.Call, b.Call) })
+	for _, o := range q.overtakings() {
+		dequeue := q.first[o.newer.Value]
+		if len(holders) > 0 && holders[0].Call <= dequeue.Return {
+			holders = holders[1:]
 			continue
 		}
-		// A dequeue without a response may have held the older message, until the queue offered it again.
-		mayHold := func(b *Op) bool { return b.Call <= dequeue.Return }
-		if !slices.ContainsFunc(q.blind, mayHold) {
-			q.findings.add(Overtaken, q.name, []*Op{dequeue, o, older.op, q.first[older.op.Value]},
-				"%v got %s, while the queue held the older message of %v", dequeue, o.Value, older.op)
-		}
+		q.findings.add(Overtaken, q.name, []*Op{dequeue, o.newer, o.older, q.first[o.older.Value]},
+			"%v got %s, while the queue held the older message of %v", dequeue, o.newer.Value, o.older)
 	}
 }
 
@@ -110,7 +134,7 @@ func (q *queue) checkOrder() {
 func (q *queue) checkLosses(end *Op) {
 	var missing []*Op
 	for _, o := range q.ops {
-		if o.Kind == Enqueue && o.succeeded() && q.removed[o.Value] == nil {
+		if o.Kind == Enqueue && o.succeeded() && o.Return < end.Call && q.removed[o.Value] == nil {
 			missing = append(missing, o)
 		}
 	}
@@ -119,7 +143,7 @@ func (q *queue) checkLosses(end *Op) {
 	}
 	for _, o := range missing {
 		q.findings.add(LostMessage, q.name, []*Op{o, end},
-			"%v was acknowledged and never dequeued, but %v found the queue empty (messages missing: %d, dequeues "+
-				"without a response: %d)", o, end, len(missing), len(q.blind))
+			"%v was acknowledged and never dequeued, but %v found the queue empty for Settle (messages missing: %d, "+
+				"dequeues without a response: %d)", o, end, len(missing), len(q.blind))
 	}
 }

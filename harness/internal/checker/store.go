@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"tribune/linearizability"
 )
@@ -65,8 +66,19 @@ type put struct {
 	held   bool // its branch
 }
 
+// StoreRules are the promises in which stores differ.
+type StoreRules struct {
+	// Coalesces lets a watch skip a change that a later one of its key replaces. A deletion in a watch then says only
+	// that the key is absent at that revision.
+	Coalesces bool
+	// CompactsItself lets the store discard its history without a request.
+	CompactsItself bool
+}
+
 // store is the state of the check of a store.
 type store struct {
+	Run
+	StoreRules
 	ops        []*Op
 	puts       map[keyValue]put
 	commits    map[*Op]commit
@@ -75,8 +87,11 @@ type store struct {
 	// absent afterwards, but may have been before.
 	events, blind []fact
 	deletions     map[slot]bool // those among events
-	// uncertain has the first operation that may have put or deleted a key at an unknown revision.
-	uncertain map[access]*Op
+	// uncertain has the operations that may have put or deleted a key at an unknown revision, in the order of their calls.
+	uncertain map[access][]*Op
+	known     highWater           // the revisions that clients have seen
+	keys      map[string]timeline // what is known about each key
+	lastReads map[Condition]*Op   // for each entry, the last call of a linearizable read that found it current
 
 	contradictions findings // in the store's data
 	others         findings
@@ -89,27 +104,56 @@ type access struct {
 
 // Store checks the history of a store with revisions, which is empty at first. Each write that changes a key must have a
 // revision of its own.
-func Store(history []Op) Result {
-	s := &store{ops: pointers(history), puts: map[keyValue]put{}, commits: map[*Op]commit{},
-		byRevision: map[int64]commit{}, deletions: map[slot]bool{}, uncertain: map[access]*Op{}}
+func Store(run Run, rules StoreRules) Result {
+	s := &store{Run: run, StoreRules: rules, ops: pointers(run.History), puts: map[keyValue]put{}, commits: map[*Op]commit{},
+		byRevision: map[int64]commit{}, deletions: map[slot]bool{}, uncertain: map[access][]*Op{},
+		keys: map[string]timeline{}, lastReads: map[Condition]*Op{}}
 	s.indexWrites()
+	s.indexReads()
 	s.learnFromValues()
 	s.findUncertainWrites()
-	s.learnFromDeletions()
+	if !s.Coalesces {
+		s.learnFromDeletions()
+	}
 	// Of contradictions that are proven by the same response, the first is reported. A revision that went back explains
 	// why the revision has two states.
 	wentBack := s.checkRealTime()
 	s.contradictions = append(wentBack, s.contradictions...)
 	s.checkReads()
-	consistent := len(s.contradictions)+len(s.others) == 0
+	consistent := len(s.contradictions)+len(s.others) == 0 // the checks below concern nothing that the search covers
 
-	s.others = append(s.others, checkStreams(s.ops, s.events, false)...)
+	s.checkConditions()
+	s.checkCompactions()
+	s.checkWatches()
 	s.checkLocalReads()
-	r := Result{Anomalies: withoutConsequences(s.contradictions, s.others), Contradictory: len(s.contradictions) > 0}
+	r := Result{Anomalies: s.withoutConsequences(s.contradictions, s.others)}
+	r.Contradictory = slices.ContainsFunc(s.contradictions, func(f finding) bool {
+		return f.Kind != WrongCondition || !s.accepts(f) // see cause.explains
+	})
 	if consistent {
 		s.search(&r)
 	}
 	return r
+}
+
+func (s *store) checkWatches() {
+	var rules streamRules
+	if s.Coalesces {
+		rules.maySkip = s.isCoalesced
+	}
+	s.others = append(s.others, checkStreams(readStreams(s.Run, s.ops, rules), s.events)...)
+}
+
+// isCoalesced reports whether a watch that coalesces may pass a change with the response next, without delivering it.
+func (s *store) isCoalesced(watch *streamCheck, change fact, next *Op) bool {
+	if change.Deleted {
+		// Such a watch compares states, so it notices only the end of an entry that it has delivered, and may date it later.
+		last, delivered := watch.lastItems[change.Key]
+		if !delivered || last.Deleted || last.Position > change.Position {
+			return true
+		}
+	}
+	return s.isReplaced(change.Key, change, next.Return) || s.mayBeReplaced(change.Key, change, next.Return)
 }
 
 // indexWrites records who writes each value, and the commits that were acknowledged with their revision.
@@ -213,17 +257,27 @@ func (s *store) findUncertainWrites() {
 	for _, o := range s.ops {
 		for _, step := range s.possibleWrites(o) {
 			a := access{step.Kind, step.Key}
-			if first := s.uncertain[a]; first == nil || o.Call < first.Call {
-				s.uncertain[a] = o
-			}
+			s.uncertain[a] = append(s.uncertain[a], o)
 		}
+	}
+	for writes := range maps.Values(s.uncertain) {
+		slices.SortStableFunc(writes, func(a, b *Op) int { return cmp.Compare(a.Call, b.Call) })
 	}
 }
 
 // mayHaveSeen reports whether an operation may have seen a put or a delete of a key whose revision is unknown.
 func (s *store) mayHaveSeen(o *Op, kind linearizability.Kind, key string) bool {
-	w := s.uncertain[access{kind, key}]
-	return w != nil && w.Call <= o.Return
+	writes := s.uncertain[access{kind, key}]
+	return len(writes) > 0 && writes[0].Call <= s.evaluatedBy(o)
+}
+
+// evaluatedBy returns a time by which the store had evaluated an operation. One with an unknown outcome may take effect
+// after its return, but not after a client has seen its write.
+func (s *store) evaluatedBy(o *Op) time.Duration {
+	if c, committed := s.commits[o]; committed {
+		return c.source.Return
+	}
+	return o.Return
 }
 
 // learnFromDeletions adds the deletions that only watches show. They have no value that would identify their write.
@@ -252,17 +306,16 @@ func (s *store) learnFromDeletions() {
 // checkRealTime checks that no operation has a lower revision than one that a client knew before its call, and that a
 // write has a higher one. It returns the writes that fail; reads that fail leave the store's data intact.
 func (s *store) checkRealTime() (wentBack findings) {
-	var known highWater
 	for _, o := range s.ops {
 		if o.succeeded() {
-			known.raise(o.Position, o)
+			s.known.raise(o.Position, o)
 		}
 		for _, item := range items(o) {
-			known.raise(item.Position, o)
+			s.known.raise(item.Position, o)
 		}
 	}
 	for _, o := range s.ops {
-		m, ok := known.before(o.Call)
+		m, ok := s.known.before(o.Call)
 		c, committed := s.commits[o]
 		switch {
 		case !ok || o.Txn == nil || o.Mode == Local:
@@ -283,9 +336,15 @@ type timeline struct {
 	absences []fact // revisions at which operations found no entry
 }
 
+// countUpTo returns the number of facts up to a revision.
+func countUpTo(facts []fact, revision int64) int {
+	i, _ := slices.BinarySearchFunc(facts, revision+1, func(f fact, r int64) int { return cmp.Compare(f.Position, r) })
+	return i
+}
+
 // latest returns the last fact up to a revision. If there is none, it returns the state of an empty store.
 func latest(facts []fact, revision int64) fact {
-	i, _ := slices.BinarySearchFunc(facts, revision+1, func(f fact, r int64) int { return cmp.Compare(f.Position, r) })
+	i := countUpTo(facts, revision)
 	if i == 0 {
 		return fact{Item: Item{Deleted: true}}
 	}
@@ -335,9 +394,37 @@ func (s *store) observations(o *Op) (all []observation) {
 	return all
 }
 
-// checkReads checks all reads and conditions against the changes that are known.
+// absences returns what the deletions in a response of a coalescing watch say about their keys.
+func absences(o *Op) (all []observation) {
+	for _, item := range o.Delivery.Items {
+		if item.Deleted {
+			all = append(all, observation{op: o, key: item.Key, at: item.Position, kind: TwoStates})
+		}
+	}
+	return all
+}
+
+// indexReads fills in s.lastReads.
+func (s *store) indexReads() {
+	for _, o := range s.ops {
+		if o.Txn == nil || !o.succeeded() || o.Mode == Local {
+			continue
+		}
+		for _, step := range o.Txn.Branch(o.Done) {
+			if step.Kind != linearizability.Get || !step.Found || step.At > 0 {
+				continue
+			}
+			entry := Condition{step.Key, step.Modified}
+			if last := s.lastReads[entry]; last == nil || o.Call > last.Call {
+				s.lastReads[entry] = o
+			}
+		}
+	}
+}
+
+// checkReads fills in s.keys, and checks all reads and fulfilled conditions against the changes that are known.
 func (s *store) checkReads() {
-	keys := map[string]timeline{}
+	keys := s.keys
 	for _, f := range slices.Concat(s.events, s.blind) {
 		t := keys[f.Key]
 		t.changes = append(t.changes, f)
@@ -345,8 +432,11 @@ func (s *store) checkReads() {
 	}
 	var all []observation
 	for _, o := range s.ops {
-		if o.Txn != nil {
+		switch {
+		case o.Txn != nil:
 			all = append(all, s.observations(o)...)
+		case o.Delivery != nil && s.Coalesces:
+			all = append(all, absences(o)...)
 		}
 	}
 	for _, v := range all {
@@ -363,11 +453,6 @@ func (s *store) checkReads() {
 	}
 	for _, v := range all {
 		s.checkObservation(v, keys[v.key])
-	}
-	for _, o := range s.ops {
-		if o.Txn != nil {
-			s.checkRefusal(o, keys)
-		}
 	}
 }
 
@@ -394,22 +479,4 @@ func (s *store) checkObservation(v observation, t timeline) {
 		report(absence.source, "found %s@%d, but %v found no %s at revision %d",
 			v.key, v.modified, absence.source, v.key, absence.Position)
 	}
-}
-
-// checkRefusal reports an operation whose conditions failed, although all of them certainly held.
-func (s *store) checkRefusal(o *Op, keys map[string]timeline) {
-	at, held := s.evaluatedAt(o)
-	if held || at < 0 {
-		return
-	}
-	ops := []*Op{o, s.commits[o].source}
-	for _, c := range o.Txn.If {
-		last := latest(keys[c.Key].changes, at)
-		holds := last.Deleted && c.Revision == 0 || !last.Deleted && c.Revision == last.Position
-		if !holds || s.mayHaveSeen(o, linearizability.Put, c.Key) || s.mayHaveSeen(o, linearizability.Delete, c.Key) {
-			return
-		}
-		ops = append(ops, last.source)
-	}
-	s.contradictions.add(WrongCondition, "", ops, "at revision %d, %v was refused, although its conditions held", at, o)
 }

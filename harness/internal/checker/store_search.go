@@ -37,7 +37,7 @@ func (s *store) search(r *Result) {
 }
 
 // transactions converts an operation for the search. To keep the search short, it leaves out conditions that failed,
-// and puts with an unknown outcome that no client has seen: only such conditions can depend on those puts.
+// and puts with an unknown outcome that no client has seen, with the conditions that may name them.
 func (s *store) transactions(o *Op) (all []linearizability.Txn) {
 	t := linearizability.Txn{ID: o.ID, Client: o.Client, Outcome: o.Outcome, Call: o.Call, Return: o.Return}
 	c, committed := s.commits[o]
@@ -57,6 +57,10 @@ func (s *store) transactions(o *Op) (all []linearizability.Txn) {
 	_, held := s.evaluatedAt(o)
 	if held {
 		for _, condition := range o.Txn.If {
+			_, known := s.byRevision[condition.Revision]
+			if condition.Revision > 0 && !known && s.mayHaveSeen(o, linearizability.Put, condition.Key) {
+				continue // it may have guessed the revision of a put that is left out
+			}
 			step := linearizability.Step{Verb: linearizability.StepCheckIndex, Key: condition.Key, Index: uint64(condition.Revision)}
 			if condition.Revision == 0 {
 				step.Verb = linearizability.StepCheckNotExists

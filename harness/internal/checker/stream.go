@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
+	"time"
 
 	"tribune/linearizability"
 )
@@ -27,6 +29,9 @@ type Stream struct {
 	Key    string `json:",omitempty"` // "": all keys
 	From   int64  `json:",omitempty"`
 	Now    bool   `json:",omitempty"` // the system chooses the first position, and From is 0
+
+	Opened time.Duration
+	Final  bool `json:",omitempty"` // it is a part of a final read
 }
 
 func (s Stream) covers(key string) bool { return s.Key == "" || s.Key == key }
@@ -53,8 +58,8 @@ type Delivery struct {
 	Items []Item `json:",omitempty"`
 	// Progress, if positive, says that the stream has now delivered all items up to that position.
 	Progress int64 `json:",omitempty"`
-	// Missing, if not empty, is the value for which a final read waited in vain.
-	Missing string `json:",omitempty"`
+	// Missing, if not nil, is the write for which a final read waited in vain. Its position is not known.
+	Missing *Item `json:",omitempty"`
 }
 
 // A fact is an item that exists, and the operation that showed it.
@@ -71,11 +76,18 @@ type slot struct {
 
 func (i Item) slot() slot { return slot{i.Key, i.Position} }
 
-// checkStreams checks that each stream delivers the facts in its range, in order. With redelivery, a stream may
-// deliver an item again.
-func checkStreams(ops []*Op, facts []fact, redelivery bool) (all findings) {
-	slices.SortStableFunc(facts, func(a, b fact) int { return cmp.Compare(a.Position, b.Position) })
-	var streams []*streamCheck
+func (i Item) value() keyValue { return keyValue{i.Key, i.Value} }
+
+// streamRules are the promises in which streams differ.
+type streamRules struct {
+	redelivers bool              // a stream may deliver an item again
+	void       map[keyValue]bool // the items that another anomaly has left without a valid position
+	// maySkip, if not nil, reports whether a stream may pass a fact with the response next, without delivering it.
+	maySkip func(s *streamCheck, f fact, next *Op) bool
+}
+
+// readStreams returns the streams of a history, after checking the order of the responses of each.
+func readStreams(r Run, ops []*Op, rules streamRules) (streams []*streamCheck) {
 	byNumber := map[int]*streamCheck{}
 	for _, o := range ops {
 		if o.Delivery == nil {
@@ -83,14 +95,21 @@ func checkStreams(ops []*Op, facts []fact, redelivery bool) (all findings) {
 		}
 		s := byNumber[o.Delivery.Number]
 		if s == nil {
-			s = &streamCheck{Stream: o.Delivery.Stream, redelivery: redelivery, delivered: map[slot]*Op{}}
+			s = &streamCheck{Stream: o.Delivery.Stream, streamRules: rules, run: r, node: o.ServedBy,
+				delivered: map[slot]*Op{}, lastItems: map[string]Item{}}
 			byNumber[s.Number] = s
 			streams = append(streams, s)
 		}
 		s.receive(o)
 	}
+	return streams
+}
+
+// checkStreams checks that each stream delivers the facts in its range, and returns all findings of the streams.
+func checkStreams(streams []*streamCheck, facts []fact) (all findings) {
+	slices.SortStableFunc(facts, func(a, b fact) int { return cmp.Compare(a.Position, b.Position) })
 	for _, s := range streams {
-		s.findGap(facts)
+		s.findGaps(facts)
 		all = append(all, s.findings...)
 	}
 	return all
@@ -99,18 +118,25 @@ func checkStreams(ops []*Op, facts []fact, redelivery bool) (all findings) {
 // streamCheck is the state of the check of one stream.
 type streamCheck struct {
 	Stream
-	redelivery bool
-	delivered  map[slot]*Op
-	items      highWater // the positions of the items
-	progress   highWater
-	findings   findings
+	streamRules
+	run       Run
+	node      string
+	delivered map[slot]*Op
+	lastItems map[string]Item // by key
+	items     highWater       // the positions of the items
+	progress  highWater
+	findings  findings
+	failed    bool // one of the findings is not accepted
 }
 
-// report adds an anomaly, unless the stream has one already: its later responses are then hard to interpret.
+// report adds an anomaly, unless the stream has one of that kind, or one that is not accepted: its later responses are
+// then hard to interpret.
 func (s *streamCheck) report(kind linearizability.AnomalyKind, ops []*Op, format string, args ...any) {
-	if len(s.findings) == 0 {
-		s.findings.add(kind, s.Key, ops, format, args...)
+	if s.failed || slices.ContainsFunc(s.findings, func(f finding) bool { return f.Kind == kind }) {
+		return
 	}
+	s.findings.add(kind, s.Key, ops, format, args...)
+	s.failed = !s.run.acceptsAll(s.findings)
 }
 
 // last returns the highest mark, or one below all positions.
@@ -123,8 +149,8 @@ func (h highWater) last() mark {
 
 // above returns the first mark above a number, and whether there is one.
 func (h highWater) above(number int64) (mark, bool) {
-	i := slices.IndexFunc(h, func(m mark) bool { return m.number > number })
-	if i < 0 {
+	i := sort.Search(len(h), func(i int) bool { return h[i].number > number })
+	if i == len(h) {
 		return mark{}, false
 	}
 	return h[i], true
@@ -133,10 +159,12 @@ func (h highWater) above(number int64) (mark, bool) {
 // receive checks a delivery against the earlier ones.
 func (s *streamCheck) receive(o *Op) {
 	for _, item := range o.Delivery.Items {
-		s.receiveItem(item, o)
+		if !s.void[item.value()] {
+			s.receiveItem(item, o)
+		}
 	}
-	if value := o.Delivery.Missing; value != "" {
-		s.report(Stalled, []*Op{o}, "%v did not deliver %s, which was acknowledged after all faults had ended", o, value)
+	if missing := o.Delivery.Missing; missing != nil && !s.void[missing.value()] {
+		s.report(Stalled, []*Op{o}, "%v: %s", o, o.Error)
 	}
 	progress := o.Delivery.Progress
 	if progress <= 0 {
@@ -165,7 +193,7 @@ func (s *streamCheck) receiveItem(item Item, o *Op) {
 		s.report(WrongKey, []*Op{o}, "%v delivered %v", o, item)
 	case item.Position < s.From:
 		s.report(EarlyStart, []*Op{o}, "%v delivered %v", o, item)
-	case earlier != nil && s.redelivery:
+	case earlier != nil && s.redelivers:
 	case earlier != nil:
 		s.report(Repeated, []*Op{o, earlier}, "%v delivered %v, as it had at %.3f s", o, item, earlier.Return.Seconds())
 	case item.Position < last.number:
@@ -175,32 +203,41 @@ func (s *streamCheck) receiveItem(item Item, o *Op) {
 			progress.op, progress.number, item)
 	}
 	s.delivered[item.slot()] = o
+	s.lastItems[item.Key] = item
 	s.items.raise(item.Position, o)
 }
 
-// findGap looks for the first fact that the stream has passed without delivering it. A stream may end among the items
+// findGaps looks for the facts that the stream has passed without delivering them. A stream may end among the items
 // of one position, so only a later item, or progress, shows that an item was passed.
-func (s *streamCheck) findGap(facts []fact) {
+func (s *streamCheck) findGaps(facts []fact) {
 	from := s.From
 	if s.Now {
 		from = s.chosenStart()
 	}
-	for _, f := range facts {
-		if f.Position < from || !s.covers(f.Key) || s.delivered[f.slot()] != nil {
+	for _, f := range facts[countUpTo(facts, from-1):] {
+		if !s.covers(f.Key) || s.delivered[f.slot()] != nil {
 			continue
 		}
-		if next, ok := s.items.above(f.Position); ok {
+		next, byItem := s.items.above(f.Position)
+		if !byItem {
+			var byProgress bool
+			if next, byProgress = s.progress.above(f.Position - 1); !byProgress {
+				return
+			}
+		}
+		ops := []*Op{next.op, f.source}
+		switch {
+		case s.maySkip != nil && s.maySkip(s, f, next.op):
+		case byItem:
 			kind := Gap
 			if atStart := next == s.items[0] || f.Position == s.From; atStart && !s.Now {
 				kind = LateStart
 			}
-			s.report(kind, []*Op{next.op, f.source}, "%v delivered position %d, but never %v, which %v shows",
+			s.report(kind, ops, "%v delivered position %d, but never %v, which %v shows", next.op, next.number, f.Item, f.source)
+		default:
+			s.report(ProgressAhead, ops, "%v reported progress to %d, but never delivered %v, which %v shows",
 				next.op, next.number, f.Item, f.source)
-		} else if p, ok := s.progress.above(f.Position - 1); ok {
-			s.report(ProgressAhead, []*Op{p.op, f.source}, "%v reported progress to %d, but never delivered %v, which %v shows",
-				p.op, p.number, f.Item, f.source)
 		}
-		return
 	}
 }
 

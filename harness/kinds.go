@@ -1,0 +1,84 @@
+package harness
+
+import (
+	"tribune/harness/internal/checker"
+	"tribune/linearizability"
+)
+
+// The kinds of problems, for [Accepted], [Problem] and [Finding]. Their texts do not change. The kind of a panic or an
+// assertion goes on with a colon and its message. Package linearizability has the kinds of further anomalies.
+const (
+	// Any system.
+	KindPanic          = "a node panics"
+	KindHandlerPanic   = "a handler panics"
+	KindAssertionFails = "an assertion fails"
+	KindNeverStarts    = "a node never starts"
+	KindNoRecovery     = "a node does not recover"
+	KindNothingWorks   = "nothing works"
+	KindWeakened       = "the check was weakened"
+
+	// The default check, and Eventual.
+	KindNotLinearizable = "not linearizable"
+	KindUndecided       = "undecided"
+	KindNoValue         = "no read shows a value"
+	KindLostWrite       = string(linearizability.LostWrite)
+
+	// System.Agree.
+	KindDisagreeAfterFaults = nodesDisagree + afterTheFaults
+	KindDisagreeInTheEnd    = nodesDisagree + inTheEnd
+	KindDivergedAfterFaults = nodesDiverged + afterTheFaults
+	KindDivergedInTheEnd    = nodesDiverged + inTheEnd
+	KindLagsAfterFaults     = nodeLags + afterTheFaults
+	KindLagsInTheEnd        = nodeLags + inTheEnd
+	KindNoResponseInTheEnd  = noResponse + inTheEnd
+
+	// Store, Log, Queue and Lock.
+	KindKeepsFailing     = "operation that keeps failing"
+	KindFinalReadFails   = "final read that fails"
+	KindUnfoundedRefusal = string(checker.UnfoundedRefusal)
+	KindNeverWritten     = string(linearizability.NeverWritten)
+	KindFailedWrite      = string(checker.FailedWrite)
+
+	// Store.
+	KindRevisionWentBack = string(checker.RevisionWentBack)
+	KindStaleRead        = string(linearizability.StaleRead)
+	KindTwoStates        = string(checker.TwoStates)
+	KindTwoRevisions     = string(checker.TwoRevisions)
+	KindWrongCondition   = string(checker.WrongCondition)
+	KindIndexWentBack    = string(linearizability.IndexWentBack)
+	KindNoOrder          = string(linearizability.NoOrder)
+
+	// Watches and subscriptions.
+	KindGap              = string(checker.Gap)
+	KindLateStart        = string(checker.LateStart)
+	KindEarlyStart       = string(checker.EarlyStart)
+	KindRepeatedEvent    = string(checker.Repeated)
+	KindEventOutOfOrder  = string(checker.OutOfOrder)
+	KindWrongKey         = string(checker.WrongKey)
+	KindProgressAhead    = string(checker.ProgressAhead)
+	KindProgressWentBack = string(checker.ProgressBack)
+	KindStalledStream    = string(checker.Stalled)
+
+	// Log and Queue.
+	KindLostMessage       = string(checker.LostMessage)
+	KindDuplicateMessage  = string(checker.DuplicateMessage)
+	KindTwoMessages       = string(checker.TwoMessages)
+	KindOffsetWentBack    = string(checker.OffsetWentBack)
+	KindMessageOutOfOrder = string(checker.Overtaken)
+
+	// Lock.
+	KindTwoHolders    = string(checker.TwoHolders)
+	KindSharedToken   = string(linearizability.TwoHolders)
+	KindTokenWentBack = string(linearizability.TokenWentBack)
+)
+
+// The kind of a difference between nodes consists of what differs, and of the comparison that shows it.
+const (
+	nodesDisagree = "the nodes disagree"
+	nodesDiverged = "the nodes have diverged"
+	nodeLags      = "a node lags"
+	noResponse    = "a node does not respond"
+
+	afterTheFaults = " after the faults"
+	inTheEnd       = " in the end"
+)
