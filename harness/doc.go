@@ -1,19 +1,36 @@
-// Package harness finds bugs in your own distributed program. It runs the program in a
-// simulated world, injects faults, checks the history of client operations, and shrinks
-// a case that fails.
+// Package harness finds bugs in your own distributed program. It runs the program in a simulated world, injects
+// faults, checks the history of client operations, and shrinks a case that fails. The program can be an ordinary
+// func main that uses packages net and os: each node has a network stack, a disk, a clock and a process of its own.
 //
-// The program can be an ordinary func main that uses packages net and os: each node has a network stack,
-// a disk, a clock and a process of its own. A [System] describes the programs of the nodes
-// and the operations of the clients, which a [Workload] can provide: for a key/value store, a [Store] with revisions,
-// a [Log], a [Queue] or a [Lock]. The world needs a patched Go runtime, so tests begin with
+// # A first test
 //
-//	func systems() harness.Systems { return harness.Systems{"notes": {...}} }
+// A first test needs three fields of a [System], and two methods of [Systems]:
 //
-//	func TestMain(m *testing.M) { systems().Main(m) }
+//	func systems() harness.Systems {
+//		return harness.Systems{"notes": {
+//			Nodes:    []string{"a"},
+//			Main:     func(string) sim.Main { return sim.Main{Func: main} },
+//			Workload: harness.HTTP{Port: 8080},
+//		}}
+//	}
 //
-// Each run executes in a separate process, and is determined by its [Case]: with the same binary, equal cases
-// give identical runs. [Systems.Find] generates cases until one fails, and shrinks it. [Systems.Run] runs one
-// case, such as one that was loaded from a file.
+//	func TestMain(m *testing.M) { systems().Main(m) } // rebuilds the test with a deterministic Go runtime
 //
-// The directory examples/notes has a program with a bug, and the test that finds it.
+//	func TestNotes(t *testing.T) { systems().Test(t, "notes", harness.Search{}) }
+//
+// The [Workload] is the program's client, and brings its check:
+//
+//   - [HTTP], [Redis] or [Library] for a plain key/value store
+//   - [Store], [Log], [Queue] or [Lock], which adapt your own client to that kind of system
+//
+// For anything else, set the System's Generate, Do and Anomalies instead. The directory examples/notes has a program
+// with a bug, and the test that finds it.
+//
+// # After a finding
+//
+// Each run executes in a separate process, and is determined by its [Case]: with the same binary, equal cases give
+// identical runs. [Search].Folder saves a failing case, and go test -harness.case FILE replays it.
+// [Systems.TestAll] goes on after a finding, and [Accepted] sets a known one aside.
+//
+// All other names are optional. They tune the faults, report roles, or give a program access to results.
 package harness
