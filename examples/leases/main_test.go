@@ -66,7 +66,7 @@ func TestRestartForgetsTheLease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := "two holders of a lock"; f == nil || f.Kind != want {
+	if want := harness.KindTwoHolders; f == nil || f.Kind != want {
 		t.Fatalf("Find(leases) = %v, want %s", f, want)
 	}
 	t.Log(f)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"tribune/harness"
-	"tribune/internal/testenv"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 )
@@ -26,8 +25,7 @@ func systems() harness.Systems {
 	return harness.Systems{"renamed": store(), "compatible": store("COMPATIBLE=1")}
 }
 
-func TestLongSearchFindsLostWrites(t *testing.T) {
-	testenv.Long(t)
+func TestSearchFindsLostWrites(t *testing.T) {
 	f, err := systems().Find(t.Context(), "renamed", harness.Search{Logf: t.Logf})
 	if err != nil || f == nil {
 		t.Fatalf("Find(renamed) = %v, %v; want a case that loses a write", f, err)
