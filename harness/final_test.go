@@ -245,7 +245,7 @@ func answerSystems() harness.Systems {
 		if c.change != nil {
 			c.change(&s)
 		}
-		all["answers "+name] = s
+		all["journal answers "+name] = s
 	}
 	return all
 }
@@ -261,7 +261,7 @@ func TestLongMissingAnswersAreFindings(t *testing.T) {
 				seeds = 50 // a case uses only some features; most problems show with the first seed
 			}
 			for seed := uint64(1); seed <= seeds; seed++ {
-				r, err := systems().Run(t.Context(), harness.Case{System: "answers " + name, Seed: seed})
+				r, err := systems().Run(t.Context(), harness.Case{System: "journal answers " + name, Seed: seed})
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -113,8 +113,8 @@ func (r Result) pageVerdict() page.Verdict {
 	}
 	// The problem, such as one from System.Check, identifies no operation or time, so the finding points at the end
 	// of the run. If the system stopped working, it points at the end of the fault phase.
-	f := r.reported.finding
-	f.At = int64(r.Virtual)
+	heading, text, _ := strings.Cut(r.Problem, ": ")
+	f := page.Finding{Kind: heading, Text: text, At: int64(r.Virtual)}
 	if r.stalled() {
 		f.At = int64(r.Healed)
 	}

@@ -23,13 +23,13 @@ type Problem struct {
 
 	anomaly   *linearizability.Anomaly  // the one that Text describes, if any
 	anomalies []linearizability.Anomaly // all that the same check has found and that are not accepted
-	finding   page.Finding              // unless it is an anomaly
+	finding   page.Finding              // of a violation or a panic
 	stack     string                    // of a panic
 }
 
 // newProblem returns a problem whose text begins with its kind.
 func newProblem(kind, details string) Problem {
-	return Problem{Kind: kind, Text: kind + ": " + details, finding: page.Finding{Kind: kind, Text: details}}
+	return Problem{Kind: kind, Text: kind + ": " + details}
 }
 
 // anomalyProblem returns the problem of an anomaly, whose kind a user's check may have chosen.
@@ -39,8 +39,7 @@ func anomalyProblem(a linearizability.Anomaly) Problem {
 
 // textProblem returns the problem that a text from outside this package describes.
 func textProblem(text string) Problem {
-	kind, details, _ := strings.Cut(text, ": ")
-	return Problem{Kind: signature(text), Text: text, finding: page.Finding{Kind: kind, Text: details}}
+	return Problem{Kind: signature(text), Text: text}
 }
 
 // Accepted describes a known problem, which fails no run; see [System].Accept.
