@@ -25,6 +25,12 @@ jetstream { store_dir: /data, max_memory_store: 64MB, max_file_store: 1GB, sync_
 cluster { name: test, port: 6222, routes: ["nats://a:6222", "nats://b:6222", "nats://c:6222"], no_advertise: true }
 `
 
+// stoppedMetaGroup is a known problem: the server logs "Critical write error", and stays up.
+var stoppedMetaGroup = harness.Accepted{
+	Kind: harness.KindFinalReadFails, Text: "JetStream system temporarily unavailable",
+	Reason: "a server whose meta group has stopped after a disk error refuses all new consumers of the cluster",
+}
+
 func systems() harness.Systems {
 	cluster := func(syncInterval string) harness.System {
 		return harness.System{
@@ -35,6 +41,7 @@ func systems() harness.Systems {
 			Workload: harness.Log[jetstream.JetStream]{Connect: connect, Close: disconnect, Append: publish, Subscribe: subscribe},
 			Roles:    map[string]func() string{"leader": nil},
 			AskState: streamRole,
+			Accept:   []harness.Accepted{stoppedMetaGroup},
 			Disk:     simdisk.Options{Ordered: true},
 			Duration: 20 * time.Second,
 			Settle:   20 * time.Second, // an election can take 9 s
