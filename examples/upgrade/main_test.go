@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"testing"
 	"time"
 
@@ -25,7 +26,10 @@ func systems() harness.Systems {
 	return harness.Systems{"renamed": store(), "compatible": store("COMPATIBLE=1")}
 }
 
-func TestSearchFindsLostWrites(t *testing.T) {
+func TestLongSearchFindsLostWrites(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; set TRIBUNE_LONG=1")
+	}
 	f, err := systems().Find(t.Context(), "renamed", harness.Search{Logf: t.Logf})
 	if err != nil || f == nil {
 		t.Fatalf("Find(renamed) = %v, %v; want a case that loses a write", f, err)
