@@ -1,11 +1,11 @@
 package main
 
 import (
+	"os"
 	"testing"
 	"time"
 
 	"tribune/harness"
-	"tribune/internal/testenv"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 )
@@ -27,7 +27,9 @@ func systems() harness.Systems {
 }
 
 func TestLongSearchFindsLostWrites(t *testing.T) {
-	testenv.Long(t)
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; set TRIBUNE_LONG=1")
+	}
 	f, err := systems().Find(t.Context(), "renamed", harness.Search{Logf: t.Logf})
 	if err != nil || f == nil {
 		t.Fatalf("Find(renamed) = %v, %v; want a case that loses a write", f, err)
