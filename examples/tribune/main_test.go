@@ -1,3 +1,5 @@
+//go:build interop
+
 // Package tribune tests three of Tribune's servers through Consul's Go client: as a store whose watches are blocking
 // queries, and as a lock that belongs to a session.
 package tribune
