@@ -61,6 +61,16 @@ func fromEdits(edits []edit) []Mutant {
 	return all
 }
 
+// fromParts returns the mutant of the first edit, with the patches of all.
+func fromParts(edits []edit) Mutant {
+	parts := fromEdits(edits)
+	m := parts[0]
+	for _, part := range parts[1:] {
+		m.Patches = append(m.Patches, part.Patches...)
+	}
+	return m
+}
+
 // escaping is like fromEdits, for mutants that their scenarios miss for one reason.
 func escaping(reason string, edits ...edit) []Mutant {
 	all := fromEdits(edits)

@@ -29,11 +29,6 @@ func auditMutants() []Mutant {
 			"leader/catalog.go", "d.commit(ctx, fsm.TxnType, r)",
 			"d.commit(ctx, fsm.RegisterType, api.RegisterRequest{Node: c.Node, Check: &r.Ops[0].Check.Check, SkipNodeUpdate: true})",
 		},
-		{ // A storm found this one in the agent.
-			"restore-shortens-lock-delay", "backup", "audit-restored-locks.yaml",
-			"a restore replaces a running lock-delay by the shorter one that the key has in the snapshot",
-			"fsm/restore.go", "delayed[l.Key] = true", "delayed[l.Key] = false",
-		},
 		{
 			"check-id-stolen", "access control", "audit-anti-entropy.yaml",
 			"a token may replace the check of another service by registering its ID",

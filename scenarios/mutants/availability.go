@@ -1,7 +1,5 @@
 package mutants
 
-import "slices"
-
 // availabilityMutants returns bugs in the handling of failures and restarts.
 func availabilityMutants() []Mutant {
 	caught := fromEdits([]edit{
@@ -101,7 +99,7 @@ func availabilityMutants() []Mutant {
 
 // logReplayedTwice needs a write that fails after the replay, and a server that keeps the state machine of that attempt.
 func logReplayedTwice() Mutant {
-	parts := fromEdits([]edit{
+	return fromParts([]edit{
 		{
 			"log-replayed-twice", "raft", "start-on-full-disk.yaml",
 			"a server that waits for disk space at its start applies its log once for each attempt",
@@ -112,14 +110,11 @@ func logReplayedTwice() Mutant {
 			file: "consensus/consensus.go", old: "	if err := n.log.clearEnd();", new: "	_, _ = n.replay(newest)\n	if err := n.log.clearEnd();",
 		},
 	})
-	m := parts[0]
-	m.Patches = slices.Concat(m.Patches, parts[1].Patches)
-	return m
 }
 
 // followerNeverCatchesUp is a bug of release 0.3.0.
 func followerNeverCatchesUp() Mutant {
-	parts := fromEdits([]edit{
+	return fromParts([]edit{
 		{
 			"follower-never-catches-up", "raft", "audit-large-values.yaml",
 			"raft's batches of large entries time out on a slow link, again and again",
@@ -130,15 +125,12 @@ func followerNeverCatchesUp() Mutant {
 			file: "consensus/pacing.go", old: "return &pacedConn{Conn: c, timeout: ioTimeout}, nil", new: "return c, nil",
 		},
 	})
-	m := parts[0]
-	m.Patches = slices.Concat(m.Patches, parts[1].Patches)
-	return m
 }
 
 // retryMergesResponses is a bug that a storm found in the agent. It needs a response that is cut short, so its servers
 // also stop without draining, which alone passes the scenario.
 func retryMergesResponses() Mutant {
-	parts := fromEdits([]edit{
+	return fromParts([]edit{
 		{
 			"retry-merges-responses", "forwarding", "steps-retried-query.yaml",
 			"a retried read returns parts of the failed attempt's result, such as a service that is gone",
@@ -150,7 +142,4 @@ func retryMergesResponses() Mutant {
 			file: "server/drain.go", old: "if !c.Blocks() {", new: "if true {",
 		},
 	})
-	m := parts[0]
-	m.Patches = slices.Concat(m.Patches, parts[1].Patches, parts[2].Patches)
-	return m
 }

@@ -15,10 +15,6 @@ func backupMutants() []Mutant {
 			"internal/backup/recovery/recovery.go", "slices.MaxFunc(", "slices.MinFunc(",
 		},
 		{
-			"recovered-halves-merge", "backups.yaml", "a leader adds a server that belongs to another raft group",
-			"leader/group.go", "if disjoint(members, theirs) {", "if false && disjoint(members, theirs) {",
-		},
-		{
 			"save-without-sessions", "restores.yaml", "a snapshot has locks but not their sessions",
 			"internal/backup/snapshot/write.go", "	writeAll(w, typeSession, state.Sessions.Sessions)\n", "",
 		},
@@ -50,5 +46,34 @@ func backupMutants() []Mutant {
 			Patches: []overlay.Patch{{Name: m.name, Why: m.bug, File: "tribune/impl/" + m.file, Old: m.old, New: m.new}},
 		})
 	}
-	return all
+	return append(all, recoveredHalvesMerge(), restoreShortensLockDelay())
+}
+
+// recoveredHalvesMerge also gives all recoveries one ID, since gossip would otherwise keep the halves apart.
+func recoveredHalvesMerge() Mutant {
+	return fromParts([]edit{
+		{
+			"recovered-halves-merge", "backup", "backups.yaml", "a leader adds a server that belongs to another raft group",
+			"leader/group.go", "if disjoint(members, theirs) {", "if false && disjoint(members, theirs) {",
+		},
+		{
+			name: "one-recovered-id", bug: "all recoveries of a cluster give it the same ID",
+			file: "server/recovered.go", old: "former.Recovered(r.Key)", new: `former.Recovered("")`,
+		},
+	})
+}
+
+// restoreShortensLockDelay is a bug that a storm found in the agent. Either of two guards prevents it.
+func restoreShortensLockDelay() Mutant {
+	return fromParts([]edit{
+		{
+			"restore-shortens-lock-delay", "backup", "audit-restored-locks.yaml",
+			"a restore replaces a running lock-delay by the shorter one that the key has in the snapshot",
+			"fsm/restore.go", "delayed[l.Key] = true", "delayed[l.Key] = false",
+		},
+		{
+			name: "last-delay-wins", bug: "a lock-delay replaces a longer one",
+			file: "server/session.go", old: "end.After(d.until[key]) {", new: "true {",
+		},
+	})
 }
