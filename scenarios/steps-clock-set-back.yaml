@@ -8,10 +8,9 @@ steps:
   - {do: jump, at: a1, by: -1h}
   - {http: GET /v1/kv/a, at: all, status: 404}
   - {wait: 1m}
-  - {do: jump, at: a1, by: -1h} # the agent retries a query after its first broken connection
-  - {http: GET /v1/kv/a, at: all, status: 404}
-  - {wait: 1m}
   - {do: jump, at: s1, by: -1h}
   - {http: GET /v1/kv/a, at: all, status: 404}
   - {wait: 5m}
   - {http: PUT /v1/kv/a, at: a1}
+  # The agent would retry the query on a new connection, so only this counter shows a broken one.
+  - {http: 'GET /v1/agent/metrics?format=prometheus', at: a1, want: "\nconsul_client_rpc_failed 0\n"}
