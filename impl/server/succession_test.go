@@ -82,19 +82,20 @@ func TestSecondCandidateFollowsOneWithAShorterLog(t *testing.T) {
 	})
 }
 
-// The request of the first candidate needs a handshake, and arrives at about the turn of the second.
-func TestSlowLinkSplitsNoVote(t *testing.T) {
-	for latency := 200 * time.Millisecond; latency <= 350*time.Millisecond; latency += 50 * time.Millisecond {
-		t.Run(latency.String(), func(t *testing.T) {
+// The second candidate loses the leader a turn's length before the first, so both ask at about the same moment.
+func TestTurnsThatOverlapSplitNoVote(t *testing.T) {
+	const latency = 150 * time.Millisecond
+	for lead := 700 * time.Millisecond; lead <= 900*time.Millisecond; lead += 50 * time.Millisecond {
+		t.Run(lead.String(), func(t *testing.T) {
 			inWorld(t, 3, func(w *world) {
 				leader, followers := w.startDefaultCluster(3)
-				between := simnet.Between([]string{w.machine(followers[0]).Name()}, []string{w.machine(followers[1]).Name()})
-				// The second candidate has a connection from the first election, and the first has none.
-				w.close(followers[0])
-				w.start(followers[0], func(c *server.Config) { c.Raft.Multiplier = 5 })
-				time.Sleep(3 * time.Second)
-				defer w.lab.Net().Add(simnet.Slow("long", between, netmodel.Constant(latency)))()
-				w.wantSuccessor(leader, followers, defaultTimeout, 2*defaultTimeout)
+				link := func(i, j int) simnet.Match {
+					return simnet.Between([]string{w.machine(i).Name()}, []string{w.machine(j).Name()})
+				}
+				defer w.lab.Net().Add(simnet.Slow("long", link(followers[0], followers[1]), netmodel.Constant(latency)))()
+				defer w.lab.Net().Add(simnet.Block("early cut", link(leader, followers[1])))()
+				time.Sleep(lead)
+				w.wantSuccessor(leader, followers, defaultTimeout, defaultTimeout+2*time.Second)
 			})
 		})
 	}
