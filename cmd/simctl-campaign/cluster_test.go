@@ -15,16 +15,23 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"tribune/cmd/internal/campaignflags"
 )
 
+// buildNATSServer returns the path of nats-server. It runs once, since a second build would still write the program
+// while a test starts it.
+var buildNATSServer = sync.OnceValues(func() ([]byte, error) {
+	return exec.Command("go", "tool", "-n", "nats-server").Output()
+})
+
 // startNATSServer starts nats-server, in the version that go.mod names, with a configuration.
 func startNATSServer(t testing.TB, config string) *process {
 	t.Helper()
-	program, err := exec.Command("go", "tool", "-n", "nats-server").Output()
+	program, err := buildNATSServer()
 	if err != nil {
 		t.Fatalf("build nats-server: %v", err)
 	}
