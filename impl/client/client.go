@@ -214,10 +214,12 @@ func (k *Client) mayUse(s gossip.Server) bool {
 // Gossip does not tell the two apart, since it may report a server as failed just before it learns that it has left.
 func (k *Client) disconnect(address string) {
 	const probeTimeout = time.Second
+	start := time.Now()
 	ctx, cancel := context.WithTimeout(k.ctx, probeTimeout)
 	defer cancel()
-	k.rpc.Responds(ctx, address)
-	if silent := ctx.Err() != nil; !silent { // a server that leaves may also refuse the ping
+	k.rpc.Responds(ctx, address) // a server that leaves may refuse the ping, which is a response too
+	// The time decides, since gRPC can report a deadline before the context does.
+	if time.Since(start) < probeTimeout {
 		select {
 		case <-k.ctx.Done():
 		case <-time.After(readTimeout):

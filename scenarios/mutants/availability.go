@@ -66,7 +66,7 @@ func availabilityMutants() []Mutant {
 		{
 			"leave-fails-writes", "forwarding", "followers-leave.yaml",
 			"a client agent closes its connection to a server that leaves, with writes in flight",
-			"client/client.go", "silent := ctx.Err() != nil; !silent {", "silent := true; !silent {",
+			"client/client.go", "if time.Since(start) < probeTimeout {", "if time.Since(start) < 0 {",
 		},
 		{
 			"leader-shrinks-group", "membership", "leader-with-bootstrap.yaml",
