@@ -26,6 +26,11 @@ type Figure struct {
 	// drawn as points with horizontal error bars, unless its Model is set. Without Low and High, the points are rings.
 	Rows  []string
 	Lines []Line
+	// Bars draws each Line as bars in the Rows, labelled with their values. Its Y values are the indices of rows.
+	Bars bool
+	// Standalone makes the image legible outside the page: it has the title and the caption, each of which must fit
+	// in one line, and a white background.
+	Standalone bool
 }
 
 // Line is a line of a figure. Low and High are a band around it, or the ends of error bars.
@@ -70,9 +75,16 @@ func (f Figure) SVG() ([]byte, error) {
 	}
 	grid := plotter.NewGrid()
 	grid.Vertical.Color, grid.Horizontal.Color = color.Gray{225}, color.Gray{225}
+	if f.Bars {
+		grid.Horizontal.Color = nil // it would strike through the labels
+	}
 	p.Add(grid)
 	leg := newLegend(p.Legend)
-	for _, l := range f.Lines {
+	for i, l := range f.Lines {
+		if f.Bars {
+			f.addBars(p, leg, i)
+			continue
+		}
 		add := addLine
 		if len(f.Rows) > 0 && !l.Model {
 			add = addPoints
@@ -99,9 +111,15 @@ func (f Figure) SVG() ([]byte, error) {
 		f.nameRows(p)
 		height = vg.Length(len(f.Rows)+2) * rowHeight
 	}
+	if f.Bars {
+		height = f.barsHeight()
+	}
 	const width, margin = 17 * vg.Centimeter, 5 * vg.Millimeter
-	canvas := vgsvg.New(width, height+leg.height())
-	area := draw.Crop(draw.New(canvas), 0, -margin, 0, -margin/2)
+	canvas := vgsvg.New(width, f.headingHeight()+height+leg.height())
+	if f.Standalone {
+		f.drawHeading(draw.New(canvas), p.Legend.TextStyle)
+	}
+	area := draw.Crop(draw.New(canvas), 0, -margin, 0, -margin/2-f.headingHeight())
 	drawPlot(p, draw.Crop(area, 0, 0, leg.height(), 0))
 	leg.draw(draw.Crop(area, 2*margin, 0, 0, -height))
 	var b bytes.Buffer

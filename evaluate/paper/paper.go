@@ -2,7 +2,7 @@
 // figures, method, claims with verdicts, tables and limitations. The page is one self-contained HTML file;
 // each figure is also an SVG file and each table a CSV file.
 //
-//   - paper.go, page.html: the page; figure.go, axes.go, legend.go, ratios.go: its plots.
+//   - paper.go, page.html: the page; figure.go, axes.go, legend.go, heading.go, ratios.go, bars.go: its plots.
 //   - claim.go: claims, confidence intervals, verdicts; claims.go: tables of them.
 package paper
 
