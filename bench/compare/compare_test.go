@@ -43,8 +43,7 @@ func TestMain(m *testing.M) {
 // fakeSystem is a system whose servers are this test binary.
 type fakeSystem struct{ label, mode string }
 
-func (f fakeSystem) name() string                            { return f.label }
-func (f fakeSystem) version(context.Context) (string, error) { return "1", nil }
+func (f fakeSystem) name() string { return f.label }
 
 func (f fakeSystem) command(cluster []server, i int) []string {
 	return []string{os.Args[0], f.mode, cluster[i].addr(0)}
@@ -158,7 +157,7 @@ func TestLongTribuneAcceptsAllRequests(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := study{options: options{part: partAll}, dir: t.TempDir(), systems: systems(program, "", "")[:1],
+	s := study{options: options{part: partAll}, dir: t.TempDir(), systems: []system{consul{label: base, program: program}},
 		protection: protection, results: results{}}
 	for _, protect := range []bool{false, true} {
 		t.Run(fmt.Sprint("protect=", protect), func(t *testing.T) {

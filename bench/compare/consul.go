@@ -7,10 +7,9 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
-	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,13 +18,13 @@ import (
 
 // consul is Consul, or Tribune, which takes the same command line and requests.
 type consul struct {
-	label       string
-	program     string
-	installHint string      // the error text if program is empty
-	protection  *protection // nil: no ACLs or encryption
-	join        *server     // if set, the processes are client agents of this server, with plain HTTP
+	label      string
+	program    string
+	protection *protection // nil: no ACLs or encryption
+	join       *server     // if set, the processes are client agents of this server, with plain HTTP
 
 	defaultTiming bool // raft has its default timeouts, and not the shortest
+	defaultMesh   bool // the release starts a service mesh unless told otherwise
 }
 
 // Indexes into server.ports.
@@ -38,18 +37,27 @@ const (
 
 func (c consul) name() string { return c.label }
 
-func (c consul) version(ctx context.Context) (string, error) {
-	if c.program == "" {
-		return "", errors.New(c.installHint)
-	}
-	return firstLine(ctx, c.program, "version")
+func openTribune(ctx context.Context, name, path string) (system, string, error) {
+	lines, err := outputLines(ctx, path, "version")
+	return consul{label: name, program: path}, lines[0], err
 }
 
-// firstLine returns the first line that a program prints.
-func firstLine(ctx context.Context, program string, args ...string) (string, error) {
-	text, err := exec.CommandContext(ctx, program, args...).Output()
-	line, _, _ := strings.Cut(string(text), "\n")
-	return strings.TrimSpace(line), err
+func openConsul(ctx context.Context, name, path string) (system, string, error) {
+	lines, err := outputLines(ctx, path, "version")
+	if err != nil {
+		return nil, "", err
+	}
+	// Under the name consul, Tribune prints a version of Consul first, and then its own.
+	namesTribune := func(line string) bool { return strings.HasPrefix(line, "Tribune v") }
+	if slices.ContainsFunc(lines, namesTribune) {
+		return nil, "", fmt.Errorf("the program %s is Tribune", path)
+	}
+	var major, minor int
+	if _, err := fmt.Sscanf(lines[0], "Consul v%d.%d", &major, &minor); err != nil {
+		return nil, "", fmt.Errorf("parse the version %q of %s: %w", lines[0], path, err)
+	}
+	defaultMesh := slices.Compare([]int{major, minor}, []int{1, 14}) >= 0
+	return consul{label: name, program: path, defaultMesh: defaultMesh}, lines[0], nil
 }
 
 func (c consul) command(cluster []server, i int) []string {
@@ -64,6 +72,11 @@ func (c consul) command(cluster []server, i int) []string {
 		"-hcl", "disable_update_check = true ports { serf_wan = -1 grpc = -1 }",
 		// Above the 10,000 watchers of one server. A current Consul starts only if this is below the limit of open files.
 		"-hcl", "limits { http_max_conns_per_client = 11000 }",
+	}
+	if c.defaultMesh {
+		// The load needs no mesh, so Consul should neither pay for one nor open its fixed port. Older releases reject
+		// these keys. Streaming is on by default, and uses the server port.
+		args = append(args, "-hcl", "connect { enabled = false } peering { enabled = false } ports { grpc_tls = -1 }")
 	}
 	if !c.defaultTiming {
 		args = append(args, "-hcl", "performance { raft_multiplier = 1 }") // as recommended for production

@@ -5,7 +5,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"os/exec"
 	"strings"
 
 	"google.golang.org/grpc"
@@ -22,13 +21,11 @@ const (
 	portPeer
 )
 
-func (etcd) name() string { return "etcd" }
+func (etcd) name() string { return etcdName }
 
-func (e etcd) version(ctx context.Context) (string, error) {
-	if _, err := exec.LookPath(e.program); err != nil {
-		return "", fmt.Errorf("%w: set ETCD to the program's path, or unset it to build bench/compare/etcd", err)
-	}
-	return firstLine(ctx, e.program, "--version")
+func openEtcd(ctx context.Context, _, path string) (system, string, error) {
+	lines, err := outputLines(ctx, path, "--version")
+	return etcd{program: path}, lines[0], err
 }
 
 func (e etcd) command(cluster []server, i int) []string {
@@ -51,7 +48,11 @@ func (etcd) connect(srv server) (client, error) {
 	if err != nil {
 		return client{}, err
 	}
-	api := etcdAPI{conn}
+	return client{requests: etcdAPI{conn}.requests(), close: conn.Close, shareable: true}, nil
+}
+
+// requests returns the operations that etcd supports.
+func (api etcdAPI) requests() map[operation]request {
 	key := func(n int) []byte { return fmt.Appendf(nil, "key-%d", n%keys) }
 	read := func(stale bool) request {
 		return func(ctx context.Context, n int) error {
@@ -62,32 +63,29 @@ func (etcd) connect(srv server) (client, error) {
 			return err
 		}
 	}
-	return client{
-		requests: map[operation]request{
-			leadership: func(ctx context.Context, _ int) error { return api.checkLeader(ctx) },
-			kvWrite: func(ctx context.Context, n int) error {
-				return api.put(ctx, key(n), value(n), 0)
-			},
-			kvStale:      read(true),
-			kvConsistent: read(false),
-			serviceQuery: func(ctx context.Context, n int) error {
-				// '0' follows '/', so the range covers exactly the keys with the prefix.
-				from, to := fmt.Appendf(nil, "service-%d/", n%services), fmt.Appendf(nil, "service-%d0", n%services)
-				found, err := api.count(ctx, from, to, false)
-				if err == nil && found != instances {
-					err = fmt.Errorf("got %d instances, want %d", found, instances)
-				}
-				return err
-			},
-			registration: func(ctx context.Context, n int) error {
-				lease, err := api.grant(ctx, 600)
-				if err != nil {
-					return err
-				}
-				return api.put(ctx, fmt.Appendf(nil, "service-%d/%d", n/instances%services, n%instances),
-					fmt.Appendf(nil, `{"Addr":"10.0.0.%d:%d","Metadata":{"version":"1.2.3"}}`, n%instances+1, instancePort(n)), lease)
-			},
+	return map[operation]request{
+		leadership: func(ctx context.Context, _ int) error { return api.checkLeader(ctx) },
+		kvWrite: func(ctx context.Context, n int) error {
+			return api.put(ctx, key(n), value(n), 0)
 		},
-		close: conn.Close, shareable: true,
-	}, nil
+		kvStale:      read(true),
+		kvConsistent: read(false),
+		serviceQuery: func(ctx context.Context, n int) error {
+			// '0' follows '/', so the range covers exactly the keys with the prefix.
+			from, to := fmt.Appendf(nil, "service-%d/", n%services), fmt.Appendf(nil, "service-%d0", n%services)
+			found, err := api.count(ctx, from, to, false)
+			if err == nil && found != instances {
+				err = fmt.Errorf("got %d instances, want %d", found, instances)
+			}
+			return err
+		},
+		registration: func(ctx context.Context, n int) error {
+			lease, err := api.grant(ctx, 600)
+			if err != nil {
+				return err
+			}
+			return api.put(ctx, fmt.Appendf(nil, "service-%d/%d", n/instances%services, n%instances),
+				fmt.Appendf(nil, `{"Addr":"10.0.0.%d:%d","Metadata":{"version":"1.2.3"}}`, n%instances+1, instancePort(n)), lease)
+		},
+	}
 }

@@ -7,10 +7,11 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
-	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -42,8 +43,10 @@ func main() {
 	flag.StringVar(&o.part, "part", partAll, "measure only one `PART`: operations (each one, with clients at all servers),\n"+
 		"paths (writes, reads through a follower, protected reads, restart and restore),\n"+
 		"site (client agents, watchers, DNS and changes at a fixed rate; the memory of blocking queries;\n"+
-		"a rolling restart; a killed and a frozen leader), or\n"+
-		"summary (paths and site, with one round of restart and restore)")
+		"a rolling restart; a killed and a frozen leader),\n"+
+		"summary (paths and site, without the load of 10,000 watchers, and with one round of restart and restore), or\n"+
+		"quick (three paths and one load of a site, in under three minutes; it builds no peer, and takes\n"+
+		"those that the variables CONSUL and ETCD name, or else consul and etcd in PATH)")
 	flag.StringVar(&o.baseline, "baseline", "", "also measure `PROGRAM`, another build of Tribune")
 	flag.BoolVar(&o.protect, "protect", false,
 		"measure the part operations with ACLs, HTTPS, TLS between servers and gossip encryption, and without etcd")
@@ -71,76 +74,37 @@ func compare(ctx context.Context, o options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	tribune, etcdProgram := filepath.Join(dir, "tribune"), os.Getenv("ETCD")
-	if err := build(ctx, "cmd/tribune", tribune); err != nil {
+	s := study{options: o, dir: dir, results: results{}}
+	if err := s.add(ctx, program{name: base, source: "cmd/tribune", open: openTribune}); err != nil {
 		return err
 	}
-	if etcdProgram == "" {
-		etcdProgram = filepath.Join(dir, "etcd")
-		if err := build(ctx, "bench/compare/etcd", etcdProgram); err != nil {
-			fmt.Fprintln(os.Stderr, err) // etcd is skipped below, for example if its modules cannot be downloaded
-		}
-	}
-	fsyncLatency, err := measureFsyncLatency(dir)
-	if err != nil {
+	s.addPeers(ctx)
+	if s.fsyncLatency, err = measureFsyncLatency(dir); err != nil {
 		return err
 	}
-	s := study{options: o, dir: dir, fsyncLatency: fsyncLatency, results: results{}}
 	if s.protection, err = newProtection(dir); err != nil {
 		return err
 	}
-	for _, candidate := range systems(tribune, etcdProgram, o.baseline) {
-		version, err := candidate.version(ctx)
-		if err != nil {
-			fmt.Printf("skipping %s: %v\n", candidate.name(), err)
-			s.missing = append(s.missing, fmt.Sprintf("%s was not measured: %v.", candidate.name(), err))
-			continue
-		}
-		s.systems = append(s.systems, candidate)
-		s.versions = append(s.versions, version)
+	fmt.Fprintln(os.Stderr, "measuring", s.describeSystems())
+	return s.runAndReport(ctx, os.Stdout)
+}
+
+// runAndReport runs the study, prints its tables and writes its page. After an error, they have what was measured.
+func (s *study) runAndReport(ctx context.Context, out io.Writer) error {
+	runErr := s.run(ctx, progress.New(os.Stderr))
+	if len(s.results) == 0 {
+		return runErr // an empty page must not replace an earlier one
 	}
-	err = s.run(ctx, progress.New(os.Stderr))
-	for _, t := range append(s.overview(), s.method().Tables...) { // after an error, what was measured before it
-		writeMarkdown(os.Stdout, t)
+	for _, t := range append(s.overview(), s.method().Tables...) {
+		writeMarkdown(out, t)
 	}
-	if err != nil {
-		return err
+	for _, sentence := range slices.Concat(s.summary(), s.missing) {
+		fmt.Fprintln(out, sentence)
 	}
 	page := s.report(strings.Join(append([]string{"go run ./bench/compare"}, os.Args[1:]...), " "))
-	if err := page.Write(o.report); err != nil {
-		return err
+	if err := page.Write(s.options.report); err != nil {
+		return errors.Join(runErr, err)
 	}
-	for _, sentence := range s.summary() {
-		fmt.Println(sentence)
-	}
-	fmt.Println(filepath.Join(o.report, "index.html"))
-	return nil
-}
-
-// build builds the program in a directory of the repository.
-func build(ctx context.Context, dir, program string) error {
-	root, err := firstLine(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "tribune")
-	if err != nil {
-		return fmt.Errorf("find the module tribune: %w", err)
-	}
-	if out, err := exec.CommandContext(ctx, "go", "build", "-C", filepath.Join(root, dir), "-o", program).CombinedOutput(); err != nil {
-		return fmt.Errorf("build %s: %w\n%s", dir, err, out)
-	}
-	return nil
-}
-
-// systems returns the systems to compare, whether or not they are installed.
-func systems(tribune, etcdProgram, baseline string) []system {
-	all := []system{
-		consul{label: base, program: tribune},
-		consul{
-			label: "Consul", program: os.Getenv("CONSUL"),
-			installHint: "install it, for example from conda-forge, and set CONSUL to the program's path",
-		},
-		etcd{program: etcdProgram},
-	}
-	if baseline != "" {
-		all = append(all, consul{label: "baseline", program: baseline})
-	}
-	return all
+	fmt.Fprintln(out, filepath.Join(s.options.report, "index.html"))
+	return runErr
 }

@@ -13,7 +13,6 @@ import (
 
 // overview returns the tables of ../README.md, with the rows that were measured.
 func (s *study) overview() []paper.Table {
-	const mebibytes = 1. / (1 << 20)
 	site, paths, recovery := s.newTable("site", "load of a site"), s.newTable("throughput", "requests / s"),
 		s.newTable("one-server", "one server")
 	for _, op := range s.selectedSiteLoads() {
@@ -26,8 +25,8 @@ func (s *study) overview() []paper.Table {
 		}
 	}
 	s.addGrowth(&site, "servers' processor time, 10,000 against 1,000 watchers", tenfoldLoad, siteLoad)
-	for _, p := range slices.Concat(s.selectedPaths(false), s.selectedPaths(true)) {
-		s.addRow(&paths, string(p.name), pathServers, p.name, column{metric: throughput, factor: 1})
+	for _, name := range s.selectedPathNames() {
+		s.addRow(&paths, string(name), pathServers, name, column{metric: throughput, factor: 1})
 	}
 	s.addGrowth(&paths, "servers' processor time per read, with those writes against without", readBesideWrites, followerRead)
 	s.addRow(&recovery, "2,000 instances, MiB", 1, waitingQueries, column{metric: memory, factor: mebibytes})
@@ -65,7 +64,7 @@ func (s *study) disruptionTable(op operation) paper.Table {
 		for _, other := range s.competitors() {
 			row = append(row, rounds(other), "")
 		}
-		if row[1] != "" {
+		if hasValues(row) {
 			t.Rows = append(t.Rows, row)
 		}
 	}
@@ -97,7 +96,7 @@ func (s *study) addRow(t *paper.Table, title string, servers int, op operation, 
 	for _, other := range s.competitors() {
 		row = append(row, value(other), formatRatio(s.results.ratio(key{base, servers, op, c.metric}, other)))
 	}
-	if row[1] != "" {
+	if hasValues(row) {
 		t.Rows = append(t.Rows, row)
 	}
 }
@@ -111,9 +110,14 @@ func (s *study) addGrowth(t *paper.Table, title string, op, against operation) {
 	for _, other := range s.competitors() {
 		row = append(row, growth(other), "")
 	}
-	if row[1] != "" {
+	if hasValues(row) {
 		t.Rows = append(t.Rows, row)
 	}
+}
+
+// hasValues reports whether a row has more than its title.
+func hasValues(row []string) bool {
+	return slices.ContainsFunc(row[1:], func(cell string) bool { return cell != "" })
 }
 
 func formatRatio(r ratio, ok bool) string {

@@ -27,6 +27,12 @@ const (
 	turnsPerRound = 3 // each gives a value
 )
 
+// The lightest and the heaviest load of writes.
+const (
+	sequentialWrite operation = "KV write at the leader, 1 client"
+	concurrentWrite operation = "KV write at all servers, 64 clients"
+)
+
 // Two paths that are compared with each other. The writes go to all servers, and change the keys that are read.
 const (
 	followerRead     operation = "KV read through a follower, 16 clients"
@@ -45,11 +51,11 @@ const (
 
 func paths() []path {
 	return []path{
-		{"KV write at the leader, 1 client", kvWrite, 1, viaLeader, false},
+		{sequentialWrite, kvWrite, 1, viaLeader, false},
 		{"KV write at the leader, 16 clients", kvWrite, 16, viaLeader, false},
 		{"KV write at the leader, 64 clients", kvWrite, 64, viaLeader, false},
 		{"KV write at all servers, 16 clients", kvWrite, 16, viaAll, false},
-		{"KV write at all servers, 64 clients", kvWrite, 64, viaAll, false},
+		{concurrentWrite, kvWrite, 64, viaAll, false},
 		{followerRead, kvRead, 16, viaFollower, false},
 		{readBesideWrites, kvRead, 16, viaFollower, false},
 		{"consistent KV read with ACLs and TLS, 16 clients", kvConsistent, 16, viaAll, true},
@@ -57,8 +63,16 @@ func paths() []path {
 }
 
 // selectedPaths returns the paths to measure on clusters with or without protection.
-func (s *study) selectedPaths(protected bool) []path {
-	return slices.DeleteFunc(paths(), func(p path) bool { return p.protected != protected || !s.selects(partPaths, p.name) })
+func (o options) selectedPaths(protected bool) []path {
+	return slices.DeleteFunc(paths(), func(p path) bool { return p.protected != protected || !o.selects(partPaths, p.name) })
+}
+
+// selectedPathNames returns the names of all paths to measure.
+func (o options) selectedPathNames() (names []operation) {
+	for _, p := range slices.Concat(o.selectedPaths(false), o.selectedPaths(true)) {
+		names = append(names, p.name)
+	}
+	return names
 }
 
 // measurePaths starts a cluster of each system, and measures all rounds of the paths on them. The speed of a shared
@@ -86,6 +100,7 @@ func (s *study) measurePaths(ctx context.Context, systems []system, paths []path
 			}
 		}
 	}
+	defer s.keepFastest(all) // also the turns before an error
 	for turn := range s.rounds * turnsPerRound {
 		for _, c := range all {
 			if err := c.takeTurn(ctx, s.duration/turnsPerRound); err != nil {
@@ -97,13 +112,17 @@ func (s *study) measurePaths(ctx context.Context, systems []system, paths []path
 			done()
 		}
 	}
+	return nil
+}
+
+// keepFastest records the results of the fastest variant of each path and system.
+func (s *study) keepFastest(all []contender) {
 	for _, c := range all {
 		k := key{c.load.cluster.system.name(), pathServers, c.name, throughput}
 		if len(s.results[k]) == 0 || c.results.median(k) > s.results.median(k) {
 			maps.Copy(s.results, c.results)
 		}
 	}
-	return nil
 }
 
 // A contender is a path through the cluster of one system, with one variant of its load.

@@ -55,9 +55,6 @@ func (s *study) measureRecovery(ctx context.Context, sys system, batches int) (e
 		return err
 	}
 	defer l.close()
-	if l.clients[0].requests[bulkWrite] == nil {
-		return nil
-	}
 	send := func(op operation, n int) error { return l.retry(c.ctx, l.clients[0], op, n) }
 	restart := func(compact bool) error {
 		c.close()

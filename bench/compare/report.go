@@ -17,17 +17,24 @@ import (
 	"tribune/evaluate/paper"
 )
 
-// base is the system that all others are compared with.
-const base = "Tribune"
-
-const abstract template.HTML = `<p>The same load on Tribune, Consul and etcd, one at a time on one machine. Ratios
+const introduction = `<p>The same load on each system, one at a time on one machine. Ratios
 show how many times better Tribune is: above 1 it is faster, or uses fewer resources. Values are medians over the
 rounds. Brackets hold the confidence interval of the median.</p>`
+
+// abstract returns the top of the page, which says what is missing from the rest.
+func (s *study) abstract() template.HTML {
+	text := introduction
+	for _, sentence := range s.missing {
+		text += `<p class="marked">` + template.HTMLEscapeString(sentence) + "</p>"
+	}
+	return template.HTML(text)
+}
 
 func (s *study) report(command string) paper.Report {
 	var sections []paper.Section
 	if tables := s.overview(); len(tables) > 0 {
-		sections = append(sections, paper.Section{Name: "overview", Title: "Overview", Tables: tables})
+		figures := s.figures(s.overviewCharts()...)
+		sections = append(sections, paper.Section{Name: "overview", Title: "Overview", Figures: figures, Tables: tables})
 	}
 	if len(s.selectedOperations()) > 0 {
 		sections = append(sections, s.comparison())
@@ -40,8 +47,8 @@ func (s *study) report(command string) paper.Report {
 		sections = append(sections, paths)
 	}
 	return paper.Report{
-		Title:    "Tribune, Consul and etcd under load",
-		Abstract: abstract,
+		Title:    s.describeSystems() + " under load",
+		Abstract: s.abstract(),
 		Command:  command,
 		Sections: append(sections, s.method()),
 	}
@@ -60,7 +67,16 @@ func (s *study) competitors() (names []string) {
 // withVersion appends a system's version number to its name.
 func (s *study) withVersion(name string) string {
 	i := slices.IndexFunc(s.systems, func(sys system) bool { return sys.name() == name })
-	return strings.TrimSpace(name + " " + regexp.MustCompile(`\d+(\.\d+)+`).FindString(s.versions[i]))
+	return strings.TrimSpace(name + " " + regexp.MustCompile(`\d+(\.\d+)+\S*`).FindString(s.versions[i]))
+}
+
+// describeSystems lists the systems with their versions.
+func (s *study) describeSystems() string {
+	var names []string
+	for _, sys := range s.systems {
+		names = append(names, s.withVersion(sys.name()))
+	}
+	return strings.Join(names, ", ")
 }
 
 // ratioMetrics returns the metrics for which ratios are reported.
@@ -74,7 +90,7 @@ func serverCount(servers int) string {
 }
 
 // summary lists the operations in which Tribune's throughput is clearly lower or higher (the ratio's confidence
-// interval excludes 1), and the systems that were not measured.
+// interval excludes 1).
 func (s *study) summary() (sentences []string) {
 	for _, other := range s.competitors() {
 		if len(s.results[key{other, clusterSizes()[0], "", memory}]) == 0 {
@@ -103,7 +119,7 @@ func (s *study) summary() (sentences []string) {
 			sentences = append(sentences, fmt.Sprintf("It is higher than %s's in: %s.", other, strings.Join(faster, "; ")))
 		}
 	}
-	return append(sentences, s.missing...)
+	return sentences
 }
 
 func (s *study) comparison() paper.Section {
@@ -189,7 +205,14 @@ func (s *study) values(servers int) paper.Section {
 			t.Rows = append(t.Rows, row)
 		}
 	}
-	return paper.Section{Name: t.Name, Title: "With " + serverCount(servers), Tables: []paper.Table{t}}
+	figures := s.figures(chart{
+		name:    t.Name,
+		title:   fmt.Sprintf("Throughput of %s with %d clients", serverCount(servers), throughputClients),
+		servers: servers,
+		rows:    s.selectedOperations(),
+		axis:    column{throughput, "requests / s", 1},
+	})
+	return paper.Section{Name: t.Name, Title: "With " + serverCount(servers), Figures: figures, Tables: []paper.Table{t}}
 }
 
 func (s *study) memory() paper.Section {
@@ -215,7 +238,10 @@ func (s *study) memory() paper.Section {
 	return paper.Section{Name: "memory", Title: "Memory", Tables: []paper.Table{t}}
 }
 
-// column is a metric in a table, with the factor that converts it to the unit of the title.
+// mebibytes is the factor that converts bytes to MiB.
+const mebibytes = 1. / (1 << 20)
+
+// column is a metric in a table or chart, with the factor that converts it to the unit of the title.
 type column struct {
 	metric
 	title  string
@@ -224,13 +250,9 @@ type column struct {
 
 // pathSection returns the section on the paths and the recoveries. It has no tables if none were measured.
 func (s *study) pathSection() paper.Section {
-	var names []operation
-	for _, p := range slices.Concat(s.selectedPaths(false), s.selectedPaths(true)) {
-		names = append(names, p.name)
-	}
-	peak := column{peakMemory, "peak memory (MiB)", 1. / (1 << 20)}
+	peak := column{peakMemory, "peak memory (MiB)", mebibytes}
 	tables := []paper.Table{
-		s.pathTable("paths", "Three servers", pathServers, names,
+		s.pathTable("paths", "Three servers", pathServers, s.selectedPathNames(),
 			column{throughput, "requests / s", 1}, column{cpuTime, "processor time (µs)", 1e6}, peak),
 		s.pathTable("recovery", fmt.Sprintf("One server with %d keys", bulkKeys), 1, s.selectedRecoveries(),
 			column{cpuTime, "processor time (ms)", 1e3}, peak),
@@ -290,23 +312,7 @@ func (s *study) method() paper.Section {
 	)
 	return paper.Section{
 		Name: "method", Title: "Method",
-		Method: []string{
-			"Only one system is under load at a time. It runs as processes on loopback addresses with new data directories on the same disk. " +
-				"A round measures one cluster of each system and size in turn; a ratio compares the values of one round. " +
-				"Each server syncs a log entry to disk before it acknowledges the entry.",
-			fmt.Sprintf("In the part \"operations\", each one is repeated for %v by one client, and then by 16 clients at once. A client uses one "+
-				"connection and sends its next request after the response. The clients are assigned round-robin to the "+
-				"servers, so that followers forward some of the requests.", s.duration),
-			"Consul and Tribune are accessed over HTTP and DNS, etcd over gRPC. etcd has no services: an instance is a " +
-				"key with a lease, which takes two writes, and a service query reads the keys of a service. Tribune and " +
-				"Consul also look up the node and the checks of each instance, and respond in JSON. A stale read is a " +
-				"serializable one in etcd, a consistent read a linearizable one.",
-			"etcd is measured with a connection for each client, and with one for each server that the clients share. The " +
-				"higher throughput counts.",
-			s.describeSites(),
-			s.describeDisruptions(),
-			"When a service is registered with an agent, both Tribune and Consul write it to the catalog before they respond.",
-		},
+		Method: s.describeMethod(),
 		Tables: []paper.Table{t},
 		Limits: []string{
 			"Clients and servers share the processor, so throughput also depends on the cost of the clients. The " +
@@ -314,6 +320,40 @@ func (s *study) method() paper.Section {
 				"throughput suffer, and only the ratios are meaningful.",
 		},
 	}
+}
+
+// describeMethod returns the paragraphs of the method that concern the selected measurements.
+func (s *study) describeMethod() []string {
+	paragraphs := []string{
+		"Only one system is under load at a time. It runs as processes on loopback addresses with new data directories on the same disk. " +
+			"A round measures one cluster of each system and size in turn; a ratio compares the values of one round. " +
+			"Each server syncs a log entry to disk before it acknowledges the entry.",
+	}
+	if len(s.selectedOperations()) > 0 {
+		paragraphs = append(paragraphs,
+			fmt.Sprintf("In the part \"operations\", each one is repeated for %v by one client, and then by 16 clients at once. A client uses one "+
+				"connection and sends its next request after the response. The clients are assigned round-robin to the "+
+				"servers, so that followers forward some of the requests.", s.duration),
+			"When a service is registered with an agent, both Tribune and Consul write it to the catalog before they respond.",
+		)
+	}
+	if slices.Contains(s.competitors(), etcdName) {
+		paragraphs = append(paragraphs,
+			"Consul and Tribune are accessed over HTTP and DNS, etcd over gRPC. etcd has no services: an instance is a "+
+				"key with a lease, which takes two writes, and a service query reads the keys of a service. Tribune and "+
+				"Consul also look up the node and the checks of each instance, and respond in JSON. A stale read is a "+
+				"serializable one in etcd, a consistent read a linearizable one.",
+			"etcd is measured with a connection for each client, and with one for each server that the clients share. The "+
+				"higher throughput counts.",
+		)
+	}
+	if len(s.selectedSiteLoads()) > 0 {
+		paragraphs = append(paragraphs, s.describeSites())
+	}
+	if len(s.selectedDisruptions()) > 0 {
+		paragraphs = append(paragraphs, s.describeDisruptions())
+	}
+	return paragraphs
 }
 
 // failedRequests says how many requests to a system failed under which load.

@@ -100,8 +100,14 @@ func divide(dividends, divisors []float64) (ratio, bool) {
 	if !(ratios[0] > 0) || math.IsInf(ratios[len(ratios)-1], 0) {
 		return ratio{}, false // too short a run: the kernel counts processor time in steps of 10 ms
 	}
-	skip := trimCount(len(ratios))
-	return ratio{medianOfSorted(ratios), ratios[skip], ratios[len(ratios)-1-skip]}, true
+	middle, low, high := medianInterval(ratios)
+	return ratio{middle, low, high}, true
+}
+
+// medianInterval returns the median of sorted values, and the ends of its confidence interval.
+func medianInterval(sorted []float64) (middle, low, high float64) {
+	skip := trimCount(len(sorted))
+	return medianOfSorted(sorted), sorted[skip], sorted[len(sorted)-1-skip]
 }
 
 // confidence is the minimum probability with which an interval covers the median, given enough rounds.

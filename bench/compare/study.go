@@ -24,7 +24,7 @@ type study struct {
 	systems      []system
 	protection   *protection   // for the systems that support it
 	versions     []string      // versions[i] is the version of systems[i]
-	missing      []string      // sentences about systems that were not measured
+	missing      []string      // sentences about what was not measured, and why
 	fsyncLatency time.Duration // median time of a small write and its fsync
 	results      results
 }
@@ -32,32 +32,13 @@ type study struct {
 // clusterSizes returns the numbers of servers to measure with.
 func clusterSizes() []int { return []int{1, 3} }
 
-// The parts of a study.
-const (
-	partAll        = "all"
-	partOperations = "operations" // each operation, with clients at all servers
-	partPaths      = "paths"      // see paths.go and recovery.go
-	partSite       = "site"       // see site.go and disruptions.go
-	partSummary    = "summary"    // paths and site, with only one round of the recoveries
-)
-
-// selects reports whether the options select an operation of a part.
-func (o options) selects(part string, op operation) bool {
-	included := o.part == partAll || o.part == part || o.part == partSummary && part != partOperations
-	return included && strings.Contains(strings.ToLower(string(op)), strings.ToLower(o.only))
-}
-
-// selectedOperations returns the operations to measure.
-func (s *study) selectedOperations() []operation {
-	return slices.DeleteFunc(operations(), func(op operation) bool { return !s.selects(partOperations, op) })
-}
-
 func (s *study) selectsNothing() bool {
 	return len(s.trials())+len(s.selectedPaths(false))+len(s.selectedPaths(true)) == 0
 }
 
 // A trial starts a cluster of each of its systems in turn, and measures it.
 type trial struct {
+	name    string
 	systems []system
 	rounds  int
 	measure func(context.Context, system) error
@@ -67,7 +48,8 @@ type trial struct {
 func (s *study) trials() (trials []trial) {
 	if len(s.selectedOperations()) > 0 {
 		for _, servers := range clusterSizes() {
-			trials = append(trials, trial{s.variants(s.protect), s.rounds, func(ctx context.Context, sys system) error {
+			name := "operations with " + serverCount(servers)
+			trials = append(trials, trial{name, s.variants(s.protect), s.rounds, func(ctx context.Context, sys system) error {
 				return s.measure(ctx, sys, servers)
 			}})
 		}
@@ -77,45 +59,56 @@ func (s *study) trials() (trials []trial) {
 		if s.part == partSummary {
 			rounds = 1
 		}
-		trials = append(trials, trial{s.systems, rounds, func(ctx context.Context, sys system) error {
+		trials = append(trials, trial{"restart and restore", s.consulSystems(nil), rounds, func(ctx context.Context, sys system) error {
 			return s.measureRecovery(ctx, sys, bulkKeys/batchSize)
 		}})
 	}
 	for _, load := range s.selectedSiteLoads() {
-		trials = append(trials, trial{s.variants(true), 1, func(ctx context.Context, sys system) error {
+		trials = append(trials, trial{string(load), s.variants(true), 1, func(ctx context.Context, sys system) error {
 			return s.measureSite(ctx, sys.(consul), load, sizeOf(load))
 		}})
 	}
 	for _, op := range s.selectedDisruptions() {
-		trials = append(trials, trial{s.variants(true), min(s.rounds, disruptionRounds), func(ctx context.Context, sys system) error {
+		rounds := min(s.rounds, disruptionRounds)
+		trials = append(trials, trial{string(op), s.variants(true), rounds, func(ctx context.Context, sys system) error {
 			return s.measureDisruption(ctx, sys.(consul), op, disruptionAgents)
 		}})
 	}
 	if s.selects(partSite, waitingQueries) {
-		trials = append(trials, trial{s.systems, 1, func(ctx context.Context, sys system) error {
-			if c, ok := sys.(consul); ok {
-				return s.measureWaiting(ctx, c, sizeOf(tenfoldLoad))
-			}
-			return nil
+		trials = append(trials, trial{string(waitingQueries), s.consulSystems(nil), 1, func(ctx context.Context, sys system) error {
+			return s.measureWaiting(ctx, sys.(consul), sizeOf(tenfoldLoad))
 		}})
 	}
 	return trials
 }
 
 // variants returns the systems as they are, or those that can be protected, with protection.
-func (s *study) variants(protected bool) (variants []system) {
+func (s *study) variants(protected bool) []system {
 	if !protected {
 		return s.systems
 	}
-	for _, sys := range s.systems {
-		if c, ok := sys.(consul); ok {
-			c.protection = s.protection
-			variants = append(variants, c)
-		}
-	}
-	return variants
+	return s.consulSystems(s.protection)
 }
 
+// consulSystems returns the systems that have Consul's API, with the given protection or none.
+func (s *study) consulSystems(p *protection) (systems []system) {
+	for _, sys := range s.systems {
+		if c, ok := sys.(consul); ok {
+			c.protection = p
+			systems = append(systems, c)
+		}
+	}
+	return systems
+}
+
+// noteMissing reports a gap in the results at once, and keeps it for the page.
+func (s *study) noteMissing(sentence string) {
+	fmt.Fprintln(os.Stderr, sentence)
+	s.missing = append(s.missing, sentence)
+}
+
+// run takes all measurements, until ctx is canceled. It goes on after one has failed, since each has its own
+// clusters, and returns all errors.
 func (s *study) run(ctx context.Context, line *progress.Line) error {
 	defer line.Clear()
 	started, done, total := time.Now(), 0, s.rounds*(min(len(s.selectedPaths(false)), 1)+min(len(s.selectedPaths(true)), 1))
@@ -128,11 +121,23 @@ func (s *study) run(ctx context.Context, line *progress.Line) error {
 			return fmt.Sprintf("  %d of %d measurements, %s", done, total, progress.Left(time.Since(started), done, total))
 		})
 	}
+	var errs []error
+	attempt := func(name string, measure func() error) {
+		if ctx.Err() != nil {
+			return
+		}
+		err := measure()
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		errs = append(errs, fmt.Errorf("%s: %w", name, err))
+		cause, _, _ := strings.Cut(err.Error(), "\n") // without the server's log
+		line.Clear()
+		s.noteMissing(fmt.Sprintf("A measurement failed (%s): %s.", name, cause))
+	}
 	for _, protected := range []bool{false, true} {
 		if paths := s.selectedPaths(protected); len(paths) > 0 {
-			if err := s.measurePaths(ctx, s.variants(protected), paths, nil, advance); err != nil {
-				return err
-			}
+			attempt(partPaths, func() error { return s.measurePaths(ctx, s.variants(protected), paths, nil, advance) })
 		}
 	}
 	for round := range s.rounds {
@@ -142,14 +147,16 @@ func (s *study) run(ctx context.Context, line *progress.Line) error {
 			}
 			for i := range t.systems {
 				sys := t.systems[(i+round)%len(t.systems)] // rotate the order in each round
-				if err := t.measure(ctx, sys); err != nil {
-					return err
-				}
+				name := fmt.Sprintf("%s, %s, round %d", sys.name(), t.name, round+1)
+				attempt(name, func() error { return t.measure(ctx, sys) })
 				advance()
 			}
 		}
 	}
-	return nil
+	if ctx.Err() != nil {
+		s.missing = append(s.missing, "The run was interrupted, so measurements are missing.")
+	}
+	return errors.Join(errs...)
 }
 
 // withProcesses starts a cluster, calls f, and stops the cluster.

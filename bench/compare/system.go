@@ -63,8 +63,6 @@ type client struct {
 type system interface {
 	// name is the program's name in the report.
 	name() string
-	// version returns the version of the installed program. If it is missing, the error says how to install it.
-	version(ctx context.Context) (string, error)
 	// command returns the command line of one server of a cluster.
 	command(cluster []server, i int) []string
 	// connect returns a new client.
