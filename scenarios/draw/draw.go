@@ -47,6 +47,9 @@ func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 	return s
 }
 
+// SeedsForEachFocus returns the number of seeds, from 1 on, in which a storm with spec.FocusEach takes each focus.
+func SeedsForEachFocus() int { return focus.SeedsForAll() }
+
 // storm generates a whole scenario: the number of servers, the workload, and the kinds, number, strength and times of
 // faults (Groce et al., Swarm Testing, 2012: runs that each omit some features find more bugs than runs that all use
 // every feature). Package focus generates the storms that are about one or two features.

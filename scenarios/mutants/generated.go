@@ -31,6 +31,8 @@ type Score struct {
 	Machine    string `json:"machine"`
 	Population int    `json:"population"` // number of mutants from which the sample was drawn
 	Runs       int    `json:"runs"`       // number of runs that pass without a mutant, and so can test one
+	// Tests is the number of the agent's Go tests that were available for the survivors; 0 if they were not used.
+	Tests int `json:"tests,omitempty"`
 	// Mutants holds the result of each sampled mutant.
 	Mutants []GeneratedResult `json:"mutants"`
 }
@@ -40,6 +42,8 @@ type GeneratedResult struct {
 	Name     string  `json:"name"`
 	Operator string  `json:"operator"` // the kind of mutation, such as "drop"
 	Outcome  Outcome `json:"outcome"`
+	// Test is the Go test that caught the mutant after it had survived the runs; empty if there is none.
+	Test string `json:"test,omitempty"`
 }
 
 // Outcome describes whether a generated mutant was caught, and if not, how close the runs came.
@@ -75,6 +79,7 @@ func Equivalent() map[string]string {
 // tally counts the results of a set of mutants.
 type tally struct {
 	all, caught, equivalent int // only survivors count as equivalent
+	caughtByTests           int // survivors that a Go test caught
 	outcomes                map[Outcome]int
 }
 
@@ -87,9 +92,12 @@ func newTally(results []GeneratedResult, operator string, equivalent map[string]
 		}
 		t.all++
 		t.outcomes[r.Outcome]++
-		if !r.Outcome.Survived() {
+		switch {
+		case !r.Outcome.Survived():
 			t.caught++
-		} else if equivalent[r.Name] != "" {
+		case r.Test != "":
+			t.caughtByTests++
+		case equivalent[r.Name] != "":
 			t.equivalent++
 		}
 	}
@@ -106,8 +114,9 @@ func formatScore(caught, total int) string {
 		100*float64(caught)/float64(total), 100*low, 100*high)
 }
 
-// Summary returns the score as Markdown that also reads well in a terminal: a table by operator, the raw score, and the
-// score without the survivors in equivalent, which is a result of [Equivalent].
+// Summary returns the score as Markdown that also reads well in a terminal: a table by operator, and the raw score.
+// If there are survivors in equivalent, which is a result of [Equivalent], the score without them follows. If the Go
+// tests were used, so does the score with their catches.
 func (s Score) Summary(equivalent map[string]string) string {
 	var b strings.Builder
 	b.WriteString("| operator | mutants | caught | hung | missed | unchanged | unreached | equivalent |\n" +
@@ -126,7 +135,12 @@ func (s Score) Summary(equivalent map[string]string) string {
 	}
 	t := newTally(s.Mutants, "", equivalent)
 	row("all", t)
-	fmt.Fprintf(&b, "\n- Raw score: %s\n- Without equivalent mutants (model-labelled): %s\n",
-		formatScore(t.caught, t.all), formatScore(t.caught, t.all-t.equivalent))
+	fmt.Fprintf(&b, "\n- Raw score: %s\n", formatScore(t.caught, t.all))
+	if t.equivalent > 0 {
+		fmt.Fprintf(&b, "- Without equivalent mutants (model-labelled): %s\n", formatScore(t.caught, t.all-t.equivalent))
+	}
+	if s.Tests > 0 {
+		fmt.Fprintf(&b, "- Together with the agent's Go tests: %s\n", formatScore(t.caught+t.caughtByTests, t.all))
+	}
 	return b.String()
 }

@@ -27,6 +27,24 @@ func TestSummaryLeavesOutOnlyEquivalentSurvivors(t *testing.T) {
 	}
 }
 
+func TestSummaryCountsGoTestsSeparately(t *testing.T) {
+	score := mutants.Score{Tests: 9, Mutants: []mutants.GeneratedResult{
+		{Name: "a", Outcome: mutants.Caught},
+		{Name: "b", Outcome: mutants.Missed, Test: "kv.TestB"},
+		{Name: "c", Outcome: mutants.Unreached, Test: "kv.TestC"},
+		{Name: "d", Outcome: mutants.Missed},
+	}}
+	got := score.Summary(nil)
+	for _, want := range []string{"Raw score: 1 of 4,", "Go tests: 3 of 4,"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("Summary() = %s\nwant it to contain %s", got, want)
+		}
+	}
+	if strings.Contains(got, "Without equivalent") {
+		t.Errorf("Summary() = %s\nwant the raw score only once, since no survivor is equivalent", got)
+	}
+}
+
 func TestEquivalentMutantsHaveReasons(t *testing.T) {
 	for name, reason := range mutants.Equivalent() {
 		if reason == "" {

@@ -113,6 +113,13 @@ func turns() (names []string) {
 	return append(names, spec.FocusVariation, spec.FocusVariation, "default-timing", spec.FocusVariation, spec.FocusVariation)
 }
 
+// SeedsForAll returns the number of seeds, from 1 on, that have a broad storm and one of each focus in All.
+func SeedsForAll() int {
+	focused := len(All())
+	broad := (focused - 1) / (broadOneIn - 1) // those that precede the last focus
+	return max(focused+broad, broadOneIn)
+}
+
 // Resolve returns the storm s with the focus that a seed gives it: spec.FocusEach becomes spec.FocusBroad or a name
 // from All. Most seeds also get a brief recovery. A storm without a focus is returned unchanged.
 func Resolve(s spec.Scenario, seed uint64) spec.Scenario {

@@ -172,3 +172,16 @@ func TestMixLeavesExactRunsAlone(t *testing.T) {
 		}
 	}
 }
+
+func TestSeedsForAllJustReachEveryFocus(t *testing.T) {
+	storm := parse(t, "storm: true\nfocus: each")
+	seen := map[string]bool{}
+	seeds := 0
+	for len(seen) < len(focus.All())+1 { // the broad storm is one more
+		seeds++
+		seen[focus.Resolve(storm, uint64(seeds)).Focus] = true
+	}
+	if got := focus.SeedsForAll(); got != seeds {
+		t.Errorf("SeedsForAll() = %d, want %d", got, seeds)
+	}
+}

@@ -7,6 +7,7 @@ import (
 
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/scoring"
+	"tribune/internal/testenv"
 	"tribune/scenarios/draw"
 	"tribune/scenarios/mutants"
 )
@@ -29,7 +30,8 @@ func TestAffinityPrefersTheFocusOfAScenario(t *testing.T) {
 	}
 }
 
-func TestClosestFocus(t *testing.T) {
+func TestLongClosestFocus(t *testing.T) {
+	testenv.Long(t)
 	const dir = "../../../../scenarios"
 	storm, err := cmdline.Load([]string{dir + "/" + stormFile}, 0)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/cmd/simctl/internal/scoring"
 	"tribune/impl/text"
+	"tribune/scenarios/draw"
 	"tribune/scenarios/mutants"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/search"
@@ -25,19 +26,21 @@ import (
 )
 
 const aboutGenerate = `Tests a random sample of mechanical changes to the agent, or each NAME, with the
-runs of scenarios and storms that it can affect. Prints the survivors, and a
-sample's score.`
+runs of scenarios and storms that it can affect. With -tests, the agent's Go
+tests then get the survivors. Prints what survives, and a sample's score.`
 
 type generateOptions struct {
 	common
-	rates   record
-	list    bool
-	sample  int
-	seed    uint64
-	storms  int
-	only    string
-	results string
-	flags   *flag.FlagSet
+	rates    record
+	list     bool
+	sample   int
+	seed     uint64
+	storms   int
+	useTests bool
+	tests    goTests
+	only     string
+	results  string
+	flags    *flag.FlagSet
 }
 
 // maxStorms limits -storms, since every run keeps in memory how often it reached each mutant.
@@ -50,7 +53,9 @@ func (o *generateOptions) define(f *flag.FlagSet) {
 	f.BoolVar(&o.list, "list", false, "only print the mutants' diffs")
 	f.IntVar(&o.sample, "sample", 200, "`N` mutants in the sample")
 	f.Uint64Var(&o.seed, "seed", 1, "`N`: the random seed of the sample")
-	f.IntVar(&o.storms, "storms", 40, "`N` runs of each storm scenario, from seed 1 on")
+	f.IntVar(&o.storms, "storms", draw.SeedsForEachFocus(),
+		"`N` runs of each storm scenario, from seed 1 on; the default has each focus")
+	f.BoolVar(&o.useTests, "tests", false, "give each survivor to the agent's Go tests, for a second score")
 	f.StringVar(&o.only, "only", "", "`NAME,...`: the only scenarios, such as locks,storm")
 	resultsVar(f, &o.results)
 }
@@ -157,6 +162,7 @@ func (o *generateOptions) run(ctx context.Context, c *console, names []string) e
 	if err != nil {
 		return err
 	}
+	o.tests = goTests{sources: sources, packages: agentPackages}
 	c.printError("finding the mutants; the first time, this compiles the agent")
 	all, err := mutate.Load(ctx, sources, mutants.Population()...)
 	if err != nil {
@@ -197,16 +203,26 @@ func (c *console) score(ctx context.Context, o generateOptions, m *scoring.Measu
 	wanted []mutate.Mutant, isSample bool) error {
 	out := newScorePrinter(c, m, "generated", len(runs), wanted)
 	out.loadEquivalent(m.All)
+	hasStorms := slices.ContainsFunc(runs, func(r scoring.Run) bool { return r.Order.Scenario.Storm })
+	if hasStorms && o.storms < draw.SeedsForEachFocus() {
+		c.printf("NOTE -storms %d leaves out some focuses; %d storms have them all\n", o.storms, draw.SeedsForEachFocus())
+	}
 	results, err := out.measure(ctx, m, runs)
 	if err != nil {
 		return err
 	}
-	out.printSurvivors(results)
+	var tests goTestResults
+	if o.useTests {
+		if tests, err = o.tests.measure(ctx, c, m, results); err != nil {
+			return err
+		}
+	}
+	out.printSurvivors(results, tests)
 	score := mutants.Score{Command: o.generateCommand(), Machine: machine(), Population: len(m.All),
-		Runs: len(runs) - out.failed}
+		Runs: len(runs) - out.failed, Tests: tests.passed}
 	for _, r := range results {
-		score.Mutants = append(score.Mutants,
-			mutants.GeneratedResult{Name: r.Mutant.Name, Operator: string(r.Mutant.Operator), Outcome: r.Outcome})
+		score.Mutants = append(score.Mutants, mutants.GeneratedResult{Name: r.Mutant.Name,
+			Operator: string(r.Mutant.Operator), Outcome: r.Outcome, Test: tests.caughtBy[r.Mutant.Name]})
 	}
 	if isSample {
 		out.printf("\n%s\n", score.Summary(out.equivalent))
@@ -214,6 +230,9 @@ func (c *console) score(ctx context.Context, o generateOptions, m *scoring.Measu
 	}
 	if err := o.rates.change(func(r *mutants.Rates) { r.Generated = &score }); err != nil {
 		return err
+	}
+	if tests.failed > 0 {
+		return cmdline.ErrFailed
 	}
 	return out.baselineError()
 }
@@ -224,6 +243,9 @@ func (o generateOptions) generateCommand() string {
 		o.bound) + o.dirOption()
 	if o.only != "" {
 		line += " -only " + text.ShellQuote(o.only)
+	}
+	if o.useTests {
+		line += " -tests"
 	}
 	return line
 }

@@ -57,6 +57,7 @@ func TestScoreIsPrintedAndRecorded(t *testing.T) {
 	}
 	for _, want := range []string{
 		" run -seed 2 storm.yaml\n",
+		"NOTE -storms 2 leaves out some focuses",
 		"1 of 3 runs pass without a mutant",
 		"run 1: locks, seed 1: durable\n",
 		fmt.Sprintf("SURVIVED %s: 1 run reached it, and in 1 it could change a value or branch; 1 tried", all[1].Name),

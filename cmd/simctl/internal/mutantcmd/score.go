@@ -24,6 +24,7 @@ type scorePrinter struct {
 	*console
 	line       *progress.Line
 	equivalent map[string]string // by mutant name, the reason why it is equivalent to the original code
+	describe   func(scoring.Result) string
 	wanted     []mutate.Mutant
 	maxRuns    int // for each mutant
 	nameWidth  int // length of the longest mutant name
@@ -39,9 +40,9 @@ type scorePrinter struct {
 	started     time.Time
 }
 
-// newScorePrinter prints the heading, and sets m.Ran to update the progress line. kind is "written" or "generated".
+// newScorePrinter prints the heading, and sets m.Ran to update the progress line. kind is a word such as "written".
 func newScorePrinter(c *console, m *scoring.Measurement, kind string, runs int, wanted []mutate.Mutant) *scorePrinter {
-	p := &scorePrinter{console: c, line: progress.New(c.err), wanted: wanted,
+	p := &scorePrinter{console: c, line: progress.New(c.err), describe: describeResult, wanted: wanted,
 		maxRuns: min(m.MaxRuns, runs), unit: "runs without a mutant", total: runs}
 	for _, m := range wanted {
 		p.nameWidth = max(p.nameWidth, len(m.Name))
@@ -133,9 +134,9 @@ func (p *scorePrinter) beginMutants() {
 // printResult prints the result of a mutant.
 func (p *scorePrinter) printResult(r scoring.Result) {
 	p.line.Clear()
-	p.printf("%-9s  %-*s  %s\n", r.Outcome, p.nameWidth, r.Mutant.Name, describeResult(r))
+	p.printf("%-9s  %-*s  %s\n", r.Outcome, p.nameWidth, r.Mutant.Name, p.describe(r))
 	if !r.Outcome.Survived() {
-		if len(p.wanted) == 1 {
+		if len(p.wanted) == 1 && r.By.Test == nil { // go test has no flag for a mutant
 			p.printf("To replay it: %s\n", replayCommand(r.By, r.Mutant.Name))
 		}
 		if p.equivalent[r.Mutant.Name] != "" {
@@ -161,6 +162,9 @@ func describeResult(r scoring.Result) string {
 }
 
 func replayCommand(r scoring.Run, mutant string) string {
+	if r.Test != nil {
+		return fmt.Sprintf("go test -run '^%s$' %s", r.Test.Name, r.Test.Package)
+	}
 	return fmt.Sprintf("%s run%s -seed %d %s", cmdline.Invocation(os.Args[0]), cmdline.MutantOption(mutant), r.Order.Seed,
 		text.ShellQuote(r.File))
 }
@@ -170,11 +174,13 @@ func diffOf(m mutate.Mutant) string {
 	return fmt.Sprintf("--- a/%[1]s\n+++ b/%[1]s\n%s", strings.TrimPrefix(m.File, "tribune/"), m.Diff())
 }
 
-// printSurvivors prints the surviving mutants with their diffs, by file and line. "Model-labelled" means that a
-// language model classified the mutant as equivalent.
-func (p *scorePrinter) printSurvivors(results []scoring.Result) {
+// printSurvivors prints the mutants that neither runs nor Go tests caught, with their diffs, by file and line.
+// "Model-labelled" means that a language model classified the mutant as equivalent.
+func (p *scorePrinter) printSurvivors(results []scoring.Result, tests goTestResults) {
 	p.line.Clear()
-	results = slices.DeleteFunc(slices.Clone(results), func(r scoring.Result) bool { return !r.Outcome.Survived() })
+	results = slices.DeleteFunc(slices.Clone(results), func(r scoring.Result) bool {
+		return !r.Outcome.Survived() || tests.caughtBy[r.Mutant.Name] != ""
+	})
 	slices.SortFunc(results, func(a, b scoring.Result) int {
 		return cmp.Or(cmp.Compare(a.Mutant.File, b.Mutant.File), cmp.Compare(a.Mutant.Line, b.Mutant.Line))
 	})

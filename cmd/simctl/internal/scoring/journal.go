@@ -26,7 +26,7 @@ type Journal struct {
 
 // key identifies a trial within the journal of one version of the sources.
 type key struct {
-	Run    string // the scenario's name, the seed, and a hash of the runner.Order
+	Run    string // the scenario's name, the seed, and a hash of the runner.Order; or the test and its binary
 	Mutant string `json:",omitempty"`
 }
 
@@ -37,6 +37,9 @@ type entry struct {
 }
 
 func keyOf(r Run, mutant string) (key, error) {
+	if r.Test != nil { // the binary's path depends on its content, and so on the tests and on the mutants in it
+		return key{r.Test.Name + " " + r.Test.Binary, mutant}, nil
+	}
 	order, err := json.Marshal(r.Order)
 	sum := sha256.Sum256(order)
 	return key{fmt.Sprintf("%s %d %x", r.Order.Scenario.Name, r.Order.Seed, sum[:8]), mutant}, err

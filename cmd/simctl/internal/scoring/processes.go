@@ -36,9 +36,7 @@ func (p Processes) Baseline(ctx context.Context, r Run) (Trial, error) {
 	})
 	t.Events = result.Events
 	t.ClockJump = slices.ContainsFunc(result.Faults, func(f nemesis.FaultRecord) bool { return f.Kind == "clock-jump" })
-	for _, h := range hits {
-		t.Reached, t.Changed = append(t.Reached, h.Reached), append(t.Changed, h.Changed)
-	}
+	t.setHits(hits)
 	return t, err
 }
 

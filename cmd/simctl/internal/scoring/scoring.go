@@ -1,4 +1,4 @@
-// Package scoring runs scenarios against mutants.
+// Package scoring runs scenarios and Go tests against mutants.
 //
 // A baseline executes each run once without a mutant, and counts how often each mutant could have changed what
 // the code does. Since runs are deterministic, the mutant cannot change a run with a count of zero. Such runs are
@@ -26,10 +26,11 @@ import (
 	"tribune/scenarios/runner"
 )
 
-// A Run is a scenario with a seed.
+// A Run is a scenario with a seed, or else a Go test.
 type Run struct {
 	File  string
 	Order runner.Order
+	Test  *GoTest // nil for a scenario
 }
 
 // A Trial is the result of a run, with or without a mutant.
@@ -52,6 +53,14 @@ type Trial struct {
 	Events           uint64   `json:",omitempty"` // number of simulated events: a machine-independent cost
 	ClockJump        bool     `json:",omitempty"` // a clock-jump fault was injected
 	Reached, Changed []uint64 `json:",omitempty"` // mutate.Hits of each mutant
+}
+
+// setHits records the hits of each mutant.
+func (t *Trial) setHits(hits []mutate.Hits) {
+	for _, h := range hits {
+		t.Reached = append(t.Reached, h.Reached)
+		t.Changed = append(t.Changed, h.Changed)
+	}
 }
 
 // An Executor executes runs. Its methods are called concurrently.

@@ -98,7 +98,7 @@ func measure(t *testing.T, f *fake, dir string, parallel int) ([]string, error) 
 	m.All[5].Operator = mutate.Clock
 	var runs []Run
 	for _, name := range slices.Sorted(maps.Keys(f.baselines)) {
-		runs = append(runs, Run{name, runner.Order{Scenario: spec.Scenario{Name: name, Storm: name == "storm"}}})
+		runs = append(runs, Run{File: name, Order: runner.Order{Scenario: spec.Scenario{Name: name, Storm: name == "storm"}}})
 	}
 	if err := m.Baseline(t.Context(), runs, func(Run, Trial) {}); err != nil {
 		return nil, err
