@@ -1,6 +1,6 @@
 # The targets are shortcuts for go commands and scripts. Building and `go test ./...` do not need make.
 
-.PHONY: all dist docs test test-long check deployments interop platforms client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
+.PHONY: all dist docs test test-long check release-check deployments interop platforms client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
 all: bin/tribune bin/simctl
 
 bin/tribune: FORCE
@@ -21,17 +21,24 @@ docs:
 	go test ./scenarios/mutants ./scenarios/measure ./scenarios/internal/invariant ./scenarios/format \
 		./scenarios/internal/features -run PageIsCurrent -update
 
+# Runs the same tests as `go test ./...`, but with the packages that simctl's build has compiled.
+# FLAGS are further flags of go test, as in FLAGS='-run EachScenario/locks'.
 test:
-	go test ./...
+	@echo 'building simctl if necessary, and then the tests: some minutes the first time'
+	@go run ./internal/maketest $(FLAGS) ./...
 
-# Runs the long tests, which `go test ./...` skips: more seeds of the scenarios, long searches, slow
-# builds, and clusters in real time. Their names begin with TestLong.
+# Runs the long tests, which `make test` skips: the other scenarios and seeds, costly simulations, searches,
+# slow builds, and clusters in real time. Their names begin with TestLong.
 test-long:
-	TRIBUNE_LONG=1 go test -timeout 1h -run '^TestLong' \
+	TRIBUNE_LONG=1 go run ./internal/maketest -timeout 1h -run '^TestLong' $(FLAGS) \
 		$$(grep -rl --include='*_test.go' --exclude-dir=testdata '^func TestLong' . | xargs dirname | sort -u)
 
 check:
 	./.ci/run
+
+# Runs what is too slow for CI, and ends with a table (CONTRIBUTING.md). PART='race storms' runs only these parts.
+release-check:
+	@./.ci/release-check $(PART)
 
 # Runs the whole table of deployments, and 300 pairs of events (docs/deployments.md), in about ten minutes.
 deployments:
@@ -82,7 +89,7 @@ browser:
 # module, then those in separate modules, then the test suites of released modules
 # (docs/simctl-test.md). The first run takes about 20 minutes, mostly to build etcd and NATS.
 examples:
-	go test -tags interop -count 1 -timeout 30m ./examples/...
+	TRIBUNE_LONG=1 go test -tags interop -count 1 -timeout 30m ./examples/...
 	go test -race -count 1 ./examples/races
 	examples/run libraries ./...
 	examples/run released ./...
@@ -132,8 +139,8 @@ bench:
 bench-agent:
 	go test -run '^$$' -bench '$(ONLY)' -count $(COUNT) -timeout 1h ./bench/agent
 
-# Benchmarks Tribune, etcd and Consul under the same load, in about half an hour (bench/README.md).
-# PART=summary measures only what that page shows. Set CONSUL to the path of the consul binary to include Consul.
+# Benchmarks Tribune, etcd and Consul under the same load, and writes a page with plots (bench/README.md).
+# PART=quick takes three minutes, and PART=summary measures what that page shows. CONSUL and ETCD name the peers' programs.
 bench-report:
 	go run ./bench/compare -report bench-report -part $(or $(PART),all)
 

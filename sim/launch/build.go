@@ -76,24 +76,30 @@ func Build(o Options) (string, error) {
 	return binary, err
 }
 
-func build(ctx context.Context, o Options) (string, error) {
+// configure returns the go command for a build, and its flags.
+func configure(o Options) (*tool, []string, error) {
 	module, err := moduleOf(o.Package, o.Dir)
 	if err != nil {
-		return "", err
+		return nil, nil, err
 	}
 	tool, err := selectTool(module, o.Patches, os.Stderr)
 	if err != nil {
-		return "", err
+		return nil, nil, err
 	}
 	if o.Output == "" { // a binary in the cache runs on this machine, regardless of GOARCH
 		tool.env = append(tool.env, "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
 	}
 	flags, err := tool.flags(o)
+	return tool, slices.Concat(flags, coverFlags(o), o.Flags), err
+}
+
+func build(ctx context.Context, o Options) (string, error) {
+	tool, flags, err := configure(o)
 	if err != nil {
 		return "", err
 	}
 	o = o.splitRevisions()
-	binary, err := tool.buildWithVersions(ctx, o, slices.Concat(flags, coverFlags(o), o.Flags))
+	binary, err := tool.buildWithVersions(ctx, o, flags)
 	if err != nil && len(o.earlier) > 0 {
 		err = fmt.Errorf("link %s: %w", strings.Join(o.earlier, ", "), err)
 	}
@@ -124,16 +130,8 @@ func (t *tool) build(ctx context.Context, o Options, flags []string) (string, er
 			sweep(cache)
 		}
 	}()
-	overlayDir := func(patches []overlay.Patch) string {
-		return filepath.Join(cache, "overlay", key(t.Version, t.GOROOT, t.module.dir, patches))
-	}
-	sources := overlayDir(patches)
+	sources, roots := t.overlayDirs(cache, patches)
 	bin := filepath.Join(cache, "bin", key(t.module.dir, o.Package, o.Test, flags, t.env, sources))
-	// The go command recompiles a library and all its importers when the library's path changes. So builds that
-	// differ only in patches to this module, such as mutants, share one directory of patched library copies.
-	inModule := func(p overlay.Patch) bool { return strings.HasPrefix(p.File, t.module.path+"/") }
-	roots := t.roots()
-	roots.Copies = overlayDir(slices.DeleteFunc(slices.Clone(patches), inModule))
 	release, err := lockBuildDirs(ctx, o.Progress, cache, bin, sources, roots.Copies)
 	if err != nil {
 		return "", err
@@ -168,6 +166,19 @@ func (t *tool) build(ctx context.Context, o Options, flags []string) (string, er
 			t.Version, optionalErr)
 	}
 	return binary, err
+}
+
+// overlayDirs returns the directory in the cache for the patched sources, and the roots with which to write them.
+func (t *tool) overlayDirs(cache string, patches []overlay.Patch) (sources string, roots overlay.Roots) {
+	dirOf := func(patches []overlay.Patch) string {
+		return filepath.Join(cache, "overlay", key(t.Version, t.GOROOT, t.module.dir, patches))
+	}
+	// The go command recompiles a library and all its importers when the library's path changes. So builds that
+	// differ only in patches to this module, such as mutants, share one directory of patched library copies.
+	inModule := func(p overlay.Patch) bool { return strings.HasPrefix(p.File, t.module.path+"/") }
+	roots = t.roots()
+	roots.Copies = dirOf(slices.DeleteFunc(slices.Clone(patches), inModule))
+	return dirOf(patches), roots
 }
 
 // selectPatches returns the patches of a build in order. If the optional performance patches do not apply to this

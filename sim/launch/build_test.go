@@ -133,7 +133,7 @@ building (later runs start at once): 3 of 9 packages, about 40 s left
 
 func TestWithoutDWARF(t *testing.T) {
 	for _, c := range []struct{ flag, goflags, want string }{
-		{"-tags=a", "-trimpath", "-gcflags=all=-dwarf=false -ldflags=-w -tags=a"},
+		{"-tags=a", "-trimpath", "-gcflags=all=-dwarf=false -ldflags=-w -s=false -tags=a"},
 		{"-gcflags=all=-N", "", "-gcflags=all=-N"},
 		{"-tags=a", "-ldflags=-s", "-tags=a"},
 	} {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -52,12 +51,18 @@ func buildUntilSignal(o Options, timeout time.Duration) (binary string, s os.Sig
 	return binary, s, err
 }
 
-// compile runs the go command to build a package, and shows the progress.
-func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay.Result, output string) error {
+// withOverlay adds the flags with which the go command uses the patched sources.
+func (t *tool) withOverlay(flags []string, w overlay.Result) []string {
 	flags = slices.Concat([]string{"-overlay", w.Overlay}, t.modFlags(), flags)
 	if w.Modfile != "" {
 		flags = append(flags, "-modfile", w.Modfile)
 	}
+	return flags
+}
+
+// compile runs the go command to build a package, and shows the progress.
+func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay.Result, output string) error {
+	flags = t.withOverlay(flags, w)
 	subcommand, logFlag := []string{"build"}, "-v"
 	list := []string{"list", "-deps", "-f", "{{if .Stale}}{{.ImportPath}}{{end}}"}
 	if o.Test {
@@ -71,8 +76,7 @@ func (t *tool) compile(ctx context.Context, o Options, flags []string, w overlay
 		return strings.Replace(string(out), o.Package+".test\n", "main\n", 1)
 	}
 	args := slices.Concat([]string{"-o", output}, flags, []string{o.Package})
-	machine := resources{cores: runtime.GOMAXPROCS(0), memory: availableMemory(os.DirFS("/"))}
-	tunedEnv, tunedFlags := machine.tuning(os.Getenv, append(strings.Fields(t.GOFLAGS), flags...))
+	tunedEnv, tunedFlags := thisMachine().tuning(os.Getenv, append(strings.Fields(t.GOFLAGS), flags...))
 	cmd := t.command(ctx, slices.Concat(subcommand, []string{logFlag}, tunedFlags, args)...)
 	cmd.Env = append(cmd.Env, tunedEnv...)
 	cmd.Stderr = log

@@ -47,6 +47,10 @@ func (t *tool) flags(o Options) ([]string, error) {
 	return flags, nil
 }
 
+// keepSymbols is the linker flag that keeps the symbol table, which go test would omit. Other builds have the flag
+// too, so that a test with Options.KeepFlags builds the same binary as a command does.
+const keepSymbols = "-s=false"
+
 // withoutDWARF adds flags that omit debug information, as go run and go test do, which shortens the build.
 // Stack traces, profiles and the symbol table that sim/image reads are not affected. A build with
 // its own compiler or linker flags, such as a debugger's, is left alone.
@@ -55,7 +59,7 @@ func withoutDWARF(flags []string, goflags string) []string {
 	if strings.Contains(given, "-gcflags") || strings.Contains(given, "-ldflags") {
 		return flags
 	}
-	return append([]string{"-gcflags=all=-dwarf=false", "-ldflags=-w"}, flags...)
+	return append([]string{"-gcflags=all=-dwarf=false", "-ldflags=-w " + keepSymbols}, flags...)
 }
 
 // coveredPackages returns the packages that this program's -coverpkg selected. They are listed only in the

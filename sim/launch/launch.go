@@ -20,9 +20,11 @@ import (
 // named by programs are linked into the binary (see sim.Main.Package). If there are any, Ensure drops the argument
 // -test.testlogfile, so that go test does not cache the result.
 func Ensure(pkg string, test bool, programs ...string) {
-	if detrt.Enabled() {
+	lacksPrograms := len(programs) > 0 && os.Getenv(goTestVar) != ""
+	if detrt.Enabled() && !lacksPrograms {
 		return
 	}
+	_ = os.Unsetenv(goTestVar) // cannot fail on Linux
 	binary, sig, err := buildUntilSignal(Options{Package: pkg, Test: test, Programs: programs,
 		Progress: progress.New(os.Stderr)}, testTimeout(os.Args))
 	if sig != nil {

@@ -197,14 +197,22 @@ func (t *tool) importablePath(program string, i int) (public string, patches []o
 
 // withVariable adds a flag that has the linker set a variable of type string.
 func withVariable(flags []string, name, value string) []string {
+	return withLinkerFlag(flags, "-X="+name+"="+value)
+}
+
+// withLinkerFlag adds a flag of the linker to flags of the go command, unless they have it.
+func withLinkerFlag(flags []string, flag string) []string {
 	const ldflags = "-ldflags="
-	set := "-X=" + name + "=" + value
 	flags = slices.Clone(flags)
 	for i, f := range flags {
-		if strings.HasPrefix(f, ldflags) {
-			flags[i] += " " + set
-			return flags
+		given, found := strings.CutPrefix(f, ldflags)
+		if !found {
+			continue
 		}
+		if !slices.Contains(strings.Fields(given), flag) {
+			flags[i] += " " + flag
+		}
+		return flags
 	}
-	return append(flags, ldflags+set)
+	return append(flags, ldflags+flag)
 }

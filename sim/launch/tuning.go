@@ -2,6 +2,8 @@ package launch
 
 import (
 	"fmt"
+	"os"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,6 +23,10 @@ const (
 type resources struct {
 	cores  int
 	memory int64 // available bytes; 0 if unknown
+}
+
+func thisMachine() resources {
+	return resources{cores: runtime.GOMAXPROCS(0), memory: availableMemory(os.DirFS("/"))}
 }
 
 // tuning returns the environment variables and the flags of the go command with which a build takes the least
@@ -47,6 +53,17 @@ func (r resources) tuning(getenv func(string) string, userFlags []string) (env, 
 		env = append(env, "GOGC=400", fmt.Sprintf("GOMEMLIMIT=%dMiB", heap>>20))
 	}
 	return env, flags
+}
+
+// testTuning is like tuning, for go test. It passes the variables only to the compiler and the linker, since the tests
+// would inherit them from the go command.
+func (r resources) testTuning(getenv func(string) string, userFlags []string) (flags []string) {
+	env, flags := r.tuning(getenv, userFlags)
+	choseToolexec := strings.Contains(strings.Join(userFlags, " "), "-toolexec")
+	if len(env) == 0 || choseToolexec {
+		return flags
+	}
+	return append(flags, "-toolexec=env "+strings.Join(env, " "))
 }
 
 // parallelism returns the value of the last flag -p, and reports whether there is one.

@@ -34,6 +34,23 @@ func TestTuning(t *testing.T) {
 	}
 }
 
+func TestTuningOfTestsReachesOnlyTools(t *testing.T) {
+	const gib = 1 << 30
+	for _, c := range []struct {
+		machine     resources
+		flags, want string
+	}{
+		{resources{2, 24 * gib}, "./...", "-p=2|-toolexec=env GOMAXPROCS=1 GOGC=off GOMEMLIMIT=1500MiB"},
+		{resources{2, 24 * gib}, "-toolexec=mine ./...", "-p=2"},
+		{resources{64, 32 * gib}, "./...", ""},
+	} {
+		flags := c.machine.testTuning(func(string) string { return "" }, strings.Fields(c.flags))
+		if got := strings.Join(flags, "|"); got != c.want {
+			t.Errorf("%+v.testTuning() with the flags %q = %q, want %q", c.machine, c.flags, got, c.want)
+		}
+	}
+}
+
 func TestAvailableMemory(t *testing.T) {
 	for _, c := range []struct {
 		cgroups, file, limit string
