@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"tribune/harness"
+	"tribune/internal/testenv"
 	"tribune/linearizability"
 	"tribune/sim/nemesis"
 )
@@ -85,7 +86,8 @@ func surveySystems() harness.Systems {
 		"with-assertions": idle(asserts, "a"), "with-slow-requests": slow}
 }
 
-func TestSurveyShrinksOneCaseOfEachKind(t *testing.T) {
+func TestLongSurveyShrinksOneCaseOfEachKind(t *testing.T) {
+	testenv.Long(t)
 	s, err := systems().Survey(t.Context(), "with-bugs", harness.Search{Last: 16, Folder: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)

@@ -44,7 +44,8 @@ func (d direction) test(t *testing.T) {
 	}
 }
 
-func TestDirectionOfSettings(t *testing.T) {
+func TestLongDirectionOfSettings(t *testing.T) {
+	testenv.Long(t)
 	t.Parallel()
 	for _, d := range []direction{
 		{

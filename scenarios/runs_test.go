@@ -35,7 +35,8 @@ faults:
   - {kind: disk-stall, target: here, on: elected, at: 10s, for: 8s}
 `
 
-func TestMonitorSeesLeaderWithStalledDisk(t *testing.T) {
+func TestLongMonitorSeesLeaderWithStalledDisk(t *testing.T) {
+	testenv.Long(t)
 	t.Parallel()
 	s, err := format.Parse("stalled.yaml", []byte(stalledDiskScenario))
 	if err != nil {

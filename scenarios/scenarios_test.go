@@ -3,14 +3,11 @@ package scenarios_test
 import (
 	"maps"
 	"os"
-	"slices"
 	"testing"
 
 	"tribune/evaluate"
 	"tribune/internal/testenv"
-	"tribune/linearizability"
 	"tribune/scenarios"
-	"tribune/scenarios/internal/suite"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
@@ -53,43 +50,4 @@ func load(t *testing.T, name string) spec.Scenario {
 		t.Fatal(err)
 	}
 	return *s
-}
-
-func TestLongAdditionalSeeds(t *testing.T) {
-	testenv.Long(t)
-	for _, s := range suite.Scenarios(t) {
-		for i := 1; i < s.Seeds; i++ {
-			suite.TestSeed(t, s, i)
-		}
-	}
-}
-
-func TestLongSites(t *testing.T) {
-	testenv.Long(t)
-	for _, s := range suite.Sites(t) {
-		suite.TestSeed(t, s, 0)
-	}
-}
-
-func TestStaleReadsAreNotLinearizable(t *testing.T) {
-	s := load(t, "canary.yaml")
-	r := run(t, s, 1, launch.Perturb{})
-	if r.OK() {
-		t.Errorf("verdicts = %+v, want a violation of linearizability", r.Verdicts)
-	}
-	stale := 0
-	for _, a := range r.Verdicts[0].Anomalies {
-		o := r.History[slices.IndexFunc(r.History, func(o linearizability.Op) bool { return o.ID == a.Ops[0] })]
-		if a.Kind == linearizability.StaleRead {
-			stale++
-		} else if a.Kind != linearizability.LostWrite { // a stale read may be classified as a lost write
-			t.Errorf("anomaly = %+v, want a stale read or a lost write", a)
-		}
-		if o.Kind != linearizability.Get || o.Call != a.At {
-			t.Errorf("anomaly %+v refers to %+v, want a get called at the anomaly's time", a, o)
-		}
-	}
-	if stale == 0 || r.Picture == "" {
-		t.Errorf("Run() found %d stale reads, len(Picture) = %d; want both nonzero", stale, len(r.Picture))
-	}
 }

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"tribune/internal/testenv"
 )
 
 // commandRunner runs tribune commands against a single server.
@@ -59,10 +61,8 @@ func startServer(t *testing.T) commandRunner {
 	return r
 }
 
-func TestCommandOutputAndExitStatus(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a real process")
-	}
+func TestLongCommandOutputAndExitStatus(t *testing.T) {
+	testenv.Long(t)
 	server := startServer(t)
 	data := filepath.Join(t.TempDir(), "data")
 	if err := os.WriteFile(data, []byte("from a file"), 0o600); err != nil {

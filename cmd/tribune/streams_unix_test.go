@@ -13,12 +13,12 @@ import (
 	"testing"
 
 	"github.com/hashicorp/consul/api"
+
+	"tribune/internal/testenv"
 )
 
-func TestAgentSurvivesClosedStdout(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a real process")
-	}
+func TestLongAgentSurvivesClosedStdout(t *testing.T) {
+	testenv.Long(t)
 	dir := t.TempDir()
 	ports := freePorts(t, 3)
 	pr, pw, err := os.Pipe()
@@ -68,7 +68,8 @@ func TestAgentSurvivesClosedStdout(t *testing.T) {
 	}
 }
 
-func TestVersionCommandExitsOnSIGPIPE(t *testing.T) {
+func TestLongVersionCommandExitsOnSIGPIPE(t *testing.T) {
+	testenv.Long(t)
 	pr, pw, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

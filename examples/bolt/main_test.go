@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"testing"
 
 	"tribune/harness"
@@ -18,6 +19,9 @@ func systems() harness.Systems {
 	}}
 }
 
-func TestStoredValuesAreNotLost(t *testing.T) {
+func TestLongStoredValuesAreNotLost(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; set TRIBUNE_LONG=1")
+	}
 	systems().Test(t, "bolt", harness.Search{Last: 3})
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"os"
 	"testing"
 
 	"google.golang.org/grpc"
@@ -56,6 +57,9 @@ func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	return err
 }
 
-func TestStoreAndProxyAreLinearizable(t *testing.T) {
+func TestLongStoreAndProxyAreLinearizable(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; set TRIBUNE_LONG=1")
+	}
 	systems().Test(t, "grpc", harness.Search{Last: 3})
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -43,6 +44,9 @@ func checkMembers(history []linearizability.Op) (anomalies []linearizability.Ano
 	return anomalies
 }
 
-func TestMemberListsConvergeAfterFaults(t *testing.T) {
+func TestLongMemberListsConvergeAfterFaults(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; set TRIBUNE_LONG=1")
+	}
 	systems().Test(t, "members", harness.Search{Last: 3})
 }

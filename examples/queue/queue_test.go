@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"os"
 	"strings"
 	"testing"
 
@@ -110,7 +111,10 @@ func check(history []linearizability.Op) (anomalies []linearizability.Anomaly) {
 	return anomalies
 }
 
-func TestFindFindsQueueBug(t *testing.T) {
+func TestLongFindFindsQueueBug(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; set TRIBUNE_LONG=1")
+	}
 	f, err := systems().Find(t.Context(), "queue", harness.Search{Logf: t.Logf})
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -47,7 +48,10 @@ func serverState(string) harness.State {
 	return s
 }
 
-func TestLeadersAreReported(t *testing.T) {
+func TestLongLeadersAreReported(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; set TRIBUNE_LONG=1")
+	}
 	pause := nemesis.Fault{Kind: "pause", Target: "leader"}
 	pause.At.Duration = 8 * time.Second
 	pause.For.Duration = 8 * time.Second
@@ -60,6 +64,9 @@ func TestLeadersAreReported(t *testing.T) {
 	}
 }
 
-func TestRaft(t *testing.T) {
+func TestLongRaft(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; set TRIBUNE_LONG=1")
+	}
 	systems().Test(t, "raft", harness.Search{Last: 3})
 }

@@ -40,7 +40,10 @@ func TestLongSearchFindsLostWrites(t *testing.T) {
 	}
 }
 
-func TestCompatibleReleaseLosesNothing(t *testing.T) {
+func TestLongCompatibleReleaseLosesNothing(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; set TRIBUNE_LONG=1")
+	}
 	systems().Test(t, "compatible", harness.Search{Last: 15})
 }
 

@@ -80,7 +80,8 @@ func TestLongBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
 	}
 }
 
-func TestBranchesAndVariationsAreValid(t *testing.T) {
+func TestLongBranchesAndVariationsAreValid(t *testing.T) {
+	testenv.Long(t)
 	related, err := search.Seeds(scenarios.Shipped(), 1)
 	if err != nil {
 		t.Fatal(err)

@@ -43,7 +43,7 @@ type Scenario struct {
 	Limits      Limits         `yaml:"limits" example:"{write_outage: 30s}" json:",omitempty"`
 	Allow       exercise.Allow `yaml:"allow"`  // what a run need not exercise
 	Strict      bool           `yaml:"strict"` // warnings fail a run
-	Seeds       int            `yaml:"seeds"`  // number of seeds to test: one by `go test`, the rest by `make test-long`
+	Seeds       int            `yaml:"seeds"`  // number of seeds that `make test` and `make test-long` run together
 	Seed        uint64         `yaml:"seed"`   // default seed for `simctl run`
 	Stepwise    Stepwise       `yaml:"stepwise" json:",omitzero"`
 	Steps       []Step         `yaml:"steps" json:",omitempty"`

@@ -8,10 +8,12 @@ import (
 	"strings"
 	"testing"
 
+	"tribune/internal/testenv"
 	"tribune/internal/testsim"
 )
 
-func TestBriefRunPrintsOnlyFailures(t *testing.T) {
+func TestLongBriefRunPrintsOnlyFailures(t *testing.T) {
+	testenv.Long(t)
 	binary := testsim.Binary(t)
 	jsonFile := filepath.Join(t.TempDir(), "runs.json")
 	out, err := exec.CommandContext(t.Context(), binary, "run", "-brief", "-seeds", "1..2", "-duration", "15s",

@@ -5,6 +5,8 @@ import (
 	"flag"
 	"strings"
 	"testing"
+
+	"tribune/internal/testenv"
 )
 
 func TestInvocation(t *testing.T) {
@@ -21,7 +23,8 @@ func TestInvocation(t *testing.T) {
 	}
 }
 
-func TestUnknownGeneratedMutant(t *testing.T) {
+func TestLongUnknownGeneratedMutant(t *testing.T) {
+	testenv.Long(t)
 	for _, name := range []string{"kv.None-drop-012345", "nowhere.None-drop-012345"} {
 		if _, err := Build(name); !errors.Is(err, ErrInput) {
 			t.Errorf("Build(%q) = %v, want ErrInput", name, err)

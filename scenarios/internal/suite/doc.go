@@ -1,0 +1,7 @@
+// Package suite tests the scenarios that come with simctl. It has only tests.
+//
+// By default, go test runs a few scenarios of each topic, and the long tests run the others. A scenario that is named
+// always runs:
+//
+//	go test ./scenarios/... -run EachScenario/bit-rot
+package suite

@@ -1,9 +1,0 @@
-package raft
-
-import (
-	"testing"
-
-	"tribune/scenarios/internal/suite"
-)
-
-func TestEachScenario(t *testing.T) { suite.TestPackage(t, "raft") }
