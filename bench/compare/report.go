@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"fmt"
 	"html/template"
-	"math"
 	"regexp"
 	"slices"
 	"strings"
@@ -304,7 +303,7 @@ func (s *study) method() paper.Section {
 	}
 	t.Rows = append(t.Rows,
 		[]string{"machine", describeCPU()},
-		[]string{"used by other programs", fmt.Sprintf("%.1f cores", s.backgroundLoad())},
+		[]string{"used by other programs", s.describeBackgroundLoad()},
 		[]string{"fsync", s.fsyncLatency.Round(time.Microsecond).String()},
 		[]string{"ACLs, TLS and gossip encryption, unless stated", map[bool]string{false: "off", true: "on"}[s.protect]},
 		[]string{"rounds", fmt.Sprint(s.rounds)},
@@ -368,8 +367,8 @@ func (s *study) failedRequests(system string) string {
 	return cmp.Or(strings.Join(loads, ", "), "none")
 }
 
-// backgroundLoad returns the median number of cores that other programs used during the measurements.
-func (s *study) backgroundLoad() float64 {
+// describeBackgroundLoad gives the median number of cores that other programs used during the measurements.
+func (s *study) describeBackgroundLoad() string {
 	var all []float64
 	for k, values := range s.results {
 		if k.metric == backgroundCPU {
@@ -377,8 +376,9 @@ func (s *study) backgroundLoad() float64 {
 		}
 	}
 	if len(all) == 0 {
-		return math.NaN()
+		return "not measured"
 	}
 	slices.Sort(all)
-	return max(medianOfSorted(all), 0) // the values are differences of coarse counters
+	cores := max(medianOfSorted(all), 0) // the values are differences of coarse counters
+	return fmt.Sprintf("%.1f cores", cores)
 }
