@@ -3,6 +3,7 @@
 package main
 
 import (
+	"flag"
 	"log"
 	"os"
 
@@ -10,10 +11,15 @@ import (
 )
 
 func main() {
+	tests := flag.Bool("test", false, "include the packages' tests")
+	flag.Parse()
 	mode := packages.NeedName | packages.NeedImports | packages.NeedDeps | packages.NeedTypes
-	loaded, err := packages.Load(&packages.Config{Mode: mode}, os.Args[1:]...)
+	loaded, err := packages.Load(&packages.Config{Mode: mode, Tests: *tests}, flag.Args()...)
 	if err != nil {
 		log.Fatal(err)
+	}
+	if len(loaded) == 0 {
+		log.Fatalf("no package matches %q", flag.Args())
 	}
 	if packages.PrintErrors(loaded) > 0 {
 		os.Exit(1)

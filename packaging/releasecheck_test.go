@@ -1,0 +1,49 @@
+package packaging
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"testing"
+)
+
+// fakeTool stands in for go, make and git. The storms fail, and interop skips a test.
+const fakeTool = `#!/bin/sh
+case "$*" in
+  rev-parse*) echo "$COMMIT" ;;
+  *storm) exit 1 ;;
+  interop) echo '--- SKIP: TestNomad (0.00s)' ;;
+esac
+`
+
+func TestReleaseCheck(t *testing.T) {
+	tools := t.TempDir()
+	for _, name := range []string{"go", "make", "git"} {
+		if err := os.WriteFile(filepath.Join(tools, name), []byte(fakeTool), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Setenv("PATH", tools+string(os.PathListSeparator)+os.Getenv("PATH"))
+	t.Setenv("LOGS", t.TempDir())
+	t.Setenv("SEED", "")
+	for _, c := range []struct {
+		env    string
+		parts  []string
+		status int
+		want   string // a regular expression for the output
+	}{
+		{"COMMIT=00000ffabc", nil, 1, `\nstorms +FAILED .* 256\.\.455 storm\nupgrades +ok (.*\n){4}client-suite +ok `},
+		{"COMMIT=0000100abc", []string{"deployments"}, 0, `command\ndeployments +ok .* SEED=257\n\n`},
+		{"SEED=7", []string{"upgrades", "interop"}, 0, ` 7\.\.46 -from .*\ninterop +ok +\w+ +1 `},
+		{"SEED=7", []string{"race", "storm"}, 2, `^release-check: there is no part 'storm'; the parts are: race `},
+		{"SEED=x", nil, 2, `^release-check: SEED is 'x'`},
+	} {
+		cmd := exec.CommandContext(t.Context(), "../.ci/release-check", c.parts...)
+		cmd.Env = append(cmd.Environ(), c.env)
+		out, err := cmd.CombinedOutput()
+		if cmd.ProcessState.ExitCode() != c.status || !regexp.MustCompile(c.want).Match(out) {
+			t.Errorf("%s %v: error %v, output\n%s\nwant status %d and a match of %q", c.env, cmd, err, out, c.status, c.want)
+		}
+	}
+}
