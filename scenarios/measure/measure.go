@@ -63,7 +63,7 @@ func Table() []Definition {
 	return []Definition{
 		{
 			Name: WriteOutage, Unit: Seconds, ByZone: true, Needs: "writes",
-			Meaning: "the longest time for which an application, or else all KV clients together, tried to write without success",
+			Meaning: "the longest time for which writes were tried and none succeeded",
 		},
 		{
 			Name: WriteLatency, Unit: Seconds, ByZone: true, Needs: "writes",
