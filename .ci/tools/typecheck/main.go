@@ -12,9 +12,11 @@ import (
 
 func main() {
 	tests := flag.Bool("test", false, "include the packages' tests")
+	modfile := flag.String("modfile", "", "`FILE` to use in place of go.mod")
 	flag.Parse()
 	mode := packages.NeedName | packages.NeedImports | packages.NeedDeps | packages.NeedTypes
-	loaded, err := packages.Load(&packages.Config{Mode: mode, Tests: *tests}, flag.Args()...)
+	config := &packages.Config{Mode: mode, Tests: *tests, BuildFlags: []string{"-modfile=" + *modfile}}
+	loaded, err := packages.Load(config, flag.Args()...)
 	if err != nil {
 		log.Fatal(err)
 	}
