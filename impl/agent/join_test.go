@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/harness/lab"
 	"tribune/impl/agent"
 	"tribune/impl/config"
 	"tribune/impl/host"
@@ -52,7 +53,7 @@ func TestJoinAsksTheProgramAtEachAttempt(t *testing.T) {
 				defer w.close(first)
 				m := w.machine(2)
 				settings := m.config()
-				var log strings.Builder
+				var log lab.Output
 				err := settings.Merge([]byte(c.settings+` log_level = "trace"`), false)
 				a, startErr := m.tryStartWith(settings, slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 				if err := errors.Join(err, startErr); err != nil {

@@ -1,7 +1,6 @@
 package agent_test
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"tribune/harness/lab"
 	"tribune/impl/config"
 	"tribune/impl/internal/acl/jwttest"
 )
@@ -308,7 +308,7 @@ func TestLoginWhileKeyServerFails(t *testing.T) {
 
 func TestNoJWTReachesALog(t *testing.T) {
 	withKeyServer(t, func(w *aclWorld, _ *keyServer, key jwttest.Key) {
-		var log bytes.Buffer
+		var log lab.Output
 		m := w.machine(1)
 		a, err := m.tryStartWith(m.config(func(c *config.Config) {
 			c.ACL.Enabled, c.ACL.Tokens.InitialManagement = true, root

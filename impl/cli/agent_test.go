@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -39,15 +40,16 @@ func runAgent(signal cli.Signal, args ...string) (status int, stdout, stderr str
 func runAgentWith(signal cli.Signal, hangups func() <-chan struct{},
 	args ...string) (status int, stdout, stderr string) {
 	var out, errOut lab.Output
-	got := cli.None
+	var got atomic.Value
+	got.Store(cli.None)
 	status = cli.Run(cli.Env{Stdout: &out, Stderr: &errOut, Hangups: hangups,
 		Signals: func(ctx context.Context) (context.Context, func() cli.Signal) {
 			ctx, stop := context.WithCancel(ctx)
 			time.AfterFunc(time.Minute, func() {
-				got = signal
+				got.Store(signal)
 				stop()
 			})
-			return ctx, func() cli.Signal { return got }
+			return ctx, func() cli.Signal { return got.Load().(cli.Signal) }
 		}}, append([]string{"agent"}, args...))
 	time.Sleep(2 * time.Minute) // memberlist and raft do not wait for all their goroutines
 	return status, out.String(), errOut.String()

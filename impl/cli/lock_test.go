@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -442,9 +443,11 @@ func TestLockOutlastsFailedRenewals(t *testing.T) {
 
 func TestLockStopsChildIfAgentHangs(t *testing.T) {
 	withLocalAgent(t, func(a *localAgent) {
-		freeze := time.Now().Add(time.Minute)
-		a.withProxy(func(string) bool { return time.Now().After(freeze) }, func(address string) {
+		var nextFreeze atomic.Pointer[time.Time]
+		a.withProxy(func(string) bool { return time.Now().After(*nextFreeze.Load()) }, func(address string) {
 			for _, holders := range []string{"1", "2"} {
+				freeze := time.Now().Add(time.Minute)
+				nextFreeze.Store(&freeze)
 				var ranOn time.Duration
 				a.commands = func(ctx context.Context, _ system.Command) (int, error) {
 					<-ctx.Done()
@@ -459,7 +462,6 @@ func TestLockStopsChildIfAgentHangs(t *testing.T) {
 				if ranOn < 10*time.Second || ranOn > 15*time.Second {
 					a.Errorf("%s: the child was stopped %v after the agent froze, want 10s to 15s", line, ranOn)
 				}
-				freeze = time.Now().Add(time.Minute)
 			}
 		})
 	})

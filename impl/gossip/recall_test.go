@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -26,11 +27,11 @@ func (w *world) recallAt(i int) (stop func()) {
 }
 
 // count returns a counter of the packets that match from now on.
-func (w *world) count(match simnet.Match) *int {
-	n := new(int)
+func (w *world) count(match simnet.Match) *atomic.Int64 {
+	n := new(atomic.Int64)
 	w.lab.Net().Add(simnet.Rule{Name: "count", Match: match, Start: func() simnet.Decide {
 		return func(*simnet.Packet, time.Duration, *rand.Rand) simnet.Verdict {
-			*n++
+			n.Add(1)
 			return simnet.Pass()
 		}
 	}})
@@ -128,8 +129,8 @@ func TestCostOfRecalls(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		packets := w.count(simnet.Of(simnet.UDP, func(p *simnet.Packet) bool { return p.To == name(4) }))
 		time.Sleep(time.Minute)
-		if *packets < 59 || *packets > 61 {
-			w.Errorf("a dead member was sent %d packets in a minute, want one a second", *packets)
+		if n := packets.Load(); n < 59 || n > 61 {
+			w.Errorf("a dead member was sent %d packets in a minute, want one a second", n)
 		}
 	})
 }
@@ -146,8 +147,8 @@ func TestStrangerIgnoresRecall(t *testing.T) {
 		packets := w.count(simnet.Of(simnet.UDP, func(p *simnet.Packet) bool { return p.From == name(2) }))
 		heal()
 		time.Sleep(10 * time.Second)
-		if *packets > 0 {
-			w.Errorf("an agent of another cluster responded with %d packets, want none", *packets)
+		if n := packets.Load(); n > 0 {
+			w.Errorf("an agent of another cluster responded with %d packets, want none", n)
 		}
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,11 +25,11 @@ type fakeCatalog struct {
 	mu           sync.Mutex
 	store        *store.Store
 	index        uint64
-	last         api.RegisterRequest // the latest registration request
-	writes       []string            // registrations and deregistrations
-	err          error               // returned by every request, while set
-	latency      time.Duration       // delay before and after each write
-	betweenReads func()              // called between the reads of services and of checks
+	last         api.RegisterRequest    // the latest registration request
+	writes       []string               // registrations and deregistrations
+	err          error                  // returned by every request, while set
+	latency      time.Duration          // delay before and after each write
+	betweenReads atomic.Pointer[func()] // called once, between the reads of services and of checks
 }
 
 func newFakeCatalog(t testing.TB) *fakeCatalog {
@@ -100,8 +101,8 @@ func (s *fakeCatalog) NodeServices(_ context.Context, r api.CatalogRequest) (res
 }
 
 func (s *fakeCatalog) NodeChecks(_ context.Context, r api.CatalogRequest) (resp api.List[api.HealthCheck], err error) {
-	if s.betweenReads != nil {
-		s.betweenReads()
+	if f := s.betweenReads.Swap(nil); f != nil {
+		(*f)()
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -146,8 +146,7 @@ func TestDelayedServiceIsNotLeftWithoutCheck(t *testing.T) {
 	withAgent(t, func(a *agent) {
 		a.settle()
 		a.catalog.take()
-		a.catalog.betweenReads = func() {
-			a.catalog.betweenReads = nil
+		register := func() {
 			r := api.RegisterRequest{
 				Node: node, SkipNodeUpdate: true, Service: &api.NodeService{ID: "web1", Service: "web"},
 				Check: &api.HealthCheck{Node: node, CheckID: "alive", ServiceID: "web1", Status: api.HealthCritical},
@@ -156,6 +155,7 @@ func TestDelayedServiceIsNotLeftWithoutCheck(t *testing.T) {
 				t.Error(err)
 			}
 		}
+		a.catalog.betweenReads.Store(&register)
 		time.Sleep(2 * time.Minute)
 		a.wantWrites("register alive critical, deregister web1alive")
 		if found, err := a.catalog.NodeServices(t.Context(), api.CatalogRequest{Node: node}); err != nil ||

@@ -3,6 +3,7 @@ package rpc_test
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,19 +19,20 @@ type forwarder struct {
 	*pair
 	t           *testing.T
 	lab         *lab.Lab
-	hasOther    bool // the result of the Failover
-	failovers   int  // calls of the Failover
+	hasOther    atomic.Bool  // the result of the Failover
+	failovers   atomic.Int64 // calls of the Failover
 	outstanding sync.WaitGroup
 }
 
 // inForwarder runs f with a client that has a connection to its server.
 func inForwarder(t *testing.T, f func(w *forwarder)) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
-		w := &forwarder{pair: newPair(t, l), t: t, lab: l, hasOther: true}
+		w := &forwarder{pair: newPair(t, l), t: t, lab: l}
+		w.hasOther.Store(true)
 		defer w.close(t)
 		w.client.WithFailover(func(context.Context, string) bool {
-			w.failovers++
-			return w.hasOther
+			w.failovers.Add(1)
+			return w.hasOther.Load()
 		})
 		if err := w.forward(rpc.Once, EchoRequest{}); err != nil {
 			t.Fatal(err)
@@ -85,7 +87,7 @@ func TestSilentServerKeepsOnlyTheWritesThatWereSent(t *testing.T) {
 
 func TestRequestsWaitForAnOnlyServer(t *testing.T) {
 	inForwarder(t, func(w *forwarder) {
-		w.hasOther = false
+		w.hasOther.Store(false)
 		resume := w.serverHost.Pause()
 		w.expect("sent read", rpc.Repeatable, EchoRequest{}, succeeds, 4000*ms, 4050*ms)
 		time.Sleep(time.Second)
@@ -98,7 +100,7 @@ func TestRequestsWaitForAnOnlyServer(t *testing.T) {
 		}
 
 		// The link's delay now makes the client patient, but not for ever.
-		w.hasOther = true
+		w.hasOther.Store(true)
 		for _, c := range []struct {
 			name             string
 			before           time.Duration
@@ -154,17 +156,17 @@ func TestSlowServerIsNotSilent(t *testing.T) {
 			inForwarder(t, func(w *forwarder) {
 				defer w.lab.Net().Add(c.link)()
 				if c.stalls {
-					w.hasOther = false
+					w.hasOther.Store(false)
 					w.expect("first read", rpc.Repeatable, c.request, succeeds, 0, time.Minute)
 					w.outstanding.Wait()
-					w.failovers = 0
+					w.failovers.Store(0)
 				}
 				for range 3 {
 					w.expect("read", rpc.Repeatable, c.request, succeeds, 0, time.Minute)
 					w.outstanding.Wait()
 				}
-				if w.failovers > 0 {
-					w.t.Errorf("the Failover was called %d times, want 0", w.failovers)
+				if n := w.failovers.Load(); n > 0 {
+					w.t.Errorf("the Failover was called %d times, want 0", n)
 				}
 			})
 		})
