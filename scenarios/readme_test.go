@@ -9,17 +9,19 @@ import (
 	"tribune/internal/testenv"
 	"tribune/linearizability"
 	"tribune/scenarios/format"
+	"tribune/scenarios/measure"
 	"tribune/scenarios/mutants"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/sim/exercise"
 	"tribune/sim/launch"
 )
 
-// readmeScenario returns the README's mine.yaml, which cuts off the leader, and then the power of its successor.
-func readmeScenario(t *testing.T) spec.Scenario {
+// exampleIn returns the scenario in the first block of YAML on a page.
+func exampleIn(t *testing.T, file string) spec.Scenario {
 	t.Helper()
-	page, err := os.ReadFile("../README.md")
+	page, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,9 +34,32 @@ func readmeScenario(t *testing.T) spec.Scenario {
 	return *s
 }
 
-func TestReadmeScenarioAsksBothLeaders(t *testing.T) {
+func TestLongReadmeExampleHasItsChecksAndMeasures(t *testing.T) {
+	testenv.Long(t)
 	t.Parallel()
-	r := run(t, readmeScenario(t), 1, launch.Perturb{})
+	r := run(t, exampleIn(t, "../README.md"), 1, launch.Perturb{})
+	if warnings := r.Exercised.Texts(exercise.Warning); !r.OK() || len(warnings) > 0 {
+		t.Errorf("Run() = %+v with the warnings %q, want it to pass without any", r.Verdicts, warnings)
+	}
+	var kinds []string
+	for _, f := range r.Faults {
+		kinds = append(kinds, f.Kind)
+	}
+	if want := []string{"partition", "clock-jump", "loss"}; !slices.Equal(kinds, want) {
+		t.Errorf("Run() injected %q, want %q", kinds, want)
+	}
+	checkRanges(t, r, []measureRange{
+		{measure.GossipConvergence, "", 4, 19},     // from memberlist's shortest suspicion to the partition's end
+		{measure.CoordinateError, "", 0.001, 0.25}, // half or twice the truth would give 0.5 or 1
+	})
+}
+
+// manual is the page whose example cuts off the leader, and then the power of its successor.
+const manual = "../docs/scenarios.md"
+
+func TestManualExampleAsksBothLeaders(t *testing.T) {
+	t.Parallel()
+	r := run(t, exampleIn(t, manual), 1, launch.Perturb{})
 	if !r.OK() || len(r.Faults) != 2 || len(r.Leaders) < 2 {
 		t.Fatalf("Run() = %+v with the faults %+v, want it to pass with two, and an election", r.Verdicts, r.Faults)
 	}
@@ -57,7 +82,7 @@ func TestReadmeScenarioAsksBothLeaders(t *testing.T) {
 	}
 }
 
-func TestLongReadmeScenarioFindsLostWrites(t *testing.T) {
+func TestLongManualExampleFindsLostWrites(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
 	all := mutants.All()
@@ -71,7 +96,7 @@ func TestLongReadmeScenarioFindsLostWrites(t *testing.T) {
 	}
 	const seeds = 20 // the leader gets only a few puts before it steps down
 	for seed := range uint64(seeds) {
-		order := runner.Order{Scenario: readmeScenario(t), Seed: seed + 1}
+		order := runner.Order{Scenario: exampleIn(t, manual), Seed: seed + 1}
 		r, err := runner.Run(t.Context(), binary, order, launch.Perturb{}, runner.Listener{})
 		if err != nil {
 			t.Fatal(err)
