@@ -44,8 +44,7 @@ func (d direction) test(t *testing.T) {
 	}
 }
 
-func TestLongDirectionOfSettings(t *testing.T) {
-	testenv.Long(t)
+func TestDirectionOfSettings(t *testing.T) {
 	t.Parallel()
 	for _, d := range []direction{
 		{

@@ -174,8 +174,7 @@ func size(t interface{ Fatal(...any) }, s spec.Scenario) []float64 {
 		float64(weights), float64(nonDefault), hitCounts, links, magnitude}
 }
 
-func TestLongSmaller(t *testing.T) {
-	testenv.Long(t)
+func TestSmaller(t *testing.T) {
 	for seed := range 2 {
 		s := rapid.Custom(anyScenario).Example(seed)
 		checkSmaller(t, s)
