@@ -18,7 +18,8 @@ import (
 // with that binary, with the same arguments, environment and working directory. If that fails it
 // prints the error and exits with status 2, or with 130 after SIGINT, SIGTERM or SIGHUP. The main packages
 // named by programs are linked into the binary (see sim.Main.Package). If there are any, Ensure drops the argument
-// -test.testlogfile, so that go test does not cache the result.
+// -test.testlogfile, so that go test does not cache the result. A test that GoTest has built has the overlay but no
+// programs, so Ensure rebuilds it if it names any.
 func Ensure(pkg string, test bool, programs ...string) {
 	lacksPrograms := len(programs) > 0 && os.Getenv(goTestVar) != ""
 	if detrt.Enabled() && !lacksPrograms {
