@@ -74,10 +74,9 @@ func (w *watches) clients() []*watcher {
 // checkQueriesEnd reports each watcher that has no successful query in time, although the faults and all writes have
 // ended. The time limit allows for the query in flight to fail.
 func (w *watches) checkQueriesEnd() {
-	s := w.Plan.Scenario
 	since := w.World.Now()
 	for _, c := range w.clients() {
-		limit := w.QueryTimeout(c.wait) + base.RetryDelay + s.Latest(c.wait+c.wait/16) + endSlack
+		limit := w.QueryTimeout(c.wait) + base.RetryDelay + w.LongestWait(c.wait) + endSlack
 		ended := w.Cluster.Until(max(since+limit-w.World.Now(), 0), func() (bool, string) { return c.lastResponse > since, "" })
 		if !ended.OK {
 			invariant.BlockingQueriesEnd.Violate(w.World,

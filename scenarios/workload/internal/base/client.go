@@ -64,9 +64,15 @@ func (s *Env) StartClients(nodes []*sim.Node, first int, run func(context.Contex
 	return nodes
 }
 
+// LongestWait returns the true time for which a server may hold a blocking query. Like Consul, a server adds up to a
+// sixteenth to the query's wait, and measures that time by its own clock.
+func (s *Env) LongestWait(wait time.Duration) time.Duration {
+	return s.Plan.Scenario.Latest(wait + wait/16)
+}
+
 // QueryTimeout returns the time for which a client waits for the response to a blocking query.
 func (s *Env) QueryTimeout(wait time.Duration) time.Duration {
-	return s.Plan.Scenario.Latest(wait) + s.Cluster.Timeout()
+	return s.LongestWait(wait) + s.Cluster.Timeout()
 }
 
 // NewClient returns a client that waits for a response for up to timeout. number identifies the client in
