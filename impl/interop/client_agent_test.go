@@ -42,6 +42,10 @@ func testAgentSelf(t *testing.T, c cluster) {
 	if peers, err := c.client.Status().Peers(); err != nil || len(peers) != 1 {
 		t.Errorf("Peers() = %q, %v; want one", peers, err)
 	}
+	var confirmation struct{ Age *api.ReadableDuration } // Tribune's own route, for which the client has no method
+	if _, err := c.client.Raw().Query("/v1/status/confirmation", &confirmation, nil); err != nil || confirmation.Age == nil {
+		t.Errorf("GET /v1/status/confirmation = %+v, %v; want an age", confirmation, err)
+	}
 	if _, err := local.UpdateDefaultACLToken("secret", nil); err == nil ||
 		!strings.Contains(err.Error(), "ACL support disabled") {
 		t.Errorf("UpdateDefaultACLToken() without ACLs = %v, want \"ACL support disabled\"", err)
