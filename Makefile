@@ -96,14 +96,14 @@ examples:
 	TRIBUNE_SUITES=1 go test -count 1 -timeout 1h -v -run ReleasedSuites ./cmd/simctl/internal/gotest
 
 # Reproduces known bugs of released libraries (docs/library-bugs.md), and checks that the releases
-# with the fixes pass.
+# with the fixes pass. The survey of etcd is a search of some hours, and is started by hand.
 found:
 	examples/run found ./...
 	FIXED=1 examples/run found ./...
 	examples/run found/etcd .
 	FIXED=1 examples/run found/etcd .
-	examples/run found/etcd-cluster .
-	FIXED=1 examples/run found/etcd-cluster .
+	examples/run found/etcd-cluster -skip Survey .
+	FIXED=1 examples/run found/etcd-cluster -skip Survey .
 	examples/run found/jetstream .
 	FIXED=1 examples/run found/jetstream .
 

@@ -8,12 +8,12 @@ import (
 	"testing"
 )
 
-// fakeTool stands in for go, make and git. The storms fail, and interop skips a test.
+// fakeTool stands in for go, make and git. The storms fail. Interop skips two tests, but runs one of them later.
 const fakeTool = `#!/bin/sh
 case "$*" in
   rev-parse*) echo "$COMMIT" ;;
   *storm) exit 1 ;;
-  interop) echo '--- SKIP: TestNomad (0.00s)' ;;
+  interop) printf -- '--- %s: %s (0.00s)\n' SKIP TestNomad SKIP TestVault SKIP TestNomad PASS TestVault ;;
 esac
 `
 
@@ -35,7 +35,8 @@ func TestReleaseCheck(t *testing.T) {
 	}{
 		{"COMMIT=00000ffabc", nil, 1, `\nstorms +FAILED .* 256\.\.455 storm\nupgrades +ok (.*\n){4}client-suite +ok `},
 		{"COMMIT=0000100abc", []string{"deployments"}, 0, `command\ndeployments +ok .* SEED=257\n\n`},
-		{"SEED=7", []string{"upgrades", "interop"}, 0, ` 7\.\.46 -from .*\ninterop +ok +\w+ +1 `},
+		{"SEED=7", []string{"upgrades", "interop"}, 1,
+			` 7\.\.46 -from .*\ninterop +INCOMPLETE +\w+ +1 .*\n\ninterop skipped TestNomad; `},
 		{"SEED=7", []string{"race", "storm"}, 2, `^release-check: there is no part 'storm'; the parts are: race `},
 		{"SEED=x", nil, 2, `^release-check: SEED is 'x'`},
 	} {
