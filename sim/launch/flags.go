@@ -121,6 +121,15 @@ func testCommand(settings []debug.BuildSetting) string {
 // under test.
 var simulatorPackages = []string{"harness", "linearizability/...", "netmodel", "scenarios/...", "sim/..."}
 
+// withRaceExemptions adds the flags that exempt simulatorPackages from the race detector. They must follow other
+// -gcflags, since the last matching one counts.
+func withRaceExemptions(flags []string) []string {
+	for _, pkg := range simulatorPackages {
+		flags = append(flags, "-gcflags="+tribuneModule+"/"+pkg+"=-race=false")
+	}
+	return flags
+}
+
 // flagsFromSettings returns the flags and environment variables of a build with the given settings.
 func flagsFromSettings(settings []debug.BuildSetting) (flags, env []string) {
 	tags := strings.Split(tags, ",")
@@ -151,10 +160,8 @@ func flagsFromSettings(settings []debug.BuildSetting) (flags, env []string) {
 			}
 		}
 	}
-	if race { // after other -gcflags, since the last matching one counts
-		for _, pkg := range simulatorPackages {
-			flags = append(flags, "-gcflags="+tribuneModule+"/"+pkg+"=-race=false")
-		}
+	if race {
+		flags = withRaceExemptions(flags)
 	}
 	return append(flags, "-tags="+strings.Join(tags, ",")), env
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strconv"
 	"strings"
 
 	"tribune/sim/overlay"
@@ -42,6 +43,9 @@ func GoTest(ctx context.Context, args ...string) (*exec.Cmd, error) {
 		return nil, err
 	}
 
+	if enablesRace(args) {
+		flags = withRaceExemptions(flags)
+	}
 	flags = withoutDWARF(flags, t.GOFLAGS)
 	flags = withLinkerFlag(flags, keepSymbols)
 	flags = t.withOverlay(flags, written)
@@ -49,4 +53,17 @@ func GoTest(ctx context.Context, args ...string) (*exec.Cmd, error) {
 	cmd := t.command(ctx, slices.Concat([]string{"test", "-vet=off"}, tuned, flags, args)...)
 	cmd.Env = append(cmd.Env, goTestVar+"=1")
 	return cmd, nil
+}
+
+// enablesRace reports whether the arguments of go test turn on the race detector.
+func enablesRace(args []string) bool {
+	for _, arg := range slices.Backward(args) {
+		name, value, hasValue := strings.Cut(arg, "=")
+		if name != "-race" && name != "--race" {
+			continue
+		}
+		enabled, _ := strconv.ParseBool(value) // the go command reports an invalid value
+		return enabled || !hasValue
+	}
+	return false
 }

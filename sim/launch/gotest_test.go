@@ -2,11 +2,32 @@ package launch_test
 
 import (
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 
 	"tribune/internal/testenv"
 	"tribune/sim/launch"
 )
+
+func TestGoTestExemptsSimulatorFromRaceDetector(t *testing.T) {
+	const exemption = "-gcflags=tribune/sim/...=-race=false"
+	inherited := strings.Contains(launch.TestCommand(), "-race") // GoTest keeps the flags of this binary
+	for args, want := range map[string]bool{
+		"-race -v":          true,
+		"--race=1":          true,
+		"-race -race=false": inherited,
+		"-run race":         inherited,
+	} {
+		cmd, err := launch.GoTest(t.Context(), strings.Fields(args)...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if slices.Contains(cmd.Args, exemption) != want {
+			t.Errorf("GoTest(%s) = %v; want it to have %s: %t", args, cmd, exemption, want)
+		}
+	}
+}
 
 func TestLongGoTestReusesABuild(t *testing.T) {
 	testenv.Long(t)
