@@ -15,6 +15,7 @@ import (
 
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/mutantcmd"
+	"tribune/cmd/simctl/internal/mutate"
 	"tribune/evaluate"
 	"tribune/impl/text"
 	"tribune/scenarios/runner"
@@ -115,6 +116,7 @@ func Children() map[string]launch.Main {
 // status. A command may replace this process with simctl-campaign, or with a build that has the
 // deterministic runtime.
 func Run(c Console, args []string) (status int) {
+	mutate.UnsetEnv()
 	if len(args) >= 2 && args[0] == "help" {
 		args = append(slices.Clone(args[1:]), "-h")
 	}

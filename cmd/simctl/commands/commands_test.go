@@ -223,6 +223,16 @@ func TestMutantsListShowsMeasurements(t *testing.T) {
 	}
 }
 
+func TestShellDoesNotSelectMutant(t *testing.T) {
+	for _, name := range []string{"TRIBUNE_MUTANT", "TRIBUNE_MUTANT_HITS"} {
+		t.Setenv(name, "3")
+		mustRun(t, []string{"mutants", "list"})
+		if value, isSet := os.LookupEnv(name); isSet {
+			t.Errorf("simctl mutants passes %s=%s on to its runs, want the variable unset", name, value)
+		}
+	}
+}
+
 func TestSeedRangeUpToMaxUint64(t *testing.T) {
 	const largest = math.MaxUint64
 	if got, err := seedRange("18446744073709551614..18446744073709551615"); err != nil ||

@@ -86,8 +86,21 @@ func apply(text string, edits []edit) string {
 	return b.String() + text[offset:]
 }
 
+// The environment variables that a binary of [Schemata] reads.
+const (
+	selectionVar = "TRIBUNE_MUTANT"
+	countersVar  = "TRIBUNE_MUTANT_HITS"
+)
+
 // Select returns the environment variable that selects a mutant of [Schemata] by its number.
-func Select(n int) string { return fmt.Sprint("TRIBUNE_MUTANT=", n) }
+func Select(n int) string { return fmt.Sprint(selectionVar, "=", n) }
+
+// UnsetEnv removes the variables of [Select] and [Count] from the environment of this process. Runs and tests inherit
+// these variables, so a value from the user's shell would replace the mutant that a command has selected.
+func UnsetEnv() {
+	_ = os.Unsetenv(selectionVar) // cannot fail on Linux
+	_ = os.Unsetenv(countersVar)
+}
 
 // Hits are the counters of one mutant in a process.
 type Hits struct {
@@ -108,7 +121,7 @@ func Count(n int, run func(env string) error) (hits []Hits, err error) {
 	if _, err := f.WriteAt(make([]byte, binary.Size(hits)), 0); err != nil {
 		return nil, err
 	}
-	if err := run("TRIBUNE_MUTANT_HITS=" + f.Name()); err != nil {
+	if err := run(countersVar + "=" + f.Name()); err != nil {
 		return nil, err
 	}
 	return hits, binary.Read(f, binary.NativeEndian, hits)
