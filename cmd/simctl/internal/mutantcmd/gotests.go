@@ -1,15 +1,13 @@
 package mutantcmd
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
-	"os/exec"
 	"path"
 	"slices"
 	"strings"
 
+	"tribune/cmd/simctl/internal/golist"
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/cmd/simctl/internal/scoring"
 	"tribune/impl/text"
@@ -110,13 +108,9 @@ type testedPackage struct {
 
 // packagesWith returns the packages whose test binaries contain the code of any of the mutants.
 func (g goTests) packagesWith(ctx context.Context, mutants []mutate.Mutant) ([]testedPackage, error) {
-	cmd := exec.CommandContext(ctx, "go", "list", "-test", "-json=ImportPath,Dir,Deps", g.packages)
-	cmd.Dir = g.sources
-	var stderr bytes.Buffer
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
+	listed, err := golist.Packages[testedPackage](ctx, g.sources, "-test", "-json=ImportPath,Dir,Deps", g.packages)
 	if err != nil {
-		return nil, fmt.Errorf("go list: %w\n%s", err, bytes.TrimSpace(stderr.Bytes()))
+		return nil, err
 	}
 	mutated := map[string]bool{}
 	for _, m := range mutants {
@@ -128,11 +122,7 @@ func (g goTests) packagesWith(ctx context.Context, mutants []mutate.Mutant) ([]t
 	}
 
 	var packages []testedPackage
-	for d := json.NewDecoder(bytes.NewReader(out)); d.More(); {
-		var p testedPackage
-		if err := d.Decode(&p); err != nil {
-			return nil, fmt.Errorf("go list: %w", err)
-		}
+	for _, p := range listed {
 		tested, isTestBinary := strings.CutSuffix(p.ImportPath, ".test")
 		if isTestBinary && slices.ContainsFunc(p.Deps, isMutated) {
 			p.ImportPath = tested

@@ -1,11 +1,9 @@
 package mutantcmd
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path"
 	"path/filepath"
 	"slices"
@@ -14,6 +12,7 @@ import (
 	"time"
 
 	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/cmd/simctl/internal/golist"
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/cmd/simctl/internal/scoring"
 	"tribune/scenarios/mutants"
@@ -62,7 +61,7 @@ func newPrograms(ctx context.Context, line *progress.Line) (*programs, error) {
 
 // sourceReader returns a function that reads the files of the patches as a simulated build sees them.
 func sourceReader(ctx context.Context, patches []overlay.Patch) (func(file string) (string, error), error) {
-	args := []string{"list", "-find", "-f", "{{.ImportPath}} {{.Dir}}"}
+	args := []string{"-find", "-json=ImportPath,Dir"}
 	for _, p := range patches {
 		args = append(args, path.Dir(p.File))
 	}
@@ -70,17 +69,13 @@ func sourceReader(ctx context.Context, patches []overlay.Patch) (func(file strin
 	if err != nil {
 		return nil, err
 	}
-	var stderr bytes.Buffer
-	cmd := exec.CommandContext(ctx, "go", args...)
-	cmd.Dir, cmd.Stderr = sources, &stderr
-	out, err := cmd.Output()
+	listed, err := golist.Packages[struct{ ImportPath, Dir string }](ctx, sources, args...)
 	if err != nil {
-		return nil, fmt.Errorf("go list: %w\n%s", err, bytes.TrimSpace(stderr.Bytes()))
+		return nil, err
 	}
 	dirs := map[string]string{}
-	for line := range strings.Lines(string(out)) {
-		pkg, dir, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
-		dirs[pkg] = dir
+	for _, p := range listed {
+		dirs[p.ImportPath] = p.Dir
 	}
 	return func(file string) (string, error) {
 		b, err := os.ReadFile(filepath.Join(dirs[path.Dir(file)], path.Base(file)))

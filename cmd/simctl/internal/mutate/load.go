@@ -1,9 +1,7 @@
 package mutate
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"go/ast"
 	"go/importer"
@@ -12,10 +10,11 @@ import (
 	"go/types"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"tribune/cmd/simctl/internal/golist"
 )
 
 // listedPackage is a package in the output of go list.
@@ -55,22 +54,14 @@ func Load(ctx context.Context, dir string, packages ...string) ([]Mutant, error)
 // list returns the packages sorted by path, and an importer of them and their dependencies.
 func list(ctx context.Context, fset *token.FileSet, dir string,
 	packages []string) ([]listedPackage, types.Importer, error) {
-	args := []string{"list", "-deps", "-export", "-json=ImportPath,Dir,Export,GoFiles,DepOnly"}
-	cmd := exec.CommandContext(ctx, "go", append(args, packages...)...)
-	cmd.Dir = dir
-	var stderr bytes.Buffer
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
+	args := []string{"-deps", "-export", "-json=ImportPath,Dir,Export,GoFiles,DepOnly"}
+	listed, err := golist.Packages[listedPackage](ctx, dir, append(args, packages...)...)
 	if err != nil {
-		return nil, nil, fmt.Errorf("go list: %w\n%s", err, bytes.TrimSpace(stderr.Bytes()))
+		return nil, nil, err
 	}
 	var wanted []listedPackage
 	exports := map[string]string{}
-	for d := json.NewDecoder(bytes.NewReader(out)); d.More(); {
-		var p listedPackage
-		if err := d.Decode(&p); err != nil {
-			return nil, nil, fmt.Errorf("go list: %w", err)
-		}
+	for _, p := range listed {
 		exports[p.ImportPath] = p.Export
 		if !p.DepOnly {
 			wanted = append(wanted, p)
