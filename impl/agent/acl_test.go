@@ -397,6 +397,23 @@ func TestNewTokenHasItsPoliciesInSecondary(t *testing.T) {
 	})
 }
 
+// The state machine cannot filter the results for a token that only the primary datacenter stores, so the leader must.
+func TestSecondaryFiltersTransactionOfFetchedToken(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		primary := w.server(1)
+		secondary := w.server(2, secondaryDC)
+		secondary.admin("PUT /v1/kv/a/visible x")
+		secondary.admin("PUT /v1/kv/a/hidden x")
+		token := primary.grant("a", `key_prefix "a/" { policy = "write" } key "a/hidden" { policy = "deny" }`)
+
+		const txn = `PUT /v1/txn [{"KV":{"Verb":"set","Key":"a/new"}},{"KV":{"Verb":"get-tree","Key":"a/"}}]`
+		r := secondary.expect(token.SecretID, txn, 200, "a/visible")
+		if strings.Contains(r.body, "a/hidden") {
+			w.Errorf("%s = %s, want no key a/hidden", txn, r.body)
+		}
+	})
+}
+
 func TestSecondaryWithoutTokenReplication(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		primary := w.server(1)
