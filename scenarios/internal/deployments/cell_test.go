@@ -107,6 +107,7 @@ func (s *site) play(steps []step) {
 	})
 	s.result.Violations = append(s.result.Violations, unmet...)
 	s.result.Flaws = s.flaws()
+	s.result.AwaitsRecovery = s.awaitsRecovery()
 	for _, m := range s.machines {
 		s.checkRuns(m)
 	}

@@ -28,7 +28,7 @@ type cluster struct {
 	recovery *recovery // the one that created it, if any
 
 	leader   *machine
-	voters   []*machine // as the leader last listed them
+	voters   []*machine // as a server last listed them
 	keys     []string   // that it has acknowledged; each beat adds one
 	serial   int        // of the last beat that it has acknowledged
 	lastBeat time.Duration
@@ -142,18 +142,18 @@ func (s *site) writeBeat(leader *machine, c *cluster) {
 	c.serial++
 	c.lastBeat = s.world.Now()
 	c.keys = append(c.keys, "kept/"+text)
-	s.readVoters(c, time.Second) // a request that waits for a lost server must not delay the next beat
+	s.readVoters(c, leader, time.Second) // a request that waits for a lost server must not delay the next beat
 }
 
-// readVoters updates the voters of a cluster from its last leader.
-func (s *site) readVoters(c *cluster, timeout time.Duration) {
+// readVoters updates the voters of a cluster from one of its servers.
+func (s *site) readVoters(c *cluster, from *machine, timeout time.Duration) {
 	var group struct {
 		Servers []struct {
 			Node, Address string
 			Voter         bool
 		}
 	}
-	if !s.request(c.leader, http.MethodGet, "/v1/operator/raft/configuration?stale", "", timeout).decode(&group) {
+	if !s.request(from, http.MethodGet, "/v1/operator/raft/configuration?stale", "", timeout).decode(&group) {
 		return
 	}
 	c.voters = nil

@@ -22,7 +22,22 @@ type result struct {
 	Violations []string
 	// Flaws say why the cell has not ended well, although the outcomes may allow that.
 	Flaws []string
-	Log   []string
+	// AwaitsRecovery is set if the majority is lost, but an operator can still recover the data.
+	AwaitsRecovery bool
+	Log            []string
+}
+
+// isBetterThan reports whether r is a better ending than another one, which has flaws.
+func (r result) isBetterThan(flawed result) bool {
+	onlyLostData := []string{lostData}
+	switch {
+	case len(r.Violations) > 0:
+		return false
+	case slices.Equal(r.Flaws, onlyLostData):
+		// An empty cluster that serves all agents is the best ending only if no data are left to recover.
+		return !flawed.AwaitsRecovery && !slices.Equal(flawed.Flaws, onlyLostData)
+	}
+	return len(r.Flaws) == 0
 }
 
 func (o outcome) violation(format string, args ...any) string {
@@ -123,7 +138,11 @@ func (s *site) checkChange(m *machine, from, to *cluster) {
 	if len(from.voters) == 1 && from.leader.leftAt > m.lastHeard {
 		return // its only server has left it
 	}
-	leadsOnTo := func(former *cluster) bool { return former == to || former != from && s.successorOf(former) == to }
+	leadsOnTo := func(former *cluster) bool {
+		// With -dev a server has new data after each start, but to its agents it is still their cluster.
+		hasRestarted := to.founder.settings.dev && former.founder == to.founder
+		return former == to || hasRestarted || former != from && s.successorOf(former) == to
+	}
 	returns := slices.ContainsFunc(m.past, leadsOnTo) && s.successorOf(to) != from
 	if s.workedSince(from, s.world.Now()-2*beatInterval) && !returns {
 		s.violate(noHarm, "%s has gone from %v to %v", m.name, from, to)
@@ -170,14 +189,35 @@ func (s *site) unmet() (all []string) {
 	return all
 }
 
+// runsWithLog reports whether a machine, which may be nil, runs as a member of a cluster with that cluster's log.
+func (m *machine) runsWithLog(c *cluster) bool {
+	return m != nil && m.wanted && m.log == c && m.recovery == nil && !m.left
+}
+
+// serverWithLog returns a server that runs with the log of a cluster, or nil. It prefers the last leader.
+func (s *site) serverWithLog(c *cluster) *machine {
+	for _, m := range slices.Concat([]*machine{c.leader}, s.machines) {
+		if m.runsWithLog(c) {
+			return m
+		}
+	}
+	return nil
+}
+
+// awaitsRecovery reports whether the first cluster has lost its majority, while a server still has its data.
+func (s *site) awaitsRecovery() bool {
+	first := s.clusters[0]
+	return s.successorOf(first) == nil && s.serverWithLog(first) != nil && !s.hasMajority(first)
+}
+
 // hasMajority reports whether most voters of a cluster run with its log.
 func (s *site) hasMajority(c *cluster) bool {
-	if c.leader != nil && c.leader.log == c && c.leader.recovery == nil {
-		s.readVoters(c, aWhile) // the group may have changed after the last beat
+	if server := s.serverWithLog(c); server != nil {
+		s.readVoters(c, server, aWhile) // the group may have changed after the last beat
 	}
 	intact := 0
 	for _, m := range c.voters {
-		if m != nil && m.wanted && m.log == c && m.recovery == nil && !m.left {
+		if m.runsWithLog(c) {
 			intact++
 		}
 	}
@@ -190,7 +230,7 @@ func (s *site) compareVoters(c *cluster) (all []string) {
 		s.get(m, "/v1/kv/kept/?keys&stale").decode(&keys)
 		return keys
 	}
-	s.readVoters(c, aWhile)
+	s.readVoters(c, c.leader, aWhile)
 	want := keysAt(c.leader)
 	if i := slices.IndexFunc(c.keys, func(key string) bool { return !slices.Contains(want, key) }); i >= 0 {
 		all = append(all, keepsData.violation("%v has lost the key %s", c, c.keys[i]))

@@ -3,6 +3,7 @@ package deployments
 import (
 	"encoding/json"
 	"flag"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -104,19 +105,60 @@ func TestLongTable(t *testing.T) {
 	for name := range strings.FieldsFuncSeq(*earlier, func(r rune) bool { return r == ',' }) {
 		releases = append(releases, buildRevision(t, name))
 	}
-	runCells(t, cells, releases)
+	runCells(t, cells, *seed, releases)
 }
 
 // The end of a pair depends on the timing of its events, so it is not compared with earlier releases.
 func TestLongPairs(t *testing.T) {
 	testenv.Long(t)
-	runCells(t, pairs(*pairCount, *seed), nil)
+	runCells(t, pairs(*pairCount, *seed), *seed, nil)
 }
 
-func runCells(t *testing.T, cells []cell, earlier []release) {
+// In these cells the agent is right, but the outcomes are easy to misjudge. Their course depends on the seed.
+func TestLongCloseCalls(t *testing.T) {
+	testenv.Long(t)
+	cells := []cell{
+		// A reinstalled server may have the log but no vote yet when the leader loses its disk.
+		{Layout: layout{threeExpected, joinByHand}, Steps: []step{{Event: "empty-disks", Target: firstServer}}},
+		// The client agents may return from a foreign cluster to their restarted server.
+		{Layout: layout{devServer, joinSeed}, Steps: []step{
+			{Event: "foreign-client", Target: firstServer},
+			{Event: "power", Target: clientAgent, Delay: 5 * time.Second},
+		}},
+	}
+	const seeds = 8
+	for i := range uint64(seeds) {
+		t.Run(fmt.Sprint(*seed+i), func(t *testing.T) { runCells(t, cells, *seed+i, nil) })
+	}
+}
+
+func TestBetterEnding(t *testing.T) {
+	well := result{}
+	empty := result{Flaws: []string{lostData}}
+	down := result{Flaws: []string{"c1 is not served"}}
+	recoverable := result{Flaws: down.Flaws, AwaitsRecovery: true}
+	for _, c := range []struct {
+		then, now result
+		want      bool
+	}{
+		{well, empty, true},
+		{well, recoverable, true},
+		{empty, down, true},
+		{empty, empty, false},
+		{empty, recoverable, false},
+		{down, empty, false},
+		{result{Violations: []string{"a key is lost"}}, down, false},
+	} {
+		if got := c.then.isBetterThan(c.now); got != c.want {
+			t.Errorf("%+v.isBetterThan(%+v) = %t, want %t", c.then, c.now, got, c.want)
+		}
+	}
+}
+
+func runCells(t *testing.T, cells []cell, seed uint64, earlier []release) {
 	current := buildRevision(t, *tested)
 	for _, c := range cells {
-		c.Seed = *seed
+		c.Seed = seed
 		c.Logs = *agentLogs
 		t.Run(c.name(), func(t *testing.T) {
 			t.Parallel()
@@ -135,16 +177,13 @@ func runCells(t *testing.T, cells []cell, earlier []release) {
 	}
 }
 
-// checkNoBetterEnding checks that a cell with flaws has not ended well with an earlier release.
+// checkNoBetterEnding checks that a cell with flaws does not reliably end better with an earlier release.
 func checkNoBetterEnding(t *testing.T, c cell, now result, earlier []release) {
 	if slices.ContainsFunc(c.Steps, func(s step) bool { return eventNamed(s.Event).splits }) {
 		return
 	}
 	for _, release := range earlier {
-		then := release.run(t, c)
-		// For example, a release has served all agents although the data were lost.
-		isBetter := len(then.Flaws) == 0 || slices.Equal(then.Flaws, []string{lostData}) && !slices.Equal(then.Flaws, now.Flaws)
-		if isBetter && len(then.Violations) == 0 {
+		if then, isBetter := release.alwaysEndsBetter(t, c, now); isBetter {
 			t.Errorf("the flaws are %q, want %q as with revision %s", now.Flaws, then.Flaws, release.name)
 		}
 	}
@@ -154,6 +193,22 @@ func checkNoBetterEnding(t *testing.T, c cell, now result, earlier []release) {
 type release struct {
 	name   string
 	binary string // "": the running one
+}
+
+// comparedSeeds is the number of seeds with which a release must end better to set the standard.
+const comparedSeeds = 5
+
+// alwaysEndsBetter reports whether a cell ends better than now with each of some seeds, and returns the last result.
+// A seed takes another course in each release, so a single better ending may be luck, such as that of an election.
+func (r release) alwaysEndsBetter(t *testing.T, c cell, now result) (then result, isBetter bool) {
+	for range comparedSeeds {
+		then = r.run(t, c)
+		if !then.isBetterThan(now) {
+			return then, false
+		}
+		c.Seed++
+	}
+	return then, true
 }
 
 func (r release) run(t *testing.T, c cell) result {
