@@ -156,6 +156,9 @@ func (s *site) readVoters(c *cluster, from *machine, timeout time.Duration) {
 	if !s.request(from, http.MethodGet, "/v1/operator/raft/configuration?stale", "", timeout).decode(&group) {
 		return
 	}
+	if len(group.Servers) == 0 {
+		return // a server that has forgotten its group must not excuse an outage
+	}
 	c.voters = nil
 	for _, server := range group.Servers {
 		if server.Voter {

@@ -27,15 +27,15 @@ type result struct {
 	Log            []string
 }
 
-// isBetterThan reports whether r is a better ending than another one, which has flaws.
-func (r result) isBetterThan(flawed result) bool {
+// isBetterThan reports whether r is a better ending than another.
+func (r result) isBetterThan(other result) bool {
 	onlyLostData := []string{lostData}
 	switch {
-	case len(r.Violations) > 0:
+	case len(r.Violations) > 0, len(other.Flaws) == 0:
 		return false
 	case slices.Equal(r.Flaws, onlyLostData):
 		// An empty cluster that serves all agents is the best ending only if no data are left to recover.
-		return !flawed.AwaitsRecovery && !slices.Equal(flawed.Flaws, onlyLostData)
+		return !other.AwaitsRecovery && !slices.Equal(other.Flaws, onlyLostData)
 	}
 	return len(r.Flaws) == 0
 }
@@ -141,7 +141,8 @@ func (s *site) checkChange(m *machine, from, to *cluster) {
 	leadsOnTo := func(former *cluster) bool {
 		// With -dev a server has new data after each start, but to its agents it is still their cluster.
 		hasRestarted := to.founder.settings.dev && former.founder == to.founder
-		return former == to || hasRestarted || former != from && s.successorOf(former) == to
+		isReplaced := hasRestarted || s.successorOf(former) == to
+		return former == to || former != from && isReplaced
 	}
 	returns := slices.ContainsFunc(m.past, leadsOnTo) && s.successorOf(to) != from
 	if s.workedSince(from, s.world.Now()-2*beatInterval) && !returns {
@@ -194,9 +195,9 @@ func (m *machine) runsWithLog(c *cluster) bool {
 	return m != nil && m.wanted && m.log == c && m.recovery == nil && !m.left
 }
 
-// serverWithLog returns a server that runs with the log of a cluster, or nil. It prefers the last leader.
+// serverWithLog returns a server that runs with the log of a cluster, or nil.
 func (s *site) serverWithLog(c *cluster) *machine {
-	for _, m := range slices.Concat([]*machine{c.leader}, s.machines) {
+	for _, m := range s.machines {
 		if m.runsWithLog(c) {
 			return m
 		}
@@ -204,16 +205,23 @@ func (s *site) serverWithLog(c *cluster) *machine {
 	return nil
 }
 
-// awaitsRecovery reports whether the first cluster has lost its majority, while a server still has its data.
+// awaitsRecovery reports whether the only cluster so far has lost its majority, while a server still has its log.
 func (s *site) awaitsRecovery() bool {
-	first := s.clusters[0]
-	return s.successorOf(first) == nil && s.serverWithLog(first) != nil && !s.hasMajority(first)
+	if len(s.clusters) > 1 {
+		return false
+	}
+	only := s.clusters[0]
+	return s.serverWithLog(only) != nil && !s.hasMajority(only)
 }
 
 // hasMajority reports whether most voters of a cluster run with its log.
 func (s *site) hasMajority(c *cluster) bool {
-	if server := s.serverWithLog(c); server != nil {
-		s.readVoters(c, server, aWhile) // the group may have changed after the last beat
+	witness := c.leader
+	if witness != nil && witness.log == nil { // it has lost its disk
+		witness = s.serverWithLog(c)
+	}
+	if witness != nil && witness.log == c && witness.recovery == nil {
+		s.readVoters(c, witness, aWhile) // the group may have changed after the last beat
 	}
 	intact := 0
 	for _, m := range c.voters {

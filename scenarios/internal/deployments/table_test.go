@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -144,6 +145,8 @@ func TestBetterEnding(t *testing.T) {
 		{well, empty, true},
 		{well, recoverable, true},
 		{empty, down, true},
+		{well, well, false},
+		{empty, well, false},
 		{empty, empty, false},
 		{empty, recoverable, false},
 		{down, empty, false},
@@ -168,7 +171,7 @@ func runCells(t *testing.T, cells []cell, seed uint64, earlier []release) {
 			}
 			if len(r.Flaws) > 0 {
 				t.Logf("in the end: %s", strings.Join(r.Flaws, "; "))
-				checkNoBetterEnding(t, c, r, earlier)
+				checkNoBetterEnding(t, c, current, r, earlier)
 			}
 			if t.Failed() || c.Logs {
 				t.Log("\n" + strings.Join(r.Log, "\n"))
@@ -177,16 +180,29 @@ func runCells(t *testing.T, cells []cell, seed uint64, earlier []release) {
 	}
 }
 
-// checkNoBetterEnding checks that a cell with flaws does not reliably end better with an earlier release.
-func checkNoBetterEnding(t *testing.T, c cell, now result, earlier []release) {
+// checkNoBetterEnding checks that a cell with flaws does not tend to end better with an earlier release.
+func checkNoBetterEnding(t *testing.T, c cell, current release, now result, earlier []release) {
 	if slices.ContainsFunc(c.Steps, func(s step) bool { return eventNamed(s.Event).splits }) {
 		return
 	}
 	for _, release := range earlier {
-		if then, isBetter := release.alwaysEndsBetter(t, c, now); isBetter {
-			t.Errorf("the flaws are %q, want %q as with revision %s", now.Flaws, then.Flaws, release.name)
+		then := release.run(t, c)
+		if !then.isBetterThan(now) {
+			continue
+		}
+		// A seed takes another course in each release, so one better ending may be luck, such as that of an election.
+		better, worse := release.compareEndings(t, c, current)
+		if exceedsChance(better, worse) {
+			t.Errorf("the flaws are %q, want %q as with revision %s, which ends better with %d of %d seeds, and worse with %d",
+				now.Flaws, then.Flaws, release.name, better, comparedSeeds, worse)
 		}
 	}
+}
+
+// exceedsChance is a sign test. If two releases are alike, it returns true in under 0.2 % of the comparisons.
+func exceedsChance(better, worse int) bool {
+	deviation := math.Sqrt(float64(better + worse))
+	return float64(better-worse) > 3*deviation
 }
 
 // A release is this test binary with the agent of some revision.
@@ -195,20 +211,23 @@ type release struct {
 	binary string // "": the running one
 }
 
-// comparedSeeds is the number of seeds with which a release must end better to set the standard.
-const comparedSeeds = 5
+// comparedSeeds is usually enough to show a regression that affects a third of the runs.
+const comparedSeeds = 40
 
-// alwaysEndsBetter reports whether a cell ends better than now with each of some seeds, and returns the last result.
-// A seed takes another course in each release, so a single better ending may be luck, such as that of an election.
-func (r release) alwaysEndsBetter(t *testing.T, c cell, now result) (then result, isBetter bool) {
+// compareEndings counts the further seeds with which a cell ends better in r than in another release, and worse.
+func (r release) compareEndings(t *testing.T, c cell, other release) (better, worse int) {
 	for range comparedSeeds {
-		then = r.run(t, c)
-		if !then.isBetterThan(now) {
-			return then, false
-		}
 		c.Seed++
+		own := r.run(t, c)
+		others := other.run(t, c)
+		switch {
+		case own.isBetterThan(others):
+			better++
+		case others.isBetterThan(own):
+			worse++
+		}
 	}
-	return then, true
+	return better, worse
 }
 
 func (r release) run(t *testing.T, c cell) result {
