@@ -49,11 +49,13 @@ deployments:
 # systemd, as in a container, it installs the packages in INTEROP. Elsewhere install them yourself,
 # since some also start a service. Tests of missing clients are skipped.
 INTEROP = dnsutils unbound haproxy python3-consul patroni postgresql
+ONLY_SECURE = NomadWorkloadIdentity|VaultIssuesTokens
+ONLY_INSECURE = OfficialClient|MigrateFromConsul
 interop:
 	@if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null && [ ! -d /run/systemd/system ] && ! dpkg -s $(INTEROP) >/dev/null 2>&1; then \
 		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $(INTEROP); fi
-	go test -tags interop -count 1 -timeout 30m -v ./impl/interop
-	go test -tags interop -count 1 -timeout 30m -v -run 'Dig|Unbound|Template|Prometheus|HAProxy|Patroni|Python|JavaScript|Nomad|Vault' ./impl/interop -secure
+	go test -tags interop -count 1 -timeout 30m -v -skip '$(ONLY_SECURE)' ./impl/interop
+	go test -tags interop -count 1 -timeout 30m -v -skip '$(ONLY_INSECURE)' ./impl/interop -secure
 
 # Tests the agent's Windows build under Wine, and its arm64 build under QEMU; ONLY=Windows or ONLY=ARM64
 # selects one. Installs the emulators under the same conditions as interop, and fails without them.

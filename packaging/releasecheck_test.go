@@ -8,12 +8,14 @@ import (
 	"testing"
 )
 
-// fakeTool stands in for go, make and git. The storms fail. Interop skips two tests, but runs one of them later.
+// fakeTool stands in for go, make and git. The storms fail, interop skips a test, and found runs none.
 const fakeTool = `#!/bin/sh
 case "$*" in
   rev-parse*) echo "$COMMIT" ;;
   *storm) exit 1 ;;
-  interop) printf -- '--- %s: %s (0.00s)\n' SKIP TestNomad SKIP TestVault SKIP TestNomad PASS TestVault ;;
+  interop) printf -- '--- %s: %s (0.00s)\n' PASS TestNomad SKIP TestNomad ;;
+  found) ;;
+  *) echo '--- PASS: TestA (0.00s)' ;;
 esac
 `
 
@@ -37,6 +39,7 @@ func TestReleaseCheck(t *testing.T) {
 		{"COMMIT=0000100abc", []string{"deployments"}, 0, `command\ndeployments +ok .* SEED=257\n\n`},
 		{"SEED=7", []string{"upgrades", "interop"}, 1,
 			` 7\.\.46 -from .*\ninterop +INCOMPLETE +\w+ +1 .*\n\ninterop skipped TestNomad; `},
+		{"SEED=7", []string{"found"}, 1, `\nfound +INCOMPLETE .*\n\nfound passed no test`},
 		{"SEED=7", []string{"race", "storm"}, 2, `^release-check: there is no part 'storm'; the parts are: race `},
 		{"SEED=x", nil, 2, `^release-check: SEED is 'x'`},
 	} {
