@@ -175,6 +175,7 @@ func (s *site) unmet() (all []string) {
 		switch {
 		case s.works(c):
 			all = append(all, s.compareVoters(c)...)
+			all = append(all, s.sharedGossip(c)...)
 		case s.successorOf(c) == nil && s.hasMajority(c):
 			all = append(all, noHarm.violation("%v has a majority, and no leader", c))
 		}
@@ -249,6 +250,30 @@ func (s *site) compareVoters(c *cluster) (all []string) {
 		}
 		if got := keysAt(m); !slices.Equal(got, want) {
 			all = append(all, keepsData.violation("the voter %s has the keys %v, and its leader %v", m.name, got, want))
+		}
+	}
+	return all
+}
+
+// sharedGossip checks that no leader of another working cluster is alive in a cluster's gossip. If one is, the client
+// agents alternate between the data of both, even if they happen to agree in the end.
+func (s *site) sharedGossip(c *cluster) (all []string) {
+	type member struct {
+		Name, Addr string
+		Status     int
+	}
+	const alive = 1
+	for _, other := range s.clusters {
+		if !s.works(other) || other.leader == c.leader {
+			continue
+		}
+		if c.leader.settings.dev && other.leader.settings.dev {
+			continue // such agents accept each other whatever their IDs
+		}
+		var members []member
+		s.get(c.leader, "/v1/agent/members").decode(&members)
+		if slices.Contains(members, member{other.leader.name, other.leader.address(), alive}) {
+			all = append(all, keepsData.violation("%v has the leader of %v in its gossip", c, other))
 		}
 	}
 	return all
