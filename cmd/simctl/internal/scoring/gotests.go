@@ -76,7 +76,7 @@ func (GoTests) Mutant(ctx context.Context, r Run, n int, limit time.Duration) (T
 
 // run runs the test with an additional environment variable.
 func (t GoTest) run(ctx context.Context, env string, timeout time.Duration) (Trial, error) {
-	limited, cancel := context.WithTimeout(ctx, timeout)
+	limited, cancel := context.WithCancel(ctx)
 	defer cancel()
 	cmd := exec.CommandContext(limited, t.Binary, "-test.run=^"+t.Name+"$", "-test.failfast")
 	cmd.Dir = t.Dir
@@ -88,6 +88,8 @@ func (t GoTest) run(ctx context.Context, env string, timeout time.Duration) (Tri
 	if err := cmd.Start(); err != nil {
 		return Trial{}, fmt.Errorf("start %v: %w", t, err)
 	}
+	timer := time.AfterFunc(timeout, cancel) // after the start, which an expired timeout would prevent
+	defer timer.Stop()
 	// This fails only if the test has ended, or has a lower limit already.
 	_ = unix.Prlimit(cmd.Process.Pid, unix.RLIMIT_DATA, &unix.Rlimit{Cur: testMemory, Max: testMemory}, nil)
 	err := cmd.Wait()
