@@ -272,6 +272,9 @@ func (s *site) sharedGossip(c *cluster) (all []string) {
 		}
 		var members []member
 		s.get(c.leader, "/v1/agent/members").decode(&members)
+		if !slices.Contains(members, member{c.leader.name, c.leader.address(), alive}) {
+			return []string{noHarm.violation("the leader of %v is missing from its own members: %v", c, members)}
+		}
 		if slices.Contains(members, member{other.leader.name, other.leader.address(), alive}) {
 			all = append(all, keepsData.violation("%v has the leader of %v in its gossip", c, other))
 		}

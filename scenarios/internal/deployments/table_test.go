@@ -158,6 +158,17 @@ func TestBetterEnding(t *testing.T) {
 	}
 }
 
+func TestExceedsChance(t *testing.T) {
+	for _, c := range []struct {
+		better, worse int
+		want          bool
+	}{{0, 0, false}, {9, 0, false}, {10, 0, true}, {29, 11, false}, {30, 10, true}, {0, 40, false}} {
+		if got := exceedsChance(c.better, c.worse); got != c.want {
+			t.Errorf("exceedsChance(%d, %d) = %t, want %t", c.better, c.worse, got, c.want)
+		}
+	}
+}
+
 func runCells(t *testing.T, cells []cell, seed uint64, earlier []release) {
 	current := buildRevision(t, *tested)
 	for _, c := range cells {
