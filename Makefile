@@ -1,6 +1,6 @@
 # The targets are shortcuts for go commands and scripts. Building and `go test ./...` do not need make.
 
-.PHONY: all dist docs test test-long check release-check deployments interop platforms client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
+.PHONY: all dist docs test test-long quick-check check release-check api other-go campaigns packages deployments interop platforms client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
 all: bin/tribune bin/simctl
 
 bin/tribune: FORCE
@@ -28,10 +28,18 @@ test:
 	@go run ./internal/maketest $(FLAGS) ./...
 
 # Runs the long tests, which `make test` skips: the other scenarios and seeds, costly simulations, searches,
-# slow builds, and clusters in real time. Their names begin with TestLong.
+# slow builds, and clusters in real time. Their names begin with TestLong. CI leaves TestLongExtra... to the release check.
 test-long:
 	TRIBUNE_LONG=1 go run ./internal/maketest -timeout 1h -run '^TestLong' $(FLAGS) \
 		$$(grep -rl --include='*_test.go' --exclude-dir=testdata '^func TestLong' . | xargs dirname | sort -u)
+
+# Enough for a small change, and needs no root. PKGS names the changed packages, as in PKGS='./impl/kv ./impl/fsm'.
+PKGS ?= ./...
+quick-check:
+	@! gofmt -l . | sed 's/^/not formatted: /' | grep .
+	go vet $(PKGS)
+	go tool -modfile=.ci/tools/go.mod staticcheck $(PKGS)
+	go run ./internal/maketest $(PKGS) ./cmd/internal/archtest ./scenarios/mutants ./scenarios/internal/suite
 
 check:
 	./.ci/run
@@ -40,10 +48,20 @@ check:
 release-check:
 	@./.ci/release-check $(PART)
 
-# Runs the whole table of deployments, and 300 pairs of events (docs/deployments.md), in about ten minutes.
+# Parts of the release check; each script says what it tests.
+api:
+	.ci/apidiff -all
+other-go:
+	.ci/other-go
+campaigns:
+	.ci/campaign
+packages:
+	.ci/packages
+
+# Runs the whole table of deployments, and 300 pairs of events (docs/deployments.md).
 deployments:
 	cd scenarios/internal/deployments && TRIBUNE_LONG=1 go test -timeout 2h -run '$(ONLY)' -v \
-		-all -pairs 300 -seed $(or $(SEED),1) -earlier 1eac0f39,ad55ae98,def6b98e $(FLAGS)
+		-all -pairs 300 -seed $(or $(SEED),1) -earlier $(shell .ci/releases 0.3.0 | cut -c 1-8 | paste -sd ,) $(FLAGS)
 
 # Tests real clients against real agents on loopback (docs/interop.md). As root on Debian without
 # systemd, as in a container, it installs the packages in INTEROP. Elsewhere install them yourself,

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"tribune/internal/releases"
 )
 
 // fakeTool stands in for go, make and git. The storms fail, interop skips a test, and found runs none.
@@ -38,9 +40,9 @@ func TestReleaseCheck(t *testing.T) {
 		{"COMMIT=00000ffabc", nil, 1, `\nstorms +FAILED .* 256\.\.455 storm\nupgrades +ok (.*\n){4}client-suite +ok `},
 		{"COMMIT=0000100abc", []string{"deployments"}, 0, `command\ndeployments +ok .* SEED=257\n\n`},
 		{"SEED=7", []string{"upgrades", "interop"}, 1,
-			` 7\.\.46 -from .*\ninterop +INCOMPLETE +\w+ +1 .*\n\ninterop skipped TestNomad; `},
+			` 7\.\.46 -from ` + releases.Last().Short() + ` upgrade\ninterop +INCOMPLETE +\w+ +1 .*\n\ninterop skipped TestNomad; `},
 		{"SEED=7", []string{"found"}, 1, `\nfound +INCOMPLETE .*\n\nfound passed no test`},
-		{"SEED=7", []string{"race", "storm"}, 2, `^release-check: there is no part 'storm'; the parts are: race `},
+		{"SEED=7", []string{"race", "storm"}, 2, `^release-check: there is no part 'storm'; the parts are: extra `},
 		{"SEED=x", nil, 2, `^release-check: SEED is 'x'`},
 	} {
 		cmd := exec.CommandContext(t.Context(), "../.ci/release-check", c.parts...)

@@ -4,6 +4,6 @@ about: >
 topics: [upgrades]
 storm: true
 focus: upgrade
-upgrade: {from: 2b44eed}
+upgrade: {from: 730bc31f}
 recovery: {leader: 60s, write: 60s, converge: 120s, services: 180s}
 seeds: 6

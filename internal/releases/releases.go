@@ -3,6 +3,7 @@ package releases
 
 import (
 	_ "embed"
+	"slices"
 	"strings"
 )
 
@@ -29,6 +30,15 @@ func All() []Release {
 		version, commit, _ := strings.Cut(line, " ")
 		all = append(all, Release{Version: version, Commit: commit})
 	}
+	return all
+}
+
+// Versions is like All, but has only the last commit of each version.
+func Versions() []Release {
+	all := All()
+	slices.Reverse(all)
+	all = slices.CompactFunc(all, func(a, b Release) bool { return a.Version == b.Version })
+	slices.Reverse(all)
 	return all
 }
 

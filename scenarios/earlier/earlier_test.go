@@ -1,6 +1,7 @@
 package earlier_test
 
 import (
+	"math"
 	"os"
 	"os/exec"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"tribune/internal/releases"
 	"tribune/internal/testenv"
 	"tribune/internal/testsim"
 	"tribune/scenarios"
@@ -57,26 +59,54 @@ func TestLongUpgradeFromCurrent(t *testing.T) {
 	}
 }
 
-func TestLongUpgradeFromEarlierReleases(t *testing.T) {
+// olderUpgrades are the scenarios that need a certain release, such as one with an older format, by its version.
+var olderUpgrades = map[string][]string{
+	"0.1.0": {"rollback"},
+	"0.3.0": {"upgrade-identity", "last-old-server-leaves"},
+}
+
+func TestLongUpgradeFromLastRelease(t *testing.T) {
 	testenv.Long(t)
-	for commit, names := range map[string][]string{
-		"2b44eed682e4108127508b933d2c3de5bd8c4127": {"rollback", "upgrade"},
-		"2852a42a8a17f5d2e9f4ecd1ed912158691b63c9": {"upgrade"}, // rollback needs a release with an older format
-		"1eac0f3933040e9dddacffe9e2fa427bf5262c96": {"upgrade-identity", "last-old-server-leaves"},
-		"ad55ae98067090de67ce5ecb3a70be17e6cee168": {"upgrade"},
-	} {
-		t.Run(commit[:8], func(t *testing.T) { testUpgradeFrom(t, commit, names) })
+	testUpgradeFrom(t, releases.Last(), []string{"upgrade"}, 2)
+}
+
+func TestLongOlderUpgrades(t *testing.T) {
+	testenv.Long(t)
+	for _, r := range releases.Versions() {
+		if names := olderUpgrades[r.Version]; names != nil {
+			t.Run(r.Version, func(t *testing.T) { testUpgradeFrom(t, r, names, 1) })
+		}
 	}
 }
 
-func testUpgradeFrom(t *testing.T, commit string, names []string) {
+func TestLongExtraUpgradeFromEachRelease(t *testing.T) {
+	testenv.Long(t)
+	for _, r := range releases.Versions() {
+		names := append([]string{"upgrade"}, olderUpgrades[r.Version]...)
+		t.Run(r.Version, func(t *testing.T) { testUpgradeFrom(t, r, names, math.MaxInt) })
+	}
+}
+
+func TestUpgradeBeginsAtTheLastRelease(t *testing.T) {
+	s, err := scenarios.Load("../upgrade.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := s.Upgrade.From, releases.Last().Short(); got != want {
+		t.Errorf("upgrade.yaml has from: %s, want %s", got, want)
+	}
+}
+
+// testUpgradeFrom runs the seeds of some scenarios, but at most maxSeeds of each.
+func testUpgradeFrom(t *testing.T, r releases.Release, names []string, maxSeeds int) {
+	commit := r.Commit
 	if exec.Command("git", "cat-file", "-e", commit).Run() != nil {
 		if out, err := exec.Command("git", "fetch", "--depth", "1", "origin", commit).CombinedOutput(); err != nil {
 			t.Fatalf("commit %s is neither in this clone nor at its origin; use a clone with the full history: %v\n%s",
 				commit, err, out)
 		}
 	}
-	from := commit[:8]
+	from := r.Short()
 	patches, err := earlier.Patches(from)
 	if err != nil {
 		t.Fatal(err)
@@ -87,7 +117,7 @@ func testUpgradeFrom(t *testing.T, commit string, names []string) {
 	}
 	for _, name := range names {
 		s := load(t, name, from)
-		for seed := range uint64(s.Seeds) {
+		for seed := range uint64(min(s.Seeds, maxSeeds)) {
 			mustPass(t, binary, s, seed+1)
 		}
 	}

@@ -29,9 +29,9 @@ faults:
   - {kind: reset, target: random, on: elected, times: 3}
 `
 
-// TestLongBranchedRunIsTheSameUpToItsBranch compares the traces of real runs, with branches that add, cancel and end
+// TestLongExtraBranchedRunIsTheSameUpToItsBranch compares the traces of real runs, with branches that add, cancel and end
 // faults.
-func TestLongBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
+func TestLongExtraBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
 	testenv.Long(t)
 	run := func(text string) (events []byte, faults string) {
 		s, err := format.Parse("branched", []byte(text))
@@ -80,7 +80,7 @@ func TestLongBranchedRunIsTheSameUpToItsBranch(t *testing.T) {
 	}
 }
 
-func TestLongBranchesAndVariationsAreValid(t *testing.T) {
+func TestLongExtraBranchesAndVariationsAreValid(t *testing.T) {
 	testenv.Long(t)
 	related, err := search.Seeds(scenarios.Shipped(), 1)
 	if err != nil {

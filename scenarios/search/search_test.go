@@ -33,9 +33,9 @@ explore:
     kinds: [expel, loss, disk-slow, slow-link]}
 `
 
-// TestLongFoundFailureShrinksToAFileThatFails is an end-to-end test: it finds a failure, writes it to a file, shrinks
+// TestLongExtraFoundFailureShrinksToAFileThatFails is an end-to-end test: it finds a failure, writes it to a file, shrinks
 // it, and runs the new file.
-func TestLongFoundFailureShrinksToAFileThatFails(t *testing.T) {
+func TestLongExtraFoundFailureShrinksToAFileThatFails(t *testing.T) {
 	testenv.Long(t)
 	ctx := t.Context()
 	from, err := format.Parse("late-write", []byte(lateWrite))
@@ -107,7 +107,7 @@ func checkEachFaultIsNeeded(t *testing.T, s spec.Scenario, signature []string) {
 	}
 }
 
-func TestLongShrinkingStopsWhenItsContextEnds(t *testing.T) {
+func TestLongExtraShrinkingStopsWhenItsContextEnds(t *testing.T) {
 	testenv.Long(t)
 	s, err := format.Parse("late-write", []byte(lateWrite))
 	if err != nil {

@@ -182,7 +182,7 @@ func TestSmaller(t *testing.T) {
 	}
 }
 
-func TestLongSmaller(t *testing.T) {
+func TestLongExtraSmaller(t *testing.T) {
 	testenv.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		s := anyScenario(t)
@@ -235,8 +235,8 @@ func checkSmallestScenario(t rapid.TB, s spec.Scenario) {
 	}
 }
 
-// TestLongWorkloadFieldsShrinkIndependently also checks that its scenarios cover every field of a workload.
-func TestLongWorkloadFieldsShrinkIndependently(t *testing.T) {
+// TestLongExtraWorkloadFieldsShrinkIndependently also checks that its scenarios cover every field of a workload.
+func TestLongExtraWorkloadFieldsShrinkIndependently(t *testing.T) {
 	testenv.Long(t)
 	defaults := defaultScenario(t).Workload
 	generated := map[string]bool{}

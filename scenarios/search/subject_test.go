@@ -113,8 +113,8 @@ func anyBounds(t *rapid.T) spec.Explore {
 	return e
 }
 
-// TestLongGeneratedAndVariedCasesAreWithinTheBounds tries the shipped scenario files with random bounds.
-func TestLongGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
+// TestLongExtraGeneratedAndVariedCasesAreWithinTheBounds tries the shipped scenario files with random bounds.
+func TestLongExtraGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
 	testenv.Long(t)
 	files, err := filepath.Glob("../*.yaml")
 	if err != nil || len(files) == 0 {

@@ -58,9 +58,27 @@ func namesSubtests(pattern string) bool {
 // maxAgents is the size above which a site runs only as a benchmark.
 const maxAgents = 100
 
-// TestLongOtherScenariosAndSeeds runs the seeds that TestEachScenario leaves out by default.
-func TestLongOtherScenariosAndSeeds(t *testing.T) {
+// TestLongOtherScenarios runs the first seed of the scenarios that TestEachScenario leaves out by default.
+func TestLongOtherScenarios(t *testing.T) {
 	testenv.Long(t)
+	forLongScenarios(t, func(t *testing.T, s scenario) {
+		if !s.runsByDefault() {
+			testSeed(t, s, 0)
+		}
+	})
+}
+
+func TestLongExtraSeeds(t *testing.T) {
+	testenv.Long(t)
+	forLongScenarios(t, func(t *testing.T, s scenario) {
+		for i := 1; i < s.Seeds; i++ {
+			testSeed(t, s, i)
+		}
+	})
+}
+
+// forLongScenarios runs f as a parallel subtest for each scenario of the long tests.
+func forLongScenarios(t *testing.T, f func(*testing.T, scenario)) {
 	for _, s := range shipped(t) {
 		// Package earlier tests the upgrades, each from several releases.
 		if s.Name == canary || s.Upgrades() || s.Topology.Agents > maxAgents {
@@ -68,12 +86,7 @@ func TestLongOtherScenariosAndSeeds(t *testing.T) {
 		}
 		t.Run(s.Name, func(t *testing.T) {
 			t.Parallel()
-			if !s.runsByDefault() {
-				testSeed(t, s, 0)
-			}
-			for i := 1; i < s.Seeds; i++ {
-				testSeed(t, s, i)
-			}
+			f(t, s)
 		})
 	}
 }
