@@ -212,7 +212,7 @@ func (c *call) writePID(name string) (remove func() error, err error) {
 		f, err = out.openStream()
 		remove = func() error { return nil }
 	} else {
-		f, err = os.OpenFile(out.Path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+		f, err = out.Open(os.O_TRUNC, 0o644)
 		remove = func() error { return os.Remove(out.Path) }
 	}
 	if err != nil {

@@ -26,8 +26,8 @@ import (
 // documentation: Agent Configuration, log_file).
 type logFile struct {
 	settings config.LogFile
-	name     string // path of the current file
-	stem     string // name without its extension; rotated files are stem-TIME.ext
+	target   outfile.Target // the current file
+	stem     string         // its path without its extension; rotated files are stem-TIME.ext
 	ext      string
 	console  io.Writer
 
@@ -53,7 +53,7 @@ func openLogFile(s config.LogFile, defaultName string, console io.Writer) (*logF
 		s = config.LogFile{} // no rotation
 	}
 	ext := filepath.Ext(name)
-	l := &logFile{settings: s, name: name, stem: strings.TrimSuffix(name, ext),
+	l := &logFile{settings: s, target: target, stem: strings.TrimSuffix(name, ext),
 		ext: cmp.Or(ext, ".log"), console: console}
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return nil, err
@@ -94,7 +94,7 @@ func firstEntryTime(name string) time.Time {
 }
 
 func (l *logFile) open() error {
-	f, err := os.OpenFile(l.name, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
+	f, err := l.target.Open(os.O_APPEND, 0o640)
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func (l *logFile) rotate() error {
 	if l.file != nil {
 		// Not system.Rename, which would block all logging while a program on Windows follows the file.
 		errs = append(errs, l.file.Close(),
-			os.Rename(l.name, fmt.Sprintf("%s-%d%s", l.stem, time.Now().UnixNano(), l.ext)))
+			os.Rename(l.target.Path, fmt.Sprintf("%s-%d%s", l.stem, time.Now().UnixNano(), l.ext)))
 	}
 	l.file = nil
 	return errors.Join(append(errs, l.open(), l.prune())...)
@@ -155,7 +155,7 @@ func (l *logFile) prune() error {
 	if l.settings.Others == 0 {
 		return nil
 	}
-	dir, prefix := filepath.Dir(l.name), filepath.Base(l.stem+"-")
+	dir, prefix := filepath.Dir(l.target.Path), filepath.Base(l.stem+"-")
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err

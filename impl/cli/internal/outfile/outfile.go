@@ -3,6 +3,7 @@
 package outfile
 
 import (
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -17,8 +18,9 @@ type Target struct {
 	Path string
 	// IsStream is set for a pipe, a device or an open descriptor such as /dev/stdout, which must be written in place.
 	IsStream bool
-	// IsForeign is set if another user has created Path in a directory that all may write, such as /tmp. Such a link is not
-	// followed, since that user could choose which file is overwritten.
+	// IsForeign is set if Path is a link that belongs neither to the caller nor to root. Such a link is not followed, since
+	// its owner could choose which file is overwritten. It is also set for another user's file in a directory that all may
+	// write, such as /tmp.
 	IsForeign bool
 }
 
@@ -85,6 +87,26 @@ func (t Target) Is(w io.Writer) bool {
 	}
 	named, err := os.Stat(t.Path)
 	return err == nil && os.SameFile(opened, named)
+}
+
+// Open opens the target for writing in place, with further flags of os.OpenFile. It replaces a foreign link by a new file,
+// and follows no link that has taken a file's place since Resolve.
+func (t Target) Open(flag int, perm fs.FileMode) (*os.File, error) {
+	flag |= os.O_WRONLY | os.O_CREATE
+	if t.IsStream {
+		return os.OpenFile(t.Path, flag, perm) // a descriptor is a link
+	}
+	if t.IsForeign && isLink(t.Path) {
+		if err := os.Remove(t.Path); err != nil {
+			return nil, fmt.Errorf("another user's symbolic link is not followed, so name its target instead: %w", err)
+		}
+	}
+	return os.OpenFile(t.Path, flag|noFollow, perm)
+}
+
+func isLink(path string) bool {
+	info, err := os.Lstat(path)
+	return err == nil && info.Mode()&fs.ModeSymlink != 0
 }
 
 // OpenStream opens a stream, and keeps what it has already received. If one of the inherited writers leads there,

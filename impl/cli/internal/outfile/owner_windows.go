@@ -2,5 +2,8 @@ package outfile
 
 import "io/fs"
 
-// isForeign returns false: Windows has no sticky directories.
+// noFollow is no flag, since no link is foreign.
+const noFollow = 0
+
+// isForeign returns false: Windows has no sticky directories, and creating a symbolic link takes a privilege.
 func isForeign(fs.FileInfo, string) bool { return false }
