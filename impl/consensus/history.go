@@ -34,6 +34,9 @@ func Era(term uint64) uint64 { return term / termsPerEra }
 // servers could elect a leader whenever they do not reach the recovered cluster.
 const divergedFile = "diverged"
 
+// incompleteRecovery is the content of divergedFile while a recovery changes the data.
+const incompleteRecovery = "a recovery has begun on this server, and has not been completed"
+
 // errDiverged returns the error of a server whose history is not that of its cluster.
 func errDiverged(dir, reason string) error {
 	return fmt.Errorf("this server's data differ from its cluster's: %s. Move %s away and start the server again: it then "+
@@ -49,6 +52,10 @@ func checkNotDiverged(dir string) error {
 	}
 	if err != nil {
 		return err
+	}
+	if string(reason) == incompleteRecovery {
+		return fmt.Errorf("%s. To complete it, write %s again; see 'tribune recover -h'. If the other servers still have "+
+			"a leader, move %s away instead: this server then copies their data", incompleteRecovery, peersFile, dir)
 	}
 	return errDiverged(dir, string(reason))
 }

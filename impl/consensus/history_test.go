@@ -207,6 +207,29 @@ func TestRecoveryBeginsOneEra(t *testing.T) {
 	})
 }
 
+func TestIncompleteRecoveryPreventsTheStart(t *testing.T) {
+	onMachine(t, "full disk", func(t *testing.T, m *lab.Machine) {
+		applyTen(t, false)
+		recoverWithPeers(t)
+		isSnapshot := func(_, name string) bool { return strings.Contains(name, "snapshots") }
+		heal := m.Disk().Fail(simdisk.FailRule{Op: "write", Choose: isSnapshot, Err: syscall.ENOSPC})
+		wantNoStart(t, &lockedFSM{}, "no space left")
+		heal()
+		if err := os.Remove(raftDir + "/peers.json"); err != nil {
+			t.Fatal(err)
+		}
+		wantNoStart(t, &lockedFSM{}, "write peers.json again")
+		if _, err := consensus.Inspect(raftDir, &lockedFSM{}); err != nil {
+			t.Errorf("Inspect() = %v, want nil, since tribune recover needs it", err)
+		}
+		recoverWithPeers(t)
+		for range 2 { // the second start has no peers.json
+			n, _, _ := startFollowerIn(t, raftDir)
+			stop(t, n)
+		}
+	})
+}
+
 // olderFSM cannot apply entry 3.
 type olderFSM struct{ recordingFSM }
 

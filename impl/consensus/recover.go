@@ -82,6 +82,9 @@ func (n *Node) recover(c Config, settings *raft.Config, newest raft.SnapshotMeta
 	if err := system.Remove(filepath.Join(c.Dir, divergedFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	if err := system.SyncDir(c.Dir); err != nil { // after a crash, that file must not be left without peers.json
+		return err
+	}
 	c.Logger.Warn("recovered the raft group from peers.json: all entries of this server's log count as committed",
 		"group", describe(next.Servers))
 	return errors.Join(system.Remove(file), system.SyncDir(c.Dir))
@@ -130,7 +133,11 @@ func (s *storage) nextEra(newest raft.SnapshotMeta) (uint64, error) {
 
 // beginHistory moves the term into an era, and stores the ID of the recovered cluster. That comes before the snapshot, so
 // that a server whose recovery is interrupted cannot take that snapshot back to its former cluster.
+// From then on the server can follow no leader of that cluster, so it must not start again until the recovery is complete.
 func (s *storage) beginHistory(c Config, era uint64, r Recovery) error {
+	if err := system.ReplaceFile(filepath.Join(c.Dir, divergedFile), []byte(incompleteRecovery)); err != nil {
+		return fmt.Errorf("record the start of the recovery: %w", err)
+	}
 	term, err := s.log.GetUint64([]byte(termKey))
 	if err != nil {
 		return err
