@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -12,12 +13,13 @@ import (
 // soon as the timeout has passed.
 //
 // Those random delays were also what kept candidates apart. Now all followers become candidates at about the same
-// moment, so they take turns instead. For example, s2 leads s1, s2 and s3, with a timeout of 5 s. After its crash, s1
-// asks for pre-votes at 5.15 s. If s1 is down or its log is shorter, s3 asks at 5.95 s. If both fail, raft's own
-// random election timeouts follow.
+// moment, so they take turns instead. For example, s2 leads s1, s2 and s3, with a timeout of 5 s. After its crash, s3
+// asks for pre-votes at 5.15 s. If s3 is down or its log is shorter, s1 asks at 5.95 s. If both fail, raft's own
+// random election timeouts follow. The turns begin after the last leader, so the leadership goes round the whole group
+// even if some servers crash whenever they lead.
 //
-// On a slow link, the request of s1 may arrive when s3 has its turn already. Then s3 holds back the pre-votes that it
-// gets, until s1 has had the time to win.
+// On a slow link, the request of s3 may arrive when s1 has its turn already. Then s1 holds back the pre-votes that it
+// gets, until s3 has had the time to win.
 
 const (
 	// firstTurn is how long the first candidate waits for the timeouts of the other followers. A leader's messages are
@@ -109,10 +111,12 @@ func (n *Node) place(id raft.ServerID) (place int, ok bool) {
 	if lastLeader == nil {
 		return 0, false
 	}
-	for _, s := range n.raft.GetConfiguration().Configuration().Servers {
+	group := n.raft.GetConfiguration().Configuration().Servers
+	// A leader that has only stepped down comes last. If it is no longer in the group, the turns begin at the top.
+	first := 1 + slices.IndexFunc(group, func(s raft.Server) bool { return s.ID == *lastLeader })
+	for _, s := range slices.Concat(group[first:], group[:first]) {
 		switch {
 		case s.Suffrage != raft.Voter:
-		case s.ID == *lastLeader: // if it has only stepped down, it comes last
 		case s.ID == id:
 			return place, true
 		default:

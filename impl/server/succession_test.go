@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/consensus"
 	"tribune/impl/server"
 	"tribune/netmodel"
 	"tribune/sim/simnet"
@@ -31,7 +32,8 @@ func (w *world) startDefaultCluster(n int) (leader int, followers []int) {
 	if err != nil {
 		w.Fatal(err)
 	}
-	for _, m := range group {
+	place := slices.IndexFunc(group, func(m consensus.Server) bool { return m.ID == w.server(leader).Raft().ID() })
+	for _, m := range slices.Concat(group[place:], group[:place]) {
 		for i := 1; i <= n; i++ {
 			if i != leader && m.Address == addr(i).String()+":8300" {
 				followers = append(followers, i)
@@ -70,6 +72,22 @@ func TestSuccessorIsElectedSoonAfterTheTimeout(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestLeadershipGoesRoundTheGroup(t *testing.T) {
+	inWorld(t, 5, func(w *world) {
+		leader, followers := w.startDefaultCluster(5)
+		for _, want := range followers {
+			time.Sleep(15 * time.Second) // until the last leader has caught up
+			w.machine(leader).Cut()
+			got := w.leader(leader)
+			w.machine(leader).Heal()
+			if got != want {
+				w.Fatalf("server %d succeeds server %d, want %d of the order %v", got, leader, want, followers)
+			}
+			leader = got
+		}
+	})
 }
 
 func TestSecondCandidateFollowsOneWithAShorterLog(t *testing.T) {
