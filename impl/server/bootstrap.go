@@ -48,9 +48,6 @@ func (s *Server) tryBootstrap() (done bool) {
 			return false
 		}
 	}
-	if !slices.ContainsFunc(group, func(m consensus.Server) bool { return m.ID == s.Raft().ID() }) {
-		return false // more servers than expected: the initial voters bootstrap, and add this one
-	}
 	return s.createGroup(group)
 }
 
@@ -83,8 +80,8 @@ func (s *Server) whyNoGroup() string {
 		"check that they reach each other's server ports", expect)
 }
 
-// initialVoters returns the members of the first group: up to expect live servers, those with the
-// lowest IDs, so that servers with the same view make the same choice. As others, it returns all live servers
+// initialVoters returns the members of the first group: all live servers, in the order of
+// their IDs, so that servers with the same view make the same choice. As others, it returns all live servers
 // except self; they must be asked whether a group already exists. If one of them has a different,
 // nonzero bootstrap_expect, it returns only that server's name, as conflict. If expect is 1, it ignores
 // all other servers.
@@ -106,7 +103,7 @@ func initialVoters(seen []gossip.Server, self string, expect int) (group []conse
 		}
 	}
 	slices.SortFunc(group, func(a, b consensus.Server) int { return cmp.Compare(a.ID, b.ID) })
-	return group[:min(len(group), max(expect, 1))], others, ""
+	return group, others, ""
 }
 
 // mayHaveCluster reports whether another server has a raft group, waits for one that runs, or does not respond.

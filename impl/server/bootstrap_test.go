@@ -32,7 +32,7 @@ func TestInitialVoters(t *testing.T) {
 	}{
 		{"too few", parseServers(3, "a b"), 3, "a b", ""},
 		{"enough", parseServers(3, "c b a"), 3, "a b c", ""},
-		{"more than enough: the lowest IDs", parseServers(3, "d b a c"), 3, "a b c", ""},
+		{"more than enough", parseServers(3, "d b a c"), 3, "a b c d", ""},
 		{"failed servers do not count", parseServers(3, "a b:failed c"), 3, "a c", ""},
 		{"another value of bootstrap_expect", append(parseServers(3, "a b"), parseServers(5, "c")...), 3, "", "node-c"},
 		{"a server without bootstrap_expect counts", append(parseServers(3, "a b"), parseServers(0, "c")...),

@@ -369,3 +369,20 @@ func TestStatusAndStats(t *testing.T) {
 		}
 	})
 }
+
+// The server that creates the group has the highest ID, and sees more servers than it expects.
+func TestOnlyTheLastServerExpects(t *testing.T) {
+	inWorld(t, 0, func(w *world) {
+		w.start(1)
+		for i := 2; i <= 4; i++ {
+			w.start(i)
+			w.join(i, 1)
+		}
+		time.Sleep(time.Second)
+		w.start(5, func(c *server.Config) { c.BootstrapExpect = 3 })
+		w.join(5, 1)
+		if got := w.groupSize(w.leader()); got != 5 {
+			w.Errorf("the raft group has %d servers, want 5", got)
+		}
+	})
+}
