@@ -88,19 +88,22 @@ func TestBootstrapServerOutwaitsFailingLookups(t *testing.T) {
 	})
 }
 
-func TestStandbyOutwaitsRestartAndThenTakesOver(t *testing.T) {
+func TestStandbyWaitsForTheVoterOrARecovery(t *testing.T) {
 	inSite(t, func(s site) {
 		s.settled("s1", 1, singleServer)
 		standby := s.settled("s2", 2, singleServer, joinFirst)
 		time.Sleep(20 * time.Second)
 		s.crash("s1")
-		time.Sleep(25 * time.Second)
+		time.Sleep(2 * time.Minute)
+		standby.expect(root, "PUT /v1/kv/k split", 500, "tribune recover")
 		s.settled("s1", 1, singleServer).admin("PUT /v1/kv/k kept")
-		standby.await(20*time.Second, "GET /v1/kv/k?raw&stale", "kept")
-		s.crash("s1")
-		empty := s.run("s1", 1, singleServer, joinThree, emptyDisk)
-		standby.await(time.Minute, "GET /v1/kv/k?raw&consistent", "kept")
-		empty.await(time.Minute, "GET /v1/kv/k?raw&consistent", "kept")
+		standby.await(time.Minute, "GET /v1/kv/k?raw&stale", "kept")
+
+		s.crash("s1", "s2")
+		if err := os.WriteFile("/data/s2/raft/peers.json", []byte(`["127.0.0.2:8300"]`), 0o600); err != nil {
+			s.Fatal(err)
+		}
+		s.run("s2", 2, singleServer, joinFirst).await(time.Minute, "GET /v1/kv/k?raw&consistent", "kept")
 	})
 }
 
@@ -237,6 +240,25 @@ func TestStrangerNeverMovesClientAgent(t *testing.T) {
 		s.wantCluster(orphan, stranger, "after a join at the client agent")
 		s.wantCluster(fresh, stranger, "after a join at the server")
 	})
+}
+
+func TestClientAgentWithoutRetryJoinFollowsNoStranger(t *testing.T) {
+	for name, host := range map[string]int{"that calls it": 7, "at its server's address": 1} {
+		t.Run(name, func(t *testing.T) {
+			inSite(t, func(s site) {
+				s.settled("stranger", 7, singleServer)
+				server := s.settled("s1", 1, singleServer)
+				client := s.run("c", 5)
+				server.admin("PUT /v1/agent/join/127.0.0.5")
+				client.await(time.Minute, "PUT /v1/kv/probe", "true")
+				time.Sleep(5 * time.Second)
+				s.crash("s1", "stranger")
+				s.settled("stranger", host, singleServer, `retry_join = ["127.0.0.5"]`)
+				time.Sleep(90 * time.Second)
+				client.expect(root, "PUT /v1/kv/k", 500, "No known Consul servers")
+			})
+		})
+	}
 }
 
 func TestWaitingClientAgentSaysWhy(t *testing.T) {

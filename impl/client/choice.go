@@ -9,7 +9,7 @@ import (
 )
 
 // A client agent stays in its cluster while that works, unless its retry_join is changed. If its cluster is down, it goes
-// to one that works, and returns when its own is back. docs/agent.md has the outcomes.
+// to one that works, and returns when its own is back. docs/agent-reference.md has the outcomes.
 
 // outageGrace is how long a cluster must be down before its agents leave it. A restart or an election must not hand them
 // to a cluster that has taken over one of the addresses.
@@ -64,23 +64,23 @@ func (s situation) attraction(own, other census.Cluster) reason {
 	// A forgotten server that boots again must not empty the larger cluster that has replaced it.
 	ownIsStronger := own.Works && !isRelated && len(own.Servers) > len(other.Servers)
 	switch {
-	case isNamed && s.redirected:
+	case isNamed && s.redirected: // it has restarted with a retry_join that leads only there
 		return wasSent
-	case isAwaited && other.Works && !ownIsStronger:
+	case isAwaited && other.Works && !ownIsStronger: // the cluster that it left during an outage works again
 		return isBack
-	case own.Works || !isNamed && !isRelated:
+	case own.Works || !isNamed && !isRelated: // it stays in a cluster that works, and follows no stranger
 		return ""
-	case !own.ID.Known():
+	case !own.ID.Known(): // it is new
 		return hadNone
-	case ownIsSilent && isNamed && s.byOperator:
+	case ownIsSilent && isNamed && s.byOperator: // an operator's join needs no grace period
 		return wasSent
-	case isSuccessor && ownIsSilent:
+	case isSuccessor && ownIsSilent: // its cluster has been recovered
 		return isRecovered // without waiting for its leader, since lost servers may return soon
-	case !other.Works:
+	case !other.Works: // it would gain nothing
 		return ""
-	case isSuccessor && s.downFor >= outageGrace:
+	case isSuccessor && s.downFor >= outageGrace: // lost servers still respond, but have no leader
 		return isRecovered
-	case s.downFor >= outageGrace || ownIsSilent && s.hasAllAddresses(other):
+	case s.downFor >= outageGrace || ownIsSilent && s.hasAllAddresses(other): // its cluster is down, or was replaced in place
 		return isDown
 	}
 	return ""

@@ -141,9 +141,8 @@ func (w *watcher) survey() leads {
 	isNamed := func(address string) bool { return slices.Contains(named, address) }
 	l := leads{named: ask(named)}
 	l.others = ask(slices.DeleteFunc(slices.Concat(w.contacts, s.ServerAddresses), isNamed))
-	// Nothing tells such an agent where its cluster is, so the cluster must come to it.
-	isJoinedByOthers := s.isSeed || len(w.config.RetryJoin) == 0 && len(s.JoinAddresses) == 0
-	if isJoinedByOthers && len(clustersOf(l.named)) == 0 {
+	// If retry_join names the agent itself, the operator expects the cluster to come to it.
+	if s.isSeed && len(clustersOf(l.named)) == 0 {
 		return leads{named: l.others, byContact: true}
 	}
 	return l

@@ -154,7 +154,7 @@ func (g *groupSyncer) promote(ctx context.Context, seen []gossip.Server, stabili
 }
 
 // standbyTime is longer than the overlap of a rolling update. Servers that run together for longer are meant to stay one
-// cluster, which a reboot or a partition must not split.
+// cluster.
 const standbyTime = 10 * time.Minute
 
 // Standby returns the non-voter of a group of two servers that are each set up to run alone. It gets no vote for

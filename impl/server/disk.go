@@ -22,7 +22,6 @@ type raftState struct {
 	node       atomic.Pointer[consensus.Node]
 	shortage   atomic.Pointer[shortage] // why node was last closed
 	failed     chan error               // receives the error that stops the server
-	takeOver   chan struct{}            // asks superviseRaft to call Server.takeOver
 	supervisor sync.WaitGroup           // waits for superviseRaft, the only writer of node after the start
 	health     healthHistory
 	lastRun    time.Time // when the server last ran before this start; zero: unknown
@@ -72,12 +71,6 @@ func (s *Server) superviseRaft() {
 		select {
 		case <-s.ctx.Done():
 			return
-		case <-s.raft.takeOver:
-			if err := s.takeOver(); err != nil {
-				s.raft.failed <- err
-				return
-			}
-			continue
 		case err = <-s.Raft().Failed():
 		}
 		var pause time.Duration

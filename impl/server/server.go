@@ -7,7 +7,7 @@
 //     leader's duties (package leader); duties.go gives them access to the server.
 //   - drain.go prepares a planned stop; confirmation.go and election.go tell whether this server is cut off.
 //   - handover.go passes on the leadership; recovered.go parts a recovered cluster from its past; standby.go lets a
-//     server take over from an only server.
+//     server succeed an only server that leaves.
 //   - disk.go opens the server's raft node, reopens it after a disk-full error, and detects a stalled disk.
 //   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
 //     as kv.go or catalog.go.
@@ -218,7 +218,6 @@ func New(ctx context.Context, c Config) (*Server, error) {
 		sentLists:   delta.NewSender(c.Limits.Sizes),
 		addressBook: addressBook{log: c.Logger}, raft: raftState{failed: make(chan error, 1)},
 	}
-	s.raft.takeOver = make(chan struct{})
 	s.cluster.book = &s.addressBook
 	s.Stubs = request.NewStubs(s)
 	s.deprecatedFields = newDeprecatedFields(s)
@@ -240,9 +239,6 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.raft.supervisor.Go(s.superviseRaft)
 	s.wg.Go(s.watchMembers)
 	s.wg.Go(s.adoptCluster)
-	if c.isSole() {
-		s.wg.Go(s.standBy)
-	}
 	s.wg.Go(s.watchLeadership)
 	s.wg.Go(s.followLeader)
 	s.wg.Go(func() { s.quorum.run(s.ctx, s.confirmTerm) })

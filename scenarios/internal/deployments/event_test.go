@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"tribune/sim/simnet"
 )
 
 // A target selects the machine of an event.
@@ -41,6 +43,8 @@ const (
 	shortWhile = 3 * time.Second
 	aWhile     = 20 * time.Second
 	longWhile  = 50 * time.Second // longer than agents wait for a cluster that is down
+	// longSilence is longer than gossip needs to declare a member failed, and than any grace period after that.
+	longSilence = 90 * time.Second
 )
 
 func events() []event {
@@ -56,8 +60,13 @@ func events() []event {
 		{name: "leave", targets: anyAgent, happen: leaveAndReturn},
 		{name: "overlap", targets: aServer, happen: replaceWithOverlap((*machine).stop)},
 		{name: "overlap-leave", targets: first, happen: replaceWithOverlap(func(m *machine) { m.leave() })},
+		{name: "overlap-cut", targets: first, extent: onSite, happen: replaceWithOverlap(leaveAfter(cutOff))},
+		{name: "overlap-pause", targets: first, extent: onSite, happen: replaceWithOverlap(leaveAfter(pause(longSilence)))},
+		{name: "recreate", targets: first, fits: layout.findsNewServers, extent: onServers, happen: recreateServers},
 		{name: "visitor", targets: first, happen: visit},
-		{name: "pause", targets: anyAgent, happen: pause},
+		{name: "pause", targets: anyAgent, happen: pause(aWhile)},
+		{name: "long-pause", targets: anyAgent, happen: pause(longSilence)},
+		{name: "cut", targets: anyAgent, happen: cutOff},
 		{name: "lookups", targets: anyAgent, fits: layout.usesDNS, happen: reinstallWithoutDNS},
 		{name: "power", targets: anyAgent, extent: onSite, happen: powerFailure(func(*machine) {})},
 		{name: "power-empty", targets: first, fits: three, extent: onSite, happen: powerFailure((*machine).wipe)},
@@ -189,11 +198,51 @@ func visit(s *site, m *machine) {
 	visitor.losePower()
 }
 
-func pause(s *site, m *machine) {
-	m.paused = s.world.Now()
-	resume := m.node.Pause()
-	time.Sleep(aWhile)
-	resume()
+func pause(d time.Duration) func(*site, *machine) {
+	return func(s *site, m *machine) {
+		m.silentUntil = s.world.Now() + d
+		resume := m.node.Pause()
+		time.Sleep(d)
+		resume()
+	}
+}
+
+// cutOff separates a machine from the others of the layout. The observer and other clusters still reach it.
+func cutOff(s *site, m *machine) {
+	separates := func(a, b string) bool { return a == m.name && s.owns(s.find(b, "")) }
+	heal := s.world.Net().Add(simnet.Block("cut", func(p *simnet.Packet) bool {
+		return separates(p.From, p.To) || separates(p.To, p.From)
+	}))
+	m.silentUntil = s.world.Now() + longSilence
+	m.cutUntil = m.silentUntil
+	time.Sleep(longSilence)
+	heal()
+	s.logf("%s is no longer cut off", m.name)
+	time.Sleep(aWhile) // the operator's next step needs the connections again
+}
+
+// leaveAfter retires a server that has first been silent. Its successor must not have taken it for lost.
+func leaveAfter(silence func(*site, *machine)) func(*machine) {
+	return func(m *machine) {
+		silence(m.site, m)
+		time.Sleep(aWhile)
+		m.leave()
+	}
+}
+
+// recreateServers replaces all servers at once by empty ones at new addresses, as a scheduler does with containers
+// that have no volumes.
+func recreateServers(s *site, _ *machine) {
+	for _, m := range s.servers {
+		m.kill()
+		m.wipe()
+		m.readdress()
+	}
+	time.Sleep(shortWhile)
+	for _, m := range s.servers {
+		m.start()
+		time.Sleep(time.Second)
+	}
 }
 
 func reinstallWithoutDNS(s *site, m *machine) {

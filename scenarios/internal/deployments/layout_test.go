@@ -58,6 +58,9 @@ func (l layout) keepsData() bool { return l.Formation != devServer }
 
 func (l layout) usesDNS() bool { return l.Discovery == joinName }
 
+// findsNewServers reports whether retry_join names no address of a server.
+func (l layout) findsNewServers() bool { return l.Discovery == joinName || l.Discovery == joinSeed }
+
 // A site is a layout that runs.
 type site struct {
 	layout

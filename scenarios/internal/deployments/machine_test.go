@@ -41,11 +41,13 @@ type machine struct {
 	wanted   bool          // the operator has started its agent, and not stopped it
 	started  time.Duration // when
 	stopped  time.Duration // when the operator last ended it
-	paused   time.Duration // when its last pause began
 	leftAt   time.Duration // when it last left
 	joined   []string      // the address of the operator's last join here
 	lastLine string        // of its output
 	refused  bool          // its process has logged a mismatch
+
+	silentUntil time.Duration // the end of its last pause or cut
+	cutUntil    time.Duration // the end of its last cut
 
 	// What the observer knows. An empty disk resets it.
 	heard                 beat          // the last result of its blocking query
@@ -72,6 +74,11 @@ func (s *site) add(name string, c settings) *machine {
 }
 
 func (m *machine) address() string { return m.node.Addrs()[0].String() }
+
+// wasJustCutOff reports whether a machine is cut off, or may not have reconnected yet.
+func (m *machine) wasJustCutOff() bool {
+	return m.cutUntil > 0 && m.site.world.Now() < m.cutUntil+aWhile
+}
 
 func (m *machine) provide(file string, content []byte) {
 	must(simdisk.ViewOf(m.node.Disk()).ProvideFile(file, content))

@@ -2,6 +2,7 @@ package deployments
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -52,7 +53,7 @@ func (s *site) violate(o outcome, format string, args ...any) {
 
 // checkHappened checks that an event has taken place. Only in a pair may the other event prevent it.
 func (s *site) checkHappened(only step) {
-	isAffected := func(m *machine) bool { return m.paused > 0 || m.node.Starts() > 1 || !m.node.Running() }
+	isAffected := func(m *machine) bool { return m.silentUntil > 0 || m.node.Starts() > 1 || !m.node.Running() }
 	if !slices.ContainsFunc(s.machines, isAffected) {
 		s.violate(takesPlace, "%s has affected no agent", only.Event)
 	}
@@ -70,13 +71,13 @@ func (s *site) checkRuns(m *machine) {
 	}
 }
 
-// isDisturbed reports whether the operator has ended or paused one of the servers shortly before a time, or since.
+// isDisturbed reports whether one of the servers has been ended or silent shortly before a time, or since.
 func isDisturbed(servers []*machine, t time.Duration) bool {
 	return slices.ContainsFunc(servers, func(m *machine) bool {
 		if m == nil || !m.wanted {
 			return true
 		}
-		last := max(m.stopped, m.paused)
+		last := max(m.stopped, m.silentUntil)
 		return last > 0 && max(last, m.started) > t-time.Minute
 	})
 }
@@ -92,7 +93,7 @@ func (s *site) checkOutage(c *cluster) {
 func (s *site) checkFailedQuery(m *machine, r response) {
 	c := m.heard.cluster
 	restarts := !m.wanted || s.world.Now()-m.started < aWhile
-	if c == nil || restarts {
+	if c == nil || restarts || m.wasJustCutOff() {
 		return
 	}
 	wasDown := m != c.leader && s.world.Now()-c.since < aWhile
@@ -124,8 +125,7 @@ func (c *cluster) origin() *cluster {
 
 // checkChange checks that an agent may go from one cluster to another.
 func (s *site) checkChange(m *machine, from, to *cluster) {
-	isNamed := slices.ContainsFunc(s.leadsTo(m), func(other *machine) bool { return other.heard.cluster == to })
-	if m.moving && isNamed {
+	if m.moving && s.leadsToCluster(m, to) {
 		m.moving = false
 		return
 	}
@@ -145,12 +145,27 @@ func (s *site) checkChange(m *machine, from, to *cluster) {
 		return former == to || former != from && isReplaced
 	}
 	returns := slices.ContainsFunc(m.past, leadsOnTo) && s.successorOf(to) != from
-	if s.workedSince(from, s.world.Now()-2*beatInterval) && !returns {
+	if s.workedSince(from, s.world.Now()-2*beatInterval) && !returns && !s.meetsLimitOfSecondCluster(m, from, to) {
 		s.violate(noHarm, "%s has gone from %v to %v", m.name, from, to)
 	}
 	if strings.HasPrefix(to.founder.name, "spare") {
 		s.violate(keepsData, "%s has followed a rehearsal", m.name)
 	}
+}
+
+// meetsLimitOfSecondCluster reports whether a client agent is cut off from its cluster, while its own addresses lead to
+// another. It cannot tell that from servers that have been recreated, so it moves. See "Limits" in docs/agent.md.
+func (s *site) meetsLimitOfSecondCluster(m *machine, own, second *cluster) bool {
+	if !m.wasJustCutOff() && !own.leader.wasJustCutOff() {
+		return false
+	}
+	isSeed := slices.Contains(m.settings.RetryJoin, m.address())           // any cluster that contacts it counts
+	shareGossip := own.founder.settings.dev && second.founder.settings.dev // so the same addresses lead to both
+	return isSeed || shareGossip || s.leadsToCluster(m, second)
+}
+
+func (s *site) leadsToCluster(m *machine, c *cluster) bool {
+	return slices.ContainsFunc(s.leadsTo(m), func(other *machine) bool { return other.heard.cluster == c })
 }
 
 func (s *site) workedSince(c *cluster, t time.Duration) bool { return s.works(c) && c.since <= t }
@@ -321,7 +336,7 @@ func (s *site) lockout(m *machine) string {
 	switch {
 	case s.works(own) && !m.left && m.recovery == nil:
 		return fmt.Sprintf("is no longer served by its %v", own)
-	case slices.Contains(s.servers, m) && !s.hasThreeServers():
+	case slices.Contains(s.servers, m) && !s.hasThreeServers() && !s.asksForRecovery(m):
 		return "is the only server, and does not lead"
 	case slices.Contains(s.servers, m) && noLogs && s.canForm():
 		return "and the other new servers form no cluster"
@@ -335,6 +350,15 @@ func (s *site) lockout(m *machine) string {
 		return fmt.Sprintf("has not followed the recovery of %v", own)
 	}
 	return ""
+}
+
+// asksForRecovery reports whether a server has data but no majority, and its error names the operator's command. Only the
+// operator knows that the other servers are lost, and not silent.
+func (s *site) asksForRecovery(m *machine) bool {
+	if m.log == nil || s.hasMajority(m.log) {
+		return false
+	}
+	return strings.Contains(s.request(m, http.MethodGet, "/v1/kv/beat", "", aWhile).body, "tribune recover")
 }
 
 // canForm reports whether three empty servers have all that they need to create a cluster.

@@ -196,6 +196,10 @@ func checkNoBetterEnding(t *testing.T, c cell, current release, now result, earl
 	if slices.ContainsFunc(c.Steps, func(s step) bool { return eventNamed(s.Event).splits }) {
 		return
 	}
+	if now.AwaitsRecovery && !c.Layout.hasThreeServers() {
+		// The successor of an only server waits. Releases in which it goes on alone do so during a partition too.
+		return
+	}
 	for _, release := range earlier {
 		then := release.run(t, c)
 		if !then.isBetterThan(now) {
