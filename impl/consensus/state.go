@@ -247,3 +247,16 @@ func (n *Node) Opened() time.Time { return n.opened }
 
 // Lease returns how long a leader continues to lead without contact with a majority.
 func (n *Node) Lease() time.Duration { return n.lease }
+
+// HoldsReadLease reports whether a majority has responded to this leader so recently that no other can have been elected,
+// unless a clock runs at twice another's rate, a voter has just restarted, or the leadership is being transferred.
+//
+// raft's own lease is only a timer on its main goroutine, which a leader that resumes after a pause has not looked at yet.
+// The read lease does not grow with this server's multiplier, since the other servers may have the lowest.
+func (n *Node) HoldsReadLease() bool {
+	lease := min(baseLease, n.lease)
+	if time.Since(n.contact.latest()) <= lease { // saves most reads the cost of Fresh
+		return true
+	}
+	return time.Since(n.Fresh()) <= lease
+}

@@ -57,6 +57,10 @@ func (s *Server) confirm(ctx context.Context, ended <-chan struct{}) error {
 	return fault.New(fault.NotLeader, "%w", consensus.ErrNotLeader)
 }
 
+// holdsReadLease reports whether this leader may serve a read in the default mode without a confirmation. The target of a
+// handover is elected without waiting for the lease.
+func (s *Server) holdsReadLease() bool { return !s.commits.isSuspended() && s.Raft().HoldsReadLease() }
+
 // confirmTerm returns the term in which this server leads if a majority reports no later term, else 0.
 // It first queries only as many servers as needed, one more for each that does not confirm, and the rest
 // after hedgeDelay.

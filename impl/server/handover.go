@@ -154,7 +154,7 @@ type commitGate struct {
 // enter reports whether a command may be committed. If so, leave must follow.
 func (g *commitGate) enter() bool {
 	g.pending.Add(1) // first, so that suspend cannot miss the command
-	if g.suspensions.Load() > 0 {
+	if g.isSuspended() {
 		g.leave()
 		return false
 	}
@@ -162,6 +162,8 @@ func (g *commitGate) enter() bool {
 }
 
 func (g *commitGate) leave() { g.pending.Add(-1) }
+
+func (g *commitGate) isSuspended() bool { return g.suspensions.Load() > 0 }
 
 // suspend refuses commands until resume is called. It waits for the pending ones, for at most pendingTimeout.
 func (g *commitGate) suspend(ctx context.Context) (resume func()) {

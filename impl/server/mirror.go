@@ -127,12 +127,13 @@ func (s *Server) stateIndex(ctx context.Context, c *call, r indexRequest) (uint6
 // lastApplied returns the last entry of the state from which this leader would serve a read now.
 func (s *Server) lastApplied(ctx context.Context, _ *call, r indexRequest) (consensus.EntryID, error) {
 	ended, leads := s.leads()
+	needsConfirmation := r.Consistent || !s.holdsReadLease()
 	switch {
 	case !leads:
 		return consensus.EntryID{}, fault.New(fault.NotLeader, "%w", consensus.ErrNotLeader)
 	case r.Rules != s.readRules():
 		return consensus.EntryID{}, fault.New(fault.Invalid, "the leader has other ACL settings")
-	case r.Consistent && !s.confirmedBy(r, ended):
+	case needsConfirmation && !s.confirmedBy(r, ended):
 		if err := s.timedConfirm(ctx, ended); err != nil {
 			return consensus.EntryID{}, err
 		}

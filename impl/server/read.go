@@ -115,6 +115,7 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		defer stop()
 		waitCtx = timeoutCtx
 	}
+	isDefaultMode := !opts.AllowStale && !opts.RequireConsistent
 	minIndex := opts.MinQueryIndex
 	absent, replaced := false, false
 	for arrived := time.Now(); ; {
@@ -130,6 +131,10 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 			return errTooStale
 		case ended != nil && (tooOld || opts.RequireConsistent):
 			if err := s.timedConfirm(ctx, ended); err != nil {
+				return err
+			}
+		case ended != nil && isDefaultMode && !s.holdsReadLease():
+			if err := s.confirm(ctx, ended); err != nil {
 				return err
 			}
 		}

@@ -258,7 +258,7 @@ func (d *generator) dropUnsupported() {
 }
 
 // adjustChecks adapts the expected results to the generated read mode and topology. Default reads are not
-// required to be linearizable: they may be stale if a leader is paused or its clock is slow.
+// required to be linearizable: they may be stale if a leader's clock is slow, or a voter restarts.
 func (d *generator) adjustChecks() {
 	if limit := &d.s.Recovery.Members.Duration; *limit == spec.DefaultMembers(d.base.Topology) {
 		*limit = spec.DefaultMembers(d.s.Topology)

@@ -70,6 +70,11 @@ func sharedReadMutants() []Mutant {
 			"a follower serves a stale ?consistent read, since it does not ask its leader to confirm its leadership",
 			"server/mirror.go", "questions = s.mirror.consistent", "questions = s.mirror.plain",
 		},
+		{ // Release 0.6.0 had this one.
+			"lease-not-checked", "consistent reads", "lease-after-pause.yaml",
+			"a leader that resumes after a pause serves reads until raft notices that its lease has ended",
+			"consensus/state.go", "lease := min(baseLease, n.lease)", "lease := time.Hour",
+		},
 		{
 			"read-joins-running-round", "consistent reads", "leader-naps.yaml",
 			"a read shares a confirmation of leadership that began before the read arrived",

@@ -47,7 +47,7 @@ func All() []Focus {
 		{"certificates", "rotation of gossip keys and certificates, with power failures and clock jumps", certificates},
 		{"restores", "restores of snapshots that are interrupted", restores},
 		{"agent-audits", "the audits of a client agent", agentAudits},
-		{"leases", "consistent reads at a deposed leader whose clock is slow", leases},
+		{"leases", "consistent reads at a deposed leader whose clock is slow, or default reads with true clocks", leases},
 		{"steps-dns", "stepwise: DNS and the configuration of a client agent, with ACLs",
 			oneServer(1600, true, "dns", "registrations", "outside", "files", "drift")},
 		{"catalog", "many requests about the catalog, and nodes that change their names while agents die", catalog},

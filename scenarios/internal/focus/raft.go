@@ -58,8 +58,15 @@ func leases(s *storm) {
 	s.mostlyReads(92)
 	s.Workload.Timeout.Duration = 400 * ms
 	s.clients(spec.Fuzzers, 4)
+	if s.oneIn(4) { // while clocks run true, the lease alone keeps reads linearizable
+		s.Workload.Reads = "default"
+		s.play(3*second, pauseLeaderPastItsLease, pauseLeaderPastItsLease, isolateLeader)
+		return
+	}
 	s.play(3*second, deposeSlowLeader, deposeSlowLeader, deposePausedLeader)
 }
+
+func pauseLeaderPastItsLease(s *storm) { s.inject(s.fault("pause", leader), 3*second) }
 
 func slowMinorities(s *storm) {
 	s.nodes(5, s.count(0, 1))
