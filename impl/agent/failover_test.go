@@ -68,11 +68,12 @@ func (w world) within(limit time.Duration, what string, f func()) {
 	}
 }
 
+func otherDatacenter(c *config.Config) {
+	c.Datacenter = "dc2"
+	c.WAN.Join.Retry = []string{"10.0.0.1"}
+}
+
 func TestReadsLeaveASilentServer(t *testing.T) {
-	otherDatacenter := func(c *config.Config) {
-		c.Datacenter = "dc2"
-		c.WAN.Join.Retry = []string{"10.0.0.1"}
-	}
 	for name, change := range map[string]func(*config.Config){"client agent": joinServers(3, false), "datacenter": otherDatacenter} {
 		t.Run(name, func(t *testing.T) {
 			withThreeServers(t, change, func(servers []wanAgent, a wanAgent) {

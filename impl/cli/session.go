@@ -75,18 +75,18 @@ func (s *keptSession) renew(ctx context.Context) {
 // after 5 s or more, and the lock-delay follows. So a child that takes all of lockGrace is still gone in time.
 func (s *keptSession) watch(lost <-chan struct{}) (_ <-chan struct{}, end func() error) {
 	s.contact.Confirm(time.Now())
-	ctx, release := s.contact.Guard(context.Background())
+	ctx, guard := s.contact.Guard(context.Background())
 	var watchers sync.WaitGroup
 	watchers.Go(func() { s.contact.Run(ctx) })
 	watchers.Go(func() {
 		select {
 		case <-lost:
-			release()
+			guard.Release()
 		case <-ctx.Done():
 		}
 	})
 	return ctx.Done(), func() error {
-		release()
+		guard.Release()
 		watchers.Wait()
 		if cutoff.Err(ctx) == nil {
 			return nil

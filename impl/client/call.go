@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -10,7 +11,7 @@ import (
 	"tribune/impl/internal/request"
 )
 
-// readTimeout is the maximum timeout of one attempt at a read or an idempotent write, excluding the wait
+// readTimeout is how long a read or an idempotent write waits before it tries another server, excluding the wait
 // time of a blocking query. The server may have to wait for a new leader, and for the leader's response.
 const readTimeout = request.HoldTimeout + 8*time.Second
 
@@ -33,17 +34,17 @@ func (k *Client) Do(ctx context.Context, c *request.Call) error {
 
 func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
 	watchesLeader := c.WatchesLeader(k.config.Datacenter)
+	var guard *cutoff.Guard
 	if watchesLeader {
-		var release func()
-		ctx, release = k.contact.Guard(ctx)
-		defer release()
+		ctx, guard = k.contact.Guard(ctx)
+		defer guard.Release()
 	}
 	var retries request.Retries
 	arrived := time.Now()
 	for {
 		start := time.Now()
 		address := k.servers.pick()
-		err := k.send(ctx, c, address)
+		err := guard.Attempt(func() error { return k.send(ctx, c, address) })
 		if cutOff := cutoff.Err(ctx); cutOff != nil && err != nil {
 			return cutOff
 		}
@@ -72,7 +73,7 @@ func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
 		}
 		select {
 		case <-ctx.Done():
-			return err
+			return cmp.Or(cutoff.Err(ctx), err)
 		case <-k.ctx.Done():
 			return err
 		case <-time.After(pause):
@@ -82,30 +83,44 @@ func (k *Client) sendWithRetries(ctx context.Context, c *request.Call) error {
 
 // send sends a request to the server at address, which is empty if there is none.
 func (k *Client) send(ctx context.Context, c *request.Call, address string) error {
-	timeout := k.config.RPC.Timeout
-	if c.Kind != request.Write {
-		if timeout <= 0 || timeout > readTimeout {
-			timeout = readTimeout
-		}
-		timeout += c.Attempt(k.config.Query)
-	}
+	wait := c.Attempt(k.config.Query)
 	if address == "" {
 		return k.errNoServers()
 	}
 	attemptCtx := ctx
-	if timeout > 0 {
+	if timeout := k.attemptTimeout(c); timeout > 0 {
 		var cancel context.CancelFunc
-		attemptCtx, cancel = context.WithTimeout(ctx, timeout)
+		attemptCtx, cancel = context.WithTimeout(ctx, wait+timeout)
 		defer cancel()
 	}
 	k.requests.Inc()
+	due := time.Now().Add(wait)
 	err := c.Forward(attemptCtx, k.rpc, address, "")
-	if err != nil && !errors.Is(ctx.Err(), context.Canceled) { // a cancelled request is not the server's failure
+	needsLeader := c.NeedsLeader(k.config.Datacenter)
+	switch {
+	case err == nil:
+		if needsLeader {
+			k.servers.markServing(address)
+		}
+	case errors.Is(ctx.Err(), context.Canceled): // the program has given up, which need not be the server's fault
+		if needsLeader {
+			k.servers.markAbandoned(address, due)
+		}
+	default:
 		k.failed.Inc()
 		switch fault.Of(err) {
-		case fault.Unavailable, fault.Unknown, fault.NoLeader: // another server may still know the leader
+		case fault.Unavailable, fault.Unknown, fault.NoLeader, fault.NotLeader: // another server may still know the leader
 			k.servers.markFailed(address)
 		}
 	}
 	return err
+}
+
+// attemptTimeout returns the timeout of the next attempt at c, without the wait time of a blocking query; 0 means none.
+func (k *Client) attemptTimeout(c *request.Call) time.Duration {
+	configured := max(k.config.RPC.Timeout, 0)
+	if c.IsPatient() || k.hasOnlyServer() {
+		return configured
+	}
+	return min(cmp.Or(configured, readTimeout), readTimeout)
 }

@@ -8,7 +8,6 @@
 //   - call.go sends a request to a server, and to another one after a retryable error. failover.go replaces a
 //     server that is silent or cut off.
 //   - enroll.go requests the agent's TLS certificate.
-//   - authority.go and operator.go forward the requests for the certificate authority and for operators.
 package client
 
 import (
@@ -68,7 +67,7 @@ type RPCConfig struct {
 	Burst int     // burst size of the rate limiter
 
 	// Timeout limits one attempt, not counting a blocking query's wait time; 0 means no limit.
-	// For reads and idempotent writes the limit is at most readTimeout.
+	// A read or an idempotent write may try another server sooner; see readTimeout.
 	Timeout time.Duration
 }
 

@@ -11,11 +11,23 @@ import (
 // clients evenly over the servers again after an outage.
 const rebalanceInterval = 2 * time.Minute
 
+// maxStall is how long programs may keep giving up on the current server before the agent takes the next one.
+const maxStall = time.Second
+
 // servers is the list of usable servers; the first is the current one.
 type servers struct {
 	mu          sync.Mutex
 	list        []string  // addresses of server ports; each client has its own order
 	lastShuffle time.Time // includes a random offset (jitter)
+	lastServed  time.Time // when the current server last completed a request that needs the leader
+	stall       stall
+}
+
+// A stall is a period in which programs have given up on requests, and their server has completed none that needs the
+// leader. The zero value is no stall.
+type stall struct {
+	address string
+	since   time.Time
 }
 
 // set updates the list, and returns the servers that it has removed. The remaining servers keep their order, and new
@@ -71,10 +83,46 @@ func (s *servers) at(n int) string {
 func (s *servers) markFailed(address string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.moveToEnd(address)
+}
+
+// moveToEnd makes a server the last choice. The caller holds s.mu.
+func (s *servers) moveToEnd(address string) {
 	if i := slices.Index(s.list, address); i >= 0 {
 		s.list = append(slices.Delete(s.list, i, i+1), address)
 	}
 }
+
+// markAbandoned records that a program has given up on a request that needs the leader, and whose response was due at the
+// given time. A server without a leader holds requests for longer than many programs wait, so none of them would fail.
+// A stall of maxStall therefore counts as a failure. That sends no request again, so it adds nothing to an overload.
+func (s *servers) markAbandoned(address string, due time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.isCurrent(address) || time.Now().Before(due) {
+		return
+	}
+	if s.stall.address != address {
+		s.stall = stall{address, due}
+	}
+	if time.Since(s.stall.since) >= maxStall && time.Since(s.lastServed) >= maxStall {
+		s.moveToEnd(address)
+		s.stall = stall{}
+	}
+}
+
+// markServing records that a server has completed a request that needs the leader.
+func (s *servers) markServing(address string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.isCurrent(address) {
+		s.lastServed = time.Now()
+		s.stall = stall{}
+	}
+}
+
+// isCurrent reports whether new requests go to a server. The caller holds s.mu.
+func (s *servers) isCurrent(address string) bool { return len(s.list) > 0 && s.list[0] == address }
 
 // prefer makes a server the current one, if it is in the list.
 func (s *servers) prefer(address string) {

@@ -72,3 +72,39 @@ func TestServersAreRebalanced(t *testing.T) {
 		}
 	})
 }
+
+func TestAbandonedRequests(t *testing.T) {
+	for _, c := range []struct {
+		name        string
+		wait        time.Duration // of a blocking query
+		timeout     time.Duration // of the program
+		servesSome  bool
+		wantChanges int
+	}{
+		{"a server that serves none", 0, 3 * time.Second, false, 20},
+		{"a program with a short timeout", 0, 100 * time.Millisecond, false, 2},
+		{"an overloaded server that serves some", 0, 3 * time.Second, true, 0},
+		{"blocking queries that are not due", time.Minute, 3 * time.Second, false, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var s servers
+			s.set([]string{"a", "b", "c"})
+			changes := 0
+			for range 20 {
+				address := s.pick()
+				due := time.Now().Add(c.wait)
+				time.Sleep(c.timeout)
+				if c.servesSome {
+					s.markServing(address)
+				}
+				s.markAbandoned(address, due)
+				if s.pick() != address {
+					changes++
+				}
+			}
+			if changes != c.wantChanges {
+				t.Errorf("%s: 20 calls of markAbandoned changed the server %d times, want %d", c.name, changes, c.wantChanges)
+			}
+		})
+	}
+}

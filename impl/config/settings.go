@@ -281,7 +281,7 @@ func limitSettings() []setting {
 			func(c *Config) any { return &c.RPC.Burst }},
 		{"limits.rpc_client_timeout", "",
 			"for client agents: timeout of one attempt at an RPC, excluding the wait time of a blocking " +
-				"query; at most 15s for reads and idempotent writes",
+				"query; if there is another server, at most 15s for idempotent writes and the first attempt at a read",
 			func(c *Config) any { return &c.RPC.Timeout }},
 		{"limits.rpc_max_conns_per_client", "",
 			"for servers: maximum number of connections from one IP address to the server port; 0: no limit",

@@ -100,15 +100,17 @@ func (c *Client) link(address string) (*link, error) {
 		return l, nil
 	}
 	l := newLink(c, address)
+	dialer := c.dialer
+	dialer.timeout = connectTimeout
 	conn, err := grpc.NewClient("passthrough:///"+address,
 		grpc.WithTransportCredentials(insecure.NewCredentials()), // the dialer adds TLS
 		grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
-			socket, err := c.dialer.dial(ctx, address, grpcByte)
+			socket, err := dialer.dial(ctx, address, grpcByte)
 			if err != nil {
 				return nil, err
 			}
 			limitUnacknowledged(socket)
-			return watchSilence(heardConn{socket, l}, l.keepAlive), nil
+			return watchSilence(&heardConn{Conn: socket, link: l}, l.keepAlive), nil
 		}),
 		grpc.WithNoProxy(),
 		grpc.WithInitialWindowSize(streamWindow),
@@ -122,7 +124,7 @@ func (c *Client) link(address string) (*link, error) {
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff: backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2,
 				MaxDelay: time.Second},
-			MinConnectTimeout: connectTimeout,
+			MinConnectTimeout: maxSilence, // the dialer has shorter limits
 		}),
 	)
 	if err != nil {
@@ -160,7 +162,8 @@ func (c *Client) Invoke(ctx context.Context, address, method string, request, re
 	return c.invoke(ctx, l.conn, method, request, response)
 }
 
-func (c *Client) invoke(ctx context.Context, conn *grpc.ClientConn, method string, request, response any) error {
+func (c *Client) invoke(ctx context.Context, conn *grpc.ClientConn, method string, request, response any,
+	options ...grpc.CallOption) error {
 	ctx = c.withCluster(ctx)
 	if stream, ok := response.(*Stream); ok {
 		return stream.open(ctx, conn, "/"+service+"/"+method, request)
@@ -170,7 +173,8 @@ func (c *Client) invoke(ctx context.Context, conn *grpc.ClientConn, method strin
 		v.SetZero()
 	}
 	var server peer.Peer // set once the request has a stream
-	if err := conn.Invoke(ctx, "/"+service+"/"+method, request, response, grpc.Peer(&server)); err != nil {
+	options = append(options, grpc.Peer(&server))
+	if err := conn.Invoke(ctx, "/"+service+"/"+method, request, response, options...); err != nil {
 		return fromWire(err, server.Addr != nil)
 	}
 	return memory.Charge(ctx, response)

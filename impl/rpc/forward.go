@@ -2,9 +2,14 @@ package rpc
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
 	"tribune/impl/fault"
 )
@@ -19,7 +24,20 @@ const (
 	Repeatable
 	// Blocking is like Repeatable, but its response is never overdue.
 	Blocking
+	// Patient is like Blocking, but once it has been sent, a silence does not withdraw it. Only Client.Withdraw does.
+	Patient
 )
+
+func (k Kind) blocks() bool { return k == Blocking || k == Patient }
+
+// errTruncated is part of the error of a blocking query that has failed during its response.
+var errTruncated = errors.New("the response is incomplete")
+
+// IsWithdrawn reports whether Forward has returned err because it withdrew the request.
+func IsWithdrawn(err error) bool { return errors.Is(err, errWithdrawn) }
+
+// IsTruncated reports whether Forward has returned err for a blocking query whose response had begun to arrive.
+func IsTruncated(err error) bool { return errors.Is(err, errTruncated) }
 
 // A Failover reports whether another server can take the requests for the silent one at address. If so, their next
 // attempts must go there. It must return when ctx ends.
@@ -45,18 +63,30 @@ func (c *Client) Forward(ctx context.Context, address, method string, kind Kind,
 		return c.invoke(ctx, l.conn, method, request, response)
 	}
 
-	movableCtx, release := l.untilWithdrawn(ctx)
-	defer release()
+	movableCtx, m := l.untilWithdrawn(ctx)
+	defer l.release(m)
 	if err := l.awaitUsable(movableCtx); err != nil {
 		return fault.New(fault.Unavailable, "rpc error: the server at %s does not respond: %w", address, err)
 	}
 	if kind == Once {
-		release()
+		l.release(m)
 		return c.invoke(ctx, l.conn, method, request, response)
 	}
-	err = c.invoke(movableCtx, l.conn, method, request, response)
-	if fault.Of(err) == fault.Unknown && context.Cause(movableCtx) == errWithdrawn {
-		return fault.New(fault.Unknown, "rpc error: the server at %s has not responded: %w", address, errWithdrawn)
+	m.outwaitsSilence.Store(kind == Patient)
+	var header metadata.MD // a server sends it with the first bytes of a response, and not with an error
+	var options []grpc.CallOption
+	if kind.blocks() {
+		options = append(options, grpc.Header(&header))
+	}
+	err = c.invoke(movableCtx, l.conn, method, request, response, options...)
+	if fault.Of(err) != fault.Unknown {
+		return err
+	}
+	if context.Cause(movableCtx) == errWithdrawn {
+		err = fault.New(fault.Unknown, "rpc error: the server at %s has not responded: %w", address, errWithdrawn)
+	}
+	if header != nil {
+		err = fmt.Errorf("%w: %w", err, errTruncated)
 	}
 	return err
 }
@@ -74,7 +104,7 @@ func (c *Client) Withdraw(address string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if l := c.links[address]; l != nil {
-		l.withdraw()
+		l.withdraw(onDemand)
 	}
 }
 
@@ -84,12 +114,12 @@ func (c *Client) WithdrawAllBut(address string) {
 	defer c.mu.Unlock()
 	for _, other := range slices.Sorted(maps.Keys(c.links)) {
 		if other != address {
-			c.links[other].withdraw()
+			c.links[other].withdraw(onDemand)
 		}
 	}
 }
 
-// Blocked returns the sorted addresses of the servers at which requests of kind Blocking are pending.
+// Blocked returns the sorted addresses of the servers at which blocking queries are pending.
 func (c *Client) Blocked() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -62,7 +62,18 @@ type silence struct {
 }
 
 // A movable is a request that may be withdrawn.
-type movable struct{ cancel context.CancelCauseFunc }
+type movable struct {
+	cancel          context.CancelCauseFunc
+	outwaitsSilence atomic.Bool
+}
+
+// A withdrawal says why requests are withdrawn.
+type withdrawal int
+
+const (
+	forSilence withdrawal = iota
+	onDemand              // see Client.Withdraw
+)
 
 // errWithdrawn is the cause with which the context of a withdrawn request ends.
 var errWithdrawn = errors.New("the request was withdrawn in favour of another server")
@@ -93,12 +104,14 @@ func (l *link) keepAlive() {
 // A heardConn tells its link of all bytes that arrive.
 type heardConn struct {
 	net.Conn
-	link *link
+	link  *link
+	first sync.Once
 }
 
-func (c heardConn) Read(b []byte) (int, error) {
+func (c *heardConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if n > 0 {
+		c.first.Do(func() { _ = c.SetReadDeadline(time.Time{}) }) // see dialer.timeout
 		c.link.heard()
 	}
 	return n, err
@@ -149,7 +162,7 @@ func (l *link) quiet() time.Duration { return time.Since(l.created) - time.Durat
 func (l *link) begin(kind Kind) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if kind == Blocking {
+	if kind.blocks() {
 		l.blocked++
 		return
 	}
@@ -163,7 +176,7 @@ func (l *link) begin(kind Kind) {
 func (l *link) end(kind Kind) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if kind == Blocking {
+	if kind.blocks() {
 		l.blocked--
 		return
 	}
@@ -232,7 +245,7 @@ func (l *link) seekFailover(s *silence, pause time.Duration) {
 		}
 		found := l.client.failover(s.ctx, l.address)
 		if found && s.ctx.Err() == nil {
-			l.withdraw()
+			l.withdraw(forSilence)
 		}
 	}
 }
@@ -250,26 +263,30 @@ func (l *link) hasBlocked() bool {
 }
 
 // untilWithdrawn returns a context that withdraw ends. The caller must call release.
-func (l *link) untilWithdrawn(ctx context.Context) (_ context.Context, release func()) {
+func (l *link) untilWithdrawn(ctx context.Context) (context.Context, *movable) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	m := &movable{cancel}
+	m := &movable{cancel: cancel}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.movable[m] = struct{}{}
-	return ctx, func() {
-		cancel(nil)
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		delete(l.movable, m)
-	}
+	return ctx, m
+}
+
+func (l *link) release(m *movable) {
+	m.cancel(nil)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.movable, m)
 }
 
 // withdraw ends the requests that have not been sent, and those that may be repeated.
-func (l *link) withdraw() {
+func (l *link) withdraw(why withdrawal) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for m := range l.movable {
-		m.cancel(errWithdrawn)
+		if why == onDemand || !m.outwaitsSilence.Load() {
+			m.cancel(errWithdrawn)
+		}
 	}
 }
 

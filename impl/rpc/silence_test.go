@@ -194,3 +194,19 @@ func TestHealthyServerGetsNoPings(t *testing.T) {
 		}
 	})
 }
+
+func TestConnectTimeoutGrowsWithTheRoundTrip(t *testing.T) {
+	inForwarder(t, func(w *forwarder) {
+		w.hasOther.Store(false)
+		w.client.Drop(addrPort(1).String())
+		resume := w.serverHost.Pause()
+		w.expect("frozen server", rpc.Once, EchoRequest{}, fault.Unavailable, 3000*ms, 3050*ms)
+		w.outstanding.Wait()
+		resume()
+
+		w.client.Drop(addrPort(1).String())
+		defer w.lab.Net().Add(simnet.Slow("congestion", nil, netmodel.Constant(time.Second)))()
+		w.expect("slow link", rpc.Once, EchoRequest{Wait: 20 * time.Second}, succeeds, 26000*ms, 28000*ms)
+		w.outstanding.Wait()
+	})
+}

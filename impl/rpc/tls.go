@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"time"
 
 	"google.golang.org/grpc/credentials"
@@ -173,6 +174,29 @@ type dialer struct {
 	owner      context.Context // cancels all dials when it ends
 	tls        *tlsconfig.Store
 	datacenter string // the servers' datacenter; empty means this agent's
+	// timeout limits a TCP dial, and then the wait for the server's first bytes; 0 means no limit. The caller of dial must
+	// clear the read deadline when those bytes have arrived.
+	timeout time.Duration
+}
+
+// handshakeRoundTrips is the most that TLS and gRPC need after the TCP dial.
+const handshakeRoundTrips = 3
+
+// connect opens a TCP connection. The time that this takes is a round trip, which extends the timeout on a slow link.
+func (d dialer) connect(ctx context.Context, address string) (net.Conn, error) {
+	if d.timeout == 0 {
+		return system.Dial(ctx, "tcp", address)
+	}
+	ctx, cancel := context.WithTimeout(ctx, d.timeout)
+	defer cancel()
+	start := time.Now()
+	c, err := system.Dial(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	limit := d.timeout + handshakeRoundTrips*time.Since(start)
+	_ = c.SetReadDeadline(time.Now().Add(limit)) // fails only if c is closed
+	return c, nil
 }
 
 // dial opens a connection to a server port, and sends the byte that selects the protocol.
@@ -180,7 +204,7 @@ func (d dialer) dial(ctx context.Context, address string, protocol byte) (net.Co
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(d.owner, cancel)()
-	c, err := system.Dial(ctx, "tcp", address)
+	c, err := d.connect(ctx, address)
 	if err != nil {
 		return nil, err
 	}
@@ -193,11 +217,11 @@ func (d dialer) dial(ctx context.Context, address string, protocol byte) (net.Co
 		if err == errRejected {
 			d.tls.ReportRejected()
 		}
-		if required || err == errRejected {
+		if required || err == errRejected || errors.Is(err, os.ErrDeadlineExceeded) {
 			return nil, fmt.Errorf("TLS with %s: %w", address, err)
 		}
 		// While TLS is being rolled out, the server may have no certificate yet.
-		if c, err = system.Dial(ctx, "tcp", address); err != nil {
+		if c, err = d.connect(ctx, address); err != nil {
 			return nil, err
 		}
 	}

@@ -43,10 +43,9 @@ func (s *Server) lastConfirmation(ctx context.Context) time.Time {
 // askForConfirmation returns the time of a confirmation by other servers, or the zero time.
 func (s *Server) askForConfirmation() time.Time {
 	asked := time.Now()
-	if s.isOnlyVoter() { // after a restart, it need not wait to see whether another server leads
-		return asked
-	}
-	if s.electing() && s.majorityElects() {
+	// After a restart, an only voter need not wait to see whether another server leads.
+	if s.isOnlyVoter() || s.electing() && s.majorityElects() {
+		s.contact.ConfirmElection(asked)
 		return asked
 	}
 	// A follower that lags, or receives a snapshot, has no recent contact in raft, but can forward requests.
@@ -66,17 +65,8 @@ func (s *Server) isOnlyVoter() bool {
 	if err != nil || node.Closed() {
 		return false
 	}
-	voter, ok := onlyVoter(group)
-	return ok && voter.ID == node.ID()
-}
-
-// onlyVoter returns the voter of a group that has exactly one.
-func onlyVoter(group []consensus.Server) (voter consensus.Server, ok bool) {
-	voters := slices.DeleteFunc(slices.Clone(group), func(m consensus.Server) bool { return !m.Voter })
-	if len(voters) != 1 {
-		return consensus.Server{}, false
-	}
-	return voters[0], true
+	voters := slices.DeleteFunc(group, func(m consensus.Server) bool { return !m.Voter })
+	return len(voters) == 1 && voters[0].ID == node.ID()
 }
 
 // confirmation passes this server's confirmation on to a client agent, a follower or another datacenter.

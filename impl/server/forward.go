@@ -1,7 +1,9 @@
 package server
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"tribune/impl/fault"
@@ -14,6 +16,9 @@ const (
 	holdTimeout = request.HoldTimeout
 	// leaderOverdue is the age of raft's last contact from which the leader is suspected. It sends ten messages a second.
 	leaderOverdue = 500 * time.Millisecond
+	// minLeaderSilence is the age of raft's last contact from which a leader without a successor counts as lost. On a
+	// congested link, a short election timeout expires between any two messages of a leader that still responds.
+	minLeaderSilence = 5 * time.Second
 )
 
 // retryable reports whether c may be sent to the leader again after the error err.
@@ -34,16 +39,16 @@ func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 		stopping = s.ctx // the request has no other server to go to
 	}
 	watchesLeader := c.WatchesLeader(s.config.Datacenter)
+	var guard *cutoff.Guard
 	if watchesLeader {
-		var release func()
-		ctx, release = s.contact.Guard(ctx)
-		defer release()
+		ctx, guard = s.contact.Guard(ctx)
+		defer guard.Release()
 	}
 	var retries request.Retries
 	retries.Restart()
 	for {
 		start := time.Now()
-		err := s.tryLeader(ctx, c)
+		err := guard.Attempt(func() error { return s.tryLeader(ctx, c) })
 		if cutOff := cutoff.Err(ctx); cutOff != nil {
 			return s.explainNoLeader(cutOff)
 		}
@@ -63,7 +68,7 @@ func (s *Server) forwardToLeader(ctx context.Context, c *call) error {
 		}
 		select {
 		case <-ctx.Done():
-			return s.explainNoLeader(err)
+			return s.explainNoLeader(cmp.Or(cutoff.Err(ctx), err))
 		case <-stopping.Done():
 			return errStopping()
 		case <-time.After(pause):
@@ -97,25 +102,35 @@ func (s *Server) tryLeader(ctx context.Context, c *call) error {
 	return c.Forward(ctx, s.client, address, fromFollower.prefix())
 }
 
-// followLeader withdraws the forwarded requests from a server that no longer counts as the leader. A blocking query
-// would otherwise wait there unnoticed, while the next leader confirms this server (package cutoff).
+// followLeader withdraws the forwarded requests from a leader that has a successor. A blocking query would otherwise wait
+// there unnoticed, while the successor confirms this server (package cutoff).
 func (s *Server) followLeader() {
+	last := ""
 	for {
 		select {
 		case <-s.ctx.Done():
 			return
 		case <-s.Raft().LeaderChanges():
-			_, leader := s.Raft().Leader()
+		}
+		_, leader := s.Raft().Leader()
+		switch {
+		case leader != "":
+			last = leader
 			s.client.WithdrawAllBut(leader)
+		case slices.Contains(s.client.Blocked(), last):
+			// The leader may only be slow, so its queries stay unless a ping shows that it is silent.
+			s.client.Suspect(last)
 		}
 	}
 }
 
-// isFormerLeader implements rpc.Failover, for a request that chose its server just before followLeader acted. Only the
-// leader can take a forwarded request, so the request waits while a silent server still counts as the leader.
+// isFormerLeader implements rpc.Failover. Only the leader can take a forwarded request, so the request waits for a silent
+// server until that has a successor, or is lost.
 func (s *Server) isFormerLeader(_ context.Context, silent string) bool {
 	node := s.Raft()
 	_, leader := node.Leader()
-	timedOut := node.Contact() > 2*node.Lease() // raft itself does not notice that while it waits for the disk or a snapshot
-	return leader != silent || timedOut
+	hasSuccessor := leader != "" && leader != silent
+	electionTimeout := 2 * node.Lease()
+	isLost := node.Contact() > max(electionTimeout, minLeaderSilence)
+	return hasSuccessor || isLost
 }

@@ -8,6 +8,9 @@
 // had no leader. In the first case the agent would have learned that the session had ended, and in the second case
 // nobody could end it. So a session that ends unnoticed ends after the last confirmation, and its lock-delay begins then.
 //
+// The first case holds only for a query that was waiting at the leader. So a query that keeps being interrupted fails
+// after Bound too, however well its agent is confirmed; guard.go has that rule.
+//
 // A process that was paused has had no chance to renew its confirmation, so it asks before it gives up.
 package cutoff
 
@@ -49,24 +52,26 @@ type Tracker struct {
 	// must be set before Run.
 	Eager func() bool
 
-	ask  AskFunc
-	wake chan struct{} // receives when there is a guard again
+	ask   AskFunc
+	wake  chan struct{} // receives when there is a guard again
+	hurry chan struct{} // receives when a guard is bypassed
 
 	mu        sync.Mutex
 	confirmed time.Time
+	election  time.Time     // the last confirmation by a majority without a leader
 	advanced  chan struct{} // closed and replaced when confirmed changes
-	guards    map[*guard]struct{}
-}
-
-// A guard is a request that depends on confirmations.
-type guard struct {
-	arrived time.Time
-	cancel  context.CancelCauseFunc
+	guards    map[*Guard]struct{}
 }
 
 // NewTracker returns a tracker that calls ask once Run has been called.
 func NewTracker(ask AskFunc) *Tracker {
-	return &Tracker{ask: ask, wake: make(chan struct{}, 1), advanced: make(chan struct{}), guards: map[*guard]struct{}{}}
+	return &Tracker{
+		ask:      ask,
+		wake:     make(chan struct{}, 1),
+		hurry:    make(chan struct{}, 1),
+		advanced: make(chan struct{}),
+		guards:   map[*Guard]struct{}{},
+	}
 }
 
 // Run renews the confirmation and ends the guarded requests of an agent that is cut off, until ctx ends.
@@ -83,7 +88,7 @@ func (t *Tracker) Run(ctx context.Context) {
 		if age >= Bound && mayExpire {
 			t.expire()
 		}
-		eager := t.Eager != nil && t.Eager()
+		eager := t.hasBypassed() || t.Eager != nil && t.Eager()
 		var next <-chan time.Time
 		var wake <-chan struct{}
 		switch {
@@ -91,6 +96,7 @@ func (t *Tracker) Run(ctx context.Context) {
 			wake = t.wake
 		case age < refreshAge && !eager:
 			next = time.After(refreshAge - age)
+			wake = t.hurry
 		default:
 			attempt := attempts
 			attempts++
@@ -146,23 +152,13 @@ func (t *Tracker) Confirm(confirmed time.Time) {
 	}
 }
 
-// Guard returns a context that also ends when the agent is cut off; see Err. The caller must call release.
-func (t *Tracker) Guard(ctx context.Context) (_ context.Context, release func()) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	g := &guard{arrived: time.Now(), cancel: cancel}
+// ConfirmElection is like Confirm, for a majority without a leader. No query can miss a change then, so this confirmation
+// also counts for the queries that wait nowhere.
+func (t *Tracker) ConfirmElection(confirmed time.Time) {
 	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.guards[g] = struct{}{}
-	select {
-	case t.wake <- struct{}{}:
-	default:
-	}
-	return ctx, func() {
-		cancel(nil)
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		delete(t.guards, g)
-	}
+	t.election = confirmed
+	t.mu.Unlock()
+	t.Confirm(confirmed)
 }
 
 // Deadline returns the time at which the agent counts as cut off, unless it is confirmed again before.
@@ -176,8 +172,8 @@ func (t *Tracker) Deadline() time.Time {
 func (t *Tracker) Age(ctx context.Context) time.Duration {
 	ctx, cancel := context.WithTimeout(ctx, 2*askInterval)
 	defer cancel()
-	_, release := t.Guard(ctx)
-	defer release()
+	_, guard := t.Guard(ctx)
+	defer guard.Release()
 	for {
 		t.mu.Lock()
 		age := AgeOf(t.confirmed)
@@ -195,22 +191,6 @@ func (t *Tracker) Age(ctx context.Context) time.Duration {
 
 // AgeOf returns the age of a confirmation, whose time may be zero.
 func AgeOf(confirmed time.Time) time.Duration { return min(time.Since(confirmed), maxAge) }
-
-// cutOffError is the cause with which a guarded context ends.
-type cutOffError struct{}
-
-func (cutOffError) Error() string {
-	return fault.TextNoLeader + ": this agent reaches neither a leader nor a majority of servers that is electing one"
-}
-
-// Err returns an error of kind fault.NoLeader if ctx comes from Guard and has ended because the agent is cut off, and
-// otherwise nil.
-func Err(ctx context.Context) error {
-	if cause, ok := context.Cause(ctx).(cutOffError); ok {
-		return fault.Wrap(fault.NoLeader, cause)
-	}
-	return nil
-}
 
 // Ask returns the time at which the server at address was last confirmed, or the zero time if it does not respond.
 // prefix is put before the names of the requests. The result errs on the early side, by the delay of the request.

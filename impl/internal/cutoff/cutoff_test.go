@@ -44,8 +44,8 @@ func TestGuardEndsAtTheBound(t *testing.T) {
 			return time.Now()
 		}
 		withTracker(t, ask, func(t *testing.T, tracker *cutoff.Tracker) {
-			ctx, release := tracker.Guard(t.Context())
-			defer release()
+			ctx, guard := tracker.Guard(t.Context())
+			defer guard.Release()
 			time.Sleep(cutAfter)
 			if err := cutoff.Err(ctx); err != nil {
 				t.Fatalf("Err() = %v while confirmations arrive, want nil", err)
@@ -67,8 +67,8 @@ func TestSilentServersDoNotHoldUpTheOthers(t *testing.T) {
 		return time.Now()
 	}
 	withTracker(t, ask, func(t *testing.T, tracker *cutoff.Tracker) {
-		ctx, release := tracker.Guard(t.Context())
-		defer release()
+		ctx, guard := tracker.Guard(t.Context())
+		defer guard.Release()
 		time.Sleep(time.Hour)
 		if err := cutoff.Err(ctx); err != nil {
 			t.Errorf("Err() = %v although the fifth server responds, want nil", err)
@@ -79,8 +79,8 @@ func TestSilentServersDoNotHoldUpTheOthers(t *testing.T) {
 func TestNewRequestGetsTheUsualTime(t *testing.T) {
 	withTracker(t, silence, func(t *testing.T, tracker *cutoff.Tracker) {
 		start := time.Now()
-		ctx, release := tracker.Guard(t.Context())
-		defer release()
+		ctx, guard := tracker.Guard(t.Context())
+		defer guard.Release()
 		<-ctx.Done()
 		if got := time.Since(start); got != request.HoldTimeout {
 			t.Errorf("the context of an agent that was never confirmed ended after %v, want %v", got, request.HoldTimeout)
@@ -102,4 +102,55 @@ func TestIdleAgentAsksNobody(t *testing.T) {
 			t.Errorf("Age() = %v, with %d requests in two hours; want 1s and one request", age, asked.Load())
 		}
 	})
+}
+
+// The agent is confirmed all the time, by a leader that is a round trip away.
+func TestQueryThatKeepsFailing(t *testing.T) {
+	const (
+		roundTrip = 2 * time.Second
+		observed  = time.Minute
+	)
+	ask := func(context.Context, int) time.Time { return time.Now().Add(-roundTrip) }
+	for _, c := range []struct {
+		name       string
+		attempt    time.Duration // how long each lasts
+		trouble    time.Duration // after this time, an attempt no longer fails
+		kind       fault.Kind
+		isElection bool
+		want       time.Duration
+	}{
+		{"at once", 100 * time.Millisecond, observed, fault.Unknown, false, cutoff.Bound},
+		{"within a round trip", 1900 * time.Millisecond, observed, fault.Unknown, false, cutoff.Bound},
+		{"after it has got through", 4 * time.Second, observed, fault.Unknown, false, observed},
+		{"for less than the bound", 100 * time.Millisecond, 11 * time.Second, fault.Unknown, false, observed},
+		{"during an election", 100 * time.Millisecond, observed, fault.NoLeader, true, observed},
+	} {
+		withTracker(t, ask, func(t *testing.T, tracker *cutoff.Tracker) {
+			start := time.Now()
+			ctx, cancel := context.WithTimeout(t.Context(), observed)
+			defer cancel()
+			ctx, guard := tracker.Guard(ctx)
+			defer guard.Release()
+			send := func() error {
+				failure := time.After(c.attempt)
+				if time.Since(start) > c.trouble {
+					failure = nil
+				}
+				select {
+				case <-failure:
+				case <-ctx.Done():
+				}
+				if c.isElection {
+					tracker.ConfirmElection(time.Now())
+				}
+				return fault.New(c.kind, "interrupted")
+			}
+			for ctx.Err() == nil {
+				_ = guard.Attempt(send)
+			}
+			if got := time.Since(start); got != c.want {
+				t.Errorf("%s: the query ended after %v with %v, want after %v", c.name, got, cutoff.Err(ctx), c.want)
+			}
+		})
+	}
 }

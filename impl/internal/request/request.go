@@ -12,7 +12,6 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
-	"tribune/impl/rpc"
 )
 
 // Kind describes the side effects of a request, which determine whether it may be retried.
@@ -98,18 +97,8 @@ type Call struct {
 	Query      *api.QueryOptions // points into Request; nil if Request has no QueryOptions
 
 	waitUntil time.Time
-}
-
-// Forward sends c to the server at address, with a prefix before its name; see rpc.Client.Forward.
-func (c *Call) Forward(ctx context.Context, client *rpc.Client, address, prefix string) error {
-	kind := rpc.Repeatable
-	switch {
-	case c.Kind == Write:
-		kind = rpc.Once
-	case c.Blocks():
-		kind = rpc.Blocking
-	}
-	return client.Forward(ctx, address, prefix+c.Name, kind, c.Request, c.Response)
+	discarded int  // attempts whose response, or the work on it, was thrown away; see forward.go
+	isOwed    bool // the last attempt was the first of these, so another must follow
 }
 
 // Attempt prepares c for being sent, and returns how long a server may block on it. A blocking

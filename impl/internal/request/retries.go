@@ -28,10 +28,14 @@ func (c *Call) IsLocal(datacenter string) bool {
 	return c.Datacenter == "" || c.Datacenter == datacenter
 }
 
-// WatchesLeader reports whether c is a blocking query that the leader of a datacenter must serve.
-func (c *Call) WatchesLeader(datacenter string) bool {
-	return c.Blocks() && c.IsLocal(datacenter) && !c.Query.AllowStale
+// NeedsLeader reports whether c can succeed only at a server that reaches the leader of a datacenter.
+func (c *Call) NeedsLeader(datacenter string) bool {
+	isStale := c.Query != nil && c.Query.AllowStale
+	return c.IsLocal(datacenter) && !c.AnyServer && !isStale
 }
+
+// WatchesLeader reports whether c is a blocking query that the leader of a datacenter must serve.
+func (c *Call) WatchesLeader(datacenter string) bool { return c.Blocks() && c.NeedsLeader(datacenter) }
 
 // BeginsOutage reports whether the failure of an attempt at c that lasted for took is a new outage, rather than part
 // of the previous one. A blocking query may meet many outages, and is retried anew in each.
@@ -39,13 +43,16 @@ func (c *Call) BeginsOutage(took time.Duration) bool {
 	return c.Blocks() && took >= minBlocked && !c.overdue()
 }
 
-func (c *Call) overdue() bool { return time.Since(c.waitUntil) > maxOverdue }
+// overdue reports whether a blocking query gets no more time for retries: its wait ended long ago, or it has a result that
+// keeps being lost on the way.
+func (c *Call) overdue() bool { return time.Since(c.waitUntil) > maxOverdue || c.discarded > 1 }
 
 // Retries paces the attempts at one call. The zero value allows retries for HoldTimeout after the first failure of
 // each outage.
 type Retries struct {
 	deadline time.Time
 	pause    time.Duration
+	isOwed   bool // see Call.TakeOwedAttempt
 }
 
 // Restart allows retries for HoldTimeout from now.
@@ -59,6 +66,7 @@ func (r *Retries) Failed(c *Call, took time.Duration) {
 	if r.deadline.IsZero() || c.BeginsOutage(took) {
 		r.Restart()
 	}
+	r.isOwed = c.TakeOwedAttempt()
 	r.pause = min(max(2*r.pause, minPause), maxPause)
 }
 
@@ -72,5 +80,5 @@ func (r *Retries) Extend(c *Call, deadline time.Time) {
 // Pause returns the time to wait after a failure, and reports whether another attempt may follow.
 func (r *Retries) Pause() (pause time.Duration, ok bool) {
 	pause = r.pause + rand.N(r.pause) // the jitter keeps waiting requests from all retrying at once
-	return pause, pause <= time.Until(r.deadline)
+	return pause, r.isOwed || pause <= time.Until(r.deadline)
 }

@@ -151,9 +151,10 @@ func (r *Router) Forward(ctx context.Context, c *request.Call,
 		if !c.Retryable(err) || ctx.Err() != nil {
 			return err
 		}
+		isOwed := c.TakeOwedAttempt()
 		if deadline.IsZero() || c.BeginsOutage(time.Since(start)) {
 			deadline = time.Now().Add(retryTimeout)
-		} else if time.Now().After(deadline) {
+		} else if time.Now().After(deadline) && !isOwed {
 			return fault.New(fault.Internal, "%s: %w", TextUnreachable, err)
 		}
 		signal(l.wake)

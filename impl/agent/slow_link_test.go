@@ -1,0 +1,149 @@
+package agent_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"tribune/impl/config"
+	"tribune/netmodel"
+	"tribune/sim/simnet"
+)
+
+// narrowLink stores keys below large/, and slows the link from the servers to an agent, so that reading them takes 20 s.
+func narrowLink(a wanAgent, servers []wanAgent) (remove func()) {
+	const (
+		keys          = 10
+		valueSize     = 250_000
+		bitsPerSecond = 1_000_000
+	)
+	for i := range keys {
+		servers[0].expect("PUT", fmt.Sprint("/v1/kv/large/", i), strings.Repeat("x", valueSize), http.StatusOK, "true")
+	}
+	time.Sleep(time.Second)
+	return a.lab.Net().Add(simnet.Throttle("narrow", responsesTo(a), bitsPerSecond))
+}
+
+func responsesTo(a wanAgent) simnet.Match {
+	return func(p *simnet.Packet) bool { return p.To == a.labMachine.Name() && p.FromPort == 8300 }
+}
+
+// stallSender drops the packets of the server that is sending a large response to an agent, for a second.
+func stallSender(a wanAgent) {
+	const large = 1000
+	sender := ""
+	remove := a.lab.Net().Add(simnet.Block("stall", func(p *simnet.Packet) bool {
+		if sender == "" && responsesTo(a)(p) && p.Size > large {
+			sender = p.From
+		}
+		return p.From == sender && responsesTo(a)(p)
+	}))
+	time.Sleep(time.Second)
+	remove()
+}
+
+func TestSlowResponseArrives(t *testing.T) {
+	clientAgent := joinServers(3, false)
+	for _, c := range []struct {
+		name   string
+		agent  func(*config.Config)
+		query  string
+		stalls int
+	}{
+		{"read", clientAgent, "", 0},
+		{"blocking query", clientAgent, "&index=1&wait=1s", 0},
+		{"read with stalls", clientAgent, "", 4},
+		{"blocking query with stalls", clientAgent, "&index=1&wait=1s", 4},
+		{"read of another datacenter with stalls", otherDatacenter, "&dc=dc1", 4},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			withThreeServers(t, c.agent, func(servers []wanAgent, a wanAgent) {
+				defer narrowLink(a, servers)()
+				var stalling sync.WaitGroup
+				defer stalling.Wait()
+				stalling.Go(func() {
+					for range c.stalls {
+						time.Sleep(5 * time.Second)
+						stallSender(a)
+					}
+				})
+				a.expect("GET", "/v1/kv/large?recurse&stale"+c.query, "", http.StatusOK, "large/9")
+			})
+		})
+	}
+}
+
+// writeWithin reports whether a write succeeds before its program gives up.
+func (a wanAgent) writeWithin(timeout time.Duration) bool {
+	ctx, cancel := context.WithTimeout(a.Context(), timeout)
+	defer cancel()
+	r, err := http.NewRequestWithContext(ctx, "PUT", "http://"+a.agent.HTTPAddr()+"/v1/kv/k", nil)
+	if err != nil {
+		a.Fatal(err)
+	}
+	transport := http.Transport{DialContext: a.Network().Dial, DisableKeepAlives: true}
+	resp, err := transport.RoundTrip(r)
+	if err != nil {
+		return false
+	}
+	defer resp.Body.Close()
+	return resp.StatusCode == http.StatusOK
+}
+
+func TestImpatientProgramsLeaveAServerThatIsCutOff(t *testing.T) {
+	for _, timeout := range []time.Duration{300 * time.Millisecond, 3 * time.Second} {
+		withThreeServers(t, joinServers(3, false), func(servers []wanAgent, a wanAgent) {
+			used, others := serverInUse(a, "", servers)
+			defer cutFromServers(used, others)()
+			time.Sleep(7 * time.Second)
+			limit := timeout + 2*time.Second
+			for start := time.Now(); !a.writeWithin(timeout); time.Sleep(10 * time.Millisecond) {
+				if time.Since(start) > limit {
+					a.Fatalf("writes with a timeout of %v still fail after %v, want them to go to another server", timeout, limit)
+				}
+				a.expect("GET", "/v1/kv/large?stale", "", http.StatusOK, "") // this success says nothing about a leader
+			}
+		})
+	}
+}
+
+// No server completes a write in time, so the agent keeps changing its server.
+func TestOverloadedServersGetEachRequestOnce(t *testing.T) {
+	withThreeServers(t, joinServers(3, false), func(servers []wanAgent, a wanAgent) {
+		const (
+			writes = 100
+			own    = 5 // requests of the agent itself, for its coordinate and its registration
+		)
+		name := a.labMachine.Name()
+		amongServers := func(p *simnet.Packet) bool { return p.From != name && p.To != name && p.Protocol == simnet.TCP }
+		defer a.lab.Net().Add(simnet.Slow("overload", amongServers, netmodel.Constant(500*time.Millisecond)))()
+		before := a.sentRequests()
+		var programs sync.WaitGroup
+		for range writes {
+			programs.Go(func() {
+				if a.writeWithin(800 * time.Millisecond) {
+					a.Error("a write has succeeded, want its program to give up")
+				}
+			})
+			time.Sleep(100 * time.Millisecond)
+		}
+		programs.Wait()
+		if got := a.sentRequests() - before; got < writes || got > writes+own {
+			a.Errorf("the agent sent %d requests for %d writes, want %d to %d", got, writes, writes, writes+own)
+		}
+	})
+}
+
+// sentRequests returns how many requests a client agent has sent to servers.
+func (a wanAgent) sentRequests() (n int) {
+	_, metrics, _ := a.request(a.agent, "GET", "/v1/agent/metrics?format=prometheus", "")
+	_, value, _ := strings.Cut(metrics, "\nconsul_client_rpc ")
+	if _, err := fmt.Sscan(value, &n); err != nil {
+		a.Fatalf("the metrics have no consul_client_rpc: %v", err)
+	}
+	return n
+}

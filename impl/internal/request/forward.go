@@ -1,0 +1,58 @@
+package request
+
+import (
+	"context"
+	"time"
+
+	"tribune/impl/fault"
+	"tribune/impl/rpc"
+)
+
+// An agent gives up on a read early if its server seems lost, since another server usually responds sooner. But that
+// discards a response that was only slow, and the next attempt may fare no better. So an agent does that at most once
+// for each read. The read then gets another attempt however late it is, and that attempt is patient.
+
+// Forward sends c to the server at address, with a prefix before its name; see rpc.Client.Forward.
+func (c *Call) Forward(ctx context.Context, client *rpc.Client, address, prefix string) error {
+	err := client.Forward(ctx, address, prefix+c.Name, c.rpcKind(), c.Request, c.Response)
+	if c.wasDiscarded(ctx, err) {
+		c.discarded++
+		c.isOwed = c.discarded == 1
+	}
+	return err
+}
+
+// IsPatient reports whether the next attempt at c must not be given up early.
+func (c *Call) IsPatient() bool { return c.Kind == Write || c.discarded > 0 }
+
+// TakeOwedAttempt reports whether c gets another attempt even if its time for retries is over. That is true at most once.
+func (c *Call) TakeOwedAttempt() bool {
+	isOwed := c.isOwed
+	c.isOwed = false
+	return isOwed
+}
+
+func (c *Call) rpcKind() rpc.Kind {
+	switch {
+	case c.Blocks() && c.IsPatient():
+		return rpc.Patient
+	case c.Blocks():
+		return rpc.Blocking
+	case c.IsPatient():
+		return rpc.Once
+	}
+	return rpc.Repeatable
+}
+
+// wasDiscarded reports whether an attempt that has ended with err may have thrown the response to a read away.
+func (c *Call) wasDiscarded(ctx context.Context, err error) bool {
+	if c.Writes() || fault.Of(err) != fault.Unknown {
+		return false
+	}
+	if c.Blocks() {
+		return rpc.IsTruncated(err) // a query that was still waiting has lost nothing
+	}
+	deadline, isLimited := ctx.Deadline() // gRPC can report a deadline before the context does
+	timedOut := isLimited && !time.Now().Before(deadline)
+	return timedOut || rpc.IsWithdrawn(err)
+}
