@@ -215,3 +215,40 @@ faults: [{kind: pause, target: all, at: 6s, for: 4s}]
 		t.Errorf("Run() = %+v, %v after the progress %+v; want the same unknown outcomes in both", r.Ops, err, last)
 	}
 }
+
+// TestLongFaultLastsUntilAgentHasExited stops servers that take longer to leave than the fault's "for". If the fault
+// counted as over meanwhile, the sentinels would blame them for their closed ports.
+func TestLongFaultLastsUntilAgentHasExited(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	const (
+		cluster = `
+topology: {servers: 3, agents: 1, clients: 1}
+agent: {leave_on_terminate: true, rejoin_after_leave: true}
+workload: {rate: 2, sentinels: true}
+recovery: {brief: true}
+duration: 30s
+`
+		minLeaveTime = time.Second // an agent waits at least so long for the news to spread
+	)
+	for _, fault := range []string{
+		"{kind: restart, target: follower, at: 15s, for: 100ms}",
+		"{kind: restart, target: [s1, a1], at: 15s}",
+		"{kind: restart, target: follower, at: 29900ms}",
+		"{kind: leave, target: follower, at: 15s, for: 100ms, interrupt: 100ms}",
+	} {
+		s, err := format.Parse("stop.yaml", []byte(cluster+"faults: ["+fault+"]"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := run(t, *s, 1, launch.Perturb{})
+		if len(r.Faults) != 1 || len(r.Violations) > 0 {
+			t.Fatalf("Run(%s): faults = %+v, violations = %+v, want one fault and no violation", fault, r.Faults, r.Violations)
+		}
+		got := r.Faults[0]
+		if got.Until < got.At+minLeaveTime || got.Until > r.Healed {
+			t.Errorf("Run(%s): the fault lasts from %v to %v, want at least %v, and an end before the recovery begins at %v",
+				fault, got.At, got.Until, minLeaveTime, r.Healed)
+		}
+	}
+}

@@ -37,8 +37,7 @@ func (c *Cluster) Operation(s nemesis.Injection, target, via string) nemesis.Ope
 	case faults.Join:
 		return nemesis.Operation{Try: a.join}
 	case faults.Leave:
-		c.Down(target, func() {}) // so that no supervisor restarts it
-		return nemesis.Operation{Try: a.atTarget("leave"), Undo: func() { c.Up(target) }}
+		return a.leave()
 	case faults.Reload:
 		return nemesis.Operation{Try: a.atTarget("reload")}
 	case faults.Maint:
@@ -108,6 +107,48 @@ func (a action) awaitReturn() {
 		isRemote := spec.DatacenterOf(a.target) > 0
 		return isDown || !isRemote && a.inLeadersGroup(a.nodeID(a.target)), ""
 	})
+}
+
+// leave returns an operation that lasts until the agent has exited. An agent that has the request goes on leaving, even
+// if the command is interrupted or loses its connection.
+func (a action) leave() nemesis.Operation {
+	a.Down(a.target, func() {}) // so that no supervisor restarts it
+	process := a.World.Node(a.target).Starts()
+	mayBeLeaving := false
+	return nemesis.Operation{
+		Try: func(ctx context.Context) error {
+			err := a.atTarget("leave")(ctx)
+			refused := err != nil && strings.Contains(err.Error(), "Unexpected response code")
+			if !refused {
+				mayBeLeaving = true
+			}
+			return err
+		},
+		Undo: func() {
+			a.Up(a.target)
+			if mayBeLeaving {
+				a.awaitExit(process)
+			}
+		},
+	}
+}
+
+// awaitExit waits for the end of a process of the target, as counted by sim.Node.Starts. The wait has a limit, since the
+// request to leave may never have arrived.
+func (a action) awaitExit(process int) {
+	const (
+		limit    = 30 * time.Second
+		interval = 100 * time.Millisecond
+	)
+	node := a.World.Node(a.target)
+	for waited := time.Duration(0); waited < limit; time.Sleep(interval) {
+		if !node.Running() || node.Starts() != process {
+			return
+		}
+		if !node.Paused() { // a paused agent has yet to read the request
+			waited += interval
+		}
+	}
 }
 
 func (a action) forceLeave(ctx context.Context) error {

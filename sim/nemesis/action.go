@@ -121,8 +121,7 @@ func (n *Nemesis) perform(s Injection, entry int, targets []string) {
 		if !n.effective[s.name()] && len(targets) > 0 { // a zone may be empty
 			n.log[entry].NoEffect = "it " + n.log[entry].Outcomes[0]
 		}
-		n.log[entry].Until = n.world.Now()
-		n.announce(s, endedPrefix+n.log[entry].Text)
+		n.recordEnd(s, entry)
 		close(done)
 	})
 }

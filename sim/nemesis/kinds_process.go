@@ -64,16 +64,35 @@ func restart() Kind {
 		Effects:  EndsProcess | ShutsDown,
 		noEffect: noProcess,
 		begin: onProcesses(func(n *Nemesis, _ Injection, node *sim.Node) func() {
-			n.world.Go(func() {
-				n.cluster.Down(node.Name(), func() {
-					if err := node.Stop(stopTimeout); errors.Is(err, sim.ErrStopTimeout) {
-						node.Kill()
-					}
-				})
-			})
+			n.stopGracefully(node)
 			return func() { n.cluster.Up(node.Name()) }
 		}),
 	}
+}
+
+// stopGracefully stops a node's process in the background, for the injection that is just beginning. That injection lasts
+// until the process has exited, even beyond Fault.For: otherwise checks would blame the process for its closed ports.
+func (n *Nemesis) stopGracefully(node *sim.Node) {
+	entry := len(n.log) - 1
+	n.stopping[entry]++
+	done := make(chan struct{})
+	n.repairs = append(n.repairs, done)
+	n.world.Go(func() {
+		defer close(done)
+		n.cluster.Down(node.Name(), func() {
+			if err := node.Stop(stopTimeout); errors.Is(err, sim.ErrStopTimeout) {
+				node.Kill()
+			}
+		})
+		n.stopping[entry]--
+		if n.stopping[entry] > 0 {
+			return
+		}
+		if recordEnd := n.postponed[entry]; recordEnd != nil {
+			delete(n.postponed, entry)
+			recordEnd()
+		}
+	})
 }
 
 func pause() Kind {

@@ -55,12 +55,14 @@ type Nemesis struct {
 	timed     *event.Agenda   // nil before Schedule
 	active    map[int]func()  // injections in progress, with functions that end them
 	next      int             // the next key of active
-	repairs   []chan struct{} // of repairs and actions; closed when done
+	repairs   []chan struct{} // of repairs, actions and graceful stops; closed when done
 	log       []FaultRecord
 	faultIDs  []string // for each entry of the log, the ID of its fault
 	skipped   []skip
 	matched   map[string]*atomic.Bool // by fault ID; see fileMatched
 	effective map[string]bool         // by Injection.name; see markEffective
+	stopping  map[int]int             // by entry of the log: the processes that it has told to stop, and that still run
+	postponed map[int]func()          // by entry of the log: records its end, once those processes have exited
 	ended     bool                    // Heal was called
 }
 
@@ -74,6 +76,7 @@ func New(w *sim.World, c Topology, cluster Cluster) *Nemesis {
 	return &Nemesis{
 		world: w, topology: c, cluster: cluster,
 		active: map[int]func(){}, matched: map[string]*atomic.Bool{}, effective: map[string]bool{},
+		stopping: map[int]int{}, postponed: map[int]func(){},
 	}
 }
 
@@ -143,8 +146,11 @@ func (n *Nemesis) Inject(s Injection) {
 		if !n.effective[s.name()] {
 			n.log[entry].NoEffect = kind.noEffect
 		}
-		n.log[entry].Until = n.world.Now()
-		n.announce(s, endedPrefix+text)
+		if n.stopping[entry] > 0 {
+			n.postponed[entry] = func() { n.recordEnd(s, entry) }
+			return
+		}
+		n.recordEnd(s, entry)
 	}
 	if s.For == untilHealed {
 		return
@@ -155,6 +161,12 @@ func (n *Nemesis) Inject(s Injection) {
 			stop()
 		}
 	})
+}
+
+// recordEnd records that an injection, which is the entry of the log with this index, has no more effect.
+func (n *Nemesis) recordEnd(s Injection, entry int) {
+	n.log[entry].Until = n.world.Now()
+	n.announce(s, endedPrefix+n.log[entry].Text)
 }
 
 // announce records the start or the end of an injection, and passes the event to faults that wait for it.
@@ -233,7 +245,7 @@ func (n *Nemesis) repair(node *sim.Node) {
 	})
 }
 
-// Heal ends all injections, waits for repairs and actions, and prevents further injections.
+// Heal ends all injections, waits for repairs, actions and graceful stops, and prevents further injections.
 func (n *Nemesis) Heal() {
 	n.ended = true
 	for _, id := range slices.Sorted(maps.Keys(n.active)) {
@@ -248,7 +260,7 @@ func (n *Nemesis) Heal() {
 }
 
 // Active returns the number of injections in progress.
-func (n *Nemesis) Active() int { return len(n.active) }
+func (n *Nemesis) Active() int { return len(n.active) + len(n.postponed) }
 
 // recordLosses records the losses of a node in the latest power failure.
 func (n *Nemesis) recordLosses(node string, l simdisk.Losses) {
