@@ -48,6 +48,9 @@ func (s *Server) tryBootstrap() (done bool) {
 			return false
 		}
 	}
+	if !slices.ContainsFunc(group, func(m consensus.Server) bool { return m.ID == s.Raft().ID() }) {
+		return false // more servers than expected: the initial voters bootstrap, and add this one
+	}
 	return s.createGroup(group)
 }
 
@@ -80,15 +83,22 @@ func (s *Server) whyNoGroup() string {
 		"check that they reach each other's server ports", expect)
 }
 
-// initialVoters returns the members of the first group: all live servers, in the order of
-// their IDs, so that servers with the same view make the same choice. As others, it returns all live servers
-// except self; they must be asked whether a group already exists. If one of them has a different,
-// nonzero bootstrap_expect, it returns only that server's name, as conflict. If expect is 1, it ignores
+// initialVoters returns the members of the first group: up to expect live servers. It prefers those with bootstrap_expect,
+// since only they create a group, and then the lowest IDs, so that servers with the same view make the same choice.
+//
+// The group must not simply have all servers. Servers with different views write different first entries, which raft
+// takes for equal. A leader that has to add the remaining servers replaces them all by one configuration.
+//
+// As others, it returns all live servers except self; they must be asked whether a group already exists. If one of them has
+// a different, nonzero bootstrap_expect, it returns only that server's name, as conflict. If expect is 1, it ignores
 // all other servers.
 func initialVoters(seen []gossip.Server, self string, expect int) (group []consensus.Server, others []gossip.Server,
 	conflict string) {
+	seen = slices.SortedFunc(slices.Values(seen), func(a, b gossip.Server) int {
+		return cmp.Or(cmp.Compare(b.Expect, a.Expect), cmp.Compare(a.ID, b.ID))
+	})
 	if expect == 1 {
-		seen = slices.DeleteFunc(slices.Clone(seen), func(s gossip.Server) bool { return s.ID != self })
+		seen = slices.DeleteFunc(seen, func(s gossip.Server) bool { return s.ID != self })
 	}
 	for _, s := range seen {
 		if s.Status != gossip.StatusAlive {
@@ -102,8 +112,7 @@ func initialVoters(seen []gossip.Server, self string, expect int) (group []conse
 			others = append(others, s)
 		}
 	}
-	slices.SortFunc(group, func(a, b consensus.Server) int { return cmp.Compare(a.ID, b.ID) })
-	return group, others, ""
+	return group[:min(len(group), max(expect, 1))], others, ""
 }
 
 // mayHaveCluster reports whether another server has a raft group, waits for one that runs, or does not respond.

@@ -32,11 +32,12 @@ func TestInitialVoters(t *testing.T) {
 	}{
 		{"too few", parseServers(3, "a b"), 3, "a b", ""},
 		{"enough", parseServers(3, "c b a"), 3, "a b c", ""},
-		{"more than enough", parseServers(3, "d b a c"), 3, "a b c d", ""},
+		{"more than enough: the lowest IDs", parseServers(3, "d b a c"), 3, "a b c", ""},
 		{"failed servers do not count", parseServers(3, "a b:failed c"), 3, "a c", ""},
 		{"another value of bootstrap_expect", append(parseServers(3, "a b"), parseServers(5, "c")...), 3, "", "node-c"},
 		{"a server without bootstrap_expect counts", append(parseServers(3, "a b"), parseServers(0, "c")...),
 			3, "a b c", ""},
+		{"servers with bootstrap_expect come first", append(parseServers(0, "a b c"), parseServers(3, "e d")...), 3, "d e a", ""},
 		{"a single server, regardless of others", parseServers(1, "b a"), 1, "a", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

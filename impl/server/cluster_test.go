@@ -381,8 +381,7 @@ func TestOnlyTheLastServerExpects(t *testing.T) {
 		time.Sleep(time.Second)
 		w.start(5, func(c *server.Config) { c.BootstrapExpect = 3 })
 		w.join(5, 1)
-		if got := w.groupSize(w.leader()); got != 5 {
-			w.Errorf("the raft group has %d servers, want 5", got)
-		}
+		leader := w.leader()
+		w.waitFor(time.Minute, "five servers", func() bool { return w.groupSize(leader) == 5 })
 	})
 }
