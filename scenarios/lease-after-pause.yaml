@@ -1,10 +1,10 @@
 about: >
   While clocks run true, reads in the default mode return no overwritten value. The leader is paused until it has a
-  successor, and resumes with reads in its sockets. Later leaders are cut off. Compare stale-lease.yaml, which has a slow clock.
+  successor, and resumes with reads in its sockets. Every second leader is cut off instead. Compare stale-lease.yaml, which has a slow clock.
 topics: [raft]
 topology: {servers: 3, clients: 4}
 workload: {rate: 20, keys: 2, reads: default, mix: {get: 70, put: 30}, timeout: 10s}
-duration: 50s
+duration: 60s
 faults:
-  - {kind: pause, target: leader, at: 5s, every: 6s, for: 3s, times: 5}
-  - {kind: partition, shape: isolate, target: leader, at: 36s, every: 7s, for: 4s}
+  - {kind: pause, target: leader, at: 5s, every: 12s, for: 3s}
+  - {kind: partition, shape: isolate, target: leader, at: 11s, every: 12s, for: 3s}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -77,11 +78,11 @@ func TestSlowResponseArrives(t *testing.T) {
 	}
 }
 
-// writeWithin reports whether a write succeeds before its program gives up.
-func (a wanAgent) writeWithin(timeout time.Duration) bool {
+// succeedsWithin reports whether a request for a key succeeds before its program gives up.
+func (a wanAgent) succeedsWithin(method string, timeout time.Duration) bool {
 	ctx, cancel := context.WithTimeout(a.Context(), timeout)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, "PUT", "http://"+a.agent.HTTPAddr()+"/v1/kv/k", nil)
+	r, err := http.NewRequestWithContext(ctx, method, "http://"+a.agent.HTTPAddr()+"/v1/kv/k?consistent", nil)
 	if err != nil {
 		a.Fatal(err)
 	}
@@ -98,10 +99,11 @@ func TestImpatientProgramsLeaveAServerThatIsCutOff(t *testing.T) {
 	for _, timeout := range []time.Duration{300 * time.Millisecond, 3 * time.Second} {
 		withThreeServers(t, joinServers(3, false), func(servers []wanAgent, a wanAgent) {
 			used, others := serverInUse(a, "", servers)
+			time.Sleep(time.Second) // until all servers have applied its write
 			defer cutFromServers(used, others)()
 			time.Sleep(7 * time.Second)
 			limit := timeout + 2*time.Second
-			for start := time.Now(); !a.writeWithin(timeout); time.Sleep(10 * time.Millisecond) {
+			for start := time.Now(); !a.succeedsWithin("PUT", timeout); time.Sleep(10 * time.Millisecond) {
 				if time.Since(start) > limit {
 					a.Fatalf("writes with a timeout of %v still fail after %v, want them to go to another server", timeout, limit)
 				}
@@ -111,29 +113,35 @@ func TestImpatientProgramsLeaveAServerThatIsCutOff(t *testing.T) {
 	}
 }
 
-// No server completes a write in time, so the agent keeps changing its server.
+// No server completes a request in time, so the agent keeps changing its server.
 func TestOverloadedServersGetEachRequestOnce(t *testing.T) {
 	withThreeServers(t, joinServers(3, false), func(servers []wanAgent, a wanAgent) {
 		const (
-			writes = 100
-			own    = 5 // requests of the agent itself, for its coordinate and its registration
+			requests = 100
+			own      = 5 // requests of the agent itself, for its coordinate and its registration
 		)
 		name := a.labMachine.Name()
-		amongServers := func(p *simnet.Packet) bool { return p.From != name && p.To != name && p.Protocol == simnet.TCP }
+		used := map[string]bool{}
+		amongServers := func(p *simnet.Packet) bool {
+			if p.From == name && p.ToPort == 8300 {
+				used[p.To] = true
+			}
+			return p.From != name && p.To != name && p.Protocol == simnet.TCP
+		}
 		defer a.lab.Net().Add(simnet.Slow("overload", amongServers, netmodel.Constant(500*time.Millisecond)))()
 		before := a.sentRequests()
 		var programs sync.WaitGroup
-		for range writes {
+		for _, method := range slices.Repeat([]string{"PUT", "GET"}, requests/2) {
 			programs.Go(func() {
-				if a.writeWithin(800 * time.Millisecond) {
-					a.Error("a write has succeeded, want its program to give up")
+				if a.succeedsWithin(method, 800*time.Millisecond) {
+					a.Errorf("%s has succeeded, want its program to give up", method)
 				}
 			})
 			time.Sleep(100 * time.Millisecond)
 		}
 		programs.Wait()
-		if got := a.sentRequests() - before; got < writes || got > writes+own {
-			a.Errorf("the agent sent %d requests for %d writes, want %d to %d", got, writes, writes, writes+own)
+		if got := a.sentRequests() - before; got < requests || got > requests+own || len(used) != len(servers) {
+			a.Errorf("the agent sent %d requests to %v, want %d to %d, and all servers", got, used, requests, requests+own)
 		}
 	})
 }

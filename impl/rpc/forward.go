@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/metadata"
@@ -24,11 +25,33 @@ const (
 	Repeatable
 	// Blocking is like Repeatable, but its response is never overdue.
 	Blocking
-	// Patient is like Blocking, but once it has been sent, a silence does not withdraw it. Only Client.Withdraw does.
+	// Patient is like Repeatable, but once it has been sent, only Client.WithdrawAllBut withdraws it.
 	Patient
+	// PatientBlocking is like Blocking, but once it has been sent, a silence does not withdraw it.
+	PatientBlocking
 )
 
-func (k Kind) blocks() bool { return k == Blocking || k == Patient }
+func (k Kind) blocks() bool { return k == Blocking || k == PatientBlocking }
+
+// A withdrawal says why requests are withdrawn.
+type withdrawal int
+
+const (
+	forSilence   withdrawal = iota
+	forDoubt                // see Client.Withdraw
+	forSuccessor            // see Client.WithdrawAllBut
+)
+
+// yieldsTo reports whether a request of this kind is withdrawn although it has been sent.
+func (k Kind) yieldsTo(why withdrawal) bool {
+	switch k {
+	case Patient:
+		return why == forSuccessor
+	case PatientBlocking:
+		return why != forSilence
+	}
+	return k != Once
+}
 
 // errTruncated is part of the error of a blocking query that has failed during its response.
 var errTruncated = errors.New("the response is incomplete")
@@ -63,7 +86,7 @@ func (c *Client) Forward(ctx context.Context, address, method string, kind Kind,
 		return c.invoke(ctx, l.conn, method, request, response)
 	}
 
-	movableCtx, m := l.untilWithdrawn(ctx)
+	movableCtx, m := l.untilWithdrawn(ctx, kind)
 	defer l.release(m)
 	if err := l.awaitUsable(movableCtx); err != nil {
 		return fault.New(fault.Unavailable, "rpc error: the server at %s does not respond: %w", address, err)
@@ -72,7 +95,7 @@ func (c *Client) Forward(ctx context.Context, address, method string, kind Kind,
 		l.release(m)
 		return c.invoke(ctx, l.conn, method, request, response)
 	}
-	m.outwaitsSilence.Store(kind == Patient)
+	m.isSent.Store(true)
 	var header metadata.MD // a server sends it with the first bytes of a response, and not with an error
 	var options []grpc.CallOption
 	if kind.blocks() {
@@ -99,22 +122,23 @@ func (c *Client) Suspect(address string) {
 	}
 }
 
-// Withdraw ends the forwarded requests to the server at address, except those of kind Once that have been sent.
+// Withdraw ends the forwarded requests to the server at address, except those of kind Once or Patient that have been sent.
 func (c *Client) Withdraw(address string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if l := c.links[address]; l != nil {
-		l.withdraw(onDemand)
+		l.withdraw(forDoubt)
 	}
 }
 
-// WithdrawAllBut is like Withdraw for all other servers than the one at address.
+// WithdrawAllBut is like Withdraw for all other servers than the one at address, which has succeeded them. It also ends
+// requests of kind Patient.
 func (c *Client) WithdrawAllBut(address string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, other := range slices.Sorted(maps.Keys(c.links)) {
 		if other != address {
-			c.links[other].withdraw(onDemand)
+			c.links[other].withdraw(forSuccessor)
 		}
 	}
 }
@@ -125,6 +149,20 @@ func (c *Client) Blocked() []string {
 	defer c.mu.Unlock()
 	addresses := slices.Sorted(maps.Keys(c.links))
 	return slices.DeleteFunc(addresses, func(a string) bool { return !c.links[a].hasBlocked() })
+}
+
+// LastHeardByBlocked returns the latest time since which each server with pending blocking queries has sent something. If
+// there are no such queries, that is the present.
+func (c *Client) LastHeardByBlocked() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var longest time.Duration
+	for _, l := range c.links {
+		if l.hasBlocked() {
+			longest = max(longest, l.quiet())
+		}
+	}
+	return time.Now().Add(-longest)
 }
 
 // Responds reports whether the server at address responds to a ping before ctx ends.

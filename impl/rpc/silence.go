@@ -63,17 +63,10 @@ type silence struct {
 
 // A movable is a request that may be withdrawn.
 type movable struct {
-	cancel          context.CancelCauseFunc
-	outwaitsSilence atomic.Bool
+	cancel context.CancelCauseFunc
+	kind   Kind
+	isSent atomic.Bool
 }
-
-// A withdrawal says why requests are withdrawn.
-type withdrawal int
-
-const (
-	forSilence withdrawal = iota
-	onDemand              // see Client.Withdraw
-)
 
 // errWithdrawn is the cause with which the context of a withdrawn request ends.
 var errWithdrawn = errors.New("the request was withdrawn in favour of another server")
@@ -263,9 +256,9 @@ func (l *link) hasBlocked() bool {
 }
 
 // untilWithdrawn returns a context that withdraw ends. The caller must call release.
-func (l *link) untilWithdrawn(ctx context.Context) (context.Context, *movable) {
+func (l *link) untilWithdrawn(ctx context.Context, kind Kind) (context.Context, *movable) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	m := &movable{cancel: cancel}
+	m := &movable{cancel: cancel, kind: kind}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.movable[m] = struct{}{}
@@ -284,7 +277,7 @@ func (l *link) withdraw(why withdrawal) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for m := range l.movable {
-		if why == onDemand || !m.outwaitsSilence.Load() {
+		if !m.isSent.Load() || m.kind.yieldsTo(why) {
 			m.cancel(errWithdrawn)
 		}
 	}

@@ -210,3 +210,16 @@ func TestConnectTimeoutGrowsWithTheRoundTrip(t *testing.T) {
 		w.outstanding.Wait()
 	})
 }
+
+func TestPatientRequestsOutwaitASilence(t *testing.T) {
+	inForwarder(t, func(w *forwarder) {
+		defer w.serverHost.Pause()()
+		w.expect("blocking query", rpc.PatientBlocking, EchoRequest{}, fault.Unknown, 2000*ms, 2050*ms)
+		w.expect("read", rpc.Patient, EchoRequest{}, fault.Unknown, 3000*ms, 3050*ms)
+		time.Sleep(2010 * ms)
+		w.client.Withdraw(addrPort(1).String())
+		time.Sleep(time.Second)
+		w.client.WithdrawAllBut("a successor")
+		w.outstanding.Wait()
+	})
+}

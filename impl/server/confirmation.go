@@ -14,6 +14,8 @@ const (
 	// recentContact is the age up to which raft's own messages serve as a confirmation. With the default timing, a
 	// healthy follower's contact is at most two seconds old.
 	recentContact = 2500 * time.Millisecond
+	// recentResponse is the same for the connection on which blocking queries wait for the leader.
+	recentResponse = 500 * time.Millisecond
 	// askLeaderTimeout limits the question to the leader, and so delays the discovery of an election by as much.
 	askLeaderTimeout = 2 * time.Second
 )
@@ -24,21 +26,36 @@ func (s *Server) ConfirmationAge(ctx context.Context) time.Duration { return s.c
 // lastConfirmation returns the time of this server's last confirmation (package cutoff). If raft has no recent one, it
 // asks other servers.
 func (s *Server) lastConfirmation(ctx context.Context) time.Time {
-	fresh := s.Raft().Fresh()
-	if time.Since(fresh) < recentContact {
-		return fresh
+	if contact, isRecent := s.lastContact(); isRecent {
+		return contact
 	}
+	var asked time.Time
 	r := s.confirmations.join()
 	select {
 	case <-r.done:
-		if r.result.After(fresh) {
-			return r.result
-		}
+		asked = r.result
 	case <-ctx.Done():
 	case <-s.ctx.Done():
 	}
-	return fresh
+	if contact, _ := s.lastContact(); contact.After(asked) {
+		return contact
+	}
+	return asked
 }
+
+// lastContact returns the last confirmation that this server knows without asking. raft's messages come on connections of
+// their own, so they count only up to the moment at which the connection of the forwarded queries last worked too.
+func (s *Server) lastContact() (contact time.Time, isRecent bool) {
+	contact = s.Raft().Fresh()
+	if heard := s.client.LastHeardByBlocked(); heard.Before(contact) {
+		return heard, time.Since(heard) < recentResponse
+	}
+	return contact, time.Since(contact) < recentContact
+}
+
+// forwardsQueries reports whether blocking queries wait at the leader. This server then asks that leader every second, so
+// that they have nearly all of cutoff.Bound to ride out an outage.
+func (s *Server) forwardsQueries() bool { return len(s.client.Blocked()) > 0 }
 
 // askForConfirmation returns the time of a confirmation by other servers, or the zero time.
 func (s *Server) askForConfirmation() time.Time {

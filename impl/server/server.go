@@ -231,6 +231,7 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.serving, s.stopServing = context.WithCancel(s.ctx)
 	s.confirmations = newRounds[time.Time]()
 	s.contact = cutoff.NewTracker(func(ctx context.Context, _ int) time.Time { return s.lastConfirmation(ctx) })
+	s.contact.Eager = s.forwardsQueries
 	if err := s.open(ctx); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}

@@ -1,12 +1,12 @@
 package server_test
 
 import (
+	"fmt"
 	"sync"
 	"testing"
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
 	"tribune/impl/internal/cutoff"
 	"tribune/netmodel"
 	"tribune/sim/simnet"
@@ -48,22 +48,51 @@ func TestFollowerBehindACongestedLink(t *testing.T) {
 
 // A firewall lets the leader connect to a follower, but not the reverse. So heartbeats confirm the follower.
 func TestQueryThatCannotReachTheLeaderFailsInTime(t *testing.T) {
-	inWorld(t, 3, func(w *world) {
-		leader, followers := w.startDefaultCluster(3)
-		name := w.machine(followers[0]).Name()
-		index := w.mustPut(leader, "k", "old")
-		errs := make(chan error, 1)
-		go func() {
-			_, _, err := w.get(followers[0], "k", api.QueryOptions{MinQueryIndex: index})
-			errs <- err
-		}()
-		time.Sleep(time.Second)
-		defer w.lab.Net().Add(simnet.Block("firewall", func(p *simnet.Packet) bool { return p.From == name && p.ToPort == 8300 }))()
-		w.lab.Net().ResetConns(name)
-		start := time.Now()
-		err := <-errs
-		if took := time.Since(start); fault.Of(err) != fault.NotLeader || took > cutoff.Bound {
-			w.Errorf("KVGet() = %v after %v, want fault.NotLeader within %v", err, took, cutoff.Bound)
+	for _, resets := range []bool{false, true} {
+		for _, waited := range []time.Duration{time.Second, 4900 * time.Millisecond, 12500 * time.Millisecond} {
+			t.Run(fmt.Sprintf("after %v, reset %t", waited, resets), func(t *testing.T) {
+				inWorld(t, 3, func(w *world) { w.testFirewall(waited, resets) })
+			})
 		}
-	})
+	}
+}
+
+func (w *world) testFirewall(waited time.Duration, resets bool) {
+	leader, followers := w.startDefaultCluster(3)
+	name := w.machine(followers[0]).Name()
+	index := w.mustPut(leader, "k", "old")
+	errs := make(chan error, 1)
+	go func() {
+		_, _, err := w.get(followers[0], "k", api.QueryOptions{MinQueryIndex: index})
+		errs <- err
+	}()
+	time.Sleep(waited)
+	itsRequests := func(p *simnet.Packet) bool { return p.From == name && p.ToPort == 8300 }
+	defer w.lab.Net().Add(simnet.Block("firewall", itsRequests))()
+	if resets {
+		w.lab.Net().ResetConns(name)
+	}
+	start := time.Now()
+	err := <-errs
+	if took := time.Since(start); err == nil || took > cutoff.Bound {
+		w.Errorf("KVGet() = %v after %v, want an error within %v", err, took, cutoff.Bound)
+	}
+}
+
+func TestQueryOutlastsACutOfItsFollower(t *testing.T) {
+	for waited := 10 * time.Second; waited < 15*time.Second; waited += 1600 * time.Millisecond {
+		inWorld(t, 3, func(w *world) {
+			leader, followers := w.startDefaultCluster(3)
+			index := w.mustPut(leader, "k", "old")
+			var watching sync.WaitGroup
+			defer watching.Wait()
+			watching.Go(func() { w.wantGet(followers[0], "k", api.QueryOptions{MinQueryIndex: index}, "new") })
+			time.Sleep(waited)
+			w.machine(followers[0]).Cut()
+			time.Sleep(9 * time.Second)
+			w.machine(followers[0]).Heal()
+			time.Sleep(cutoff.Bound)
+			w.mustPut(leader, "k", "new")
+		})
+	}
 }

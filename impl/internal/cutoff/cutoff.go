@@ -34,6 +34,8 @@ const (
 	// askInterval is the pause between requests for a confirmation. A request does not wait for the previous one, whose
 	// server may be silent.
 	askInterval = time.Second
+	// hurriedInterval takes its place while a query is bypassed, which may have little time left to get through.
+	hurriedInterval = 250 * time.Millisecond
 	// minAttempts is how many requests must have failed before the agent counts as cut off. Only after a pause have there
 	// been fewer by the end of Bound. The first may date from before the pause, and the second may use a connection
 	// that the server has closed meanwhile.
@@ -88,20 +90,24 @@ func (t *Tracker) Run(ctx context.Context) {
 		if age >= Bound && mayExpire {
 			t.expire()
 		}
-		eager := t.hasBypassed() || t.Eager != nil && t.Eager()
+		hurried := t.hasBypassed()
+		eager := hurried || t.Eager != nil && t.Eager()
 		var next <-chan time.Time
-		var wake <-chan struct{}
+		wake := t.hurry
 		switch {
 		case !needed:
 			wake = t.wake
 		case age < refreshAge && !eager:
 			next = time.After(refreshAge - age)
-			wake = t.hurry
 		default:
 			attempt := attempts
 			attempts++
 			asking.Go(func() { t.askOnce(ctx, attempt) })
 			pause := askInterval
+			if hurried {
+				pause = hurriedInterval
+				wake = nil
+			}
 			if age < Bound && mayExpire {
 				pause = min(pause, Bound-age)
 			}

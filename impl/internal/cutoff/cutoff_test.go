@@ -122,7 +122,7 @@ func TestQueryThatKeepsFailing(t *testing.T) {
 		{"at once", 100 * time.Millisecond, observed, fault.Unknown, false, cutoff.Bound},
 		{"within a round trip", 1900 * time.Millisecond, observed, fault.Unknown, false, cutoff.Bound},
 		{"after it has got through", 4 * time.Second, observed, fault.Unknown, false, observed},
-		{"for less than the bound", 100 * time.Millisecond, 11 * time.Second, fault.Unknown, false, observed},
+		{"for less than the bound", 100 * time.Millisecond, 12500 * time.Millisecond, fault.Unknown, false, observed},
 		{"during an election", 100 * time.Millisecond, observed, fault.NoLeader, true, observed},
 	} {
 		withTracker(t, ask, func(t *testing.T, tracker *cutoff.Tracker) {

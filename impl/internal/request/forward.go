@@ -34,12 +34,14 @@ func (c *Call) TakeOwedAttempt() bool {
 
 func (c *Call) rpcKind() rpc.Kind {
 	switch {
+	case c.Kind == Write:
+		return rpc.Once
 	case c.Blocks() && c.IsPatient():
-		return rpc.Patient
+		return rpc.PatientBlocking
 	case c.Blocks():
 		return rpc.Blocking
 	case c.IsPatient():
-		return rpc.Once
+		return rpc.Patient
 	}
 	return rpc.Repeatable
 }
@@ -49,10 +51,10 @@ func (c *Call) wasDiscarded(ctx context.Context, err error) bool {
 	if c.Writes() || fault.Of(err) != fault.Unknown {
 		return false
 	}
-	if c.Blocks() {
-		return rpc.IsTruncated(err) // a query that was still waiting has lost nothing
-	}
 	deadline, isLimited := ctx.Deadline() // gRPC can report a deadline before the context does
 	timedOut := isLimited && !time.Now().Before(deadline)
+	if c.Blocks() {
+		return timedOut || rpc.IsTruncated(err) // a query that was still waiting has lost nothing
+	}
 	return timedOut || rpc.IsWithdrawn(err)
 }
