@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"tribune/impl/config"
+	"tribune/internal/testenv"
 	"tribune/netmodel"
 	"tribune/sim/simnet"
 )
@@ -33,8 +34,8 @@ func responsesTo(a wanAgent) simnet.Match {
 	return func(p *simnet.Packet) bool { return p.To == a.labMachine.Name() && p.FromPort == 8300 }
 }
 
-// stallSender drops the packets of the server that is sending a large response to an agent, for a second.
-func stallSender(a wanAgent) {
+// stallSender drops the packets of the server that is sending a large response to an agent, for the time d.
+func stallSender(a wanAgent, d time.Duration) {
 	const large = 1000
 	sender := ""
 	remove := a.lab.Net().Add(simnet.Block("stall", func(p *simnet.Packet) bool {
@@ -43,23 +44,26 @@ func stallSender(a wanAgent) {
 		}
 		return p.From == sender && responsesTo(a)(p)
 	}))
-	time.Sleep(time.Second)
+	time.Sleep(d)
 	remove()
 }
 
-func TestSlowResponseArrives(t *testing.T) {
+func TestLongSlowResponseArrives(t *testing.T) {
+	testenv.Long(t)
+	brief := slices.Repeat([]time.Duration{time.Second}, 4)
 	clientAgent := joinServers(3, false)
 	for _, c := range []struct {
 		name   string
 		agent  func(*config.Config)
 		query  string
-		stalls int
+		stalls []time.Duration
 	}{
-		{"read", clientAgent, "", 0},
-		{"blocking query", clientAgent, "&index=1&wait=1s", 0},
-		{"read with stalls", clientAgent, "", 4},
-		{"blocking query with stalls", clientAgent, "&index=1&wait=1s", 4},
-		{"read of another datacenter with stalls", otherDatacenter, "&dc=dc1", 4},
+		{"read", clientAgent, "", nil},
+		{"blocking query", clientAgent, "&index=1&wait=1s", nil},
+		{"read with stalls", clientAgent, "", brief},
+		{"blocking query with stalls", clientAgent, "&index=1&wait=1s", brief},
+		{"read whose next server is lost", clientAgent, "", []time.Duration{time.Second, 40 * time.Second}},
+		{"read of another datacenter with stalls", otherDatacenter, "&dc=dc1", brief},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			withThreeServers(t, c.agent, func(servers []wanAgent, a wanAgent) {
@@ -67,9 +71,9 @@ func TestSlowResponseArrives(t *testing.T) {
 				var stalling sync.WaitGroup
 				defer stalling.Wait()
 				stalling.Go(func() {
-					for range c.stalls {
+					for _, length := range c.stalls {
 						time.Sleep(5 * time.Second)
-						stallSender(a)
+						stallSender(a, length)
 					}
 				})
 				a.expect("GET", "/v1/kv/large?recurse&stale"+c.query, "", http.StatusOK, "large/9")

@@ -98,7 +98,7 @@ type Call struct {
 
 	waitUntil time.Time
 	discarded int  // attempts whose response, or the work on it, was thrown away; see forward.go
-	isOwed    bool // the last attempt was the first of these, so another must follow
+	isOwed    bool // see TakeOwedAttempt
 }
 
 // Attempt prepares c for being sent, and returns how long a server may block on it. A blocking
