@@ -222,7 +222,7 @@ func kindsOfFaults() []Feature {
 			return f.Kind != "clock-jump" || f.By.Abs() > time.Hour
 		}),
 		faultsThat("upgrade and downgrade", func(_ *scenario, f spec.Fault) bool { return f.ChangesRelease() }).
-			needing(need{words: "an earlier release, such as upgrade: {from: ad55ae98}", met: (*scenario).Upgrades}),
+			needing(need{words: "an earlier release, such as upgrade: {from: 730bc31f}", met: (*scenario).Upgrades}),
 		faultsThat("expel, and faults of the lock's holder", targetsHolder).needing(clientsOf(spec.Contenders)),
 		faultsThat(faults.ServiceDown, func(_ *scenario, f spec.Fault) bool { return f.Kind == faults.ServiceDown }).
 			needing(need{"a site, since elsewhere services fail at random", "add applications: {}", (*scenario).IsSite}),
