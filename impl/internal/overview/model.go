@@ -131,7 +131,9 @@ func (n *node) texts() []string {
 // texts returns the strings in which Request.Search looks for words.
 func (i instance) texts() []string {
 	texts := []string{i.Service, i.ID, i.node.Node.Node, Address(i.node.Node, i.NodeService), i.status}
-	return appendPairs(append(texts, i.Tags...), i.Meta)
+	texts = append(texts, i.Tags...)
+	texts = appendPairs(texts, i.Meta)
+	return appendPairs(texts, i.node.Meta)
 }
 
 func appendPairs(texts []string, meta map[string]string) []string {
