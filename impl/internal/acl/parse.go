@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -45,12 +46,24 @@ func Validate(source string) error {
 	}
 	// HCL's JSON parser silently drops everything after a missing comma, which may be a deny rule.
 	if plain, err := text.Decode([]byte(source)); err == nil && bytes.HasPrefix(bytes.TrimSpace(plain), []byte("{")) {
-		if err := json.Unmarshal(plain, new(json.RawMessage)); err != nil {
+		if err := checkJSON(plain); err != nil {
 			return fmt.Errorf("%s: %w", syntaxErrPrefix, err)
 		}
 	}
 	p := parser{rules: &Rules{}, strict: true}
 	return p.parse(source)
+}
+
+// checkJSON returns the first syntax error in source, with its line.
+func checkJSON(source []byte) error {
+	source = text.NormalizeNewlines(source)
+	err := json.Unmarshal(source, new(json.RawMessage))
+	syntaxErr, ok := errors.AsType[*json.SyntaxError](err)
+	if !ok {
+		return err
+	}
+	accepted := source[:max(syntaxErr.Offset-1, 0)] // Offset counts the offending byte too
+	return fmt.Errorf("line %d: %w", 1+bytes.Count(accepted, []byte("\n")), err)
 }
 
 type parser struct {
@@ -63,7 +76,7 @@ type parser struct {
 // A field is a key with its value.
 type field struct {
 	key   string
-	line  int // 0 if unknown, as in JSON
+	line  int // 0 if unknown
 	value ast.Node
 }
 
@@ -99,7 +112,9 @@ func (f field) blocks() ([][]field, error) {
 				return nil, f.errorf(syntaxErrPrefix, "a value has no key")
 			}
 			key := item.Keys[0].Token
-			inner := field{key: fmt.Sprint(key.Value()), line: key.Pos.Line, value: item.Val}
+			// In JSON only a colon has a position, and of directly nested objects only the outermost one.
+			line := cmp.Or(key.Pos.Line, item.Assign.Line, f.line)
+			inner := field{key: fmt.Sprint(key.Value()), line: line, value: item.Val}
 			if len(item.Keys) > 1 {
 				inner.value = &ast.ObjectList{Items: []*ast.ObjectItem{{Keys: item.Keys[1:], Val: item.Val}}}
 			}

@@ -1,6 +1,9 @@
 package acl
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestRepeatedArguments(t *testing.T) {
 	for _, c := range []struct {
@@ -38,5 +41,30 @@ func TestRepeatedRuleIsNoRepeatedArgument(t *testing.T) {
 	}
 	if got := rules.get(Key, exact, "a").level; got != Write || rules.RepeatsArgument() {
 		t.Errorf("Parse(%q) = %v, RepeatsArgument %t; want write, false", source, got, rules.RepeatsArgument())
+	}
+}
+
+func TestValidateNamesTheLine(t *testing.T) {
+	mistakesInLine2 := []string{
+		"acl = \"read\"\nkey \"a\" { policy = \"rw\" }\n",
+		"acl = \"read\"\nkey \"a\" { policy = read }\n",
+		"acl = \"read\"\nkey \"a\" { policy = “read” }\n",
+		"acl = \"read\"\nkey \"a\" { policy \"read\" }\n",
+		"acl = \"read\"\nkey \"a\" {\n",
+		"acl = \"read\"\nkey \"a { policy = \"read\" }\n",
+		"acl = \"read\"\noperator",
+		"{\"acl\": \"read\"\n\"operator\": \"read\"\n}",
+		"{\"acl\": \"read\",\n\"operator\": \"read\n}",
+		"{\"acl\": \"read\",\n\"operators\": \"read\"\n}",
+		"{\"acl\": \"read\",\n\"key\": {\"a\": {}}\n}",
+		"{\"key\": {\"a\": {\n\"policy\": \"rw\"\n}}}",
+	}
+	for _, unix := range mistakesInLine2 {
+		windows := "\ufeff" + strings.ReplaceAll(unix, "\n", "\r\n")
+		for _, source := range []string{unix, windows} {
+			if err := Validate(source); err == nil || !strings.Contains(err.Error(), ": line 2: ") {
+				t.Errorf("Validate(%q) = %v, want an error in line 2", source, err)
+			}
+		}
 	}
 }
