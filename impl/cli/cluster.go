@@ -38,6 +38,9 @@ func membersCommand() command {
 	}
 }
 
+const textMembersHidden = "ACLs hide all members: the token lacks node:read, or the agent cannot verify it without a leader.\n" +
+	"A server can answer even without a leader: select one with -http-addr."
+
 func (c *call) members(o capi.MembersOpts, detailed bool, pattern string) error {
 	match, err := regexp.Compile(pattern)
 	if err != nil {
@@ -50,6 +53,10 @@ func (c *call) members(o capi.MembersOpts, detailed bool, pattern string) error 
 	list, err := client.Agent().MembersOpts(o)
 	if err != nil {
 		return fmt.Errorf("retrieving members: %w", err)
+	}
+	includesAgent := !o.WAN && o.Filter == "" // then only ACLs can empty the list
+	if len(list) == 0 && includesAgent {
+		fmt.Fprintln(c.Stderr, textMembersHidden)
 	}
 	list = slices.DeleteFunc(list, func(m *capi.AgentMember) bool { return !match.MatchString(memberStatus(m.Status)) })
 	if len(list) == 0 {

@@ -23,6 +23,10 @@ func TestMembersAreListedAndFiltered(t *testing.T) {
 		{line: "members -status=fail", responses: responses, requests: requests,
 			stdout: "@members-failed.txt"}, // the pattern is not anchored
 		{line: "members -status=leaving", responses: responses, requests: requests, status: 2},
+		{line: "members", responses: []string{"200 []"}, requests: requests, status: 2,
+			stderr: "cannot verify it without a leader.\nA server can answer"},
+		{line: "members -filter Name==s9", responses: []string{"200 []"}, status: 2,
+			requests: []string{"GET /v1/agent/members?filter=Name%3D%3Ds9&segment=_all"}},
 		{line: "members -status=(", status: 1, stderr: "Error! Compiling the status expression: "},
 		{line: "members -wan", responses: responses, requests: []string{"GET /v1/agent/members?segment=_all&wan=1"},
 			stdout: "@members.txt"},
