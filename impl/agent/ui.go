@@ -1,9 +1,12 @@
 package agent
 
 import (
+	"maps"
 	"net/http"
+	"strings"
 
 	"tribune/impl/access"
+	"tribune/impl/config"
 	"tribune/impl/internal/revision"
 	"tribune/impl/internal/ui"
 	"tribune/impl/logging"
@@ -22,8 +25,7 @@ func (a *Agent) withUI(api http.Handler) http.Handler {
 		Datacenter: c.Datacenter, Node: c.NodeName, Version: Version, Revision: revision.Current().ID, ACL: c.ACL.Enabled,
 	})
 	a.log.Info("serving the web UI", "path", c.UI.Path())
-	// Signing in is a POST but not a write, so allow_write_http_from applies only to the UI's API calls.
-	restricted := access.Rules{Headers: c.HTTP.Headers, Blocked: c.HTTP.Blocked}.Handler(pages)
+	restricted := uiRules(c.HTTP).Handler(pages)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if pages.Serves(r.URL.Path) {
 			restricted.ServeHTTP(w, r)
@@ -31,4 +33,13 @@ func (a *Agent) withUI(api http.Handler) http.Handler {
 		}
 		api.ServeHTTP(w, r)
 	})
+}
+
+// uiRules returns the restrictions on requests for the UI's pages, which include the check of a form's origin.
+// Signing in is a POST but not a write, so allow_write_http_from applies only to the UI's API calls.
+func uiRules(c config.HTTP) access.Rules {
+	// This header, often "*", opens the API to pages that bring their own token. A form would use the visitor's.
+	headers := maps.Clone(c.Headers)
+	maps.DeleteFunc(headers, func(name, _ string) bool { return strings.EqualFold(name, "Access-Control-Allow-Origin") })
+	return access.Rules{Headers: headers, Blocked: c.Blocked, Origins: c.WriteOrigins}
 }

@@ -33,9 +33,6 @@ func (h *Handler) form(section string, f pageFunc) http.HandlerFunc {
 }
 
 func (v *visit) checkForm() error {
-	if err := http.NewCrossOriginProtection().Check(v.request); err != nil {
-		return errorf(http.StatusForbidden, "The form was sent by another site. Nothing was changed.")
-	}
 	if err := v.request.ParseForm(); err != nil {
 		if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 			return errorf(http.StatusRequestEntityTooLarge, "The form is too large: a value holds at most %d bytes.",
@@ -59,14 +56,15 @@ func (h *Handler) formToken(w http.ResponseWriter, r *http.Request) string {
 		return c.Value
 	}
 	c := newCookie(r, h.config.Path, formCookie, rand.Text())
-	c.SameSite = http.SameSiteLaxMode // with Strict, following a link from another site would invalidate open forms
 	http.SetCookie(w, c)
 	return c.Value
 }
 
+// newCookie returns a cookie that browsers also send when they follow a link from another site, such as that of
+// an alert. So no GET may change anything.
 func newCookie(r *http.Request, path, name, value string) *http.Cookie {
 	return &http.Cookie{
-		Name: name, Value: value, Path: path, HttpOnly: true, SameSite: http.SameSiteStrictMode,
+		Name: name, Value: value, Path: path, HttpOnly: true, SameSite: http.SameSiteLaxMode,
 		Secure: r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https://"), // a proxy may terminate TLS
 	}
 }

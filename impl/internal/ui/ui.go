@@ -54,7 +54,8 @@ type Handler struct {
 	mux    *http.ServeMux
 }
 
-// New returns the handler of the UI.
+// New returns the handler of the UI. The caller must put a check of the origin of POST requests in front of it,
+// as package access has.
 func New(c Config) *Handler {
 	h := &Handler{config: c, mux: http.NewServeMux()}
 	h.mux.Handle("GET /{$}", h.redirectTo(""))
