@@ -41,6 +41,10 @@ type client struct {
 	visitor    *http.Request
 	datacenter string
 	token      string // ACL token from signing in; if set, it replaces the visitor's X-Consul-Token header
+
+	// unreachable is the error of the request for the leader's address. If it is set, calls that need a server
+	// fail with it at once, since each would wait as long again.
+	unreachable error
 }
 
 // call is a request to the API.
@@ -49,6 +53,8 @@ type call struct {
 	path   string // escaped
 	query  url.Values
 	body   []byte
+
+	agentOnly bool // the agent responds from its own state
 }
 
 // with returns a copy of c with a query parameter set.
@@ -73,6 +79,9 @@ func (r *response) WriteHeader(status int) { r.status = status }
 // do makes a call and decodes the response into out, unless out is nil. It returns the index for
 // a blocking query, if the response has one. The 404 response for a missing key also has an index.
 func (c client) do(ctx context.Context, req call, out any) (index string, err error) {
+	if c.unreachable != nil && !req.agentOnly {
+		return "", c.unreachable
+	}
 	target := req.path + "?" + req.with("dc", c.datacenter).query.Encode()
 	r, err := http.NewRequestWithContext(ctx, req.method, target, bytes.NewReader(req.body))
 	if err != nil {

@@ -30,12 +30,9 @@ type member struct {
 
 func clusterPage(ctx context.Context, v *visit) (view, error) {
 	var c cluster
-	switch {
-	case v.leaderErr != nil:
-		c.Error = v.leaderErr
-	case v.NoLeader:
+	if v.NoLeader {
 		c.Error = v.get(ctx, "/v1/operator/raft/configuration", nil, &c.Raft)
-	default:
+	} else {
 		c.Error = cmp.Or(v.get(ctx, "/v1/operator/autopilot/health", nil, &c.Health),
 			v.get(ctx, "/v1/operator/autopilot/configuration", nil, &c.Autopilot))
 	}
@@ -58,7 +55,7 @@ func clusterPage(ctx context.Context, v *visit) (view, error) {
 // members lists the agents of the local datacenter, the failed ones first.
 func (v *visit) members(ctx context.Context) ([]member, error) {
 	var pool []api.Member
-	err := v.get(ctx, "/v1/agent/members", nil, &pool)
+	err := v.getFromAgent(ctx, "/v1/agent/members", &pool)
 	slices.SortStableFunc(pool, func(a, b api.Member) int { return cmp.Compare(b.Status, a.Status) })
 	members := make([]member, len(pool))
 	for i, m := range pool {

@@ -10,7 +10,7 @@ import (
 func eventsPage(ctx context.Context, v *visit) (view, error) {
 	var events []api.UserEvent
 	if v.Local() { // events are not replicated; an agent can list only the events that it received
-		if err := v.get(ctx, "/v1/event/list", nil, &events); err != nil {
+		if err := v.getFromAgent(ctx, "/v1/event/list", &events); err != nil {
 			return view{}, err
 		}
 	}

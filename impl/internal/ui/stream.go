@@ -74,7 +74,7 @@ func (v *visit) awaitChange(ctx context.Context, heartbeat func() error) error {
 			return ctx.Err()
 		case <-time.After(pollInterval):
 		}
-		if v.needsPolling || v.leaderErr != nil {
+		if v.needsPolling || v.api.unreachable != nil {
 			return nil
 		}
 		// A blocking query also keeps waiting when its server is partitioned, so check for a leader.

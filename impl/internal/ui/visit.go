@@ -45,8 +45,6 @@ type visit struct {
 	api          client
 	watches      []call // blocking queries that return when the page is outdated
 	needsPolling bool   // the page has a part that no blocking query covers
-
-	leaderErr error // error of the request for the leader's address; nil if permission was denied
 }
 
 // load runs a pageFunc. An error becomes a view too.
@@ -57,25 +55,36 @@ func (h *Handler) load(r *http.Request, section, formToken string, f pageFunc) (
 		links: h.links(r), Config: &h.config, Section: section, FormToken: formToken,
 		Search: strings.TrimSpace(r.URL.Query().Get("filter")), request: r,
 	}
-	v.api = client{handler: h.config.API, visitor: r, datacenter: v.Datacenter, token: secretOf(r)}
-
-	// If the datacenters cannot be listed, the page is still shown, without the datacenter menu.
-	local := v.api
-	local.datacenter = h.config.Datacenter
-	_, _ = local.do(ctx, call{method: http.MethodGet, path: "/v1/catalog/datacenters"}, &v.Datacenters)
-	slices.Sort(v.Datacenters)
-	if !v.Local() && v.Datacenters != nil && !slices.Contains(v.Datacenters, v.Datacenter) {
-		err := errorf(http.StatusNotFound, "Datacenter %q is unknown to this agent.", v.Datacenter)
-		v.Datacenter = h.config.Datacenter
+	v.api = client{handler: h.config.API, visitor: r, datacenter: h.config.Datacenter, token: secretOf(r)}
+	if err := v.findServers(ctx); err != nil {
+		v.Datacenter = h.config.Datacenter // for the links of the error's page
 		return v, v.errorView(err)
 	}
-	v.NoLeader, v.leaderErr = v.api.leaderless(ctx)
-
 	page, err := f(ctx, v)
 	if err != nil {
 		page = v.errorView(err)
 	}
 	return v, page
+}
+
+// findServers points v.api at the page's datacenter, and finds out whether that has reachable servers and a
+// leader. It fails only if the datacenter is unknown.
+func (v *visit) findServers(ctx context.Context) error {
+	// The agent's own servers come first, since the requests for other datacenters pass through them.
+	v.NoLeader, v.api.unreachable = v.api.leaderless(ctx)
+
+	// If the datacenters cannot be listed, the page is still shown, without the datacenter menu.
+	_, _ = v.api.do(ctx, call{method: http.MethodGet, path: "/v1/catalog/datacenters"}, &v.Datacenters)
+	slices.Sort(v.Datacenters)
+	if v.Local() {
+		return nil
+	}
+	if v.Datacenters != nil && !slices.Contains(v.Datacenters, v.Datacenter) {
+		return errorf(http.StatusNotFound, "Datacenter %q is unknown to this agent.", v.Datacenter)
+	}
+	v.api.datacenter = v.Datacenter
+	v.NoLeader, v.api.unreachable = v.api.leaderless(ctx)
+	return nil
 }
 
 // errorView returns the view of an error.
@@ -108,6 +117,11 @@ func (v *visit) get(ctx context.Context, path string, query url.Values, out any)
 	return v.read(ctx, call{method: http.MethodGet, path: path, query: query}, out)
 }
 
+// getFromAgent is like get, for what the agent knows even while it reaches no server.
+func (v *visit) getFromAgent(ctx context.Context, path string, out any) error {
+	return v.read(ctx, call{method: http.MethodGet, path: path, agentOnly: true}, out)
+}
+
 // read is like get, but takes a call.
 func (v *visit) read(ctx context.Context, c call, out any) error {
 	if v.NoLeader { // use stale reads, so that the UI keeps working during an outage
@@ -133,6 +147,9 @@ func (v *visit) pathValue(wildcard string) string { return unmark(v.request.Path
 
 // Local reports whether the page is about the agent's own datacenter.
 func (v *visit) Local() bool { return v.Datacenter == v.Config.Datacenter }
+
+// Outage reports whether the datacenter has no leader, or no reachable server.
+func (v *visit) Outage() bool { return v.NoLeader || v.api.unreachable != nil }
 
 // SignedIn reports whether the visitor has signed in. A token in a request header does not count.
 func (v *visit) SignedIn() bool { return v.api.token != "" }
