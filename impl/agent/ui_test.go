@@ -197,6 +197,47 @@ func TestUIAnyKey(t *testing.T) {
 	})
 }
 
+func TestUIDeleteFolder(t *testing.T) {
+	withBrowser(t, func(b *browser) {
+		const remove = "/ui/dc1/delete-folder/app/"
+		for _, key := range []string{"app", "app/", "app/a", "app/sub/lock?acquire=" + b.createSession(), "app2/a"} {
+			b.expect("PUT", "/v1/kv/"+key, "", 200)
+		}
+		b.open("/ui/dc1/kv/app/", remove)
+		page := b.open(remove, "3 keys", "1 is locked")
+		for _, prefix := range []string{"", "app"} {
+			b.expect("POST", "/ui/dc1/delete-folder/"+prefix, page.form(), 400, "not a folder")
+		}
+		b.expect("PUT", "/v1/kv/app/new", "", 200)
+		page = b.expect("POST", remove, page.form(), 409, "Not deleted", "4 keys")
+		b.expect("POST", remove, page.form(), 200)
+		b.expect("POST", remove, page.form(), 404, "no folder")
+
+		for folder, inURL := range map[string]string{
+			"/": "~/", "app2//": "app2/~/", "../": "~../", " a /": "%20a%20/", "\n/": "%0A/", "\xff/": "%FF/", "?#%/": "%3F%23%25/",
+		} {
+			entry := api.DirEntry{Key: folder + "k"}
+			if _, err := b.agent.Server().KVApply(b.Context(), api.KVApplyRequest{Op: api.KVSet, Entry: entry}); err != nil {
+				b.Fatal(err)
+			}
+			path := "/ui/dc1/delete-folder/" + inURL
+			b.expect("POST", path, b.open(path, "1 key").form(), 200)
+		}
+		b.open("/v1/kv/?keys", `["app","app2/a"]`)
+	})
+}
+
+func TestUISearchFindsNodeMetadata(t *testing.T) {
+	withBrowser(t, func(b *browser) {
+		b.expect("PUT", "/v1/catalog/register",
+			`{"Node": "ext", "Address": "10.9.9.9", "NodeMeta": {"rack": "a"}, "Service": {"Service": "web"}}`, 200)
+		for _, page := range []string{"search", "services", "services/web"} {
+			b.open("/ui/dc1/"+page+"?filter=web+rack%3Da", "<table", ">web<")
+			b.open("/ui/dc1/"+page+"?filter=web+rack%3Db", "Nothing matches")
+		}
+	})
+}
+
 func TestUIFailedSaveKeepsInput(t *testing.T) {
 	withBrowser(t, func(b *browser) {
 		const edit = "/ui/dc1/edit/k"
@@ -239,6 +280,22 @@ func TestUIRejectsCrossSiteForms(t *testing.T) {
 		b.expect("GET", "/v1/kv/k", "", 404)
 		b.expect("POST", create, page.form("name", "k"), 200)
 	}, func(c *config.Config) { c.HTTP.Headers = map[string]string{"Access-Control-Allow-Origin": "*"} })
+}
+
+func TestUIAcceptsFormsOfAllowedOrigin(t *testing.T) {
+	const proxy = "http://tribune.example:8585"
+	withBrowser(t, func(b *browser) {
+		const create = "/ui/dc1/create/"
+		b.header.Set("Origin", proxy)
+		page := b.open(create)
+		if got := page.Header.Get("Access-Control-Allow-Origin"); got != "" {
+			b.Errorf("GET %s: Access-Control-Allow-Origin = %q, want none", create, got)
+		}
+		b.expect("POST", create, page.form("name", "k", "form-token", "guess"), 403, "has expired")
+		b.expect("POST", create, page.form("name", "k"), 200)
+		b.header.Set("Origin", "http://tribune.example:9000")
+		b.expect("POST", create, page.form("name", "other"), 403, "allow_write_origins")
+	}, func(c *config.Config) { c.HTTP.WriteOrigins = []string{proxy} })
 }
 
 func TestUIObeysAllowWriteHTTPFrom(t *testing.T) {
@@ -347,6 +404,17 @@ func TestUIDuringOutage(t *testing.T) {
 		next("The request failed")
 		time.Sleep(time.Minute)
 		b.open("/ui/dc1/cluster", "incomplete", "failed", "m1")
+
+		const oneWait = 10 * time.Second // a request waits 7s for a server
+		for path, status := range map[string]int{
+			"dc1/": 500, "dc1/search?filter=db": 500, "dc2/": 500, "dc1/cluster": 200, "dc1/events": 200,
+		} {
+			start := time.Now()
+			b.expect("GET", "/ui/"+path, "", status)
+			if took := time.Since(start); took > oneWait {
+				b.Errorf("GET /ui/%s without servers took %v, want at most %v", path, took, oneWait)
+			}
+		}
 	})
 }
 

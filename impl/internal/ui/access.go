@@ -201,3 +201,24 @@ func (v *visit) AccessMenu() []link {
 	}
 	return menu
 }
+
+// ListActions returns the buttons above a list of ACL objects.
+func (v *visit) ListActions(kind aclKind) []link {
+	if !v.Local() { // see ownDatacenterOnly
+		own := links{v.Root, v.Config.Datacenter}
+		return []link{{Text: "Manage in " + own.Datacenter, URL: own.Link("acls", kind.Plural())}}
+	}
+	return []link{{Text: "New " + string(kind), URL: v.Link("acls", kind.Plural(), "create")}}
+}
+
+// ObjectActions returns the buttons on the page of an ACL object.
+func (v *visit) ObjectActions(kind aclKind, id string) []link {
+	if !v.Local() {
+		return v.ListActions(kind)
+	}
+	actions := []link{{Text: "Edit", URL: v.Link("acls", kind.Plural(), id, "edit")}}
+	if !isBuiltin(id) {
+		actions = append(actions, link{Text: "Delete…", URL: v.Link("acls", kind.Plural(), id, "delete")})
+	}
+	return actions
+}

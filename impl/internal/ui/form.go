@@ -9,6 +9,9 @@ import (
 	"net/url"
 	"path"
 	"strings"
+	"unicode"
+
+	"tribune/impl/internal/acl"
 )
 
 const (
@@ -19,8 +22,9 @@ const (
 // form handles a POST, provided that it comes from a page of this UI.
 func (h *Handler) form(section string, f pageFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		// One byte of a value can take six in the form: a line break arrives as "%0D%0A".
-		r.Body = http.MaxBytesReader(w, r.Body, 6*int64(h.config.MaxValueSize)+64<<10)
+		// One byte of a text can take six in the form: a line break arrives as "%0D%0A".
+		longestText := int64(max(h.config.MaxValueSize, acl.MaxRulesSize))
+		r.Body = http.MaxBytesReader(w, r.Body, 6*longestText+64<<10)
 		v, page := h.load(r, section, h.formToken(w, r), func(ctx context.Context, v *visit) (view, error) {
 			if err := v.checkForm(); err != nil {
 				return view{}, err
@@ -35,8 +39,9 @@ func (h *Handler) form(section string, f pageFunc) http.HandlerFunc {
 func (v *visit) checkForm() error {
 	if err := v.request.ParseForm(); err != nil {
 		if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
-			return errorf(http.StatusRequestEntityTooLarge, "The form is too large: a value holds at most %d bytes.",
-				v.Config.MaxValueSize)
+			return errorf(http.StatusRequestEntityTooLarge,
+				"The form is too large: a value holds at most %d bytes, and the rules of a policy %d.",
+				v.Config.MaxValueSize, acl.MaxRulesSize)
 		}
 		return errorf(http.StatusBadRequest, "The form cannot be read: %v.", err)
 	}
@@ -48,6 +53,11 @@ func (v *visit) checkForm() error {
 }
 
 func (v *visit) field(name string) string { return v.request.PostForm.Get(name) }
+
+// wordField returns a field without the spaces and invisible marks, such as a BOM, that surround a pasted word.
+func (v *visit) wordField(name string) string {
+	return strings.TrimFunc(v.field(name), func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+}
 
 // formToken returns the CSRF token for the visitor's forms, and issues one if there is none. It lives in a
 // cookie and not in the agent, so that forms survive restarts and load balancers.
@@ -91,7 +101,8 @@ func signInPage(_ context.Context, v *visit) (view, error) {
 }
 
 func signIn(ctx context.Context, v *visit) (view, error) {
-	secret, next := strings.TrimSpace(v.field("secret")), v.field("next")
+	secret := v.wordField("secret")
+	next := v.field("next")
 	err := errorf(http.StatusBadRequest, "the secret is empty")
 	if secret != "" {
 		withSecret := *v

@@ -54,20 +54,44 @@ func (v *visit) entry(ctx context.Context, key string) (*api.DirEntry, error) {
 }
 
 func (v *visit) entryByTxn(ctx context.Context, key string) (*api.DirEntry, error) {
-	c, err := txnCall(api.TxnKVOp{Verb: api.TxnGetOrEmpty, Key: key})
+	entries, err := v.readByTxn(ctx, api.TxnKVOp{Verb: api.TxnGetOrEmpty, Key: key})
+	if len(entries) == 0 || entries[0].ModifyIndex == 0 {
+		return nil, err
+	}
+	return entries[0], nil
+}
+
+// tree returns the entries below a folder.
+func (v *visit) tree(ctx context.Context, folder string) ([]*api.DirEntry, error) {
+	var entries []*api.DirEntry
+	err := v.get(ctx, kvPath(folder), url.Values{"recurse": {""}}, &entries)
+	switch {
+	case nameRefused(err):
+		return v.readByTxn(ctx, api.TxnKVOp{Verb: api.TxnGetTree, Key: folder})
+	case statusOf(err) == http.StatusNotFound:
+		return nil, nil
+	}
+	return entries, err
+}
+
+// readByTxn executes a read in a transaction.
+func (v *visit) readByTxn(ctx context.Context, op api.TxnKVOp) ([]*api.DirEntry, error) {
+	c, err := txnCall(op)
 	if err != nil {
 		return nil, err
 	}
 	var resp api.TxnResponse
-	switch err := v.read(ctx, c, &resp); {
-	case err != nil:
+	if err := v.read(ctx, c, &resp); err != nil {
 		return nil, err
-	case len(resp.Errors) > 0:
-		return nil, errorf(http.StatusForbidden, "%s", resp.Errors[0].What)
-	case len(resp.Results) == 0 || resp.Results[0].KV.ModifyIndex == 0:
-		return nil, nil
 	}
-	return resp.Results[0].KV, nil
+	if len(resp.Errors) > 0 {
+		return nil, errorf(http.StatusForbidden, "%s", resp.Errors[0].What)
+	}
+	var entries []*api.DirEntry
+	for _, result := range resp.Results {
+		entries = append(entries, result.KV)
+	}
+	return entries, nil
 }
 
 // checkAndSet executes an api.TxnCAS or api.TxnDeleteCAS, and reports whether it succeeded.
@@ -82,7 +106,23 @@ func (v *visit) checkAndSet(ctx context.Context, op api.TxnKVOp) (ok bool, err e
 	if _, err = v.api.do(ctx, c, &ok); !nameRefused(err) || op.Index == 0 { // a new key needs a valid name
 		return ok, err
 	}
-	if c, err = txnCall(op); err != nil {
+	return v.writeByTxn(ctx, op)
+}
+
+// deleteTree deletes all keys below a folder.
+func (v *visit) deleteTree(ctx context.Context, folder string) error {
+	c := call{method: http.MethodDelete, path: kvPath(folder)}
+	_, err := v.api.do(ctx, c.with("recurse", ""), nil)
+	if nameRefused(err) {
+		_, err = v.writeByTxn(ctx, api.TxnKVOp{Verb: api.TxnDeleteTree, Key: folder})
+	}
+	return err
+}
+
+// writeByTxn executes a write in a transaction, and reports whether it succeeded. A stale index is not an error.
+func (v *visit) writeByTxn(ctx context.Context, op api.TxnKVOp) (bool, error) {
+	c, err := txnCall(op)
+	if err != nil {
 		return false, err
 	}
 	var resp api.TxnResponse

@@ -38,6 +38,7 @@ func templateFuncs() template.FuncMap {
 		"string":   func(b []byte) string { return string(b) },
 		"target":   checkTarget,
 		"text":     visibleText,
+		"textarea": toTextArea,
 	}
 }
 

@@ -89,7 +89,7 @@ type route struct {
 }
 
 func (h *Handler) routes() []route {
-	return []route{
+	routes := []route{
 		{"GET ui.css", asset("ui.css")},
 		{"GET ui.js", asset("ui.js")},
 		{"GET icon.svg", asset("icon.svg")},
@@ -107,6 +107,7 @@ func (h *Handler) routes() []route {
 		{"GET {dc}/raw/{key...}", h.page("Keys", downloadKey)},
 		{"GET {dc}/edit/{key...}", h.page("Keys", editPage)},
 		{"GET {dc}/create/{key...}", h.page("Keys", createPage)},
+		{"GET {dc}/delete-folder/{key...}", h.page("Keys", deleteFolderPage)},
 		{"GET {dc}/sessions", h.page("Sessions", sessionsPage)},
 		{"GET {dc}/queries", h.page("Queries", queriesPage)},
 		{"GET {dc}/events", h.page("Events", eventsPage)},
@@ -128,6 +129,7 @@ func (h *Handler) routes() []route {
 		{"POST {dc}/edit/{key...}", h.form("Keys", saveKey)},
 		{"POST {dc}/create/{key...}", h.form("Keys", createKey)},
 		{"POST {dc}/delete/{key...}", h.form("Keys", deleteKey)},
+		{"POST {dc}/delete-folder/{key...}", h.form("Keys", deleteFolder)},
 		{"POST {dc}/sessions/{id}/end", h.form("Sessions", endSession)},
 		{"POST {dc}/sign-in", h.form("", signIn)},
 		{"POST {dc}/sign-out", h.form("", signOut)},
@@ -143,6 +145,18 @@ func (h *Handler) routes() []route {
 		{"GET {dc}/nodes/{node}/", h.redirectTo("nodes/{node}")},
 		{"GET {dc}/nodes/{node}/round-trip-time", h.redirectTo("network/{node}")},
 	}
+	for _, kind := range []aclKind{policyKind, roleKind, tokenKind} {
+		list := "{dc}/acls/" + kind.Plural()
+		routes = append(routes, []route{
+			{"GET " + list + "/create", h.page("Access", ownDatacenterOnly(kind.createPage))},
+			{"GET " + list + "/{id}/edit", h.page("Access", ownDatacenterOnly(kind.editPage))},
+			{"GET " + list + "/{id}/delete", h.page("Access", ownDatacenterOnly(kind.deletePage))},
+			{"POST " + list + "/create", h.form("Access", ownDatacenterOnly(kind.create))},
+			{"POST " + list + "/{id}/edit", h.form("Access", ownDatacenterOnly(kind.save))},
+			{"POST " + list + "/{id}/delete", h.form("Access", ownDatacenterOnly(kind.delete))},
+		}...)
+	}
+	return routes
 }
 
 // redirectTo redirects to a path in the datacenter, whose wildcards are filled in from the request.

@@ -4,6 +4,8 @@ import (
 	"encoding/hex"
 	"strings"
 	"unicode/utf8"
+
+	"tribune/impl/text"
 )
 
 // maxHexBytes is how much of a binary value a page shows.
@@ -30,10 +32,22 @@ func newValue(b []byte) value {
 }
 
 // fromTextArea returns the value for a submitted text. Browsers submit every line break as CRLF.
-func fromTextArea(text string, crlf bool) []byte {
-	text = strings.ReplaceAll(text, "\r\n", "\n")
+func fromTextArea(s string, crlf bool) []byte {
+	s = strings.ReplaceAll(s, "\r\n", "\n")
 	if crlf {
-		text = strings.ReplaceAll(text, "\n", "\r\n")
+		s = strings.ReplaceAll(s, "\n", "\r\n")
 	}
-	return []byte(text)
+	return []byte(s)
+}
+
+// toTextArea returns a text as a textarea shows it: with LF for each line break, and escapes for control characters.
+func toTextArea(s string) string { return visibleText(string(text.NormalizeNewlines([]byte(s)))) }
+
+// editedText returns the text to store for a textarea that showed stored. A text that the visitor left alone
+// keeps every byte, also those that a browser cannot submit.
+func editedText(stored, submitted string) string {
+	if toTextArea(submitted) == toTextArea(stored) {
+		return stored
+	}
+	return string(fromTextArea(submitted, strings.Contains(stored, "\r\n")))
 }

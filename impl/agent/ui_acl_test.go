@@ -1,0 +1,262 @@
+package agent_test
+
+import (
+	"fmt"
+	"html"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"tribune/impl/api"
+)
+
+const (
+	uiEnabled = `ui_config { enabled = true }`
+	aclPages  = "/ui/dc1/acls/"
+)
+
+// visitor returns a browser that sends a token, as behind a proxy that sets it.
+func (s aclAgent) visitor(secret string) *browser {
+	b := s.browser(s.agent)
+	b.header.Set("X-Consul-Token", secret)
+	return b
+}
+
+// withACLBrowser runs a test with a single server, and a browser that has the management token.
+func withACLBrowser(t *testing.T, test func(aclAgent, *browser), settings ...string) {
+	withACLs(t, func(w *aclWorld) {
+		s := w.server(1, append(settings, uiEnabled)...)
+		test(s, s.visitor(root))
+	})
+}
+
+func (b *browser) wantAbsent(p webPage, text string) {
+	b.Helper()
+	if strings.Contains(p.body, text) {
+		b.Errorf("%s %s =\n%s\nwant no %q in it", p.Request.Method, p.Request.URL, p.body, text)
+	}
+}
+
+func TestUICreatePolicy(t *testing.T) {
+	withACLBrowser(t, func(_ aclAgent, b *browser) {
+		const create = aclPages + "policies/create"
+		const mistake = "\ufeff# keys\r\nkey \"a\" { policy = \"rw\" }\r\n"
+		failed := b.expect("POST", create, b.open(create).form("name", "web", "description", "mine", "rules", mistake), 500,
+			"line 2", `2 | key "a"`, `value="web"`, "mine</textarea>", "# keys\nkey \"a\" { policy = \"rw\" }\n</textarea>")
+
+		longComment := "#" + strings.Repeat("x", 100_000) // far above the limit of a key's value
+		b.expect("POST", create, failed.form("name", "\ufeff web ", "rules", "\ufeffacl = \"read\"\r\n"+longComment), 200)
+		b.open("/v1/acl/policy/name/web", `acl = \"read\"\n#xxx`)
+	}, "limits { kv_max_value_size = 100 }")
+}
+
+func TestUIEditKeepsOtherFields(t *testing.T) {
+	withACLBrowser(t, func(s aclAgent, b *browser) {
+		const policyFields = `"Description":"a\u001b\nb","Rules":"# c\racl = \"read\"\r\n","Datacenters":["dc7"]`
+		policy := s.admin(`PUT /v1/acl/policy {"Name":"p",%s}`, policyFields).ID
+		edit := aclPages + "policies/" + policy + "/edit"
+		page := b.open(edit, "a\\x1b\nb</textarea>", "# c\nacl = \"read\"\n</textarea>", "dc7")
+		b.expect("POST", edit, page.form("name", "q", "description", "a\\x1b\r\nb", "rules", "# c\r\nacl = \"read\"\r\n"), 200)
+		b.open("/v1/acl/policy/"+policy, `"Name":"q"`, policyFields)
+
+		const identities = `"ServiceIdentities":[{"ServiceName":"web","Datacenters":["dc7"]}],` +
+			`"NodeIdentities":[{"NodeName":"n","Datacenter":"dc1"}]`
+		const template = `"TemplateName":"builtin/service","TemplateVariables":{"name":"db"}`
+		const grants = identities + `,"TemplatedPolicies":[{` + template + `}]`
+		role := s.admin(`PUT /v1/acl/role {"Name":"r",%s}`, grants).ID
+		edit = aclPages + "roles/" + role + "/edit"
+		b.expect("POST", edit, b.open(edit).form("name", "s", "policy", policy), 200)
+		b.open("/v1/acl/role/"+role, `"Name":"s"`, policy, identities, template)
+
+		token := s.admin(`PUT /v1/acl/token {"ExpirationTTL":"1h","Policies":[{"ID":%q}],%s}`, policy, grants)
+		edit = aclPages + "tokens/" + token.AccessorID + "/edit"
+		b.expect("POST", edit, b.open(edit, policy+`" checked`).form("description", "new", "role", role), 200)
+		stored := b.open("/v1/acl/token/"+token.AccessorID, token.SecretID, "new", identities, template, role, "ExpirationTime")
+		b.wantAbsent(stored, policy)
+	})
+}
+
+// TestUIEditConflicts runs in a secondary datacenter too, whose replicas have other indexes than the originals.
+func TestUIEditConflicts(t *testing.T) {
+	for name, settings := range map[string]string{
+		"primary":           "",
+		"secondary":         secondaryDC,
+		"token replication": secondaryDC + " acl { enable_token_replication = true }",
+	} {
+		t.Run(name, func(t *testing.T) {
+			withACLs(t, func(w *aclWorld) {
+				w.server(1)
+				s := w.server(2, uiEnabled, settings)
+				checkEditConflict(s, "policy", "policies", `"Name":"p"`)
+				checkEditConflict(s, "role", "roles", `"Name":"r"`)
+				checkEditConflict(s, "token", "tokens", `"Local":false`)
+				if name != "secondary" {
+					checkEditConflict(s, "token", "tokens", `"Local":true`)
+				}
+			})
+		})
+	}
+}
+
+// checkEditConflict creates an object with a field, and changes and deletes it while its form is open.
+func checkEditConflict(s aclAgent, kind, list, field string) {
+	b := s.visitor(root)
+	created := s.admin("PUT /v1/acl/%s {%s}", kind, field)
+	id := created.ID + created.AccessorID // one of them is empty
+	apiPath := "/v1/acl/" + kind + "/" + id
+	page := fmt.Sprintf("/ui/%s/acls/%s/%s", s.agent.Config().Datacenter, list, id)
+	input := []string{"name", "n", "description", "mine"}
+
+	form := b.open(page + "/edit")
+	s.admin(`PUT %s {%s,"Description":"theirs"}`, apiPath, field)
+	form = b.expect("POST", page+"/edit", form.form(input...), 409, "Not saved", "mine", "Stored version", "theirs")
+	b.open(apiPath, "theirs")
+	b.expect("POST", page+"/edit", form.form(input...), 200)
+	b.open(apiPath, "mine")
+
+	b.expect("POST", page+"/delete", b.open(page+"/delete").form(), 200)
+	missing := s.send(root, "GET "+apiPath).status
+	b.expect("POST", page+"/edit", form.form(input...), missing, "does not exist", "mine")
+}
+
+func TestUIChangesACLsOnlyInOwnDatacenter(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		b := w.server(1, uiEnabled).visitor(root)
+		w.server(2, secondaryDC)
+		b.open("/ui/dc2/acls/tokens", `href="/ui/dc1/acls/tokens">Manage in dc1`)
+		form := b.open(aclPages+"tokens/create").form("local", "true")
+		b.expect("POST", "/ui/dc2/acls/tokens/create", form, 400, "use an agent of dc2")
+	})
+}
+
+func TestUIShowsSecretOnce(t *testing.T) {
+	withACLBrowser(t, func(s aclAgent, b *browser) {
+		const create = aclPages + "tokens/create"
+		form := b.open(create).form("lifetime", "3 days", "local", "true", "policy", api.ACLReadOnlyPolicyID)
+		failed := b.expect("POST", create, form, 400,
+			"720h", api.ACLReadOnlyPolicyID+`" checked`, `value="3 days"`, `value="true" checked`)
+
+		form = failed.form("description", "deploy", "lifetime", " 72h ", "local", "true")
+		created := b.expect("POST", create, form, 200, `id="secret"`)
+		ids := uuidPattern.FindAllString(created.body, 2)
+		secret, accessor := ids[0], ids[1]
+		s.visitor(secret).open("/v1/acl/token/self", "deploy", `"Local":true`, "ExpirationTime")
+		envelope := fmt.Sprint(created.Request.URL, created.Header)
+		if strings.Contains(envelope, secret) || created.Header.Get("Cache-Control") != "no-store" {
+			b.Errorf("POST %s: URL and header = %s, want no secret, and Cache-Control: no-store", create, envelope)
+		}
+
+		reloaded := b.expect("POST", create, form, 409, "already created the token "+accessor)
+		b.wantAbsent(reloaded, secret)
+		for _, page := range []string{"", "/edit", "/delete"} {
+			b.wantAbsent(b.open(aclPages+"tokens/"+accessor+page), secret)
+		}
+		b.expect("POST", create, reloaded.form(), 200, "Token created")
+	})
+}
+
+func TestUIDeletionNamesUsers(t *testing.T) {
+	const publicKey = "-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEAGb9ECWmEzf6FQbrBZ9w7lshQhqowtrbLDFw4rXAxZuE=\n-----END PUBLIC KEY-----"
+	withACLBrowser(t, func(s aclAgent, b *browser) {
+		direct := s.grant("admin", `acl = "write"`)
+		role := s.admin(`PUT /v1/acl/role {"Name":"operators","Policies":[{"Name":"admin"}]}`)
+		ann := s.admin(`PUT /v1/acl/token {"Description":"Ann","Roles":[{"Name":"operators"}]}`)
+		s.admin(`PUT /v1/acl/auth-method {"Name":"sso","Type":"jwt","Config":{"JWTValidationPubKeys":[%q]}}`, publicKey)
+		s.admin(`PUT /v1/acl/binding-rule {"AuthMethod":"sso","BindType":"role","BindName":"operators"}`)
+		deletePolicy := aclPages + "policies/" + direct.ID + "/delete"
+		deleteRole := aclPages + "roles/" + role.ID + "/delete"
+		deleteAnn := aclPages + "tokens/" + ann.AccessorID + "/delete"
+
+		b.wantAbsent(b.open(deletePolicy, "1 role", "operators", "2 tokens", direct.AccessorID), "own token")
+		b.wantAbsent(b.open(deleteRole, "1 token", "Ann", "1 binding rule", "sso"), "own token")
+		b.wantAbsent(b.open(deleteAnn, "Ann"), "own token")
+
+		b = s.visitor(ann.SecretID)
+		b.open(deleteAnn, "This is your own token")
+		b.open(deleteRole, "Your own token uses this role")
+		page := b.open(deletePolicy, "Your own token uses this policy")
+		for range 20 {
+			s.admin("PUT /v1/acl/token/%s/clone", direct.AccessorID)
+		}
+		page = b.expect("POST", deletePolicy, page.form(), 409, "Not deleted", "22 tokens", "and 2 more")
+		b.expect("POST", deletePolicy, page.form(), 200, "requires the permission acl:read")
+
+		b = s.visitor(root)
+		b.wantAbsent(b.open(aclPages+"policies/"+api.ACLManagementPolicyID, "Edit"), "Delete")
+		b.wantAbsent(b.open(aclPages+"auth-methods/sso"), "Edit")
+		b.expect("POST", aclPages+"auth-methods/sso/delete", "", 405)
+	})
+}
+
+// TestUIChangesNothingUnlessAllowed follows all links, and sends each form that it finds in ways that must fail:
+// as a GET, from another site, without the form's token, and with an ACL token that may only read.
+func TestUIChangesNothingUnlessAllowed(t *testing.T) {
+	links := regexp.MustCompile(`href="(/ui/dc1/[^"?]*)"`)
+	actions := regexp.MustCompile(`method="post" action="(.*?)"`)
+	withACLBrowser(t, func(s aclAgent, admin *browser) {
+		s.admin("PUT /v1/kv/app/k?acquire=%s", admin.createSession())
+		s.admin(`PUT /v1/acl/policy {"Name":"p"}`)
+		s.admin(`PUT /v1/acl/role {"Name":"r"}`)
+		reader := s.visitor(s.admin(`PUT /v1/acl/token {"Policies":[{"ID":%q}]}`, api.ACLReadOnlyPolicyID).SecretID)
+		otherSite := s.visitor(root)
+		otherSite.client = admin.client
+		otherSite.header.Set("Origin", "http://other.example")
+		state := func() (all string) {
+			for _, path := range []string{"kv/?recurse", "session/list", "acl/policies", "acl/roles", "acl/tokens"} {
+				all += admin.open("/v1/" + path).body
+			}
+			return all
+		}
+		before := state()
+
+		input := []string{"name", "changed", "description", "changed", "value", "changed"}
+		queue := []string{"/ui/dc1/"}
+		forms := 0
+		for i := 0; i < len(queue); i++ {
+			page := admin.open(queue[i])
+			for _, match := range links.FindAllStringSubmatch(page.body, -1) {
+				if link := html.UnescapeString(match[1]); !slices.Contains(queue, link) {
+					queue = append(queue, link)
+				}
+			}
+			for _, match := range actions.FindAllStringSubmatch(page.body, -1) {
+				forms++
+				action := match[1]
+				admin.send("GET", action+"?"+page.form(input...), "").Body.Close()
+				admin.expect("POST", action, page.form("form-token", "guess"), 403, "has expired")
+				otherSite.expect("POST", action, page.form(input...), 403, "Cross-origin")
+				reader.expect("POST", action, reader.open(queue[i]).form(input...), 403, "lacks permission")
+			}
+			if after := state(); after != before {
+				s.Fatalf("state after %s and its forms = %s, want it unchanged: %s", queue[i], after, before)
+			}
+		}
+		if forms < 20 {
+			s.Errorf("the pages %q have %d forms, want at least 20", queue, forms)
+		}
+	})
+}
+
+func TestUIExplainsUnverifiedToken(t *testing.T) {
+	const hint = "unable to verify your token"
+	withACLs(t, func(w *aclWorld) {
+		server := w.server(1, uiEnabled)
+		second := w.server(2, joinServer1)
+		client := w.client(3, uiEnabled)
+		time.Sleep(time.Minute) // until the second server votes
+		b := client.visitor(anonymous)
+		b.wantAbsent(b.open("/ui/dc1/cluster", "none that you may read"), hint)
+
+		w.close(second.agent)
+		time.Sleep(time.Minute)
+		b = client.visitor(root)
+		b.open("/ui/dc1/cluster", hint, "A server can answer")
+		b.open("/ui/dc1/events", hint)
+
+		server.labMachine.Enter()
+		b = server.visitor(root)
+		b.wantAbsent(b.open("/ui/dc1/cluster", "has no leader", `id="agents"`, "m3"), hint)
+	})
+}

@@ -1,0 +1,181 @@
+package ui
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/go-uuid"
+
+	"tribune/impl/api"
+)
+
+// aclEditor is the form for a policy, role or token. If saving fails, it is shown again with the visitor's input.
+type aclEditor struct {
+	aclFields
+	Kind     aclKind
+	New      bool
+	Lifetime string // of a new token, as typed
+	Lists    []choiceList
+
+	Error  error
+	Stored *aclFields // the current version after a conflict
+}
+
+func (k aclKind) createPage(ctx context.Context, v *visit) (view, error) {
+	return aclEditor{Kind: k, New: true}.view(ctx, v)
+}
+
+func (k aclKind) editPage(ctx context.Context, v *visit) (view, error) {
+	object, err := k.readOriginal(ctx, v, v.pathValue("id"))
+	if err != nil {
+		return view{}, err
+	}
+	return aclEditor{Kind: k, aclFields: object.fields()}.view(ctx, v)
+}
+
+// submitted returns the editor with the visitor's input.
+func (k aclKind) submitted(v *visit) aclEditor {
+	return aclEditor{Kind: k, aclFields: aclFields{
+		Name:        v.wordField("name"),
+		Description: v.field("description"),
+		Rules:       v.field("rules"),
+		ACLGrants:   api.ACLGrants{Policies: v.chosen(policyKind)},
+		Roles:       v.chosen(roleKind),
+	}}
+}
+
+func (k aclKind) create(ctx context.Context, v *visit) (view, error) {
+	e := k.submitted(v)
+	e.New = true
+	if k == tokenKind {
+		return e.createToken(ctx, v)
+	}
+	object := k.newObject()
+	object.edit(e.aclFields)
+	if err := k.write(ctx, v, object); err != nil {
+		return e.failed(ctx, v, err)
+	}
+	return redirect(v.Link("acls", k.Plural(), object.fields().ID)), nil
+}
+
+// createToken responds with the new token's secret. A redirect would have to carry it in a URL or a cookie.
+func (e aclEditor) createToken(ctx context.Context, v *visit) (view, error) {
+	e.ID = v.field("accessor")
+	e.Local = v.field("local") == "true"
+	e.Lifetime = v.wordField("lifetime")
+	if err := checkLifetime(e.Lifetime); err != nil {
+		return e.failed(ctx, v, err)
+	}
+	t := &tokenObject{ACLToken: api.ACLToken{AccessorID: e.ID, Local: e.Local}, ExpirationTTL: e.Lifetime}
+	t.edit(e.aclFields)
+	err := tokenKind.write(ctx, v, t)
+	if accessorInUse(err) {
+		err = errorf(http.StatusConflict,
+			"This form has already created the token %s, whose secret is not shown again. Save to create another token.", e.ID)
+		e.ID = ""
+	}
+	if err != nil {
+		return e.failed(ctx, v, err)
+	}
+	return view{template: "token-secret", Title: "Token created", Data: t.ACLToken}, nil
+}
+
+func checkLifetime(lifetime string) error {
+	if lifetime == "" {
+		return nil
+	}
+	if d, err := time.ParseDuration(lifetime); err != nil || d <= 0 {
+		return errorf(http.StatusBadRequest,
+			"The lifetime %q is not valid. Write minutes or hours, such as 30m or 720h, or leave it empty.", lifetime)
+	}
+	return nil
+}
+
+func (k aclKind) save(ctx context.Context, v *visit) (_ view, err error) {
+	e := k.submitted(v)
+	e.ID = v.pathValue("id")
+	if e.Index, err = v.numberField("index"); err != nil {
+		return view{}, err
+	}
+	object, err := k.readOriginal(ctx, v, e.ID)
+	if err != nil {
+		return e.failed(ctx, v, err)
+	}
+	if object.fields().Index != e.Index {
+		return e.conflict(ctx, v)
+	}
+	object.edit(e.aclFields)
+	e.aclFields = object.fields()
+	switch err := k.write(ctx, v, object); {
+	case indexStale(err):
+		return e.conflict(ctx, v)
+	case err != nil:
+		return e.failed(ctx, v, err)
+	}
+	return redirect(v.Link("acls", k.Plural(), e.ID)), nil
+}
+
+// conflict shows the form beside the stored version, which saving again replaces.
+func (e aclEditor) conflict(ctx context.Context, v *visit) (view, error) {
+	object, err := e.Kind.readOriginal(ctx, v, e.ID)
+	if err != nil {
+		return e.failed(ctx, v, err)
+	}
+	e.Stored = new(object.fields())
+	object.edit(e.aclFields)
+	e.aclFields = object.fields()
+	return e.view(ctx, v)
+}
+
+func (e aclEditor) failed(ctx context.Context, v *visit, err error) (view, error) {
+	e.Error = err
+	return e.view(ctx, v)
+}
+
+func (e aclEditor) view(ctx context.Context, v *visit) (_ view, err error) {
+	// The form chooses a new token's accessor ID, so that reloading the page of the secret creates no second token.
+	if e.Kind == tokenKind && e.ID == "" {
+		if e.ID, err = uuid.GenerateUUID(); err != nil {
+			return view{}, err
+		}
+	}
+	if e.Kind != policyKind {
+		e.Lists = append(e.Lists, v.choices(ctx, "Policies", policyKind, e.Policies))
+	}
+	if e.Kind == tokenKind {
+		e.Lists = append(e.Lists, v.choices(ctx, "Roles", roleKind, e.Roles))
+	}
+	page := view{template: "acl-editor", Title: "Edit " + string(e.Kind), Static: true, Data: e, status: statusOf(e.Error)}
+	if e.New {
+		page.Title = "New " + string(e.Kind)
+	}
+	if e.Stored != nil {
+		page.status = http.StatusConflict
+	}
+	return page, nil
+}
+
+// Builtin reports whether the object is built in. The rules of such a policy cannot be changed.
+func (e aclEditor) Builtin() bool { return isBuiltin(e.ID) }
+
+// errorLinePattern matches the line number in the API's error about rules.
+var errorLinePattern = regexp.MustCompile(`: line (\d+): `)
+
+// FaultyLine quotes the line of the rules that e.Error names, if any, since a textarea has no line numbers.
+func (e aclEditor) FaultyLine() string {
+	match := errorLinePattern.FindStringSubmatch(e.Error.Error())
+	if match == nil {
+		return ""
+	}
+	lines := strings.Split(toTextArea(e.Rules), "\n")
+	n, _ := strconv.Atoi(match[1]) // a number that overflows is out of range below
+	if n < 1 || n > len(lines) {
+		return ""
+	}
+	return fmt.Sprintf("%d | %s", n, lines[n-1])
+}

@@ -1,0 +1,58 @@
+package ui
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+)
+
+// folderDeletion describes what deleting a folder would remove. It has a page of its own, because counting
+// the locks reads all values below the folder.
+type folderDeletion struct {
+	confirmation
+	Folder       string
+	Keys, Locked int
+}
+
+// folderDeletion describes the deletion of the folder in the URL.
+func (v *visit) folderDeletion(ctx context.Context) (folderDeletion, error) {
+	d := folderDeletion{Folder: v.key()}
+	// The API deletes by prefix: "app" would include "app2/", and "" all keys.
+	if !strings.HasSuffix(d.Folder, "/") {
+		return d, errorf(http.StatusBadRequest, "%q is not a folder: the name must end in a slash.", d.Folder)
+	}
+	entries, err := v.tree(ctx, d.Folder)
+	if err != nil {
+		return d, err
+	}
+	if len(entries) == 0 {
+		return d, v.notFoundError("folder", d.Folder)
+	}
+	d.Keys = len(entries)
+	for _, e := range entries {
+		if e.Session != "" {
+			d.Locked++
+		}
+	}
+	d.confirmation = v.confirmation(fmt.Sprintf("%d keys, %d locked", d.Keys, d.Locked))
+	return d, nil
+}
+
+func (d folderDeletion) view() view {
+	return view{template: "delete-folder", Title: "Delete the folder " + d.Folder, Static: true, Data: d, status: d.status()}
+}
+
+func deleteFolderPage(ctx context.Context, v *visit) (view, error) {
+	d, err := v.folderDeletion(ctx)
+	return d.view(), err
+}
+
+func deleteFolder(ctx context.Context, v *visit) (view, error) {
+	d, err := v.folderDeletion(ctx)
+	if err != nil || d.Outdated {
+		return d.view(), err
+	}
+	err = v.deleteTree(ctx, d.Folder)
+	return redirect(v.KeyLink("kv", parent(d.Folder))), err
+}
