@@ -49,6 +49,7 @@ type agent struct {
 	ip, url string
 	args    []string
 	kill    func()
+	log     *bytes.Buffer // may be read after kill
 }
 
 func startAgent(t *testing.T, name, config string) *agent {
@@ -67,6 +68,7 @@ func startAgent(t *testing.T, name, config string) *agent {
 func (a *agent) start() {
 	a.t.Helper()
 	var log bytes.Buffer
+	a.log = &log
 	cmd := exec.Command(binary, a.args...)
 	cmd.Stdout, cmd.Stderr = &log, &log
 	if err := cmd.Start(); err != nil {
@@ -149,5 +151,6 @@ func (a *agent) signIn(b *tab, secret string) {
 	a.t.Helper()
 	b.do(a.page("sign-in"))
 	b.press("[name=secret]", secret+"\r")
+	b.await("nav [aria-current]", "Health")
 	b.await("header", "Sign out")
 }

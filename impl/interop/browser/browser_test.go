@@ -21,6 +21,7 @@ import (
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 )
 
 // timeout is how long a test waits for a condition or an action. It is far above what a loaded machine needs.
@@ -75,7 +76,7 @@ func newTab(t *testing.T, prefix string) *tab {
 		chromedp.ExecPath(chromium(t)), chromedp.Headless, chromedp.DisableGPU, chromedp.NoFirstRun,
 		chromedp.WindowSize(1500, 1000), chromedp.WSURLReadTimeout(timeout),
 		chromedp.Flag("no-sandbox", os.Geteuid() == 0), // Chromium has no sandbox for root
-		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.*"),
+		chromedp.Flag("host-resolver-rules", "MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.*"),
 	}
 	for _, name := range []string{
 		"disable-quic", "disable-background-networking", "disable-component-update", "disable-sync",
@@ -185,4 +186,11 @@ func (b *tab) press(selector, keys string) {
 	b.t.Helper()
 	b.must(chromedp.Run(b.ctx, chromedp.Evaluate[bool](fmt.Sprintf("document.querySelector(%q).focus(), true", selector))))
 	b.do(chromedp.KeyEvent(keys))
+}
+
+// activate follows a link or presses a button, and waits for a page with the texts.
+func (b *tab) activate(selector string, texts ...string) {
+	b.t.Helper()
+	b.press(selector, kb.Enter)
+	b.await("main", texts...)
 }

@@ -20,13 +20,13 @@ import (
 //go:embed testdata/audit.js
 var auditScript string
 
-// auditAccessibility checks the page at three widths, one of them with the dark colour scheme.
+// auditAccessibility checks the page at four widths, two of them with the dark colour scheme.
 func (b *tab) auditAccessibility(name string) {
 	b.t.Helper()
 	for _, screen := range []struct {
 		width  int64
 		scheme string
-	}{{360, "light"}, {768, "dark"}, {1280, "light"}} {
+	}{{360, "light"}, {768, "dark"}, {980, "dark"}, {1280, "light"}} {
 		b.do(chromedp.EmulateViewport(screen.width, 480))
 		b.must(chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
 			Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: screen.scheme}},
@@ -95,18 +95,19 @@ func (a *agent) checkPages(b *tab, pages []pageCase) {
 }
 
 func TestPages(t *testing.T) {
-	a := startAgent(t, "server-1", serverConfig)
+	a := startAgent(t, longServer, serverConfig)
 	b := newTab(t, a.url)
 	b.tolerated = []string{"/services/absent"}
 	a.checkPages(b, []pageCase{{"healthy", "", []string{"Everything is passing"}}})
+	populateLong(a)
 	populate(a)
 	a.checkPages(b, []pageCase{
-		{"problems", "", []string{"3 problems", "Node app-4", "100% full", "mailer down", "429"}},
+		{"problems", "", []string{"4 problems", "Node app-4", "100% full", "mailer down", "429"}},
 		{"services", "services", []string{"billing", "1 critical", "api"}},
 		{"service", "services/web", []string{"app-4", "10.0.1.4:8080", "100% full"}},
 		{"instance", "services/web/instances/app-4/web", []string{"Disk space", "/ready · every 10s", "runbook"}},
 		{"nodes", "nodes", []string{"app-4", "app-1", "server-1"}},
-		{"node", "nodes/server-1", []string{"Agent alive", "consul", "scheduler"}},
+		{"node", "nodes/" + longServer, []string{"Agent alive", "consul", "scheduler"}},
 		{"folder", "kv/config/", []string{"billing/", "logo.png", "web.json"}},
 		{"key", "key/locks/web", []string{"locked by", "app-1", "scheduler"}},
 		{"binary", "key/config/logo.png", []string{"80 bytes", "89 50 4e 47"}},
@@ -118,6 +119,12 @@ func TestPages(t *testing.T) {
 		{"network", "network/app-1", []string{"from app-1", "app-4", "0.95 ms"}},
 		{"search", "search?filter=billing", []string{"Problems", "Instances", "config/billing/currency"}},
 		{"filter", "services?filter=Service.Prot==1", []string{"not valid"}},
+		{"long-service", "services/" + longService, []string{longInstance, longNode, longTag, longOutput}},
+		{"long-instance", "services/" + longService + "/instances/" + longNode + "/" + longInstance, []string{longTag}},
+		{"long-node", "nodes/" + longNode, []string{longOutput, longTag, longKey}},
+		{"long-key", "key/" + longKey, []string{longOutput, longInstance}},
+		{"long-search", "search?filter=checkout", []string{longOutput, longTag, longKey}},
+		{"delete-folder", "delete-folder/" + longFolder, []string{"1 key", "1 is locked"}},
 		{"missing", "services/absent", []string{`no service "absent"`}},
 	})
 }
@@ -138,7 +145,9 @@ func TestAccessControlPages(t *testing.T) {
 	a.call("PUT", "/v1/acl/binding-rule", `{"AuthMethod": "nomad-workloads", "Description": "Services",
 		"Selector": "service in value", "BindType": "service", "BindName": "${value.service}"}`)
 	a.call("PUT", "/v1/acl/binding-rule", `{"AuthMethod": "nomad-workloads", "BindType": "role", "BindName": "nomad-${value.namespace}"}`)
+	longPolicy, longRole, longToken := populateLongACLs(a)
 	b := newTab(t, a.url)
+	b.tolerated = []string{"status of 409", "status of 500"}
 	a.checkPages(b, []pageCase{
 		{"anonymous", "", []string{"no nodes that you may read", "Sign in"}},
 		{"sign-in", "sign-in", []string{"Secret ID"}},
@@ -155,6 +164,11 @@ func TestAccessControlPages(t *testing.T) {
 		{"role", "acls/roles/" + role.ID, rules},
 		{"methods", "acls/auth-methods", []string{"nomad-workloads", "Jobs of Nomad", "1h0m0s"}},
 		{"method", "acls/auth-methods/nomad-workloads", []string{"${value.service}", "service in value", "any claims", "consul.io"}},
+		{"long-token", "acls/tokens/" + longToken, []string{longDescription, longKey}},
+		{"edit-role", "acls/roles/" + longRole + "/edit", []string{longDescription, "keeps its other grants"}},
+		{"edit-token", "acls/tokens/" + token.AccessorID + "/edit", []string{"Policies", "Roles", "deployer"}},
+		{"delete-policy", "acls/policies/" + longPolicy + "/delete", []string{"1 role", "1 token", longDescription}},
+		{"delete-token", "acls/tokens/" + longToken + "/delete", []string{"cannot be undone"}},
 	} {
 		a.checkPages(b, []pageCase{s})
 		html := evaluate[string](b, "document.documentElement.outerHTML")
@@ -162,6 +176,19 @@ func TestAccessControlPages(t *testing.T) {
 			t.Errorf("the HTML of page %s contains a token's SecretID, want no secrets", s.path)
 		}
 	}
+
+	b.do(a.page("acls/policies/" + longPolicy + "/edit"))
+	b.press("[name=rules]", "x")
+	b.activate(".primary", "Saving failed", "line 1")
+	b.auditAccessibility("policy-mistake")
+	a.call("PUT", "/v1/acl/policy/"+longPolicy,
+		withLongTexts(`{"Name": $SERVICE, "Description": $DESCRIPTION, "Rules": "operator = \"read\""}`))
+	b.activate(".primary", "Not saved", "Stored version", "operator")
+	b.auditAccessibility("policy-conflict")
+
+	a.checkPages(b, []pageCase{{"new-token", "acls/tokens/create", []string{"Lifetime"}}})
+	b.activate(".primary", "Token created")
+	b.auditAccessibility("secret")
 }
 
 // TestMarkupIsEscaped puts markup and control characters into the fields that the UI shows, and follows the
