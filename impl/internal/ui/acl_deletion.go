@@ -100,7 +100,7 @@ func (d *aclDeletion) findBindingRules(ctx context.Context, v *visit) error {
 }
 
 func (d aclDeletion) view() view {
-	title := fmt.Sprintf("Delete the %s %s", d.Kind, d.Object.label())
+	title := fmt.Sprintf("Delete the %s “%s”", d.Kind, d.Object.label())
 	return view{template: "acl-deletion", Title: title, Static: true, Data: d, status: d.status()}
 }
 

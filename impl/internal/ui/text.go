@@ -6,6 +6,7 @@ import (
 	"hash/fnv"
 	"html/template"
 	"math"
+	"net/netip"
 	"net/url"
 	"strconv"
 	"strings"
@@ -25,6 +26,7 @@ func templateFuncs() template.FuncMap {
 		"clip":     clip,
 		"count":    count,
 		"duration": func(d api.Duration) time.Duration { return time.Duration(d) },
+		"host":     hostName,
 		"isNever":  func(d api.Duration) bool { return d < 0 || d == math.MaxInt64 },
 		"isURL":    isWebURL,
 		"minus":    func(a, b int) int { return a - b },
@@ -80,6 +82,15 @@ func clip(n int, s string) string {
 		return s
 	}
 	return strings.ToValidUTF8(s[:n/2], "") + " … " + strings.ToValidUTF8(s[len(s)-n/2:], "")
+}
+
+// hostName returns a node's name without its domain, which most nodes of a site share.
+func hostName(node string) string {
+	if _, err := netip.ParseAddr(node); err == nil {
+		return node
+	}
+	host, _, _ := strings.Cut(node, ".")
+	return cmp.Or(host, node)
 }
 
 // age formats a duration in its largest units. Keep it in sync with age in assets/ui.js.

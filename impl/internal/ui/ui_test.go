@@ -84,6 +84,8 @@ func TestFormatting(t *testing.T) {
 		{"count(1002003, key)", count(1002003, "key"), "1,002,003 keys"},
 		{"clip(6, ääääää)", clip(6, "ääääää"), "ä … ä"},
 		{`visibleName("ä \x00\n\xff\u200b")`, visibleName("ä \x00\n\xff\u200b"), `ä \x00\n\xff\u200b`},
+		{"hostName(web-1.example.com)", hostName("web-1.example.com"), "web-1"},
+		{"hostName(10.0.0.1)", hostName("10.0.0.1"), "10.0.0.1"},
 		{"roundUp(0)", roundUp(0).String(), "10µs"},
 		{"roundUp(21ms)", roundUp(21 * time.Millisecond).String(), "30ms"},
 	} {

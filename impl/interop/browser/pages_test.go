@@ -20,13 +20,14 @@ import (
 //go:embed testdata/audit.js
 var auditScript string
 
-// auditAccessibility checks the page at four widths, two of them with the dark colour scheme.
+// auditAccessibility checks the page at three widths, one of them with the dark colour scheme. The middle one
+// is about the narrowest at which tables have columns.
 func (b *tab) auditAccessibility(name string) {
 	b.t.Helper()
 	for _, screen := range []struct {
 		width  int64
 		scheme string
-	}{{360, "light"}, {768, "dark"}, {980, "dark"}, {1280, "light"}} {
+	}{{360, "light"}, {980, "dark"}, {1280, "light"}} {
 		b.do(chromedp.EmulateViewport(screen.width, 480))
 		b.must(chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
 			Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: screen.scheme}},

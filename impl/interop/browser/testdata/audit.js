@@ -11,7 +11,7 @@
     const colour = getComputedStyle(element).backgroundColor;
     return channels(colour)[3] === 0 ? background(element.parentElement) : colour;
   };
-  const minLettersPerLine = 12;
+  const minLettersPerLine = 10;
   const isSqueezed = (text) => {
     const range = new Range();
     range.selectNodeContents(text);
