@@ -3,7 +3,6 @@ package sim_test
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"io"
 	"log/slog"
 	"mime"
@@ -53,8 +52,9 @@ func unsupportedPrograms() map[string]struct {
 		"exec": {func() { _ = syscall.Exec("/bin/ls", nil, nil) }, []string{"execve /bin/ls, by syscall.Exec"}},
 		"epoll": {func() { _, _ = unix.EpollCreate1(0) }, []string{"epoll_create1, by syscall.RawSyscall",
 			"in golang.org/x/sys/unix.EpollCreate1"}},
-		"unknown": {func() { _, _, _ = syscall.Syscall(unix.SYS_ACCT, 0, 0, 0) },
-			[]string{fmt.Sprint("system call ", unix.SYS_ACCT), "such a call"}},
+		"mkfifo":  {func() { _ = syscall.Mkfifo("/tmp/pipe", 0o600) }, []string{"mknodat /tmp/pipe, by syscall.Mkfifo", "named pipes"}},
+		"rare":    {func() { _, _, _ = syscall.Syscall(unix.SYS_ACCT, 0, 0, 0) }, []string{": acct, by", "such a call"}},
+		"unknown": {func() { _, _, _ = syscall.Syscall(999, 0, 0, 0) }, []string{"system call 999", "such a call"}},
 	}
 }
 

@@ -13,55 +13,31 @@ import (
 
 // callFormat describes how the error for an unsupported system call (Refusal) prints that call.
 type callFormat struct {
-	name      string
 	formatArg func(detrt.Call) string // formats the most informative argument; nil: none
 	feature   string                  // the missing feature, unless the handler names it; "": the call itself
 }
 
 // calls describes calls that are unsupported, always or with some arguments. A call that is missing here is printed
-// by its number, which depends on the architecture.
+// by its name alone.
 var calls = map[uintptr]callFormat{
-	unix.SYS_OPENAT:            {"openat", stringArg1, ""},
-	unix.SYS_LINKAT:            {"linkat", stringArg1, ""},
-	unix.SYS_FCHMOD:            {"fchmod", nil, ""},
-	unix.SYS_IOCTL:             {"ioctl", nil, ""},
-	unix.SYS_PIPE2:             {"pipe2", nil, ""},
-	unix.SYS_DUP3:              {"dup3", nil, ""},
-	unix.SYS_MADVISE:           {"madvise", nil, ""},
-	unix.SYS_CLOCK_GETTIME:     {"clock_gettime", nil, ""},
-	unix.SYS_CLOCK_GETRES:      {"clock_getres", nil, ""},
-	unix.SYS_PRLIMIT64:         {"prlimit", nil, ""},
-	unix.SYS_WAIT4:             {"wait4", nil, ""},
-	unix.SYS_SYNCFS:            {"syncfs", nil, ""},
-	unix.SYS_PREADV:            {"preadv", nil, ""},
-	unix.SYS_PWRITEV:           {"pwritev", nil, ""},
-	unix.SYS_MEMFD_CREATE:      {"memfd_create", nil, ""},
-	unix.SYS_STATX:             {"statx", stringArg1, ""},
-	unix.SYS_INOTIFY_ADD_WATCH: {"inotify_add_watch", stringArg1, ""},
-	unix.SYS_EPOLL_CREATE1:     {"epoll_create1", nil, "epoll (the poller of package net works without it)"},
-	unix.SYS_PPOLL:             {"ppoll", nil, "poll (the poller of package net works without it)"},
-	unix.SYS_EVENTFD2:          {"eventfd2", nil, ""},
-	unix.SYS_TIMERFD_CREATE:    {"timerfd_create", nil, ""},
-	unix.SYS_MMAP:              {"mmap", nil, ""},
-	unix.SYS_MREMAP:            {"mremap", nil, ""},
-	unix.SYS_FCNTL:             {"fcntl", intArg1, "this command of fcntl"},
-	unix.SYS_SOCKET:            {"socket", socketArgs, "sockets of this kind (it has TCP, UDP and Unix sockets)"},
-	unix.SYS_SETSOCKOPT:        {"setsockopt", sockoptArgs, ""},
-	unix.SYS_GETSOCKOPT:        {"getsockopt", sockoptArgs, ""},
-	unix.SYS_SENDTO:            {"sendto", destination, ""},
-	unix.SYS_RECVFROM:          {"recvfrom", nil, ""},
-	unix.SYS_SENDMSG:           {"sendmsg", nil, ""},
-	unix.SYS_RECVMSG:           {"recvmsg", nil, ""},
-	unix.SYS_SENDMMSG:          {"sendmmsg", nil, ""},
-	unix.SYS_RECVMMSG:          {"recvmmsg", nil, ""},
-	unix.SYS_EXECVE:            {"execve", stringArg0, "a way to replace the program of a process"},
-	unix.SYS_CLOCK_NANOSLEEP:   {"clock_nanosleep", nil, ""},
-	unix.SYS_SYNC:              {"sync", nil, "a sync of all files at once"},
-	unix.SYS_SETUID:            {"setuid", intArg0, "other users"},
-	unix.SYS_SETGID:            {"setgid", intArg0, "other groups"},
-	unix.SYS_PTRACE:            {"ptrace", nil, ""},
-	unix.SYS_MOUNT:             {"mount", stringArg1, "other file systems"},
-	detrt.Spawn:                {"command", commandName, ""},
+	unix.SYS_OPENAT:            {stringArg1, ""},
+	unix.SYS_LINKAT:            {stringArg1, ""},
+	unix.SYS_MKNODAT:           {stringArg1, "named pipes (mkfifo) or device files"},
+	unix.SYS_STATX:             {stringArg1, ""},
+	unix.SYS_INOTIFY_ADD_WATCH: {stringArg1, ""},
+	unix.SYS_EPOLL_CREATE1:     {nil, "epoll (the poller of package net works without it)"},
+	unix.SYS_PPOLL:             {nil, "poll (the poller of package net works without it)"},
+	unix.SYS_FCNTL:             {intArg1, "this command of fcntl"},
+	unix.SYS_SOCKET:            {socketArgs, "sockets of this kind (it has TCP, UDP and Unix sockets)"},
+	unix.SYS_SETSOCKOPT:        {sockoptArgs, ""},
+	unix.SYS_GETSOCKOPT:        {sockoptArgs, ""},
+	unix.SYS_SENDTO:            {destination, ""},
+	unix.SYS_EXECVE:            {stringArg0, "a way to replace the program of a process"},
+	unix.SYS_SYNC:              {nil, "a sync of all files at once"},
+	unix.SYS_SETUID:            {intArg0, "other users"},
+	unix.SYS_SETGID:            {intArg0, "other groups"},
+	unix.SYS_MOUNT:             {stringArg1, "other file systems"},
+	detrt.Spawn:                {commandName, ""},
 }
 
 // These functions format the argument whose index ends their name.
@@ -94,12 +70,21 @@ func destination(c detrt.Call) string {
 
 // describe returns the name of a call with its most informative argument.
 func describe(c detrt.Call) string {
-	info, ok := calls[c.Number]
-	switch {
-	case !ok:
-		return fmt.Sprintf("system call %d", c.Number)
-	case info.formatArg == nil:
-		return info.name
+	name := callName(c.Number)
+	formatArg := calls[c.Number].formatArg
+	if formatArg == nil {
+		return name
 	}
-	return strings.TrimSpace(info.name + " " + info.formatArg(c))
+	return strings.TrimSpace(name + " " + formatArg(c))
+}
+
+// callName returns the name of a system call, or its number if it is unknown.
+func callName(number uintptr) string {
+	switch {
+	case number == detrt.Spawn:
+		return "command"
+	case number < uintptr(len(callNames)) && callNames[number] != "":
+		return callNames[number]
+	}
+	return fmt.Sprintf("system call %d", number)
 }
