@@ -138,7 +138,7 @@ func (n *Node) print(line string) {
 // machine describes the node to the kernel of its processes.
 func (n *Node) machine() kernel.Machine {
 	return kernel.Machine{Name: n.name, Number: n.number, Net: n.stack, Disk: n.disk, Hosts: n.world.net.Names,
-		Commands: n.commands, Uptime: n.uptime, Strict: n.strict, CallTime: n.callTime, Missing: n.missing}
+		Commands: n.commands, Uptime: n.uptime, Strict: n.strict, CallTime: n.callTime, Missing: n.missing, NameHash: n.nameHash}
 }
 
 // effects returns the functions through which the kernel of a process acts on the world.

@@ -1,10 +1,12 @@
 package kernel
 
 import (
+	"cmp"
 	"encoding/binary"
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -55,6 +57,9 @@ func (p *Process) list(d *directory) syscall.Errno {
 	entries, err := p.Disk.ReadDir(name)
 	if err != nil {
 		return errno(err)
+	}
+	if p.NameHash != nil {
+		slices.SortFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(p.NameHash(a.Name()), p.NameHash(b.Name())) })
 	}
 	parent, _ := p.peek(path.Dir(name)) // exists, since the directory does
 	d.entries = []dirent{{".", d.stat().inode, unix.DT_DIR}, {"..", parent.inode, unix.DT_DIR}}

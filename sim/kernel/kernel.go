@@ -8,7 +8,7 @@
 // machine instead would make runs nondeterministic and bypass the injected faults.
 //
 //   - table.go: the function that handles each call; flags.go: the flags that it takes.
-//   - refusal.go, calls.go: the error for a call that is not simulated.
+//   - refusal.go, calls.go, callnames_*.go: the error for a call that is not simulated.
 //   - descriptor.go, data.go, fcntl.go, stat.go: descriptors, reads, writes and metadata; poll.go: waiting.
 //   - path.go, names.go, attributes.go, file.go, directory.go, lock.go, permission.go: the disk.
 //   - memory.go, pagecache.go: memory mappings.
@@ -59,8 +59,10 @@ type Machine struct {
 	// CallTime returns the time that the system call with a number takes after it has had its effect; nil: none.
 	// Other goroutines run meanwhile, as they would on other cores.
 	CallTime func(number uintptr) time.Duration
-	// Missing, if not nil, is told the paths in /proc, /sys and /dev that the program uses and the machine lacks.
+	// Missing, if not nil, is told the paths that the program uses and the machine lacks.
 	Missing func(name string)
+	// NameHash orders the entries of a directory, as the hash of their names does on ext4; nil: they are sorted by name.
+	NameHash func(name string) uint64
 }
 
 // MaxMachines is the number of machines that can open descriptors: each has its own range of them, and a
@@ -140,7 +142,7 @@ const failedResult = ^uintptr(0)
 func (p *Process) Syscall(c detrt.Call) (uintptr, syscall.Errno) {
 	defer func() {
 		if value := recover(); value != nil {
-			detrt.Abort(fmt.Sprintf("the kernel of node %s in system call %d", p.Name, c.Number), value)
+			detrt.Abort(fmt.Sprintf("the kernel of node %s in %s", p.Name, callName(c.Number)), value)
 		}
 	}()
 	handle := handlerOf(c)
