@@ -2,7 +2,7 @@
 //
 //   - packages.go, pattern.go: the packages and their tests; build.go: a test binary that contains the simulator.
 //   - run.go: one test under one seed, in a process of its own (package testbed); output.go: parsing what it prints.
-//   - gotest.go: all tests under all seeds; together.go: in one process.
+//   - gotest.go: all tests under all seeds; together.go: in one process; progress.go: the progress line.
 //   - judge.go: the result of a run; confirm.go: whether a failure counts; verdict.go: the result of a test.
 //   - text.go, json.go: the reports; inspect.go: the debugger and the report page.
 //   - findings.go: what goes wrong after a test; explain.go, switches.go: the smallest interleaving that fails.
@@ -90,6 +90,7 @@ type Suite struct {
 	coverFlags []string // for the go command
 
 	finished, runs atomic.Int64
+	active         activeRuns
 }
 
 // Load finds the tests. It builds nothing.
@@ -172,6 +173,8 @@ func (s *Suite) reportTo(ctx context.Context, r reporter) error {
 
 // dispatch builds each package, and makes its runs.
 func (s *Suite) dispatch(ctx context.Context, batches []*batch) {
+	stopWatching := s.watchSlowRuns()
+	defer stopWatching()
 	var workers errgroup.Group
 	workers.SetLimit(s.o.Workers)
 	defer func() { _ = workers.Wait() }() // they return no errors
@@ -193,7 +196,7 @@ func (s *Suite) dispatch(ctx context.Context, batches []*batch) {
 			continue
 		}
 		for _, v := range b.verdicts {
-			s.start(ctx, &workers, b, s.o.Seeds, func(seed uint64) { s.runAlone(ctx, b, v, seed) })
+			s.start(ctx, &workers, b, v.test.name, s.o.Seeds, func(seed uint64) { s.runAlone(ctx, b, v, seed) })
 		}
 		settling.Go(func() { s.settle(ctx, &workers, b) })
 	}
@@ -220,8 +223,8 @@ func (s *Suite) prepare(ctx context.Context, p *pkg) (err error) {
 	return nil
 }
 
-// start begins a run for each seed, as workers become free.
-func (s *Suite) start(ctx context.Context, workers *errgroup.Group, b *batch, seeds []uint64, run func(seed uint64)) {
+// start begins a run for each seed, as workers become free. The progress line calls it name.
+func (s *Suite) start(ctx context.Context, workers *errgroup.Group, b *batch, name string, seeds []uint64, run func(seed uint64)) {
 	for _, seed := range seeds {
 		if ctx.Err() != nil {
 			return
@@ -229,8 +232,7 @@ func (s *Suite) start(ctx context.Context, workers *errgroup.Group, b *batch, se
 		b.running.Add(1)
 		workers.Go(func() error {
 			defer b.running.Done()
-			run(seed)
-			s.showProgress(b.pkg)
+			s.track(b.pkg, name, func() { run(seed) })
 			return nil
 		})
 	}
@@ -238,14 +240,14 @@ func (s *Suite) start(ctx context.Context, workers *errgroup.Group, b *batch, se
 
 // settle makes the runs that follow those of each test alone.
 func (s *Suite) settle(ctx context.Context, workers *errgroup.Group, b *batch) {
-	then := func(seeds []uint64, run func(seed uint64)) {
+	then := func(name string, seeds []uint64, run func(seed uint64)) {
 		s.runs.Add(int64(len(seeds)))
-		s.start(ctx, workers, b, seeds, run)
+		s.start(ctx, workers, b, name, seeds, run)
 		b.running.Wait()
 	}
 	together := func(seeds []uint64, shuffle string) {
 		all, members := s.group(b, shuffle)
-		then(seeds, func(seed uint64) { s.runTogether(ctx, b, all, members, seed) })
+		then("all tests together", seeds, func(seed uint64) { s.runTogether(ctx, b, all, members, seed) })
 	}
 	b.running.Wait()
 	if ctx.Err() != nil {
@@ -254,7 +256,7 @@ func (s *Suite) settle(ctx context.Context, workers *errgroup.Group, b *batch) {
 	together(s.orderedSeeds(b), "")
 	together(s.shuffledSeeds(b.pkg), cmp.Or(s.o.Shuffle, "on"))
 	if s.o.Fallback {
-		then(s.o.Seeds[:1], func(uint64) { s.fallBack(ctx, b) })
+		then("go test", s.o.Seeds[:1], func(uint64) { s.fallBack(ctx, b) })
 	}
 	if ctx.Err() == nil {
 		close(b.settled)
@@ -279,11 +281,6 @@ func (s *Suite) runAlone(ctx context.Context, b *batch, v *verdict, seed uint64)
 		b.record(v, o)
 		v.countSeed()
 	}
-}
-
-func (s *Suite) showProgress(p *pkg) {
-	finished := s.finished.Add(1)
-	s.line.Show(func() string { return fmt.Sprintf("%d of %d runs, in %s", finished, s.runs.Load(), p.path) })
 }
 
 // collect passes the results to r as they become known. stop interrupts the runs, and ended is closed after the last
