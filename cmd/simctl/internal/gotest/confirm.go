@@ -71,6 +71,7 @@ func revealingHelps(ctx context.Context, p *pkg, o *outcome) bool {
 	try := func(seed uint64, reveal bool) (fails, excused bool) {
 		spec := o.spec
 		spec.Seed, spec.Reveal, spec.RunOn, spec.Strict = seed, reveal, false, false
+		spec.RevealDirs = o.lackedDirs
 		again, _ := execute(ctx, p, o.test, spec)
 		// The failure of another subtest is left to lookFurther.
 		elsewhere := o.failedIn != topLevel(o.failedIn) && finalAction(again.events, o.failedIn) == "pass"

@@ -114,6 +114,9 @@ func (s *search) otherCauses(ctx context.Context, steps []detrt.Step) []string {
 	causes := interleaving.Choices(steps, func(v detrt.Variation) bool {
 		return avoids(func(spec *testbed.Spec) { spec.Steer.Variation = v })
 	})
+	if avoids(func(spec *testbed.Spec) { spec.Steer.SortDirectories = true }) {
+		causes = append(causes, "the order of a directory's entries")
+	}
 	const shifts, shift = 6, 31*time.Hour + 17*time.Minute + 23*time.Second + 371_293_717 // changes each field of a time
 	for i := range time.Duration(shifts) {
 		if avoids(func(spec *testbed.Spec) { spec.Date = spec.Date.Add((i + 1) * shift) }) {

@@ -51,6 +51,7 @@ func judge(t transcript, name string, err error) *outcome {
 			o.message = test + ": " + o.message
 		}
 		o.failedIn, o.revealable = test, t.revealable()
+		o.lackedDirs = t.lackedDirs()
 		if l, evident := t.lackOf(test, o.message); evident {
 			o.excuse, o.hindered = lacks{*l}, []string{test}
 		} else {
@@ -98,12 +99,31 @@ func (all lacks) String() string {
 // libraries keep what they have read.
 func (t *transcript) revealable() (found lacks) {
 	for _, kind := range []testbed.LackKind{testbed.SystemFile, testbed.MemStats} {
-		if i := slices.IndexFunc(t.lacks, func(l lack) bool { return l.Kind == kind }); i >= 0 {
+		if i := slices.IndexFunc(t.lacks, func(l lack) bool { return l.Kind == kind && !l.isRoutine() }); i >= 0 {
 			found = append(found, t.lacks[i])
 		}
 	}
 	return found
 }
+
+// lackedDirs returns the top-level directories of the missing files, except /dev: devices cannot be copied.
+func (t *transcript) lackedDirs() (dirs []string) {
+	for _, l := range t.lacks {
+		if l.Kind != testbed.SystemFile || l.isRoutine() {
+			continue
+		}
+		top, _, _ := strings.Cut(strings.TrimPrefix(l.Name, "/"), "/")
+		dir := "/" + top
+		if dir != "/dev" && !slices.Contains(dirs, dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs
+}
+
+// isRoutine reports whether so many tests have the lack that it explains only a message that names it. Package time looks
+// for the local zone whenever a program prints a time, and uses UTC without it.
+func (l lack) isRoutine() bool { return l.Name == "/etc/localtime" }
 
 // symptoms match the messages of failures that a missing host or file causes.
 var symptoms = [...]*regexp.Regexp{
@@ -129,7 +149,7 @@ func (t *transcript) lackOf(test, message string) (best *lack, evident bool) {
 		case l.Kind == testbed.MemStats:
 		case l.namedIn(message):
 			return &l, true
-		case evident || !l.concerns(test):
+		case evident || l.isRoutine() || !l.concerns(test):
 		case symptoms[l.Kind].MatchString(message):
 			best, evident = &l, true
 		case best == nil:

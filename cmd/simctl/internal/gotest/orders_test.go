@@ -78,6 +78,8 @@ func TestLongExplain(t *testing.T) {
 		"TestFlakyMap":      `It depends on the order of a map, at orders_test.go:80.$`,
 		"TestFlakyNumber":   `It depends on a random number, at orders_test.go:89.$`,
 		"TestFlakyClock":    `It depends on the clock, which starts at 2030-01-01 00:[345]`,
+
+		"TestFlakyDirectory": `(?s)not sorted.*It depends on the order of a directory's entries.$`,
 	}
 	for _, test := range p.tests {
 		if !strings.HasPrefix(test.name, "TestFlaky") {

@@ -72,6 +72,7 @@ type outcome struct {
 
 	failedIn   string   // the test or subtest of the failure
 	revealable lacks    // what the process lacked until then, and checkExcuse can give it
+	lackedDirs []string // the directories that checkExcuse reveals for that
 	excuse     lacks    // what the message of the failure points to, or checkExcuse has found
 	lacked     *lack    // what the failed test lacked, if that is no excuse
 	hindered   []string // the tests or subtests that met a refusal, or have the excuse

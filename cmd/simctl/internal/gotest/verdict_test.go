@@ -56,6 +56,10 @@ func TestLongVerdicts(t *testing.T) {
 			`needs the file /proc/self/fd`, `uses the CPU profiler`, `: 0 passed, 8 not simulated; `,
 			`needs the file /proc/2/status; `, `calls runtime/metrics.Read, which here returns zeros; `,
 		}},
+		{"files of the real machine", "Installed", 1, nil, nil, []string{
+			`needs the file /etc/os-release; `, `: 0 passed, 1 skipped, 2 not simulated; `,
+		}},
+		{"files that are no excuse", "OwnFault", 1, nil, ErrFailed, []string{`: 0 passed, 2 failed\n$`}},
 		{"allocations", "CountsAllocations", 20, nil, nil, []string{`: 0 passed, 1 not simulated; `}},
 		{"dependence", "Order", 4, stress, nil, []string{
 			`TestOrderUpdate: fails alone, so it ran with TestOrderCreate\n`,

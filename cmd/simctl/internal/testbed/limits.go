@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"path"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -67,10 +68,20 @@ func (r *run) lack(kind LackKind, name string) {
 // lackFile reports a missing file, unless the real machine lacks it too. The numbers of processes and descriptors
 // differ there.
 func (r *run) lackFile(name string) {
+	if r.spec.provides(name) {
+		return
+	}
 	numbered := strings.HasPrefix(name, "/proc/") || strings.HasPrefix(name, "/dev/fd/")
 	if numbered && strings.ContainsAny(name, "0123456789") || syscall.Access(name, syscall.F_OK) == nil {
 		r.lack(SystemFile, name)
 	}
+}
+
+// provides reports whether a name is in a directory that the machine has copied, or has emptied on purpose. A file that is
+// missing there is the test's own business: it has removed the file, or has yet to create it.
+func (s Spec) provides(name string) bool {
+	contains := func(dir string) bool { return strings.HasPrefix(name+"/", path.Clean(dir)+"/") }
+	return contains("/tmp") || slices.ContainsFunc(s.Empty, contains) || slices.ContainsFunc(s.Mirrors, contains)
 }
 
 // refuseCall ends the run at a system call that is not simulated.

@@ -39,6 +39,14 @@ func withLateness(p detrt.Pace, s Spec) detrt.Pace {
 	return p
 }
 
+// nameHash returns the order of directories. As on Linux, two listings of the same entries agree.
+func nameHash(s Spec) func(name string) uint64 {
+	if s.Steer.SortDirectories {
+		return nil
+	}
+	return func(name string) uint64 { return sim.Stream(s.Seed, name).Uint64() }
+}
+
 // Steering records the choices of a seed, or overrides them.
 type Steering struct {
 	Decisions, Steps bool // fill in these fields of the Result
@@ -48,6 +56,8 @@ type Steering struct {
 	Variation detrt.Variation
 	NoPauses  bool   // despite Spec.Stress
 	PauseAt   uint64 // see detrt.PauseAt
+
+	SortDirectories bool // they list their entries by name
 }
 
 // The limits of a recording.

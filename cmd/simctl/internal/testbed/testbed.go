@@ -65,9 +65,10 @@ type Spec struct {
 	Empty     []string // other directories that it has
 
 	Omitted map[string]string // subtests to skip, with the reasons
-	// Reveal gives the process the runtime's real statistics, and copies of the real /proc and /sys. Such a run does
-	// not repeat.
-	Reveal bool
+	// Reveal gives the process the runtime's real statistics, and copies of the real /proc, /sys and RevealDirs.
+	// Such a run does not repeat.
+	Reveal     bool
+	RevealDirs []string
 
 	// RunOn lets the process continue after its tests have passed, for Result.Findings. Only with ListIdle do these
 	// include goroutines that may just lack work. With Strict the parent counts the others as a failure.
@@ -167,6 +168,9 @@ func (r *run) simulate(main func(), traceOut io.Writer) error {
 		r.world = w
 		machine := r.addMachine()
 		r.watchForOutsideHosts(machine)
+		if s.Reveal {
+			r.revealFiles(machine)
+		}
 		detrt.Notice(r.notice)
 		w.Net().SetLoopback(loopback())
 		if s.Stress {
@@ -198,7 +202,7 @@ func (r *run) end() {
 func (r *run) addMachine() *sim.Node {
 	machine := r.world.AddNode(sim.NodeConfig{
 		Name: Node, Addrs: []netip.Addr{netip.MustParseAddr("10.255.255.254")}, Disk: disk(r.spec),
-		Strict: true, CallTime: callTime(), Missing: r.lackFile,
+		Strict: true, CallTime: callTime(), Missing: r.lackFile, NameHash: nameHash(r.spec),
 	})
 	view := simdisk.ViewOf(machine.Disk())
 	for _, dir := range r.spec.Empty {
@@ -207,13 +211,19 @@ func (r *run) addMachine() *sim.Node {
 	for _, dir := range r.spec.Mirrors {
 		view.Mirror(dir)
 	}
-	if r.spec.Reveal {
-		view.MirrorAt("/proc/2", "/proc/self") // the kernel's ID for the process
-		view.Mirror("/proc")
-		view.Mirror("/sys")
-	}
 	view.SetMode("/", 0o555)
 	return machine
+}
+
+// revealFiles adds the files of Spec.Reveal. Those that are on the disk already, such as /etc/resolv.conf, stay.
+func (r *run) revealFiles(machine *sim.Node) {
+	view := simdisk.ViewOf(machine.Disk())
+	view.MirrorAt("/proc/2", "/proc/self") // the kernel's ID for the process
+	view.Mirror("/proc")
+	view.Mirror("/sys")
+	for _, dir := range r.spec.RevealDirs {
+		view.Mirror(dir)
+	}
 }
 
 func (r *run) finishWithSnapshot() {
