@@ -141,7 +141,7 @@ func (rs responses) anomalies(suffix string, history []linearizability.Op) (list
 				list = append(list, linearizability.Anomaly{
 					Kind: linearizability.AnomalyKind(noResponse + suffix),
 					At:   o.Call, Ops: []int{o.ID},
-					Text: fmt.Sprintf("%s on %s: %s", describeRequest(o), o.ServedBy, o.Error),
+					Text: fmt.Sprintf("%s on %s: %s", describeRequest(o), o.ServedBy, o.Error) + settleHint,
 				})
 			case first == nil:
 				first = &o

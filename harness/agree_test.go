@@ -49,7 +49,8 @@ var agreeCases = map[string]struct {
 			return errors.New("no response")
 		}
 		return nil
-	}, "a node does not respond in the end: get all on b: no response"},
+	}, "a node does not respond in the end: get all on b: no response; " +
+		"if the system needs more time, raise System.Settle"},
 	"requests-need-retries": {func(c *harness.Client, _ *linearizability.Op) error {
 		if c.Operations%3 != 0 {
 			return errors.New("not yet")

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"tribune/harness/internal/checker"
 	"tribune/linearizability"
 )
 
@@ -104,16 +103,11 @@ func (r *Result) stalled() bool {
 	return !slices.ContainsFunc(r.opsAfterFaults(), succeeded)
 }
 
-// opsAfterFaults returns the clients' operations that began after the end of all faults, and that can show
-// whether the system works.
+// opsAfterFaults returns the operations that began after the end of all faults, and that can show whether the system
+// works. The successes of the final phase count, since a recovery or a lease may outlast the other clients.
 func (r *Result) opsAfterFaults() []linearizability.Op {
-	ops := slices.DeleteFunc(r.generatedOps(), func(o linearizability.Op) bool { return o.Call < r.Healed || r.isPassive(o) })
-	for _, o := range r.finalSuccesses() {
-		if o.Kind == checker.Acquire { // a lease may outlast the clients
-			ops = append(ops, o)
-		}
-	}
-	return ops
+	ops := append(r.generatedOps(), r.finalSuccesses()...)
+	return slices.DeleteFunc(ops, func(o linearizability.Op) bool { return o.Call < r.Healed || r.isPassive(o) })
 }
 
 // generatedOps returns the operations that Generate returned, without those of System.Agree.
@@ -133,10 +127,13 @@ func (r *Result) diagnose() string {
 		text += fmt.Sprintf("; the last operation failed with: %s", ops[n-1].Error)
 	}
 	if len(r.overdue) > 0 {
-		text += "; then " + r.overdue[0].Text
+		return text + "; then " + r.overdue[0].Text // which names the settings itself
 	}
-	return text
+	return text + settleHint
 }
+
+// settleHint ends the text of a problem that a slow recovery can cause too.
+const settleHint = "; if the system needs more time, raise System.Settle"
 
 // describeEnds returns a clause about the processes that ended with an error, or "" if there are none.
 func (r *Result) describeEnds() string {

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"tribune/linearizability"
 	"tribune/sim"
 	"tribune/sim/exercise"
 )
@@ -59,5 +61,32 @@ func TestStackOfAPanic(t *testing.T) {
 		if got := (&Result{Said: stderr}).stackOf("a", "x"); got != want {
 			t.Errorf("stackOf(a, x) with the standard error %q = %q, want %q", stderr, got, want)
 		}
+	}
+}
+
+func TestTimeoutsDuringAnOutageBlameNoNode(t *testing.T) {
+	s := System{Every: 100 * time.Millisecond, Timeout: time.Second}
+	// Each letter is the operation of one second: a success at node a, or a timeout at node b.
+	for timeline, want := range map[string]int{"ababa": 1, "bbbba": 0, "abbbba": 0} {
+		r := Result{health: []health{{Node: "a"}, {Node: "b"}}}
+		for i, node := range timeline {
+			call := time.Duration(i) * time.Second
+			o := linearizability.Op{ServedBy: string(node), Call: call, Return: call, Outcome: linearizability.OK}
+			if node == 'b' {
+				o.Return += s.Timeout
+				o.Outcome = linearizability.Unknown
+			}
+			r.History = append(r.History, o)
+		}
+		r.checkRecovery(s, Allow{})
+		if got := r.Exercised.Gaps; len(got) != want {
+			t.Errorf("checkRecovery(%s): gaps = %q, want %d", timeline, got, want)
+		}
+	}
+}
+
+func TestNothingWorksNamesSettle(t *testing.T) {
+	if got, want := new(Result).diagnose(), "raise System.Settle"; !strings.Contains(got, want) {
+		t.Errorf("diagnose() = %q, want %q in it", got, want)
 	}
 }

@@ -76,7 +76,12 @@ func (r *Result) clientPauses() []checker.Pause {
 // isPassive reports whether an operation is a local read or the response of a stream, in a typedWorkload. A node can
 // serve those even if the system never accepts a write again.
 func (r *Result) isPassive(o linearizability.Op) bool {
-	return len(r.details) > 0 && (o.Kind == checker.Watch || o.Kind == checker.Subscribe || o.Mode == checker.Local)
+	return len(r.details) > 0 && isPassiveTyped(o)
+}
+
+// isPassiveTyped is isPassive for an operation that is known to belong to a typedWorkload.
+func isPassiveTyped(o linearizability.Op) bool {
+	return o.Kind == checker.Watch || o.Kind == checker.Subscribe || o.Mode == checker.Local
 }
 
 // finalSuccesses returns the operations of the final phase that succeeded. The phase reports its failures itself.

@@ -52,7 +52,11 @@ func (r *run) runFinalPhase() {
 	}
 	client := r.startClient(r.c.Clients+1, func(_ context.Context, c *Client) {
 		f.session = c.session
+		suspects := r.timedOutNodes()
 		r.generator.finish(f)
+		for _, node := range suspects {
+			r.health(node).RespondsAgain = f.responds(node)
+		}
 	})
 	// The phase takes as long as its reads make progress. The client hangs only if it adds nothing to the history.
 	exit := exited(client)
@@ -65,6 +69,28 @@ func (r *run) runFinalPhase() {
 		}
 	}
 	r.await(0, client)
+}
+
+// timedOutNodes returns the nodes at which the last request of the clients has timed out. Clients turn away from such a
+// node, and so may not see it recover.
+func (r *run) timedOutNodes() []string {
+	timedOut := map[string]bool{}
+	for _, o := range r.result.History {
+		if o.Client <= r.c.Clients && !isPassiveTyped(o) {
+			timedOut[o.ServedBy] = r.system.timedOut(o)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(r.system.Nodes), func(node string) bool { return !timedOut[node] })
+}
+
+// responds reports whether a node serves or refuses a request in time.
+func (f *finalPhase) responds(node string) bool {
+	for range finalAttempts {
+		if !f.run.system.timedOut(f.generator.ping(f, node)) {
+			return true
+		}
+	}
+	return false
 }
 
 func (f *finalPhase) now() time.Duration { return f.run.world.Now() }

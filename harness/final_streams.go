@@ -20,6 +20,9 @@ type finalRead struct {
 	latest func() int64     // returns the highest position that a client knows
 	mark   func() request   // returns the write of a marker
 	live   []func() request // return the writes that an open stream must deliver
+	// ahead, if not nil, replaces stream by one that begins after the history. Such a stream is opened before its markers
+	// are written.
+	ahead func() checker.Stream
 
 	end      int64 // the latest position before the first marker
 	markers  []string
@@ -34,6 +37,7 @@ type nodeRead struct {
 	steps    int   // the number of times that it has made progress
 	marker   int   // the number of markers up to the last one that was delivered
 	setbacks int   // attempts in which the stream was silent, or failed without progress
+	begun    bool  // with finalRead.ahead: the next attempt resumes the stream, instead of beginning a new one
 	stalled  bool
 	done     bool
 }
@@ -46,6 +50,9 @@ var (
 // read performs the final read. Each node must deliver or fail, since a node may refuse streams, for example because it is
 // not the leader. At least one must deliver.
 func (r finalRead) read() {
+	if r.ahead != nil {
+		r.stream = r.ahead()
+	}
 	kind, subject := r.source.describeStream(r.stream)
 	r.stream.Final = true
 	r.end = r.latest()
@@ -83,17 +90,17 @@ func (r finalRead) read() {
 
 // advance makes one attempt to finish the read of a node.
 func (r *finalRead) advance(n *nodeRead) error {
-	marker, err := r.write(r.mark)
-	if err != nil {
+	steps := n.steps
+	silence := r.run.system.Settle + r.run.system.Timeout
+	reachMarker := r.markThenOpen
+	if r.ahead != nil {
+		reachMarker = r.openThenMark
+	}
+	t, missing, err := reachMarker(n, silence)
+	if errors.Is(err, errNoWrite) {
 		return err
 	}
-	r.markers = append(r.markers, marker.Value)
-	steps := n.steps
-	t := r.open(n)
-	silence := r.run.system.Settle + r.run.system.Timeout
-	err = t.await(silence, func() bool { return n.marker == len(r.markers) })
 	caughtUp := err == nil
-	missing := marker
 	if caughtUp && !n.stalled {
 		silence = r.timeout // there is no second attempt, since this connection is known to work
 		missing, err = r.awaitLiveWrites(n, t)
@@ -110,13 +117,59 @@ func (r *finalRead) advance(n *nodeRead) error {
 		n.done = n.stalled && !caughtUp
 	case n.marker > 0:
 		n.done = true
-	case errors.Is(err, ErrCompacted):
+	case errors.Is(err, ErrCompacted) && !n.resume.Now:
 		r.skipAhead(n)
 	}
 	if !errors.Is(err, errSilent) && n.steps == steps {
 		n.setbacks++
 	}
 	return nil
+}
+
+// markThenOpen writes a marker, and reads the stream of a node up to it. The caller must close the stream, unless the
+// error is errNoWrite.
+func (r *finalRead) markThenOpen(n *nodeRead, silence time.Duration) (t *tail, marker linearizability.Op, err error) {
+	if marker, err = r.write(r.mark); err != nil {
+		return nil, marker, err
+	}
+	r.markers = append(r.markers, marker.Value)
+	t = r.open(n)
+	return t, marker, r.awaitMarker(n, t, silence)
+}
+
+// openThenMark is like markThenOpen, for a stream that begins after the history. A client cannot tell when the node has
+// set up the stream, so it writes further markers at growing intervals, and only the last one must arrive.
+func (r *finalRead) openThenMark(n *nodeRead, silence time.Duration) (t *tail, marker linearizability.Op, err error) {
+	if !n.begun {
+		n.resume = r.ahead()
+		n.resume.Final = true
+	}
+	t = r.open(n)
+	// A marker is noted before it is sent, since its event may overtake the response.
+	mark := func() request {
+		next := r.mark()
+		if !slices.Contains(r.markers, next.op.Value) { // the sample that write takes may have had the same value
+			r.markers = append(r.markers, next.op.Value)
+		}
+		return next
+	}
+	for _, wait := range []time.Duration{r.run.system.Every, r.run.system.Timeout, silence, silence} {
+		if marker, err = r.write(mark); err != nil {
+			t.close()
+			return nil, marker, err
+		}
+		if err = r.awaitMarker(n, t, wait); !errors.Is(err, errSilent) {
+			break
+		}
+	}
+	// Resuming a silent stream would read the markers from the history, and hide that it never got them itself.
+	n.begun = !errors.Is(err, errSilent)
+	return t, marker, err
+}
+
+// awaitMarker waits until a stream has delivered the latest marker.
+func (r *finalRead) awaitMarker(n *nodeRead, t *tail, silence time.Duration) error {
+	return t.await(silence, func() bool { return n.marker == len(r.markers) })
 }
 
 // write demands a write.

@@ -51,6 +51,74 @@ func storeWithoutLiveEvents() harness.Store[string] {
 	return s
 }
 
+// storeWithDeafWatches delivers no events to the watches that isDeaf selects. It gets the store's latest revision.
+func storeWithDeafWatches(isDeaf func(w harness.Watch, latest int64) bool) harness.Store[string] {
+	s := journalStore()
+	watch := s.Watch
+	s.Watch = func(ctx context.Context, node string, w harness.Watch, deliver func(harness.WatchResponse)) error {
+		now, err := journalTxn(ctx, "a", nil)
+		if err != nil {
+			return err
+		}
+		if isDeaf(w, now.Revision) {
+			deliver = func(harness.WatchResponse) {}
+		}
+		return watch(ctx, node, w, deliver)
+	}
+	return s
+}
+
+// storeWithOnlyInitialState has watches from now that deliver the state of their key, and nothing after it.
+func storeWithOnlyInitialState() harness.Store[string] {
+	s := pollingStore()
+	watch := s.Watch
+	s.Watch = func(ctx context.Context, node string, w harness.Watch, deliver func(harness.WatchResponse)) error {
+		isDeaf := false
+		return watch(ctx, node, w, func(r harness.WatchResponse) {
+			if !isDeaf {
+				deliver(r)
+			}
+			isDeaf = w.Revision == 0
+		})
+	}
+	return s
+}
+
+// storeWithSlowWatches takes longer than System.Timeout to set up a watch.
+func storeWithSlowWatches() harness.Store[string] {
+	s := journalStore()
+	watch := s.Watch
+	s.Watch = func(ctx context.Context, node string, w harness.Watch, deliver func(harness.WatchResponse)) error {
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+		}
+		return watch(ctx, node, w, deliver)
+	}
+	return s
+}
+
+// hangingStore lets all requests to some nodes time out, from the first second of the run until a time.
+func hangingStore(until time.Duration, nodes ...string) harness.Store[string] {
+	s := plainStore()
+	healthy := s
+	hang := func(ctx context.Context, node string) {
+		inOutage := age() > time.Second && age() < until
+		if inOutage && slices.Contains(nodes, node) {
+			<-ctx.Done()
+		}
+	}
+	s.Get = func(ctx context.Context, node string, r harness.Read) ([]harness.Entry, int64, error) {
+		hang(ctx, node)
+		return healthy.Get(ctx, node, r)
+	}
+	s.Put = func(ctx context.Context, node, key, value string) (int64, error) {
+		hang(ctx, node)
+		return healthy.Put(ctx, node, key, value)
+	}
+	return s
+}
+
 // pollingStore has watches that report the state of their key whenever the store has changed.
 func pollingStore() harness.Store[string] {
 	s := journalStore()
@@ -210,7 +278,20 @@ func answerTests() map[string]answerTest {
 	}
 	allowPuts := func(s *harness.System) { s.Allow.Failing = []string{"put"} }
 	atFirst := func(string) bool { return age() < 12*time.Second }
+	strict := func(s *harness.System) { s.Strict = true }
+	manyClients := func(s *harness.System) { s.Clients = 8 }
+	fromNow := func(w harness.Watch, _ int64) bool { return w.Revision == 0 }
+	fromFuture := func(w harness.Watch, latest int64) bool { return w.Revision > latest+1 }
 	return map[string]answerTest{
+		"deaf watch from now":    {storeWithDeafWatches(fromNow), "", nil, harness.KindStalledStream, []string{"from now"}},
+		"deaf future watch":      {storeWithDeafWatches(fromFuture), "", nil, harness.KindStalledStream, []string{"from revision"}},
+		"only the initial state": {storeWithOnlyInitialState(), "", nil, harness.KindStalledStream, []string{"from now"}},
+		"slow watches":           {storeWithSlowWatches(), "", nil, "", nil},
+
+		"system recovers late": {hangingStore(7*time.Second, "a", "b"), "", manyClients, "", nil},
+		"node recovers late":   {hangingStore(4*time.Second, "b"), "", manyClients, "", nil},
+		"node never recovers":  {hangingStore(time.Hour, "b"), "", strict, harness.KindNoRecovery, []string{"b served nothing"}},
+
 		"read-only key":              {storeWithReadOnlyKey(), "", nil, harness.KindKeepsFailing, []string{"put y", "read-only", "System.Settle"}},
 		"read-only key is allowed":   {storeWithReadOnlyKey(), "", allowPuts, "", nil},
 		"no live events":             {storeWithoutLiveEvents(), "", nil, harness.KindStalledStream, []string{"watch z"}},

@@ -27,6 +27,10 @@ func (g *queueGenerator) finish(f *finalPhase) {
 	}
 }
 
+func (g *queueGenerator) ping(f *finalPhase, node string) linearizability.Op {
+	return f.perform(node, g.enqueueRequest(f.client, g.names[0]))
+}
+
 // A drain is the final read of a queue. It asks each node in each round, since each may hold messages of its own.
 type drain struct {
 	*finalPhase

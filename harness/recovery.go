@@ -19,6 +19,7 @@ type health struct {
 	Longest, Last time.Duration // if Failures > 0: the longest and the most recent lifetime among those processes
 	LastError     string
 	Listened      bool // a process had a listening socket before a fault ended it
+	RespondsAgain bool // the final phase got a response from the node, after its last operation had timed out
 
 	// The state after the last operation.
 	At        time.Duration
@@ -76,19 +77,21 @@ func (r *run) inspectNodes() {
 // failing, either at startup or without having served an operation since the faults ended, is certain to be broken.
 // The other symptoms are warnings, since a node may be slow, or unresponsive by design while it is not the leader.
 func (r *Result) checkRecovery(s System, allow exercise.Allow) {
+	ops := r.opsAfterFaults()
 	for _, h := range r.health {
 		served, timeouts := false, 0
-		for _, o := range r.opsAfterFaults() {
+		for _, o := range ops {
 			switch {
 			case o.ServedBy != h.Node:
 			case o.Outcome == linearizability.OK:
 				served, timeouts = true, 0
-			case o.Return-o.Call >= s.Timeout:
-				timeouts++
-			default:
+			case !s.timedOut(o):
 				timeouts = 0
+			case s.servesAround(o.Call, ops): // a timeout during an outage of all nodes says nothing about this one
+				timeouts++
 			}
 		}
+		recovered := served || h.RespondsAgain
 		severity, symptom := exercise.Warning, ""
 		switch {
 		case h.crashLoops():
@@ -100,11 +103,29 @@ func (r *Result) checkRecovery(s System, allow exercise.Allow) {
 			symptom = "is down at the end, after: " + h.LastError
 		case h.Running && h.Listened && !h.Listening:
 			symptom = fmt.Sprintf("has no listening socket %v after its last start", (h.At - h.Started).Round(time.Second))
-		case timeouts >= 2 && !served:
+		case timeouts >= 2 && !recovered:
 			symptom = fmt.Sprintf("served nothing after the faults ended, and its last %d operations timed out", timeouts)
 		default:
 			continue
 		}
 		r.Exercised.Add(severity, slices.Contains(allow.Down, h.Node), KindNoRecovery+": %s %s", h.Node, symptom)
 	}
+}
+
+// timedOut reports whether an operation has failed only at its timeout.
+func (s System) timedOut(o linearizability.Op) bool {
+	return o.Outcome != linearizability.OK && o.Return-o.Call >= s.Timeout
+}
+
+// servesAround reports whether some of ops succeeded just before a time, and some just after it.
+func (s System) servesAround(at time.Duration, ops []linearizability.Op) bool {
+	isNear := func(distance time.Duration) bool { return distance >= 0 && distance <= s.operationTimeLimit() }
+	var before, after bool
+	for _, o := range ops {
+		if o.Outcome == linearizability.OK {
+			before = before || isNear(at-o.Return)
+			after = after || isNear(o.Call-at)
+		}
+	}
+	return before && after
 }

@@ -157,8 +157,11 @@ func (r *run) shutDown() {
 // clientTimeLimit returns the time limit for a client's current and final operations. queryNodes allows
 // the same time per request of System.Agree and node.
 func (r *run) clientTimeLimit() time.Duration {
-	return (1 + finalOperations) * (2*r.system.Every + r.system.Timeout)
+	return (1 + finalOperations) * r.system.operationTimeLimit()
 }
+
+// operationTimeLimit returns the time limit for one operation of a client, with the pause before it.
+func (s System) operationTimeLimit() time.Duration { return 2*s.Every + s.Timeout }
 
 // await waits for clients to exit. A run cannot be checked without their final operations,
 // so a client that panics or hangs is an error.

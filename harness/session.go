@@ -56,6 +56,8 @@ type generator interface {
 	next(s *session) request
 	// finish demands that everything works again, after the clients are done.
 	finish(f *finalPhase)
+	// ping sends a node a request that has no reason to wait, after finish.
+	ping(f *finalPhase, node string) linearizability.Op
 }
 
 // A request is an operation, and the function that executes it and fills in its response.

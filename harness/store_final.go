@@ -31,6 +31,10 @@ func (g *storeGenerator) finish(f *finalPhase) {
 	}
 }
 
+func (g *storeGenerator) ping(f *finalPhase, node string) linearizability.Op {
+	return f.perform(node, g.readRequest(Read{Key: g.keys[0]}))
+}
+
 func (g *storeGenerator) reading(r Read) func() request {
 	return func() request { return g.readRequest(r) }
 }
@@ -86,7 +90,8 @@ func (g *storeGenerator) demandWrites(f *finalPhase, key string) {
 	}
 }
 
-// demandWatch reads the remaining history of a key, or of all keys if watched is empty. It writes to the key written.
+// demandWatch reads the remaining history of a key, or of all keys if watched is empty. Then it demands events from
+// the watches that begin after that history. It writes to the key written.
 func (g *storeGenerator) demandWatch(f *finalPhase, watched, written string) {
 	put := g.putting(f.client, written)
 	read := finalRead{
@@ -97,6 +102,15 @@ func (g *storeGenerator) demandWatch(f *finalPhase, watched, written string) {
 		read.live = append(read.live, g.deleting(written))
 	}
 	read.read()
+
+	read.ahead = func() checker.Stream { return checker.Stream{Key: watched, Now: true} }
+	read.read()
+
+	if g.futureWatches {
+		const afterNext = 2 // the nearest revision for which a watch must let a write pass
+		read.ahead = func() checker.Stream { return checker.Stream{Key: watched, From: g.latest + afterNext} }
+		read.read()
+	}
 }
 
 func (g *storeGenerator) demandCompaction(f *finalPhase) {

@@ -199,6 +199,14 @@ func (g *lockGenerator) finish(f *finalPhase) {
 	}
 }
 
+func (g *lockGenerator) ping(f *finalPhase, node string) linearizability.Op {
+	o := f.perform(node, g.acquireRequest(f.session, f.run.system.Keys[0]))
+	if f.holdsLock() {
+		f.release(f.holding)
+	}
+	return o
+}
+
 // renew renews a grant, and reports whether it still holds the lock. If not, it releases the grant.
 func (f *finalPhase) renew(t *tenure) (linearizability.Op, bool) {
 	if t.Renew == nil {

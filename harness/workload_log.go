@@ -158,3 +158,7 @@ func (g *logGenerator) finish(f *finalPhase) {
 		}
 	}
 }
+
+func (g *logGenerator) ping(f *finalPhase, node string) linearizability.Op {
+	return f.perform(node, g.appendRequest(f.client, g.names[0]))
+}
