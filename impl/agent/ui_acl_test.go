@@ -43,7 +43,7 @@ func TestUICreatePolicy(t *testing.T) {
 	withACLBrowser(t, func(_ aclAgent, b *browser) {
 		const create = aclPages + "policies/create"
 		const mistake = "\ufeff# keys\r\nkey \"a\" { policy = \"rw\" }\r\n"
-		failed := b.expect("POST", create, b.open(create).form("name", "web", "description", "mine", "rules", mistake), 500,
+		failed := b.expect("POST", create, b.open(create).form("name", "web", "description", "mine", "rules", mistake), 400,
 			"line 2", `2 | key "a"`, `value="web"`, "mine</textarea>", "# keys\nkey \"a\" { policy = \"rw\" }\n</textarea>")
 
 		longComment := "#" + strings.Repeat("x", 100_000) // far above the limit of a key's value
@@ -172,9 +172,12 @@ func TestUIDeletionNamesUsers(t *testing.T) {
 		b.wantAbsent(b.open(deletePolicy, "1 role", "operators", "2 tokens", direct.AccessorID), "own token")
 		b.wantAbsent(b.open(deleteRole, "1 token", "Ann", "1 binding rule", "sso"), "own token")
 		b.wantAbsent(b.open(deleteAnn, "Ann"), "own token")
+		editAnn := strings.TrimSuffix(deleteAnn, "delete") + "edit"
+		b.wantAbsent(b.open(editAnn, "Ann"), "own token")
 
 		b = s.visitor(ann.SecretID)
 		b.open(deleteAnn, "This is your own token")
+		b.open(editAnn, "This is your own token")
 		b.open(deleteRole, "Your own token uses this role")
 		page := b.open(deletePolicy, "Your own token uses this policy")
 		for range 20 {

@@ -210,6 +210,9 @@ func TestUIDeleteFolder(t *testing.T) {
 		}
 		b.expect("PUT", "/v1/kv/app/new", "", 200)
 		page = b.expect("POST", remove, page.form(), 409, "Not deleted", "4 keys")
+		b.expect("DELETE", "/v1/kv/app/new", "", 200)
+		b.expect("PUT", "/v1/kv/app/newer", "", 200)
+		page = b.expect("POST", remove, page.form(), 409, "Not deleted", "4 keys")
 		b.expect("POST", remove, page.form(), 200)
 		b.expect("POST", remove, page.form(), 404, "no folder")
 
@@ -230,10 +233,12 @@ func TestUIDeleteFolder(t *testing.T) {
 func TestUISearchFindsNodeMetadata(t *testing.T) {
 	withBrowser(t, func(b *browser) {
 		b.expect("PUT", "/v1/catalog/register",
-			`{"Node": "ext", "Address": "10.9.9.9", "NodeMeta": {"rack": "a"}, "Service": {"Service": "web"}}`, 200)
+			`{"Node": "ext", "Address": "10.9.9.9", "NodeMeta": {"rack": "a", "consul-version": "1"},
+			"Service": {"Service": "web"}}`, 200)
 		for _, page := range []string{"search", "services", "services/web"} {
 			b.open("/ui/dc1/"+page+"?filter=web+rack%3Da", "<table", ">web<")
 			b.open("/ui/dc1/"+page+"?filter=web+rack%3Db", "Nothing matches")
+			b.open("/ui/dc1/"+page+"?filter=web+version", "Nothing matches")
 		}
 	})
 }

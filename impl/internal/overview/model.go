@@ -5,6 +5,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 
 	"tribune/impl/api"
 	"tribune/impl/catalog"
@@ -133,7 +134,13 @@ func (i instance) texts() []string {
 	texts := []string{i.Service, i.ID, i.node.Node.Node, Address(i.node.Node, i.NodeService), i.status}
 	texts = append(texts, i.Tags...)
 	texts = appendPairs(texts, i.Meta)
-	return appendPairs(texts, i.node.Meta)
+	for key, value := range i.node.Meta {
+		// Each agent has pairs such as consul-network-segment, so "network" would find all instances.
+		if !strings.HasPrefix(key, "consul-") {
+			texts = append(texts, key+"="+value)
+		}
+	}
+	return texts
 }
 
 func appendPairs(texts []string, meta map[string]string) []string {

@@ -32,14 +32,14 @@ func (k aclKind) deletion(ctx context.Context, v *visit) (aclDeletion, error) {
 	}
 	d.Object = object.fields()
 
-	own := api.ACLToken{AccessorID: api.ACLAnonymousID} // the request is denied if the visitor has no token
-	if err := ignoreDenied(v.get(ctx, "/v1/acl/token/self", nil, &own)); err != nil {
+	own, err := v.ownAccessor(ctx)
+	if err != nil {
 		return d, err
 	}
 	if k == tokenKind {
-		d.Own = d.Object.ID == own.AccessorID
+		d.Own = d.Object.ID == own
 	} else {
-		if err := d.findHolders(ctx, v, own.AccessorID); err != nil {
+		if err := d.findHolders(ctx, v, own); err != nil {
 			return d, err
 		}
 		if err := d.findBindingRules(ctx, v); err != nil {
@@ -49,6 +49,13 @@ func (k aclKind) deletion(ctx context.Context, v *visit) (aclDeletion, error) {
 	users := len(d.Roles) + len(d.Tokens) + len(d.BindingRules)
 	d.confirmation = v.confirmation(fmt.Sprintf("index %d, %d users, own %t", d.Object.Index, users, d.Own))
 	return d, nil
+}
+
+// ownAccessor returns the accessor ID of the visitor's token.
+func (v *visit) ownAccessor(ctx context.Context) (string, error) {
+	own := api.ACLToken{AccessorID: api.ACLAnonymousID} // the request is denied if the visitor has no token
+	err := ignoreDenied(v.get(ctx, "/v1/acl/token/self", nil, &own))
+	return own.AccessorID, err
 }
 
 // findHolders finds the roles and tokens that have the policy or role.

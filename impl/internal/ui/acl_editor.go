@@ -19,6 +19,7 @@ type aclEditor struct {
 	aclFields
 	Kind     aclKind
 	New      bool
+	Own      bool   // it is the visitor's token
 	Lifetime string // of a new token, as typed
 	Lists    []choiceList
 
@@ -35,7 +36,13 @@ func (k aclKind) editPage(ctx context.Context, v *visit) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	return aclEditor{Kind: k, aclFields: object.fields()}.view(ctx, v)
+	e := aclEditor{Kind: k, aclFields: object.fields()}
+	own, err := v.ownAccessor(ctx)
+	if err != nil {
+		return view{}, err
+	}
+	e.Own = k == tokenKind && e.ID == own
+	return e.view(ctx, v)
 }
 
 // submitted returns the editor with the visitor's input.
@@ -153,6 +160,9 @@ func (e aclEditor) view(ctx context.Context, v *visit) (_ view, err error) {
 	page := view{template: "acl-editor", Title: "Edit " + string(e.Kind), Static: true, Data: e, status: statusOf(e.Error)}
 	if e.New {
 		page.Title = "New " + string(e.Kind)
+	}
+	if e.Error != nil && e.FaultyLine() != "" {
+		page.status = http.StatusBadRequest // the API says 500, for which a proxy may show a page of its own
 	}
 	if e.Stored != nil {
 		page.status = http.StatusConflict

@@ -33,8 +33,10 @@ func clusterPage(ctx context.Context, v *visit) (view, error) {
 	if v.NoLeader {
 		c.Error = v.get(ctx, "/v1/operator/raft/configuration", nil, &c.Raft)
 	} else {
-		c.Error = cmp.Or(v.get(ctx, "/v1/operator/autopilot/health", nil, &c.Health),
-			v.get(ctx, "/v1/operator/autopilot/configuration", nil, &c.Autopilot))
+		c.Error = v.get(ctx, "/v1/operator/autopilot/health", nil, &c.Health)
+		if c.Error == nil { // or else this request would wait for a leader as long again
+			c.Error = v.get(ctx, "/v1/operator/autopilot/configuration", nil, &c.Autopilot)
+		}
 	}
 	if c.Health != nil {
 		slices.SortFunc(c.Health.Servers, func(a, b api.ServerHealth) int { return cmp.Compare(a.Name, b.Name) })

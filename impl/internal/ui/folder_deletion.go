@@ -30,12 +30,14 @@ func (v *visit) folderDeletion(ctx context.Context) (folderDeletion, error) {
 		return d, v.notFoundError("folder", d.Folder)
 	}
 	d.Keys = len(entries)
+	var newest uint64 // not of changed values, or a busy folder could never be deleted
 	for _, e := range entries {
+		newest = max(newest, e.CreateIndex)
 		if e.Session != "" {
 			d.Locked++
 		}
 	}
-	d.confirmation = v.confirmation(fmt.Sprintf("%d keys, %d locked", d.Keys, d.Locked))
+	d.confirmation = v.confirmation(fmt.Sprintf("%d keys, %d locked, newest %d", d.Keys, d.Locked, newest))
 	return d, nil
 }
 

@@ -17,7 +17,7 @@ func TestGrantAccess(t *testing.T) {
 		a.call("PUT", "/v1/kv/"+key, "old")
 	}
 	b := newTab(t, a.url)
-	b.tolerated = []string{"status of 403", "status of 409", "status of 500"}
+	b.tolerated = []string{"status of 403", "status of 400", "status of 409"}
 	b.must(chromedp.Call(b.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true}))
 	a.signIn(b, managementToken)
 

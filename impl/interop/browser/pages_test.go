@@ -148,7 +148,7 @@ func TestAccessControlPages(t *testing.T) {
 	a.call("PUT", "/v1/acl/binding-rule", `{"AuthMethod": "nomad-workloads", "BindType": "role", "BindName": "nomad-${value.namespace}"}`)
 	longPolicy, longRole, longToken := populateLongACLs(a)
 	b := newTab(t, a.url)
-	b.tolerated = []string{"status of 409", "status of 500"}
+	b.tolerated = []string{"status of 400", "status of 409"}
 	a.checkPages(b, []pageCase{
 		{"anonymous", "", []string{"no nodes that you may read", "Sign in"}},
 		{"sign-in", "sign-in", []string{"Secret ID"}},
