@@ -70,11 +70,17 @@ func restart() Kind {
 	}
 }
 
+// A shutdown follows the processes that an injection has told to stop.
+type shutdown struct {
+	running   int    // those that have not exited yet
+	recordEnd func() // set if the injection's time is over, and it waits only for them
+}
+
 // stopGracefully stops a node's process in the background, for the injection that is just beginning. That injection lasts
 // until the process has exited, even beyond Fault.For: otherwise checks would blame the process for its closed ports.
 func (n *Nemesis) stopGracefully(node *sim.Node) {
 	entry := len(n.log) - 1
-	n.stopping[entry]++
+	n.shutdowns[entry].running++
 	done := make(chan struct{})
 	n.repairs = append(n.repairs, done)
 	n.world.Go(func() {
@@ -84,13 +90,10 @@ func (n *Nemesis) stopGracefully(node *sim.Node) {
 				node.Kill()
 			}
 		})
-		n.stopping[entry]--
-		if n.stopping[entry] > 0 {
-			return
-		}
-		if recordEnd := n.postponed[entry]; recordEnd != nil {
-			delete(n.postponed, entry)
-			recordEnd()
+		s := &n.shutdowns[entry]
+		s.running--
+		if s.running == 0 && s.recordEnd != nil {
+			s.recordEnd()
 		}
 	})
 }

@@ -57,12 +57,11 @@ type Nemesis struct {
 	next      int             // the next key of active
 	repairs   []chan struct{} // of repairs, actions and graceful stops; closed when done
 	log       []FaultRecord
-	faultIDs  []string // for each entry of the log, the ID of its fault
+	faultIDs  []string   // for each entry of the log, the ID of its fault
+	shutdowns []shutdown // for each entry of the log
 	skipped   []skip
 	matched   map[string]*atomic.Bool // by fault ID; see fileMatched
 	effective map[string]bool         // by Injection.name; see markEffective
-	stopping  map[int]int             // by entry of the log: the processes that it has told to stop, and that still run
-	postponed map[int]func()          // by entry of the log: records its end, once those processes have exited
 	ended     bool                    // Heal was called
 }
 
@@ -76,7 +75,6 @@ func New(w *sim.World, c Topology, cluster Cluster) *Nemesis {
 	return &Nemesis{
 		world: w, topology: c, cluster: cluster,
 		active: map[int]func(){}, matched: map[string]*atomic.Bool{}, effective: map[string]bool{},
-		stopping: map[int]int{}, postponed: map[int]func(){},
 	}
 }
 
@@ -120,6 +118,7 @@ func (n *Nemesis) Inject(s Injection) {
 		s.Groups = s.Groups.withHolders(s.Hits, targets)
 	}
 	n.faultIDs = append(n.faultIDs, s.ID)
+	n.shutdowns = append(n.shutdowns, shutdown{})
 	text := n.topology.Describe(s, targets)
 	if s.On != "" {
 		text += ", on " + s.On
@@ -146,8 +145,8 @@ func (n *Nemesis) Inject(s Injection) {
 		if !n.effective[s.name()] {
 			n.log[entry].NoEffect = kind.noEffect
 		}
-		if n.stopping[entry] > 0 {
-			n.postponed[entry] = func() { n.recordEnd(s, entry) }
+		if n.shutdowns[entry].running > 0 {
+			n.shutdowns[entry].recordEnd = func() { n.recordEnd(s, entry) }
 			return
 		}
 		n.recordEnd(s, entry)
@@ -260,7 +259,15 @@ func (n *Nemesis) Heal() {
 }
 
 // Active returns the number of injections in progress.
-func (n *Nemesis) Active() int { return len(n.active) + len(n.postponed) }
+func (n *Nemesis) Active() int {
+	active := len(n.active)
+	for _, s := range n.shutdowns {
+		if s.running > 0 && s.recordEnd != nil {
+			active++
+		}
+	}
+	return active
+}
 
 // recordLosses records the losses of a node in the latest power failure.
 func (n *Nemesis) recordLosses(node string, l simdisk.Losses) {
