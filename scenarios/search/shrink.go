@@ -110,7 +110,8 @@ func withoutDeadline(ctx context.Context) (context.Context, context.CancelFunc) 
 	return detached, func() { stop(); cancel() }
 }
 
-// anchor replaces the times of non-repeating faults by triggers, where the run then still fails in the same way.
+// anchor replaces the times of non-repeating faults by triggers, where the run then still fails in the same way, and
+// does so with more other seeds.
 func (o Shrinking) anchor(ctx context.Context, s spec.Scenario, wanted []string) (spec.Scenario, error) {
 	withFaults := func(faults []spec.Fault) spec.Scenario {
 		reduced := s
@@ -127,6 +128,11 @@ func (o Shrinking) anchor(ctx context.Context, s spec.Scenario, wanted []string)
 				return false, nil
 			}
 			return o.fails(ctx, withFaults(faults), wanted)
+		},
+		FailsWithOtherSeed: func(ctx context.Context, faults []spec.Fault, nth int) (bool, error) {
+			other := withFaults(faults)
+			other.Seed += uint64(nth)
+			return o.fails(ctx, other, wanted)
 		},
 		Tried: o.Tried,
 	}.Anchor(ctx, s.Faults)
