@@ -12,7 +12,7 @@ import (
 const (
 	// fewCores is the most cores that packages alone keep busy. With more, a large package needs several threads.
 	fewCores = 4
-	// minHeap is the memory that each process must have before it collects less garbage than usual. A lower limit
+	// minHeap is the memory that each process must have before it gets a memory limit. A lower limit
 	// would be close to the linker's live heap, and make it collect all the time.
 	minHeap = 1000 << 20
 	// maxHeap is the memory in which almost every package compiles without a collection.
@@ -46,7 +46,10 @@ func (r resources) tuning(getenv func(string) string, userFlags []string) (env, 
 	heap := r.memory / 2 / (int64(compilers) + 1)
 	choseCollector := getenv("GOGC") != "" || getenv("GOMEMLIMIT") != ""
 	switch {
-	case choseCollector, heap < minHeap:
+	case choseCollector:
+	case heap < minHeap:
+		// This matters most with one thread, with which the compiler does not enlarge its first heap by itself.
+		env = append(env, "GOGC=400")
 	case isSmall:
 		env = append(env, "GOGC=off", fmt.Sprintf("GOMEMLIMIT=%dMiB", min(heap, maxHeap)>>20))
 	default:

@@ -15,16 +15,16 @@ func TestTuning(t *testing.T) {
 	}{
 		{resources{2, 24 * gib}, "", "", "GOMAXPROCS=1 GOGC=off GOMEMLIMIT=1500MiB -p=2"},
 		{resources{2, 6 * gib}, "", "", "GOMAXPROCS=1 GOGC=off GOMEMLIMIT=1024MiB -p=2"},
-		{resources{4, 6 * gib}, "", "", "GOMAXPROCS=1 -p=4"},
-		{resources{2, 2 * gib}, "", "", "GOMAXPROCS=1 -p=2"},
-		{resources{2, 0}, "", "", "GOMAXPROCS=1 -p=2"},
+		{resources{4, 6 * gib}, "", "", "GOMAXPROCS=1 GOGC=400 -p=4"},
+		{resources{2, 2 * gib}, "", "", "GOMAXPROCS=1 GOGC=400 -p=2"},
+		{resources{2, 0}, "", "", "GOMAXPROCS=1 GOGC=400 -p=2"},
 		{resources{15, 64 * gib}, "", "", "GOGC=400 GOMEMLIMIT=2048MiB"},
-		{resources{64, 32 * gib}, "", "", ""},
+		{resources{64, 32 * gib}, "", "", "GOGC=400"},
 		{resources{2, 24 * gib}, "GOGC", "", "GOMAXPROCS=1 -p=2"},
 		{resources{2, 24 * gib}, "GOMEMLIMIT", "", "GOMAXPROCS=1 -p=2"},
 		{resources{2, 24 * gib}, "GOMAXPROCS", "", "GOGC=off GOMEMLIMIT=1500MiB"},
 		{resources{2, 24 * gib}, "", "-p=32 -p=1 -pgo=off", "GOGC=off GOMEMLIMIT=1500MiB"},
-		{resources{2, 24 * gib}, "", "--p 32", ""},
+		{resources{2, 24 * gib}, "", "--p 32", "GOGC=400"},
 	} {
 		getenv := func(name string) string { return map[string]string{c.variable: "2"}[name] }
 		env, flags := c.machine.tuning(getenv, strings.Fields(c.flags))
@@ -42,7 +42,7 @@ func TestTuningOfTestsReachesOnlyTools(t *testing.T) {
 	}{
 		{resources{2, 24 * gib}, "./...", "-p=2|-toolexec=env GOMAXPROCS=1 GOGC=off GOMEMLIMIT=1500MiB"},
 		{resources{2, 24 * gib}, "-toolexec=mine ./...", "-p=2"},
-		{resources{64, 32 * gib}, "./...", ""},
+		{resources{64, 32 * gib}, "./...", "-toolexec=env GOGC=400"},
 	} {
 		flags := c.machine.testTuning(func(string) string { return "" }, strings.Fields(c.flags))
 		if got := strings.Join(flags, "|"); got != c.want {
