@@ -12,6 +12,9 @@ const agreementInterval = time.Second
 
 // gossip follows the members' views of each other. The change of a member has converged when all others are right
 // about that member, and the start or the end of a cut when all are right about all.
+//
+// During a partition only the views on the largest side count. A member that is alone gets no confirmation of its
+// suspicions, and needs minutes to give up on all others: waiting for it would only measure the partition's length.
 type gossip struct {
 	views    [][]bool // by observer and subject: the subject seems alive
 	outdated bool     // views or the truth have changed since the last comparison
@@ -19,7 +22,7 @@ type gossip struct {
 	memberChanges []change // by member
 	networkChange change
 
-	unanimous bool    // all members that are up agree with the truth
+	unanimous bool    // all members whose views count agree with the truth
 	share     float64 // of those that do
 	shares    []measure.Point
 }
@@ -92,12 +95,9 @@ func (m *Meter) compareViews(now time.Duration) {
 func (m *Meter) findDisputes() []bool {
 	g := &m.gossip
 	disputed := make([]bool, len(m.members))
-	var observers, agreeing int
-	for observer := range m.members {
-		if !m.truth.states[observer].up() {
-			continue
-		}
-		observers++
+	observers := m.truth.onLargestSides()
+	agreeing := 0
+	for _, observer := range observers {
 		agrees := true
 		for subject := range m.members {
 			if subject != observer && m.isWrong(observer, subject) {
@@ -111,8 +111,8 @@ func (m *Meter) findDisputes() []bool {
 			agreeing++
 		}
 	}
-	g.unanimous = agreeing == observers
-	g.share = float64(agreeing) / float64(max(observers, 1))
+	g.unanimous = agreeing == len(observers)
+	g.share = float64(agreeing) / float64(max(len(observers), 1))
 	return disputed
 }
 

@@ -202,7 +202,7 @@ func TestKnownValues(t *testing.T) {
 			want: []measure.Value{{Name: measure.GossipConvergence, Amount: 15, AtLeast: true, At: 10 * sec, Node: "a2"}},
 		},
 		{
-			name: "a cut that both sides notice",
+			name: "a cut that the smaller side notices later",
 			script: func(s *site) {
 				s.isolate(a1)
 				s.until(14 * sec)
@@ -212,7 +212,17 @@ func TestKnownValues(t *testing.T) {
 					s.See(a1, other, false)
 				}
 			},
-			want: []measure.Value{{Name: measure.GossipConvergence, Amount: 7, At: 10 * sec, Node: "a1"}},
+			want: []measure.Value{{Name: measure.GossipConvergence, Amount: 4, At: 10 * sec, Node: "a2"}},
+		},
+		{
+			name: "a cut that leaves most servers on the smaller side",
+			script: func(s *site) {
+				s.isolate(s1, s2)
+				s.until(16 * sec)
+				s.allSee(s1, false)
+				s.allSee(s2, false)
+			},
+			want: []measure.Value{{Name: measure.GossipConvergence, Amount: 6, At: 10 * sec, Node: "a2"}},
 		},
 		{
 			name: "a link that becomes fast when the faults end",

@@ -173,6 +173,24 @@ func (m *Meter) majoritySide() int {
 	return t.states[t.leader].side
 }
 
+// onLargestSides returns the members that are up, except those on a side that is smaller than another.
+func (t *truth) onLargestSides() (members []int) {
+	sizes := make([]int, len(t.states)) // by side
+	largest := 0
+	for _, s := range t.states {
+		if s.side != Nobody {
+			sizes[s.side]++
+			largest = max(largest, sizes[s.side])
+		}
+	}
+	for member, s := range t.states {
+		if s.side != Nobody && sizes[s.side] == largest {
+			members = append(members, member)
+		}
+	}
+	return members
+}
+
 // verdictTime is the time that a verdict on a member may take to reach the catalog. One that arrives sooner after
 // the member's return was right when it was made.
 const verdictTime = 3 * time.Second
