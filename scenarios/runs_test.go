@@ -252,3 +252,21 @@ duration: 30s
 		}
 	}
 }
+
+func TestLongAuditsOutlastDuration(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	s, err := format.Parse("short.yaml", []byte(`
+topology: {servers: 3, agents: 1, clients: 1}
+workload: {rate: 1, audits: [outages]}
+recovery: {brief: true}
+duration: 12s
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := run(t, *s, 1, launch.Perturb{})
+	if !r.OK() || r.Healed <= s.End() {
+		t.Errorf("Run() = %+v with a fault phase of %v, want it to pass, with more than %v", r.Verdicts, r.Healed, s.End())
+	}
+}

@@ -95,3 +95,24 @@ func TestLongPartitionAsksTheMinority(t *testing.T) {
 		t.Errorf("minorities got %d reads and %d writes, want at least 20 of each", reads, writes)
 	}
 }
+
+func TestLongShortTimeoutIsNoFailureToRecover(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	// A round trip takes longer than the clients wait.
+	const common = "network: {latency: 20ms}\nduration: 15s\nrecovery: {brief: true}\n"
+	for name, text := range map[string]string{
+		"keys": `
+topology: {servers: 3, clients: 1}
+workload: {rate: 5, timeout: 10ms}`,
+		"groups": `
+topology: {servers: 3, agents: 1, clients: 1}
+workload: {rate: 5, timeout: 10ms, contenders: 2, bank_clients: 1, event_senders: 1, watchers: 1}`,
+		"datacenters": `
+topology: {servers: 1, clients: 1}
+datacenters: [{region: us-east1}, {region: asia-east1}]
+workload: {rate: 5, timeout: 10ms}`,
+	} {
+		t.Run(name, func(t *testing.T) { runPassing(t, common+text) })
+	}
+}

@@ -6,11 +6,18 @@ import (
 	"time"
 
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/spec"
 	"tribune/sim"
 )
 
 // Timeout returns the workload's operation timeout.
 func (c *Cluster) Timeout() time.Duration { return c.Plan.Scenario.Workload.Timeout.Duration }
+
+// RecoveryTimeout returns the timeout of the requests that test the recovery. A scenario may give its clients less time
+// than a sound cluster needs, so it is at least the default timeout.
+func (c *Cluster) RecoveryTimeout() time.Duration {
+	return max(c.Timeout(), spec.Defaults().Workload.Timeout.Duration)
+}
 
 // CheckRunning reports whether the node exists and its client is running. It records a violation if the client has
 // exited, since its remaining operations would not be checked.
@@ -34,9 +41,10 @@ func (c *Cluster) StopClients(nodes []*sim.Node) {
 	}
 }
 
-// StopClient cancels the operation of a client and waits for it to exit. It kills the client after twice the timeout.
+// StopClient cancels the operation of a client and waits for it to exit. It kills the client after twice the
+// RecoveryTimeout.
 func (c *Cluster) StopClient(n *sim.Node) {
-	if err := n.Stop(2 * c.Timeout()); errors.Is(err, sim.ErrStopTimeout) {
+	if err := n.Stop(2 * c.RecoveryTimeout()); errors.Is(err, sim.ErrStopTimeout) {
 		n.Kill()
 	}
 	c.checkPanic(n.Name(), n.Err())

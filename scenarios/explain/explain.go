@@ -45,7 +45,7 @@ func Plan(p spec.Plan) string {
 	if s.Lateness.Duration > 0 {
 		fmt.Fprintf(&b, "Computation takes time, and a goroutine may be up to %v late.\n\n", s.Lateness)
 	}
-	b.WriteString(p.Scenario.FaultTopology().Plan(p.Strikes, s.End()))
+	b.WriteString(p.Scenario.FaultTopology().Plan(p.Strikes, workload.FaultPhase(s)))
 	b.WriteString(nemesis.DescribeBranches(s.Branches))
 	fmt.Fprintf(&b, "\nThen all faults end. There must be a leader within %v, a write within %v, and then equal "+
 		"state\nmachines within another %v.\n",

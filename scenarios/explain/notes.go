@@ -12,11 +12,12 @@ import (
 	"tribune/scenarios/machine"
 	"tribune/scenarios/measure"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/workload"
 )
 
 // Notes lists where a run does less, or something else, than its scenario file may seem to say.
 func Notes(s spec.Scenario) []string {
-	return slices.Concat(configNotes(s), timingNotes(s), zeroNotes(s), unusedKeyNotes(s), faultNotes(s))
+	return slices.Concat(configNotes(s), timingNotes(s), zeroNotes(s), unusedKeyNotes(s), faultNotes(s), auditNotes(s))
 }
 
 func configNotes(s spec.Scenario) (notes []string) {
@@ -119,6 +120,14 @@ func faultNotes(s spec.Scenario) (notes []string) {
 		}
 	}
 	return notes
+}
+
+func auditNotes(s spec.Scenario) []string {
+	needed := workload.FaultPhase(s)
+	if needed == s.End() {
+		return nil
+	}
+	return []string{fmt.Sprintf("the fault phase lasts up to %v instead of %v, since the audits may take that long", needed, s.End())}
 }
 
 // Unmeasured lists the measures that a run of a site should have, and that its results lack.

@@ -44,6 +44,8 @@ func TestNotes(t *testing.T) {
 		{site + "config: {all: {acl: {token_ttl: 9s}}}", "do not enable ACLs: acl.token_ttl"},
 		{site + "config: {all: {acl: {enabled: true, token_ttl: 9s}}}", ""},
 		{"config: {all: {raft_trailing_logs: 9}}\nagent: {raft_trailing_logs: 5}", "overrides it: raft_trailing_logs"},
+		{"workload: {audits: [connections]}\nduration: 5s", "instead of 5s, since the audits"},
+		{"workload: {audits: [connections]}\nduration: 5m", ""},
 		{"workload: {lock_delay: 1s}", "workload.lock_delay has no effect"},
 		{"workload: {lock_delay: 1s, contenders: 2}", ""},
 		{site + "config: {}\nnetwork: {latency: 9ms, rtt: {east: {west: 2ms}}}", "no effect between zones"},

@@ -6,7 +6,7 @@ import (
 	"tribune/scenarios/workload"
 )
 
-// audits validates the names of the scenario's audits. The scenario must be long enough for them.
+// audits validates the names of the scenario's audits.
 func (c *checker) audits() {
 	const key = "workload.audits"
 	s := c.scenario
@@ -14,12 +14,8 @@ func (c *checker) audits() {
 		return
 	}
 	var names []string
-	needed := workload.AuditStart
 	for _, a := range workload.Audits() {
 		names = append(names, a.Name)
-		if s.HasAudit(a.Name) {
-			needed += a.MaxDuration
-		}
 	}
 	given := s.AuditNames()
 	for i, name := range given {
@@ -27,8 +23,5 @@ func (c *checker) audits() {
 		if slices.Index(given, name) < i {
 			c.fail(key, "%s: %s is given twice", key, name)
 		}
-	}
-	if s.End() < needed {
-		c.fail("duration", "duration: %v is too short for the audits, which may run until %v", s.End(), needed)
 	}
 }

@@ -22,7 +22,6 @@ func TestInvalidAudits(t *testing.T) {
 
 		"topology: {agents: 1}\nworkload: {audits: [agent-rights, agent-permissions]}": "is given twice",
 
-		valid + "duration: 5s":                                            "x.yaml:2: duration: 5s is too short for the audits",
 		valid + "faults: [{kind: kill, target: s1}]":                      "cannot be combined with workload.audits",
 		valid + "faults: [{kind: clock-jump, target: s1, by: -2h}]":       "cannot be combined with workload.audits",
 		valid + "datacenters: [{region: us-east1}, {region: asia-east1}]": "x.yaml:2: datacenters (unless",

@@ -78,7 +78,7 @@ func plan(in []byte, out *runs.Output) (runs.Plan, error) {
 			out.Line(fmt.Sprintf("%12.6f %-8s %s", at.Seconds(), node, line))
 		}
 	}
-	duration := p.Scenario.End()
+	duration := workload.FaultPhase(p.Scenario)
 	if p.Scenario.IsStepwise() {
 		duration = endless
 	}

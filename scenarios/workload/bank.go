@@ -179,7 +179,7 @@ func (bc *bankClient) transact(ctx context.Context, steps []linearizability.Step
 	agent := bc.Endpoints[bc.Current]
 	o := linearizability.Txn{ID: bc.NewID(), Client: bc.Number, Steps: steps, Call: bc.World.Now()}
 	bc.World.Recordf(trace.Op, bc.Name, agent, "txn %v", steps)
-	ctx, cancel := context.WithTimeout(ctx, bc.Cluster.Timeout())
+	ctx, cancel := context.WithTimeout(ctx, bc.Timeout())
 	err := bc.send(ctx, &o)
 	cancel()
 	o.Return = bc.World.Now()

@@ -110,8 +110,11 @@ func (c *kvClient) onUniqueKey(o linearizability.Op) linearizability.Op {
 // send executes and measures an operation. The end of ctx does not cancel it, which would look like a failure.
 func (c *kvClient) send(ctx context.Context, endpoint int, o linearizability.Op, request meter.Request) linearizability.Outcome {
 	request.Member, _ = c.keys.Observer.Meter.Index(c.client.Endpoints[endpoint]) // all endpoints are members
+
+	// The measures follow an outage past the fault phase, so these requests keep the workload's timeout.
+	timeout := c.keys.Cluster.Timeout()
 	c.keys.sender.measure(request, func() bool {
-		o = c.client.OperateAt(context.WithoutCancel(ctx), endpoint, o)
+		o = c.client.OperateAt(context.WithoutCancel(ctx), endpoint, timeout, o)
 		return o.Outcome == linearizability.OK
 	})
 	return o.Outcome

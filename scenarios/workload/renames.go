@@ -140,7 +140,7 @@ func (rn *renamer) releaseName() {
 	if !slices.Contains(rn.Plan.AgentNames(), rn.nodeName) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), rn.Cluster.Timeout())
+	ctx, cancel := context.WithTimeout(context.Background(), rn.Timeout())
 	defer cancel()
 	for err := rn.register(ctx, rn.service()); err != nil && ctx.Err() == nil; err = rn.register(ctx, rn.service()) {
 		rn.Switch()

@@ -68,6 +68,21 @@ type (
 // AuditStart is when the first audit starts.
 const AuditStart = audit.Start
 
+// FaultPhase returns the length of a scenario's fault phase: its End, or longer if its audits may need that. So a file
+// keeps working when an audit grows.
+func FaultPhase(s spec.Scenario) time.Duration {
+	if len(s.Workload.Audits) == 0 {
+		return s.End()
+	}
+	needed := AuditStart
+	for _, a := range Audits() {
+		if s.HasAudit(a.Name) {
+			needed += a.MaxDuration
+		}
+	}
+	return max(s.End(), needed)
+}
+
 // Audits lists the audits.
 func Audits() []Audit { return audit.All() }
 
@@ -205,12 +220,13 @@ func (s *Set) UnknownOperations() int { return s.env.UnknownOps }
 func (s *Set) Audited() <-chan struct{} { return find[*audit.Runner](s).Done() }
 
 // Calm marks the end of the fault phase: the simulated services stop going down and up. If sessions depend on health
-// checks, it also brings up the service that they depend on.
+// checks, it also brings up the service that they depend on. Clients with a short timeout get more time.
 func (s *Set) Calm() {
 	if early := s.Plan.Scenario.StartWindow() - s.World.Now(); early > 0 {
 		time.Sleep(early) // a branch has ended the fault phase before the clients have started
 	}
 	s.env.Observer.Heal()
+	s.env.ExtendTimeouts()
 	s.env.Machines.Calm = true
 	s.requests = s.env.RequestCounts()
 	if s.Plan.Scenario.Workload.Sessions == spec.SessionsHealth {

@@ -15,6 +15,7 @@ import (
 	"tribune/scenarios/draw"
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
+	"tribune/scenarios/workload"
 	"tribune/sim/launch"
 	"tribune/sim/progress"
 )
@@ -165,7 +166,7 @@ func (o runOptions) finish(ctx context.Context, e *execution, position string) (
 	if s.Focus != "" {
 		size = "focus " + s.Focus + "; " + size
 	}
-	length := fmt.Sprint(s.End(), " with faults")
+	length := fmt.Sprint(workload.FaultPhase(s), " with faults")
 	if s.IsStepwise() {
 		length = text.Count(s.StepCount(), "step")
 	}

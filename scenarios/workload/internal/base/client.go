@@ -70,9 +70,22 @@ func (s *Env) LongestWait(wait time.Duration) time.Duration {
 	return s.Plan.Scenario.Latest(wait + wait/16)
 }
 
+// Timeout returns the current timeout of an operation; see ExtendTimeouts.
+func (s *Env) Timeout() time.Duration { return s.Cluster.Timeout() + s.extraTime }
+
+// ExtendTimeouts gives present and future clients the cluster's RecoveryTimeout in place of the workload's timeout. The
+// conditions of the recovery wait for their requests to succeed, and must not blame the cluster if they give up early.
+func (s *Env) ExtendTimeouts() {
+	s.extraTime = s.Cluster.RecoveryTimeout() - s.Cluster.Timeout()
+	for _, c := range s.impatient {
+		c.Timeout += s.extraTime
+	}
+	s.impatient = nil
+}
+
 // QueryTimeout returns the time for which a client waits for the response to a blocking query.
 func (s *Env) QueryTimeout(wait time.Duration) time.Duration {
-	return s.LongestWait(wait) + s.Cluster.Timeout()
+	return s.LongestWait(wait) + s.Timeout()
 }
 
 // NewClient returns a client that waits for a response for up to timeout. number identifies the client in
@@ -115,7 +128,10 @@ func (s *Env) NewAPIClient(node, agent string, n host.Network, timeout, wait tim
 	config.WaitTime = wait
 	config.HttpClient = &http.Client{
 		Transport: s.WithRequestCounter(node, maxStaleTransport{transport, s.Plan.Scenario.Workload.MaxStale.Duration}),
-		Timeout:   timeout,
+		Timeout:   timeout + s.extraTime,
+	}
+	if s.Timeout() < s.Cluster.RecoveryTimeout() {
+		s.impatient = append(s.impatient, config.HttpClient)
 	}
 	return api.NewClient(config)
 }
@@ -176,7 +192,7 @@ func (c *Client) RepeatOnRandomAgent(ctx context.Context, interval time.Duration
 // Operate executes an operation at the current agent, and adds it to the history. After an error the client switches
 // agents, unless the scenario says that clients stick.
 func (c *Client) Operate(ctx context.Context, o linearizability.Op) linearizability.Op {
-	o = c.OperateAt(ctx, c.Current, o)
+	o = c.OperateAt(ctx, c.Current, c.Timeout(), o)
 	if o.Outcome != linearizability.OK && !c.Plan.Scenario.Workload.Stick {
 		c.Switch()
 	}
@@ -184,14 +200,14 @@ func (c *Client) Operate(ctx context.Context, o linearizability.Op) linearizabil
 }
 
 // OperateAt executes an operation at one of c.Endpoints, and adds it to the history. Calls may overlap.
-func (c *Client) OperateAt(ctx context.Context, endpoint int, o linearizability.Op) linearizability.Op {
+func (c *Client) OperateAt(ctx context.Context, endpoint int, timeout time.Duration, o linearizability.Op) linearizability.Op {
 	agent := c.Endpoints[endpoint]
 	o.ID = c.NewID()
 	o.Client = c.Number
 	o.ServedBy = agent
 	o.Call = c.World.Now()
 	c.World.Recordf(trace.Op, c.Name, agent, "%s %s %s", o.Kind, o.Key, o.Value)
-	ctx, cancel := context.WithTimeout(ctx, c.Cluster.Timeout())
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	err := c.perform(ctx, c.APIs[endpoint].KV(), &o)
 	cancel()
 	o.Return = c.World.Now()

@@ -9,6 +9,7 @@ package base
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"time"
 
 	"tribune/linearizability"
@@ -53,6 +54,9 @@ type Env struct {
 
 	groups   []Group
 	requests []verdict.Requests // by group
+
+	extraTime time.Duration  // what ExtendTimeouts has added to the timeouts of clients
+	impatient []*http.Client // those whose timeouts it must extend
 
 	operations int // number of operations that have an ID
 	networks   int // number of subnets allocated to groups of nodes
