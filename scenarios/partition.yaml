@@ -6,7 +6,8 @@ topics: [network, raft]
 topology: {servers: 5, clients: 5}
 # Each server keeps one client, which gives up soon, so the minority gets many requests.
 workload: {rate: 50, keys: 5, stick: true, timeout: 500ms}
-duration: 60s
+duration: 90s
 faults:
-  - {kind: partition, shape: halves, at: 8s, every: 18s, for: 9s, jitter: 3s}
+  # Gossip mostly needs 7 to 17 s to notice a partition. A shorter one would leave only lower bounds for its measures.
+  - {kind: partition, shape: halves, at: 8s, every: 28s, for: 22s, jitter: 3s}
 seeds: 3

@@ -107,3 +107,27 @@ func TestLongManualExampleFindsLostWrites(t *testing.T) {
 	}
 	t.Errorf("with the mutant %s, durable finds no lost write in %d seeds", mutant.Name, seeds)
 }
+
+// TestLongFirstCommandTimesGossip allows for the few seeds in which a server misses the news, and waits out its own suspicion.
+func TestLongFirstCommandTimesGossip(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	const seeds, wanted = 7, 3
+	s := load(t, "partition.yaml")
+	s.Workload.Rate = 1 // gossip does not depend on it
+	timed := 0
+	for seed := uint64(1); seed <= seeds && timed < wanted; seed++ {
+		measures := run(t, s, seed, launch.Perturb{}).Measures
+		isTime := func(name measure.Name) bool {
+			v, measured := measures.Get(name, "")
+			return measured && !v.AtLeast
+		}
+		if isTime(measure.GossipConvergence) && isTime(measure.Detection) {
+			timed++
+		}
+	}
+	if timed < wanted {
+		t.Errorf("Run(partition.yaml) has times for gossip_convergence and detection in %d of %d seeds, want at least %d",
+			timed, seeds, wanted)
+	}
+}
