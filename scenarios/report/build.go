@@ -27,6 +27,10 @@ func Build(r Run, dir string, recording io.Reader) (page.Data, error) {
 		Likelihood: r.Likelihood, Steps: stepLines(result), Measures: pageMeasures(result.Measures),
 		Notes: slices.Concat(explain.Notes(r.Scenario), explain.Unmeasured(r.Scenario, result.Measures)),
 	}
+	hasMeasures := len(result.Measures.Values) > 0
+	if timing := explain.RaftTiming(r.Plan.Scenario); timing != "" && hasMeasures {
+		p.Notes = append(p.Notes, timing)
+	}
 	if all := r.Plan.Scenario.Datacenters; len(all) > 0 {
 		p.Group = func(node string) string {
 			dc := spec.DatacenterOf(node)

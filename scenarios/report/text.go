@@ -31,6 +31,9 @@ func Text(run Run, d page.Data) string {
 	}
 	if lines := r.Measures.Lines(); len(lines) > 0 {
 		fmt.Fprintf(&b, "\nMeasures\n  %s\n", strings.Join(lines, "\n  "))
+		if timing := explain.RaftTiming(run.Plan.Scenario); timing != "" {
+			fmt.Fprintf(&b, "Note: %s\n", timing)
+		}
 	}
 	if notes := explain.Unmeasured(run.Scenario, r.Measures); len(notes) > 0 { // the plan has the other notes
 		fmt.Fprintf(&b, "Note: %s\n", strings.Join(notes, "\nNote: "))

@@ -43,7 +43,7 @@ func TestLongRunOutput(t *testing.T) {
 		status int
 		want   string
 	}{
-		{"partition", exitOK, `\n  ok     leaks        holds\n` +
+		{"partition", exitOK, `\n  ok     leaks        holds: a server held .*\n` +
 			`  ok     exercised    holds: \d+ cas, \d+ delete, \d+ get, \d+ put; faults: 1 partition\n` +
 			`.*\n  fingerprint  \w+\n\nPASS: [^\n]*\n` +
 			`For a report: simctl run -report runs -seed 1 -duration 15s partition.yaml\n$`},

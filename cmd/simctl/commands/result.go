@@ -11,6 +11,7 @@ import (
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/impl/text"
 	"tribune/page"
+	"tribune/scenarios/explain"
 	"tribune/scenarios/measure"
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
@@ -41,10 +42,8 @@ func (o runOptions) printResult(run report.Run) {
 		}
 		findings := report.Findings(r, v)
 		repeated := len(findings) > 0 && (v.Check == "invariants" || v.Check == "recovery") // by the first finding
-		// Without -details, the text of a check that holds as expected is omitted unless it fits on the line.
-		if full := outcome + ": " + v.Text; v.Text != "" && !repeated &&
-			(o.details || !v.OK || v.Got != "holds" || len(label+full) <= columns) {
-			outcome = full
+		if v.Text != "" && !repeated {
+			outcome += ": " + v.Text
 		}
 		o.printRow(label, outcome)
 		o.printFindings(findings)
@@ -53,6 +52,7 @@ func (o runOptions) printResult(run report.Run) {
 		o.printf("  stuck        %s\n", strings.ReplaceAll(r.Deadlocks[0], "\n", "\n"+findingIndent))
 	}
 	o.printMeasures(r.Measures)
+	o.printTiming(explain.RaftTiming(run.Plan.Scenario))
 	o.printf("  operations   %v\n", r.Ops)
 	o.printf("  cluster      %s injected, %s\n", text.Count(len(r.Faults), "fault"), text.Count(len(r.Leaders), "election"))
 	took, turns := run.Took.Seconds(), r.Figures.Turns
@@ -73,6 +73,25 @@ func (o runOptions) printMeasures(results measure.Results) {
 	for _, line := range results.Lines() {
 		o.printf("  %-12s %s\n", label, line)
 		label = ""
+	}
+}
+
+// printTiming prints the result of explain.RaftTiming, if there is one.
+func (o runOptions) printTiming(timing string) {
+	if timing != "" {
+		o.printRow("  timing       ", timing)
+	}
+}
+
+// printTimings prints the distinct timings of runs.
+func (o runOptions) printTimings(runs []report.Summary) {
+	var timings []string
+	for _, run := range runs {
+		timings = append(timings, run.Timing)
+	}
+	slices.Sort(timings)
+	for _, timing := range slices.Compact(timings) {
+		o.printTiming(timing)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/workload"
 	"tribune/sim/casefile"
 	"tribune/sim/launch"
 	"tribune/sim/progress"
@@ -70,7 +71,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	f.BoolVar(&o.brief, "brief", false, "for many seeds: print only runs that fail; progress goes to "+
 		"standard error")
 	f.BoolVar(&o.details, "details", false,
-		"print the measurements of every check and the scheduler's statistics, without wrapping")
+		"print the scheduler's statistics, and all rows also with -seeds, without wrapping")
 	cmdline.ParallelVar(f, &o.parallel)
 	files, err := cmdline.Parse(f, args)
 	if err != nil {
@@ -266,7 +267,7 @@ func (d *display) progress(p runner.Progress) {
 		phase := "recovering"
 		if n := d.plan.Scenario.StepCount(); n > 0 {
 			phase = fmt.Sprintf("step %d of %d", p.Steps, n)
-		} else if end := d.plan.Scenario.End(); p.At < end {
+		} else if end := workload.FaultPhase(d.plan.Scenario); p.At < end {
 			phase = fmt.Sprintf("%3.0f %%", 100*p.At.Seconds()/end.Seconds())
 		}
 		leader := cmp.Or(p.Leader, "no server")
