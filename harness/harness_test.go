@@ -483,8 +483,8 @@ func TestLongFindingIsWrittenAndDescribed(t *testing.T) {
 	if len(f.Smallest.Anomalies) == 0 || !strings.Contains(text, f.Smallest.Anomalies[0].Text) {
 		t.Errorf("Finding.String() =\n%s\nwant it to contain the first of the anomalies %v", text, f.Smallest.Anomalies)
 	}
-	if faults := f.Smallest.Case.Faults; !f.Stopped && (len(faults) != 1 || faults[0].On == "") {
-		t.Errorf("Find(): faults of the smallest case = %+v, want one fault with a trigger", faults)
+	if faults := f.Smallest.Case.Faults; !f.Stopped && len(faults) != 1 {
+		t.Errorf("Find(): faults of the smallest case = %+v, want one fault", faults)
 	}
 	c, err := harness.Load(f.Name)
 	if err != nil || filepath.Dir(f.Name) != dir {

@@ -147,7 +147,7 @@ func (s *shrinker) recordAttempt(c Case, what string, fails bool) {
 }
 
 // replaceTimesWithTriggers replaces the times of the smallest case's faults by triggers, where it finds triggers
-// with which the case still fails. Repeating faults stay as they are.
+// with which the case still fails, and does so with more other seeds. Repeating faults stay as they are.
 func (s *shrinker) replaceTimesWithTriggers(ctx context.Context, smallest Case) error {
 	withFaults := func(faults []nemesis.Fault) Case {
 		c := smallest
@@ -166,6 +166,12 @@ func (s *shrinker) replaceTimesWithTriggers(ctx context.Context, smallest Case) 
 		Fails: func(ctx context.Context, faults []nemesis.Fault) (bool, error) {
 			last = withFaults(faults)
 			return s.fails(ctx, last)
+		},
+		FailsWithOtherSeed: func(ctx context.Context, faults []nemesis.Fault, nth int) (bool, error) {
+			other := withFaults(faults)
+			other.Seed += uint64(nth)
+			r, _, err := s.all.run(ctx, other, runs.Options{})
+			return err == nil && r.reported.Kind == s.wantKind, nil
 		},
 		Tried: func(what string, fails bool) { s.recordAttempt(last, what, fails) },
 	}.Anchor(ctx, smallest.Faults)
