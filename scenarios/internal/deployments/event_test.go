@@ -181,6 +181,10 @@ func replaceWithOverlap(retire func(*machine)) func(*site, *machine) {
 		successor.start()
 		s.introduce(successor)
 		time.Sleep(aWhile)
+		if c := s.serving(successor); c != nil && c.founder == successor {
+			// Only one of the two clusters is left in the end, so this is the time to see whether they mix.
+			s.result.Violations = append(s.result.Violations, s.sharedGossip(c)...)
+		}
 		retire(old)
 		old.losePower()
 		s.servers = without(s.servers, old)

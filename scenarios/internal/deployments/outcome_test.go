@@ -145,7 +145,12 @@ func (s *site) checkChange(m *machine, from, to *cluster) {
 		return former == to || former != from && isReplaced
 	}
 	returns := slices.ContainsFunc(m.past, leadsOnTo) && s.successorOf(to) != from
-	if s.workedSince(from, s.world.Now()-2*beatInterval) && !returns && !s.meetsLimitOfSecondCluster(m, from, to) {
+	earliestMove := s.world.Now() - 2*beatInterval
+	if m.silentUntil > m.lastHeard && s.successorOf(from) == to {
+		// The agent may have found the operator's recovery just before it fell silent, while the lost servers were down.
+		earliestMove = min(earliestMove, m.lastHeard)
+	}
+	if s.workedSince(from, earliestMove) && !returns && !s.meetsLimitOfSecondCluster(m, from, to) {
 		s.violate(noHarm, "%s has gone from %v to %v", m.name, from, to)
 	}
 	if strings.HasPrefix(to.founder.name, "spare") {
