@@ -147,7 +147,7 @@ func TestClientFlags(t *testing.T) {
 		{line: "kv get -token=mine -datacenter dc2 -stale a", responses: responses,
 			requests: []string{"GET /v1/kv/a?dc=dc2&stale= as mine"}, stdout: "1\n"},
 		{line: "members -token mine", requests: []string{"GET /v1/agent/members?segment=_all as mine"},
-			responses: []string{"200 []"}, status: 2},
+			responses: []string{"200 []"}, status: 2, stderr: "ACLs hide all members"},
 		{line: "kv get -http-addr 127.0.0.1:0 a", status: 1, stderr: "Error! Querying agent: "},
 		{line: "kv get -http-addr SERVER a", responses: responses, requests: []string{"GET /v1/kv/a as from-the-environment"},
 			stdout: "1\n"},
