@@ -10,7 +10,8 @@
 //   - clients.go: the processes of clients.
 //   - monitor.go: invariants of all servers; members.go: the members that they see; commits.go: the history of the
 //     commit index.
-//   - group.go: the members of the raft group; majority.go: when it must have a leader.
+//   - group.go: the members of the raft group; majority.go: when it must have a leader; views.go: when it must
+//     accept writes.
 //   - replicas.go: the states of the servers, compared during the run.
 //   - replay.go: the committed entries, applied again and compared with the servers.
 package cluster

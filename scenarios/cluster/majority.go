@@ -7,7 +7,6 @@ import (
 
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
-	"tribune/sim/nemesis"
 )
 
 // majority is a set of servers that could elect a leader, and have none.
@@ -44,46 +43,12 @@ func electionLimit(s *spec.Scenario) time.Duration {
 	return max(s.Recovery.Leader.Duration, s.Latest(gossip+elections*time.Duration(s.Agent.RaftMultiplier)))
 }
 
-// AbleMajority returns undisturbed voters that agree on who the voters are, and are a majority of them; nil if there
-// is no such set.
+// AbleMajority returns undisturbed voters with sound links among them that agree on who the voters are, and are a majority
+// of them; nil if there is no such set. It is up to CheckInterval old.
 func (m *Monitor) AbleMajority() []string {
-	c := m.cluster
-	s := &c.Plan.Scenario
-	if s.Checks.Recovery == spec.Violated || c.hasExtraServer() {
-		return nil
+	s := &m.cluster.Plan.Scenario
+	if s.Checks.Recovery == spec.Violated || s.Agent.Encryption == spec.EncryptionExpiring {
+		return nil // the servers may be apart without a fault
 	}
-	if s.Agent.Encryption != "" {
-		return nil // keys and certificates can separate servers without a fault
-	}
-	log := c.Nemesis.Log()
-	var able []string
-	byGroup := map[string][]string{}
-	for _, name := range m.servers {
-		a := c.processes[name]
-		if a == nil || slices.ContainsFunc(log, func(f nemesis.FaultRecord) bool { return disturbs(f, name) }) {
-			continue
-		}
-		ids := voters(a.Raft())
-		if a.Raft().Closed() || !slices.Contains(ids, a.Raft().Status().ID) {
-			continue
-		}
-		group := strings.Join(ids, " ")
-		byGroup[group] = append(byGroup[group], name)
-		if len(byGroup[group]) > len(ids)/2 {
-			able = byGroup[group]
-		}
-	}
-	return able
-}
-
-// disturbs reports whether a fault may now keep a running server from taking part in an election.
-func disturbs(f nemesis.FaultRecord, server string) bool {
-	switch {
-	case f.Until != 0:
-		return false
-	case f.Effects.Any(nemesis.DisturbsNetwork) && f.Shape != "isolate":
-		return true // it may affect any link
-	}
-	const disturbing = nemesis.DisturbsNetwork | nemesis.DelaysTimers | nemesis.ShutsDown
-	return f.Effects.Any(disturbing) && slices.Contains(f.Nodes, server)
+	return m.views.able
 }

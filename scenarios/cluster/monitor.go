@@ -53,6 +53,7 @@ type Monitor struct {
 	leaderlessSince time.Duration // the start of the latest period without a leader
 	hasLeader       bool          // there was a leader at the last poll
 	waiting         majority      // see checkElection
+	views           views
 }
 
 // NewMonitor returns the monitor of a cluster.
@@ -202,6 +203,7 @@ func (m *Monitor) checkRaft() {
 		m.checkRemovals(o)
 	}
 	m.recordLeadership(hasLeader)
+	m.takeView()
 	var able []string
 	if !hasLeader {
 		able = m.AbleMajority()

@@ -25,7 +25,7 @@ import (
 // includes the scenario.
 func Plan(s spec.Scenario, seed uint64) spec.Plan {
 	if s.Storm {
-		s = withSmallSizes(storm(s, seed), seed)
+		s = completeStorm(s, seed)
 	}
 	return spec.NewPlan(s, seed)
 }
@@ -36,7 +36,7 @@ func Plan(s spec.Scenario, seed uint64) spec.Plan {
 // bounds in s.Explore are generated.
 func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 	if s.Storm {
-		s = withSmallSizes(storm(s, seed), seed)
+		s = completeStorm(s, seed)
 	} else {
 		d := generator{seed: seed, base: s, s: s, bounds: bounds(s)}
 		s = d.generate()
@@ -49,6 +49,15 @@ func Scenario(s spec.Scenario, seed uint64) spec.Scenario {
 
 // SeedsForEachFocus returns the number of seeds, from 1 on, in which a storm with spec.FocusEach takes each focus.
 func SeedsForEachFocus() int { return focus.SeedsForAll() }
+
+// completeStorm generates a storm, and adds what all focuses share.
+func completeStorm(base spec.Scenario, seed uint64) spec.Scenario {
+	s := withSmallSizes(storm(base, seed), seed)
+	if !s.IsStepwise() {
+		s.Checks.Progress = cmp.Or(base.Checks.Progress, s.Checks.Progress, spec.Holds)
+	}
+	return s
+}
 
 // storm generates a whole scenario: the number of servers, the workload, and the kinds, number, strength and times of
 // faults (Groce et al., Swarm Testing, 2012: runs that each omit some features find more bugs than runs that all use

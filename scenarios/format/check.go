@@ -262,10 +262,11 @@ func (c *checker) checks() {
 		{"recovery", e.Recovery, holdsOrViolated},
 		{"exclusive", e.Exclusive, holdsOrViolated},
 		{"linearizable", e.Linearizable, []string{spec.Holds, spec.Violated, spec.Either}},
+		{"progress", e.Progress, []string{spec.Holds, spec.Violated, spec.Either}},
 		{"bounds", e.Bounds, []string{spec.Holds}},
 		{"stable_leader", e.Reigns, []string{spec.Holds}},
 	} {
-		optional := check.name == "bounds" || check.name == "stable_leader"
+		optional := slices.Contains([]string{"progress", "bounds", "stable_leader"}, check.name)
 		if !optional || check.expected != "" {
 			c.oneOf("checks."+check.name, check.expected, check.known)
 		}

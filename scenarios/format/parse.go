@@ -8,11 +8,14 @@
 package format
 
 import (
+	"bytes"
 	"cmp"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 
+	"tribune"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"
 	"tribune/sim/casefile"
@@ -62,6 +65,10 @@ func ParseWith(file string, text []byte, settings []casefile.Setting) (*spec.Sce
 		s.Checks.Lag.Duration = spec.DefaultLag(s.Agent.RaftMultiplier)
 	}
 	s.Recovery.Members.Duration = cmp.Or(s.Recovery.Members.Duration, spec.DefaultMembers(s.Topology))
+	isPlain := !s.Storm && !s.IsStepwise()
+	if isPlain && len(settings) == 0 && IsBuiltIn(file, text) {
+		s.Checks.Progress = cmp.Or(s.Checks.Progress, spec.Holds)
+	}
 	if s.Name == "" {
 		s.Name = strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
 	}
@@ -70,6 +77,12 @@ func ParseWith(file string, text []byte, settings []casefile.Setting) (*spec.Sce
 		return nil, c.err
 	}
 	return &s, nil
+}
+
+// IsBuiltIn reports whether a file is one of the scenarios that come with simctl, unchanged.
+func IsBuiltIn(file string, text []byte) bool {
+	builtIn, err := fs.ReadFile(tribune.Scenarios(), filepath.Base(file))
+	return err == nil && bytes.Equal(text, builtIn)
 }
 
 // lowerNodes converts the node names in faults to lower case, since all nodes of a scenario have lower-case names.

@@ -9,6 +9,17 @@ func availabilityMutants() []Mutant {
 			"leader/failures.go", "if d.Prober == nil || status != gossip.StatusFailed {", "if true {",
 		},
 		{
+			"writes-need-all-servers", "raft", "partition.yaml",
+			"the leader refuses writes of keys while gossip lists any server as failed",
+			"server/kv.go", "	index, response, err := s.commitAs(ctx, c, fsm.KVSType, &r)", `
+	for _, m := range s.Members() {
+		if m.Tags["role"] == "consul" && m.Status == 4 { // failed
+			return api.KVApplyResponse{}, errStopping()
+		}
+	}
+	index, response, err := s.commitAs(ctx, c, fsm.KVSType, &r)`,
+		},
+		{
 			"no-recall", "gossip", "site-zone-outage.yaml",
 			"after a partition, a node stays failed until gossip happens to contact it",
 			"leader/failures.go", "d.Recaller.Recall(ctx)", "",

@@ -31,6 +31,8 @@ func describeCheck(check string) string {
 		"durable": "At the end, each acknowledged write of a unique key is there, and each shared key has its last value.",
 		"outage": "In the fault phase, once a write has succeeded, no attempt to write precedes the next success by " +
 			"more than the scenario allows.",
+		verdict.ProgressCheck: "While no fault affects a majority of the voters or the links among them, and clients ask " +
+			"these servers, a write succeeds in time.",
 		"leaks":           "Processes release goroutines, TCP connections, watch channels and memory.",
 		"transactions":    "Each transaction takes effect as a whole, at one moment between its call and its return.",
 		"invariants":      "The guarantees of raft, sessions, watches and the catalog hold during the whole run.",
@@ -60,6 +62,10 @@ func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 			}
 			all = append(all, page.Finding{Kind: violation.Invariant,
 				Text: fmt.Sprintf("at %.3f s %s", violation.At.Seconds(), text), At: int64(violation.At)})
+		}
+	case v.Check == verdict.ProgressCheck && v.Got == string(linearizability.Violated):
+		for _, stall := range r.Progress.Stalls {
+			all = append(all, page.Finding{Kind: "stall", Text: stall.String(), At: int64(stall.From)})
 		}
 	case v.Check == "recovery":
 		all = append(all, recoveryFindings(r)...)

@@ -162,6 +162,7 @@ func (r *run) Calm() { r.clients.Calm() }
 
 // Recover implements runs.System.
 func (r *run) Recover(healed time.Duration) {
+	faultPhase := healed
 	healed += r.cluster.EndLosses()
 	r.recover(healed + r.clients.EndRestores())
 	r.clients.Report(&r.result)
@@ -170,6 +171,7 @@ func (r *run) Recover(healed time.Duration) {
 	}
 	r.cluster.Close()
 	r.monitor.Report(&r.result)
+	r.result.Progress = r.monitor.Progress(r.result.History, faultPhase)
 }
 
 // Result implements runs.System. Unless the order is Unchecked, it calls MeasureMemory, which may kill the agents.

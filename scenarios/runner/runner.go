@@ -110,6 +110,7 @@ func (o Order) run(ctx context.Context, runSpec runs.Spec, l Listener) (verdict.
 				return r, fmt.Errorf("limits: %w", err)
 			}
 			r.Check(s.Checks)
+			r.CheckProgress(s)
 			r.CheckLimits(limits)
 			r.CheckExercised(s)
 		}

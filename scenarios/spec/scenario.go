@@ -275,7 +275,7 @@ type Recovery struct {
 const (
 	Holds    = "holds"
 	Violated = "violated"
-	Either   = "either" // not checked; only for Linearizable
+	Either   = "either" // not checked; only for Linearizable and Progress
 )
 
 // Checks holds the expected results and the limits of the checks.
@@ -293,6 +293,9 @@ type Checks struct {
 	Invariants   string   `yaml:"invariants" takes:"word"`
 	Recovery     string   `yaml:"recovery" takes:"word"`
 	Exclusive    string   `yaml:"exclusive" takes:"word"` // mutual exclusion, without fencing tokens
+	// Progress is for the check that a sound majority accepts writes. If it is empty, a miss is a warning. Storms and
+	// built-in scenarios have Holds by default.
+	Progress string `yaml:"progress" takes:"word" json:",omitempty"`
 	// Bounds, if set, requires that dead services and dead nodes are detected in time, even during faults. It is
 	// checked as an invariant.
 	Bounds string `yaml:"bounds" takes:"word"`

@@ -3,6 +3,7 @@
 //   - result.go: the result, as a run's process sends it and a report keeps it.
 //   - check.go: the checks; history.go: the checks of operation histories; verdict.go: their verdicts.
 //   - durable.go: the check for lost writes; limits.go: the limits on measures; omissions.go: what the checks left out.
+//   - progress.go: the check for writes during faults.
 //   - exercised.go: what the run exercised, and what it did not; steps.go: the result of a stepwise run.
 //   - invariants.go: the invariants of raft and of the cluster as a whole, and the names of violated ones.
 //
@@ -46,6 +47,7 @@ type Result struct {
 	Passages     []nemesis.Hit    // hits of triggers, if runner.Order requests them
 	Blocks       []explore.Moment `json:"-"` // when each block of code first ran, if runner.Order requests that
 	Leaders      []Leader         `json:"Reigns"`
+	Progress     Progress         `json:",omitzero"`
 	Recovery     Recovered
 	Violations   []Violation
 	Unread       string   // the error of the final reads of keys and bank accounts, if they failed

@@ -45,7 +45,6 @@ type sentinels struct {
 	base.NoResults
 	markers []marker
 	held    map[string]*holding // by server
-	refusal refusal
 
 	firstCaughtUp map[string]localCall // by server: the first call that has found its process caught up
 }
@@ -137,14 +136,12 @@ func (s *sentinels) addMarker() {
 	if leader == "" || s.RestoresPending > 0 {
 		return
 	}
-	call := s.World.Now()
 	name := fmt.Sprint("marker-", len(s.markers)+1)
 	node := base.ExternalPrefix + "-markers"
 	status, text := s.Cluster.Request(leader, http.MethodPut, "/v1/txn", fmt.Sprintf(`[
 		{"KV": {"Verb": "set", "Key": %[1]q}},
 		{"Node": {"Verb": "set", "Node": {"Node": %[2]q, "Address": "192.0.2.1"}}},
 		{"Service": {"Verb": "set", "Node": %[2]q, "Service": {"ID": %[1]q, "Service": %[1]q}}}]`, name, node))
-	s.checkLeaderWrite(leader, call, status, text)
 	var response api.TxnResponse
 	if status == http.StatusOK && json.Unmarshal([]byte(text), &response) == nil && len(response.Results) > 0 {
 		s.markers = append(s.markers, marker{name, response.Results[0].KV.ModifyIndex})

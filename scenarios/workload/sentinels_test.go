@@ -47,9 +47,6 @@ func sentinelCanaries() map[string]func(*run) {
 		"local requests":              local(2*promptLimit, http.StatusOK),
 		"local requests, error":       local(0, http.StatusInternalServerError),
 		"local requests, no response": local(0, 0),
-		"writes of a majority": func(r *run) {
-			(&sentinels{Env: r.Env}).checkRefusal(r.World.Now()-2*refusalLimit, refusalLimit, "No cluster leader")
-		},
 		"writes in an orderly change": func(r *run) {
 			(&sentinels{Env: r.Env}).checkBystander("a1", r.World.Now(), http.StatusInternalServerError, "")
 		},

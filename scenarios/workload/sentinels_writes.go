@@ -10,15 +10,9 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Sentinels also check that writes succeed while faults or actions are in progress: at the leader of a majority, and at
-// the agents that an orderly change does not touch.
+// Sentinels also check that no write fails at the agents that an orderly change does not touch.
 
 const (
-	// settleTime is how long the leader may need after a fault has begun or ended, and refusalLimit how long it may then
-	// refuse writes, as during a transfer of the leadership. Both are multiplied by the raft multiplier.
-	settleTime   = 3 * time.Second
-	refusalLimit = 6 * time.Second
-
 	// A bystander writes back to back while the news of an orderly change spreads, so that it has a write in flight at any
 	// moment. After that it writes less often.
 	maxBystanderAgents = 3
@@ -28,50 +22,6 @@ const (
 
 	orderlyChange = nemesis.ShutsDown | nemesis.MovesLeader
 )
-
-// refusal is a period in which all writes at one leader have failed.
-type refusal struct {
-	leader string // "" if the last write has succeeded
-	since  time.Duration
-}
-
-// checkLeaderWrite checks the outcome of a write that was sent to the leader at the time call.
-func (s *sentinels) checkLeaderWrite(leader string, call time.Duration, status int, text string) {
-	scenario := s.Plan.Scenario
-	hasMajority := s.Cluster.Leader() == leader && slices.Contains(s.Monitor.AbleMajority(), leader)
-	if status == http.StatusOK || !hasMajority || !base.HasTimingGuarantees(scenario) {
-		s.refusal = refusal{}
-		return
-	}
-	if s.refusal.leader != leader {
-		s.refusal = refusal{leader, call}
-	}
-	multiplier := time.Duration(scenario.Agent.RaftMultiplier)
-	s.checkRefusal(max(s.refusal.since, s.lastChange()+settleTime*multiplier), refusalLimit*multiplier, text)
-}
-
-func (s *sentinels) checkRefusal(since, limit time.Duration, lastError string) {
-	if s.World.Now()-since > limit {
-		invariant.WritesOfMajority.Violate(s.World, "%s leads a majority of the voters that run and are connected, but "+
-			"has accepted no write since %v: %.100s", s.refusal.leader, since.Round(time.Millisecond), lastError)
-		s.refusal = refusal{}
-	}
-}
-
-// lastChange returns the last time at which a fault began or ended. The end of a transfer does not count, since a transfer
-// must not keep writes waiting for as long as it takes.
-func (s *sentinels) lastChange() (last time.Duration) {
-	for _, f := range s.Cluster.Nemesis.Log() {
-		if f.Effects == 0 {
-			continue
-		}
-		last = max(last, f.At)
-		if !f.Effects.Only(nemesis.MovesLeader) {
-			last = max(last, f.Until)
-		}
-	}
-	return last
-}
 
 // startBystanders starts the applications that write during orderly changes, unless writes may fail without a fault.
 func (s *sentinels) startBystanders() {

@@ -31,7 +31,8 @@
 //   - residents.go: applications on the agents' machines, for the measures. Each is a resident.go, with a lock
 //     (resident_lock.go) and lookups (resident_dns.go).
 //   - false_failures.go: the check of the measure false_failures, which has no clients.
-//   - sentinels.go: stale reads and local requests while the servers are away; sentinels_writes.go: writes during faults.
+//   - sentinels.go: stale reads and local requests while the servers are away; sentinels_writes.go: writes during
+//     orderly changes.
 //   - probe.go: the first write and the last reads in the healed cluster.
 package workload
 
@@ -145,7 +146,7 @@ func Invariants() (all []verdict.Invariant) {
 
 // Meaning returns the requirement of an invariant, or "" if it is unknown.
 func Meaning(name string) string {
-	for _, i := range invariant.All() {
+	for _, i := range slices.Concat(invariant.All(), invariant.Replaced()) {
 		if i.Name == name {
 			return strings.ReplaceAll(i.Requirement, "`", "")
 		}

@@ -1,16 +1,13 @@
 package commands
 
 import (
-	"bytes"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
-	"tribune/scenarios"
 	"tribune/scenarios/explain"
+	"tribune/scenarios/format"
 	"tribune/scenarios/report"
 	"tribune/scenarios/spec"
 	"tribune/sim/casefile"
@@ -94,8 +91,7 @@ func ownFile(name string) (text []byte, isOwn bool) {
 		return nil, err == nil
 	}
 	text, _ = os.ReadFile(name) // it has just been read
-	builtIn, err := fs.ReadFile(scenarios.Shipped(), filepath.Base(name))
-	return text, err != nil || !bytes.Equal(text, builtIn)
+	return text, !format.IsBuiltIn(name, text)
 }
 
 // hasKey reports whether a scenario file gives a top-level key a value.

@@ -296,7 +296,7 @@ func expectsViolation(s *scenario) bool {
 	c := s.Checks
 	expected := []string{
 		c.Linearizable, c.Sequential, c.Staleness, c.Durable, c.Leaks,
-		c.Transactions, c.Locks, c.Invariants, c.Recovery, c.Exclusive,
+		c.Transactions, c.Locks, c.Invariants, c.Recovery, c.Exclusive, c.Progress,
 	}
 	return slices.Contains(expected, spec.Violated)
 }

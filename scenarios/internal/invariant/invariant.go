@@ -16,6 +16,14 @@ func All() []property.Invariant {
 		backups(), life(), upgrades(), models())
 }
 
+// Replaced lists the invariants that no run reports any more, but that the results of earlier releases may name.
+func Replaced() []property.Invariant {
+	return []property.Invariant{{
+		Name:        "writes of a majority",
+		Requirement: "a leader whose majority runs and is connected accepts writes; now a part of the check `progress`",
+	}}
+}
+
 // OfKeptWrites lists the invariants that assume that no acknowledged write is undone. A restore, a recovery or a second
 // cluster excuses them; see cluster.Loss.
 func OfKeptWrites() []property.Invariant {

@@ -3,7 +3,7 @@ package invariant
 import "tribune/linearizability/property"
 
 func life() []property.Invariant {
-	return []property.Invariant{NoFalseAbsence, StaleReads, LocalRequests, WritesOfMajority, WritesInOrderlyChange, NoFalseFailure}
+	return []property.Invariant{NoFalseAbsence, StaleReads, LocalRequests, WritesInOrderlyChange, NoFalseFailure}
 }
 
 // The invariants of a cluster whose machines change, or whose servers are away. Cluster lists the first three.
@@ -24,12 +24,6 @@ var (
 		Requirement: "after the faults, every client agent reads the data of the majority, even while an empty server " +
 			"with `bootstrap` runs a cluster of its own",
 		Source: "docs/agent.md",
-	}
-	WritesOfMajority = property.Invariant{
-		Name: "writes of a majority",
-		Requirement: "with `sentinels`: a leader whose majority runs and is connected does not refuse all writes for 6 s " +
-			"times `raft_multiplier`, whatever the other servers and an operator do",
-		Source: "Ongaro and Ousterhout 2014, section 2",
 	}
 	WritesInOrderlyChange = property.Invariant{
 		Name: "writes in an orderly change",

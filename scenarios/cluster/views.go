@@ -1,0 +1,127 @@
+package cluster
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/linearizability"
+	"tribune/scenarios/internal/liveness"
+	"tribune/scenarios/verdict"
+	"tribune/sim/nemesis"
+	"tribune/sim/simnet"
+)
+
+// views records which agents and links are sound, for package liveness.
+type views struct {
+	all     []liveness.View // one for each change
+	able    []string        // a sound majority of the last one, or nil
+	network simnet.Impairments
+	taken   time.Duration  // when the last view was taken, even if it showed no change
+	starts  map[string]int // by agent: the number of its processes at that time
+}
+
+// takeView records a view, unless the last one is recent or still true.
+func (m *Monitor) takeView() {
+	c := m.cluster
+	now := c.World.Now()
+	if now-m.views.taken < CheckInterval {
+		return
+	}
+	var agents []string
+	if c.Plan.Scenario.Workload.Via == "agents" {
+		agents = c.Plan.AgentNames()
+	}
+	disturbed := m.disturbed(slices.Concat(m.servers, agents))
+	m.views.taken = now
+
+	network := c.World.Net().Impairments()
+	v := liveness.View{At: now, Network: network, Leader: c.Leader()}
+	v.Agents = slices.DeleteFunc(slices.Clone(agents), func(name string) bool { return disturbed[name] })
+	for _, name := range m.servers {
+		// The monitor does not see a client agent's machine that runs as a server, and may lead.
+		if disturbed[name] || c.hasExtraServer() || c.processes[name] == nil {
+			continue
+		}
+		node := c.processes[name].Raft()
+		ids := voters(node)
+		if !node.Closed() && slices.Contains(ids, node.Status().ID) {
+			v.Voters = append(v.Voters, liveness.Voter{Name: name, Group: strings.Join(ids, " "), Quorum: len(ids)/2 + 1})
+		}
+	}
+	m.views.add(v, network)
+}
+
+func (vs *views) add(v liveness.View, network simnet.Impairments) {
+	if len(vs.all) > 0 {
+		last := vs.all[len(vs.all)-1]
+		sameNodes := slices.Equal(v.Voters, last.Voters) && slices.Equal(v.Agents, last.Agents)
+		if sameNodes && v.Leader == last.Leader && network.Equal(vs.network) {
+			return
+		}
+	}
+	vs.all = append(vs.all, v)
+	vs.network = network
+	vs.able = nil
+	if majorities := v.Majorities(); len(majorities) > 0 {
+		vs.able = majorities[0].Servers
+	}
+}
+
+// disturbed returns a set with those of the agents that have not run undisturbed since the last view.
+func (m *Monitor) disturbed(agents []string) map[string]bool {
+	c := m.cluster
+	set := map[string]bool{}
+	starts := map[string]int{}
+	for _, name := range agents {
+		node := c.World.Node(name)
+		if node == nil || c.processes[name] == nil {
+			set[name] = true
+			continue
+		}
+		starts[name] = node.Starts()
+		set[name] = node.Paused() || c.KeptDown(name) || starts[name] != m.views.starts[name]
+	}
+	m.views.starts = starts
+	for _, f := range c.Nemesis.Log() {
+		if disturbsTargets(f, m.views.taken) {
+			for _, name := range f.Nodes {
+				set[name] = true
+			}
+		}
+	}
+	return set
+}
+
+// disturbsTargets reports whether a fault has held up its targets since a time, in a way that the network does not show.
+func disturbsTargets(f nemesis.FaultRecord, since time.Duration) bool {
+	hasEnded := f.Until != 0
+	switch {
+	case hasEnded && f.Until < since:
+		return false
+	case f.Effects.Any(nemesis.DisturbsNetwork):
+		return hasEnded && f.Until-f.At < CheckInterval // it may fall between two views, as a reset does
+	}
+	return f.Effects.Any(nemesis.DelaysTimers | nemesis.ShutsDown)
+}
+
+// Progress returns how the sound majorities of the first datacenter served the KV clients' writes until the time end.
+func (m *Monitor) Progress(history []linearizability.Op, end time.Duration) verdict.Progress {
+	plan := &m.cluster.Plan
+	timing, unchecked := liveness.TimingOf(plan, m.cluster.World.Net().Model())
+	if unchecked != "" {
+		return verdict.Progress{Unchecked: unchecked}
+	}
+	var writes []liveness.Write
+	for _, o := range history {
+		isOfKVClient := o.Client <= plan.Scenario.Topology.Clients
+		if o.Kind == linearizability.Get || !isOfKVClient {
+			continue
+		}
+		writes = append(writes, liveness.Write{
+			Client: plan.ClientName(o.Client), Agent: o.ServedBy,
+			Call: o.Call, Return: o.Return, OK: o.Outcome == linearizability.OK,
+		})
+	}
+	return liveness.Check(m.views.all, writes, end, timing)
+}

@@ -1,0 +1,83 @@
+package liveness
+
+import (
+	"slices"
+	"time"
+
+	"tribune/netmodel"
+	"tribune/scenarios/spec"
+	"tribune/sim"
+)
+
+const (
+	// reconnectTime is how long a new majority may need for its connections. raft gives up a request that was sent into a
+	// partition after 10 s, and TCP backs off meanwhile.
+	reconnectTime = 10 * time.Second
+	// rejoinTime is how long a client agent that was away may need to find the servers: the interval at which gossip
+	// tries failed members, and that of retry_join.
+	rejoinTime = 30 * time.Second
+	// maxPause is the longest pause between two writes that still belong to one wait.
+	maxPause = 5 * time.Second
+
+	// On a network that is always worse than this, TCP's retransmissions and queues leave no bound on a message.
+	maxLoss      = 0.02
+	minBandwidth = 1_000_000 // bits per second
+)
+
+// Timing has the two parts of the limit on a wait.
+type Timing struct {
+	Election time.Duration // until a majority has a leader, and the agents know it
+	Write    time.Duration // from then on, for one write
+}
+
+// Limit returns the longest wait that is never a miss.
+func (t Timing) Limit() time.Duration { return t.Election + t.Write }
+
+// TimingOf returns the timing of a run, or else the reason why the run promises no progress.
+func TimingOf(p *spec.Plan, model netmodel.Model) (t Timing, unchecked string) {
+	const (
+		// One timeout passes before the first election, and up to two before each of two repetitions.
+		timeouts = 5
+		// The margins are for the turns of the candidates, and for the pauses between the attempts to forward a request.
+		electionMargin = 2 * time.Second
+		writeMargin    = time.Second
+		// A step is a round trip and a sync.
+		electionSteps = 8
+		writeSteps    = 4
+		slowSync      = 2 // times the median
+	)
+	s := p.Scenario
+	step := slowRoundTrip(p, model) + slowSync*(s.Disk.Sync.Duration+s.Disk.Write.Duration) + s.Lateness.Duration
+	switch bandwidth := s.Network.Bandwidth; {
+	case s.Network.Loss > maxLoss, bandwidth > 0 && bandwidth < minBandwidth:
+		return Timing{}, "the network is always lossy or narrow"
+	case s.Workload.Timeout.Duration < writeSteps*step:
+		return Timing{}, "workload.timeout is shorter than a write may take"
+	case s.Agent.Encryption == spec.EncryptionExpiring:
+		return Timing{}, "expired certificates can separate the servers"
+	case s.Checks.Recovery == spec.Violated:
+		return Timing{}, "the cluster is expected not to recover"
+	}
+	timeout := time.Duration(s.Agent.RaftMultiplier) * time.Second
+	t.Election = s.Latest(timeouts*timeout+electionMargin) + electionSteps*step
+	t.Write = s.Latest(writeMargin) + writeSteps*step
+	return t, ""
+}
+
+// slowRoundTrip returns about the 90th percentile of the round-trip time on the slowest link of a server.
+func slowRoundTrip(p *spec.Plan, model netmodel.Model) (slowest time.Duration) {
+	random := sim.Stream(0, "liveness") // the limit is the same for all seeds
+	times := make([]time.Duration, 20)
+	for _, server := range p.ServerNames() {
+		for _, other := range slices.Concat(p.ServerNames(), p.Endpoints(), []string{p.ClientName(1)}) {
+			out := model.Link(server, other).Latency
+			back := model.Link(other, server).Latency
+			for i := range times {
+				times[i] = out.Draw(random) + back.Draw(random)
+			}
+			slices.Sort(times)
+			slowest = max(slowest, times[len(times)*9/10-1])
+		}
+	}
+	return slowest
+}

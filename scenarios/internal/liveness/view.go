@@ -1,0 +1,88 @@
+// Package liveness decides the check progress: while a sound majority of the voters exists and clients ask it, a write must
+// succeed in time. It follows the liveness mode of TigerBeetle's simulator, but finds the healthy core in any run instead
+// of arranging one.
+//
+//   - view.go: the truth about a cluster at one moment, and its sound majorities.
+//   - period.go: for how long each of these lasted.
+//   - check.go: their waits for a write; timing.go: the limit.
+package liveness
+
+import (
+	"slices"
+	"time"
+
+	"gonum.org/v1/gonum/graph/simple"
+	"gonum.org/v1/gonum/graph/topo"
+)
+
+// A View is the truth about a raft group from a moment until the next View.
+type View struct {
+	At      time.Duration
+	Voters  []Voter  // those that run undisturbed
+	Agents  []string // the client agents that run undisturbed
+	Leader  string   // "" if there is none
+	Network Network
+}
+
+// A Voter is a server that has a vote according to its own log.
+type Voter struct {
+	Name   string
+	Group  string // equal for servers that agree on who the voters are
+	Quorum int    // the size of a majority of those
+}
+
+// Network tells the state of links; see simnet.Impairments.
+type Network interface {
+	Affect(a, b string) bool
+	Separate(a, b string) bool
+}
+
+// A Majority is a set of undisturbed voters with unaffected links among them, which is large enough to commit.
+type Majority struct {
+	Servers []string // sorted
+	quorum  int
+}
+
+// Majorities returns those that are part of no larger one. For example, if only the link between s1 and s2 is cut, they are
+// s1 with s3, and s2 with s3.
+func (v View) Majorities() []Majority {
+	links := simple.NewUndirectedGraph()
+	for i, a := range v.Voters {
+		links.AddNode(simple.Node(i))
+		for j, b := range v.Voters[:i] {
+			if a.Group == b.Group && !v.Network.Affect(a.Name, b.Name) {
+				links.SetEdge(simple.Edge{F: simple.Node(i), T: simple.Node(j)})
+			}
+		}
+	}
+	var all []Majority
+	for _, clique := range topo.BronKerbosch(links) {
+		var m Majority
+		for _, node := range clique {
+			voter := v.Voters[node.ID()]
+			m.Servers = append(m.Servers, voter.Name)
+			m.quorum = voter.Quorum
+		}
+		slices.Sort(m.Servers)
+		if len(m.Servers) > 0 && len(m.Servers) >= m.quorum {
+			all = append(all, m)
+		}
+	}
+	slices.SortFunc(all, func(a, b Majority) int { return slices.Compare(a.Servers, b.Servers) })
+	return all
+}
+
+// ledFromOutside reports whether a server outside a majority leads, and still reaches it. Its heartbeats can keep the
+// majority from electing another leader, even if it is too slow to commit.
+func (v View) ledFromOutside(servers []string) bool {
+	if v.Leader == "" || slices.Contains(servers, v.Leader) {
+		return false
+	}
+	return slices.ContainsFunc(servers, func(server string) bool { return !v.Network.Separate(v.Leader, server) })
+}
+
+// connects reports whether a client agent runs undisturbed, with unaffected links to all these servers.
+func (v View) connects(agent string, servers []string) bool {
+	isAffected := func(server string) bool { return v.Network.Affect(agent, server) }
+	return slices.Contains(v.Agents, agent) && !slices.ContainsFunc(servers, isAffected)
+}

@@ -1,0 +1,94 @@
+package verdict
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/scenarios/measure"
+	"tribune/scenarios/spec"
+	"tribune/sim/exercise"
+)
+
+// ProgressCheck is the name of the check that a sound majority accepts writes.
+const ProgressCheck = "progress"
+
+// missed is the verdict on a stall that does not fail the run.
+const missed = "missed"
+
+// Progress says how the sound majorities of the fault phase served writes. A majority of the voters is sound while no fault
+// affects its servers or the links among them.
+type Progress struct {
+	Unchecked string        `json:",omitempty"` // why the scenario promises no progress; the other fields are then zero
+	Sound, Of time.Duration // for how long such a majority existed, and the length of the fault phase
+	Longest   time.Duration // its longest wait for a write, after the start of the cluster
+	Limit     time.Duration
+	Stalls    []Stall `json:",omitempty"` // the waits that were too long, the gravest first
+}
+
+// A Stall is a time in which clients asked a sound majority, and no write succeeded.
+type Stall struct {
+	Servers  []string
+	From, To time.Duration
+	Leaders  []string // those of that time, in order
+	// LedFromOutside is set if the wait was too long only because a degraded server outside the majority kept leading.
+	// That is a documented limit of the agent.
+	LedFromOutside bool `json:",omitempty"`
+}
+
+// String names the servers, the period and the leaders.
+func (s Stall) String() string {
+	leaders := "the leader was " + strings.Join(s.Leaders, ", then ")
+	if len(s.Leaders) == 0 {
+		leaders = "there was no leader"
+	}
+	if s.LedFromOutside {
+		leaders += " (a degraded server outside that majority keeps leading while its heartbeats arrive)"
+	}
+	return fmt.Sprintf("no write succeeded from %.1f s to %.1f s, although clients asked a sound majority (%s); %s",
+		s.From.Seconds(), s.To.Seconds(), strings.Join(s.Servers, ", "), leaders)
+}
+
+// String returns the figures in one line.
+func (p Progress) String() string {
+	format := func(d time.Duration) string { return measure.Seconds.Format(d.Seconds()) }
+	if p.Sound == 0 {
+		return "no sound majority in " + format(p.Of)
+	}
+	existence := fmt.Sprintf("sound majority for %.0f of %.0f s", p.Sound.Seconds(), p.Of.Seconds())
+	if p.Longest == 0 {
+		return existence + ", but no write asked it"
+	}
+	return fmt.Sprintf("%s; writes waited %s (limit %.0f s)", existence, format(p.Longest), p.Limit.Seconds())
+}
+
+// CheckProgress adds the verdict on r.Progress. Call it before CheckExercised.
+func (r *Result) CheckProgress(s spec.Scenario) {
+	p := r.Progress
+	expected := s.Checks.Progress
+	isUnexcused := func(s Stall) bool { return !s.LedFromOutside }
+	got := spec.Holds
+	if len(p.Stalls) > 0 {
+		got = spec.Violated
+	}
+	switch {
+	case expected == spec.Either:
+		r.Exercised.Add(exercise.Note, true, "not checked: progress, which is set to %q", spec.Either)
+	case expected == spec.Violated:
+		r.verdict(ProgressCheck, expected, got, p.String())
+	case p.Unchecked != "":
+		r.Exercised.Add(exercise.Note, true, "not checked: progress, since %s", p.Unchecked)
+	case got == spec.Holds:
+		r.verdict(ProgressCheck, spec.Holds, got, p.String())
+	case expected == "" && s.Strict, expected == spec.Holds && slices.ContainsFunc(p.Stalls, isUnexcused):
+		r.verdict(ProgressCheck, spec.Holds, got, p.String())
+	default: // a warning for a file without an expectation, or else a note on the documented limit
+		r.Verdicts = append(r.Verdicts, Verdict{Check: ProgressCheck, Expected: spec.Holds, Got: missed, OK: true, Text: p.String()})
+		text := p.Stalls[0].String()
+		if others := len(p.Stalls) - 1; others > 0 {
+			text += fmt.Sprintf("; and %d more", others)
+		}
+		r.Exercised.Add(exercise.Warning, expected == spec.Holds, "%s", text)
+	}
+}
