@@ -1,6 +1,6 @@
 # The targets are shortcuts for go commands and scripts. Building and `go test ./...` do not need make.
 
-.PHONY: all dist docs test test-long quick-check check release-check api other-go campaigns packages deployments interop platforms client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
+.PHONY: all dist docs test test-long quick-check check release-check api other-go campaigns packages deployments conditions interop platforms client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
 all: bin/tribune bin/simctl
 
 bin/tribune: FORCE
@@ -62,6 +62,15 @@ packages:
 deployments:
 	cd scenarios/internal/deployments && TRIBUNE_LONG=1 go test -timeout 2h -run '$(ONLY)' -v \
 		-all -pairs 300 -seed $(or $(SEED),1) -earlier $(shell .ci/releases 0.3.0 | cut -c 1-8 | paste -sd ,) $(FLAGS)
+
+# Compares the table of conditions with the last release, or with the revision FROM (docs/conditions.md).
+# CELLS='far-*-leader-*' selects cells.
+conditions:
+	rm -rf runs/conditions/cells
+	go run ./scenarios/internal/conditions runs/conditions/cells
+	go run ./cmd/simctl compare -from $(or $(FROM),$(shell .ci/releases | tail -n 1 | cut -c 1-8)) \
+		-seeds $(or $(SEED),1)..$$(($(or $(SEED),1) + 2)) -accept scenarios/internal/conditions/accepted.yaml \
+		-report runs/conditions $(FLAGS) runs/conditions/cells/$(or $(CELLS),*).yaml
 
 # Tests real clients against real agents on loopback (docs/interop.md). As root on Debian without
 # systemd, as in a container, it installs the packages in INTEROP. Elsewhere install them yourself,

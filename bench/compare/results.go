@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"gonum.org/v1/gonum/stat/distuv"
+	"tribune/internal/signtest"
 )
 
 // metric is a measured property of an operation, or of a cluster.
@@ -114,17 +114,14 @@ func medianInterval(sorted []float64) (middle, low, high float64) {
 const confidence = .95
 
 // trimCount returns how many of the sorted values at each end lie outside the median's confidence
-// interval. Each value is below the median with probability 1/2, for any continuous distribution.
+// interval.
 func trimCount(values int) int {
-	binomial := distuv.Binomial{N: float64(values), P: .5}
-	k := 0
-	for 2*binomial.CDF(float64(k)) <= 1-confidence {
-		k++
-	}
-	return max(k-1, 0)
+	count, _ := signtest.Outside(values, 1-confidence) // with too few values, coverage tells the lower confidence
+	return count
 }
 
 // coverage returns the probability that the interval of this many rounds covers the median.
 func coverage(rounds int) float64 {
-	return 1 - 2*distuv.Binomial{N: float64(rounds), P: .5}.CDF(float64(trimCount(rounds)))
+	outside := trimCount(rounds)
+	return 1 - signtest.P(outside, rounds-outside)
 }

@@ -24,6 +24,7 @@ import (
 // A variant is one side of a comparison, with its runs.
 type variant struct {
 	compare.Variant
+	options  runOptions // with its settings, and the program that runs it
 	scenario *spec.Scenario
 	runs     []report.Summary // by seed
 }
@@ -34,7 +35,14 @@ func (c *Console) compare(ctx context.Context, args []string) error {
 		`Runs variants of a scenario on the same seeds, and compares the measures of each
 with those of the first. The variants are the files, each with every combination
 of the values of -set. Prints which measures differ and a table, and writes CSV
-files and a page with plots.`)
+files and a page with plots.
+
+With -from, runs each variant on that revision and on this build instead, and
+says what became worse and what better. The exit status is 1 if fresh seeds
+confirm a worse result.`)
+	f.StringVar(&o.from, "from", "", "`REVISION`: the commit, tag or directory of the release to compare this build with")
+	accepted := f.String("accept", "", "`FILE`: with -from, the losses that were chosen on purpose, with their reasons")
+	cmdline.MutantVar(f, &o.mutant)
 	cmdline.SetVar(f, &o.settings,
 		"`KEY=A,B`, such as agent.raft_multiplier=1,5: the values of a key of the file; may be repeated")
 	f.StringVar(&o.seeds, "seeds", "1..10", "`A..B`: run each variant on all seeds from A to B")
@@ -52,6 +60,23 @@ files and a page with plots.`)
 	if err := cmdline.CheckWritableDir("-report", o.report); err != nil {
 		return err
 	}
+	for _, s := range o.settings {
+		if s.Key == "seed" || s.Key == "seeds" {
+			return fmt.Errorf("%w: -set %s: all variants run on the same seeds; give -seeds", cmdline.ErrInput, s.Key)
+		}
+	}
+	command := "simctl compare " + shellWords(args)
+	switch {
+	case o.from != "":
+		return o.compareReleases(ctx, files, seeds, *accepted, command)
+	case *accepted != "":
+		return fmt.Errorf("%w: -accept needs -from", cmdline.ErrInput)
+	}
+	return o.compareVariants(ctx, files, seeds, command)
+}
+
+// compareVariants compares each variant with the first.
+func (o runOptions) compareVariants(ctx context.Context, files []string, seeds []uint64, command string) error {
 	variants, err := o.loadVariants(files)
 	if err != nil {
 		return err
@@ -63,23 +88,21 @@ files and a page with plots.`)
 		all = append(all, v.scenario)
 		names = append(names, v.Name)
 	}
-	c.warn(names, all)
-	if o.binary, err = o.buildProgram(all); err != nil {
+	o.warn(names, all)
+	binary, err := o.buildProgram(all)
+	if err != nil {
 		return err
 	}
-	c.printf("%d variants on %s, %d in parallel\n", len(variants), text.Count(len(seeds), "seed"), o.parallel)
+	for _, v := range variants {
+		v.options.binary = binary
+	}
+	o.printf("%d variants on %s, %d in parallel\n", len(variants), text.Count(len(seeds), "seed"), o.parallel)
 	o.runVariants(ctx, variants, seeds)
-	err = o.reportVariants(variants, "simctl compare "+shellWords(args))
-	return cmp.Or(ctx.Err(), err)
+	return cmp.Or(ctx.Err(), o.reportVariants(variants, command))
 }
 
 // loadVariants reads the scenario of each variant.
 func (o runOptions) loadVariants(files []string) ([]*variant, error) {
-	for _, s := range o.settings {
-		if s.Key == "seed" || s.Key == "seeds" {
-			return nil, fmt.Errorf("%w: -set %s: all variants run on the same seeds; give -seeds", cmdline.ErrInput, s.Key)
-		}
-	}
 	wanted, err := compare.Variants(files, o.settings)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", cmdline.ErrInput, err)
@@ -94,12 +117,12 @@ func (o runOptions) loadVariants(files []string) ([]*variant, error) {
 		if loaded[0].IsStepwise() {
 			return nil, fmt.Errorf("%w: %s has steps; only a run with a fault phase has measures", cmdline.ErrInput, v.File)
 		}
-		variants = append(variants, &variant{Variant: v, scenario: loaded[0]})
+		variants = append(variants, &variant{Variant: v, options: o, scenario: loaded[0]})
 	}
 	return variants, nil
 }
 
-// runVariants fills in the runs of the variants. It goes seed by seed, so that an interruption leaves pairs.
+// runVariants adds runs to the variants. It goes seed by seed, so that an interruption leaves pairs.
 func (o runOptions) runVariants(ctx context.Context, variants []*variant, seeds []uint64) {
 	line := progress.New(o.Err)
 	defer line.Clear()
@@ -117,10 +140,8 @@ func (o runOptions) runVariants(ctx context.Context, variants []*variant, seeds 
 	group.SetLimit(o.parallel)
 	for i := 0; i < total && ctx.Err() == nil; i++ {
 		v := variants[i%len(variants)]
-		options := o
-		options.settings = v.Settings
 		group.Go(func() error {
-			summary := options.runUntraced(ctx, job{*v.scenario, v.File, seeds[i/len(variants)]})
+			summary := v.options.runUntraced(ctx, job{*v.scenario, v.File, seeds[i/len(variants)]})
 			if ctx.Err() != nil {
 				return nil
 			}
@@ -162,11 +183,15 @@ func (o runOptions) reportVariants(variants []*variant, command string) error {
 	if err := comparison.Write(o.report, command, remarks); err != nil {
 		return fmt.Errorf("write the comparison: %w", err)
 	}
-	o.printf("To see the plots: xdg-open %s (CSV files are beside it)\n", text.ShellQuote(filepath.Join(o.report, "index.html")))
+	o.printPageHint()
 	if slices.ContainsFunc(variants, func(v *variant) bool { return len(v.failed()) > 0 }) {
 		return cmdline.ErrFailed
 	}
 	return nil
+}
+
+func (o runOptions) printPageHint() {
+	o.printf("To see the plots: xdg-open %s (CSV files are beside it)\n", text.ShellQuote(filepath.Join(o.report, "index.html")))
 }
 
 func (v *variant) failed() []report.Summary {

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/signtest"
 	"tribune/internal/testenv"
 	"tribune/sim/launch"
 	"tribune/sim/overlay"
@@ -216,8 +216,7 @@ func checkNoBetterEnding(t *testing.T, c cell, current release, now result, earl
 
 // exceedsChance is a sign test. If two releases are alike, it returns true in under 0.2 % of the comparisons.
 func exceedsChance(better, worse int) bool {
-	deviation := math.Sqrt(float64(better + worse))
-	return float64(better-worse) > 3*deviation
+	return better > worse && signtest.P(better, worse) < 0.003
 }
 
 // A release is this test binary with the agent of some revision.

@@ -4,6 +4,8 @@
 //   - sample.go: quantiles and their confidence intervals; difference.go: the test of two samples.
 //   - pairs.go: which runs can be compared.
 //   - conclusion.go, table.go: what a comparison says; text.go, page.go, csv.go: its forms of output.
+//   - trial.go: one scenario on two releases; releases.go, releases_page.go: what many trials say; accepted.go: the
+//     losses that were chosen on purpose.
 package compare
 
 import (
@@ -73,10 +75,12 @@ func zonesOf(columns []Column) []string {
 type Comparison struct {
 	columns []Column
 	rows    []row
+	verdict func(r row, column int) verdict
 }
 
 // New returns the comparison of columns, and reports whether any run measured anything.
 func New(columns []Column) (Comparison, bool) {
 	rows := rowsOf(columns)
-	return Comparison{columns, rows}, len(rows) > 0
+	bySignTest := func(r row, column int) verdict { return r.difference(column).verdict() }
+	return Comparison{columns, rows, bySignTest}, len(rows) > 0
 }

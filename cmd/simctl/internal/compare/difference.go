@@ -1,5 +1,7 @@
 package compare
 
+import "tribune/internal/signtest"
+
 // leastEffect is the share of the larger of two values up to which their difference is negligible.
 const leastEffect = 0.05
 
@@ -11,10 +13,19 @@ type difference struct {
 	pairs         int // seeds for which both variants have a value, after the same faults
 	higher, lower int // pairs in which the other value is certainly above or below that of the base
 
-	muchHigher, muchLower int // those of them that differ by more than leastEffect
+	muchHigher, muchLower int // those of them that differ by more than a margin
 }
 
+// A margin is what two values must differ by to differ much: both a share of the larger one, and an amount.
+type margin struct{ share, amount float64 }
+
+func (m margin) separates(low, high float64) bool { return high-low > max(m.share*high, m.amount) }
+
 func differenceOf(base, other sample) difference {
+	return differenceBy(margin{share: leastEffect}, base, other)
+}
+
+func differenceBy(m margin, base, other sample) difference {
 	bySeed := base.partners(other)
 	var d difference
 	for _, o := range other {
@@ -26,12 +37,12 @@ func differenceOf(base, other sample) difference {
 		switch {
 		case o.Amount > b.upper():
 			d.higher++
-			if isMuchBelow(b.Amount, o.Amount) {
+			if m.separates(b.Amount, o.Amount) {
 				d.muchHigher++
 			}
 		case o.upper() < b.Amount:
 			d.lower++
-			if isMuchBelow(o.Amount, b.Amount) {
+			if m.separates(o.Amount, b.Amount) {
 				d.muchLower++
 			}
 		}
@@ -39,10 +50,8 @@ func differenceOf(base, other sample) difference {
 	return d
 }
 
-func isMuchBelow(low, high float64) bool { return high-low > leastEffect*high }
-
 // p returns the probability that equal variants give a result at least as uneven.
-func (d difference) p() float64 { return twoTailed(min(d.higher, d.lower), d.higher+d.lower) }
+func (d difference) p() float64 { return signtest.P(d.higher, d.lower) }
 
 func (d difference) significant() bool { return d.p() <= level }
 

@@ -25,13 +25,8 @@ func (c Comparison) Write(dir, command string, remarks []string) error {
 	if err != nil {
 		return err
 	}
-	table := paper.Table{Name: "table", Title: "Each variant against the first", Head: c.head(c.name), Note: c.legend()}
-	for i, l := range c.lines() {
-		table.Rows = append(table.Rows, l.cells)
-		if l.differs {
-			table.Marked = append(table.Marked, i)
-		}
-	}
+	table := c.paperTable("table", "Each variant against the first")
+	table.Note = c.legend()
 	report := paper.Report{Title: "Comparison of variants", Abstract: summary, Command: command}
 	report.Sections = []paper.Section{{Name: "result", Title: "All measures", Tables: []paper.Table{table}}}
 	plots := paper.Section{Name: "plots", Title: "Distributions"}
@@ -53,6 +48,17 @@ func (c Comparison) Write(dir, command string, remarks []string) error {
 		writeCSV(filepath.Join(dir, "runs.csv"), c.runRecords()),
 		writeCSV(filepath.Join(dir, "summary.csv"), c.summaryRecords()),
 	)
+}
+
+func (c Comparison) paperTable(name, title string) paper.Table {
+	table := paper.Table{Name: name, Title: title, Head: c.head(c.name)}
+	for i, l := range c.lines() {
+		table.Rows = append(table.Rows, l.cells)
+		if l.differs {
+			table.Marked = append(table.Marked, i)
+		}
+	}
+	return table
 }
 
 // summary returns the beginning of the page.

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"sort"
 
-	"gonum.org/v1/gonum/stat/distuv"
-
+	"tribune/internal/signtest"
 	"tribune/scenarios/measure"
 )
 
@@ -90,14 +88,9 @@ func (s sample) worst() observation  { return s.percentile(100) }
 // Lower bounds can make high infinite. With fewer than minSeeds values there is no interval.
 func (s sample) interval() (low, high float64, ok bool) {
 	n := len(s)
-	outside := sort.Search(n, func(k int) bool { return twoTailed(k, n) > level }) - 1 // values on either side
-	if outside < 0 {
+	outside, ok := signtest.Outside(n, level)
+	if !ok {
 		return 0, 0, false
 	}
 	return s[outside].Amount, s.upper(n - 1 - outside), true
-}
-
-// twoTailed returns the probability that n tosses of a coin show one of its sides at most k times.
-func twoTailed(k, n int) float64 {
-	return min(1, 2*distuv.Binomial{N: float64(n), P: 0.5}.CDF(float64(k)))
 }

@@ -29,7 +29,7 @@ func (c Comparison) lines() []line {
 			}
 			incomplete = incomplete || len(s) < runs
 			cell := s.median().String()
-			if v := r.difference(i).verdict(); v != noEvidence {
+			if v := c.verdict(r, i); v != noEvidence {
 				cell += " (" + string(v) + ")"
 				medians.differs = true
 			}
@@ -57,6 +57,8 @@ func (c Comparison) name(column int) string { return c.columns[column].Name }
 // number returns what a column is called where its name is too long.
 func number(column int) string { return fmt.Sprint("variant ", column+1) }
 
+const lowerBoundLegend = "≥ marks a lower bound: a run or a request ended before the awaited event."
+
 // legend returns the sentences below the table.
 func (c Comparison) legend() string {
 	sentences := []string{
@@ -65,7 +67,7 @@ func (c Comparison) legend() string {
 	}
 	isLowerBound := func(s sample) bool { return len(s) > 0 && s.median().AtLeast }
 	if slices.ContainsFunc(c.rows, func(r row) bool { return slices.ContainsFunc(r.samples, isLowerBound) }) {
-		sentences = append(sentences, "≥ marks a lower bound: a run or a request ended before the awaited event.")
+		sentences = append(sentences, lowerBoundLegend)
 	}
 	return strings.Join(sentences, " ")
 }

@@ -10,8 +10,10 @@ import (
 	"tribune/sim/casefile"
 )
 
-// maxVariants limits the columns of a comparison.
-const maxVariants = 32
+const (
+	maxVariants = 32   // the columns of a comparison
+	maxTrials   = 1000 // the variants that are compared with an earlier release
+)
 
 // A Variant is a scenario file with one value for each setting.
 type Variant struct {
@@ -23,8 +25,38 @@ type Variant struct {
 // Variants returns each file with each combination of values. The value of a setting lists its alternatives,
 // separated by commas.
 func Variants(files []string, settings []casefile.Setting) ([]Variant, error) {
+	all := combine(files, settings, maxVariants)
+	switch {
+	case len(all) < 2:
+		return nil, errors.New("give two scenario files, or one and several values, as in -set agent.raft_multiplier=1,5, " +
+			"or an earlier release with -from")
+	case len(all) > maxVariants:
+		return nil, fmt.Errorf("the files and values make more than %d variants; compare fewer at a time", maxVariants)
+	}
+	return all, nil
+}
+
+// TrialVariants is like Variants, for variants that are each compared with an earlier release.
+func TrialVariants(files []string, settings []casefile.Setting) ([]Variant, error) {
+	all := combine(files, settings, maxTrials)
+	switch {
+	case len(all) == 0:
+		return nil, errors.New("give at least one scenario file, such as scenarios/site-server-lost.yaml")
+	case len(all) > maxTrials:
+		return nil, fmt.Errorf("the files and values make more than %d variants; compare fewer at a time", maxTrials)
+	}
+	if len(files) == 1 { // its name would be left out
+		for i, v := range all {
+			all[i].Name = strings.TrimSpace(filepath.Base(v.File) + " " + v.Name)
+		}
+	}
+	return all, nil
+}
+
+// combine returns each file with each combination of values. It stops early once there are more than limit.
+func combine(files []string, settings []casefile.Setting, limit int) []Variant {
 	var all []Variant
-	for _, file := range files {
+	for _, file := range files[:min(len(files), limit+1)] {
 		v := Variant{File: file}
 		if len(files) > 1 {
 			v.Name = shortFile(file, files)
@@ -32,18 +64,12 @@ func Variants(files []string, settings []casefile.Setting) ([]Variant, error) {
 		all = append(all, v)
 	}
 	for _, s := range settings {
-		if len(all) > maxVariants {
+		if len(all) > limit {
 			break
 		}
 		all = vary(all, s, shortKey(s.Key, settings))
 	}
-	switch {
-	case len(all) < 2:
-		return nil, errors.New("give two scenario files, or one and several values, as in -set agent.raft_multiplier=1,5")
-	case len(all) > maxVariants:
-		return nil, fmt.Errorf("the files and values make more than %d variants; compare fewer at a time", maxVariants)
-	}
-	return all, nil
+	return all
 }
 
 // vary returns each variant with each alternative of a setting, which their names call label.

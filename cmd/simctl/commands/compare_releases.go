@@ -1,0 +1,174 @@
+package commands
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/cmd/simctl/internal/compare"
+	"tribune/impl/text"
+	"tribune/scenarios/spec"
+	"tribune/sim"
+)
+
+// A releasePair is one variant on an earlier revision, and on this build.
+//
+// A run sees less of an earlier release, and sees it later: it polls the catalog, for example. That must not pass for a
+// difference. So this build runs in the role of an earlier release too, as with -from current.
+type releasePair struct{ earlier, current *variant }
+
+func (p releasePair) trial(firstSeeds []uint64) compare.Trial {
+	return compare.Trial{
+		Variant:    p.current.Variant,
+		Earlier:    columnOf(p.earlier.options.from, p.earlier.runs),
+		Current:    columnOf("this build", p.current.runs),
+		FirstSeeds: firstSeeds,
+	}
+}
+
+// compareReleases compares each variant with itself on the revision o.from. acceptedFile may be "".
+func (o runOptions) compareReleases(ctx context.Context, files []string, seeds []uint64, acceptedFile, command string) error {
+	var losses []compare.AcceptedLoss
+	if acceptedFile != "" {
+		var err error
+		if losses, err = compare.ReadAccepted(acceptedFile); err != nil {
+			return fmt.Errorf("%w: -accept: %w", cmdline.ErrInput, err)
+		}
+	}
+	pairs, remarks, err := o.loadPairs(files)
+	if err != nil {
+		return err
+	}
+	cmdline.EnsureRuntime()
+	if err := o.buildPairs(pairs); err != nil {
+		return err
+	}
+	o.runPairs(ctx, pairs, seeds)
+
+	var trials []compare.Trial
+	for _, p := range pairs {
+		// If only this build cannot work, that is a failed run and not a mistake in the file.
+		if err := refuseUnworkable(p.current.runs); err != nil && refuseUnworkable(p.earlier.runs) != nil {
+			return err
+		}
+		trials = append(trials, p.trial(seeds))
+		remarks = append(remarks, p.remarks()...)
+	}
+	result := compare.NewReleases(o.from, trials, losses)
+	o.printf("\n%s\n", result.Text(remarks, columns))
+	if err := result.Write(o.report, command, remarks); err != nil {
+		return fmt.Errorf("write the comparison: %w", err)
+	}
+	o.printPageHint()
+	hasFailed := slices.ContainsFunc(pairs, func(p releasePair) bool { return len(p.current.failed()) > 0 })
+	if result.IsWorse() || !result.IsComplete() || hasFailed {
+		return cmp.Or(ctx.Err(), cmdline.ErrFailed)
+	}
+	return ctx.Err()
+}
+
+// loadPairs reads each variant for both releases. It skips those that cannot be compared, with a remark, so that a whole
+// directory can be given.
+func (o runOptions) loadPairs(files []string) (pairs []releasePair, remarks []string, err error) {
+	wanted, err := compare.TrialVariants(files, o.settings)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", cmdline.ErrInput, err)
+	}
+	var obstacle string
+	for _, v := range wanted {
+		o.settings = v.Settings
+		loaded, err := cmdline.Load([]string{v.File}, o.duration, o.settings...)
+		if err != nil {
+			return nil, nil, err
+		}
+		if reason := whyIncomparable(loaded[0]); reason != "" {
+			obstacle = v.Name + " is not compared: " + reason
+			remarks = append(remarks, "NOTE "+obstacle)
+			continue
+		}
+		p := releasePair{
+			earlier: &variant{Variant: v, options: o, scenario: new(*loaded[0])},
+			current: &variant{Variant: v, options: o, scenario: loaded[0]},
+		}
+		p.earlier.options.mutant = ""
+		p.current.options.from = sim.CurrentRelease
+		for _, side := range []*variant{p.earlier, p.current} {
+			if err := cmdline.ResolveRelease(side.scenario, side.options.from); err != nil {
+				return nil, nil, fmt.Errorf("%w (for %s)", err, v.Name)
+			}
+		}
+		pairs = append(pairs, p)
+	}
+	if len(pairs) == 0 {
+		return nil, nil, fmt.Errorf("%w: %s", cmdline.ErrInput, obstacle)
+	}
+	return pairs, remarks, nil
+}
+
+// whyIncomparable returns why a scenario cannot run on one release at a time with the same measures, or "".
+func whyIncomparable(s *spec.Scenario) string {
+	switch {
+	case s.IsStepwise():
+		return "it has steps, and only a run with a fault phase has measures"
+	case s.Storm:
+		return "it is a storm, so each seed is another scenario"
+	case s.Upgrades():
+		return "its section upgrade mixes two releases; use simctl run -from"
+	}
+	return ""
+}
+
+// buildPairs builds the program of each release.
+func (o runOptions) buildPairs(pairs []releasePair) error {
+	earlier, err := cmdline.Build("", pairs[0].earlier.scenario)
+	if err != nil {
+		return err
+	}
+	current, err := cmdline.Build(o.mutant)
+	if err != nil {
+		return err
+	}
+	for _, p := range pairs {
+		o.warn([]string{p.current.Name}, []*spec.Scenario{p.current.scenario})
+		p.earlier.options.binary = earlier
+		p.current.options.binary = current
+	}
+	return nil
+}
+
+// runPairs runs all pairs on the first seeds, and then those that may differ on the following ones.
+func (o runOptions) runPairs(ctx context.Context, pairs []releasePair, firstSeeds []uint64) {
+	o.printf("%s on %s and on this build, with %s, %d in parallel\n", text.Count(len(pairs), "scenario"), o.from,
+		text.Count(len(firstSeeds), "seed"), o.parallel)
+	open := slices.Clone(pairs)
+	for seeds := firstSeeds; ; {
+		var sides []*variant
+		for _, p := range open {
+			sides = append(sides, p.earlier, p.current)
+		}
+		o.runVariants(ctx, sides, seeds)
+		open = slices.DeleteFunc(open, func(p releasePair) bool { return !p.trial(firstSeeds).Open() })
+		if len(open) == 0 || ctx.Err() != nil {
+			return
+		}
+		last := seeds[len(seeds)-1]
+		seeds = make([]uint64, compare.RoundSeeds)
+		for i := range seeds {
+			seeds[i] = last + 1 + uint64(i)
+		}
+		fmt.Fprintf(o.Err, "%s may differ: trying the fresh seeds %d..%d\n", text.Count(len(open), "scenario"), seeds[0],
+			seeds[len(seeds)-1])
+	}
+}
+
+// remarks returns the failures and warnings of this build, and a note if runs of the earlier revision have failed.
+func (p releasePair) remarks() []string {
+	all := p.current.warnings(nil)
+	if failed := p.earlier.failed(); len(failed) > 0 {
+		all = append(all, fmt.Sprintf("NOTE %s fails on %s in %d of %d runs, such as seed %d: %s", p.earlier.Name,
+			p.earlier.options.from, len(failed), len(p.earlier.runs), failed[0].Seed, firstFailure(failed[0])))
+	}
+	return all
+}

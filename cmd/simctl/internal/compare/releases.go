@@ -1,0 +1,146 @@
+package compare
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"tribune/impl/text"
+)
+
+// Releases says how this build differs from an earlier revision.
+type Releases struct {
+	revision  string
+	trials    []Trial
+	differing []Trial
+	alike     int // the trials that could be compared, and do not differ
+
+	worse, better, unconfirmed, incomparable list
+	accepted                                 []list // one for each AcceptedLoss
+}
+
+// A list is a part of the conclusion.
+type list struct {
+	Heading string
+	Entries []entry
+}
+
+// An entry is what a list says about one trial.
+type entry struct {
+	Name      string
+	Sentences []string
+}
+
+func (l *list) add(t Trial, sentences ...string) {
+	if len(l.Entries) == 0 || l.Entries[len(l.Entries)-1].Name != t.Name {
+		l.Entries = append(l.Entries, entry{Name: t.Name})
+	}
+	last := &l.Entries[len(l.Entries)-1]
+	last.Sentences = append(last.Sentences, sentences...)
+}
+
+// NewReleases draws the conclusion from trials.
+func NewReleases(revision string, trials []Trial, losses []AcceptedLoss) Releases {
+	r := Releases{
+		revision:     revision,
+		trials:       trials,
+		worse:        list{Heading: "Worse than " + revision + ":"},
+		better:       list{Heading: "Better than " + revision + ":"},
+		unconfirmed:  list{Heading: "Possibly worse, but not confirmed:"},
+		incomparable: list{Heading: "Not compared:"},
+	}
+	for _, loss := range losses {
+		r.accepted = append(r.accepted, list{Heading: "Worse on purpose. " + strings.Join(strings.Fields(loss.Reason), " ")})
+	}
+	for _, t := range trials {
+		switch {
+		case r.file(t, losses):
+			r.differing = append(r.differing, t)
+		case t.isComparable():
+			r.alike++
+		default:
+			r.incomparable.add(t, "Too few seeds have a result on both releases, after the same faults.")
+			r.incomparable.add(t, describeMissedFaults(t.Earlier, t.Current)...)
+		}
+	}
+	return r
+}
+
+// file enters the differences of a trial into the lists, and reports whether it has any.
+func (r *Releases) file(t Trial, losses []AcceptedLoss) (differs bool) {
+	for _, s := range t.suspects() {
+		loss := slices.IndexFunc(losses, func(l AcceptedLoss) bool { return l.covers(t.File, s.Name) })
+		switch {
+		case s.verdict == better && !s.confirmed:
+			continue
+		case s.verdict == better:
+			r.better.add(t, s.String())
+		case loss >= 0:
+			r.accepted[loss].add(t, s.String())
+		case s.confirmed:
+			r.worse.add(t, s.String())
+		default:
+			r.unconfirmed.add(t, s.String())
+		}
+		differs = true
+	}
+	return differs
+}
+
+// IsWorse reports whether a worse result is confirmed, and not accepted.
+func (r Releases) IsWorse() bool { return len(r.worse.Entries) > 0 }
+
+// IsComplete reports whether all trials could be compared.
+func (r Releases) IsComplete() bool { return len(r.incomparable.Entries) == 0 }
+
+// lists returns those that have entries, the most urgent first.
+func (r Releases) lists() []list {
+	all := slices.Concat([]list{r.worse, r.unconfirmed, r.better}, r.accepted, []list{r.incomparable})
+	return slices.DeleteFunc(all, func(l list) bool { return len(l.Entries) == 0 })
+}
+
+// headline returns the conclusion in one sentence.
+func (r Releases) headline() string {
+	all := text.Count(len(r.trials), "scenario")
+	if r.alike == len(r.trials) {
+		return fmt.Sprintf("Nothing is worse or better than with %s in %s.", r.revision, all)
+	}
+	return fmt.Sprintf("Of %s, this build is worse than %s in %d, better in %d, and alike in %d.", all, r.revision,
+		len(r.worse.Entries), len(r.better.Entries), r.alike)
+}
+
+// shown returns the trials whose measures are displayed: an only one, or those that differ.
+func (r Releases) shown() []Trial {
+	if len(r.trials) == 1 {
+		return r.trials
+	}
+	return r.differing
+}
+
+func releasesLegend() string {
+	return fmt.Sprintf("Less is better. A difference counts if it exceeds %g %% and a small amount, and fresh seeds confirm "+
+		"it (sign test, p ≤ %g). %s", 100*releaseEffect, strictLevel, lowerBoundLegend)
+}
+
+// Text is like Comparison.Text. Only a single trial gets a table.
+func (r Releases) Text(remarks []string, width int) string {
+	parts := []string{wrap("", "", r.headline(), width)}
+	for _, l := range r.lists() {
+		var b strings.Builder
+		b.WriteString(wrap("", "", l.Heading, width))
+		for _, e := range l.Entries {
+			b.WriteString("  " + e.Name + "\n")
+			for _, sentence := range e.Sentences {
+				b.WriteString(wrap("    ", "      ", sentence, width))
+			}
+		}
+		parts = append(parts, b.String())
+	}
+	if len(remarks) > 0 {
+		parts = append(parts, Remarks(remarks, width))
+	}
+	if len(r.trials) == 1 {
+		parts = append(parts, r.trials[0].comparison().table(width))
+	}
+	return strings.Join(append(parts, wrap("", "", releasesLegend(), width)), "\n")
+}
