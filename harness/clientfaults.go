@@ -30,7 +30,7 @@ func checkFault(topology nemesis.Topology, f nemesis.Fault) error {
 		return err
 	}
 	// Clients keep their state in memory, and their clocks and disks are no part of the test.
-	kinds := []string{"partition", "flap", "loss", "slow-link", "gray", "throttle", "reset", "forget", "pause"}
+	kinds := []string{"partition", "flap", "loss", "slow-link", "gray", "throttle", "reset", "forget", "reject", "pause"}
 	if isClientFault(f) && !slices.Contains(kinds, f.Kind) {
 		return &nemesis.Problem{Field: "target", Text: fmt.Sprintf("target: a fault of kind %q cannot affect a client; "+
 			"these can: %s", f.Kind, strings.Join(kinds, ", "))}

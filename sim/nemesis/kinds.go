@@ -58,7 +58,7 @@ func (d randomParams) between(low, high time.Duration) Duration {
 // Kinds lists the kinds of faults for any cluster.
 func Kinds() []Kind {
 	return []Kind{
-		partition(), flap(), loss(), slowLink(), gray(), throttle(), reset(), forget(),
+		partition(), flap(), loss(), slowLink(), gray(), throttle(), reset(), forget(), reject(),
 		kill(), power(), restart(), pause(), noDescriptors(),
 		clockJump(), clockDrift(),
 		diskFull(), diskSlow(), diskStall(), diskError(), bitRot(),

@@ -309,3 +309,16 @@ func forget() Kind {
 		},
 	}
 }
+
+// reject simulates a firewall that refuses connections. To the other side, a process that runs then looks like one that has ended.
+func reject() Kind {
+	return Kind{
+		Name: "reject", Takes: []string{"target!", "with"},
+		Effects:  LosesMessages,
+		noEffect: noPacket,
+		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
+			return []simnet.Rule{simnet.Reject(s.name(), m.links)}
+		}),
+		describe: func(_ Injection, loc location) string { return "a firewall rejects the packets " + loc.packets },
+	}
+}

@@ -32,6 +32,7 @@ func synonyms() []synonym {
 		{"flap", "flapping flaky"},
 		{"partition", "partition split netsplit isolate isolation disconnect cut blackhole link-down network-failure"},
 		{"pause", "pause freeze hang suspend sigstop gc"},
+		{"reject", "reject refuse refused firewall"},
 		{"reset", "reset rst"},
 		{"restart", "restart stop shutdown terminate sigterm"},
 		{"kill", "kill sigkill oom"},

@@ -226,7 +226,13 @@ type handshake struct{ *conn }
 func (h handshake) syn() {
 	n := h.stack.net
 	p := Packet{Protocol: TCP, FromPort: h.local.Port(), ToPort: h.remote.Port(), Size: tcpHeader}
-	n.send(h.stack, h.peer, &p, 0, &h.out.lastArrival, func() { h.peer.handleSyn(h.conn) })
+	n.send(h.stack, h.peer, &p, 0, &h.out.lastArrival, func() {
+		if n.rejects(&p) {
+			h.replyReset()
+			return
+		}
+		h.peer.handleSyn(h.conn)
+	})
 	wait, expires := synTimeout<<h.out.retries, false
 	if left := h.out.waitingSince + h.options.UserTimeout - n.sched.Now(); h.options.UserTimeout > 0 && left <= wait {
 		wait, expires = max(left, 0), true

@@ -56,6 +56,8 @@ type Rule struct {
 
 	// delays marks a rule that can add to the latency of its links; see Delays.
 	delays bool
+	// rejects marks a rule whose TCP packets get a reset when they arrive; see Reject.
+	rejects bool
 	// dropsAll, if not nil, reports whether the rule drops every matching packet at a time; see Cuts.
 	dropsAll func(now time.Duration) bool
 }

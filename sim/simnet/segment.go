@@ -95,7 +95,7 @@ func (c *conn) sendPacket(size int, sum uint64, arrive func(far *conn)) bool {
 	p := Packet{Protocol: TCP, FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: size + tcpHeader}
 	return n.send(c.stack, c.peer, &p, sum, &c.out.lastArrival, func() {
 		far := c.far
-		if far == nil || far.state == removed {
+		if far == nil || far.state == removed || n.rejects(&p) {
 			c.replyReset()
 			return
 		}
