@@ -49,8 +49,8 @@ type Config struct {
 	Recovering func(Recovery) (clusterid.ID, error)
 	Logger     *slog.Logger
 
-	// Multiplier scales raft's timing: 1 is a heartbeat timeout of one second,
-	// an election timeout of one second and a leader lease of half a second.
+	// Multiplier scales raft's timing: with 1, the followers of a silent leader elect another after one second,
+	// and a leader without a majority steps down after the same time.
 	// Zero counts as 1. (Consul: performance.raft_multiplier)
 	Multiplier int
 	// Alone is set for a server that is meant to run without peers. The durations that Multiplier
@@ -245,7 +245,7 @@ func (n *Node) settings(c Config) *raft.Config {
 	rc.Logger = logging.HCLog(c.Logger).Named("raft")
 	rc.HeartbeatTimeout = timeout
 	rc.ElectionTimeout = timeout
-	rc.LeaderLeaseTimeout = lease
+	rc.LeaderLeaseTimeout = timeout // a silent leader has no successor sooner, and reads have a lease of their own
 	n.timeout = timeout
 	n.lease = lease
 	rc.NotifyCh = n.leadership
@@ -267,7 +267,7 @@ func (n *Node) HadState() bool { return n.hadState }
 // Close stops the Node and waits until it has stopped. Callers that wait for an
 // entry are released first: when raft 1.8 stops, it forgets committed entries that are not applied
 // yet, and their callers would wait forever. With its transport closed, a leader gives up uncommitted
-// entries within its lease.
+// entries within its timeout.
 func (n *Node) Close() error {
 	n.callsMu.Lock()
 	if n.Closed() {

@@ -245,16 +245,17 @@ func (n *Node) CaughtUp() bool {
 // Opened returns the time when the Node was opened.
 func (n *Node) Opened() time.Time { return n.opened }
 
-// Lease returns how long a leader continues to lead without contact with a majority.
+// Lease returns half of the election timeout. Reads do not rest on it, but on ReadLease.
 func (n *Node) Lease() time.Duration { return n.lease }
 
-// HoldsReadLease reports whether a majority has responded to this leader so recently that no other can have been elected,
-// unless a clock runs at twice another's rate, a voter has just restarted, or the leadership is being transferred.
-//
-// raft's own lease is only a timer on its main goroutine, which a leader that resumes after a pause has not looked at yet.
-// The read lease does not grow with this server's multiplier, since the other servers may have the lowest.
+// ReadLease returns for how long after Fresh a leader has no successor; see the package comment. It does not grow with this
+// server's multiplier, since the other servers may have the lowest.
+func (n *Node) ReadLease() time.Duration { return min(baseLease, n.lease) }
+
+// HoldsReadLease reports whether this leader is within its ReadLease. raft's own lease would not do: it is only a timer on
+// the main goroutine, which a leader that resumes after a pause has not looked at yet.
 func (n *Node) HoldsReadLease() bool {
-	lease := min(baseLease, n.lease)
+	lease := n.ReadLease()
 	if time.Since(n.contact.latest()) <= lease { // saves most reads the cost of Fresh
 		return true
 	}

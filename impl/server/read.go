@@ -82,7 +82,7 @@ var errTooStale = errors.New("the state of this server is too stale")
 const unknownAge = 365 * 24 * time.Hour
 
 // age returns an upper bound on the staleness of this server's state: every write that was acknowledged longer
-// ago has been applied. On a leader, a bound within the lease is reported as 0.
+// ago has been applied. On a leader, a bound within the read lease is reported as 0.
 func (s *Server) age() time.Duration {
 	leads := s.Raft().IsLeader()
 	fresh := s.Raft().Fresh()
@@ -90,7 +90,7 @@ func (s *Server) age() time.Duration {
 		return unknownAge
 	}
 	age := time.Since(fresh)
-	if leads && age <= s.Raft().Lease() {
+	if leads && age <= s.Raft().ReadLease() {
 		return 0
 	}
 	return age
@@ -170,10 +170,11 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		ws.Add(abandoned)
 		ws.Add(ended)
 		if s.awaitChange(waitCtx, c, ws) != nil {
-			if ended != nil {
-				return nil // timed out or cancelled: return the last result
+			isCancelled := ctx.Err() != nil || s.ctx.Err() != nil
+			if ended != nil && (isCancelled || s.holdsReadLease()) {
+				return nil // with the last result
 			}
-			blocks = false // return the result, but first determine its age
+			blocks = false // return the result, but first determine its age, or confirm the leadership
 			continue
 		}
 		if ended != nil && isClosed(ended) {

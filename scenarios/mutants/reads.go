@@ -73,7 +73,7 @@ func sharedReadMutants() []Mutant {
 		{ // Release 0.6.0 had this one.
 			"lease-not-checked", "consistent reads", "lease-after-pause.yaml",
 			"a leader that resumes after a pause serves reads until raft notices that its lease has ended",
-			"consensus/state.go", "lease := min(baseLease, n.lease)", "lease := time.Hour",
+			"consensus/state.go", "lease := n.ReadLease()", "lease := time.Hour",
 		},
 		{
 			"read-joins-running-round", "consistent reads", "leader-naps.yaml",
