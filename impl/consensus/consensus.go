@@ -100,11 +100,12 @@ type Node struct {
 	diverged   sync.Once // writes divergedFile
 
 	// See succession.go.
-	timeout          time.Duration                 // of heartbeats and elections
-	lastLeader       atomic.Pointer[raft.ServerID] // nil until a leader is known
-	predecessorAsked atomic.Pointer[time.Time]     // when a candidate with an earlier turn last asked; may be nil
-	leaderChanges    chan struct{}
-	reloadMu         sync.Mutex // held during a change of raft's configuration
+	timeout            time.Duration                 // of heartbeats and elections
+	lastLeader         atomic.Pointer[raft.ServerID] // nil until a leader is known
+	grantedRival       atomic.Pointer[time.Time]     // when this server last granted a pre-vote; may be nil
+	grantedPredecessor atomic.Pointer[time.Time]     // likewise, to a candidate with an earlier turn
+	leaderChanges      chan struct{}
+	reloadMu           sync.Mutex // held during a change of raft's configuration
 
 	// See committed.go.
 	noteIntact bool // the file was intact at the start

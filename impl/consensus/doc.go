@@ -56,6 +56,7 @@
 // The succession of a leader (succession.go) assumes:
 //   - When its HeartbeatTimeout is lowered, a follower checks its last contact at once, against the new timeout.
 //   - A follower refuses pre-votes until it has made that check, and a candidate grants them.
+//   - A refusal because the voter has a leader carries the voter's term; one because of the log, the candidate's.
 //   - A candidate sends its requests for pre-votes on goroutines of their own, and takes an empty response for a refusal.
 //   - An observer's filter sees each change of the leader.
 //

@@ -18,8 +18,10 @@ import (
 // random election timeouts follow. The turns begin after the last leader, so the leadership goes round the whole group
 // even if some servers crash whenever they lead.
 //
-// On a slow link, the request of s3 may arrive when s1 has its turn already. Then s1 holds back the pre-votes that it
-// gets, until s3 has had the time to win.
+// The followers' timeouts need not end together: one with a slow disk has had its last contact later. So a candidate asks a
+// voter again while that still follows the leader. And so that turns which overlap split no vote, a server that has granted
+// a pre-vote gives its rival a turn's time to win, before it asks itself. If their requests cross, as on a slow link, the
+// one with the later turn holds back the pre-votes that it gets.
 
 const (
 	// firstTurn is how long the first candidate waits for the timeouts of the other followers. A leader's messages are
@@ -46,10 +48,8 @@ func (n *Node) watchTimeout() {
 			checked = contact
 			left = max(n.timeout, baseTimeout) // no later contact can expire sooner, except on a server that is alone
 		}
-		select {
-		case <-n.log.closing:
+		if !n.sleep(left) {
 			return
-		case <-time.After(left):
 		}
 	}
 }
@@ -68,40 +68,79 @@ func (n *Node) wakeFollower() {
 	}
 }
 
-// takeTurn calls ask for a pre-vote for a term when it is this candidate's turn, and reports whether the response still
-// counts. Only the first election after the loss of a leader has to wait.
-func (n *Node) takeTurn(term uint64, ask func()) bool {
+// A candidacy is this server's part in the first election after the loss of a leader.
+type candidacy struct {
+	turn  time.Time   // when it begins to ask
+	end   time.Time   // when it stops asking again
+	lasts func() bool // reports whether it still needs pre-votes
+}
+
+// candidacyAfterTimeout returns the candidacy for which raft wants pre-votes for a term. ok is false in any later election,
+// which raft's random timeouts have spread out already.
+func (n *Node) candidacyAfterTimeout(term uint64) (c candidacy, ok bool) {
 	place, ok := n.place(raft.ServerID(n.id))
-	turn := n.timeout + firstTurn + time.Duration(place)*n.turnLength()
-	if !ok || n.Contact() >= turn {
-		ask()
-		return true
+	if !ok {
+		return candidacy{}, false
 	}
-	if !n.staysCandidate(term, turn-n.Contact()) {
-		return false
+	timedOut := n.raft.LastContact().Add(n.timeout)
+	c = candidacy{
+		turn:  timedOut.Add(firstTurn + time.Duration(place)*n.turnLength()),
+		end:   timedOut.Add(n.timeout),
+		lasts: func() bool { return n.raft.State() == raft.Candidate && n.raft.CurrentTerm() < term },
 	}
-	ask()
-	asked := n.predecessorAsked.Load()
-	return asked == nil || n.staysCandidate(term, n.turnLength()-time.Since(*asked))
+	return c, time.Until(c.turn) > 0 || time.Until(c.end) > 0
 }
 
 func (n *Node) turnLength() time.Duration { return minTurn + n.timeout/turnsPerTimeout }
 
-// staysCandidate waits for d, and reports whether this server then still needs pre-votes for a term.
-func (n *Node) staysCandidate(term uint64, d time.Duration) bool {
+// canvass asks a voter for its pre-vote when it is the candidate's turn. If the candidacy ends first, the response is empty.
+func (n *Node) canvass(c candidacy, voter raft.Server, request *raft.RequestPreVoteRequest) (raft.RequestPreVoteResponse, error) {
+	lastsUntil := func(t time.Time) bool { return n.sleep(time.Until(t)) && c.lasts() }
+	outlastsTurn := func(began *time.Time) bool { return began == nil || lastsUntil(began.Add(n.turnLength())) }
+	for next := c.turn; lastsUntil(next) && outlastsTurn(n.grantedRival.Load()); next = time.Now().Add(minTurn) {
+		resp, err := n.serial.askPreVote(voter, request)
+		stillFollows := err == nil && resp.Term < request.Term
+		if stillFollows && time.Now().Before(c.end) {
+			continue
+		}
+		resp.Granted = resp.Granted && outlastsTurn(n.grantedPredecessor.Load())
+		return resp, err
+	}
+	return raft.RequestPreVoteResponse{}, nil
+}
+
+// sleep waits for d. It returns false as soon as the Node closes.
+func (n *Node) sleep(d time.Duration) bool {
 	select {
 	case <-n.log.closing:
 		return false
 	case <-time.After(d):
-		return n.raft.State() == raft.Candidate && n.raft.CurrentTerm() < term
+		return true
 	}
 }
 
-// notePreVote records the arrival of another candidate's request, if that one has an earlier turn.
-func (n *Node) notePreVote(candidate raft.ServerID) {
+// noteGrant wraps the response channel of a rival's request for a pre-vote, to record when raft grants it.
+func (t serialTransport) noteGrant(rival raft.ServerID, out chan<- raft.RPCResponse) chan<- raft.RPCResponse {
+	responses := make(chan raft.RPCResponse, 1)
+	t.wg.Go(func() {
+		select {
+		case resp := <-responses:
+			if r, ok := resp.Response.(*raft.RequestPreVoteResponse); ok && r.Granted {
+				t.node.recordGrant(rival)
+			}
+			out <- resp // the channel is buffered
+		case <-t.stop:
+		}
+	})
+	return responses
+}
+
+func (n *Node) recordGrant(rival raft.ServerID) {
+	now := time.Now()
+	n.grantedRival.Store(&now)
 	own, _ := n.place(raft.ServerID(n.id))
-	if other, ok := n.place(candidate); ok && other < own {
-		n.predecessorAsked.Store(new(time.Now()))
+	if other, ok := n.place(rival); ok && other < own {
+		n.grantedPredecessor.Store(&now)
 	}
 }
 

@@ -64,7 +64,7 @@ func (t serialTransport) forward() {
 				limitCommit(c)
 				t.node.trimCovered(c)
 			case *raft.RequestPreVoteRequest:
-				t.node.notePreVote(raft.ServerID(c.ID))
+				rpc.RespChan = t.noteGrant(raft.ServerID(c.ID), rpc.RespChan)
 			case *raft.InstallSnapshotRequest:
 				rpc = t.limitSilence(rpc)
 				rpc.Reader = receivedSnapshot{rpc.Reader, t.node, c.LastLogIndex, c.LastLogTerm}
@@ -190,15 +190,21 @@ func (t serialTransport) RequestVote(id raft.ServerID, target raft.ServerAddress
 // RequestPreVote asks a server whether it would grant its vote, once it is this server's turn (see succession.go).
 func (t serialTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest,
 	resp *raft.RequestPreVoteResponse) error {
+	voter := raft.Server{ID: id, Address: target}
 	var err error
-	ask := func() {
-		err = pastDeadConnections(func() error { return t.envelopeTransport.RequestPreVote(id, target, args, resp) })
-		err = errors.Join(err, t.checkResponse(id, target, resp.RPCHeader, resp.Term))
-	}
-	if !t.node.takeTurn(args.Term, ask) {
-		resp.Granted = false
+	if c, ok := t.node.candidacyAfterTimeout(args.Term); ok {
+		*resp, err = t.node.canvass(c, voter, args)
+	} else {
+		*resp, err = t.askPreVote(voter, args)
 	}
 	return err
+}
+
+// askPreVote sends a request for a pre-vote now.
+func (t serialTransport) askPreVote(to raft.Server, args *raft.RequestPreVoteRequest) (raft.RequestPreVoteResponse, error) {
+	var resp raft.RequestPreVoteResponse
+	err := pastDeadConnections(func() error { return t.envelopeTransport.RequestPreVote(to.ID, to.Address, args, &resp) })
+	return resp, errors.Join(err, t.checkResponse(to.ID, to.Address, resp.RPCHeader, resp.Term))
 }
 
 // leads reports whether this server is the leader in term and has the server id in its group.
