@@ -80,6 +80,15 @@ func (t serialTransport) forward() {
 	}
 }
 
+// beginElection makes raft ask for votes now, without pre-votes.
+func (t serialTransport) beginElection() {
+	request := &raft.TimeoutNowRequest{RPCHeader: t.node.header()}
+	select {
+	case t.inbox <- raft.RPC{Command: request, RespChan: make(chan raft.RPCResponse, 1)}:
+	case <-t.stop:
+	}
+}
+
 // refuse responds to an RPC that admit has refused. raft must not see the RPC: it would adopt the term and the
 // leader of a snapshot before reading it. The snapshot is drained first, since its sender reads
 // the response only after it has sent everything.

@@ -250,6 +250,7 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.wg.Go(s.commitCoordinates)
 	s.wg.Go(func() { s.acl.RefreshKeys(s.ctx) })
 	s.wg.Go(func() { away.Record(s.ctx, c.DataDir, s.log) })
+	s.Raft().ResumeAlone()
 	return s, nil
 }
 
