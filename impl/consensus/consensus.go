@@ -107,6 +107,8 @@ type Node struct {
 	leaderChanges      chan struct{}
 	reloadMu           sync.Mutex // held during a change of raft's configuration
 
+	vacancy vacancy
+
 	// See committed.go.
 	noteIntact bool // the file was intact at the start
 	noteLinked bool // its directory entry is durable
@@ -148,6 +150,7 @@ func open(c Config, previous *Node) (*Node, error) {
 	n := &Node{storage: storage{log: newGuard(log, c.Dir), snapshots: snapshots}, config: c, opened: time.Now(),
 		leadership: previous.leadership, leaderChanges: previous.leaderChanges, state: previous.state}
 	n.Group = Group{n}
+	n.vacancy.elections = make(chan struct{})
 	n.contact.hasApplied = n.hasApplied
 	n.contact.fresh = previous.contact.fresh
 	n.caughtUp.Store(previous.caughtUp.Load())

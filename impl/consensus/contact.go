@@ -33,13 +33,20 @@ import (
 
 // promise is a leader's freshness promise to a follower, as described above.
 type promise struct {
-	number uint64        // number of the message that carries it; each term counts from 1
+	number uint64        // number of the message that carries it; each term counts from numberBase
 	acked  uint64        // the latest message that the follower has responded to; 0: none
 	index  uint64        // no entry beyond it was acknowledged
 	age    time.Duration // time since a majority was last known to be in the term; unknownAge: no promise
 }
 
 const unknownAge = -1
+
+// numberBase precedes the number of a leader's first message. Releases before 0.7.0 count from 0. So the number tells the
+// leader's kind, in a format that the followers of all releases read.
+const numberBase = 1 << 62
+
+// keepsReadLease reports whether the sender serves no read after its ReadLease without a confirmation.
+func (p promise) keepsReadLease() bool { return p.number > numberBase }
 
 // encode returns the promise in its wire format. It is sent in the deprecated Leader field of the request,
 // which raft ignores if the header has the leader's address. The leading zero byte distinguishes a promise
@@ -117,7 +124,7 @@ func (c *contact) peer(id raft.ServerID, term uint64) *peer {
 	}
 	p := c.peers[id]
 	if p == nil {
-		p = &peer{}
+		p = &peer{sent: numberBase}
 		c.peers[id] = p
 	}
 	return p

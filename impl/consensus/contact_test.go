@@ -130,16 +130,16 @@ func TestLeaderPromisesOnlyConfirmedState(t *testing.T) {
 		c.recordResponse("b", 3, number("b"), at(40))
 		c.recordResponse("b", 3, 1, at(30)) // a reordered response
 		check("the older response of two followers counts", at(20), "a")
-		if p, _ := c.next("b", 3); p.number != 3 || p.acked != 2 || p.age != unknownAge {
-			t.Errorf("next(b, 3) = %+v, want number 3, acked 2 and an unknown age", p)
+		if p, _ := c.next("b", 3); p.number != numberBase+3 || p.acked != numberBase+2 || p.age != unknownAge {
+			t.Errorf("next(b, 3) = %+v, want the third number, the second acked and an unknown age", p)
 		}
 		c.recordResponse("d", 2, 9, at(90))
 		check("a response in an earlier term", at(20), "a")
 		if _, ok := c.next("b", 2); ok {
 			t.Error("next() in an earlier term succeeded, want a failure")
 		}
-		if p, _ := c.next("b", 4); p.number != 1 || p.acked != 0 {
-			t.Errorf("next(b, 4) = %+v, want number 1 and acked 0", p)
+		if p, _ := c.next("b", 4); p.number != numberBase+1 || p.acked != 0 {
+			t.Errorf("next(b, 4) = %+v, want the first number and acked 0", p)
 		}
 		check("a later term has begun", time.Time{}, "a")
 	})

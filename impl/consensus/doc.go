@@ -11,7 +11,29 @@
 // such entries is kept out (history.go).
 //
 // Pre-vote (Ongaro's thesis, section 9.6) is on, so a server that was cut off does not depose the
-// leader when it returns. After the loss of a leader, the followers ask for pre-votes in turn (succession.go).
+// leader when it returns. After the loss of a leader, the followers ask for pre-votes in turn (succession.go). They
+// wait for the timeout if the leader is silent, but not if it is gone (vacancy.go). An only voter does not wait after a
+// restart (resume.go).
+//
+// # Why an early election is safe
+//
+// The evidence that a leader is gone may be false: a firewall can refuse connections to a leader that runs. Writes and
+// consistent reads depend on no timing at all. All other reads, and the age that a leader reports, depend on one rule:
+//
+//	A server votes no sooner than vacancyAge after the arrival of a leader's last message.
+//
+// A leader serves such reads without a confirmation only for ReadLease after it has sent messages to which a majority
+// responded. Its successor needs the vote of one of that majority. The message arrived there after it was sent, so the vote
+// comes after the lease, unless the voter's clock runs at 1.5 times the leader's rate. Neither time grows with the
+// multiplier, so servers may have different ones. The rule holds in each case:
+//   - One goroutine passes all messages to raft, and decides there on each early vote, including this server's own. So a
+//     leader that returns between the pre-vote and the vote ends the vacancy at each server that it reaches.
+//   - Without a vacancy, raft refuses its vote until the timeout, which is longer.
+//   - A server that restarts has forgotten its leader, and so holds back its vote for vacancyAge.
+//   - A leader before release 0.7.0 has no read lease. Its messages show that, and its followers never elect early.
+//
+// Only a transfer breaks the rule, so the leader's caller must not rely on the lease during one. Locks do not depend on the
+// time of an election: see package cutoff.
 //
 // # The transport
 //
@@ -59,6 +81,13 @@
 //   - A refusal because the voter has a leader carries the voter's term; one because of the log, the candidate's.
 //   - A candidate sends its requests for pre-votes on goroutines of their own, and takes an empty response for a refusal.
 //   - An observer's filter sees each change of the leader.
+//
+// Elections before the timeout (vacancy.go, probe.go, resume.go) assume:
+//   - TimeoutNow makes a follower ask for votes at once, without pre-votes, and with the flag LeadershipTransfer.
+//   - A follower with a leader refuses a vote without that flag, and keeps its term. With the flag it compares the logs.
+//   - A follower with a leader compares the logs for a pre-vote that has the leader's address, and keeps its leader.
+//   - raft refuses a pre-vote for term 0, with its own term.
+//   - Stats reports the index and the term of the last entry.
 //
 // envelopeTransport (envelope.go) assumes:
 //   - raft refuses a request with an unknown protocol version.

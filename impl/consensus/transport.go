@@ -50,16 +50,27 @@ func (t serialTransport) forward() {
 		select {
 		case <-t.stop:
 			return
+		case <-t.node.vacancy.elections:
+			if t.node.isVacant() { // here no message of the leader can come between the check and this server's own vote
+				t.beginElection()
+			}
 		case rpc := <-t.NetworkTransport.Consumer():
 			if err := t.admit(rpc); err != nil {
 				t.refuse(rpc, err)
 				continue
 			}
+			if t.node.answerProbe(rpc) {
+				continue
+			}
+			t.node.applyVacancy(rpc)
 			switch c := rpc.Command.(type) {
 			case *raft.AppendEntriesRequest:
 				//lint:ignore SA1019 raft ignores the field, see encode
 				if p, ok := decodePromise(c.Leader); ok {
 					t.node.contact.handlePromise(c.Term, p, time.Now())
+					if p.keepsReadLease() {
+						t.node.watch(c)
+					}
 				}
 				limitCommit(c)
 				t.node.trimCovered(c)
@@ -82,6 +93,7 @@ func (t serialTransport) forward() {
 
 // beginElection makes raft ask for votes now, without pre-votes.
 func (t serialTransport) beginElection() {
+	t.node.vacancy.handedOver.Store(false)
 	request := &raft.TimeoutNowRequest{RPCHeader: t.node.header()}
 	select {
 	case t.inbox <- raft.RPC{Command: request, RespChan: make(chan raft.RPCResponse, 1)}:
@@ -192,7 +204,10 @@ func (t serialTransport) TimeoutNow(id raft.ServerID, target raft.ServerAddress,
 // RequestVote asks a server for its vote.
 func (t serialTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest,
 	resp *raft.RequestVoteResponse) error {
-	err := pastDeadConnections(func() error { return t.envelopeTransport.RequestVote(id, target, args, resp) })
+	// After beginElection raft claims a transfer, for which a voter would abandon even a leader that it has just heard.
+	request := *args
+	request.LeadershipTransfer = args.LeadershipTransfer && t.node.vacancy.handedOver.Load()
+	err := pastDeadConnections(func() error { return t.envelopeTransport.RequestVote(id, target, &request, resp) })
 	return errors.Join(err, t.checkResponse(id, target, resp.RPCHeader, resp.Term))
 }
 

@@ -17,6 +17,11 @@ func IsDiskFull(err error) bool {
 		errors.Is(err, windows.ERROR_DISK_QUOTA_EXCEEDED)
 }
 
+// IsRefused reports whether an error means that the other end has refused or reset a connection.
+func IsRefused(err error) bool {
+	return errors.Is(err, windows.WSAECONNREFUSED) || errors.Is(err, windows.WSAECONNRESET)
+}
+
 // IsOutOfDescriptors reports whether an error means that the process or the machine can open no more files.
 func IsOutOfDescriptors(err error) bool {
 	return errors.Is(err, windows.ERROR_TOO_MANY_OPEN_FILES) || errors.Is(err, windows.ERROR_NO_SYSTEM_RESOURCES)

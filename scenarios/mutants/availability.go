@@ -20,6 +20,11 @@ func availabilityMutants() []Mutant {
 	index, response, err := s.commitAs(ctx, c, fsm.KVSType, &r)`,
 		},
 		{
+			"election-within-lease", "leases", "false-refusal.yaml",
+			"followers replace a leader that refuses connections before its read lease has ended",
+			"consensus/vacancy.go", "vacancyAge = baseLease * 3 / 2", "vacancyAge = baseLease / 4",
+		},
+		{
 			"no-recall", "gossip", "site-zone-outage.yaml",
 			"after a partition, a node stays failed until gossip happens to contact it",
 			"leader/failures.go", "d.Recaller.Recall(ctx)", "",

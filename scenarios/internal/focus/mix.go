@@ -62,9 +62,9 @@ func Mix(s spec.Scenario, seed uint64) spec.Scenario {
 }
 
 // allowForBrokenLease expects no linearizable default reads if a fault can elect a leader during the lease of the last: a
-// slow clock stretches the lease, a voter that opens its log anew forgets it, and a late handover ignores it.
+// slow clock stretches the lease, and a late handover ignores it.
 func (m mixer) allowForBrokenLease() {
-	const breaksLease = nemesis.ChangesClockRate | nemesis.EndsProcess | nemesis.FailsDisk | nemesis.MovesLeader
+	const breaksLease = nemesis.ChangesClockRate | nemesis.ShutsDown | nemesis.MovesLeader
 	reliesOnLease := m.Workload.Reads == "default" && m.Checks.Linearizable == spec.Holds
 	if reliesOnLease && m.effects().Any(breaksLease) {
 		m.Checks.Linearizable = spec.Either

@@ -14,7 +14,7 @@ func elections(s *storm) {
 	s.Network.Latency.Duration = s.between(ms, 30*ms) // so that candidates overlap
 	s.Agent.RaftMultiplier = pick(s, 1, 1, 2)         // so that mixed servers time out differently
 	s.Workload.Timeout.Duration = 1500 * ms
-	s.play(2*second, crashVoters, voteOnFullDisk, cutOffWinner, restartRapidly, split)
+	s.play(2*second, crashVoters, voteOnFullDisk, cutOffWinner, restartRapidly, split, rejectLeader)
 }
 
 // crashVoters starts an election, and crashes servers in the middle of storing their terms and votes.
@@ -60,13 +60,16 @@ func leases(s *storm) {
 	s.clients(spec.Fuzzers, 4)
 	if s.oneIn(4) { // while clocks run true, the lease alone keeps reads linearizable
 		s.Workload.Reads = "default"
-		s.play(3*second, pauseLeaderPastItsLease, pauseLeaderPastItsLease, isolateLeader)
+		s.play(3*second, pauseLeaderPastItsLease, pauseLeaderPastItsLease, isolateLeader, rejectLeader, rejectLeader)
 		return
 	}
 	s.play(3*second, deposeSlowLeader, deposeSlowLeader, deposePausedLeader)
 }
 
 func pauseLeaderPastItsLease(s *storm) { s.inject(s.fault("pause", leader), 3*second) }
+
+// rejectLeader makes a leader look dead. It may return before, during or after the early election.
+func rejectLeader(s *storm) { s.inject(s.fault("reject", leader), s.between(600*ms, 2*second)) }
 
 func slowMinorities(s *storm) {
 	s.nodes(5, s.count(0, 1))

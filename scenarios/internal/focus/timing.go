@@ -17,7 +17,7 @@ func defaultTiming(s *storm) {
 	s.clients(pick(s, keyWatchers, prefixWatchers, registrars, spec.Contenders, spec.BankClients), 2)
 	s.play(2*second,
 		pick(s, crashLeader, crashServers, restartServer),
-		pick(s, isolateLeader, pauseLeader, split, deposeSlowLeader),
+		pick(s, isolateLeader, pauseLeader, split, deposeSlowLeader, rejectLeader),
 		pick(s, crashVoters, cutOffWinner, weakenLinks))
 
 	const factor = defaultMultiplier - 1 // the episodes have time to spare
