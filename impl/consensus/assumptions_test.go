@@ -39,6 +39,7 @@ type bareRaft struct {
 	snapshotsSent  chan uint64
 	preVotesSent   atomic.Int32
 	preVoteDelay   time.Duration
+	lastVoteSent   atomic.Pointer[raft.RequestVoteRequest]
 }
 
 func (b *bareRaft) Consumer() <-chan raft.RPC        { return b.inbox }
@@ -66,6 +67,12 @@ func (b *bareRaft) RequestPreVote(raft.ServerID, raft.ServerAddress, *raft.Reque
 	*raft.RequestPreVoteResponse) error {
 	b.preVotesSent.Add(1)
 	time.Sleep(b.preVoteDelay)
+	return nil
+}
+
+// RequestVote leaves the response empty.
+func (b *bareRaft) RequestVote(_ raft.ServerID, _ raft.ServerAddress, args *raft.RequestVoteRequest, _ *raft.RequestVoteResponse) error {
+	b.lastVoteSent.Store(args)
 	return nil
 }
 
@@ -259,10 +266,7 @@ func TestRaftFollowerChecksItsContactWhenWoken(t *testing.T) {
 			}
 			return false
 		}))
-		group := []raft.Server{{ID: "self", Address: "self"}, {ID: "leader", Address: "address"}, {ID: "rival", Address: "rival"}}
-		if err := b.raft.BootstrapCluster(raft.Configuration{Servers: group}).Error(); err != nil {
-			t.Fatal(err)
-		}
+		b.joinGroup(t)
 		grants := func() bool {
 			header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("rival"), Addr: []byte("rival")}
 			request := &raft.RequestPreVoteRequest{RPCHeader: header, Term: 3, LastLogIndex: 1, LastLogTerm: 1}
@@ -295,6 +299,76 @@ func TestRaftFollowerChecksItsContactWhenWoken(t *testing.T) {
 		}
 		if want := []raft.ServerID{"leader", ""}; !slices.Equal(leaders, want) {
 			t.Errorf("the observer's filter saw the leaders %q, want %q", leaders, want)
+		}
+	})
+}
+
+// joinGroup makes b one of three voters.
+func (b *bareRaft) joinGroup(t *testing.T) {
+	t.Helper()
+	group := []raft.Server{{ID: "self", Address: "self"}, {ID: "leader", Address: "address"}, {ID: "rival", Address: "rival"}}
+	if err := b.raft.BootstrapCluster(raft.Configuration{Servers: group}).Error(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestRaftFollowerAnswersCandidatesAsAssumed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		b.joinGroup(t)
+		b.receive(&raft.AppendEntriesRequest{RPCHeader: leaderHeader(), Term: 2}, nil)
+		if got := (&Node{raft: b.raft}).lastStored(); got != (EntryID{1, 1}) {
+			t.Errorf("lastStored() = %v, want entry 1 of term 1", got)
+		}
+		from := func(address string) raft.RPCHeader {
+			return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("rival"), Addr: []byte(address)}
+		}
+		for _, c := range []struct {
+			address               string
+			term, index, wantTerm uint64
+			want                  bool
+		}{
+			{"rival", 3, 1, 2, false},
+			{"address", 3, 0, 3, false},
+			{"address", 3, 1, 3, true},
+			{"address", probeTerm, 1, 2, false},
+		} {
+			request := &raft.RequestPreVoteRequest{RPCHeader: from(c.address), Term: c.term, LastLogIndex: c.index, LastLogTerm: 1}
+			got := b.receive(request, nil).Response.(*raft.RequestPreVoteResponse)
+			if _, leader := b.raft.LeaderWithID(); got.Granted != c.want || got.Term != c.wantTerm || leader != "leader" {
+				t.Errorf("pre-vote %+v = %t in term %d, with the leader %q afterwards", c, got.Granted, got.Term, leader)
+			}
+		}
+		for _, c := range []struct {
+			transfer        bool
+			index, wantTerm uint64
+			want            bool
+		}{{false, 1, 2, false}, {true, 0, 3, false}, {true, 1, 3, true}} {
+			request := &raft.RequestVoteRequest{
+				RPCHeader: from("rival"), Term: 3, LastLogIndex: c.index, LastLogTerm: 1, LeadershipTransfer: c.transfer,
+			}
+			if got := b.receive(request, nil).Response.(*raft.RequestVoteResponse); got.Granted != c.want || got.Term != c.wantTerm {
+				t.Errorf("vote %+v = %t in term %d", c, got.Granted, got.Term)
+			}
+		}
+	})
+}
+
+func TestRaftElectsAtOnceAfterTimeoutNow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		b.joinGroup(t)
+		b.receive(&raft.TimeoutNowRequest{RPCHeader: leaderHeader()}, nil)
+		synctest.Wait()
+		vote := b.lastVoteSent.Load()
+		if preVotes := b.preVotesSent.Load(); vote == nil || !vote.LeadershipTransfer || preVotes != 0 {
+			t.Fatalf("after TimeoutNow: request %+v and %d pre-votes, want a request with LeadershipTransfer, and none", vote, preVotes)
+		}
+		b.receive(&raft.AppendEntriesRequest{RPCHeader: leaderHeader(), Term: vote.Term}, nil)
+		time.Sleep(time.Minute)
+		if _, leader := b.raft.LeaderWithID(); b.raft.State() != raft.Candidate || leader != "leader" {
+			t.Errorf("a minute after the winner's only message: a %v with the leader %q, want a candidate with that winner",
+				b.raft.State(), leader)
 		}
 	})
 }

@@ -32,8 +32,10 @@
 //   - A server that restarts has forgotten its leader, and so holds back its vote for vacancyAge.
 //   - A leader before release 0.7.0 has no read lease. Its messages show that, and its followers never elect early.
 //
-// Only a transfer breaks the rule, so the leader's caller must not rely on the lease during one. Locks do not depend on the
-// time of an election: see package cutoff.
+// There are two exceptions, with or without an early election. A transfer elects at once, so the caller must not rely on the
+// lease during one. And a voter before release 0.7.0 that restarts within the lease does not hold back its vote.
+//
+// Locks do not depend on the time of an election: see package cutoff.
 //
 // # The transport
 //
@@ -84,6 +86,7 @@
 //
 // Elections before the timeout (vacancy.go, probe.go, resume.go) assume:
 //   - TimeoutNow makes a follower ask for votes at once, without pre-votes, and with the flag LeadershipTransfer.
+//   - If it loses, it stays a candidate, takes the winner for its leader, and does not forget that leader by itself.
 //   - A follower with a leader refuses a vote without that flag, and keeps its term. With the flag it compares the logs.
 //   - A follower with a leader compares the logs for a pre-vote that has the leader's address, and keeps its leader.
 //   - raft refuses a pre-vote for term 0, with its own term.

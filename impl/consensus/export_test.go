@@ -9,3 +9,12 @@ var ErrStaleSnapshotSender = errStaleSnapshotSender
 func (n *Node) SendSnapshot(to raft.ServerID, r *raft.InstallSnapshotRequest) error {
 	return serialTransport{node: n}.InstallSnapshot(to, "", r, nil, nil)
 }
+
+// FirstPromise returns the field Leader of the first message of a leader of this release, or else of one of release 0.6.0.
+func FirstPromise(keepsReadLease bool) []byte {
+	p := promise{number: 1, age: unknownAge}
+	if keepsReadLease {
+		p, _ = new(contact).next("follower", 1)
+	}
+	return p.encode()
+}

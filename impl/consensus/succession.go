@@ -96,14 +96,18 @@ func (n *Node) turnLength() time.Duration { return minTurn + n.timeout/turnsPerT
 // canvass asks a voter for its pre-vote when it is the candidate's turn. If the candidacy ends first, the response is empty.
 func (n *Node) canvass(c candidacy, voter raft.Server, request *raft.RequestPreVoteRequest) (raft.RequestPreVoteResponse, error) {
 	lastsUntil := func(t time.Time) bool { return n.sleep(time.Until(t)) && c.lasts() }
-	outlastsTurn := func(began *time.Time) bool { return began == nil || lastsUntil(began.Add(n.turnLength())) }
-	for next := c.turn; lastsUntil(next) && outlastsTurn(n.grantedRival.Load()); next = time.Now().Add(minTurn) {
+	outlasts := func(grant *time.Time, by time.Duration) bool { return grant == nil || lastsUntil(grant.Add(by)) }
+	next := c.turn
+	for lastsUntil(next) && outlasts(n.grantedRival.Load(), n.turnLength()) {
+		asked := time.Now()
 		resp, err := n.serial.askPreVote(voter, request)
 		stillFollows := err == nil && resp.Term < request.Term
 		if stillFollows && time.Now().Before(c.end) {
+			next = time.Now().Add(minTurn)
 			continue
 		}
-		resp.Granted = resp.Granted && outlastsTurn(n.grantedPredecessor.Load())
+		roundTrip := time.Since(asked) // a predecessor needs as long before its request for a vote arrives
+		resp.Granted = resp.Granted && outlasts(n.grantedPredecessor.Load(), n.turnLength()+roundTrip)
 		return resp, err
 	}
 	return raft.RequestPreVoteResponse{}, nil

@@ -51,7 +51,7 @@ func (t serialTransport) forward() {
 		case <-t.stop:
 			return
 		case <-t.node.vacancy.elections:
-			if t.node.isVacant() { // here no message of the leader can come between the check and this server's own vote
+			if t.node.mayElectEarly() { // here no message of the leader can come between the check and this server's own vote
 				t.beginElection()
 			}
 		case rpc := <-t.NetworkTransport.Consumer():

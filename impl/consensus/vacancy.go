@@ -14,7 +14,7 @@ import (
 //
 // For example, s2 leads s1, s2 and s3, and is killed. After 0.75 s of silence, s1 and s3 each probe s2, are refused, and
 // take the leadership for vacant. s3 has the first turn, and asks for pre-votes at 0.9 s. If its log is shorter, s1 asks at
-// 1.2 s. If both fail, the election after the timeout follows as usual.
+// 1.2 s. If neither gets them, the election after the timeout follows as usual.
 //
 // raft begins an election before its timeout only without pre-votes. So electEarly collects them itself.
 
@@ -62,19 +62,30 @@ func (v *vacancy) declare(term uint64) bool {
 	return true
 }
 
-// isVacant reports whether raft still follows a leader that has been found gone.
+// isVacant reports whether the leader of the current term has been found gone.
 func (n *Node) isVacant() bool {
 	n.vacancy.mu.Lock()
 	term := n.vacancy.vacant
 	n.vacancy.mu.Unlock()
-	return term != 0 && term == n.raft.CurrentTerm() && n.raft.State() == raft.Follower
+	return term != 0 && term == n.raft.CurrentTerm()
+}
+
+// mayElectEarly reports whether there is a vacancy, and raft has not begun an election of its own.
+func (n *Node) mayElectEarly() bool { return n.isVacant() && n.raft.State() == raft.Follower }
+
+// hasLostLeader reports whether this server should vote, even if raft still has a leader.
+func (n *Node) hasLostLeader() bool {
+	// The loser of an election without pre-votes stays a candidate for a while, with the winner as its leader. If the
+	// winner is lost in that time, raft never forgets it.
+	hasTimedOut := n.raft.State() == raft.Candidate && n.Contact() >= n.timeout && n.vacancy.silence() >= vacancyAge
+	return hasTimedOut || n.isVacant()
 }
 
 // applyVacancy prepares a request for raft, which would refuse all candidates while it has a leader. Only forward calls it.
 func (n *Node) applyVacancy(rpc raft.RPC) {
 	switch r := rpc.Command.(type) {
 	case *raft.RequestPreVoteRequest:
-		if _, leader := n.Leader(); leader != "" && n.isVacant() {
+		if _, leader := n.Leader(); leader != "" && n.hasLostLeader() {
 			r.Addr = []byte(leader) // raft makes an exception for its leader, and uses this address for nothing else
 		}
 		return // a pre-vote changes nothing
@@ -83,7 +94,7 @@ func (n *Node) applyVacancy(rpc raft.RPC) {
 			// This server may have responded to a leader just before it restarted.
 			n.sleep(time.Until(n.opened.Add(min(vacancyAge, n.timeout))))
 		}
-		r.LeadershipTransfer = r.LeadershipTransfer || n.isVacant()
+		r.LeadershipTransfer = r.LeadershipTransfer || n.hasLostLeader()
 	case *raft.TimeoutNowRequest:
 		n.vacancy.handedOver.Store(true)
 	}
@@ -130,7 +141,7 @@ func (n *Node) electEarly(term uint64) {
 	c := candidacy{
 		turn:  declared.Add(firstTurn + time.Duration(place)*minTurn),
 		end:   declared.Add(n.timeout),
-		lasts: func() bool { return n.isVacant() && n.vacancy.silence() > time.Since(declared) },
+		lasts: func() bool { return n.mayElectEarly() && n.vacancy.silence() > time.Since(declared) },
 	}
 	last := n.lastStored()
 	request := &raft.RequestPreVoteRequest{RPCHeader: n.header(), Term: term, LastLogIndex: last.Index, LastLogTerm: last.Term}

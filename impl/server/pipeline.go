@@ -39,6 +39,8 @@ type call struct {
 	origin   origin
 	// ended is closed when this server stops leading. It is nil unless the handler runs as the leader.
 	ended <-chan struct{}
+	// isConfirmed is set if the leadership is confirmed before the handler of a read that cannot block.
+	isConfirmed bool
 	// leaderState is the state that the leader would read. It is nil unless the handler runs on a follower in its place.
 	leaderState *store.Txn
 	// Principal is the resolved token; Server.authorize sets it.
@@ -102,6 +104,13 @@ func (s *Server) execute(ctx context.Context, c *call, ended <-chan struct{}) er
 	if c.endpoint.relay != nil && s.acl.Secondary() {
 		confirm := func() error { return s.confirm(ctx, ended) }
 		if relayed, err := c.endpoint.relay(ctx, c.Call, confirm); relayed {
+			return err
+		}
+	}
+	// Not all of these reads reach Server.run, and a deposed leader must not even authorize one, such as for a certificate.
+	c.isConfirmed = ended != nil && c.Kind == request.Read && !s.holdsReadLease()
+	if c.isConfirmed {
+		if err := s.confirm(ctx, ended); err != nil {
 			return err
 		}
 	}

@@ -115,7 +115,6 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		defer stop()
 		waitCtx = timeoutCtx
 	}
-	isDefaultMode := !opts.AllowStale && !opts.RequireConsistent
 	minIndex := opts.MinQueryIndex
 	absent, replaced := false, false
 	for arrived := time.Now(); ; {
@@ -129,11 +128,12 @@ func (s *Server) run(ctx context.Context, c *call, meta *api.QueryMeta, q lookup
 		switch tooOld := opts.MaxStaleDuration > 0 && age > opts.MaxStaleDuration; {
 		case tooOld && ended == nil:
 			return errTooStale
+		case c.isConfirmed:
 		case ended != nil && (tooOld || opts.RequireConsistent):
 			if err := s.timedConfirm(ctx, ended); err != nil {
 				return err
 			}
-		case ended != nil && isDefaultMode && !s.holdsReadLease():
+		case ended != nil && !s.holdsReadLease(): // also for a stale read that was passed on, which reports no age
 			if err := s.confirm(ctx, ended); err != nil {
 				return err
 			}

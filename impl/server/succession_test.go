@@ -3,9 +3,11 @@ package server_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"tribune/harness/lab"
 	"tribune/impl/api"
 	"tribune/impl/consensus"
 	"tribune/impl/server"
@@ -16,12 +18,14 @@ import (
 // defaultTimeout is raft's timeout in startDefaultCluster.
 const defaultTimeout = 5 * time.Second
 
+func defaultTiming(c *server.Config) { c.Raft.Multiplier = 5 }
+
 // startDefaultCluster starts n servers with the default timing. It returns the leader, and the followers in the order
 // of their turns.
 func (w *world) startDefaultCluster(n int) (leader int, followers []int) {
 	w.Helper()
 	for i := 1; i <= n; i++ {
-		w.start(i, func(c *server.Config) { c.Raft.Multiplier = 5 })
+		w.start(i, defaultTiming)
 	}
 	for i := 2; i <= n; i++ {
 		w.join(i, 1)
@@ -46,9 +50,15 @@ func (w *world) startDefaultCluster(n int) (leader int, followers []int) {
 // wantSuccessor cuts off the leader. A successor must be elected in the next term, in the time from earliest to latest.
 func (w *world) wantSuccessor(leader int, followers []int, earliest, latest time.Duration) {
 	w.Helper()
-	term := w.server(leader).Raft().Status().Term
 	w.machine(leader).Cut()
 	defer w.machine(leader).Heal()
+	w.wantElection(followers, earliest, latest)
+}
+
+// wantElection is like wantSuccessor, for a leader that has just been lost.
+func (w *world) wantElection(followers []int, earliest, latest time.Duration) {
+	w.Helper()
+	term := w.server(followers[0]).Raft().Status().Term
 	start := time.Now()
 	successor := -1
 	w.waitFor(time.Minute, "a successor", func() bool {
@@ -61,6 +71,64 @@ func (w *world) wantSuccessor(leader int, followers []int, earliest, latest time
 		w.Errorf("follower number %d leads term %d after %v, want term %d after %v to %v",
 			successor+1, got, took, term+1, earliest, latest)
 	}
+}
+
+// links matches the packets between one server and others.
+func (w *world) links(i int, others ...int) simnet.Match {
+	var names []string
+	for _, other := range others {
+		names = append(names, w.machine(other).Name())
+	}
+	return simnet.Between([]string{w.machine(i).Name()}, names)
+}
+
+func TestLeaderOutlastsAHiccup(t *testing.T) {
+	for name, interrupt := range map[string]func(m *lab.Machine) (end func()){
+		"pause": func(m *lab.Machine) func() { return m.Pause() },
+		"cut": func(m *lab.Machine) func() {
+			m.Cut()
+			return m.Heal
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, 3, func(w *world) {
+				leader, followers := w.startDefaultCluster(3)
+				term := w.server(followers[0]).Raft().Status().Term
+				end := interrupt(w.machine(leader))
+				time.Sleep(3 * time.Second)
+				end()
+				time.Sleep(3 * defaultTimeout)
+				if got := w.server(leader).Raft().Status(); !got.Leader || got.Term != term {
+					w.Errorf("Status() = %+v, want the leader of term %d", got, term)
+				}
+			})
+		})
+	}
+}
+
+// The follower with the shorter log hears the leader for 1.5 s longer, and so refuses the other at first.
+func TestCandidateAsksAgainAVoterWithALaterTimeout(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		defer w.lab.Net().Add(simnet.Gray("no entries", w.links(leader, followers[1]), 1000))()
+		w.mustPut(leader, "k", strings.Repeat("v", 1200))
+		defer w.lab.Net().Add(simnet.Block("early cut", w.links(leader, followers[0])))()
+		time.Sleep(1500 * time.Millisecond)
+		w.wantSuccessor(leader, followers, defaultTimeout-time.Second, defaultTimeout+400*time.Millisecond)
+	})
+}
+
+func TestOnlyVoterLeadsAtOnceAfterARestart(t *testing.T) {
+	inWorld(t, 1, func(w *world) {
+		w.startDefaultCluster(1)
+		w.close(1)
+		w.start(1, defaultTiming)
+		start := time.Now()
+		w.mustPut(1, "k", "v")
+		if took, limit := time.Since(start), 500*time.Millisecond; took > limit {
+			w.Errorf("the first write took %v, want at most %v", took, limit)
+		}
+	})
 }
 
 func TestSuccessorIsElectedSoonAfterTheTimeout(t *testing.T) {
@@ -107,11 +175,8 @@ func TestTurnsThatOverlapSplitNoVote(t *testing.T) {
 		t.Run(lead.String(), func(t *testing.T) {
 			inWorld(t, 3, func(w *world) {
 				leader, followers := w.startDefaultCluster(3)
-				link := func(i, j int) simnet.Match {
-					return simnet.Between([]string{w.machine(i).Name()}, []string{w.machine(j).Name()})
-				}
-				defer w.lab.Net().Add(simnet.Slow("long", link(followers[0], followers[1]), netmodel.Constant(latency)))()
-				defer w.lab.Net().Add(simnet.Block("early cut", link(leader, followers[1])))()
+				defer w.lab.Net().Add(simnet.Slow("long", w.links(followers[0], followers[1]), netmodel.Constant(latency)))()
+				defer w.lab.Net().Add(simnet.Block("early cut", w.links(leader, followers[1])))()
 				time.Sleep(lead)
 				w.wantSuccessor(leader, followers, defaultTimeout, defaultTimeout+2*time.Second)
 			})

@@ -250,7 +250,9 @@ func echoClient(ctx context.Context, h host.Host, log *slog.Logger) error {
 	for ctx.Err() == nil {
 		c, err := h.Network().Dial(ctx, "tcp", "n1:7")
 		if err != nil {
-			return err
+			log.Info(err.Error())
+			time.Sleep(time.Second)
+			continue
 		}
 		log.Info("connected")
 		for response := make([]byte, 1); err == nil; time.Sleep(100 * time.Millisecond) {

@@ -292,6 +292,22 @@ func effectCases() map[string]testCase {
 				s.checkQuiet("n3", time.Second, time.Minute)
 			},
 		},
+		"a firewall breaks a connection, and refuses the next": {
+			program: echoClient,
+			faults:  []nemesis.Fault{timed("reject", "n2", 2*time.Second, 5*time.Second)},
+			check: func(s *fixture) {
+				var refused []time.Duration
+				for _, e := range s.events {
+					if e.Node == "n2" && strings.Contains(e.Text, "connection refused") {
+						refused = append(refused, e.At)
+					}
+				}
+				if len(refused) == 0 || refused[0] < 2*time.Second || refused[0] > 2300*ms {
+					s.errorf("n2 was refused at %v, want the first time just after 2s", refused)
+				}
+				s.checkQuiet("n3", time.Second, time.Minute)
+			},
+		},
 		"a clock drifts slightly": {
 			faults: []nemesis.Fault{timed("clock-drift", "n1", time.Second, time.Second, rate(1.0004))},
 			check: func(s *fixture) {

@@ -1,0 +1,92 @@
+package server_test
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"tribune/impl/api"
+	"tribune/impl/internal/request"
+	"tribune/netmodel"
+	"tribune/sim/simnet"
+)
+
+// earliestSuccessor is the silence before an early election, less the time between a leader's messages.
+const earliestSuccessor = 650 * time.Millisecond
+
+func TestLeaderThatEndsIsSucceededWithinASecond(t *testing.T) {
+	for _, servers := range []int{3, 5} {
+		for _, restarts := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%d servers, restart: %t", servers, restarts), func(t *testing.T) {
+				inWorld(t, servers, func(w *world) {
+					leader, followers := w.startDefaultCluster(servers)
+					w.close(leader)
+					if restarts {
+						w.start(leader, defaultTiming)
+					}
+					w.wantElection(followers, 0, time.Second)
+				})
+			})
+		}
+	}
+}
+
+func TestEarlyElectionOnASlowLinkSplitsNoVote(t *testing.T) {
+	for _, latency := range []time.Duration{100 * time.Millisecond, 300 * time.Millisecond, 500 * time.Millisecond} {
+		t.Run(latency.String(), func(t *testing.T) {
+			inWorld(t, 3, func(w *world) {
+				leader, followers := w.startDefaultCluster(3)
+				defer w.lab.Net().Add(simnet.Slow("long", w.links(followers[0], followers[1]), netmodel.Constant(latency)))()
+				defer w.lab.Net().Add(simnet.Reject("firewall", w.links(leader, followers...)))()
+				w.wantElection(followers, earliestSuccessor, time.Second+6*latency) // a connection, a pre-vote and a vote
+			})
+		})
+	}
+}
+
+func TestLeaderBehindAFirewallHidesNoStaleness(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		index := w.mustPut(leader, "k", "old")
+		var reads sync.WaitGroup
+		wantError := func(name string, read func(context.Context) error) {
+			reads.Go(func() {
+				w.machine(leader).Enter()
+				ctx, cancel := context.WithTimeout(w.Context(), 3*time.Second)
+				defer cancel()
+				if err := read(ctx); err == nil {
+					w.Errorf("%s at the deposed leader succeeded, want an error", name)
+				}
+			})
+		}
+		get := func(options api.QueryOptions) func(context.Context) error {
+			return func(ctx context.Context) error {
+				_, err := w.server(leader).KVGet(ctx, api.KVRequest{Key: "k", QueryOptions: options})
+				return err
+			}
+		}
+		wantError("a blocking query that times out", get(api.QueryOptions{MinQueryIndex: index, MaxQueryTime: 2 * time.Second}))
+		defer w.lab.Net().Add(simnet.Reject("firewall", w.links(leader, followers...)))()
+		w.wantElection(followers, earliestSuccessor, time.Second)
+		w.mustPut(followers[0], "k", "new")
+		overwritten := time.Now()
+		time.Sleep(300 * time.Millisecond)
+
+		if !w.server(leader).Raft().IsLeader() {
+			w.Error("the deposed leader has stepped down, want it to lead until its timeout")
+		}
+		if age, meta := time.Since(overwritten), w.wantGet(leader, "k", stale(), "old"); meta.LastContact < age {
+			w.Errorf("a stale read has LastContact %v, want at least %v", meta.LastContact, age)
+		}
+		wantError("a default read", get(api.QueryOptions{}))
+		wantError("a consistent read", get(consistent()))
+		wantError("a read with max_stale", get(api.QueryOptions{AllowStale: true, MaxStaleDuration: 200 * time.Millisecond}))
+		wantError("a read of the raft group", func(ctx context.Context) error {
+			_, err := request.RaftConfiguration().Do(ctx, w.server(leader), api.QueryOptions{})
+			return err
+		})
+		reads.Wait()
+	})
+}
