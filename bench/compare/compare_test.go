@@ -174,9 +174,9 @@ func TestLongTribuneAcceptsAllRequests(t *testing.T) {
 			t.Errorf("p50 to the last watcher = %v s, want the changes delivered", p50)
 		}
 	})
-	// A follower waits for 5 s after its last contact, which may precede the loss of the leader.
-	const election = 4 * time.Second
-	for op, least := range map[operation]time.Duration{rollingRestart: writePause, killedLeader: election, frozenLeader: election} {
+	// A follower waits for 0.9 s or 5 s after its last contact, which may precede the loss of the leader.
+	const early, election = 2 * writePause, 4 * time.Second
+	for op, least := range map[operation]time.Duration{rollingRestart: writePause, killedLeader: early, frozenLeader: election} {
 		t.Run(string(op), func(t *testing.T) {
 			s.duration = 10 * time.Millisecond
 			if err := s.measureDisruption(t.Context(), s.variants(true)[0].(consul), op, 1); err != nil {

@@ -49,8 +49,10 @@ func (s *study) describeDisruptions() string {
 		"Neither returns, and the clients go on for %v after the next leader has taken over. "+
 		"At each of %d client agents, one client writes a key with pauses of %v, and "+
 		"another holds a lock with Consul's Go client and the retries of consul lock. An outage is the time between two "+
-		"successful writes of one client, which waits for each response without a timeout.",
-		s.restartPause(), s.aftermath(), disruptionAgents, writePause)
+		"successful writes of one client, which waits for each response without a timeout. "+
+		"The default election timeout is 5 s in Tribune and Consul, and 1 s in etcd. etcd is measured only with a killed leader, "+
+		"without protection or locks. Its clients write at the followers, and repeat a write after %v.",
+		s.restartPause(), s.aftermath(), disruptionAgents, writePause, etcdWriteTimeout)
 }
 
 // measureDisruption starts three servers and the client agents, and disrupts the servers once.
@@ -86,6 +88,53 @@ func (s *study) measureDisruption(ctx context.Context, sys consul, op operation,
 	})
 }
 
+// etcdWriteTimeout gives etcd its best case. A follower sends a write to its dead leader only once, and would keep the
+// client waiting for 7 s, long after the election.
+const etcdWriteTimeout = 200 * time.Millisecond
+
+// measureKilledEtcdLeader is measureDisruption for a system without client agents.
+func (s *study) measureKilledEtcdLeader(ctx context.Context, sys system) error {
+	return s.withProcesses(ctx, sys, pathServers, func(servers *cluster) error {
+		ctx := servers.ctx
+		l, err := servers.connectClients(pathServers, func(client int) int { return client })
+		if err != nil {
+			return err
+		}
+		defer l.close()
+		for _, c := range l.clients {
+			if err := l.retry(ctx, c, kvWrite, 0); err != nil {
+				return err
+			}
+		}
+		leader, err := l.findLeader(ctx)
+		if err != nil {
+			return err
+		}
+		followers := slices.Delete(slices.Clone(l.clients), leader, leader+1)
+		t := &site{entry: servers}
+		write := func(ctx context.Context, writer, _ int) error {
+			c := followers[writer%len(followers)]
+			return t.retry(ctx, c.server, kvWrite, func() error {
+				ctx, cancel := context.WithTimeout(ctx, etcdWriteTimeout)
+				defer cancel()
+				return c.requests[kvWrite](ctx, writer)
+			})
+		}
+		outage, err := longestOutageDuring(ctx, disruptionAgents, write, func() error {
+			time.Sleep(s.restartPause())
+			servers.kill(leader)
+			return s.outlastLoss(ctx, l, leader)
+		})
+		if err != nil {
+			return err
+		}
+		s.results.add(sys, pathServers, killedLeader, map[metric]float64{
+			longestOutage: outage.Seconds(), failures: float64(t.failed.total()),
+		})
+		return nil
+	})
+}
+
 // disrupt waits until the servers are healthy, and then carries out a disruption.
 func (s *study) disrupt(ctx context.Context, servers *cluster, op operation) error {
 	l, err := servers.connectClients(pathServers, func(client int) int { return client })
@@ -110,6 +159,11 @@ func (s *study) disrupt(ctx context.Context, servers *cluster, op operation) err
 			return err
 		}
 	}
+	return s.outlastLoss(ctx, l, leader)
+}
+
+// outlastLoss waits for the successor of a lost leader, and then for the aftermath.
+func (s *study) outlastLoss(ctx context.Context, l *load, leader int) error {
 	if err := l.awaitSuccessor(ctx, leader); err != nil {
 		return err
 	}
@@ -154,24 +208,36 @@ func (l *load) awaitSuccessor(ctx context.Context, lost int) error {
 
 // whileWriting calls f while a client writes at each agent, and returns the longest outage that one of them saw.
 func (t *site) whileWriting(ctx context.Context, f func() error) (time.Duration, error) {
+	var clients []*httpClient
+	for n := range t.agents {
+		clients = append(clients, t.connect(n))
+		defer clients[n].transport.CloseIdleConnections()
+	}
+	write := func(ctx context.Context, writer, number int) error {
+		return t.retry(ctx, writer, kvWrite, func() error {
+			_, err := clients[writer].do(ctx, http.MethodPut, fmt.Sprintf("/v1/kv/key-writer-%d", writer), value(number))
+			return err
+		})
+	}
+	return longestOutageDuring(ctx, t.agents, write, f)
+}
+
+// longestOutageDuring calls f while several writers each call write, which must not return before it has succeeded.
+func longestOutageDuring(ctx context.Context, writers int, write func(ctx context.Context, writer, number int) error,
+	f func() error) (time.Duration, error) {
 	group, ctx := errgroup.WithContext(ctx)
 	finished := make(chan struct{})
 	group.Go(func() error {
 		defer close(finished)
 		return f()
 	})
-	outages := make([]time.Duration, t.agents)
-	for n := range t.agents {
+	outages := make([]time.Duration, writers)
+	for n := range writers {
 		group.Go(func() (err error) {
-			h := t.connect(n)
-			defer h.transport.CloseIdleConnections()
 			writes := 0
 			outages[n], err = longestGap(finished, func() error {
 				writes++
-				return t.retry(ctx, n, kvWrite, func() error {
-					_, err := h.do(ctx, http.MethodPut, fmt.Sprintf("/v1/kv/key-writer-%d", n), value(writes))
-					return err
-				})
+				return write(ctx, n, writes)
 			})
 			return err
 		})

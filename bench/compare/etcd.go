@@ -23,6 +23,8 @@ const (
 
 func (etcd) name() string { return etcdName }
 
+func isEtcd(sys system) bool { return sys.name() == etcdName }
+
 func openEtcd(ctx context.Context, _, path string) (system, string, error) {
 	lines, err := outputLines(ctx, path, "--version")
 	return etcd{program: path}, lines[0], err

@@ -28,8 +28,8 @@ func TestPeersOfASelection(t *testing.T) {
 		{options{part: partAll, only: "DNS"}, "", "", onlyConsul},
 		{options{part: partSummary}, "", "", buildsEtcd},
 		{options{part: partSummary}, "", "/b", "run consul, run /b"},
-		{options{part: partSite}, "", "/b", onlyConsul},
-		{options{part: partSite, baseline: "/old"}, "", "", "run consul, run /old"},
+		{options{part: partSite}, "", "/b", "run consul, run /b"},
+		{options{part: partSite, only: "frozen", baseline: "/old"}, "", "", "run consul, run /old"},
 		{options{part: partPaths}, "", "", buildsEtcd},
 		{options{part: partPaths, only: "rest"}, "", "", onlyConsul},
 		{options{part: partPaths, only: "follower"}, "", "", onlyConsul},
@@ -78,7 +78,7 @@ func TestConsulInPath(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(emptyPath(t), "consul"), []byte(script), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		s := study{options: options{part: partSite}}
+		s := study{options: options{part: partSite, only: "frozen"}}
 		s.addPeers(t.Context())
 		got := cmp.Or(s.describeSystems(), strings.Join(s.missing, " "))
 		if !strings.Contains(got, c.want) {

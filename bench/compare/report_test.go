@@ -58,7 +58,7 @@ func TestPageHasPlotsAndNamesMissingPeers(t *testing.T) {
 	}{
 		{partQuick, []string{"throughput", "site-servers-cpu"}, true},
 		{partSummary, []string{"throughput", "site-servers-cpu", "outage", "recovery"}, true},
-		{partSite, []string{"site-servers-cpu", "outage"}, false},
+		{partSite, []string{"site-servers-cpu", "outage"}, true},
 		{partPaths, []string{"throughput", "recovery"}, true},
 		{partOperations, []string{"servers-3"}, true},
 		{partAll, []string{"throughput", "site-servers-cpu", "outage", "recovery", "servers-3"}, true},

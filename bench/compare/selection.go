@@ -43,6 +43,9 @@ func (o options) selectedOperations() []operation {
 
 // measuresEtcd reports whether the options select a request that etcd supports, on a cluster without protection.
 func (o options) measuresEtcd() bool {
+	if o.selects(partSite, killedLeader) {
+		return true
+	}
 	var unprotected []operation
 	if !o.protect {
 		unprotected = o.selectedOperations()

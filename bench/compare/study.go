@@ -70,7 +70,14 @@ func (s *study) trials() (trials []trial) {
 	}
 	for _, op := range s.selectedDisruptions() {
 		rounds := min(s.rounds, disruptionRounds)
-		trials = append(trials, trial{string(op), s.variants(true), rounds, func(ctx context.Context, sys system) error {
+		systems := s.variants(true)
+		if i := slices.IndexFunc(s.systems, isEtcd); i >= 0 && op == killedLeader {
+			systems = append(systems, s.systems[i])
+		}
+		trials = append(trials, trial{string(op), systems, rounds, func(ctx context.Context, sys system) error {
+			if isEtcd(sys) {
+				return s.measureKilledEtcdLeader(ctx, sys)
+			}
 			return s.measureDisruption(ctx, sys.(consul), op, disruptionAgents)
 		}})
 	}
