@@ -86,7 +86,7 @@ func serfClaims(r *Results) (claims []paper.Claim) {
 		}
 		claims = append(claims, paper.Claim{
 			Text: "serf's median error", Of: describe(c.network), Source: "our baseline of serf 0.11.0's coordinate " +
-				"package, 1,000 cycles", Published: format4(c.median), Kind: paper.Prediction,
+				"package, 1,000 cycles", Published: format4(c.median), Kind: paper.Baseline,
 			Values: r.Each(c.network+" serf", last("median")), Low: .75 * c.median, High: high,
 			Tolerance: tolerance,
 		})

@@ -112,9 +112,10 @@ func Paper(command string, sections []paper.Section) paper.Report {
 
 const abstract template.HTML = `<p>Papers and libraries state how fast gossip spreads, how often healthy members are
 declared dead, how well network coordinates predict round-trip times, and how long a group is without a leader. This
-report compares each statement with a measurement of the real libraries (hashicorp/serf, memberlist and raft) in
-Tribune's simulated world, or in a few cases with an abstract model. Predictions of our own models and goals of Tribune
-are listed and counted separately from published results. A claim's measured value is a mean; brackets give its 95 %
+report compares each statement with a measurement of the real libraries (hashicorp/serf, memberlist and raft).
+Gossip, detection and elections run in Tribune's simulated world, or in a few cases in an abstract model. Nearly all claims on
+coordinates use no network: the estimators are fed from matrices of round-trip times. Predictions of our own models, our
+baselines and goals of Tribune are listed and counted separately from published results. A claim's measured value is a mean; brackets give its 95 %
 bootstrap confidence interval.
 A claim <span class="holds">holds</span> if the mean lies in the accepted range; it is <span
 class="explained">explained</span> if it does not, and the study's results confirm an explanation of the

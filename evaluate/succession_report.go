@@ -17,11 +17,12 @@ func addSuccession(s *paper.Section, r *Results) {
 	}
 	s.Findings = append(s.Findings, fmt.Sprintf("Three servers of Tribune are without a leader for %.2f election timeouts "+
 		"on average, and five for %.2f.", onLAN(3), onLAN(5)))
-	s.Method = append(s.Method, fmt.Sprintf("Tribune's followers act as soon as the timeout has passed, and ask for pre-votes "+
+	s.Method = append(s.Method, fmt.Sprintf("Tribune's followers act after 0.75 s if the leader refuses connections, as here, "+
+		"and otherwise as soon as the timeout has passed. They ask for pre-votes "+
 		"in turns. Its package consensus is measured beside hashicorp/raft: also with a one-way latency of %v, and with %d "+
 		"writes before the leader's death, less than a round trip apart. An election that needs more than one term counts "+
 		"as a split vote.", distantLatency, writesBeforeCrash))
-	s.Limits = append(s.Limits, "A part of the wait for a turn is fixed, so with a longer timeout Tribune's times are closer to T.")
+	s.Limits = append(s.Limits, "Tribune's times after a kill do not grow with T. A leader that is only silent costs a little more than T.")
 	t := paper.Table{
 		Name: "election-tribune", Title: "Time without a leader, in units of T, and split votes: Tribune (hashicorp/raft)",
 		Head: []string{"setting", "elections", "mean", "50 %", "99 %", "split votes, %"},
@@ -61,10 +62,12 @@ func (s succession) splitVotes(r *Results) []float64 {
 	return percentages
 }
 
-// successionTimeClaim states that Tribune elects a leader soon after the timeout.
+// successionTimeClaim states that Tribune elects a leader after the read lease, and no later than soon after the
+// timeout. At this T, an early election on a slow link may not end before the timeout.
 func successionTimeClaim(r *Results, library succession) paper.Claim {
 	const (
-		firstTurn = 1.15 // in units of T
+		earliest  = .75 // in units of T
+		firstTurn = 1.15
 		nextTurn  = .4
 		messages  = 7 // the leader's last one, and round trips for a connection, a pre-vote and a vote
 	)
@@ -76,8 +79,8 @@ func successionTimeClaim(r *Results, library succession) paper.Claim {
 	}
 	return paper.Claim{
 		Text: "Tribune's mean time without a leader", Of: library.name(), Kind: paper.Goal,
-		Published: fmt.Sprintf("1 to %.2f T", limit),
-		Values:    library.withAgent().times(r), Format: "%.2f T", Low: 1, High: limit, Tolerance: tolerance,
+		Published: fmt.Sprintf("%.2f to %.2f T", earliest, limit),
+		Values:    library.withAgent().times(r), Format: "%.2f T", Low: earliest, High: limit, Tolerance: tolerance,
 	}
 }
 

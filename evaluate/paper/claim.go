@@ -15,17 +15,18 @@ type Kind int
 // The kinds of claims. They are shown and counted separately, since only the first is independent evidence.
 const (
 	Publication Kind = iota // a paper, or a library's documentation or tests
-	Prediction              // one of this project's models or earlier measurements
+	Prediction              // one of this project's models
 	Goal                    // what Tribune aims for
+	Baseline                // an earlier measurement by this project
 )
 
 // String returns the heading for claims of this kind.
 func (k Kind) String() string {
-	return [...]string{"Published results", "Predictions of our models", "Goals of Tribune"}[k]
+	return [...]string{"Published results", "Predictions of our models", "Goals of Tribune", "Our baselines"}[k]
 }
 
 // column returns the heading of the column of expected values for claims of this kind.
-func (k Kind) column() string { return [...]string{"published", "predicted", "goal"}[k] }
+func (k Kind) column() string { return [...]string{"published", "predicted", "goal", "baseline"}[k] }
 
 // Claim is a statement with its expected value, and the value measured here.
 type Claim struct {

@@ -15,7 +15,7 @@ type claimSet struct {
 
 // byKind splits claims by their kind, and omits kinds without claims.
 func byKind(claims []Claim) (sets []claimSet) {
-	for _, k := range []Kind{Publication, Prediction, Goal} {
+	for _, k := range []Kind{Publication, Prediction, Baseline, Goal} {
 		matching := slices.DeleteFunc(slices.Clone(claims), func(c Claim) bool { return c.Kind != k })
 		if len(matching) > 0 {
 			sets = append(sets, claimSet{k, Section{Claims: matching}})
