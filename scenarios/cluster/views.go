@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -36,8 +37,10 @@ func (m *Monitor) takeView() {
 	m.views.taken = now
 
 	network := c.World.Net().Impairments()
-	v := liveness.View{At: now, Network: network, Leader: c.Leader()}
-	v.Agents = slices.DeleteFunc(slices.Clone(agents), func(name string) bool { return disturbed[name] })
+	v := liveness.View{At: now, Network: network, Leader: c.Leader(), Agents: map[string]bool{}}
+	for _, name := range agents {
+		v.Agents[name] = !disturbed[name]
+	}
 	for _, name := range m.servers {
 		// The monitor does not see a client agent's machine that runs as a server, and may lead.
 		if disturbed[name] || c.hasExtraServer() || c.processes[name] == nil {
@@ -55,7 +58,7 @@ func (m *Monitor) takeView() {
 func (vs *views) add(v liveness.View, network simnet.Impairments) {
 	if len(vs.all) > 0 {
 		last := vs.all[len(vs.all)-1]
-		sameNodes := slices.Equal(v.Voters, last.Voters) && slices.Equal(v.Agents, last.Agents)
+		sameNodes := slices.Equal(v.Voters, last.Voters) && maps.Equal(v.Agents, last.Agents)
 		if sameNodes && v.Leader == last.Leader && network.Equal(vs.network) {
 			return
 		}

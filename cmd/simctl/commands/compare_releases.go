@@ -5,10 +5,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/compare"
 	"tribune/impl/text"
+	"tribune/scenarios/format"
 	"tribune/scenarios/spec"
 	"tribune/sim"
 )
@@ -25,7 +27,19 @@ func (p releasePair) trial(firstSeeds []uint64) compare.Trial {
 		Earlier:    columnOf(p.earlier.options.from, p.earlier.runs),
 		Current:    columnOf("this build", p.current.runs),
 		FirstSeeds: firstSeeds,
+		Failures:   p.failures(),
 	}
+}
+
+// failures says how often this build has failed, if it has. The remarks have the details.
+func (p releasePair) failures() []string {
+	failed := p.current.failed()
+	if len(failed) == 0 {
+		return nil
+	}
+	check, _, _ := strings.Cut(firstFailure(failed[0]), ":")
+	return []string{fmt.Sprintf("%d of %d runs (%s); on %s, %d", len(failed), len(p.current.runs), check,
+		p.earlier.options.from, len(p.earlier.failed()))}
 }
 
 // compareReleases compares each variant with itself on the revision o.from. acceptedFile may be "".
@@ -57,13 +71,13 @@ func (o runOptions) compareReleases(ctx context.Context, files []string, seeds [
 		remarks = append(remarks, p.remarks()...)
 	}
 	result := compare.NewReleases(o.from, trials, losses)
+	result.Interrupted = ctx.Err() != nil
 	o.printf("\n%s\n", result.Text(remarks, columns))
 	if err := result.Write(o.report, command, remarks); err != nil {
 		return fmt.Errorf("write the comparison: %w", err)
 	}
 	o.printPageHint()
-	hasFailed := slices.ContainsFunc(pairs, func(p releasePair) bool { return len(p.current.failed()) > 0 })
-	if result.IsWorse() || !result.IsComplete() || hasFailed {
+	if !result.OK() {
 		return cmp.Or(ctx.Err(), cmdline.ErrFailed)
 	}
 	return ctx.Err()
@@ -116,6 +130,11 @@ func whyIncomparable(s *spec.Scenario) string {
 		return "it is a storm, so each seed is another scenario"
 	case s.Upgrades():
 		return "its section upgrade mixes two releases; use simctl run -from"
+	}
+	asEarlier := *s
+	asEarlier.Upgrade.From = sim.CurrentRelease
+	if err := format.Check(asEarlier); err != nil {
+		return "it cannot run on an earlier release: " + err.Error()
 	}
 	return ""
 }

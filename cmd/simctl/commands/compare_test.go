@@ -18,6 +18,11 @@ func TestInvalidVariants(t *testing.T) {
 		"compare partition steps":                     "steps has steps",
 		"compare -set workload.rate=1,fast partition": "(with -set workload.rate=fast)",
 		"compare -set seed=1,2 partition":             "give -seeds",
+		"compare -from current":                       "give at least one scenario file",
+		"compare -from current storm":                 "it is a storm",
+		"compare -from current audit-agent":           "cannot run on an earlier release",
+		"compare -from nonesuch partition":            "nonesuch",
+		"compare -accept a.yaml partition locks":      "-accept needs -from",
 		"run -set workload.rat=1 partition":           `did you mean "rate"?`,
 		"run -set workload.rate partition":            "give KEY=VALUE",
 		"run -set name=a -set name=b partition":       "name is set twice",
@@ -42,8 +47,9 @@ func TestLongCompare(t *testing.T) {
 		"compare -seeds 1..6 -set faults[0].for=2s,20s,2000ms a.yaml": `\nWith for=20s instead of for=2s:\n` +
 			`  write_outage is worse in 6 of 6 seeds(?s:.*)\nWith for=2000ms instead of for=2s:\n  No evidence` +
 			`(?s:.*)for=2000ms ran exactly as for=2s(?s:.*)\nwrite_outage +[\d.]+ s +[\d.]+ s \(worse\) +[\d.]+ s\n`,
-		"run -seeds 1..2 -set faults[0].for=20s a.yaml": `\nwrite_outage( +2\d[.\d]* s){3} +[12]\n(?s:.*)-set 'faults\[0\].for=20s'`,
-		"run -seeds 1..2 -brief a.yaml":                 `\na, 2 seeds +median +p90 +worst +seed\n`,
+		"run -seeds 1..2 -set faults[0].for=20s a.yaml":  `\nwrite_outage( +2\d[.\d]* s){3} +[12]\n(?s:.*)-set 'faults\[0\].for=20s'`,
+		"compare -from current -seeds 1..2 a.yaml steps": `\nNothing is worse or better(?s:.*)steps is not compared`,
+		"run -seeds 1..2 -brief a.yaml":                  `\na, 2 seeds +median +p90 +worst +seed\n`,
 	} {
 		cmd := exec.CommandContext(t.Context(), testsim.Binary(t), strings.Fields(args)...)
 		cmd.Dir = dir
@@ -85,5 +91,23 @@ func TestLongUnworkableSiteIsRefused(t *testing.T) {
 		if cmd.ProcessState.ExitCode() != tt.status || !regexp.MustCompile(tt.want).Match(out) {
 			t.Errorf("simctl %q: %v\n%s\nwant status %d, and output that matches %s", tt.args, err, out, tt.status, tt.want)
 		}
+	}
+}
+
+func TestLongExtraCompareFindsARegression(t *testing.T) {
+	testenv.Long(t)
+	const scenario = "topology: {servers: 3, clients: 1}\nworkload: {rate: 5}\nduration: 25s\n" +
+		"faults: [{kind: kill, target: follower, at: 5s, for: 20s}]\n"
+	dir := t.TempDir()
+	file := filepath.Join(dir, "a.yaml")
+	if err := os.WriteFile(file, []byte(scenario), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"compare", "-from", "current", "-mutant", "writes-need-all-servers", "-seeds", "1..3", "-report", dir, file}
+	cmd := exec.CommandContext(t.Context(), testsim.Binary(t), args...)
+	out, err := cmd.CombinedOutput()
+	const want = `Worse than current:\n  a.yaml\n    write_outage(?s:.*)WARNING .*no write succeeded`
+	if cmd.ProcessState.ExitCode() != 1 || !regexp.MustCompile(want).Match(out) {
+		t.Errorf("simctl %q: %v\n%s\nwant status 1, and output that matches %s", args, err, out, want)
 	}
 }

@@ -61,7 +61,7 @@ func Check(views []View, writes []Write, end time.Duration, timing Timing) verdi
 	return result
 }
 
-// waits returns the waits within a period.
+// waits returns the waits within a period. A success ends a wait, and so does a long time in which nobody asks.
 func (h history) waits(p period) []wait {
 	var all []wait
 	var answered time.Duration // the first success after the last wait began
@@ -73,7 +73,7 @@ func (h history) waits(p period) []wait {
 		if !h.asks(w, p.servers) {
 			continue
 		}
-		if len(all) == 0 || w.Call >= answered || w.Call > all[len(all)-1].to+maxPause {
+		if len(all) == 0 || w.Call >= answered || w.Call > all[len(all)-1].to+h.timing.Limit() {
 			all = append(all, wait{from: w.Call})
 			answered = p.to
 			if i, _ := slices.BinarySearch(h.successes, w.Call); i < len(h.successes) {
@@ -96,11 +96,11 @@ func (h history) asks(w Write, servers []string) bool {
 	if slices.Contains(servers, w.Agent) {
 		return true
 	}
-	// An agent's first start is no absence, or the first half minute of a run would go unchecked.
-	started := slices.IndexFunc(h.views, func(v View) bool { return slices.Contains(v.Agents, w.Agent) })
-	if started < 0 || h.views[started].At > w.Call {
+	if now := h.during(w.Call, w.Call); len(now) == 0 || !now[0].Agents[w.Agent] {
 		return false
 	}
+	// An agent's first start is no absence, or the first half minute of a run would go unchecked.
+	started := slices.IndexFunc(h.views, func(v View) bool { return v.Agents[w.Agent] })
 	since := max(h.views[started].At, w.Call-rejoinTime)
 	isAway := func(v View) bool { return !v.connects(w.Agent, servers) }
 	return !slices.ContainsFunc(h.during(since, w.Return), isAway)

@@ -16,8 +16,6 @@ const (
 	// rejoinTime is how long a client agent that was away may need to find the servers: the interval at which gossip
 	// tries failed members, and that of retry_join.
 	rejoinTime = 30 * time.Second
-	// maxPause is the longest pause between two writes that still belong to one wait.
-	maxPause = 5 * time.Second
 
 	// On a network that is always worse than this, TCP's retransmissions and queues leave no bound on a message.
 	maxLoss      = 0.02

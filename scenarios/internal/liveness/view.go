@@ -18,9 +18,9 @@ import (
 // A View is the truth about a raft group from a moment until the next View.
 type View struct {
 	At      time.Duration
-	Voters  []Voter  // those that run undisturbed
-	Agents  []string // the client agents that run undisturbed
-	Leader  string   // "" if there is none
+	Voters  []Voter         // those that run undisturbed
+	Agents  map[string]bool // the client agents that run undisturbed
+	Leader  string          // "" if there is none
 	Network Network
 }
 
@@ -84,5 +84,5 @@ func (v View) ledFromOutside(servers []string) bool {
 // connects reports whether a client agent runs undisturbed, with unaffected links to all these servers.
 func (v View) connects(agent string, servers []string) bool {
 	isAffected := func(server string) bool { return v.Network.Affect(agent, server) }
-	return slices.Contains(v.Agents, agent) && !slices.ContainsFunc(servers, isAffected)
+	return v.Agents[agent] && !slices.ContainsFunc(servers, isAffected)
 }

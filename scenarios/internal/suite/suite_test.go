@@ -9,6 +9,7 @@ import (
 
 	"tribune/internal/testenv"
 	"tribune/scenarios"
+	"tribune/scenarios/draw"
 	"tribune/scenarios/spec"
 )
 
@@ -158,4 +159,14 @@ func shipped(t *testing.T) []scenario {
 		all = append(all, scenario{*s, file})
 	}
 	return all
+}
+
+func TestStallsFailBuiltInScenariosAndStorms(t *testing.T) {
+	for _, s := range shipped(t) {
+		for seed := uint64(1); seed <= 3; seed++ {
+			if run := draw.Plan(s.Scenario, seed).Scenario; !run.IsStepwise() && run.Checks.Progress == "" {
+				t.Errorf("%s with seed %d has no checks.progress, so that a stall is only a warning; want one", s.file, seed)
+			}
+		}
+	}
 }

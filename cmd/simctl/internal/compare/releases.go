@@ -10,13 +10,15 @@ import (
 
 // Releases says how this build differs from an earlier revision.
 type Releases struct {
+	Interrupted bool // some seeds have not run
+
 	revision  string
 	trials    []Trial
 	differing []Trial
 	alike     int // the trials that could be compared, and do not differ
 
-	worse, better, unconfirmed, incomparable list
-	accepted                                 []list // one for each AcceptedLoss
+	failed, worse, better, unconfirmed, incomparable list
+	accepted                                         []list // one for each AcceptedLoss
 }
 
 // A list is a part of the conclusion.
@@ -44,6 +46,7 @@ func NewReleases(revision string, trials []Trial, losses []AcceptedLoss) Release
 	r := Releases{
 		revision:     revision,
 		trials:       trials,
+		failed:       list{Heading: "Failed on this build:"},
 		worse:        list{Heading: "Worse than " + revision + ":"},
 		better:       list{Heading: "Better than " + revision + ":"},
 		unconfirmed:  list{Heading: "Possibly worse, but not confirmed:"},
@@ -68,6 +71,10 @@ func NewReleases(revision string, trials []Trial, losses []AcceptedLoss) Release
 
 // file enters the differences of a trial into the lists, and reports whether it has any.
 func (r *Releases) file(t Trial, losses []AcceptedLoss) (differs bool) {
+	if len(t.Failures) > 0 {
+		r.failed.add(t, t.Failures...)
+		differs = true
+	}
 	for _, s := range t.suspects() {
 		loss := slices.IndexFunc(losses, func(l AcceptedLoss) bool { return l.covers(t.File, s.Name) })
 		switch {
@@ -87,25 +94,31 @@ func (r *Releases) file(t Trial, losses []AcceptedLoss) (differs bool) {
 	return differs
 }
 
-// IsWorse reports whether a worse result is confirmed, and not accepted.
-func (r Releases) IsWorse() bool { return len(r.worse.Entries) > 0 }
-
-// IsComplete reports whether all trials could be compared.
-func (r Releases) IsComplete() bool { return len(r.incomparable.Entries) == 0 }
+// OK reports whether all trials could be compared, no run of this build has failed, and all confirmed losses are accepted.
+func (r Releases) OK() bool {
+	return len(r.failed.Entries)+len(r.worse.Entries)+len(r.incomparable.Entries) == 0
+}
 
 // lists returns those that have entries, the most urgent first.
 func (r Releases) lists() []list {
-	all := slices.Concat([]list{r.worse, r.unconfirmed, r.better}, r.accepted, []list{r.incomparable})
+	all := slices.Concat([]list{r.failed, r.worse, r.unconfirmed, r.better}, r.accepted, []list{r.incomparable})
 	return slices.DeleteFunc(all, func(l list) bool { return len(l.Entries) == 0 })
 }
 
 // headline returns the conclusion in one sentence.
 func (r Releases) headline() string {
 	all := text.Count(len(r.trials), "scenario")
-	if r.alike == len(r.trials) {
+	switch {
+	case r.Interrupted:
+		return fmt.Sprintf("The comparison with %s was interrupted, so it may have missed differences.", r.revision)
+	case r.alike == len(r.trials):
 		return fmt.Sprintf("Nothing is worse or better than with %s in %s.", r.revision, all)
 	}
-	return fmt.Sprintf("Of %s, this build is worse than %s in %d, better in %d, and alike in %d.", all, r.revision,
+	var failures string
+	if n := len(r.failed.Entries); n > 0 {
+		failures = fmt.Sprintf("fails a check in %d, ", n)
+	}
+	return fmt.Sprintf("Of %s, this build %sis worse than %s in %d, better in %d, and alike in %d.", all, failures, r.revision,
 		len(r.worse.Entries), len(r.better.Entries), r.alike)
 }
 
@@ -119,7 +132,8 @@ func (r Releases) shown() []Trial {
 
 func releasesLegend() string {
 	return fmt.Sprintf("Less is better. A difference counts if it exceeds %g %% and a small amount, and fresh seeds confirm "+
-		"it (sign test, p ≤ %g). %s", 100*releaseEffect, strictLevel, lowerBoundLegend)
+		"it (sign test, p ≤ %g). Coordinates, events and leaks are not compared. %s",
+		100*releaseEffect, strictLevel, lowerBoundLegend)
 }
 
 // Text is like Comparison.Text. Only a single trial gets a table.

@@ -25,7 +25,7 @@ const (
 func releaseMargin(d measure.Definition) margin {
 	m := margin{share: releaseEffect}
 	switch {
-	case d.Name == measure.WriteLatency || d.Name == measure.ReadLatency:
+	case isLatency(d):
 		m.amount = 0.005
 	case d.Unit == measure.Seconds:
 		m.amount = 0.5
@@ -35,11 +35,28 @@ func releaseMargin(d measure.Definition) margin {
 	return m
 }
 
+// graveMargin returns the margin beyond which a single seed raises a suspicion, since a loss need not show with each.
+func graveMargin(d measure.Definition) margin {
+	m := margin{share: 0.75}
+	switch d.Unit {
+	case measure.Seconds:
+		m.amount = 5
+	case measure.Fraction:
+		m.amount = 0.05
+	}
+	return m
+}
+
+func isLatency(d measure.Definition) bool {
+	return d.Name == measure.WriteLatency || d.Name == measure.ReadLatency
+}
+
 // A Trial holds the runs of one variant on two releases.
 type Trial struct {
 	Variant
 	Earlier, Current Column
 	FirstSeeds       []uint64 // in ascending order; all others are fresh
+	Failures         []string // sentences on the failed runs of this build
 }
 
 // A suspect is a row that differed with the first seeds, and that the fresh seeds have not refuted.
@@ -59,9 +76,18 @@ func (t tally) reaches(level float64) bool {
 	return t.lead() > 0 && signtest.P(t.agree, t.disagree) <= level
 }
 
-func tallyOf(r row, v verdict, omit func(observation) bool) tally {
+func tallyOf(r row, v verdict, m margin, omit func(observation) bool) tally {
+	earlier := slices.Clone(r.samples[0])
 	current := slices.DeleteFunc(slices.Clone(r.samples[1]), omit)
-	d := differenceBy(releaseMargin(r.Definition), r.samples[0], current)
+	if isLatency(r.Definition) {
+		// A few failed requests make a latency a lower bound on both sides. The times until a response still compare.
+		for _, s := range []sample{earlier, current} {
+			for i := range s {
+				s[i].AtLeast = false
+			}
+		}
+	}
+	d := differenceBy(m, earlier, current)
 	if v == better {
 		return tally{d.pairs, d.muchLower, d.muchHigher}
 	}
@@ -96,13 +122,20 @@ func (t Trial) suspect(r row, v verdict) (s suspect, ok bool) {
 		_, found := slices.BinarySearch(t.FirstSeeds, o.seed)
 		return found
 	}
-	first := tallyOf(r, v, func(o observation) bool { return !isFirst(o) })
-	fresh := tallyOf(r, v, isFirst)
+	isFresh := func(o observation) bool { return !isFirst(o) }
+	first := tallyOf(r, v, releaseMargin(r.Definition), isFresh)
+	fresh := tallyOf(r, v, releaseMargin(r.Definition), isFirst)
 	s = suspect{row: r, verdict: v, fresh: fresh, confirmed: fresh.reaches(strictLevel)}
+	if first.reaches(strictLevel) {
+		return s, true // so many first seeds can show an effect that a few fresh ones miss
+	}
 
-	isSuspected := first.lead() > 0 && 2*first.lead() >= first.pairs || first.reaches(level)
-	isSupported := 3*fresh.lead() >= t.freshSeeds() // a rarer effect cannot reach the level within maxFreshSeeds
-	return s, isSuspected && (isSupported || s.confirmed)
+	isUsual := first.lead() > 0 && 2*first.lead() >= first.pairs
+	isGrave := v == worse && tallyOf(r, v, graveMargin(r.Definition), isFresh).lead() > 0
+	isSuspected := isUsual || isGrave || first.reaches(level)
+	isSupported := 3*fresh.lead() >= fresh.pairs // a rarer effect cannot reach the level within maxFreshSeeds
+	isMeasured := fresh.pairs > 0 || t.freshSeeds() <= RoundSeeds
+	return s, isSuspected && isMeasured && (isSupported || s.confirmed)
 }
 
 // Open reports whether the trial needs another round of fresh seeds. A doubtful gain is not worth one beside a
@@ -111,14 +144,17 @@ func (t Trial) Open() bool {
 	suspects := t.suspects()
 	hasGain := slices.ContainsFunc(suspects, func(s suspect) bool { return s.confirmed && s.verdict == better })
 	isOpen := func(s suspect) bool { return !s.confirmed && (s.verdict == worse || !hasGain) }
-	return t.freshSeeds() < maxFreshSeeds && slices.ContainsFunc(suspects, isOpen)
+	if !t.isComparable() && t.freshSeeds() < 2*RoundSeeds {
+		return true // faults may have missed their targets by chance
+	}
+	return t.freshSeeds() < max(maxFreshSeeds, len(t.FirstSeeds)) && slices.ContainsFunc(suspects, isOpen)
 }
 
 // isComparable reports whether at least half of the seeds have given a pair of runs.
 func (t Trial) isComparable() bool {
 	return slices.ContainsFunc(rowsOf(t.columns()), func(r row) bool {
 		pairs := r.difference(1).pairs
-		return pairs > 0 && 2*pairs >= len(t.Current.Runs)
+		return pairs > 0 && 2*pairs >= max(len(t.Current.Runs), len(t.FirstSeeds))
 	})
 }
 
