@@ -119,6 +119,12 @@ func endlessLease() Mutant {
 			File: "github.com/hashicorp/raft/raft.go",
 			Old:  "	if contacted < quorum {\n		r.logger.Warn(\"failed to contact quorum of nodes, stepping down\")\n",
 			New:  "	if contacted < 1 && quorum > 0 {\n		r.logger.Warn(\"failed to contact quorum of nodes, stepping down\")\n",
+		}, {
+			Name: "endless-read-lease",
+			Why:  "the read lease alone would stop those reads",
+			File: "tribune/impl/consensus/state.go",
+			Old:  "lease := n.ReadLease()",
+			New:  "lease := time.Hour",
 		}},
 	}
 }

@@ -65,7 +65,7 @@ confirm a worse result.`)
 			return fmt.Errorf("%w: -set %s: all variants run on the same seeds; give -seeds", cmdline.ErrInput, s.Key)
 		}
 	}
-	command := "simctl compare " + shellWords(args)
+	command := compareCommand(args, files)
 	switch {
 	case o.from != "":
 		return o.compareReleases(ctx, files, seeds, *accepted, command)
@@ -73,6 +73,16 @@ confirm a worse result.`)
 		return fmt.Errorf("%w: -accept needs -from", cmdline.ErrInput)
 	}
 	return o.compareVariants(ctx, files, seeds, command)
+}
+
+// compareCommand returns the command line for the page, without a list of files that would bury the result.
+func compareCommand(args, files []string) string {
+	const maxFiles = 8
+	if len(files) <= maxFiles {
+		return "simctl compare " + shellWords(args)
+	}
+	options := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return slices.Contains(files, arg) })
+	return fmt.Sprintf("simctl compare %s FILE... # the %d files in runs.csv", shellWords(options), len(files))
 }
 
 // compareVariants compares each variant with the first.

@@ -65,7 +65,7 @@ func (c cell) scenario() string {
   servers: 3
   agents: 2
   clients: 1
-  zones: [{name: at-servers, servers: 3, agents: 0}, {name: at-agents, servers: 0, agents: 2}]
+  zones: [{name: server-zone, servers: 3, agents: 0}, {name: agent-zone, servers: 0, agents: 2}]
 agent: {raft_multiplier: %d}
 disk: {sync: 1ms}
 applications: {session_ttl: 15s, lock_delay: 1s, check_interval: 5s}
