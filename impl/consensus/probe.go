@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"time"
 
@@ -28,16 +29,21 @@ func (n *Node) answerProbe(rpc raft.RPC) bool {
 	return true
 }
 
-// isGone reports whether a leader says that it does not lead, or turns connections away. A timeout, or a host that cannot be
-// reached, is no such evidence: that leader may be back in a moment.
-func (n *Node) isGone(leader raft.Server) bool {
+// errDoesNotLead is the evidence of a leader that has restarted or stepped down.
+var errDoesNotLead = errors.New("it says that it does not lead")
+
+// whyGone returns an error if a leader says that it does not lead, or turns connections away. A timeout, or a host that
+// cannot be reached, is no such evidence: that leader may be back in a moment.
+func (n *Node) whyGone(leader raft.Server) error {
 	// closeTime is how long a new connection must stay open, besides the time of its dial.
 	const closeTime = 100 * time.Millisecond
-	if resp, err := n.probe(leader); err == nil {
-		return resp.Granted
-	}
-	if n.Closed() || n.Contact() >= n.timeout {
-		return false // nobody needs the answer any more
+	switch resp, err := n.probe(leader); {
+	case err == nil && resp.Granted:
+		return errDoesNotLead
+	case err == nil:
+		return nil
+	case n.Closed() || n.Contact() >= n.timeout: // nobody needs the answer any more
+		return nil
 	}
 	// That error may be of a pooled connection to an earlier process. Only a new connection tells.
 	start := time.Now()
@@ -49,7 +55,10 @@ func (n *Node) isGone(leader raft.Server) bool {
 			_, err = conn.Read(make([]byte, 1))
 		}
 	}
-	return errors.Is(err, io.EOF) || system.IsRefused(err)
+	if errors.Is(err, io.EOF) || system.IsRefused(err) {
+		return fmt.Errorf("its server port turns connections away: %w", err)
+	}
+	return nil
 }
 
 // header returns the header that raft gives this server's messages.

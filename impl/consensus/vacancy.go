@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The timeout is for a leader that may only be slow. If a leader is gone (see Node.isGone), its followers elect early. The
+// The timeout is for a leader that may only be slow. If a leader is gone (see Node.whyGone), its followers elect early. The
 // package comment explains why that is safe.
 //
 // For example, s2 leads s1, s2 and s3, and is killed. After 0.75 s of silence, s1 and s3 each probe s2, are refused, and
@@ -86,7 +86,7 @@ func (n *Node) applyVacancy(rpc raft.RPC) {
 	switch r := rpc.Command.(type) {
 	case *raft.RequestPreVoteRequest:
 		if _, leader := n.Leader(); leader != "" && n.hasLostLeader() {
-			r.Addr = []byte(leader) // raft makes an exception for its leader, and uses this address for nothing else
+			r.Addr = []byte(leader) // raft makes an exception for its leader, and otherwise only logs this address
 		}
 		return // a pre-vote changes nothing
 	case *raft.RequestVoteRequest:
@@ -122,8 +122,9 @@ func (n *Node) watchLeader(leader raft.Server, term uint64) {
 			pause = vacancyAge
 		default:
 			pause = probeInterval
-			if n.isGone(leader) && n.vacancy.declare(term) {
-				n.config.Logger.Info("the leader is gone; not waiting for the election timeout", "leader", leader.Address)
+			if reason := n.whyGone(leader); reason != nil && n.vacancy.declare(term) {
+				n.config.Logger.Info("the leader seems gone; this server is ready for an early election",
+					"leader", leader.Address, "reason", reason)
 				n.electEarly(term + 1)
 			}
 		}

@@ -23,8 +23,8 @@ type Progress struct {
 	Unchecked string        `json:",omitempty"` // why the scenario promises no progress; the other fields are then zero
 	Sound, Of time.Duration // for how long such a majority existed, and the length of the fault phase
 	Longest   time.Duration // its longest wait for a write, after the start of the cluster
-	Limit     time.Duration
-	Stalls    []Stall `json:",omitempty"` // the waits that were too long, the gravest first
+	Limit     time.Duration // of that wait
+	Stalls    []Stall       `json:",omitempty"` // the waits that were too long, the gravest first
 }
 
 // A Stall is a time in which clients asked a sound majority, and no write succeeded.

@@ -52,8 +52,13 @@ func Check(views []View, writes []Write, end time.Duration, timing Timing) verdi
 				stalls = append(stalls, stall)
 			}
 			isStartup := len(h.successes) > 0 && w.from < h.successes[0]
-			if isLate || !isStartup {
-				result.Longest = max(result.Longest, w.to-w.from)
+			if isStartup && !isLate || w.to-w.from <= result.Longest {
+				continue
+			}
+			result.Longest = w.to - w.from
+			result.Limit = timing.Limit()
+			if result.Longest > result.Limit { // the line must explain why such a wait may be in time
+				result.Limit += p.clockStart(w) - w.from
 			}
 		}
 	}
@@ -114,9 +119,12 @@ func (h history) during(from, to time.Duration) []View {
 	return h.views[max(after(from)-1, 0):after(to)]
 }
 
+// clockStart returns the time from which a wait counts towards the limit.
+func (p period) clockStart(w wait) time.Duration { return max(w.from, p.from+reconnectTime) }
+
 // stall describes a wait, and reports whether it was too long.
 func (h history) stall(p period, w wait) (s verdict.Stall, isLate bool) {
-	start := max(w.from, p.from+reconnectTime)
+	start := p.clockStart(w)
 	if !h.exceeds(w, start, w.to) {
 		return verdict.Stall{}, false
 	}
