@@ -127,7 +127,8 @@ func TestTimingOf(t *testing.T) {
 		"the defaults":       {func(*spec.Scenario) {}, 8},
 		"the agent's timing": {func(s *spec.Scenario) { s.Agent.RaftMultiplier = 5 }, 28},
 		"slow clocks":        {func(s *spec.Scenario) { s.Clocks.Rates = []float64{0.5, 1} }, 16},
-		"slow disks":         {func(s *spec.Scenario) { s.Disk.Sync.Duration = time.Second / 4 }, 14},
+		"slow disks":         {func(s *spec.Scenario) { s.Disk.Sync.Duration = 80 * time.Millisecond }, 10},
+		"too slow to elect":  {func(s *spec.Scenario) { s.Disk.Sync.Duration = 120 * time.Millisecond }, 0},
 		"encryption":         {func(s *spec.Scenario) { s.Agent.Encryption = spec.EncryptionRotating }, 8},
 		"impatient clients":  {func(s *spec.Scenario) { s.Workload.Timeout.Duration = time.Millisecond }, 0},
 	} {

@@ -43,12 +43,18 @@ func TimingOf(p *spec.Plan, model netmodel.Model) (t Timing, unchecked string) {
 		electionSteps = 8
 		writeSteps    = 4
 		slowSync      = 2 // times the median
+		// A candidate and then its voter each store a term and a vote, with a sync of the file and of its directory.
+		syncsPerElection = 10
 	)
 	s := p.Scenario
-	step := slowRoundTrip(p, model) + slowSync*(s.Disk.Sync.Duration+s.Disk.Write.Duration) + s.Lateness.Duration
+	timeout := time.Duration(s.Agent.RaftMultiplier) * time.Second
+	roundTrip := slowRoundTrip(p, model)
+	step := roundTrip + slowSync*(s.Disk.Sync.Duration+s.Disk.Write.Duration) + s.Lateness.Duration
 	switch bandwidth := s.Network.Bandwidth; {
 	case s.Network.Loss > maxLoss, bandwidth > 0 && bandwidth < minBandwidth:
 		return Timing{}, "the network is always lossy or narrow"
+	case roundTrip+syncsPerElection*s.Disk.Sync.Duration > timeout: // see section 5.6 of the Raft paper
+		return Timing{}, "an election takes longer than raft's timeout on these disks and links"
 	case s.Workload.Timeout.Duration < writeSteps*step:
 		return Timing{}, "workload.timeout is shorter than a write may take"
 	case s.Agent.Encryption == spec.EncryptionExpiring:
@@ -56,7 +62,6 @@ func TimingOf(p *spec.Plan, model netmodel.Model) (t Timing, unchecked string) {
 	case s.Checks.Recovery == spec.Violated:
 		return Timing{}, "the cluster is expected not to recover"
 	}
-	timeout := time.Duration(s.Agent.RaftMultiplier) * time.Second
 	t.Election = s.Latest(timeouts*timeout+electionMargin) + electionSteps*step
 	t.Write = s.Latest(writeMargin) + writeSteps*step
 	return t, ""
