@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/liveness"
 	"tribune/scenarios/spec"
 )
 
@@ -39,8 +40,8 @@ func (m *Monitor) checkElection(able []string) {
 // electionLimit returns the time that a majority has to elect a leader: that of a healed cluster, but at least enough
 // for gossip to spread new addresses, and for five of the longest election timeouts.
 func electionLimit(s *spec.Scenario) time.Duration {
-	const gossip, elections = 20 * time.Second, 10 * time.Second
-	return max(s.Recovery.Leader.Duration, s.Latest(gossip+elections*time.Duration(s.Agent.RaftMultiplier)))
+	const elections = 10 * time.Second
+	return max(s.Recovery.Leader.Duration, s.Latest(liveness.MoveTime+elections*time.Duration(s.Agent.RaftMultiplier)))
 }
 
 // AbleMajority returns undisturbed voters with sound links among them that agree on who the voters are, and are a majority

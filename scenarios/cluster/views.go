@@ -18,8 +18,29 @@ type views struct {
 	all     []liveness.View // one for each change
 	able    []string        // a sound majority of the last one, or nil
 	network simnet.Impairments
-	taken   time.Duration  // when the last view was taken, even if it showed no change
-	starts  map[string]int // by agent: the number of its processes at that time
+	taken   time.Duration    // when the last view was taken, even if it showed no change
+	starts  map[string]int   // by agent: the number of its processes at that time
+	places  map[string]place // by server
+}
+
+// A place is the address at which a server last ran.
+type place struct {
+	address string
+	settled time.Duration // when the address is no longer new
+}
+
+// hasJustMoved records the address of a server that runs, and reports whether it is new.
+func (vs *views) hasJustMoved(server, address string) bool {
+	if vs.places == nil {
+		vs.places = map[string]place{}
+	}
+	p, known := vs.places[server]
+	if known && p.address != address {
+		p.settled = vs.taken + liveness.MoveTime
+	}
+	p.address = address
+	vs.places[server] = p
+	return vs.taken < p.settled
 }
 
 // takeView records a view, unless the last one is recent or still true.
@@ -49,7 +70,10 @@ func (m *Monitor) takeView() {
 		node := c.processes[name].Raft()
 		ids := voters(node)
 		if !node.Closed() && slices.Contains(ids, node.Status().ID) {
-			v.Voters = append(v.Voters, liveness.Voter{Name: name, Group: strings.Join(ids, " "), Quorum: len(ids)/2 + 1})
+			v.Voters = append(v.Voters, liveness.Voter{
+				Name: name, Group: strings.Join(ids, " "), Quorum: len(ids)/2 + 1,
+				Moved: m.views.hasJustMoved(name, c.AddressOf(name)),
+			})
 		}
 	}
 	m.views.add(v, network)

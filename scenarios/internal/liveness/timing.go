@@ -9,6 +9,10 @@ import (
 	"tribune/sim"
 )
 
+// MoveTime is how long a server at a new address is part of no period. The others must take it for a copy of that server until
+// gossip has found the old address dead.
+const MoveTime = 20 * time.Second
+
 const (
 	// reconnectTime is how long a new majority may need for its connections. raft gives up a request that was sent into a
 	// partition after 10 s, and TCP backs off meanwhile.

@@ -29,6 +29,7 @@ type Voter struct {
 	Name   string
 	Group  string // equal for servers that agree on who the voters are
 	Quorum int    // the size of a majority of those
+	Moved  bool   // it has had its address for less than MoveTime
 }
 
 // Network tells the state of links; see simnet.Impairments.
