@@ -8,7 +8,8 @@ import (
 
 // ResumeAlone makes the only voter of a group elect itself now, if it has restarted with its data. No other server can lead,
 // so the timeout would only prolong the outage. A first start and a recovery keep the timeout, in which a server can still
-// learn of another cluster.
+// learn of another cluster. So does a start at a new address: that may have been the address of another cluster's server, whose
+// client agents need the time to find their own.
 //
 // An operator may have recovered the cluster at a non-voter meanwhile. So the voter also waits for the timeout unless every
 // non-voter responds, and is in no later term.
@@ -18,7 +19,8 @@ func (n *Node) ResumeAlone() {
 	}
 	defer n.calls.Done()
 	group := n.raft.GetConfiguration().Configuration().Servers
-	if voters := votersOf(group); len(voters) != 1 || !n.isSelf(voters[0]) {
+	self := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(n.id), Address: n.transport.LocalAddr()}
+	if !slices.Equal(votersOf(group), []raft.Server{self}) {
 		return
 	}
 	term := n.raft.CurrentTerm()

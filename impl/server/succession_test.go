@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -128,6 +129,20 @@ func TestOnlyVoterLeadsAtOnceAfterARestart(t *testing.T) {
 		if took, limit := time.Since(start), 500*time.Millisecond; took > limit {
 			w.Errorf("the first write took %v, want at most %v", took, limit)
 		}
+	})
+}
+
+func TestOnlyVoterWaitsAtANewAddress(t *testing.T) {
+	inWorld(t, 1, func(w *world) {
+		w.startDefaultCluster(1)
+		w.close(1)
+		moved := netip.AddrPortFrom(addr(1), 9300)
+		s := w.start(1, defaultTiming, func(c *server.Config) { c.RPC = server.Addresses{Bind: moved.String(), Advertise: moved} })
+		time.Sleep(time.Second)
+		if s.Raft().IsLeader() {
+			w.Error("IsLeader() a second after the start = true, want false")
+		}
+		w.leader()
 	})
 }
 
