@@ -1,7 +1,7 @@
 name: site-server-lost
 about: >
-  The leader is killed, and later a follower and the next leader lose their power. Writes must resume soon after the
-  election timeout of 5 s. No lookup may fail, and no request but the first writes that were sent to a silent server.
+  The leader is killed, and later a follower and the next leader lose their power. Writes must resume no later than just
+  after the election timeout of 5 s. No lookup may fail, and no request but the first writes that were sent to a silent server.
 topics: [sites]
 topology: {servers: 3, agents: 6, clients: 1}
 config: {}

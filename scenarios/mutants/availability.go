@@ -110,7 +110,25 @@ func availabilityMutants() []Mutant {
 			"gossip/verify_join.go", "err != nil && p.responds(rival)", "err != nil && false",
 		},
 	})
-	return append(caught, followerNeverCatchesUp(), retryMergesResponses(), logReplayedTwice())
+	return append(caught, followerNeverCatchesUp(), retryMergesResponses(), logReplayedTwice(), withdrawnAtEachGap())
+}
+
+// withdrawnAtEachGap is a bug of release 0.6.0.
+func withdrawnAtEachGap() Mutant {
+	m := fromParts([]edit{
+		{
+			"withdrawn-at-each-gap", "forwarding", "follower-reads.yaml",
+			"a follower on a slow link withdraws its forwarded reads whenever raft forgets the leader",
+			"server/forward.go", `case leader != "":`, "case true:",
+		},
+		{
+			name: "forgotten-leader-is-former", bug: "a leader without a successor counts as replaced",
+			file: "server/forward.go", old: `leader != "" && leader != silent`, new: "leader != silent",
+		},
+	})
+	m.Escapes = "no check promises reads at a degraded follower; the table of conditions reports the loss"
+	m.MaxSeeds = 5
+	return m
 }
 
 // logReplayedTwice needs a write that fails after the replay, and a server that keeps the state machine of that attempt.
