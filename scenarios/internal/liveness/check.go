@@ -45,6 +45,7 @@ func Check(views []View, writes []Write, end time.Duration, timing Timing) verdi
 	periods, total := periodsOf(h.views, end)
 	result := verdict.Progress{Sound: total, Of: end, Limit: timing.Limit()}
 	var stalls []verdict.Stall
+	var grace time.Duration // of the longest wait
 	for _, p := range periods {
 		for _, w := range h.waits(p) {
 			stall, isLate := h.stall(p, w)
@@ -56,13 +57,13 @@ func Check(views []View, writes []Write, end time.Duration, timing Timing) verdi
 				continue
 			}
 			result.Longest = w.to - w.from
-			result.Limit = timing.Limit()
-			if result.Longest > result.Limit { // the line must explain why such a wait may be in time
-				result.Limit += p.clockStart(w) - w.from
-			}
+			grace = p.clockStart(w) - w.from
 		}
 	}
 	result.Stalls = distinct(stalls)
+	if len(stalls) == 0 && result.Longest > result.Limit {
+		result.Limit += grace // explains why that wait was in time
+	}
 	return result
 }
 
