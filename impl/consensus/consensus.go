@@ -42,6 +42,9 @@ type Config struct {
 	Admit func(id, address string) error
 	// Cluster keeps the requests of other clusters out; see envelope.go. It may be nil.
 	Cluster Cluster
+	// Awaited, if set, returns the cluster that a server without a log has chosen, or clusterid.None. The server then
+	// refuses the first request of any other.
+	Awaited func() clusterid.ID
 	// Runs, if set, reports whether a server responds, and has a log of the given cluster and Era.
 	Runs func(m Server, cluster clusterid.ID, era uint64) bool
 	// Recovering, if set, is called in a recovery when FSM has applied the whole log, before a snapshot replaces the log.

@@ -109,8 +109,15 @@ func (n *Node) unwrap(h *raft.RPCHeader) error {
 }
 
 func (n *Node) checkRecipient(cluster clusterid.ID, recipient string) error {
-	if own := n.config.Cluster; own != nil && own.ID().Conflicts(cluster) {
-		return &clusterid.MismatchError{Agent: "the server at " + n.config.Stream.Addr().String(), Got: own.ID(), Want: cluster}
+	own := clusterid.None
+	if n.config.Cluster != nil {
+		own = n.config.Cluster.ID()
+	}
+	if own == clusterid.None && n.config.Awaited != nil && n.raft.CurrentTerm() == 0 {
+		own = n.config.Awaited()
+	}
+	if own.Conflicts(cluster) {
+		return &clusterid.MismatchError{Agent: "the server at " + n.config.Stream.Addr().String(), Got: own, Want: cluster}
 	}
 	if recipient != n.id {
 		return fmt.Errorf("%w: the request for %s reached %s", errUnexpectedServer, recipient, n.id)

@@ -76,3 +76,29 @@ func TestRequestsReachOnlyTheirRecipient(t *testing.T) {
 		t.Errorf("Status().Term = %d, want 4, that of the last accepted request", got)
 	}
 }
+
+func TestEmptyServerFollowsOnlyTheClusterThatItAwaits(t *testing.T) {
+	layer := listen(t)
+	n, err := consensus.Open(consensus.Config{
+		ID: "s1", NewID: true, Dir: t.TempDir(), FSM: &lockedFSM{}, Stream: layer, Awaited: clusterA{}.ID,
+		Logger: slog.New(slog.DiscardHandler), Multiplier: 1000,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stop(t, n)
+	sender := raft.NewNetworkTransport(listen(t), 1, time.Minute, io.Discard)
+	defer sender.Close()
+	defer sender.CloseStreams()
+	for _, c := range []struct {
+		id       string
+		wantTerm uint64
+	}{{"b/s1/s2", 0}, {"a/s1/s2", 2}} {
+		const envelope = 100
+		request := raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: envelope, ID: []byte(c.id)}, Term: 2}
+		err := sender.AppendEntries("s1", raft.ServerAddress(layer.Addr().String()), &request, &raft.AppendEntriesResponse{})
+		if got := n.Status().Term; got != c.wantTerm {
+			t.Errorf("AppendEntries(ID %q) = %v, and the term is %d; want %d", c.id, err, got, c.wantTerm)
+		}
+	}
+}

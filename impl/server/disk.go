@@ -43,7 +43,7 @@ func (s *Server) openRaft(ctx context.Context) error {
 			ID: c.NodeID, NewID: c.Raft.NewID, Dir: filepath.Join(c.DataDir, "raft"), FSM: s.fsm,
 			Stream: s.port.Raft(), Cluster: &s.cluster, Runs: s.runsWithHistory, Recovering: s.beginRecoveredCluster,
 			Address: s.addressBook.lookup, Admit: s.addressBook.admit, Logger: s.log, Multiplier: c.Raft.Multiplier,
-			Alone: c.Raft.Alone, Compaction: c.Raft.Compaction, Sizes: c.Limits.Sizes,
+			Alone: c.Raft.Alone, Compaction: c.Raft.Compaction, Sizes: c.Limits.Sizes, Awaited: s.founding.awaitedCluster,
 		})
 		if err == nil {
 			s.raft.node.Store(node)

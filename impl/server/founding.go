@@ -22,12 +22,15 @@ type founding struct {
 	asked     chan struct{} // closed after the first decision, or if none is needed
 	askedOnce sync.Once
 
-	deciding sync.Mutex  // held while the server changes its cluster's ID, or creates a group
-	joins    atomic.Bool // the last decision has found a cluster
-	missed   time.Time   // since when that cluster has not been found; zero: it has
+	deciding sync.Mutex    // held while the server changes its cluster's ID, or creates a group
+	joins    atomic.Bool   // the last decision has found a cluster
+	awaited  atomic.Uint64 // the clusterid.ID of that cluster
+	missed   time.Time     // since when that cluster has not been found; zero: it has
 }
 
 func (f *founding) setAsked() { f.askedOnce.Do(func() { close(f.asked) }) }
+
+func (f *founding) awaitedCluster() clusterid.ID { return clusterid.ID(f.awaited.Load()) }
 
 // isSole reports whether the server needs no other to create a cluster.
 func (c Config) isSole() bool { return c.Bootstrap || c.BootstrapExpect == 1 }
@@ -106,6 +109,8 @@ func (s *Server) decideFounding(existing census.Cluster, found bool) {
 		_ = s.announceCluster(clusterid.None)
 	}
 	// The ID in gossip keeps other clusters from taking the server. It serves the cluster only once it has its log.
+	// A leader that has seen the server before this decision may be adding it already, so raft must refuse that one too.
+	s.founding.awaited.Store(uint64(existing.ID))
 	s.pool.SetCluster(existing.ID)
 }
 
@@ -122,5 +127,6 @@ func (s *Server) missCluster() {
 	}
 	s.log.Warn("the cluster for which this server has waited no longer runs")
 	f.joins.Store(false)
+	f.awaited.Store(uint64(clusterid.None))
 	_ = s.announceCluster(s.config.newCluster()) // a failed write reaches superviseRaft
 }
