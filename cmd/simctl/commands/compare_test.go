@@ -47,7 +47,7 @@ func TestLongCompare(t *testing.T) {
 		"compare -seeds 1..6 -set faults[0].for=2s,20s,2000ms a.yaml": `\nWith for=20s instead of for=2s:\n` +
 			`  write_outage is worse in 6 of 6 seeds(?s:.*)\nWith for=2000ms instead of for=2s:\n  No evidence` +
 			`(?s:.*)for=2000ms ran exactly as for=2s(?s:.*)\nwrite_outage +[\d.]+ s +[\d.]+ s \(worse\) +[\d.]+ s\n`,
-		"run -seeds 1..2 -set faults[0].for=20s a.yaml":  `\nwrite_outage( +2\d[.\d]* s){3} +[12]\n(?s:.*)-set 'faults\[0\].for=20s'`,
+		"run -seeds 1..2 -set faults[0].for=20s a.yaml":  `\nwrite_outage( +(19|2\d)[.\d]* s){3} +[12]\n(?s:.*)-set 'faults\[0\].for=20s'`,
 		"compare -from current -seeds 1..2 a.yaml steps": `\nNothing is worse or better(?s:.*)steps is not compared`,
 		"run -seeds 1..2 -brief a.yaml":                  `\na, 2 seeds +median +p90 +worst +seed\n`,
 	} {
