@@ -69,7 +69,7 @@ func (c cell) scenario() string {
 agent: {raft_multiplier: %d}
 disk: {sync: 1ms}
 applications: {session_ttl: 15s, lock_delay: 1s, check_interval: 5s}
-workload: {rate: 2, reads: default, timeout: 10s, watchers: 1}
+workload: {rate: 2, reads: default, timeout: 10s, watchers: 1, sentinels: %t}
 checks: {progress: holds}
 recovery: {brief: true}
 duration: %v
@@ -81,5 +81,7 @@ faults: [{%s, target: %s, at: %v}]
 	if target == "agent" {
 		target = "a1" // the same one each time
 	}
-	return fmt.Sprintf(text, c.multiplier, start+faultTime, c.fault, target, start)
+	// A client agent syncs only when a registration changes, which sentinels see to.
+	needsSentinels := c.condition == "slow-disk" && c.target == "agent"
+	return fmt.Sprintf(text, c.multiplier, needsSentinels, start+faultTime, c.fault, target, start)
 }
