@@ -70,15 +70,15 @@ func TestReportOfAFailedRun(t *testing.T) {
 // checkFindings checks the verdicts and the navigation from a finding to its operation.
 func checkFindings(b *tab) {
 	t := b.t
-	if got := b.text("#outcome"); got != "1 of 8 checks failed" {
-		t.Errorf("outcome = %q, want 1 of 8 checks failed", got)
+	if got := b.text("#outcome"); got != "1 of 9 checks failed" {
+		t.Errorf("outcome = %q, want 1 of 9 checks failed", got)
 	}
 	if got := evaluate[float64](b, "report.chart.getBoundingClientRect().top"); got > 600 {
 		t.Errorf("the timeline begins %.0f pixels below the top, want at most 600", got)
 	}
 	if got := b.text("#verdicts .passed > summary"); !strings.Contains(got,
-		"7 checks are as expected") || !strings.Contains(got, "durable") {
-		t.Errorf("summary of the other checks = %q, want 7 as expected, with durable", got)
+		"8 checks are as expected") || !strings.Contains(got, "durable") {
+		t.Errorf("summary of the other checks = %q, want 8 as expected, with durable", got)
 	}
 	first := b.text("[data-finding]")
 	if !strings.Contains(first, "stale read") || !strings.Contains(first, "was overwritten by") {
