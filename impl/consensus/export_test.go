@@ -18,3 +18,8 @@ func FirstPromise(keepsReadLease bool) []byte {
 	}
 	return p.encode()
 }
+
+// AwaitEarlierLease holds back a request for a vote, as the transport does.
+func (n *Node) AwaitEarlierLease() error {
+	return n.awaitEarlierLease(raft.RPC{Command: &raft.RequestVoteRequest{}})
+}

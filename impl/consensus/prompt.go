@@ -106,10 +106,8 @@ func (t *promptTransport) awaitFollower(id raft.ServerID, target raft.ServerAddr
 	heartbeat := &raft.AppendEntriesRequest{RPCHeader: header, Term: term}
 	deadline := time.Now().Add(maxFollowerWait)
 	for pause := minProbePause; time.Now().Before(deadline); pause = min(2*pause, maxProbePause) {
-		select {
-		case <-t.node.log.closing:
+		if !t.node.sleep(pause) {
 			return false
-		case <-time.After(pause):
 		}
 		if address, ok := t.follower(id, term); !ok || address != target {
 			return false

@@ -62,6 +62,10 @@ func (t serialTransport) forward() {
 			if t.node.answerProbe(rpc) {
 				continue
 			}
+			if err := t.node.awaitEarlierLease(rpc); err != nil {
+				t.refuse(rpc, err)
+				continue
+			}
 			t.node.applyVacancy(rpc)
 			switch c := rpc.Command.(type) {
 			case *raft.AppendEntriesRequest:
@@ -101,7 +105,7 @@ func (t serialTransport) beginElection() {
 	}
 }
 
-// refuse responds to an RPC that admit has refused. raft must not see the RPC: it would adopt the term and the
+// refuse responds to an RPC that raft must not see. For example, raft would adopt the term and the
 // leader of a snapshot before reading it. The snapshot is drained first, since its sender reads
 // the response only after it has sent everything.
 func (t serialTransport) refuse(rpc raft.RPC, reason error) {

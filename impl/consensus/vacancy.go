@@ -81,6 +81,20 @@ func (n *Node) hasLostLeader() bool {
 	return hasTimedOut || n.isVacant()
 }
 
+// awaitEarlierLease delays a request for a vote just after a restart, since this server may have renewed a leader's lease
+// just before it. If the Node closes first, it returns errClosed, and raft must not see the request.
+func (n *Node) awaitEarlierLease(rpc raft.RPC) error {
+	r, ok := rpc.Command.(*raft.RequestVoteRequest)
+	if !ok || !n.hadState || r.LeadershipTransfer {
+		return nil
+	}
+	leaseEnd := n.opened.Add(min(vacancyAge, n.timeout))
+	if !n.sleep(time.Until(leaseEnd)) {
+		return errClosed
+	}
+	return nil
+}
+
 // applyVacancy prepares a request for raft, which would refuse all candidates while it has a leader. Only forward calls it.
 func (n *Node) applyVacancy(rpc raft.RPC) {
 	switch r := rpc.Command.(type) {
@@ -90,10 +104,6 @@ func (n *Node) applyVacancy(rpc raft.RPC) {
 		}
 		return // a pre-vote changes nothing
 	case *raft.RequestVoteRequest:
-		if n.hadState && !r.LeadershipTransfer {
-			// This server may have responded to a leader just before it restarted.
-			n.sleep(time.Until(n.opened.Add(min(vacancyAge, n.timeout))))
-		}
 		r.LeadershipTransfer = r.LeadershipTransfer || n.hasLostLeader()
 	case *raft.TimeoutNowRequest:
 		n.vacancy.handedOver.Store(true)

@@ -158,6 +158,21 @@ func TestRestartedVoterKeepsTheLease(t *testing.T) {
 	})
 }
 
+func TestRestartedVoterThatClosesGivesNoVote(t *testing.T) {
+	inBallot(t, func(b *ballot) {
+		b.voter.stop()
+		b.must(b.voter.start())
+		node := b.voter.node
+		result := make(chan error)
+		go func() { result <- node.AwaitEarlierLease() }()
+		time.Sleep(100 * time.Millisecond)
+		b.voter.stop()
+		if err := <-result; err == nil {
+			b.Error("AwaitEarlierLease() = nil when the Node closes within the lease, want an error")
+		}
+	})
+}
+
 func TestLoserVotesAfterTheWinnerIsLost(t *testing.T) {
 	inBallot(t, func(b *ballot) {
 		b.heartbeat(false)
