@@ -62,9 +62,10 @@ func (m *Monitor) takeView() {
 	for _, name := range agents {
 		v.Agents[name] = !disturbed[name]
 	}
+	// The monitor does not see a client agent's machine that runs as a server, and may lead.
+	hasUnseenServer := c.hasExtraServer()
 	for _, name := range m.servers {
-		// The monitor does not see a client agent's machine that runs as a server, and may lead.
-		if disturbed[name] || c.hasExtraServer() || c.processes[name] == nil {
+		if disturbed[name] || hasUnseenServer || c.processes[name] == nil {
 			continue
 		}
 		node := c.processes[name].Raft()

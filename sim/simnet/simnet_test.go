@@ -204,6 +204,22 @@ func TestReopenedHostResetsOldStreams(t *testing.T) {
 	})
 }
 
+func TestForgottenStreamImpairsItsLink(t *testing.T) {
+	world(t, 1, netmodel.LAN(), func(t *testing.T, n *simnet.Network, hosts map[string]*simnet.Stack) {
+		listen(t, hosts["a"], ":80")
+		dial(t, hosts["b"], "a:80")
+		defer n.Add(simnet.Block("forget", n.Streams("a")))()
+		dial(t, hosts["c"], "a:80")
+		i := n.Impairments()
+		if affect, separate := i.Affect("a", "b"), i.Separate("a", "b"); !affect || separate {
+			t.Errorf("with a forgotten stream, Affect(a, b) = %t, Separate(a, b) = %t; want true and false", affect, separate)
+		}
+		if i.Affect("a", "c") {
+			t.Error("with only a later stream, Affect(a, c) = true, want false")
+		}
+	})
+}
+
 func TestKillEndsStreams(t *testing.T) {
 	world(t, 1, netmodel.LAN(), func(t *testing.T, _ *simnet.Network, hosts map[string]*simnet.Stack) {
 		l := listen(t, hosts["a"], ":80")
