@@ -90,3 +90,49 @@ func TestLeaderBehindAFirewallHidesNoStaleness(t *testing.T) {
 		reads.Wait()
 	})
 }
+
+// The holder of a lock uses the leader behind the firewall. Its session ends as early as it can: right after the election.
+func TestHolderBehindAFirewallLearnsOfItsLossInTime(t *testing.T) {
+	const lockDelay = 15 * time.Second // the default
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		w.waitForNode(leader, "s1")
+		withLockDelay := func(s *api.Session) {
+			s.LockDelay = lockDelay
+			s.NodeChecks = nil
+		}
+		holder := w.createSession(leader, withLockDelay)
+		rival := w.createSession(leader, withLockDelay)
+		if !w.lock(leader, "lock", holder) {
+			w.Fatal("locking a free key failed, want success")
+		}
+		watch := w.watchLock(leader)
+
+		defer w.lab.Net().Add(simnet.Reject("firewall", w.links(leader, followers...)))()
+		w.wantElection(followers, earliestSuccessor, time.Second)
+		if w.lock(followers[0], "lock", rival) {
+			w.Fatal("the rival got the held lock after the election, want a refusal")
+		}
+		destroy := api.SessionApplyRequest{Op: api.SessionDestroy, Session: api.Session{ID: holder}}
+		_, err := w.server(followers[0]).SessionApply(w.Context(), destroy)
+		w.must(err)
+
+		var renewal sync.WaitGroup
+		defer renewal.Wait()
+		renewal.Go(func() {
+			w.machine(leader).Enter()
+			if resp, err := w.server(leader).SessionRenew(w.Context(), api.SessionRequest{ID: holder}); err == nil {
+				w.Errorf("SessionRenew() at the deposed leader = %+v, want an error", resp.Items)
+			}
+		})
+		w.waitFor(2*lockDelay, "the rival's lock", func() bool { return w.lock(followers[0], "lock", rival) })
+		select {
+		case <-watch.done:
+			if watch.err == nil {
+				w.Errorf("the holder's blocking query = %q, want an error", watch.value)
+			}
+		default:
+			w.Error("the rival has the lock while the holder's blocking query still waits, want that query to fail first")
+		}
+	})
+}

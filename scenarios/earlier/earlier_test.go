@@ -63,6 +63,7 @@ func TestLongUpgradeFromCurrent(t *testing.T) {
 var olderUpgrades = map[string][]string{
 	"0.1.0": {"rollback"},
 	"0.3.0": {"upgrade-identity", "last-old-server-leaves"},
+	"0.6.0": {"false-refusal-old-leader"},
 }
 
 func TestLongUpgradeFromLastRelease(t *testing.T) {
