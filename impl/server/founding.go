@@ -97,6 +97,8 @@ func (s *Server) decideFounding(existing census.Cluster, found bool) {
 		s.missCluster()
 		return
 	}
+	// Another cluster's leader may have seen the server before this decision, and be adding it already. raft must refuse it.
+	s.founding.awaited.Store(uint64(existing.ID))
 	joined := s.founding.joins.Swap(true)
 	s.founding.missed = time.Time{}
 	if existing.Err != nil {
@@ -109,8 +111,6 @@ func (s *Server) decideFounding(existing census.Cluster, found bool) {
 		_ = s.announceCluster(clusterid.None)
 	}
 	// The ID in gossip keeps other clusters from taking the server. It serves the cluster only once it has its log.
-	// A leader that has seen the server before this decision may be adding it already, so raft must refuse that one too.
-	s.founding.awaited.Store(uint64(existing.ID))
 	s.pool.SetCluster(existing.ID)
 }
 
