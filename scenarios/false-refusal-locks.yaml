@@ -1,7 +1,7 @@
 about: >
   Clients contend for a lock while a firewall refuses the connections to a leader that runs. Right after an election,
-  an operator destroys the holder's session, which the deposed leader must not renew. Two holders never write at the
-  same time. Every second firewall is removed at about the time of the election. The servers have different multipliers.
+  an operator destroys the holder's session. The history of the lock stays linearizable, and no lock-delay ends early.
+  Every second firewall is removed at about the time of the election. The servers have different multipliers.
 topics: [locks, raft]
 topology: {servers: 3, clients: 2}
 agent: {raft_multiplier: 5, mixed: true}

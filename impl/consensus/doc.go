@@ -35,7 +35,9 @@
 // There are two exceptions, with or without an early election. A transfer elects at once, so the caller must not rely on the
 // lease during one. And a voter before release 0.7.0 that restarts within the lease does not hold back its vote.
 //
-// Locks do not depend on the time of an election: see package cutoff.
+// A lock with the default lock-delay does not depend on the time of an election: see package cutoff. With a shorter one, the
+// timeout was a part of the time in which a holder at the old leader could notice its loss. So the caller must add
+// Node.SkippedTimeout to each lock-delay, which then ends no sooner than after an election at the timeout.
 //
 // # The transport
 //

@@ -35,6 +35,7 @@ type vacancy struct {
 	mu     sync.Mutex
 	heard  time.Time // when a leader's message or a request for a vote last arrived
 	vacant uint64    // the term whose leader has been found gone since then; 0: none
+	began  time.Time // the value of heard at the last vacancy, even if that has ended
 }
 
 // hear records a message that raft has yet to see, and ends a vacancy.
@@ -59,7 +60,17 @@ func (v *vacancy) declare(term uint64) bool {
 		return false
 	}
 	v.vacant = term
+	v.began = v.heard
 	return true
+}
+
+// SkippedTimeout returns what is left of the election timeout of a leader that this server has found gone, or else 0.
+// For that time the leader may still run, unaware of a successor. For example, with the default timing the result is about
+// 4 s right after an early election, and 0 from 4 s later.
+func (n *Node) SkippedTimeout() time.Duration {
+	n.vacancy.mu.Lock()
+	defer n.vacancy.mu.Unlock()
+	return max(time.Until(n.vacancy.began.Add(n.timeout)), 0)
 }
 
 // isVacant reports whether the leader of the current term has been found gone.

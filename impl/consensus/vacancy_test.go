@@ -158,7 +158,7 @@ func TestRestartedVoterKeepsTheLease(t *testing.T) {
 	})
 }
 
-func TestRestartedVoterThatClosesGivesNoVote(t *testing.T) {
+func TestCloseFailsTheWaitForAnEarlierLease(t *testing.T) {
 	inBallot(t, func(b *ballot) {
 		b.voter.stop()
 		b.must(b.voter.start())
@@ -185,5 +185,22 @@ func TestLoserVotesAfterTheWinnerIsLost(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		b.wantPreVote(true)
 		b.wantVote(true)
+	})
+}
+
+func TestSkippedTimeout(t *testing.T) {
+	inBallot(t, func(b *ballot) {
+		b.heartbeat(true)
+		heard := time.Now()
+		for _, c := range []struct{ silence, want time.Duration }{
+			{500 * time.Millisecond, 0}, // no vacancy yet
+			{time.Second, 4 * time.Second},
+			{6 * time.Second, 0},
+		} {
+			time.Sleep(time.Until(heard.Add(c.silence)))
+			if got := b.voter.node.SkippedTimeout().Round(100 * time.Millisecond); got != c.want {
+				b.Errorf("SkippedTimeout() after %v of silence = %v, want %v", c.silence, got, c.want)
+			}
+		}
 	})
 }

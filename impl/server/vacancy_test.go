@@ -93,7 +93,13 @@ func TestLeaderBehindAFirewallHidesNoStaleness(t *testing.T) {
 
 // The holder of a lock uses the leader behind the firewall. Its session ends as early as it can: right after the election.
 func TestHolderBehindAFirewallLearnsOfItsLossInTime(t *testing.T) {
-	const lockDelay = 15 * time.Second // the default
+	// The first suffices in any case. The second suffices only if it counts from the end of the election timeout.
+	for _, lockDelay := range []time.Duration{15 * time.Second, 11 * time.Second} {
+		t.Run(lockDelay.String(), func(t *testing.T) { testHolderBehindAFirewall(t, lockDelay) })
+	}
+}
+
+func testHolderBehindAFirewall(t *testing.T, lockDelay time.Duration) {
 	inWorld(t, 3, func(w *world) {
 		leader, followers := w.startDefaultCluster(3)
 		w.waitForNode(leader, "s1")
