@@ -37,7 +37,7 @@
 //
 // A lock with the default lock-delay does not depend on the time of an election: see package cutoff. With a shorter one, the
 // timeout was a part of the time in which a holder at the old leader could notice its loss. So the caller must add
-// Node.SkippedTimeout to each lock-delay, which then ends no sooner than after an election at the timeout.
+// Node.SkippedTimeout to each lock-delay, which then begins no sooner than this server's timeout ends.
 //
 // # The transport
 //
