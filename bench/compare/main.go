@@ -39,7 +39,8 @@ func main() {
 	flag.IntVar(&o.rounds, "rounds", 6,
 		"number of times each system is measured; with fewer than 6 the confidence is below 95 %")
 	flag.DurationVar(&o.duration, "time", time.Second, "time for each operation with one client, and again with 16")
-	flag.StringVar(&o.only, "only", "", "measure only operations whose names contain `TEXT`, such as write or DNS")
+	flag.StringVar(&o.only, "only", "",
+		"measure only operations whose names contain `TEXT`, such as write; 'write|DNS' selects both")
 	flag.StringVar(&o.part, "part", partAll, "measure only one `PART`: operations (each one, with clients at all servers),\n"+
 		"paths (writes, reads through a follower, protected reads, restart and restore),\n"+
 		"site (client agents, watchers, DNS and changes at a fixed rate; the memory of blocking queries;\n"+

@@ -30,6 +30,7 @@ func TestPeersOfASelection(t *testing.T) {
 		{options{part: partSummary}, "", "/b", "run consul, run /b"},
 		{options{part: partSite}, "", "/b", "run consul, run /b"},
 		{options{part: partSite, only: "frozen", baseline: "/old"}, "", "", "run consul, run /old"},
+		{options{part: partSite, only: "frozen|killed"}, "", "", buildsEtcd},
 		{options{part: partPaths}, "", "", buildsEtcd},
 		{options{part: partPaths, only: "rest"}, "", "", onlyConsul},
 		{options{part: partPaths, only: "follower"}, "", "", onlyConsul},

@@ -32,7 +32,9 @@ func (o options) includes(part string, op operation) bool {
 
 // selects reports whether the options select an operation of a part.
 func (o options) selects(part string, op operation) bool {
-	matches := strings.Contains(strings.ToLower(string(op)), strings.ToLower(o.only))
+	name := strings.ToLower(string(op))
+	texts := strings.Split(strings.ToLower(o.only), "|")
+	matches := slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(name, text) })
 	return matches && o.includes(part, op)
 }
 
