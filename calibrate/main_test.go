@@ -30,13 +30,14 @@ func TestLongSimulationIsCompleteAndDeterministic(t *testing.T) {
 	plan := Plan{
 		"test", Link{Delay: 5 * time.Millisecond, Jitter: time.Millisecond},
 		map[Measurement]int{
-			Ask: 5, Put: 5, Get: 5, Election: 2, Detection: 2,
+			Ask: 5, Put: 5, Get: 5, Bulk: 2, Election: 2, Detection: 2,
 			ZoneWriteOutage: 2, ZoneDetection: 2, ZoneConvergence: 2,
 		},
 	}
 	// Lower bounds, from the latency of the links and the timeouts of raft and gossip.
 	minimum := map[Measurement]time.Duration{
 		Ask: 5 * time.Millisecond, Put: 10 * time.Millisecond, Get: 10 * time.Millisecond,
+		Bulk:     18 * time.Millisecond, // more than one round trip
 		Election: 500 * time.Millisecond, Detection: 4 * time.Second,
 		ZoneWriteOutage: 900 * time.Millisecond, ZoneDetection: 4 * time.Second, ZoneConvergence: 4 * time.Second,
 	}

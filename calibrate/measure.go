@@ -24,9 +24,9 @@ type nodeController interface {
 	Kill(node string) error
 	// SetLink connects a node to the network, or disconnects it.
 	SetLink(node string, up bool) error
-	// MeasureCosts samples the overhead of a message to a node and the duration of an fsync; see Machine.
-	// In the simulator it does nothing.
-	MeasureCosts(ctx context.Context, node string) error
+	// MeasureCosts samples the overhead of a message to the leader and the duration of an fsync; see Machine.
+	// A client agent would not do, since it forwards the request over a delayed link. In the simulator it does nothing.
+	MeasureCosts(ctx context.Context, leader string) error
 }
 
 // probe takes the measurements of a plan. The same code runs in reality and in the simulator.
@@ -63,7 +63,8 @@ func measure(ctx context.Context, plan Plan, network host.Network, controller no
 		rng: rand.New(rand.NewPCG(1, 1)), logf: logf,
 	}
 	for _, n := range nodes() {
-		transport := &http.Transport{DialContext: network.Dial, MaxIdleConnsPerHost: 4}
+		// With compression, the value of Bulk would fit into one packet, and measure gzip instead of TCP.
+		transport := &http.Transport{DialContext: network.Dial, MaxIdleConnsPerHost: 4, DisableCompression: true}
 		c, err := api.NewClient(&api.Config{
 			Address:    net.JoinHostPort(n.address, "8500"),
 			Transport:  transport,

@@ -25,6 +25,9 @@ const (
 	zoneRequestTimeout = time.Second
 )
 
+// costsPerLoss is the number of samples of the machine's costs before each loss. The first includes a new connection.
+const costsPerLoss = 20
+
 // zoneMeasurements lists what each loss of a zone measures.
 func zoneMeasurements() []Measurement {
 	return []Measurement{ZoneWriteOutage, ZoneDetection, ZoneConvergence}
@@ -43,8 +46,10 @@ func (p *probe) loseZone(ctx context.Context, s Samples) error {
 	if err := poll(ctx, p.write); err != nil {
 		return err
 	}
-	if err := p.controller.MeasureCosts(ctx, survivingAgent); err != nil {
-		return err
+	for range costsPerLoss {
+		if err := p.controller.MeasureCosts(ctx, leader); err != nil {
+			return err
+		}
 	}
 	zone := []string{leader, lostAgent}
 	started := time.Now()
