@@ -169,11 +169,29 @@ func (v view) compare(r reply, m *dns.Msg, size int) error {
 	if err != nil {
 		return err
 	}
-	shortened, err := v.compareRecords(r, answer, records(m.Extra), v.sizeLimit()-size)
+	extra := records(m.Extra)
+	room := v.sizeLimit() - size
+	shortened, err := v.compareRecords(r, answer, extra, room)
 	if err != nil || r.uncertain {
 		return err
 	}
+	// If two instances have the same SRV record, only the flag may show that the agent chose the one with more to add.
+	if m.Truncated && r.mayOverflow(answer, extra, room) {
+		shortened = true
+	}
 	return expect("the flag TC", m.Truncated, shortened && v.Settings.EnableTruncate && !v.TCP)
+}
+
+// mayOverflow reports whether the answer is that of one entry, whose additional records beyond extra exceed room bytes.
+func (r reply) mayOverflow(answer, extra []record, room int) bool {
+	return slices.ContainsFunc(r.entries, func(e entry) bool {
+		return slices.Equal(e.answer, answer) && maxSize(without(e.extra, extra)) > room
+	})
+}
+
+// without returns the records of all that are not in some.
+func without(all, some []record) []record {
+	return slices.DeleteFunc(slices.Clone(all), func(r record) bool { return slices.Contains(some, r) })
 }
 
 func (r reply) answers() (all [][]record) {
@@ -195,7 +213,7 @@ func (v view) compareRecords(r reply, answer, extra []record, room int) (shorten
 			return false, mismatch.Got("the additional section has %q", got).Want("only %q", allowed)
 		}
 	}
-	missing := slices.DeleteFunc(required, func(want record) bool { return slices.Contains(extra, want) })
+	missing := without(required, extra)
 	if len(missing) > 0 && (len(sent) > 1 || maxSize(missing) <= room) {
 		return false, fmt.Errorf("the additional section %q lacks %q", extra, missing)
 	}

@@ -69,6 +69,41 @@ func TestCheck(t *testing.T) {
 	}
 }
 
+// Two instances have the same SRV record, and only the node of one has metadata.
+func TestTruncationOfOneOfTwoEqualInstances(t *testing.T) {
+	q := Question{name: "db.service.consul.", qtype: dns.TypeSRV, class: dns.ClassINET, domain: "consul.", subject: "db"}
+	db := &service{ID: "i", Service: "db", Address: "10.0.0.9", Port: 80}
+	for _, c := range []struct {
+		metaSize          int
+		truncated, wantOK bool
+	}{
+		{metaSize: 500, truncated: true, wantOK: true},  // the agent chose n1, whose TXT record does not fit
+		{metaSize: 500, truncated: false, wantOK: true}, // it chose n2
+		{metaSize: 5, truncated: true, wantOK: false},
+	} {
+		n1 := &node{Node: "n1", Address: "10.0.0.1", NodeMeta: map[string]string{"k": strings.Repeat("x", c.metaSize)}}
+		n2 := &node{Node: "n2", Address: "10.0.0.2"}
+		writes := []Write{{node: n1}, {node: n2}, {node: n1, service: db}, {node: n2, service: db}}
+		conditions := &Conditions{Writes: writes, Known: len(writes)}
+		conditions.Settings.DisableCompression = true
+		conditions.Settings.EnableTruncate = true
+		conditions.Settings.NodeMetaTXT = true
+
+		m := new(dns.Msg).SetReply(q.Msg())
+		m.Authoritative = true
+		m.Truncated = c.truncated
+		m.Answer = parse(t, []string{"db.service.consul. 0 SRV 1 0 80 0a000009.addr.dc1.consul."})
+		m.Extra = parse(t, []string{"0a000009.addr.dc1.consul. 0 A 10.0.0.9"})
+		response, err := m.Pack()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := conditions.Check(q, response); (err == nil) != c.wantOK {
+			t.Errorf("%d bytes of metadata, TC %t: Check() = %v, want success: %t", c.metaSize, c.truncated, err, c.wantOK)
+		}
+	}
+}
+
 func parse(t *testing.T, texts []string) (all []dns.RR) {
 	t.Helper()
 	for _, text := range texts {
