@@ -155,7 +155,7 @@ func (t *tenant) createToken(ctx context.Context, agentIndex int, request *api.A
 		return nil, err
 	}
 	v.Acknowledged, v.Index = t.World.Now(), created.ModifyIndex
-	tok := &token{accessor: created.AccessorID, secret: created.SecretID}
+	tok := &token{accessor: created.AccessorID, secret: created.SecretID, links: countLinks(request)}
 	tok.History = aclmodel.History{DefaultAllow: t.Plan.Scenario.Agent.ACLBootstrap, Versions: []aclmodel.Version{v}}
 	if request.Local {
 		tok.home = t.home
@@ -202,6 +202,7 @@ func (t *tenant) issue(ctx context.Context, users *sync.WaitGroup, tok *token) {
 	t.issued = append(t.issued, tok)
 	users.Go(func() { t.useToken(ctx, tok) })
 	agentIndex := t.agentFor(tok.home)
+	users.Go(func() { t.checkLinks(ctx, tok, agentIndex) })
 	for _, name := range t.names() { // the agent caches the token's first resolution, which must have all its rules
 		users.Go(func() { t.use(ctx, tok, agentIndex, agentHealthRequest, name) })
 	}

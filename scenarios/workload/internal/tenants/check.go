@@ -1,6 +1,7 @@
 package tenants
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -41,6 +42,22 @@ func (t *tenant) checkFailedDeletion(faults faultLog, tok *token, agent string, 
 			agent, tok.accessor, err)
 	}
 }
+
+// checkLinks lets a token read itself. An agent that knows the token must show all its policies and roles, even if it had
+// to wait for their replication.
+func (t *tenant) checkLinks(ctx context.Context, tok *token, agentIndex int) {
+	self, _, err := t.APIs[agentIndex].ACL().TokenReadSelf((&api.QueryOptions{Token: tok.secret}).WithContext(ctx))
+	isRevoked := !tok.Versions[len(tok.Versions)-1].Exists // its policy and its role are deleted next
+	if err != nil || isRevoked {
+		return
+	}
+	if got := countLinks(self); got != tok.links {
+		invariant.PermissionsMatchRules.Violate(t.World, "%s shows token %s with %d policies and roles, want %d",
+			t.Endpoints[agentIndex], tok.accessor, got, tok.links)
+	}
+}
+
+func countLinks(t *api.ACLToken) int { return len(t.Policies) + len(t.Roles) }
 
 func (t *tenant) checkUses() {
 	uses := t.unchecked

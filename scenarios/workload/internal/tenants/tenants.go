@@ -64,6 +64,7 @@ type tenant struct {
 type token struct {
 	accessor, secret string
 	home             int // the datacenter whose log orders its changes
+	links            int // the number of its policies and roles
 	aclmodel.History
 }
 
