@@ -141,7 +141,9 @@ func (s *site) checkChange(m *machine, from, to *cluster) {
 	leadsOnTo := func(former *cluster) bool {
 		// With -dev a server has new data after each start, but to its agents it is still their cluster.
 		hasRestarted := to.founder.settings.dev && former.founder == to.founder
-		isReplaced := hasRestarted || s.successorOf(former) == to
+		// If the agent has left a cluster for an unrelated one, any recovery ends that outage, even beside servers that run.
+		isRevived := !s.works(former) && to.origin() == former.origin() && from.origin() != former.origin()
+		isReplaced := hasRestarted || isRevived || s.successorOf(former) == to
 		return former == to || former != from && isReplaced
 	}
 	returns := slices.ContainsFunc(m.past, leadsOnTo) && s.successorOf(to) != from

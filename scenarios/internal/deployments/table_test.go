@@ -126,6 +126,11 @@ func TestLongCloseCalls(t *testing.T) {
 			{Event: "foreign-client", Target: firstServer},
 			{Event: "power", Target: clientAgent, Delay: 5 * time.Second},
 		}},
+		// The client agents may return from an empty cluster to a server that was recovered alone, and has their data.
+		{Layout: layout{firstBootstraps, joinFirst}, Steps: []step{
+			{Event: "power-empty", Target: firstServer},
+			{Event: "recovery-of-one", Target: lastServer, Delay: 5 * time.Second},
+		}},
 	}
 	const seeds = 8
 	for i := range uint64(seeds) {
