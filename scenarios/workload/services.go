@@ -302,7 +302,9 @@ func (s *services) agrees(agents []*machine.Machine, withNodesAndDNS bool) (bool
 	}
 	var found []string
 	for _, n := range nodes.Items {
-		if !strings.HasPrefix(n.Node, base.ExternalPrefix) && !s.Cluster.Orphaned(n.Node) {
+		// A renamer's node may keep the former name of an agent. If it has an agent's present name, that agent is missing.
+		isExternal := strings.HasPrefix(n.Node, base.ExternalPrefix) || n.Address == renamedAddress
+		if !isExternal && !s.Cluster.Orphaned(n.Node) {
 			found = append(found, n.Node)
 		}
 	}
