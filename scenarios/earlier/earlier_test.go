@@ -61,7 +61,7 @@ func TestLongUpgradeFromCurrent(t *testing.T) {
 
 // olderUpgrades are the scenarios that need a certain release, such as one with an older format, by its version.
 var olderUpgrades = map[string][]string{
-	"0.1.0": {"rollback"},
+	"0.1.0": {"rollback", "upgrade-old-format"},
 	"0.3.0": {"upgrade-identity", "last-old-server-leaves"},
 	"0.6.0": {"false-refusal-old-leader"},
 }

@@ -2,7 +2,7 @@ package mutants
 
 // upgradeMutants returns bugs that show only beside servers of an earlier release.
 func upgradeMutants() []Mutant {
-	const area, storms = "upgrades", "upgrade.yaml"
+	const area, storms = "upgrades", "upgrade-old-format.yaml"
 	return fromEdits([]edit{
 		{
 			"command-before-all-servers", area, storms,

@@ -88,7 +88,7 @@ func writeMutants() []Mutant {
 		),
 		fromEdits([]edit{
 			{
-				"failed-old-server-ignored", "upgrades", "upgrade.yaml",
+				"failed-old-server-ignored", "upgrades", "upgrade-old-format.yaml",
 				"the leader enables a feature although a failed server lacks it",
 				"server/features.go", "if !f.AnnouncedIn(m.Tags) {", "if !f.AnnouncedIn(m.Tags) && m.Status == gossip.StatusAlive {",
 			},
