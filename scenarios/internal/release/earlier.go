@@ -162,9 +162,13 @@ func (r earlierRaft) Entry(index uint64) (consensus.Entry, error) {
 	return consensus.Entry{Term: e.Term, Kind: e.Kind, Command: e.Command, Data: e.Data}, err
 }
 
-// Capture knows the index if raft has passed its whole log to the state machine. Applying entries takes no
-// virtual time, so any delay lets the state machine catch up.
+// Capture uses the revision's own method, which holds up the state machine while f runs. 48a2c50 has none. There Capture
+// takes raft's index, if raft has passed its whole log to the state machine. That is exact unless the schedule delays a goroutine.
 func (r earlierRaft) Capture(f func(index uint64)) {
+	if node, ok := any(r.linkedRaft).(interface{ Capture(func(uint64)) }); ok {
+		node.Capture(f)
+		return
+	}
 	before := r.Status()
 	time.Sleep(time.Microsecond)
 	if s := r.Status(); s == before && s.Applied == s.End {
