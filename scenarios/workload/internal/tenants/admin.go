@@ -202,7 +202,7 @@ func (t *tenant) issue(ctx context.Context, users *sync.WaitGroup, tok *token) {
 	t.issued = append(t.issued, tok)
 	users.Go(func() { t.useToken(ctx, tok) })
 	agentIndex := t.agentFor(tok.home)
-	users.Go(func() { t.checkLinks(ctx, tok, agentIndex) })
+	users.Go(func() { t.readSelf(ctx, tok, agentIndex) })
 	for _, name := range t.names() { // the agent caches the token's first resolution, which must have all its rules
 		users.Go(func() { t.use(ctx, tok, agentIndex, agentHealthRequest, name) })
 	}

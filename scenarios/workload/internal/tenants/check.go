@@ -43,17 +43,20 @@ func (t *tenant) checkFailedDeletion(faults faultLog, tok *token, agent string, 
 	}
 }
 
-// checkLinks lets a token read itself. An agent that knows the token must show all its policies and roles, even if it had
-// to wait for their replication.
-func (t *tenant) checkLinks(ctx context.Context, tok *token, agentIndex int) {
+// readSelf lets a token read itself, and checks the response.
+func (t *tenant) readSelf(ctx context.Context, tok *token, agentIndex int) {
 	self, _, err := t.APIs[agentIndex].ACL().TokenReadSelf((&api.QueryOptions{Token: tok.secret}).WithContext(ctx))
 	isRevoked := !tok.Versions[len(tok.Versions)-1].Exists // its policy and its role are deleted next
-	if err != nil || isRevoked {
-		return
+	if err == nil && !isRevoked {
+		t.checkLinks(tok, t.Endpoints[agentIndex], self)
 	}
-	if got := countLinks(self); got != tok.links {
+}
+
+// checkLinks checks that an agent shows all policies and roles of a token, even if it had to wait for their replication.
+func (t *tenant) checkLinks(tok *token, agent string, shown *api.ACLToken) {
+	if got := countLinks(shown); got != tok.links {
 		invariant.PermissionsMatchRules.Violate(t.World, "%s shows token %s with %d policies and roles, want %d",
-			t.Endpoints[agentIndex], tok.accessor, got, tok.links)
+			agent, tok.accessor, got, tok.links)
 	}
 }
 

@@ -142,6 +142,9 @@ func canaries() map[string]func(*base.Env) {
 		"valid token works, down policy after the outage":                tokenUsed("a1", modeAgent, 2*time.Minute, byDownPolicy),
 		"revocation available":                                           deletionFailedInSecondary(1),
 		"revocation ends queries":                                        tokenUsed("s1", modeDefault, 2*time.Minute, func(u *tokenUse) { u.blocks, u.NotFound = true, true }),
+		"permissions match rules, token without its policy": func(r *base.Env) {
+			(&tenant{Client: r.NewPlainClient(nil, "c1")}).checkLinks(&token{links: 1}, "dc2-s1", &api.ACLToken{})
+		},
 		"single bootstrap": func(r *base.Env) {
 			w := &workload{Env: r, bootstrapped: []string{"first"}}
 			w.checkManagement([]*api.ACLTokenListEntry{{SecretID: "second"}})
