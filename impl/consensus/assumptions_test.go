@@ -39,6 +39,7 @@ type bareRaft struct {
 	snapshotsSent  chan uint64
 	preVotesSent   atomic.Int32
 	preVoteDelay   time.Duration
+	vote           raft.RequestVoteResponse // the response to each request for a vote
 	lastVoteSent   atomic.Pointer[raft.RequestVoteRequest]
 }
 
@@ -70,8 +71,9 @@ func (b *bareRaft) RequestPreVote(raft.ServerID, raft.ServerAddress, *raft.Reque
 	return nil
 }
 
-// RequestVote leaves the response empty.
-func (b *bareRaft) RequestVote(_ raft.ServerID, _ raft.ServerAddress, args *raft.RequestVoteRequest, _ *raft.RequestVoteResponse) error {
+func (b *bareRaft) RequestVote(_ raft.ServerID, _ raft.ServerAddress, args *raft.RequestVoteRequest,
+	resp *raft.RequestVoteResponse) error {
+	*resp = b.vote
 	b.lastVoteSent.Store(args)
 	return nil
 }
@@ -369,6 +371,24 @@ func TestRaftElectsAtOnceAfterTimeoutNow(t *testing.T) {
 		if _, leader := b.raft.LeaderWithID(); b.raft.State() != raft.Candidate || leader != "leader" {
 			t.Errorf("a minute after the winner's only message: a %v with the leader %q, want a candidate with that winner",
 				b.raft.State(), leader)
+		}
+	})
+}
+
+func TestRaftDoesNotUsePeersOfAVote(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		b.onAppend = func(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error { return nil }
+		b.vote = raft.RequestVoteResponse{Granted: true, Peers: []byte("no list of peers")}
+		b.joinGroup(t)
+		resp := b.receive(&raft.RequestVoteRequest{RPCHeader: leaderHeader()}, nil)
+		if got := resp.Response.(*raft.RequestVoteResponse).Peers; len(got) > 0 {
+			t.Errorf("the response to a request for a vote has Peers %q, want none", got)
+		}
+		b.receive(&raft.TimeoutNowRequest{RPCHeader: leaderHeader()}, nil)
+		synctest.Wait()
+		if got := b.raft.State(); got != raft.Leader {
+			t.Errorf("State() after votes with invalid Peers = %v, want Leader", got)
 		}
 	})
 }

@@ -35,9 +35,14 @@
 // There are two exceptions, with or without an early election. A transfer elects at once, so the caller must not rely on the
 // lease during one. And a voter before release 0.7.0 that restarts within the lease does not hold back its vote.
 //
-// A lock with the default lock-delay does not depend on the time of an election: see package cutoff. With a shorter one, the
-// timeout was a part of the time in which a holder at the old leader could notice its loss. So the caller must add
-// Node.SkippedTimeout to each lock-delay, which then begins no sooner than this server's timeout ends.
+// A lock with the default lock-delay does not depend on the time of an election: see package cutoff. For a semaphore, or a
+// lock with a shorter delay, the timeout is a part of the time in which a holder at the old leader can notice its loss. So
+// locks depend on a second rule, which the caller must keep:
+//
+//	A leader takes no lock from its holder, and starts no TTL of its own accord, until Node.SkippedTimeout is 0.
+//
+// An early election moves the timeout behind the vote (skipped.go). So a lock passes on no sooner than if the voters had
+// waited. The timeout is not on disk: a voter that restarts forgets it, as it forgets a silent leader.
 //
 // # The transport
 //
@@ -86,11 +91,12 @@
 //   - A candidate sends its requests for pre-votes on goroutines of their own, and takes an empty response for a refusal.
 //   - An observer's filter sees each change of the leader.
 //
-// Elections before the timeout (vacancy.go, probe.go, resume.go) assume:
+// Elections before the timeout (vacancy.go, probe.go, skipped.go, resume.go) assume:
 //   - TimeoutNow makes a follower ask for votes at once, without pre-votes, and with the flag LeadershipTransfer.
 //   - If it loses, it stays a candidate, takes the winner for its leader, and does not forget that leader by itself.
 //   - A follower with a leader refuses a vote without that flag, and keeps its term. With the flag it compares the logs.
 //   - A follower with a leader compares the logs for a pre-vote that has the leader's address, and keeps its leader.
+//   - A voter leaves the field Peers of its response empty, and a candidate ignores it.
 //   - raft refuses a pre-vote for term 0, with its own term.
 //   - Stats reports the index and the term of the last entry.
 //

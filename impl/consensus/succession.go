@@ -125,18 +125,11 @@ func (n *Node) sleep(d time.Duration) bool {
 
 // noteGrant wraps the response channel of a rival's request for a pre-vote, to record when raft grants it.
 func (t serialTransport) noteGrant(rival raft.ServerID, out chan<- raft.RPCResponse) chan<- raft.RPCResponse {
-	responses := make(chan raft.RPCResponse, 1)
-	t.wg.Go(func() {
-		select {
-		case resp := <-responses:
-			if r, ok := resp.Response.(*raft.RequestPreVoteResponse); ok && r.Granted {
-				t.node.recordGrant(rival)
-			}
-			out <- resp // the channel is buffered
-		case <-t.stop:
+	return beforeResponse(t, out, func(r *raft.RequestPreVoteResponse) {
+		if r.Granted {
+			t.node.recordGrant(rival)
 		}
 	})
-	return responses
 }
 
 func (n *Node) recordGrant(rival raft.ServerID) {

@@ -52,6 +52,7 @@ func (t serialTransport) forward() {
 			return
 		case <-t.node.vacancy.elections:
 			if t.node.mayElectEarly() { // here no message of the leader can come between the check and this server's own vote
+				t.node.skipTimeout()
 				t.beginElection()
 			}
 		case rpc := <-t.NetworkTransport.Consumer():
@@ -80,6 +81,8 @@ func (t serialTransport) forward() {
 				t.node.trimCovered(c)
 			case *raft.RequestPreVoteRequest:
 				rpc.RespChan = t.noteGrant(raft.ServerID(c.ID), rpc.RespChan)
+			case *raft.RequestVoteRequest:
+				rpc.RespChan = beforeResponse(t, rpc.RespChan, t.node.vacancy.skipped.attachTo)
 			case *raft.InstallSnapshotRequest:
 				rpc = t.limitSilence(rpc)
 				rpc.Reader = receivedSnapshot{rpc.Reader, t.node, c.LastLogIndex, c.LastLogTerm}
@@ -93,6 +96,22 @@ func (t serialTransport) forward() {
 			}
 		}
 	}
+}
+
+// beforeResponse wraps the response channel of an RPC, so that f sees raft's response before it is sent, and may change it.
+func beforeResponse[Response any](t serialTransport, out chan<- raft.RPCResponse, f func(*Response)) chan<- raft.RPCResponse {
+	responses := make(chan raft.RPCResponse, 1)
+	t.wg.Go(func() {
+		select {
+		case resp := <-responses:
+			if r, ok := resp.Response.(*Response); ok {
+				f(r)
+			}
+			out <- resp // the channel is buffered
+		case <-t.stop:
+		}
+	})
+	return responses
 }
 
 // beginElection makes raft ask for votes now, without pre-votes.
@@ -212,6 +231,7 @@ func (t serialTransport) RequestVote(id raft.ServerID, target raft.ServerAddress
 	request := *args
 	request.LeadershipTransfer = args.LeadershipTransfer && t.node.vacancy.handedOver.Load()
 	err := pastDeadConnections(func() error { return t.envelopeTransport.RequestVote(id, target, &request, resp) })
+	t.node.vacancy.skipped.adoptFrom(resp)
 	return errors.Join(err, t.checkResponse(id, target, resp.RPCHeader, resp.Term))
 }
 

@@ -31,11 +31,11 @@ type vacancy struct {
 	watched    uint64        // the last term for which watchLeader was started; only forward uses it
 	elections  chan struct{} // asks forward to begin an early election
 	handedOver atomic.Bool   // the last election before a timeout was the leader's wish
+	skipped    skippedTimeout
 
 	mu     sync.Mutex
 	heard  time.Time // when a leader's message or a request for a vote last arrived
 	vacant uint64    // the term whose leader has been found gone since then; 0: none
-	began  time.Time // the value of heard at the last vacancy, even if that has ended
 }
 
 // hear records a message that raft has yet to see, and ends a vacancy.
@@ -60,17 +60,7 @@ func (v *vacancy) declare(term uint64) bool {
 		return false
 	}
 	v.vacant = term
-	v.began = v.heard
 	return true
-}
-
-// SkippedTimeout returns what is left of the election timeout of a leader that this server has found gone, or else 0.
-// For that time the leader may still run, unaware of a successor. For example, with the default timing the result is about
-// 4 s right after an early election, and 0 from 4 s later.
-func (n *Node) SkippedTimeout() time.Duration {
-	n.vacancy.mu.Lock()
-	defer n.vacancy.mu.Unlock()
-	return max(time.Until(n.vacancy.began.Add(n.timeout)), 0)
 }
 
 // isVacant reports whether the leader of the current term has been found gone.
@@ -115,7 +105,10 @@ func (n *Node) applyVacancy(rpc raft.RPC) {
 		}
 		return // a pre-vote changes nothing
 	case *raft.RequestVoteRequest:
-		r.LeadershipTransfer = r.LeadershipTransfer || n.hasLostLeader()
+		if n.hasLostLeader() {
+			r.LeadershipTransfer = true
+			n.skipTimeout()
+		}
 	case *raft.TimeoutNowRequest:
 		n.vacancy.handedOver.Store(true)
 	}

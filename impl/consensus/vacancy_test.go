@@ -189,18 +189,21 @@ func TestLoserVotesAfterTheWinnerIsLost(t *testing.T) {
 }
 
 func TestSkippedTimeout(t *testing.T) {
-	inBallot(t, func(b *ballot) {
-		b.heartbeat(true)
-		heard := time.Now()
-		for _, c := range []struct{ silence, want time.Duration }{
-			{500 * time.Millisecond, 0}, // no vacancy yet
-			{time.Second, 4 * time.Second},
-			{6 * time.Second, 0},
-		} {
-			time.Sleep(time.Until(heard.Add(c.silence)))
-			if got := b.voter.node.SkippedTimeout().Round(100 * time.Millisecond); got != c.want {
-				b.Errorf("SkippedTimeout() after %v of silence = %v, want %v", c.silence, got, c.want)
-			}
-		}
-	})
+	for name, c := range map[string]struct{ silence, sinceVote, want time.Duration }{
+		"after an early vote":      {time.Second, 2 * time.Second, 3 * time.Second},
+		"long after an early vote": {time.Second, 6 * time.Second, 0},
+		"after a vote in due time": {6 * time.Second, 0, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBallot(t, func(b *ballot) {
+				b.heartbeat(true)
+				time.Sleep(c.silence)
+				b.wantVote(true)
+				time.Sleep(c.sinceVote)
+				if got := b.voter.node.SkippedTimeout().Round(100 * time.Millisecond); got != c.want {
+					b.Errorf("SkippedTimeout() = %v, want %v", got, c.want)
+				}
+			})
+		})
+	}
 }

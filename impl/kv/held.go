@@ -24,3 +24,35 @@ func Held(tx *store.Txn, ws store.WatchSet) (uint64, map[string][]string, error)
 	index, err := tx.Index(entries)
 	return index, held, err
 }
+
+// AnyHeld reports whether any key is locked.
+func AnyHeld(tx *store.Txn) (bool, error) {
+	_, row, err := tx.First(entries, "session_prefix", "")
+	if err != nil {
+		return false, fmt.Errorf("kv: find a lock: %w", err)
+	}
+	return row != nil, nil
+}
+
+// An EndedLock is a lock that a session no longer holds.
+type EndedLock struct {
+	Session   string
+	IsDeleted bool // the key was deleted with it
+}
+
+// EndedLocks returns the locks that a write transaction has ended so far.
+func EndedLocks(tx *store.Txn) []EndedLock {
+	var ended []EndedLock
+	for _, change := range tx.Changes() {
+		before, _ := change.Before.(*entry)
+		if before == nil || before.Session == "" {
+			continue
+		}
+		after, _ := change.After.(*entry)
+		isDeleted := after == nil || after.CreateIndex != before.CreateIndex // it may have been created again
+		if isDeleted || after.Session != before.Session {
+			ended = append(ended, EndedLock{Session: before.Session, IsDeleted: isDeleted})
+		}
+	}
+	return ended
+}

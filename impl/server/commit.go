@@ -39,6 +39,9 @@ func (s *Server) commitGuarded(ctx context.Context, token *aclstate.Token, t fsm
 	if err != nil {
 		return 0, nil, err
 	}
+	if err := s.spareLocks(ctx, t, request); err != nil {
+		return 0, nil, err
+	}
 	if !s.commits.enter() {
 		return 0, nil, fault.Wrap(fault.NotLeader, consensus.ErrNotLeader)
 	}
@@ -67,4 +70,29 @@ func (s *Server) commitGuarded(ctx context.Context, token *aclstate.Token, t fsm
 		return 0, nil, applyErr
 	}
 	return s.fsm.StateIndex(index), response, nil
+}
+
+// spareLocks delays a command that takes a lock from its holder, until the timeout that an early election has skipped is over.
+// The holder may still rely on a leader that only seemed gone; see package consensus.
+func (s *Server) spareLocks(ctx context.Context, t fsm.Type, request any) error {
+	rest := s.Raft().SkippedTimeout()
+	if rest == 0 {
+		return nil
+	}
+	if takesLock, err := s.fsm.TakesLock(t, request); !takesLock {
+		return err
+	}
+	ended, leads := s.leads()
+	if !leads {
+		return fault.Wrap(fault.NotLeader, consensus.ErrNotLeader)
+	}
+	s.log.Info("a write would take a lock right after an early election, and waits", "for", rest.Round(time.Millisecond))
+	select {
+	case <-time.After(rest):
+		return nil
+	case <-ended:
+		return fault.Wrap(fault.NotLeader, consensus.ErrNotLeader)
+	case <-ctx.Done():
+		return fault.Wrap(fault.Later, ctx.Err())
+	}
 }

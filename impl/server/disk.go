@@ -34,7 +34,7 @@ const diskPollInterval = 2 * time.Second
 func (s *Server) openRaft(ctx context.Context) error {
 	c := s.config
 	for logged := false; ; logged = true {
-		empty, err := fsm.New(s.log, s.setLockDelay)
+		empty, err := fsm.New(s.log, s.lockDelays.add)
 		if err != nil {
 			return err
 		}

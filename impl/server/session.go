@@ -94,16 +94,6 @@ func (s *Server) sessionRenew(ctx context.Context, c *call, r api.SessionRequest
 	return api.List[api.Session]{Items: []api.Session{*found}}, nil
 }
 
-// setLockDelay starts a lock-delay; zero ends the running one. After an early election, the delay counts from the end of the
-// election timeout, since the holder may still rely on a leader that only seemed gone.
-func (s *Server) setLockDelay(key string, delay time.Duration) {
-	node := s.Raft() // nil while the server opens its log
-	if delay > 0 && node != nil {
-		delay += node.SkippedTimeout()
-	}
-	s.lockDelays.add(key, delay)
-}
-
 // lockDelays holds the keys under a lock-delay: their holders lost the lock when a session ended or a
 // snapshot was restored, and may not know yet.
 type lockDelays struct {

@@ -9,6 +9,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/internal/request"
+	"tribune/impl/server"
 	"tribune/netmodel"
 	"tribune/sim/simnet"
 )
@@ -91,9 +92,9 @@ func TestLeaderBehindAFirewallHidesNoStaleness(t *testing.T) {
 	})
 }
 
-// The holder of a lock uses the leader behind the firewall. Its session ends as early as it can: right after the election.
+// The holder of a lock uses the leader behind the firewall. An operator destroys its session right after the election.
 func TestHolderBehindAFirewallLearnsOfItsLossInTime(t *testing.T) {
-	// The first suffices in any case. The second suffices only if it counts from the end of the election timeout.
+	// The first suffices in any case. The second suffices only if the session outlasts the skipped timeout.
 	for _, lockDelay := range []time.Duration{15 * time.Second, 11 * time.Second} {
 		t.Run(lockDelay.String(), func(t *testing.T) { testHolderBehindAFirewall(t, lockDelay) })
 	}
@@ -139,6 +140,88 @@ func testHolderBehindAFirewall(t *testing.T, lockDelay time.Duration) {
 			}
 		default:
 			w.Error("the rival has the lock while the holder's blocking query still waits, want that query to fail first")
+		}
+	})
+}
+
+// holdLock returns a session that holds the key "lock" without a lock-delay, as for the slot of a semaphore.
+func (w *world) holdLock(leader int, ttl string) string {
+	w.Helper()
+	w.waitForNode(leader, "s1")
+	holder := w.createSession(leader, func(s *api.Session) {
+		s.NodeChecks = nil
+		s.TTL = ttl
+	})
+	if !w.lock(leader, "lock", holder) {
+		w.Fatal("locking a free key failed, want success")
+	}
+	return holder
+}
+
+// wantDestroyAfterTimeout destroys a session at once, which must take until the default timeout after an early election.
+func (w *world) wantDestroyAfterTimeout(i int, id string, refused time.Time) {
+	w.Helper()
+	_, err := w.server(i).SessionApply(w.Context(), api.SessionApplyRequest{Op: api.SessionDestroy, Session: api.Session{ID: id}})
+	earliest := earliestSuccessor + defaultTimeout
+	if took := time.Since(refused); err != nil || took < earliest || took > earliest+time.Second {
+		w.Errorf("destroying the holder = %v, %v after the first refusal; want success in the second after %v", err, took, earliest)
+	}
+}
+
+func TestLockOutlastsTheTimeoutOfAVoterWithAHigherMultiplier(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		winner := followers[0]
+		w.close(winner)
+		w.start(winner, func(c *server.Config) { c.Raft.Multiplier = 2 })
+		holder := w.holdLock(leader, "")
+		time.Sleep(10 * time.Second)
+
+		defer w.lab.Net().Add(simnet.Reject("firewall", w.links(leader, followers...)))()
+		refused := time.Now()
+		w.wantElection([]int{winner}, earliestSuccessor, time.Second)
+		w.mustPut(winner, "lock", "value")
+		if took := time.Since(refused); took > 2*time.Second {
+			w.Errorf("a write that takes no lock returned %v after the first refusal, want at most 2s", took)
+		}
+		w.wantDestroyAfterTimeout(winner, holder, refused)
+	})
+}
+
+func TestLockOutlastsTheTimeoutAfterASecondElection(t *testing.T) {
+	inWorld(t, 5, func(w *world) {
+		leader, followers := w.startDefaultCluster(5)
+		holder := w.holdLock(leader, "")
+		voters, absent := followers[:3], followers[3]
+		w.close(absent)
+		time.Sleep(time.Second)
+
+		defer w.lab.Net().Add(simnet.Reject("firewall", w.links(leader, followers...)))()
+		refused := time.Now()
+		w.wantElection(voters, earliestSuccessor, time.Second)
+		w.start(absent, defaultTiming)
+		time.Sleep(time.Second)
+		w.must(w.transfer(voters[0], id(absent)))
+		if took := time.Since(refused); took > defaultTimeout {
+			w.Fatalf("the transfer ended %v after the first refusal, want it within the timeout", took)
+		}
+		w.wantDestroyAfterTimeout(absent, holder, refused)
+	})
+}
+
+func TestTTLBeginsAfterTheSkippedTimeout(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		const ttl = 10 * time.Second
+		leader, followers := w.startDefaultCluster(3)
+		w.holdLock(leader, ttl.String())
+		rival := w.createSession(leader, func(s *api.Session) { s.NodeChecks = nil })
+
+		defer w.lab.Net().Add(simnet.Reject("firewall", w.links(leader, followers...)))()
+		w.wantElection(followers, earliestSuccessor, time.Second)
+		elected := time.Now()
+		w.waitFor(3*ttl, "the rival's lock", func() bool { return w.lock(followers[0], "lock", rival) })
+		if got, want := time.Since(elected).Round(time.Second), defaultTimeout+2*ttl; got < want {
+			w.Errorf("the rival got the lock %v after the election, want at least %v", got, want)
 		}
 	})
 }

@@ -11,10 +11,10 @@ import (
 // SetLegacy sets whether write transactions, including an open one, behave as in release 0.1.0, so that log entries
 // have the effect that they have there. That release ends each name of a key with a zero byte and escapes none, so its
 // searches confuse names that contain one. Only the goroutine that writes may call SetLegacy.
-func (s *Store) SetLegacy(legacy bool) { s.legacy = legacy }
+func (s *Store) SetLegacy(legacy bool) { s.legacy.Store(legacy) }
 
 // Legacy reports whether t is a write transaction that behaves as in release 0.1.0; see Store.SetLegacy.
-func (t *Txn) Legacy() bool { return t.tracked && t.store.legacy }
+func (t *Txn) Legacy() bool { return t.tracked && t.store.legacy.Load() }
 
 // legacyRows returns the rows that a search finds in release 0.1.0, or nil if an ordinary search finds the same. With
 // first, a whole key of a unique index must match exactly, as in Txn.First.

@@ -55,7 +55,7 @@ type Store struct {
 	state   atomic.Pointer[state]
 	watched atomic.Int64
 	tallies *tallies
-	legacy  bool // see SetLegacy
+	legacy  atomic.Bool // see SetLegacy
 }
 
 // layout assigns the indexes of the tables to trees.

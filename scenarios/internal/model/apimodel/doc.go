@@ -56,7 +56,7 @@
 //     the leader changed, the run has encryption, or there was a fault such as a pause, a restart or a disk fault.
 //     A consistent query must not time out with an old result, even while the network fails.
 //   - A session lasts two TTLs from its last renewal, and at most 3 s longer.
-//   - A lock-delay lasts as long as it says, and at most 2 s longer. Just after a fault, it may begin an election timeout late.
+//   - A lock-delay lasts as long as it says, and at most 2 s longer.
 //   - A token lasts until its ExpirationTime, with or without faults. That is a time of day, and so the only time that
 //     the jump of a clock may change.
 //

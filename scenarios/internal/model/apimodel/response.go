@@ -166,17 +166,10 @@ func (c *checker) possibleInputs(o *observation, ver int) []inputs {
 	return all
 }
 
-// maxElectionTimeout is the election timeout with the highest raft multiplier.
-const maxElectionTimeout = 10 * time.Second
-
 // delayMayLast reports whether a lock-delay can have lasted until a time. A server restart starts the delay anew.
 func (c *checker) delayMayLast(l lockDelay, t time.Duration) bool {
 	limit := c.Clocks.maxElapsed(l.longest) + latency
-	start := c.versions[c.versionAt(l.index)].committed
-	if timeout := c.Clocks.maxElapsed(maxElectionTimeout); !c.faultFree(start-timeout, start) {
-		start += timeout // after an early election, the delay counts from the end of the timeout
-	}
-	end, found := c.faultFreeFor(start, limit)
+	end, found := c.faultFreeFor(c.versions[c.versionAt(l.index)].committed, limit)
 	return !found || t <= end || !c.faultFree(t-limit, t+limit)
 }
 
