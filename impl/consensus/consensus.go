@@ -45,6 +45,9 @@ type Config struct {
 	// Awaited, if set, returns the cluster that a server without a log has chosen, or clusterid.None. The server then
 	// refuses the first request of any other.
 	Awaited func() clusterid.ID
+	// PredatesEarlyElections, if set, reports whether a server is known to run a release before 0.7.0. While such a server
+	// is a voter, this one always waits for the election timeout.
+	PredatesEarlyElections func(id string) bool
 	// Runs, if set, reports whether a server responds, and has a log of the given cluster and Era.
 	Runs func(m Server, cluster clusterid.ID, era uint64) bool
 	// Recovering, if set, is called in a recovery when FSM has applied the whole log, before a snapshot replaces the log.

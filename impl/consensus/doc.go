@@ -39,10 +39,14 @@
 // lock with a shorter delay, the timeout is a part of the time in which a holder at the old leader can notice its loss. So
 // locks depend on a second rule, which the caller must keep:
 //
-//	A leader takes no lock from its holder, and starts no TTL of its own accord, until Node.SkippedTimeout is 0.
+//	Until Node.SkippedTimeout is 0, a leader takes no lock from its holder, and does not begin its duties.
 //
-// An early election moves the timeout behind the vote (skipped.go). So a lock passes on no sooner than if the voters had
-// waited. The timeout is not on disk: a voter that restarts forgets it, as it forgets a silent leader.
+// An early election moves the timeout behind the vote (skipped.go). So a holder's session ends no sooner than if the voters
+// had waited. A server before release 0.7.0 would not keep the rule, so there is no early election while one is a voter. The
+// timeout is not on disk: a voter that restarts forgets it, as it forgets a silent leader.
+//
+// Locks are advisory. A client that releases one in the holder's name, or edits a semaphore's list of holders, counts as the
+// holder. Such a write passes the lock on without a lock-delay, and so is unsafe for a working holder with any timing.
 //
 // # The transport
 //

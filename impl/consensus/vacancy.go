@@ -134,6 +134,8 @@ func (n *Node) watchLeader(leader raft.Server, term uint64) {
 			pause = vacancyAge - silence
 		case silence >= n.timeout || n.isVacant(): // nothing is left to find out, unless the leader returns
 			pause = vacancyAge
+		case n.hasOldVoter(): // as a leader, it would ignore the skipped timeout
+			pause = vacancyAge
 		default:
 			pause = probeInterval
 			if reason := n.whyGone(leader); reason != nil && n.vacancy.declare(term) {
@@ -143,6 +145,16 @@ func (n *Node) watchLeader(leader raft.Server, term uint64) {
 			}
 		}
 	}
+}
+
+// hasOldVoter reports whether a voter is known to run a release without early elections.
+func (n *Node) hasOldVoter() bool {
+	isOld := n.config.PredatesEarlyElections
+	if isOld == nil {
+		return false
+	}
+	voters := votersOf(n.raft.GetConfiguration().Configuration().Servers)
+	return slices.ContainsFunc(voters, func(s raft.Server) bool { return isOld(string(s.ID)) })
 }
 
 // electEarly asks for pre-votes for a term in the background, and begins the election if a majority grants them.

@@ -1,8 +1,10 @@
 package fsm_test
 
 import (
+	"log/slog"
 	"reflect"
 	"testing"
+	"time"
 
 	"tribune/impl/api"
 	"tribune/impl/fsm"
@@ -68,4 +70,24 @@ func TestTakesLock(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTakesLockStartsNoLockDelay(t *testing.T) {
+	f, err := fsm.New(slog.New(slog.DiscardHandler), func(key string, delay time.Duration) {
+		if delay > 0 {
+			t.Errorf("%q has a lock-delay of %v after TakesLock(), want none", key, delay)
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := &machine{FSM: f, t: t}
+	holder := api.Session{ID: "holder", Node: "n", LockDelay: time.Second}
+	m.must(fsm.RegisterType, api.RegisterRequest{Node: "n", Address: "10.0.0.1"})
+	m.must(fsm.SessionType, api.SessionApplyRequest{Op: api.SessionCreate, Session: holder})
+	m.must(fsm.KVSType, api.KVApplyRequest{Op: api.KVLock, Entry: api.DirEntry{Key: "lock", Session: holder.ID}})
+	if got, err := m.TakesLock(fsm.SessionType, api.SessionApplyRequest{Op: api.SessionDestroy, Session: holder}); !got {
+		t.Errorf("TakesLock(destroy) = false, %v; want true", err)
+	}
+	m.must(fsm.KVSType, api.KVApplyRequest{Op: api.KVSet, Entry: api.DirEntry{Key: "other"}}) // passes on pending delays
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/Masterminds/semver/v3"
 	"github.com/hashicorp/serf/serf"
 
 	"tribune/impl/api"
@@ -55,10 +56,11 @@ type Server struct {
 	Expect  int    // its bootstrap_expect; 0: not set
 	Old     bool   // runs release 0.1.0
 
-	Sole       bool         // needs no other server to create a cluster, and can stand by for another such
-	Identifies bool         // runs a release with cluster IDs
-	Cluster    clusterid.ID // clusterid.None if it does not know its cluster
-	Era        uint64       // the number of recoveries in its cluster's past
+	Sole        bool         // needs no other server to create a cluster, and can stand by for another such
+	Identifies  bool         // runs a release with cluster IDs
+	ElectsEarly bool         // runs a release with early elections
+	Cluster     clusterid.ID // clusterid.None if it does not know its cluster
+	Era         uint64       // the number of recoveries in its cluster's past
 }
 
 // ServerOf returns a member as a server; ok is false unless it is a server of the datacenter.
@@ -78,11 +80,18 @@ func ServerOf(m api.Member, datacenter string) (s Server, ok bool) {
 		Expect:  expect,
 		Old:     !tagged,
 
-		Sole:       m.Tags[tagSole] != "",
-		Identifies: feature.ClusterID.AnnouncedIn(m.Tags),
-		Cluster:    clusterOf(m.Tags),
-		Era:        eraOf(m.Tags),
+		Sole:        m.Tags[tagSole] != "",
+		Identifies:  feature.ClusterID.AnnouncedIn(m.Tags),
+		ElectsEarly: electsEarly(m.Tags[api.ReleaseTag]),
+		Cluster:     clusterOf(m.Tags),
+		Era:         eraOf(m.Tags),
 	}, true
+}
+
+// electsEarly reports whether a release is 0.7.0 or a later one.
+func electsEarly(release string) bool {
+	version, err := semver.StrictNewVersion(release)
+	return err == nil && (version.Major() > 0 || version.Minor() >= 7)
 }
 
 // Agents of Consul and of Tribune understand each other's gossip, but not each other's raft log. A

@@ -84,8 +84,7 @@ type Duties struct {
 	leases        leases
 	failures      failures
 
-	orphanedUpload string        // ID of the restore that was unfinished when this term began
-	ttlDelay       time.Duration // see DelayTTLs
+	orphanedUpload string // ID of the restore that was unfinished when this term began
 
 	// Both are signalled when the members change.
 	groupDue   chan struct{}
@@ -108,7 +107,6 @@ func New(c Config) *Duties {
 // duty is a task that is repeated during a leadership term.
 type duty struct {
 	run      func(context.Context) (done bool) // if not done, it is repeated within retryPause
-	delay    time.Duration                     // of the first run
 	interval time.Duration
 	due      <-chan struct{} // receives when the task is due earlier; may be nil
 }
@@ -121,7 +119,7 @@ func (d *Duties) table() []duty {
 	all := []duty{
 		{run: newGroupSyncer(d).sync, interval: time.Minute, due: d.groupDue},
 		{run: d.syncCatalog, interval: time.Minute, due: d.catalogDue},
-		{run: d.expireSessions, delay: d.ttlDelay, interval: time.Second},
+		{run: d.expireSessions, interval: time.Second},
 		{run: newTombstones(d).remove, interval: 30 * time.Second},
 		{run: (&restoreCleanup{Duties: d}).run, interval: 5 * time.Second},
 	}
@@ -144,9 +142,6 @@ func (d *Duties) Begin() {
 	d.orphanedUpload = d.restoreStatus().Upload.ID
 }
 
-// DelayTTLs sets how long Run waits before it starts the TTLs of the sessions. It must not be called during Run.
-func (d *Duties) DelayTTLs(by time.Duration) { d.ttlDelay = by }
-
 // Run performs the duties in a leadership term, until ctx ends.
 func (d *Duties) Run(ctx context.Context) {
 	var running sync.WaitGroup
@@ -158,7 +153,7 @@ func (d *Duties) Run(ctx context.Context) {
 }
 
 func (t duty) repeat(ctx context.Context) {
-	next := time.NewTimer(t.delay)
+	next := time.NewTimer(0)
 	defer next.Stop()
 	for {
 		select {

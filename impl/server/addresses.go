@@ -27,10 +27,11 @@ type addressBook struct {
 
 // addressEntry is the address and state of a server.
 type addressEntry struct {
-	address string
-	alive   bool
-	legacy  bool // runs release 0.1.0
-	noID    bool // runs a release without cluster IDs
+	address    string
+	alive      bool
+	legacy     bool // runs release 0.1.0
+	noID       bool // runs a release without cluster IDs
+	electsLate bool // runs a release without early elections
 }
 
 // init resets the book to the addresses in the raft group.
@@ -49,7 +50,7 @@ func (b *addressBook) update(servers []gossip.Server) []gossip.Server {
 	defer b.mu.Unlock()
 	byID := map[string]addressEntry{}
 	for _, s := range servers {
-		entry := addressEntry{s.Address, s.Status == gossip.StatusAlive, s.Old, !s.Identifies}
+		entry := addressEntry{s.Address, s.Status == gossip.StatusAlive, s.Old, !s.Identifies, !s.ElectsEarly}
 		// A renamed server is listed twice for a while.
 		if known, listed := byID[s.ID]; !listed || entry.alive && (!known.alive || b.byID[s.ID].address == s.Address) {
 			byID[s.ID] = entry
@@ -91,6 +92,13 @@ func (b *addressBook) predatesClusterIDs(id string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.byID[id].alive && b.byID[id].noID
+}
+
+// predatesEarlyElections reports whether the server with an ID is known to run a release without early elections.
+func (b *addressBook) predatesEarlyElections(id string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.byID[id].electsLate
 }
 
 // hasLegacy reports whether the server at ip runs release 0.1.0. For the zero ip it reports whether any

@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"tribune/impl/api"
 	"tribune/impl/consensus"
@@ -33,6 +34,19 @@ func newDuties(s *Server) *leader.Duties {
 		Reconnect:    cmp.Or(s.config.Gossip.Reconnect, gossip.DefaultReconnect),
 		ReapServices: s.config.ReapServices,
 	})
+}
+
+// runDuties performs the duties until ctx ends. After an early election it first waits for the skipped timeout, since several
+// duties end sessions by timers that start with the term; see package consensus.
+func (s *Server) runDuties(ctx context.Context) {
+	if rest := s.Raft().SkippedTimeout(); rest > 0 {
+		select {
+		case <-time.After(rest):
+		case <-ctx.Done():
+			return
+		}
+	}
+	s.duties.Run(ctx)
 }
 
 // dutyServer adapts a Server to leader.Server, leader.Prober and leader.Recaller.

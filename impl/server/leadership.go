@@ -122,8 +122,7 @@ func (s *Server) watchLeadership() {
 					if s.hasPrimary() {
 						wg.Go(func() { s.followPrimaryRoot(ctx) })
 					}
-					s.duties.DelayTTLs(s.Raft().SkippedTimeout())
-					s.duties.Run(ctx)
+					s.runDuties(ctx)
 					wg.Wait()
 				}
 			})

@@ -67,7 +67,7 @@ type Config struct {
 	Datacenter string
 	DataDir    string
 	Build      string // version of Consul's API, visible to other agents
-	Release    string // version of Tribune, visible to other agents
+	Release    string // version of Tribune, visible to other agents; early elections need one from 0.7.0
 
 	RPC Addresses // server port, for RPC and raft
 	LAN Addresses // LAN gossip port

@@ -34,6 +34,24 @@ func TestLeaderThatEndsIsSucceededWithinASecond(t *testing.T) {
 	}
 }
 
+func TestNoEarlyElectionBesideAnOldVoter(t *testing.T) {
+	for release, want := range map[string]time.Duration{"": defaultTimeout, "0.6.0": defaultTimeout, "0.10.0": time.Second} {
+		t.Run(release, func(t *testing.T) {
+			inWorld(t, 5, func(w *world) {
+				leader, followers := w.startDefaultCluster(5)
+				w.close(followers[3])
+				w.start(followers[3], func(c *server.Config) {
+					defaultTiming(c)
+					c.Release = release
+				})
+				time.Sleep(5 * time.Second)
+				w.close(leader)
+				w.wantElection(followers, want-time.Second, want+time.Second)
+			})
+		})
+	}
+}
+
 func TestEarlyElectionOnASlowLinkSplitsNoVote(t *testing.T) {
 	for _, latency := range []time.Duration{100 * time.Millisecond, 300 * time.Millisecond, 500 * time.Millisecond} {
 		t.Run(latency.String(), func(t *testing.T) {

@@ -97,7 +97,7 @@ func (w *world) config(i int) server.Config {
 	return server.Config{
 		Logger: log, NodeName: fmt.Sprintf("s%d", i), NodeID: id(i), Datacenter: "dc1",
 		Raft:    server.RaftConfig{NewID: errors.Is(err, fs.ErrNotExist)},
-		DataDir: dataDir, Build: "1.2.3", BootstrapExpect: w.bootstrapExpect,
+		DataDir: dataDir, Build: "1.2.3", Release: "0.7.0", BootstrapExpect: w.bootstrapExpect,
 		RPC: server.Addresses{Bind: rpc.String(), Advertise: rpc},
 		LAN: server.Addresses{Bind: lan.String(), Advertise: lan},
 	}

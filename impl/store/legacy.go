@@ -10,7 +10,7 @@ import (
 
 // SetLegacy sets whether write transactions, including an open one, behave as in release 0.1.0, so that log entries
 // have the effect that they have there. That release ends each name of a key with a zero byte and escapes none, so its
-// searches confuse names that contain one. Only the goroutine that writes may call SetLegacy.
+// searches confuse names that contain one. Only the goroutine that applies the log may call SetLegacy.
 func (s *Store) SetLegacy(legacy bool) { s.legacy.Store(legacy) }
 
 // Legacy reports whether t is a write transaction that behaves as in release 0.1.0; see Store.SetLegacy.
