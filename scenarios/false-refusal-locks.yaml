@@ -1,10 +1,10 @@
 about: >
-  Clients contend for a lock while a firewall refuses the connections to a leader that runs. Right after an election,
-  an operator destroys the holder's session. The history of the lock stays linearizable, and no lock-delay ends early.
-  Every second firewall is removed at about the time of the election. The servers have different multipliers.
+  Clients contend for a lock while a firewall refuses the connections to a leader that runs. Right after the election,
+  an operator destroys the holder's session, which must outlast the election timeout. The history of the lock stays
+  linearizable. Every second firewall is removed at about the time of the election.
 topics: [locks, raft]
 topology: {servers: 3, clients: 2}
-agent: {raft_multiplier: 5, mixed: true}
+agent: {raft_multiplier: 5}
 workload: {rate: 10, contenders: 4, lock_delay: 12s}
 duration: 100s
 faults:

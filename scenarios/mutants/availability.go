@@ -25,6 +25,11 @@ func availabilityMutants() []Mutant {
 			"consensus/vacancy.go", "vacancyAge = baseLease * 3 / 2", "vacancyAge = baseLease / 4",
 		},
 		{
+			"lock-taken-within-timeout", "locks", "false-refusal-locks.yaml",
+			"after an early election, a holder at the former leader loses its lock before the election timeout",
+			"server/commit.go", "if rest == 0 {", "if true {",
+		},
+		{
 			"no-recall", "gossip", "site-zone-outage.yaml",
 			"after a partition, a node stays failed until gossip happens to contact it",
 			"leader/failures.go", "d.Recaller.Recall(ctx)", "",

@@ -232,6 +232,9 @@ func lockCanaries() map[string]func(*run) {
 			m.Stopped = r.World.Now() - longAgo
 			r.lock.checkSessionEnd(m, "s", r.World.Now())
 		},
+		"skipped timeout": func(r *run) {
+			r.lock.checkSkippedTimeout("s", nemesis.FaultRecord{At: r.World.Now() - second/2})
+		},
 		"lock handover": func(r *run) {
 			r.lock.freeSince = r.World.Now() - longAgo
 			r.lock.checkHandover(false, r.World.Now())

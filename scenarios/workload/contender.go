@@ -72,7 +72,7 @@ func (l *lock) operate(number int, name string) sim.Program {
 			case <-ctx.Done():
 				return nil
 			case session := <-l.destroy:
-				err := operator.destroySession(ctx, session)
+				err := operator.expel(ctx, session)
 				l.World.Recordf(trace.Op, name, "", "destroy session %s: %v", session, err)
 				c.Switch()
 			}

@@ -15,6 +15,9 @@ func defaultTiming(s *storm) {
 	s.Workload.Timeout.Duration = pick(s, 5*second, 12*second) // shorter and longer than an agent waits for a leader
 	s.smallLog(60)
 	s.clients(pick(s, keyWatchers, prefixWatchers, registrars, spec.Contenders, spec.BankClients), 2)
+	if s.Workload.Groups[spec.Contenders] > 0 {
+		s.play(2*second, expelBehindFirewall)
+	}
 	s.play(2*second,
 		pick(s, crashLeader, crashServers, restartServer),
 		pick(s, isolateLeader, pauseLeader, split, deposeSlowLeader, rejectLeader),
@@ -26,4 +29,13 @@ func defaultTiming(s *storm) {
 		s.Faults[i].For.Duration *= factor
 	}
 	s.now *= factor
+}
+
+// expelBehindFirewall destroys the session of the lock's holder. In slow motion, that is just after an early election.
+func expelBehindFirewall(s *storm) {
+	const duration = 1500 * ms
+	s.begin(s.fault("reject", leader), duration)
+	s.wait(s.between(200*ms, 400*ms))
+	s.begin(spec.Fault{Kind: "expel"}, 0)
+	s.wait(duration)
 }

@@ -6,7 +6,7 @@ func data() []property.Invariant {
 	return []property.Invariant{
 		MonotonicIndex, OneResultPerIndex, WakeUp, BlockingQueriesEnd,
 		SumOfAccounts, TransactionResponses, FencingTokens, SessionTTL, SessionHealth, EndOfSession, LockHandover,
-		LockDelay, WakeUpOfLock, Slots,
+		LockDelay, SkippedTimeout, WakeUpOfLock, Slots,
 	}
 }
 
@@ -77,6 +77,12 @@ var (
 		Requirement: "after a holder that did not release the lock, nobody acquires it before the lock-delay has " +
 			"passed, counted from the earliest time at which the holder's session can have ended",
 		Source: "Consul, \"Sessions\"",
+	}
+	SkippedTimeout = property.Invariant{
+		Name: "skipped timeout",
+		Requirement: "if a firewall refuses the connections to a leader, its successor destroys no lock holder's session " +
+			"within the election timeout",
+		Source: "docs/agent-reference.md",
 	}
 	WakeUpOfLock = property.Invariant{
 		Name:        "wake-up of a lock",
