@@ -63,17 +63,23 @@ faults:
   - {kind: loss, rate: 0.1, at: 100s, for: 20s}
 `
 
+// expiryScenario lets a session expire. That needs a leader that lasts for two TTLs, which is rare among many faults.
+const expiryScenario = `
+topology: {servers: 3, clients: 1}
+workload: {rate: 5, contenders: 2}
+duration: 38s
+faults:
+  - {kind: pause, target: holder, at: 10s, every: 3s, for: 25s}
+`
+
 // TestLongEachTriggerIsHit fails if a library changes a log line or a file name that a trigger depends on.
 func TestLongEachTriggerIsHit(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
-	s, err := format.Parse("everything.yaml", []byte(manyFaultsScenario))
-	if err != nil {
-		t.Fatal(err)
-	}
 	hit := map[int]bool{}
 	triggers := spec.Triggers()
 	// A clock jump of i+1 milliseconds identifies triggers[i].
+	var jumps []spec.Fault
 	for i, trigger := range triggers {
 		f := spec.Fault{Kind: "clock-jump", Target: "here"}
 		f.On = trigger.Name
@@ -87,10 +93,18 @@ func TestLongEachTriggerIsHit(t *testing.T) {
 		if trigger.World {
 			f.Target = "s1"
 		}
-		s.Faults = append(s.Faults, f)
+		jumps = append(jumps, f)
 	}
-	for seed := uint64(1); seed <= 3 && len(hit) < len(triggers); seed++ {
-		r := run(t, *s, seed, launch.Perturb{})
+	for seed, text := range []string{expiryScenario, manyFaultsScenario, manyFaultsScenario, manyFaultsScenario} {
+		if len(hit) == len(triggers) {
+			break
+		}
+		s, err := format.Parse("everything.yaml", []byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Faults = append(s.Faults, jumps...)
+		r := run(t, *s, uint64(seed), launch.Perturb{})
 		for _, f := range r.Faults {
 			var jump string
 			if _, after, ok := strings.Cut(f.Text, " jumps by "); ok && strings.Contains(after, ", on ") {
