@@ -57,6 +57,7 @@ type machine struct {
 	keys                  []string      // that this log must have
 	recovery              *recovery     // its peers.json, until it leads or is served
 	left                  bool          // it has left since it was last served
+	readdressedAt         time.Duration // 0: it has its first address
 	sawRecovery           bool          // it has run undisturbed while a recovered cluster began
 	moving                bool          // it has a new retry_join, whose cluster has not served it yet
 }
@@ -199,6 +200,7 @@ func (m *machine) forget() {
 
 // readdress gives a stopped machine another address, and returns its former one.
 func (m *machine) readdress() netip.Addr {
+	m.readdressedAt = m.site.world.Now()
 	former := m.node.Addrs()[0]
 	m.node.SetAddrs([]netip.Addr{m.site.unusedAddress()})
 	return former

@@ -182,7 +182,11 @@ func (s *site) checkFounding(m *machine) {
 	if len(m.settings.RetryJoin) == 0 || m.settings.dev {
 		return
 	}
+	const patience = 10 * time.Second // with a silent address; see "Limits" in docs/agent.md
 	for _, other := range s.leadsTo(m) {
+		if other.silentUntil > m.started+patience {
+			continue
+		}
 		c := s.serving(other)
 		if s.workedSince(c, m.started) && other.firstHeard < m.started && !other.busy {
 			s.violate(keepsData, "%s has created a cluster, although its retry_join leads to %v", m.name, c)
@@ -341,6 +345,8 @@ func (s *site) lockout(m *machine) string {
 		hasOtherLog = s.get(m, "/v1/status/peers").decode(&group) && len(group) > 0
 	}
 	switch {
+	case s.works(own) && named == nil && own.hasMovedAwayFrom(m):
+		return "" // neither has an address of the other
 	case s.works(own) && !m.left && m.recovery == nil:
 		return fmt.Sprintf("is no longer served by its %v", own)
 	case slices.Contains(s.servers, m) && !s.hasThreeServers() && !s.asksForRecovery(m):
@@ -357,6 +363,13 @@ func (s *site) lockout(m *machine) string {
 		return fmt.Sprintf("has not followed the recovery of %v", own)
 	}
 	return ""
+}
+
+// hasMovedAwayFrom reports whether the only server of a working cluster has left, which makes it forget its members, and
+// has got a new address before it served m again.
+func (c *cluster) hasMovedAwayFrom(m *machine) bool {
+	hasLeft := len(c.voters) == 1 && c.leader.leftAt > m.lastHeard
+	return hasLeft && c.leader.readdressedAt > c.leader.leftAt
 }
 
 // asksForRecovery reports whether a server has data but no majority, and its error names the operator's command. Only the

@@ -50,6 +50,7 @@ func (s *site) recoverWith(survivors ...*machine) bool {
 	if !haveOneLog(survivors...) {
 		return false
 	}
+	isKnown := slices.ContainsFunc(survivors, (*machine).hasKnownAddress)
 	for _, m := range s.servers {
 		m.losePower()
 	}
@@ -62,9 +63,18 @@ func (s *site) recoverWith(survivors ...*machine) bool {
 	}
 	time.Sleep(aWhile)
 	for _, m := range s.clients {
-		m.sawRecovery = !isDisturbed([]*machine{m}, s.world.Now())
+		isNamed := slices.ContainsFunc(s.leadsTo(m), func(other *machine) bool { return slices.Contains(survivors, other) })
+		canFind := isKnown || isNamed
+		m.sawRecovery = canFind && !isDisturbed([]*machine{m}, s.world.Now())
 	}
 	return true
+}
+
+// hasKnownAddress reports whether gossip has had time to accept the machine's address. It refuses a new one until it has
+// declared the former one failed.
+func (m *machine) hasKnownAddress() bool {
+	const detectionTime = 10 * time.Second
+	return m.readdressedAt == 0 || m.site.world.Now()-m.readdressedAt > detectionTime
 }
 
 // returnEmpty starts a lost server as the runbook says.

@@ -131,6 +131,21 @@ func TestLongCloseCalls(t *testing.T) {
 			{Event: "power-empty", Target: firstServer},
 			{Event: "recovery-of-one", Target: lastServer, Delay: 5 * time.Second},
 		}},
+		// The survivor's address is so new that no client agent knows it.
+		{Layout: layout{threeExpected, joinFirst}, Steps: []step{
+			{Event: "foreign-server", Target: lastServer},
+			{Event: "lost-servers", Target: lastServer, Delay: 2 * time.Second},
+		}},
+		// The only server leaves, and has a new address before its client agents have joined it again.
+		{Layout: layout{oneServer, joinFirst}, Steps: []step{
+			{Event: "leave", Target: firstServer},
+			{Event: "new-address", Target: firstServer, Delay: 5 * time.Second},
+		}},
+		// The only address of a new server is silent for longer than that server waits.
+		{Layout: layout{oneServer, joinSeed}, Steps: []step{
+			{Event: "pause", Target: clientAgent},
+			{Event: "overlap-leave", Target: firstServer, Delay: 5 * time.Second},
+		}},
 	}
 	const seeds = 8
 	for i := range uint64(seeds) {
