@@ -81,7 +81,7 @@ var (
 	SkippedTimeout = property.Invariant{
 		Name: "skipped timeout",
 		Requirement: "if a firewall refuses the connections to a leader, its successor destroys no lock holder's session " +
-			"within the election timeout",
+			"within the election timeout; checked for sessions with a TTL, on a LAN, with equal multipliers and no other fault",
 		Source: "docs/agent-reference.md",
 	}
 	WakeUpOfLock = property.Invariant{
