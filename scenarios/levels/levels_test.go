@@ -72,3 +72,23 @@ func TestAllowedMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestStreamsRaiseOnlyAClientAgentsMemoryLimit(t *testing.T) {
+	const streams = 7
+	const agentLimit = levels.AgentMemory + streams*levels.StreamMemory
+	for _, c := range []struct {
+		kind string
+		held uint64
+		fits bool
+	}{
+		{levels.Agent, agentLimit, true},
+		{levels.Agent, agentLimit + 1, false},
+		{levels.Server, levels.ServerMemory + 1, false},
+	} {
+		m := levels.Memory{AgentStreams: streams, Held: map[string]uint64{c.kind: c.held}}
+		if reason := m.Above(); (reason == "") != c.fits {
+			t.Errorf("Above() with %d bytes per %s = %q, want within the limits (empty result) = %t",
+				c.held, c.kind, reason, c.fits)
+		}
+	}
+}

@@ -16,6 +16,8 @@ type Memory struct {
 	World uint64            `json:"world"` // what remains without the agents and that copy
 	// Members is the number of agents in all datacenters, including servers.
 	Members int `json:"members,omitempty"`
+	// AgentStreams is the mean number of TCP streams that a client agent had open, rounded down.
+	AgentStreams uint64 `json:"agent_streams,omitempty"`
 }
 
 const (
@@ -25,6 +27,10 @@ const (
 	ServerMemory, AgentMemory = 1 << 20, 512 << 10
 	// MemberMemory is the additional limit for each member of the cluster.
 	MemberMemory = 1 << 10
+	// StreamMemory is a client agent's additional limit for each open stream. A gRPC connection over TLS takes 21 KiB
+	// at first, and 37 KiB after minutes of use, which fill its buffers and HTTP/2's tables of headers. Leaked streams
+	// raise the limit too, but DescribeLeaks reports them.
+	StreamMemory = 40 << 10
 	// States is a server's allowance as a multiple of the state's size. Besides the state itself, a server holds
 	// parts of it in log entries and in messages.
 	States = 3
@@ -41,15 +47,20 @@ func (w *Watch) MeasureMemory(dropState func(), liveBytes func() uint64) Memory 
 	}
 	for _, k := range slices.Backward(w.kinds) {
 		m.Members += len(k.Nodes)
-		running := uint64(0)
+		var running, streams uint64
 		for _, n := range k.Nodes {
 			if n.Running() {
 				running++
+				streams += uint64(n.Stack().Streams())
 				n.Kill()
 			}
 		}
-		if running > 0 {
-			m.Held[k.Name] = freed() / running
+		if running == 0 {
+			continue
+		}
+		m.Held[k.Name] = freed() / running
+		if k.Name == Agent {
+			m.AgentStreams = streams / running
 		}
 	}
 	dropState()
@@ -62,7 +73,10 @@ func (m Memory) Above() string {
 	for _, k := range []struct {
 		name  string
 		limit uint64
-	}{{Server, ServerMemory + States*m.State}, {Agent, AgentMemory}} {
+	}{
+		{Server, ServerMemory + States*m.State},
+		{Agent, AgentMemory + StreamMemory*m.AgentStreams},
+	} {
 		k.limit += uint64(m.Members) * MemberMemory
 		if held := m.Held[k.name]; held > k.limit {
 			return fmt.Sprintf("%s uses %d KiB of memory on average; the limit is %d KiB (replicated state: %d KiB)",
