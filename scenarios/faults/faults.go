@@ -40,7 +40,8 @@ type Cluster interface {
 	// Leave makes an agent leave the cluster and keeps its process down until Return.
 	Leave(agent string)
 	Return(agent string)
-	// DestroySession asks an operator to destroy the session of the latest holder that wrote to the lock's resource.
+	// DestroySession asks an operator to destroy the session of the latest holder that wrote to the lock's resource,
+	// and those of the holders of the programs' jobs.
 	DestroySession()
 }
 
@@ -102,6 +103,11 @@ func onEach(machines []string, begin func(machine string) (end func())) (end fun
 			end()
 		}
 	}
+}
+
+// Ports returns the ports of the simulated agents, by their names in the configuration.
+func Ports() map[string]uint16 {
+	return map[string]uint16{"server": 8300, "serf_lan": 8301, "serf_wan": 8302, "http": 8500, "https": 8501, "dns": 8600}
 }
 
 // Roles lists the roles that a fault can target.

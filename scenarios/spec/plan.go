@@ -69,6 +69,7 @@ func (s Scenario) FaultTopology() nemesis.Topology {
 		ZoneOf:  s.ZoneOf,
 		Roles:   faults.Roles(),
 		Points:  faults.Triggers(),
+		Ports:   faults.Ports(),
 	}
 	for _, k := range faults.Kinds() {
 		c.Kinds = append(c.Kinds, k.Kind)

@@ -96,6 +96,8 @@ func (c *checker) checkFault(end time.Duration) {
 	c.groups()
 	c.targets()
 	c.link()
+	c.port()
+	c.connections()
 	if f.Protocol != "" {
 		c.oneOf("protocol", "protocol", f.Protocol, []string{"tcp", "udp"})
 	}
@@ -141,7 +143,7 @@ func (c *checker) fields(kind Kind) {
 	f := c.fault
 	given := f.kindFields()
 	for _, name := range slices.Sorted(maps.Keys(given)) {
-		required := slices.Contains(kind.Takes, name+"!") && !(name == "shape" && (f.otherEnd() != "" || f.Groups != ""))
+		required := slices.Contains(kind.Takes, name+"!") && !(name == "shape" && f.impliesShape())
 		switch {
 		case given[name] && !required && !slices.Contains(kind.Takes, name) && !slices.Contains(kind.Takes, name+"!") &&
 			!(name == "file" && f.On != ""):

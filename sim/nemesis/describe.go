@@ -94,7 +94,7 @@ func (loc location) verb(singular, plural string) string {
 // Describe describes an injection on the given targets.
 func (c Topology) Describe(s Injection, targets []string) string {
 	if s.Groups != "" {
-		return c.describeSides(s.Groups) + s.protocolSuffix()
+		return c.describeSides(s.Groups) + s.limitSuffix()
 	}
 	kind, _ := c.kind(s.Kind)
 	loc := c.location(s, targets)

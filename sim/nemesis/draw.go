@@ -78,6 +78,9 @@ func IDs(faults []Fault) []string {
 		if f.Groups != "" {
 			id = fmt.Sprintf("%s between %s", id, f.Groups)
 		}
+		if f.selectsFlows() {
+			id = fmt.Sprintf("%s port %q %s", id, f.Port, f.Connections)
+		}
 		if f.On != "" {
 			id = fmt.Sprintf("%s on %s of %q %s from %d", id, f.On, f.Of, f.Line, f.Nth)
 		}

@@ -53,6 +53,11 @@ type Fault struct {
 	Protocol  string   `yaml:"protocol" takes:"word"`               // tcp or udp
 	File      string   `yaml:"file"`                                // file name pattern (simdisk.Matches) of the fault and its trigger
 
+	// Port limits a partition or a reject to the connections to this port: a number, or a name in Topology.Ports.
+	Port string `yaml:"port" takes:"word" example:"8300" hint:"ports,dport" json:",omitzero"`
+	// Connections limits them to the target's Inbound or Outbound connections. The others work in both directions.
+	Connections string `yaml:"connections" takes:"word" example:"inbound" hint:"direction,chain" json:",omitzero"`
+
 	// Retries is the number of further attempts if an action fails; see [Action].
 	Retries int `yaml:"retries" hint:"retry,attempts" json:",omitzero"`
 	// Interrupt ends the first attempt of an action after this time, as Ctrl-C would.
@@ -75,6 +80,12 @@ func (f Fault) kindFields() map[string]bool {
 		}
 	}
 	return given
+}
+
+// impliesShape reports whether the other fields of a partition say which links it cuts.
+func (f Fault) impliesShape() bool {
+	isFirewallOfTarget := f.selectsFlows() && f.Target != ""
+	return f.otherEnd() != "" || f.Groups != "" || isFirewallOfTarget
 }
 
 // dividesAll reports whether the fault is a partition of all Servers and Others, and so has no target.

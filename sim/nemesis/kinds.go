@@ -13,7 +13,7 @@ type Kind struct {
 	Name string
 	// Takes lists the fields of a Fault that this kind accepts, besides kind, at, for, every, jitter, optional and
 	// the fields of a trigger. Topology.Check rejects all other fields. Required ones end in "!", except that a
-	// partition with groups, or of a single link, needs no shape.
+	// partition with groups, of a single link, or of some connections of its target needs no shape.
 	Takes []string
 	// Role is the default target of a custom kind (Topology.Kinds).
 	Role string

@@ -30,13 +30,22 @@ type matchers struct {
 	links      simnet.Match // packets between the target and the topology's nodes, or on the fault's single link
 	linksOrAll simnet.Match // like links, but all packets if the target is empty or "all"
 	cut        simnet.Match // packets that a partition blocks
+
+	flows func(simnet.Flow) bool // narrows each of the above, if the fault selects flows
 }
 
 // onNetwork returns the begin function of a kind that adds rules to the network.
 func onNetwork(rules func(*Nemesis, Injection, matchers) []simnet.Rule) func(*Nemesis, Injection, []string) func() {
 	return func(n *Nemesis, s Injection, targets []string) func() {
 		topology := n.topology.withClients(n.clientsOfZones(s))
-		return n.addRules(s, rules(n, s, s.matchers(topology, targets))...)
+		m := s.matchers(topology, targets)
+		all := rules(n, s, m)
+		if s.selectsFlows() {
+			for i := range all {
+				all[i] = all[i].OnFlows(m.flows)
+			}
+		}
+		return n.addRules(s, all...)
 	}
 }
 
@@ -49,7 +58,7 @@ func (s Injection) matchers(c Topology, targets []string) matchers {
 			}
 		}
 	}
-	m := matchers{links: simnet.Between(targets, names), cut: s.cut(targets, names)}
+	m := matchers{links: simnet.Between(targets, names), cut: s.cut(targets, names), flows: s.flows(c, targets)}
 	if slices.ContainsFunc(s.Hits, c.isPlace) {
 		m.links = simnet.Between(targets, except(names, targets))
 	}
@@ -59,6 +68,7 @@ func (s Injection) matchers(c Topology, targets []string) matchers {
 	if s.otherEnd() != "" {
 		m.links = s.link(c.expand(targets[:1]), c.expand(targets[1:]))
 		m.cut = m.links
+		m.flows = s.flows(c, c.expand(targets[:1]))
 	}
 	if s.Target != "" && s.Target != "all" {
 		m.linksOrAll = m.links
@@ -106,17 +116,20 @@ func (s Injection) cut(targets, names []string) simnet.Match {
 
 func partition() Kind {
 	return Kind{
-		Name: "partition", Takes: []string{"shape!", "groups", "target", "with", "to", "cuts", "protocol"},
+		Name: "partition", Takes: []string{"shape!", "groups", "target", "with", "to", "cuts", "protocol", "port", "connections"},
 		Effects:  LosesMessages,
 		noEffect: noPacket,
 		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
 			return []simnet.Rule{simnet.Block(s.name(), m.cut)}
 		}),
 		describe: func(s Injection, loc location) string {
-			if loc.single {
-				return loc.links + " is cut" + s.protocolSuffix()
+			switch {
+			case s.selectsFlows() && s.surroundsTarget():
+				return "a firewall drops " + s.describeFlows(loc)
+			case loc.single:
+				return loc.links + " is cut" + s.limitSuffix()
 			}
-			return s.describePartition(loc) + s.protocolSuffix()
+			return s.describePartition(loc) + s.limitSuffix()
 		},
 		randomize: func(f *Fault, d randomParams) {
 			f.Shape = d.shape
@@ -313,12 +326,17 @@ func forget() Kind {
 // reject simulates a firewall that refuses connections. To the other side, a process that runs then looks like one that has ended.
 func reject() Kind {
 	return Kind{
-		Name: "reject", Takes: []string{"target!", "with"},
+		Name: "reject", Takes: []string{"target!", "with", "port", "connections"},
 		Effects:  LosesMessages,
 		noEffect: noPacket,
 		begin: onNetwork(func(_ *Nemesis, s Injection, m matchers) []simnet.Rule {
 			return []simnet.Rule{simnet.Reject(s.name(), m.links)}
 		}),
-		describe: func(_ Injection, loc location) string { return "a firewall rejects the packets " + loc.packets },
+		describe: func(s Injection, loc location) string {
+			if s.selectsFlows() {
+				return "a firewall rejects " + s.describeFlows(loc)
+			}
+			return "a firewall rejects the packets " + loc.packets
+		},
 	}
 }

@@ -136,6 +136,7 @@ func (c Topology) Narrower(faults []Fault) []shrink.Candidate[[]Fault] {
 	for i, f := range faults {
 		switch {
 		case !slices.Contains(linkKinds(), f.Kind) || f.To != "" || !slices.Contains(c.validEnds(), f.Target):
+		case f.With != "" && f.Connections != "": // it has a direction already
 		case f.With != "":
 			one := f
 			other := f

@@ -125,6 +125,7 @@ type cluster struct {
 func topology() nemesis.Topology {
 	return nemesis.Topology{
 		Servers: []string{"n1", "n2", "n3"},
+		Ports:   map[string]uint16{"echo": 7},
 		Roles: []nemesis.Role{
 			{Name: "first", Words: "the first live node"}, {Name: "rest", ComplementOf: "first"},
 			{Name: "not-first", Unless: "first"},

@@ -24,6 +24,7 @@ type FaultRecord struct {
 	Nodes     []string      // the target nodes or a link's ends; for a bridge, the node that reaches both halves
 	Sites     []string      `json:",omitempty"` // the targets or a link's ends, if each is a Site (a group of nodes)
 	Protocol  string        `json:",omitempty"` // the protocol to which the fault is limited
+	Partial   bool          `json:",omitempty"` // the fault is limited to a port, or to inbound or outbound connections
 	Text      string
 	Lost      []string `json:",omitempty"` // after a power failure: by node, what its disk lost
 	Outcomes  []string `json:",omitempty"` // of an action: by target, whether it succeeded
@@ -126,7 +127,7 @@ func (n *Nemesis) Inject(s Injection) {
 	n.announce(s, text)
 	entry := len(n.log)
 	n.log = append(n.log, FaultRecord{
-		At: n.world.Now(), Kind: s.Kind, Shape: s.Shape, Protocol: s.Protocol, Text: text,
+		At: n.world.Now(), Kind: s.Kind, Shape: s.Shape, Protocol: s.Protocol, Partial: s.selectsFlows(), Text: text,
 		Nodes: n.topology.expand(targets), Sites: n.topology.onlySites(targets), Effects: n.topology.EffectsOf(s.Fault),
 	})
 	n.log[entry].Sides = n.topology.partitionSides(s, targets)

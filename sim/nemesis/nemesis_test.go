@@ -46,6 +46,7 @@ func delay(d time.Duration) func(*nemesis.Fault) {
 func testCases() map[string]testCase {
 	all := observerCases()
 	maps.Copy(all, linkCases())
+	maps.Copy(all, firewallCases())
 	maps.Copy(all, targetCases())
 	maps.Copy(all, zoneCases())
 	maps.Copy(all, injectionCases())

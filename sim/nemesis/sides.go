@@ -1,10 +1,10 @@
 package nemesis
 
 // partitionSides returns the groups of nodes between which an injection blocks packets, as its matchers do. It
-// returns nil for a ring, and for faults other than partitions.
+// returns nil for a ring, for a partition of only some connections, and for faults other than partitions.
 func (c Topology) partitionSides(s Injection, targets []string) [][]string {
 	switch {
-	case s.Kind != "partition", s.Shape == "ring":
+	case s.Kind != "partition", s.Shape == "ring", s.selectsFlows():
 		return nil
 	case s.otherEnd() != "":
 		return [][]string{c.expand(targets[:1]), c.expand(targets[1:])}

@@ -18,6 +18,9 @@ type Topology struct {
 	Kinds   []Kind    // custom kinds of faults, which Cluster.Begin injects, and actions
 	Points  []Trigger // custom triggers
 
+	// Ports are the names that Fault.Port may have in place of a number, in lower case.
+	Ports map[string]uint16 `json:",omitempty"`
+
 	// Zones are groups of Servers and Others. Faults treat a zone like a Site, except that a link fault also affects the
 	// zones' other nodes, such as clients.
 	Zones []Site

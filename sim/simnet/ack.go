@@ -43,7 +43,7 @@ func (c *conn) acknowledge() {
 	i.offered = uint64(max(c.receiveBuffer()-i.size, 0))
 	i.serial++
 	a := ack{next: i.nxt, window: i.offered, outOfOrder: i.sackBlocks(), duplicate: i.duplicate, serial: i.serial}
-	p := Packet{Protocol: TCP, FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: tcpHeader}
+	p := c.packet(0)
 	d, arrives := n.decide(c.stack, c.peer, &p, 0, &c.out.lastArrival)
 	far := c.far
 	if !arrives {

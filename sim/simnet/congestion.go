@@ -36,10 +36,7 @@ func (n *Network) mss(c *conn) uint64 {
 		return c.maxSegment
 	}
 	for _, r := range n.rules {
-		if r.Each && r.matchesOrAborts(&Packet{
-			From: c.stack.name, To: c.peer.name, Protocol: TCP,
-			FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: packetPayload + tcpHeader,
-		}) {
+		if r.Each && r.matchesOrAborts(new(c.packet(packetPayload))) {
 			return packetPayload
 		}
 	}

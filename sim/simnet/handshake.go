@@ -225,7 +225,7 @@ type handshake struct{ *conn }
 // syn sends a SYN, and retransmits it until there is a response or the dial times out.
 func (h handshake) syn() {
 	n := h.stack.net
-	p := Packet{Protocol: TCP, FromPort: h.local.Port(), ToPort: h.remote.Port(), Size: tcpHeader}
+	p := h.packet(0)
 	n.send(h.stack, h.peer, &p, 0, &h.out.lastArrival, func() {
 		if n.rejects(&p) {
 			h.replyReset()
@@ -320,7 +320,7 @@ func (s *Stack) handleSyn(from *conn) {
 // synAck responds to a SYN.
 func (h handshake) synAck() {
 	n := h.stack.net
-	p := Packet{Protocol: TCP, FromPort: h.local.Port(), ToPort: h.remote.Port(), Size: tcpHeader}
+	p := h.packet(0)
 	n.send(h.stack, h.peer, &p, 0, &h.out.lastArrival, func() {
 		switch far := h.far; {
 		case h.state == removed:

@@ -40,7 +40,7 @@ func (n *Network) Impairments() Impairments {
 }
 
 func (i Impairments) match(p Packet) bool {
-	return slices.ContainsFunc(i.rules, func(r *installedRule) bool { return r.matches(&p) })
+	return slices.ContainsFunc(i.rules, func(r *installedRule) bool { return r.matchesInAnyFlow(&p) })
 }
 
 // Equal reports whether both act on the same packets in the same way.

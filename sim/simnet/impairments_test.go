@@ -20,6 +20,8 @@ func TestImpairments(t *testing.T) {
 		"flap, up":      {Flap("", link, 0, time.Second, time.Minute), true, false},
 		"large packets": {Gray("", link, 1400), true, false},
 		"all links":     {Lose("", nil, netmodel.Bernoulli(0.1)), true, false},
+		"one port":      {Block("", link).OnFlows(func(f Flow) bool { return f.Port == 80 }), true, false},
+		"one opener":    {Block("", link).OnFlows(func(f Flow) bool { return f.Opener == "b" }), true, false},
 		"firewall":      {Reject("", link), true, true},
 	} {
 		n := New(stoppedClock{now: time.Second}, nil, 1, netmodel.LAN())

@@ -31,6 +31,8 @@ type Packet struct {
 	Protocol         Protocol
 	FromPort, ToPort uint16
 	Size             int // bytes, with headers
+
+	fromAcceptor bool // a segment that the accepting end of its connection sends
 }
 
 // wirePackets estimates the number of fragments or packets into which a real link would split p.
@@ -58,6 +60,8 @@ type Rule struct {
 	delays bool
 	// rejects marks a rule whose TCP packets get a reset when they arrive; see Reject.
 	rejects bool
+	// flows, if not nil, narrows Match; see OnFlows.
+	flows func(Flow) bool
 	// dropsAll, if not nil, reports whether the rule drops every matching packet at a time; see Cuts.
 	dropsAll func(now time.Duration) bool
 }
@@ -91,7 +95,11 @@ func Copy(d time.Duration) Verdict { return Verdict{copies: []time.Duration{d}} 
 // installedRule is a rule that was added to the network.
 type installedRule struct{ Rule }
 
-func (r *installedRule) matches(p *Packet) bool { return r.Match == nil || r.Match(p) }
+func (r *installedRule) matches(p *Packet) bool {
+	return r.matchesInAnyFlow(p) && (r.flows == nil || r.flows(p.Flow()))
+}
+
+func (r *installedRule) matchesInAnyFlow(p *Packet) bool { return r.Match == nil || r.Match(p) }
 
 // ruleState is the state of a rule on one link.
 type ruleState struct {

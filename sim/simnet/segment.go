@@ -92,7 +92,7 @@ func (c *conn) sendSegment(seg segment) {
 // arrive is called with the other end; if that host no longer has the stream, it responds with a reset instead.
 func (c *conn) sendPacket(size int, sum uint64, arrive func(far *conn)) bool {
 	n := c.stack.net
-	p := Packet{Protocol: TCP, FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: size + tcpHeader}
+	p := c.packet(size)
 	return n.send(c.stack, c.peer, &p, sum, &c.out.lastArrival, func() {
 		far := c.far
 		if far == nil || far.state == removed || n.rejects(&p) {
@@ -108,7 +108,7 @@ func (c *conn) sendPacket(size int, sum uint64, arrive func(far *conn)) bool {
 // replyReset makes the peer, which has no stream for a packet from c, respond with a reset.
 func (c *conn) replyReset() {
 	n := c.stack.net
-	p := Packet{Protocol: TCP, FromPort: c.remote.Port(), ToPort: c.local.Port(), Size: tcpHeader}
+	p := c.packet(0).reversed()
 	n.send(c.peer, c.stack, &p, 0, nil, func() { c.reset() })
 }
 
@@ -116,7 +116,7 @@ func (c *conn) replyReset() {
 func (c *conn) sendReset() {
 	n := c.stack.net
 	c.stack.record(trace.NetReset, c.peer.name, "sent")
-	p := Packet{Protocol: TCP, FromPort: c.local.Port(), ToPort: c.remote.Port(), Size: tcpHeader}
+	p := c.packet(0)
 	n.send(c.stack, c.peer, &p, 0, &c.out.lastArrival, func() {
 		if far := c.peer.conns[tuple{c.remote, c.local}]; far != nil && far.far == c {
 			far.reset()

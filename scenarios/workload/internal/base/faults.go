@@ -100,7 +100,7 @@ func (l FaultLog) Healthy(r Route, call time.Duration) bool {
 // Dead reports whether a route's link has been cut, or its destination has been down, for at least linkSettleTime.
 func (l FaultLog) Dead(r Route, call time.Duration) bool {
 	return slices.ContainsFunc(l.Faults, func(f nemesis.FaultRecord) bool {
-		cut := r.crosses(f) && f.Kind == "partition" && f.Protocol != "udp"
+		cut := r.crosses(f) && f.Kind == "partition" && f.Protocol != "udp" && !f.Partial
 		down := slices.Equal(f.Sites, []string{spec.DatacenterName(r.To)}) && (f.Kind == "kill" || f.Kind == "power")
 		return (cut || down) && f.At <= call-linkSettleTime && f.Until == 0
 	})
