@@ -165,6 +165,17 @@ func (c *Client) LastHeardByBlocked() time.Time {
 	return time.Now().Add(-longest)
 }
 
+// LastHeard returns the last time at which the server at address sent something, or the zero time.
+func (c *Client) LastHeard(address string) time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	l := c.links[address]
+	if l == nil || l.lastRead.Load() == 0 {
+		return time.Time{}
+	}
+	return time.Now().Add(-l.quiet())
+}
+
 // Responds reports whether the server at address responds to a ping before ctx ends.
 func (c *Client) Responds(ctx context.Context, address string) bool {
 	l, err := c.link(address)

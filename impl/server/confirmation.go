@@ -44,13 +44,30 @@ func (s *Server) lastConfirmation(ctx context.Context) time.Time {
 }
 
 // lastContact returns the last confirmation that this server knows without asking. raft's messages come on connections of
-// their own, so they count only up to the moment at which the connection of the forwarded queries last worked too.
+// their own, so they count only up to the moment at which the connection for forwarded requests last worked too.
 func (s *Server) lastContact() (contact time.Time, isRecent bool) {
 	contact = s.Raft().Fresh()
-	if heard := s.client.LastHeardByBlocked(); heard.Before(contact) {
+	if heard := s.lastHeardByRequests(); heard.Before(contact) {
 		return heard, time.Since(heard) < recentResponse
 	}
 	return contact, time.Since(contact) < recentContact
+}
+
+// lastHeardByRequests returns the latest time since which the leader, and each former leader with pending queries, has sent
+// something on its connection for requests. The leader counts without pending queries too: a firewall may refuse them.
+func (s *Server) lastHeardByRequests() time.Time {
+	heard := s.client.LastHeardByBlocked()
+	id, leader := s.Raft().Leader()
+	switch {
+	case id == s.Raft().ID():
+		return heard
+	case leader == "" && s.forwardsQueries(): // on a congested link, raft keeps forgetting the leader at which they wait
+		return heard
+	}
+	if fromLeader := s.client.LastHeard(leader); fromLeader.Before(heard) {
+		return fromLeader
+	}
+	return heard
 }
 
 // forwardsQueries reports whether blocking queries wait at the leader. This server then asks that leader every second, so
