@@ -171,7 +171,7 @@ type Server struct {
 	leftServers leftServers
 	cluster     clusterView
 	founding    founding
-	lockDelays  lockDelays
+	lockDelays  *lockDelays
 	coordinates coordinateQueue
 	duties      *leader.Duties
 	acl         *aclserver.Service
@@ -229,6 +229,7 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.quota = quota.New(c.Limits.Requests, s.config.Metrics)
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.serving, s.stopServing = context.WithCancel(s.ctx)
+	s.lockDelays = newLockDelays()
 	s.confirmations = newRounds[time.Time]()
 	s.contact = cutoff.NewTracker(func(ctx context.Context, _ int) time.Time { return s.lastConfirmation(ctx) })
 	s.contact.Eager = s.forwardsQueries
@@ -246,6 +247,7 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.wg.Go(func() { s.mirror.plain.run(s.ctx, func() *store.Txn { return s.fetchLeaderState(false) }) })
 	s.wg.Go(func() { s.mirror.consistent.run(s.ctx, func() *store.Txn { return s.fetchLeaderState(true) }) })
 	s.wg.Go(func() { s.confirmations.run(s.ctx, s.askForConfirmation) })
+	s.wg.Go(func() { s.lockDelays.run(s.ctx, func() time.Time { return s.Raft().Fresh() }) })
 	s.wg.Go(func() { s.contact.Run(s.ctx) })
 	s.wg.Go(s.commitCoordinates)
 	s.wg.Go(func() { s.acl.RefreshKeys(s.ctx) })

@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"context"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/go-uuid"
@@ -92,41 +91,4 @@ func (s *Server) sessionRenew(ctx context.Context, c *call, r api.SessionRequest
 		return api.List[api.Session]{}, err
 	}
 	return api.List[api.Session]{Items: []api.Session{*found}}, nil
-}
-
-// lockDelays holds the keys under a lock-delay: their holders lost the lock when a session ended or a
-// snapshot was restored, and may not know yet.
-type lockDelays struct {
-	mu    sync.Mutex
-	until map[string]time.Time
-}
-
-// add starts a delay for a key; zero ends the running one. A shorter delay does not cut the running one short: after a
-// restore, the key has the snapshot's holder, whose session may end while the holder from before the restore still works.
-func (d *lockDelays) add(key string, delay time.Duration) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if delay <= 0 {
-		delete(d.until, key)
-		return
-	}
-	if d.until == nil {
-		d.until = map[string]time.Time{}
-	}
-	now := time.Now()
-	for k, t := range d.until {
-		if !t.After(now) {
-			delete(d.until, k)
-		}
-	}
-	if end := now.Add(delay); end.After(d.until[key]) {
-		d.until[key] = end
-	}
-}
-
-// active reports whether a key is still under a lock-delay.
-func (d *lockDelays) active(key string) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.until[key].After(time.Now())
 }

@@ -73,7 +73,7 @@ func restoreShortensLockDelay() Mutant {
 		},
 		{
 			name: "last-delay-wins", bug: "a lock-delay replaces a longer one",
-			file: "server/session.go", old: "end.After(d.until[key]) {", new: "true {",
+			file: "server/lock_delays.go", old: "end.After(delay.end) {", new: "true {",
 		},
 	})
 }

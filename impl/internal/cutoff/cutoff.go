@@ -6,7 +6,8 @@
 //
 // A confirmation is a moment at which the agent reached a leader that had its majority, or a majority of voters that
 // had no leader. In the first case the agent would have learned that the session had ended, and in the second case
-// nobody could end it. So a session that ends unnoticed ends after the last confirmation, and its lock-delay begins then.
+// nobody could end it. So a session that ends unnoticed ends after the last confirmation by a leader, and its lock-delay
+// begins then. If a majority without a leader confirms the holder afterwards, the servers begin the lock-delay again.
 //
 // The first case holds only for a query that was waiting at the leader. So a query that keeps being interrupted fails
 // after Bound too, however well its agent is confirmed; guard.go has that rule.

@@ -166,7 +166,7 @@ func (c *checker) possibleInputs(o *observation, ver int) []inputs {
 	return all
 }
 
-// delayMayLast reports whether a lock-delay can have lasted until a time. A server restart starts the delay anew.
+// delayMayLast reports whether a lock-delay can have lasted until a time. A restart or an outage starts the delay anew.
 func (c *checker) delayMayLast(l lockDelay, t time.Duration) bool {
 	limit := c.Clocks.maxElapsed(l.longest) + latency
 	end, found := c.faultFreeFor(c.versions[c.versionAt(l.index)].committed, limit)
