@@ -136,6 +136,9 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 	}
 	c.verbosef(o.verbose, "Attempting lock acquisition")
 	lost, err := l.acquire(stopCtx.Done())
+	if lost != nil {
+		err = session.renewIfOverdue(stopCtx)
+	}
 	if err != nil && stopCtx.Err() == nil {
 		return fmt.Errorf("lock acquisition failed: %w", err)
 	}
@@ -143,7 +146,7 @@ func (c *call) lock(prefix string, child []string, o lockOptions) error {
 		return errors.New("shutdown triggered or timeout during lock acquisition")
 	}
 	var failed bool
-	ran := stopWatching()
+	ran := stopWatching() && err == nil
 	if ran {
 		doubted, endWatch := session.watch(lost)
 		failed = c.runChild(stopCtx, forceCtx, doubted, child, o)

@@ -467,6 +467,53 @@ func TestLockStopsChildIfAgentHangs(t *testing.T) {
 	})
 }
 
+// A firewall may forget the connection of the watch, and let new ones pass.
+func TestLockStopsChildIfRenewalFindsNoSession(t *testing.T) {
+	withLocalAgent(t, func(a *localAgent) {
+		var working atomic.Bool
+		watchHangs := func(path string) bool { return strings.Contains(path, "/kv/") && working.Load() }
+		a.withProxy(watchHangs, func(address string) {
+			var ranOn time.Duration
+			a.commands = func(ctx context.Context, c system.Command) (int, error) {
+				working.Store(true)
+				defer working.Store(false)
+				a.endSession()
+				ended := time.Now()
+				defer func() { ranOn = time.Since(ended) }()
+				return workForAMinute(ctx, c)
+			}
+			line := "lock -http-addr " + address + " app child"
+			if _, _, stderr := a.run(line, 0); !strings.Contains(stderr, "Lock lost") || ranOn > 6*time.Second {
+				a.Errorf("%s: the child ran for %v after its session, stderr %q; want at most 6s and the lost lock", line, ranOn, stderr)
+			}
+		})
+	})
+}
+
+func TestLockStartsNoChildAfterLateResponse(t *testing.T) {
+	withLocalAgent(t, func(a *localAgent) {
+		resume := time.Now().Add(time.Minute)
+		var keyRequests atomic.Int64
+		acquisitionHangs := func(path string) bool { // the first request for the key only reads it
+			return strings.Contains(path, "/kv/") && keyRequests.Add(1) > 1 && time.Now().Before(resume)
+		}
+		a.withProxy(acquisitionHangs, func(address string) {
+			time.AfterFunc(2*time.Second, a.endSession)
+			var started atomic.Bool
+			a.commands = func(context.Context, system.Command) (int, error) {
+				started.Store(true)
+				return 0, nil
+			}
+			line := "lock -http-addr " + address + " app child"
+			status, _, stderr := a.run(line, 0)
+			if started.Load() || status != 1 || !strings.Contains(stderr, "session has ended") {
+				a.Errorf("%s: child started: %t, status %d, stderr %q; want no child, 1 and the session's end",
+					line, started.Load(), status, stderr)
+			}
+		})
+	})
+}
+
 // workForAMinute is a child process.
 func workForAMinute(ctx context.Context, _ system.Command) (int, error) {
 	select {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -22,16 +23,19 @@ const (
 // A keptSession is renewed in the background. RenewPeriodic of Consul's client would wait forever for an agent that
 // hangs, and give up during an outage that the session survives.
 type keptSession struct {
-	id      string
-	client  *capi.Client
-	stop    context.CancelFunc
-	renewer sync.WaitGroup
-	contact *cutoff.Tracker // a renewal is a confirmation too
+	id        string
+	client    *capi.Client
+	stop      context.CancelFunc
+	renewer   sync.WaitGroup
+	contact   *cutoff.Tracker // a renewal is a confirmation too
+	alive     context.Context // ends when a renewal finds that the session has ended
+	markEnded context.CancelFunc
 }
 
 // keepSession creates a session with sessionTTL, which the caller must destroy.
 func (c *call) keepSession(client *capi.Client, entry *capi.SessionEntry) (*keptSession, error) {
 	entry.TTL = sessionTTL.String()
+	sent := time.Now()
 	id, err := c.createSession(client, entry)
 	if err != nil {
 		return nil, fmt.Errorf("failed to create session: %w", err)
@@ -39,43 +43,69 @@ func (c *call) keepSession(client *capi.Client, entry *capi.SessionEntry) (*kept
 	ctx, stop := context.WithCancel(context.Background())
 	s := &keptSession{id: id, client: client, stop: stop}
 	s.contact = cutoff.NewTracker(s.askAgent)
-	s.renewer.Go(func() { s.renew(ctx) })
+	s.contact.Confirm(sent)
+	s.alive, s.markEnded = context.WithCancel(context.Background())
+	s.renewer.Go(func() { s.keepRenewing(ctx) })
 	return s, nil
 }
 
-// renew renews the session until it or ctx ends.
-func (s *keptSession) renew(ctx context.Context) {
-	pause := renewInterval
+// keepRenewing renews the session until it or ctx ends. A renewal does not wait for the previous one, whose connection
+// may be dead.
+func (s *keptSession) keepRenewing(ctx context.Context) {
+	next := time.NewTimer(renewInterval)
+	defer next.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(pause):
+		case <-s.alive.Done():
+			return
+		case <-next.C:
 		}
-		sent := time.Now()
-		attempt, cancel := context.WithTimeout(ctx, sessionTimeout)
-		entry, _, err := s.client.Session().Renew(s.id, new(capi.WriteOptions).WithContext(attempt))
-		cancel()
-		switch {
-		case err != nil:
-			pause = lockRetryPause
-		case entry == nil:
-			return // callers notice a lost session from its keys
-		default:
-			s.contact.Confirm(sent)
-			pause = renewInterval - time.Since(sent)
-		}
+		next.Reset(renewInterval)
+		s.renewer.Go(func() {
+			if s.renew(ctx) != nil {
+				next.Reset(lockRetryPause)
+			}
+		})
 	}
 }
 
-// watch is called when the session has acquired a lock. It returns a channel that is closed when lost is, or when there
-// has been no confirmation for cutoff.Bound. In the second case end, which the caller must call, returns an error.
+// renew renews the session once.
+func (s *keptSession) renew(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, sessionTimeout)
+	defer cancel()
+	sent := time.Now()
+	entry, _, err := s.client.Session().Renew(s.id, new(capi.WriteOptions).WithContext(ctx))
+	if err != nil {
+		return fmt.Errorf("failed to renew session: %w", err)
+	}
+	if entry == nil {
+		s.markEnded()
+		return errors.New("the session has ended")
+	}
+	s.contact.Confirm(sent)
+	return nil
+}
+
+// renewIfOverdue is called when the session has acquired a lock. The response to that request proves nothing about the
+// present: an agent that was paused may deliver it after the lock has passed on.
+func (s *keptSession) renewIfOverdue(ctx context.Context) error {
+	lastRenewal := s.contact.Deadline().Add(-cutoff.Bound)
+	if time.Since(lastRenewal) <= renewInterval+lockRetryPause {
+		return nil
+	}
+	return s.renew(ctx)
+}
+
+// watch is called when the session has acquired a lock. It returns a channel that is closed when lost is, when a
+// renewal finds that the session has ended, or when there has been no confirmation for cutoff.Bound. In the last case end,
+// which the caller must call, returns an error.
 //
 // The agent applies the same bound to the query that watches the lock, but the agent may hang. Its node then fails
 // after 5 s or more, and the lock-delay follows. So a child that takes all of lockGrace is still gone in time.
 func (s *keptSession) watch(lost <-chan struct{}) (_ <-chan struct{}, end func() error) {
-	s.contact.Confirm(time.Now())
-	ctx, guard := s.contact.Guard(context.Background())
+	ctx, guard := s.contact.Guard(s.alive)
 	var watchers sync.WaitGroup
 	watchers.Go(func() { s.contact.Run(ctx) })
 	watchers.Go(func() {
