@@ -77,7 +77,7 @@ func invalidFaultsAndChecks() []invalidCase {
 		{`target "here" without a trigger`, "faults:\n  - {kind: kill, target: here}\n",
 			"x.yaml:2: target: \"here\""},
 		{"expel without contenders", "faults:\n  - {kind: expel}\n",
-			`x.yaml:2: a fault of kind "expel" needs contenders; set workload.contenders`},
+			`x.yaml:2: a fault of kind "expel" needs contenders or programs; set workload.contenders`},
 		{"a clock jump of the lock holder",
 			"workload: {contenders: 2}\nfaults:\n  - {kind: clock-jump, by: 1s, target: holder}\n",
 			`x.yaml:3: target: the holder of the lock can only be paused`},

@@ -74,6 +74,16 @@ func availabilityMutants() []Mutant {
 			"an agent that is cut off retries a blocking query until the lock that it watches may have a new holder",
 			"internal/cutoff/cutoff.go", "const Bound = 15 * time.Second", "const Bound = time.Minute",
 		},
+		{ // Release 0.7.0 had this one and the next.
+			"heartbeats-confirm-holder", "locks", "firewall-locks.yaml",
+			"a follower whose requests the leader's firewall refuses counts as confirmed, so the holder of a lock there goes on",
+			"server/confirmation.go", "fromLeader.Before(heard) {", "fromLeader.Before(heard) && false {",
+		},
+		{
+			"delay-ignores-election", "locks", "firewall-election.yaml",
+			"an election gives more time to a holder whose session has ended, but not to its lock-delay",
+			"server/lock_delays.go", "return time.Since(d.lastNews) > minOutage", "return false",
+		},
 		{ // Release 0.5.0 had this one and the next.
 			"wrong-datacenter-confirms", "locks", "steps-remote-confirmation.yaml",
 			"an agent confirms its contact with a datacenter that it cannot reach, so the holder of a lock there goes on",
@@ -97,7 +107,7 @@ func availabilityMutants() []Mutant {
 		{
 			"short-delay-wins", "locks", "steps-restored-holder.yaml",
 			"after a restore, the end of the snapshot's holder cuts short the lock-delay of the holder before it",
-			"server/session.go", "end.After(d.until[key]) {", "true {",
+			"server/lock_delays.go", "end.After(delay.end) {", "true {",
 		},
 		{
 			"stalled-reader-stays", "blocking queries", "audit-large-values.yaml",

@@ -60,7 +60,7 @@ func controls() map[string]func(*run) {
 		},
 		"lock that has long been free but was requested only recently": func(r *run) {
 			r.programs.lock = slots{name: "lock", limit: 1, lastRelease: r.World.Now() - longAgo, recovered: true}
-			r.programs.recordAcquire(&r.programs.lock, "u1", r.World.Now()-wakeLimit)
+			r.programs.recordAcquire(&r.programs.lock, newTenure("u1"), r.World.Now()-wakeLimit)
 		},
 		"claiming the name of an agent that gossip saw as dead": func(r *run) {
 			r.Monitor.Suspect("a1")
@@ -91,6 +91,7 @@ func controls() map[string]func(*run) {
 		},
 	}
 	maps.Copy(all, lockControls())
+	maps.Copy(all, holderControls())
 	maps.Copy(all, watchControls())
 	maps.Copy(all, wanControls())
 	return all
@@ -124,12 +125,22 @@ func clientCanaries() map[string]func(*run) {
 		},
 		"slots": func(r *run) {
 			r.programs.lock.recovered = true
-			r.programs.recordAcquire(&r.programs.lock, "u1", r.World.Now())
-			r.programs.recordAcquire(&r.programs.lock, "u2", r.World.Now())
+			r.programs.recordAcquire(&r.programs.lock, newTenure("u1"), r.World.Now())
+			r.programs.recordAcquire(&r.programs.lock, newTenure("u2"), r.World.Now())
+		},
+		"slots, during the faults": func(r *run) { r.overlap(newTenure("u1"), time.Millisecond) },
+		"slots, beyond the error of the clocks": func(r *run) {
+			r.Plan.Scenario.Clocks.Rates = []float64{0.95, 1.05}
+			r.overlap(newTenure("u1"), 2*second)
+		},
+		"slots, by a command whose agent is silent": func(r *run) {
+			h := r.cutOffTenure()
+			h.isCommand = true
+			r.overlap(h, second)
 		},
 		"wake-up of a lock": func(r *run) {
 			r.programs.semaphore = slots{name: "semaphore", limit: 2, lastRelease: r.World.Now() - longAgo, recovered: true}
-			r.programs.recordAcquire(&r.programs.semaphore, "u1", r.World.Now()-wakeLimit-1)
+			r.programs.recordAcquire(&r.programs.semaphore, newTenure("u1"), r.World.Now()-wakeLimit-1)
 		},
 		"reserved node names": func(r *run) { (&renamer{Client: r.client()}).handleClaim("a1", nil) },
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"tribune/impl/host"
-	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/cluster"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
@@ -23,7 +23,7 @@ import (
 
 var programsGroup = Group{
 	Key: "programs", Nodes: "u", Most: 3, Agents: true,
-	Does: "use Lock, Semaphore, watch plans and TTL checks of Consul's Go client, with a client agent",
+	Does: "use Lock, Semaphore, watch plans and TTL checks of Consul's Go client with a client agent, and run jobs under tribune lock",
 }
 
 const (
@@ -44,44 +44,61 @@ const (
 
 // programs is the workload of clients that use Consul's client as applications do. Each works with a client agent:
 // it registers a service and keeps it alive by TTL updates, finds all such services with a watch plan, and takes
-// a Lock and a slot of a Semaphore, which both wait with blocking queries.
+// a Lock and a slot of a Semaphore, which both wait with blocking queries. Each also has a job (programs_jobs.go).
+// programs_holders.go checks the holders of all these.
 type programs struct {
 	*base.Env
 	base.NoResults
-	nodes     []*sim.Node
-	all       []*program
-	lock      slots
-	semaphore slots
-}
-
-// slots is a lock, or a semaphore with several slots.
-type slots struct {
-	name        string
-	limit       int
-	held        int
-	lastRelease time.Duration // when the last release returned; 0 if there was none, or all slots were held since
-	recovered   bool          // the faults have ended, and every program has had a slot since
+	nodes      []*sim.Node
+	all        []*program
+	lock       slots
+	semaphore  slots
+	jobs       []*job // one for each program
+	jobsEnded  bool
+	routes     []*route
+	contenders cluster.Lock // the lock of that group, or nil
 }
 
 func newPrograms(s *base.Env) Workload {
-	return &programs{
+	w := &programs{
 		Env:       s,
 		nodes:     s.AddGroup(programsGroup),
 		lock:      slots{name: "lock", limit: 1},
 		semaphore: slots{name: "semaphore", limit: 2},
 	}
+	if len(w.nodes) > 0 {
+		w.addJobs()
+		w.contenders = s.Cluster.Lock
+		s.Cluster.Lock = w
+	}
+	return w
+}
+
+// agentOf returns the client agent of the program with index i.
+func (w *programs) agentOf(i int) string {
+	agents := w.Plan.AgentNames()
+	return agents[i%len(agents)]
 }
 
 // Start implements Workload.
 func (w *programs) Start() []*sim.Node {
-	agents := w.Plan.AgentNames()
+	if len(w.nodes) == 0 {
+		return nil
+	}
+	w.Cluster.Every(workerPause, w.startWorkers)
+	w.Cluster.Every(base.RetryDelay, w.observeRoutes)
 	for i, n := range w.nodes {
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
-			c, err := w.NewAPIClient(n.Name(), agents[i%len(agents)], h.Network(), w.QueryTimeout(programWait), programWait)
+			c, err := w.NewAPIClient(n.Name(), w.agentOf(i), h.Network(), w.QueryTimeout(programWait), programWait)
 			if err != nil {
 				return err
 			}
-			p := &program{programs: w, name: n.Name(), client: c}
+			operator, err := w.NewClientOf(w.Plan.ServerNames(), 0, n.Name(), h.Network(), w.QueryTimeout(programWait))
+			if err != nil {
+				return err
+			}
+			go w.jobs[i].expelHolders(ctx, operator)
+			p := &program{programs: w, name: n.Name(), client: c, route: w.newRoute(n.Name(), w.agentOf(i))}
 			w.all = append(w.all, p)
 			return p.run(ctx)
 		})
@@ -95,6 +112,7 @@ func (w *programs) Settle(r *verdict.Recovered) {
 		return
 	}
 	r.Programs = w.Cluster.Until(programRecoveryLimit, w.settled)
+	w.stopWorkers()
 	if r.Programs.OK {
 		w.lock.recovered = true
 		w.semaphore.recovered = true
@@ -103,7 +121,7 @@ func (w *programs) Settle(r *verdict.Recovered) {
 }
 
 // settled reports whether every program has had the lock and a slot since the faults and restores ended, and
-// finds the services of all programs.
+// finds the services of all programs, and whether each job has had a holder since.
 func (w *programs) settled() (bool, string) {
 	var names []string
 	for _, p := range w.all {
@@ -120,32 +138,12 @@ func (w *programs) settled() (bool, string) {
 			return false, fmt.Sprintf("%s finds the services of %v, but those of %v are alive", p.name, p.found, names)
 		}
 	}
+	for _, j := range w.jobs {
+		if len(j.holders) == 0 && j.lastHeld <= w.Healed {
+			return false, "the " + j.name + " has had no holder since the faults and restores ended"
+		}
+	}
 	return true, ""
-}
-
-// recordAcquire records that a program has acquired a slot for which it began to wait at waitStart. Once s.recovered
-// is set, it reports a slot that was free for too long, and more holders than slots. Faults can cause both: for
-// example, a holder may learn late that its session has ended.
-func (w *programs) recordAcquire(s *slots, program string, waitStart time.Duration) {
-	now := w.World.Now()
-	s.held++
-	w.World.Recordf(trace.Op, program, "", "%s: taken, %d held", s.name, s.held)
-	if s.recovered && s.held > s.limit {
-		invariant.Slots.Violate(w.World, "%s acquired the %s, which now has %d holders, want at most %d",
-			program, s.name, s.held, s.limit)
-	}
-	if free := now - max(s.lastRelease, waitStart); s.recovered && s.lastRelease > 0 && free > wakeLimit {
-		invariant.WakeUpOfLock.Violate(w.World, "%s waited for the %s, which was free for %v", program, s.name, free)
-	}
-	if s.held >= s.limit {
-		s.lastRelease = 0
-	}
-}
-
-// recordRelease records the response to the release of a slot.
-func (w *programs) recordRelease(s *slots, program string, err error) {
-	s.lastRelease = w.World.Now()
-	w.World.Recordf(trace.Op, program, "", "%s: release returned, %d held: %v", s.name, s.held, err)
 }
 
 // program is one client of the programs workload.
@@ -153,6 +151,7 @@ type program struct {
 	*programs
 	name         string
 	client       *api.Client
+	route        *route
 	lockAcquired time.Duration // the last time at which it got the lock
 	slotAcquired time.Duration // likewise for a slot of the semaphore
 	found        []string      // the programs whose service its watch plan reports as passing
@@ -211,13 +210,14 @@ func (p *program) compete(ctx context.Context, s *slots, acquiredAt *time.Durati
 		}
 		heldSlots.Add(1)
 		*acquiredAt = p.World.Now()
-		p.recordAcquire(s, p.name, waitStart)
+		h := &tenure{route: p.route}
+		p.recordAcquire(s, h, waitStart)
 		select {
 		case <-lost:
 		case <-ctx.Done():
 		case <-time.After(jitter(programHoldTime)):
 		}
-		s.held-- // another program may get the slot before the response to the release arrives
+		p.recordStop(s, h) // another program may get the slot before the response to the release arrives
 		p.recordRelease(s, p.name, release())
 		heldSlots.Done()
 		base.Sleep(ctx, jitter(programPause))

@@ -20,7 +20,7 @@
 //     and health checks (watch_health.go).
 //   - events.go: user events.
 //   - viewers.go: the home page of the web UI.
-//   - programs.go: Lock, Semaphore, watch plans and TTL updates of Consul's client.
+//   - programs.go: Lock, Semaphore, watch plans and TTL updates of Consul's client, and jobs under tribune lock.
 //   - wan.go: requests between datacenters; wan_failover.go: prepared queries.
 //   - encryption.go: the roll-out of encryption; encryption_keys.go and encryption_certs.go: rotation and reloads.
 //   - savers.go, restorers.go, recoverers.go: snapshots, restores (checked in restorers_log.go) and recovery from

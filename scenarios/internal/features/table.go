@@ -223,7 +223,8 @@ func kindsOfFaults() []Feature {
 		}),
 		faultsThat("upgrade and downgrade", func(_ *scenario, f spec.Fault) bool { return f.ChangesRelease() }).
 			needing(need{words: "an earlier release, such as upgrade: {from: 730bc31f}", met: (*scenario).Upgrades}),
-		faultsThat("expel, and faults of the lock's holder", targetsHolder).needing(clientsOf(spec.Contenders)),
+		faultsThat("expel, and faults of the lock's holder", targetsHolder).
+			needing(need{"contenders or programs", "set " + GroupName(spec.Contenders), hasHolders}),
 		faultsThat(faults.ServiceDown, func(_ *scenario, f spec.Fault) bool { return f.Kind == faults.ServiceDown }).
 			needing(need{"a site, since elsewhere services fail at random", "add applications: {}", (*scenario).IsSite}),
 		faultsThat(machineFaults, with(nemesis.ChangesMachine)).searched(keepsFaults).
@@ -247,6 +248,11 @@ func losingWrites(f Feature) Feature {
 		excluding("it may lose writes without which those clients cannot go on", append(dependOnWrites, "datacenters")...).
 		excluding("it may bring back a session that never ends", healthSessions).
 		excluding("earlier releases may not tell the histories apart", "upgrade")
+}
+
+// hasHolders reports whether a scenario has clients that hold locks.
+func hasHolders(s *scenario) bool {
+	return s.Workload.Groups[spec.Contenders] > 0 || s.Workload.Groups["programs"] > 0
 }
 
 // targetsHolder reports whether a fault needs a client that holds a lock.

@@ -36,7 +36,7 @@ func watches(s *storm) {
 }
 
 func locks(s *storm) {
-	s.nodes(3, 0)
+	s.nodes(3, 1)
 	s.kv(1, 3, 2)
 	s.smallLog(20)
 	s.Clocks.Rates = []float64{0.95, 1.05}
@@ -44,12 +44,15 @@ func locks(s *storm) {
 	s.Workload.LockDelay.Duration = delay
 	s.clients(spec.Contenders, 3)
 	s.clients(keepers, 1)
+	s.clients(programs, 4)
 	restartInLockDelay := func(s *storm) {
 		s.begin(spec.Fault{Kind: "expel"}, 0)
 		s.wait(snapshotTime)
 		s.begin(s.fault("kill", all), 100*ms)
 		s.wait(delay - snapshotTime)
 	}
+	s.wait(4 * second) // until each job has a holder
+	s.play(4*second, strandHolders)
 	s.play(4*second, restartInLockDelay, crashLeader, isolateLeader)
 	// The holder is away until its session has expired, but returns within the lock-delay, so the lock stays exclusive.
 	s.inject(pick(s, s.fault("pause", holder), s.isolate(holder)), 24*second)

@@ -85,6 +85,10 @@ func cutOff(side []string) spec.Fault {
 
 // weakenLinks degrades the network without cutting it.
 func weakenLinks(s *storm) {
+	if s.oneIn(5) {
+		closePort(s)
+		return
+	}
 	kind := pick(s, "flap", "loss", "slow-link", "gray", "throttle", "forget", "reject")
 	s.inject(s.fault(kind, pick(s, leader, anyOne)), s.between(4*second, 8*second))
 }

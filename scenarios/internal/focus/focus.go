@@ -5,7 +5,7 @@
 //   - focus.go: the table of focuses, and the choice of one for a seed.
 //   - storm.go: the storm under construction, and its timeline.
 //   - mix.go: what a storm draws independently of its focus; operator.go: the operator's tasks and settings.
-//   - episodes.go: short sequences of faults that several focuses use.
+//   - episodes.go: short sequences of faults that several focuses use; firewalls.go: those that close a port.
 //   - raft.go, data.go, agents.go, security.go, datacenters.go, audits.go, life.go, steps.go, timing.go, upgrade.go: the focuses.
 package focus
 
@@ -39,7 +39,7 @@ func All() []Focus {
 		{"anti-entropy", "services of client agents that crash or are cut off, then an idle catalog", antiEntropy},
 		{"watches", "blocking queries and lists while servers fail", watches},
 		{"steps-cluster", "stepwise: all requests, at three or five servers", stepsInCluster},
-		{"locks", "a lock whose holder loses its session, while servers restart from snapshots", locks},
+		{"locks", "locks whose holders lose their sessions, behind firewalls and while servers restart from snapshots", locks},
 		{"failover", "requests and prepared queries across dead links between datacenters", failover},
 		{"snapshots", "followers that fall behind and fail while they install a snapshot", snapshots},
 		{"steps-locks", "stepwise: keys, transactions, sessions and locks",

@@ -91,7 +91,7 @@ var (
 	}
 	Slots = property.Invariant{
 		Name:        "slots",
-		Requirement: "after the faults, a lock or a semaphore slot has one holder",
+		Requirement: "a lock has one holder at any moment, and a semaphore slot has one after the faults",
 		Source:      "Consul's Go client, `Lock` and `Semaphore`",
 	}
 )

@@ -29,7 +29,7 @@ func Replaced() []property.Invariant {
 func OfKeptWrites() []property.Invariant {
 	return []property.Invariant{
 		NodesStayInCatalog, MonotonicIndex, OneResultPerIndex, WakeUp, SumOfAccounts, FencingTokens, SessionTTL, LockDelay,
-		SkippedTimeout, AgeOfDNSAnswers, CompleteSnapshots, SafeRecovery, NoFalseAbsence, NoFalseFailure,
+		SkippedTimeout, Slots, AgeOfDNSAnswers, CompleteSnapshots, SafeRecovery, NoFalseAbsence, NoFalseFailure,
 	}
 }
 

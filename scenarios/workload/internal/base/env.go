@@ -82,11 +82,18 @@ func (s *Env) NewID() int {
 
 // NewNetwork allocates a subnet, and returns a function that adds a node to it.
 func (s *Env) NewNetwork() (add func(name string) *sim.Node) {
+	addConfigured := s.NewConfiguredNetwork()
+	return func(name string) *sim.Node { return addConfigured(sim.NodeConfig{Name: name}) }
+}
+
+// NewConfiguredNetwork is like NewNetwork, for nodes that need more than a name. It sets their addresses.
+func (s *Env) NewConfiguredNetwork() (add func(sim.NodeConfig) *sim.Node) {
 	s.networks++
 	network, hosts := cluster.ClientNetworks+s.networks, 0
-	return func(name string) *sim.Node {
+	return func(c sim.NodeConfig) *sim.Node {
 		hosts++
-		return s.addNodeAt(name, network, hosts)
+		c.Addrs = cluster.Address(network, hosts)
+		return s.World.AddNode(c)
 	}
 }
 
@@ -107,11 +114,7 @@ func (s *Env) AddGroup(g Group) []*sim.Node {
 // AddNode adds a node in the network of nodes without a group.
 func (s *Env) AddNode(name string) *sim.Node {
 	s.ungrouped++
-	return s.addNodeAt(name, cluster.ClientNetworks, s.ungrouped)
-}
-
-func (s *Env) addNodeAt(name string, net, host int) *sim.Node {
-	return s.World.AddNode(sim.NodeConfig{Name: name, Addrs: cluster.Address(net, host)})
+	return s.World.AddNode(sim.NodeConfig{Name: name, Addrs: cluster.Address(cluster.ClientNetworks, s.ungrouped)})
 }
 
 // Remaining returns how much of limit is left, counted from the end of the faults and restores.

@@ -1,0 +1,15 @@
+about: >
+  A firewall closes the leader's server port, and an operator destroys the sessions of holders who cannot learn of that.
+  Then the leader loses power, and its successor has the same firewall. The election has given the holders more time, so
+  their lock-delays must begin again.
+topics: [locks]
+topology: {servers: 3, agents: 1, clients: 1}
+agent: {raft_multiplier: 5}
+workload: {rate: 2, programs: 4}
+recovery: {brief: true}
+duration: 50s
+faults:
+  - {kind: reject, target: leader, port: server, connections: inbound, at: 18s}
+  - {kind: expel, at: 19s}
+  - {kind: power, target: leader, at: 24s, for: 26s}
+  - {kind: reject, target: here, port: server, connections: inbound, at: 25s, on: elected}

@@ -1,0 +1,133 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"tribune/scenarios/faults"
+	"tribune/scenarios/internal/invariant"
+	"tribune/sim/nemesis"
+	"tribune/sim/trace"
+)
+
+// defaultLockDelay is the lock-delay of a session that sets none. It is the time that a holder has to learn of its loss.
+const defaultLockDelay = 15 * time.Second
+
+// slots is a lock, or a semaphore with several slots.
+type slots struct {
+	name        string
+	limit       int
+	holders     []*tenure     // in the order in which they began
+	lastRelease time.Duration // when the last release returned; 0 if there was none, or all slots were held since
+	recovered   bool          // the faults have ended, and every program has had a slot since
+}
+
+// A route is the node of a client, and the agent that it uses.
+type route struct {
+	node, agent string
+	impairedAt  time.Duration // the last time at which a fault affected the link between them, or 0
+}
+
+// A tenure is the time for which a client works as the holder of a slot.
+type tenure struct {
+	*route
+	isCommand bool // the client is the child of `tribune lock`, and not a user of Consul's Go client
+	start     time.Duration
+}
+
+func (h *tenure) String() string {
+	if h.isCommand {
+		return fmt.Sprintf("%s (tribune lock, at %s)", h.node, h.agent)
+	}
+	return fmt.Sprintf("%s (the Go client, at %s)", h.node, h.agent)
+}
+
+// recordAcquire records that a client has acquired a slot for which it began to wait at waitStart. Once s.recovered
+// is set, it reports a slot that was free for too long, and more holders than slots. Faults can cause both: for
+// example, a semaphore has no lock-delay. For locks during the faults, see recordStop.
+func (w *programs) recordAcquire(s *slots, h *tenure, waitStart time.Duration) {
+	h.start = w.World.Now()
+	s.holders = append(s.holders, h)
+	held := len(s.holders)
+	w.World.Recordf(trace.Op, h.node, "", "%s: taken by %v, %d held", s.name, h, held)
+	if s.recovered && held > s.limit {
+		invariant.Slots.Violate(w.World, "%s acquired the %s, which now has %d holders, want at most %d",
+			h.node, s.name, held, s.limit)
+	}
+	if free := h.start - max(s.lastRelease, waitStart); s.recovered && s.lastRelease > 0 && free > wakeLimit {
+		invariant.WakeUpOfLock.Violate(w.World, "%s waited for the %s, which was free for %v", h.node, s.name, free)
+	}
+	if held >= s.limit {
+		s.lastRelease = 0
+	}
+}
+
+// recordStop records that a holder has finished, or has been told to stop. For a lock, it reports each other holder that
+// has worked at the same time.
+func (w *programs) recordStop(s *slots, h *tenure) {
+	s.holders = slices.DeleteFunc(s.holders, func(other *tenure) bool { return other == h })
+	w.World.Recordf(trace.Op, h.node, "", "%s: stopped working, %d held", s.name, len(s.holders))
+	if s.limit > 1 || s.recovered {
+		return
+	}
+	for _, other := range s.holders {
+		if other.start < h.start {
+			w.checkOverlap(s, other, h)
+		} else {
+			w.checkOverlap(s, h, other)
+		}
+	}
+}
+
+// checkOverlap reports two holders of a lock that have both worked until now. The second may be the one without the
+// lock, if the response to its acquisition was late.
+func (w *programs) checkOverlap(s *slots, first, second *tenure) {
+	// The holder's agent counts the lock-delay on one clock, and the leader on another.
+	scenario := w.Plan.Scenario
+	clockError := scenario.Latest(defaultLockDelay) - scenario.Earliest(defaultLockDelay)
+	overlap := w.World.Now() - second.start
+	if overlap <= clockError || w.mayLearnLate(first) || w.mayLearnLate(second) {
+		return
+	}
+	invariant.Slots.Violate(w.World, "the %s had two holders for %v: %v since %.1f s, and %v since %.1f s",
+		s.name, overlap.Round(time.Millisecond), first, first.start.Seconds(), second, second.start.Seconds())
+}
+
+// mayLearnLate reports whether a holder has met one of the limits in docs/services.md, "Sessions and locks".
+func (w *programs) mayLearnLate(h *tenure) bool {
+	since := max(h.start-defaultLockDelay, 0)
+	if w.Cluster.Affected(nemesis.PausesProcess, since, h.node) {
+		return true
+	}
+	if h.isCommand {
+		return false
+	}
+	// The Go client has no timer of its own, so it learns nothing from an agent that is silent.
+	hung := w.Cluster.Affected(nemesis.PausesProcess|nemesis.DeniesDescriptors, since, h.agent)
+	lostPower := w.Cluster.Injected("power", since, h.agent) || w.Cluster.Injected(faults.Replace, since, h.agent)
+	return hung || lostPower || h.impairedAt > since
+}
+
+// newRoute returns a route that observeRoutes keeps up to date.
+func (w *programs) newRoute(node, agent string) *route {
+	r := &route{node: node, agent: agent}
+	w.routes = append(w.routes, r)
+	return r
+}
+
+// observeRoutes records the routes that a fault affects now.
+func (w *programs) observeRoutes() {
+	network := w.World.Net().Impairments()
+	for _, r := range w.routes {
+		if network.Affect(r.node, r.agent) {
+			r.impairedAt = w.World.Now()
+		}
+	}
+}
+
+// recordRelease records the response to the release of a slot.
+func (w *programs) recordRelease(s *slots, program string, err error) {
+	s.lastRelease = w.World.Now()
+	w.World.Recordf(trace.Op, program, "", "%s: release returned, %d held: %v", s.name, len(s.holders), err)
+}
