@@ -2,7 +2,6 @@ package rpc
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -35,6 +34,7 @@ type Client struct {
 	cluster  func() clusterid.ID // see ForCluster; may be nil
 	failover Failover            // see WithFailover; may be nil
 	probes   sync.WaitGroup      // the goroutines of links whose server is silent
+	closing  sync.WaitGroup      // the goroutines of discard
 
 	mu     sync.Mutex
 	links  map[string]*link // by address
@@ -61,32 +61,39 @@ func (c *Client) Close() error {
 	c.mu.Unlock()
 	c.stop()
 	err := c.Keep(nil)
+	c.closing.Wait()
 	c.probes.Wait()
 	return err
 }
 
-// Keep closes the connections to all servers except the ones at the given addresses.
+// Keep is like Drop for all servers except the ones at the given addresses. Its error is always nil.
 func (c *Client) Keep(addresses []string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var errs []error
 	for _, a := range slices.Sorted(maps.Keys(c.links)) {
 		if !slices.Contains(addresses, a) {
-			errs = append(errs, c.links[a].close())
-			delete(c.links, a)
+			c.discard(c.links[a])
 		}
 	}
-	return errors.Join(errs...)
+	return nil
 }
 
-// Drop closes the connection to one server; its pending requests fail. The next request redials.
+// Drop closes the connection to one server, without waiting for that; its pending requests fail. The next request redials.
 func (c *Client) Drop(address string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if l := c.links[address]; l != nil {
-		_ = l.close() // fails only if it was closed before
-		delete(c.links, address)
+		c.discard(l)
 	}
+}
+
+// discard forgets a link, and closes it in the background. gRPC waits for 5 s if it cannot write its last frame, which must delay
+// neither other requests nor a caller that is looking for another server. The caller holds c.mu.
+func (c *Client) discard(l *link) {
+	delete(c.links, l.address)
+	c.closing.Go(func() {
+		_ = l.close() // fails only if it was closed before
+	})
 }
 
 // link returns the link to a server. A new one connects at its first request.

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -180,4 +181,48 @@ func TestUnfinishedHandshakeTimesOut(t *testing.T) {
 			t.Errorf("ReadAll() after a partial TLS record = %v, want the server to close the connection", err)
 		}
 	})
+}
+
+// gRPC waits for 5 s if it cannot write the last frame of a connection.
+func TestClosingAStuckConnectionDelaysNothing(t *testing.T) {
+	frozen := addrPort(2).String()
+	for name, disconnect := range map[string]func(*rpc.Client){
+		"Drop": func(c *rpc.Client) { c.Drop(frozen) },
+		"Keep": func(c *rpc.Client) { _ = c.Keep([]string{addrPort(1).String()}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			lab.Test(t, func(t *testing.T, l *lab.Lab) {
+				remote := l.Machine("remote", addr(2).String())
+				remote.Enter()
+				ca := tlstest.NewCA(t)
+				store := newStore(t, ca.Write("/", ca.Issue("server.dc1.consul")))
+				_, stopRemote := serveTLS(t, 2, store)
+				defer stopRemote()
+				l.Machine("local", addr(1).String()).Enter()
+				_, stopLocal := serveTLS(t, 1, store)
+				defer stopLocal()
+				client := rpc.NewTLSClient(store, "dc1")
+				defer client.Close()
+				if _, err := rpc.Call[string](t.Context(), client, frozen, "Role", struct{}{}); err != nil {
+					t.Fatal(err)
+				}
+
+				resume := remote.Pause()
+				defer resume()
+				var writes sync.WaitGroup
+				defer writes.Wait()
+				for range 4 { // enough to fill the sockets' buffers
+					writes.Go(func() { _, _ = rpc.Call[string](t.Context(), client, frozen, "Role", make([]byte, 2<<20)) })
+				}
+				time.Sleep(time.Second)
+
+				start := time.Now()
+				disconnect(client)
+				got := role(t, client)
+				if took := time.Since(start); got != "server" || took > 100*ms {
+					t.Errorf("Call() at another server = %q, %v after %s() began; want %q within 100ms", got, took, name, "server")
+				}
+			})
+		})
+	}
 }
