@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -30,3 +31,8 @@ func (g Group) TransferTo(id, address string) error {
 func (g Group) StartTransfer(to Server) {
 	g.node.raft.LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Address))
 }
+
+// Lease returns half of the election timeout.
+//
+// Deprecated: Use [Node.ElectionTimeout], or [Node.ReadLease] for the lease on which reads rest.
+func (n *Node) Lease() time.Duration { return n.timeout / 2 }

@@ -245,8 +245,8 @@ func (n *Node) CaughtUp() bool {
 // Opened returns the time when the Node was opened.
 func (n *Node) Opened() time.Time { return n.opened }
 
-// Lease returns half of the election timeout. Reads do not rest on it, but on ReadLease.
-func (n *Node) Lease() time.Duration { return n.lease }
+// ElectionTimeout returns how long this server waits for a silent leader.
+func (n *Node) ElectionTimeout() time.Duration { return n.timeout }
 
 // ReadLease returns for how long after Fresh a leader has no successor; see the package comment. It does not grow with this
 // server's multiplier, since the other servers may have the lowest.

@@ -16,15 +16,16 @@ import (
 const (
 	// pollTimeout is how long a server waits for the others in majorityElects.
 	pollTimeout = 500 * time.Millisecond
-	// maxElectionLeases bounds the wait for an election, in leader leases. Two leases are one election timeout.
-	maxElectionLeases = 12
+	// maxElectionTimeouts bounds the wait for an election.
+	maxElectionTimeouts = 6
 )
 
 // electing reports whether this server takes part in raft, and lost its leader not too long ago.
 func (s *Server) electing() bool {
 	node := s.Raft()
 	silence := min(node.Contact(), time.Since(node.Opened()))
-	recentlyLost := silence > node.Lease() && silence < maxElectionLeases*node.Lease()
+	timeout := node.ElectionTimeout()
+	recentlyLost := silence > timeout/2 && silence < maxElectionTimeouts*timeout
 	return recentlyLost && !node.IsLeader() && !node.Closed()
 }
 

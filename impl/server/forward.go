@@ -130,7 +130,6 @@ func (s *Server) isFormerLeader(_ context.Context, silent string) bool {
 	node := s.Raft()
 	_, leader := node.Leader()
 	hasSuccessor := leader != "" && leader != silent
-	electionTimeout := 2 * node.Lease()
-	isLost := node.Contact() > max(electionTimeout, minLeaderSilence)
+	isLost := node.Contact() > max(node.ElectionTimeout(), minLeaderSilence)
 	return hasSuccessor || isLost
 }

@@ -29,7 +29,9 @@ var errNoOtherVoter = errors.New("cannot find peer: the raft group has no other 
 
 // handOverTimeout returns the time for a handover that is in no hurry: an election timeout to find a successor, and
 // three for its election.
-func (s *Server) handOverTimeout() time.Duration { return max(8*s.Raft().Lease(), stopHandOverTimeout) }
+func (s *Server) handOverTimeout() time.Duration {
+	return max(4*s.Raft().ElectionTimeout(), stopHandOverTimeout)
+}
 
 // handOver makes the server with the raft ID target the leader or, if target is empty, any other voter. It waits until
 // this server knows its successor. A quarter of timeout is for finding a voter that is ready; writes continue meanwhile.
@@ -116,7 +118,7 @@ func (s *Server) awaitReady(ctx context.Context, m consensus.Server) error {
 		switch {
 		case p.ID != m.ID:
 			return fmt.Errorf("another server than %s responds at %s", m.ID, m.Address)
-		case p.Term != own.Term || p.Contact >= s.Raft().Lease():
+		case p.Term != own.Term || p.Contact >= s.Raft().ElectionTimeout()/2:
 			notReady = fmt.Errorf("the server at %s does not follow this leader", m.Address)
 		case p.Last < own.Committed:
 			notReady = fmt.Errorf("the server at %s is %d entries behind", m.Address, own.Committed-p.Last)
