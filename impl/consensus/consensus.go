@@ -48,6 +48,8 @@ type Config struct {
 	// PredatesEarlyElections, if set, reports whether a server is known to run a release before 0.7.0. While such a server
 	// is a voter, this one always waits for the election timeout.
 	PredatesEarlyElections func(id string) bool
+	// Announced, if set, returns the IDs of the servers that are known by other means than the log. Only Node.ResumeAlone uses it.
+	Announced func() []string
 	// Runs, if set, reports whether a server responds, and has a log of the given cluster and Era.
 	Runs func(m Server, cluster clusterid.ID, era uint64) bool
 	// Recovering, if set, is called in a recovery when FSM has applied the whole log, before a snapshot replaces the log.
@@ -114,6 +116,7 @@ type Node struct {
 	reloadMu           sync.Mutex // held during a change of raft's configuration
 
 	vacancy vacancy
+	resume  chan struct{} // asks forward to begin the election of an only voter
 
 	// See committed.go.
 	noteIntact bool // the file was intact at the start
@@ -157,6 +160,7 @@ func open(c Config, previous *Node) (*Node, error) {
 		leadership: previous.leadership, leaderChanges: previous.leaderChanges, state: previous.state}
 	n.Group = Group{n}
 	n.vacancy.elections = make(chan struct{})
+	n.resume = make(chan struct{})
 	n.contact.hasApplied = n.hasApplied
 	n.contact.fresh = previous.contact.fresh
 	n.caughtUp.Store(previous.caughtUp.Load())

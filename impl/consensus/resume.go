@@ -2,25 +2,32 @@ package consensus
 
 import (
 	"slices"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
 
-// ResumeAlone makes the only voter of a group elect itself now, if it has restarted with its data. No other server can lead,
-// so the timeout would only prolong the outage. A first start and a recovery keep the timeout, in which a server can still
+// listenTime is how long an only voter waits for a sign of other voters. In that time a leader calls a follower that has refused
+// its connections at least twice.
+const listenTime = maxProbePause * 5 / 2
+
+// ResumeAlone makes the only voter of a group elect itself after listenTime, if it has restarted with its data. No other server
+// can lead, so the timeout would only prolong the outage. A first start and a recovery keep the timeout, in which a server can still
 // learn of another cluster. So does a start at a new address: that may have been the address of another cluster's server, whose
 // client agents need the time to find their own.
 //
-// An operator may have recovered the cluster at a non-voter meanwhile. So the voter also waits for the timeout unless every
-// non-voter responds, and is in no later term.
+// The voter also keeps the timeout at any sign that its log is wrong about the group:
+//   - A non-voter does not respond, or is in a later term. An operator may have recovered the cluster there.
+//   - A leader or a candidate calls, or Config.Announced has a server that the group lacks. The disk may have been restored from a
+//     backup that dates from before the cluster grew. An election would then begin a second history.
 func (n *Node) ResumeAlone() {
-	if !n.hadState || n.AwaitsRecovery() || n.config.Alone || !n.beginCall() {
+	if !n.RestartedAsOnlyVoter() || n.AwaitsRecovery() || n.config.Alone || !n.beginCall() {
 		return
 	}
 	defer n.calls.Done()
 	group := n.raft.GetConfiguration().Configuration().Servers
 	self := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(n.id), Address: n.transport.LocalAddr()}
-	if !slices.Equal(votersOf(group), []raft.Server{self}) {
+	if !slices.Contains(group, self) {
 		return
 	}
 	term := n.raft.CurrentTerm()
@@ -31,11 +38,36 @@ func (n *Node) ResumeAlone() {
 		resp, err := n.probe(s)
 		return err != nil || resp.Term > term
 	}
+	listenUntil := time.Now().Add(listenTime)
 	n.serial.wg.Go(func() {
-		if !slices.ContainsFunc(group, mayHaveMovedOn) && n.raft.State() == raft.Follower {
-			n.serial.beginElection()
+		if slices.ContainsFunc(group, mayHaveMovedOn) {
+			return
+		}
+		if !n.sleep(time.Until(listenUntil)) || n.knowsServerOutside(group) {
+			return
+		}
+		select {
+		case n.resume <- struct{}{}:
+		case <-n.log.closing:
 		}
 	})
+}
+
+// RestartedAsOnlyVoter reports whether this server has started with data, and its group has no other voter.
+func (n *Node) RestartedAsOnlyVoter() bool {
+	voters := votersOf(n.raft.GetConfiguration().Configuration().Servers)
+	return n.hadState && len(voters) == 1 && n.isSelf(voters[0])
+}
+
+// knowsServerOutside reports whether a server has announced itself that is no member of a group.
+func (n *Node) knowsServerOutside(group []raft.Server) bool {
+	if n.config.Announced == nil {
+		return false
+	}
+	isOutside := func(id string) bool {
+		return !slices.ContainsFunc(group, func(s raft.Server) bool { return string(s.ID) == id })
+	}
+	return slices.ContainsFunc(n.config.Announced(), isOutside)
 }
 
 func votersOf(group []raft.Server) []raft.Server {

@@ -46,6 +46,7 @@ func (t serialTransport) Consumer() <-chan raft.RPC { return t.inbox }
 // log refuses all messages at once, however long it takes to close: raft would otherwise install a
 // snapshot, and continue although it could not drop the entries that the snapshot replaces.
 func (t serialTransport) forward() {
+	wasCalled := false // by a leader or a candidate
 	for {
 		select {
 		case <-t.stop:
@@ -53,6 +54,10 @@ func (t serialTransport) forward() {
 		case <-t.node.vacancy.elections:
 			if t.node.mayElectEarly() { // here no message of the leader can come between the check and this server's own vote
 				t.node.skipTimeout()
+				t.beginElection()
+			}
+		case <-t.node.resume:
+			if !wasCalled && t.node.raft.State() == raft.Follower {
 				t.beginElection()
 			}
 		case rpc := <-t.NetworkTransport.Consumer():
@@ -63,6 +68,7 @@ func (t serialTransport) forward() {
 			if t.node.answerProbe(rpc) {
 				continue
 			}
+			wasCalled = true
 			if err := t.node.awaitEarlierLease(rpc); err != nil {
 				t.refuse(rpc, err)
 				continue

@@ -44,7 +44,7 @@ func (s *Server) openRaft(ctx context.Context) error {
 			Stream: s.port.Raft(), Cluster: &s.cluster, Runs: s.runsWithHistory, Recovering: s.beginRecoveredCluster,
 			Address: s.addressBook.lookup, Admit: s.addressBook.admit, Logger: s.log, Multiplier: c.Raft.Multiplier,
 			Alone: c.Raft.Alone, Compaction: c.Raft.Compaction, Sizes: c.Limits.Sizes, Awaited: s.founding.awaitedCluster,
-			PredatesEarlyElections: s.addressBook.predatesEarlyElections,
+			PredatesEarlyElections: s.addressBook.predatesEarlyElections, Announced: s.serverIDs,
 		})
 		if err == nil {
 			s.raft.node.Store(node)

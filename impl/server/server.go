@@ -378,6 +378,17 @@ func (s *Server) servers() []gossip.Server {
 	return s.addressBook.update(s.pool.Servers(s.config.Datacenter))
 }
 
+// serverIDs returns the raft IDs of the servers in gossip that have not left.
+func (s *Server) serverIDs() []string {
+	var ids []string
+	for _, other := range s.servers() {
+		if other.Status != gossip.StatusLeft {
+			ids = append(ids, other.ID)
+		}
+	}
+	return ids
+}
+
 // addresses returns the addresses of the servers, including failed ones that may return. It combines gossip
 // and raft, since either may learn of a server first.
 func (s *Server) addresses() []string {

@@ -119,14 +119,14 @@ func TestCandidateAsksAgainAVoterWithALaterTimeout(t *testing.T) {
 	})
 }
 
-func TestOnlyVoterLeadsAtOnceAfterARestart(t *testing.T) {
+func TestOnlyVoterLeadsSoonAfterARestart(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.startDefaultCluster(1)
 		w.close(1)
 		w.start(1, defaultTiming)
 		start := time.Now()
 		w.mustPut(1, "k", "v")
-		if took, limit := time.Since(start), 500*time.Millisecond; took > limit {
+		if took, limit := time.Since(start), time.Second; took > limit {
 			w.Errorf("the first write took %v, want at most %v", took, limit)
 		}
 	})
