@@ -12,8 +12,8 @@
 //
 // Pre-vote (Ongaro's thesis, section 9.6) is on, so a server that was cut off does not depose the
 // leader when it returns. After the loss of a leader, the followers ask for pre-votes in turn (succession.go). They
-// wait for the timeout if the leader is silent, but not if it is gone (vacancy.go). An only voter does not wait after a
-// restart (resume.go).
+// wait for the timeout if the leader is silent, but not if it is gone (vacancy.go). An only voter does not wait for it after
+// a restart, unless there is a sign of other voters (resume.go).
 //
 // # Why an early election is safe
 //
@@ -41,8 +41,12 @@
 //
 //	Until Node.SkippedTimeout is 0, a leader takes no lock from its holder, and does not begin its duties.
 //
-// An early election moves the timeout behind the vote (skipped.go). So a holder's session ends no sooner than if the voters
-// had waited. A server before release 0.7.0 would not keep the rule, so there is no early election while one is a voter. The
+// An early election moves the timeout behind the vote (skipped.go). A voter deducts from it less than the silence that it has
+// already waited, so it ends more than a whole timeout after the arrival of the leader's last message. The winner adopts the
+// latest end among its voters, and one of them belongs to the last majority that confirmed the old leader. So a holder's session
+// ends no sooner than the voters' timeouts would have allowed an election.
+//
+// A server before release 0.7.0 would not keep the rule, so there is no early election while one is a voter. The
 // timeout is not on disk: a voter that restarts forgets it, as it forgets a silent leader.
 //
 // Locks are advisory. A client that releases one in the holder's name, or edits a semaphore's list of holders, counts as the

@@ -192,6 +192,8 @@ func TestSkippedTimeout(t *testing.T) {
 	for name, c := range map[string]struct{ silence, sinceVote, want time.Duration }{
 		"after an early vote":      {time.Second, 2 * time.Second, 3 * time.Second},
 		"long after an early vote": {time.Second, 6 * time.Second, 0},
+		"after a longer silence":   {3 * time.Second, 0, 3500 * time.Millisecond},
+		"just before the timeout":  {4900 * time.Millisecond, 0, 1600 * time.Millisecond},
 		"after a vote in due time": {6 * time.Second, 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
