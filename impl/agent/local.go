@@ -29,18 +29,24 @@ func (a *Agent) catalogNode(address netip.Addr) api.Node {
 	}
 }
 
-// startLocal loads the agent's registrations and starts anti-entropy. For takeover, see local.Config.
-func (a *Agent) startLocal(address netip.Addr, takeover bool) error {
+// startLocal loads the agent's registrations and starts anti-entropy. replacesConsul is the result of takesOverFromConsul.
+func (a *Agent) startLocal(address netip.Addr, replacesConsul bool) error {
 	c := a.config
 	var tokens *agenttoken.Store
 	if c.ACL.Enabled {
 		tokens = a.tokens
 	}
-	a.local = local.New(local.Config{
-		Node: a.catalogNode(address), Dir: c.DataDir, Catalog: a.backend, Takeover: takeover,
+	settings := local.Config{
+		Node: a.catalogNode(address), Dir: c.DataDir, Catalog: a.backend, Takeover: replacesConsul,
 		Members: a.backend.Size, Token: a.tokens.Source(agenttoken.Default), Tokens: tokens, Reunited: a.backend.Reunited(),
 		Logger: a.log, OutputDelay: c.Probing.OutputInterval, DiscardOutput: c.Probing.DiscardOutput,
-	})
+	}
+	if s := a.Server(); s != nil && s.Raft().RestartedAsOnlyVoter() {
+		// It leads before its checks have run, so it would commit their initial status.
+		settings.Takeover = true
+		settings.StoredChecks = s.OwnChecks
+	}
+	a.local = local.New(settings)
 	return a.local.Start(a.prober(), definitions(c))
 }
 

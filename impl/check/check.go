@@ -65,6 +65,8 @@ const (
 	defaultOutputMaxSize = 4096
 	// minInterval limits the load that checks cause.
 	minInterval = time.Second
+	// maxHurriedDelay is the longest wait for a first run after Check.Hurry.
+	maxHurriedDelay = 10 * time.Second
 	// warnInterval is the minimum time between warnings about a probe whose status does not change.
 	warnInterval    = time.Minute
 	maxLoggedOutput = 200 // bytes of output in such a warning
@@ -72,10 +74,11 @@ const (
 
 // Check is a running check.
 type Check struct {
-	id   string
-	ttl  *ttl // nil for other kinds
-	stop context.CancelFunc
-	wait sync.WaitGroup
+	id    string
+	ttl   *ttl // nil for other kinds
+	hurry chan struct{}
+	stop  context.CancelFunc
+	wait  sync.WaitGroup
 }
 
 // result is the status and output of a check.
@@ -130,8 +133,8 @@ func (c Config) Start(d api.CheckDefinition) (*Check, error) {
 	}
 	c.Logger = c.Logger.With("check", d.CheckID)
 	ctx, cancel := context.WithCancel(context.Background())
-	k := &Check{id: d.CheckID, stop: cancel}
-	run := func(ctx context.Context) { c.runPeriodically(ctx, d) }
+	k := &Check{id: d.CheckID, hurry: make(chan struct{}, 1), stop: cancel}
+	run := func(ctx context.Context) { c.runPeriodically(ctx, d, k.hurry) }
 	switch {
 	case d.TTL > 0:
 		k.ttl = c.newTTL(d)
@@ -149,6 +152,14 @@ func (k *Check) Stop() {
 	k.wait.Wait()
 }
 
+// Hurry makes a probe that has not run yet do so within 10 s. It has no effect on other checks.
+func (k *Check) Hurry() {
+	select {
+	case k.hurry <- struct{}{}:
+	default:
+	}
+}
+
 // Touch sets the status of a TTL check for one TTL from now, and returns the output, truncated if it
 // is too long. It returns an error if the check is of another kind or has been stopped, or if the
 // status is unknown.
@@ -161,7 +172,7 @@ func (k *Check) Touch(status, output string) (kept string, err error) {
 
 // runPeriodically runs a probe until the context ends. The interval lies between the end of one run and the
 // start of the next.
-func (c Config) runPeriodically(ctx context.Context, d api.CheckDefinition) {
+func (c Config) runPeriodically(ctx context.Context, d api.CheckDefinition, hurry <-chan struct{}) {
 	interval := d.Interval
 	if interval < minInterval {
 		c.Logger.Warn("check has interval below minimum", "interval", interval, "minimum_interval", minInterval)
@@ -171,11 +182,20 @@ func (c Config) runPeriodically(ctx context.Context, d api.CheckDefinition) {
 	counts := newThresholds(d)
 	var loggedAt time.Time // when the status was last logged
 	lastStatus := ""
-	next := time.NewTimer(rand.N(interval))
+	pause := interval // after the next run
+	firstRun := time.Now().Add(rand.N(interval))
+	next := time.NewTimer(time.Until(firstRun))
 	defer next.Stop()
 	for {
 		select {
 		case <-next.C:
+		case <-hurry:
+			if time.Until(firstRun) > maxHurriedDelay {
+				firstRun = time.Now().Add(rand.N(maxHurriedDelay))
+				next.Reset(time.Until(firstRun))
+				pause = max(rand.N(interval), minInterval) // or else checks that were hurried together would stay together
+			}
+			continue
 		case <-ctx.Done():
 			return
 		}
@@ -193,7 +213,8 @@ func (c Config) runPeriodically(ctx context.Context, d api.CheckDefinition) {
 		} else {
 			c.Logger.Debug("check result below its threshold", "status", res.status, "output", res.output)
 		}
-		next.Reset(interval)
+		next.Reset(pause)
+		pause = interval
 	}
 }
 

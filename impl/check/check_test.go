@@ -185,3 +185,33 @@ func TestDefinitionWithSeveralProbes(t *testing.T) {
 		w.wantResult(r, "critical", "read udp 10.0.0.2:53: read: connection refused")
 	})
 }
+
+func TestHurriedChecksRunSoonAndThenSpreadOut(t *testing.T) {
+	inWorld(t, func(w *world) {
+		const checks = 40
+		for i := range checks {
+			k := w.start(api.CheckDefinition{CheckID: strconv.Itoa(i), TCP: "10.0.0.2:1", Interval: time.Hour})
+			defer k.Stop()
+			k.Hurry()
+		}
+		time.Sleep(3 * time.Hour)
+		runs := map[string][]time.Duration{}
+		for len(w.results) > 0 {
+			r := <-w.results
+			runs[r.id] = append(runs[r.id], r.elapsed)
+		}
+		var secondRuns []time.Duration
+		for id, times := range runs {
+			if first := times[0].Round(time.Second); first > 10*time.Second {
+				w.Errorf("check %s first ran %v after Hurry(), want at most 10s", id, first)
+			}
+			if pause := (times[2] - times[1]).Round(time.Second); pause != time.Hour {
+				w.Errorf("check %s paused for %v after its second run, want 1h", id, pause)
+			}
+			secondRuns = append(secondRuns, times[1])
+		}
+		if spread := slices.Max(secondRuns) - slices.Min(secondRuns); spread < 20*time.Minute {
+			w.Errorf("the second runs of %d checks lie within %v, want them spread over the interval of 1h", checks, spread)
+		}
+	})
+}

@@ -23,37 +23,22 @@ func (s *syncer) compare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if n := remote.Node; n != nil && n.ID != "" && !strings.EqualFold(n.ID, s.node.ID) {
+	if n := remote.Node; n != nil && n.ID != "" && !strings.EqualFold(n.ID, s.config.Node.ID) {
 		// A node with another ID has this name. Registering this node is meant to remove that node with its
 		// services and checks (see api.RegisterRequest.Replace), so treat them as absent.
 		remote.Services, checks.Items = nil, nil
+	} else if err := s.takeOver(checks.Items); err != nil {
+		return err
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.nodeSynced = remote.Node != nil && sameNode(*remote.Node, s.node)
 	if s.nodeSynced && !s.nodeLogged {
 		s.logNodeSynced() // once after each start, even if there is nothing to write
 	}
-	if s.config.Takeover && !s.tookOver && remote.Node != nil {
-		s.tookOver = true
-		s.adoptResults(checks.Items)
-	}
 	s.compareServices(remote.Services)
 	s.compareChecks(checks.Items)
 	return nil
-}
-
-// adoptResults gives the periodic checks that are still in their initial state their result in the catalog. If one
-// has in fact failed without output, its next run corrects that.
-func (s *syncer) adoptResults(remote []api.HealthCheck) {
-	for _, r := range remote {
-		c := s.checks[r.CheckID]
-		if c != nil && !c.deleted && c.definition.Interval > 0 && c.Status == api.HealthCritical && c.Output == "" {
-			c.Status, c.Output = r.Status, r.Output
-			c.trackCritical()
-		}
-	}
-	s.notify()
 }
 
 func (s *syncer) compareServices(remote []api.NodeService) {

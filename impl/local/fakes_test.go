@@ -157,6 +157,8 @@ func (p probe) Stop() {
 	}
 }
 
+func (p probe) Hurry() { p.prober.log = append(p.prober.log, "hurry "+p.d.CheckID) }
+
 // Touch truncates the output to eight bytes.
 func (p probe) Touch(status, output string) (string, error) {
 	output = output[:min(len(output), 8)]
@@ -179,6 +181,7 @@ type agent struct {
 	lab         *lab.Lab
 	disk        *simdisk.Disk
 	outputDelay time.Duration
+	takeover    bool
 	reunited    chan struct{}
 	log         bytes.Buffer
 }
@@ -210,7 +213,7 @@ func (a *agent) start(d local.Definitions) {
 			Datacenter: "dc1", Meta: map[string]string{"a": "b"}},
 		Dir: "/data", Catalog: a.catalog, Members: func() int { return 3 },
 		Token: func() string { return "" }, Logger: slog.New(slog.NewTextHandler(&a.log, nil)),
-		OutputDelay: a.outputDelay, Reunited: a.reunited,
+		OutputDelay: a.outputDelay, Reunited: a.reunited, Takeover: a.takeover,
 	})
 	a.probes = &fakeProber{state: a.State}
 	if err := a.Start(a.probes, d); err != nil {

@@ -6,7 +6,7 @@
 //     configuration and the data directory; maintenance.go has the checks that take
 //     an instance out of service.
 //   - authorize.go checks a token's permission to change a registration.
-//   - update.go handles the results of checks.
+//   - update.go handles the results of checks; takeover.go has those that checks inherit from the catalog.
 //   - table.go holds the state; read.go serves queries about it.
 //   - sync.go schedules anti-entropy; diff.go finds differences, push.go writes them, flush.go waits for that.
 //   - files.go keeps registrations across restarts; stored.go decodes them, also in Consul's format.
@@ -33,7 +33,8 @@ type Catalog interface {
 	NodeChecks(context.Context, api.CatalogRequest) (api.List[api.HealthCheck], error)
 }
 
-// Probe is a running check that reports its results to State.UpdateCheck.
+// Probe is a running check that reports its results to State.UpdateCheck. If it has a method Hurry(), the State calls
+// that when it needs the first result soon.
 type Probe interface {
 	// Stop ends the probe and waits for it to finish.
 	Stop()
@@ -66,9 +67,12 @@ type Config struct {
 	// The first output of a failing check is not delayed.
 	OutputDelay   time.Duration
 	DiscardOutput bool // keep no output of checks, until SetDiscardOutput
-	// Takeover is set if this agent replaces one of Consul. Periodic checks then keep their status in the catalog
-	// until their first result, instead of starting as critical, which would end the sessions bound to them.
+	// Takeover makes periodic checks and aliases keep their status in the catalog until their first result, instead of
+	// starting as critical, which would end the sessions bound to them.
 	Takeover bool
+	// StoredChecks, if set, returns this node's checks from a copy of the catalog in this process. With it, Takeover also
+	// covers the checks that the agent's token may not read.
+	StoredChecks func() ([]api.HealthCheck, error)
 	// Reunited receives when a partition may have ended. A sync that has failed is then retried without its backoff. It
 	// may be nil.
 	Reunited <-chan struct{}
@@ -95,11 +99,13 @@ type State struct {
 // prober, whose probes report to the state.
 func New(c Config) *State {
 	t := newTable(c.Node, c.DiscardOutput)
-	return &State{
+	s := &State{
 		table: t, config: c, log: c.Logger, files: files{c.Dir, c.Logger},
 		sync: &syncer{table: t, config: c, log: c.Logger, pushNow: make(chan struct{}, 1),
 			fullSyncNow: make(chan struct{}, 1), flushes: make(chan chan struct{}), done: make(chan struct{})},
 	}
+	s.sync.inherit = s.inherit
+	return s
 }
 
 // Start loads the definitions of the configuration and the data directory, and starts anti-entropy.

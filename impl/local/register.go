@@ -227,6 +227,7 @@ func (s *State) startProbe(c *check) error {
 	}
 	s.mu.Lock()
 	c.probe = probe
+	c.verifyInherited()
 	s.mu.Unlock()
 	return nil
 }
@@ -304,8 +305,11 @@ func (s *State) removeCheck(id string) error {
 	return nil
 }
 
-// maintenance is the type of maintenance checks.
-const maintenance = "maintenance"
+// The types of checks that this package treats specially.
+const (
+	alias       = "alias"
+	maintenance = "maintenance"
+)
 
 // Type returns a check's type as Consul shows it, "" if the definition matches no type.
 func Type(d api.CheckDefinition) string {
@@ -315,7 +319,7 @@ func Type(d api.CheckDefinition) string {
 	}{
 		{"http", d.HTTP != ""}, {"tcp", d.TCP != ""}, {"udp", d.UDP != ""}, {"grpc", d.GRPC != ""},
 		{"docker", definition.Container(d.ScriptArgs)}, {"script", len(d.ScriptArgs) > 0},
-		{"h2ping", d.H2PING != ""}, {"os_service", d.OSService != ""}, {"alias", d.AliasNode != "" ||
+		{"h2ping", d.H2PING != ""}, {"os_service", d.OSService != ""}, {alias, d.AliasNode != "" ||
 			d.AliasService != ""}, {"ttl", d.TTL > 0},
 		{maintenance, d.CheckID == api.NodeMaintenanceID || strings.HasPrefix(d.CheckID, api.ServiceMaintenance)},
 	} {

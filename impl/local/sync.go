@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"tribune/impl/api"
 	"tribune/impl/fault"
 )
 
@@ -36,6 +37,7 @@ type syncer struct {
 	flushes  chan chan struct{}
 	done     chan struct{} // closed when run has ended
 	progress progress
+	inherit  func(results map[string]api.HealthCheck) // State.inherit
 
 	nodeLogged bool // the node has been logged as synced
 	tookOver   bool // see Config.Takeover

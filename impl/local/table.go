@@ -64,6 +64,7 @@ type check struct {
 	definition    api.CheckDefinition
 	fromConfig    bool
 	probe         Probe     // nil before its start, after removal, and if the check needs none (maintenance)
+	source        source    // of Status
 	criticalSince time.Time // start of the critical status; zero: not critical
 	due           time.Time // time to push a delayed output to the catalog; zero: no output is delayed
 	syncState
@@ -177,6 +178,7 @@ func (t *table) insert(n *service, checks ...*check) {
 	for _, c := range checks {
 		if old := t.checks[c.CheckID]; old != nil && !old.deleted {
 			c.Status, c.Output, c.criticalSince = old.Status, old.Output, old.criticalSince
+			c.source = old.source
 		}
 		c.trackCritical()
 		t.setCheck(c)

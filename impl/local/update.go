@@ -24,7 +24,11 @@ func (s *State) UpdateCheck(id, status, output string) {
 		output = ""
 	}
 	c := s.checks[id]
-	if c == nil || c.deleted || c.Status == status && c.Output == output {
+	if c == nil || c.deleted {
+		return
+	}
+	c.source = fromProbe
+	if c.Status == status && c.Output == output {
 		return
 	}
 	// By default a check starts as critical, so one that always fails never changes status. Push its first

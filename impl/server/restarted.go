@@ -5,6 +5,8 @@ import (
 	"errors"
 	"time"
 
+	"tribune/impl/api"
+	"tribune/impl/catalog"
 	"tribune/impl/fault"
 )
 
@@ -56,4 +58,14 @@ func (s *Server) doubtAbsence(c *call, found bool, err error) error {
 		return errMayExist
 	}
 	return err
+}
+
+// OwnChecks returns the checks of this server's node in its own state, regardless of ACLs. It returns none until the server
+// has caught up since its start.
+func (s *Server) OwnChecks() ([]api.HealthCheck, error) {
+	if !s.Raft().CaughtUp() {
+		return nil, nil
+	}
+	_, checks, err := catalog.ChecksOfNode(s.fsm.Store().Read(), nil, s.config.NodeName)
+	return checks, err
 }
