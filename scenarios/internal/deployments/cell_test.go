@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -71,12 +72,17 @@ func runCell(in []byte, out io.Writer) {
 
 // play deploys the layout, lets the events happen, and judges the end.
 func (s *site) play(steps []step) {
-	s.deploy()
+	needsBackup := func(s step) bool { return eventNamed(s.Event).needsBackup }
+	s.deploy(slices.ContainsFunc(steps, needsBackup))
 	if !s.await(settleTime, s.isWell) {
 		s.violate(noLockout, "the site does not form: %q", append(s.flaws(), s.unmet()...))
 		return
 	}
 	time.Sleep(2 * beatInterval) // so that each server has some keys
+	if s.restartsOnlyServer(steps) {
+		s.bindSession(s.servers[0])
+		defer s.checkBoundSession(s.servers[0])
+	}
 	var happening sync.WaitGroup
 	for _, step := range steps {
 		happening.Go(func() {

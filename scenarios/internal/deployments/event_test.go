@@ -28,6 +28,10 @@ type event struct {
 	// splits is set if the event can leave a server with another history than its cluster's. Releases before 0.5.0 let
 	// it vote, which loses writes unless the two logs happen to agree. So their endings set no standard.
 	splits bool
+	// onlyRestarts is set if the target returns with its data and its address, and without having left.
+	onlyRestarts bool
+	// needsBackup is set if the site must begin with one server, whose disk is copied before the others start.
+	needsBackup bool
 }
 
 // An extent says on which machines an event works. Two events overlap only if they have no machine in common.
@@ -53,9 +57,10 @@ func events() []event {
 	first := []target{firstServer}
 	three := layout.hasThreeServers
 	return []event{
-		{name: "restart", targets: anyAgent, happen: restart},
+		{name: "restart", targets: anyAgent, happen: restart, onlyRestarts: true},
 		{name: "empty-disk", targets: anyAgent, happen: reinstall},
 		{name: "empty-disks", targets: first, fits: three, extent: onServers, happen: reinstallInTurn},
+		{name: "restored-disk", targets: first, fits: layout.growsFromOne, extent: onSite, happen: restoreDisk, needsBackup: true},
 		{name: "new-address", targets: anyAgent, happen: changeAddress},
 		{name: "leave", targets: anyAgent, happen: leaveAndReturn},
 		{name: "overlap", targets: aServer, happen: replaceWithOverlap((*machine).stop)},
@@ -68,7 +73,7 @@ func events() []event {
 		{name: "long-pause", targets: anyAgent, happen: pause(longSilence)},
 		{name: "cut", targets: anyAgent, happen: cutOff},
 		{name: "lookups", targets: anyAgent, fits: layout.usesDNS, happen: reinstallWithoutDNS},
-		{name: "power", targets: anyAgent, extent: onSite, happen: powerFailure(func(*machine) {})},
+		{name: "power", targets: anyAgent, extent: onSite, happen: powerFailure(func(*machine) {}), onlyRestarts: true},
 		{name: "power-empty", targets: first, fits: three, extent: onSite, happen: powerFailure((*machine).wipe)},
 		{name: "recovery", targets: aServer, fits: layout.keepsData, extent: onServers, happen: recoverByTheBook},
 		{name: "recovery-of-two", targets: first, fits: three, extent: onServers, happen: recoverTheOthers},

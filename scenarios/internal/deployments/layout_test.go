@@ -54,6 +54,8 @@ func (l layout) hasThreeServers() bool {
 	return l.Formation == threeExpected || l.Formation == firstBootstraps
 }
 
+func (l layout) growsFromOne() bool { return l.Formation == firstBootstraps }
+
 func (l layout) keepsData() bool { return l.Formation != devServer }
 
 func (l layout) usesDNS() bool { return l.Discovery == joinName }
@@ -78,8 +80,8 @@ type site struct {
 	hostsVersion   int
 }
 
-// deploy starts the agents a second apart.
-func (s *site) deploy() {
+// deploy starts the agents a second apart. With withBackup, the others wait for a backup of the first server.
+func (s *site) deploy(withBackup bool) {
 	switch s.Formation {
 	case oneServer:
 		s.servers = append(s.servers, s.add("s1", settings{Server: true, Expect: 1}))
@@ -98,6 +100,9 @@ func (s *site) deploy() {
 	for _, m := range s.machines {
 		m.settings.RetryJoin = s.retryJoin()
 		m.start()
+		if withBackup && m == s.servers[0] {
+			s.backUpAlone(m)
+		}
 		time.Sleep(time.Second)
 	}
 	for _, m := range s.machines[1:] {

@@ -36,6 +36,7 @@ type machine struct {
 	name     string
 	node     *sim.Node
 	settings settings
+	backup   *sim.Node // holds an earlier copy of its disk; nil if there is none of its present data
 
 	busy     bool          // an event works on it
 	wanted   bool          // the operator has started its agent, and not stopped it
@@ -189,6 +190,7 @@ func (m *machine) removeRaftData() {
 
 // forget records that a machine has lost its data.
 func (m *machine) forget() {
+	m.backup = nil
 	m.joined = nil
 	m.heard = beat{}
 	m.past = nil
