@@ -22,13 +22,13 @@ func (s *site) backUpAlone(first *machine) {
 
 // restoreDisk sets a server back to the time when it was the only voter. It must catch up, and not elect itself.
 //
-// That is promised only while the others have a leader; see "Limits" in docs/agent.md.
+// That is promised only while the others have a leader, and it gets a sign of them at once; see "Limits" in docs/agent.md.
 func restoreDisk(s *site, m *machine) {
 	time.Sleep(aWhile) // until the observer has seen the effects of an earlier event
 	if m.backup == nil || !s.await(time.Minute, s.hasGrown) {
 		return
 	}
-	if len(s.leadsTo(m)) > 0 {
+	if s.leadsToCluster(m, s.clusters[0]) {
 		m.losePower() // the leader's dials back off, so gossip tends to be the first sign of the others
 	} else {
 		m.kill() // the leader's call is the only sign
