@@ -8,6 +8,16 @@ func stepMutants() []Mutant {
 			"a TTL check that is defined in a file and through the API loses its status in a restart",
 			"local/files.go", "return f.remove(checksDir, id) //", "return f.deleteChecks(id) //",
 		},
+		{ // Release 0.7.0 had this one.
+			"only-server-fails-its-checks", "anti-entropy", "steps-only-server.yaml",
+			"the restart of an only server ends the sessions that are bound to its healthy checks",
+			"agent/local.go", "settings.Takeover = true", "settings.Takeover = false",
+		},
+		{
+			"inherited-status-lasts", "anti-entropy", "steps-only-server.yaml",
+			"a service that has failed while the only server was down passes for up to a whole interval",
+			"local/takeover.go", "probe.Hurry()", "_ = probe",
+		},
 		{ // A storm found this one in the agent.
 			"vote-on-dead-connection", "raft", "steps-dead-connections.yaml",
 			"a candidate loses an election for each idle connection that its peers have closed",
