@@ -16,6 +16,9 @@ import (
 const (
 	// pollTimeout is how long a server waits for the others in majorityElects.
 	pollTimeout = 500 * time.Millisecond
+	// minElectionSilence is the shortest silence of a leader that counts as an election. Each silence that confirms a holder
+	// must also restart the lock-delays, whatever the servers' multipliers are; see lock_delays.go.
+	minElectionSilence = minOutage + pollTimeout
 	// maxElectionTimeouts bounds the wait for an election.
 	maxElectionTimeouts = 6
 )
@@ -25,7 +28,7 @@ func (s *Server) electing() bool {
 	node := s.Raft()
 	silence := min(node.Contact(), time.Since(node.Opened()))
 	timeout := node.ElectionTimeout()
-	recentlyLost := silence > timeout/2 && silence < maxElectionTimeouts*timeout
+	recentlyLost := silence > max(timeout/2, minElectionSilence) && silence < maxElectionTimeouts*timeout
 	return recentlyLost && !node.IsLeader() && !node.Closed()
 }
 
