@@ -213,6 +213,14 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, t
 	return r, trace.Bytes(), err
 }
 
+// runWithRetry is like run without a trace, but repeats a run that has no result once; see runs.Retry.
+func (all Systems) runWithRetry(ctx context.Context, c Case, o runs.Options) (Result, error) {
+	return runs.Retry(ctx, func() (Result, error) {
+		r, _, err := all.run(ctx, c, o)
+		return r, err
+	})
+}
+
 // copies returns an empty set of copies of the run of a case. The caller must close it.
 func (all Systems) copies(c Case, o runs.Options) (*runs.Copies, error) {
 	_, spec, err := all.spec(&c, o)

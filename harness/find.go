@@ -184,7 +184,7 @@ func (all Systems) shrinkAndSave(ctx context.Context, s System, o Search, f *Fin
 		return err
 	}
 	if f.Smallest.Fingerprint == "" { // the case was not shrunk, so there is no full result yet
-		r, err := all.Run(context.WithoutCancel(ctx), f.Found)
+		r, err := all.runWithRetry(context.WithoutCancel(ctx), f.Found, runs.Options{Passages: maxHits})
 		if err != nil {
 			return err
 		}

@@ -51,7 +51,7 @@ func (all Systems) buildWithCoverage(patterns []string) (binary string, err erro
 func (s subject) run(ctx context.Context, c Case) (r Result, err error) {
 	c.binary = s.coverBinary
 	run := func(ctx context.Context) {
-		r, _, err = s.all.run(ctx, c, runs.Options{Passages: maxHits, Blocks: s.coverBinary != ""})
+		r, err = s.all.runWithRetry(ctx, c, runs.Options{Passages: maxHits, Blocks: s.coverBinary != ""})
 	}
 	if s.coverBinary == "" {
 		run(ctx)

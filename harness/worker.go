@@ -11,6 +11,7 @@ import (
 	"tribune/sim/casefile"
 	"tribune/sim/explore"
 	"tribune/sim/launch"
+	"tribune/sim/runs"
 	"tribune/sim/worker"
 )
 
@@ -70,7 +71,7 @@ func (t tolerantSubject) Run(ctx context.Context, c Case) (explore.Outcome, erro
 // processors.
 func (all Systems) shrinkForCampaign(ctx context.Context, c Case, cause string,
 	limit time.Duration) (Case, string, error) {
-	r, err := all.Run(ctx, c)
+	r, err := all.runWithRetry(ctx, c, runs.Options{Passages: maxHits})
 	if err != nil {
 		return c, "", err
 	}
@@ -87,8 +88,8 @@ func (all Systems) shrinkForCampaign(ctx context.Context, c Case, cause string,
 	}
 	if f.Smallest.Fingerprint != "" { // shrinking found another failing case
 		r = f.Smallest
-		r.explain()
 	}
+	r.explain()
 	return r.Case, r.Describe(), nil
 }
 

@@ -81,6 +81,13 @@ func Run(ctx context.Context, binary string, o Order, perturb launch.Perturb, l 
 	return o.run(ctx, runSpec, l)
 }
 
+// RunWithRetry is like Run without a listener, but repeats a run that has no result once; see runs.Retry.
+func RunWithRetry(ctx context.Context, binary string, o Order) (verdict.Result, error) {
+	return runs.Retry(ctx, func() (verdict.Result, error) {
+		return Run(ctx, binary, o, launch.Perturb{}, Listener{})
+	})
+}
+
 func (o Order) run(ctx context.Context, runSpec runs.Spec, l Listener) (verdict.Result, error) {
 	var r verdict.Result
 	facts, err := runs.Run(ctx, runSpec, l, &r)

@@ -207,8 +207,7 @@ func failsWith(ctx context.Context, wanted []string,
 }
 
 func (o Shrinking) run(ctx context.Context, s spec.Scenario, hitLimit int) (verdict.Result, error) {
-	return runner.Run(ctx, o.Binary, runner.Order{Scenario: s, Seed: s.Seed, Passages: hitLimit}, launch.Perturb{},
-		runner.Listener{})
+	return runner.RunWithRetry(ctx, o.Binary, runner.Order{Scenario: s, Seed: s.Seed, Passages: hitLimit})
 }
 
 // maxAnomalies limits the anomalies that Describe lists for a check.

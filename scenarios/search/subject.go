@@ -14,7 +14,6 @@ import (
 	"tribune/scenarios/verdict"
 	"tribune/sim"
 	"tribune/sim/explore"
-	"tribune/sim/launch"
 	"tribune/sim/nemesis"
 )
 
@@ -142,11 +141,11 @@ const maxHits = 64
 // maxVaryAttempts is the number of attempts to generate a valid variation.
 const maxVaryAttempts = 10
 
-// Run implements explore.Subject. A run that ends without a result has failed. A run
+// Run implements explore.Subject. A case that twice ends without a result has failed. A run
 // that could not start is an error.
 func (s Subject) Run(ctx context.Context, c spec.Scenario) (explore.Outcome, error) {
 	order := runner.Order{Scenario: c, Seed: c.Seed, Passages: maxHits}
-	r, err := runner.Run(ctx, s.Binary, order, launch.Perturb{}, runner.Listener{})
+	r, err := runner.RunWithRetry(ctx, s.Binary, order)
 	if ctx.Err() != nil {
 		return explore.Outcome{}, ctx.Err()
 	}

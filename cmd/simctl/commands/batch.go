@@ -20,7 +20,6 @@ import (
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
-	"tribune/sim/launch"
 	"tribune/sim/progress"
 )
 
@@ -80,7 +79,7 @@ func (b *batch) run(ctx context.Context, jobs []job) ([]report.Summary, error) {
 func (o runOptions) runUntraced(ctx context.Context, j job) report.Summary {
 	order := runner.Order{Scenario: j.scenario, Seed: j.seed, Verbose: o.verbose}
 	begin := time.Now()
-	r, err := runner.Run(ctx, o.binary, order, launch.Perturb{}, runner.Listener{})
+	r, err := runner.RunWithRetry(ctx, o.binary, order)
 	return report.Summarize(report.Run{
 		Made: report.Made{Order: order, Mutant: o.mutant}, Plan: draw.Plan(j.scenario, j.seed),
 		File: j.file, Result: r, Took: time.Since(begin), Flags: o.flags(),
