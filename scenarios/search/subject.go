@@ -63,7 +63,8 @@ func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario 
 			replacePart(r.IntN(numParts), &c, fresh)
 		}
 		c.Faults = s.varyFaults(r, c, other, fresh)
-		if r.IntN(4) == 0 {
+		// Without a new fault, the parent's seed would mostly repeat the run of the parent or of another variation.
+		if r.IntN(4) == 0 || !hasNewFault(c, parent) {
 			c.Seed = number
 		}
 		if format.Check(c) == nil {
@@ -73,6 +74,12 @@ func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario 
 	// No variation was valid. Change only the seed.
 	parent.Seed = number
 	return parent
+}
+
+// hasNewFault reports whether c has a fault that parent lacks.
+func hasNewFault(c, parent spec.Scenario) bool {
+	isNew := func(f spec.Fault) bool { return !slices.Contains(parent.Faults, f) }
+	return slices.ContainsFunc(c.Faults, isNew)
 }
 
 // numParts is the number of parts that replacePart can replace.

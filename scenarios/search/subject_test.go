@@ -166,3 +166,36 @@ func TestLongExtraGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
 		}
 	})
 }
+
+func TestVariationsOfAFileWithLimits(t *testing.T) {
+	const limited = "limits: {write_outage: 5s}\nfaults: [{kind: kill, target: leader, at: 5s, for: 1s}]\n"
+	for _, c := range []struct {
+		bounds       string
+		variesFaults bool
+	}{
+		{"", false},
+		{"explore: {clients: [1, 2]}", false},
+		{"explore: {kinds: [pause], faults: [2, 2]}", true},
+	} {
+		from, err := format.Parse("limited.yaml", []byte(limited+c.bounds))
+		if err != nil {
+			t.Fatal(err)
+		}
+		subject := search.Subject{From: *from}
+		parent := subject.Fresh(1)
+		keepsSeed := false
+		for number := uint64(2); number < 100; number++ {
+			varied := subject.Vary(number, parent, parent)
+			if varied.Seed != parent.Seed {
+				continue
+			}
+			keepsSeed = true
+			if slices.Equal(varied.Faults, parent.Faults) {
+				t.Fatalf("with %q, Vary(%d) has the seed and the faults of its parent, want a new run", c.bounds, number)
+			}
+		}
+		if keepsSeed != c.variesFaults {
+			t.Errorf("with %q, Vary() tries other faults with the parent's seed: %t, want %t", c.bounds, keepsSeed, c.variesFaults)
+		}
+	}
+}
