@@ -20,15 +20,23 @@ const (
 	// requestTimeout limits a request to NATS whose context has no deadline. A request sent during a leader election
 	// may get no response.
 	requestTimeout = 5 * time.Second
+	// pingInterval is the time between two pings. The client leaves a server that has missed two, as after a power
+	// failure. With the default of nats.go that can take longer than maxOutage.
+	pingInterval = 5 * time.Second
+	// writeTimeout limits a write to a server that takes no more data. No pings are sent during that time.
+	writeTimeout = 3 * pingInterval
 	// maxOutage is how long retry repeats an operation that keeps failing.
 	maxOutage = 5 * time.Minute
 )
 
-// connect connects to the servers at o.URL. The client reconnects after network errors.
-func connect(o campaignflags.Options, out *console) (*store, error) {
+// clientOptions configures a client that reconnects after network errors, and when its server falls silent.
+func clientOptions(o campaignflags.Options, out *console) []nats.Option {
 	options := []nats.Option{
 		nats.Name(clientName + o.Name),
 		nats.Timeout(30 * time.Second), // a machine whose cores are all busy is slow to complete the handshake
+		nats.PingInterval(pingInterval),
+		nats.FlusherTimeout(writeTimeout),
+		nats.ReconnectOnFlusherError(),
 		nats.MaxReconnects(-1),
 		nats.ReconnectWait(250 * time.Millisecond),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { out.warnNATS(err) }),
@@ -42,7 +50,12 @@ func connect(o campaignflags.Options, out *console) (*store, error) {
 	if o.Cert != "" {
 		options = append(options, nats.ClientCert(o.Cert, o.Key))
 	}
-	conn, err := nats.Connect(o.URL, options...)
+	return options
+}
+
+// connect connects to the servers at o.URL.
+func connect(o campaignflags.Options, out *console) (*store, error) {
+	conn, err := nats.Connect(o.URL, clientOptions(o, out)...)
 	if errors.As(err, new(*url.Error)) { // it quotes the URL, which may contain a password
 		return nil, badInput("-url is malformed; give URLs such as nats://host:4222")
 	}
