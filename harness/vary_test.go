@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"testing"
+	"time"
 
 	"tribune/internal/testenv"
 	"tribune/linearizability"
@@ -32,6 +33,38 @@ func TestLongVariedCasesAreValid(t *testing.T) {
 				t.Fatalf("validateCase(%s) = %v, want nil", oneLine(c), err)
 			}
 			c, other = s.Vary(100+20*number+n, c, other), c
+		}
+	}
+}
+
+func TestCampaignInputFollowsTheSystem(t *testing.T) {
+	inputAfter := func(change func(*System)) string {
+		s := System{
+			Nodes:   []string{"a", "b"},
+			Keys:    []string{"x"},
+			Program: func(string) sim.Program { return nil },
+			Do:      func(context.Context, *Client, *linearizability.Op) error { return nil },
+		}
+		change(&s)
+		s, err := Systems{"any": s}.get("any")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return subject{system: s, name: "any"}.input()
+	}
+	before := inputAfter(func(*System) {})
+	for _, c := range []struct {
+		field  string
+		change func(*System)
+		want   bool
+	}{
+		{"Clients", func(s *System) { s.Clients = 7 }, true},
+		{"Duration", func(s *System) { s.Duration = time.Minute }, true},
+		{"Faults", func(s *System) { s.Faults.Kinds = []string{"kill"} }, true},
+		{"Strict", func(s *System) { s.Strict = true }, false}, // each run takes it from the System
+	} {
+		if got := inputAfter(c.change) != before; got != c.want {
+			t.Errorf("input() changes with System.%s: %t, want %t", c.field, got, c.want)
 		}
 	}
 }

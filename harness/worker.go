@@ -5,6 +5,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -27,10 +28,10 @@ func (all Systems) serveCampaign(name string, s System, o Search) {
 	}
 	build, err := launch.Identity("")
 	if err == nil {
+		cases := subject{all: all, system: s, name: name, bounds: o.Bounds, progress: newProgress(name, s, o)}
 		err = worker.Search[Case]{
-			Name: name, Build: build, Input: fmt.Sprintf("%s %+v", name, o.Bounds),
-			Subject: tolerantSubject{subject{all: all, system: s, name: name, bounds: o.Bounds,
-				progress: newProgress(name, s, o)}},
+			Name: name, Build: build, Input: cases.input(),
+			Subject: tolerantSubject{cases},
 			Format: func(c Case, comment string) []byte {
 				c.Allow.MissedFaults = true // implied for generated cases, but the file does not record c.generated
 				return casefile.Write(c, Case{}, comment)
@@ -54,6 +55,18 @@ func (all Systems) serveCampaign(name string, s System, o Search) {
 		os.Exit(1)
 	}
 	os.Exit(0)
+}
+
+// input describes what the cases are generated from, so that a campaign does not vary those of an earlier System.
+// A System has functions and cannot be printed. A sample of cases shows just the part of it that cases keep.
+func (s subject) input() string {
+	const sampleSize = 200
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s %+v\n", s.name, s.bounds)
+	for number := range uint64(sampleSize) {
+		fmt.Fprintln(&b, oneLine(s.Fresh(number)))
+	}
+	return b.String()
 }
 
 // tolerantSubject reports a case without a result as a failure. An error would stop every worker that runs the case.

@@ -67,8 +67,8 @@ func (c *coordinator) load(ctx context.Context) error {
 	case l.revision == 0 || c.options.Renew:
 		l.renew(c.identity)
 	default:
-		return badInput("the campaign %s %s; -renew keeps its corpus and resets its counts and findings, another "+
-			"-name starts afresh", c.options.Name, l.state.Identity.difference(c.identity))
+		return badInput("the campaign %s %s; -renew keeps the corpus of an unchanged scenario and resets the counts "+
+			"and findings, another -name starts afresh", c.options.Name, l.state.Identity.difference(c.identity))
 	}
 	l.state.Coordinator = c.id
 	if err := l.save(ctx); err != nil {
@@ -83,7 +83,7 @@ func (c *coordinator) load(ctx context.Context) error {
 	if err := c.store.setLease(ctx, c.options.Lease); err != nil {
 		return err
 	}
-	if err := c.storePlan(ctx); err != nil {
+	if err := c.storePlan(ctx, l.state); err != nil {
 		return err
 	}
 	c.ledger = l
@@ -91,8 +91,8 @@ func (c *coordinator) load(ctx context.Context) error {
 }
 
 // storePlan stores the coordinator's instructions for the workers.
-func (c *coordinator) storePlan(ctx context.Context) error {
-	return put(ctx, c.store, planKey, plan{c.identity, c.phase, c.options.Lease, c.options.Shrink})
+func (c *coordinator) storePlan(ctx context.Context, s state) error {
+	return put(ctx, c.store, planKey, plan{c.identity, c.phase, c.options.Lease, c.options.Shrink, s.FirstInput})
 }
 
 // run coordinates until the campaign has finished. It calls report with the status after each step.
@@ -170,7 +170,7 @@ func (c *coordinator) advance(ctx context.Context) error {
 		return err
 	}
 	c.phase = next
-	return c.storePlan(ctx)
+	return c.storePlan(ctx, c.ledger.state)
 }
 
 // limitReached reports whether the campaign has reached the limit of -cases or -findings.

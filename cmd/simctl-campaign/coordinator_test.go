@@ -3,6 +3,8 @@ package main
 import (
 	"context"
 	"io"
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -88,4 +90,34 @@ func TestLostCasesAreRequeued(t *testing.T) {
 		t.Error("run() returned before it queued the three outstanding cases, want them requeued")
 	}
 	stop()
+}
+
+func TestRenewUsesOnlyTheCorpusOfItsInput(t *testing.T) {
+	t.Parallel()
+	c := loadedCoordinator(t)
+	c.options.Renew = true
+	c.identity.Input = "first"
+	must(t, c.load)
+	for _, e := range []corpusEntry{
+		{worker.Entry{Features: []string{"of 0.7.0"}}, ""},
+		{worker.Entry{Features: []string{"of first"}}, "first"},
+		{worker.Entry{Features: []string{"of second"}}, "second"},
+	} {
+		must(t, func(ctx context.Context) error { return publish(ctx, c.store, "corpus", e) })
+	}
+	for _, night := range []struct {
+		id   identity
+		want []string
+	}{
+		{identity{"b", "first"}, []string{"of 0.7.0", "of first"}},
+		{identity{"b", "second"}, []string{"of second"}},
+		{identity{"c", "third"}, nil},
+		{identity{"c", "first"}, []string{"of 0.7.0", "of first"}},
+	} {
+		c.identity = night.id
+		must(t, c.load)
+		if got := slices.Sorted(maps.Keys(c.ledger.features)); !slices.Equal(got, night.want) {
+			t.Errorf("load() as %v has the states %q, want %q", night.id, got, night.want)
+		}
+	}
 }

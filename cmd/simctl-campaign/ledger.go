@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -30,6 +31,7 @@ type growthPoint struct {
 func openLedger(ctx context.Context, s *store) (l *ledger, err error) {
 	l = &ledger{store: s, findings: map[string]finding{}, features: map[string]bool{}}
 	l.state, l.revision, err = get[state](ctx, s, stateKey)
+	l.state.FirstInput = cmp.Or(l.state.FirstInput, l.state.Identity.Input)
 	return l, err
 }
 
@@ -45,7 +47,7 @@ func (l *ledger) load(ctx context.Context) error {
 		}
 		l.findings[c.Finding] = f
 	}
-	return l.store.readCorpus(ctx, new(uint64), func(e worker.Entry) error {
+	return l.store.readCorpus(ctx, l.state.Identity.Input, l.state.FirstInput, new(uint64), func(e worker.Entry) error {
 		l.addFeatures(e)
 		return nil
 	})
@@ -61,9 +63,9 @@ func (l *ledger) save(ctx context.Context) error {
 	return nil
 }
 
-// renew starts a search with a new identity. It keeps the corpus, and does not reuse the numbers of counted cases.
+// renew starts a search with a new identity. It keeps the corpus of each input, and does not reuse the numbers of counted cases.
 func (l *ledger) renew(id identity) {
-	l.state = state{Identity: id, Last: l.state.Last, Outstanding: l.state.Outstanding}
+	l.state = state{Identity: id, FirstInput: l.state.FirstInput, Last: l.state.Last, Outstanding: l.state.Outstanding}
 }
 
 // record adds a result, and reports whether it counted a case. It ignores duplicates and the results of
@@ -88,7 +90,7 @@ func (l *ledger) record(ctx context.Context, r result) (counted bool, err error)
 	case r.Failure != nil:
 		err = l.addFailure(ctx, finding{Identity: r.Identity, Number: r.Number, Failure: *r.Failure})
 	case r.Entry != nil && l.addFeatures(*r.Entry): // another worker may have reached the same states meanwhile
-		err = publish(ctx, l.store, "corpus", *r.Entry)
+		err = publish(ctx, l.store, "corpus", corpusEntry{*r.Entry, r.Identity.Input})
 	}
 	return true, err
 }

@@ -37,12 +37,16 @@ type plan struct {
 	Phase    phase
 	Lease    time.Duration // time after which the task of an unresponsive worker is redelivered
 	Shrink   time.Duration // time limit for shrinking one finding
+
+	FirstInput string // see state.FirstInput
 }
 
 // state is what the coordinator saves atomically.
 type state struct {
 	Identity    identity
 	Coordinator string // ID of the coordinator that last claimed the campaign
+	// FirstInput is the input of the corpus entries that name none, which releases up to 0.7.0 have stored.
+	FirstInput string
 
 	Last        uint64 // the highest case number that was issued
 	Outstanding ranges // the case numbers that were issued and not yet counted
@@ -51,6 +55,13 @@ type state struct {
 	Busy    time.Duration // the sum of the cases' wall-clock times
 	Elapsed time.Duration // the total time for which coordinators have run since Identity last changed
 	Causes  []cause       // in the order of discovery
+}
+
+// corpusEntry is a case of the corpus. It has the settings and checks of the input from which it was generated, so
+// only a search of that input may vary it.
+type corpusEntry struct {
+	worker.Entry
+	Input string
 }
 
 // cause counts the cases that failed with the same cause as a finding.
@@ -105,7 +116,7 @@ func (r result) truncated() result {
 }
 
 type record interface {
-	plan | state | finding | result | worker.Entry
+	plan | state | finding | result | corpusEntry
 }
 
 func encode[R record](r R) []byte {

@@ -139,7 +139,8 @@ func (w *runner) poll(ctx context.Context) error {
 		return err
 	}
 	w.pollShrinks.Store(true)
-	return w.store.readCorpus(ctx, &w.corpusSeq, w.executor.add)
+	current := w.plan.Load()
+	return w.store.readCorpus(ctx, current.Identity.Input, current.FirstInput, &w.corpusSeq, w.executor.add)
 }
 
 // work runs one task at a time until an error occurs.

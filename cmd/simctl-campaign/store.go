@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,7 +21,7 @@ import (
 //	stream simctl_NAME_tasks     simctl.NAME.tasks.case.NUMBER   no payload; a work queue
 //	                             simctl.NAME.tasks.shrink.ID     a finding
 //	stream simctl_NAME_results   simctl.NAME.results             a result; a work queue
-//	stream simctl_NAME_corpus    simctl.NAME.corpus              a worker.Entry
+//	stream simctl_NAME_corpus    simctl.NAME.corpus              a corpusEntry
 //	bucket simctl_NAME           plan, state, finding.ID
 //
 // Workers write only results. The method open sets the handles, so it must not run concurrently with other methods.
@@ -171,8 +172,9 @@ func publish[R record](ctx context.Context, s *store, suffix string, r R) error 
 	return nil
 }
 
-// readCorpus calls add for each corpus entry after the sequence number *last, and advances *last.
-func (s *store) readCorpus(ctx context.Context, last *uint64, add func(worker.Entry) error) error {
+// readCorpus calls add for each corpus entry of an input after the sequence number *last, and advances *last.
+// firstInput is state.FirstInput.
+func (s *store) readCorpus(ctx context.Context, input, firstInput string, last *uint64, add func(worker.Entry) error) error {
 	for {
 		// With a NATS subject, GetMsg returns the next existing message, so it skips entries deleted by an operator.
 		m, err := s.corpus.GetMsg(ctx, *last+1, jetstream.WithGetMsgSubject(s.subject("corpus")))
@@ -182,9 +184,9 @@ func (s *store) readCorpus(ctx context.Context, last *uint64, add func(worker.En
 		if err != nil {
 			return fmt.Errorf("read the corpus: %w", err)
 		}
-		e, err := decode[worker.Entry](m.Data)
-		if err == nil {
-			err = add(e)
+		e, err := decode[corpusEntry](m.Data)
+		if err == nil && cmp.Or(e.Input, firstInput) == input {
+			err = add(e.Entry)
 		}
 		if err != nil {
 			return err

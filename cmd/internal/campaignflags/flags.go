@@ -38,8 +38,8 @@ func (o *Options) Define(f *flag.FlagSet) {
 	f.StringVar(&o.Name, "name", "", "`NAME` of the campaign (default: derived from the scenario's or test's name)")
 	f.BoolVar(&o.Join, "join", false, "run only as a worker of the campaign at -url, until it ends")
 	f.BoolVar(&o.Results, "results", false, "only write the campaign's results so far")
-	f.BoolVar(&o.Renew, "renew", false, "if the build or the scenario has changed, keep the corpus and reset counts "+
-		"and findings")
+	f.BoolVar(&o.Renew, "renew", false, "if the build or the scenario has changed, reset counts and findings; "+
+		"a changed scenario also starts a new corpus")
 
 	f.DurationVar(&o.For, "for", 0, "`TIME`, such as 8h: end the search after this time (default: no time limit)")
 	f.Uint64Var(&o.Cases, "cases", 0, "end the search when the campaign has `N` cases in total")

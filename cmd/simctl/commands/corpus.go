@@ -3,6 +3,7 @@ package commands
 import (
 	"bytes"
 	"cmp"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/scenarios/format"
+	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
 )
 
@@ -23,6 +25,18 @@ type corpusEntry struct {
 	Case    string   // in the format of a scenario file
 	Reached []string // the states that the case reached, except basic blocks
 	Of      string   `json:",omitempty"` // the scenario that was explored, if the case has another name
+	Input   string   `json:",omitempty"` // the digest of that scenario; releases up to 0.7.0 wrote none
+}
+
+// scenarioDigest identifies the content of a scenario, apart from comments and layout.
+func scenarioDigest(s spec.Scenario) string {
+	return fmt.Sprintf("%x", sha256.Sum256(format.Write(s, "")))
+}
+
+// generates reports whether a scenario gives the case c for the seed of c.
+func generates(scenario, c spec.Scenario) bool {
+	fresh := search.Subject{From: scenario}.Fresh(c.Seed)
+	return scenarioDigest(fresh) == scenarioDigest(c)
 }
 
 // openCorpus opens a corpus, and creates it if necessary. It removes an incomplete last entry, left by a full disk
@@ -59,31 +73,38 @@ func beginsLikeEntry(text []byte) bool {
 	return bytes.HasPrefix([]byte(start), text[:min(len(text), len(start))])
 }
 
-// read calls add with each case of a scenario and the states that it reached.
-func (c *corpus) read(scenario string, add func(s spec.Scenario, reached []string)) error {
+// read calls add with each case of a scenario and the states that it reached. It skips the cases that may come from
+// another version of the scenario, since they have that version's settings and checks.
+func (c *corpus) read(scenario spec.Scenario, add func(s spec.Scenario, reached []string)) (skipped int, err error) {
+	input := scenarioDigest(scenario)
 	decoder := json.NewDecoder(c.file)
 	for n := 1; decoder.More(); n++ {
 		position := fmt.Sprintf("%s, case %d", c.file.Name(), n)
 		var entry corpusEntry
 		if err := decoder.Decode(&entry); err != nil {
-			return fmt.Errorf("%w: %s: %w", cmdline.ErrInput, position, err)
+			return 0, fmt.Errorf("%w: %s: %w", cmdline.ErrInput, position, err)
 		}
 		s, err := format.Parse(position, []byte(entry.Case))
 		if err != nil {
-			return fmt.Errorf("%w: %w", cmdline.ErrInput, err)
+			return 0, fmt.Errorf("%w: %w", cmdline.ErrInput, err)
 		}
-		if cmp.Or(entry.Of, s.Name) == scenario {
+		if cmp.Or(entry.Of, s.Name) != scenario.Name {
+			continue
+		}
+		if entry.Input == input || generates(scenario, *s) {
 			add(*s, entry.Reached)
+		} else {
+			skipped++
 		}
 	}
-	return nil
+	return skipped, nil
 }
 
 // add appends a case of the exploration of a scenario.
-func (c *corpus) add(scenario string, s spec.Scenario, reached []string) error {
-	entry := corpusEntry{Case: string(format.Write(s, "")), Reached: reached}
-	if s.Name != scenario {
-		entry.Of = scenario
+func (c *corpus) add(scenario, s spec.Scenario, reached []string) error {
+	entry := corpusEntry{Case: string(format.Write(s, "")), Reached: reached, Input: scenarioDigest(scenario)}
+	if s.Name != scenario.Name {
+		entry.Of = scenario.Name
 	}
 	line, err := json.Marshal(entry)
 	if err == nil {

@@ -1,12 +1,15 @@
 package commands
 
 import (
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/scenarios/format"
 )
 
 func TestOpenCorpusRemovesOnlyAnIncompleteEntry(t *testing.T) {
@@ -33,6 +36,40 @@ func TestOpenCorpusRemovesOnlyAnIncompleteEntry(t *testing.T) {
 		}
 		if got, _ := os.ReadFile(name); !errors.Is(err, c.wantErr) || string(got) != c.want {
 			t.Errorf("openCorpus() of %q = %v, leaving %q; want %v, leaving %q", c.content, err, got, c.wantErr, c.want)
+		}
+	}
+}
+
+func TestCorpusOfAChangedScenario(t *testing.T) {
+	const original = "duration: 5s\n"
+	file := filepath.Join(t.TempDir(), "corpus")
+	load := func(scenario string) *exploration {
+		x := newTestExploration(t, scenario)
+		x.options.corpus = file
+		if err := x.loadCorpus(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = x.corpus.file.Close() })
+		return x
+	}
+	x := load(original)
+	fresh := x.subject.Fresh(1)
+	withoutInput := corpusEntry{Case: string(format.Write(fresh, "")), Reached: []string{"of 0.7.0"}}
+	if err := json.NewEncoder(x.corpus.file).Encode(withoutInput); err != nil {
+		t.Fatal(err)
+	}
+	if err := x.corpus.add(x.scenario, x.subject.Vary(2, fresh, fresh), []string{"varied"}); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		scenario string
+		want     []string
+	}{
+		{original + "limits: {write_latency: 1ms}", nil},
+		{original + "# a comment", []string{"of 0.7.0", "varied"}},
+	} {
+		if got, _ := load(c.scenario).explorer.Reached(); !slices.Equal(got, c.want) {
+			t.Errorf("loadCorpus() for %q has the states %q, want %q", c.scenario, got, c.want)
 		}
 	}
 }

@@ -217,7 +217,7 @@ func (x *exploration) loadCorpus() error {
 	if removed {
 		x.printf("%s: removed the last case, which was truncated\n", file)
 	}
-	err = c.read(x.scenario.Name, func(s spec.Scenario, reached []string) {
+	skipped, err := c.read(x.scenario, func(s spec.Scenario, reached []string) {
 		if s.Name != x.scenario.Name && !x.options.guide.Shipped {
 			return // the case derives from a shipped scenario, whose bounds are only loaded with -shipped
 		}
@@ -225,6 +225,9 @@ func (x *exploration) loadCorpus() error {
 	})
 	if err != nil {
 		return errors.Join(err, c.file.Close())
+	}
+	if skipped > 0 {
+		x.printf("%s: skipping %s that may come from another version of %s\n", file, text.Count(skipped, "case"), x.scenario.Name)
 	}
 	x.corpus = c
 	return nil
@@ -238,7 +241,7 @@ func (x *exploration) record(r explore.Run[spec.Scenario]) {
 	if r.Kept {
 		x.kept++
 		if x.corpus != nil {
-			x.err = errors.Join(x.err, x.corpus.add(x.scenario.Name, r.Case, r.Outcome.Features))
+			x.err = errors.Join(x.err, x.corpus.add(x.scenario, r.Case, r.Outcome.Features))
 		}
 	}
 	switch {

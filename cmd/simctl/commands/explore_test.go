@@ -99,7 +99,8 @@ func TestCorpusOfSeveralScenarios(t *testing.T) {
 	x.options.corpus = filepath.Join(t.TempDir(), "corpus")
 	var before []byte
 	for _, name := range []string{"tiny", "other"} {
-		line, err := json.Marshal(corpusEntry{Case: "name: " + name + "\n", Reached: []string{"reached by " + name}})
+		line, err := json.Marshal(corpusEntry{Case: "name: " + name + "\n", Reached: []string{"reached by " + name},
+			Input: scenarioDigest(x.scenario)})
 		if err != nil {
 			t.Fatal(err)
 		}
