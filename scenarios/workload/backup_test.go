@@ -1,9 +1,12 @@
 package workload
 
 import (
+	"testing"
+
 	"tribune/impl/api"
 	"tribune/impl/fsm"
 	"tribune/impl/kv"
+	"tribune/scenarios/workload/internal/base"
 )
 
 func backupCanaries() map[string]func(*run) {
@@ -33,5 +36,33 @@ func backupCanaries() map[string]func(*run) {
 		},
 		"locks after a restore, no delay": func(r *run) { (&restorer{Client: r.client()}).checkLockDelay("a", second) },
 		"imported keys":                   func(r *run) { lockedLog(r).checkWrite(6, &fsm.State{}) },
+	}
+}
+
+func TestRestoreAtTheIndexOfConsulsSnapshot(t *testing.T) {
+	const index = base.ConsulSnapshotIndex
+	withKeys := func(keys ...string) *fsm.State {
+		var s fsm.State
+		for _, key := range keys {
+			s.KV.Entries = append(s.KV.Entries, &api.DirEntry{Key: key})
+		}
+		return &s
+	}
+	for _, c := range []struct {
+		name      string
+		lastIndex uint64
+		restored  *fsm.State
+		differs   bool
+	}{
+		{"own snapshot", index + 1, withKeys("early"), false},
+		{"own snapshot, not applied", index + 1, withKeys("early", "late"), true},
+		{"Consul's", index + 1, withKeys("imported/a", "imported/b", "imported/c"), false},
+		{"Consul's, incomplete", index + 1, withKeys("imported/a"), true},
+		{"Consul's, not applied", index - 1, withKeys("early", "late"), true},
+	} {
+		l := restoreLog{versions: []stateVersion{{1, withKeys("early")}, {c.lastIndex, withKeys("early", "late")}}}
+		if got := l.difference(c.restored, index); (got != "") != c.differs {
+			t.Errorf("%s: difference() = %q, want a difference: %t", c.name, got, c.differs)
+		}
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"tribune/scenarios/internal/diff"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/model/apimodel"
+	"tribune/scenarios/internal/modellog"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload/internal/base"
@@ -112,7 +113,8 @@ func (l *restoreLog) checkRestore(index uint64, state *fsm.State, snapshotIndex 
 
 // difference describes how a restored state differs from that of its snapshot, or returns "".
 func (l *restoreLog) difference(restored *fsm.State, snapshotIndex uint64) string {
-	if snapshotIndex == base.ConsulSnapshotIndex {
+	last := l.versions[len(l.versions)-1]
+	if modellog.IsConsulSnapshot(restored, snapshotIndex, last.index) {
 		if n := countConsulKeys(restored); n != base.ConsulKeyCount {
 			return fmt.Sprintf("it has %d keys under %s, want %d", n, base.ConsulKeyPrefix, base.ConsulKeyCount)
 		}

@@ -3,18 +3,37 @@ package modellog
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
+	"tribune/impl/api"
 	"tribune/impl/fsm"
 	"tribune/linearizability/raftsafety"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/model/apimodel"
 )
 
-// ConsulSnapshotIndex is the index of the one snapshot from another cluster that runs restore.
-const ConsulSnapshotIndex = 1011
+// Runs restore one snapshot from another cluster, which Consul has saved.
+const (
+	ConsulSnapshotIndex = 1011
+	ConsulKeyPrefix     = "imported/" // no client writes such keys
+)
+
+// IsConsulSnapshot reports whether a restored state comes from Consul's snapshot. lastIndex is the cluster's index before
+// the restore.
+//
+// A cluster that has reached the index of that snapshot may have saved one of its own there. That one has no imported
+// keys, since an import raises all later indexes above ConsulSnapshotIndex.
+func IsConsulSnapshot(restored *fsm.State, snapshotIndex, lastIndex uint64) bool {
+	if snapshotIndex != ConsulSnapshotIndex {
+		return false
+	}
+	isImported := func(e *api.DirEntry) bool { return strings.HasPrefix(e.Key, ConsulKeyPrefix) }
+	return lastIndex < snapshotIndex || slices.ContainsFunc(restored.KV.Entries, isImported)
+}
 
 // Read returns the entries that were committed after a raft index. If they may include restores, after must be 0.
 func Read(m *cluster.Monitor, after uint64, restores bool) ([]apimodel.Entry, error) {
@@ -63,7 +82,9 @@ func markRestores(log []apimodel.Entry, entries []raftsafety.Entry) error {
 			return err
 		}
 		lastRestoreID = state.Restore.Last.ID
-		if e.Restored = &command.Index; command.Index == ConsulSnapshotIndex {
+		e.Restored = &command.Index
+		previous := log[index-2] // the upload precedes this entry
+		if IsConsulSnapshot(state, command.Index, previous.Index) {
 			e.Restored = new(uint64) // consul.snap has none of the model's objects, like the state at index 0
 		}
 		return nil

@@ -26,8 +26,8 @@ var ConsulSnapshot []byte
 // The content of ConsulSnapshot.
 const (
 	ConsulSnapshotIndex = modellog.ConsulSnapshotIndex
-	ConsulKeyPrefix     = "imported/" // prefix of its keys
-	ConsulKeyCount      = 3           // number of those keys
+	ConsulKeyPrefix     = modellog.ConsulKeyPrefix // prefix of its keys
+	ConsulKeyCount      = 3                        // number of those keys
 )
 
 // NodeOfCommand returns the node that a command of the catalog names, or "".
