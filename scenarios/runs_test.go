@@ -25,6 +25,31 @@ func TestLongLogReplayIncludesLastEntries(t *testing.T) {
 	}
 }
 
+// visitScenario is a scenario in which the cluster loses its majority, while retry_join leads to another cluster.
+const visitScenario = `
+topology: {servers: 3, agents: 1, clients: 2}
+workload: {rate: 3, via: agents, sentinels: true, tenants: 1, logins: 1, agent_fuzzers: 1}
+duration: 125s
+recovery: {brief: true}
+faults:
+  - {kind: foreign-machine, target: s1, at: 10s, for: 80s}
+  - {kind: kill, target: s1, at: 90s, for: 30s}
+  - {kind: kill, target: s2, at: 10s, for: 110s}
+`
+
+func TestLongChecksAllowAVisitToAnotherCluster(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	s, err := format.Parse("visit.yaml", []byte(visitScenario))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := run(t, *s, 1, launch.Perturb{})
+	if len(r.Losses) != 1 || len(r.Violations) > 0 {
+		t.Errorf("Run(): losses = %v, violations = %v; want one loss, for the visit, and no violation", r.Losses, r.Violations)
+	}
+}
+
 // stalledDiskScenario is a scenario in which the disk of a new leader stalls as soon as it is elected.
 const stalledDiskScenario = `
 topology: {servers: 3, clients: 4}

@@ -36,6 +36,10 @@ type foreign struct {
 	// borrowed holds the machines that have run an agent of this cluster, and lent those that do so now.
 	borrowed map[string]bool
 	lent     map[string]*loan
+
+	clusterID string              // as agents log it
+	visitors  map[string]*visitor // by machine
+	visited   bool                // there has been an allowed visit
 }
 
 // A loan is the time in which a machine runs an agent of the foreign cluster.
@@ -52,7 +56,11 @@ func (c *Cluster) StartForeign() {
 }
 
 func newForeign(c *Cluster) *foreign {
-	f := &foreign{cluster: c, borrowed: map[string]bool{}, lent: map[string]*loan{}}
+	f := &foreign{cluster: c, borrowed: map[string]bool{}, lent: map[string]*loan{}, visitors: map[string]*visitor{}}
+	for _, machine := range c.Plan.AgentNames() {
+		f.visitors[machine] = &visitor{}
+	}
+	c.World.Observe(slog.LevelInfo, f.readLog)
 	f.node = c.World.AddNode(sim.NodeConfig{Name: foreignName, Addrs: Address(foreignNetwork, 1)})
 	f.start()
 	c.World.Go(f.form)
@@ -168,6 +176,7 @@ func (f *foreign) form() {
 // check reports the first agent that has something of the other cluster.
 func (f *foreign) check() {
 	c := f.cluster
+	f.observeOutages()
 	if f.agent == nil || f.mixed {
 		return
 	}
@@ -243,7 +252,8 @@ func (f *foreign) possessions(a *agent.Agent) (all []possession) {
 
 func (f *foreign) checkAgent(machine string, has []possession) {
 	for _, p := range has {
-		if !f.mixed && p.foreign != (machine == foreignName) {
+		isOfOther := p.foreign != (machine == foreignName)
+		if isOfOther && !f.mixed && !f.comesFromVisit(machine, p) {
 			f.mixed = true
 			invariant.SeparateClusters.Violate(f.cluster.World, "the agent %s has the %s %q of the other cluster",
 				machine, p.kind, p.name)

@@ -15,11 +15,12 @@ import (
 )
 
 // The docs name three ways in which an operator loses acknowledged writes: a restore, a recovery, and an empty server with
-// bootstrap that creates a second cluster. Each is a Loss, and the checks of data require nothing of that period.
+// bootstrap that creates a second cluster. Each is a Loss, and the checks of data require nothing of that period. So is
+// a client agent's visit to another cluster; see visits.go.
 //
-// After the last two, some servers may have the data of another history than the cluster's. These outsiders count as down
-// until the leader adds them to its raft group. From then on all checks apply to them, so it shows if the leader has
-// admitted one with wrong data.
+// After a recovery or a bootstrap, some servers may have the data of another history than the cluster's. These outsiders
+// count as down until the leader adds them to its raft group. From then on all checks apply to them,
+// so it shows if the leader has admitted one with wrong data.
 
 // A Loss is a period whose acknowledged writes may be lost.
 type Loss struct {

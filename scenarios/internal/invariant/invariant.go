@@ -37,3 +37,12 @@ func OfKeptWrites() []property.Invariant {
 func OfOneLog() []property.Invariant {
 	return []property.Invariant{SizeOfRaftGroup, RemovalOfVoters, RestoredState, IndexesAfterRestore, LocksAfterRestore}
 }
+
+// OfOneCluster lists the invariants, besides OfKeptWrites, that assume that client agents serve the tokens and the catalog
+// of their own cluster. An agent's allowed move to another cluster excuses them.
+func OfOneCluster() []property.Invariant {
+	return []property.Invariant{
+		PermissionsMatchRules, RevocationTakesEffect, RevocationEndsQueries, ValidTokenWorks,
+		LoginMatchesModel, TokenEndsWithLogout, TokenEndsWithMethod, ModelOfDNS,
+	}
+}

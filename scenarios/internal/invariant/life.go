@@ -10,7 +10,7 @@ func life() []property.Invariant {
 var (
 	SeparateClusters = property.Invariant{
 		Name:        "separate clusters",
-		Requirement: "no agent has the leader, a key, a node or a live member of another cluster",
+		Requirement: "no agent has the leader, a key, a node or a live member of another cluster, except by an allowed move",
 		Source:      "etcd's cluster ID",
 	}
 	LeaderOfMajority = property.Invariant{
