@@ -1,4 +1,4 @@
-//go:build !tribune_sim
+//go:build linux && !tribune_sim
 
 package main
 

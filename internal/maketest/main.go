@@ -1,3 +1,5 @@
+//go:build linux
+
 // Command maketest is go test with the build of simctl: it compiles the tests with the deterministic runtime, and so
 // reuses the packages that "simctl run" has compiled. Its arguments are those of go test. "make test" runs it.
 package main

@@ -1,6 +1,6 @@
 # The agent in a container, from the root of the repository:
 #   docker build -t tribune -f packaging/container/Dockerfile .
-#   docker run -d --name tribune -p 8500:8500 tribune
+#   docker run -d --name tribune -p 127.0.0.1:8500:8500 tribune
 FROM golang:1.26 AS build
 WORKDIR /src
 COPY go.mod go.sum ./

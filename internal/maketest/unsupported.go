@@ -1,0 +1,16 @@
+//go:build !linux
+
+package main
+
+import (
+	"fmt"
+	"os"
+)
+
+func main() {
+	fmt.Fprintln(os.Stderr, `The tests need Linux. On this system, use a container. In a clone:
+
+    docker run --rm -v "$PWD":/src -v tribune-go:/go -v tribune-cache:/root/.cache -w /src golang:1.26 \
+        make test`)
+	os.Exit(2)
+}
