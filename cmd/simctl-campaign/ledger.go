@@ -63,7 +63,8 @@ func (l *ledger) save(ctx context.Context) error {
 	return nil
 }
 
-// renew starts a search with a new identity. It keeps the corpus of each input, and does not reuse the numbers of counted cases.
+// renew starts a search with a new identity. It keeps the corpus of each input, and does not reuse the numbers of
+// counted cases.
 func (l *ledger) renew(id identity) {
 	l.state = state{Identity: id, FirstInput: l.state.FirstInput, Last: l.state.Last, Outstanding: l.state.Outstanding}
 }
