@@ -14,7 +14,6 @@ import (
 	"tribune/scenarios/verdict"
 	"tribune/sim"
 	"tribune/sim/explore"
-	"tribune/sim/launch"
 	"tribune/sim/nemesis"
 )
 
@@ -64,7 +63,8 @@ func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario 
 			replacePart(r.IntN(numParts), &c, fresh)
 		}
 		c.Faults = s.varyFaults(r, c, other, fresh)
-		if r.IntN(4) == 0 {
+		// Without a new fault, the parent's seed would mostly repeat the run of the parent or of another variation.
+		if r.IntN(4) == 0 || !hasNewFault(c, parent) {
 			c.Seed = number
 		}
 		if format.Check(c) == nil {
@@ -74,6 +74,12 @@ func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario 
 	// No variation was valid. Change only the seed.
 	parent.Seed = number
 	return parent
+}
+
+// hasNewFault reports whether c has a fault that parent lacks.
+func hasNewFault(c, parent spec.Scenario) bool {
+	isNew := func(f spec.Fault) bool { return !slices.Contains(parent.Faults, f) }
+	return slices.ContainsFunc(c.Faults, isNew)
 }
 
 // numParts is the number of parts that replacePart can replace.
@@ -142,11 +148,11 @@ const maxHits = 64
 // maxVaryAttempts is the number of attempts to generate a valid variation.
 const maxVaryAttempts = 10
 
-// Run implements explore.Subject. A run that ends without a result has failed. A run
+// Run implements explore.Subject. A case that twice ends without a result has failed. A run
 // that could not start is an error.
 func (s Subject) Run(ctx context.Context, c spec.Scenario) (explore.Outcome, error) {
 	order := runner.Order{Scenario: c, Seed: c.Seed, Passages: maxHits}
-	r, err := runner.Run(ctx, s.Binary, order, launch.Perturb{}, runner.Listener{})
+	r, err := runner.RunWithRetry(ctx, s.Binary, order)
 	if ctx.Err() != nil {
 		return explore.Outcome{}, ctx.Err()
 	}
