@@ -325,6 +325,8 @@ func lockControls() map[string]func(*run) {
 			c.checkEnded()
 			time.Sleep(2 * second)
 			c.checkEnded()
+			c.created = r.World.Now() // the leave may still be on its way
+			c.checkEnded()
 		},
 	}
 }

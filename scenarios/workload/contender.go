@@ -265,7 +265,9 @@ func (c *contender) recordAlive(requested time.Time, virtualTime time.Duration) 
 // checkEnded reports a session that ended too early: before its TTL was over by the fastest clock, or
 // while its health checks passed. A session may end early if it is destroyed, or if its node leaves the cluster.
 func (c *contender) checkEnded() {
-	if c.Cluster.Affected(nemesis.EndsMembership, c.created, c.creator) {
+	// Gossip may bring a leave to the leader after the node has returned, and has created the session.
+	gossipTime := c.Plan.Scenario.Recovery.Members.Duration
+	if c.Cluster.Affected(nemesis.EndsMembership, c.created-gossipTime, c.creator) {
 		return
 	}
 	if c.machine != nil {
