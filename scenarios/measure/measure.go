@@ -25,6 +25,7 @@ const (
 	WriteLatency      Name = "write_latency"
 	ReadLatency       Name = "read_latency"
 	RequestsFailed    Name = "requests_failed"
+	WatchDelay        Name = "watch_delay"
 	RemoteOutage      Name = "remote_outage"
 	GossipConvergence Name = "gossip_convergence"
 	CoordinateError   Name = "coordinate_error"
@@ -78,6 +79,10 @@ func Table() []Definition {
 		{
 			Name: RequestsFailed, Unit: Fraction, ByZone: true, Needs: "reads or writes",
 			Meaning: "the share of the reads and writes that failed",
+		},
+		{
+			Name: WatchDelay, Unit: Seconds, Needs: "watchers or prefix_watchers, and writes of their keys",
+			Meaning: "the longest time from the acknowledgment of a write until a watcher had its value, or a later one",
 		},
 		{
 			Name: RemoteOutage, Unit: Seconds, Needs: "further datacenters",

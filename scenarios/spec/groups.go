@@ -41,6 +41,9 @@ const (
 	Renamers     = "renamers"   // rename nodes in the catalog
 	EventSenders = "heralds"    // fire user events
 	Viewers      = "viewers"    // watch the web UI
+
+	Watchers       = "watchers"        // each watch one key
+	PrefixWatchers = "prefix_watchers" // watch all keys with a prefix
 )
 
 // FileKey returns the documented key of a group in scenario files. Two groups have been renamed: Sizes and

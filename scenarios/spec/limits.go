@@ -30,6 +30,8 @@ func (s Scenario) MayMeasure(name measure.Name) bool {
 		return s.Topology.Agents > 0
 	case measure.SessionsEnded, measure.SessionsLost:
 		return s.IsSite() || s.Workload.Groups[Contenders] > 0
+	case measure.WatchDelay:
+		return s.Workload.Groups[Watchers] > 0 || s.Workload.Groups[PrefixWatchers] > 0
 	case measure.LockOutage:
 		return s.IsSite()
 	case measure.RemoteOutage:

@@ -89,10 +89,13 @@ func (k *keys) record(request meter.Request) {
 	}
 }
 
+// sharedKey returns the name of one of the workload's keys, which are numbered from 0.
+func sharedKey(i int) string { return fmt.Sprintf("k%d", i) }
+
 // generate returns the next operation of a client.
 func (k *keys) generate(c *base.Client) linearizability.Op {
 	w := c.Plan.Scenario.Workload
-	o := linearizability.Op{Key: fmt.Sprintf("k%d", c.Rand.IntN(w.Keys)), Mode: w.Reads}
+	o := linearizability.Op{Key: sharedKey(c.Rand.IntN(w.Keys)), Mode: w.Reads}
 	total := 0
 	for _, name := range spec.Operations() {
 		total += w.Mix[name]

@@ -10,13 +10,14 @@ import (
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
 
 var watchersGroup = Group{
-	Key: "watchers", Nodes: "w", Most: 3,
+	Key: spec.Watchers, Nodes: "w", Most: 3,
 	Does: "each watch one key",
 }
 
@@ -38,7 +39,8 @@ type keyWatchers struct {
 func (w *keyWatchers) start() {
 	for _, n := range w.nodes {
 		n.Start(watchProgram(w.Env, n.Name(), watchWait, func(c *watcher) func(context.Context) error {
-			k := &keyWatcher{watcher: c, key: fmt.Sprintf("k%d", len(w.all)%w.Plan.Scenario.Workload.Keys)}
+			k := &keyWatcher{watcher: c, key: sharedKey(len(w.all) % w.Plan.Scenario.Workload.Keys)}
+			k.follow(k.key)
 			w.all = append(w.all, k)
 			return k.iterate
 		}))
@@ -71,6 +73,7 @@ func (k *keyWatcher) iterate(ctx context.Context) error {
 	if pair != nil {
 		value = string(pair.Value)
 	}
+	k.see(map[string]string{k.key: value})
 	k.observe(meta.LastIndex, value)
 	return nil
 }

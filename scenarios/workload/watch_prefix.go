@@ -13,13 +13,14 @@ import (
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/diff"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )
 
 var prefixWatchersGroup = Group{
-	Key: "prefix_watchers", Nodes: "p", Most: 2,
+	Key: spec.PrefixWatchers, Nodes: "p", Most: 2,
 	Does: "watch all keys with a prefix",
 }
 
@@ -50,10 +51,21 @@ func (w *prefixWatchers) start() {
 			if p.stale {
 				p.Current = i / 2 % len(p.APIs)
 			}
+			p.follow(w.watchedKeys()...)
 			w.all = append(w.all, p)
 			return p.iterate
 		}))
 	}
+}
+
+// watchedKeys returns those of the workload's keys that have the prefix.
+func (w *prefixWatchers) watchedKeys() (keys []string) {
+	for i := range w.Plan.Scenario.Workload.Keys {
+		if key := sharedKey(i); strings.HasPrefix(key, watchedPrefix) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
 }
 
 func (w *prefixWatchers) stop() { w.Cluster.StopClients(w.nodes) }
@@ -96,6 +108,11 @@ func (p *prefixWatcher) iterate(ctx context.Context) error {
 		return err
 	}
 	p.lastResponse = p.World.Now()
+	values := map[string]string{}
+	for _, pair := range pairs {
+		values[pair.Key] = string(pair.Value)
+	}
+	p.see(values)
 	if p.source() != source || meta.LastContact >= base.UnknownAge { // perhaps from another process, or from the leader
 		p.lastSource = ""
 		return nil

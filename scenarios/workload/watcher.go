@@ -8,6 +8,7 @@ import (
 	"tribune/impl/host"
 	"tribune/linearizability"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/meter"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/nemesis"
@@ -21,8 +22,9 @@ const (
 // watcher is a client that sends blocking queries.
 type watcher struct {
 	*base.Client
-	wait         time.Duration // wait time of its queries
-	lastResponse time.Duration // when a query last returned without an error
+	wait         time.Duration           // wait time of its queries
+	lastResponse time.Duration           // when a query last returned without an error
+	watches      map[string]*meter.Watch // by key, for watch_delay
 }
 
 // watchers are the clients that watch the same kind of state with blocking queries.
@@ -49,6 +51,21 @@ func watchProgram(s *base.Env, name string, wait time.Duration,
 			}
 		}
 		return nil
+	}
+}
+
+// follow chooses the keys whose watch_delay is measured.
+func (c *watcher) follow(keys ...string) {
+	c.watches = map[string]*meter.Watch{}
+	for _, key := range keys {
+		c.watches[key] = &meter.Watch{Client: c.Name}
+	}
+}
+
+// see records the values in a response, by key. The other keys that the watcher follows do not exist.
+func (c *watcher) see(values map[string]string) {
+	for key, watch := range c.watches {
+		watch.See(c.World.Now(), values[key])
 	}
 }
 

@@ -1,11 +1,14 @@
 package workload
 
 import (
+	"maps"
 	"slices"
 	"time"
 
+	"tribune/linearizability"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/meter"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
@@ -49,6 +52,7 @@ func (w *watches) Settle(r *verdict.Recovered) {
 	if len(w.clients()) > 0 {
 		r.Watches = w.Cluster.Until(w.Plan.Scenario.Recovery.Converge.Duration, w.settled)
 		w.checkQueriesEnd()
+		w.measureDelays()
 	}
 	for _, group := range w.all() {
 		group.stop()
@@ -83,4 +87,31 @@ func (w *watches) checkQueriesEnd() {
 				"%s waits for up to %v, and none of its queries has succeeded since %v", c.Name, c.wait, since)
 		}
 	}
+}
+
+// measureDelays passes what the watchers have seen to the meter.
+func (w *watches) measureDelays() {
+	writes := writesByKey(w.History)
+	for _, c := range w.clients() {
+		for _, key := range slices.Sorted(maps.Keys(c.watches)) {
+			w.Observer.Meter.AddWatch(w.World.Now(), c.watches[key], writes[key])
+		}
+	}
+}
+
+// writesByKey returns the writes of a history that may have taken effect.
+func writesByKey(history []linearizability.Op) map[string][]meter.Write {
+	writes := map[string][]meter.Write{}
+	for _, o := range history {
+		if o.Kind == linearizability.Get || o.Outcome == linearizability.Failed {
+			continue
+		}
+		isAcknowledged := o.Outcome == linearizability.OK
+		if isAcknowledged && !changes(o, true) {
+			continue // its condition was not met
+		}
+		write := meter.Write{Value: o.Value, Call: o.Call, Return: o.Return, Acknowledged: isAcknowledged}
+		writes[o.Key] = append(writes[o.Key], write)
+	}
+	return writes
 }

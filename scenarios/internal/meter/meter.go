@@ -3,7 +3,7 @@
 //
 //   - meter.go: the meter and its results; truth.go: which members run, and which reach each other.
 //   - gossip.go, catalog.go, readmission.go, coordinates.go, events.go, traffic.go: the measures of agents.
-//   - requests.go, outages.go, sessions.go, dns.go, failover.go: the measures of clients.
+//   - requests.go, outages.go, watches.go, sessions.go, dns.go, failover.go: the measures of clients.
 //   - caches.go: the answers that DNS caches hold; shares.go: shares of cases, in all and over time.
 package meter
 
