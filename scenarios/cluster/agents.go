@@ -123,15 +123,17 @@ func (c *Cluster) place(name string, s *config.Config) {
 	}
 	s.ReapCriticalServices = s.ReapCriticalServices || scenario.HasAudit(spec.AuditExternalServices)
 	s.WAN.Translate = s.WAN.Translate || scenario.HasAudit(spec.AuditTranslation)
+	if scenario.OverridesMultiplier() {
+		s.Raft.Multiplier = scenario.Agent.RaftMultiplier
+	}
 	configureRaft(&s.Raft, scenario.Agent)
 	if scenario.Agent.Mixed {
 		mix(&s.Raft, sim.Stream(c.Plan.Seed, fmt.Sprint("settings of ", name, " ", c.World.Node(name).Starts())))
 	}
 }
 
-// configureRaft applies the raft settings of the section agent.
+// configureRaft applies what the section agent says about raft's snapshots.
 func configureRaft(s *config.Raft, a spec.Agent) {
-	s.Multiplier = a.RaftMultiplier
 	if a.SnapshotThreshold > 0 {
 		s.SnapshotThreshold = a.SnapshotThreshold
 		s.SnapshotInterval = 5 * time.Second

@@ -14,19 +14,22 @@ import (
 )
 
 // baseSettings returns the configuration to which the run adds an agent's place in the cluster: that of the scenario's
-// section config, or else the simulator's own.
+// section config, or else the simulator's own. What neither sets has the default of the agent's release.
 func (c *Cluster) baseSettings(name string) (*config.Config, error) {
+	s := config.Default()
+	if !c.upgraded(name) {
+		s = release.EarlierDefaults()
+	}
 	site := c.Plan.Scenario.Config
 	switch {
 	case site == nil:
-		s := config.Default()
 		s.Join.Interval = 2 * time.Second
 		s.WAN.Join.Interval = s.Join.Interval
 		return s, nil
 	case c.configure[name] != nil:
-		return siteconfig.Load(siteconfig.Client, site.Agents)
+		return siteconfig.LoadOnto(s, siteconfig.Client, site.Agents)
 	}
-	return siteconfig.Load(siteconfig.Server, site.Servers)
+	return siteconfig.LoadOnto(s, siteconfig.Server, site.Servers)
 }
 
 // Boot starts the first process of an agent, at a random time in the scenario's StartWindow. The first server starts at

@@ -29,7 +29,9 @@ func (c *checker) readConfig() {
 	site.AutoEncrypt = agents.AutoEncrypt.TLS
 	site.ServersLeave = servers.Leave.OnTerminate
 	site.AgentsLeave = agents.Leave.OnTerminate
-	if !c.given("agent.raft_multiplier") {
+	if c.given("agent.raft_multiplier") {
+		site.MultiplierRepeated = s.Agent.RaftMultiplier == site.RaftMultiplier
+	} else {
 		s.Agent.RaftMultiplier = site.RaftMultiplier
 	}
 	if s.Topology.Agents > 0 && (shutsOut(servers.Encrypt, agents.Encrypt) || shutsOut(agents.Encrypt, servers.Encrypt)) {

@@ -101,6 +101,9 @@ func Write(s spec.Scenario, comment string) []byte {
 	defaults := spec.Defaults()
 	if s.Config != nil {
 		defaults.Agent.RaftMultiplier = s.Config.RaftMultiplier
+		if s.Config.MultiplierRepeated {
+			defaults.Agent.RaftMultiplier = 0 // so that the key is written
+		}
 	}
 	defaults.Checks.Lag.Duration = spec.DefaultLag(s.Agent.RaftMultiplier)
 	defaults.Recovery.Members.Duration = spec.DefaultMembers(s.Topology)

@@ -20,6 +20,18 @@ type Config struct {
 	AutoEncrypt    bool // client agents get theirs from the servers
 	ServersLeave   bool // leave_on_terminate of the servers
 	AgentsLeave    bool // and of the client agents
+
+	// MultiplierRepeated is set if the file has agent.raft_multiplier, with the value of RaftMultiplier. That matters to an
+	// earlier release with another default.
+	MultiplierRepeated bool `json:",omitempty"`
+}
+
+// OverridesMultiplier reports whether the servers get Agent.RaftMultiplier, whatever their configuration and its defaults say.
+func (s Scenario) OverridesMultiplier() bool {
+	if s.Config == nil {
+		return true
+	}
+	return s.Config.MultiplierRepeated || s.Agent.RaftMultiplier != s.Config.RaftMultiplier
 }
 
 // LeavesOnStop reports whether an agent leaves the cluster when it is stopped gracefully, as by the fault restart.

@@ -63,12 +63,12 @@ func (o *Observer) medianRoundTrip(p *pair) time.Duration {
 	return p.rtt
 }
 
-// readCoordinates compares the coordinates of the running agents of the current release with the truth. A pair that is
-// cut off has no round-trip time.
+// readCoordinates compares the coordinates of the running agents with the truth. A pair that is cut off has
+// no round-trip time.
 func (o *Observer) readCoordinates() {
 	coordinates := make([][]api.NodeCoordinate, len(o.names))
 	for member, name := range o.names {
-		a := o.cluster.Agent(name)
+		a := o.cluster.Process(name)
 		if a == nil || !o.running(name) {
 			continue
 		}

@@ -23,6 +23,13 @@ import (
 // every later revision has.
 type Earlier struct{ *linkedAgent }
 
+// EarlierDefaults returns the default settings of the linked revision, and the current defaults for those that it lacks.
+func EarlierDefaults() *config.Config {
+	c := config.Default()
+	convert(defaultLinkedConfig(), c)
+	return c
+}
+
 // StartEarlier starts an agent of the linked revision, with those settings that the revision knows.
 func StartEarlier(ctx context.Context, settings *config.Config, log *slog.Logger) (*Earlier, error) {
 	c := defaultLinkedConfig()
@@ -70,6 +77,14 @@ func (a *Earlier) Members() []api.Member { return converted[[]api.Member](a.link
 func (a *Earlier) MembersWAN() []api.Member {
 	if s, ok := any(a.Server()).(interface{ MembersWAN() []linkedMember }); ok {
 		return converted[[]api.Member](s.MembersWAN())
+	}
+	return nil
+}
+
+// Coordinate implements Agent. It returns nil for a revision that does not export it.
+func (a *Earlier) Coordinate() *api.Coordinate {
+	if agent, ok := any(a.linkedAgent).(interface{ Coordinate() *linkedCoordinate }); ok {
+		return converted[*api.Coordinate](agent.Coordinate())
 	}
 	return nil
 }

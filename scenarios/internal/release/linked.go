@@ -19,11 +19,12 @@ import (
 const Linked = "current"
 
 type (
-	linkedAgent  = agent.Agent
-	linkedFSM    = fsm.FSM
-	linkedLocal  = local.State
-	linkedMember = api.Member
-	linkedRaft   = consensus.Node
+	linkedAgent      = agent.Agent
+	linkedCoordinate = api.Coordinate
+	linkedFSM        = fsm.FSM
+	linkedLocal      = local.State
+	linkedMember     = api.Member
+	linkedRaft       = consensus.Node
 )
 
 func defaultLinkedConfig() *config.Config { return config.Default() }

@@ -21,6 +21,7 @@ type Agent interface {
 	Leave(context.Context) error
 	Advertise() string
 	Members() []api.Member
+	Coordinate() *api.Coordinate // nil if it has none
 	Local() Local
 
 	// Only servers support the following methods.

@@ -97,7 +97,11 @@ func mergePath(c *config.Config, dir, path string) error {
 
 // Load returns the validated configuration with the Values of Settings.
 func Load(role Role, values casefile.JSON) (*config.Config, error) {
-	c := config.Default()
+	return LoadOnto(config.Default(), role, values)
+}
+
+// LoadOnto is like Load, but takes the defaults from c, which it changes and returns.
+func LoadOnto(c *config.Config, role Role, values casefile.JSON) (*config.Config, error) {
 	c.Server = bool(role)
 	c.DataDir = "/data"
 	if err := mergeInline(c, values); err != nil {
