@@ -25,5 +25,9 @@ func TestCellsAreDistinctSitesThatRunOnAnEarlierRelease(t *testing.T) {
 		if err := format.Check(*s); err != nil || !s.IsSite() || len(s.Limits) > 0 {
 			t.Errorf("%s: Check() = %v, site: %t, limits %v; want a valid site without limits", s.Name, err, s.IsSite(), s.Limits)
 		}
+		hasDefault := s.Agent.RaftMultiplier == defaultMultiplier
+		if got := s.OverridesMultiplier(); got == hasDefault {
+			t.Errorf("%s: OverridesMultiplier() = %t, want %t", s.Name, got, !hasDefault)
+		}
 	}
 }
