@@ -133,23 +133,23 @@ func disturbsTargets(f nemesis.FaultRecord, since time.Duration) bool {
 	return f.Effects.Any(nemesis.DelaysTimers | nemesis.ShutsDown)
 }
 
-// Progress returns how the sound majorities of the first datacenter served the KV clients' writes until the time end.
+// Progress returns how the sound majorities of the first datacenter served the KV clients until the time end.
 func (m *Monitor) Progress(history []linearizability.Op, end time.Duration) verdict.Progress {
 	plan := &m.cluster.Plan
 	timing, unchecked := liveness.TimingOf(plan, m.cluster.World.Net().Model())
 	if unchecked != "" {
 		return verdict.Progress{Unchecked: unchecked}
 	}
-	var writes []liveness.Write
+	var requests []liveness.Request
 	for _, o := range history {
 		isOfKVClient := o.Client <= plan.Scenario.Topology.Clients
-		if o.Kind == linearizability.Get || !isOfKVClient {
+		if !isOfKVClient {
 			continue
 		}
-		writes = append(writes, liveness.Write{
-			Client: plan.ClientName(o.Client), Agent: o.ServedBy,
+		requests = append(requests, liveness.Request{
+			Client: plan.ClientName(o.Client), Agent: o.ServedBy, Read: o.Kind == linearizability.Get,
 			Call: o.Call, Return: o.Return, OK: o.Outcome == linearizability.OK,
 		})
 	}
-	return liveness.Check(m.views.all, writes, end, timing)
+	return liveness.Check(m.views.all, requests, end, timing)
 }

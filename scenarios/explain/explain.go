@@ -143,7 +143,7 @@ func checks(s spec.Scenario) string {
 		fmt.Fprintf(&b, "No write of a lock's holder arrives after one of a later holder: %s.\n", c.Exclusive)
 	}
 	if c.Progress != "" {
-		fmt.Fprintf(&b, "A sound majority accepts writes in time, also during faults: %s.\n", c.Progress)
+		fmt.Fprintf(&b, "A sound majority serves reads and writes in time, also during faults: %s.\n", c.Progress)
 	}
 	if c.Bounds != "" {
 		fmt.Fprintf(&b, "Dead services and dead nodes are detected in time, also during faults: %s.\n", c.Bounds)

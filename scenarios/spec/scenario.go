@@ -293,7 +293,7 @@ type Checks struct {
 	Invariants   string   `yaml:"invariants" takes:"word"`
 	Recovery     string   `yaml:"recovery" takes:"word"`
 	Exclusive    string   `yaml:"exclusive" takes:"word"` // mutual exclusion, without fencing tokens
-	// Progress is for the check that a sound majority accepts writes. If it is empty, a miss is a warning. Storms and
+	// Progress is for the check that a sound majority serves clients. If it is empty, a miss is a warning. Storms and
 	// built-in scenarios have Holds by default.
 	Progress string `yaml:"progress" takes:"word" json:",omitempty"`
 	// Bounds, if set, requires that dead services and dead nodes are detected in time, even during faults. It is

@@ -11,24 +11,46 @@ import (
 	"tribune/sim/exercise"
 )
 
-// ProgressCheck is the name of the check that a sound majority accepts writes.
+// ProgressCheck is the name of the check that a sound majority serves reads and writes.
 const ProgressCheck = "progress"
 
 // missed is the verdict on a stall that does not fail the run.
 const missed = "missed"
 
-// Progress says how the sound majorities of the fault phase served writes. A majority of the voters is sound while no fault
+// Progress says how the sound majorities of the fault phase served clients. A majority of the voters is sound while no fault
 // affects its servers or the links among them.
 type Progress struct {
-	Unchecked string        `json:",omitempty"` // why the scenario promises no progress; the other fields are then zero
+	Unchecked string        `json:",omitempty"` // why the run could show no stall
 	Sound, Of time.Duration // for how long such a majority existed, and the length of the fault phase
-	Longest   time.Duration // its longest wait for a write, after the start of the cluster
+	Class     RequestClass  `json:",omitzero"` // that of the gravest stall; without one, all writes, or else all reads
+	Longest   time.Duration // the longest wait of that class; without a stall, after the start of the cluster
 	Limit     time.Duration // of that wait
 	Stalls    []Stall       `json:",omitempty"` // the waits that were too long, the gravest first
 }
 
-// A Stall is a time in which clients asked a sound majority, and no write succeeded.
+// A RequestClass is the reads or the writes, at one agent or at all.
+type RequestClass struct {
+	Reads bool   `json:",omitempty"`
+	Agent string `json:",omitempty"` // "" for all
+}
+
+func (c RequestClass) kind() string {
+	if c.Reads {
+		return "read"
+	}
+	return "write"
+}
+
+func (c RequestClass) place() string {
+	if c.Agent == "" {
+		return ""
+	}
+	return " at " + c.Agent
+}
+
+// A Stall is a time in which clients asked a sound majority, and no request of a class succeeded.
 type Stall struct {
+	Class    RequestClass `json:",omitzero"`
 	Servers  []string
 	From, To time.Duration
 	Leaders  []string // those of that time, in order
@@ -37,7 +59,7 @@ type Stall struct {
 	LedFromOutside bool `json:",omitempty"`
 }
 
-// String names the servers, the period and the leaders.
+// String names the requests, the servers, the period and the leaders.
 func (s Stall) String() string {
 	leaders := "the leader was " + strings.Join(s.Leaders, ", then ")
 	if len(s.Leaders) == 0 {
@@ -46,8 +68,8 @@ func (s Stall) String() string {
 	if s.LedFromOutside {
 		leaders += " (a degraded server outside that majority keeps leading while its heartbeats arrive)"
 	}
-	return fmt.Sprintf("no write succeeded from %.1f s to %.1f s, although clients asked a sound majority (%s); %s",
-		s.From.Seconds(), s.To.Seconds(), strings.Join(s.Servers, ", "), leaders)
+	return fmt.Sprintf("no %s%s succeeded from %.1f s to %.1f s, although clients asked a sound majority (%s); %s",
+		s.Class.kind(), s.Class.place(), s.From.Seconds(), s.To.Seconds(), strings.Join(s.Servers, ", "), leaders)
 }
 
 // String returns the figures in one line.
@@ -58,9 +80,10 @@ func (p Progress) String() string {
 	}
 	existence := fmt.Sprintf("sound majority for %.0f of %.0f s", p.Sound.Seconds(), p.Of.Seconds())
 	if p.Longest == 0 {
-		return existence + ", but no write asked it"
+		return existence
 	}
-	return fmt.Sprintf("%s; writes waited %s (limit %.0f s)", existence, format(p.Longest), p.Limit.Seconds())
+	return fmt.Sprintf("%s; %ss%s waited %s (limit %.0f s)",
+		existence, p.Class.kind(), p.Class.place(), format(p.Longest), p.Limit.Seconds())
 }
 
 // CheckProgress adds the verdict on r.Progress. Call it before CheckExercised.

@@ -2,6 +2,8 @@ package liveness
 
 import (
 	"cmp"
+	"fmt"
+	"maps"
 	"slices"
 	"sort"
 	"time"
@@ -9,107 +11,191 @@ import (
 	"tribune/scenarios/verdict"
 )
 
-// A Write is a client's attempt to write.
-type Write struct {
+// A Request is a client's attempt to read or to write.
+type Request struct {
 	Client, Agent string
+	Read          bool
 	Call, Return  time.Duration
 	OK            bool
 }
 
-// A history is what happened in a fault phase.
+// A history is what happened to one class of requests in a fault phase.
 type history struct {
+	class     verdict.RequestClass
 	views     []View
-	writes    []Write         // in the order of their calls
-	successes []time.Duration // when writes succeeded, in order
+	requests  []Request       // in the order of their calls
+	successes []time.Duration // when requests succeeded, in order
 	timing    Timing
 }
 
-// A wait is a time in which clients asked a majority, and no write succeeded anywhere.
+// A wait is a time in which clients asked a majority, and no request of a class succeeded.
 type wait struct {
 	from, to time.Duration
 	calls    []time.Duration
 }
 
 // Check measures the waits of all sound majorities until the time end. The views are in the order of their times.
-func Check(views []View, writes []Write, end time.Duration, timing Timing) verdict.Progress {
-	h := history{timing: timing}
-	h.views = slices.DeleteFunc(slices.Clone(views), func(v View) bool { return v.At >= end })
-	h.writes = slices.SortedStableFunc(slices.Values(writes), func(a, b Write) int { return cmp.Compare(a.Call, b.Call) })
-	for _, w := range writes {
-		if w.OK {
-			h.successes = append(h.successes, w.Return)
+func Check(views []View, requests []Request, end time.Duration, timing Timing) verdict.Progress {
+	views = slices.DeleteFunc(slices.Clone(views), func(v View) bool { return v.At >= end })
+	periods, total := periodsOf(views, end)
+	histories := historiesOf(views, requests, timing)
+	result := verdict.Progress{Sound: total, Of: end, Limit: timing.Limit()}
+	result.Unchecked = whyUnchecked(histories, periods, timing)
+
+	var stalls []verdict.Stall
+	for _, h := range histories {
+		stalls = append(stalls, h.stalls(periods)...)
+	}
+	result.Stalls = distinct(stalls)
+	if len(result.Stalls) > 0 {
+		gravest := result.Stalls[0]
+		result.Class = gravest.Class
+		result.Longest = gravest.To - gravest.From
+		return result
+	}
+
+	if len(histories) > 0 {
+		widest := histories[0]
+		longest, grace := widest.longestWait(periods)
+		result.Class = widest.class
+		result.Longest = longest
+		if longest > result.Limit {
+			result.Limit += grace // explains why that wait was in time
 		}
 	}
-	slices.Sort(h.successes)
+	return result
+}
 
-	periods, total := periodsOf(h.views, end)
-	result := verdict.Progress{Sound: total, Of: end, Limit: timing.Limit()}
-	var stalls []verdict.Stall
-	var grace time.Duration // of the longest wait
+// historiesOf returns a history for each class that has requests, in the order of compareClasses. A success of another kind, or
+// at another agent, must not hide a stall. The classes of all agents together find one even if each agent is rarely asked.
+func historiesOf(views []View, requests []Request, timing Timing) []history {
+	byCall := func(a, b Request) int { return cmp.Compare(a.Call, b.Call) }
+	byClass := map[verdict.RequestClass][]Request{}
+	for _, r := range slices.SortedStableFunc(slices.Values(requests), byCall) {
+		for _, class := range []verdict.RequestClass{{Reads: r.Read}, {Reads: r.Read, Agent: r.Agent}} {
+			byClass[class] = append(byClass[class], r)
+		}
+	}
+	var all []history
+	for _, class := range slices.SortedFunc(maps.Keys(byClass), compareClasses) {
+		h := history{class: class, views: views, requests: byClass[class], timing: timing}
+		for _, r := range h.requests {
+			if r.OK {
+				h.successes = append(h.successes, r.Return)
+			}
+		}
+		slices.Sort(h.successes)
+		all = append(all, h)
+	}
+	return all
+}
+
+// compareClasses puts all agents before single ones, and then writes before reads.
+func compareClasses(a, b verdict.RequestClass) int {
+	return cmp.Or(cmp.Compare(a.Agent, b.Agent), falseFirst(a.Reads, b.Reads))
+}
+
+func falseFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+// whyUnchecked returns why not even a cluster that serves nothing would have a stall, or "".
+func whyUnchecked(histories []history, periods []period, timing Timing) string {
+	needed := reconnectTime + timing.Limit()
+	lasting := slices.DeleteFunc(slices.Clone(periods), func(p period) bool { return p.to-p.from <= needed })
+	if len(lasting) == 0 {
+		return fmt.Sprintf("no sound majority lasted for over %.0f s", needed.Seconds())
+	}
+	for _, h := range histories {
+		for _, p := range lasting {
+			if len(h.waits(p)) > 0 {
+				return ""
+			}
+		}
+	}
+	return "no KV client asked a lasting sound majority"
+}
+
+// stalls returns the waits that were too long.
+func (h history) stalls(periods []period) []verdict.Stall {
+	var all []verdict.Stall
 	for _, p := range periods {
 		for _, w := range h.waits(p) {
 			stall, isLate := h.stall(p, w)
-			if isLate {
-				stalls = append(stalls, stall)
+			// A leader outside this majority may serve another one well, as when only its link to this agent is cut. raft
+			// must then keep it (section 9.6 of Ongaro's thesis). If it serves nobody, the class of all agents shows that.
+			lacksLeader := stall.LedFromOutside && h.class.Agent != ""
+			if isLate && !lacksLeader {
+				all = append(all, stall)
 			}
-			isStartup := len(h.successes) > 0 && w.from < h.successes[0]
-			if isStartup && !isLate || w.to-w.from <= result.Longest {
-				continue
-			}
-			result.Longest = w.to - w.from
-			grace = p.clockStart(w) - w.from
 		}
 	}
-	result.Stalls = distinct(stalls)
-	if len(stalls) == 0 && result.Longest > result.Limit {
-		result.Limit += grace // explains why that wait was in time
+	return all
+}
+
+// longestWait returns the longest wait after the start of the cluster, and how much of it did not count towards the limit.
+func (h history) longestWait(periods []period) (longest, grace time.Duration) {
+	for _, p := range periods {
+		for _, w := range h.waits(p) {
+			isStartup := len(h.successes) > 0 && w.from < h.successes[0]
+			if !isStartup && w.to-w.from > longest {
+				longest = w.to - w.from
+				grace = p.clockStart(w) - w.from
+			}
+		}
 	}
-	return result
+	return longest, grace
 }
 
 // waits returns the waits within a period. A success ends a wait, and so does a long time in which nobody asks.
 func (h history) waits(p period) []wait {
 	var all []wait
 	var answered time.Duration // the first success after the last wait began
-	first := sort.Search(len(h.writes), func(i int) bool { return h.writes[i].Call >= p.from })
-	for _, w := range h.writes[first:] {
-		if w.Call >= p.to {
+	first := sort.Search(len(h.requests), func(i int) bool { return h.requests[i].Call >= p.from })
+	for _, r := range h.requests[first:] {
+		if r.Call >= p.to {
 			break
 		}
-		if !h.asks(w, p.servers) {
+		if !h.asks(r, p.servers) {
 			continue
 		}
-		if len(all) == 0 || w.Call >= answered || w.Call > all[len(all)-1].to+h.timing.Limit() {
-			all = append(all, wait{from: w.Call})
+		if len(all) == 0 || r.Call >= answered || r.Call > all[len(all)-1].to+h.timing.Limit() {
+			all = append(all, wait{from: r.Call})
 			answered = p.to
-			if i, _ := slices.BinarySearch(h.successes, w.Call); i < len(h.successes) {
+			if i, _ := slices.BinarySearch(h.successes, r.Call); i < len(h.successes) {
 				answered = min(answered, h.successes[i])
 			}
 		}
 		current := &all[len(all)-1]
-		current.calls = append(current.calls, w.Call)
-		current.to = min(max(current.to, w.Return), answered)
+		current.calls = append(current.calls, r.Call)
+		current.to = min(max(current.to, r.Return), answered)
 	}
 	return all
 }
 
-// asks reports whether a write had a sound path to a majority.
-func (h history) asks(w Write, servers []string) bool {
-	isImpaired := func(v View) bool { return v.Network.Affect(w.Client, w.Agent) }
-	if slices.ContainsFunc(h.during(w.Call, w.Return), isImpaired) {
+// asks reports whether a request had a sound path to a majority.
+func (h history) asks(r Request, servers []string) bool {
+	isImpaired := func(v View) bool { return v.Network.Affect(r.Client, r.Agent) }
+	if slices.ContainsFunc(h.during(r.Call, r.Return), isImpaired) {
 		return false
 	}
-	if slices.Contains(servers, w.Agent) {
+	if slices.Contains(servers, r.Agent) {
 		return true
 	}
-	if now := h.during(w.Call, w.Call); len(now) == 0 || !now[0].Agents[w.Agent] {
+	if now := h.during(r.Call, r.Call); len(now) == 0 || !now[0].Agents[r.Agent] {
 		return false
 	}
 	// An agent's first start is no absence, or the first half minute of a run would go unchecked.
-	started := slices.IndexFunc(h.views, func(v View) bool { return v.Agents[w.Agent] })
-	since := max(h.views[started].At, w.Call-rejoinTime)
-	isAway := func(v View) bool { return !v.connects(w.Agent, servers) }
-	return !slices.ContainsFunc(h.during(since, w.Return), isAway)
+	started := slices.IndexFunc(h.views, func(v View) bool { return v.Agents[r.Agent] })
+	since := max(h.views[started].At, r.Call-rejoinTime)
+	isAway := func(v View) bool { return !v.connects(r.Agent, servers) }
+	return !slices.ContainsFunc(h.during(since, r.Return), isAway)
 }
 
 // during returns the views of a time span.
@@ -129,7 +215,7 @@ func (h history) stall(p period, w wait) (s verdict.Stall, isLate bool) {
 	if !h.exceeds(w, start, w.to) {
 		return verdict.Stall{}, false
 	}
-	s = verdict.Stall{Servers: p.servers, From: w.from, To: w.to, LedFromOutside: true}
+	s = verdict.Stall{Class: h.class, Servers: p.servers, From: w.from, To: w.to, LedFromOutside: true}
 	views := h.during(w.from, w.to)
 	for i, v := range views {
 		if v.Leader != "" && !slices.Contains(s.Leaders, v.Leader) {
@@ -149,29 +235,32 @@ func (h history) stall(p period, w wait) (s verdict.Stall, isLate bool) {
 	return s, true
 }
 
-// exceeds reports whether a part of a wait was too long. Its length does not show that: a write that was sent to a lost
-// leader may hang. So a further write must have been sent after the time for an election, and have had its own time.
+// exceeds reports whether a part of a wait was too long. Its length does not show that: a request that was sent to a lost
+// leader may hang. So a further request must have been sent after the time for an election, and have had its own time.
 func (h history) exceeds(w wait, from, to time.Duration) bool {
 	i, _ := slices.BinarySearch(w.calls, from+h.timing.Election)
 	return i < len(w.calls) && w.calls[i]+h.timing.Write < to
 }
 
-// distinct keeps one of the stalls that overlap, which are one outage as several majorities saw it. The result begins
+// distinct keeps one of the stalls that are the same outage, as several majorities or agents saw it. The result begins
 // with the gravest.
 func distinct(stalls []verdict.Stall) []verdict.Stall {
 	slices.SortStableFunc(stalls, func(a, b verdict.Stall) int {
-		switch {
-		case a.LedFromOutside == b.LedFromOutside:
-			return cmp.Compare(b.To-b.From, a.To-a.From)
-		case a.LedFromOutside:
-			return 1
-		}
-		return -1
+		return cmp.Or(
+			falseFirst(a.LedFromOutside, b.LedFromOutside),
+			compareClasses(a.Class, b.Class),
+			cmp.Compare(b.To-b.From, a.To-a.From),
+		)
 	})
 	var kept []verdict.Stall
 	for _, s := range stalls {
-		overlaps := func(other verdict.Stall) bool { return s.From < other.To && other.From < s.To }
-		if !slices.ContainsFunc(kept, overlaps) {
+		atAllAgents := verdict.RequestClass{Reads: s.Class.Reads}
+		isSame := func(other verdict.Stall) bool {
+			includes := other.Class == s.Class || other.Class == atAllAgents
+			overlaps := s.From < other.To && other.From < s.To
+			return includes && overlaps
+		}
+		if !slices.ContainsFunc(kept, isSame) {
 			kept = append(kept, s)
 		}
 	}

@@ -35,9 +35,9 @@ func view(at int, sound, leader string, network links) View {
 }
 
 // outage returns a write a second at an agent. Those from 20 s until the time end fail.
-func outage(agent string, end int) (writes []Write) {
+func outage(agent string, end int) (writes []Request) {
 	for at := range 60 {
-		w := Write{Client: "c1", Agent: agent, Call: seconds(at), OK: at < 20 || at >= end}
+		w := Request{Client: "c1", Agent: agent, Call: seconds(at), OK: at < 20 || at >= end}
 		w.Return = w.Call + time.Millisecond
 		writes = append(writes, w)
 	}
@@ -49,10 +49,10 @@ func TestCheck(t *testing.T) {
 	const isolated, degraded = links("s1|s2 s1|s3"), links("s1~s2 s1~s3")
 	moved := view(20, "s2 s3", "", "")
 	moved.Voters[0].Moved = true
-	hanging := []Write{{Agent: "s2", OK: true}, {Agent: "s2", Call: seconds(20), Return: seconds(50)}}
+	hanging := []Request{{Agent: "s2", OK: true}, {Agent: "s2", Call: seconds(20), Return: seconds(50)}}
 	for name, c := range map[string]struct {
 		views  []View
-		writes []Write
+		writes []Request
 		want   string
 	}{
 		"an election":             {[]View{view(20, all, "s2", isolated)}, outage("s2", 27), ""},
@@ -86,6 +86,60 @@ func TestCheck(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: Check() has the stalls %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+// readOutage is like outage, for reads.
+func readOutage(agent string, end int) []Request {
+	requests := outage(agent, end)
+	for i := range requests {
+		requests[i].Read = true
+	}
+	return requests
+}
+
+func TestSuccessHidesNoOtherStall(t *testing.T) {
+	working := slices.Concat(outage("s1", 0), readOutage("s1", 0))
+	for name, c := range map[string]struct {
+		network  links
+		requests [][]Request
+		want     []string
+	}{
+		"a follower's writes": {"", [][]Request{working, outage("s2", 40)}, []string{"no write at s2"}},
+		"an agent's reads":    {"", [][]Request{working, outage("a1", 0), readOutage("a1", 40)}, []string{"no read at a1"}},
+		"two agents":          {"", [][]Request{working, outage("s2", 40), outage("s3", 40)}, []string{"no write at s2", "no write at s3"}},
+		"all reads":           {"", [][]Request{outage("s1", 0), readOutage("s1", 40), readOutage("s2", 40)}, []string{"no read"}},
+		"cut from a follower": {"s2|s3", [][]Request{working, outage("s2", 40)}, []string{"no write at s2"}},
+		"cut from the leader": {"s1|s2", [][]Request{working, outage("s2", 40)}, nil},
+	} {
+		views := []View{view(0, "s1 s2 s3", "s1", c.network)}
+		var got []string
+		for _, s := range Check(views, slices.Concat(c.requests...), time.Minute, Timing{seconds(7), time.Second}).Stalls {
+			what, _, _ := strings.Cut(s.String(), " succeeded")
+			got = append(got, what)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: Check() has the stalls %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestUnchecked(t *testing.T) {
+	const unasked = "no KV client asked a lasting sound majority"
+	for name, c := range map[string]struct {
+		soundUntil int
+		requests   []Request
+		want       string
+	}{
+		"only reads":        {60, readOutage("s1", 0), ""},
+		"no requests":       {60, nil, unasked},
+		"only the minority": {60, outage("s3", 0), unasked},
+		"a brief majority":  {15, outage("s1", 0), "no sound majority lasted for over 18 s"},
+	} {
+		views := []View{view(0, "s1 s2", "s1", ""), view(c.soundUntil, "s1", "", "")}
+		if got := Check(views, c.requests, time.Minute, Timing{seconds(7), time.Second}).Unchecked; got != c.want {
+			t.Errorf("%s: Check().Unchecked = %q, want %q", name, got, c.want)
 		}
 	}
 }

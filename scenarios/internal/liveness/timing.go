@@ -29,7 +29,7 @@ const (
 // Timing has the two parts of the limit on a wait.
 type Timing struct {
 	Election time.Duration // until a majority has a leader, and the agents know it
-	Write    time.Duration // from then on, for one write
+	Write    time.Duration // from then on, for one write; a read needs no more
 }
 
 // Limit returns the longest wait that is never a miss.

@@ -1,10 +1,10 @@
-// Package liveness decides the check progress: while a sound majority of the voters exists and clients ask it, a write must
-// succeed in time. It follows the liveness mode of TigerBeetle's simulator, but finds the healthy core in any run instead
-// of arranging one.
+// Package liveness decides the check progress: while a sound majority of the voters exists and clients ask it, reads and writes
+// must succeed in time at each agent. It follows the liveness mode of TigerBeetle's simulator, but finds the healthy core in
+// any run instead of arranging one.
 //
 //   - view.go: the truth about a cluster at one moment, and its sound majorities.
 //   - period.go: for how long each of these lasted.
-//   - check.go: their waits for a write; timing.go: the limit.
+//   - check.go: their waits for a read or a write; timing.go: the limit.
 package liveness
 
 import (
