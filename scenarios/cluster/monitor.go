@@ -89,10 +89,27 @@ func (m *Monitor) StartLevels() {
 	// Remote servers count twice, because probes between datacenters use separate connections.
 	m.levels = levels.New(len(servers)+len(remote), kind, kindOf(m.cluster.World, levels.Agent, agents))
 	m.cluster.Every(time.Second, func() {
-		sinceLastStart := m.cluster.World.Now() - m.cluster.Plan.Scenario.StartWindow()
-		m.levels.Sample(sinceLastStart, len(m.cluster.Nemesis.Log()) > 0)
+		if start, known := m.levelsStart(); known {
+			m.levels.Sample(m.cluster.World.Now()-start, len(m.cluster.Nemesis.Log()) > 0)
+		}
 	})
 	m.cluster.Every(CheckInterval, m.checkCoordinates)
+}
+
+// levelsStart returns the time from which levels.From counts, and reports whether it is known yet. That is the start of the last
+// agent, unless a datacenter gets its first leader late. Each request that waits for that leader holds goroutines and a stream,
+// which would hide as many leaked ones.
+func (m *Monitor) levelsStart() (start time.Duration, known bool) {
+	const drainTime = time.Second // until those requests have been retried
+	start = m.cluster.Plan.Scenario.StartWindow()
+	for _, group := range append([]*Monitor{m}, m.remote...) {
+		if len(group.leaders) == 0 {
+			return 0, false
+		}
+		firstSample := group.leaders[0].At + drainTime
+		start = max(start, firstSample-levels.From)
+	}
+	return start, true
 }
 
 // rootWatches returns the number of watch channels that a server may need for the client agents with auto_encrypt, each

@@ -53,8 +53,8 @@ type Levels struct {
 }
 
 const (
-	// From and To delimit the period in which the initial levels are sampled: by then a cluster has a leader and its
-	// connections. An early fault ends the period before To.
+	// From and To delimit the period in which the initial levels are sampled. The caller of Sample counts the time so
+	// that the cluster has a leader and its connections by then. An early fault ends the period before To.
 	From, To = 3 * time.Second, 8 * time.Second
 	// Limit is the time within which resources must be released. The blocking queries of disconnected clients may
 	// last until their wait time expires.

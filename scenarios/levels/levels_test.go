@@ -74,8 +74,9 @@ func TestAllowedMemory(t *testing.T) {
 }
 
 func TestStreamsRaiseOnlyAClientAgentsMemoryLimit(t *testing.T) {
-	const streams = 7
-	const agentLimit = levels.AgentMemory + streams*levels.StreamMemory
+	const servers = 7
+	const streams = servers + 3 // the further ones have leaked
+	const agentLimit = levels.AgentMemory + servers*levels.StreamMemory
 	for _, c := range []struct {
 		kind string
 		held uint64
@@ -85,7 +86,7 @@ func TestStreamsRaiseOnlyAClientAgentsMemoryLimit(t *testing.T) {
 		{levels.Agent, agentLimit + 1, false},
 		{levels.Server, levels.ServerMemory + 1, false},
 	} {
-		m := levels.Memory{AgentStreams: streams, Held: map[string]uint64{c.kind: c.held}}
+		m := levels.Memory{AgentStreams: streams, Servers: servers, Held: map[string]uint64{c.kind: c.held}}
 		if reason := m.Above(); (reason == "") != c.fits {
 			t.Errorf("Above() with %d bytes per %s = %q, want within the limits (empty result) = %t",
 				c.held, c.kind, reason, c.fits)

@@ -18,6 +18,8 @@ type Memory struct {
 	Members int `json:"members,omitempty"`
 	// AgentStreams is the mean number of TCP streams that a client agent had open, rounded down.
 	AgentStreams uint64 `json:"agent_streams,omitempty"`
+	// Servers is the number of servers. A client agent needs at most one stream to each.
+	Servers uint64 `json:"servers,omitempty"`
 }
 
 const (
@@ -28,8 +30,8 @@ const (
 	// MemberMemory is the additional limit for each member of the cluster.
 	MemberMemory = 1 << 10
 	// StreamMemory is a client agent's additional limit for each open stream. A gRPC connection over TLS takes 21 KiB
-	// at first, and 37 KiB after minutes of use, which fill its buffers and HTTP/2's tables of headers. Leaked streams
-	// raise the limit too, but DescribeLeaks reports them.
+	// at first, and 37 KiB after minutes of use, which fill its buffers and HTTP/2's tables of headers. At most one stream
+	// for each server counts, so that leaked ones do not raise the limit.
 	StreamMemory = 40 << 10
 	// States is a server's allowance as a multiple of the state's size. Besides the state itself, a server holds
 	// parts of it in log entries and in messages.
@@ -47,6 +49,9 @@ func (w *Watch) MeasureMemory(dropState func(), liveBytes func() uint64) Memory 
 	}
 	for _, k := range slices.Backward(w.kinds) {
 		m.Members += len(k.Nodes)
+		if k.Name == Server {
+			m.Servers = uint64(len(k.Nodes))
+		}
 		var running, streams uint64
 		for _, n := range k.Nodes {
 			if n.Running() {
@@ -75,7 +80,7 @@ func (m Memory) Above() string {
 		limit uint64
 	}{
 		{Server, ServerMemory + States*m.State},
-		{Agent, AgentMemory + StreamMemory*m.AgentStreams},
+		{Agent, AgentMemory + StreamMemory*min(m.AgentStreams, m.Servers)},
 	} {
 		k.limit += uint64(m.Members) * MemberMemory
 		if held := m.Held[k.name]; held > k.limit {
