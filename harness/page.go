@@ -103,7 +103,8 @@ func (r Result) pageVerdict() page.Verdict {
 	}
 	v.Findings = slices.Clone(r.failures)
 	for _, a := range r.Anomalies {
-		v.Findings = append(v.Findings, page.Finding{Kind: string(a.Kind), Text: a.Text, At: int64(a.At), Ops: a.Ops})
+		v.Findings = append(v.Findings, page.Finding{Kind: string(a.Kind), Text: a.Text, At: int64(a.At), Ops: a.Ops,
+			Truncated: a.Truncated})
 	}
 	if len(v.Findings) > 0 {
 		if r.reported.anomaly == nil { // do not repeat the first anomaly

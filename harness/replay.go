@@ -190,6 +190,9 @@ func (r Result) Describe() string {
 			fmt.Fprintf(&b, "  %s\n", line)
 		}
 	}
+	if truncation := linearizability.DescribeTruncation(r.Anomalies); truncation != "" {
+		fmt.Fprintf(&b, "  %s\n", truncation)
+	}
 	if r.reported.stack != "" {
 		fmt.Fprintln(&b, r.reported.stack)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -37,10 +38,36 @@ type Anomaly struct {
 	// Ops are the IDs of the operations involved. The first one is the operation with the
 	// impossible result. Ops is empty, and At is 0, if the search timed out before it found any.
 	Ops []int `json:"ops"`
+	// Truncated is set on the last of a key's anomalies, if further ones are left out.
+	Truncated bool `json:"truncated,omitempty"`
 }
 
 // maxAnomalies limits the anomalies of a key. The first ones are the most useful.
 const maxAnomalies = 200
+
+// truncate applies maxAnomalies to the anomalies of a key. A search for them may stop once it has more than that.
+func truncate(all []Anomaly) []Anomaly {
+	if len(all) <= maxAnomalies {
+		return all
+	}
+	all[maxAnomalies-1].Truncated = true
+	return all[:maxAnomalies]
+}
+
+// DescribeTruncation returns a clause on the keys that have more anomalies than are listed, or "". Without it, the rest of a
+// history would seem to have none.
+func DescribeTruncation(anomalies []Anomaly) string {
+	var ends []string
+	for _, a := range anomalies {
+		if a.Truncated {
+			ends = append(ends, fmt.Sprintf("%s after %.1f s", a.Key, a.At.Seconds()))
+		}
+	}
+	if len(ends) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("findings end at %d for a key, and omit those of %s", maxAnomalies, strings.Join(ends, ", "))
+}
 
 // Explain describes the contradictions in a history that Check found not to be
 // linearizable. For each key of the result it lists up to 200 contradictions of at most three
@@ -163,7 +190,7 @@ func (e *explainer) anomalies() []Anomaly {
 	}
 	all := slices.Concat(againstWrites, againstReads, e.checkIndexes(wrong), e.checkConditions())
 	slices.SortStableFunc(all, func(a, b Anomaly) int { return cmp.Compare(a.At, b.At) })
-	return all[:min(len(all), maxAnomalies)]
+	return truncate(all)
 }
 
 // readAnomalies calls check for each read, and collects the anomalies.

@@ -67,7 +67,7 @@ func (e *explainer) checkIndexes(wrong map[int]bool) []Anomaly {
 		}
 		if other, ok := byIndex[o.SeenAt]; !ok {
 			byIndex[o.SeenAt] = p.op
-		} else if e.history[other].Seen != o.Seen && len(all) < maxAnomalies {
+		} else if e.history[other].Seen != o.Seen && len(all) <= maxAnomalies {
 			all = append(all,
 				*e.anomaly(IndexShared, []int{p.op, other}, "%s with index %d; with that index %s",
 					e.describeRead(p.op), o.SeenAt,
@@ -75,7 +75,7 @@ func (e *explainer) checkIndexes(wrong map[int]bool) []Anomaly {
 		}
 		if other, ok := byValue[o.Seen]; !ok {
 			byValue[o.Seen] = p.op
-		} else if e.history[other].SeenAt != o.SeenAt && len(all) < maxAnomalies {
+		} else if e.history[other].SeenAt != o.SeenAt && len(all) <= maxAnomalies {
 			all = append(all,
 				*e.anomaly(IndexChanged, []int{p.op, other}, "%s with index %d; %s with index %d", e.describeRead(p.op),
 					o.SeenAt,
@@ -90,7 +90,7 @@ func (e *explainer) checkIndexes(wrong map[int]bool) []Anomaly {
 			}
 			return 1
 		})
-		if n == 0 || !o.Found || o.SeenAt == 0 || len(all) >= maxAnomalies || wrong[o.ID] {
+		if n == 0 || !o.Found || o.SeenAt == 0 || len(all) > maxAnomalies || wrong[o.ID] {
 			continue
 		}
 		if earlier := e.history[highest[n-1]]; earlier.SeenAt > o.SeenAt {
@@ -110,7 +110,7 @@ func (e *explainer) checkConditions() []Anomaly {
 	byIndex := map[uint64]int{}
 	for _, i := range e.ops {
 		o := e.history[i]
-		if !o.Done || o.Outcome != OK || o.Kind != CAS && o.Kind != DeleteCAS || len(all) >= maxAnomalies {
+		if !o.Done || o.Outcome != OK || o.Kind != CAS && o.Kind != DeleteCAS || len(all) > maxAnomalies {
 			continue
 		}
 		if o.Kind == DeleteCAS && len(e.deletes) > 1 {

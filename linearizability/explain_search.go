@@ -318,7 +318,7 @@ func ExplainLock(history []LockOp, r Result, limit time.Duration) []Anomaly {
 		return nil
 	}
 	if found := lockAnomalies(history); len(found) > 0 {
-		return found
+		return truncate(found)
 	}
 	var ops []int
 	for i, o := range history {
@@ -365,7 +365,7 @@ func ExplainLock(history []LockOp, r Result, limit time.Duration) []Anomaly {
 func lockAnomalies(history []LockOp) []Anomaly {
 	var all []Anomaly
 	add := func(kind AnomalyKind, i, j int, format string, args ...any) {
-		if len(all) < maxAnomalies {
+		if len(all) <= maxAnomalies {
 			all = append(all, Anomaly{
 				Kind: kind,
 				Key:  "lock",

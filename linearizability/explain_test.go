@@ -447,3 +447,23 @@ func TestExplainWrongDeleteByLatestWrites(t *testing.T) {
 		t.Errorf("Explain() = %v, want %q", got, want)
 	}
 }
+
+func TestTruncationIsDescribed(t *testing.T) {
+	for staleReads, want := range map[time.Duration]string{
+		200: "",
+		201: "findings end at 200 for a key, and omit those of x after 200.0 s",
+	} {
+		history := []op{
+			{Key: "x", Kind: linearizability.Put, Value: "old", Outcome: ok, Call: 1, Return: 2},
+			{Key: "x", Kind: linearizability.Put, Value: "new", Outcome: ok, Call: 3, Return: 4},
+		}
+		for i := range staleReads {
+			at := (i + 1) * time.Second
+			history = append(history, op{Key: "x", Kind: linearizability.Get, Found: true, Seen: "old", Outcome: ok, Call: at, Return: at + 1})
+		}
+		anomalies := linearizability.Explain(assignIDs(history), linearizability.Result{Keys: []string{"x"}}, time.Minute)
+		if got := linearizability.DescribeTruncation(anomalies); got != want {
+			t.Errorf("DescribeTruncation() for %d stale reads = %q, want %q", staleReads, got, want)
+		}
+	}
+}

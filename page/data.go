@@ -76,6 +76,8 @@ type Finding struct {
 	Text string `json:"text"`
 	At   int64  `json:"at"`
 	Ops  []int  `json:"ops,omitempty"` // the operation with the impossible result comes first
+	// Truncated is set if later findings about the same key are left out.
+	Truncated bool `json:"truncated,omitempty"`
 }
 
 // Node is a lane of the timeline.

@@ -332,6 +332,23 @@ function drawRuler(scene) {
   }
   ctx.textAlign = "left";
   for (const f of run.findings) drawFlag(scene, f);
+  clipped(scene, () => drawTruncation(scene));
+}
+
+// drawTruncation marks the part of the ruler whose findings are not all listed, which would otherwise look clean.
+function drawTruncation(scene) {
+  const { ctx, view, run, colors } = scene;
+  const last = run.findings.find((f) => f.truncated);
+  const b = last && bar(view, last.at, run.end);
+  if (!b) return;
+  const height = 11;
+  const top = RULER - 1 - height;
+  ctx.fillStyle = colors.bad;
+  ctx.globalAlpha = 0.15;
+  ctx.fillRect(b.x, top, b.width, height);
+  ctx.globalAlpha = 1;
+  const label = `too many findings: those after ${formatSeconds(last.at, 1)} are not all shown`;
+  ctx.fillText(label, Math.max(b.x, view.left) + 8, top + height / 2);
 }
 
 // drawFlag marks a finding in the ruler.

@@ -32,7 +32,7 @@ func describeCheck(check string) string {
 		"outage": "In the fault phase, once a write has succeeded, no attempt to write precedes the next success by " +
 			"more than the scenario allows.",
 		verdict.ProgressCheck: "While no fault affects a majority of the voters or the links among them, and clients ask " +
-			"these servers, a write succeeds in time.",
+			"these servers, reads and writes succeed in time at each agent.",
 		"leaks":           "Processes release goroutines, TCP connections, watch channels and memory.",
 		"transactions":    "Each transaction takes effect as a whole, at one moment between its call and its return.",
 		"invariants":      "The guarantees of raft, sessions, watches and the catalog hold during the whole run.",
@@ -48,7 +48,8 @@ func describeCheck(check string) string {
 func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 	var all []page.Finding
 	for _, a := range v.Anomalies {
-		all = append(all, page.Finding{Kind: string(a.Kind), Text: a.Text, At: int64(a.At), Ops: slices.Clone(a.Ops)})
+		all = append(all, page.Finding{Kind: string(a.Kind), Text: a.Text, At: int64(a.At), Ops: slices.Clone(a.Ops),
+			Truncated: a.Truncated})
 	}
 	switch {
 	case v.Got == string(linearizability.Holds):

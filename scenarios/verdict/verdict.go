@@ -20,6 +20,9 @@ type Verdict struct {
 
 // verdict adds a verdict.
 func (r *Result) verdict(check, expected, got, text string, anomalies ...linearizability.Anomaly) {
+	if truncation := linearizability.DescribeTruncation(anomalies); truncation != "" {
+		text += "; " + truncation
+	}
 	r.Verdicts = append(r.Verdicts, Verdict{check, expected, got, expected == got, text, anomalies})
 }
 
