@@ -1,5 +1,5 @@
-// Package signtest has the sign test, and the confidence interval of a median that follows from it. Neither assumes a
-// distribution.
+// Package signtest has the sign test, the confidence interval of a median that follows from it, and the signed-rank test.
+// None assumes a distribution.
 package signtest
 
 import (

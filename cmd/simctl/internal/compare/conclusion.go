@@ -84,7 +84,7 @@ func describeDifference(rows []row, column int) string {
 	lead := differing[0]
 	d := lead.difference(column)
 	sentence := fmt.Sprintf("%s is %s in %d of %d seeds: %s", lead.Name.In(lead.zone), d.verdict(),
-		max(d.higher, d.lower), d.pairs, describeMedians(lead.samples[0], lead.samples[column]))
+		max(d.higher, d.lower), d.pairs, describeMedians(lead, column))
 	zones := map[verdict][]string{}
 	for _, r := range differing[1:] {
 		v := r.difference(column).verdict()
@@ -102,14 +102,19 @@ func describeDifference(rows []row, column int) string {
 	return sentence + "."
 }
 
-// describeMedians compares the medians of the runs that form pairs.
-func describeMedians(base, other sample) string {
-	base, other = base.pairedWith(other), other.pairedWith(base)
+// describeMedians compares the medians of the runs that form pairs, in the first column and in another one.
+func describeMedians(r row, column int) string {
+	base := r.samples[0].pairedWith(r.samples[column])
+	other := r.samples[column].pairedWith(r.samples[0])
+	var ofWhat string
+	if isLatency(r.Definition) {
+		ofWhat = " of the 99th percentiles" // it must not pass for the median latency
+	}
 	inWords := func(s sample) string { return strings.Replace(s.median().String(), "≥", "at least", 1) }
 	if inWords(base) == inWords(other) {
-		return "both medians are " + inWords(base)
+		return fmt.Sprintf("both medians%s are %s", ofWhat, inWords(base))
 	}
-	return fmt.Sprintf("the median is %s instead of %s", inWords(other), inWords(base))
+	return fmt.Sprintf("the median%s is %s instead of %s", ofWhat, inWords(other), inWords(base))
 }
 
 // enumerate returns a list such as "a, b and c".

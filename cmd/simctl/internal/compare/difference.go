@@ -13,7 +13,8 @@ type difference struct {
 	pairs         int // seeds for which both variants have a value, after the same faults
 	higher, lower int // pairs in which the other value is certainly above or below that of the base
 
-	muchHigher, muchLower int // those of them that differ by more than a margin
+	muchHigher, muchLower int       // those of them that differ by more than a margin
+	gaps                  []float64 // for each of those, the other value minus that of the base
 }
 
 // A margin is what two values must differ by to differ much: both a share of the larger one, and an amount.
@@ -39,11 +40,13 @@ func differenceBy(m margin, base, other sample) difference {
 			d.higher++
 			if m.separates(b.Amount, o.Amount) {
 				d.muchHigher++
+				d.gaps = append(d.gaps, o.Amount-b.Amount)
 			}
 		case o.upper() < b.Amount:
 			d.lower++
 			if m.separates(o.Amount, b.Amount) {
 				d.muchLower++
+				d.gaps = append(d.gaps, o.Amount-b.Amount)
 			}
 		}
 	}

@@ -131,9 +131,9 @@ func (r Releases) shown() []Trial {
 }
 
 func releasesLegend() string {
-	return fmt.Sprintf("Less is better. A difference counts if it exceeds %g %% and a small amount, and fresh seeds confirm "+
-		"it (sign test, p ≤ %g). Coordinates, events and leaks are not compared. %s",
-		100*releaseEffect, strictLevel, lowerBoundLegend)
+	return fmt.Sprintf("Less is better. A difference counts if it exceeds %g %% of the larger value (%g %% for traffic) and a "+
+		"small amount, and fresh seeds confirm it (sign and signed-rank tests, p ≤ %g). Events and leaks are not compared. %s",
+		100*releaseEffect, 100*trafficEffect, strictLevel, lowerBoundLegend)
 }
 
 // Text is like Comparison.Text. Only a single trial gets a table.

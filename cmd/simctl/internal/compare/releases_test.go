@@ -6,17 +6,23 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"tribune/scenarios/measure"
 )
 
 // runTrial runs three first seeds, and then fresh ones for as long as the trial is open.
 func runTrial(name string, amounts func(seed uint64) (earlier, current float64)) Trial {
+	return runTrialOf(measure.Detection, name, amounts)
+}
+
+func runTrialOf(m measure.Name, name string, amounts func(seed uint64) (earlier, current float64)) Trial {
 	t := Trial{Variant: Variant{Name: name, File: "cells/" + name + ".yaml"}, FirstSeeds: []uint64{1, 2, 3}}
 	for seed := uint64(0); seed == 0 || t.Open(); {
 		for range RoundSeeds {
 			seed++
 			earlier, current := amounts(seed)
-			t.Earlier.Runs = append(t.Earlier.Runs, Run{Seed: seed, Values: detection(earlier, false)})
-			t.Current.Runs = append(t.Current.Runs, Run{Seed: seed, Values: detection(current, false)})
+			t.Earlier.Runs = append(t.Earlier.Runs, Run{Seed: seed, Values: []measure.Value{{Name: m, Amount: earlier}}})
+			t.Current.Runs = append(t.Current.Runs, Run{Seed: seed, Values: []measure.Value{{Name: m, Amount: current}}})
 		}
 	}
 	return t
@@ -49,7 +55,7 @@ func TestTrial(t *testing.T) {
 		"worse":             {always(7, 11), 15, false, "the median is 11 s instead of 7 s (worse in 12 of 12 fresh seeds)"},
 		"better":            {always(5, 1), 15, true, "Better than v1:"},
 		"by chance":         {worseIf(func(seed uint64) bool { return seed <= 3 }), 6, true, alike},
-		"every second seed": {worseIf(func(seed uint64) bool { return seed%2 == 0 }), 24, false, "Worse than v1:"},
+		"every second seed": {worseIf(func(seed uint64) bool { return seed%2 == 0 }), 27, false, "Worse than v1:"},
 		"every third seed":  {worseIf(func(seed uint64) bool { return seed%3 == 0 }), 33, true, "Possibly worse"},
 	} {
 		trial := runTrial(name, c.amounts)
@@ -57,6 +63,38 @@ func TestTrial(t *testing.T) {
 		text := r.Text(nil, 100)
 		if seeds := len(trial.Current.Runs); seeds != c.seeds || r.OK() != c.ok || !strings.Contains(text, c.want) {
 			t.Errorf("%s: after %d seeds, OK() = %t and\n%s\nwant %d seeds, %t and %q", name, seeds, r.OK(), text, c.seeds, c.ok, c.want)
+		}
+	}
+}
+
+func TestLossesOfOtherMeasures(t *testing.T) {
+	largeLossesAndSmallGains := func(seed uint64) (float64, float64) {
+		if seed%3 == 0 {
+			return 0.02, 0
+		}
+		return 0.007, 0.06
+	}
+	steadyLossAndOutliers := func(seed uint64) (float64, float64) {
+		if seed%8 == 0 {
+			return 30, 3
+		}
+		return 2, 3
+	}
+	for _, c := range []struct {
+		measure measure.Name
+		amounts func(uint64) (float64, float64)
+		want    string
+	}{
+		{measure.Traffic, always(1000, 1200), "Worse than v1:"},
+		{measure.Traffic, always(1000, 1050), "Nothing is worse"},
+		{measure.CoordinateError, always(0.06, 0.1), "Nothing is worse"},
+		{measure.RequestsFailed, largeLossesAndSmallGains, "Worse than v1:"},
+		{measure.WriteOutage, steadyLossAndOutliers, "Worse than v1:"},
+		{measure.WriteLatency, always(1, 2), "the median of the 99th percentiles is 2 s instead of 1 s"},
+	} {
+		trial := runTrialOf(c.measure, "a", c.amounts)
+		if got := NewReleases("v1", []Trial{trial}, nil).Text(nil, 100); !strings.Contains(got, c.want) {
+			t.Errorf("Text() for %s =\n%s\nwant it to contain %q", c.measure, got, c.want)
 		}
 	}
 }

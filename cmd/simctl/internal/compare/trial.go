@@ -16,8 +16,9 @@ const (
 	RoundSeeds = 3
 
 	maxFreshSeeds = 30
-	strictLevel   = 0.001 // 11 seeds reach it if all agree
+	strictLevel   = 0.001 // 12 seeds reach it if all agree
 	releaseEffect = 0.2   // the share of a margin
+	trafficEffect = 0.1   // that of traffic, which is a mean and so varies less than a worst case
 )
 
 // releaseMargin returns the margin of a measure. Its amount keeps out what no application would notice, such as an outage
@@ -25,6 +26,10 @@ const (
 func releaseMargin(d measure.Definition) margin {
 	m := margin{share: releaseEffect}
 	switch {
+	case d.Name == measure.Traffic:
+		m.share = trafficEffect
+	case d.Name == measure.CoordinateError:
+		m.amount = 0.05 // coordinates that have not settled vary by that much
 	case isLatency(d):
 		m.amount = 0.005
 	case d.Unit == measure.Seconds:
@@ -68,12 +73,29 @@ type suspect struct {
 }
 
 // A tally counts the pairs of runs that differ by more than the margin, in the direction of a verdict and against it.
-type tally struct{ pairs, agree, disagree int }
+type tally struct {
+	pairs, agree, disagree int
+	ranks                  signtest.Ranks // of the gaps in those pairs; positive ones agree
+}
 
 func (t tally) lead() int { return t.agree - t.disagree }
 
 func (t tally) reaches(level float64) bool {
 	return t.lead() > 0 && signtest.P(t.agree, t.disagree) <= level
+}
+
+// confirms reports whether one of two tests reaches its half of strictLevel. The signed-rank test finds large losses among
+// small gains, and the sign test finds a steady loss beside a few outliers.
+func (t tally) confirms() bool {
+	const half = strictLevel / 2
+	byRanks := t.ranks.Lead() > 0 && t.ranks.P() <= half
+	return byRanks || t.reaches(half)
+}
+
+// supports reports whether the lead is a third of the pairs. A rarer effect cannot be confirmed within maxFreshSeeds.
+func (t tally) supports() bool {
+	lead := max(float64(t.lead()), t.ranks.Lead())
+	return 3*lead >= float64(t.pairs)
 }
 
 func tallyOf(r row, v verdict, m margin, omit func(observation) bool) tally {
@@ -87,11 +109,12 @@ func tallyOf(r row, v verdict, m margin, omit func(observation) bool) tally {
 			}
 		}
 	}
-	d := differenceBy(m, earlier, current)
+	lower, higher := earlier, current
 	if v == better {
-		return tally{d.pairs, d.muchLower, d.muchHigher}
+		lower, higher = current, earlier
 	}
-	return tally{d.pairs, d.muchHigher, d.muchLower}
+	d := differenceBy(m, lower, higher)
+	return tally{d.pairs, d.muchHigher, d.muchLower, signtest.Rank(d.gaps)}
 }
 
 func (t Trial) columns() []Column { return []Column{t.Earlier, t.Current} }
@@ -125,17 +148,17 @@ func (t Trial) suspect(r row, v verdict) (s suspect, ok bool) {
 	isFresh := func(o observation) bool { return !isFirst(o) }
 	first := tallyOf(r, v, releaseMargin(r.Definition), isFresh)
 	fresh := tallyOf(r, v, releaseMargin(r.Definition), isFirst)
-	s = suspect{row: r, verdict: v, fresh: fresh, confirmed: fresh.reaches(strictLevel)}
-	if first.reaches(strictLevel) {
+	s = suspect{row: r, verdict: v, fresh: fresh, confirmed: fresh.confirms()}
+	if first.confirms() {
 		return s, true // so many first seeds can show an effect that a few fresh ones miss
 	}
 
 	isUsual := first.lead() > 0 && 2*first.lead() >= first.pairs
 	isGrave := v == worse && tallyOf(r, v, graveMargin(r.Definition), isFresh).lead() > 0
 	isSuspected := isUsual || isGrave || first.reaches(level)
-	isSupported := 3*fresh.lead() >= fresh.pairs // a rarer effect cannot reach the level within maxFreshSeeds
+	isSupported := fresh.supports() || s.confirmed
 	isMeasured := fresh.pairs > 0 || t.freshSeeds() <= RoundSeeds
-	return s, isSuspected && isMeasured && (isSupported || s.confirmed)
+	return s, isSuspected && isMeasured && isSupported
 }
 
 // Open reports whether the trial needs another round of fresh seeds. A doubtful gain is not worth one beside a
@@ -173,6 +196,6 @@ func (t Trial) comparison() Comparison {
 }
 
 func (s suspect) String() string {
-	return fmt.Sprintf("%s: %s (%s in %d of %d fresh seeds)", s.Name.In(s.zone), describeMedians(s.samples[0], s.samples[1]),
+	return fmt.Sprintf("%s: %s (%s in %d of %d fresh seeds)", s.Name.In(s.zone), describeMedians(s.row, 1),
 		s.verdict, s.fresh.agree, s.fresh.pairs)
 }
