@@ -47,3 +47,13 @@ func Last() Release {
 	all := All()
 	return all[len(all)-1]
 }
+
+// Find returns the release with a version such as "0.6.0" or "v0.6.0", and reports whether there is one.
+func Find(version string) (Release, bool) {
+	for _, r := range Versions() {
+		if r.Version == strings.TrimPrefix(version, "v") {
+			return r, true
+		}
+	}
+	return Release{}, false
+}

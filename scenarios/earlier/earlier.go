@@ -9,7 +9,9 @@ import (
 	"path"
 	"regexp"
 	"strconv"
+	"strings"
 
+	"tribune/internal/releases"
 	"tribune/scenarios/format"
 	"tribune/scenarios/spec"
 	"tribune/sim"
@@ -24,16 +26,40 @@ const (
 	copyPath   = "tribune/scenarios/internal/release/earlier" // the import path of the revision's top directory
 )
 
+// open returns a revision. A directory or a tag takes precedence over the release with that version.
 func open(name string) (revision.Source, error) {
 	dir, err := launch.ModuleDir("tribune/" + agentDir)
 	if err != nil {
 		return revision.Source{}, err
 	}
 	source, err := revision.Open(name, dir)
+	if err != nil && isVersion(name) {
+		source, err = openRelease(name, dir)
+	}
 	if err == nil && source.Root != "tribune" {
 		err = fmt.Errorf("revision %q is not a copy of Tribune: it has no go.mod with the module tribune", name)
 	}
 	return source, err
+}
+
+func isVersion(name string) bool { return regexp.MustCompile(`^v?\d+(\.\d+)+$`).MatchString(name) }
+
+// openRelease returns the release with a version, from the history of the module in dir.
+func openRelease(version, dir string) (revision.Source, error) {
+	release, found := releases.Find(version)
+	if !found {
+		var known []string
+		for _, r := range releases.Versions() {
+			known = append(known, r.Version)
+		}
+		return revision.Source{}, fmt.Errorf("revision %q: there is no such directory, tag or release; the earlier releases are %s",
+			version, strings.Join(known, ", "))
+	}
+	source, err := revision.Open(release.Commit, dir)
+	if err != nil {
+		return revision.Source{}, fmt.Errorf("release %s: %w", release.Version, err)
+	}
+	return source, nil
 }
 
 // Patches returns the patches that link a revision, as in spec.Upgrade.From. There are none for "" and for the current

@@ -8,12 +8,14 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"tribune/internal/releases"
 	"tribune/internal/testenv"
 	"tribune/internal/testsim"
 	"tribune/scenarios"
 	"tribune/scenarios/earlier"
+	"tribune/scenarios/format"
 	"tribune/scenarios/spec"
 	"tribune/sim"
 	"tribune/sim/launch"
@@ -107,7 +109,7 @@ func testUpgradeFrom(t *testing.T, r releases.Release, names []string, maxSeeds 
 				commit, err, out)
 		}
 	}
-	from := r.Short()
+	from := r.Version
 	patches, err := earlier.Patches(from)
 	if err != nil {
 		t.Fatal(err)
@@ -169,6 +171,70 @@ func TestResolveOfRevisionWithFewFeatures(t *testing.T) {
 		s.Upgrade.From, s.Workload.Groups = from, spec.Sizes{spec.Tenants: 1}
 		if err := earlier.Resolve(&s); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Resolve() with tenants from %s = %v, want an error with %q", from, err, want)
+		}
+	}
+}
+
+func TestUnknownVersionListsTheReleases(t *testing.T) {
+	_, err := earlier.Patches("v0.0.9")
+	if want := "the earlier releases are 0.1.0, 0.2.0"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("Patches(v0.0.9) = %v, want an error with %q", err, want)
+	}
+}
+
+func TestChangedLibraries(t *testing.T) {
+	const raft = "github.com/hashicorp/raft"
+	for directive, want := range map[string]string{
+		"require " + raft + " v0.1.0": "v0.1.0",
+		"require (\n\texample.com/dropped v1.0.0\n\t" + raft + " v0.2.0 // indirect\n)": "v0.2.0",
+		"replace " + raft + " => ../raft":                                               "../raft",
+	} {
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, fstest.MapFS{"go.mod": {Data: []byte("module tribune\n" + directive)}}); err != nil {
+			t.Fatal(err)
+		}
+		got, err := earlier.ChangedLibraries(dir)
+		if len(got) != 1 || !strings.HasSuffix(got[0], " instead of "+want) {
+			t.Errorf("ChangedLibraries() with %q = %q, %v; want one version instead of %s", directive, got, err, want)
+		}
+	}
+	if got, err := earlier.ChangedLibraries("../.."); got != nil || err != nil {
+		t.Errorf("ChangedLibraries() of the working tree = %q, %v; want none", got, err)
+	}
+}
+
+// The patch makes the earlier release one whose default raft multiplier is 1. The time of the first election shows which one
+// applies: with a multiplier of 5, it cannot come before 5 s.
+func TestLongRevisionKeepsItsDefaults(t *testing.T) {
+	testenv.Long(t)
+	patch := overlay.Patch{
+		Name: "earlier-default", Why: "the releases have the same defaults", File: "tribune/scenarios/internal/release/linked.go",
+		Old: "return config.Default()", New: "c := config.Default(); c.Raft.Multiplier = 1; return c",
+	}
+	binary, err := launch.Build(launch.Options{Package: testsim.Package, KeepFlags: true, Patches: []overlay.Patch{patch}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const common = "upgrade: {from: current}\ntopology: {servers: 3, clients: 1}\nworkload: {rate: 1}\nduration: 12s\n"
+	for settings, wantEarly := range map[string]bool{
+		"config: {}": true,
+		"config: {}\nagent: {raft_multiplier: 5}":                false,
+		"config: {servers: {performance: {raft_multiplier: 5}}}": false,
+	} {
+		s, err := format.Parse("defaults.yaml", []byte(common+settings))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s, err = format.Parse("saved.yaml", format.Write(*s, "")); err != nil { // as a search saves it
+			t.Fatal(err)
+		}
+		r, err := scenarios.Run(t.Context(), binary, scenarios.Order{Scenario: *s, Seed: 1}, launch.Perturb{}, scenarios.Listener{})
+		if err != nil || len(r.Leaders) == 0 {
+			t.Fatalf("Run() with %q = %v, want a run with a leader", settings, err)
+		}
+		elected := r.Leaders[0].At
+		if isEarly := elected < 5*time.Second; isEarly != wantEarly {
+			t.Errorf("Run() with %q has its first leader at %v; want it before 5s: %t", settings, elected, wantEarly)
 		}
 	}
 }

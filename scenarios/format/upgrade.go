@@ -14,7 +14,7 @@ func (c *checker) upgrade() {
 	stepwise := s.IsStepwise() || s.Storm && focus.IsStepwise(s.Focus)
 	switch {
 	case !s.Upgrades() && (len(u.Upgraded) > 0 || s.Storm && s.Focus == spec.FocusUpgrade):
-		c.fail("upgrade", "an upgrade needs an earlier release, such as upgrade: {from: 730bc31f}")
+		c.fail("upgrade", "an upgrade needs an earlier release, such as upgrade: {from: 0.7.0}")
 	case !s.Upgrades():
 		return
 	case stepwise && len(u.Lacks) > 0:

@@ -4,8 +4,8 @@ import "slices"
 
 // Upgrade gives a scenario a second, earlier release of the agent, on which the agents start.
 type Upgrade struct {
-	// From is a commit, a tag, or a directory with a copy of the repository. "current" needs no second build: both
-	// releases are then the same. Empty: there is no earlier release.
+	// From is a version, a commit, a tag, or a directory with a copy of the repository. "current" needs no second build:
+	// both releases are then the same. Empty: there is no earlier release.
 	From string `yaml:"from" example:"v0.1.0"`
 	// Upgraded lists the agents and datacenters that start on the current release.
 	Upgraded []string `yaml:"upgraded" takes:"word" example:"[s1, dc2]"`

@@ -40,7 +40,7 @@ files and a page with plots.
 With -from, runs each variant on that revision and on this build instead, and
 says what became worse and what better. The exit status is 1 if fresh seeds
 confirm a worse result.`)
-	f.StringVar(&o.from, "from", "", "`REVISION`: the commit, tag or directory of the release to compare this build with")
+	f.StringVar(&o.from, "from", "", "`REVISION`: the version, commit, tag or directory of the release to compare this build with")
 	accepted := f.String("accept", "", "`FILE`: with -from, the losses that were chosen on purpose, with their reasons")
 	cmdline.MutantVar(f, &o.mutant)
 	cmdline.SetVar(f, &o.settings,

@@ -10,6 +10,7 @@ import (
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/compare"
 	"tribune/impl/text"
+	"tribune/scenarios/earlier"
 	"tribune/scenarios/format"
 	"tribune/scenarios/spec"
 	"tribune/sim"
@@ -54,6 +55,14 @@ func (o runOptions) compareReleases(ctx context.Context, files []string, seeds [
 	pairs, remarks, err := o.loadPairs(files)
 	if err != nil {
 		return err
+	}
+	libraries, err := earlier.ChangedLibraries(o.from)
+	if err != nil {
+		return err
+	}
+	if len(libraries) > 0 {
+		remarks = append(remarks, fmt.Sprintf("NOTE changes of libraries are not compared, since %s runs with those of this build: %s",
+			o.from, strings.Join(libraries, ", ")))
 	}
 	cmdline.EnsureRuntime()
 	if err := o.buildPairs(pairs); err != nil {
@@ -141,18 +150,18 @@ func whyIncomparable(s *spec.Scenario) string {
 
 // buildPairs builds the program of each release.
 func (o runOptions) buildPairs(pairs []releasePair) error {
-	earlier, err := cmdline.Build("", pairs[0].earlier.scenario)
+	earlierBinary, err := cmdline.Build("", pairs[0].earlier.scenario)
 	if err != nil {
 		return err
 	}
-	current, err := cmdline.Build(o.mutant)
+	currentBinary, err := cmdline.Build(o.mutant)
 	if err != nil {
 		return err
 	}
 	for _, p := range pairs {
 		o.warn([]string{p.current.Name}, []*spec.Scenario{p.current.scenario})
-		p.earlier.options.binary = earlier
-		p.current.options.binary = current
+		p.earlier.options.binary = earlierBinary
+		p.current.options.binary = currentBinary
 	}
 	return nil
 }

@@ -222,7 +222,7 @@ func kindsOfFaults() []Feature {
 			return f.Kind != "clock-jump" || f.By.Abs() > time.Hour
 		}),
 		faultsThat("upgrade and downgrade", func(_ *scenario, f spec.Fault) bool { return f.ChangesRelease() }).
-			needing(need{words: "an earlier release, such as upgrade: {from: 730bc31f}", met: (*scenario).Upgrades}),
+			needing(need{words: "an earlier release, such as upgrade: {from: 0.7.0}", met: (*scenario).Upgrades}),
 		faultsThat("expel, and faults of the lock's holder", targetsHolder).
 			needing(need{"contenders or programs", "set " + GroupName(spec.Contenders), hasHolders}),
 		faultsThat(faults.ServiceDown, func(_ *scenario, f spec.Fault) bool { return f.Kind == faults.ServiceDown }).

@@ -66,7 +66,7 @@ func earlierRelease(all []*spec.Scenario) (from string, err error) {
 
 // FromVar defines the option -from.
 func FromVar(f *flag.FlagSet, from *string) {
-	f.StringVar(from, "from", "", "`REVISION`: the commit, tag or directory of the release on which agents start "+
+	f.StringVar(from, "from", "", "`REVISION`: the version, commit, tag or directory of the release on which agents start "+
 		"(default: the file's upgrade.from)")
 }
 
