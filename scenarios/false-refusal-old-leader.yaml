@@ -2,7 +2,7 @@ about: >
   A firewall refuses the connections to a leader of 0.6.0, whose followers have been upgraded. That leader keeps no read
   lease, so they wait for the whole timeout. No read in the default mode returns an overwritten value, and the history of
   a lock stays linearizable.
-topics: [upgrades, locks, raft]
+topics: [upgrades]
 upgrade: {from: 730bc31f, upgraded: [s2, s3]}
 topology: {servers: 3, clients: 3}
 agent: {raft_multiplier: 5}

@@ -92,6 +92,16 @@ func forLongScenarios(t *testing.T, f func(*testing.T, scenario)) {
 	}
 }
 
+// An earlier revision needs Go and the history. Without them, one such scenario keeps its whole topic from running.
+func TestOnlyUpgradesNeedARevision(t *testing.T) {
+	want := []string{"upgrades"}
+	for _, s := range shipped(t) {
+		if s.Upgrades() && !slices.Equal(s.Topics, want) {
+			t.Errorf("%s needs the revision %s and has the topics %q, want %q", s.file, s.Upgrade.From, s.Topics, want)
+		}
+	}
+}
+
 func TestDefaultScenariosHaveEachTopic(t *testing.T) {
 	covered := map[string]bool{}
 	var names []string
