@@ -11,13 +11,8 @@ func availabilityMutants() []Mutant {
 		{
 			"writes-need-all-servers", "raft", "partition.yaml",
 			"the leader refuses writes of keys while gossip lists any server as failed",
-			"server/kv.go", "	index, response, err := s.commitAs(ctx, c, fsm.KVSType, &r)", `
-	for _, m := range s.Members() {
-		if m.Tags["role"] == "consul" && m.Status == 4 { // failed
-			return api.KVApplyResponse{}, errStopping()
-		}
-	}
-	index, response, err := s.commitAs(ctx, c, fsm.KVSType, &r)`,
+			"server/kv.go", "	index, response, err := s.commitAs(ctx, c, fsm.KVSType, &r)",
+			ifServerFailed("return api.KVApplyResponse{}, errStopping()") + "	index, response, err := s.commitAs(ctx, c, fsm.KVSType, &r)",
 		},
 		{
 			"election-within-lease", "leases", "false-refusal.yaml",

@@ -16,6 +16,7 @@
 //   - removal.go: the removal of members that are down.
 //   - life.go: machines that change, and servers that are away.
 //   - availability.go: false failures, planned restarts and retries.
+//   - degraded.go: what applications lose although writes go on.
 //   - log.go: the log and snapshots on disk.
 //   - raft.go: elections, replication, the raft group.
 //   - wan.go: requests between datacenters.
@@ -150,6 +151,6 @@ func written() []Mutant {
 		snapshotAheadOfItsIndex(),
 		snapshotOfADeposedLeader(),
 	}, wanMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants(), removalMutants(),
-		lifeMutants(), operatorMutants(), availabilityMutants(),
+		lifeMutants(), operatorMutants(), availabilityMutants(), degradedMutants(),
 		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants())
 }

@@ -1,0 +1,62 @@
+package mutants
+
+// degradedMutants returns bugs that break one thing that applications use, or leak, while the leader still accepts writes.
+func degradedMutants() []Mutant {
+	const site = "site-server-stays-down.yaml"
+	const refuse = "return errStopping()"
+	const (
+		read     = "	s.metrics.queries.Inc()"
+		forward  = "	if s.Raft().Contact() > leaderOverdue {"
+		wake     = "		replaced = isClosed(abandoned)"
+		renew    = "	found, err := s.duties.RenewSession(r.ID)"
+		register = "	if onlyNode(r) && c.Permissions.Enforcing() {"
+	)
+	return fromEdits([]edit{
+		{
+			"reads-need-all-servers", "raft", site,
+			"the leader refuses its own clients' reads while gossip lists any server as failed",
+			"server/read.go", read, ifServerFailed("if ended != nil && c.origin != fromFollower { "+refuse+" }") + read,
+		},
+		{
+			"forwarding-needs-all-servers", "forwarding", site,
+			"followers forward no write while gossip lists any server as failed",
+			"server/forward.go", forward, ifServerFailed("if c.Query == nil { "+refuse+" }") + forward,
+		},
+		{
+			"watches-need-all-servers", "blocking queries", site,
+			"a blocking query returns a change only at the end of its wait while gossip lists any server as failed",
+			"server/read.go", wake, ifServerFailed("<-waitCtx.Done()") + wake,
+		},
+		{
+			"renewals-need-all-servers", "sessions", site,
+			"the leader renews no session while gossip lists any server as failed",
+			"server/session.go", renew, ifServerFailed("return api.List[api.Session]{}, errStopping()") + renew,
+		},
+		{
+			"health-needs-all-servers", "anti-entropy", site,
+			"the catalog takes no update of a check while gossip lists any server as failed",
+			"server/catalog.go", register, ifServerFailed("return resp, errStopping()") + register,
+		},
+		{
+			"halved-round-trips", "coordinates", "site-regions.yaml",
+			"coordinates predict half of each round-trip time",
+			"gossip/position/position.go", "	other := ad.active()", "	rtt /= 2\n	other := ad.active()",
+		},
+		{
+			"goroutine-per-wake-up", "blocking queries", "default-timing.yaml",
+			"a blocking query leaks a goroutine whenever it wakes",
+			"server/read.go", wake, "		go func() { <-s.ctx.Done() }()\n" + wake,
+		},
+	})
+}
+
+// ifServerFailed returns code for a method of the server, which executes a statement if gossip lists a server as failed.
+func ifServerFailed(statement string) string {
+	return `
+	for _, m := range s.Members() {
+		if m.Tags["role"] == "consul" && m.Status == 4 { // failed
+			` + statement + `
+		}
+	}
+`
+}
