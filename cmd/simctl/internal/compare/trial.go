@@ -28,8 +28,6 @@ func releaseMargin(d measure.Definition) margin {
 	switch {
 	case d.Name == measure.Traffic:
 		m.share = trafficEffect
-	case d.Name == measure.CoordinateError:
-		m.amount = 0.05 // coordinates that have not settled vary by that much
 	case isLatency(d):
 		m.amount = 0.005
 	case d.Unit == measure.Seconds:
@@ -48,6 +46,18 @@ func graveMargin(d measure.Definition) margin {
 		m.amount = 5
 	case measure.Fraction:
 		m.amount = 0.05
+	}
+	return m
+}
+
+// beyondScatter widens a margin for the measures that differ between most runs of equal releases. A few seeds must exceed it
+// to raise a suspicion, or nearly every trial would need fresh ones.
+func beyondScatter(m margin, name measure.Name) margin {
+	switch name {
+	case measure.DNSDead, measure.DNSMissing:
+		m.amount = max(m.amount, 1.5) // more than one lookup, which is the resolution
+	case measure.CoordinateError:
+		m.amount = max(m.amount, 0.2) // coordinates swing by that much until they have settled
 	}
 	return m
 }
@@ -153,8 +163,10 @@ func (t Trial) suspect(r row, v verdict) (s suspect, ok bool) {
 		return s, true // so many first seeds can show an effect that a few fresh ones miss
 	}
 
-	isUsual := first.lead() > 0 && 2*first.lead() >= first.pairs
-	isGrave := v == worse && tallyOf(r, v, graveMargin(r.Definition), isFresh).lead() > 0
+	distinct := tallyOf(r, v, beyondScatter(releaseMargin(r.Definition), r.Name), isFresh)
+	grave := tallyOf(r, v, beyondScatter(graveMargin(r.Definition), r.Name), isFresh)
+	isUsual := distinct.lead() > 0 && 2*distinct.lead() >= distinct.pairs
+	isGrave := v == worse && grave.lead() > 0
 	isSuspected := isUsual || isGrave || first.reaches(level)
 	isSupported := fresh.supports() || s.confirmed
 	isMeasured := fresh.pairs > 0 || t.freshSeeds() <= RoundSeeds
