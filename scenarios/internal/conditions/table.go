@@ -14,6 +14,8 @@ const (
 	// expire, which takes twice its TTL.
 	lost     = "lost"
 	lostTime = 45 * time.Second
+	// firewall is the condition whose direction depends on its target.
+	firewall = "firewall"
 	// defaultMultiplier is the agent's own raft multiplier.
 	defaultMultiplier = 5
 )
@@ -47,6 +49,7 @@ func conditions(timeout time.Duration) []condition {
 		{"slow-disk", "kind: disk-slow, by: 100ms", "kind: disk-slow, by: 2s"},
 		{"crashing", repeated("kill", short), repeated("kill", long)},
 		{lost, lasting("kill"), lasting("power")},
+		{firewall, "kind: partition, port: serf_lan, protocol: udp", "kind: reject, port: server"},
 	}
 }
 
@@ -61,8 +64,9 @@ func cells() []cell {
 	var all []cell
 	for _, multiplier := range []int{1, defaultMultiplier} {
 		for _, c := range conditions(time.Duration(multiplier) * time.Second) {
-			if c.name == lost && multiplier != defaultMultiplier {
-				continue // its cells cost most, and the multiplier matters only for the election, which crashing has too
+			hasOneTiming := c.name == lost || c.name == firewall
+			if hasOneTiming && multiplier != defaultMultiplier {
+				continue // the multiplier matters only for an election, which crashing has too
 			}
 			for _, target := range []string{"leader", "follower", "agent"} {
 				all = append(all, cell{c.name, "mild", c.mild, target, multiplier}, cell{c.name, "severe", c.severe, target, multiplier})
@@ -112,7 +116,18 @@ faults:
 	}
 	// A client agent syncs only when a registration changes, which sentinels see to.
 	needsSentinels := c.condition == "slow-disk" && c.target == "agent"
-	return fmt.Sprintf(text, c.timing(), needsSentinels, end, c.fault, target, start, serviceDown, serviceUp-serviceDown)
+	return fmt.Sprintf(text, c.timing(), needsSentinels, end, c.fault+c.direction(), target, start, serviceDown, serviceUp-serviceDown)
+}
+
+// direction returns the key that limits a firewall to the direction in which requests travel, so that heartbeats go on.
+func (c cell) direction() string {
+	switch {
+	case c.condition != firewall:
+		return ""
+	case c.target == "leader":
+		return ", connections: inbound"
+	}
+	return ", connections: outbound"
 }
 
 // timing returns the line of the file that chooses the raft multiplier. The default is left to each release, so that a change
