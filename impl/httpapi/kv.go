@@ -1,14 +1,18 @@
 package httpapi
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/cutoff"
 	"tribune/impl/internal/request"
 )
 
@@ -65,13 +69,32 @@ func checkKey(key string) error {
 	return nil
 }
 
+// lockReadTimeout limits the read with which Consul's client begins to watch a lock that it has just acquired. That read
+// does not block, so package cutoff does not guard it. The second that it lacks is for the response to the acquisition.
+const lockReadTimeout = cutoff.Bound - time.Second
+
+// readKeys sends a read of a key or a prefix.
+func (s *server) readKeys(ctx context.Context, r api.KVRequest) (api.KVResponse, error) {
+	mayBeLockRead := r.RequireConsistent && !r.Recurse && r.MinQueryIndex == 0
+	if !mayBeLockRead {
+		return request.KVGet().Do(ctx, s.Backend, r)
+	}
+	ctx, cancel := context.WithTimeout(ctx, lockReadTimeout)
+	defer cancel()
+	resp, err := request.KVGet().Do(ctx, s.Backend, r)
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		err = fault.New(fault.NoLeader, "%s: none has served this consistent read within %v: %w", fault.TextNoLeader, lockReadTimeout, err)
+	}
+	return resp, err
+}
+
 func (s *server) kvGet(w http.ResponseWriter, r *http.Request, key string, q url.Values,
 	o api.QueryOptions) (any, error) {
 	recurse := q.Has("recurse")
 	if key == "" && !recurse {
 		return nil, fault.New(fault.Invalid, "Missing key name")
 	}
-	resp, err := request.KVGet().Do(r.Context(), s.Backend, api.KVRequest{Key: key, Recurse: recurse, QueryOptions: o})
+	resp, err := s.readKeys(r.Context(), api.KVRequest{Key: key, Recurse: recurse, QueryOptions: o})
 	if err != nil {
 		return nil, err
 	}
