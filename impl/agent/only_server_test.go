@@ -24,6 +24,7 @@ func TestSessionsOutlastRestartOfOnlyServer(t *testing.T) {
 		"with bootstrap_expect":    agentToken,
 		"without bootstrap_expect": agentToken + "bootstrap_expect = 0",
 		"without an agent token":   "",
+		"with a deleted token":     `acl { tokens { agent = "deleted" } }`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			withACLs(t, func(w *aclWorld) {

@@ -117,6 +117,9 @@ func (s *syncer) sync(ctx context.Context, full bool) error {
 	if full {
 		switch err := s.compare(ctx); {
 		case fault.Of(err) == fault.Denied: // push anyway: services and checks may have their own valid tokens
+			if err := s.takeOver(nil); err != nil {
+				return err
+			}
 			return errors.Join(fmt.Errorf("the agent token: %w", err), s.pushAll(ctx))
 		case err != nil:
 			return err
