@@ -95,7 +95,19 @@ func (s *keptSession) renewIfOverdue(ctx context.Context) error {
 	if time.Since(lastRenewal) <= renewInterval+lockRetryPause {
 		return nil
 	}
-	return s.renew(ctx)
+	ctx, cancel := context.WithTimeout(ctx, cutoff.Bound)
+	defer cancel()
+	for {
+		err := s.renew(ctx)
+		if err == nil || s.alive.Err() != nil {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(lockRetryPause):
+		}
+	}
 }
 
 // watch is called when the session has acquired a lock. It returns a channel that is closed when lost is, when a
@@ -103,7 +115,8 @@ func (s *keptSession) renewIfOverdue(ctx context.Context) error {
 // which the caller must call, returns an error.
 //
 // The agent applies the same bound to the query that watches the lock, but the agent may hang. Its node then fails
-// after 5 s or more, and the lock-delay follows. So a child that takes all of lockGrace is still gone in time.
+// after 5 s or more, and the lock-delay follows. So unless the session ends otherwise, a child that takes all of lockGrace
+// is still gone in time.
 func (s *keptSession) watch(lost <-chan struct{}) (_ <-chan struct{}, end func() error) {
 	ctx, guard := s.contact.Guard(s.alive)
 	var watchers sync.WaitGroup
