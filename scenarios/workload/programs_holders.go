@@ -7,12 +7,16 @@ import (
 
 	"tribune/scenarios/faults"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/workload/internal/base"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )
 
 // defaultLockDelay is the lock-delay of a session that sets none. It is the time that a holder has to learn of its loss.
 const defaultLockDelay = 15 * time.Second
+
+// clientKeepAlive is how long a dead connection of the Go client can go unnoticed after the fault that broke it.
+const clientKeepAlive = 30 * time.Second
 
 // slots is a lock, or a semaphore with several slots.
 type slots struct {
@@ -87,26 +91,35 @@ func (w *programs) checkOverlap(s *slots, first, second *tenure) {
 	scenario := w.Plan.Scenario
 	clockError := scenario.Latest(defaultLockDelay) - scenario.Earliest(defaultLockDelay)
 	overlap := w.World.Now() - second.start
-	if overlap <= clockError || w.mayLearnLate(first) || w.mayLearnLate(second) {
+	if overlap <= clockError || w.mayMissStart(first, second) || w.mayMissStart(second, first) {
 		return
 	}
 	invariant.Slots.Violate(w.World, "the %s had two holders for %v: %v since %.1f s, and %v since %.1f s",
 		s.name, overlap.Round(time.Millisecond), first, first.start.Seconds(), second, second.start.Seconds())
 }
 
-// mayLearnLate reports whether a holder has met one of the limits in docs/services.md, "Sessions and locks".
-func (w *programs) mayLearnLate(h *tenure) bool {
-	since := max(h.start-defaultLockDelay, 0)
-	if w.Cluster.Affected(nemesis.PausesProcess, since, h.node) {
-		return true
-	}
-	if h.isCommand {
-		return false
-	}
+// mayMissStart reports whether a holder met one of the limits in docs/services.md, "Sessions and locks", during the
+// lock-delay before a rival's start.
+func (w *programs) mayMissStart(h, rival *tenure) bool {
+	from := max(rival.start-defaultLockDelay, 0)
 	// The Go client has no timer of its own, so it learns nothing from an agent that is silent.
-	hung := w.Cluster.Affected(nemesis.PausesProcess|nemesis.DeniesDescriptors, since, h.agent)
-	lostPower := w.Cluster.Injected("power", since, h.agent) || w.Cluster.Injected(faults.Replace, since, h.agent)
-	return hung || lostPower || h.impairedAt > since
+	needsAgent := !h.isCommand
+	for _, f := range w.Cluster.Nemesis.Log() {
+		hitsHolder := slices.Contains(f.Nodes, h.node)
+		hitsAgent := needsAgent && slices.Contains(f.Nodes, h.agent)
+		excuses := false
+		switch {
+		case f.At > rival.start:
+		case f.Effects.Any(nemesis.PausesProcess | nemesis.DeniesDescriptors):
+			excuses = (hitsHolder || hitsAgent) && base.LastedUntil(f, from)
+		case f.Kind == "power" || f.Kind == faults.Replace:
+			excuses = hitsAgent && base.LastedUntil(f, from-clientKeepAlive)
+		}
+		if excuses {
+			return true
+		}
+	}
+	return needsAgent && h.impairedAt > max(from-clientKeepAlive, 0)
 }
 
 // newRoute returns a route that observeRoutes keeps up to date.
