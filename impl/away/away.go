@@ -47,6 +47,12 @@ func LastRun(dir string, log *slog.Logger) (time.Time, error) {
 	return time.Unix(last.Unix, 0), nil
 }
 
+// IsRecent reports whether a result of [LastRun] fits a server that has stopped within the last minutes.
+func IsRecent(last time.Time) bool {
+	const downtime = 10 * time.Minute
+	return time.Since(last) < interval+downtime
+}
+
 // Record writes the current time to the data directory at once and then every hour, until the context ends.
 func Record(ctx context.Context, dir string, log *slog.Logger) {
 	tick := time.NewTicker(interval)

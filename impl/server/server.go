@@ -252,7 +252,9 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.wg.Go(s.commitCoordinates)
 	s.wg.Go(func() { s.acl.RefreshKeys(s.ctx) })
 	s.wg.Go(func() { away.Record(s.ctx, c.DataDir, s.log) })
-	s.Raft().ResumeAlone()
+	if away.IsRecent(s.raft.lastRun) { // an older disk may be a backup from before the cluster grew
+		s.Raft().ResumeAlone()
+	}
 	return s, nil
 }
 

@@ -132,6 +132,20 @@ func TestOnlyVoterLeadsSoonAfterARestart(t *testing.T) {
 	})
 }
 
+func TestOnlyVoterWaitsWithAnOldDisk(t *testing.T) {
+	inWorld(t, 1, func(w *world) {
+		w.startDefaultCluster(1)
+		w.close(1)
+		time.Sleep(2 * time.Hour)
+		s := w.start(1, defaultTiming)
+		time.Sleep(time.Second)
+		if s.Raft().IsLeader() {
+			w.Error("IsLeader() a second after the start = true, want false")
+		}
+		w.leader()
+	})
+}
+
 func TestOnlyVoterWaitsAtANewAddress(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.startDefaultCluster(1)
