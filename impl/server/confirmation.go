@@ -108,5 +108,6 @@ func (s *Server) confirmation(ctx context.Context, c *call, _ api.QueryOptions) 
 	if c.origin == fromFollower { // two followers may take each other for the leader
 		return cutoff.AgeOf(s.Raft().Fresh()), nil
 	}
-	return cutoff.AgeOf(s.lastConfirmation(ctx)), nil
+	s.contact.Confirm(s.lastConfirmation(ctx))
+	return cutoff.AgeOf(s.contact.Vouched()), nil
 }

@@ -70,9 +70,9 @@ func availabilityMutants() []Mutant {
 			"internal/cutoff/cutoff.go", "const Bound = 15 * time.Second", "const Bound = time.Minute",
 		},
 		{ // Release 0.7.0 had this one and the next.
-			"heartbeats-confirm-holder", "locks", "firewall-locks.yaml",
-			"a follower whose requests the leader's firewall refuses counts as confirmed, so the holder of a lock there goes on",
-			"server/confirmation.go", "fromLeader.Before(heard) {", "fromLeader.Before(heard) && false {",
+			"bypassed-query-vouched", "locks", "firewall-gaps.yaml",
+			"an agent passes on a confirmation that has slipped through a firewall, although the holder's query has not",
+			"internal/cutoff/guard.go", "if g.informed.Before(vouched) {", "if g.informed.Before(vouched) && false {",
 		},
 		{
 			"delay-ignores-election", "locks", "firewall-election.yaml",
@@ -120,7 +120,23 @@ func availabilityMutants() []Mutant {
 			"gossip/verify_join.go", "err != nil && p.responds(rival)", "err != nil && false",
 		},
 	})
-	return append(caught, followerNeverCatchesUp(), retryMergesResponses(), logReplayedTwice(), withdrawnAtEachGap())
+	return append(caught, followerNeverCatchesUp(), retryMergesResponses(), logReplayedTwice(), withdrawnAtEachGap(),
+		heartbeatsConfirmHolder())
+}
+
+// heartbeatsConfirmHolder is a bug of release 0.7.0.
+func heartbeatsConfirmHolder() Mutant {
+	return fromParts([]edit{
+		{
+			"heartbeats-confirm-holder", "locks", "firewall-locks.yaml",
+			"a follower whose requests the leader's firewall refuses counts as confirmed, so the holder of a lock there goes on",
+			"server/confirmation.go", "fromLeader.Before(heard) {", "fromLeader.Before(heard) && false {",
+		},
+		{
+			name: "refused-query-vouched", bug: "the follower passes that confirmation on",
+			file: "internal/cutoff/guard.go", old: "if g.informed.Before(vouched) {", new: "if g.informed.Before(vouched) && false {",
+		},
+	})
 }
 
 // withdrawnAtEachGap is a bug of release 0.6.0.

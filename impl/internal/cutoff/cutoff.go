@@ -59,21 +59,22 @@ type Tracker struct {
 	wake  chan struct{} // receives when there is a guard again
 	hurry chan struct{} // receives when a guard is bypassed
 
-	mu        sync.Mutex
-	confirmed time.Time
-	election  time.Time     // the last confirmation by a majority without a leader
-	advanced  chan struct{} // closed and replaced when confirmed changes
-	guards    map[*Guard]struct{}
+	mu          sync.Mutex
+	confirmed   time.Time
+	advanced    chan struct{} // closed and replaced when confirmed changes
+	guards      map[*Guard]struct{}
+	interrupted map[*Guard]struct{} // those whose queries have not got through since a failure
 }
 
 // NewTracker returns a tracker that calls ask once Run has been called.
 func NewTracker(ask AskFunc) *Tracker {
 	return &Tracker{
-		ask:      ask,
-		wake:     make(chan struct{}, 1),
-		hurry:    make(chan struct{}, 1),
-		advanced: make(chan struct{}),
-		guards:   map[*Guard]struct{}{},
+		ask:         ask,
+		wake:        make(chan struct{}, 1),
+		hurry:       make(chan struct{}, 1),
+		advanced:    make(chan struct{}),
+		guards:      map[*Guard]struct{}{},
+		interrupted: map[*Guard]struct{}{},
 	}
 }
 
@@ -154,6 +155,9 @@ func (t *Tracker) Confirm(confirmed time.Time) {
 	defer t.mu.Unlock()
 	if confirmed.After(t.confirmed) {
 		t.confirmed = confirmed
+		for g := range t.interrupted {
+			g.handleConfirmation(confirmed)
+		}
 		close(t.advanced)
 		t.advanced = make(chan struct{})
 	}
@@ -163,7 +167,9 @@ func (t *Tracker) Confirm(confirmed time.Time) {
 // also counts for the queries that wait nowhere.
 func (t *Tracker) ConfirmElection(confirmed time.Time) {
 	t.mu.Lock()
-	t.election = confirmed
+	for g := range t.interrupted {
+		g.restartFrom(confirmed)
+	}
 	t.mu.Unlock()
 	t.Confirm(confirmed)
 }
@@ -175,7 +181,7 @@ func (t *Tracker) Deadline() time.Time {
 	return t.confirmed.Add(Bound)
 }
 
-// Age returns the age of the last confirmation. If that is due for renewal, Age first waits briefly for a new one.
+// Age returns the age of Vouched. If that is due for renewal, Age first waits briefly for a new one.
 func (t *Tracker) Age(ctx context.Context) time.Duration {
 	ctx, cancel := context.WithTimeout(ctx, 2*askInterval)
 	defer cancel()
@@ -183,9 +189,9 @@ func (t *Tracker) Age(ctx context.Context) time.Duration {
 	defer guard.Release()
 	for {
 		t.mu.Lock()
-		age := AgeOf(t.confirmed)
 		advanced := t.advanced
 		t.mu.Unlock()
+		age := AgeOf(t.Vouched())
 		if age < refreshAge || ctx.Err() != nil {
 			return age
 		}

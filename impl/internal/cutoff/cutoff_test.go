@@ -154,3 +154,27 @@ func TestQueryThatKeepsFailing(t *testing.T) {
 		})
 	}
 }
+
+// A firewall opens for a moment between two attempts. The next attempt hangs.
+func TestConfirmationThatBypassesAQuery(t *testing.T) {
+	withTracker(t, silence, func(t *testing.T, tracker *cutoff.Tracker) {
+		start := time.Now()
+		tracker.Confirm(start)
+		ctx, guard := tracker.Guard(t.Context())
+		defer guard.Release()
+		_ = guard.Attempt(func() error { return fault.New(fault.Unknown, "interrupted") })
+		time.Sleep(10 * time.Second)
+		tracker.Confirm(time.Now())
+
+		if got := tracker.Age(ctx); got != time.Since(start) {
+			t.Errorf("Age() = %v, want %v, the age of the confirmation before the interruption", got, time.Since(start))
+		}
+		_ = guard.Attempt(func() error {
+			<-ctx.Done()
+			return ctx.Err()
+		})
+		if got := time.Since(start); got != cutoff.Bound {
+			t.Errorf("the query ended after %v, want after %v", got, cutoff.Bound)
+		}
+	})
+}

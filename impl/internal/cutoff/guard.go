@@ -8,12 +8,17 @@ import (
 	"tribune/impl/fault"
 )
 
-// A query is bypassed if its agent has been confirmed since the query was interrupted, and the query has failed once more.
-// Confirmations get through then, but the query does not. From that moment, a confirmation counts for the query only if one
-// attempt has lasted from before the confirmation until the agent learned of it, which takes a round trip to the leader.
+// Once a query has been interrupted, a leader's confirmation counts for it only if one attempt has lasted from before the
+// confirmation until the agent learned of it, which takes a round trip to the leader. Otherwise the query is bypassed:
+// confirmations get through, but the query does not. The agent does not pass such a confirmation on either, since the query
+// may be that of a client agent or of `tribune lock`.
 //
-// For example, a follower gets heartbeats, but its connection for requests is reset every second, and a round trip takes
-// two. Its queries fail Bound after the last confirmation before the first reset.
+// For example, a firewall opens for a moment between two attempts. The query fails Bound after the last confirmation
+// before the firewall first closed.
+
+// responseTime is how much sooner than a confirmation an attempt must begin. A leader needs longer for the response to a
+// consistent query than for a confirmation.
+const responseTime = 100 * time.Millisecond
 
 // A Guard is a request that depends on confirmations.
 type Guard struct {
@@ -23,9 +28,9 @@ type Guard struct {
 
 	// These are guarded by tracker.mu.
 	sent        time.Time   // when the pending attempt began; zero between attempts
-	interrupted time.Time   // the first of the failures since the query last got through; zero: none
+	interrupted time.Time   // the first of the failures since the query last got through, or had nothing to miss
 	informed    time.Time   // the query has missed no change before this time
-	expiry      *time.Timer // nil unless the query was bypassed at its last failure
+	expiry      *time.Timer // nil unless the query is bypassed
 }
 
 // Guard returns a context that also ends when the agent is cut off; see Err. The caller must release the guard.
@@ -47,6 +52,7 @@ func (g *Guard) Release() {
 	defer g.tracker.mu.Unlock()
 	g.stopExpiry()
 	delete(g.tracker.guards, g)
+	delete(g.tracker.interrupted, g)
 }
 
 // Attempt calls send, which is one attempt at the guarded query, and returns its error. g may be nil.
@@ -68,26 +74,50 @@ func (g *Guard) recordFailure() {
 	t := g.tracker
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	hadNothingToMiss := t.election.After(g.interrupted)
-	if g.interrupted.IsZero() || g.gotThrough() || hadNothingToMiss {
-		g.interrupted = time.Now()
-		if t.confirmed.After(g.informed) {
-			g.informed = t.confirmed
-		}
+	if _, isKnown := t.interrupted[g]; !isKnown {
+		t.interrupted[g] = struct{}{}
+		g.restartFrom(t.confirmed)
 	}
 	g.sent = time.Time{}
-	g.stopExpiry()
-	if t.confirmed.After(g.interrupted) { // the query is bypassed
-		g.expiry = time.AfterFunc(Bound-time.Since(g.informed), g.expireIfBypassed)
-		signal(t.hurry)
+	if t.confirmed.After(g.interrupted) {
+		g.startExpiry()
 	}
 }
 
-// gotThrough reports whether the pending attempt began before the last confirmation. The caller holds tracker.mu.
-func (g *Guard) gotThrough() bool { return !g.sent.IsZero() && g.tracker.confirmed.After(g.sent) }
+// restartFrom records that the query is interrupted now, and has missed nothing before a confirmation. The caller holds
+// tracker.mu.
+func (g *Guard) restartFrom(confirmed time.Time) {
+	g.interrupted = time.Now()
+	if confirmed.After(g.informed) {
+		g.informed = confirmed
+		g.stopExpiry()
+	}
+}
+
+// handleConfirmation decides whether a new confirmation counts for an interrupted query. The caller holds tracker.mu.
+func (g *Guard) handleConfirmation(confirmed time.Time) {
+	gotThrough := !g.sent.IsZero() && confirmed.Sub(g.sent) > responseTime
+	switch {
+	case gotThrough:
+		g.stopExpiry()
+		delete(g.tracker.interrupted, g)
+	case time.Since(g.informed) >= Bound:
+		// This process was paused. The query gets one more attempt; see recordFailure.
+	case confirmed.After(g.informed):
+		g.startExpiry()
+	}
+}
+
+// startExpiry marks the query as bypassed. The caller holds tracker.mu.
+func (g *Guard) startExpiry() {
+	if g.expiry == nil {
+		g.expiry = time.AfterFunc(Bound-time.Since(g.informed), g.expireIfBypassed)
+	}
+	signal(g.tracker.hurry)
+}
 
 // isBypassed reports whether the last confirmation does not count for g. The caller holds tracker.mu.
-func (g *Guard) isBypassed() bool { return g.expiry != nil && !g.gotThrough() }
+func (g *Guard) isBypassed() bool { return g.expiry != nil }
 
 // stopExpiry stops the timer, if there is one. The caller holds tracker.mu.
 func (g *Guard) stopExpiry() {
@@ -109,12 +139,25 @@ func (g *Guard) expireIfBypassed() {
 func (t *Tracker) hasBypassed() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for g := range t.guards {
+	for g := range t.interrupted {
 		if g.isBypassed() {
 			return true
 		}
 	}
 	return false
+}
+
+// Vouched returns the last confirmation that counts for all queries. Others may rely on no later one.
+func (t *Tracker) Vouched() time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	vouched := t.confirmed
+	for g := range t.interrupted {
+		if g.informed.Before(vouched) {
+			vouched = g.informed
+		}
+	}
+	return vouched
 }
 
 // signal wakes the reader of a channel with a buffer of one, without waiting for it.

@@ -1,0 +1,14 @@
+about: >
+  A firewall closes the leader's server port, and an operator destroys the sessions of holders who cannot learn of that.
+  For a while the firewall opens for a moment every second. A confirmation that slips through then must not keep a holder
+  working whose query has not.
+topics: [locks]
+topology: {servers: 5, agents: 2, clients: 1}
+workload: {rate: 2, programs: 8}
+recovery: {brief: true}
+duration: 36s
+faults:
+  - {kind: reject, target: leader, port: server, connections: inbound, at: 12s, for: 4s}
+  - {kind: expel, at: 14s}
+  - {kind: reject, target: leader, port: server, connections: inbound, at: 16s, every: 1s, for: 900ms, optional: true}
+  - {kind: reject, target: leader, port: server, connections: inbound, at: 24s, optional: true}
