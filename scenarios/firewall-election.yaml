@@ -5,7 +5,7 @@ about: >
 topics: [locks]
 topology: {servers: 3, agents: 1, clients: 1}
 agent: {raft_multiplier: 5}
-workload: {rate: 2, programs: 4}
+workload: {rate: 2, mix: {get: 50, put: 50}, programs: 4}
 recovery: {brief: true}
 duration: 50s
 faults:

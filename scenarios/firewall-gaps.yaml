@@ -4,7 +4,7 @@ about: >
   working whose query has not.
 topics: [locks]
 topology: {servers: 5, agents: 2, clients: 1}
-workload: {rate: 2, programs: 8}
+workload: {rate: 2, mix: {get: 50, put: 50}, programs: 8}
 recovery: {brief: true}
 duration: 36s
 faults:

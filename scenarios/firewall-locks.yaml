@@ -6,7 +6,7 @@ about: >
 topics: [locks, network]
 topology: {servers: 3, agents: 2, clients: 1}
 agent: {raft_multiplier: 5}
-workload: {rate: 1, programs: 8}
+workload: {rate: 1, mix: {get: 50, put: 50}, programs: 8}
 recovery: {brief: true}
 duration: 120s
 faults:

@@ -175,10 +175,10 @@ func (k *worker) work(ctx context.Context, lost <-chan struct{}) {
 	k.usesCommand = !k.usesCommand
 }
 
-// Holder implements cluster.Lock. It returns the holder among the contenders if the scenario has that group, and otherwise
+// Holder implements cluster.Lock. It returns the holder among the contenders if there is one, and otherwise
 // the latest holder of the first job that has one.
 func (w *programs) Holder() string {
-	if w.contenders != nil {
+	if w.contenderHolds() {
 		return w.contenders.Holder()
 	}
 	for _, j := range w.jobs {
@@ -189,9 +189,11 @@ func (w *programs) Holder() string {
 	return ""
 }
 
+func (w *programs) contenderHolds() bool { return w.contenders != nil && w.contenders.Holder() != "" }
+
 // DestroySession implements cluster.Lock, for the holders of all jobs and the holder among the contenders.
 func (w *programs) DestroySession() {
-	if w.contenders != nil {
+	if w.contenderHolds() {
 		w.contenders.DestroySession()
 	}
 	for _, j := range w.jobs {

@@ -29,8 +29,12 @@ func strandHolders(s *storm) {
 		handover = 24 * second // the default lock-delay, and the pause between a rival's attempts
 	)
 	f := s.firewall(pick(s, leader, leader, follower, follower, agent), pick(s, "server", "server", "server", "serf_lan", ""))
-	if f.Target == agent {
-		f.Connections = nemesis.Outbound // a client agent has no server port
+	stopsRequests := s.oneIn(2) // the hardest case, since heartbeats take the other direction
+	switch {
+	case f.Target == agent, f.Target == follower && stopsRequests: // a client agent has no server port
+		f.Connections = nemesis.Outbound
+	case f.Target == leader && stopsRequests:
+		f.Connections = nemesis.Inbound
 	}
 	if s.oneIn(4) {
 		s.inject(f, expiry+handover)
