@@ -366,10 +366,10 @@ func (s *site) lockout(m *machine) string {
 }
 
 // hasMovedAwayFrom reports whether the only server of a working cluster has left, which makes it forget its members, and
-// has got a new address before it served m again.
+// has got a new address, both since it last served m.
 func (c *cluster) hasMovedAwayFrom(m *machine) bool {
 	hasLeft := len(c.voters) == 1 && c.leader.leftAt > m.lastHeard
-	return hasLeft && c.leader.readdressedAt > c.leader.leftAt
+	return hasLeft && c.leader.readdressedAt > m.lastHeard
 }
 
 // asksForRecovery reports whether a server has data but no majority, and its error names the operator's command. Only the

@@ -141,6 +141,11 @@ func TestLongCloseCalls(t *testing.T) {
 			{Event: "leave", Target: firstServer},
 			{Event: "new-address", Target: firstServer, Delay: 5 * time.Second},
 		}},
+		// It leaves before they have learned its new address.
+		{Layout: layout{oneServer, joinByHand}, Steps: []step{
+			{Event: "new-address", Target: firstServer},
+			{Event: "leave", Target: firstServer, Delay: time.Second},
+		}},
 		// The only address of a new server is silent for longer than that server waits.
 		{Layout: layout{oneServer, joinSeed}, Steps: []step{
 			{Event: "pause", Target: clientAgent},
