@@ -15,9 +15,6 @@ import (
 // defaultLockDelay is the lock-delay of a session that sets none. It is the time that a holder has to learn of its loss.
 const defaultLockDelay = 15 * time.Second
 
-// clientKeepAlive is how long a dead connection of the Go client can go unnoticed after the fault that broke it.
-const clientKeepAlive = 30 * time.Second
-
 // slots is a lock, or a semaphore with several slots.
 type slots struct {
 	name        string
@@ -104,6 +101,8 @@ func (w *programs) mayMissStart(h, rival *tenure) bool {
 	from := max(rival.start-defaultLockDelay, 0)
 	// The Go client has no timer of its own, so it learns nothing from an agent that is silent.
 	needsAgent := !h.isCommand
+	// A connection can stay silent for minutes after the fault that broke it, as when its address is gone for good.
+	connectedFrom := min(h.start, from)
 	for _, f := range w.Cluster.Nemesis.Log() {
 		hitsHolder := slices.Contains(f.Nodes, h.node)
 		hitsAgent := needsAgent && slices.Contains(f.Nodes, h.agent)
@@ -113,13 +112,13 @@ func (w *programs) mayMissStart(h, rival *tenure) bool {
 		case f.Effects.Any(nemesis.PausesProcess | nemesis.DeniesDescriptors):
 			excuses = (hitsHolder || hitsAgent) && base.LastedUntil(f, from)
 		case f.Kind == "power" || f.Kind == faults.Replace:
-			excuses = hitsAgent && base.LastedUntil(f, from-clientKeepAlive)
+			excuses = hitsAgent && base.LastedUntil(f, connectedFrom)
 		}
 		if excuses {
 			return true
 		}
 	}
-	return needsAgent && h.impairedAt > max(from-clientKeepAlive, 0)
+	return needsAgent && h.impairedAt > connectedFrom
 }
 
 // newRoute returns a route that observeRoutes keeps up to date.

@@ -29,5 +29,13 @@ func holderControls() map[string]func(*run) {
 			r.overlap(newTenure("u1"), second)
 		},
 		"Go client whose agent is silent": func(r *run) { r.overlap(r.cutOffTenure(), second) },
+		"Go client whose connection broke long ago": func(r *run) {
+			first := r.cutOffTenure()
+			first.start = first.impairedAt - second
+			time.Sleep(minute)
+			rival := newTenure("u2")
+			rival.start = r.World.Now() - second
+			r.programs.checkOverlap(&r.programs.lock, first, rival)
+		},
 	}
 }
