@@ -41,7 +41,25 @@ type bareRaft struct {
 	preVoteDelay   time.Duration
 	vote           raft.RequestVoteResponse // the response to each request for a vote
 	lastVoteSent   atomic.Pointer[raft.RequestVoteRequest]
+	store          *hookedStore
 }
+
+// hookedStore is a store in memory whose next write of entries can block or fail.
+type hookedStore struct {
+	*raft.InmemStore
+	beforeNext atomic.Pointer[func() error]
+}
+
+func (s *hookedStore) StoreLogs(logs []*raft.Log) error {
+	if hook := s.beforeNext.Swap(nil); hook != nil {
+		if err := (*hook)(); err != nil {
+			return err
+		}
+	}
+	return s.InmemStore.StoreLogs(logs)
+}
+
+func (s *hookedStore) beforeNextWrite(hook func() error) { s.beforeNext.Store(&hook) }
 
 func (b *bareRaft) Consumer() <-chan raft.RPC        { return b.inbox }
 func (*bareRaft) SetHeartbeatHandler(func(raft.RPC)) {}
@@ -79,13 +97,16 @@ func (b *bareRaft) RequestVote(_ raft.ServerID, _ raft.ServerAddress, args *raft
 }
 
 func startBareRaft(t *testing.T) *bareRaft {
+	return startBareRaftOn(t, &hookedStore{InmemStore: raft.NewInmemStore()})
+}
+
+func startBareRaftOn(t *testing.T, store *hookedStore) *bareRaft {
 	_, transport := raft.NewInmemTransport("self")
-	b := &bareRaft{Transport: transport, inbox: make(chan raft.RPC), snapshotsSent: make(chan uint64, 1)}
+	b := &bareRaft{Transport: transport, inbox: make(chan raft.RPC), snapshotsSent: make(chan uint64, 1), store: store}
 	c := raft.DefaultConfig()
 	c.LocalID = "self"
 	c.LogOutput = io.Discard
 	c.TrailingLogs = 1
-	store := raft.NewInmemStore()
 	var err error
 	b.raft, err = raft.NewRaft(c, &raft.MockFSM{}, &logCache{LogStore: store, maxBytes: 1 << 20}, store, raft.NewInmemSnapshotStore(), b)
 	if err != nil {
@@ -217,6 +238,123 @@ func TestRaftSendsSnapshotToEmptyFollower(t *testing.T) {
 		time.Sleep(time.Second)
 		if len(b.snapshotsSent) == 0 {
 			t.Error("raft sent no snapshot after a refusal with LastLog 0, want one")
+		}
+	})
+}
+
+func TestRaftWaitsForItsOwnWrite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		b.lead(t)
+		var sent atomic.Uint64
+		b.addFollower(t, func(args *raft.AppendEntriesRequest, _ *raft.AppendEntriesResponse) error {
+			if !looksLikeHeartbeat(args) {
+				sent.Store(args.PrevLogEntry + uint64(len(args.Entries)))
+			}
+			return nil
+		})
+		before := b.raft.LastIndex()
+		term := b.raft.CurrentTerm()
+		// The hook runs on the main goroutine, so a method that waits for that goroutine would end the test in a deadlock.
+		b.store.beforeNextWrite(func() error {
+			time.Sleep(5 * time.Second)
+			if got := b.raft.CommitIndex(); got != before || sent.Load() != before {
+				t.Errorf("during StoreLogs: entry %d is committed and %d sent, want %d for both", got, sent.Load(), before)
+			}
+			group := b.raft.GetConfiguration().Configuration().Servers
+			if b.raft.State() != raft.Leader || b.raft.CurrentTerm() != term || len(group) != 2 {
+				t.Errorf("during StoreLogs: a %v in term %d of %v, want the leader in term %d of two servers",
+					b.raft.State(), b.raft.CurrentTerm(), group, term)
+			}
+			return nil
+		})
+		if err := b.raft.Apply(nil, 0).Error(); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+func TestRaftUsesAnIndexOnceInATerm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		b.lead(t)
+		wantLaterTerm := func(event string, index, term uint64) {
+			t.Helper()
+			time.Sleep(5 * time.Second)
+			var entry raft.Log
+			if err := b.store.GetLog(index, &entry); err != nil || entry.Term <= term {
+				t.Errorf("after %s, entry %d has term %d, %v; want a term after %d", event, index, entry.Term, err, term)
+			}
+		}
+
+		next, term := b.raft.LastIndex()+1, b.raft.CurrentTerm()
+		b.store.beforeNextWrite(func() error { return io.ErrShortWrite })
+		err := b.raft.Apply(nil, 0).Error()
+		synctest.Wait()
+		if !errors.Is(err, io.ErrShortWrite) || b.raft.State() != raft.Follower {
+			t.Errorf("Apply() with a failed write = %v at a %v, want %v at a follower", err, b.raft.State(), io.ErrShortWrite)
+		}
+		wantLaterTerm("a failed write", next, term)
+
+		next, term = b.raft.LastIndex()+1, b.raft.CurrentTerm()
+		if err := b.raft.Shutdown().Error(); err != nil {
+			t.Fatal(err)
+		}
+		b = startBareRaftOn(t, b.store)
+		wantLaterTerm("a restart", next, term)
+	})
+}
+
+func TestRaftContinuesAfterTheLastAcceptedEntry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		b.lead(t)
+		var underWay atomic.Int32
+		var accepted atomic.Uint64
+		b.addFollower(t, func(args *raft.AppendEntriesRequest, _ *raft.AppendEntriesResponse) error {
+			if looksLikeHeartbeat(args) {
+				return nil
+			}
+			defer underWay.Add(-1)
+			last := accepted.Swap(args.PrevLogEntry + uint64(len(args.Entries)))
+			if n := underWay.Add(1); n > 1 || last > 0 && args.PrevLogEntry != last {
+				t.Errorf("%d requests are under way, and one follows entry %d; want 1 and %d", n, args.PrevLogEntry, last)
+			}
+			time.Sleep(30 * time.Millisecond)
+			return nil
+		})
+		for pause := range 30 {
+			time.Sleep(time.Duration(pause) * 10 * time.Millisecond)
+			if err := b.raft.Apply(nil, 0).Error(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(time.Second)
+		if got, want := accepted.Load(), b.raft.LastIndex(); got != want {
+			t.Errorf("the follower has accepted entry %d, want %d", got, want)
+		}
+	})
+}
+
+func TestRaftFollowerKeepsEntriesThatCameEarly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		entries := []*raft.Log{{Index: 1, Term: 2}, {Index: 2, Term: 2}, {Index: 3, Term: 2}}
+		for _, c := range []struct {
+			name    string
+			request raft.AppendEntriesRequest
+		}{
+			{"three entries", raft.AppendEntriesRequest{Entries: entries}},
+			{"no entries after the first", raft.AppendEntriesRequest{PrevLogEntry: 1, PrevLogTerm: 2, LeaderCommitIndex: 1}},
+			{"the second again", raft.AppendEntriesRequest{PrevLogEntry: 1, PrevLogTerm: 2, Entries: entries[1:2]}},
+		} {
+			c.request.RPCHeader = leaderHeader()
+			c.request.Term = 2
+			accepted := b.receive(&c.request, nil).Response.(*raft.AppendEntriesResponse).Success
+			if !accepted || b.raft.LastIndex() != 3 || b.raft.CommitIndex() > 1 {
+				t.Errorf("after %s: accepted: %t, last entry %d, commit index %d; want true, 3 and at most 1",
+					c.name, accepted, b.raft.LastIndex(), b.raft.CommitIndex())
+			}
 		}
 	})
 }

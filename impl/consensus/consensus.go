@@ -75,7 +75,7 @@ type Config struct {
 var (
 	// ErrNotLeader is returned by a server that is not the leader, or is transferring leadership; nothing was done.
 	ErrNotLeader = errors.New("node is not the leader")
-	// ErrUnknownOutcome is returned if the server loses leadership or stops while a command
+	// ErrUnknownOutcome is returned if the server loses leadership, fails to write its log, or stops while a command
 	// is being committed. The command may or may not take effect.
 	ErrUnknownOutcome = errors.New("leadership lost while committing log: the write may or may not have happened")
 )
@@ -239,7 +239,7 @@ func (n *Node) startRaft(c Config) (err error) {
 		}
 	}()
 	transport := newPromptTransport(n.serial, c.Sizes.Message)
-	log := appliedLog{n.entries, n}
+	log := overlappingLog{appliedLog{n.entries, n}, transport}
 	if n.raft, err = raft.NewRaft(n.settings(c), n.state, log, n.log, n.snapshots, transport); err != nil {
 		return fmt.Errorf("starting raft on %s: %w", c.Dir, err)
 	}
@@ -339,6 +339,9 @@ func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, respons
 	n.waves.enter(func() { f = n.raft.Apply(command, remaining(ctx)) })
 	defer n.waves.leave()
 	if err := f.Error(); err != nil {
+		if errors.Is(err, n.log.firstErr()) { // followers may have the entry, and the next leader may commit it
+			return 0, nil, fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
+		}
 		return 0, nil, wrapRaftError(err)
 	}
 	return f.Index(), f.Response(), nil

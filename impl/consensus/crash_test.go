@@ -30,15 +30,16 @@ type group struct {
 
 // server is a host with a disk, and the process that runs on it.
 type server struct {
-	group   *group
-	id      string
-	address string
-	machine *lab.Machine
-	disk    *simdisk.Disk
-	node    *consensus.Node
-	fsm     *recordingFSM
-	quit    chan struct{} // closed to end the process
-	done    chan struct{} // closed when it has ended
+	group      *group
+	id         string
+	address    string
+	machine    *lab.Machine
+	disk       *simdisk.Disk
+	node       *consensus.Node
+	fsm        *recordingFSM
+	isNonvoter bool          // it is not in the first group, and waits to be added
+	quit       chan struct{} // closed to end the process
+	done       chan struct{} // closed when it has ended
 }
 
 func newGroup(t *testing.T, l *lab.Lab, servers int, configure func(*consensus.Config)) *group {
@@ -85,10 +86,12 @@ func (s *server) start() error {
 		}
 		_ = node.Close() // may return the injected disk error
 	}()
-	if !s.node.HadState() {
+	if !s.node.HadState() && !s.isNonvoter {
 		var group []consensus.Server
 		for _, o := range s.group.servers {
-			group = append(group, consensus.Server{ID: o.id, Address: o.address, Voter: true})
+			if !o.isNonvoter {
+				group = append(group, consensus.Server{ID: o.id, Address: o.address, Voter: true})
+			}
 		}
 		return s.node.Bootstrap(group)
 	}

@@ -52,11 +52,29 @@
 // Locks are advisory. A client that releases one in the holder's name, or edits a semaphore's list of holders, counts as the
 // holder. Such a write passes the lock on without a lock-delay, and so is unsafe for a working holder with any timing.
 //
+// # Why a leader may send entries during its sync
+//
+// A leader sends new entries while it stores them (ahead.go; Ongaro's thesis, section 10.2.1). raft does not know that: it
+// makes its request after the sync, and only then receives the response. To raft, the follower was merely fast. So raft counts no
+// copy of an entry before its own is durable, and no command is acknowledged, applied or announced as committed before a majority
+// has it on disk, the leader included. The request is one that raft could have made, so followers of all releases accept it.
+//
+// If the leader's write fails, or its power, a follower has an entry that the leader never stored. That is like any uncommitted
+// entry of a former leader: the next leader commits or replaces it.
+//   - Its index and term still name only one entry. The leader steps down after a failed write, and after a restart it needs a
+//     later term to lead. Even an only voter does, so its standby's entry conflicts with the next one, and is replaced.
+//   - No server has applied the entry, so replacing it is no contradiction for history.go.
+//   - Its caller gets ErrUnknownOutcome, or no response.
+//
+// A kept response confirms nothing later than its request: serialTransport records the time of sending for reads and leases
+// (contact.go). raft's own lease and VerifyLeader see the time of collection, and no read rests on them. Nor does a long stall
+// keep a leader in office: raft sends empty requests meanwhile, and collects the response only after the last one has ended.
+//
 // # The transport
 //
 // A request from raft passes through these layers, from the first to the last:
 //
-//	promptTransport         announces commits, waits for a follower that is down, splits large requests
+//	promptTransport         sends entries ahead, announces commits, waits for a follower that is down, splits large requests
 //	serialTransport         adds freshness promises, checks who responds, repeats requests for votes
 //	envelopeTransport       names the cluster and the recipient
 //	raft.NetworkTransport   encodes the request, and pools the connections
@@ -80,6 +98,14 @@
 //   - raft backs off from a follower by the number of failed calls, however long each took.
 //   - raft reads a follower's new position from its request after the call, so the call may shorten the request.
 //   - With MaxRPCsInFlight set to 1 there is no pipeline, which would bypass the first three layers.
+//
+// Sending ahead (ahead.go) assumes:
+//   - Until StoreLogs has returned, raft neither requests the replication of its entries nor commits them.
+//   - If StoreLogs fails, the leader steps down, and the command's caller gets that error.
+//   - After a restart, even an only voter writes its next entry in a later term.
+//   - State, CurrentTerm, CommitIndex and GetConfiguration do not wait for the main goroutine, which calls StoreLogs.
+//   - Apart from heartbeats, raft has one request under way to a follower. Its next entries follow the last accepted one.
+//   - A follower accepts entries that it already has, and keeps later ones after a request without entries.
 //
 // serialTransport (transport.go, received.go, contact.go, history.go) assumes:
 //   - Without a heartbeat handler, raft handles heartbeats like other requests.

@@ -169,7 +169,7 @@ func (n *Node) isProvisional(applied EntryID) bool {
 // AwaitsRecovery reports whether this server has been recovered, and has had no leader since.
 func (n *Node) AwaitsRecovery() bool { return n.isProvisional(n.state.lastEntry()) }
 
-// appliedLog is the log as raft sees it. It refuses to drop an applied entry that no snapshot covers. checkHistory
+// appliedLog is a log that refuses to drop an applied entry that no snapshot covers. checkHistory
 // normally stops the server earlier, but it does not know the entries that raft has queued for the state machine.
 type appliedLog struct {
 	*logCache

@@ -28,7 +28,9 @@ const (
 	maxFollowerWait = time.Minute
 )
 
-// promptTransport removes two delays from raft's replication.
+// promptTransport removes three delays from raft's replication.
+//
+// raft sends entries only after the leader has synced them. promptTransport sends them during that sync (ahead.go).
 //
 // raft tells a follower of a commit only with the next entries, or after 50 to 100 ms, for which all stale watchers
 // would wait. promptTransport sends a notice at once: the empty AppendEntries request that raft would send later.
@@ -38,6 +40,7 @@ const (
 type promptTransport struct {
 	serialTransport
 	maxMessage int // see sendInParts
+	followers  followers
 
 	mu sync.Mutex
 	// notices has a key for each follower for which sendNotices runs. The value is nil if no notice is due.
@@ -72,21 +75,32 @@ func newPromptTransport(t serialTransport, maxMessage int) *promptTransport {
 func (t *promptTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse) error {
 	hasEntries := len(args.Entries) > 0
-	isHeartbeat := !hasEntries && args.PrevLogEntry == 0
-	if hasEntries {
-		t.cancelNotice(id)
-	}
 	send := func(part *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 		return t.serialTransport.AppendEntries(id, target, part, resp)
 	}
-	err := sendInParts(args, resp, t.maxMessage, send)
-	if err != nil && !isHeartbeat && t.awaitFollower(id, target, args.RPCHeader, args.Term) {
+	if isHeartbeat := !hasEntries && args.PrevLogEntry == 0; isHeartbeat {
+		return send(args, resp)
+	}
+	if hasEntries {
+		t.cancelNotice(id)
+	}
+	var err error
+	if ahead := t.followers.begin(id, args); ahead != nil && ahead.answers(target, args) {
+		err = ahead.collect(args, resp)
+	} else {
 		err = sendInParts(args, resp, t.maxMessage, send)
 	}
-	if err == nil && resp.Success && hasEntries {
+	if err != nil && t.awaitFollower(id, target, args.RPCHeader, args.Term) {
+		err = sendInParts(args, resp, t.maxMessage, send)
+	}
+	if err != nil || !resp.Success {
+		return err
+	}
+	if hasEntries {
 		t.scheduleNotice(id, target, args)
 	}
-	return err
+	t.followers.succeed(id, target, args)
+	return nil
 }
 
 // InstallSnapshot implements raft.Transport. It cannot read data twice, so it leaves the next attempt to raft.

@@ -5,17 +5,22 @@ import (
 	"time"
 )
 
-// maxHold is how long a wave waits for the commands before it. It bounds the added latency where a commit takes long,
-// such as between distant servers.
-const maxHold = 4 * time.Millisecond
+// A wave waits for the commands before it for at most maxHold, which bounds the added latency where a commit takes long, such as
+// between distant servers. It waits longer by the time of a sync, up to maxSyncHold. Otherwise its entries would follow those of
+// the last wave before the followers have responded, and could not be sent ahead (ahead.go).
+const (
+	maxHold     = 4 * time.Millisecond
+	maxSyncHold = 50 * time.Millisecond
+)
 
 // waves passes concurrent commands to raft in groups. Left alone, raft syncs and replicates whatever has arrived, which
 // on a fast disk is one or two commands, and such a round costs far more than a command. So the commands that arrive
 // during a commit wait for its end, and then share a round. A lone command does not wait.
 type waves struct {
-	mu      sync.Mutex
-	running int   // commands between their submission and leave
-	next    *wave // nil if no command waits
+	mu       sync.Mutex
+	running  int   // commands between their submission and leave
+	next     *wave // nil if no command waits
+	lastSync time.Duration
 }
 
 type wave struct {
@@ -35,8 +40,9 @@ func (w *waves) enter(submit func()) {
 	case w.running > 0:
 		next = &wave{[]func(){submit}, make(chan struct{}), make(chan struct{})}
 		w.next = next
+		hold := maxHold + min(w.lastSync, maxSyncHold)
 		w.mu.Unlock()
-		w.release(next)
+		w.release(next, hold)
 	default:
 		w.running++
 		w.mu.Unlock()
@@ -44,12 +50,12 @@ func (w *waves) enter(submit func()) {
 	}
 }
 
-// release waits for the turn of a wave, and submits all its commands from one goroutine. If each woke up to submit
-// itself, raft would start a round for the first alone.
-func (w *waves) release(next *wave) {
+// release waits for the turn of a wave, but no longer than hold, and submits all its commands from one goroutine. If each woke
+// up to submit itself, raft would start a round for the first alone.
+func (w *waves) release(next *wave, hold time.Duration) {
 	select {
 	case <-next.start:
-	case <-time.After(maxHold):
+	case <-time.After(hold):
 	}
 	w.mu.Lock()
 	w.next = nil
@@ -67,4 +73,11 @@ func (w *waves) leave() {
 	if w.running--; w.running == 0 && w.next != nil {
 		close(w.next.start)
 	}
+}
+
+// recordSync records how long the latest write to the log took.
+func (w *waves) recordSync(took time.Duration) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.lastSync = took
 }

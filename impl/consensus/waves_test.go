@@ -14,13 +14,21 @@ import (
 func TestCommandsWaitForTheRunningCommit(t *testing.T) {
 	const ms = time.Millisecond
 	arrivals := []time.Duration{0, 1 * ms, 2 * ms, time.Minute}
-	for commit, want := range map[time.Duration][]time.Duration{
-		ms / 2:      arrivals,
-		3 * ms:      {0, 3 * ms, 3 * ms, time.Minute},
-		time.Second: {0, ms + maxHold, ms + maxHold, time.Minute},
+	heldUntil := func(d time.Duration) []time.Duration { return []time.Duration{0, d, d, time.Minute} }
+	for _, c := range []struct {
+		sync, commit time.Duration
+		want         []time.Duration
+	}{
+		{0, ms / 2, arrivals},
+		{0, 3 * ms, heldUntil(3 * ms)},
+		{0, time.Second, heldUntil(ms + maxHold)},
+		{10 * ms, 12 * ms, heldUntil(12 * ms)},
+		{10 * ms, time.Second, heldUntil(ms + maxHold + 10*ms)},
+		{time.Second, time.Second, heldUntil(ms + maxHold + maxSyncHold)},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var w waves
+			w.recordSync(c.sync)
 			var wg sync.WaitGroup
 			var got []time.Duration
 			submitted, start := make(chan time.Duration, 2*len(arrivals)), time.Now()
@@ -28,7 +36,7 @@ func TestCommandsWaitForTheRunningCommit(t *testing.T) {
 				wg.Go(func() {
 					time.Sleep(arrival)
 					w.enter(func() { submitted <- time.Since(start) })
-					time.Sleep(commit)
+					time.Sleep(c.commit)
 					w.leave()
 				})
 			}
@@ -36,8 +44,8 @@ func TestCommandsWaitForTheRunningCommit(t *testing.T) {
 			for len(submitted) > 0 {
 				got = append(got, <-submitted)
 			}
-			if !slices.Equal(got, want) {
-				t.Errorf("commits of %v: commands were submitted at %v, want %v", commit, got, want)
+			if !slices.Equal(got, c.want) {
+				t.Errorf("syncs of %v, commits of %v: commands were submitted at %v, want %v", c.sync, c.commit, got, c.want)
 			}
 		})
 	}

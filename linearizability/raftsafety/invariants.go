@@ -6,7 +6,7 @@ import "tribune/linearizability/property"
 func Invariants() []property.Invariant {
 	return []property.Invariant{
 		electionSafety, votesOfMajority, oneVotePerTerm, monotonicVote, monotonicTerm, monotonicCommitIndex,
-		monotonicAppliedIndex, logCoversAppliedState, stateMachineSafety, leaderCompleteness,
+		monotonicAppliedIndex, logCoversAppliedState, leaderStoresFirst, stateMachineSafety, leaderCompleteness,
 	}
 }
 
@@ -50,6 +50,11 @@ var (
 		Name:        "log covers applied state",
 		Requirement: "a server's log and newest snapshot reach as far as its applied state",
 		Source:      "Ongaro and Ousterhout 2014, section 7; hashicorp/raft#248",
+	}
+	leaderStoresFirst = property.Invariant{
+		Name:        "leader stores first",
+		Requirement: "a leader commits no entry before it has stored that entry itself",
+		Source:      "docs/agent-reference.md",
 	}
 	stateMachineSafety = property.Invariant{
 		Name:        "state machine safety",

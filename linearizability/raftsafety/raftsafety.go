@@ -61,6 +61,7 @@ type Monitor struct {
 	commits      []commit                // sorted by index
 	incarnations map[string]*incarnation // by server
 	hardStates   map[string]hardState    // by server ID
+	unstored     int                     // see Unstored
 }
 
 // commit records that the log was committed up to an index in a term or before it.
@@ -74,12 +75,12 @@ type voteKey struct {
 
 // incarnation is what the monitor knows of a server since its raft node last started.
 type incarnation struct {
-	number      int
-	checked     uint64 // last index of the committed entries that were compared
-	committed   uint64
-	applied     uint64
-	lastLedTerm uint64 // the last term in which it was leader
-	shortLogs   int    // number of observations in a row with a log that ends before the applied index
+	number    int
+	checked   uint64 // last index of the committed entries that were compared
+	committed uint64
+	applied   uint64
+	led       leadership // of the last term in which it was leader
+	shortLogs int        // number of observations in a row with a log that ends before the applied index
 	// deferred are checks that wait until the log can be read.
 	deferred []func(current Observation)
 }
@@ -106,6 +107,9 @@ func (m *Monitor) Observe(all []Observation) (elected []Observation) {
 	for _, o := range all {
 		inc := m.incarnations[o.Server]
 		if inc == nil || inc.number != o.Life {
+			if inc != nil {
+				m.countUnstored(inc.led, o)
+			}
 			inc = &incarnation{number: o.Life}
 			m.incarnations[o.Server] = inc
 		}
@@ -115,8 +119,12 @@ func (m *Monitor) Observe(all []Observation) (elected []Observation) {
 			m.checkElection(inc, o, all)
 			elected = append(elected, o)
 		}
+		if o.Leader {
+			m.checkStored(inc, o)
+		}
 		if !o.Silent {
 			m.readLog(inc, o)
+			m.recordReceived(o)
 		}
 		m.recordCommit(o)
 	}
@@ -186,10 +194,10 @@ func (m *Monitor) checkLeader(inc *incarnation, o Observation) bool {
 	if other, ok := m.leaders[o.Term]; ok && other != o.Server {
 		electionSafety.Violate(m.reporter, "%s and %s both lead in term %d", other, o.Server, o.Term)
 	}
-	if inc.lastLedTerm == o.Term {
+	if inc.led.term == o.Term {
 		return false
 	}
-	inc.lastLedTerm = o.Term
+	inc.led = leadership{id: o.ID, term: o.Term}
 	m.leaders[o.Term] = o.Server
 	committed := m.committedBy(o.Term)
 	if o.End < committed { // the snapshot holds the compacted entries
@@ -308,6 +316,7 @@ func hashData(e Entry) uint64 {
 // recovery commits them. Servers with a log from before must not be observed afterwards.
 func (m *Monitor) Rewind(index uint64, tail ...Entry) {
 	rewound := New(m.reporter)
+	rewound.unstored = m.unstored
 	for i, e := range m.entries {
 		if i <= index {
 			rewound.entries[i] = e

@@ -179,6 +179,9 @@ func TestLogInvariants(t *testing.T) {
 		{"a log that ends early while a snapshot is installed",
 			[]sample{{with(server(1, 3, 2, 2), func(o *raftsafety.Observation) { o.End = 1 })},
 				{server(1, 3, 2, 2)}}, ""},
+		{"a leader that commits what it has not stored",
+			[]sample{{with(withoutVoters(asLeader(server(1, 3, 2, 3))), func(o *raftsafety.Observation) { o.Last = 1 })}},
+			"leader stores first"},
 		{"both indexes decrease after a restart",
 			[]sample{
 				{server(1, 3, 2, 2)},
@@ -279,6 +282,40 @@ func TestRewindKeepsOnlyEarlierEntries(t *testing.T) {
 		m.Observe([]raftsafety.Observation{server(2, 5, c.log...)})
 		if !slices.Equal(v.names, c.want) {
 			t.Errorf("after Rewind(2) of the log [1 1 1], the log %v violates %q, want %q", c.log, v.names, c.want)
+		}
+	}
+}
+
+func TestUnstored(t *testing.T) {
+	uncommitted := func(o raftsafety.Observation) raftsafety.Observation {
+		o.Committed, o.Applied = 1, 1
+		return o
+	}
+	restarted := func(log ...uint64) raftsafety.Observation {
+		return with(uncommitted(voted(server(1, 3, log...), 3, 1)), func(o *raftsafety.Observation) { o.Life = 2 })
+	}
+	leader := withoutVoters(asLeader(server(1, 3, 3)))
+	ahead := uncommitted(server(2, 3, 3, 3))
+	for _, c := range []struct {
+		name            string
+		follower, later raftsafety.Observation
+		want            int
+	}{
+		{"a leader that restarts without the entry", ahead, restarted(3), 1},
+		{"a leader that restarts with it", ahead, restarted(3, 3), 0},
+		{"a leader that goes on", ahead, leader, 0},
+		{"a leader with a new disk", ahead, with(restarted(3), func(o *raftsafety.Observation) { o.ID = "new" }), 0},
+		{"a follower that is not ahead", server(2, 3, 3), restarted(3), 0},
+		{"a follower with entries of an earlier term", with(server(2, 3, 2, 2), func(o *raftsafety.Observation) {
+			o.Committed, o.Applied = 0, 0
+		}), restarted(3), 0},
+	} {
+		var v violations
+		m := raftsafety.New(&v)
+		m.Observe(sample{leader, c.follower})
+		m.Observe(sample{c.later})
+		if got := m.Unstored(); got != c.want || len(v.names) > 0 {
+			t.Errorf("%s: Unstored() = %d with the violations %q, want %d and none", c.name, got, v.names, c.want)
 		}
 	}
 }

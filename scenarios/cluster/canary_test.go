@@ -181,6 +181,7 @@ func raftCanaries(w *sim.World) map[string]func() {
 	all := map[string]func(){}
 	for name, states := range map[string][]raftsafety.Observation{
 		"log covers applied state": {state(1, shortLog), state(1, shortLog)},
+		"leader stores first":      {state(1, asLeader(func(o *raftsafety.Observation) { o.Last = 2 }))},
 		"monotonic term":           {state(1, noChange), state(1, func(o *raftsafety.Observation) { o.Term = 4 })},
 		"monotonic commit index": {state(1, noChange),
 			state(1, func(o *raftsafety.Observation) { o.Committed = 2 })},

@@ -351,6 +351,7 @@ func (m *Monitor) Report(r *verdict.Result) {
 	}
 	slices.SortStableFunc(r.Leaders, func(a, b verdict.Leader) int { return cmp.Compare(a.At, b.At) })
 	r.Figures.Leaderless = m.leaderless
+	r.Figures.Unstored = m.raft.Unstored()
 }
 
 // Equal reports whether, in each datacenter, all servers have applied the same entries and have the same state.

@@ -66,6 +66,7 @@ var olderUpgrades = map[string][]string{
 	"0.1.0": {"rollback", "upgrade-old-format"},
 	"0.3.0": {"upgrade-identity", "last-old-server-leaves"},
 	"0.6.0": {"false-refusal-old-leader"},
+	"0.7.0": {"unstored-entries-old-followers"},
 }
 
 func TestLongUpgradeFromLastRelease(t *testing.T) {

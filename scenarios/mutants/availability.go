@@ -59,6 +59,11 @@ func availabilityMutants() []Mutant {
 			"followers learn of a commit only with raft's next message",
 			"consensus/prompt.go", "t.scheduleNotice(id, target, args)", "",
 		},
+		{ // Release 0.7.0 had this one.
+			"syncs-in-turn", "raft", "overlapped-syncs.yaml",
+			"the leader sends an entry only after its own sync, so a write waits for two disks in turn",
+			"consensus/ahead.go", "l.transport.sendAhead(entries)", "",
+		},
 		{
 			"query-retried-once", "forwarding", "audit-outages.yaml",
 			"a stale blocking query fails when its connection breaks for the second time",

@@ -116,3 +116,36 @@ func leakedBacklog() Mutant {
 		}},
 	}
 }
+
+func ackBeforeLeaderSync() Mutant {
+	return Mutant{
+		Name:     "ack-before-leader-sync",
+		Area:     "log and disk",
+		Bug:      "the leader counts its own copy of an entry, and acknowledges the write, before its sync has ended",
+		Scenario: "unstored-entries.yaml",
+		MaxSeeds: 40,
+		Patches: []overlay.Patch{{
+			Name: "ack-before-leader-sync-role",
+			Why:  "only a leader returns early",
+			File: "tribune/impl/consensus/ahead.go",
+			Old:  "	l.transport.sendAhead(entries)\n",
+			New:  "	l.transport.sendAhead(entries)\n	l.leads = l.node.log.running.Load() && l.node.IsLeader()\n",
+		}, {
+			Name: "ack-before-leader-sync-fields",
+			Why:  "the writes stay in order",
+			File: "tribune/impl/consensus/logcache.go",
+			Old:  "	mu    sync.RWMutex\n",
+			New:  "	leads   bool\n	writing sync.WaitGroup\n	mu      sync.RWMutex\n",
+		}, {
+			Name: "ack-before-leader-sync",
+			Why:  "an entry that only one follower has on disk is committed, and then lost",
+			File: "tribune/impl/consensus/logcache.go",
+			Old:  "	if err := c.LogStore.StoreLogs(logs); err != nil {\n",
+			New: `	c.writing.Wait()
+	if c.leads {
+		c.writing.Go(func() { _ = c.LogStore.StoreLogs(logs) })
+	} else if err := c.LogStore.StoreLogs(logs); err != nil {
+`,
+		}},
+	}
+}

@@ -126,6 +126,7 @@ func written() []Mutant {
 		logUsedAfterFailure(),
 		indexlessSegment(),
 		leakedBacklog(),
+		ackBeforeLeaderSync(),
 		earlyAck(),
 		uncommittedAck(),
 		forgottenVote(),

@@ -212,6 +212,8 @@ type Figures struct {
 	Memory     levels.Memory
 	Leaderless []outage.Span // the times without a leader in the first datacenter
 	Unreplayed string        // why a check that needs the committed log was skipped, if one was
+	// Unstored is how many leaders of the first datacenter restarted without an entry that they had sent to a follower.
+	Unstored int
 }
 
 // Text formats the metrics as a multi-line report.
@@ -223,6 +225,9 @@ func (f Figures) Text() string {
 	}
 	if len(f.Memory.Held) > 0 {
 		fmt.Fprintf(&b, "Memory at the end, without large objects: %v\n", f.Memory)
+	}
+	if f.Unstored > 0 {
+		fmt.Fprintf(&b, "Leaders that never stored an entry which a follower had received: at least %d\n", f.Unstored)
 	}
 	if f.Unreplayed != "" {
 		fmt.Fprintf(&b, "A check that needs the committed log was skipped: %s\n", f.Unreplayed)

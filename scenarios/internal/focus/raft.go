@@ -139,8 +139,23 @@ func power(s *storm) {
 			s.wait(second)
 		}
 	}
-	s.play(2*second, cut, cut, isolateLeader, cutAt("log-write", "log-written", "log-sync", "log-synced"),
+	s.play(2*second, cut, cut, isolateLeader, failBehindFollower, cutAt("log-write", "log-written", "log-sync", "log-synced"),
 		cutAt("snapshot-taken", "log-compacting"), cutAt("log-truncated", "segment-created", "segment-remove"))
+}
+
+// failBehindFollower slows the leader's disk, and cuts its power when a follower has stored an entry first. If a link of the
+// leader is cut too, a majority may lack that entry.
+func failBehindFollower(s *storm) {
+	length := s.between(1500*ms, 2500*ms)
+	s.begin(spec.Fault{Kind: "disk-slow", Target: leader, By: spec.Duration{Duration: s.between(50*ms, 300*ms)}}, length)
+	if s.oneIn(2) {
+		s.begin(spec.Fault{Kind: "partition", Target: leader, With: follower}, length)
+	}
+	cut := on("log-synced", s.fault("power", pick(s, leader, leader, all)))
+	cut.Of = follower
+	cut.Nth = s.count(1, 5)
+	s.begin(cut, s.between(200*ms, 2*second))
+	s.wait(length + second)
 }
 
 func snapshots(s *storm) {
