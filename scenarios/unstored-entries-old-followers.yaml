@@ -4,6 +4,7 @@ about: >
 topics: [upgrades]
 upgrade: {from: 0.7.0, upgraded: [s1]}
 topology: {servers: 3, clients: 3}
+agent: {sizes: {segment_size_mb: 0.002}}   # a full disk fails the next segment
 disk: {sync: 2ms}
 workload: {rate: 20, keys: 3, mix: {get: 40, put: 45, cas: 15}}
 duration: 65s
@@ -17,4 +18,3 @@ faults:
   - {kind: disk-full, target: s1, at: 30s, for: 3s}
   - {kind: transfer-leader, target: s1, at: 42s, retries: 2}
   - {kind: disk-stall, target: s1, at: 46s, for: 15s}
-seeds: 2

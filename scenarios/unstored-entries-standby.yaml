@@ -3,6 +3,7 @@ about: >
   entry when it returns. The standby must follow, and must not take the two entries for two histories.
 topics: [disks, raft]
 topology: {servers: 2, clients: 2}
+agent: {sizes: {segment_size_mb: 0.002}}   # a full disk fails the next segment
 disk: {sync: 2ms}
 workload: {rate: 20, keys: 3, mix: {get: 40, put: 45, cas: 15}}
 duration: 45s

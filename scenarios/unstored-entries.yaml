@@ -1,12 +1,12 @@
 about: >
   A follower has an entry that its leader has not stored. The leader then loses power, fails to sync, fills its disk or
-  stalls; also while it hands over, and while the group changes. No acknowledged write may be lost, and a write that has
-  failed at the leader may still take effect.
+  stalls. No acknowledged write may be lost, and a write that has failed at the leader may still take effect.
 topics: [disks, raft]
 topology: {servers: 3, clients: 3}
+agent: {sizes: {segment_size_mb: 0.002}}   # a full disk fails the next segment
 disk: {sync: 2ms}
 workload: {rate: 20, keys: 3, mix: {get: 40, put: 45, cas: 15}, contenders: 2, lock_delay: 1s}
-duration: 100s
+duration: 62s
 faults:
   # One follower is cut off, so a majority may lack the entry when all have restarted.
   - {kind: disk-slow, target: leader, by: 300ms, at: 8s, for: 4s}
@@ -18,12 +18,4 @@ faults:
   - {kind: disk-full, target: leader, at: 35s, for: 3s}
   # This stall is long enough for a successor, which commits the entry.
   - {kind: disk-stall, target: leader, at: 44s, for: 15s}
-  # The handover waits for the stalled write.
-  - {kind: disk-stall, target: leader, at: 65s, for: 2s}
-  - {kind: transfer-leader, target: leader, at: 65.5s, retries: 5}
-  - {kind: power, target: leader, at: 66s, for: 2s}
-  # The leader removes a follower, and adds it again.
-  - {kind: disk-slow, target: leader, by: 300ms, at: 74s, for: 6s}
-  - {kind: remove-peer, target: follower, at: 75s, retries: 5}
-  - {kind: power, target: leader, on: log-synced, of: follower, at: 75.5s, for: 2s}
 seeds: 3

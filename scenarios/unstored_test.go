@@ -10,10 +10,12 @@ import (
 // The scenarios on unstored entries pass also if no leader sends ahead, so this test shows that they reach their state.
 func TestLongFollowersHaveUnstoredEntries(t *testing.T) {
 	testenv.Long(t)
-	for _, file := range []string{"unstored-entries.yaml", "unstored-entries-standby.yaml"} {
+	for _, file := range []string{
+		"unstored-entries.yaml", "unstored-entries-standby.yaml", "unstored-entries-handover.yaml", "unstored-entries-group.yaml",
+	} {
 		t.Run(file, func(t *testing.T) {
 			t.Parallel()
-			const seeds = 5 // most seeds reach the state several times
+			const seeds = 5 // nearly each seed reaches the state
 			for seed := range uint64(seeds) {
 				if run(t, load(t, file), seed+1, launch.Perturb{}).Figures.Unstored > 0 {
 					return

@@ -52,6 +52,7 @@ func (t *promptTransport) sendAhead(entries []*raft.Log) {
 	}
 	entries = entries[:min(len(entries), n.config.Sizes.MessageEntries)]
 	entries = firstPart(entries, t.maxMessage)
+	// The previous entry has this term too, or else no follower is idle at it, and nothing is sent.
 	request := &raft.AppendEntriesRequest{
 		RPCHeader: n.header(), Term: term, PrevLogEntry: entries[0].Index - 1, PrevLogTerm: term,
 		Entries: entries, LeaderCommitIndex: n.raft.CommitIndex(),
@@ -68,7 +69,8 @@ func changesGroup(entry *raft.Log) bool { return entry.Type == raft.LogConfigura
 type aheadCall struct {
 	id          raft.ServerID
 	target      raft.ServerAddress
-	previous    EntryID // of the request's own term
+	term        uint64
+	previous    uint64 // the index before the entries
 	entries     int
 	commitIndex uint64
 
@@ -85,7 +87,7 @@ func (c *aheadCall) finish(err error) {
 // answers reports whether the result of c can stand for that of raft's request. A leader never replaces an entry within its
 // term, so the two requests begin with the same entries if they have the same term and the same previous index.
 func (c *aheadCall) answers(target raft.ServerAddress, args *raft.AppendEntriesRequest) bool {
-	return c.target == target && c.previous == EntryID{args.PrevLogEntry, args.Term}
+	return c.target == target && c.term == args.Term && c.previous == args.PrevLogEntry
 }
 
 // collect waits for the result of c, and returns it for raft's request. After a success, it reduces args to what the follower
@@ -110,8 +112,9 @@ type followers struct {
 type follower struct {
 	id     raft.ServerID
 	target raft.ServerAddress
-	// idleAt is the last entry that raft knows the server to have. It is zero while raft waits for a response, and after a failure.
-	// On a slow link, raft's next request would then have more entries than one that is sent ahead, and would wait behind it.
+	// idleAt is the last entry that raft knows the server to have. It is zero after a failure, and while raft waits for a
+	// response. Nothing is sent ahead meanwhile: on a slow link, raft's next request would have further entries, and these would
+	// wait for a second round trip.
 	idleAt EntryID
 	ahead  *aheadCall // nil if there is none that raft has yet to collect
 }
@@ -184,8 +187,8 @@ func (f *followers) beginAhead(request *raft.AppendEntriesRequest) []*aheadCall 
 			continue
 		}
 		to.ahead = &aheadCall{
-			id: to.id, target: to.target, previous: previous, entries: len(request.Entries),
-			commitIndex: request.LeaderCommitIndex, done: make(chan struct{}),
+			id: to.id, target: to.target, term: request.Term, previous: previous.Index,
+			entries: len(request.Entries), commitIndex: request.LeaderCommitIndex, done: make(chan struct{}),
 		}
 		calls = append(calls, to.ahead)
 	}

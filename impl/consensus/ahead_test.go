@@ -50,6 +50,9 @@ func (g *group) settle() (leader *server, followers []*server) {
 	}
 	leader = g.servers[slices.IndexFunc(g.servers, leads)]
 	time.Sleep(2 * time.Second)
+	if err := leader.node.Barrier(g.t.Context()); err != nil { // without it, the leader has no lease
+		g.t.Fatalf("Barrier() at %s = %v, want nil", leader.id, err)
+	}
 	if _, _, err := leader.node.Apply(g.t.Context(), []byte("settled")); err != nil {
 		g.t.Fatalf("Apply() at %s = %v, want nil", leader.id, err)
 	}
@@ -232,8 +235,8 @@ func TestKeptResponseConfirmsNoLease(t *testing.T) {
 				if err := <-result; !errors.Is(err, c.wantOutcome) {
 					t.Errorf("Apply() = %v, want %v", err, c.wantOutcome)
 				}
-				if fresh := leader.node.Fresh(); fresh.After(cut) {
-					t.Errorf("Fresh() is %v after the leader was cut off, want a time before that", fresh.Sub(cut))
+				if age := cut.Sub(leader.node.Fresh()); age < 0 || age > 20*time.Millisecond {
+					t.Errorf("Fresh() is %v before the leader was cut off, want 0 to 20ms", age)
 				}
 			})
 		})

@@ -246,7 +246,7 @@ func TestRaftWaitsForItsOwnWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := startBareRaft(t)
 		b.lead(t)
-		var sent atomic.Uint64
+		var sent atomic.Uint64 // the last index that the latest request covers
 		b.addFollower(t, func(args *raft.AppendEntriesRequest, _ *raft.AppendEntriesResponse) error {
 			if !looksLikeHeartbeat(args) {
 				sent.Store(args.PrevLogEntry + uint64(len(args.Entries)))
@@ -258,6 +258,9 @@ func TestRaftWaitsForItsOwnWrite(t *testing.T) {
 		// The hook runs on the main goroutine, so a method that waits for that goroutine would end the test in a deadlock.
 		b.store.beforeNextWrite(func() error {
 			time.Sleep(5 * time.Second)
+			sent.Store(0)
+			time.Sleep(100 * time.Millisecond)
+			synctest.Wait()
 			if got := b.raft.CommitIndex(); got != before || sent.Load() != before {
 				t.Errorf("during StoreLogs: entry %d is committed and %d sent, want %d for both", got, sent.Load(), before)
 			}

@@ -100,7 +100,8 @@
 //   - With MaxRPCsInFlight set to 1 there is no pipeline, which would bypass the first three layers.
 //
 // Sending ahead (ahead.go) assumes:
-//   - Until StoreLogs has returned, raft neither requests the replication of its entries nor commits them.
+//   - Until StoreLogs has returned, raft neither requests the replication of its entries nor commits them. It goes on sending
+//     requests without entries.
 //   - If StoreLogs fails, the leader steps down, and the command's caller gets that error.
 //   - After a restart, even an only voter writes its next entry in a later term.
 //   - State, CurrentTerm, CommitIndex and GetConfiguration do not wait for the main goroutine, which calls StoreLogs.

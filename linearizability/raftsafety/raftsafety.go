@@ -120,8 +120,9 @@ func (m *Monitor) Observe(all []Observation) (elected []Observation) {
 			elected = append(elected, o)
 		}
 		if o.Leader {
-			m.checkStored(inc, o)
+			m.checkStored(o)
 		}
+		inc.led.stored = max(inc.led.stored, o.Last)
 		if !o.Silent {
 			m.readLog(inc, o)
 			m.recordReceived(o)

@@ -7,22 +7,21 @@ package raftsafety
 type leadership struct {
 	id       string // of the leader
 	term     uint64
-	stored   uint64 // the last index that the leader was seen to have
+	stored   uint64 // the highest index that it was seen to have, also after that term
 	received uint64 // the last index of this term that another server was seen to have beyond that
 }
 
-// Unstored returns how many leaders were seen to restart without an entry that a follower had received from them. It misses
-// those that receive the entry from their successor before they are observed again.
+// Unstored returns how many leaders were seen to restart without an entry that a follower had received from them. It is an
+// estimate: a successor may change a leader's log before that is observed again.
 func (m *Monitor) Unstored() int { return m.unstored }
 
-// checkStored checks that a leader has its committed entries in its own log, and records the end of that log.
-func (m *Monitor) checkStored(inc *incarnation, o Observation) {
+// checkStored checks that a leader has its committed entries in its own log.
+func (m *Monitor) checkStored(o Observation) {
 	// The log seems empty if it has been closed or replaced since the other fields were read.
 	if o.Last > 0 && o.Committed > o.Last {
 		leaderStoresFirst.Violate(m.reporter, "%s leads in term %d and has committed entry %d, but has stored its log only up to %d",
 			o.Server, o.Term, o.Committed, o.Last)
 	}
-	inc.led.stored = max(inc.led.stored, o.Last)
 }
 
 // recordReceived records the last entry of a follower, if its leader was not seen to have it.

@@ -17,6 +17,7 @@ import (
 	"tribune/scenarios/earlier"
 	"tribune/scenarios/format"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
 	"tribune/sim"
 	"tribune/sim/launch"
 	"tribune/sim/overlay"
@@ -35,7 +36,7 @@ func load(t *testing.T, name, from string) spec.Scenario {
 	return *s
 }
 
-func mustPass(t *testing.T, binary string, s spec.Scenario, seed uint64) {
+func mustPass(t *testing.T, binary string, s spec.Scenario, seed uint64) verdict.Result {
 	t.Helper()
 	r, err := scenarios.Run(t.Context(), binary, scenarios.Order{Scenario: s, Seed: seed}, launch.Perturb{},
 		scenarios.Listener{})
@@ -51,6 +52,7 @@ func mustPass(t *testing.T, binary string, s spec.Scenario, seed uint64) {
 	if note := r.Verdicts[len(r.Verdicts)-1].Text; r.Stepped == nil && !strings.Contains(note, "weakened for nodes on "+s.Upgrade.From) {
 		t.Errorf("the last verdict is %q, want it to name the weakened checks", note)
 	}
+	return r
 }
 
 // TestLongUpgradeFromCurrent runs everything but the code of an earlier release.
@@ -66,12 +68,27 @@ var olderUpgrades = map[string][]string{
 	"0.1.0": {"rollback", "upgrade-old-format"},
 	"0.3.0": {"upgrade-identity", "last-old-server-leaves"},
 	"0.6.0": {"false-refusal-old-leader"},
-	"0.7.0": {"unstored-entries-old-followers"},
 }
 
 func TestLongUpgradeFromLastRelease(t *testing.T) {
 	testenv.Long(t)
 	testUpgradeFrom(t, releases.Last(), []string{"upgrade"}, 2)
+}
+
+func TestLongOldFollowersHaveUnstoredEntries(t *testing.T) {
+	testenv.Long(t)
+	const version = "0.7.0"
+	const seeds = 5 // nearly each seed reaches the state
+	versions := releases.Versions()
+	i := slices.IndexFunc(versions, func(r releases.Release) bool { return r.Version == version })
+	binary := buildWith(t, versions[i])
+	s := load(t, "unstored-entries-old-followers", version)
+	for seed := range uint64(seeds) {
+		if mustPass(t, binary, s, seed+1).Figures.Unstored > 0 {
+			return
+		}
+	}
+	t.Errorf("Figures.Unstored = 0 with seeds 1 to %d, want a leader that never stored what it had sent", seeds)
 }
 
 func TestLongOlderUpgrades(t *testing.T) {
@@ -103,6 +120,18 @@ func TestUpgradeBeginsAtTheLastRelease(t *testing.T) {
 
 // testUpgradeFrom runs the seeds of some scenarios, but at most maxSeeds of each.
 func testUpgradeFrom(t *testing.T, r releases.Release, names []string, maxSeeds int) {
+	binary := buildWith(t, r)
+	for _, name := range names {
+		s := load(t, name, r.Version)
+		for seed := range uint64(min(s.Seeds, maxSeeds)) {
+			mustPass(t, binary, s, seed+1)
+		}
+	}
+}
+
+// buildWith returns a simulator that also has the agent of a release.
+func buildWith(t *testing.T, r releases.Release) (binary string) {
+	t.Helper()
 	commit := r.Commit
 	if exec.Command("git", "cat-file", "-e", commit).Run() != nil {
 		if out, err := exec.Command("git", "fetch", "--depth", "1", "origin", commit).CombinedOutput(); err != nil {
@@ -110,21 +139,15 @@ func testUpgradeFrom(t *testing.T, r releases.Release, names []string, maxSeeds 
 				commit, err, out)
 		}
 	}
-	from := r.Version
-	patches, err := earlier.Patches(from)
+	patches, err := earlier.Patches(r.Version)
 	if err != nil {
 		t.Fatal(err)
 	}
-	binary, err := launch.Build(launch.Options{Package: testsim.Package, KeepFlags: true, Patches: patches})
+	binary, err = launch.Build(launch.Options{Package: testsim.Package, KeepFlags: true, Patches: patches})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range names {
-		s := load(t, name, from)
-		for seed := range uint64(min(s.Seeds, maxSeeds)) {
-			mustPass(t, binary, s, seed+1)
-		}
-	}
+	return binary
 }
 
 func TestRunNeedsTheRevision(t *testing.T) {

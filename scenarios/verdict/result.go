@@ -227,7 +227,7 @@ func (f Figures) Text() string {
 		fmt.Fprintf(&b, "Memory at the end, without large objects: %v\n", f.Memory)
 	}
 	if f.Unstored > 0 {
-		fmt.Fprintf(&b, "Leaders that never stored an entry which a follower had received: at least %d\n", f.Unstored)
+		fmt.Fprintf(&b, "Leaders that never stored an entry which a follower had received: %d\n", f.Unstored)
 	}
 	if f.Unreplayed != "" {
 		fmt.Fprintf(&b, "A check that needs the committed log was skipped: %s\n", f.Unreplayed)
