@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
 	"net/netip"
@@ -107,11 +108,13 @@ func (c *cluster) launch(i int) (process, error) {
 	if err != nil {
 		return process{}, err
 	}
-	defer log.Close() // the process has its own descriptor
 	command := c.system.command(c.servers, i)
 	ctx, stop := context.WithCancel(c.ctx)
 	p := process{exec.CommandContext(ctx, command[0], command[1:]...), stop, new(atomic.Bool), make(chan struct{})}
-	p.Stdout, p.Stderr = log, log
+	// A writer that is not a file gets a pipe. Wait then also waits for the processes that inherit it, such as a tracer.
+	output := struct{ io.Writer }{log}
+	p.Stdout = output
+	p.Stderr = output
 	p.Cancel = func() error {
 		if p.abrupt.Load() {
 			return p.Process.Kill()
@@ -124,10 +127,11 @@ func (c *cluster) launch(i int) (process, error) {
 	p.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if err := p.Start(); err != nil {
 		stop()
-		return process{}, err
+		return process{}, errors.Join(err, log.Close())
 	}
 	c.wg.Go(func() {
 		defer close(p.exited)
+		defer log.Close() // the log is optional
 		err := p.Wait()
 		if ctx.Err() == nil {
 			c.stop(c.withLog(i, fmt.Errorf("the server exited: %w", cmp.Or(err, errors.New("exit status 0")))))
