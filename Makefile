@@ -170,6 +170,7 @@ bench-agent:
 
 # Benchmarks Tribune, etcd and Consul under the same load, and writes a page with plots (bench/README.md).
 # PART=quick takes three minutes, and PART=summary measures what that page shows. CONSUL and ETCD name the peers' programs.
+# The writes on a slow disk need strace.
 bench-report:
 	go run ./bench/compare -report bench-report -part $(or $(PART),all)
 

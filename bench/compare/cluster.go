@@ -186,7 +186,7 @@ type usage struct {
 	cpuSeconds float64
 	memory     float64 // resident bytes
 	peakMemory float64 // sum of each server's peak resident bytes
-	otherCPU   float64 // busySeconds minus the processor time of the servers and of this process
+	otherCPU   float64 // busySeconds minus the processor time of the servers, their tracers and this process
 }
 
 // usage returns the total resource usage of the servers.
@@ -203,6 +203,7 @@ func (c *cluster) usage() (sum usage, err error) {
 	if err != nil {
 		return sum, err
 	}
+	var tracersCPU float64
 	for i, p := range c.processes {
 		proc, err := procfs.NewProc(p.Process.Pid)
 		if err != nil {
@@ -216,11 +217,16 @@ func (c *cluster) usage() (sum usage, err error) {
 		if err != nil {
 			return sum, c.withLog(i, err)
 		}
+		tracerCPU, err := tracerSeconds(p.Process.Pid)
+		if err != nil {
+			return sum, c.withLog(i, err)
+		}
+		tracersCPU += tracerCPU
 		sum.cpuSeconds += stat.CPUTime()
 		sum.memory += float64(status.VmRSS)
 		sum.peakMemory += float64(status.VmHWM)
 	}
-	sum.otherCPU = machineCPU - selfStat.CPUTime() - sum.cpuSeconds
+	sum.otherCPU = machineCPU - selfStat.CPUTime() - sum.cpuSeconds - tracersCPU
 	return sum, nil
 }
 

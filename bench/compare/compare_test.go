@@ -25,8 +25,12 @@ import (
 	"tribune/sim/progress"
 )
 
-// TestMain runs the test binary as a fake server if its arguments are "serve" or "fail" and an address.
+// TestMain runs the test binary as a fake server if its arguments are "serve", "sync" or "fail" and an address.
 func TestMain(m *testing.M) {
+	exitIfProbe()
+	if len(os.Args) == 3 && os.Args[1] == "sync" {
+		panic(http.ListenAndServe(os.Args[2], http.HandlerFunc(syncOnNewThread)))
+	}
 	if len(os.Args) == 3 && os.Args[1] == "fail" {
 		fmt.Fprintln(os.Stderr, "no disk")
 		os.Exit(3)
@@ -124,6 +128,24 @@ func TestLongInterruptStopsTheServers(t *testing.T) {
 			t.Errorf("after the interrupt: process %d is still running, want it to have exited", p.Process.Pid)
 		}
 	}
+}
+
+// scriptSystem is a system whose servers are a shell script.
+type scriptSystem struct {
+	fakeSystem
+	script string
+}
+
+func (s scriptSystem) command([]server, int) []string { return []string{"/bin/sh", "-c", s.script} }
+
+func TestCloseWaitsForWhatAServerLeavesBehind(t *testing.T) {
+	c, err := start(t.Context(), scriptSystem{script: "(sleep 0.2; echo last words) &"}, 1, t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	<-c.ctx.Done() // the server has exited
+	c.close()
+	checkContains(t, "the server's log", readFile(t, "", c.servers[0].logFile()), "last words")
 }
 
 func TestLongLostServersGetNoWarning(t *testing.T) {

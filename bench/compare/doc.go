@@ -6,7 +6,7 @@
 //
 //   - system.go: the interface of a system, and the operations; consul.go, etcd.go, etcdwire.go: the systems.
 //   - selection.go: what each part measures; programs.go: finding or building the systems that it needs.
-//   - protection.go: ACLs and encryption.
+//   - protection.go: ACLs and encryption; slowdisk.go: syncs that strace delays.
 //   - cluster.go: server processes; load.go: clients that measure them.
 //   - paths.go: requests at the leader or through a follower; recovery.go: restarts and restores.
 //   - site.go: the load of a site; watchers.go: its blocking queries; failures.go: its errors.

@@ -32,6 +32,7 @@ type options struct {
 }
 
 func main() {
+	exitIfProbe()
 	var o options
 	flag.StringVar(&o.report, "report", "bench-report", "`DIR` to write the HTML report to")
 	flag.StringVar(&o.dir, "dir", "",
@@ -42,7 +43,8 @@ func main() {
 	flag.StringVar(&o.only, "only", "",
 		"measure only operations whose names contain `TEXT`, such as write; 'write|DNS' selects both")
 	flag.StringVar(&o.part, "part", partAll, "measure only one `PART`: operations (each one, with clients at all servers),\n"+
-		"paths (writes, reads through a follower, protected reads, restart and restore),\n"+
+		"paths (writes, also with 3 ms added to each sync, which needs strace; reads through a follower;\n"+
+		"protected reads; restart and restore),\n"+
 		"site (client agents, watchers, DNS and changes at a fixed rate; the memory of blocking queries;\n"+
 		"a rolling restart; a killed and a frozen leader),\n"+
 		"summary (paths and site, without the load of 10,000 watchers, and with one round of restart and restore), or\n"+
@@ -83,6 +85,7 @@ func compare(ctx context.Context, o options) (err error) {
 	if s.fsyncLatency, err = measureFsyncLatency(dir); err != nil {
 		return err
 	}
+	s.addSlowDisk(ctx)
 	if s.protection, err = newProtection(dir); err != nil {
 		return err
 	}
@@ -94,7 +97,8 @@ func compare(ctx context.Context, o options) (err error) {
 func (s *study) runAndReport(ctx context.Context, out io.Writer) error {
 	runErr := s.run(ctx, progress.New(os.Stderr))
 	if len(s.results) == 0 {
-		return runErr // an empty page must not replace an earlier one
+		// An empty page must not replace an earlier one.
+		return errors.Join(runErr, errors.New("nothing was measured, so no report was written"))
 	}
 	for _, t := range append(s.overview(), s.method().Tables...) {
 		writeMarkdown(out, t)

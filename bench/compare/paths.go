@@ -15,11 +15,11 @@ import (
 
 // A path is the way that requests take through a cluster of three servers: an operation, and where its clients connect.
 type path struct {
-	name      operation // in the results
-	op        operation
-	clients   int
-	via       role
-	protected bool // with ACLs and encryption
+	name    operation // in the results
+	op      operation
+	clients int
+	via     role
+	setup   setup
 }
 
 const (
@@ -49,30 +49,73 @@ const (
 	viaFollower // one of them
 )
 
+// A setup says how the servers of a path run. Each setup has its own clusters.
+type setup string
+
+const (
+	plainSetup     setup = "plain"
+	slowDiskSetup  setup = "slow disk" // see slowdisk.go
+	protectedSetup setup = "protected" // with ACLs and encryption
+)
+
+func setups() []setup { return []setup{plainSetup, slowDiskSetup, protectedSetup} }
+
 func paths() []path {
 	return []path{
-		{sequentialWrite, kvWrite, 1, viaLeader, false},
-		{"KV write at the leader, 16 clients", kvWrite, 16, viaLeader, false},
-		{"KV write at the leader, 64 clients", kvWrite, 64, viaLeader, false},
-		{"KV write at all servers, 16 clients", kvWrite, 16, viaAll, false},
-		{concurrentWrite, kvWrite, 64, viaAll, false},
-		{followerRead, kvRead, 16, viaFollower, false},
-		{readBesideWrites, kvRead, 16, viaFollower, false},
-		{"consistent KV read with ACLs and TLS, 16 clients", kvConsistent, 16, viaAll, true},
+		{sequentialWrite, kvWrite, 1, viaLeader, plainSetup},
+		{"KV write at the leader, 16 clients", kvWrite, 16, viaLeader, plainSetup},
+		{"KV write at the leader, 64 clients", kvWrite, 64, viaLeader, plainSetup},
+		{sequentialWrite + onSlowDisk, kvWrite, 1, viaLeader, slowDiskSetup},
+		{"KV write at the leader, 16 clients" + onSlowDisk, kvWrite, 16, viaLeader, slowDiskSetup},
+		{"KV write at the leader, 64 clients" + onSlowDisk, kvWrite, 64, viaLeader, slowDiskSetup},
+		{"KV write at all servers, 16 clients", kvWrite, 16, viaAll, plainSetup},
+		{concurrentWrite, kvWrite, 64, viaAll, plainSetup},
+		{followerRead, kvRead, 16, viaFollower, plainSetup},
+		{readBesideWrites, kvRead, 16, viaFollower, plainSetup},
+		{"consistent KV read with ACLs and TLS, 16 clients", kvConsistent, 16, viaAll, protectedSetup},
 	}
 }
 
-// selectedPaths returns the paths to measure on clusters with or without protection.
-func (o options) selectedPaths(protected bool) []path {
-	return slices.DeleteFunc(paths(), func(p path) bool { return p.protected != protected || !o.selects(partPaths, p.name) })
+// selectedPaths returns the paths to measure that have one of the given setups.
+func (o options) selectedPaths(setups ...setup) (selected []path) {
+	for _, p := range paths() {
+		if slices.Contains(setups, p.setup) && o.selects(partPaths, p.name) {
+			selected = append(selected, p)
+		}
+	}
+	return selected
 }
 
 // selectedPathNames returns the names of all paths to measure.
 func (o options) selectedPathNames() (names []operation) {
-	for _, p := range slices.Concat(o.selectedPaths(false), o.selectedPaths(true)) {
+	for _, p := range o.selectedPaths(setups()...) {
 		names = append(names, p.name)
 	}
 	return names
+}
+
+// measurableSetups returns the setups that have a selected path, and that this machine can provide.
+func (s *study) measurableSetups() (measurable []setup) {
+	for _, setup := range setups() {
+		if setup == slowDiskSetup && !s.hasSlowDisk() {
+			continue
+		}
+		if len(s.selectedPaths(setup)) > 0 {
+			measurable = append(measurable, setup)
+		}
+	}
+	return measurable
+}
+
+// systemsWith returns the systems that support a setup, configured for it.
+func (s *study) systemsWith(setup setup) (systems []system) {
+	if setup != slowDiskSetup {
+		return s.variants(setup == protectedSetup)
+	}
+	for _, sys := range s.systems {
+		systems = append(systems, slowDiskSystem{sys})
+	}
+	return systems
 }
 
 // measurePaths starts a cluster of each system, and measures all rounds of the paths on them. The speed of a shared
@@ -152,6 +195,11 @@ func (c contender) takeTurn(ctx context.Context, duration time.Duration) error {
 	metrics, err := c.load.measureAll(ctx, c.op, duration)
 	if err := errors.Join(err, writers.Wait()); err != nil {
 		return err
+	}
+	if c.setup == slowDiskSetup {
+		if err := checkDelayed(c.load.cluster.system, metrics); err != nil {
+			return err
+		}
 	}
 	metrics[failures] += float64(failed.Load())
 	c.results.add(c.load.cluster.system, pathServers, c.name, metrics)

@@ -32,6 +32,7 @@ func TestPeersOfASelection(t *testing.T) {
 		{options{part: partSite, only: "frozen", baseline: "/old"}, "", "", "run consul, run /old"},
 		{options{part: partSite, only: "frozen|killed"}, "", "", buildsEtcd},
 		{options{part: partPaths}, "", "", buildsEtcd},
+		{options{part: partPaths, only: "sync"}, "", "", buildsEtcd},
 		{options{part: partPaths, only: "rest"}, "", "", onlyConsul},
 		{options{part: partPaths, only: "follower"}, "", "", onlyConsul},
 		{options{part: partPaths, only: "consistent"}, "", "", onlyConsul},

@@ -305,6 +305,12 @@ func (s *study) method() paper.Section {
 		[]string{"machine", describeCPU()},
 		[]string{"used by other programs", s.describeBackgroundLoad()},
 		[]string{"fsync", s.fsyncLatency.Round(time.Microsecond).String()},
+	)
+	if s.hasSlowDisk() {
+		title := fmt.Sprintf("fsync with %v added", syncDelay)
+		t.Rows = append(t.Rows, []string{title, s.slowFsyncLatency.Round(time.Microsecond).String()})
+	}
+	t.Rows = append(t.Rows,
 		[]string{"ACLs, TLS and gossip encryption, unless stated", map[bool]string{false: "off", true: "on"}[s.protect]},
 		[]string{"rounds", fmt.Sprint(s.rounds)},
 		[]string{"confidence level of the intervals", fmt.Sprintf("%.0f %%", 100*coverage(s.rounds))},
@@ -345,6 +351,9 @@ func (s *study) describeMethod() []string {
 			"etcd is measured with a connection for each client, and with one for each server that the clients share. The "+
 				"higher throughput counts.",
 		)
+	}
+	if s.hasSlowDisk() {
+		paragraphs = append(paragraphs, describeSlowDisk())
 	}
 	if len(s.selectedSiteLoads()) > 0 {
 		paragraphs = append(paragraphs, s.describeSites())

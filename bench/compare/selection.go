@@ -52,7 +52,7 @@ func (o options) measuresEtcd() bool {
 	if !o.protect {
 		unprotected = o.selectedOperations()
 	}
-	for _, p := range o.selectedPaths(false) {
+	for _, p := range o.selectedPaths(plainSetup, slowDiskSetup) {
 		unprotected = append(unprotected, p.op)
 	}
 	supported := etcdAPI{}.requests()

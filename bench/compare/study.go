@@ -20,20 +20,21 @@ import (
 // study measures all systems in turn, several times.
 type study struct {
 	options
-	dir          string // parent directory of the servers' data
-	systems      []system
-	protection   *protection   // for the systems that support it
-	versions     []string      // versions[i] is the version of systems[i]
-	missing      []string      // sentences about what was not measured, and why
-	fsyncLatency time.Duration // median time of a small write and its fsync
-	results      results
+	dir              string // parent directory of the servers' data
+	systems          []system
+	protection       *protection   // for the systems that support it
+	versions         []string      // versions[i] is the version of systems[i]
+	missing          []string      // sentences about what was not measured, and why
+	fsyncLatency     time.Duration // median time of a small write and its fsync
+	slowFsyncLatency time.Duration // the same on the slow disk; 0 if the study has none
+	results          results
 }
 
 // clusterSizes returns the numbers of servers to measure with.
 func clusterSizes() []int { return []int{1, 3} }
 
 func (s *study) selectsNothing() bool {
-	return len(s.trials())+len(s.selectedPaths(false))+len(s.selectedPaths(true)) == 0
+	return len(s.trials())+len(s.selectedPathNames()) == 0
 }
 
 // A trial starts a cluster of each of its systems in turn, and measures it.
@@ -118,7 +119,9 @@ func (s *study) noteMissing(sentence string) {
 // clusters, and returns all errors.
 func (s *study) run(ctx context.Context, line *progress.Line) error {
 	defer line.Clear()
-	started, done, total := time.Now(), 0, s.rounds*(min(len(s.selectedPaths(false)), 1)+min(len(s.selectedPaths(true)), 1))
+	started := time.Now()
+	done := 0
+	total := s.rounds * len(s.measurableSetups())
 	for _, t := range s.trials() {
 		total += t.rounds * len(t.systems)
 	}
@@ -142,10 +145,9 @@ func (s *study) run(ctx context.Context, line *progress.Line) error {
 		line.Clear()
 		s.noteMissing(fmt.Sprintf("A measurement failed (%s): %s.", name, cause))
 	}
-	for _, protected := range []bool{false, true} {
-		if paths := s.selectedPaths(protected); len(paths) > 0 {
-			attempt(partPaths, func() error { return s.measurePaths(ctx, s.variants(protected), paths, nil, advance) })
-		}
+	for _, setup := range s.measurableSetups() {
+		name := fmt.Sprintf("%s, %s", partPaths, setup)
+		attempt(name, func() error { return s.measurePaths(ctx, s.systemsWith(setup), s.selectedPaths(setup), nil, advance) })
 	}
 	for round := range s.rounds {
 		for _, t := range s.trials() {
