@@ -78,7 +78,7 @@ func TestUnusableStraceIsNoted(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			s := pathStudy(t, "at the leader", fakeSystem{label: base})
+			s := pathStudy(t, "at the leader", fakeSystem{base, "fail"})
 			s.addSlowDisk(t.Context())
 			checkContains(t, fmt.Sprint(s.missing), strings.Join(s.missing, " "), c.want, "Install strace")
 			if got := s.measurableSetups(); !slices.Equal(got, []setup{plainSetup}) {
@@ -103,7 +103,7 @@ func TestLongOtherRowsAreMeasuredWithoutStrace(t *testing.T) {
 }
 
 func TestRunWithoutResultsFails(t *testing.T) {
-	s := pathStudy(t, string(onSlowDisk), fakeSystem{label: base})
+	s := pathStudy(t, string(onSlowDisk), fakeSystem{base, "fail"})
 	if err := s.runAndReport(t.Context(), t.Output()); err == nil {
 		t.Error("runAndReport() of only the slow disk, which is missing = nil, want an error")
 	}
