@@ -14,11 +14,11 @@ const (
 	dimensions = 8 // as in serf
 	unknowns   = dimensions + 1
 
-	maxPeers = 64  // the coordinate is fitted to at most this many members
-	warmUp   = 100 // probes before the fit's first step; Vivaldi's result is its starting point
+	maxPeers    = 64  // the coordinate is fitted to at most this many members
+	settleAfter = 100 // probes until the coordinate is taken to have found its place
 
 	stepSize        = .2  // fraction of each Gauss-Newton step that is applied
-	damping         = .01 // Levenberg damping factor, relative to the sum of weights
+	minDamping      = .01 // least Levenberg damping factor, relative to the sum of weights
 	outlierResidual = .15 // relative residual at which a peer's weight is halved
 
 	// Round trips shorter than minRTT seconds are weighted as if they took minRTT. Every coarseEvery-th step
@@ -35,7 +35,7 @@ const (
 	shiftWindow = 8
 )
 
-// fit solves for the coordinate that best explains the last probes: after each probe past warmUp, it takes one
+// fit solves for the coordinate that best explains the last probes: after each probe past the warm-up, it takes one
 // damped Gauss-Newton step on the relative residuals. It uses the Cauchy loss, which limits the
 // influence of paths that violate the triangle inequality, and of members with false coordinates.
 type fit struct {
@@ -110,9 +110,12 @@ func (f *fit) addProbe(name string, c *coordinate.Coordinate, rtt float64) {
 	p.rtt = sorted[p.count/2]
 }
 
+// settled reports whether the coordinate has had the time to find its place. Until then, large residuals are normal.
+func (f *fit) settled() bool { return f.probes > settleAfter }
+
 // detectShift drops old probes once the last residuals show that the member's own paths have changed.
 func (f *fit) detectShift(residual float64) {
-	if f.probes <= warmUp {
+	if !f.settled() {
 		return
 	}
 	f.residuals = append(f.residuals, residual)
@@ -163,6 +166,7 @@ func (f *fit) step() {
 		}
 	}
 	f.meanError = errSum / float64(len(f.peers))
+	damping := f.damping()
 	for x := range unknowns {
 		a[x*unknowns+x] += damping * weightSum
 	}
@@ -179,6 +183,15 @@ func (f *fit) step() {
 		f.vec[x] *= 1 - pull
 	}
 	f.offset += stepSize * b[dimensions]
+}
+
+// damping returns the Levenberg damping factor. The residuals of a settled coordinate are mostly jitter, which it must
+// not chase, so the factor grows with them. Its bound lets the coordinate still follow a change of paths.
+func (f *fit) damping() float64 {
+	if !f.settled() {
+		return minDamping
+	}
+	return minDamping + min(f.meanError, outlierResidual)
 }
 
 // gradient returns the derivative of the distance to a peer with respect to this member's coordinate, and the

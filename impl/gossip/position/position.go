@@ -7,6 +7,9 @@
 // The fit is more accurate on the Internet, Vivaldi in clusters with a few sites of many members.
 // A member uses the estimator that predicted its recent round trips better, with hysteresis.
 //
+// Over time the fitted coordinates of a pool drift away from Vivaldi's, and the distance between one of each kind
+// means little. So a member that joins or restarts among members that use the fit begins with the fit too.
+//
 // A member advertises Vivaldi's coordinate, and the fit's while that is in use (Advertisement). Vivaldi is updated
 // only with the other members' Vivaldi coordinates, as in a cluster of unmodified serf members: fitted
 // coordinates would disturb it.
@@ -32,6 +35,11 @@ const (
 	maxProbeError = 1
 	// shortestRTT is the lower bound on a round trip, in seconds, since a coarse clock may measure 0.
 	shortestRTT = 1e-6
+
+	// warmUp is the number of probes in which Vivaldi finds the fit's starting point. A newcomer to a pool that
+	// already uses the fit needs only newcomerWarmUp, since the others have found their places.
+	warmUp         = 100
+	newcomerWarmUp = 4
 
 	// compareWindow is the maximum number of probes on which the estimators are compared, and
 	// minCompared the number needed for a first choice.
@@ -66,6 +74,7 @@ type Client struct {
 	mu      sync.Mutex // guards the fields below; Resets relies on vivaldi's own lock
 	vivaldi *coordinate.Client
 	fit     fit
+	started bool // the warm-up is over: the fit has its starting point
 	fitted  bool // the fit's coordinate is in use
 	probes  int  // number of accepted probes so far
 	// Relative errors of the last predictions, oldest first.
@@ -145,19 +154,28 @@ func (c *Client) Update(name string, ad Advertisement, rtt time.Duration) error 
 		return err
 	}
 	c.probes++
-	if c.probes > warmUp {
+	if c.started {
 		c.vivaldiErrors = appendWindow(c.vivaldiErrors, math.Abs(local.DistanceTo(other).Seconds()-seconds)/seconds)
 		c.fitErrors = appendWindow(c.fitErrors, math.Abs(c.fit.distance(other)-seconds)/seconds)
 	}
 	c.fit.addProbe(name, other, seconds)
 	switch {
-	case c.probes == warmUp:
-		c.fit.start(c.vivaldi.GetCoordinate())
-	case c.probes > warmUp:
+	case c.started:
 		c.fit.step()
 		c.choose()
+	case ad.Fitted != nil && c.probes >= newcomerWarmUp:
+		c.startFit()
+		c.fitted = true
+	case c.probes == warmUp:
+		c.startFit()
 	}
 	return nil
+}
+
+// startFit ends the warm-up.
+func (c *Client) startFit() {
+	c.fit.start(c.vivaldi.GetCoordinate())
+	c.started = true
 }
 
 // choose compares the estimators by their median errors.

@@ -11,6 +11,8 @@ import (
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/serf/coordinate"
+	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/stat"
 
 	"tribune/impl/gossip/position"
 	"tribune/internal/testenv"
@@ -290,5 +292,103 @@ func TestWireFormat(t *testing.T) {
 	roundTrip(c, &decoded)
 	if !reflect.DeepEqual(decoded, position.Advertisement{Coordinate: *c}) {
 		t.Errorf("serf's coordinate was decoded as %+v, want %+v", decoded, *c)
+	}
+}
+
+// landmarks returns what eight members advertise that are 1 ms from the origin, each on an axis of its own. Their
+// fitted coordinates have moved together by drift seconds.
+func landmarks(drift float64) (all []position.Advertisement) {
+	for axis := range 8 {
+		c := coordinate.NewCoordinate(coordinate.DefaultConfig())
+		c.Vec[axis] = .001
+		c.Error = .1
+		fitted := c.Clone()
+		fitted.Vec[0] += drift
+		all = append(all, position.Advertisement{Coordinate: *c, Fitted: fitted})
+	}
+	return all
+}
+
+func update(t *testing.T, e estimator, member int, ad position.Advertisement, rtt time.Duration) {
+	t.Helper()
+	if err := e.Update(fmt.Sprint(member), ad, rtt); err != nil {
+		t.Fatalf("Update(%d, %+v, %v) = %v, want nil", member, ad, rtt, err)
+	}
+}
+
+func TestNewcomerUsesWhatThePoolUses(t *testing.T) {
+	for _, c := range []struct {
+		poolFitted bool
+		probes     int
+		want       bool
+	}{
+		{true, 3, false},
+		{true, 4, true},
+		{false, 4, false},
+		{false, 100, false},
+	} {
+		pool := landmarks(0)
+		newcomer := newClient(t)
+		for probe := range c.probes {
+			member := probe % len(pool)
+			ad := pool[member]
+			if !c.poolFitted {
+				ad.Fitted = nil
+			}
+			update(t, newcomer, member, ad, time.Millisecond)
+		}
+		if got := newcomer.Advertisement().Fitted != nil; got != c.want {
+			t.Errorf("after %d probes of a pool that uses the fit (%t): Advertisement() has a fitted coordinate = %t, want %t",
+				c.probes, c.poolFitted, got, c.want)
+		}
+	}
+}
+
+// TestNewcomerInDriftedPool starts a member in a pool whose fitted coordinates are far from Vivaldi's.
+func TestNewcomerInDriftedPool(t *testing.T) {
+	const probes, rtt = 40, 2 * time.Millisecond
+	for _, drift := range []float64{.002, .02} {
+		pool := landmarks(drift)
+		newcomer := newClient(t)
+		for probe := range probes {
+			member := probe % len(pool)
+			update(t, newcomer, member, pool[member], rtt)
+		}
+		var errs []float64
+		for _, ad := range pool {
+			distance := newcomer.Coordinate().DistanceTo(ad.Fitted)
+			errs = append(errs, (distance-rtt).Abs().Seconds()/rtt.Seconds())
+		}
+		if got := stat.Mean(errs, nil); got > .1 {
+			t.Errorf("drift of %v s: mean error of Coordinate() after %d probes = %.3f, want at most 0.1", drift, probes, got)
+		}
+	}
+}
+
+// TestSettledFitDoesNotChaseJitter measures how far a member strays although its paths do not change. Its peers are
+// close together, so jitter can push it far around them at little cost in error.
+func TestSettledFitDoesNotChaseJitter(t *testing.T) {
+	const (
+		settling, measured = 200, 2000 // probes
+		rtt, meanJitter    = 5 * time.Millisecond, 2 * time.Millisecond
+		maxStep            = meanJitter / 20
+	)
+	r := rand.New(rand.NewPCG(7, 8))
+	pool := landmarks(.005)
+	c := newClient(t)
+	var steps []float64
+	for probe := range settling + measured {
+		member := r.IntN(len(pool))
+		ad := pool[member]
+		ad.Height = r.Float64() / 10 // misleads Vivaldi, so that the member keeps using the fit
+		jitter := time.Duration(r.ExpFloat64() * float64(meanJitter))
+		before := c.Coordinate()
+		update(t, c, member, ad, rtt+jitter)
+		if probe >= settling {
+			steps = append(steps, floats.Distance(before.Vec, c.Coordinate().Vec, 2))
+		}
+	}
+	if got := time.Duration(stat.Mean(steps, nil) * float64(time.Second)); got > maxStep {
+		t.Errorf("mean movement of Coordinate() in a probe = %v, want at most %v", got, maxStep)
 	}
 }
