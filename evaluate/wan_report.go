@@ -25,7 +25,7 @@ func reportWAN(r *Results) paper.Section {
 			percent := func(s Series) float64 { return 100 * s[e.series][i] }
 			values := append(r.Each("aws", percent), r.Each("gcp", percent)...)
 			low, high := paper.Interval(values)
-			line.Add(minute, stat.Mean(values, nil), low, high)
+			line.Add(minute, stat.Mean(values, nil), max(low, 0), min(high, 100))
 		}
 		figure.Lines = append(figure.Lines, line)
 	}

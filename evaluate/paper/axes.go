@@ -53,6 +53,47 @@ func roundAxis(a *plot.Axis) {
 // decimals returns the number of decimal places needed to print x, which is 1, 2 or 5 times a power of ten.
 func decimals(x float64) int { return max(0, int(-math.Floor(math.Log10(x)+1e-6))) }
 
+// clippedLines returns the lines with lower bounds that the axis can show. A logarithmic axis has no place for a bound
+// at or below zero. It becomes a power of ten well below all other values, where the axis then begins.
+func (f Figure) clippedLines() []Line {
+	logarithmic := f.LogY
+	if len(f.Rows) > 0 {
+		logarithmic = f.LogX
+	}
+	if !logarithmic {
+		return f.Lines
+	}
+	floor := math.Pow(10, math.Floor(math.Log10(f.leastPositive()/2)))
+	lines := slices.Clone(f.Lines)
+	for i := range lines {
+		lows := slices.Clone(lines[i].Low)
+		for k, low := range lows {
+			if low <= 0 {
+				lows[k] = floor
+			}
+		}
+		lines[i].Low = lows
+	}
+	return lines
+}
+
+// leastPositive returns the least positive number among the values and their lower bounds.
+func (f Figure) leastPositive() float64 {
+	least := math.Inf(1)
+	for _, l := range f.Lines {
+		values := l.Y
+		if len(f.Rows) > 0 {
+			values = l.X
+		}
+		for _, v := range slices.Concat(values, l.Low) {
+			if v > 0 {
+				least = min(least, v)
+			}
+		}
+	}
+	return least
+}
+
 // labelledDecades is the span of the data, in powers of ten, below which a logarithmic axis labels all its ticks.
 // Otherwise it labels only the powers of ten.
 const labelledDecades = 2.5

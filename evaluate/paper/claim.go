@@ -3,10 +3,10 @@ package paper
 import (
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"slices"
 
 	"gonum.org/v1/gonum/stat"
+	"gonum.org/v1/gonum/stat/distuv"
 )
 
 // Kind identifies where the expected value of a claim comes from.
@@ -34,7 +34,7 @@ type Claim struct {
 	Of        string // its subject, which distinguishes claims with the same text
 	Source    string
 	Published string    // the expected value, whatever the Kind
-	Values    []float64 // the measurements, usually one per seed
+	Values    []float64 // independent measurements, usually one per seed
 	Format    string    // the fmt format of a value, such as "%.2f s"; empty: "%.3f"
 	// The mean must lie between Low and High. Tolerance justifies these bounds. If Low is 0 or
 	// negative infinity, the range is printed as "at most High".
@@ -76,17 +76,17 @@ func (c Claim) Verdict() Verdict {
 	return Differs
 }
 
-// Measured formats the measured value: the mean and, for two or more values, its confidence interval. It returns
-// "never" if there are no values.
+// Measured formats the measured value: the mean and its confidence interval. Values that are all equal do not show how
+// far the mean may be off, so they get no interval. It returns "never" if there are no values.
 func (c Claim) Measured() string {
 	if len(c.Values) == 0 {
 		return "never"
 	}
-	low, high := Interval(c.Values)
 	text := c.format(stat.Mean(c.Values, nil))
-	if len(c.Values) < 2 {
+	if slices.Min(c.Values) == slices.Max(c.Values) {
 		return text
 	}
+	low, high := Interval(c.Values)
 	return fmt.Sprintf("%s [%s, %s]", text, c.format(low), c.format(high))
 }
 
@@ -105,23 +105,18 @@ func (c Claim) format(x float64) string {
 	return fmt.Sprintf(c.Format, x)
 }
 
-// resamples is the number of bootstrap samples.
-const resamples = 2000
-
-// Interval returns the 95 % confidence interval of the mean: the percentile bootstrap (Efron
-// 1979) with a fixed seed.
+// Interval returns the 95 % confidence interval of the mean, from Student's t distribution. The values must be
+// independent, such as one from each seed: those of one run share its pool and its faults. A single value gives no
+// interval, and both bounds are that value.
 func Interval(values []float64) (low, high float64) {
-	r := rand.New(rand.NewPCG(1, uint64(len(values))))
-	means := make([]float64, resamples)
-	sample := make([]float64, len(values))
-	for i := range means {
-		for k := range sample {
-			sample[k] = values[r.IntN(len(values))]
-		}
-		means[i] = stat.Mean(sample, nil)
+	mean, deviation := stat.MeanStdDev(values, nil)
+	if len(values) < 2 {
+		return mean, mean
 	}
-	slices.Sort(means)
-	return stat.Quantile(.025, stat.Empirical, means, nil), stat.Quantile(.975, stat.Empirical, means, nil)
+	n := float64(len(values))
+	t := distuv.StudentsT{Sigma: 1, Nu: n - 1}.Quantile(.975)
+	margin := t * stat.StdErr(deviation, n)
+	return mean - margin, mean + margin
 }
 
 // Reason returns Tolerance, followed by Explanation if the verdict is Explained.

@@ -33,7 +33,8 @@ type Figure struct {
 	Standalone bool
 }
 
-// Line is a line of a figure. Low and High are a band around it, or the ends of error bars.
+// Line is a line of a figure. Low and High are a band around it, or the ends of error bars. On a logarithmic axis, a Low
+// that is not positive is drawn at the end of the axis.
 type Line struct {
 	Name      string
 	X, Y      []float64
@@ -80,6 +81,7 @@ func (f Figure) SVG() ([]byte, error) {
 	}
 	p.Add(grid)
 	leg := newLegend(p.Legend)
+	f.Lines = f.clippedLines()
 	for i, l := range f.Lines {
 		if f.Bars {
 			f.addBars(p, leg, i)

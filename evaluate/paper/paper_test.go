@@ -8,25 +8,75 @@ import (
 	"strings"
 	"testing"
 
+	"gonum.org/v1/gonum/stat/distuv"
+
 	"tribune/evaluate/paper"
 )
 
 // TestIntervalCoversTheMean checks the interval's coverage on many random samples with a known mean.
 func TestIntervalCoversTheMean(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
-	const trials = 300
-	covered := 0
-	for range trials {
-		values := make([]float64, 30)
-		for i := range values {
-			values[i] = 5 + r.NormFloat64()
-		}
-		if low, high := paper.Interval(values); low <= 5 && high >= 5 {
-			covered++
+	const trials, mean = 4000, 5
+	for _, c := range []struct {
+		name      string
+		draw      func(r *rand.Rand) float64
+		tolerance float64 // the standard error of a coverage is 0.0035
+	}{
+		{"normal", func(r *rand.Rand) float64 { return mean + r.NormFloat64() }, .015},
+		// Like a duration: a gamma distribution of shape 4, for which Student's t is only an approximation.
+		{"skewed", func(r *rand.Rand) float64 { return distuv.Gamma{Alpha: 4, Beta: 4. / mean, Src: r}.Rand() }, .03},
+	} {
+		for _, seeds := range []int{2, 3, 5, 10} {
+			r := rand.New(rand.NewPCG(1, uint64(seeds)))
+			covered := 0
+			for range trials {
+				values := make([]float64, seeds)
+				for i := range values {
+					values[i] = c.draw(r)
+				}
+				if low, high := paper.Interval(values); low <= mean && mean <= high {
+					covered++
+				}
+			}
+			coverage := float64(covered) / trials
+			t.Logf("%d %s values: %.3f", seeds, c.name, coverage)
+			if math.Abs(coverage-.95) > c.tolerance {
+				t.Errorf("Interval() of %d %s values covers the mean in %.3f of the trials, want 0.95 within %v",
+					seeds, c.name, coverage, c.tolerance)
+			}
 		}
 	}
-	if coverage := float64(covered) / trials; math.Abs(coverage-.95) > .04 {
-		t.Errorf("Interval() covers the mean in %.0f %% of the samples, want 91 to 99 %%", coverage*100)
+}
+
+func TestMeasured(t *testing.T) {
+	for want, values := range map[string][]float64{
+		"never":                 nil,
+		"1.000":                 {1},
+		"0.100":                 {.1, .1, .1},
+		"2.000 [-0.484, 4.484]": {1, 2, 3}, // t is 4.303 for two degrees of freedom
+	} {
+		if got := (paper.Claim{Values: values}).Measured(); got != want {
+			t.Errorf("Measured() of %v = %q, want %q", values, got, want)
+		}
+	}
+}
+
+func TestLogarithmicAxisClipsBounds(t *testing.T) {
+	values, others := []float64{3, 4}, []float64{0, 1}
+	low, high := []float64{-1, 0}, []float64{7, 8}
+	for _, f := range []paper.Figure{
+		{Name: "band", LogY: true, Lines: []paper.Line{{X: others, Y: values, Low: low, High: high}}},
+		{Name: "bars", LogX: true, Rows: []string{"a", "b"}, Lines: []paper.Line{{X: values, Y: others, Low: low, High: high}}},
+	} {
+		image, err := f.SVG()
+		if err != nil {
+			t.Fatalf("SVG() of %s: %v", f.Name, err)
+		}
+		if text := string(image); !strings.Contains(text, ">1<") || strings.Contains(text, "NaN") {
+			t.Errorf("SVG() of %s =\n%s\nwant a tick at 1, and no NaN", f.Name, image)
+		}
+		if low[0] != -1 {
+			t.Errorf("SVG() of %s changed Low to %v, want it unchanged", f.Name, low)
+		}
 	}
 }
 
