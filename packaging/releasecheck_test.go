@@ -37,10 +37,11 @@ func TestReleaseCheck(t *testing.T) {
 		status int
 		want   string // a regular expression for the output
 	}{
-		{"COMMIT=00000ffabc", nil, 1, `\nstorms +FAILED .* 256\.\.455 storm\nupgrades +ok (.*\n){4}client-suite +ok `},
+		{"COMMIT=00000ffabc", nil, 1, `\nstorms +FAILED .* 256\.\.455 storm\nupgrades +ok (.*\n){5}client-suite +ok `},
 		{"COMMIT=0000100abc", []string{"deployments"}, 0, `command\ndeployments +ok .* SEED=257\n\n`},
 		{"SEED=7", []string{"upgrades", "interop"}, 1,
 			` 7\.\.46 -from ` + releases.Last().Short() + ` upgrade\ninterop +INCOMPLETE +\w+ +1 .*\n\ninterop skipped TestNomad; `},
+		{"SEED=7", []string{"evaluation"}, 0, `\nevaluation +ok .* evaluate -report \S+/evaluation\n\n`},
 		{"SEED=7", []string{"found"}, 1, `\nfound +INCOMPLETE .*\n\nfound passed no test`},
 		{"SEED=7", []string{"race", "storm"}, 2, `^release-check: there is no part 'storm'; the parts are: extra `},
 		{"SEED=x", nil, 2, `^release-check: SEED is 'x'`},
