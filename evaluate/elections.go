@@ -30,11 +30,12 @@ const (
 // writesBeforeCrash is enough for the followers' requests to get out of step, so that their logs may differ.
 const writesBeforeCrash = 20
 
-// A succession is a setting in which the leader of a raft group is killed repeatedly.
+// A succession is a setting in which the leader of a raft group dies repeatedly.
 type succession struct {
 	servers int
 	latency time.Duration
 	writes  bool // writes are in flight when the leader dies
+	silent  bool // the leader loses power, so that its port does not refuse connections; otherwise it is killed
 	agent   bool // the servers run package consensus, and not hashicorp/raft alone
 }
 
@@ -50,12 +51,29 @@ func successions() (all []succession) {
 	return all
 }
 
+// silentSuccessions returns the settings in which Tribune cannot elect early. hashicorp/raft never does, and so needs none.
+func silentSuccessions() []succession {
+	return []succession{
+		{servers: 3, latency: lanLatency, silent: true, agent: true},
+		{servers: 5, latency: lanLatency, silent: true, agent: true},
+	}
+}
+
 func (s succession) withAgent() succession {
 	s.agent = true
 	return s
 }
 
+// name returns the name of the case.
 func (s succession) name() string {
+	if s.agent {
+		return s.setting() + ", Tribune"
+	}
+	return s.setting()
+}
+
+// setting describes s, whichever code the servers run.
+func (s succession) setting() string {
 	name := fmt.Sprintf("%d servers", s.servers)
 	if s.latency != lanLatency {
 		name += fmt.Sprintf(", %d ms", s.latency.Milliseconds())
@@ -63,8 +81,8 @@ func (s succession) name() string {
 	if s.writes {
 		name += ", writes"
 	}
-	if s.agent {
-		name += ", Tribune"
+	if s.silent {
+		name += ", silent leader"
 	}
 	return name
 }
@@ -101,13 +119,17 @@ func (s succession) run(w *sim.World, count int) (Series, error) {
 				time.Sleep(upTo(2 * s.latency)) // less than a round trip
 			}
 		}
-		killedAt := w.Now()
-		node.Kill()
+		diedAt := w.Now()
+		if s.silent {
+			node.Crash()
+		} else {
+			node.Kill()
+		}
 		next, err := g.awaitLeader()
 		if err != nil {
 			return nil, err
 		}
-		series["times"] = append(series["times"], (w.Now()-killedAt).Seconds()/raftTimeout.Seconds())
+		series["times"] = append(series["times"], (w.Now()-diedAt).Seconds()/raftTimeout.Seconds())
 		series["terms"] = append(series["terms"], float64(next.term-leader.term))
 		g.start(leader.server)
 		leader = next
@@ -195,13 +217,15 @@ func electionCases(quick bool) (cases []Case) {
 	if quick {
 		seeds, count = 2, 40
 	}
+	settings := silentSuccessions()
 	for _, library := range successions() {
-		for _, s := range []succession{library, library.withAgent()} {
-			cases = append(cases, Case{
-				Name: s.name(), Seeds: seeds, Model: s.network(), Usual: time.Duration(count) * timePerElection,
-				Run: func(w *sim.World) (Series, error) { return s.run(w, count) },
-			})
-		}
+		settings = append(settings, library, library.withAgent())
+	}
+	for _, s := range settings {
+		cases = append(cases, Case{
+			Name: s.name(), Seeds: seeds, Model: s.network(), Usual: time.Duration(count) * timePerElection,
+			Run: func(w *sim.World) (Series, error) { return s.run(w, count) },
+		})
 	}
 	return cases
 }

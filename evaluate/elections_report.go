@@ -104,11 +104,11 @@ func reportElections(r *Results) paper.Section {
 // ksDistance returns the Kolmogorov-Smirnov distance between two sorted samples.
 func ksDistance(a, b []float64) float64 { return stat.KolmogorovSmirnov(a, nil, b, nil) }
 
-// cdfLine returns the empirical distribution function of a sorted sample, from 0.8 T to 3.2 T.
+// cdfLine returns the empirical distribution function of a sorted sample, from 0.7 T to 3.2 T.
 func cdfLine(name string, colour int, sorted []float64, model bool) paper.Line {
 	l := paper.Line{Name: name, Colour: colour, Model: model}
 	for i := range 101 {
-		x := .8 + float64(i)*.024
+		x := .7 + float64(i)*.025
 		l.X = append(l.X, x)
 		l.Y = append(l.Y, stat.CDF(x, stat.Empirical, sorted, nil))
 	}

@@ -9,7 +9,7 @@
 //     queue.go: parallel execution and the estimate of the remaining time; journal.go: resuming an evaluation.
 //   - paper: the report, a package of its own.
 //   - member.go, filter.go, memberlists.go, relay.go: gossip members in a world; replicas.go: raft servers.
-//   - coordinates.go, live.go, dissemination.go, detection.go, loss.go, elections.go, wan.go: the studies;
+//   - coordinates.go, restarts.go, live.go, dissemination.go, detection.go, loss.go, elections.go, wan.go: the studies;
 //     *_report.go: their sections of the report.
 package evaluate
 
@@ -81,7 +81,19 @@ func (r *Results) Each(name string, metric func(Series) float64) []float64 {
 	return values
 }
 
-// Pooled returns the values of one series of a case, concatenated over all seeds.
+// means returns the mean of one series of a case for each seed that has any of its values.
+func (r *Results) means(name, series string) []float64 {
+	var means []float64
+	for _, s := range r.All(name) {
+		if len(s[series]) > 0 {
+			means = append(means, stat.Mean(s[series], nil))
+		}
+	}
+	return means
+}
+
+// Pooled returns the values of one series of a case, concatenated over all seeds. They suit quantiles and plots, but
+// not a confidence interval, since the values of one run are not independent.
 func (r *Results) Pooled(name, series string) []float64 {
 	var values []float64
 	for _, s := range r.All(name) {
@@ -116,7 +128,7 @@ report compares each statement with a measurement of the real libraries (hashico
 Gossip, detection and elections run in Tribune's simulated world, or in a few cases in an abstract model. Nearly all claims on
 coordinates use no network: the estimators are fed from matrices of round-trip times. Predictions of our own models, our
 baselines and goals of Tribune are listed and counted separately from published results. A claim's measured value is a mean; brackets give its 95 %
-bootstrap confidence interval.
+confidence interval, from Student's t distribution over the seeds.
 A claim <span class="holds">holds</span> if the mean lies in the accepted range; it is <span
 class="explained">explained</span> if it does not, and the study's results confirm an explanation of the
 difference. The same command gives the same numbers:</p>`

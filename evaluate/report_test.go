@@ -20,10 +20,38 @@ func TestSettlingTime(t *testing.T) {
 	}
 }
 
+func TestSuccessionTimeClaimNeedsEarlyElections(t *testing.T) {
+	const early, afterTimeout = .87, 1.12
+	killed, silent := successions()[0].withAgent(), silentSuccessions()[0]
+	for _, c := range []struct {
+		setting succession
+		time    float64
+		want    paper.Verdict
+	}{
+		{killed, early, paper.Holds},
+		{killed, afterTimeout, paper.Differs},
+		{killed, .5, paper.Differs}, // within the read lease
+		{silent, afterTimeout, paper.Holds},
+		{silent, 2, paper.Differs},
+	} {
+		results := &Results{cases: map[string][]Series{c.setting.name(): {{"times": {c.time}}}}}
+		if got := successionTimeClaim(results, c.setting).Verdict(); got != c.want {
+			t.Errorf("successionTimeClaim(%s) for %v T: verdict = %v, want %v", c.setting.name(), c.time, got, c.want)
+		}
+	}
+}
+
+func TestMeansHasOneValueForEachSeed(t *testing.T) {
+	results := &Results{cases: map[string][]Series{"a": {{"times": {1, 2, 3}}, {}, {"times": {5}}}}}
+	if got, want := results.means("a", "times"), []float64{2, 5}; !slices.Equal(got, want) {
+		t.Errorf("means() = %v, want %v", got, want)
+	}
+}
+
 func TestSplitVoteClaim(t *testing.T) {
 	elections := func(splits int) []Series {
-		terms := slices.Repeat([]float64{1}, 1000-splits)
-		return []Series{{"terms": terms}, {"terms": slices.Repeat([]float64{2}, splits)}}
+		terms := slices.Concat(slices.Repeat([]float64{2}, splits), slices.Repeat([]float64{1}, 1000-splits))
+		return []Series{{"terms": terms[:500]}, {"terms": terms[500:]}}
 	}
 	library := successions()[0]
 	for _, c := range []struct {
