@@ -70,24 +70,32 @@ func newTrial(truth [][]float64, cycles int, usesTribune func(int) bool) trial {
 	return t
 }
 
+// newEstimator returns the estimator of a member that has just started.
+func (t trial) newEstimator(member int) (estimator, error) {
+	if t.usesTribune(member) {
+		return position.NewClient()
+	}
+	c, err := coordinate.NewClient(&t.serf)
+	return serfEstimator{c}, err
+}
+
+// newEstimators returns an estimator for each member.
+func (t trial) newEstimators() (all []estimator, err error) {
+	all = make([]estimator, len(t.truth))
+	for i := range all {
+		if all[i], err = t.newEstimator(i); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
 // run implements Case.Run.
 func (t trial) run(w *sim.World) (Series, error) {
 	r := w.Stream("coordinates")
-	all := make([]estimator, len(t.truth))
-	for i := range all {
-		if t.usesTribune(i) {
-			c, err := position.NewClient()
-			if err != nil {
-				return nil, err
-			}
-			all[i] = c
-			continue
-		}
-		c, err := coordinate.NewClient(&t.serf)
-		if err != nil {
-			return nil, err
-		}
-		all[i] = serfEstimator{c}
+	all, err := t.newEstimators()
+	if err != nil {
+		return nil, err
 	}
 	s := Series{"cycle": t.checkpoints}
 	for cycle := 1; cycle <= t.cycles; cycle++ {
@@ -277,24 +285,25 @@ func coordinateCases(quick bool) (cases []Case) {
 	agents := live("gcp", liveDuration*time.Second)
 	agents.Seeds = seeds
 	cases = append(cases, agents)
+	cases = append(cases, restartCases(quick)...)
 	for _, b := range serfBounds() {
 		cases = append(cases, Case{Name: "bound " + b.name, Seeds: seeds, Run: b.run})
 	}
 	return cases
 }
 
-// stepTrial makes the paths between every tenth member and the others 50 ms longer after 400 cycles, and scores
-// these paths.
+// stepTrial makes the paths between every tenth region of GCP and the others 50 ms longer after 400 cycles, and scores
+// these paths. Between hosts, the errors are too large to show such a change.
 func stepTrial(usesTribune func(int) bool) trial {
 	const stepCycle, increase = 400, .05
-	t := newTrial(measuredRTTs("seattle"), 600, usesTribune)
+	t := newTrial(measuredRTTs("gcp"), 600, usesTribune)
 	truth := make([][]float64, len(t.truth))
 	for i, row := range t.truth {
 		truth[i] = slices.Clone(row)
 	}
 	t.truth = truth
 	t.scored = func(i, j int) bool { return everyTenth(i) != everyTenth(j) }
-	t.checkpoints = []float64{400, 410, 425, 450, 475, 500, 550, 600}
+	t.checkpoints = []float64{375, 400, 401, 405, 410, 415, 425, 435, 450, 475, 500, 550, 600}
 	t.change = func(cycle int, t trial) {
 		if cycle != stepCycle+1 {
 			return

@@ -38,7 +38,7 @@ func reportCoordinates(r *Results) paper.Section {
 		Limits: []string{
 			"The settings of the fit were tuned on these matrices. The two clusters of 60 members are " +
 				"synthetic: AWS's round-trip times with 0.1 ms of exponential jitter.",
-			"For about a minute after a sudden change of paths, serf's estimates are the better ones.",
+			"In one region Tribune's estimator is only about as accurate as serf's. The jitter there is synthetic too.",
 		},
 	}
 	s.Claims = append(serfClaims(r), tribuneClaims(r)...)
@@ -54,6 +54,7 @@ func reportCoordinates(r *Results) paper.Section {
 		t.Rows = append(t.Rows, row)
 	}
 	s.Tables = []paper.Table{t, convergenceTable(r)}
+	addRestarts(&s, r)
 	return s
 }
 
@@ -63,7 +64,7 @@ func serfClaims(r *Results) (claims []paper.Claim) {
 		Text:   "Vivaldi with 2 dimensions and a height has a median error of 11 %",
 		Source: "F. Dabek et al., SIGCOMM 2004, on 1,740 hosts (King)", Published: "0.11",
 		Values: r.Each("dabek", last("median")), Low: .07, High: .15,
-		Tolerance: "another network (PlanetLab): King's matrix is no longer published",
+		Tolerance: "another network: this study has PlanetLab's matrix, and not King's",
 	})
 	for _, b := range serfBounds() {
 		values := r.Each("bound "+b.name, last("average"))
@@ -172,14 +173,14 @@ func atCycle(name string, cycle float64) func(Series) float64 {
 	}
 }
 
-// band returns a line of means with their confidence intervals over the seeds.
+// band returns a line of mean errors with their confidence intervals over the seeds.
 func band(r *Results, name, x, y string) paper.Line {
 	l := paper.Line{X: r.All(name)[0][x]}
 	for i := range l.X {
 		values := r.Each(name, func(s Series) float64 { return s[y][i] })
 		low, high := paper.Interval(values)
 		l.Y = append(l.Y, stat.Mean(values, nil))
-		l.Low = append(l.Low, low)
+		l.Low = append(l.Low, max(low, 0)) // no error is negative
 		l.High = append(l.High, high)
 	}
 	return l
@@ -190,7 +191,7 @@ func convergenceFigure(r *Results) paper.Figure {
 		Name: "coordinates-convergence", Title: "Median relative error over time", X: "cycles (seconds)",
 		Y: "median relative error", LogX: true, LogY: true, Lines: errorLines(r, "median"),
 		Caption: "Bands are 95 % confidence intervals over the seeds. Tribune's members use serf's coordinate " +
-			"until at least their 120th probe.",
+			"until the first of them has made 120 probes.",
 	}
 }
 
@@ -251,7 +252,7 @@ func settlingTime(l paper.Line, value float64) string {
 func stepFigure(r *Results) paper.Figure {
 	f := paper.Figure{
 		Name: "coordinates-step", Title: "After a change of paths", X: "cycle (second)", Y: "median relative error",
-		Caption: "After cycle 400 the paths between every tenth member of the Seattle network and the others become " +
+		Caption: "After cycle 400 the paths between every tenth region of GCP and the others become " +
 			"50 ms longer. The error is measured on these paths only.",
 	}
 	for i, kind := range []string{"serf", "tribune"} {
