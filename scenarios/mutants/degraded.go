@@ -50,6 +50,23 @@ func degradedMutants() []Mutant {
 	})
 }
 
+// driftingFit has two parts, since either of them alone costs too little accuracy in a short run.
+func driftingFit() Mutant {
+	const name, area, scenario = "drifting-fit", "coordinates", "restarted-coordinates.yaml"
+	return fromParts([]edit{
+		{
+			name, area, scenario,
+			"fitted coordinates chase jitter and drift away from Vivaldi's, which a restarted agent then publishes among them",
+			"gossip/position/fit.go", "minDamping + min(f.meanError, outlierResidual)", "minDamping",
+		},
+		{
+			name + "-newcomer", area, scenario,
+			"a restarted agent ignores that its peers use the fit",
+			"gossip/position/position.go", "c.probes >= newcomerWarmUp:", "c.probes >= warmUp:",
+		},
+	})
+}
+
 // ifServerFailed returns code for a method of the server, which executes a statement if gossip lists a server as failed.
 func ifServerFailed(statement string) string {
 	return `

@@ -118,6 +118,7 @@ func written() []Mutant {
 		meekRefutation(),
 		saidOnce(),
 		nowhere(),
+		driftingFit(),
 		eventTwice(),
 		eventTakenForAnother(),
 		lostFsync(),
