@@ -1,0 +1,113 @@
+// TestLongPoolWithEarlierRelease compiles this file with the tests of package position.
+
+package position_test
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"gonum.org/v1/gonum/stat"
+
+	"tribune/impl/gossip/position"
+	earlier "tribune/impl/gossip/position/earlier"
+)
+
+// earlierClient adapts the client of the earlier release to estimator.
+type earlierClient struct{ *earlier.Client }
+
+func (c earlierClient) Advertisement() position.Advertisement {
+	return position.Advertisement(c.Client.Advertisement())
+}
+
+func (c earlierClient) Update(name string, other position.Advertisement, rtt time.Duration) error {
+	return c.Client.Update(name, earlier.Advertisement(other), rtt)
+}
+
+func newEarlierClient(t *testing.T) estimator {
+	c, err := earlier.NewClient()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return earlierClient{c}
+}
+
+// threeZones returns a network whose members are in three zones of one region, so close that jitter matters.
+func threeZones(n int) network {
+	return table(n, func(i, j int) float64 {
+		if i%3 == j%3 {
+			return .0001
+		}
+		return []float64{0, .0003, .0004, .0005}[i%3+j%3]
+	})
+}
+
+// TestMixedPool checks that a pool is no worse than one of the earlier release once half of its members are upgraded.
+func TestMixedPool(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		truth  network
+		cycles int // before the restarts
+		seeds  int // the drift within a region is a random walk, and so needs many
+	}{
+		{"three zones", threeZones(9), 2000, 12},
+		{"three sites", threeSites(12), 300, 3},
+		{"internet", internet(20), 300, 3},
+	} {
+		baseline := measureRestarts(c.truth, c.cycles, c.seeds, func(int) estimator { return newEarlierClient(t) })
+		got := measureRestarts(c.truth, c.cycles, c.seeds, func(member int) estimator {
+			if member%2 == 0 {
+				return newClient(t)
+			}
+			return newEarlierClient(t)
+		})
+		t.Logf("%s: earlier release %+.4v, mixed %+.4v", c.name, baseline, got)
+		// The errors of two pools with the same estimator differ too, through Vivaldi's random directions.
+		const noise, slack = 1.25, .002
+		if got.settled > baseline.settled*noise+slack || got.restarted > baseline.restarted*noise+slack {
+			t.Errorf("%s: errors of a mixed pool = %+.4v, want no more than the earlier release's %+.4v", c.name, got, baseline)
+		}
+	}
+}
+
+// poolErrors are relative errors: of all pairs before a restart, and of a member's paths 40 cycles after its restart.
+type poolErrors struct{ settled, restarted float64 }
+
+// measureRestarts lets a pool run for some cycles, and then restarts each member once. It returns the means over the seeds.
+func measureRestarts(truth network, cycles, seeds int, start func(member int) estimator) poolErrors {
+	const meanJitter = .0001
+	actual := table(len(truth), func(i, j int) float64 { return truth[i][j] + meanJitter*math.Ln2 })
+	var settled, restarted []float64
+	for seed := range seeds {
+		all := make([]estimator, len(truth))
+		for i := range all {
+			all[i] = start(i)
+		}
+		r := rand.New(rand.NewPCG(uint64(seed), 1))
+		advance := func(cycles int) {
+			for probe := range cycles * len(all) {
+				i, j := probe%len(all), r.IntN(len(all))
+				rtt := time.Duration((truth[i][j] + r.ExpFloat64()*meanJitter) * float64(time.Second))
+				if i != j {
+					_ = all[i].Update(fmt.Sprint(j), all[j].Advertisement(), rtt) // a rejected probe shows in the errors
+				}
+			}
+		}
+		advance(cycles)
+		for i := range all {
+			settled = append(settled, actual.medianError(all, anyMember))
+			all[i] = start(i)
+			advance(40)
+			for j, rtt := range actual[i] {
+				if j != i {
+					distance := all[i].Coordinate().DistanceTo(all[j].Coordinate()).Seconds()
+					restarted = append(restarted, math.Abs(distance-rtt)/rtt)
+				}
+			}
+			advance(160)
+		}
+	}
+	return poolErrors{settled: stat.Mean(settled, nil), restarted: stat.Mean(restarted, nil)}
+}
