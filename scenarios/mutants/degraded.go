@@ -62,7 +62,7 @@ func driftingFit() Mutant {
 		{
 			name + "-newcomer", area, scenario,
 			"a restarted agent ignores that its peers use the fit",
-			"gossip/position/position.go", "c.probes >= newcomerWarmUp:", "c.probes >= warmUp:",
+			"gossip/position/position.go", "c.probes >= newcomerWarmUp &&", "c.probes >= warmUp &&",
 		},
 	})
 }

@@ -8,7 +8,7 @@
 // A member uses the estimator that predicted its recent round trips better, with hysteresis.
 //
 // Over time the fitted coordinates of a pool drift away from Vivaldi's, and the distance between one of each kind
-// means little. So a member that joins or restarts among members that use the fit begins with the fit too.
+// means little. So a member that joins or restarts in a pool that mostly uses the fit begins with the fit too.
 //
 // A member advertises Vivaldi's coordinate, and the fit's while that is in use (Advertisement). Vivaldi is updated
 // only with the other members' Vivaldi coordinates, as in a cluster of unmodified serf members: fitted
@@ -77,6 +77,8 @@ type Client struct {
 	started bool // the warm-up is over: the fit has its starting point
 	fitted  bool // the fit's coordinate is in use
 	probes  int  // number of accepted probes so far
+	// fittedProbes is how many of them reached a member that uses the fit.
+	fittedProbes int
 	// Relative errors of the last predictions, oldest first.
 	vivaldiErrors, fitErrors []float64
 }
@@ -154,6 +156,9 @@ func (c *Client) Update(name string, ad Advertisement, rtt time.Duration) error 
 		return err
 	}
 	c.probes++
+	if ad.Fitted != nil {
+		c.fittedProbes++
+	}
 	if c.started {
 		c.vivaldiErrors = appendWindow(c.vivaldiErrors, math.Abs(local.DistanceTo(other).Seconds()-seconds)/seconds)
 		c.fitErrors = appendWindow(c.fitErrors, math.Abs(c.fit.distance(other)-seconds)/seconds)
@@ -163,7 +168,7 @@ func (c *Client) Update(name string, ad Advertisement, rtt time.Duration) error 
 	case c.started:
 		c.fit.step()
 		c.choose()
-	case ad.Fitted != nil && c.probes >= newcomerWarmUp:
+	case c.probes >= newcomerWarmUp && c.poolUsesFit():
 		c.startFit()
 		c.fitted = true
 	case c.probes == warmUp:
@@ -171,6 +176,10 @@ func (c *Client) Update(name string, ad Advertisement, rtt time.Duration) error 
 	}
 	return nil
 }
+
+// poolUsesFit reports whether most probes have reached a member that uses the fit. A few such members are not enough: many
+// newcomers would then follow each other, before any of them has found its place.
+func (c *Client) poolUsesFit() bool { return 2*c.fittedProbes > c.probes }
 
 // startFit ends the warm-up.
 func (c *Client) startFit() {

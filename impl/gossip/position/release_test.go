@@ -37,7 +37,7 @@ func TestLongPoolWithEarlierRelease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	test := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-count=1", "-v", "-run=^TestMixedPool$",
+	test := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-count=1", "-v", "-run=^TestMixedPool",
 		"-overlay", write("overlay.json", overlay))
 	test.Env = append(test.Environ(), "GODEBUG=randautoseed=0") // Vivaldi draws from the global source of math/rand
 	out, err := test.CombinedOutput()

@@ -44,6 +44,9 @@ func threeZones(n int) network {
 	})
 }
 
+// The errors of two pools with the same estimator differ too, through Vivaldi's random directions.
+const noise, slack = 1.25, .002
+
 // TestMixedPool checks that a pool is no worse than one of the earlier release once half of its members are upgraded.
 func TestMixedPool(t *testing.T) {
 	for _, c := range []struct {
@@ -64,12 +67,68 @@ func TestMixedPool(t *testing.T) {
 			return newEarlierClient(t)
 		})
 		t.Logf("%s: earlier release %+.4v, mixed %+.4v", c.name, baseline, got)
-		// The errors of two pools with the same estimator differ too, through Vivaldi's random directions.
-		const noise, slack = 1.25, .002
 		if got.settled > baseline.settled*noise+slack || got.restarted > baseline.restarted*noise+slack {
 			t.Errorf("%s: errors of a mixed pool = %+.4v, want no more than the earlier release's %+.4v", c.name, got, baseline)
 		}
 	}
+}
+
+// TestMixedPoolThatGrows starts many members beside a few that use the fit. The newcomers then use it too, before any of them
+// has found its place.
+func TestMixedPoolThatGrows(t *testing.T) {
+	const members = 48
+	for name, truth := range map[string]network{"three sites": threeSites(members), "internet": internet(members)} {
+		baseline := measureGrowth(truth, func() estimator { return newEarlierClient(t) })
+		got := measureGrowth(truth, func() estimator { return newClient(t) })
+		t.Logf("%s: earlier release %.4f, this one %.4f", name, baseline, got)
+		for i, cycles := range growthSamples() {
+			if got[i] > baseline[i]*noise+slack {
+				t.Errorf("%s: error %d cycles after the growth = %.4f, want no more than the earlier release's %.4f",
+					name, cycles, got[i], baseline[i])
+			}
+		}
+	}
+}
+
+func growthSamples() []int { return []int{20, 40, 100, 200, 400} }
+
+// measureGrowth lets four members settle, starts the others, and returns the median error at each of growthSamples.
+func measureGrowth(truth network, start func() estimator) []float64 {
+	const founders, seeds = 4, 3
+	errs := make([]float64, len(growthSamples()))
+	for seed := range uint64(seeds) {
+		all := make([]estimator, len(truth))
+		for i := range all {
+			all[i] = start()
+		}
+		r := rand.New(rand.NewPCG(seed, 2))
+		truth.probeWith(r, all[:founders], 300)
+		elapsed := 0
+		for i, cycles := range growthSamples() {
+			truth.probeWith(r, all, cycles-elapsed)
+			elapsed = cycles
+			errs[i] += truth.withJitter().medianError(all, anyMember) / seeds
+		}
+	}
+	return errs
+}
+
+const meanJitter = .0001 // seconds
+
+// probeWith is like probe, but continues a random stream.
+func (truth network) probeWith(r *rand.Rand, members []estimator, cycles int) {
+	for probe := range cycles * len(members) {
+		i, j := probe%len(members), r.IntN(len(members))
+		rtt := time.Duration((truth[i][j] + r.ExpFloat64()*meanJitter) * float64(time.Second))
+		if i != j {
+			_ = members[i].Update(fmt.Sprint(j), members[j].Advertisement(), rtt) // a rejected probe shows in the errors
+		}
+	}
+}
+
+// withJitter returns the median round trips that the probes measure.
+func (truth network) withJitter() network {
+	return table(len(truth), func(i, j int) float64 { return truth[i][j] + meanJitter*math.Ln2 })
 }
 
 // poolErrors are relative errors: of all pairs before a restart, and of a member's paths 40 cycles after its restart.
@@ -77,8 +136,7 @@ type poolErrors struct{ settled, restarted float64 }
 
 // measureRestarts lets a pool run for some cycles, and then restarts each member once. It returns the means over the seeds.
 func measureRestarts(truth network, cycles, seeds int, start func(member int) estimator) poolErrors {
-	const meanJitter = .0001
-	actual := table(len(truth), func(i, j int) float64 { return truth[i][j] + meanJitter*math.Ln2 })
+	actual := truth.withJitter()
 	var settled, restarted []float64
 	for seed := range seeds {
 		all := make([]estimator, len(truth))
@@ -86,27 +144,18 @@ func measureRestarts(truth network, cycles, seeds int, start func(member int) es
 			all[i] = start(i)
 		}
 		r := rand.New(rand.NewPCG(uint64(seed), 1))
-		advance := func(cycles int) {
-			for probe := range cycles * len(all) {
-				i, j := probe%len(all), r.IntN(len(all))
-				rtt := time.Duration((truth[i][j] + r.ExpFloat64()*meanJitter) * float64(time.Second))
-				if i != j {
-					_ = all[i].Update(fmt.Sprint(j), all[j].Advertisement(), rtt) // a rejected probe shows in the errors
-				}
-			}
-		}
-		advance(cycles)
+		truth.probeWith(r, all, cycles)
 		for i := range all {
 			settled = append(settled, actual.medianError(all, anyMember))
 			all[i] = start(i)
-			advance(40)
+			truth.probeWith(r, all, 40)
 			for j, rtt := range actual[i] {
 				if j != i {
 					distance := all[i].Coordinate().DistanceTo(all[j].Coordinate()).Seconds()
 					restarted = append(restarted, math.Abs(distance-rtt)/rtt)
 				}
 			}
-			advance(160)
+			truth.probeWith(r, all, 160)
 		}
 	}
 	return poolErrors{settled: stat.Mean(settled, nil), restarted: stat.Mean(restarted, nil)}
