@@ -71,6 +71,11 @@ func (e Encryption) configure(c *memberlist.Config, ring *keyring.Keyring) {
 	c.GossipVerifyOutgoing = !e.SendPlaintext
 }
 
+// sendsEncrypted reports whether a member with these settings encrypts its messages.
+func sendsEncrypted(c *memberlist.Config) bool {
+	return c.EncryptionEnabled() && c.GossipVerifyOutgoing
+}
+
 // memberlist does not authenticate the version byte of an encrypted message. If that byte is changed
 // from 1 to 0, memberlist strips nonexistent padding, and can panic on a short message. No member
 // sends version 0, so the sockets of a pool that accepts only encrypted messages reject it.

@@ -6,7 +6,7 @@
 //
 // The pool reconnects automatically after an outage of all agents, and after agents have restarted in
 // separate groups; see rejoin.go. recall.go brings members back after a partition. remove.go removes members at
-// an operator's request.
+// an operator's request. spread.go keeps events moving while the failure detector fills memberlist's packets.
 package gossip
 
 import (
@@ -129,6 +129,7 @@ type Pool struct {
 	mismatches     rate.Sometimes  // limits the warnings of warnOfMismatch
 	rejoinAfter    <-chan struct{} // see Config
 	keys           *keys
+	spreader       *Spreader
 	large          atomic.Bool // set once maintain has seen more than largePool live members; never cleared
 	position       *position.Client
 	coordinates    coordinateCache
@@ -200,6 +201,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	sc := p.serfConfig(c)
 	p.serfSettings = sc
 	p.settings = sc.MemberlistConfig
+	p.spreader = NewSpreader(p.settings, p.transport)
 	p.reconnects = make(chan reconnect, eventBuffer)
 	p.leaving = make(chan string, eventBuffer)
 	p.reunited = make(chan struct{}, 1)
@@ -209,6 +211,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	}
 	p.wg.Go(p.watch)
 	p.wg.Go(p.serveKeys)
+	p.wg.Go(func() { p.spreader.Run(p.serf.ShutdownCh(), p.serf.Members) }) // also during Leave
 	ctx, p.stop = context.WithCancel(context.Background())
 	p.maintainer.Go(func() { p.maintain(ctx, missing) })
 	p.maintainer.Go(func() { p.announceMove(ctx, c.Tags[tagRole] == roleServer) })
@@ -297,6 +300,7 @@ func (p *Pool) watch() {
 			}
 			switch e := e.(type) {
 			case serf.UserEvent:
+				p.spreader.Wake()
 				p.forwardEvent(e)
 				continue
 			case *serf.Query:

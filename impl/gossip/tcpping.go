@@ -85,7 +85,7 @@ func (p *Pool) exchange(m serf.Member, request []byte, timeout time.Duration) ([
 
 // seal encrypts a message, if the pool sends encrypted ones.
 func (p *Pool) seal(message []byte) ([]byte, error) {
-	if !p.settings.EncryptionEnabled() || !p.settings.GossipVerifyOutgoing {
+	if !sendsEncrypted(p.settings) {
 		return message, nil
 	}
 	gcm, err := newGCM(p.settings.Keyring.GetPrimaryKey())
