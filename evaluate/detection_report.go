@@ -81,7 +81,7 @@ func reportDetection(r *Results) paper.Section {
 	s.Findings = []string{fmt.Sprintf("Where members are slow, Lifeguard declares healthy ones dead %.0f times "+
 		"less often than SWIM, and detects real failures as quickly. "+
 		"Packet loss below 30 %% causes almost no false positives.",
-		positives(detectors()[0])/max(positives(detectors()[4]), 1))}
+		positives(detectors()[0])/max(positives(detectors()[4]), 1)), packetsFinding(r)}
 	s.Claims = append(detectionClaims(r), lossClaims(r)...)
 	s.Tables = []paper.Table{detectionTable(r)}
 	s.Figures = []paper.Figure{lossFigure(r)}
@@ -89,6 +89,16 @@ func reportDetection(r *Results) paper.Section {
 		s.Figures = append(s.Figures, detectionFigure(r))
 	}
 	return s
+}
+
+// packetsFinding sets Lifeguard's packets beside the paper's figure. That is no claim: the published increase is smaller
+// than the tolerance that the differences between the experiments need, so a claim would hold without any increase.
+func packetsFinding(r *Results) string {
+	swim := sum(r, detectors()[0], "packets", anomalies.all)
+	measured := ratio(sum(r, lifeguard(alpha), "packets", anomalies.all), swim)
+	return fmt.Sprintf("Lifeguard sends %.3f times as many packets as SWIM here, and %.3f times as many in the paper. "+
+		"The experiments differ too much to confirm or refute so small an increase.",
+		stat.Mean(measured, nil), lifeguardTable()["Lifeguard"].packets)
 }
 
 func detectionClaims(r *Results) (claims []paper.Claim) {
@@ -120,19 +130,13 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 		}
 		claims = append(claims, claim)
 	}
-	full := detectors()[4]
-	for _, c := range []struct {
-		text, metric string
-		published    float64
-	}{{"packets", "packets", lifeguardTable()["Lifeguard"].packets},
-		{"bytes", "bytes", lifeguardTable()["Lifeguard"].bytes}} {
-		claims = append(claims, paper.Claim{
-			Text: "traffic of Lifeguard relative to SWIM", Of: c.text, Source: lifeguardPaper,
-			Published: fmt.Sprintf("%.3f", c.published),
-			Values:    relative(full, c.metric), Low: c.published - .15, High: c.published + .15,
-			Tolerance: "the paper's agents send other traffic, too",
-		})
-	}
+	bytes := lifeguardTable()["Lifeguard"].bytes
+	claims = append(claims, paper.Claim{
+		Text: "traffic of Lifeguard relative to SWIM", Of: "bytes", Source: lifeguardPaper,
+		Published: fmt.Sprintf("%.3f", bytes),
+		Values:    relative(lifeguard(alpha), "bytes"), Low: bytes - .15, High: bytes + .15,
+		Tolerance: "the paper's agents send other traffic, too",
+	})
 	medianTime := func(name string) []float64 {
 		return r.Each(name, func(s Series) float64 { return quantile(.5, s["all"]) })
 	}

@@ -45,7 +45,10 @@ func (l lossyPool) run(w *sim.World) (Series, error) {
 
 func lossyPools(quick bool) (all []lossyPool) {
 	if quick {
-		return []lossyPool{{32, .10, defaultAlpha}, {32, .50, defaultAlpha}}
+		for _, loss := range []float64{.10, .20, .30, .40, .50} {
+			all = append(all, lossyPool{32, loss, defaultAlpha})
+		}
+		return all
 	}
 	for _, loss := range []float64{.10, .20, .30, .40, .50, .60} {
 		all = append(all, lossyPool{32, loss, defaultAlpha}, lossyPool{100, loss, defaultAlpha},
