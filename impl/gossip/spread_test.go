@@ -14,20 +14,21 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/clusterid"
 	"tribune/sim/simnet"
 )
 
 // inboxes holds the events that each agent has received.
 type inboxes map[int]chan api.RawEvent
 
-// startListening starts and joins n agents, each with the settings that the function returns for it.
-func (w *world) startListening(n int, settings func(i int) gossip.Settings) inboxes {
+// startListening starts and joins n agents of a cluster, each with the settings that the function returns for it.
+func (w *world) startListening(n int, cluster clusterid.ID, settings func(i int) gossip.Settings) inboxes {
 	w.Helper()
 	received := inboxes{}
 	for i := 1; i <= n; i++ {
 		received[i] = make(chan api.RawEvent, 1000)
 		w.events = received[i]
-		w.startWith(i, settings(i))
+		w.startWith(i, settings(i)).SetCluster(cluster)
 	}
 	for i := 2; i <= n; i++ {
 		w.join(i, 1)
@@ -50,10 +51,10 @@ func (w *world) fire(i, events, size int) {
 
 // startCrowded starts agents whose packets have no room for a large event during the next half minute: memberlist
 // repeats its announcements of their long tags two hundred times.
-func (w *world) startCrowded(encryption func(i int) gossip.Encryption) inboxes {
+func (w *world) startCrowded(cluster clusterid.ID, encryption func(i int) gossip.Encryption) inboxes {
 	w.Helper()
 	w.tags = map[string]string{"dc": "dc1", "padding": strings.Repeat("x", 300)}
-	received := w.startListening(12, func(i int) gossip.Settings {
+	received := w.startListening(12, cluster, func(i int) gossip.Settings {
 		return gossip.Settings{Timing: gossip.Timing{RetransmitMult: 100}, Encryption: encryption(i)}
 	})
 	time.Sleep(3 * time.Second)
@@ -77,11 +78,11 @@ func TestEventSpreadsWhilePacketsAreFull(t *testing.T) {
 	for _, c := range []struct {
 		name       string
 		encryption func(i int) gossip.Encryption
-		labeled    bool
+		cluster    clusterid.ID // if known, packets have labels
 	}{
 		{name: "plain", encryption: noEncryption},
-		{name: "labeled", encryption: noEncryption, labeled: true},
-		{name: "encrypted and labeled", labeled: true, encryption: func(int) gossip.Encryption {
+		{name: "labeled", encryption: noEncryption, cluster: 1 << 40},
+		{name: "encrypted and labeled", cluster: 1 << 40, encryption: func(int) gossip.Encryption {
 			return gossip.Encryption{Key: keyA}
 		}},
 		{name: "first step of a rollout of encryption", encryption: func(i int) gossip.Encryption {
@@ -93,13 +94,7 @@ func TestEventSpreadsWhilePacketsAreFull(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
-				received := w.startCrowded(c.encryption)
-				if c.labeled {
-					for i := 1; i <= len(received); i++ {
-						w.pool(i).SetCluster(1 << 40)
-					}
-					time.Sleep(3 * time.Second)
-				}
+				received := w.startCrowded(c.cluster, c.encryption)
 				w.fire(1, 1, largeEvent)
 				time.Sleep(2 * time.Second)
 				w.wantOneEventEach(received)
@@ -110,7 +105,7 @@ func TestEventSpreadsWhilePacketsAreFull(t *testing.T) {
 
 func TestLeavingAgentSpreadsItsEvent(t *testing.T) {
 	inWorld(t, func(w *world) {
-		received := w.startCrowded(noEncryption)
+		received := w.startCrowded(clusterid.None, noEncryption)
 		pool := w.pool(1)
 		var leave sync.WaitGroup
 		defer leave.Wait()
@@ -129,7 +124,7 @@ func TestLeavingAgentSpreadsItsEvent(t *testing.T) {
 func TestLeaveOvertakesBurstOfEvents(t *testing.T) {
 	inWorld(t, func(w *world) {
 		const agents = 4 // so that one round of gossip reaches all
-		w.startListening(agents, defaults)
+		w.startListening(agents, clusterid.None, defaults)
 		time.Sleep(10 * time.Second)
 		w.fire(1, 200, largeEvent) // more than ten seconds of gossip
 		pool := w.pool(1)
@@ -157,7 +152,7 @@ func TestPacketsOfBurstAndIdlePool(t *testing.T) {
 		maxPackets  = 150    // more for each agent
 	)
 	inWorld(t, func(w *world) {
-		received := w.startListening(agents, defaults)
+		received := w.startListening(agents, clusterid.None, defaults)
 		time.Sleep(10 * time.Minute) // new members repeat their join messages for some minutes
 		packets := w.count(func(p *simnet.Packet) bool { return p.Protocol == simnet.UDP })
 
@@ -165,12 +160,10 @@ func TestPacketsOfBurstAndIdlePool(t *testing.T) {
 		time.Sleep(period)
 		if got := packets.Swap(0)/agents - idlePackets; got > maxPackets {
 			w.Errorf("%d calls of Fire() cost each agent %d packets, want at most %d", events, got, maxPackets)
-		} else {
-			w.Logf("%d calls of Fire() cost each agent %d packets", events, got)
 		}
 		delivered := 0
-		for _, events := range received {
-			delivered += len(events)
+		for _, inbox := range received {
+			delivered += len(inbox)
 		}
 		if want := agents * events * 95 / 100; delivered < want {
 			w.Errorf("%d calls of Fire() delivered %d events to %d agents, want at least %d", events, delivered, agents, want)
