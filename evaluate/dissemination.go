@@ -7,8 +7,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 
+	"tribune/impl/gossip"
 	"tribune/netmodel"
 	"tribune/sim"
 	"tribune/sim/simnet"
@@ -22,6 +24,7 @@ type dissemination struct {
 	relayed    bool    // events are relayed by memberlist, without serf
 	noProbes   bool    // without a failure detector, and so without suspect messages; only if relayed
 	doubleMult bool    // RetransmitMult is doubled; only if not relayed
+	tribune    bool    // members also run the agent's gossip.Spreader
 }
 
 func (d dissemination) name() string {
@@ -40,6 +43,9 @@ func (d dissemination) name() string {
 	}
 	if d.doubleMult {
 		name += fmt.Sprintf(", retransmit mult %d", d.multiplier())
+	}
+	if d.tribune {
+		name += ", Tribune"
 	}
 	return name
 }
@@ -64,6 +70,7 @@ func addLoss(w *sim.World, rate float64) {
 
 const (
 	eventCount = 10
+	eventSize  = 200                    // bytes in a packet: an agent's event with 90 bytes of name and payload
 	eventPause = time.Second            // minimum time between two events
 	eventWait  = 3 * time.Second        // additional wait after the last event
 	gridStep   = 100 * time.Millisecond // sampling interval of the curve of members reached over time
@@ -93,22 +100,40 @@ func (d dissemination) pool(w *sim.World, received *arrivals) (pool, error) {
 	return newPool(w, d.members, func(m *member, name string) (err error) {
 		c := serf.DefaultConfig()
 		c.NodeName = name
+		c.Tags = m.tags()
 		c.MemberlistConfig = m.lanConfig(name)
-		c.MemberlistConfig.UDPBufferSize = 60_000 // speeds up joining; events never fill a packet
 		c.MemberlistConfig.RetransmitMult = d.multiplier()
 		c.Logger = c.MemberlistConfig.Logger
 		events := make(chan serf.Event, 1024)
 		c.EventCh = events
+		if m.serf, err = serf.Create(c); err != nil {
+			return err
+		}
+		onEvent := d.eventHandler(w, m, c.MemberlistConfig, received)
 		go func() {
 			for e := range events {
 				if e, ok := e.(serf.UserEvent); ok {
-					received.add(e.Name, name, w.Now())
+					onEvent(e.Name)
 				}
 			}
 		}()
-		m.serf, err = serf.Create(c)
-		return err
+		return nil
 	})
+}
+
+// eventHandler returns the function that a member calls for each new event. If the case is Tribune's, it also starts the
+// member's Spreader, which ends with the member's process.
+func (d dissemination) eventHandler(w *sim.World, m *member, c *memberlist.Config, received *arrivals) func(string) {
+	record := func(event string) { received.add(event, c.Name, w.Now()) }
+	if !d.tribune {
+		return record
+	}
+	spreader := gossip.NewSpreader(c, m.transport)
+	go spreader.Run(nil, m.members)
+	return func(event string) {
+		spreader.Wake()
+		record(event)
+	}
 }
 
 // run implements Case.Run.
@@ -217,7 +242,10 @@ func disseminations(quick bool) (all []dissemination) {
 	if quick {
 		return []dissemination{
 			{members: 30}, {members: 100}, {members: 100, loss: .25}, {members: 100, failed: .25},
+			{members: 100, loss: .25, tribune: true}, {members: 100, failed: .25, tribune: true},
 			{members: 100, relayed: true},
+			{members: 100, loss: .25, relayed: true, noProbes: true},
+			{members: 100, failed: .25, relayed: true, noProbes: true},
 		}
 	}
 	for _, n := range []int{30, 100} {
@@ -228,11 +256,17 @@ func disseminations(quick bool) (all []dissemination) {
 	}
 	return append(all, dissemination{members: 30, loss: .25, doubleMult: true},
 		dissemination{members: 30, failed: .25, doubleMult: true},
+		dissemination{members: 100, loss: .25, tribune: true}, dissemination{members: 100, failed: .25, tribune: true},
+		dissemination{members: 100, loss: .25, relayed: true, noProbes: true},
+		dissemination{members: 100, failed: .25, relayed: true, noProbes: true},
 		dissemination{members: 300}, dissemination{members: 1000},
 		dissemination{members: 1000, relayed: true}, dissemination{members: 1000, loss: .10, relayed: true},
+		dissemination{members: 1000, loss: .10, relayed: true, noProbes: true},
 		dissemination{members: 1000, loss: .25, relayed: true},
+		dissemination{members: 1000, loss: .25, relayed: true, tribune: true},
 		dissemination{members: 1000, loss: .25, relayed: true, noProbes: true},
 		dissemination{members: 1000, failed: .25, relayed: true},
+		dissemination{members: 1000, failed: .25, relayed: true, tribune: true},
 		dissemination{members: 1000, failed: .25, relayed: true, noProbes: true},
 		dissemination{members: 5000, relayed: true},
 		dissemination{members: 5000, loss: .25, relayed: true, noProbes: true},
@@ -245,9 +279,11 @@ func disseminationCases(quick bool) (cases []Case) {
 		switch {
 		case quick || d.members > 100:
 			c.Seeds = 3
-		case d.members < 100 && d.loss+d.failed > 0:
-			// Events miss so few members that ten seeds cannot measure the rate precisely enough.
+		case d.members < 100 && d.loss+d.failed >= .25 && !d.doubleMult:
+			// Events miss so few members that it takes many seeds to tell their fraction from fullCoverage.
 			c.Seeds = 200
+		case d.members < 100 && d.loss+d.failed > 0:
+			c.Seeds = 50 // the fraction is further from fullCoverage
 		}
 		if d.members > maxSerfMembers {
 			c.Memory = largeMemory

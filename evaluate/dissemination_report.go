@@ -33,7 +33,10 @@ func reportDissemination(r *Results) paper.Section {
 				"every 0.2 s to 3 random members, each message a limited number of times. We measure the time until " +
 				"a fraction of the live members has received it. An event that does not reach this fraction is left " +
 				"out of the mean. With loss or dead members, the fraction of members reached is a separate claim.",
-			"The measurement is compared with two models. The exact one (netmodel/epidemic) simulates the same messages " +
+			"Members have the tags of a client agent, events have 200 bytes, and packets at most 1,400. memberlist fills a " +
+				"packet with the failure detector's messages first. In the cases marked Tribune, each member also runs the " +
+				"agent's code that gossips the queue of events in packets of its own. The other cases measure the libraries.",
+			"The libraries are compared with two models. The exact one (netmodel/epidemic) simulates the same messages " +
 				"without a network: gossip, and the probes of the failure detector, which also carry events. serf's " +
 				"documentation has a convergence simulator, which is a logistic curve.",
 			"serf needs about a kilobyte for each member that a member knows. So pools of more than 1,000 members run " +
@@ -50,13 +53,16 @@ func reportDissemination(r *Results) paper.Section {
 	}
 	s.Findings = findings(all)
 	for _, c := range all {
-		if !c.hasSerfCounterpart() {
+		switch {
+		case c.tribune:
+			s.Claims = append(s.Claims, c.goals()...)
+		case !c.hasSerfCounterpart():
 			s.Claims = append(s.Claims, c.claims()...)
 		}
 	}
 	s.Claims = append(s.Claims, relayClaim(all))
 	s.Claims = append(s.Claims, epidemicClaims()...)
-	s.Figures = []paper.Figure{curveFigure(all)}
+	s.Figures = []paper.Figure{curveFigure(all), faultFigure(all, lossPlot()), faultFigure(all, failurePlot())}
 	if !r.Quick {
 		s.Figures = append(s.Figures, sizeFigure(all))
 	}
@@ -65,7 +71,7 @@ func reportDissemination(r *Results) paper.Section {
 	return s
 }
 
-// findings describes the smallest and the largest pool, and those in which other messages delay or displace events.
+// findings describes the smallest and the largest pool, and the libraries beside Tribune in the pools of the plots.
 func findings(all []comparison) []string {
 	first, largest := all[0], all[0]
 	for _, c := range all {
@@ -76,19 +82,22 @@ func findings(all []comparison) []string {
 	time99 := func(c comparison) float64 { return stat.Mean(c.measured("99"), nil) }
 	texts := []string{fmt.Sprintf("An event reaches 99 %% of %d members in %.2f s, and of %d members in %.2f s.",
 		first.members, time99(first), largest.members, time99(largest))}
-	for _, c := range all {
-		if c.reached(c.dissemination) < .9 {
-			events := eventCount * len(c.measured("reached"))
-			texts = append(texts, fmt.Sprintf("In the case %q, the failure detector's messages soon "+
-				"leave no space in packets for events: %d of %d events do not reach half of the members.",
-				c.name(), events-len(c.measured("50")), events))
-		}
-		if took := time99(c); c.failed > 0 && took > c.formulaTime(.99) {
-			texts = append(texts, fmt.Sprintf("Where %.0f %% of %d members have just died, an event takes %.1f s to "+
-				"reach 99 %% of the others: messages about dead members have priority.", c.failed*100, c.members, took))
-		}
+	for _, plot := range []faultPlot{lossPlot(), failurePlot()} {
+		library, tribune := plot.cases(all)
+		texts = append(texts, fmt.Sprintf("With %d members and %s, %s with the libraries alone. With Tribune, %s.",
+			tribune.members, plot.fault, library.outcome(), tribune.outcome()))
 	}
 	return texts
+}
+
+// outcome says how many events reached 99 % of the members, and how soon.
+func (c comparison) outcome() string {
+	times := c.measured("99")
+	text := fmt.Sprintf("%d of %d events reach 99 %%", len(times), c.events())
+	if len(times) == 0 {
+		return text
+	}
+	return text + fmt.Sprintf(" (in %.2f s on average, and %.2f s at most)", stat.Mean(times, nil), slices.Max(times))
 }
 
 // comparison is a case with its measurement and its model.
@@ -126,6 +135,37 @@ func (d dissemination) formulaTime(fraction float64) float64 {
 // measured returns the values of a series, pooled over all seeds and events.
 func (c comparison) measured(series string) []float64 { return c.results.Pooled(c.name(), series) }
 
+// events returns the number of events that were fired, over all seeds.
+func (c comparison) events() int { return eventCount * len(c.results.All(c.name())) }
+
+// spreadGoal is the time, in seconds, within which Tribune aims to deliver an event to 99 % of the members.
+const spreadGoal = 2
+
+// goals returns the claims about a case with Tribune's code.
+func (c comparison) goals() []paper.Claim {
+	goals := []paper.Claim{{
+		Text: "fraction of members that an event reaches", Of: c.name(), Kind: paper.Goal, Published: "1",
+		Values: c.results.Each(c.name(), last("reached")), Format: "%.4f", Low: fullCoverage, High: 1,
+		Tolerance: "gossip misses a few members by chance",
+	}}
+	if c.members-c.dead() < 100 { // 99 % are all, so one member that is missed by chance would decide the next claim
+		return goals
+	}
+	inTime := 0
+	for _, took := range c.measured("99") {
+		if took <= spreadGoal {
+			inTime++
+		}
+	}
+	return append(goals, paper.Claim{
+		Text: fmt.Sprintf("fraction of events that reach 99 %% within %d s", spreadGoal), Of: c.name(),
+		Kind: paper.Goal, Published: "1",
+		Values: []float64{float64(inTime) / float64(c.events())}, Format: "%.2f", Low: 1, High: 1,
+		Tolerance: "each event counts, also one that never reaches 99 %",
+	})
+}
+
+// claims returns the claims about a case with the libraries alone.
 func (c comparison) claims() (claims []paper.Claim) {
 	expected := stat.Mean(c.model["99"], nil)
 	cause, shown := c.explainBySuspects()
@@ -176,6 +216,7 @@ func (c comparison) hasControl(d dissemination) bool {
 // control experiment confirms this. The text is empty if there is no control experiment.
 func (c comparison) explainBySuspects() (text string, shown bool) {
 	control := c.dissemination
+	control.relayed = true
 	control.noProbes = true
 	if !c.hasControl(control) {
 		return "", false
@@ -233,25 +274,32 @@ func disseminationTable(all []comparison) paper.Table {
 	t := paper.Table{
 		Name:  "dissemination-times",
 		Title: "Seconds to reach a fraction of the members: measured (exact model, serf's formula)",
-		Head:  []string{"case", "50 %", "99 %", "99.99 %", "packets per member per second"},
+		Head:  []string{"case", "50 %", "99 %", "99.99 %", "events that reach 99 %", "packets per member per second"},
 	}
 	for _, c := range all {
 		row := []string{c.name()}
 		for _, name := range []string{"50", "99", "99.99"} {
-			row = append(row, fmt.Sprintf("%.2f (%.2f, %.1f)", stat.Mean(c.measured(name), nil), stat.Mean(c.model[name], nil),
-				c.formulaTime(targetFractions()[name])))
+			text := "never"
+			if times := c.measured(name); len(times) > 0 {
+				text = fmt.Sprintf("%.2f", stat.Mean(times, nil))
+			}
+			if !c.tribune { // the models describe the libraries
+				text += fmt.Sprintf(" (%.2f, %.1f)", stat.Mean(c.model[name], nil), c.formulaTime(targetFractions()[name]))
+			}
+			row = append(row, text)
 		}
+		row = append(row, fmt.Sprintf("%d of %d", len(c.measured("99")), c.events()))
 		t.Rows = append(t.Rows, append(row, fmt.Sprintf("%.1f", stat.Mean(c.measured("packets"), nil))))
 	}
 	return t
 }
 
-// curveFigure plots the fraction of members reached over time, for the largest pool measured with loss and probes.
+// curveFigure compares the libraries with their models, in the largest pool measured with loss and probes.
 func curveFigure(all []comparison) paper.Figure {
 	f := paper.Figure{
 		Name: "dissemination-curve", X: "seconds since the event", Y: "fraction of the members",
-		Caption: "Measurement (solid) and exact model (dashed) agree, unless suspect messages fill the packets. serf's " +
-			"published formula counts half of the messages.",
+		Caption: "The libraries alone. Measurement (solid) and exact model (dashed) agree, unless suspect messages fill the " +
+			"packets. serf's published formula counts half of the messages.",
 	}
 	members := 0
 	for _, c := range all {
@@ -263,6 +311,9 @@ func curveFigure(all []comparison) paper.Figure {
 	colour := 0
 	for _, c := range all {
 		if c.members != members || c.failed > 0 || c.loss != 0 && c.loss != .25 || c.hasSerfCounterpart() {
+			continue
+		}
+		if c.tribune { // see faultFigure
 			continue
 		}
 		loss := fmt.Sprintf("%.0f %% loss", c.loss*100)
@@ -285,12 +336,64 @@ func curveFigure(all []comparison) paper.Figure {
 	return f
 }
 
+// faultPlot describes a plot of the libraries beside Tribune under one fault.
+type faultPlot struct {
+	name, fault  string
+	loss, failed float64
+}
+
+func lossPlot() faultPlot {
+	return faultPlot{name: "dissemination-loss", fault: "25 % of the packets lost", loss: .25}
+}
+
+func failurePlot() faultPlot {
+	return faultPlot{name: "dissemination-failure", fault: "25 % of them just failed", failed: .25}
+}
+
+// cases returns the largest pool that is measured with the fault and Tribune's code, and the same pool without that code.
+func (p faultPlot) cases(all []comparison) (library, tribune comparison) {
+	for _, c := range all {
+		hasFault := c.loss == p.loss && c.failed == p.failed
+		if hasFault && c.tribune && c.members > tribune.members {
+			tribune = c
+		}
+	}
+	alone := tribune.dissemination
+	alone.tribune = false
+	i := slices.IndexFunc(all, func(c comparison) bool { return c.dissemination == alone })
+	return all[i], tribune
+}
+
+// faultFigure plots the fraction of members reached over time.
+func faultFigure(all []comparison, p faultPlot) paper.Figure {
+	library, tribune := p.cases(all)
+	line := func(c comparison, name string, colour int) paper.Line {
+		l := band(c.results, c.name(), "time", "curve")
+		l.Name = name
+		l.Colour = colour
+		for i := range l.X { // the interval of a few seeds can exceed the range of a fraction
+			l.Low[i] = max(l.Low[i], 0)
+			l.High[i] = min(l.High[i], 1)
+		}
+		return l
+	}
+	return paper.Figure{
+		Name:  p.name,
+		Title: fmt.Sprintf("Spread of an event: %d members, %s", tribune.members, p.fault),
+		X:     "seconds since the event",
+		Y:     "fraction of the live members",
+		Caption: "Means of ten events, fired a second apart from the start of the fault. Bands are 95 % confidence " +
+			"intervals over the seeds.",
+		Lines: []paper.Line{line(tribune, "Tribune", 0), line(library, "the libraries alone", 1)},
+	}
+}
+
 // sizeFigure shows how the time grows with the pool.
 func sizeFigure(all []comparison) paper.Figure {
 	f := paper.Figure{
 		Name: "dissemination-size", Title: "Time to reach a fraction of the members",
 		X: "members", Y: "seconds", LogX: true,
-		Caption: "Without loss. Bands are 95 % confidence intervals. The time grows with the logarithm of the pool's size.",
+		Caption: "The libraries alone, without loss. Bands are 95 % confidence intervals. The time grows with the logarithm of the pool's size.",
 	}
 	for i, name := range []string{"50", "99", "99.99"} {
 		measured := paper.Line{Name: "measured, " + name + " %", Colour: i, Points: true}

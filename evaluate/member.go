@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 
+	"tribune/impl/api"
 	"tribune/impl/gossip"
 	"tribune/impl/host"
 	"tribune/sim"
@@ -24,7 +25,8 @@ type member struct {
 	transport *faultyTransport
 	list      *memberlist.Memberlist // nil if the member runs serf
 	serf      *serf.Serf
-	relay     *relay // forwards events in place of serf; set only by relayPool
+	relay     *relay        // forwards events in place of serf; set only by relayPool
+	listed    []serf.Member // reused by members, whose results would otherwise be gigabytes of garbage in a large pool
 }
 
 const gossipPort = 7946
@@ -113,6 +115,8 @@ func (p pool) introduceAll(w *sim.World) error {
 			if err := m.join(p[0]); err != nil {
 				return err
 			}
+			m.dropAnnouncements()
+			p[0].dropAnnouncements()
 			if records += len(p); records > 20_000 {
 				w.Live() // collects garbage
 				records = 0
@@ -165,7 +169,31 @@ func (m *member) fire(event string) error {
 		m.relay.fire(event)
 		return nil
 	}
-	return m.serf.UserEvent(event, make([]byte, 64), false)
+	const encoding = 30 // bytes that serf adds to an event's name and payload
+	return m.serf.UserEvent(event, make([]byte, eventSize-encoding-len(event)), false)
+}
+
+// tags returns the tags of a client agent at the member's address. Each refutation of a suspicion repeats them.
+func (m *member) tags() map[string]string {
+	tags := gossip.Tags("dc1", "00000000-0000-0000-0000-000000000000", "1.21.4", m.addr, "")
+	tags[api.ReleaseTag] = "0.8.0"
+	// A pool adds these once it knows its cluster.
+	tags["cid"] = "0123456789abcdef"
+	tags["labels"] = "1"
+	return tags
+}
+
+// members lists the pool as the member sees it. Without serf, it lists only live members, and omits their tags;
+// the result is then valid until the next call.
+func (m *member) members() []serf.Member {
+	if m.serf != nil {
+		return m.serf.Members()
+	}
+	m.listed = m.listed[:0]
+	for _, n := range m.list.Members() {
+		m.listed = append(m.listed, serf.Member{Name: n.Name, Addr: n.Addr, Port: n.Port, Status: serf.StatusAlive})
+	}
+	return m.listed
 }
 
 // lanConfig returns memberlist's LAN configuration with the member's transport.

@@ -40,6 +40,14 @@ func (p pool) fillMemberLists(r *rand.Rand) {
 	}
 }
 
+// dropAnnouncements empties memberlist's queue of a member that runs serf. After a join, that queue announces each new
+// member with its tags, which would fill the packets of a large pool for minutes. Members without tags need only seconds.
+func (m *member) dropAnnouncements() {
+	if m.serf != nil {
+		unexportedField(m.serf.Memberlist(), "broadcasts").Interface().(*memberlist.TransmitLimitedQueue).Reset()
+	}
+}
+
 // unexportedField returns a field of memberlist that has no accessor. It panics if there is no such field.
 func unexportedField(list *memberlist.Memberlist, field string) reflect.Value {
 	f := reflect.ValueOf(list).Elem().FieldByName(field)

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/memberlist"
 
 	"tribune/sim"
@@ -13,6 +14,7 @@ import (
 // relay is a memberlist.Delegate that forwards events as serf does: a new event enters a queue, from which gossip
 // takes it a limited number of times. In large pools it replaces serf, to save memory.
 type relay struct {
+	tags    []byte
 	onEvent func(event string)
 	queue   memberlist.TransmitLimitedQueue
 
@@ -22,16 +24,14 @@ type relay struct {
 
 var _ memberlist.Delegate = (*relay)(nil)
 
-// eventSize is the size of an event's message in bytes. The event's name is at its start.
-const eventSize = 80
-
-func newRelay(members int, c *memberlist.Config, onEvent func(event string)) *relay {
-	r := &relay{seen: map[string]bool{}, onEvent: onEvent}
+func newRelay(members int, c *memberlist.Config, tags []byte, onEvent func(event string)) *relay {
+	r := &relay{seen: map[string]bool{}, tags: tags, onEvent: onEvent}
 	r.queue.NumNodes = func() int { return members }
 	r.queue.RetransmitMult = c.RetransmitMult
 	return r
 }
 
+// fire sends a message that begins with the event's name.
 func (r *relay) fire(event string) {
 	b := make([]byte, eventSize)
 	copy(b, event)
@@ -58,7 +58,7 @@ func (r *relay) GetBroadcasts(overhead, limit int) [][]byte {
 }
 
 // NodeMeta implements memberlist.Delegate.
-func (r *relay) NodeMeta(int) []byte { return nil }
+func (r *relay) NodeMeta(int) []byte { return r.tags }
 
 // LocalState implements memberlist.Delegate.
 func (r *relay) LocalState(bool) []byte { return nil }
@@ -85,7 +85,11 @@ func (d dissemination) relayPool(w *sim.World, received *arrivals) (pool, error)
 		if d.noProbes {
 			c.ProbeInterval = time.Hour
 		}
-		m.relay = newRelay(d.members, c, func(event string) { received.add(event, name, w.Now()) })
+		var tags []byte
+		if err := codec.NewEncoderBytes(&tags, &codec.MsgpackHandle{}).Encode(m.tags()); err != nil {
+			return err
+		}
+		m.relay = newRelay(d.members, c, tags, d.eventHandler(w, m, c, received))
 		c.Delegate = m.relay
 		m.list, err = memberlist.Create(c)
 		return err

@@ -74,3 +74,41 @@ func TestLimitExplainsOnlyMissedMembers(t *testing.T) {
 		}
 	}
 }
+
+func TestSpreadGoalCountsEachEvent(t *testing.T) {
+	experiment := dissemination{members: 1000, loss: .25, tribune: true}
+	prompt := slices.Repeat([]float64{.5}, eventCount-1)
+	for _, c := range []struct {
+		name string
+		last []float64 // the time in which the last event reaches 99 %
+		want paper.Verdict
+	}{
+		{"all are in time", []float64{1.9}, paper.Holds},
+		{"one is late", []float64{2.1}, paper.Differs},
+		{"one never reaches 99 %", nil, paper.Differs},
+	} {
+		results := &Results{cases: map[string][]Series{
+			experiment.name(): {{"reached": {1}, "99": slices.Concat(prompt, c.last)}},
+		}}
+		goals := comparison{experiment, results, nil}.goals()
+		if got := goals[1].Verdict(); got != c.want {
+			t.Errorf("%s: goals() has the verdict %v for the time, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestFaultPlotsCompareEqualPools(t *testing.T) {
+	for quick, members := range map[bool]int{true: 100, false: 1000} {
+		var all []comparison
+		for _, d := range disseminations(quick) {
+			all = append(all, comparison{dissemination: d})
+		}
+		for _, plot := range []faultPlot{lossPlot(), failurePlot()} {
+			library, tribune := plot.cases(all)
+			if library.members != members || library.noProbes || tribune.name() != library.name()+", Tribune" {
+				t.Errorf("%s (quick: %t): cases() = %q, %q; want %d members with probes, without and with Tribune",
+					plot.name, quick, library.name(), tribune.name(), members)
+			}
+		}
+	}
+}
