@@ -201,3 +201,20 @@ func eventTakenForAnother() Mutant {
 		}},
 	}
 }
+
+func eventCrowdedOut() Mutant {
+	return Mutant{
+		Name:     "event-crowded-out",
+		Area:     "events",
+		Bug:      "events get only the room that the failure detector's messages leave in a packet",
+		Scenario: "events-among-suspicions.yaml",
+		MaxSeeds: 3,
+		Patches: []overlay.Patch{{
+			Name: "event-crowded-out",
+			Why:  "events arrive late while many members are suspected",
+			File: "tribune/impl/gossip/gossip.go",
+			Old:  "				p.spreader.Wake()\n",
+			New:  "",
+		}},
+	}
+}

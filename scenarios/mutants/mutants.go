@@ -120,6 +120,7 @@ func written() []Mutant {
 		nowhere(),
 		eventTwice(),
 		eventTakenForAnother(),
+		eventCrowdedOut(),
 		lostFsync(),
 		uncheckedLog(),
 		unsyncedSnapshot(),
