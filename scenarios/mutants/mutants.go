@@ -121,6 +121,7 @@ func written() []Mutant {
 		driftingFit(),
 		eventTwice(),
 		eventTakenForAnother(),
+		eventCrowdedOut(),
 		lostFsync(),
 		uncheckedLog(),
 		unsyncedSnapshot(),
