@@ -135,6 +135,9 @@ func (d dissemination) formulaTime(fraction float64) float64 {
 // measured returns the values of a series, pooled over all seeds and events.
 func (c comparison) measured(series string) []float64 { return c.results.Pooled(c.name(), series) }
 
+// bySeed returns the mean of a series in each seed. Intervals need these: the events of one run are not independent.
+func (c comparison) bySeed(series string) []float64 { return c.results.means(c.name(), series) }
+
 // events returns the number of events that were fired, over all seeds.
 func (c comparison) events() int { return eventCount * len(c.results.All(c.name())) }
 
@@ -151,16 +154,19 @@ func (c comparison) goals() []paper.Claim {
 	if c.members-c.dead() < 100 { // 99 % are all, so one member that is missed by chance would decide the next claim
 		return goals
 	}
-	inTime := 0
-	for _, took := range c.measured("99") {
-		if took <= spreadGoal {
-			inTime++
+	shareInTime := func(run Series) float64 {
+		inTime := 0
+		for _, took := range run["99"] {
+			if took <= spreadGoal {
+				inTime++
+			}
 		}
+		return float64(inTime) / eventCount
 	}
 	return append(goals, paper.Claim{
 		Text: fmt.Sprintf("fraction of events that reach 99 %% within %d s", spreadGoal), Of: c.name(),
 		Kind: paper.Goal, Published: "1",
-		Values: []float64{float64(inTime) / float64(c.events())}, Format: "%.2f", Low: 1, High: 1,
+		Values: c.results.Each(c.name(), shareInTime), Format: "%.2f", Low: 1, High: 1,
 		Tolerance: "each event counts, also one that never reaches 99 %",
 	})
 }
@@ -172,7 +178,7 @@ func (c comparison) claims() (claims []paper.Claim) {
 	claims = append(claims, paper.Claim{
 		Text: "time for an event to reach 99 %", Of: c.name(), Source: "exact model of memberlist's gossip",
 		Published: fmt.Sprintf("%.2f s", expected), Kind: paper.Prediction,
-		Values: c.measured("99"), Format: "%.2f s", Low: expected * .85, High: expected * 1.15,
+		Values: c.bySeed("99"), Format: "%.2f s", Low: expected * .85, High: expected * 1.15,
 		Tolerance:   "the model leaves out the latency of the network, and suspect messages",
 		Explanation: cause, Shown: shown,
 	})
@@ -194,7 +200,7 @@ func (c comparison) claims() (claims []paper.Claim) {
 			Text: "time for an event to reach 99 %, compared with serf's formula", Of: c.name(),
 			Source:    "serf's convergence simulator",
 			Published: fmt.Sprintf("at most %.1f s", c.formulaTime(.99)),
-			Values:    c.measured("99"), Format: "%.2f s", High: c.formulaTime(.99),
+			Values:    c.bySeed("99"), Format: "%.2f s", High: c.formulaTime(.99),
 			Tolerance:   "the formula counts only half of the messages, and rounds up to whole gossip intervals",
 			Explanation: cause, Shown: shown,
 		})
@@ -223,9 +229,12 @@ func (c comparison) explainBySuspects() (text string, shown bool) {
 	}
 	fraction := c.reached(control)
 	time99 := stat.Mean(c.results.Pooled(control.name(), "99"), nil)
+	controlSpreads := fraction >= fullCoverage && time99 < c.formulaTime(.99)
+	// Suspect messages cannot explain a case that does better than its control.
+	isWorse := c.reached(c.dissemination) < fraction || stat.Mean(c.measured("99"), nil) > time99
 	return "A member that misses probes becomes a suspect, and memberlist's packets carry suspect messages " +
 		"before events. In the same pool without probes, an event reaches a fraction of " + format4(fraction) +
-		fmt.Sprintf(", and 99 %% in %.2f s", time99), fraction >= fullCoverage && time99 < c.formulaTime(.99)
+		fmt.Sprintf(", and 99 %% in %.2f s", time99), controlSpreads && isWorse
 }
 
 // explainByLimit is like explainBySuspects, but explains missing events by the retransmit limit. The model with this
@@ -260,7 +269,7 @@ func relayClaim(all []comparison) paper.Claim {
 		}
 	}
 	var ratios []float64
-	for _, time := range relayed.measured("99") {
+	for _, time := range relayed.bySeed("99") {
 		ratios = append(ratios, time/stat.Mean(withSerf.measured("99"), nil))
 	}
 	return paper.Claim{
@@ -402,8 +411,8 @@ func sizeFigure(all []comparison) paper.Figure {
 			if c.loss > 0 || c.failed > 0 || c.hasSerfCounterpart() {
 				continue
 			}
-			low, high := paper.Interval(c.measured(name))
-			measured.Add(float64(c.members), stat.Mean(c.measured(name), nil), low, high)
+			low, high := paper.Interval(c.bySeed(name))
+			measured.Add(float64(c.members), stat.Mean(c.bySeed(name), nil), low, high)
 			model.X = append(model.X, float64(c.members))
 			model.Y = append(model.Y, stat.Mean(c.model[name], nil))
 		}

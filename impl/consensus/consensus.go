@@ -340,7 +340,7 @@ func (n *Node) Apply(ctx context.Context, command []byte) (index uint64, respons
 	defer n.waves.leave()
 	if err := f.Error(); err != nil {
 		if errors.Is(err, n.log.firstErr()) { // followers may have the entry, and the next leader may commit it
-			return 0, nil, fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
+			return 0, nil, fmt.Errorf("%w; %w", err, ErrUnknownOutcome)
 		}
 		return 0, nil, wrapRaftError(err)
 	}

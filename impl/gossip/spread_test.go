@@ -165,7 +165,7 @@ func TestPacketsOfBurstAndIdlePool(t *testing.T) {
 		for _, inbox := range received {
 			delivered += len(inbox)
 		}
-		if want := agents * events * 95 / 100; delivered < want {
+		if want := agents * events * 99 / 100; delivered < want {
 			w.Errorf("%d calls of Fire() delivered %d events to %d agents, want at least %d", events, delivered, agents, want)
 		}
 
