@@ -25,3 +25,8 @@ func Named(tx *store.Txn, nameOrID string) (string, error) { return ResolveNodeN
 func Step(tx *store.Txn, index uint64, op api.TxnOp) ([]api.TxnResult, []string, error) {
 	return ApplyTxnOp(tx, index, op)
 }
+
+// CountInstances returns the number of service instances.
+//
+// Deprecated: Use [TallyInstances].
+func CountInstances(tx *store.Txn) (int, error) { return tx.Count(services) }

@@ -425,9 +425,6 @@ func healthOf(tx *store.Txn, name string) ([]api.CheckServiceNode, error) {
 // CountNodes returns the number of nodes.
 func CountNodes(tx *store.Txn) (int, error) { return tx.Count(nodes) }
 
-// CountInstances returns the number of service instances.
-func CountInstances(tx *store.Txn) (int, error) { return tx.Count(services) }
-
 // CountServices returns the number of distinct service names, ignoring case.
 func CountServices(tx *store.Txn) (int, error) {
 	rows, err := all[instance](tx, services, "name")

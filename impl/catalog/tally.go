@@ -5,7 +5,7 @@ import "tribune/impl/store"
 // TallyNodes returns a running count of what CountNodes counts.
 func TallyNodes(s *store.Store) (*store.Tally, error) { return s.Tally(nodes, "id") }
 
-// TallyInstances returns a running count of what CountInstances counts.
+// TallyInstances returns a running count of the service instances.
 func TallyInstances(s *store.Store) (*store.Tally, error) { return s.Tally(services, "id") }
 
 // TallyServices returns a running count of what CountServices counts.

@@ -99,9 +99,13 @@ func (e Env) unknownCommand(group, name string) {
 		}
 	}
 	slices.Sort(known)
+	hint := text.DidYouMean(name, known)
+	if group == "" && name == "configtest" { // Consul's former name
+		hint = ` (it is now called "validate")`
+	}
 	invocation := strings.TrimSpace(e.name() + " " + group)
 	fmt.Fprintf(e.Stderr, "%s: there is no command %q%s\n\nRun '%s -h' for the list of commands.\n", invocation, name,
-		text.DidYouMean(name, known), invocation)
+		hint, invocation)
 }
 
 // command describes one command: its help texts and its implementation.

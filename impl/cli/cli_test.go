@@ -169,6 +169,7 @@ func TestHelpAndUsageErrors(t *testing.T) {
 		{"", 127, []string{"Usage: tribune"}},
 		{"nonsense", 127, []string{`there is no command "nonsense"`, " -h' for the list of commands"}},
 		{"memberz", 127, []string{`there is no command "memberz" (did you mean "members"?)`}},
+		{"configtest", 127, []string{`there is no command "configtest" (it is now called "validate")`}},
 		{"kv gett x", 1, []string{`there is no command "gett" (did you mean "get"?)`, "kv -h' for the list of commands"}},
 		{"operator raft lst-peers", 1, []string{`there is no command "lst-peers" (did you mean "list-peers"?)`}},
 		{"help", 127, []string{"Usage: tribune"}},

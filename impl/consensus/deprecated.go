@@ -36,3 +36,11 @@ func (g Group) StartTransfer(to Server) {
 //
 // Deprecated: Use [Node.ElectionTimeout], or [Node.ReadLease] for the lease on which reads rest.
 func (n *Node) Lease() time.Duration { return n.timeout / 2 }
+
+// IsIdleFollower reports whether this server follows a leader and has applied its whole log.
+//
+// Deprecated: Use [Node.Status] and [Node.Leader].
+func (n *Node) IsIdleFollower() bool {
+	_, leader := n.Leader()
+	return leader != "" && n.raft.State() == raft.Follower && !n.Closed() && n.hasApplied(n.raft.LastIndex())
+}

@@ -218,12 +218,6 @@ func (n *Node) hasApplied(index uint64) bool {
 	return true
 }
 
-// IsIdleFollower reports whether this server follows a leader and has applied its whole log.
-func (n *Node) IsIdleFollower() bool {
-	_, leader := n.Leader()
-	return leader != "" && n.raft.State() == raft.Follower && !n.Closed() && n.hasApplied(n.raft.LastIndex())
-}
-
 // Fresh returns a moment of this server's clock such that every write acknowledged before it, by
 // any leader, is applied here; zero if none is known. It holds for any network delay and any pause
 // of a server: contact.go explains why. On a healthy follower it is about a fifth of a second ago.

@@ -1,9 +1,6 @@
 package fault
 
-import (
-	"fmt"
-	"strings"
-)
+import "fmt"
 
 // interruptedSuffix is the mark of Interrupted. It is no Kind, since agents of earlier releases must still understand
 // the error's own kind.
@@ -13,8 +10,3 @@ const interruptedSuffix = " (interrupted)"
 // lost its leadership. The mark is preserved on the wire. Only agents of release 0.4.0 read it: without it, they would
 // fail blocking queries during the rolling upgrade of their servers.
 func Interrupted(err error) error { return fmt.Errorf("%w%s", err, interruptedSuffix) }
-
-// IsInterrupted reports whether err comes from Interrupted.
-func IsInterrupted(err error) bool {
-	return err != nil && strings.HasSuffix(err.Error(), interruptedSuffix)
-}

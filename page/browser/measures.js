@@ -118,7 +118,10 @@ function traceLine(scene, line, y) {
   const first = lowerBound(line.times, (t) => t, view.from);
   const last = lowerBound(line.times, (t) => t, view.until + line.interval);
   for (let i = first; i < last; i++) {
-    const b = bar(view, line.times[i] - line.interval, line.times[i], 0);
+    // The last point may come after less than an interval.
+    const begin = Math.max(line.times[i] - line.interval, line.times[i - 1] ?? -Infinity);
+    const b = bar(view, begin, line.times[i], 0);
+    if (!b) continue;
     const connected = i > first && line.times[i] - line.times[i - 1] < 1.5 * line.interval;
     if (connected) ctx.lineTo(b.x, y(line.amounts[i]));
     else ctx.moveTo(b.x, y(line.amounts[i]));

@@ -167,6 +167,8 @@ func lackingZones(s spec.Scenario, results measure.Results, d measure.Definition
 		return nil // it is missing only if no node failed
 	case !s.MayMeasure(d.Name) && !isOfDNS(d.Name):
 		return nil // the scenario does not ask for it, as with user events
+	case isOfDNS(d.Name) && !s.IsSite():
+		return nil // without client agents or zones, nobody expects lookups
 	case lacks(""):
 		return []string{""}
 	case d.ByZone && s.IsSite():

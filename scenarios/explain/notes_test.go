@@ -77,6 +77,7 @@ func TestUnmeasured(t *testing.T) {
 			"not measured, since only the applications of client agents use DNS: dns_dead in west, dns_missing in west",
 		}},
 		{"topology: {servers: 1}", []string{"dns_dead", "traffic"}, nil},
+		{"config: {}", []string{"dns_dead", "dns_missing", "dns_failed"}, nil},
 	} {
 		var results measure.Results
 		for _, d := range measure.Table() {

@@ -124,13 +124,6 @@ func (v View) SetMode(name string, mode fs.FileMode) {
 	}
 }
 
-// SetModified sets the modification time of a file or directory, if it exists.
-func (v View) SetModified(name string, t time.Time) {
-	if f, err := v.Open(name); err == nil {
-		f.SetTimes(time.Time{}, t)
-	}
-}
-
 // Provide creates a directory and its parents, and makes the new ones durable at once, like the directories of an
 // installed system.
 func (v View) Provide(dir string) {

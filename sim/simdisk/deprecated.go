@@ -1,6 +1,9 @@
 package simdisk
 
-import "io/fs"
+import (
+	"io/fs"
+	"time"
+)
 
 // Deprecated: Use [View.CollectIfLowOnSpace].
 func (v View) CollectIfShort() { v.CollectIfLowOnSpace() }
@@ -38,5 +41,14 @@ func Load(f fs.File, from, size int64, visit func(off int64, content []byte)) {
 		if begin < end {
 			visit(begin-from, x.node.pages[number][begin-number*pageSize:end-number*pageSize])
 		}
+	}
+}
+
+// SetModified sets the modification time of a file or directory, if it exists.
+//
+// Deprecated: Use [File.SetTimes].
+func (v View) SetModified(name string, t time.Time) {
+	if f, err := v.Open(name); err == nil {
+		f.SetTimes(time.Time{}, t)
 	}
 }

@@ -131,7 +131,7 @@ func TestTraceFormats(t *testing.T) {
 
 func TestKindsListsKeys(t *testing.T) {
 	lines := strings.Split(mustRun(t, []string{"kinds"}), "\n")
-	for _, want := range []string{"expel", "kill         target", "slow-link    target [with] [to] by"} {
+	for _, want := range []string{"expel", "kill             target", "snapshot-restore target [retries] [interrupt]"} {
 		if !slices.Contains(lines, want) {
 			t.Errorf("simctl kinds printed %q, want a line %q", lines, want)
 		}

@@ -20,6 +20,10 @@ func (c *Console) kinds(_ context.Context, args []string) error {
 	if len(rest) > 0 {
 		return fmt.Errorf("%w: this command takes no arguments", cmdline.ErrInput)
 	}
+	width := 0
+	for _, k := range spec.Kinds() {
+		width = max(width, len(k.Name))
+	}
 	for _, k := range spec.Kinds() {
 		var keys []string
 		for _, key := range k.Takes {
@@ -29,10 +33,12 @@ func (c *Console) kinds(_ context.Context, args []string) error {
 			}
 			keys = append(keys, name)
 		}
-		line := strings.TrimSpace(fmt.Sprintf("%-12s %s", k.Name, strings.Join(keys, " ")))
+		line := strings.TrimSpace(fmt.Sprintf("%-*s %s", width, k.Name, strings.Join(keys, " ")))
 		if _, err := fmt.Fprintln(c.Out, line); err != nil {
 			return err
 		}
 	}
-	return nil
+	// The list stays alone on the standard output, for scripts.
+	_, err = fmt.Fprintln(c.Err, "\nThe section \"Faults\" of docs/scenario-reference.md says what each kind does.")
+	return err
 }

@@ -3,7 +3,10 @@ package cmdline
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
+	"strings"
 
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/scenarios/earlier"
@@ -49,19 +52,24 @@ func build(o launch.Options, mutant string, all []*spec.Scenario) (binary string
 	return binary, err
 }
 
-// earlierRelease returns the revision from which the scenarios upgrade, or "".
+// earlierRelease returns the revision from which the scenarios upgrade, or "". A build can have only one.
 func earlierRelease(all []*spec.Scenario) (from string, err error) {
+	names := map[string][]string{} // of the scenarios, by revision
 	for _, s := range all {
-		if !s.Upgrades() {
-			continue
+		if s.Upgrades() {
+			from = s.Upgrade.From
+			names[from] = append(names[from], s.Name)
 		}
-		if from != "" && from != s.Upgrade.From {
-			return "", fmt.Errorf("%w: the scenarios upgrade from %s and from %s; run them separately, or give -from",
-				ErrInput, from, s.Upgrade.From)
-		}
-		from = s.Upgrade.From
 	}
-	return from, nil
+	if len(names) <= 1 {
+		return from, nil
+	}
+	var groups []string
+	for _, revision := range slices.Sorted(maps.Keys(names)) {
+		groups = append(groups, fmt.Sprintf("from %s: %s", revision, strings.Join(names[revision], ", ")))
+	}
+	return "", fmt.Errorf("%w: the scenarios upgrade from different revisions (%s); run each group separately, or give -from",
+		ErrInput, strings.Join(groups, "; "))
 }
 
 // FromVar defines the option -from.

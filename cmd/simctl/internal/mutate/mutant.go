@@ -37,9 +37,6 @@ const (
 	Clock Operator = "clock"
 )
 
-// Operators returns all operators.
-func Operators() []Operator { return []Operator{Negate, Drop, Compare, Clock} }
-
 // A Mutant is one change to a source file.
 type Mutant struct {
 	// Name consists of the package, the function, the operator and a hash: "kv.Set-negate-3fa1c2". It changes only
