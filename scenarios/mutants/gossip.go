@@ -208,7 +208,7 @@ func eventCrowdedOut() Mutant {
 		Area:     "events",
 		Bug:      "events get only the room that the failure detector's messages leave in a packet",
 		Scenario: "events-among-suspicions.yaml",
-		MaxSeeds: 3,
+		MaxSeeds: 40,
 		Patches: []overlay.Patch{{
 			Name: "event-crowded-out",
 			Why:  "events arrive late while many members are suspected",
