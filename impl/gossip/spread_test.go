@@ -103,17 +103,23 @@ func TestEventSpreadsWhilePacketsAreFull(t *testing.T) {
 	}
 }
 
+// beginLeave lets an agent leave in the background, and returns a function that waits for that.
+func (w *world) beginLeave(i int) (await func()) {
+	pool := w.pool(i)
+	var leave sync.WaitGroup
+	leave.Go(func() {
+		if err := pool.Leave(); err != nil {
+			w.Error(err)
+		}
+	})
+	return leave.Wait
+}
+
 func TestLeavingAgentSpreadsItsEvent(t *testing.T) {
 	inWorld(t, func(w *world) {
 		received := w.startCrowded(clusterid.None, noEncryption)
-		pool := w.pool(1)
-		var leave sync.WaitGroup
-		defer leave.Wait()
-		leave.Go(func() {
-			if err := pool.Leave(); err != nil {
-				w.Error(err)
-			}
-		})
+		awaitLeave := w.beginLeave(1)
+		defer awaitLeave()
 		time.Sleep(time.Second)
 		w.fire(1, 1, largeEvent)
 		time.Sleep(2 * time.Second)
@@ -127,14 +133,8 @@ func TestLeaveOvertakesBurstOfEvents(t *testing.T) {
 		w.startListening(agents, clusterid.None, defaults)
 		time.Sleep(10 * time.Second)
 		w.fire(1, 200, largeEvent) // more than ten seconds of gossip
-		pool := w.pool(1)
-		var leave sync.WaitGroup
-		defer leave.Wait()
-		leave.Go(func() {
-			if err := pool.Leave(); err != nil {
-				w.Error(err)
-			}
-		})
+		awaitLeave := w.beginLeave(1)
+		defer awaitLeave()
 		time.Sleep(time.Second)
 		for i := 2; i <= agents; i++ {
 			w.wantView(i, name(1)+":left "+alive(2, 3, 4))
