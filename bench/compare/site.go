@@ -74,6 +74,16 @@ const (
 // siteDuration returns how long the load of a site lasts.
 func (o options) siteDuration() time.Duration { return time.Duration(2*o.rounds) * o.duration }
 
+// siteRounds returns how often a load is measured. Under the lightest one, the systems differ by no more than two runs of
+// one system may, so only a median says which is ahead.
+func (o options) siteRounds(load operation) int {
+	const forMedian = 5
+	if load != staleLoad || o.part == partQuick {
+		return 1
+	}
+	return min(o.rounds, forMedian)
+}
+
 // selectedSiteLoads returns the loads of a site to measure.
 func (s *study) selectedSiteLoads() []operation {
 	loads := []operation{staleLoad, routerLoad, largeLoad, siteLoad, tenfoldLoad}

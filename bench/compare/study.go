@@ -65,7 +65,7 @@ func (s *study) trials() (trials []trial) {
 		}})
 	}
 	for _, load := range s.selectedSiteLoads() {
-		trials = append(trials, trial{string(load), s.variants(true), 1, func(ctx context.Context, sys system) error {
+		trials = append(trials, trial{string(load), s.variants(true), s.siteRounds(load), func(ctx context.Context, sys system) error {
 			return s.measureSite(ctx, sys.(consul), load, sizeOf(load))
 		}})
 	}
