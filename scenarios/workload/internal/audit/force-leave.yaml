@@ -5,7 +5,7 @@ steps:
   - {wait: 2s} # until all servers have learned of the failure
   - {http: PUT /v1/agent/force-leave/a1}
   - {<<: *health, want: '[]', within: 1s}
-  - {http: GET /v1/catalog/node/a1, want: 'null'}
+  - {http: 'GET /v1/catalog/nodes?filter=Node==a1', want: '[]'} # /v1/catalog/node/a1 would find a node whose ID begins with a1
   - {http: 'GET /v1/agent/members?filter=Name==a1', want: '[{"Status": 3}]'} # left
   - {http: 'PUT /v1/agent/force-leave/a1?prune'}
   - {http: 'GET /v1/agent/members?filter=Name==a1', want: '[]'}
