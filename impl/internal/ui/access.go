@@ -13,31 +13,52 @@ import (
 	"tribune/impl/internal/acl"
 )
 
-// accessList returns the page that lists the ACL objects of a kind. The function texts returns an item's
-// searchable strings, of which the first is the sort key.
-func accessList[Item any](title, kind string, texts func(Item) []string) pageFunc {
+// maxListedDescription is about how many bytes of a description a list shows. The API accepts megabytes.
+const maxListedDescription = 1000
+
+// accessList returns the page that lists the ACL objects of a kind.
+func accessList[Item any](title, kind string, objects listing[Item]) pageFunc {
 	return func(ctx context.Context, v *visit) (view, error) {
-		var items []Item
-		err := v.get(ctx, "/v1/acl/"+kind, nil, &items)
-		slices.SortStableFunc(items, func(a, b Item) int { return cmp.Compare(texts(a)[0], texts(b)[0]) })
-		return view{
-			template: kind, Title: title, SearchScope: strings.ToLower(title), Data: searchList(v, items, rowsPerPage, texts),
-		}, err
+		l, err := objects.fetch(ctx, v, "/v1/acl/"+kind)
+		return view{template: kind, Title: title, SearchScope: strings.ToLower(title), Data: l}, err
 	}
 }
 
-func tokenTexts(t api.ACLToken) []string {
-	return appendGrants(appendLinks([]string{t.Description, t.AccessorID, t.AuthMethod}, t.Roles), t.ACLGrants)
+func tokenListing() listing[api.ACLToken] {
+	return listing[api.ACLToken]{
+		texts: func(t api.ACLToken) []string {
+			return appendGrants(appendLinks([]string{t.Description, t.AccessorID, t.AuthMethod}, t.Roles), t.ACLGrants)
+		},
+		compare: func(a, b api.ACLToken) int { return cmp.Compare(a.Description, b.Description) },
+		shorten: func(t *api.ACLToken) { t.Description = clip(maxListedDescription, t.Description) },
+	}
 }
 
-func policyTexts(p api.ACLPolicy) []string { return []string{p.Name, p.ID, p.Description} }
-
-func roleTexts(r api.ACLRole) []string {
-	return appendGrants([]string{r.Name, r.ID, r.Description}, r.ACLGrants)
+func policyListing() listing[api.ACLPolicy] {
+	return listing[api.ACLPolicy]{
+		texts:   func(p api.ACLPolicy) []string { return []string{p.Name, p.ID, p.Description} },
+		compare: func(a, b api.ACLPolicy) int { return cmp.Compare(a.Name, b.Name) },
+		shorten: func(p *api.ACLPolicy) { p.Description = clip(maxListedDescription, p.Description) },
+	}
 }
 
-func methodTexts(m api.ACLAuthMethod) []string {
-	return []string{m.Name, m.Type, m.DisplayName, m.Description}
+func roleListing() listing[api.ACLRole] {
+	return listing[api.ACLRole]{
+		texts:   func(r api.ACLRole) []string { return appendGrants([]string{r.Name, r.ID, r.Description}, r.ACLGrants) },
+		compare: func(a, b api.ACLRole) int { return cmp.Compare(a.Name, b.Name) },
+		shorten: func(r *api.ACLRole) { r.Description = clip(maxListedDescription, r.Description) },
+	}
+}
+
+func methodListing() listing[api.ACLAuthMethod] {
+	return listing[api.ACLAuthMethod]{
+		texts:   func(m api.ACLAuthMethod) []string { return []string{m.Name, m.Type, m.DisplayName, m.Description} },
+		compare: func(a, b api.ACLAuthMethod) int { return cmp.Compare(a.Name, b.Name) },
+		shorten: func(m *api.ACLAuthMethod) {
+			m.DisplayName = clip(maxListedDescription, m.DisplayName)
+			m.Description = clip(maxListedDescription, m.Description)
+		},
+	}
 }
 
 func appendLinks(texts []string, links []api.ACLLink) []string {

@@ -29,16 +29,15 @@ func (v *visit) choices(ctx context.Context, title string, kind aclKind, linked 
 		positions[target.ID] = i
 		l.Choices = append(l.Choices, choice{ID: target.ID, Name: cmp.Or(target.Name, target.ID), Checked: true})
 	}
-	var all []choice
-	l.Error = v.get(ctx, "/v1/acl/"+kind.Plural(), nil, &all)
-	for _, c := range all {
+	l.Error = v.get(ctx, "/v1/acl/"+kind.Plural(), nil, eachItem(func(c choice) {
+		c.Description = clip(120, c.Description)
 		if i, isLinked := positions[c.ID]; isLinked {
 			c.Checked = true
 			l.Choices[i] = c
 		} else {
 			l.Choices = append(l.Choices, c)
 		}
-	}
+	}))
 	return l
 }
 

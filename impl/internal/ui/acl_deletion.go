@@ -18,9 +18,26 @@ type aclDeletion struct {
 	Own    bool // the visitor's token is the object, or uses it
 
 	// The users of a policy or role.
-	Roles        []link
-	Tokens       []link // includes those that have the policy through a role
-	BindingRules []link
+	Roles        users
+	Tokens       users // includes those that have the policy through a role
+	BindingRules users
+}
+
+// UserCount returns the number of roles, tokens and binding rules that use the object.
+func (d aclDeletion) UserCount() int { return d.Roles.Count + d.Tokens.Count + d.BindingRules.Count }
+
+// users counts the users of a policy or role, and links to the first few.
+type users struct {
+	Count int
+	First []link
+}
+
+func (u *users) add(label, url string) {
+	const maxLinks = 20
+	u.Count++
+	if len(u.First) < maxLinks {
+		u.First = append(u.First, link{Text: clip(120, label), URL: url})
+	}
 }
 
 // deletion describes the deletion of the object in the URL.
@@ -46,8 +63,7 @@ func (k aclKind) deletion(ctx context.Context, v *visit) (aclDeletion, error) {
 			return d, err
 		}
 	}
-	users := len(d.Roles) + len(d.Tokens) + len(d.BindingRules)
-	d.confirmation = v.confirmation(fmt.Sprintf("index %d, %d users, own %t", d.Object.Index, users, d.Own))
+	d.confirmation = v.confirmation(fmt.Sprintf("index %d, %d users, own %t", d.Object.Index, d.UserCount(), d.Own))
 	return d, nil
 }
 
@@ -63,47 +79,35 @@ func (d *aclDeletion) findHolders(ctx context.Context, v *visit, ownAccessor str
 	affected := map[string]bool{d.Object.ID: true} // IDs of the object, and of the roles that have it
 	isAffected := func(l api.ACLLink) bool { return affected[l.ID] }
 
-	var roles []api.ACLRole
-	if err := v.get(ctx, "/v1/acl/roles", nil, &roles); err != nil {
-		return err
-	}
-	for _, r := range roles {
+	err := v.get(ctx, "/v1/acl/roles", nil, eachItem(func(r api.ACLRole) {
 		if slices.ContainsFunc(r.Policies, isAffected) {
 			affected[r.ID] = true
-			d.Roles = append(d.Roles, link{Text: r.Name, URL: v.Link("acls", "roles", r.ID)})
+			d.Roles.add(r.Name, v.Link("acls", "roles", r.ID))
 		}
-	}
-
-	var tokens []tokenObject
-	if err := v.get(ctx, "/v1/acl/tokens", nil, &tokens); err != nil {
+	}))
+	if err != nil {
 		return err
 	}
-	for _, t := range tokens {
+
+	return v.get(ctx, "/v1/acl/tokens", nil, eachItem(func(t tokenObject) {
 		if !slices.ContainsFunc(slices.Concat(t.Policies, t.Roles), isAffected) {
-			continue
+			return
 		}
-		d.Tokens = append(d.Tokens, link{Text: t.fields().label(), URL: v.Link("acls", "tokens", t.AccessorID)})
+		d.Tokens.add(t.fields().label(), v.Link("acls", "tokens", t.AccessorID))
 		if t.AccessorID == ownAccessor {
 			d.Own = true
 		}
-	}
-	return nil
+	}))
 }
 
 // findBindingRules finds the binding rules that name the policy or role. A name with variables is known only
 // at a login.
 func (d *aclDeletion) findBindingRules(ctx context.Context, v *visit) error {
-	var rules []api.ACLBindingRule
-	if err := v.get(ctx, "/v1/acl/binding-rules", nil, &rules); err != nil {
-		return err
-	}
-	for _, r := range rules {
+	return v.get(ctx, "/v1/acl/binding-rules", nil, eachItem(func(r api.ACLBindingRule) {
 		if aclKind(r.BindType) == d.Kind && names.Equal(r.BindName, d.Object.Name) {
-			method := link{Text: "of the auth method " + r.AuthMethod, URL: v.Link("acls", "auth-methods", r.AuthMethod)}
-			d.BindingRules = append(d.BindingRules, method)
+			d.BindingRules.add("of the auth method "+r.AuthMethod, v.Link("acls", "auth-methods", r.AuthMethod))
 		}
-	}
-	return nil
+	}))
 }
 
 func (d aclDeletion) view() view {

@@ -7,10 +7,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 )
 
 // statusError is an error with an HTTP status, from the API or from the UI itself.
@@ -66,19 +68,84 @@ func (c call) with(name, value string) call {
 	return c
 }
 
-// response is an http.ResponseWriter that keeps the response in memory.
+// response is the http.ResponseWriter of a call.
 type response struct {
-	bytes.Buffer
-	header http.Header
-	status int
+	header  http.Header
+	status  int
+	result  io.Writer    // gets the body, unless that is the text of an error
+	message bytes.Buffer // the text of an error
 }
 
 func (r *response) Header() http.Header    { return r.header }
 func (r *response) WriteHeader(status int) { r.status = status }
 
-// do makes a call and decodes the response into out, unless out is nil. It returns the index for
-// a blocking query, if the response has one. The 404 response for a missing key also has an index.
+func (r *response) Write(b []byte) (int, error) {
+	if r.failed() {
+		return r.message.Write(b)
+	}
+	return r.result.Write(b)
+}
+
+// failed reports whether the response is an error, which the API sends as text. A JSON body is a result whatever
+// the status, for example for an unhealthy raft group or a transaction that was rolled back.
+func (r *response) failed() bool {
+	return r.status != http.StatusOK && r.header.Get("Content-Type") != "application/json"
+}
+
+// do makes a call and decodes the response into out, which is a pointer, a decodeFunc, or nil to discard the response.
+// It returns the index for a blocking query, if the response has one. The 404 response for a missing key also has
+// an index.
 func (c client) do(ctx context.Context, req call, out any) (index string, err error) {
+	switch out := out.(type) {
+	case nil:
+		return c.send(ctx, req, io.Discard)
+	case decodeFunc:
+		return c.sendAndDecode(ctx, req, out)
+	}
+	var body bytes.Buffer
+	if index, err = c.send(ctx, req, &body); err != nil {
+		return index, err
+	}
+	if err := json.Unmarshal(body.Bytes(), out); err != nil {
+		return "", req.decodeError(err)
+	}
+	return index, nil
+}
+
+// sendAndDecode makes a call, and decodes the response while the API writes it.
+func (c client) sendAndDecode(ctx context.Context, req call, decode decodeFunc) (index string, err error) {
+	r, w := io.Pipe()
+	defer r.Close() // releases the API's handler even if decode panics
+
+	// The handler does not look at the context while it writes, and a long list may take seconds.
+	stop := context.AfterFunc(ctx, func() { w.CloseWithError(ctx.Err()) })
+	defer stop()
+
+	var handler sync.WaitGroup
+	var sendErr error
+	handler.Go(func() {
+		defer w.Close()
+		index, sendErr = c.send(ctx, req, w)
+	})
+	decodeErr := decode(json.NewDecoder(r))
+	r.Close() // the handler may have more to write
+	handler.Wait()
+
+	if sendErr != nil { // then there was nothing to decode, or only a part
+		return index, sendErr
+	}
+	if decodeErr != nil {
+		return "", req.decodeError(decodeErr)
+	}
+	return index, nil
+}
+
+func (c call) decodeError(err error) error {
+	return fmt.Errorf("decode the response to %s %s: %w", c.method, c.path, err)
+}
+
+// send makes a call, and writes the body of the response to result, unless it returns that as an error.
+func (c client) send(ctx context.Context, req call, result io.Writer) (index string, err error) {
 	if c.unreachable != nil && !req.agentOnly {
 		return "", c.unreachable
 	}
@@ -102,19 +169,12 @@ func (c client) do(ctx context.Context, req call, out any) (index string, err er
 			err = fmt.Errorf("%s %s: %v", req.method, req.path, p)
 		}
 	}()
-	w := &response{header: http.Header{}, status: http.StatusOK}
+	w := &response{header: http.Header{}, status: http.StatusOK, result: result}
 	c.handler.ServeHTTP(w, r)
 
-	// The API sends errors as text. A JSON body is a result whatever the status, for example
-	// for an unhealthy raft group or a transaction that was rolled back.
 	index = w.header.Get("X-Consul-Index")
-	if w.status != http.StatusOK && w.header.Get("Content-Type") != "application/json" {
-		return index, &statusError{w.status, cmp.Or(strings.TrimSpace(w.String()), http.StatusText(w.status))}
-	}
-	if out != nil {
-		if err := json.Unmarshal(w.Bytes(), out); err != nil {
-			return "", fmt.Errorf("decode the response to %s %s: %w", req.method, req.path, err)
-		}
+	if w.failed() {
+		return index, &statusError{w.status, cmp.Or(strings.TrimSpace(w.message.String()), http.StatusText(w.status))}
 	}
 	return index, nil
 }

@@ -3,6 +3,7 @@ package ui
 import (
 	"cmp"
 	"context"
+	"maps"
 	"net"
 	"net/http"
 	"slices"
@@ -56,18 +57,21 @@ func clusterPage(ctx context.Context, v *visit) (view, error) {
 
 // members lists the agents of the local datacenter, the failed ones first.
 func (v *visit) members(ctx context.Context) ([]member, error) {
-	var pool []api.Member
-	err := v.getFromAgent(ctx, "/v1/agent/members", &pool)
-	slices.SortStableFunc(pool, func(a, b api.Member) int { return cmp.Compare(b.Status, a.Status) })
-	members := make([]member, len(pool))
-	for i, m := range pool {
-		members[i] = member{
+	byStatus := map[serf.MemberStatus][]member{}
+	err := v.getFromAgent(ctx, "/v1/agent/members", eachItem(func(m api.Member) {
+		status := serf.MemberStatus(m.Status)
+		row := member{
 			Name: m.Name, Address: net.JoinHostPort(m.Addr, strconv.Itoa(int(m.Port))), Role: "client",
-			Version: cmp.Or(m.Tags[api.ReleaseTag], "before 0.4.0"), Status: serf.MemberStatus(m.Status).String(),
+			Version: cmp.Or(m.Tags[api.ReleaseTag], "before 0.4.0"), Status: status.String(),
 		}
 		if m.Tags["role"] == api.ServerServiceName {
-			members[i].Role = "server"
+			row.Role = "server"
 		}
+		byStatus[status] = append(byStatus[status], row)
+	}))
+	var members []member
+	for _, status := range slices.Backward(slices.Sorted(maps.Keys(byStatus))) {
+		members = append(members, byStatus[status]...)
 	}
 	return members, err
 }

@@ -22,20 +22,19 @@ func (v *visit) folderDeletion(ctx context.Context) (folderDeletion, error) {
 	if !strings.HasSuffix(d.Folder, "/") {
 		return d, errorf(http.StatusBadRequest, "%q is not a folder: the name must end in a slash.", d.Folder)
 	}
-	entries, err := v.tree(ctx, d.Folder)
-	if err != nil {
-		return d, err
-	}
-	if len(entries) == 0 {
-		return d, v.notFoundError("folder", d.Folder)
-	}
-	d.Keys = len(entries)
 	var newest uint64 // not of changed values, or a busy folder could never be deleted
-	for _, e := range entries {
-		newest = max(newest, e.CreateIndex)
+	err := v.eachEntry(ctx, d.Folder, func(e entryState) {
+		d.Keys++
 		if e.Session != "" {
 			d.Locked++
 		}
+		newest = max(newest, e.CreateIndex)
+	})
+	if err != nil {
+		return d, err
+	}
+	if d.Keys == 0 {
+		return d, v.notFoundError("folder", d.Folder)
 	}
 	d.confirmation = v.confirmation(fmt.Sprintf("%d keys, %d locked, newest %d", d.Keys, d.Locked, newest))
 	return d, nil

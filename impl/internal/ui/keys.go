@@ -42,16 +42,25 @@ type keyRow struct {
 
 // folder returns one page of the entries of a folder or, with a search, of the matching keys below it.
 func (v *visit) folder(ctx context.Context, folder string, size int) (list[keyRow], error) {
-	keys, err := v.keys(ctx, folder, v.Search != "")
-	var folders, leaves []keyRow
-	for _, key := range keys {
-		if name := key[len(folder):]; strings.HasSuffix(name, "/") {
-			folders = append(folders, keyRow{key, name, true})
-		} else {
-			leaves = append(leaves, keyRow{key, name, false})
-		}
+	p := newPager(v, size, listing[keyRow]{
+		texts:   func(r keyRow) []string { return []string{r.Name} },
+		compare: foldersFirst,
+	})
+	err := v.eachKey(ctx, folder, v.Search != "", func(key string) {
+		name := key[len(folder):]
+		p.add(keyRow{Key: key, Name: name, Folder: strings.HasSuffix(name, "/")})
+	})
+	return p.page(), err
+}
+
+func foldersFirst(a, b keyRow) int {
+	switch {
+	case a.Folder == b.Folder:
+		return 0
+	case a.Folder:
+		return -1
 	}
-	return searchList(v, append(folders, leaves...), size, func(r keyRow) []string { return []string{r.Name} }), err
+	return 1
 }
 
 func folderPage(ctx context.Context, v *visit) (view, error) {

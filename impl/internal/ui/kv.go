@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -54,44 +53,47 @@ func (v *visit) entry(ctx context.Context, key string) (*api.DirEntry, error) {
 }
 
 func (v *visit) entryByTxn(ctx context.Context, key string) (*api.DirEntry, error) {
-	entries, err := v.readByTxn(ctx, api.TxnKVOp{Verb: api.TxnGetOrEmpty, Key: key})
-	if len(entries) == 0 || entries[0].ModifyIndex == 0 {
+	var entry api.DirEntry
+	err := readByTxn(ctx, v, api.TxnKVOp{Verb: api.TxnGetOrEmpty, Key: key}, func(e api.DirEntry) { entry = e })
+	if err != nil || entry.ModifyIndex == 0 {
 		return nil, err
 	}
-	return entries[0], nil
+	return &entry, nil
 }
 
-// tree returns the entries below a folder.
-func (v *visit) tree(ctx context.Context, folder string) ([]*api.DirEntry, error) {
-	var entries []*api.DirEntry
-	err := v.get(ctx, kvPath(folder), url.Values{"recurse": {""}}, &entries)
+// entryState is an entry without its key and value. The values of a folder may be most of the store.
+type entryState struct {
+	CreateIndex uint64
+	Session     string
+}
+
+// eachEntry passes the state of each entry below a folder to use.
+func (v *visit) eachEntry(ctx context.Context, folder string, use func(entryState)) error {
+	err := v.get(ctx, kvPath(folder), url.Values{"recurse": {""}}, eachItem(use))
 	switch {
 	case nameRefused(err):
-		return v.readByTxn(ctx, api.TxnKVOp{Verb: api.TxnGetTree, Key: folder})
+		return readByTxn(ctx, v, api.TxnKVOp{Verb: api.TxnGetTree, Key: folder}, use)
 	case statusOf(err) == http.StatusNotFound:
-		return nil, nil
+		return nil
 	}
-	return entries, err
+	return err
 }
 
-// readByTxn executes a read in a transaction.
-func (v *visit) readByTxn(ctx context.Context, op api.TxnKVOp) ([]*api.DirEntry, error) {
+// readByTxn executes a read in a transaction, and passes each entry to use.
+func readByTxn[Entry api.DirEntry | entryState](ctx context.Context, v *visit, op api.TxnKVOp, use func(Entry)) error {
 	c, err := txnCall(op)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	var resp api.TxnResponse
-	if err := v.read(ctx, c, &resp); err != nil {
-		return nil, err
+	var failures []api.TxnError
+	err = v.read(ctx, c, objectFields(map[string]any{
+		"Results": eachItem(func(result struct{ KV Entry }) { use(result.KV) }),
+		"Errors":  &failures,
+	}))
+	if err == nil && len(failures) > 0 {
+		return errorf(http.StatusForbidden, "%s", failures[0].What)
 	}
-	if len(resp.Errors) > 0 {
-		return nil, errorf(http.StatusForbidden, "%s", resp.Errors[0].What)
-	}
-	var entries []*api.DirEntry
-	for _, result := range resp.Results {
-		entries = append(entries, result.KV)
-	}
-	return entries, nil
+	return err
 }
 
 // checkAndSet executes an api.TxnCAS or api.TxnDeleteCAS, and reports whether it succeeded.
@@ -135,37 +137,42 @@ func (v *visit) writeByTxn(ctx context.Context, op api.TxnKVOp) (bool, error) {
 	return len(resp.Errors) == 0, nil
 }
 
-// keys lists the keys below a folder. Unless recursive is set, a subfolder is listed in place of its keys.
-func (v *visit) keys(ctx context.Context, folder string, recursive bool) ([]string, error) {
+// eachKey passes the keys below a folder to use, in order. Unless recursive is set, it passes a subfolder in place
+// of its keys.
+func (v *visit) eachKey(ctx context.Context, folder string, recursive bool, use func(key string)) error {
+	var previous string
+	var escapeErr error
+	decode := eachItem(func(escaped string) {
+		key, err := url.PathUnescape(escaped)
+		if err != nil {
+			escapeErr = fmt.Errorf("list keys: %w", err)
+			return
+		}
+		// The list may be that of an ancestor, with all its keys.
+		rest, inFolder := strings.CutPrefix(key, folder)
+		if name, _, nested := strings.Cut(rest, "/"); nested && !recursive {
+			key = folder + name + "/"
+		}
+		if inFolder && key != previous {
+			use(key)
+			previous = key
+		}
+	})
+
 	query := url.Values{"keys": {""}, "escaped": {""}}
 	if !recursive {
 		query.Set("separator", "/")
 	}
-	var escaped []string
-	err := v.get(ctx, kvPath(folder), query, &escaped)
+	err := v.get(ctx, kvPath(folder), query, decode)
 	for ancestor := folder; nameRefused(err) && ancestor != ""; {
 		ancestor = parent(ancestor)
 		query.Del("separator")
-		err = v.get(ctx, kvPath(ancestor), query, &escaped)
+		err = v.get(ctx, kvPath(ancestor), query, decode)
 	}
 	if err != nil && statusOf(err) != http.StatusNotFound {
-		return nil, err
+		return err
 	}
-	var keys []string
-	for _, e := range escaped {
-		key, err := url.PathUnescape(e)
-		if err != nil {
-			return nil, fmt.Errorf("list keys: %w", err)
-		}
-		rest, inFolder := strings.CutPrefix(key, folder)
-		if name, _, nested := strings.Cut(rest, "/"); nested && !recursive {
-			rest = name + "/"
-		}
-		if inFolder {
-			keys = append(keys, folder+rest)
-		}
-	}
-	return slices.Compact(keys), nil
+	return escapeErr
 }
 
 // parent returns the folder that holds a key or folder.

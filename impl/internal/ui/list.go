@@ -64,25 +64,96 @@ func fetchList[Item any](ctx context.Context, v *visit, path string, query url.V
 	return l, err
 }
 
-// searchList returns the requested page of a list that the API returns whole. A plain-word search
+// A listing describes how to search, order and show a list that the API returns whole.
+type listing[Item any] struct {
+	texts   func(Item) []string // what a plain-word search matches against
+	compare func(a, b Item) int // equal items, or all if it is nil, keep the API's order
+	shorten func(*Item)         // if set, it cuts an item down to what its row shows
+}
+
+// A pager picks the requested page from the items of a list as they arrive. It drops those that do not match the
+// search, or that belong on a later page.
+type pager[Item any] struct {
+	listing[Item]
+	visit     *visit
+	offset    int
+	size      int
+	matches   func(Item) bool
+	filterErr error
+
+	total int    // matching items so far
+	kept  []Item // includes the first offset+size of them, in the listing's order
+}
+
+func newPager[Item any](v *visit, size int, l listing[Item]) *pager[Item] {
+	p := &pager[Item]{listing: l, visit: v, offset: v.offset(), size: size}
+	p.matches, p.filterErr = l.matcher(v.Search)
+	return p
+}
+
+// matcher returns a function that reports whether an item matches the words or the filter expression of a search.
+func (l listing[Item]) matcher(search string) (func(Item) bool, error) {
+	if !filterPattern.MatchString(search) {
+		words := overview.ParseWords(search)
+		return func(item Item) bool { return words.Match(l.texts(item)...) }, nil
+	}
+	keep, err := filter.By[Item](search)
+	if err != nil {
+		return nil, err
+	}
+	return func(item Item) bool {
+		kept, _ := keep([]Item{item}) // it never fails
+		return len(kept) > 0
+	}, nil
+}
+
+func (p *pager[Item]) add(item Item) {
+	if p.filterErr != nil || !p.matches(item) {
+		return
+	}
+	p.total++
+	p.kept = append(p.kept, item)
+	if p.shorten != nil {
+		p.shorten(&p.kept[len(p.kept)-1])
+	}
+	if len(p.kept)/2 >= p.offset+p.size { // not after each item, since it sorts
+		p.dropLaterPages()
+	}
+}
+
+func (p *pager[Item]) dropLaterPages() {
+	if p.compare != nil {
+		slices.SortStableFunc(p.kept, p.compare)
+	}
+	p.kept = p.kept[:min(p.offset+p.size, len(p.kept))]
+}
+
+// page returns the requested page, once all items have been added.
+func (p *pager[Item]) page() list[Item] {
+	if p.filterErr != nil {
+		return list[Item]{FilterError: p.filterErr.Error()}
+	}
+	p.dropLaterPages()
+	var l list[Item]
+	l.Total = p.total
+	l.Items = p.kept[min(p.offset, len(p.kept)):]
+	l.paginate(p.visit, p.size)
+	return l
+}
+
+// fetch returns the requested page of the list at an API path.
+func (l listing[Item]) fetch(ctx context.Context, v *visit, path string) (list[Item], error) {
+	p := newPager(v, rowsPerPage, l)
+	err := v.get(ctx, path, nil, eachItem(p.add))
+	return p.page(), err
+}
+
+// searchList returns the requested page of a list that is already in memory. A plain-word search
 // matches against texts(item).
 func searchList[Item any](v *visit, items []Item, size int, texts func(Item) []string) list[Item] {
-	if filterPattern.MatchString(v.Search) {
-		keep, err := filter.By[Item](v.Search)
-		if err == nil {
-			items, err = keep(items)
-		}
-		if err != nil {
-			return list[Item]{FilterError: err.Error()}
-		}
-	} else {
-		words := overview.ParseWords(v.Search)
-		items = slices.DeleteFunc(slices.Clone(items), func(item Item) bool { return !words.Match(texts(item)...) })
+	p := newPager(v, size, listing[Item]{texts: texts})
+	for _, item := range items {
+		p.add(item)
 	}
-	var l list[Item]
-	l.Total = len(items)
-	items = items[min(v.offset(), len(items)):]
-	l.Items = items[:min(size, len(items))]
-	l.paginate(v, size)
-	return l
+	return p.page()
 }

@@ -50,7 +50,8 @@ type dot struct {
 
 func networkPage(ctx context.Context, v *visit) (view, error) {
 	var all []api.NodeCoordinate
-	if err := v.get(ctx, "/v1/coordinate/nodes", nil, &all); err != nil {
+	collect := eachItem(func(c api.NodeCoordinate) { all = append(all, c) }) // the median needs all of them
+	if err := v.get(ctx, "/v1/coordinate/nodes", nil, collect); err != nil {
 		return view{}, err
 	}
 	n := network{Origin: v.pathValue("node")}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"net/url"
-	"slices"
 
 	"tribune/impl/api"
 	"tribune/impl/internal/health"
@@ -13,27 +12,48 @@ import (
 
 // execution is the result of executing a prepared query.
 type execution struct {
-	Name      string
-	Error     error
-	Result    api.QueryResult
-	Instances []overview.Instance // at most the first rowsPerPage of Result.Nodes
+	Name  string
+	Error error
+
+	// As in api.QueryResult.
+	Service    string
+	Datacenter string
+	Failovers  int
+
+	Total     int                 // number of instances
+	Instances []overview.Instance // at most the first rowsPerPage of them
+}
+
+func (v *visit) execute(ctx context.Context, query string) execution {
+	e := execution{Name: query}
+	e.Error = v.get(ctx, "/v1/query/"+url.PathEscape(query)+"/execute", nil, objectFields(map[string]any{
+		"Service":    &e.Service,
+		"Datacenter": &e.Datacenter,
+		"Failovers":  &e.Failovers,
+		"Nodes": eachItem(func(n api.CheckServiceNode) {
+			e.Total++
+			if len(e.Instances) < rowsPerPage {
+				e.Instances = append(e.Instances, instanceOf(n))
+			}
+		}),
+	}))
+	return e
 }
 
 func queriesPage(ctx context.Context, v *visit) (view, error) {
-	var queries []api.PreparedQuery
-	if err := v.get(ctx, "/v1/query", nil, &queries); err != nil {
+	queries := listing[api.PreparedQuery]{
+		texts: func(q api.PreparedQuery) []string {
+			return append([]string{q.Name, q.ID, q.Service.Service}, q.Service.Tags...)
+		},
+		compare: func(a, b api.PreparedQuery) int { return cmp.Compare(a.Name, b.Name) },
+	}
+	l, err := queries.fetch(ctx, v, "/v1/query")
+	if err != nil {
 		return view{}, err
 	}
-	slices.SortStableFunc(queries, func(a, b api.PreparedQuery) int { return cmp.Compare(a.Name, b.Name) })
-	l := searchList(v, queries, rowsPerPage, func(q api.PreparedQuery) []string {
-		return append([]string{q.Name, q.ID, q.Service.Service}, q.Service.Tags...)
-	})
-	exec := execution{Name: v.request.URL.Query().Get("try")}
-	if exec.Name != "" {
-		exec.Error = v.get(ctx, "/v1/query/"+url.PathEscape(exec.Name)+"/execute", nil, &exec.Result)
-		for _, n := range exec.Result.Nodes[:min(len(exec.Result.Nodes), rowsPerPage)] {
-			exec.Instances = append(exec.Instances, instanceOf(n))
-		}
+	var exec execution
+	if name := v.request.URL.Query().Get("try"); name != "" {
+		exec = v.execute(ctx, name)
 	}
 	return view{
 		template: "queries", Title: "Prepared queries", SearchScope: "queries",

@@ -7,6 +7,9 @@
 //
 // A page is a function that reads from the API and returns a view. The reads are recorded, so that
 // live updates can repeat them as blocking queries. A page with a read that cannot block is polled.
+//
+// The API writes a long list in chunks, and a page must not need much more memory than that. So it decodes such a
+// list item by item (see decodeFunc), and keeps only what it shows.
 package ui
 
 import (
@@ -115,13 +118,13 @@ func (h *Handler) routes() []route {
 		{"GET {dc}/network", h.page("Network", networkPage)},
 		{"GET {dc}/network/{node}", h.page("Network", networkPage)},
 		{"GET {dc}/acls/self", h.page("Access", ownTokenPage)},
-		{"GET {dc}/acls/tokens", h.page("Access", accessList("Tokens", "tokens", tokenTexts))},
+		{"GET {dc}/acls/tokens", h.page("Access", accessList("Tokens", "tokens", tokenListing()))},
 		{"GET {dc}/acls/tokens/{id}", h.page("Access", tokenPage)},
-		{"GET {dc}/acls/policies", h.page("Access", accessList("Policies", "policies", policyTexts))},
+		{"GET {dc}/acls/policies", h.page("Access", accessList("Policies", "policies", policyListing()))},
 		{"GET {dc}/acls/policies/{id}", h.page("Access", policyPage)},
-		{"GET {dc}/acls/roles", h.page("Access", accessList("Roles", "roles", roleTexts))},
+		{"GET {dc}/acls/roles", h.page("Access", accessList("Roles", "roles", roleListing()))},
 		{"GET {dc}/acls/roles/{id}", h.page("Access", rolePage)},
-		{"GET {dc}/acls/auth-methods", h.page("Access", accessList("Auth methods", "auth-methods", methodTexts))},
+		{"GET {dc}/acls/auth-methods", h.page("Access", accessList("Auth methods", "auth-methods", methodListing()))},
 		{"GET {dc}/acls/auth-methods/{name}", h.page("Access", methodPage)},
 		{"GET {dc}/sign-in", h.page("", signInPage)},
 		{"GET {dc}/", h.page("", unknownPage)},
