@@ -78,6 +78,22 @@ func TestUIEditKeepsOtherFields(t *testing.T) {
 	})
 }
 
+func TestUIEditsIdentities(t *testing.T) {
+	withACLBrowser(t, func(s aclAgent, b *browser) {
+		const create = aclPages + "tokens/create"
+		form := b.open(create).form("service-identities", "web", "node-identities", "n1")
+		ids := uuidPattern.FindAllString(b.expect("POST", create, form, 200, `id="secret"`).body, 2)
+		holder := s.visitor(ids[0])
+		const register = `{"Node": "n1", "Address": "10.9.9.9", "Service": {"Service": "web"}}`
+		holder.expect("PUT", "/v1/catalog/register", register, 200)
+
+		edit := aclPages + "tokens/" + ids[1] + "/edit"
+		form = b.open(edit, "web</textarea>", "n1:dc1</textarea>").form("service-identities", "web:dc2", "node-identities", "")
+		b.wantAbsent(b.expect("POST", edit, form, 200, "service web:dc2"), "n1")
+		holder.expect("PUT", "/v1/catalog/register", register, 403)
+	})
+}
+
 // TestUIEditConflicts runs in a secondary datacenter too, whose replicas have other indexes than the originals.
 func TestUIEditConflicts(t *testing.T) {
 	for name, settings := range map[string]string{

@@ -17,11 +17,12 @@ import (
 // aclEditor is the form for a policy, role or token. If saving fails, it is shown again with the visitor's input.
 type aclEditor struct {
 	aclFields
-	Kind     aclKind
-	New      bool
-	Own      bool   // it is the visitor's token
-	Lifetime string // of a new token, as typed
-	Lists    []choiceList
+	Kind       aclKind
+	New        bool
+	Own        bool          // it is the visitor's token
+	Lifetime   string        // of a new token, as typed
+	Identities identityTexts // as typed
+	Lists      []choiceList
 
 	Error  error
 	Stored *aclFields // the current version after a conflict
@@ -37,6 +38,7 @@ func (k aclKind) editPage(ctx context.Context, v *visit) (view, error) {
 		return view{}, err
 	}
 	e := aclEditor{Kind: k, aclFields: object.fields()}
+	e.Identities = identityTextsOf(e.ACLGrants)
 	own, err := v.ownAccessor(ctx)
 	if err != nil {
 		return view{}, err
@@ -45,9 +47,10 @@ func (k aclKind) editPage(ctx context.Context, v *visit) (view, error) {
 	return e.view(ctx, v)
 }
 
-// submitted returns the editor with the visitor's input.
+// submitted returns the editor with the visitor's input. The identities are still text: see parseIdentities.
 func (k aclKind) submitted(v *visit) aclEditor {
-	return aclEditor{Kind: k, aclFields: aclFields{
+	identities := identityTexts{Services: v.field(servicesField), Nodes: v.field(nodesField)}
+	return aclEditor{Kind: k, Identities: identities, aclFields: aclFields{
 		Name:        v.wordField("name"),
 		Description: v.field("description"),
 		Rules:       v.field("rules"),
@@ -61,6 +64,9 @@ func (k aclKind) create(ctx context.Context, v *visit) (view, error) {
 	e.New = true
 	if k == tokenKind {
 		return e.createToken(ctx, v)
+	}
+	if err := e.parseIdentities(v, api.ACLGrants{}); err != nil {
+		return e.failed(ctx, v, err)
 	}
 	object := k.newObject()
 	object.edit(e.aclFields)
@@ -76,6 +82,9 @@ func (e aclEditor) createToken(ctx context.Context, v *visit) (view, error) {
 	e.Local = v.field("local") == "true"
 	e.Lifetime = v.wordField("lifetime")
 	if err := checkLifetime(e.Lifetime); err != nil {
+		return e.failed(ctx, v, err)
+	}
+	if err := e.parseIdentities(v, api.ACLGrants{}); err != nil {
 		return e.failed(ctx, v, err)
 	}
 	t := &tokenObject{ACLToken: api.ACLToken{AccessorID: e.ID, Local: e.Local}, ExpirationTTL: e.Lifetime}
@@ -113,7 +122,13 @@ func (k aclKind) save(ctx context.Context, v *visit) (_ view, err error) {
 	if err != nil {
 		return e.failed(ctx, v, err)
 	}
-	if object.fields().Index != e.Index {
+	stored := object.fields()
+	e.Local = stored.Local
+	e.TemplatedPolicies = stored.TemplatedPolicies
+	if err := e.parseIdentities(v, stored.ACLGrants); err != nil {
+		return e.failed(ctx, v, err) // the form keeps its index, so the next attempt still finds a conflict
+	}
+	if stored.Index != e.Index {
 		return e.conflict(ctx, v)
 	}
 	object.edit(e.aclFields)
@@ -179,7 +194,7 @@ var errorLinePattern = regexp.MustCompile(`: line (\d+): `)
 // FaultyLine quotes the line of the rules that e.Error names, if any, since a textarea has no line numbers.
 func (e aclEditor) FaultyLine() string {
 	match := errorLinePattern.FindStringSubmatch(e.Error.Error())
-	if match == nil {
+	if match == nil || e.Kind != policyKind {
 		return ""
 	}
 	lines := strings.Split(toTextArea(e.Rules), "\n")

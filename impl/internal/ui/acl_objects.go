@@ -93,7 +93,7 @@ func (r *roleObject) fields() aclFields {
 func (r *roleObject) edit(f aclFields) {
 	r.Name = f.Name
 	r.Description = editedText(r.Description, f.Description)
-	r.Policies = f.Policies
+	editGrants(&r.ACLGrants, f.ACLGrants)
 }
 
 type tokenObject struct {
@@ -110,8 +110,15 @@ func (t *tokenObject) fields() aclFields {
 
 func (t *tokenObject) edit(f aclFields) {
 	t.Description = editedText(t.Description, f.Description)
-	t.Policies = f.Policies
+	editGrants(&t.ACLGrants, f.ACLGrants)
 	t.Roles = f.Roles
+}
+
+// editGrants sets the grants that a form can change, which are all but the templated policies.
+func editGrants(g *api.ACLGrants, edited api.ACLGrants) {
+	g.Policies = edited.Policies
+	g.ServiceIdentities = edited.ServiceIdentities
+	g.NodeIdentities = edited.NodeIdentities
 }
 
 // ownDatacenterOnly restricts a form to the agent's own datacenter. The API ignores ?dc in writes of ACL objects,

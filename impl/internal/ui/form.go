@@ -54,9 +54,12 @@ func (v *visit) checkForm() error {
 
 func (v *visit) field(name string) string { return v.request.PostForm.Get(name) }
 
-// wordField returns a field without the spaces and invisible marks, such as a BOM, that surround a pasted word.
-func (v *visit) wordField(name string) string {
-	return strings.TrimFunc(v.field(name), func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+// wordField returns a field that holds one word.
+func (v *visit) wordField(name string) string { return trimWord(v.field(name)) }
+
+// trimWord removes the spaces and invisible marks, such as a BOM, that surround a pasted word.
+func trimWord(s string) string {
+	return strings.TrimFunc(s, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
 }
 
 // formToken returns the CSRF token for the visitor's forms, and issues one if there is none. It lives in a

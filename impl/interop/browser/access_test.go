@@ -32,7 +32,8 @@ func TestGrantAccess(t *testing.T) {
 	b.do(a.page("acls/roles/create"))
 	b.press("[name=name]", "developer")
 	b.press("[name=policy]", " ") // the first in the alphabet
-	b.activate(".primary", "What it grants", "app2/")
+	b.press("[name=service-identities]", "web"+kb.Enter+"db:dc2")
+	b.activate(".primary", "service db:dc2", "What it grants", "app2/", "web-sidecar-proxy")
 
 	b.do(a.page("acls/tokens/create"))
 	b.press("[name=role]", " ")

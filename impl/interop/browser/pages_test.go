@@ -166,7 +166,7 @@ func TestAccessControlPages(t *testing.T) {
 		{"methods", "acls/auth-methods", []string{"nomad-workloads", "Jobs of Nomad", "1h0m0s"}},
 		{"method", "acls/auth-methods/nomad-workloads", []string{"${value.service}", "service in value", "any claims", "consul.io"}},
 		{"long-token", "acls/tokens/" + longToken, []string{longDescription, longKey}},
-		{"edit-role", "acls/roles/" + longRole + "/edit", []string{longDescription, "keeps its other grants"}},
+		{"edit-role", "acls/roles/" + longRole + "/edit", []string{longDescription, "Service identities"}},
 		{"edit-token", "acls/tokens/" + token.AccessorID + "/edit", []string{"Policies", "Roles", "deployer"}},
 		{"delete-policy", "acls/policies/" + longPolicy + "/delete", []string{"1 role", "1 token", longDescription}},
 		{"delete-token", "acls/tokens/" + longToken + "/delete", []string{"cannot be undone"}},
