@@ -116,6 +116,18 @@ func TestUIEditConflicts(t *testing.T) {
 	}
 }
 
+func TestUIConflictMarksRevokedPolicy(t *testing.T) {
+	withACLBrowser(t, func(s aclAgent, b *browser) {
+		token := s.grant("admin", `acl = "write"`)
+		edit := aclPages + "tokens/" + token.AccessorID + "/edit"
+		form := b.open(edit).form("description", "mine", "policy", token.ID)
+		s.admin(`PUT /v1/acl/token/%s {}`, token.AccessorID)
+		conflict := b.expect("POST", edit, form, 409, "adds</b> <code>policy admin<", "saving adds it")
+		b.expect("POST", edit, conflict.form("description", "mine"), 200)
+		b.wantAbsent(b.open("/v1/acl/token/"+token.AccessorID, "mine"), token.ID)
+	})
+}
+
 // checkEditConflict creates an object with a field, and changes and deletes it while its form is open.
 func checkEditConflict(s aclAgent, kind, list, field string) {
 	b := s.visitor(root)

@@ -18,25 +18,38 @@ type choiceList struct {
 type choice struct {
 	ID, Name, Description string
 	Checked               bool
+	Change                change // after a conflict, what saving does to the link
 }
 
-// choices lists the objects of a kind, the linked ones first. A link gets its checkbox even if the API does not
-// list its target, since saving the form would otherwise remove the link.
-func (v *visit) choices(ctx context.Context, title string, kind aclKind, linked []api.ACLLink) choiceList {
+// choices lists the objects of a kind: first the linked ones, then those that only the stored version links to.
+// Without a conflict, stored equals linked. A link gets its checkbox even if the API does not list its target, since
+// saving the form would otherwise remove the link.
+func (v *visit) choices(ctx context.Context, title string, kind aclKind, linked, stored []api.ACLLink) choiceList {
 	l := choiceList{Title: title, Kind: kind}
 	positions := map[string]int{}
-	for i, target := range linked {
-		positions[target.ID] = i
-		l.Choices = append(l.Choices, choice{ID: target.ID, Name: cmp.Or(target.Name, target.ID), Checked: true})
-	}
-	l.Error = v.get(ctx, "/v1/acl/"+kind.Plural(), nil, eachItem(func(c choice) {
-		c.Description = clip(120, c.Description)
-		if i, isLinked := positions[c.ID]; isLinked {
-			c.Checked = true
-			l.Choices[i] = c
-		} else {
-			l.Choices = append(l.Choices, c)
+	for _, target := range linked {
+		if _, isListed := positions[target.ID]; isListed {
+			continue
 		}
+		positions[target.ID] = len(l.Choices)
+		l.Choices = append(l.Choices, choice{ID: target.ID, Name: cmp.Or(target.Name, target.ID), Checked: true, Change: adds})
+	}
+	for _, target := range stored {
+		if i, isLinked := positions[target.ID]; isLinked {
+			l.Choices[i].Change = keeps
+		} else {
+			positions[target.ID] = len(l.Choices)
+			l.Choices = append(l.Choices, choice{ID: target.ID, Name: cmp.Or(target.Name, target.ID), Change: removes})
+		}
+	}
+	l.Error = v.get(ctx, "/v1/acl/"+kind.Plural(), nil, eachItem(func(target struct{ ID, Name, Description string }) {
+		i, isListed := positions[target.ID]
+		if !isListed {
+			i = len(l.Choices)
+			l.Choices = append(l.Choices, choice{ID: target.ID})
+		}
+		l.Choices[i].Name = target.Name
+		l.Choices[i].Description = clip(120, target.Description)
 	}))
 	return l
 }

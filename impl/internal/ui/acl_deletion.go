@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 
 	"tribune/impl/api"
 	"tribune/impl/internal/names"
@@ -63,7 +64,11 @@ func (k aclKind) deletion(ctx context.Context, v *visit) (aclDeletion, error) {
 			return d, err
 		}
 	}
-	d.confirmation = v.confirmation(fmt.Sprintf("index %d, %d users, own %t", d.Object.Index, d.UserCount(), d.Own))
+	d.confirmation = v.confirmation(
+		fact{strconv.FormatUint(d.Object.Index, 10), "The " + string(k) + " was edited."},
+		fact{number(d.UserCount()), "The number of its users has changed from OLD to NEW."},
+		fact{strconv.FormatBool(d.Own), "Whether the deletion affects your own token has changed."},
+	)
 	return d, nil
 }
 

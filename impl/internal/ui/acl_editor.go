@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -24,8 +25,9 @@ type aclEditor struct {
 	Identities identityTexts // as typed
 	Lists      []choiceList
 
-	Error  error
-	Stored *aclFields // the current version after a conflict
+	Error       error
+	Stored      *aclFields   // the current version after a conflict
+	Differences []difference // from Stored
 }
 
 func (k aclKind) createPage(ctx context.Context, v *visit) (view, error) {
@@ -166,11 +168,15 @@ func (e aclEditor) view(ctx context.Context, v *visit) (_ view, err error) {
 			return view{}, err
 		}
 	}
+	stored := cmp.Or(e.Stored, &e.aclFields) // without a conflict, nothing is marked
 	if e.Kind != policyKind {
-		e.Lists = append(e.Lists, v.choices(ctx, "Policies", policyKind, e.Policies))
+		e.Lists = append(e.Lists, v.choices(ctx, "Policies", policyKind, e.Policies, stored.Policies))
 	}
 	if e.Kind == tokenKind {
-		e.Lists = append(e.Lists, v.choices(ctx, "Roles", roleKind, e.Roles))
+		e.Lists = append(e.Lists, v.choices(ctx, "Roles", roleKind, e.Roles, stored.Roles))
+	}
+	if e.Stored != nil {
+		e.Differences = e.differences()
 	}
 	page := view{template: "acl-editor", Title: "Edit " + string(e.Kind), Static: true, Data: e, status: statusOf(e.Error)}
 	if e.New {

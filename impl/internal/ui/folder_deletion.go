@@ -2,8 +2,8 @@ package ui
 
 import (
 	"context"
-	"fmt"
 	"net/http"
+	"strconv"
 	"strings"
 )
 
@@ -36,7 +36,11 @@ func (v *visit) folderDeletion(ctx context.Context) (folderDeletion, error) {
 	if d.Keys == 0 {
 		return d, v.notFoundError("folder", d.Folder)
 	}
-	d.confirmation = v.confirmation(fmt.Sprintf("%d keys, %d locked, newest %d", d.Keys, d.Locked, newest))
+	d.confirmation = v.confirmation(
+		fact{number(d.Keys), "The number of keys has changed from OLD to NEW."},
+		fact{number(d.Locked), "The number of locked keys has changed from OLD to NEW."},
+		fact{strconv.FormatUint(newest, 10), "A key was created or deleted."},
+	)
 	return d, nil
 }
 

@@ -133,9 +133,10 @@ type editor struct {
 	CRLF         bool
 	Index, Flags uint64 // ModifyIndex and Flags of the entry being replaced
 
-	Error    error
-	Conflict bool
-	Stored   *value // the current value after a conflict; nil if the key was deleted
+	Error       error
+	Conflict    bool
+	Stored      *value       // the current value after a conflict; nil if the key was deleted
+	Differences []difference // from Stored
 }
 
 func (e editor) view() view {
@@ -191,8 +192,9 @@ func createKey(ctx context.Context, v *visit) (view, error) {
 // save stores the value. If it cannot, it shows the form again, so that the visitor's text is not lost.
 func (e editor) save(ctx context.Context, v *visit) view {
 	key := e.Key + e.Name
+	submitted := fromTextArea(e.Text, e.CRLF)
 	saved, err := v.checkAndSet(ctx, api.TxnKVOp{
-		Verb: api.TxnCAS, Key: key, Value: fromTextArea(e.Text, e.CRLF), Index: e.Index, Flags: e.Flags,
+		Verb: api.TxnCAS, Key: key, Value: submitted, Index: e.Index, Flags: e.Flags,
 	})
 	if saved {
 		return redirect(v.KeyLink("key", key))
@@ -208,6 +210,7 @@ func (e editor) save(ctx context.Context, v *visit) view {
 	e = editor{Key: key, Text: e.Text, CRLF: e.CRLF, Flags: e.Flags, Conflict: true}
 	if current != nil {
 		e.Index, e.Flags, e.Stored = current.ModifyIndex, current.Flags, new(newValue(current.Value))
+		e.Differences = valueDifferences(current.Value, submitted)
 	}
 	return e.view()
 }

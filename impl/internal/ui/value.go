@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"bytes"
 	"encoding/hex"
 	"strings"
 	"unicode/utf8"
@@ -21,11 +22,13 @@ type value struct {
 	Editable  bool // submitting Text from a textarea gives the same value
 }
 
+func isBinary(b []byte) bool { return !utf8.Valid(b) || bytes.IndexByte(b, 0) >= 0 }
+
 func newValue(b []byte) value {
-	s := string(b)
-	if !utf8.ValidString(s) || strings.Contains(s, "\x00") {
+	if isBinary(b) {
 		return value{Text: hex.Dump(b[:min(len(b), maxHexBytes)]), Size: len(b), Binary: true, Truncated: len(b) > maxHexBytes}
 	}
+	s := string(b)
 	v := value{Text: visibleText(s), Size: len(b), CRLF: strings.Contains(s, "\r\n")}
 	v.Editable = string(fromTextArea(v.Text, v.CRLF)) == s
 	return v

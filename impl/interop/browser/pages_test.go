@@ -184,7 +184,7 @@ func TestAccessControlPages(t *testing.T) {
 	b.auditAccessibility("policy-mistake")
 	a.call("PUT", "/v1/acl/policy/"+longPolicy,
 		withLongTexts(`{"Name": $SERVICE, "Description": $DESCRIPTION, "Rules": "operator = \"read\""}`))
-	b.activate(".primary", "Not saved", "Stored version", "operator")
+	b.activate(".primary", "Not saved", "removes", "adds", "Stored version", "operator")
 	b.auditAccessibility("policy-conflict")
 
 	a.checkPages(b, []pageCase{{"new-token", "acls/tokens/create", []string{"Lifetime"}}})
