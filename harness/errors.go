@@ -3,8 +3,8 @@ package harness
 import (
 	"errors"
 	"fmt"
-	"os"
 
+	"tribune/internal/userfile"
 	"tribune/sim/casefile"
 )
 
@@ -34,7 +34,7 @@ func withPath(path string, err error) error {
 // Load reads a case from a file. A later error about a value in the case names the file and, if known, the line.
 func Load(file string) (Case, error) {
 	c := Case{verbatim: true}
-	b, err := os.ReadFile(file)
+	b, err := userfile.ReadFile(file)
 	if err == nil {
 		c.origin.file = file
 		c.origin.lines, err = casefile.Read(file, b, &c)

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"path"
 	"slices"
 	"strconv"
@@ -17,6 +16,7 @@ import (
 	capi "github.com/hashicorp/consul/api"
 
 	"tribune/impl/rexec"
+	"tribune/internal/userfile"
 )
 
 // execOptions are the flags of "tribune exec", except -shell.
@@ -52,7 +52,7 @@ func execCommand() command {
 				var err error
 				switch {
 				case slices.Equal(args, []string{"-"}):
-					job.Script, err = io.ReadAll(c.Stdin)
+					job.Script, err = userfile.Read(c.Stdin, "standard input")
 				case *inShell:
 					job.Command = strings.Join(args, " ")
 				default:

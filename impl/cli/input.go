@@ -7,22 +7,34 @@ import (
 	"strings"
 
 	"tribune/impl/text"
+	"tribune/internal/userfile"
 )
 
 // input returns the value of an argument: "@FILE" stands for the content of a file, "-" for
 // standard input.
-func (c *call) input(argument string) (b []byte, err error) {
-	switch {
-	case argument == "-":
-		if b, err = io.ReadAll(c.Stdin); err != nil {
+func (c *call) input(argument string) ([]byte, error) { return c.inputWith(userfile.Read, argument) }
+
+// inputWith is like input, but reads with a function that has its own limit.
+func (c *call) inputWith(read func(r io.Reader, name string) ([]byte, error), argument string) ([]byte, error) {
+	if argument == "-" {
+		b, err := read(c.Stdin, "it") // the error below names it
+		if err != nil {
 			return nil, fmt.Errorf("failed to read standard input: %w", err)
 		}
-	case strings.HasPrefix(argument, "@"):
-		if b, err = os.ReadFile(argument[1:]); err != nil {
-			return nil, fmt.Errorf("failed to read file: %w", err)
-		}
-	default:
-		b = []byte(argument)
+		return b, nil
+	}
+	name, isFile := strings.CutPrefix(argument, "@")
+	if !isFile {
+		return []byte(argument), nil
+	}
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, fmt.Errorf("failed to read file: %w", err)
+	}
+	defer f.Close()
+	b, err := read(f, name)
+	if err != nil {
+		return nil, fmt.Errorf("failed to read file: %w", err)
 	}
 	return b, nil
 }

@@ -9,10 +9,14 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 
 	capi "github.com/hashicorp/consul/api"
+
+	"tribune/impl/text"
+	"tribune/internal/userfile"
 )
 
 // Limits on each transaction of an import. Even in base64, importBatchBytes stays below the agent's
@@ -34,8 +38,11 @@ func kvImportCommand() command {
 				if len(args) != 1 {
 					return fmt.Errorf("expected DATA, got %d arguments", len(args))
 				}
-				b, err := c.textInput(args[0])
+				b, err := c.inputWith(readExport, args[0])
 				if err != nil {
+					return err
+				}
+				if b, err = text.Decode(b); err != nil {
 					return err
 				}
 				entries, err := parseExport(b, mergeSlashes(*prefix+"/"))
@@ -46,6 +53,17 @@ func kvImportCommand() command {
 			}
 		},
 	}
+}
+
+// readExport reads the input of kv import, which can be as large as a cluster's data.
+func readExport(r io.Reader, name string) ([]byte, error) {
+	return userfile.ReadLarge(r, name, "an export", beginsLikeExport)
+}
+
+// beginsLikeExport reports whether head can be the beginning of a JSON list of objects, in UTF-8 or UTF-16.
+func beginsLikeExport(head []byte) bool {
+	// text.Decode would refuse a head that ends within a character. The bytes of UTF-16's mark match U+FFFD.
+	return regexp.MustCompile(`^[\x{FEFF}\x{FFFD}]*[\s\x00]*\[[\s\x00]*\{`).Match(head)
 }
 
 // importEntry is an entry with its position in the input, counted from 1.

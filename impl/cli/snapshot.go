@@ -187,16 +187,15 @@ func snapshotRestoreCommand() command {
 }
 
 func (c *call) restoreFile(file *os.File, grace time.Duration) error {
-	content, err := io.ReadAll(file) // read twice below, and a pipe cannot be rewound
-	if err != nil {
-		return err
-	}
-	s, err := c.readSnapshot(snapshot.Read, archive.Stream(bytes.NewReader(content)))
+	// The upload needs a copy, since a pipe cannot be rewound. It is made while the archive is verified, so that
+	// another kind of file is refused at its first bytes.
+	var content bytes.Buffer
+	s, err := c.readSnapshot(snapshot.Read, archive.Stream(io.TeeReader(file, &content)))
 	if err != nil {
 		return err
 	}
 	printOmissions(c.Stderr, s)
-	return c.upload(content, grace)
+	return c.upload(content.Bytes(), grace)
 }
 
 // upload sends a snapshot archive to the cluster, which restores it.

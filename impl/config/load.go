@@ -19,6 +19,7 @@ import (
 
 	"tribune/impl/logging"
 	"tribune/impl/text"
+	"tribune/internal/userfile"
 )
 
 // ParseLevel returns the level that a log_level names.
@@ -349,7 +350,7 @@ func (l *commandLine) read(fn func(name string, text []byte) error) error {
 			errs = append(errs, unreadableError{err})
 		}
 		for _, file := range files {
-			text, err := os.ReadFile(file)
+			text, err := userfile.ReadFile(file)
 			if err != nil {
 				errs = append(errs, unreadableError{err})
 				continue

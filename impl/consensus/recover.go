@@ -18,6 +18,7 @@ import (
 	"tribune/impl/internal/clusterid"
 	"tribune/impl/system"
 	"tribune/impl/text"
+	"tribune/internal/userfile"
 )
 
 // peersFile holds the new raft group of a cluster that has lost its majority permanently (Consul
@@ -39,7 +40,7 @@ func (n *Node) recover(c Config, settings *raft.Config, newest raft.SnapshotMeta
 	s := &n.storage
 	damage := cmp.Or(checkNotDiverged(c.Dir), s.checkComplete(c.Dir, newest))
 	file := filepath.Join(c.Dir, peersFile)
-	b, err := os.ReadFile(file)
+	b, err := userfile.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return damage
 	}

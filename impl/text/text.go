@@ -6,12 +6,13 @@ package text
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"tribune/internal/userfile"
 )
 
 // Decode returns text in UTF-8 without a byte order mark. It recognises UTF-16 by its byte order
@@ -35,9 +36,9 @@ func Decode(b []byte) ([]byte, error) {
 	return decoded, err
 }
 
-// ReadFile returns the content of a file, decoded by [Decode].
+// ReadFile returns the content of a file, decoded by [Decode]. It refuses a file of over 128 MiB.
 func ReadFile(name string) ([]byte, error) {
-	b, err := os.ReadFile(name)
+	b, err := userfile.ReadFile(name)
 	if err != nil {
 		return nil, err
 	}

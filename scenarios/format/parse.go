@@ -11,11 +11,11 @@ import (
 	"bytes"
 	"cmp"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"tribune"
+	"tribune/internal/userfile"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"
 	"tribune/sim/casefile"
@@ -24,7 +24,7 @@ import (
 
 // Load reads a scenario file. An error names the file and, where possible, the line and a correction.
 func Load(file string) (*spec.Scenario, error) {
-	b, err := os.ReadFile(file)
+	b, err := userfile.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 
 	"gonum.org/v1/gonum/stat/combin"
 
+	"tribune/internal/userfile"
 	"tribune/linearizability/spread"
 )
 
@@ -192,7 +193,7 @@ type Rates struct {
 // ReadRates reads a file written by WriteFile. If it does not exist, the error wraps
 // fs.ErrNotExist.
 func ReadRates(file string) (Rates, error) {
-	b, err := os.ReadFile(file)
+	b, err := userfile.ReadFile(file)
 	if err != nil {
 		return Rates{}, err
 	}

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/internal/userfile"
 	"tribune/sim/trace"
 )
 
@@ -71,6 +72,31 @@ func TestBadInputStatus(t *testing.T) {
 	} {
 		if _, _, got := simctl(args...); got != exitInput {
 			t.Errorf("simctl %v: status %d, want %d", args, got, exitInput)
+		}
+	}
+}
+
+func TestOversizedInputIsRefused(t *testing.T) {
+	dir := t.TempDir()
+	huge := filepath.Join(dir, "huge.json")
+	site := filepath.Join(dir, "site.yaml")
+	err := errors.Join(
+		os.WriteFile(huge, nil, 0o600),
+		os.Truncate(huge, userfile.MaxSize+1),
+		os.WriteFile(site, []byte("config: {all: huge.json}\n"), 0o600),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, args := range [][]string{
+		{"explain", huge},
+		{"explain", "/dev/zero"},
+		{"explain", site},
+		{"mutants", "rate", "-rates", huge},
+	} {
+		const want = "is larger than the limit of 128 MiB"
+		if _, stderr, got := simctl(args...); got != exitInput || !strings.Contains(stderr, want) {
+			t.Errorf("simctl %v: status %d, stderr %q; want %d and %q", args, got, stderr, exitInput, want)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 
 	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/internal/userfile"
 	"tribune/scenarios/format"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
@@ -46,10 +47,12 @@ func openCorpus(name string) (c *corpus, removed bool, err error) {
 	if err != nil {
 		return nil, false, err
 	}
-	all, err := io.ReadAll(f)
+	all, err := userfile.ReadLarge(f, "the file", "a corpus", beginsLikeEntry)
 	completeLen := bytes.LastIndexByte(all, '\n') + 1
 	switch last := all[completeLen:]; {
-	case err != nil || len(last) == 0:
+	case err != nil:
+		err = fmt.Errorf("%w: %w", cmdline.ErrInput, err)
+	case len(last) == 0:
 	case !beginsLikeEntry(all) || !beginsLikeEntry(last):
 		err = fmt.Errorf("%w: the file has text that is not a corpus entry; give a corpus or a new file", cmdline.ErrInput)
 	case json.Valid(last):

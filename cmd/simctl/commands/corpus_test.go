@@ -40,6 +40,12 @@ func TestOpenCorpusRemovesOnlyAnIncompleteEntry(t *testing.T) {
 	}
 }
 
+func TestOpenCorpusRefusesAnEndlessFile(t *testing.T) {
+	if _, _, err := openCorpus("/dev/zero"); !errors.Is(err, cmdline.ErrInput) {
+		t.Errorf("openCorpus(/dev/zero) = %v, want %v", err, cmdline.ErrInput)
+	}
+}
+
 func TestCorpusOfAChangedScenario(t *testing.T) {
 	const original = "duration: 5s\n"
 	file := filepath.Join(t.TempDir(), "corpus")

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"tribune/internal/userfile"
 	"tribune/scenarios"
 	"tribune/scenarios/format"
 	"tribune/scenarios/spec"
@@ -36,7 +37,7 @@ func readScenario(name string) (file string, text []byte, err error) {
 		paths = append(paths, filepath.Join(dir, base), filepath.Join(ScenarioDir, base))
 	}
 	for _, file := range paths {
-		if text, err := os.ReadFile(file); !missing(file, err) {
+		if text, err := userfile.ReadFile(file); !missing(file, err) {
 			return file, text, err
 		}
 	}

@@ -3,12 +3,12 @@ package compare
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"tribune/internal/userfile"
 	"tribune/scenarios/measure"
 	"tribune/sim/casefile"
 )
@@ -23,7 +23,7 @@ type AcceptedLoss struct {
 
 // ReadAccepted reads a file with a list of accepted losses under the key losses.
 func ReadAccepted(file string) ([]AcceptedLoss, error) {
-	text, err := os.ReadFile(file)
+	text, err := userfile.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}

@@ -11,9 +11,10 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
+
+	"tribune/internal/userfile"
 )
 
 // Endpoint holds the settings of the server port or of HTTPS; see config.TLSEndpoint.
@@ -97,7 +98,7 @@ func (s Settings) digest() string {
 		cmp.Or(s.HTTPS.CAFile, s.HTTPS.CAPath), s.HTTPS.CertFile, s.HTTPS.KeyFile,
 	} {
 		if file != "" {
-			data, _ := os.ReadFile(file) // Load reports the error
+			data, _ := userfile.ReadFile(file) // Load reports the error
 			sum.Write(data)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"tribune/impl/text"
+	"tribune/internal/userfile"
 )
 
 // Reader reads certificates and keys from PEM files. It skips what it cannot use, as long as something usable
@@ -190,7 +191,7 @@ func readBlocks(file string) ([]block, error) {
 	if strings.Contains(file, begin) { // the error of ReadFile would echo the argument, which may be a private key
 		return nil, errors.New("got PEM text where the name of a file is expected")
 	}
-	data, err := os.ReadFile(file)
+	data, err := userfile.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
