@@ -131,7 +131,7 @@ func TestLongWorkloadsFindPlantedBugs(t *testing.T) {
 
 func TestCorrectStoresPass(t *testing.T) {
 	systems().Test(t, "kv library on ext4", harness.Search{Last: 2, Shrink: -1})
-	systems().Test(t, "kv replicas", harness.Search{Last: 2, Shrink: -1})
+	systems().TestAll(t, "kv replicas", harness.Search{Last: 2, Shrink: -1})
 }
 
 func TestNodesStartInOrderAndClientsWait(t *testing.T) {
