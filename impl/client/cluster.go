@@ -183,11 +183,3 @@ func (k *Client) sendInEpoch(ctx context.Context, c *request.Call) error {
 	c.Query.MinQueryIndex = 0
 	return k.sendWithRetries(ctx, c)
 }
-
-// signal wakes the reader of a channel with a buffer of one, without waiting for it.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}

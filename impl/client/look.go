@@ -8,6 +8,7 @@ import (
 	"tribune/impl/gossip"
 	"tribune/impl/internal/census"
 	"tribune/impl/internal/clusterid"
+	"tribune/impl/internal/wakeup"
 )
 
 // A look asks addresses for their clusters, and moves the agent if choice.go says so.
@@ -153,7 +154,7 @@ func (k *Client) move(id clusterid.ID, why reason) {
 // announceMove signals Replaced if the agent has moved since the last call.
 func (k *Client) announceMove() {
 	if k.cluster.unannounced.Swap(false) {
-		signal(k.cluster.replaced)
+		wakeup.Send(k.cluster.replaced)
 	}
 }
 

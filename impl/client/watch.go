@@ -7,6 +7,7 @@ import (
 
 	"tribune/impl/gossip"
 	"tribune/impl/internal/clusterid"
+	"tribune/impl/internal/wakeup"
 )
 
 // Between the attempts at retry_join, which may query DNS or a cloud's API, the agent looks by itself with the addresses
@@ -62,7 +63,7 @@ func (w *watcher) meet(stranger gossip.Stranger) {
 		}
 		return
 	}
-	signal(w.cluster.alerts)
+	wakeup.Send(w.cluster.alerts)
 	if stranger.Address == "" {
 		return
 	}
@@ -153,7 +154,7 @@ func (w *watcher) survey() leads {
 func (k *Client) noteNoLeader() {
 	if k.cluster.mostFailed.Load() {
 		k.cluster.leaderless.Store(true)
-		signal(k.cluster.alerts)
+		wakeup.Send(k.cluster.alerts)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/serf/serf"
 
 	"tribune/impl/internal/clusterid"
+	"tribune/impl/internal/wakeup"
 )
 
 // An agent that knows its cluster announces the ID in tagCluster, and a pool admits one cluster for each datacenter. Agents
@@ -217,7 +218,7 @@ func (p *Pool) SetCluster(id clusterid.ID) {
 	defer p.tagsMu.Unlock()
 	p.serfSettings.Tags = p.withCluster(p.serfSettings.Tags)
 	p.broadcastTags()
-	signal(p.serversChanged)
+	wakeup.Send(p.serversChanged)
 }
 
 // SetEra announces this server's Server.Era in the background.

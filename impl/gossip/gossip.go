@@ -33,6 +33,7 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/gossip/position"
 	"tribune/impl/internal/clusterid"
+	"tribune/impl/internal/wakeup"
 	"tribune/impl/logging"
 	"tribune/impl/metrics"
 	"tribune/impl/pack"
@@ -313,12 +314,12 @@ func (p *Pool) watch() {
 				p.detectReunion(e)
 				p.admission.moves.record(e)
 				if p.admission.clusters.record(e) {
-					signal(p.serversChanged)
+					wakeup.Send(p.serversChanged)
 				}
 				switch e.Type {
 				case serf.EventMemberJoin:
 					alive += len(e.Members)
-					signal(p.keys.joined)
+					wakeup.Send(p.keys.joined)
 				case serf.EventMemberLeave, serf.EventMemberFailed:
 					alive -= len(e.Members)
 				}
@@ -340,16 +341,8 @@ func (p *Pool) watch() {
 
 // notifyChanged notifies the pool's user, and maintain, that members have changed.
 func (p *Pool) notifyChanged() {
-	signal(p.changed)
-	signal(p.wake)
-}
-
-// signal does a non-blocking send on c, which has a buffer of one, so that notifications coalesce.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
+	wakeup.Send(p.changed)
+	wakeup.Send(p.wake)
 }
 
 // forget drops the RTT samples, the cached coordinates and the cached tags of removed members.

@@ -10,6 +10,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
+
+	"tribune/impl/internal/wakeup"
 )
 
 // memberlist accepts a new address for a name only after the member has failed or left, and ignores
@@ -91,7 +93,7 @@ func (a *admission) checkReclaim(n *memberlist.Node) error {
 // detectMove signals moves.outdated if n, an entry in another member's list, is this agent at an old address.
 func (a *admission) detectMove(n *memberlist.Node) {
 	if n.Name == a.self && n.Address() != a.moves.address && a.hasID(n, a.moves.id) {
-		signal(a.moves.outdated)
+		wakeup.Send(a.moves.outdated)
 	}
 }
 
@@ -125,7 +127,7 @@ func (p *Pool) announceMove(ctx context.Context, isServer bool) {
 			}
 			if _, err := p.serf.Join([]string{address(m)}, false); err != nil {
 				p.log.Debug("could not announce the new address", "member", m.Name, "error", err)
-				signal(p.admission.moves.outdated)
+				wakeup.Send(p.admission.moves.outdated)
 			}
 		}
 	}

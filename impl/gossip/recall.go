@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"tribune/impl/internal/clusterid"
+	"tribune/impl/internal/wakeup"
 )
 
 // A failed member is alive again only once it has announced itself with a higher incarnation number. After a partition
@@ -204,7 +205,7 @@ func (p *Pool) serveRecalls(ctx context.Context) {
 			_ = responses.Wait() // they return no error
 			return
 		case caller := <-p.recallers:
-			signal(p.reunited)
+			wakeup.Send(p.reunited)
 			responses.TryGo(func() error {
 				p.raiseIncarnation()
 				// memberlist adds the newest broadcasts to a ping. Its gossip would not reach a caller that is listed as failed.
@@ -230,7 +231,7 @@ func (p *Pool) Reunited() <-chan struct{} { return p.reunited }
 func (p *Pool) detectReunion(e serf.MemberEvent) {
 	for _, m := range e.Members {
 		if e.Type == serf.EventMemberJoin && m.Tags[tagRole] == roleServer && p.admission.moves.isFailed(m.Name) {
-			signal(p.reunited)
+			wakeup.Send(p.reunited)
 		}
 	}
 }

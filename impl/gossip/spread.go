@@ -10,6 +10,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
+
+	"tribune/impl/internal/wakeup"
 )
 
 // A Spreader gossips serf's messages in packets of their own while an event is among them. memberlist gives serf only
@@ -30,7 +32,7 @@ func NewSpreader(settings *memberlist.Config, transport memberlist.NodeAwareTran
 }
 
 // Wake tells the Spreader that the member has fired or received a new event. It does not block.
-func (s *Spreader) Wake() { signal(s.wake) }
+func (s *Spreader) Wake() { wakeup.Send(s.wake) }
 
 // Run gossips the queue of settings.Delegate from each Wake until that queue is empty, with at most GossipNodes packets
 // in each GossipInterval. It returns when done is closed. members lists the pool; Run may modify its result.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tribune/impl/fault"
+	"tribune/impl/internal/wakeup"
 )
 
 // Once a query has been interrupted, a leader's confirmation counts for it only if one attempt has lasted from before the
@@ -41,7 +42,7 @@ func (t *Tracker) Guard(ctx context.Context) (context.Context, *Guard) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.guards[g] = struct{}{}
-	signal(t.wake)
+	wakeup.Send(t.wake)
 	return ctx, g
 }
 
@@ -113,7 +114,7 @@ func (g *Guard) startExpiry() {
 	if g.expiry == nil {
 		g.expiry = time.AfterFunc(Bound-time.Since(g.informed), g.expireIfBypassed)
 	}
-	signal(g.tracker.hurry)
+	wakeup.Send(g.tracker.hurry)
 }
 
 // isBypassed reports whether the last confirmation does not count for g. The caller holds tracker.mu.
@@ -158,14 +159,6 @@ func (t *Tracker) Vouched() time.Time {
 		}
 	}
 	return vouched
-}
-
-// signal wakes the reader of a channel with a buffer of one, without waiting for it.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }
 
 // cutOffError and bypassedError are the causes with which a guarded context ends.

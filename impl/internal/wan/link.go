@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"tribune/impl/internal/request"
+	"tribune/impl/internal/wakeup"
 	"tribune/impl/rpc"
 )
 
@@ -89,7 +90,7 @@ func (l *link) setServers(servers []string) {
 	defer l.mu.Unlock()
 	l.servers = servers
 	if !slices.Contains(servers, l.state.server) {
-		signal(l.wake)
+		wakeup.Send(l.wake)
 	}
 }
 
@@ -219,6 +220,6 @@ func (l *link) set(s state) {
 		l.log.Warn("datacenter is unreachable; requests to it fail immediately until it responds", "error", s.err)
 	case s.err == nil && old.server == "":
 		l.log.Info("datacenter is reachable", "server", s.server)
-		signal(l.recovered)
+		wakeup.Send(l.recovered)
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/gossip"
 	"tribune/impl/internal/request"
+	"tribune/impl/internal/wakeup"
 	"tribune/impl/rpc"
 )
 
@@ -157,7 +158,7 @@ func (r *Router) Forward(ctx context.Context, c *request.Call,
 		} else if time.Now().After(deadline) && !isOwed {
 			return fault.New(fault.Internal, "%s: %w", TextUnreachable, err)
 		}
-		signal(l.wake)
+		wakeup.Send(l.wake)
 		select {
 		case <-ctx.Done():
 			return err
@@ -246,12 +247,4 @@ func (r *Router) ForceLeave(name string, prune bool) error {
 	wg.Wait()
 	r.update()
 	return errors.Join(errs...)
-}
-
-// signal wakes the reader of a channel with a buffer of one, without waiting for it.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }
