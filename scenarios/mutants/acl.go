@@ -8,7 +8,7 @@ func aclMutants() []Mutant {
 	mutant := func(name, scenario, origin, bug string, p overlay.Patch) Mutant {
 		p.Name, p.Why = name, bug
 		return Mutant{
-			Name: name, Area: "access control", Bug: bug, Origin: origin, Scenario: scenario, MaxSeeds: 20,
+			Name: name, Area: "access control", Bug: bug, Origin: origin, Scenario: scenario,
 			Patches: []overlay.Patch{p},
 		}
 	}

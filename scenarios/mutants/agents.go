@@ -8,7 +8,6 @@ func resentWrite() Mutant {
 		Area:     "forwarding",
 		Bug:      "a client agent retries a write that may already have taken effect",
 		Scenario: "through-agents.yaml",
-		MaxSeeds: 30,
 		Patches: []overlay.Patch{{
 			Name: "resent-write",
 			Why:  "the retry overwrites later writes of other clients",
@@ -25,7 +24,6 @@ func silentCheck() Mutant {
 		Area:     "anti-entropy",
 		Bug:      "a check's new status does not start a sync, so it reaches the catalog late",
 		Scenario: "service-dies.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "silent-check",
 			Why:  "clients use a service that is down",
@@ -42,7 +40,6 @@ func greedyAntiEntropy() Mutant {
 		Area:     "anti-entropy",
 		Bug:      "anti-entropy deletes the serfHealth check, which the leader maintains",
 		Scenario: "services.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "greedy-anti-entropy",
 			Why:  "the catalog no longer shows whether the node is alive",
@@ -59,7 +56,6 @@ func orphanedService() Mutant {
 		Area:     "anti-entropy",
 		Bug:      "anti-entropy leaves services in the catalog that its agent does not have",
 		Scenario: "services.yaml",
-		MaxSeeds: 10,
 		Patches: []overlay.Patch{{
 			Name: "orphaned-service",
 			Why:  "the service is never deregistered",
@@ -84,7 +80,6 @@ func serviceWithoutChecks() Mutant {
 		Area:     "anti-entropy",
 		Bug:      "after the catalog lost a node, its service is registered again without its checks",
 		Scenario: "leave-and-return.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "service-without-checks",
 			Why:  "the service counts as passing whatever its health",
@@ -108,7 +103,6 @@ func endlessSync() Mutant {
 		Bug:      "anti-entropy writes unchanged checks to the catalog again",
 		Origin:   "hashicorp/consul#3259",
 		Scenario: "services.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "endless-sync",
 			Why:  "the raft log grows while nothing happens",
@@ -126,7 +120,6 @@ func lostRegistration() Mutant {
 		Bug:      "a power failure loses an acknowledged registration",
 		Origin:   "hashicorp/consul#1221",
 		Scenario: "services.yaml",
-		MaxSeeds: 10,
 		Patches: []overlay.Patch{{
 			Name: "lost-registration",
 			Why:  "an acknowledged service is missing",

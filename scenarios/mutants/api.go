@@ -54,7 +54,7 @@ func fromEdits(edits []edit) []Mutant {
 	var all []Mutant
 	for _, m := range edits {
 		all = append(all, Mutant{
-			Name: m.name, Area: m.area, Bug: m.bug, Scenario: m.scenario, MaxSeeds: 40,
+			Name: m.name, Area: m.area, Bug: m.bug, Scenario: m.scenario,
 			Patches: []overlay.Patch{{Name: m.name, Why: m.bug, File: "tribune/impl/" + m.file, Old: m.old, New: m.new}},
 		})
 	}

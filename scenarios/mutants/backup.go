@@ -42,7 +42,7 @@ func backupMutants() []Mutant {
 		},
 	} {
 		all = append(all, Mutant{
-			Name: m.name, Area: "backup", Bug: m.bug, Scenario: m.scenario, MaxSeeds: 5,
+			Name: m.name, Area: "backup", Bug: m.bug, Scenario: m.scenario,
 			Patches: []overlay.Patch{{Name: m.name, Why: m.bug, File: "tribune/impl/" + m.file, Old: m.old, New: m.new}},
 		})
 	}

@@ -9,7 +9,6 @@ func discoveredOnce() Mutant {
 		Area:     "gossip",
 		Bug:      "an agent retries the first addresses that the program in `retry_join` printed, and never asks it again",
 		Scenario: "discovery.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "discovered-once",
 			Why:  "an agent that starts while the servers are being replaced never joins",

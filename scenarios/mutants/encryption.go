@@ -8,7 +8,6 @@ func earlyGossipEncryption() Mutant {
 		Area:     "encryption",
 		Bug:      "an agent encrypts gossip as soon as it has a key, despite encrypt_verify_outgoing = false",
 		Scenario: "encryption-rollout.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "early-gossip-encryption",
 			Why:  "agents that have no key yet cannot read its messages",
@@ -25,7 +24,6 @@ func earlyTLSVerification() Mutant {
 		Area:     "encryption",
 		Bug:      "a server requires certificates as soon as it has a CA, despite verify_incoming = false",
 		Scenario: "encryption-rollout.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "early-tls-verification",
 			Why:  "the leader may have no certificate yet",
@@ -42,7 +40,6 @@ func unsyncedKeyring() Mutant {
 		Area:     "encryption",
 		Bug:      "the keyring file is rewritten in place without an fsync, as serf does",
 		Scenario: "key-rotation.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "unsynced-keyring",
 			Why:  "a power failure leaves old keys, or none",
@@ -59,7 +56,6 @@ func halfReload() Mutant {
 		Area:     "encryption",
 		Bug:      "a reload replaces the services before it reads the certificates",
 		Scenario: "key-rotation.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "half-reload",
 			Why:  "a reload that fails on a corrupt certificate still replaces the services",
@@ -85,7 +81,6 @@ func clampedValidity(name, state, condition string) Mutant {
 		Area:     "encryption",
 		Bug:      "the server port accepts a certificate that " + state,
 		Scenario: "certificate-expiry.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: name,
 			Why:  "the server ignores one end of the validity period",
@@ -102,7 +97,6 @@ func raftFromAnyServer() Mutant {
 		Area:     "encryption",
 		Bug:      "the server port admits the servers of other datacenters to raft",
 		Scenario: "key-rotation.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "raft-from-any-server",
 			Why:  "the datacenter in a certificate's name is ignored",

@@ -8,7 +8,6 @@ func immortalNode() Mutant {
 		Area:     "catalog",
 		Bug:      "the leader does not record the failure of a member in the catalog",
 		Scenario: "service-dies.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "immortal-node",
 			Why:  "the services of a dead machine stay in use",
@@ -25,7 +24,6 @@ func forgetfulLeader() Mutant {
 		Area:     "catalog",
 		Bug:      "a leader that has just started deregisters members it has not yet heard from",
 		Scenario: "newborn-leader.yaml",
-		MaxSeeds: 20,
 		Patches: []overlay.Patch{{
 			Name: "forgetful-leader",
 			Why:  "services, sessions and locks of live nodes are lost",
@@ -43,7 +41,6 @@ func noRejoin() Mutant {
 		Bug:      "after a complete outage the agents do not rejoin each other",
 		Origin:   "hashicorp/serf#333",
 		Scenario: "full-outage.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "no-rejoin",
 			Why:  "after a power failure every agent must be joined manually",
@@ -61,7 +58,6 @@ func meekRefutation() Mutant {
 		Bug:      "a restarted member does not raise its incarnation number above the one at which it was declared dead",
 		Origin:   "hashicorp/memberlist#311",
 		Scenario: "old-incarnation.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "meek-refutation",
 			Why:  "other members still consider it dead",
@@ -80,7 +76,6 @@ func nowhere() Mutant {
 		Bug:      "a round-trip time of zero makes network coordinates NaN, and they spread to other agents",
 		Origin:   "hashicorp/consul#3789",
 		Scenario: "partition.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "nowhere-coarse",
 			Why:  "a clock with a resolution of milliseconds measures round trips of zero",
@@ -122,7 +117,6 @@ func saidOnce() Mutant {
 		Bug:      "a member that left and returned at once is shown as leaving forever",
 		Origin:   "hashicorp/serf#662",
 		Scenario: "leave-under-loss.yaml",
-		MaxSeeds: 40,
 		Patches: []overlay.Patch{{
 			Name: "said-once",
 			Why:  "other members see a live member as leaving",
@@ -159,7 +153,6 @@ func eventTwice() Mutant {
 		Area:     "events",
 		Bug:      "an event that gossip delivers again is listed again",
 		Scenario: "events.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "event-twice-serf",
 			Why:  "serf passes duplicates of an event to the agent",
@@ -191,7 +184,6 @@ func eventTakenForAnother() Mutant {
 		Area:     "events",
 		Bug:      "an event is dropped as a duplicate of an earlier one with the same name",
 		Scenario: "events.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "event-taken-for-another",
 			Why:  "the event's handlers do not run",
@@ -208,7 +200,6 @@ func eventCrowdedOut() Mutant {
 		Area:     "events",
 		Bug:      "events get only the room that the failure detector's messages leave in a packet",
 		Scenario: "events-among-suspicions.yaml",
-		MaxSeeds: 40,
 		Patches: []overlay.Patch{{
 			Name: "event-crowded-out",
 			Why:  "events arrive late while many members are suspected",

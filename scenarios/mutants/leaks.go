@@ -8,7 +8,6 @@ func leakedWatch() Mutant {
 		Area:     "blocking queries",
 		Bug:      "a blocking query keeps its watch after it times out or its client disconnects",
 		Scenario: "watches.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "leaked-watch",
 			Why:  "the watch leaks if the watched data never changes again",
@@ -33,7 +32,6 @@ func oldVersionsKept() Mutant {
 		Area:     "state store",
 		Bug:      "every version of the state stays in memory",
 		Scenario: "partition.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "old-versions-kept",
 			Why:  "memory grows with every write",

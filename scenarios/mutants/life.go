@@ -5,7 +5,7 @@ import "tribune/sim/overlay"
 // lifeMutants returns bugs that show when machines change, or while the servers are away.
 func lifeMutants() []Mutant {
 	return []Mutant{{
-		Name: "foreign-leader", Area: "raft", Scenario: "foreign-cluster.yaml", MaxSeeds: 3,
+		Name: "foreign-leader", Area: "raft", Scenario: "foreign-cluster.yaml",
 		Bug: "a server that inherits an address follows the leader of another cluster",
 		Patches: []overlay.Patch{{
 			Name: "foreign-leader",
@@ -15,7 +15,7 @@ func lifeMutants() []Mutant {
 			New:  "	_, _ = cluster, recipient\n	return nil\n",
 		}},
 	}, {
-		Name: "foreign-probe", Area: "gossip", Scenario: "foreign-machine.yaml", MaxSeeds: 3,
+		Name: "foreign-probe", Area: "gossip", Scenario: "foreign-machine.yaml",
 		Bug: "a machine that has moved to another cluster stays alive in its former one",
 		Patches: []overlay.Patch{{
 			Name: "foreign-probe",
@@ -25,7 +25,7 @@ func lifeMutants() []Mutant {
 			New:  "if true {",
 		}},
 	}, {
-		Name: "client-deserts", Area: "forwarding", Scenario: "foreign-cluster.yaml", MaxSeeds: 3,
+		Name: "client-deserts", Area: "forwarding", Scenario: "foreign-cluster.yaml",
 		Bug: "a client agent moves to another cluster although its own servers work",
 		Patches: []overlay.Patch{{
 			Name: "client-deserts",
@@ -35,7 +35,7 @@ func lifeMutants() []Mutant {
 			New:  "own := census.Cluster{ID: s.Cluster}",
 		}},
 	}, {
-		Name: "swapped-addresses", Area: "raft", Scenario: "swapped-addresses.yaml", MaxSeeds: 3,
+		Name: "swapped-addresses", Area: "raft", Scenario: "swapped-addresses.yaml",
 		Bug: "when two servers swap their addresses, the leader removes one, although the majority needs it",
 		Patches: []overlay.Patch{{
 			Name: "swapped-addresses-other",
@@ -51,7 +51,7 @@ func lifeMutants() []Mutant {
 			New:  "replaced = true",
 		}},
 	}, {
-		Name: "false-absence", Area: "DNS", Scenario: "lone-server.yaml", MaxSeeds: 3,
+		Name: "false-absence", Area: "DNS", Scenario: "lone-server.yaml",
 		Bug: "a restarted server without a leader answers from its last snapshot, and denies newer keys and services",
 		Patches: []overlay.Patch{{
 			Name: "false-absence-replay",
@@ -73,7 +73,7 @@ func lifeMutants() []Mutant {
 			New:  "	if false && absent && ",
 		}},
 	}, {
-		Name: "heartbeat-waits", Area: "anti-entropy", Scenario: "lone-server.yaml", MaxSeeds: 3,
+		Name: "heartbeat-waits", Area: "anti-entropy", Scenario: "lone-server.yaml",
 		Bug: "without servers, a registration or the update of a TTL check takes seconds",
 		Patches: []overlay.Patch{{
 			Name: "heartbeat-waits",

@@ -8,7 +8,6 @@ func lostFsync() Mutant {
 		Area:     "log and disk",
 		Bug:      "the log store acknowledges entries without an fsync",
 		Scenario: "torn-writes.yaml",
-		MaxSeeds: 40,
 		Patches: []overlay.Patch{{
 			Name: "lost-fsync",
 			Why:  "a log store that skips fsync loses acknowledged entries in a power loss",
@@ -31,7 +30,6 @@ func uncheckedLog() Mutant {
 		Area:     "log and disk",
 		Bug:      "the log is read without verifying its checksums",
 		Scenario: "bit-rot.yaml",
-		MaxSeeds: 10,
 		Patches: []overlay.Patch{{
 			Name: "unchecked-log-entry",
 			Why:  "a corrupted entry is applied and replicated",
@@ -55,7 +53,6 @@ func unsyncedSnapshot() Mutant {
 		Bug:      "a snapshot is renamed without an fsync, and its log entries are deleted",
 		Origin:   "hashicorp/consul#3362",
 		Scenario: "torn-writes.yaml",
-		MaxSeeds: 20,
 		Patches: []overlay.Patch{{
 			Name: "unsynced-snapshot",
 			Why:  "after a power failure both the snapshot and its entries are missing",
@@ -72,7 +69,6 @@ func logUsedAfterFailure() Mutant {
 		Area:     "log and disk",
 		Bug:      "the log is still used after one of its writes failed",
 		Scenario: "disk-full.yaml",
-		MaxSeeds: 10,
 		Patches: []overlay.Patch{{
 			Name: "log-used-after-failure",
 			Why:  "raft-wal then reports a wrong last entry",
@@ -89,7 +85,6 @@ func indexlessSegment() Mutant {
 		Area:     "log and disk",
 		Bug:      "after a restart a truncated log segment is refused, since it has no index",
 		Scenario: "torn-writes.yaml",
-		MaxSeeds: 10,
 		Patches: []overlay.Patch{{
 			Name: "indexless-segment",
 			Why:  "a healthy server does not restart",
@@ -106,7 +101,6 @@ func leakedBacklog() Mutant {
 		Area:     "raft",
 		Bug:      "a write that fails keeps its room in the leader's backlog; at the default size, it takes thousands to fill that",
 		Scenario: "small-sizes.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "leaked-backlog",
 			Why:  "a server that has lost its leadership a few times refuses all writes",
@@ -123,7 +117,6 @@ func ackBeforeLeaderSync() Mutant {
 		Area:     "log and disk",
 		Bug:      "the leader counts its own copy of an entry, and acknowledges the write, before its sync has ended",
 		Scenario: "unstored-entries.yaml",
-		MaxSeeds: 40,
 		Patches: []overlay.Patch{{
 			Name: "ack-before-leader-sync-role",
 			Why:  "only a leader returns early",

@@ -38,6 +38,7 @@
 package mutants
 
 import (
+	"cmp"
 	"slices"
 
 	"tribune/sim/overlay"
@@ -58,7 +59,8 @@ type Mutant struct {
 	Patches []overlay.Patch
 	// Scenario is the file in scenarios/ with a check that must fail.
 	Scenario string
-	// MaxSeeds is the number of seeds after which the mutant counts as missed.
+	// MaxSeeds is the number of seeds after which the mutant counts as missed: 40, unless its definition needs more.
+	// For a mutant that escapes, it is the number that was tried.
 	MaxSeeds int
 	// Escapes is the reason why the scenario misses the mutant; empty for the mutants that All returns.
 	Escapes string
@@ -74,7 +76,19 @@ func Escaped() []Mutant {
 	return slices.DeleteFunc(written(), func(m Mutant) bool { return m.Escapes == "" })
 }
 
+// defaultMaxSeeds is generous, since any change of the agent alters which seeds catch a mutant, and a run stops at the
+// first catch. A mutant that one seed in five catches is missed with a probability of about 1 in 7,500.
+const defaultMaxSeeds = 40
+
 func written() []Mutant {
+	all := definitions()
+	for i := range all {
+		all[i].MaxSeeds = cmp.Or(all[i].MaxSeeds, defaultMaxSeeds)
+	}
+	return all
+}
+
+func definitions() []Mutant {
 	return slices.Concat([]Mutant{
 		staleConsistentRead(),
 		serveBeforeBarrier(),

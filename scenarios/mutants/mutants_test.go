@@ -57,6 +57,15 @@ func TestMutantsFit(t *testing.T) {
 	}
 }
 
+func TestNoMutantReliesOnFewSeeds(t *testing.T) {
+	const want = 40
+	for _, m := range mutants.All() {
+		if m.MaxSeeds < want {
+			t.Errorf("%s has MaxSeeds = %d, want at least %d: omit the field", m.Name, m.MaxSeeds, want)
+		}
+	}
+}
+
 var update = flag.Bool("update", false, "rewrite the scores in docs/mutants.md")
 
 func TestPageIsCurrent(t *testing.T) {

@@ -4,8 +4,6 @@ import "tribune/sim/overlay"
 
 // nameMutants returns bugs that need unusual names, rules or sizes in the stored data.
 func nameMutants() []Mutant {
-	// Fuzzers seldom combine the names that some of these need: one seed in five catches backup-with-two-spellings.
-	const maxSeeds = 40
 	var all []Mutant
 	for _, m := range []struct{ name, area, scenario, bug, escapes, file, old, new string }{
 		{
@@ -51,7 +49,7 @@ func nameMutants() []Mutant {
 		},
 	} {
 		all = append(all, Mutant{
-			Name: m.name, Area: m.area, Bug: m.bug, Scenario: m.scenario, MaxSeeds: maxSeeds, Escapes: m.escapes,
+			Name: m.name, Area: m.area, Bug: m.bug, Scenario: m.scenario, Escapes: m.escapes,
 			Patches: []overlay.Patch{{Name: m.name, Why: m.bug, File: "tribune/impl/" + m.file, Old: m.old, New: m.new}},
 		})
 	}

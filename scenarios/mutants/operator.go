@@ -5,7 +5,7 @@ import "tribune/sim/overlay"
 // operatorMutants returns bugs that need an operator's action or setting.
 func operatorMutants() []Mutant {
 	return []Mutant{{
-		Name: "diverged-replica", Area: "raft", Scenario: "old-server-returns.yaml", MaxSeeds: 10,
+		Name: "diverged-replica", Area: "raft", Scenario: "old-server-returns.yaml",
 		Bug: "a server from before a recovery joins the recovered cluster, and keeps the state of its old log",
 		Patches: []overlay.Patch{{
 			Name: "diverged-replica-era",
@@ -27,7 +27,7 @@ func operatorMutants() []Mutant {
 			New:  "&& false {",
 		}},
 	}, {
-		Name: "client-in-empty-cluster", Area: "forwarding", Scenario: "empty-bootstrap-server.yaml", MaxSeeds: 10,
+		Name: "client-in-empty-cluster", Area: "forwarding", Scenario: "empty-bootstrap-server.yaml",
 		Bug: "a client agent moves to the cluster of an empty server with bootstrap, and stays when its own servers are back",
 		Patches: []overlay.Patch{{
 			Name: "client-in-empty-cluster",
@@ -43,7 +43,7 @@ func operatorMutants() []Mutant {
 			New:  "case true ||",
 		}},
 	}, {
-		Name: "forever-leaving", Area: "gossip", Scenario: "restart-during-leave.yaml", MaxSeeds: 5,
+		Name: "forever-leaving", Area: "gossip", Scenario: "restart-during-leave.yaml",
 		Bug: "a client agent that starts while its server leaves does not use that server when it returns",
 		Patches: []overlay.Patch{{
 			Name: "forever-leaving",

@@ -11,7 +11,6 @@ func earlyAck() Mutant {
 		Bug:      "a follower acknowledges entries before it has stored them",
 		Origin:   "etcd-io/etcd#14370",
 		Scenario: "power-cut.yaml",
-		MaxSeeds: 20,
 		Patches: []overlay.Patch{{
 			Name: "early-ack",
 			Why:  "an entry that a majority acknowledged without storing it is committed and then lost",
@@ -37,7 +36,6 @@ func uncommittedAck() Mutant {
 		Area:     "raft",
 		Bug:      "a leader that steps down acknowledges the puts that it has not committed",
 		Scenario: "leader-isolated.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "uncommitted-ack",
 			Why:  "the next leader does not have them",
@@ -111,7 +109,6 @@ func noPreVote() Mutant {
 		Bug:      "a server that was cut off deposes the leader when it returns",
 		Origin:   "hashicorp/raft#474",
 		Scenario: "returning-follower.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "no-pre-vote",
 			Why:  "each returning server causes an election",
@@ -129,7 +126,6 @@ func stalledLeader() Mutant {
 		Bug:      "a leader with a stalled disk continues its heartbeats, and no write completes",
 		Origin:   "hashicorp/raft#503",
 		Scenario: "disk-stalled.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "stalled-leader",
 			Why:  "no other server takes over from the stalled leader",
@@ -147,7 +143,6 @@ func shrinkingGroup() Mutant {
 		Bug:      "failed servers are removed from the raft group one by one, until too few are left",
 		Origin:   "hashicorp/consul#5922",
 		Scenario: "one-by-one.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "shrinking-group",
 			Why:  "a minority of the original servers continues alone",
@@ -165,7 +160,6 @@ func leaderLoopDies() Mutant {
 		Bug:      "a leader abandons a periodic task after one failure, and continues to lead",
 		Origin:   "hashicorp/consul#3545",
 		Scenario: "servers-leave.yaml",
-		MaxSeeds: 10,
 		Patches: []overlay.Patch{{
 			Name: "leader-loop-dies",
 			Why:  "membership changes are ignored, or no session expires",
@@ -204,7 +198,6 @@ func overtakenSnapshot() Mutant {
 		Bug:      "a server treats its own snapshot as the newest, although a later one was installed meanwhile",
 		Origin:   "hashicorp/raft#248",
 		Scenario: "overtaken-snapshots.yaml",
-		MaxSeeds: 40,
 		Patches: []overlay.Patch{{
 			Name: "overtaken-snapshot",
 			Why:  "the server assumes that its log ends with its own snapshot, and refuses the leader's entries",
@@ -223,7 +216,6 @@ func unheardSnapshot() Mutant {
 		Area:     "raft",
 		Bug:      "a server refuses a snapshot it already has, and the leader keeps resending it",
 		Scenario: "lost-answers.yaml",
-		MaxSeeds: 30,
 		Patches: []overlay.Patch{{
 			Name: "unheard-snapshot",
 			Why:  "the server gets no entries until the leader has a newer snapshot",
@@ -243,7 +235,6 @@ func logBehindItsSnapshot() Mutant {
 		Bug:      "a server that stopped while it installed a snapshot keeps its old log",
 		Origin:   "canonical/raft#199",
 		Scenario: "behind-its-snapshot.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "log-behind-its-snapshot",
 			Why:  "the server stops at each new entry",
@@ -264,7 +255,6 @@ func pipelinedReplication() Mutant {
 		Bug:      "a follower gets no more entries, because raft waits forever on an abandoned pipeline",
 		Origin:   "hashicorp/raft#612",
 		Scenario: "failing-followers.yaml",
-		MaxSeeds: 10,
 		Patches: []overlay.Patch{{
 			Name: "pipelined-replication",
 			Why:  "servers fall behind and cannot be stopped",

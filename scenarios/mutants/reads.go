@@ -9,7 +9,6 @@ func staleConsistentRead() Mutant {
 		Bug:      "consistent reads are served without confirming leadership",
 		Origin:   "etcd-io/etcd#741",
 		Scenario: "consistent-under-drift.yaml",
-		MaxSeeds: 20,
 		Patches: []overlay.Patch{{
 			Name: "stale-consistent-read",
 			Why:  "an isolated leader returns stale data",
@@ -27,7 +26,6 @@ func serveBeforeBarrier() Mutant {
 		Bug:      "a new leader serves reads before it has applied all committed entries",
 		Origin:   "hashicorp/consul#2644",
 		Scenario: "new-leader.yaml",
-		MaxSeeds: 10,
 		Patches: []overlay.Patch{{
 			Name: "serve-before-barrier",
 			Why:  "a read misses a write acknowledged by the previous leader",
@@ -45,7 +43,6 @@ func trustedVerifyLeader() Mutant {
 		Area:     "consistent reads",
 		Bug:      "leadership is confirmed by responses that followers sent before the read began",
 		Scenario: "leader-naps.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "trusted-verify-leader",
 			Why:  "a leader that was paused returns stale data for a consistent read",
@@ -112,7 +109,6 @@ func endlessLease() Mutant {
 		Bug:      "a leader without contact with a majority does not step down",
 		Origin:   "hashicorp/consul#54",
 		Scenario: "default-reads.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "endless-lease",
 			Why:  "the leader returns stale data for default reads as long as it is isolated",
@@ -135,7 +131,6 @@ func lateWatch() Mutant {
 		Area:     "blocking queries",
 		Bug:      "a blocking query registers its watch only after reading, and misses a write in between",
 		Scenario: "watches.yaml",
-		MaxSeeds: 40,
 		Patches: []overlay.Patch{{
 			Name: "late-watch",
 			Why:  "a write between read and watch wakes no query",
@@ -158,7 +153,6 @@ func sleepsThroughDeletes() Mutant {
 		Area:     "blocking queries",
 		Bug:      "deleting a key does not wake its blocking queries",
 		Scenario: "watches.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "sleeps-through-deletes",
 			Why:  "the query's client does not learn of the deletion",
@@ -175,7 +169,6 @@ func oneKeyOfAList() Mutant {
 		Area:     "blocking queries",
 		Bug:      "a blocking query on a prefix watches only the key with that exact name",
 		Scenario: "snapshots-and-watches.yaml",
-		MaxSeeds: 25,
 		Patches: []overlay.Patch{{
 			Name: "one-key-of-a-list",
 			Why:  "a change of any other key wakes no query",
@@ -192,7 +185,6 @@ func endlessWait() Mutant {
 		Area:     "blocking queries",
 		Bug:      "a blocking query does not return when its wait time has elapsed",
 		Scenario: "watches.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "endless-wait",
 			Why:  "the client gets no response, and cannot distinguish the server from a dead one",
@@ -210,7 +202,6 @@ func filterKeepsOldResult() Mutant {
 		Bug:      "a blocking query returns its previous result when nothing matches its filter any longer",
 		Origin:   "hashicorp/consul#12640",
 		Scenario: "service-dies.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "filter-keeps-old-result",
 			Why:  "the client does not learn that the last match is gone",
@@ -233,7 +224,6 @@ func missedFlip() Mutant {
 		Bug:      "a blocking query on a service misses a check's return to passing",
 		Origin:   "hashicorp/consul#2814",
 		Scenario: "service-dies.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "missed-flip",
 			Why:  "a healthy instance is not used",
@@ -252,7 +242,6 @@ func tombstonesNotKept() Mutant {
 		Bug:      "deleting a key leaves no tombstone for blocking queries on its prefix",
 		Origin:   "hashicorp/consul#195",
 		Scenario: "snapshots-and-watches.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "tombstones-not-kept",
 			Why:  "the index of a prefix can decrease, and its blocking queries miss the deletion",
@@ -270,7 +259,6 @@ func queryIncludesCritical() Mutant {
 		Area:     "prepared queries",
 		Bug:      "a prepared query returns critical instances",
 		Scenario: "service-dies.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "query-includes-critical",
 			Why:  "clients use a service that is down",
@@ -287,7 +275,6 @@ func dnsIncludesCritical() Mutant {
 		Area:     "DNS",
 		Bug:      "DNS returns critical instances",
 		Scenario: "service-dies.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "dns-includes-critical",
 			Why:  "clients use a service that is down",
@@ -304,7 +291,6 @@ func dnsOfAnyAge() Mutant {
 		Area:     "DNS",
 		Bug:      "DNS ignores the age limit for stale answers",
 		Scenario: "max-stale.yaml",
-		MaxSeeds: 10,
 		Patches: []overlay.Patch{{
 			Name: "dns-of-any-age",
 			Why:  "clients use a service that has long been down",

@@ -8,7 +8,6 @@ func ignoredLockDelay() Mutant {
 		Area:     "locks",
 		Bug:      "a key can be acquired at once after its holder's session ended",
 		Scenario: "locks.yaml",
-		MaxSeeds: 10,
 		Patches: []overlay.Patch{{
 			Name: "ignored-lock-delay",
 			Why:  "a holder that does not know of its session's end writes concurrently with the next one",
@@ -25,7 +24,6 @@ func expiredWithoutDelay() Mutant {
 		Area:     "locks",
 		Bug:      "an expired session starts no lock-delay",
 		Scenario: "lock-holder-sleeps.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "expired-without-delay-mark",
 			Why:  "the state machine needs to distinguish expired from destroyed sessions",
@@ -49,7 +47,6 @@ func lockDelayForgotten() Mutant {
 		Area:     "locks",
 		Bug:      "a server forgets lock-delays when it restarts from a snapshot",
 		Scenario: "locks-and-snapshots.yaml",
-		MaxSeeds: 20,
 		Patches: []overlay.Patch{{
 			Name: "lock-delay-forgotten",
 			Why:  "as leader it grants a lock before the last holder knows of its session's end",
@@ -66,7 +63,6 @@ func survivingLock() Mutant {
 		Area:     "locks",
 		Bug:      "the locks of an ended session are kept",
 		Scenario: "locks.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "surviving-lock",
 			Why:  "the lock of a dead holder can never be acquired",
@@ -83,7 +79,6 @@ func ttlNotReset() Mutant {
 		Area:     "sessions",
 		Bug:      "a new leader expires all sessions with a TTL at once, instead of restarting their TTLs",
 		Scenario: "locks.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "ttl-not-reset-begin",
 			Why:  "a new leader's first scan for expired sessions must differ from later ones",
@@ -106,7 +101,6 @@ func sessionOutlivesCheck() Mutant {
 		Area:     "sessions",
 		Bug:      "a session survives when one of its checks becomes critical",
 		Scenario: "session-health.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "session-outlives-check",
 			Why:  "a holder keeps the lock though its service is down",

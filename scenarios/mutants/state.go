@@ -8,7 +8,6 @@ func blindCAS() Mutant {
 		Area:     "state store",
 		Bug:      "a check-and-set ignores the index",
 		Scenario: "partition.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "blind-cas",
 			Why:  "two writers both succeed",
@@ -26,7 +25,6 @@ func twoNames() Mutant {
 		Bug:      "a renamed node and its services stay in the catalog under the old name",
 		Origin:   "hashicorp/consul#3974",
 		Scenario: "renames.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "two-names",
 			Why:  "clients use a node that does not exist any more",
@@ -43,7 +41,6 @@ func takenName() Mutant {
 		Area:     "catalog",
 		Bug:      "a node takes the name of another live node",
 		Scenario: "renames.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "taken-name",
 			Why:  "a lookup of one node finds the other",
@@ -60,7 +57,6 @@ func txnHalfway() Mutant {
 		Area:     "state store",
 		Bug:      "a failed transaction keeps the effects of its successful operations",
 		Scenario: "transactions.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "txn-halfway",
 			Why:  "in the bank workload, money leaves one account and never reaches the other",
@@ -77,7 +73,6 @@ func clockInTheStateMachine() Mutant {
 		Area:     "state store",
 		Bug:      "a command writes its local apply time into the replicated state",
 		Scenario: "partition.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "clock-in-the-state-machine",
 			Why:  "servers with the same commands have different states",
@@ -101,7 +96,6 @@ func restoreLosesIndex() Mutant {
 		Bug:      "restoring a snapshot changes the indexes of nodes",
 		Origin:   "hashicorp/consul#8474",
 		Scenario: "renames.yaml",
-		MaxSeeds: 5,
 		Patches: []overlay.Patch{{
 			Name: "restore-loses-index",
 			Why:  "servers that restored a snapshot differ from the others",
@@ -151,7 +145,6 @@ func exportLosesIndexes() Mutant {
 		Area:     "snapshots",
 		Bug:      "snapshots lack the index of each node's last change, and so do the digests by which servers are compared",
 		Scenario: "small-sizes.yaml",
-		MaxSeeds: 1,
 		Patches: []overlay.Patch{{
 			Name: "export-loses-indexes",
 			Why:  "after a restart, the index of a read of a node goes backwards",

@@ -8,7 +8,6 @@ func uiIgnoresNode() Mutant {
 		Area:     "web UI",
 		Bug:      "the UI shows an instance as healthy although a check of its node fails",
 		Scenario: "web-ui.yaml",
-		MaxSeeds: 3,
 		Patches: []overlay.Patch{{
 			Name: "ui-ignores-node",
 			Why:  "the UI reports as healthy an instance that DNS omits",

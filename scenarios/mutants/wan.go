@@ -8,7 +8,7 @@ func wanMutants() []Mutant {
 	mutant := func(name, scenario, bug string, p overlay.Patch) Mutant {
 		p.Name, p.Why = name, bug
 		return Mutant{
-			Name: name, Area: "datacenters", Bug: bug, Scenario: scenario, MaxSeeds: 20, Patches: []overlay.Patch{p},
+			Name: name, Area: "datacenters", Bug: bug, Scenario: scenario, Patches: []overlay.Patch{p},
 		}
 	}
 	return []Mutant{
