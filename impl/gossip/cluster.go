@@ -154,14 +154,21 @@ func (c *clusters) verify(m *serf.Member) error {
 	if want.Related(got) && m.Tags[tagDatacenter] != c.datacenter {
 		return nil
 	}
-	// A server that is listed as alive has been replaced in place. In the WAN pool, whose messages have no labels, it would
-	// keep its former tags for as long as it responds to probes. So the news is accepted.
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.servers[m.Name].address == address(*m) {
+	if c.replacesUnlabeled(m) {
 		return nil
 	}
 	return &clusterid.MismatchError{Agent: fmt.Sprintf("member '%s' at %s", m.Name, address(*m)), Got: got, Want: want}
+}
+
+// replacesUnlabeled reports whether m has the name and the address of a live server whose messages have no labels, as in the
+// WAN pool. Such a server would keep its former tags for as long as m responds to probes, so the news of m must be accepted.
+//
+// With labels, m refuses the probes, and the server fails like any other. Accepting the news would then only do harm: it
+// may be outdated, and it hides the server, which the leader then removes from the raft group.
+func (c *clusters) replacesUnlabeled(m *serf.Member) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.servers[m.Name].address == address(*m) && !c.labeled[m.Name]
 }
 
 // verifyList returns an error if the other members in a peer's list are another cluster.
