@@ -46,7 +46,8 @@ the hits of some are not recorded.
 		{"filter", "[PREDICATE]", "make step, back and list show only matching events",
 			"Without a predicate they show all events.\n\n" + trace.PredicateHelp, filterCommand},
 		{"where", "", "show the position, and the last leader",
-			`The leader is taken from the result of the run. Use "nodes" to query the nodes.`,
+			`The leader is taken from the result of the run. Use "nodes" to query the nodes.
+In any command, $leader stands for that node, and $former-leader for the one that led before it.`,
 			whereCommand},
 		{"faults", "", "list the active faults", "", faultsCommand},
 	}
@@ -96,6 +97,9 @@ func (s *Session) Do(ctx context.Context, line string) error {
 		return s.help(arg)
 	case c.Name == "quit":
 		return ErrQuit
+	}
+	if arg, err = s.expandRoles(arg); err != nil {
+		return err
 	}
 	if strings.HasPrefix(c.Args, "[") || arg != "" || c.Args == "" {
 		if c.Args == "" && arg != "" {

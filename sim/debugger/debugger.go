@@ -1,6 +1,7 @@
 // Package debugger steps through a recorded run, forwards and backwards, and inspects its world at any moment.
 //
 //   - debugger.go: a Session, and its position in the run; move.go: moving.
+//   - role.go: the nodes that have a role, such as the leader, at the position.
 //   - command.go: the table of commands, their help, and completion.
 //   - terminal.go: commands from a terminal or a script.
 //   - inspect.go: replaying to a position; node.go and machine.go: the commands that show the world.
@@ -20,7 +21,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -223,27 +223,6 @@ func whereCommand(_ context.Context, s *Session, _ string) error {
 		s.Printf("step, back and list show events with %s\n", s.filterText)
 	}
 	return nil
-}
-
-// printRoles prints, for each role, the last node that took it at or before the current position.
-func (s *Session) printRoles() {
-	last := map[string]Term{}
-	for _, t := range s.run.Terms {
-		if t.At <= s.now() {
-			last[t.Role] = t
-		}
-	}
-	for _, role := range slices.Sorted(maps.Keys(last)) {
-		t := last[role]
-		s.Printf("%s was the last to become %s, at %v", t.Node, role, t.At)
-		if t.Number > 0 {
-			s.Printf(", in term %d", t.Number)
-		}
-		s.Printf("\n")
-	}
-	if len(last) == 0 {
-		s.Printf("no leader is recorded up to here\n")
-	}
 }
 
 // faultsCommand lists the faults that are active at the current position.
