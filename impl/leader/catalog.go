@@ -22,8 +22,7 @@ import (
 // is removed from the catalog with its services and checks, unless a current member or a node without an agent has
 // its name, ignoring case. If this server itself has left, the next leader removes it.
 func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
-	listed := d.verifiedMembers()
-	d.memberHistory.record(listed)
+	listed, number := d.memberHistory.record(d.verifiedMembers)
 	listed = slices.DeleteFunc(listed, func(m api.Member) bool { return m.Tags["dc"] != d.Datacenter })
 	members := slices.DeleteFunc(slices.Clone(listed), func(m api.Member) bool { return m.Status == gossip.StatusLeft })
 	nodes, checks, err := d.readCatalog()
@@ -41,7 +40,7 @@ func (d *Duties) syncCatalog(ctx context.Context) (done bool) {
 		}
 		hasSerfCheck[fold(c.Node)] = true
 		if !listedNames[fold(c.Node)] {
-			done = d.handleAbsence(ctx, c, liveIDs[nodes[fold(c.Node)].ID]) && done
+			done = d.handleAbsence(ctx, c, number, liveIDs[nodes[fold(c.Node)].ID]) && done
 		}
 	}
 	members, clones := d.clones.split(members)
@@ -102,17 +101,17 @@ func (d *Duties) warnExcluded(excluded []api.Member) {
 	}
 }
 
-// handleAbsence handles the check serfHealth of a node that gossip does not list. It returns true if the
+// handleAbsence handles the check serfHealth of a node that is missing from a list of members. It returns true if the
 // grace period of a restore protects the node, if the node is now deregistered, or if it is presumed dead and
 // its check was already critical. renamed says that a live member has the node's ID.
-func (d *Duties) handleAbsence(ctx context.Context, c api.HealthCheck, renamed bool) (done bool) {
+func (d *Duties) handleAbsence(ctx context.Context, c api.HealthCheck, from listNumber, renamed bool) (done bool) {
 	if c.CreateIndex < d.graceIndex() {
 		return true // its agent may not have moved to this cluster yet
 	}
 	if renamed && d.memberHistory.missingFor(c.Node) >= renamedAfterAbsence {
 		return d.deregister(ctx, c.Node)
 	}
-	switch d.memberHistory.absence(c.Node, time.Now()) {
+	switch d.memberHistory.absence(c.Node, from, time.Now()) {
 	case removed:
 		return d.deregister(ctx, c.Node)
 	case dead:

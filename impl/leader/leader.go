@@ -182,7 +182,7 @@ func (d *Duties) commit(ctx context.Context, t fsm.Type, request any) error {
 // MembersChanged records the current members, and makes the duties that depend on them due. The
 // server calls it even as a follower, since a future leader must know the former members.
 func (d *Duties) MembersChanged(members []api.Member) {
-	d.memberHistory.record(members)
+	d.memberHistory.record(func() []api.Member { return members })
 	d.clones.record(d.State.Read(), members)
 	makeDue(d.groupDue, d.catalogDue, d.failures.due)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -359,6 +360,55 @@ func TestNewNodeHasMetadata(t *testing.T) {
 			if n, err := catalog.Find(s.state.Store().Read(), name); n == nil || !maps.Equal(n.Meta, meta) {
 				t.Errorf("Find(%s) = %+v, %v, want metadata %v", name, n, err, meta)
 			}
+		}
+	})
+}
+
+// joiningServer lists no members, until a member arrives during the first commit.
+type joiningServer struct {
+	*server
+	member api.Member
+	joined atomic.Bool
+	duties *leader.Duties
+}
+
+func (s *joiningServer) Commit(ctx context.Context, t fsm.Type, request any) error {
+	if !s.joined.Swap(true) {
+		s.duties.MembersChanged(s.Members())
+	}
+	return s.server.Commit(ctx, t, request)
+}
+
+func (s *joiningServer) Members() []api.Member {
+	if !s.joined.Load() {
+		return nil
+	}
+	return []api.Member{s.member}
+}
+
+// TestMemberThatJoinsDuringSyncKeepsServices: a leader that has just started hears of b while it deregisters a. The
+// list of that sync lacks b, but gossip has not removed it.
+func TestMemberThatJoinsDuringSyncKeepsServices(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &joiningServer{server: newServer(t)}
+		s.member = api.Member{Name: "b", Addr: "10.0.0.9", Status: gossip.StatusAlive, Tags: map[string]string{"dc": "dc1"}}
+		for _, name := range []string{"a", "b"} {
+			r := api.RegisterRequest{Node: name, Address: "10.0.0.9", Service: &api.NodeService{Service: "at-" + name},
+				Check: &api.HealthCheck{CheckID: api.SerfCheckID, Status: api.HealthPassing}}
+			if err := s.server.Commit(t.Context(), fsm.RegisterType, r); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.duties = newDuties(s, s.state.Store())
+		s.duties.MembersChanged([]api.Member{{Name: "a"}})
+		s.duties.Begin()
+		term, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+		defer cancel()
+		s.duties.Run(term)
+		_, services, err := catalog.Services(s.state.Store().Read(), nil, nil)
+		got := slices.Sorted(maps.Keys(services))
+		if want := []string{"at-b"}; err != nil || !slices.Equal(got, want) {
+			t.Errorf("Services() = %q, %v; want %q", got, err, want)
 		}
 	})
 }

@@ -13,14 +13,18 @@ import (
 // known it. A server that has just started knows no members yet, and may already be the leader.
 type memberHistory struct {
 	mu        sync.Mutex
-	reconnect time.Duration        // time after which gossip removes a failed member
-	seen      map[string]bool      // listed since this server started (but see forget); by lower-case name
-	missing   map[string]time.Time // when a node that was never listed was first found missing; by lower-case name
-	excluded  map[string]bool      // live members kept out of the catalog at the last sync; by exact name
+	reconnect time.Duration         // time after which gossip removes a failed member
+	lists     listNumber            // of the last list that was recorded
+	seen      map[string]listNumber // the last list that had a node (but see forget); by lower-case name
+	missing   map[string]time.Time  // when a node that was never listed was first found missing; by lower-case name
+	excluded  map[string]bool       // live members kept out of the catalog at the last sync; by exact name
 }
 
+// A listNumber says in which order lists of members were recorded. The first is 1.
+type listNumber uint64
+
 func newMemberHistory(reconnect time.Duration) memberHistory {
-	return memberHistory{reconnect: reconnect, seen: map[string]bool{}, missing: map[string]time.Time{}}
+	return memberHistory{reconnect: reconnect, seen: map[string]listNumber{}, missing: map[string]time.Time{}}
 }
 
 // absence classifies a node's absence from gossip.
@@ -51,22 +55,30 @@ func (c *memberHistory) missingFor(name string) time.Duration {
 	return time.Since(since)
 }
 
-// record records the listed members.
-func (c *memberHistory) record(members []api.Member) {
+// record records the members that list returns. It calls list under the lock, so that whoever joins after that call
+// appears only in lists with higher numbers.
+func (c *memberHistory) record(list func() []api.Member) ([]api.Member, listNumber) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.lists++
+	members := list()
 	for _, m := range members {
-		c.seen[fold(m.Name)] = true
+		c.seen[fold(m.Name)] = c.lists
 		delete(c.missing, fold(m.Name))
 	}
+	return members, c.lists
 }
 
-// absence classifies a node that is not listed now.
-func (c *memberHistory) absence(name string, now time.Time) absence {
+// absence classifies a node that is missing from a list.
+func (c *memberHistory) absence(name string, from listNumber, now time.Time) absence {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	name = fold(name)
-	if c.seen[name] {
+	last, wasMember := c.seen[name]
+	if last > from {
+		return undecided // it has joined since that list was taken
+	}
+	if wasMember {
 		return removed
 	}
 	since, known := c.missing[name]

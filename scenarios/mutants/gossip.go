@@ -28,8 +28,8 @@ func forgetfulLeader() Mutant {
 			Name: "forgetful-leader",
 			Why:  "services, sessions and locks of live nodes are lost",
 			File: "tribune/impl/leader/member_history.go",
-			Old:  "	if c.seen[name] {\n",
-			New:  "	if !c.seen[name] || c.seen[name] {\n",
+			Old:  "	if wasMember {\n",
+			New:  "	if wasMember || !wasMember {\n",
 		}},
 	}
 }
