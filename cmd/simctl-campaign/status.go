@@ -59,7 +59,10 @@ func (s status) line() string {
 	}
 	text := fmt.Sprintf("  %s, %.1f/s, %s; %s; %s", count(s.Cases, "case"), s.Rate, count(s.Active(), "worker"),
 		count(s.States, "state"), count(len(s.Findings), "finding"))
-	if s.Left > 0 {
+	switch {
+	case s.Unshrunk > 0: // explains why few cases are counted, or none
+		text += fmt.Sprintf(", %d being shrunk", s.Unshrunk)
+	case s.Left > 0:
 		text += "; " + progress.About(s.Left)
 	}
 	return text
