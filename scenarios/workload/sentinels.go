@@ -4,9 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"math"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/consul/api"
@@ -17,6 +19,7 @@ import (
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 	"tribune/sim/nemesis"
+	"tribune/sim/trace"
 )
 
 const (
@@ -24,9 +27,10 @@ const (
 	maxSentinelAgents = 12              // client agents with a sentinel
 	holdTime          = 5 * time.Second // after it, a server may no longer deny an entry
 
-	// promptLimit bounds a request that needs no server. Before an agent responds, it pushes the change to the catalog.
-	// It stops waiting for that push when the servers have been silent for 1 s, or after 10 s if they keep responding.
-	promptLimit = 3 * time.Second
+	promptLimit = 3 * time.Second // bounds a request that needs no server
+	// Before an agent responds to a change, it pushes its pending changes to the catalog. It waits for that as long as
+	// the servers keep responding, for up to pushLimit.
+	pushLimit = 10 * time.Second
 
 	// Until a server has caught up, the leader serves its stale reads. For this long after such a read, the server holds
 	// further ones until its own state is as new, so that its clients see no older data.
@@ -46,7 +50,8 @@ type sentinels struct {
 	markers []marker
 	held    map[string]*holding // by server
 
-	firstCaughtUp map[string]localCall // by server: the first call that has found its process caught up
+	firstCaughtUp map[string]localCall     // by server: the first call that has found its process caught up
+	lastPush      map[string]time.Duration // by machine: when the catalog last acknowledged a write of its agent
 }
 
 // A marker is a key and a service of the same name, which nobody deletes.
@@ -63,7 +68,8 @@ type holding struct {
 }
 
 func newSentinels(env *base.Env) Workload {
-	s := &sentinels{Env: env, held: map[string]*holding{}, firstCaughtUp: map[string]localCall{}}
+	s := &sentinels{Env: env, held: map[string]*holding{}, firstCaughtUp: map[string]localCall{},
+		lastPush: map[string]time.Duration{}}
 	for _, server := range env.Plan.ServerNames() {
 		s.held[server] = &holding{}
 	}
@@ -83,6 +89,7 @@ func (s *sentinels) Start() []*sim.Node {
 	if !s.Plan.Scenario.Workload.Sentinels {
 		return nil
 	}
+	s.World.Observe(slog.LevelInfo, s.notePush)
 	s.repeat(s.sample)
 	s.repeat(s.addMarker)
 	s.startBystanders()
@@ -340,7 +347,8 @@ func (s *sentinels) checkLocal(c localCall, request string, status int, text str
 		return // the agent may wait for a server to resolve the token, and then apply the down policy
 	}
 	took := s.World.Now() - c.at
-	slow := took > promptLimit && base.HasTimingGuarantees(s.Plan.Scenario) && !s.disturbed(c, nemesis.DelaysTimers)
+	limit := s.localLimit(c, request)
+	slow := took > limit && base.HasTimingGuarantees(s.Plan.Scenario) && !s.disturbed(c, nemesis.DelaysTimers)
 	var failed bool
 	switch {
 	case status == http.StatusOK:
@@ -353,6 +361,24 @@ func (s *sentinels) checkLocal(c localCall, request string, status int, text str
 	}
 	if slow || failed {
 		invariant.LocalRequests.Violate(s.World, "%s at %s returned status %d (%.100s) after %v, want 200 within %v",
-			request, c.machine, status, text, took.Round(time.Millisecond), promptLimit)
+			request, c.machine, status, text, took.Round(time.Millisecond), limit.Round(time.Millisecond))
+	}
+}
+
+// localLimit returns the time within which a request that has just ended was due.
+func (s *sentinels) localLimit(c localCall, request string) time.Duration {
+	isChange := strings.HasPrefix(request, http.MethodPut)
+	pushing := s.lastPush[c.machine] - c.at
+	if !isChange || pushing < 0 {
+		return promptLimit
+	}
+	return min(pushing, pushLimit) + promptLimit
+}
+
+// notePush updates lastPush from the agents' logs.
+func (s *sentinels) notePush(e trace.Event) {
+	isPush := strings.HasPrefix(e.Text, "INFO Synced ") || strings.HasPrefix(e.Text, "INFO Deregistered ")
+	if e.Kind == trace.Log && isPush {
+		s.lastPush[e.Node] = s.World.Now()
 	}
 }

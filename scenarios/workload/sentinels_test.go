@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net/http"
+	"testing"
 	"time"
 
 	"tribune/impl/host"
@@ -60,5 +61,23 @@ func sentinelCanaries() map[string]func(*run) {
 			s := &sentinels{Env: r.Env}
 			s.checkReadFailure(localCall{machine: "s1"}, "key k", s.failedRead(http.StatusBadRequest, ""))
 		},
+	}
+}
+
+func TestLocalLimit(t *testing.T) {
+	const call = 20 * time.Second
+	for _, c := range []struct {
+		name, request  string
+		lastPush, want time.Duration
+	}{
+		{"silent servers", "PUT /", call - time.Second, promptLimit},
+		{"servers that respond for 2 s", "PUT /", call + 2*time.Second, promptLimit + 2*time.Second},
+		{"servers that keep responding", "PUT /", call + time.Minute, promptLimit + pushLimit},
+		{"a read pushes nothing", "GET /", call + 2*time.Second, promptLimit},
+	} {
+		s := &sentinels{lastPush: map[string]time.Duration{"a1": c.lastPush}}
+		if got := s.localLimit(localCall{machine: "a1", at: call}, c.request); got != c.want {
+			t.Errorf("%s: localLimit(%q) = %v, want %v", c.name, c.request, got, c.want)
+		}
 	}
 }
