@@ -34,9 +34,10 @@ type clusters struct {
 	own        atomic.Uint64 // this agent's clusterid.ID
 	strangers  chan Stranger
 
-	mu      sync.Mutex
-	servers map[string]liveServer // by name
-	labeled map[string]bool       // the members that announce tagLabels
+	mu        sync.Mutex
+	servers   map[string]liveServer // by name
+	labeled   map[string]bool       // the members that announce tagLabels
+	unlabeled map[string]bool       // the live members that do not
 }
 
 type liveServer struct {
@@ -84,9 +85,15 @@ func (c *clusters) record(e serf.MemberEvent) (ofServer bool) {
 		} else {
 			delete(c.labeled, m.Name)
 		}
+		isLive := m.Status == serf.StatusAlive && e.Type != serf.EventMemberReap
+		if isLive && !c.labeled[m.Name] {
+			c.unlabeled[m.Name] = true
+		} else {
+			delete(c.unlabeled, m.Name)
+		}
 		_, wasServer := c.servers[m.Name]
 		ofServer = ofServer || wasServer || m.Tags[tagRole] == roleServer
-		if m.Tags[tagRole] == roleServer && m.Status == serf.StatusAlive && e.Type != serf.EventMemberReap {
+		if m.Tags[tagRole] == roleServer && isLive {
 			c.servers[m.Name] = liveServer{address(m), m.Tags[tagDatacenter], clusterOf(m.Tags), eraOf(m.Tags)}
 		} else {
 			delete(c.servers, m.Name)
@@ -154,21 +161,22 @@ func (c *clusters) verify(m *serf.Member) error {
 	if want.Related(got) && m.Tags[tagDatacenter] != c.datacenter {
 		return nil
 	}
-	if c.replacesUnlabeled(m) {
+	if c.evadesProbes(m) {
 		return nil
 	}
 	return &clusterid.MismatchError{Agent: fmt.Sprintf("member '%s' at %s", m.Name, address(*m)), Got: got, Want: want}
 }
 
-// replacesUnlabeled reports whether m has the name and the address of a live server whose messages have no labels, as in the
-// WAN pool. Such a server would keep its former tags for as long as m responds to probes, so the news of m must be accepted.
+// evadesProbes reports whether m has the name and the address of a live server, and probes may never find that server
+// failed. That is so while any member sends no labels, as in the WAN pool: m responds to its pings, also to those that it
+// sends for others. The news of m must then be accepted, or the server would stay listed with its former tags.
 //
-// With labels, m refuses the probes, and the server fails like any other. Accepting the news would then only do harm: it
-// may be outdated, and it hides the server, which the leader then removes from the raft group.
-func (c *clusters) replacesUnlabeled(m *serf.Member) bool {
+// Otherwise m refuses all probes, and the server fails like any other. Accepting the news would only do harm: it may be
+// outdated, and it hides the server, which the leader then removes from the raft group.
+func (c *clusters) evadesProbes(m *serf.Member) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.servers[m.Name].address == address(*m) && !c.labeled[m.Name]
+	return c.servers[m.Name].address == address(*m) && len(c.unlabeled) > 0
 }
 
 // verifyList returns an error if the other members in a peer's list are another cluster.

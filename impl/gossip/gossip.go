@@ -178,7 +178,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	p.admission = &admission{codec: p.codec, self: c.Name, admit: c.Admit, moves: newMoves(c.Tags[tagID], p.self)}
 	p.admission.clusters = clusters{
 		datacenter: c.Tags[tagDatacenter], strangers: make(chan Stranger, strangerBuffer),
-		servers: map[string]liveServer{}, labeled: map[string]bool{},
+		servers: map[string]liveServer{}, labeled: map[string]bool{}, unlabeled: map[string]bool{},
 	}
 	p.admission.clusters.own.Store(uint64(c.Cluster))
 	if p.transport == nil {
