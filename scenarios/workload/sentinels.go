@@ -29,8 +29,8 @@ const (
 
 	promptLimit = 3 * time.Second // bounds a request that needs no server
 	// Before an agent responds to a change, it pushes its pending changes to the catalog. It waits for that as long as
-	// the servers keep responding, for up to pushLimit.
-	pushLimit = 10 * time.Second
+	// the servers keep responding, for up to 10 s. pushLimit adds the same slack as promptLimit does to 1 s of silence.
+	pushLimit = 12 * time.Second
 
 	// Until a server has caught up, the leader serves its stale reads. For this long after such a read, the server holds
 	// further ones until its own state is as new, so that its clients see no older data.
@@ -50,8 +50,8 @@ type sentinels struct {
 	markers []marker
 	held    map[string]*holding // by server
 
-	firstCaughtUp map[string]localCall     // by server: the first call that has found its process caught up
-	lastPush      map[string]time.Duration // by machine: when the catalog last acknowledged a write of its agent
+	firstCaughtUp map[string]localCall       // by server: the first call that has found its process caught up
+	pushes        map[string][]time.Duration // by machine: when the catalog acknowledged a write of its agent
 }
 
 // A marker is a key and a service of the same name, which nobody deletes.
@@ -69,7 +69,7 @@ type holding struct {
 
 func newSentinels(env *base.Env) Workload {
 	s := &sentinels{Env: env, held: map[string]*holding{}, firstCaughtUp: map[string]localCall{},
-		lastPush: map[string]time.Duration{}}
+		pushes: map[string][]time.Duration{}}
 	for _, server := range env.Plan.ServerNames() {
 		s.held[server] = &holding{}
 	}
@@ -367,18 +367,23 @@ func (s *sentinels) checkLocal(c localCall, request string, status int, text str
 
 // localLimit returns the time within which a request that has just ended was due.
 func (s *sentinels) localLimit(c localCall, request string) time.Duration {
-	isChange := strings.HasPrefix(request, http.MethodPut)
-	pushing := s.lastPush[c.machine] - c.at
-	if !isChange || pushing < 0 {
-		return promptLimit
+	limit := promptLimit
+	if !strings.HasPrefix(request, http.MethodPut) {
+		return limit // only a change waits for the catalog
 	}
-	return min(pushing, pushLimit) + promptLimit
+	for _, at := range s.pushes[c.machine] {
+		// A response that comes after a long silence does not excuse the wait for it.
+		if after := at - c.at; after > 0 && after <= limit {
+			limit = after + promptLimit
+		}
+	}
+	return min(limit, pushLimit)
 }
 
-// notePush updates lastPush from the agents' logs.
+// notePush updates pushes from the agents' logs.
 func (s *sentinels) notePush(e trace.Event) {
 	isPush := strings.HasPrefix(e.Text, "INFO Synced ") || strings.HasPrefix(e.Text, "INFO Deregistered ")
 	if e.Kind == trace.Log && isPush {
-		s.lastPush[e.Node] = s.World.Now()
+		s.pushes[e.Node] = append(s.pushes[e.Node], s.World.Now())
 	}
 }

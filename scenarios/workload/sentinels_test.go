@@ -65,18 +65,20 @@ func sentinelCanaries() map[string]func(*run) {
 }
 
 func TestLocalLimit(t *testing.T) {
-	const call = 20 * time.Second
+	const sec = time.Second
 	for _, c := range []struct {
-		name, request  string
-		lastPush, want time.Duration
+		name, request string
+		pushes        []time.Duration // the call is at 0
+		want          time.Duration
 	}{
-		{"silent servers", "PUT /", call - time.Second, promptLimit},
-		{"servers that respond for 2 s", "PUT /", call + 2*time.Second, promptLimit + 2*time.Second},
-		{"servers that keep responding", "PUT /", call + time.Minute, promptLimit + pushLimit},
-		{"a read pushes nothing", "GET /", call + 2*time.Second, promptLimit},
+		{"silent servers", "PUT /", []time.Duration{-sec}, 3 * sec},
+		{"servers that respond for 2 s", "PUT /", []time.Duration{sec, 2 * sec}, 5 * sec},
+		{"servers that respond after a silence", "PUT /", []time.Duration{8 * sec}, 3 * sec},
+		{"servers that keep responding", "PUT /", []time.Duration{3 * sec, 6 * sec, 9 * sec, 12 * sec}, 12 * sec},
+		{"a read pushes nothing", "GET /", []time.Duration{2 * sec}, 3 * sec},
 	} {
-		s := &sentinels{lastPush: map[string]time.Duration{"a1": c.lastPush}}
-		if got := s.localLimit(localCall{machine: "a1", at: call}, c.request); got != c.want {
+		s := &sentinels{pushes: map[string][]time.Duration{"a1": c.pushes}}
+		if got := s.localLimit(localCall{machine: "a1"}, c.request); got != c.want {
 			t.Errorf("%s: localLimit(%q) = %v, want %v", c.name, c.request, got, c.want)
 		}
 	}

@@ -52,7 +52,7 @@ var (
 	LocalRequests = property.Invariant{
 		Name: "local requests",
 		Requirement: "with `sentinels`: a request that needs no server succeeds within 3 s, also while there is none. " +
-			"A change may take up to 10 s more, while the catalog keeps acknowledging its agent's writes. " +
+			"For a change, each write of its agent that the catalog acknowledges in time renews those 3 s, up to 12 s in all. " +
 			"A fault that only delays the agent excuses no error. With ACLs, each request needs a server for its token",
 		Source: "docs/agent.md",
 	}
