@@ -54,7 +54,13 @@ func (e *encryption) rotateCertificates(name string) {
 			}
 		})
 	}
-	for renewed := !expiring; !renewed && !e.Cluster.Closed(); time.Sleep(base.RetryDelay) {
+	if !expiring {
+		return
+	}
+	// A server that has founded a second cluster counts as down, and so gets no reload until it has joined again. For
+	// that it needs a valid certificate, which it reads when the operator restarts it.
+	e.Cluster.Secrets.Agents[name].Cert = e.Cluster.Secrets.Issue(name)
+	for renewed := false; !renewed && !e.Cluster.Closed(); time.Sleep(base.RetryDelay) {
 		e.inAgent(name, func(a *agent.Agent) { renewed = e.install(name, a, e.Cluster.Secrets.Issue(name)) })
 	}
 }
