@@ -26,6 +26,7 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
 	"tribune/impl/gossip"
+	"tribune/impl/internal/wakeup"
 	"tribune/impl/store"
 )
 
@@ -189,9 +190,6 @@ func (d *Duties) MembersChanged(members []api.Member) {
 
 func makeDue(duties ...chan struct{}) {
 	for _, due := range duties {
-		select {
-		case due <- struct{}{}:
-		default: // it is due already
-		}
+		wakeup.Send(due)
 	}
 }

@@ -23,6 +23,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/internal/acl/agenttoken"
+	"tribune/impl/internal/wakeup"
 )
 
 // Catalog is the shared catalog that receives this agent's registrations.
@@ -168,7 +169,7 @@ func (s *State) SetDiscardOutput(discard bool) {
 }
 
 // Sync schedules a full sync: a comparison with the catalog, and a push of the differences.
-func (s *State) Sync() { trigger(s.sync.fullSyncNow) }
+func (s *State) Sync() { wakeup.Send(s.sync.fullSyncNow) }
 
 // Flush waits until all changes except delayed outputs (Config.OutputDelay) have been pushed to the catalog, or
 // an attempt has failed. It gives up when the servers do not respond, after ten seconds, when ctx is done, or when
@@ -176,11 +177,4 @@ func (s *State) Sync() { trigger(s.sync.fullSyncNow) }
 func (s *State) Flush(ctx context.Context) { s.sync.flush(ctx) }
 
 // push wakes the syncer to write pending changes to the catalog. It does not wait.
-func (s *State) push() { trigger(s.sync.pushNow) }
-
-func trigger(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
+func (s *State) push() { wakeup.Send(s.sync.pushNow) }

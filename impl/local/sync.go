@@ -11,6 +11,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/wakeup"
 )
 
 // Intervals and timeouts of anti-entropy (Consul documentation: Anti-Entropy).
@@ -144,7 +145,7 @@ func (s *syncer) queueDueOutputs() time.Duration {
 				s.setDue(c, c.due)
 			default:
 				s.invalidate(c)
-				trigger(s.pushNow)
+				wakeup.Send(s.pushNow)
 			}
 		}
 	}
