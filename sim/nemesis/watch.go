@@ -123,7 +123,7 @@ func (p Trigger) HasPeer() bool {
 type Watch struct {
 	trigger    Trigger
 	file       string
-	text, line *regexp.Regexp
+	text, line *textPattern
 	changed    *regexp.Regexp
 	last       map[string]string // by node: the last text of the group of DiskMatch.Changed
 }
@@ -135,13 +135,11 @@ func NewWatch(p Trigger, file, line string) *Watch {
 	if file != "" && strings.TrimSuffix(p.Takes, "!") == "file" {
 		w.file = file
 	}
-	compile := func(expr string) *regexp.Regexp {
-		if expr == "" {
-			return nil
-		}
-		return regexp.MustCompile(expr)
+	w.text = newTextPattern(p.Event.Text)
+	w.line = newTextPattern(line)
+	if p.Disk.Changed != "" {
+		w.changed = regexp.MustCompile(p.Disk.Changed)
 	}
-	w.text, w.line, w.changed = compile(p.Event.Text), compile(line), compile(p.Disk.Changed)
 	return w
 }
 
@@ -152,7 +150,7 @@ func (w *Watch) Event(e trace.Event) (peer string, hit bool) {
 	switch {
 	case m.Kind == trace.KindNone || e.Kind != m.Kind || w.trigger.World != (e.Node == ""):
 		return "", false
-	case w.line != nil && !w.line.MatchString(e.Text):
+	case w.line != nil && w.line.find(e.Text) == nil:
 		return "", false
 	case w.trigger.Name == "fault-begins" && strings.HasPrefix(e.Text, endedPrefix):
 		return "", false
@@ -163,11 +161,11 @@ func (w *Watch) Event(e trace.Event) (peer string, hit bool) {
 	if w.text == nil {
 		return peer, true
 	}
-	match := w.text.FindStringSubmatch(e.Text)
+	match := w.text.find(e.Text)
 	if match == nil {
 		return "", false
 	}
-	if i := w.text.SubexpIndex("peer"); i > 0 {
+	if i := w.text.expr.SubexpIndex("peer"); i > 0 {
 		peer = match[i]
 	}
 	return peer, true
