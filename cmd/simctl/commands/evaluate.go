@@ -23,7 +23,7 @@ func runEvaluate(ctx context.Context, args []string) error {
 		"elections, and prints each claim beside the measured value. Studies: "+strings.Join(names, ", ")+
 		"\nor all, which is the default.")
 	var o evaluate.Options
-	f.BoolVar(&o.Quick, "quick", false, "fewer seeds and smaller clusters: a few minutes instead of half an hour")
+	f.BoolVar(&o.Quick, "quick", false, "fewer seeds and smaller clusters: a few minutes instead of an hour")
 	dir := f.String("report", "",
 		"`DIR`: write a page with plots there, the tables as CSV, and the runs as they finish")
 	resume := f.Bool("continue", false,
