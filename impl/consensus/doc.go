@@ -85,7 +85,7 @@
 //
 // Every call has a bound. A dial, each 64 KiB of a request and the response have ioTimeout each, plus the time that
 // the bytes need on a slow link (pacing.go). promptTransport waits for a follower for at most maxFollowerWait. raft
-// waits for the next bytes of a snapshot for at most snapshotSilence.
+// waits for the next bytes of a snapshot for at most snapshotSilence (transfer.go).
 //
 // The layers assume more about raft than its interfaces promise. assumptions_test.go tests each assumption against
 // raft alone, and fails for any new version of raft until somebody has reviewed the workarounds in

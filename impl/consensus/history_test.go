@@ -3,7 +3,6 @@ package consensus_test
 import (
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"slices"
@@ -286,30 +285,6 @@ func TestFullDiskLeavesStateMachineEmpty(t *testing.T) {
 				t.Fatalf("Open() = %v after it applied %q, want an empty state machine", err, f.applied)
 			}
 		}
-	})
-}
-
-func TestHungSnapshotSenderDoesNotBlockFollower(t *testing.T) {
-	onMachine(t, "follower", func(t *testing.T, _ *lab.Machine) {
-		n, f, leader := startFollowerIn(t, raftDir)
-		defer stop(t, n)
-		rest, sender := io.Pipe()
-		done := make(chan error)
-		go func() {
-			const sent = 1 << 20 // more than the transport buffers
-			done <- leader.transport.InstallSnapshot("s1", leader.target, &raft.InstallSnapshotRequest{
-				RPCHeader: leader.header, SnapshotVersion: raft.SnapshotVersionMax, Term: 2, LastLogIndex: 9, LastLogTerm: 2,
-				Configuration: raft.EncodeConfiguration(raft.Configuration{}), Size: 2 * sent,
-			}, &raft.InstallSnapshotResponse{}, io.MultiReader(strings.NewReader(strings.Repeat("x", sent)), rest))
-		}()
-		time.Sleep(time.Minute)
-		if ok, err := leader.tryAppend(3, 0, 0, 1, entries(3, 1, 1)); ok {
-			f.waitFor(t, "1 of 3")
-		} else {
-			t.Errorf("AppendEntries() of the next leader = false, %v; want success", err)
-		}
-		sender.CloseWithError(os.ErrClosed)
-		<-done
 	})
 }
 

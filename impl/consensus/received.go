@@ -3,9 +3,7 @@ package consensus
 import (
 	"errors"
 	"io"
-	"net"
 	"strconv"
-	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -37,44 +35,6 @@ func (s receivedSnapshot) Read(b []byte) (int, error) {
 	}
 	_, err := io.Copy(io.Discard, s.Reader)
 	return 0, errors.Join(reason, err)
-}
-
-// snapshotSilence is how long raft waits for the next bytes of a snapshot.
-const snapshotSilence = 30 * time.Second
-
-// limitSilence returns an InstallSnapshot RPC whose reader fails after snapshotSilence. raft reads the snapshot on its
-// main goroutine and sets no deadline, so a sender that hangs would keep this server from voting for the next leader.
-func (t serialTransport) limitSilence(rpc raft.RPC) raft.RPC {
-	reader, writer := net.Pipe()
-	copied := make(chan struct{})
-	t.wg.Go(func() {
-		defer close(copied)
-		_, _ = io.Copy(writer, rpc.Reader) // after an error, raft finds the snapshot too short
-		_ = writer.Close()
-		_, _ = io.Copy(io.Discard, rpc.Reader)
-	})
-	responses := make(chan raft.RPCResponse, 1)
-	t.wg.Go(func() {
-		select {
-		case resp := <-responses:
-			_ = reader.Close()
-			<-copied             // after the response, the transport reads from the connection again
-			rpc.RespChan <- resp // the channel is buffered
-		case <-t.stop:
-			_ = reader.Close()
-		}
-	})
-	return raft.RPC{Command: rpc.Command, Reader: impatientReader{reader}, RespChan: responses}
-}
-
-// impatientReader closes its connection if a read takes longer than snapshotSilence.
-type impatientReader struct{ conn net.Conn }
-
-// Read implements io.Reader.
-func (r impatientReader) Read(b []byte) (int, error) {
-	timer := time.AfterFunc(snapshotSilence, func() { _ = r.conn.Close() })
-	defer timer.Stop()
-	return r.conn.Read(b)
 }
 
 // finishInstall wraps the response channel of an InstallSnapshot RPC. The returned channel forwards raft's

@@ -46,11 +46,48 @@ func (t serialTransport) Consumer() <-chan raft.RPC { return t.inbox }
 // log refuses all messages at once, however long it takes to close: raft would otherwise install a
 // snapshot, and continue although it could not drop the entries that the snapshot replaces.
 func (t serialTransport) forward() {
-	wasCalled := false // by a leader or a candidate
+	wasCalled := false     // by a leader or a candidate
+	var waiting []raft.RPC // the messages that arrived while raft installed a snapshot
+	for {
+		var rpc raft.RPC
+		if len(waiting) > 0 {
+			rpc, waiting = waiting[0], waiting[1:]
+		} else if received, ok := t.receive(wasCalled); ok {
+			rpc = received
+		} else {
+			return
+		}
+		if err := t.admit(rpc); err != nil {
+			t.refuse(rpc, err)
+			continue
+		}
+		if t.node.answerProbe(rpc) {
+			continue
+		}
+		wasCalled = true
+		if err := t.node.awaitEarlierLease(rpc); err != nil {
+			t.refuse(rpc, err)
+			continue
+		}
+		snapshot := t.prepare(&rpc)
+		select {
+		case t.inbox <- rpc:
+			t.node.recordAppend(rpc)
+		case <-t.stop:
+			return
+		}
+		if snapshot != nil {
+			waiting = t.awaitTransfer(snapshot, waiting)
+		}
+	}
+}
+
+// receive returns the next message of another server, or false if t stops. Meanwhile it begins the elections that are due.
+func (t serialTransport) receive(wasCalled bool) (raft.RPC, bool) {
 	for {
 		select {
 		case <-t.stop:
-			return
+			return raft.RPC{}, false
 		case <-t.node.vacancy.elections:
 			if t.node.mayElectEarly() { // here no message of the leader can come between the check and this server's own vote
 				t.node.skipTimeout()
@@ -61,47 +98,35 @@ func (t serialTransport) forward() {
 				t.beginElection()
 			}
 		case rpc := <-t.NetworkTransport.Consumer():
-			if err := t.admit(rpc); err != nil {
-				t.refuse(rpc, err)
-				continue
-			}
-			if t.node.answerProbe(rpc) {
-				continue
-			}
-			wasCalled = true
-			if err := t.node.awaitEarlierLease(rpc); err != nil {
-				t.refuse(rpc, err)
-				continue
-			}
-			t.node.applyVacancy(rpc)
-			switch c := rpc.Command.(type) {
-			case *raft.AppendEntriesRequest:
-				//lint:ignore SA1019 raft ignores the field, see encode
-				if p, ok := decodePromise(c.Leader); ok {
-					t.node.contact.handlePromise(c.Term, p, time.Now())
-					if p.keepsReadLease() {
-						t.node.watch(c)
-					}
-				}
-				limitCommit(c)
-				t.node.trimCovered(c)
-			case *raft.RequestPreVoteRequest:
-				rpc.RespChan = t.noteGrant(raft.ServerID(c.ID), rpc.RespChan)
-			case *raft.RequestVoteRequest:
-				rpc.RespChan = beforeResponse(t, rpc.RespChan, t.node.vacancy.skipped.attachTo)
-			case *raft.InstallSnapshotRequest:
-				rpc = t.limitSilence(rpc)
-				rpc.Reader = receivedSnapshot{rpc.Reader, t.node, c.LastLogIndex, c.LastLogTerm}
-				rpc.RespChan = t.finishInstall(rpc.RespChan)
-			}
-			select {
-			case t.inbox <- rpc:
-				t.node.recordAppend(rpc)
-			case <-t.stop:
-				return
-			}
+			return rpc, true
 		}
 	}
+}
+
+// prepare changes an admitted message into the one that raft gets. For a snapshot it returns the transfer, and otherwise nil.
+func (t serialTransport) prepare(rpc *raft.RPC) (snapshot *transfer) {
+	t.node.applyVacancy(*rpc)
+	switch c := rpc.Command.(type) {
+	case *raft.AppendEntriesRequest:
+		//lint:ignore SA1019 raft ignores the field, see encode
+		if p, ok := decodePromise(c.Leader); ok {
+			t.node.contact.handlePromise(c.Term, p, time.Now())
+			if p.keepsReadLease() {
+				t.node.watch(c)
+			}
+		}
+		limitCommit(c)
+		t.node.trimCovered(c)
+	case *raft.RequestPreVoteRequest:
+		rpc.RespChan = t.noteGrant(raft.ServerID(c.ID), rpc.RespChan)
+	case *raft.RequestVoteRequest:
+		rpc.RespChan = beforeResponse(t, rpc.RespChan, t.node.vacancy.skipped.attachTo)
+	case *raft.InstallSnapshotRequest:
+		snapshot = t.beginTransfer(rpc)
+		rpc.Reader = receivedSnapshot{rpc.Reader, t.node, c.LastLogIndex, c.LastLogTerm}
+		rpc.RespChan = t.finishInstall(rpc.RespChan)
+	}
+	return snapshot
 }
 
 // beforeResponse wraps the response channel of an RPC, so that f sees raft's response before it is sent, and may change it.

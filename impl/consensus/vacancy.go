@@ -96,7 +96,8 @@ func (n *Node) awaitEarlierLease(rpc raft.RPC) error {
 	return nil
 }
 
-// applyVacancy prepares a request for raft, which would refuse all candidates while it has a leader. Only forward calls it.
+// applyVacancy prepares a request for raft, which would refuse all candidates while it has a leader. Only forward's
+// goroutine calls it.
 func (n *Node) applyVacancy(rpc raft.RPC) {
 	switch r := rpc.Command.(type) {
 	case *raft.RequestPreVoteRequest:

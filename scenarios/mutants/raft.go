@@ -220,7 +220,7 @@ func unheardSnapshot() Mutant {
 			Name: "unheard-snapshot",
 			Why:  "the server gets no entries until the leader has a newer snapshot",
 			File: "tribune/impl/consensus/transport.go",
-			Old:  "				rpc.RespChan = t.finishInstall(rpc.RespChan)\n",
+			Old:  "		rpc.RespChan = t.finishInstall(rpc.RespChan)\n",
 			New:  "",
 		}},
 	}
