@@ -6,9 +6,37 @@ import (
 
 	"tribune/scenarios/draw"
 	"tribune/scenarios/format"
+	"tribune/scenarios/internal/features"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
 )
+
+// A variation of a broad storm may take its workload and checks from a case of any focus.
+func TestVariationsOfBroadStormsBorrowNoExactCheck(t *testing.T) {
+	storm, err := format.Load("../storm.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := search.Subject{From: *storm}
+	broad := *storm
+	broad.Focus = spec.FocusBroad
+	table := features.All()
+	donors := 0
+	for number := uint64(1); number <= uint64(2*draw.SeedsForEachFocus()); number++ {
+		donor := s.Fresh(number)
+		if table.TakesFaults(donor) {
+			continue
+		}
+		donors++
+		if varied := s.Vary(number, draw.Scenario(broad, number), donor); !table.TakesFaults(varied) {
+			t.Errorf("Vary(%d) =\n%swant no check that holds only with the faults of the focus %s", number,
+				format.Write(varied, ""), donor.Focus)
+		}
+	}
+	if donors == 0 {
+		t.Error("Fresh() returned no case with an exact check, want some")
+	}
+}
 
 // A focus may enable checks that hold only with its own faults.
 func TestVariationsOfFocusedStormsKeepTheirFocus(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"tribune/scenarios/draw"
 	"tribune/scenarios/format"
+	"tribune/scenarios/internal/features"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
@@ -67,13 +68,20 @@ func (s Subject) Vary(number uint64, parent, other spec.Scenario) spec.Scenario 
 		if r.IntN(4) == 0 || !hasNewFault(c, parent) {
 			c.Seed = number
 		}
-		if format.Check(c) == nil {
+		if format.Check(c) == nil && !s.borrowsExactCheck(c) {
 			return c
 		}
 	}
 	// No variation was valid. Change only the seed.
 	parent.Seed = number
 	return parent
+}
+
+// borrowsExactCheck reports whether a variation has a check that s.From lacks, and that holds only with particular faults.
+// In a storm, replacePart may take the checks from any focus, such as bounds from one that has no partition.
+func (s Subject) borrowsExactCheck(c spec.Scenario) bool {
+	table := features.All()
+	return table.TakesFaults(s.From) && !table.TakesFaults(c)
 }
 
 // hasNewFault reports whether c has a fault that parent lacks.
