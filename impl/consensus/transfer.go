@@ -16,7 +16,8 @@ import (
 // voting for the next leader, and from following it.
 //
 // Silence alone does not show that the sender is gone: on a lossy link, TCP may pause for many seconds, and a transfer
-// that always starts over would never end. So the short limit applies only once another request has overtaken the transfer.
+// that always starts over would never end. So a short limit applies only once a request of a later term has overtaken the
+// transfer. A sender that is slow, but not silent, still occupies raft until the end.
 
 const (
 	// snapshotSilence is how long raft waits for the next bytes of a snapshot that no request has overtaken.
@@ -28,19 +29,29 @@ const (
 // errSilentSender ends a transfer whose next bytes did not come in time.
 var errSilentSender = errors.New("the sender of the snapshot is silent")
 
+// reception is what forward keeps between transfers.
+type reception struct {
+	waiting []raft.RPC // the requests that arrived during a transfer, in their order
+	// shortLimit begins at the election timeout, and doubles with each transfer that falls silent. A later term may call
+	// during every attempt: for example, the sender itself steps down if its only follower is busy with the snapshot.
+	shortLimit time.Duration
+}
+
 // A transfer is the data of an InstallSnapshot RPC, as raft reads them.
 type transfer struct {
-	term            uint64        // of the sender
-	data            net.Conn      // a pipe, since the transport's reader has no deadline
-	electionTimeout time.Duration // replaces snapshotSilence once the transfer is overtaken
-	overtaken       atomic.Bool
-	done            chan struct{} // closed when raft has responded
+	term       uint64        // of the sender
+	data       net.Conn      // a pipe, since the transport's reader has no deadline
+	shortLimit time.Duration // replaces snapshotSilence once the transfer is overtaken
+	overtaken  atomic.Bool
+
+	done                  chan struct{} // closed when raft has responded
+	succeeded, fellSilent bool          // valid once done is closed
 }
 
 // beginTransfer makes raft read the data of an InstallSnapshot RPC from the returned transfer.
-func (t serialTransport) beginTransfer(rpc *raft.RPC) *transfer {
+func (t serialTransport) beginTransfer(rpc *raft.RPC, r *reception) *transfer {
 	reader, writer := net.Pipe()
-	tr := &transfer{term: claimsOf(*rpc).term, data: reader, electionTimeout: t.node.timeout, done: make(chan struct{})}
+	tr := &transfer{term: claimsOf(*rpc).term, data: reader, shortLimit: r.shortLimit, done: make(chan struct{})}
 	source, out := rpc.Reader, rpc.RespChan
 	copied := make(chan struct{})
 	t.wg.Go(func() {
@@ -53,6 +64,7 @@ func (t serialTransport) beginTransfer(rpc *raft.RPC) *transfer {
 	t.wg.Go(func() {
 		select {
 		case resp := <-responses:
+			tr.succeeded = resp.Error == nil
 			close(tr.done)
 			_ = reader.Close()
 			<-copied    // after the response, the transport reads from the connection again
@@ -66,7 +78,7 @@ func (t serialTransport) beginTransfer(rpc *raft.RPC) *transfer {
 	return tr
 }
 
-// Read implements io.Reader. After errSilentSender, every read fails at once.
+// Read implements io.Reader. Only raft's main goroutine calls it. After errSilentSender, every read fails at once.
 func (tr *transfer) Read(b []byte) (int, error) {
 	start := time.Now()
 	for time.Since(start) < tr.silenceLimit() {
@@ -76,41 +88,60 @@ func (tr *transfer) Read(b []byte) (int, error) {
 			return n, err
 		}
 	}
+	tr.fellSilent = true
 	_ = tr.data.Close()
 	return 0, errSilentSender
 }
 
 func (tr *transfer) silenceLimit() time.Duration {
 	if tr.overtaken.Load() {
-		return min(tr.electionTimeout, snapshotSilence)
+		return tr.shortLimit
 	}
 	return snapshotSilence
 }
 
-// isOvertakenBy reports whether a request suggests that the transfer will not be completed. The request need not have
-// been admitted, since it only shortens the wait for a silent sender.
-func (tr *transfer) isOvertakenBy(rpc raft.RPC) bool {
-	// A pre-vote names the next term. It counts, since the next leader may need this server's vote.
-	isOfLaterTerm := claimsOf(rpc).term > tr.term
-	// A leader sends one snapshot at a time, so it has given up on the first.
-	_, isNextAttempt := rpc.Command.(*raft.InstallSnapshotRequest)
-	return isOfLaterTerm || isNextAttempt
-}
+// isOvertakenBy reports whether a request is of a later term than the transfer. A pre-vote names the next term, and counts,
+// since the next leader may need this server's vote. The request need not have been admitted: it only shortens the wait
+// for a silent sender.
+func (tr *transfer) isOvertakenBy(rpc raft.RPC) bool { return claimsOf(rpc).term > tr.term }
 
-// awaitTransfer waits until raft has responded to a transfer. It appends the requests that arrive meanwhile to waiting,
-// and returns the result. Each connection has at most one request there. If t stops, the result is empty.
-func (t serialTransport) awaitTransfer(tr *transfer, waiting []raft.RPC) []raft.RPC {
+// awaitTransfer waits until raft has responded to a transfer, or t stops. Meanwhile it adds the requests that arrive to
+// r.waiting; each connection has at most one.
+func (t serialTransport) awaitTransfer(tr *transfer, r *reception) {
 	for {
-		if slices.ContainsFunc(waiting, tr.isOvertakenBy) {
+		if slices.ContainsFunc(r.waiting, tr.isOvertakenBy) {
 			tr.overtaken.Store(true)
 		}
 		select {
 		case rpc := <-t.NetworkTransport.Consumer():
-			waiting = append(waiting, rpc)
+			r.waiting = append(r.waiting, rpc)
 		case <-tr.done:
-			return waiting
+			t.endTransfer(tr, r)
+			return
 		case <-t.stop:
-			return nil
+			r.waiting = nil
+			return
 		}
 	}
+}
+
+// endTransfer draws the conclusions from raft's response to a transfer.
+func (t serialTransport) endTransfer(tr *transfer, r *reception) {
+	if tr.succeeded {
+		r.shortLimit = t.node.timeout
+	}
+	if !tr.fellSilent {
+		return
+	}
+	r.shortLimit = min(2*r.shortLimit, snapshotSilence)
+	// raft would take an old heartbeat of the sender for a sign of life, and refuse candidates for another timeout.
+	var current []raft.RPC
+	for _, rpc := range r.waiting {
+		if request, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && request.Term <= tr.term {
+			t.refuse(rpc, errSilentSender)
+		} else {
+			current = append(current, rpc)
+		}
+	}
+	r.waiting = current
 }

@@ -1,6 +1,7 @@
 package consensus_test
 
 import (
+	"errors"
 	"io"
 	"strings"
 	"testing"
@@ -34,81 +35,99 @@ func (leader fakeLeader) pausedSnapshot() (finish func() bool) {
 	}
 }
 
-func TestRequestOvertakesSilentSnapshot(t *testing.T) {
-	heartbeat := func(term uint64) func(fakeLeader) error {
-		return func(leader fakeLeader) error {
-			_, err := leader.tryAppend(term, 0, 0, 0, nil)
+// preVote asks for a pre-vote in term 3 as another server, and returns an error unless it is granted. Like a real candidate,
+// it asks again after a moment: raft may see the request before its own timeout.
+func (leader fakeLeader) preVote() error {
+	request := &raft.RequestPreVoteRequest{Term: 3, LastLogIndex: 9, LastLogTerm: 2,
+		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("candidate"), Addr: []byte("127.0.0.1:1")}}
+	var response raft.RequestPreVoteResponse
+	for range 2 {
+		if err := leader.transport.RequestPreVote("s1", leader.target, request, &response); err != nil || response.Granted {
 			return err
 		}
+		time.Sleep(300 * time.Millisecond)
 	}
-	preVote := func(leader fakeLeader) error {
-		request := &raft.RequestPreVoteRequest{RPCHeader: leader.header, Term: 3}
-		return leader.transport.RequestPreVote("s1", leader.target, request, &raft.RequestPreVoteResponse{})
+	return errors.New("the pre-vote was not granted")
+}
+
+func (leader fakeLeader) heartbeat(term uint64) error {
+	_, err := leader.tryAppend(term, 0, 0, 0, nil)
+	return err
+}
+
+// inBackground calls f, and returns a function that waits for its result.
+func inBackground(f func() error) (wait func() error) {
+	result := make(chan error, 1)
+	go func() { result <- f() }()
+	return func() error { return <-result }
+}
+
+// The election timeout in these tests is 1 s.
+
+func TestSilentSnapshotEnds(t *testing.T) {
+	const soon = 100 * time.Millisecond
+	laterLeader := func(leader fakeLeader) error { return leader.heartbeat(3) }
+	sender := func(leader fakeLeader) error { return leader.heartbeat(2) }
+	preVoteBehindHeartbeat := func(leader fakeLeader) error {
+		defer inBackground(func() error { return leader.heartbeat(2) })()
+		time.Sleep(soon)
+		return leader.preVote()
 	}
-	nextAttempt := func(leader fakeLeader) error {
-		_, err := leader.tryInstall(2, 9, 2, "nine")
-		return err
-	}
-	// The election timeout is 1 s.
 	for name, c := range map[string]struct {
 		request          func(fakeLeader) error
 		sentAt, answered time.Duration // since the last bytes of the snapshot
+		refused          bool
 	}{
-		"later leader":                {heartbeat(3), 100 * time.Millisecond, time.Second},
-		"later leader, after a while": {heartbeat(3), 5 * time.Second, 5 * time.Second},
-		"pre-vote":                    {preVote, 100 * time.Millisecond, time.Second},
-		"next attempt":                {nextAttempt, 100 * time.Millisecond, time.Second},
-		"heartbeat of the sender":     {heartbeat(2), 25 * time.Second, 30 * time.Second},
+		"later leader":                {laterLeader, soon, time.Second, false},
+		"later leader, after a while": {laterLeader, 5 * time.Second, 5 * time.Second, false},
+		"pre-vote":                    {fakeLeader.preVote, soon, time.Second, false},
+		"pre-vote behind a heartbeat": {preVoteBehindHeartbeat, soon, time.Second, false},
+		"heartbeat of the sender":     {sender, 25 * time.Second, 30 * time.Second, true},
 	} {
 		onMachine(t, name, func(t *testing.T, _ *lab.Machine) {
 			const tolerance = 500 * time.Millisecond
 			n, _, leader := startFollowerIn(t, raftDir)
 			defer stop(t, n)
+			leader.append(2, 0, 0, 0, nil)
 			start := time.Now()
 			finish := leader.pausedSnapshot()
 			defer finish()
 			time.Sleep(c.sentAt)
 			err := c.request(leader)
-			if at := time.Since(start); err != nil || at < c.answered || at > c.answered+tolerance {
-				t.Errorf("the request returned %v after %v, want a response after %v", err, at, c.answered)
+			at := time.Since(start)
+			if (err != nil) != c.refused || at < c.answered || at > c.answered+tolerance {
+				t.Errorf("the request returned %v after %v, want a response after %v (an error: %t)", err, at, c.answered, c.refused)
 			}
 		})
 	}
 }
 
-// A heartbeat of the old leader waits before the request of the new one.
-func TestRequestOvertakesSilentSnapshotBehindHeartbeat(t *testing.T) {
-	onMachine(t, "follower", func(t *testing.T, _ *lab.Machine) {
-		n, f, leader := startFollowerIn(t, raftDir)
-		defer stop(t, n)
-		defer leader.pausedSnapshot()()
-		time.Sleep(100 * time.Millisecond)
-		heartbeat := make(chan error)
-		go func() {
-			_, err := leader.tryAppend(2, 0, 0, 0, nil)
-			heartbeat <- err
-		}()
-		time.Sleep(100 * time.Millisecond)
-		if ok, err := leader.tryAppend(3, 0, 0, 1, entries(3, 1, 1)); ok {
-			f.waitFor(t, "1 of 3")
-		} else {
-			t.Errorf("AppendEntries() of the next leader = false, %v; want success", err)
-		}
-		if err := <-heartbeat; err != nil {
-			t.Errorf("the heartbeat returned %v, want a response", err)
-		}
-	})
-}
-
-func TestSnapshotOutlastsPauseWithoutLaterTerm(t *testing.T) {
-	onMachine(t, "follower", func(t *testing.T, _ *lab.Machine) {
-		const pause = 8 * time.Second // several election timeouts
-		n, _, leader := startFollowerIn(t, raftDir)
-		defer stop(t, n)
-		finish := leader.pausedSnapshot()
-		time.Sleep(pause)
-		if !finish() {
-			t.Errorf("InstallSnapshot() with a pause of %v was refused, want success", pause)
-		}
-	})
+func TestPausingSnapshotIsInstalled(t *testing.T) {
+	for name, c := range map[string]struct {
+		pause     time.Duration
+		overtaken bool
+		attempts  int
+	}{
+		"long pause":             {8 * time.Second, false, 1},
+		"overtaken, short pause": {700 * time.Millisecond, true, 1},
+		"overtaken, long pause":  {3 * time.Second, true, 3}, // with limits of 1, 2 and 4 s
+	} {
+		onMachine(t, name, func(t *testing.T, _ *lab.Machine) {
+			n, _, leader := startFollowerIn(t, raftDir)
+			defer stop(t, n)
+			for attempt := 1; attempt <= c.attempts; attempt++ {
+				finish := leader.pausedSnapshot()
+				awaitCandidate := func() error { return nil }
+				if c.overtaken {
+					time.Sleep(100 * time.Millisecond)
+					awaitCandidate = inBackground(leader.preVote)
+				}
+				time.Sleep(c.pause)
+				if got, want := finish(), attempt == c.attempts; got != want {
+					t.Errorf("attempt %d: InstallSnapshot() succeeded = %t, want %t", attempt, got, want)
+				}
+				_ = awaitCandidate() // its result depends on the snapshot's
+			}
+		})
+	}
 }

@@ -43,15 +43,15 @@ func (serialTransport) SetHeartbeatHandler(func(raft.RPC)) {}
 func (t serialTransport) Consumer() <-chan raft.RPC { return t.inbox }
 
 // forward passes the messages of other servers to raft, and handles their promises. A server with a failed
-// log refuses all messages at once, however long it takes to close: raft would otherwise install a
+// log refuses all further messages, however long it takes to close: raft would otherwise install a
 // snapshot, and continue although it could not drop the entries that the snapshot replaces.
 func (t serialTransport) forward() {
-	wasCalled := false     // by a leader or a candidate
-	var waiting []raft.RPC // the messages that arrived while raft installed a snapshot
+	wasCalled := false // by a leader or a candidate
+	r := reception{shortLimit: t.node.timeout}
 	for {
 		var rpc raft.RPC
-		if len(waiting) > 0 {
-			rpc, waiting = waiting[0], waiting[1:]
+		if len(r.waiting) > 0 {
+			rpc, r.waiting = r.waiting[0], r.waiting[1:]
 		} else if received, ok := t.receive(wasCalled); ok {
 			rpc = received
 		} else {
@@ -69,7 +69,11 @@ func (t serialTransport) forward() {
 			t.refuse(rpc, err)
 			continue
 		}
-		snapshot := t.prepare(&rpc)
+		var snapshot *transfer
+		if _, ok := rpc.Command.(*raft.InstallSnapshotRequest); ok {
+			snapshot = t.beginTransfer(&rpc, &r)
+		}
+		t.prepare(&rpc)
 		select {
 		case t.inbox <- rpc:
 			t.node.recordAppend(rpc)
@@ -77,7 +81,7 @@ func (t serialTransport) forward() {
 			return
 		}
 		if snapshot != nil {
-			waiting = t.awaitTransfer(snapshot, waiting)
+			t.awaitTransfer(snapshot, &r)
 		}
 	}
 }
@@ -103,8 +107,8 @@ func (t serialTransport) receive(wasCalled bool) (raft.RPC, bool) {
 	}
 }
 
-// prepare changes an admitted message into the one that raft gets. For a snapshot it returns the transfer, and otherwise nil.
-func (t serialTransport) prepare(rpc *raft.RPC) (snapshot *transfer) {
+// prepare changes an admitted message into the one that raft gets.
+func (t serialTransport) prepare(rpc *raft.RPC) {
 	t.node.applyVacancy(*rpc)
 	switch c := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:
@@ -122,11 +126,9 @@ func (t serialTransport) prepare(rpc *raft.RPC) (snapshot *transfer) {
 	case *raft.RequestVoteRequest:
 		rpc.RespChan = beforeResponse(t, rpc.RespChan, t.node.vacancy.skipped.attachTo)
 	case *raft.InstallSnapshotRequest:
-		snapshot = t.beginTransfer(rpc)
 		rpc.Reader = receivedSnapshot{rpc.Reader, t.node, c.LastLogIndex, c.LastLogTerm}
 		rpc.RespChan = t.finishInstall(rpc.RespChan)
 	}
-	return snapshot
 }
 
 // beforeResponse wraps the response channel of an RPC, so that f sees raft's response before it is sent, and may change it.
