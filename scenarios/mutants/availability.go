@@ -94,6 +94,11 @@ func availabilityMutants() []Mutant {
 			"a server refuses all entries after a snapshot that ends before its log",
 			"consensus/received.go", "t.node.checkLogEnd()", "",
 		},
+		{ // Release 0.7.0 had this one.
+			"silent-snapshot-awaited", "raft", "lost-snapshot-sender.yaml",
+			"a follower waits 30 s for the rest of a lost leader's snapshot, and casts no vote meanwhile",
+			"consensus/transfer.go", "tr.overtaken.Store(true)", "",
+		},
 		{
 			"leave-fails-writes", "forwarding", "followers-leave.yaml",
 			"a client agent closes its connection to a server that leaves, with writes in flight",
