@@ -32,7 +32,8 @@ func (l *lock) checkSessions() {
 	now := l.World.Now()
 	stale := api.QueryOptions{AllowStale: true}
 	for _, name := range l.Plan.AgentNames() {
-		resp, err := cluster.Query(l.Cluster, (*server.Server).SessionRead, api.SessionRequest{Node: name, QueryOptions: stale})
+		request := api.SessionRequest{Node: l.Cluster.NodeName(name), QueryOptions: stale}
+		resp, err := cluster.Query(l.Cluster, (*server.Server).SessionRead, request)
 		ofContender := func(s api.Session) bool { return s.Name == "" } // those of residents and programs do not depend on job
 		if i := slices.IndexFunc(resp.Items, ofContender); err == nil && i >= 0 {
 			l.checkSessionEnd(l.Machines.ByAgent[name], resp.Items[i].ID, now)

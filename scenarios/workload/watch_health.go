@@ -23,6 +23,7 @@ var healthWatchersGroup = Group{
 type healthWatcher struct {
 	*watcher
 	agent       string
+	node        string // the agent's name in the last query; a fault may rename its machine
 	started     time.Duration
 	index       uint64
 	critical    bool // whether the job's check was critical in the last response
@@ -61,8 +62,12 @@ func (w *healthWatchers) clients() (all []*watcher) {
 
 // iterate sends one blocking query for the job's critical checks, and records the result.
 func (h *healthWatcher) iterate(ctx context.Context) error {
+	if node := h.Cluster.NodeName(h.agent); node != h.node {
+		h.node = node
+		h.index = 0 // it belongs to the query with the former name
+	}
 	q := &api.QueryOptions{WaitIndex: h.index, WaitTime: h.wait,
-		Filter: fmt.Sprintf(`Status == "critical" and Node == %q`, h.agent)}
+		Filter: fmt.Sprintf(`Status == "critical" and Node == %q`, h.node)}
 	job := machine.ServiceName(machine.Job, h.Machines.ByAgent[h.agent].Group)
 	checks, meta, err := h.API().Health().Checks(job, q.WithContext(ctx))
 	if err != nil {

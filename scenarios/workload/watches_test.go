@@ -13,7 +13,9 @@ import (
 
 	"tribune/impl/host"
 	"tribune/linearizability"
+	"tribune/scenarios/cluster"
 	"tribune/scenarios/machine"
+	"tribune/sim"
 	"tribune/sim/nemesis"
 )
 
@@ -102,6 +104,19 @@ func watchControls() map[string]func(*run) {
 			r.Plan.Scenario.Clocks.Rates = []float64{1, 2}
 			r.watchKey("", idleServer{write: put("x"), writeDelay: second})
 		},
+		"health watcher of a renamed machine": func(r *run) {
+			const agent = "a2" // the controls share a world, and the others expect the name a1
+			r.World.AddNode(sim.NodeConfig{Name: agent, Addrs: cluster.Address(5, 2)}).Rename()
+			failed := map[string]time.Duration{machine.Job: r.World.Now() - longAgo}
+			r.Machines.ByAgent[agent] = &machine.Machine{Agent: agent, Changed: failed}
+			h := &healthWatcher{watcher: r.blockingClient(), agent: agent}
+			h.APIs = []*capi.Client{criticalNode("a2-v2").client()}
+			if err := h.iterate(context.Background()); err != nil {
+				panic(err)
+			}
+			r.watches.health.all = []*healthWatcher{h}
+			r.watches.health.checkTimely(r.World.Now())
+		},
 		"query that succeeds after one timeout": func(r *run) {
 			c := r.blockingClient()
 			r.watches.keys.all = []*keyWatcher{{watcher: c}}
@@ -112,6 +127,26 @@ func watchControls() map[string]func(*run) {
 			r.watches.checkQueriesEnd()
 		},
 	}
+}
+
+// criticalNode is a server in whose catalog only the node of this name has a critical check.
+type criticalNode string
+
+func (n criticalNode) client() *capi.Client {
+	c, err := capi.NewClient(&capi.Config{HttpClient: &http.Client{Transport: n}})
+	if err != nil {
+		panic(err)
+	}
+	return c
+}
+
+func (n criticalNode) RoundTrip(r *http.Request) (*http.Response, error) {
+	checks := "[]"
+	if strings.Contains(r.URL.Query().Get("filter"), fmt.Sprintf("Node == %q", n)) {
+		checks = `[{"Status": "critical"}]`
+	}
+	header := http.Header{"X-Consul-Index": {"7"}, "X-Consul-Lastcontact": {"0"}}
+	return &http.Response{StatusCode: http.StatusOK, Header: header, Body: io.NopCloser(strings.NewReader(checks))}, nil
 }
 
 // blockingClient returns a client that sends blocking queries.
