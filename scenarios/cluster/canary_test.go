@@ -31,8 +31,9 @@ func TestMain(m *testing.M) {
 		"canaries": func(_ []byte, out io.Writer) {
 			canary.World(out, func(w *sim.World) map[string][]string { return canary.Plant(w, canaries(w)) })
 		},
+		"entries": func(_ []byte, out io.Writer) { canary.World(out, readDuringFaults) },
 	})
-	if testenv.IsLong() { // only the canaries need this build
+	if testenv.IsLong() { // only the long tests need this build
 		launch.Ensure("tribune/scenarios/cluster", true)
 	}
 	os.Exit(m.Run())

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/consensus"
 	"tribune/impl/coordinate"
 	"tribune/impl/fsm"
 	"tribune/linearizability/raftsafety"
@@ -285,19 +284,6 @@ func (c *Cluster) observe(node *sim.Node, address string, n release.Raft) raftsa
 		o.Voters = voters(n)
 	}
 	return o
-}
-
-// Entry reads an entry of a server's log. If the entry is not in memory, only the server's own process can read it from
-// its file.
-func (c *Cluster) Entry(server string, n *consensus.Node, i uint64) (consensus.Entry, error) {
-	return c.entry(server, n, i)
-}
-
-func (c *Cluster) entry(server string, n release.Raft, i uint64) (e consensus.Entry, err error) {
-	if e, err = n.Entry(i); err != nil {
-		c.World.Node(server).Do(func() { e, err = n.Entry(i) })
-	}
-	return e, err
 }
 
 // voters returns the IDs of the voters in a server's raft configuration.
