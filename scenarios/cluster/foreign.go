@@ -82,7 +82,11 @@ func (c *Cluster) ForeignAddress(machine string) (end func()) {
 
 // ForeignJoin implements faults.Fleet.
 func (c *Cluster) ForeignJoin(machine string) (end func()) {
-	c.withForeign(func(*foreign) {
+	c.withForeign(func(f *foreign) {
+		if v := f.visitors[machine]; v != nil {
+			v.beginJoin(c.World.Now())
+			defer func() { v.endJoin(c.World.Now()) }()
+		}
 		c.Request(machine, http.MethodPut, "/v1/agent/join/"+c.AddressOf(foreignName), "")
 		c.Request(foreignName, http.MethodPut, "/v1/agent/join/"+c.AddressOf(machine), "")
 	})

@@ -1,15 +1,21 @@
 package cluster
 
 import (
+	"net/http"
+	"slices"
 	"strings"
 	"time"
 
 	"tribune/scenarios/internal/invariant"
+	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )
 
 // A client agent whose cluster is down may move to another one, and returns later (docs/agent.md, "Cluster identity").
 // This file decides from the true leaders and links whether such a visit to the foreign cluster is allowed.
+//
+// An operator's join moves the agent at once, if none of its servers responds. The agent does not return from that visit
+// by itself, so the operator takes the join back.
 
 const (
 	// outageBeforeMove is how long its cluster must be down before a client agent may move.
@@ -24,6 +30,10 @@ type visitor struct {
 	lastDown   time.Duration // when it last could reach no leader
 	lastWorked time.Duration // when it last had been able to for noticeTime
 	visit      *Loss         // its last visit; nil if there was none, or that one was not allowed
+
+	joins    int           // the operator's joins with the foreign cluster that have not returned
+	joinEnds time.Duration // until when the agent may still act on one that has
+	wasAlone bool          // at some moment of these joins, none of its servers could respond
 }
 
 // observe records whether the agent can reach a leader of its own cluster.
@@ -39,6 +49,27 @@ func (v *visitor) observe(now time.Duration, works bool) {
 // mayMove reports whether the agent may have seen its cluster down for the given time.
 func (v *visitor) mayMove(now, outage time.Duration) bool { return now-v.lastWorked >= outage }
 
+// beginJoin records that an operator joins the agent with the foreign cluster. The caller calls endJoin afterwards.
+func (v *visitor) beginJoin(now time.Duration) {
+	if !v.isJoining(now) {
+		v.wasAlone = false
+	}
+	v.joins++
+}
+
+func (v *visitor) endJoin(now time.Duration) {
+	v.joins--
+	v.joinEnds = now + noticeTime // a join at the other side does not wait for the agent's look
+}
+
+func (v *visitor) isJoining(now time.Duration) bool { return v.joins > 0 || now < v.joinEnds }
+
+// observeServers records whether any of the agent's own servers can respond to it.
+func (v *visitor) observeServers(respond bool) { v.wasAlone = v.wasAlone || !respond }
+
+// mayBeSent reports whether an operator's join may move the agent.
+func (v *visitor) mayBeSent(now time.Duration) bool { return v.isJoining(now) && v.wasAlone }
+
 // observeOutages updates what each client agent can see of its own cluster.
 func (f *foreign) observeOutages() {
 	c := f.cluster
@@ -46,8 +77,22 @@ func (f *foreign) observeOutages() {
 	network := c.World.Net().Impairments()
 	for _, machine := range c.Plan.AgentNames() {
 		works := leader != "" && !network.Separate(machine, leader)
-		f.visitors[machine].observe(c.World.Now(), works)
+		v := f.visitors[machine]
+		v.observe(c.World.Now(), works)
+		if v.isJoining(c.World.Now()) {
+			v.observeServers(c.anyServerResponds(machine))
+		}
 	}
+}
+
+// anyServerResponds reports whether a machine is sure to get a response from one of the cluster's servers.
+func (c *Cluster) anyServerResponds(machine string) bool {
+	const silences = nemesis.PausesProcess | nemesis.DeniesDescriptors | nemesis.ShutsDown
+	network := c.World.Net().Impairments()
+	return slices.ContainsFunc(c.Plan.ServerNames(), func(server string) bool {
+		runs := c.processes[server] != nil && !c.Affected(silences, c.World.Now(), server)
+		return runs && !network.Affect(machine, server)
+	})
 }
 
 // readLog notices when a client agent enters or leaves the foreign cluster. A poll would come too late, since the agent
@@ -74,7 +119,9 @@ func (f *foreign) readLog(e trace.Event) {
 func (f *foreign) beginVisit(machine string) {
 	c := f.cluster
 	v := f.visitors[machine]
-	if !v.mayMove(c.World.Now(), c.Plan.Scenario.Earliest(outageBeforeMove)) {
+	v.observeServers(c.anyServerResponds(machine)) // the move may come before the next poll
+	wasSent := v.mayBeSent(c.World.Now())
+	if !wasSent && !v.mayMove(c.World.Now(), c.Plan.Scenario.Earliest(outageBeforeMove)) {
 		v.visit = nil
 		return
 	}
@@ -83,6 +130,26 @@ func (f *foreign) beginVisit(machine string) {
 	v.visit = c.beginLoss(c.World.Now()) // the writes of its clients go to the foreign cluster
 	for _, i := range invariant.OfOneCluster() {
 		c.World.Excuse(i.Name)
+	}
+	if wasSent {
+		c.World.Go(func() { f.callBack(machine, v.visit) })
+	}
+}
+
+// callBack ends a visit that a join has begun. A join moves an agent only while its servers are silent, so the operator
+// stops the foreign server meanwhile.
+func (f *foreign) callBack(machine string, visit *Loss) {
+	c := f.cluster
+	c.World.Recordf(trace.Fault, "", "", "an operator stops the server of the other cluster, and joins %s to its own again", machine)
+	for ; visit.Until == 0 && !c.closed; time.Sleep(time.Second) {
+		f.agent = nil
+		f.node.Kill() // each time, since another fault may have started it
+		if leader := c.Leader(); leader != "" {
+			c.Request(machine, http.MethodPut, "/v1/agent/join/"+c.AddressOf(leader), "")
+		}
+	}
+	if !c.closed {
+		f.start()
 	}
 }
 

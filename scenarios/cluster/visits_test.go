@@ -31,3 +31,30 @@ func TestClientAgentMayMoveOnlyAfterAnOutage(t *testing.T) {
 		}
 	}
 }
+
+func TestJoinMayMoveOnlyAnAgentWithoutServers(t *testing.T) {
+	const joined = time.Minute
+	for name, c := range map[string]struct {
+		silentBefore, silentDuring bool
+		after                      time.Duration // the end of the join
+		want                       bool
+	}{
+		"servers respond":                {false, false, 0, false},
+		"silent during the join":         {false, true, 0, true},
+		"silent during an earlier join":  {true, false, 0, false},
+		"the agent's look outlasts it":   {false, true, noticeTime - time.Second, true},
+		"the join has ended long before": {false, true, noticeTime, false},
+	} {
+		var v visitor
+		v.beginJoin(time.Second)
+		v.observeServers(!c.silentBefore)
+		v.endJoin(time.Second)
+		v.beginJoin(joined)
+		v.observeServers(!c.silentDuring)
+		v.observeServers(true)
+		v.endJoin(joined)
+		if got := v.mayBeSent(joined + c.after); got != c.want {
+			t.Errorf("%s: mayBeSent() = %t, want %t", name, got, c.want)
+		}
+	}
+}
