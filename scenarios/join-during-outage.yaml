@@ -3,7 +3,7 @@ about: >
   The operator stops the other cluster's server and joins the agent to its own again, and the cluster must recover.
 topics: [network, discovery]
 topology: {servers: 3, agents: 1, clients: 1}
-workload: {rate: 2, via: agents, sentinels: true}
+workload: {rate: 2, mix: {get: 1, put: 1}, via: agents, sentinels: true}
 duration: 20s
 recovery: {brief: true}
 allow: {unchecked: true} # the move to another cluster
