@@ -42,7 +42,7 @@ type Observation struct {
 
 	Address  string   // its address in the group
 	VoteTerm uint64   // the term of its last vote; 0: none
-	VotedFor string   // the address of the candidate it voted for
+	VotedFor string   // the address of the candidate it voted for; "" if it has stored only the term
 	Voters   []string // the IDs of the voters in its configuration; nil if unknown
 
 	// Entry returns an entry of its log; false if it cannot be read, as after compaction. It is not called if
@@ -186,7 +186,10 @@ func (m *Monitor) checkPersistence(o Observation) {
 		oneVotePerTerm.Violate(m.reporter, "%s voted for %s and for %s in term %d", o.Server, other, o.VotedFor,
 			o.VoteTerm)
 	}
-	m.votes[key] = o.VotedFor
+	// A crash may leave the term of a first vote without its candidate. A server grants a vote only once both are stored.
+	if o.VotedFor != "" {
+		m.votes[key] = o.VotedFor
+	}
 }
 
 // checkLeader checks that a term has one leader, and that a new leader's log holds all entries

@@ -43,6 +43,11 @@ func asLeader(o raftsafety.Observation) raftsafety.Observation {
 	return voted(o, o.Term, int(o.Server[1]-'0'))
 }
 
+func withoutCandidate(o raftsafety.Observation) raftsafety.Observation {
+	o.VotedFor = ""
+	return o
+}
+
 func withoutVoters(o raftsafety.Observation) raftsafety.Observation {
 	o.Voters = nil
 	return o
@@ -122,6 +127,10 @@ func TestElectionInvariants(t *testing.T) {
 				{voted(server(2, 3), 3, 1)}, {with(voted(server(2, 3), 3, 3), func(o *raftsafety.Observation) { o.Life = 2 })},
 			},
 			"one vote per term"},
+		{"a vote after a crash that left only its term",
+			[]sample{{withoutCandidate(voted(server(2, 3), 3, 1))}, {voted(server(2, 3), 3, 3)}}, ""},
+		{"a vote whose candidate is forgotten",
+			[]sample{{voted(server(2, 3), 3, 1)}, {withoutCandidate(voted(server(2, 3), 3, 1))}}, "one vote per term"},
 		{"a vote that is forgotten",
 			[]sample{
 				{voted(server(2, 3), 3, 1)}, {with(voted(server(2, 3), 2, 1), func(o *raftsafety.Observation) { o.Life = 2 })},
