@@ -12,9 +12,9 @@ import (
 	"tribune/harness/lab"
 )
 
-// pausedSnapshot sends the first half of a snapshot in term 2. finish sends the rest, and reports whether the server has
-// installed the snapshot.
-func (leader fakeLeader) pausedSnapshot() (finish func() bool) {
+// pausedSnapshot sends the first half of a snapshot up to index, in term 2. finish sends the rest, and reports whether
+// the server has installed the snapshot.
+func (leader fakeLeader) pausedSnapshot(index uint64) (finish func() bool) {
 	const half = 1 << 20 // more than the transport buffers
 	firstHalf := strings.NewReader(strings.Repeat("x", half))
 	secondHalf, sender := io.Pipe()
@@ -22,7 +22,7 @@ func (leader fakeLeader) pausedSnapshot() (finish func() bool) {
 	go func() {
 		var response raft.InstallSnapshotResponse
 		err := leader.transport.InstallSnapshot("s1", leader.target, &raft.InstallSnapshotRequest{
-			RPCHeader: leader.header, SnapshotVersion: raft.SnapshotVersionMax, Term: 2, LastLogIndex: 9, LastLogTerm: 2,
+			RPCHeader: leader.header, SnapshotVersion: raft.SnapshotVersionMax, Term: 2, LastLogIndex: index, LastLogTerm: 2,
 			Configuration: raft.EncodeConfiguration(raft.Configuration{}), Size: 2 * half,
 		}, &response, io.MultiReader(firstHalf, secondHalf))
 		_ = secondHalf.Close()
@@ -90,7 +90,7 @@ func TestSilentSnapshotEnds(t *testing.T) {
 			defer stop(t, n)
 			leader.append(2, 0, 0, 0, nil)
 			start := time.Now()
-			finish := leader.pausedSnapshot()
+			finish := leader.pausedSnapshot(9)
 			defer finish()
 			time.Sleep(c.sentAt)
 			err := c.request(leader)
@@ -104,30 +104,55 @@ func TestSilentSnapshotEnds(t *testing.T) {
 
 func TestPausingSnapshotIsInstalled(t *testing.T) {
 	for name, c := range map[string]struct {
-		pause     time.Duration
-		overtaken bool
-		attempts  int
+		pause    time.Duration
+		send     func(fakeLeader, uint64, time.Duration) bool
+		attempts int
 	}{
-		"long pause":             {8 * time.Second, false, 1},
-		"overtaken, short pause": {700 * time.Millisecond, true, 1},
-		"overtaken, long pause":  {3 * time.Second, true, 3}, // with limits of 1, 2 and 4 s
+		"long pause":             {8 * time.Second, fakeLeader.sendSnapshotWithPause, 1},
+		"overtaken, short pause": {700 * time.Millisecond, fakeLeader.sendOvertakenSnapshot, 1},
+		"overtaken, long pause":  {3 * time.Second, fakeLeader.sendOvertakenSnapshot, 3}, // with limits of 1, 2 and 4 s
 	} {
 		onMachine(t, name, func(t *testing.T, _ *lab.Machine) {
 			n, _, leader := startFollowerIn(t, raftDir)
 			defer stop(t, n)
 			for attempt := 1; attempt <= c.attempts; attempt++ {
-				finish := leader.pausedSnapshot()
-				awaitCandidate := func() error { return nil }
-				if c.overtaken {
-					time.Sleep(100 * time.Millisecond)
-					awaitCandidate = inBackground(leader.preVote)
-				}
-				time.Sleep(c.pause)
-				if got, want := finish(), attempt == c.attempts; got != want {
+				if got, want := c.send(leader, 9, c.pause), attempt == c.attempts; got != want {
 					t.Errorf("attempt %d: InstallSnapshot() succeeded = %t, want %t", attempt, got, want)
 				}
-				_ = awaitCandidate() // its result depends on the snapshot's
 			}
 		})
 	}
+}
+
+func TestInstalledSnapshotResetsTheLimit(t *testing.T) {
+	onMachine(t, "reset", func(t *testing.T, _ *lab.Machine) {
+		n, _, leader := startFollowerIn(t, raftDir)
+		defer stop(t, n)
+		// The pause lies between the first limit of 1 s and the second of 2 s.
+		const pause = 1500 * time.Millisecond
+		for i, want := range []bool{false, true, false} {
+			index := uint64(9 + i) // a snapshot that the server already has would count as installed
+			if got := leader.sendOvertakenSnapshot(index, pause); got != want {
+				t.Errorf("attempt %d: InstallSnapshot() succeeded = %t, want %t", i+1, got, want)
+			}
+		}
+	})
+}
+
+// sendSnapshotWithPause reports whether the server installs a snapshot whose sender pauses halfway.
+func (leader fakeLeader) sendSnapshotWithPause(index uint64, pause time.Duration) bool {
+	finish := leader.pausedSnapshot(index)
+	time.Sleep(pause)
+	return finish()
+}
+
+// sendOvertakenSnapshot is like sendSnapshotWithPause, but a candidate calls during the pause.
+func (leader fakeLeader) sendOvertakenSnapshot(index uint64, pause time.Duration) bool {
+	finish := leader.pausedSnapshot(index)
+	time.Sleep(100 * time.Millisecond)
+	awaitCandidate := inBackground(leader.preVote)
+	time.Sleep(pause)
+	installed := finish()
+	_ = awaitCandidate() // its result depends on the snapshot's
+	return installed
 }
