@@ -182,8 +182,11 @@ func bankCanaries() map[string]func(*run) {
 }
 
 // stubClient returns a client of a server that gives the same response to every request.
-func stubClient(status int, body string) *capi.Client {
-	c, err := capi.NewClient(&capi.Config{HttpClient: &http.Client{Transport: stubTransport{status, body}}})
+func stubClient(status int, body string) *capi.Client { return clientOf(stubTransport{status, body}) }
+
+// clientOf returns a client whose requests go to a fake server.
+func clientOf(server http.RoundTripper) *capi.Client {
+	c, err := capi.NewClient(&capi.Config{HttpClient: &http.Client{Transport: server}})
 	if err != nil {
 		panic(err)
 	}

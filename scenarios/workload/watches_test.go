@@ -110,7 +110,7 @@ func watchControls() map[string]func(*run) {
 			failed := map[string]time.Duration{machine.Job: r.World.Now() - longAgo}
 			r.Machines.ByAgent[agent] = &machine.Machine{Agent: agent, Changed: failed}
 			h := &healthWatcher{watcher: r.blockingClient(), agent: agent}
-			h.APIs = []*capi.Client{criticalNode("a2-v2").client()}
+			h.APIs = []*capi.Client{clientOf(criticalNode("a2-v2"))}
 			if err := h.iterate(context.Background()); err != nil {
 				panic(err)
 			}
@@ -131,14 +131,6 @@ func watchControls() map[string]func(*run) {
 
 // criticalNode is a server in whose catalog only the node of this name has a critical check.
 type criticalNode string
-
-func (n criticalNode) client() *capi.Client {
-	c, err := capi.NewClient(&capi.Config{HttpClient: &http.Client{Transport: n}})
-	if err != nil {
-		panic(err)
-	}
-	return c
-}
 
 func (n criticalNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	checks := "[]"
@@ -200,11 +192,7 @@ func (s idleServer) client(r *run, key, value string) *capi.Client {
 	s.run = r
 	s.key = key
 	s.value = value
-	c, err := capi.NewClient(&capi.Config{HttpClient: &http.Client{Transport: s}})
-	if err != nil {
-		panic(err)
-	}
-	return c
+	return clientOf(s)
 }
 
 func (s idleServer) RoundTrip(*http.Request) (*http.Response, error) {
