@@ -50,6 +50,18 @@ func TestLongChecksAllowAVisitToAnotherCluster(t *testing.T) {
 	}
 }
 
+// TestLongJoinDuringOutageMovesTheAgent checks that the scenario reaches the case that it is about.
+func TestLongJoinDuringOutageMovesTheAgent(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	for seed := uint64(1); seed <= 3; seed++ {
+		r := run(t, load(t, "join-during-outage.yaml"), seed, launch.Perturb{})
+		if len(r.Losses) != 1 {
+			t.Errorf("Run() with seed %d: losses = %v, want one, for the visit", seed, r.Losses)
+		}
+	}
+}
+
 // stalledDiskScenario is a scenario in which the disk of a new leader stalls as soon as it is elected.
 const stalledDiskScenario = `
 topology: {servers: 3, clients: 4}

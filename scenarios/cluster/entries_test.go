@@ -52,6 +52,7 @@ func readDuringFaults(w *sim.World) map[string]entryRead {
 		{"none", "s1", func(*sim.Node) {}},
 		{"disk-stall", "s2", func(n *sim.Node) { n.Disk().Stall() }},
 		{"kill", "s3", (*sim.Node).Kill},
+		{"pause", "s1", func(n *sim.Node) { n.Pause() }},
 	} {
 		node := w.Node(f.server)
 		node.Start(func(ctx context.Context, _ host.Host, _ *slog.Logger) error { <-ctx.Done(); return nil })
@@ -77,7 +78,7 @@ func TestLongEntryDoesNotWaitForAFault(t *testing.T) {
 	if got, want := reads["none"], (entryRead{Term: 7, Took: slowRead}); got != want {
 		t.Errorf("entry() without a fault = %+v, want %+v", got, want)
 	}
-	for _, fault := range []string{"disk-stall", "kill"} {
+	for _, fault := range []string{"disk-stall", "kill", "pause"} {
 		if got := reads[fault]; !got.HeldUp || got.Took > PollInterval {
 			t.Errorf("entry() during %s = %+v, want errHeldUp within %v", fault, got, PollInterval)
 		}

@@ -127,12 +127,13 @@ func (f *foreign) beginVisit(machine string) {
 	}
 	f.visited = true
 	f.borrowed[c.NodeName(machine)] = true
-	v.visit = c.beginLoss(c.World.Now()) // the writes of its clients go to the foreign cluster
+	visit := c.beginLoss(c.World.Now()) // the writes of its clients go to the foreign cluster
+	v.visit = visit
 	for _, i := range invariant.OfOneCluster() {
 		c.World.Excuse(i.Name)
 	}
 	if wasSent {
-		c.World.Go(func() { f.callBack(machine, v.visit) })
+		c.World.Go(func() { f.callBack(machine, visit) })
 	}
 }
 
