@@ -243,7 +243,7 @@ func (g *Generator) update() Change {
 
 func (g *Generator) maintenance() Change {
 	path, on := "service/maintenance/"+url.PathEscape(serviceID(g.Rand)), g.oneIn(2)
-	if g.oneIn(2) {
+	if g.oneIn(2) && !g.registry.LeavesNodeMaintenance {
 		path, on = "maintenance", g.NodeChecks && g.oneIn(3)
 	}
 	if g.oneIn(10) {

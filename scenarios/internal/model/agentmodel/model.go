@@ -82,9 +82,20 @@ type result struct {
 type Registry struct {
 	Services map[string]Service
 	Checks   map[string]Check
+	// LeavesNodeMaintenance says that somebody else sets the node's maintenance mode. The model then neither changes nor
+	// predicts that mode.
+	LeavesNodeMaintenance bool
 }
 
-func (r Registry) clone() Registry { return Registry{maps.Clone(r.Services), maps.Clone(r.Checks)} }
+func newRegistry() Registry {
+	return Registry{Services: map[string]Service{}, Checks: map[string]Check{}}
+}
+
+func (r Registry) clone() Registry {
+	r.Services = maps.Clone(r.Services)
+	r.Checks = maps.Clone(r.Checks)
+	return r
+}
 
 func (r Registry) hasService(id string) bool { return r.Services[id].Service != "" }
 
@@ -117,7 +128,7 @@ type Model struct {
 // New returns the model of an agent without registrations.
 func New() *Model {
 	return &Model{
-		Registry:      Registry{map[string]Service{}, map[string]Check{}},
+		Registry:      newRegistry(),
 		saved:         map[string]result{},
 		otherServices: map[string][]Service{},
 		otherChecks:   map[string][]definition{},

@@ -1,6 +1,7 @@
 package agentmodel
 
 import (
+	"math/rand/v2"
 	"net/http"
 	"strings"
 	"testing"
@@ -73,5 +74,22 @@ func TestCheckHealth(t *testing.T) {
 	} {
 		err := r.checkHealth(all, http.StatusTooManyRequests, []byte(strings.Replace(body, old, "", 1)))
 		checkError(t, "checkHealth() without "+old, err, want)
+	}
+}
+
+func TestNodeMaintenanceOfAnotherClient(t *testing.T) {
+	inMaintenance := New().Interpret("/v1/agent/maintenance?enable=true", nil).after
+	m := New()
+	checkError(t, "Observe()", m.Observe(inMaintenance), `the check "_node_maintenance": it exists`)
+
+	m.LeavesNodeMaintenance = true
+	checkError(t, "Observe() with LeavesNodeMaintenance", m.Observe(inMaintenance), "")
+	g := Generator{Rand: rand.New(rand.NewPCG(1, 2)), NodeChecks: true}
+	for range 1000 {
+		c := g.Next(m.Registry)
+		if strings.HasPrefix(c.Path, "/v1/agent/maintenance") {
+			t.Fatalf("Next() with LeavesNodeMaintenance = %v, want no request for that mode", c)
+		}
+		m.Commit(c)
 	}
 }

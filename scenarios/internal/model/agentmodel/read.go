@@ -39,7 +39,7 @@ func MayMention(text string) bool {
 
 // Own returns the services and checks of a response that belong to the model.
 func Own(services map[string]Service, checks []ListedCheck) Registry {
-	r := Registry{map[string]Service{}, map[string]Check{}}
+	r := newRegistry()
 	for id, s := range services {
 		if isOwn(id) {
 			r.Services[id] = s
@@ -61,6 +61,9 @@ func (r Registry) Compare(got Registry, anyOutput []string) error {
 		}
 	}
 	for _, id := range keys(r.Checks, got.Checks) {
+		if id == nodeMaintenance && r.LeavesNodeMaintenance {
+			continue
+		}
 		want := r.Checks[id]
 		if want.anyOutput || slices.Contains(anyOutput, id) {
 			want.Output = got.Checks[id].Output
@@ -187,7 +190,7 @@ func (r Registry) checksOf(service string) Registry {
 			checks[id] = c
 		}
 	}
-	return Registry{Checks: checks}
+	return Registry{Checks: checks, LeavesNodeMaintenance: r.LeavesNodeMaintenance}
 }
 
 // aggregate returns the worst status of checks. A maintenance mode is worse than any other.

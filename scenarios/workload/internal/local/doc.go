@@ -24,7 +24,8 @@
 //
 // The client changes services, TTL checks and maintenance modes, also with invalid requests. It compares the agent
 // with the model after each change and each restart. After an unknown outcome an object may have its old or its new
-// version, but no service may lack its checks. The catalog must follow:
+// version, but no service may lack its checks. In a scenario with the fault maint, the node's maintenance mode is left
+// to the operator. The catalog must follow:
 //
 //   - a change without faults: before the agent responds, or within 9 s if only an output changes;
 //   - one change during a fault: within 18 s without faults;

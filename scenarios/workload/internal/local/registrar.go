@@ -11,6 +11,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/faults"
 	"tribune/scenarios/internal/model/agentmodel"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/workload/internal/base"
@@ -54,9 +55,13 @@ type Registrar struct {
 
 // NewRegistrar returns a registrar with a name for traces.
 func NewRegistrar(env *base.Env, name, agent string) *Registrar {
+	model := agentmodel.New()
+	model.LeavesNodeMaintenance = slices.ContainsFunc(env.Plan.Scenario.AllFaults(), func(f nemesis.Fault) bool {
+		return f.Kind == faults.Maint
+	})
 	return &Registrar{
 		client: client{Env: env, name: name, agent: env.World.Node(agent), rng: env.World.Stream("registrar " + name)},
-		model:  agentmodel.New(), delayed: map[string]time.Duration{},
+		model:  model, delayed: map[string]time.Duration{},
 	}
 }
 
