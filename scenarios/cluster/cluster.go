@@ -63,15 +63,16 @@ type Cluster struct {
 	switched map[string]int // number of faults that give the machine the other role
 	foreign  *foreign       // nil until a fault needs it
 
-	monitor        *Monitor             // nil before NewMonitor
-	shells         []*sim.Node          // the operator's machines; each runs one command at a time
-	backup         *backup              // the last one, or nil
-	bootstrap      string               // the server whose file has that setting, until an operator removes it
-	recovering     bool                 // the command of a recovery is running
-	losses         []*Loss              // in the order in which they were recorded
-	unsureRestores []*Loss              // those of restores whose command has failed
-	outsiders      map[string]*outsider // by server
-	newAgents      []string             // those that have started empty beside outsiders
+	monitor          *Monitor             // nil before NewMonitor
+	shells           []*sim.Node          // the operator's machines; each runs one command at a time
+	backup           *backup              // the last one, or nil
+	bootstrap        string               // the server whose file has that setting, until an operator removes it
+	recovering       bool                 // the command of a recovery is running
+	losses           []*Loss              // in the order in which they were recorded
+	unsureRestores   []*Loss              // those of restores whose command has failed
+	outsiders        map[string]*outsider // by server
+	watchesOutsiders bool                 // from the first loss or outsider on
+	newAgents        []string             // those that have started empty beside outsiders
 }
 
 // Lock is a lock that clients of the run compete for.

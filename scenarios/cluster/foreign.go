@@ -37,9 +37,10 @@ type foreign struct {
 	borrowed map[string]bool
 	lent     map[string]*loan
 
-	clusterID string              // as agents log it
-	visitors  map[string]*visitor // by machine
-	visited   bool                // there has been an allowed visit
+	clusterID string               // as agents log it
+	visitors  map[string]*visitor  // by machine
+	newcomers map[string]*newcomer // by machine
+	visited   bool                 // there has been an allowed visit
 }
 
 // A loan is the time in which a machine runs an agent of the foreign cluster.
@@ -56,7 +57,8 @@ func (c *Cluster) StartForeign() {
 }
 
 func newForeign(c *Cluster) *foreign {
-	f := &foreign{cluster: c, borrowed: map[string]bool{}, lent: map[string]*loan{}, visitors: map[string]*visitor{}}
+	f := &foreign{cluster: c, borrowed: map[string]bool{}, lent: map[string]*loan{}, visitors: map[string]*visitor{},
+		newcomers: map[string]*newcomer{}}
 	for _, machine := range c.Plan.AgentNames() {
 		f.visitors[machine] = &visitor{}
 	}

@@ -16,7 +16,7 @@ import (
 
 // The docs name three ways in which an operator loses acknowledged writes: a restore, a recovery, and an empty server with
 // bootstrap that creates a second cluster. Each is a Loss, and the checks of data require nothing of that period. So is
-// a client agent's visit to another cluster; see visits.go.
+// an agent's visit to another cluster; see visits.go and newcomers.go.
 //
 // After a recovery or a bootstrap, some servers may have the data of another history than the cluster's. These outsiders
 // count as down until the leader adds them to its raft group. From then on all checks apply to them,
@@ -44,8 +44,8 @@ func (c *Cluster) beginLoss(from time.Duration) *Loss {
 		for _, i := range invariant.OfKeptWrites() {
 			c.World.Excuse(i.Name)
 		}
-		c.Every(CheckInterval, c.watchOutsiders)
 	}
+	c.beginWatchingOutsiders()
 	c.World.Recordf(trace.Op, "", "", "writes from %v on may be lost", from)
 	c.losses = append(c.losses, &Loss{From: from})
 	return c.losses[len(c.losses)-1]
@@ -53,7 +53,7 @@ func (c *Cluster) beginLoss(from time.Duration) *Loss {
 
 // An outsider is a server whose data may not be those of the cluster.
 type outsider struct {
-	loss     *Loss         // it lasts until its last outsider is admitted
+	loss     *Loss         // it lasts until its last outsider is admitted; nil while a newcomer has lost nothing
 	process  release.Agent // nil unless it runs
 	register func()        // shows the process to the checks
 	repairAt time.Duration // when the operator removes its raft data; 0: not before the end of the faults
@@ -73,21 +73,37 @@ func (c *Cluster) setAside(loss *Loss, servers ...string) {
 // setAsideIfEmpty makes a server an outsider if it starts without a log, and can get another log than the cluster's.
 // It notes an empty client agent likewise: that one may join an outsider's cluster, and stays while that works.
 func (c *Cluster) setAsideIfEmpty(name string) {
-	if len(c.outsiders) > 0 && c.World.Node(name).Disk().Content("/data/serf/cluster.json") == nil {
+	disk := c.World.Node(name).Disk()
+	isServer := slices.Contains(c.Plan.ServerNames(), name)
+	lacksCluster := disk.Content("/data/serf/cluster.json") == nil
+	lacksLog := isServer && disk.Content(raftDir+"/wal/meta.json") == nil
+	if len(c.outsiders) > 0 && lacksCluster {
 		c.newAgents = append(c.newAgents, name)
 	}
-	mayStray := c.hasBootstrap(name) || len(c.outsiders) > 0
-	if !mayStray || c.outsiders[name] != nil || !slices.Contains(c.Plan.ServerNames(), name) {
-		return
+	mayJoinForeign := false
+	if lacksCluster || lacksLog {
+		mayJoinForeign = c.foreign.noteNewcomer(name)
 	}
-	if c.World.Node(name).Disk().Content(raftDir+"/wal/meta.json") == nil {
+	switch {
+	case !lacksLog || c.outsiders[name] != nil:
+	case c.hasBootstrap(name) || len(c.outsiders) > 0:
 		c.setAside(c.beginLoss(c.World.Now()), name)
+	case mayJoinForeign: // its loss begins only if it does
+		c.outsiders[name] = &outsider{}
+		c.beginWatchingOutsiders()
 	}
 }
 
 // hasBootstrap reports whether a server's next process has the setting bootstrap; see spec.Agent.Bootstrap.
 func (c *Cluster) hasBootstrap(name string) bool {
 	return name == c.bootstrap && c.monitor != nil && len(c.monitor.commits) > 0
+}
+
+func (c *Cluster) beginWatchingOutsiders() {
+	if !c.watchesOutsiders {
+		c.watchesOutsiders = true
+		c.Every(CheckInterval, c.watchOutsiders)
+	}
 }
 
 // watchOutsiders admits the outsiders that the leader has added. Like an operator, it repairs those that stay out.
@@ -123,6 +139,9 @@ func (c *Cluster) admit(name string) {
 	delete(c.outsiders, name)
 	admitted.register()
 	c.World.Recordf(trace.Op, "", "", "%s is in the leader's raft group, so the checks apply to it", name)
+	if admitted.loss == nil {
+		return
+	}
 	for _, o := range c.outsiders {
 		if o.loss == admitted.loss {
 			return

@@ -70,7 +70,7 @@ func (v *visitor) observeServers(respond bool) { v.wasAlone = v.wasAlone || !res
 // mayBeSent reports whether an operator's join may move the agent.
 func (v *visitor) mayBeSent(now time.Duration) bool { return v.isJoining(now) && v.wasAlone }
 
-// observeOutages updates what each client agent can see of its own cluster.
+// observeOutages updates what each agent can see of its own cluster.
 func (f *foreign) observeOutages() {
 	c := f.cluster
 	leader := c.Leader()
@@ -83,25 +83,38 @@ func (f *foreign) observeOutages() {
 			v.observeServers(c.anyServerResponds(machine))
 		}
 	}
+	for _, machine := range c.Plan.MemberNames() {
+		f.observeNewcomer(machine)
+	}
 }
 
 // anyServerResponds reports whether a machine is sure to get a response from one of the cluster's servers.
 func (c *Cluster) anyServerResponds(machine string) bool {
-	const silences = nemesis.PausesProcess | nemesis.DeniesDescriptors | nemesis.ShutsDown
-	network := c.World.Net().Impairments()
-	return slices.ContainsFunc(c.Plan.ServerNames(), func(server string) bool {
-		runs := c.processes[server] != nil && !c.Affected(silences, c.World.Now(), server)
-		return runs && !network.Affect(machine, server)
-	})
+	return slices.ContainsFunc(c.Plan.ServerNames(), func(server string) bool { return c.isSureToRespond(server, machine) })
 }
 
-// readLog notices when a client agent enters or leaves the foreign cluster. A poll would come too late, since the agent
+func (c *Cluster) isSureToRespond(server, machine string) bool {
+	const silences = nemesis.PausesProcess | nemesis.DeniesDescriptors | nemesis.ShutsDown
+	runs := c.processes[server] != nil && !c.Affected(silences, c.World.Now(), server)
+	return runs && !c.World.Net().Impairments().Affect(machine, server)
+}
+
+// readLog notices when an agent enters or leaves the foreign cluster. A poll would come too late, since the agent
 // serves the other cluster's data at once.
 func (f *foreign) readLog(e trace.Event) {
-	if e.Kind != trace.Log || !strings.Contains(e.Text, " belongs to a cluster ") {
+	if e.Kind != trace.Log {
+		return
+	}
+	if e.Node == foreignName {
+		f.noticeStrayServer(e)
+	}
+	if !strings.Contains(e.Text, " belongs to a cluster ") {
 		return
 	}
 	_, id, _ := strings.Cut(e.Text, " cluster=")
+	if id != f.clusterID {
+		delete(f.newcomers, e.Node)
+	}
 	world := f.cluster.World
 	v := f.visitors[e.Node]
 	switch {
@@ -119,26 +132,31 @@ func (f *foreign) readLog(e trace.Event) {
 func (f *foreign) beginVisit(machine string) {
 	c := f.cluster
 	v := f.visitors[machine]
-	v.observeServers(c.anyServerResponds(machine)) // the move may come before the next poll
-	wasSent := v.mayBeSent(c.World.Now())
-	if !wasSent && !v.mayMove(c.World.Now(), c.Plan.Scenario.Earliest(outageBeforeMove)) {
+	v.observeServers(c.anyServerResponds(machine))                     // the move may come before the next poll
+	stays := v.mayBeSent(c.World.Now()) || f.mayChooseForeign(machine) // it does not return by itself
+	if !stays && !v.mayMove(c.World.Now(), c.Plan.Scenario.Earliest(outageBeforeMove)) {
 		v.visit = nil
 		return
 	}
-	f.visited = true
-	f.borrowed[c.NodeName(machine)] = true
+	f.allowMixing(machine)
 	visit := c.beginLoss(c.World.Now()) // the writes of its clients go to the foreign cluster
 	v.visit = visit
-	for _, i := range invariant.OfOneCluster() {
-		c.World.Excuse(i.Name)
-	}
-	if wasSent {
+	if stays {
 		c.World.Go(func() { f.callBack(machine, visit) })
 	}
 }
 
-// callBack ends a visit that a join has begun. A join moves an agent only while its servers are silent, so the operator
-// stops the foreign server meanwhile.
+// allowMixing tells the checks that a machine's agent serves the foreign cluster's data, and passes writes to it.
+func (f *foreign) allowMixing(machine string) {
+	f.visited = true
+	f.borrowed[f.cluster.NodeName(machine)] = true
+	for _, i := range invariant.OfOneCluster() {
+		f.cluster.World.Excuse(i.Name)
+	}
+}
+
+// callBack ends a visit from which the agent does not return by itself. A join moves an agent only while its servers are
+// silent, so the operator stops the foreign server meanwhile.
 func (f *foreign) callBack(machine string, visit *Loss) {
 	c := f.cluster
 	c.World.Recordf(trace.Fault, "", "", "an operator stops the server of the other cluster, and joins %s to its own again", machine)

@@ -35,6 +35,16 @@ func lifeMutants() []Mutant {
 			New:  "own := census.Cluster{ID: s.Cluster}",
 		}},
 	}, {
+		Name: "newcomer-in-smaller-cluster", Area: "membership", Scenario: "empty-agents-choose.yaml",
+		Bug: "an empty agent whose retry_join leads to two clusters that work joins the smaller one",
+		Patches: []overlay.Patch{{
+			Name: "newcomer-in-smaller-cluster",
+			Why:  "clusters are ranked in the wrong order",
+			File: "tribune/impl/internal/census/census.go",
+			Old:  "cmp.Compare(len(b.Servers), len(a.Servers))",
+			New:  "cmp.Compare(len(a.Servers), len(b.Servers))",
+		}},
+	}, {
 		Name: "swapped-addresses", Area: "raft", Scenario: "swapped-addresses.yaml",
 		Bug: "when two servers swap their addresses, the leader removes one, although the majority needs it",
 		Patches: []overlay.Patch{{

@@ -58,7 +58,7 @@ func (r *Result) reportLosses(allow exercise.Allow) {
 	r.qualify("only until writes may have been lost", "exclusive")
 	r.qualify("some only until writes may have been lost", "invariants")
 	r.Exercised.Add(exercise.Warning, allow.Unchecked,
-		"not checked: the writes from %s, which an operator's restore, recovery or bootstrap may have lost, or a client "+
+		"not checked: the writes from %s, which an operator's restore, recovery or bootstrap may have lost, or an "+
 			"agent's move to another cluster; nor, from then on, transactions, locks, fuzzers, "+
 			"reads that are not consistent, and %d or more invariants",
 		periods, len(invariant.OfKeptWrites()))

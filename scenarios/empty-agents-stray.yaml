@@ -1,0 +1,13 @@
+about: >
+  A machine that retry_join names runs an agent of another cluster. While their own cluster has no leader, a server and a
+  client agent start with empty disks, and join the other. The operator brings them back, and the cluster must recover.
+topics: [network, discovery]
+topology: {servers: 3, agents: 2, clients: 1}
+workload: {rate: 2, mix: {get: 1, put: 1}, via: agents}
+duration: 30s
+recovery: {brief: true}
+allow: {unchecked: true} # the time in another cluster
+faults:
+  - {kind: foreign-machine, target: s2, at: 6s, for: 18s}
+  - {kind: wipe, target: s3, at: 9s, for: 4s}
+  - {kind: wipe, target: a1, at: 12s, for: 4s}
