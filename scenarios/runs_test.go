@@ -26,6 +26,7 @@ func TestLongLogReplayIncludesLastEntries(t *testing.T) {
 }
 
 // visitScenario is a scenario in which the cluster loses its majority, while retry_join leads to another cluster.
+// The client agent moves there, and restarts twice during its visit.
 const visitScenario = `
 topology: {servers: 3, agents: 1, clients: 2}
 workload: {rate: 3, via: agents, sentinels: true, tenants: 1, logins: 1, agent_fuzzers: 1}
@@ -35,6 +36,8 @@ faults:
   - {kind: foreign-machine, target: s1, at: 10s, for: 80s}
   - {kind: kill, target: s1, at: 90s, for: 30s}
   - {kind: kill, target: s2, at: 10s, for: 110s}
+  - {kind: kill, target: a1, at: 60s, for: 1s}
+  - {kind: rename, target: a1, at: 70s, for: 1s}
 `
 
 func TestLongChecksAllowAVisitToAnotherCluster(t *testing.T) {

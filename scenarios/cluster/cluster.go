@@ -7,7 +7,7 @@
 //   - faults.go: the effects of faults; releases.go: upgrades and downgrades.
 //   - actions.go, recovery.go: the operator's actions; shell.go: their commands; losses.go: the writes that they may lose.
 //   - life.go: machines that change; foreign.go: an unrelated cluster on the same network; visits.go: client
-//     agents that move there.
+//     agents that move there; newcomers.go: empty agents that join it.
 //   - clients.go: the processes of clients.
 //   - monitor.go: invariants of all servers; members.go: the members that they see; commits.go: the history of the
 //     commit index.

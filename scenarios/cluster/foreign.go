@@ -41,6 +41,7 @@ type foreign struct {
 	visitors  map[string]*visitor  // by machine
 	newcomers map[string]*newcomer // by machine
 	visited   bool                 // there has been an allowed visit
+	hadStray  bool                 // an empty server has joined it, and may become its leader
 }
 
 // A loan is the time in which a machine runs an agent of the foreign cluster.

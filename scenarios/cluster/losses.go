@@ -75,9 +75,9 @@ func (c *Cluster) setAside(loss *Loss, servers ...string) {
 func (c *Cluster) setAsideIfEmpty(name string) {
 	disk := c.World.Node(name).Disk()
 	isServer := slices.Contains(c.Plan.ServerNames(), name)
-	lacksCluster := disk.Content("/data/serf/cluster.json") == nil
+	lacksCluster := !isServer && disk.Content("/data/serf/cluster.json") == nil
 	lacksLog := isServer && disk.Content(raftDir+"/wal/meta.json") == nil
-	if len(c.outsiders) > 0 && lacksCluster {
+	if c.hasOtherHistory() && lacksCluster {
 		c.newAgents = append(c.newAgents, name)
 	}
 	mayJoinForeign := false
@@ -86,12 +86,22 @@ func (c *Cluster) setAsideIfEmpty(name string) {
 	}
 	switch {
 	case !lacksLog || c.outsiders[name] != nil:
-	case c.hasBootstrap(name) || len(c.outsiders) > 0:
+	case c.hasBootstrap(name) || c.hasOtherHistory():
 		c.setAside(c.beginLoss(c.World.Now()), name)
 	case mayJoinForeign: // its loss begins only if it does
 		c.outsiders[name] = &outsider{}
 		c.beginWatchingOutsiders()
 	}
+}
+
+// hasOtherHistory reports whether an outsider may have data that are not the cluster's. One that only waits has none.
+func (c *Cluster) hasOtherHistory() bool {
+	for _, o := range c.outsiders {
+		if o.loss != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // hasBootstrap reports whether a server's next process has the setting bootstrap; see spec.Agent.Bootstrap.

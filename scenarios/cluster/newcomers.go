@@ -22,9 +22,7 @@ func (f *foreign) noteNewcomer(machine string) bool {
 	if f == nil || !f.formed {
 		return false
 	}
-	if f.newcomers[machine] == nil { // otherwise it has only restarted
-		f.newcomers[machine] = &newcomer{}
-	}
+	f.newcomers[machine] = &newcomer{}
 	f.observeNewcomer(machine)
 	return true
 }
@@ -53,13 +51,15 @@ func (f *foreign) mayChooseForeign(machine string) bool {
 func (f *foreign) noticeStrayServer(e trace.Event) {
 	c := f.cluster
 	for _, server := range c.Plan.ServerNames() {
-		if f.newcomers[server] != nil && strings.Contains(e.Text, "EventMemberJoin: "+c.NodeName(server)+" ") {
+		runsEmpty := f.newcomers[server] != nil && f.lent[server] == nil
+		if runsEmpty && strings.Contains(e.Text, "EventMemberJoin: "+c.NodeName(server)+" ") {
 			c.World.After(0, func() { f.beginStay(server) }) // outside the foreign server's process
 		}
 	}
 }
 
-// beginStay tells the checks that an empty server has joined the foreign cluster, if it may. Otherwise check reports it.
+// beginStay tells the checks that an empty server has joined the foreign cluster, if it may. Otherwise the
+// checks of data and of the clusters stay in force.
 func (f *foreign) beginStay(server string) {
 	c := f.cluster
 	o := c.outsiders[server]
@@ -67,6 +67,7 @@ func (f *foreign) beginStay(server string) {
 		return
 	}
 	f.allowMixing(server)
+	f.hadStray = true
 	if o.loss == nil {
 		o.loss = c.beginLoss(c.World.Now()) // the writes of its clients go to the foreign cluster
 	}

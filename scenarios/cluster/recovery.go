@@ -23,7 +23,7 @@ func (r *recovery) try(ctx context.Context) error {
 	switch {
 	case !slices.Contains(servers, r.target) || !r.isItself(r.target):
 		return fmt.Errorf("%s is no server of the first datacenter", r.target)
-	case r.recovering || len(r.outsiders) > 0:
+	case r.recovering || r.hasOtherHistory() || r.outsiders[r.target] != nil:
 		return errors.New("the cluster is not complete again after an earlier recovery or loss of a disk")
 	}
 	r.recovering = true

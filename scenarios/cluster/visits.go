@@ -36,6 +36,9 @@ type visitor struct {
 	wasAlone bool          // at some moment of these joins, none of its servers could respond
 }
 
+// isAway reports whether the agent is on an allowed visit.
+func (v *visitor) isAway() bool { return v.visit != nil && v.visit.Until == 0 }
+
 // observe records whether the agent can reach a leader of its own cluster.
 func (v *visitor) observe(now time.Duration, works bool) {
 	switch {
@@ -79,6 +82,9 @@ func (f *foreign) observeOutages() {
 		works := leader != "" && !network.Separate(machine, leader)
 		v := f.visitors[machine]
 		v.observe(c.World.Now(), works)
+		if v.isAway() {
+			f.borrowed[c.NodeName(machine)] = true // a fault may have renamed it
+		}
 		if v.isJoining(c.World.Now()) {
 			v.observeServers(c.anyServerResponds(machine))
 		}
@@ -123,7 +129,7 @@ func (f *foreign) readLog(e trace.Event) {
 	case v == nil || f.lent[e.Node] != nil: // no client agent of the scenario
 	case id == f.clusterID:
 		world.After(0, func() { f.beginVisit(e.Node) }) // outside the agent's process
-	case v.visit != nil && v.visit.Until == 0:
+	case v.isAway():
 		v.visit.Until = world.Now()
 	}
 }
@@ -134,14 +140,17 @@ func (f *foreign) beginVisit(machine string) {
 	v := f.visitors[machine]
 	v.observeServers(c.anyServerResponds(machine))                     // the move may come before the next poll
 	stays := v.mayBeSent(c.World.Now()) || f.mayChooseForeign(machine) // it does not return by itself
-	if !stays && !v.mayMove(c.World.Now(), c.Plan.Scenario.Earliest(outageBeforeMove)) {
+	switch {
+	case v.isAway(): // it has restarted there
+	case stays || v.mayMove(c.World.Now(), c.Plan.Scenario.Earliest(outageBeforeMove)):
+		f.allowMixing(machine)
+		v.visit = c.beginLoss(c.World.Now()) // the writes of its clients go to the foreign cluster
+	default:
 		v.visit = nil
 		return
 	}
-	f.allowMixing(machine)
-	visit := c.beginLoss(c.World.Now()) // the writes of its clients go to the foreign cluster
-	v.visit = visit
 	if stays {
+		visit := v.visit
 		c.World.Go(func() { f.callBack(machine, visit) })
 	}
 }
@@ -167,7 +176,7 @@ func (f *foreign) callBack(machine string, visit *Loss) {
 			c.Request(machine, http.MethodPut, "/v1/agent/join/"+c.AddressOf(leader), "")
 		}
 	}
-	if !c.closed {
+	if !c.closed && !f.node.Running() { // the call of another agent may have ended too
 		f.start()
 	}
 }
@@ -176,7 +185,7 @@ func (f *foreign) callBack(machine string, visit *Loss) {
 func (f *foreign) comesFromVisit(machine string, p possession) bool {
 	if machine == foreignName {
 		isWritten := p.kind == "key" || p.kind == "node"
-		return f.visited && isWritten
+		return f.visited && isWritten || f.hadStray && p.kind == "leader"
 	}
 	v := f.visitors[machine]
 	return v != nil && v.visit != nil
