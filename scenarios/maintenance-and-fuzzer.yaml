@@ -3,7 +3,7 @@ about: >
   that mode to the operator.
 topics: [discovery]
 topology: {servers: 1, agents: 1, clients: 1}
-workload: {rate: 1, keys: 1, agent_fuzzers: 1}
+workload: {rate: 4, keys: 1, agent_fuzzers: 1}
 duration: 15s
 recovery: {brief: true}
 faults:
