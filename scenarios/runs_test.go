@@ -53,14 +53,24 @@ func TestLongChecksAllowAVisitToAnotherCluster(t *testing.T) {
 	}
 }
 
-// TestLongJoinDuringOutageMovesTheAgent checks that the scenario reaches the case that it is about.
-func TestLongJoinDuringOutageMovesTheAgent(t *testing.T) {
+// TestLongAgentsEnterTheForeignCluster checks that the scenarios reach the cases that they are about.
+func TestLongAgentsEnterTheForeignCluster(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
-	for seed := uint64(1); seed <= 3; seed++ {
-		r := run(t, load(t, "join-during-outage.yaml"), seed, launch.Perturb{})
-		if len(r.Losses) != 1 {
-			t.Errorf("Run() with seed %d: losses = %v, want one, for the visit", seed, r.Losses)
+	for _, c := range []struct {
+		file   string
+		agents int
+	}{
+		{"join-during-outage.yaml", 1},
+		{"empty-agents-stray.yaml", 2},
+		{"empty-server-claimed.yaml", 0},
+	} {
+		for seed := uint64(1); seed <= 2; seed++ {
+			r := run(t, load(t, c.file), seed, launch.Perturb{})
+			if len(r.Losses) != c.agents {
+				t.Errorf("Run(%s) with seed %d: losses = %v, want %d, one for each agent that enters the foreign cluster",
+					c.file, seed, r.Losses, c.agents)
+			}
 		}
 	}
 }

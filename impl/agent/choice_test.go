@@ -308,3 +308,58 @@ func TestDevAgentsJoin(t *testing.T) {
 		first.expect(root, "PUT /v1/agent/join/127.0.0.9", 500, "belongs to cluster")
 	})
 }
+
+// The other cluster has lost a client agent at the address that the empty server gets.
+func TestEmptyServerIgnoresClusterThatRemembersItsAddress(t *testing.T) {
+	for name, meanwhile := range map[string]func(site){
+		"as a live member":   func(site) {},
+		"as a failed member": func(site) { time.Sleep(time.Minute) },
+		"in its peers file":  func(s site) { s.crash("other"); s.run("other", 9, singleServer) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inSite(t, func(s site) {
+				s.settled("other", 9, singleServer).admin("PUT /v1/kv/foreign")
+				s.settled("former", 1, `retry_join = ["127.0.0.9"]`)
+				s.crash("former")
+				meanwhile(s)
+				first := s.run("s1", 1, oneOfThree)
+				time.Sleep(2 * time.Minute)
+				s.wantAlive(first.agent.Members(), "s1")
+				s.wantAlive(s.running["other"].agent.Members(), "other")
+
+				s.run("s2", 2, oneOfThree)
+				s.settled("s3", 3, oneOfThree).expect(root, "GET /v1/kv/foreign", 404, "")
+			})
+		})
+	}
+}
+
+// The cluster has only the server's address, and the server's retry_join does not lead to the cluster.
+func TestEmptyServerReturnsToItsCluster(t *testing.T) {
+	const stale = `retry_join = ["127.0.0.8"]`
+	for name, c := range map[string]struct {
+		retryJoin string
+		joinAt    string // the server at which an operator runs join, if any
+		joinHost  int
+	}{
+		"without retry_join":         {},
+		"as the only seed":           {retryJoin: joinFirst},
+		"by a join at the server":    {retryJoin: stale, joinAt: "s1", joinHost: 2},
+		"by a join from the cluster": {retryJoin: stale, joinAt: "s2", joinHost: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inSite(t, func(s site) {
+				_, s2, _ := s.threeServers()
+				s2.admin("PUT /v1/kv/k kept")
+				s.crash("s1")
+				empty := s.run("s1", 1, `server = true bootstrap_expect = 3`, emptyDisk, c.retryJoin)
+				if c.joinAt != "" {
+					time.Sleep(time.Minute)
+					s.wantAlive(empty.agent.Members(), "s1")
+					s.running[c.joinAt].admin("PUT /v1/agent/join/127.0.0.%d", c.joinHost)
+				}
+				empty.await(2*time.Minute, "GET /v1/kv/k?raw&stale", "kept")
+			})
+		})
+	}
+}

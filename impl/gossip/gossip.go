@@ -50,6 +50,7 @@ type Config struct {
 	PeersFile string                        // file that saves members' addresses across restarts; may be empty
 	WAN       bool                          // the pool spans datacenters
 	Cluster   clusterid.ID                  // this agent's cluster, if it is known; see cluster.go
+	Waiting   bool                          // the first value of Pool.SetWaiting
 	// RejoinAfter, if set, delays the attempts to reach the members from the last run until it is closed, by at most
 	// three seconds.
 	RejoinAfter <-chan struct{}
@@ -181,6 +182,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 		servers: map[string]liveServer{}, labeled: map[string]bool{}, unlabeled: map[string]bool{},
 	}
 	p.admission.clusters.own.Store(uint64(c.Cluster))
+	p.SetWaiting(c.Waiting)
 	if p.transport == nil {
 		if !c.WAN {
 			p.labels = newLabels(&p.admission.clusters, c.Logger)

@@ -20,7 +20,13 @@ import (
 // header, and only members that announce tagLabels get one, since earlier releases would drop the message.
 //
 // A join of a bare address has no label. It is refused after the exchange of member lists, which tells both sides why.
+//
+// So a label also marks a message as meant for a member that the sender remembers. A server that starts empty at that
+// member's address may be meant for another cluster, and can refuse such messages; see Pool.SetWaiting.
 const tagLabels = "labels"
+
+// formerMember stands for the name of a member of which only the address is known. A message to it has a label.
+const formerMember = "'former member'" // no node's name has quotation marks
 
 const (
 	labelSize     = 8             // a clusterid.ID, big-endian
@@ -49,19 +55,22 @@ func (l *labels) own() string {
 
 // forMember returns the label of a message to a member, which may be "".
 func (l *labels) forMember(name string) string {
-	if !l.clusters.readsLabels(name) {
+	if name != formerMember && !l.clusters.readsLabels(name) {
 		return ""
 	}
 	return l.own()
 }
 
-// check returns an error if label is that of another cluster.
+// check returns an error if label is that of another cluster, or of one for which this agent does not wait.
 func (l *labels) check(label string, from net.Addr) error {
 	if len(label) != labelSize {
 		return nil
 	}
 	own := l.clusters.ownID()
 	theirs := clusterid.ID(binary.BigEndian.Uint64([]byte(label)))
+	if own == clusterid.None {
+		return l.checkCaller(theirs, from)
+	}
 	if !own.Excludes(theirs) {
 		return nil
 	}
@@ -74,6 +83,19 @@ func (l *labels) check(label string, from net.Addr) error {
 	if own.Known() {
 		l.warnings.Do(func() { l.log.Warn("this agent and another refuse each other's gossip", "error", err) })
 	}
+	return err
+}
+
+// checkCaller is check for an agent without a cluster.
+func (l *labels) checkCaller(caller clusterid.ID, from net.Addr) error {
+	if !l.clusters.waiting.Load() {
+		return nil
+	}
+	if l.clusters.of(l.clusters.datacenter) == caller { // the agent has joined its servers, and is about to get its ID
+		return nil
+	}
+	err := &clusterid.MismatchError{Agent: "the agent at " + from.String(), Got: caller, Want: clusterid.Undecided}
+	l.warnings.Do(func() { l.log.Warn("a cluster calls a former member at this agent's address", "error", err) })
 	return err
 }
 

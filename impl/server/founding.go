@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -16,6 +17,9 @@ import (
 // A server without a raft log belongs to no cluster yet. Each attempt at retry_join decides anew: if the addresses lead to
 // a cluster that runs, the server waits to be added to that one, and otherwise it may create one. So the setting bootstrap
 // can stay in the file of a first server that later loses its disk.
+//
+// Meanwhile the server refuses a cluster that merely remembers a member at its address. The server cannot tell its own
+// former cluster from one that has used the address earlier, and that one would acknowledge its clients' writes.
 
 // founding is the state of a server without a raft log.
 type founding struct {
@@ -44,7 +48,10 @@ func (s *Server) RetryJoin(ctx context.Context, addresses []string) (int, error)
 		s.founding.setAsked()
 		return s.pool.Join(ctx, addresses)
 	}
-	existing, found := s.findCluster(ctx, addresses)
+	resolved, lookupErr := s.pool.Resolve(ctx, addresses) // Join reports the error
+	isOnlySeed := lookupErr == nil && s.config.LAN.areAllOwn(resolved)
+	s.pool.SetWaiting(!isOnlySeed) // the only seed has nobody to ask, so its cluster must find it
+	existing, found := s.findCluster(ctx, resolved)
 	if err := ctx.Err(); err != nil {
 		return 0, err
 	}
@@ -54,6 +61,20 @@ func (s *Server) RetryJoin(ctx context.Context, addresses []string) (int, error)
 		addresses = existing.Servers
 	}
 	return s.pool.Join(ctx, addresses)
+}
+
+// areAllOwn reports whether there are targets, and each is an address of this port. A machine's own name often resolves
+// to a loopback address.
+func (a Addresses) areAllOwn(targets []string) bool {
+	bind, _ := netip.ParseAddrPort(a.Bind) // the pool listens there
+	for _, text := range targets {
+		target, _ := netip.ParseAddrPort(text) // the zero value matches nothing below
+		isLocal := target.Addr().IsLoopback() && target.Port() == bind.Port() && bind.Addr().IsUnspecified()
+		if target != a.Advertise && target != bind && !isLocal {
+			return false
+		}
+	}
+	return len(targets) > 0
 }
 
 // LacksAddresses reports whether RetryJoin would let this server create a cluster alone, although a lookup has failed.

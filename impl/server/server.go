@@ -76,7 +76,8 @@ type Config struct {
 	// If neither of these is set, a new server waits to be added to an existing raft group.
 	Bootstrap       bool // create a group of one, without waiting for other servers
 	BootstrapExpect int  // create the first group once there are this many servers
-	// AwaitsJoin makes a server that needs no others to create a group wait until RetryJoin has found no cluster.
+	// AwaitsJoin says that the caller will call RetryJoin. A server without a log then leaves the choice of its cluster to
+	// that call: one that needs no others to create a group waits until RetryJoin has found no cluster.
 	AwaitsJoin bool
 
 	Limits Limits
@@ -275,7 +276,8 @@ func (s *Server) open(ctx context.Context) error {
 		return err
 	}
 	s.founding.asked = make(chan struct{})
-	if c.AwaitsJoin && !s.Raft().HadState() {
+	isUndecided := c.AwaitsJoin && !s.Raft().HadState()
+	if isUndecided {
 		// The configuration comes before the addresses that the server remembers. One that has also left is being moved.
 		c.Gossip.Rejoin = false
 	} else {
@@ -299,7 +301,7 @@ func (s *Server) open(ctx context.Context) error {
 	s.pool, err = gossip.Start(ctx, gossip.Config{
 		Name: c.NodeName, Bind: c.LAN.Bind, Advertise: c.LAN.Advertise, Tags: tags, Cluster: s.cluster.ID(),
 		Admit: gossip.Only(c.Datacenter), Events: c.Events, Logger: s.log, Metrics: s.config.Metrics, Settings: c.Gossip,
-		PeersFile: c.peersFile("lan"), RejoinAfter: s.founding.asked, ServerRemoved: s.serverRemoved,
+		PeersFile: c.peersFile("lan"), RejoinAfter: s.founding.asked, Waiting: isUndecided, ServerRemoved: s.serverRemoved,
 	})
 	if err == nil && s.wan.err == nil {
 		s.startRouter()

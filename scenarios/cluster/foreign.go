@@ -41,7 +41,8 @@ type foreign struct {
 	visitors  map[string]*visitor  // by machine
 	newcomers map[string]*newcomer // by machine
 	visited   bool                 // there has been an allowed visit
-	hadStray  bool                 // an empty server has joined it, and may become its leader
+	strays    map[string]bool      // the servers that have joined it with an empty disk, and may become its leader
+	joins     map[string]int       // by machine: the operator's joins with it that have not returned
 }
 
 // A loan is the time in which a machine runs an agent of the foreign cluster.
@@ -59,7 +60,7 @@ func (c *Cluster) StartForeign() {
 
 func newForeign(c *Cluster) *foreign {
 	f := &foreign{cluster: c, borrowed: map[string]bool{}, lent: map[string]*loan{}, visitors: map[string]*visitor{},
-		newcomers: map[string]*newcomer{}}
+		newcomers: map[string]*newcomer{}, strays: map[string]bool{}, joins: map[string]int{}}
 	for _, machine := range c.Plan.AgentNames() {
 		f.visitors[machine] = &visitor{}
 	}
@@ -86,6 +87,9 @@ func (c *Cluster) ForeignAddress(machine string) (end func()) {
 // ForeignJoin implements faults.Fleet.
 func (c *Cluster) ForeignJoin(machine string) (end func()) {
 	c.withForeign(func(f *foreign) {
+		f.joins[machine]++
+		defer func() { f.joins[machine]-- }()
+		f.observeNewcomers()
 		if v := f.visitors[machine]; v != nil {
 			v.beginJoin(c.World.Now())
 			defer func() { v.endJoin(c.World.Now()) }()
@@ -107,6 +111,7 @@ func (c *Cluster) ForeignMachine(machine string) (end func()) {
 		}
 		f.borrowed[c.NodeName(machine)] = true
 		f.lent[machine] = &loan{}
+		f.observeNewcomers()
 		node.Start(f.clientAgent(c.NodeName(machine)))
 	})
 	return func() {

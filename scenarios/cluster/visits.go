@@ -89,9 +89,7 @@ func (f *foreign) observeOutages() {
 			v.observeServers(c.anyServerResponds(machine))
 		}
 	}
-	for _, machine := range c.Plan.MemberNames() {
-		f.observeNewcomer(machine)
-	}
+	f.observeNewcomers()
 }
 
 // anyServerResponds reports whether a machine is sure to get a response from one of the cluster's servers.
@@ -185,7 +183,10 @@ func (f *foreign) callBack(machine string, visit *Loss) {
 func (f *foreign) comesFromVisit(machine string, p possession) bool {
 	if machine == foreignName {
 		isWritten := p.kind == "key" || p.kind == "node"
-		return f.visited && isWritten || f.hadStray && p.kind == "leader"
+		if isWritten {
+			return f.visited
+		}
+		return p.kind == "leader" && len(f.strays) > 0
 	}
 	v := f.visitors[machine]
 	return v != nil && v.visit != nil
