@@ -52,7 +52,7 @@ type Config struct {
 	Cluster   clusterid.ID                  // this agent's cluster, if it is known; see cluster.go
 	Waiting   bool                          // the first value of Pool.SetWaiting
 	// RejoinAfter, if set, delays the attempts to reach the members from the last run until it is closed, by at most
-	// three seconds.
+	// three seconds. A Waiting agent logs its refusals only from then on.
 	RejoinAfter <-chan struct{}
 	// Admit, if set, refuses an agent by returning an error with the reason. It may be called under
 	// memberlist's locks, so it must not call the Pool.
@@ -185,7 +185,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	p.SetWaiting(c.Waiting)
 	if p.transport == nil {
 		if !c.WAN {
-			p.labels = newLabels(&p.admission.clusters, c.Logger)
+			p.labels = newLabels(&p.admission.clusters, c.RejoinAfter, c.Logger)
 		}
 		if p.transport, err = listen(ctx, c.Bind, c.Advertise, keys.enforced, p.labels); err != nil {
 			return nil, err
@@ -516,7 +516,7 @@ func (p *Pool) resolveAll(ctx context.Context, addresses []string) (targets []st
 }
 
 func (p *Pool) resolve(ctx context.Context, address string) ([]string, error) {
-	// memberlist only passes a node's name on to the transport, which has no use for it.
+	// With a node's name the join could get a label, which a waiting agent refuses; see SetWaiting.
 	if slash := strings.LastIndexByte(address, '/'); slash > 0 && !strings.Contains(address, "://") {
 		address = address[slash+1:]
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+	"github.com/hashicorp/serf/serf"
 	"golang.org/x/time/rate"
 
 	"tribune/impl/internal/clusterid"
@@ -25,8 +26,19 @@ import (
 // member's address may be meant for another cluster, and can refuse such messages; see Pool.SetWaiting.
 const tagLabels = "labels"
 
-// formerMember stands for the name of a member of which only the address is known. A message to it has a label.
-const formerMember = "'former member'" // no node's name has quotation marks
+// anyMember takes the place of a member's name in a message that must have a label. No node's name has quotation marks.
+const anyMember = "'member'"
+
+// withLabel returns the form of a gossip address with which memberlist's join has a label.
+func withLabel(address string) string { return anyMember + "/" + address }
+
+// joinAddress returns the address for a join with a member. The join has a label if the member reads labels.
+func joinAddress(m serf.Member) string {
+	if m.Tags[tagLabels] == "" {
+		return address(m)
+	}
+	return withLabel(address(m))
+}
 
 const (
 	labelSize     = 8             // a clusterid.ID, big-endian
@@ -37,11 +49,12 @@ const (
 type labels struct {
 	clusters *clusters
 	log      *slog.Logger
-	warnings rate.Sometimes // a former cluster sends several messages a second
+	warnings rate.Sometimes  // a former cluster sends several messages a second
+	asked    <-chan struct{} // Config.RejoinAfter
 }
 
-func newLabels(c *clusters, log *slog.Logger) *labels {
-	return &labels{clusters: c, log: log, warnings: rate.Sometimes{Interval: time.Minute}}
+func newLabels(c *clusters, asked <-chan struct{}, log *slog.Logger) *labels {
+	return &labels{clusters: c, asked: asked, log: log, warnings: rate.Sometimes{Interval: time.Minute}}
 }
 
 // own returns the label of this agent's messages, or "" if it has no cluster.
@@ -55,7 +68,7 @@ func (l *labels) own() string {
 
 // forMember returns the label of a message to a member, which may be "".
 func (l *labels) forMember(name string) string {
-	if name != formerMember && !l.clusters.readsLabels(name) {
+	if name != anyMember && !l.clusters.readsLabels(name) {
 		return ""
 	}
 	return l.own()
@@ -95,7 +108,11 @@ func (l *labels) checkCaller(caller clusterid.ID, from net.Addr) error {
 		return nil
 	}
 	err := &clusterid.MismatchError{Agent: "the agent at " + from.String(), Got: caller, Want: clusterid.Undecided}
-	l.warnings.Do(func() { l.log.Warn("a cluster calls a former member at this agent's address", "error", err) })
+	select {
+	case <-l.asked:
+		l.warnings.Do(func() { l.log.Warn("a cluster calls a former member at this agent's address", "error", err) })
+	default: // retry_join is probably about to lead to the caller
+	}
 	return err
 }
 

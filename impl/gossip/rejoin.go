@@ -6,7 +6,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/serf/serf"
@@ -125,7 +124,8 @@ func (p *Pool) joinMissing(ctx context.Context, missing []string) {
 }
 
 // joinFormerMember joins the agent at an address from the peers file. An empty server may have that address by now, and
-// needs a label to tell this join from an operator's. Other agents get none, since the file does not say which read labels.
+// needs a label to tell this join from an operator's. So a server without a cluster ID gets one. If its release reads no
+// labels, that server must join by itself.
 func (p *Pool) joinFormerMember(ctx context.Context, target string) error {
 	if p.labels != nil && p.Cluster().Known() {
 		members, err := p.fetchMembers(ctx, target, nil)
@@ -133,7 +133,7 @@ func (p *Pool) joinFormerMember(ctx context.Context, target string) error {
 			return err
 		}
 		if other := p.sighting(target, members); other.IsServer && other.Cluster == clusterid.None {
-			target = formerMember + "/" + target
+			target = withLabel(target)
 		}
 	}
 	_, err := p.serf.Join([]string{target}, true)
@@ -151,7 +151,7 @@ func (p *Pool) announce() {
 	}
 	// ignoreOld must be false, or serf would drop user events that are still on their way to this agent.
 	chosen := live[rand.IntN(len(live))]
-	if _, err := p.serf.Join([]string{namedAddress(chosen)}, false); err != nil {
+	if _, err := p.serf.Join([]string{joinAddress(chosen)}, false); err != nil {
 		p.log.Info("could not contact a member", "error", err)
 	}
 }
@@ -181,14 +181,6 @@ func addresses(members []serf.Member) []string {
 
 func address(m serf.Member) string {
 	return net.JoinHostPort(m.Addr.String(), strconv.Itoa(int(m.Port)))
-}
-
-// namedAddress returns the form of a member's address with which a join gets a label.
-func namedAddress(m serf.Member) string {
-	if strings.Contains(m.Name, "/") { // memberlist would take the rest of the name for the host
-		return address(m)
-	}
-	return m.Name + "/" + address(m)
 }
 
 func without(list, drop []string) []string {

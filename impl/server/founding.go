@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"context"
-	"net/netip"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -45,12 +44,12 @@ func (s *Server) hasLog() bool { return s.Raft().HadState() || s.Raft().Status()
 // RetryJoin is Join for the addresses of retry_join. For a server without a raft log, it first decides on the cluster.
 func (s *Server) RetryJoin(ctx context.Context, addresses []string) (int, error) {
 	if s.hasLog() {
+		s.pool.SetWaiting(false)
 		s.founding.setAsked()
 		return s.pool.Join(ctx, addresses)
 	}
 	resolved, lookupErr := s.pool.Resolve(ctx, addresses) // Join reports the error
-	isOnlySeed := lookupErr == nil && s.config.LAN.areAllOwn(resolved)
-	s.pool.SetWaiting(!isOnlySeed) // the only seed has nobody to ask, so its cluster must find it
+	s.pool.SetWaiting(lookupErr != nil || !s.config.isOnlySeed(resolved))
 	existing, found := s.findCluster(ctx, resolved)
 	if err := ctx.Err(); err != nil {
 		return 0, err
@@ -61,20 +60,6 @@ func (s *Server) RetryJoin(ctx context.Context, addresses []string) (int, error)
 		addresses = existing.Servers
 	}
 	return s.pool.Join(ctx, addresses)
-}
-
-// areAllOwn reports whether there are targets, and each is an address of this port. A machine's own name often resolves
-// to a loopback address.
-func (a Addresses) areAllOwn(targets []string) bool {
-	bind, _ := netip.ParseAddrPort(a.Bind) // the pool listens there
-	for _, text := range targets {
-		target, _ := netip.ParseAddrPort(text) // the zero value matches nothing below
-		isLocal := target.Addr().IsLoopback() && target.Port() == bind.Port() && bind.Addr().IsUnspecified()
-		if target != a.Advertise && target != bind && !isLocal {
-			return false
-		}
-	}
-	return len(targets) > 0
 }
 
 // LacksAddresses reports whether RetryJoin would let this server create a cluster alone, although a lookup has failed.

@@ -79,6 +79,7 @@ type Config struct {
 	// AwaitsJoin says that the caller will call RetryJoin. A server without a log then leaves the choice of its cluster to
 	// that call: one that needs no others to create a group waits until RetryJoin has found no cluster.
 	AwaitsJoin bool
+	Discovers  bool // a program finds some of the addresses for RetryJoin
 
 	Limits Limits
 	ACL    ACLConfig

@@ -41,7 +41,8 @@ type foreign struct {
 	visitors  map[string]*visitor  // by machine
 	newcomers map[string]*newcomer // by machine
 	visited   bool                 // there has been an allowed visit
-	strays    map[string]bool      // the servers that have joined it with an empty disk, and may become its leader
+	hadStray  bool                 // an empty server has joined it, and may become its leader
+	strays    map[string]bool      // those servers, until they are back in their own cluster
 	joins     map[string]int       // by machine: the operator's joins with it that have not returned
 }
 

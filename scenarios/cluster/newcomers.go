@@ -16,7 +16,7 @@ import (
 type newcomer struct {
 	// Each is set if it has held at some moment since the start.
 	missedLeader bool // its cluster had no leader that was sure to respond
-	wasLed       bool // its retry_join, or an operator's join, led to the foreign cluster
+	wasLed       bool // see leadsToForeign
 }
 
 // noteNewcomer records that a machine starts empty, and reports whether it could join the foreign cluster. f may be nil.
@@ -50,15 +50,28 @@ func (f *foreign) observeNewcomer(machine string) {
 	}
 }
 
-// leadsToForeign reports whether a machine's retry_join, or an operator's join, may lead to the foreign cluster now.
+// leadsToForeign reports whether something may now bring a newcomer and the foreign cluster together. That this cluster
+// remembers the machine's address is not enough.
 func (f *foreign) leadsToForeign(machine string) bool {
-	if f.joins[machine] > 0 {
+	c := f.cluster
+	switch {
+	case f.joins[machine] > 0: // an operator's join
+		return true
+	case len(c.joinAddresses(machine)) == 0 || !c.upgraded(machine): // it joins any cluster that calls it
 		return true
 	}
-	for _, server := range f.cluster.Plan.ServerNames() {
-		// An empty server passes the operator's join on to those that ask it.
-		isForeign := f.lent[server] != nil || f.strays[server] || f.joins[server] > 0
-		if server != machine && isForeign {
+	for _, server := range c.Plan.ServerNames() { // every agent's retry_join names these machines
+		switch {
+		case server != machine && f.lent[server] != nil:
+			return true
+		case f.strays[server]: // the newcomer itself may be that server, and remember its peers
+			return true
+		case f.joins[server] > 0 && f.newcomers[server] != nil: // it is about to stray
+			return true
+		}
+	}
+	for _, agent := range c.Plan.AgentNames() {
+		if f.visitors[agent].isAway() { // its retry_join takes empty servers along
 			return true
 		}
 	}
@@ -94,6 +107,7 @@ func (f *foreign) beginStay(server string) {
 	}
 	f.allowMixing(server)
 	f.strays[server] = true
+	f.hadStray = true
 	if o.loss == nil {
 		o.loss = c.beginLoss(c.World.Now()) // the writes of its clients go to the foreign cluster
 	}

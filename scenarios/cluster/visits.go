@@ -118,6 +118,7 @@ func (f *foreign) readLog(e trace.Event) {
 	_, id, _ := strings.Cut(e.Text, " cluster=")
 	if id != f.clusterID {
 		delete(f.newcomers, e.Node)
+		delete(f.strays, e.Node)
 	}
 	world := f.cluster.World
 	v := f.visitors[e.Node]
@@ -186,7 +187,7 @@ func (f *foreign) comesFromVisit(machine string, p possession) bool {
 		if isWritten {
 			return f.visited
 		}
-		return p.kind == "leader" && len(f.strays) > 0
+		return p.kind == "leader" && f.hadStray
 	}
 	v := f.visitors[machine]
 	return v != nil && v.visit != nil
