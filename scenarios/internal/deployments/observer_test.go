@@ -32,6 +32,7 @@ type cluster struct {
 	keys     []string   // that it has acknowledged; each beat adds one
 	serial   int        // of the last beat that it has acknowledged
 	lastBeat time.Duration
+	lastTry  time.Duration // when the latest beat was sent, which may never be acknowledged
 	since    time.Duration // no beat has been missing since then
 }
 
@@ -130,6 +131,7 @@ func (s *site) newCluster(founder *machine, r *recovery) *cluster {
 
 func (s *site) writeBeat(leader *machine, c *cluster) {
 	text := fmt.Sprintf("%d-%d", c.number, c.serial+1)
+	c.lastTry = s.world.Now()
 	if !s.put(leader, "/v1/kv/kept/"+text, "") || !s.put(leader, "/v1/kv/beat", text) {
 		return
 	}
@@ -229,7 +231,9 @@ func (s *site) hear(m *machine, b beat) {
 	if !slices.Contains(m.past, b.cluster) {
 		m.past = append(m.past, b.cluster)
 	}
-	isLive := b.serial > b.cluster.serial || s.works(b.cluster)
+	// A beat that a power failure has interrupted stays unacknowledged, and a recovered server may have it.
+	isUnderWay := b.serial > b.cluster.serial && b.cluster.lastTry >= m.started
+	isLive := isUnderWay || s.works(b.cluster)
 	if m.settings.Server && isLive {
 		m.log = b.cluster
 		m.recovery = nil

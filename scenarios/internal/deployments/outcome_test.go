@@ -82,9 +82,24 @@ func isDisturbed(servers []*machine, t time.Duration) bool {
 	})
 }
 
+// lacksVoter is isDisturbed for the voters of a cluster, apart from except, which may be nil.
+func (s *site) lacksVoter(c *cluster, except *machine, t time.Duration) bool {
+	isOtherDisturbed := func(m *machine) bool { return (m == nil || m != except) && isDisturbed([]*machine{m}, t) }
+	if slices.ContainsFunc(c.voters, isOtherDisturbed) {
+		return true
+	}
+	if c.leader != nil {
+		s.readVoters(c, c.leader, aWhile) // a server may have got its vote after the last beat
+	}
+	return slices.ContainsFunc(c.voters, isOtherDisturbed)
+}
+
 // checkOutage checks that a cluster has had a reason for the beats that are missing.
 func (s *site) checkOutage(c *cluster) {
-	if c.serial > 0 && !isDisturbed(append(slices.Clone(c.voters), c.leader), c.lastBeat) {
+	if c.serial == 0 || isDisturbed([]*machine{c.leader}, c.lastBeat) {
+		return
+	}
+	if !s.lacksVoter(c, nil, c.lastBeat) {
 		s.violate(noHarm, "%v has accepted no write for %v", c, s.world.Now()-c.lastBeat)
 	}
 }
@@ -97,7 +112,7 @@ func (s *site) checkFailedQuery(m *machine, r response) {
 		return
 	}
 	wasDown := m != c.leader && s.world.Now()-c.since < aWhile
-	if !wasDown && !isDisturbed(without(c.voters, m), s.world.Now()) {
+	if !wasDown && !s.lacksVoter(c, m, s.world.Now()) {
 		s.violate(noHarm, "a blocking query at %s has failed: %s", m.name, r.body)
 	}
 }

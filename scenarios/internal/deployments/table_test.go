@@ -151,6 +151,11 @@ func TestLongCloseCalls(t *testing.T) {
 			{Event: "pause", Target: clientAgent},
 			{Event: "overlap-leave", Target: firstServer, Delay: 5 * time.Second},
 		}},
+		// The second voter is paused before any beat has shown its vote.
+		{Layout: layout{threeExpected, joinSeed}, Steps: []step{
+			{Event: "recovery-twice", Target: firstServer},
+			{Event: "long-pause", Target: lastServer, Delay: 25 * time.Second},
+		}},
 	}
 	const seeds = 8
 	for i := range uint64(seeds) {
