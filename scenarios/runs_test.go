@@ -65,7 +65,7 @@ func TestLongAgentsEnterTheForeignCluster(t *testing.T) {
 		{"empty-agents-stray.yaml", 2},
 		{"empty-server-claimed.yaml", 0},
 	} {
-		for seed := uint64(1); seed <= 2; seed++ {
+		for seed := uint64(1); seed <= 3; seed++ {
 			r := run(t, load(t, c.file), seed, launch.Perturb{})
 			if len(r.Losses) != c.agents {
 				t.Errorf("Run(%s) with seed %d: losses = %v, want %d, one for each agent that enters the foreign cluster",
