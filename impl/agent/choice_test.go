@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/harness/lab"
 	"tribune/impl/config"
 	"tribune/sim/simnet"
 )
@@ -334,14 +335,16 @@ func TestEmptyServerIgnoresClusterThatRemembersItsAddress(t *testing.T) {
 	}
 }
 
-// The cluster has only the server's address, and the server's retry_join does not lead to the cluster.
+// The cluster still has the server's address. If the server's retry_join leads nowhere, the server waits, and logs why.
 func TestEmptyServerReturnsToItsCluster(t *testing.T) {
 	const stale = `retry_join = ["127.0.0.8"]`
+	const warning = "a cluster calls a former member at this agent's address"
 	for name, c := range map[string]struct {
 		retryJoin string
 		joinAt    string // the server at which an operator runs join, if any
 		joinHost  int
 	}{
+		"by its retry_join":          {retryJoin: joinThree},
 		"without retry_join":         {},
 		"as the only seed":           {retryJoin: joinFirst},
 		"by a join at the server":    {retryJoin: stale, joinAt: "s1", joinHost: 2},
@@ -352,13 +355,19 @@ func TestEmptyServerReturnsToItsCluster(t *testing.T) {
 				_, s2, _ := s.threeServers()
 				s2.admin("PUT /v1/kv/k kept")
 				s.crash("s1")
-				empty := s.run("s1", 1, `server = true bootstrap_expect = 3`, emptyDisk, c.retryJoin)
+				var log lab.Output
+				empty := s.loggingTo(&log).run("s1", 1, `server = true bootstrap_expect = 3`, emptyDisk, c.retryJoin)
 				if c.joinAt != "" {
 					time.Sleep(time.Minute)
 					s.wantAlive(empty.agent.Members(), "s1")
 					s.running[c.joinAt].admin("PUT /v1/agent/join/127.0.0.%d", c.joinHost)
 				}
 				empty.await(2*time.Minute, "GET /v1/kv/k?raw&stale", "kept")
+
+				hasWaited := c.retryJoin == stale
+				if got := strings.Contains(log.String(), warning); got != hasWaited {
+					s.Errorf("the server logged %q: %t, want %t:\n%s", warning, got, hasWaited, log.String())
+				}
 			})
 		})
 	}

@@ -2,6 +2,7 @@ package agent_test
 
 import (
 	"fmt"
+	"io"
 	"log/slog"
 	"maps"
 	"net/http"
@@ -25,11 +26,18 @@ import (
 type site struct {
 	machine
 	running map[string]aclAgent // by node name
+	log     slog.Handler        // of the agents that it starts
+}
+
+// loggingTo returns the same site, but the agents that are started through the result write their log to w.
+func (s site) loggingTo(w io.Writer) site {
+	s.log = slog.NewTextHandler(w, nil)
+	return s
 }
 
 func inSite(t *testing.T, f func(s site)) {
 	inWorld(t, func(w world) {
-		s := site{w.machine(1), map[string]aclAgent{}}
+		s := site{w.machine(1), map[string]aclAgent{}, slog.DiscardHandler}
 		defer func() { s.crash(slices.Sorted(maps.Keys(s.running))...) }()
 		f(s)
 	})
@@ -64,7 +72,7 @@ func (s site) runWith(name string, host int, change func(*config.Config), settin
 		s.Fatal(err)
 	}
 	change(c)
-	a, err := s.tryStartWith(c, slog.DiscardHandler)
+	a, err := s.tryStartWith(c, s.log)
 	if err != nil {
 		s.Fatalf("start %s: %v", name, err)
 	}
