@@ -84,14 +84,19 @@ func isDisturbed(servers []*machine, t time.Duration) bool {
 
 // lacksVoter is isDisturbed for the voters of a cluster, apart from except, which may be nil.
 func (s *site) lacksVoter(c *cluster, except *machine, t time.Duration) bool {
-	isOtherDisturbed := func(m *machine) bool { return (m == nil || m != except) && isDisturbed([]*machine{m}, t) }
-	if slices.ContainsFunc(c.voters, isOtherDisturbed) {
+	others := func() []*machine {
+		if except == nil { // without would drop the voters that have no machine
+			return c.voters
+		}
+		return without(c.voters, except)
+	}
+	if isDisturbed(others(), t) {
 		return true
 	}
 	if c.leader != nil {
 		s.readVoters(c, c.leader, aWhile) // a server may have got its vote after the last beat
 	}
-	return slices.ContainsFunc(c.voters, isOtherDisturbed)
+	return isDisturbed(others(), t)
 }
 
 // checkOutage checks that a cluster has had a reason for the beats that are missing.
