@@ -149,8 +149,8 @@ func (p *Pool) announce() {
 	if len(live) == 0 {
 		return
 	}
-	// ignoreOld must be false, or serf would drop user events that are still on their way to this agent.
 	chosen := live[rand.IntN(len(live))]
+	// ignoreOld must be false, or serf would drop user events that are still on their way to this agent.
 	if _, err := p.serf.Join([]string{joinAddress(chosen)}, false); err != nil {
 		p.log.Info("could not contact a member", "error", err)
 	}
