@@ -21,3 +21,6 @@ func NewAdmission(admit func(api.Member) error) interface {
 } {
 	return &admission{moves: newMoves("", ""), codec: pack.New(&codec.MsgpackHandle{}), admit: admit}
 }
+
+// PruneAnyway sends the message that prunes a member, as an agent does that lists the member as failed.
+func (p *Pool) PruneAnyway(name string) error { return p.serf.RemoveFailedNodePrune(name) }

@@ -6,7 +6,8 @@
 //
 // The pool reconnects automatically after an outage of all agents, and after agents have restarted in
 // separate groups; see rejoin.go. recall.go brings members back after a partition. remove.go removes members at
-// an operator's request. spread.go keeps events moving while the failure detector fills memberlist's packets.
+// an operator's request, and restore.go keeps those that return meanwhile. spread.go keeps events moving while the failure
+// detector fills memberlist's packets.
 package gossip
 
 import (
@@ -145,6 +146,7 @@ type Pool struct {
 	reconnects     chan reconnect     // see exchangeLists
 	recallers      chan serf.Member   // agents that have recalled this one
 	leaving        chan string        // names of members that were listed as leaving; see leaving.go
+	erased         chan serf.Member   // live members that serf has erased; see restore.go
 	events         chan serf.Event
 	userEvents     chan<- api.RawEvent
 	counters       map[serf.EventType]metrics.Counter // events by type
@@ -207,6 +209,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	p.spreader = NewSpreader(p.settings, p.transport)
 	p.reconnects = make(chan reconnect, eventBuffer)
 	p.leaving = make(chan string, eventBuffer)
+	p.erased = make(chan serf.Member, eventBuffer)
 	p.reunited = make(chan struct{}, 1)
 	p.recallers = make(chan serf.Member, eventBuffer)
 	if p.serf, err = serf.Create(sc); err != nil {
@@ -223,6 +226,7 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 	p.maintainer.Go(func() { p.serveRecalls(ctx) })
 	p.maintainer.Go(func() { p.watchLeaving(ctx) })
 	p.maintainer.Go(func() { p.completeRemovals(ctx) })
+	p.maintainer.Go(func() { p.restoreMembers(ctx) })
 	p.maintainer.Go(func() { p.watchAckRatio(ctx, sc.MemberlistConfig.ProbeInterval) })
 	return p, nil
 }
@@ -312,6 +316,9 @@ func (p *Pool) watch() {
 				p.receiveRecall(e)
 				continue
 			case serf.MemberEvent:
+				if m, ok := erasedAlive(e); ok && p.restoreLater(m) {
+					continue
+				}
 				p.forget(e)
 				p.detectReunion(e)
 				p.admission.moves.record(e)

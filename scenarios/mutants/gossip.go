@@ -209,3 +209,19 @@ func eventCrowdedOut() Mutant {
 		}},
 	}
 }
+
+func erasedAlive() Mutant {
+	return Mutant{
+		Name:     "erased-alive",
+		Area:     "gossip",
+		Bug:      "a member that returns while force-leave prunes it is missing from the member lists forever",
+		Scenario: "late-prune.yaml",
+		Patches: []overlay.Patch{{
+			Name: "erased-alive",
+			Why:  "the pool accepts that serf erases a live member",
+			File: "tribune/impl/gossip/restore.go",
+			Old:  "	return m, !isDown(m)\n",
+			New:  "	return m, false\n",
+		}},
+	}
+}

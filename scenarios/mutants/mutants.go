@@ -131,6 +131,7 @@ func definitions() []Mutant {
 		discoveredOnce(),
 		meekRefutation(),
 		saidOnce(),
+		erasedAlive(),
 		nowhere(),
 		driftingFit(),
 		eventTwice(),
