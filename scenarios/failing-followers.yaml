@@ -1,10 +1,12 @@
 about: >
   The servers' disks fail one after the other under heavy load. A follower whose disk fails rejects
-  entries, exits and restarts. It must then receive all missing entries.
+  entries, exits and restarts. It must then receive all missing entries. The links are slower than
+  the disks, so the leader has further entries to send when a rejection arrives.
 topics: [disks, raft]
 topology: {servers: 5, clients: 16}
-disk: {sync: 8ms}
-workload: {rate: 300, keys: 20, mix: {get: 20, put: 80}}
+network: {latency: 20ms}
+disk: {sync: 2ms}
+workload: {rate: 150, keys: 20, mix: {get: 20, put: 80}}
 duration: 40s
 seeds: 1
 faults:

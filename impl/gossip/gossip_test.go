@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
-	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -390,27 +389,6 @@ func TestForceLeaveBeforeFailureIsDetected(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestPruneOfLiveMember(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.startJoined(3)
-		time.Sleep(5 * time.Second)
-		before := w.pool(3).Members()
-		if err := w.pool(1).PruneAnyway(name(2)); err != nil {
-			w.Fatal(err)
-		}
-		time.Sleep(time.Minute)
-		for i := 1; i <= 3; i++ {
-			if got := w.pool(i).Members(); !reflect.DeepEqual(got, before) {
-				w.Errorf("after a prune of the live %s, Members() at %s = %v, want %v", name(2), name(i), got, before)
-			}
-		}
-
-		w.close(2)
-		time.Sleep(time.Minute)
-		w.wantView(3, "node01:alive node02:failed node03:alive")
-	})
 }
 
 func TestAdmit(t *testing.T) {
