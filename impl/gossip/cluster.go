@@ -207,7 +207,7 @@ func (c *clusters) verifyList(members []*serf.Member) error {
 // ownMembers returns serf's members without those of another cluster in this agent's datacenter.
 func (p *Pool) ownMembers() []serf.Member {
 	own := p.Cluster()
-	members := p.serf.Members()
+	members := p.completeMembers()
 	p.noteLeaving(members)
 	return slices.DeleteFunc(members, func(m serf.Member) bool {
 		foreign := own.Excludes(clusterOf(m.Tags))

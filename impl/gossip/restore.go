@@ -3,6 +3,8 @@ package gossip
 import (
 	"context"
 	"slices"
+	"strconv"
+	"time"
 
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
@@ -12,7 +14,18 @@ import (
 // live member some seconds later, even if it has objected. memberlist still has the member, and so never reports its
 // join again. The leader would deregister the node, and remove a server from the raft group.
 //
-// So the pool keeps such an erasure from its user, and reports the join to serf itself.
+// So the pool reports the join to serf itself. Its user gets neither the event of the erasure, nor a list from between.
+
+const (
+	serfPushPullType = 2 // serf's messagePushPullType
+	// maxRestorePause ends the growing pauses of completeMembers, which take twice as long together.
+	maxRestorePause = 128 * time.Millisecond
+)
+
+// statusTimes has the field of serf's messagePushPull that holds the Lamport time of each member's status.
+type statusTimes struct {
+	StatusLTimes map[string]uint64
+}
 
 // erasedAlive returns the member of e if serf has erased it although it is not down.
 func erasedAlive(e serf.MemberEvent) (m serf.Member, ok bool) {
@@ -23,12 +36,30 @@ func erasedAlive(e serf.MemberEvent) (m serf.Member, ok bool) {
 	return m, !isDown(m)
 }
 
+// completeMembers returns serf's members. If one is missing that memberlist has, it waits briefly for its restoration.
+func (p *Pool) completeMembers() []serf.Member {
+	for pause := time.Millisecond; ; pause *= 2 {
+		missing := p.serf.Memberlist().NumMembers() // a failure between the two calls only costs a pause
+		members := p.serf.Members()
+		for _, m := range members {
+			if !isDown(m) {
+				missing--
+			}
+		}
+		if missing <= 0 || pause > maxRestorePause {
+			return members
+		}
+		time.Sleep(pause)
+	}
+}
+
 // restoreLater passes m to restoreMembers. It returns false if the queue is full.
 func (p *Pool) restoreLater(m serf.Member) bool {
 	select {
 	case p.erased <- m:
 		return true
 	default:
+		p.log.Warn("removed a live member: too many were pruned at once; restart it", "member", m.Name)
 		return false
 	}
 }
@@ -40,7 +71,6 @@ func (p *Pool) restoreMembers(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case m := <-p.erased:
-			p.log.Warn("not removing a member: it is alive", "member", m.Name)
 			if err := p.restore(m); err != nil {
 				p.log.Error("could not restore a member", "member", m.Name, "error", err)
 			}
@@ -50,14 +80,18 @@ func (p *Pool) restoreMembers(ctx context.Context) {
 
 // restore makes serf list a member again, as alive or failed according to memberlist.
 func (p *Pool) restore(m serf.Member) error {
-	if _, listed := p.find(m.Name); listed { // it has failed and joined again since
+	hasRejoined := slices.ContainsFunc(p.serf.Members(), func(other serf.Member) bool { return other.Name == m.Name })
+	if hasRejoined {
 		return nil
+	}
+	if err := p.outdateLeaves(m.Name); err != nil {
+		return err
 	}
 	tags, err := p.codec.Encode(m.Tags)
 	if err != nil {
 		return err
 	}
-	// memberlist's own Node may be read only under its lock.
+	// The address and the tags in memberlist's own Node may change while they are read.
 	node := &memberlist.Node{
 		Name: m.Name, Addr: m.Addr, Port: m.Port, Meta: append([]byte{tagMagicByte}, tags...),
 		PMin: m.ProtocolMin, PMax: m.ProtocolMax, PCur: m.ProtocolCur,
@@ -67,6 +101,7 @@ func (p *Pool) restore(m serf.Member) error {
 	for {
 		p.settings.Events.NotifyJoin(node)
 		if p.isProbed(m.Name) {
+			p.log.Warn("not removing a member: it is alive", "member", m.Name)
 			return nil
 		}
 		p.settings.Events.NotifyLeave(node)
@@ -74,6 +109,21 @@ func (p *Pool) restore(m serf.Member) error {
 			return nil
 		}
 	}
+}
+
+// outdateLeaves gives serf a join of a member at the latest Lamport time, without a broadcast. serf has erased the member's
+// time too, and would otherwise apply an old leave message to it, or the same prune again.
+func (p *Pool) outdateLeaves(name string) error {
+	next, err := strconv.ParseUint(p.serf.Stats()["member_time"], 10, 64)
+	if err != nil {
+		return err
+	}
+	state, err := p.codec.Encode(statusTimes{map[string]uint64{name: next - 1}})
+	if err != nil {
+		return err
+	}
+	p.settings.Delegate.MergeRemoteState(append([]byte{serfPushPullType}, state...), false)
+	return nil
 }
 
 // isProbed reports whether memberlist has a member as alive or suspect.
