@@ -15,6 +15,8 @@ import (
 // join again. The leader would deregister the node, and remove a server from the raft group.
 //
 // So the pool reports the join to serf itself. Its user gets neither the event of the erasure, nor a list from between.
+// Then the pool treats the message like its own removal, since this agent may merely have missed the member's failure:
+// a member that responds stays, and any other is pruned once it has failed.
 
 const (
 	serfPushPullType = 2 // serf's messagePushPullType
@@ -73,7 +75,9 @@ func (p *Pool) restoreMembers(ctx context.Context) {
 		case m := <-p.erased:
 			if err := p.restore(m); err != nil {
 				p.log.Error("could not restore a member", "member", m.Name, "error", err)
+				continue
 			}
+			p.RemoveLater(m.Name, true)
 		}
 	}
 }
@@ -101,7 +105,6 @@ func (p *Pool) restore(m serf.Member) error {
 	for {
 		p.settings.Events.NotifyJoin(node)
 		if p.isProbed(m.Name) {
-			p.log.Warn("not removing a member: it is alive", "member", m.Name)
 			return nil
 		}
 		p.settings.Events.NotifyLeave(node)

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"tribune/impl/gossip"
 )
 
 // erasure is a little more than the time after which serf erases a live member that was pruned.
@@ -79,5 +81,23 @@ func TestMemberThatIsPrunedTwiceStaysAlive(t *testing.T) {
 		for i := 1; i <= 4; i++ {
 			w.wantView(i, alive(1, 2, 3, 4))
 		}
+	})
+}
+
+// An agent that was cut off may get the message before it knows of the failure.
+func TestPrunedMemberGoesOnceItHasFailed(t *testing.T) {
+	inWorld(t, func(w *world) {
+		slowDetection := gossip.Settings{Timing: gossip.Timing{ProbeInterval: erasure}}
+		for i := 1; i <= 3; i++ {
+			w.startWith(i, slowDetection)
+		}
+		w.join(2, 1)
+		w.join(3, 1)
+		time.Sleep(5 * time.Second)
+		w.close(2)
+		w.pruneAnyway(1, 2)
+		time.Sleep(3 * time.Minute)
+		w.wantView(1, alive(1, 3))
+		w.wantView(3, alive(1, 3))
 	})
 }
