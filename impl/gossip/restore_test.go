@@ -39,12 +39,13 @@ func TestPrunedLiveMemberStays(t *testing.T) {
 
 // The leader would deregister a member that is missing from a single list.
 func TestPrunedLiveMembersAreNeverMissing(t *testing.T) {
-	const size = 6
+	const size, rounds = 6, 10
 	inWorld(t, func(w *world) {
 		w.startJoined(size)
 		time.Sleep(5 * time.Second)
 		observer := w.pool(1)
-		for range 10 {
+		lists := 0
+		for range rounds {
 			var prunes sync.WaitGroup
 			for member := 3; member <= size; member++ {
 				prunes.Go(func() { w.pruneAnyway(2, member) })
@@ -54,12 +55,16 @@ func TestPrunedLiveMembersAreNeverMissing(t *testing.T) {
 				case <-end:
 					ended = true
 				case <-observer.Changed():
+					lists++
 					if got := observer.Members(); len(got) != size {
 						w.Errorf("Members() lists %d members, want %d", len(got), size)
 					}
 				}
 			}
 			prunes.Wait()
+		}
+		if lists < rounds {
+			w.Errorf("Changed() received %d times in %d rounds of prunes, want at least once a round", lists, rounds)
 		}
 	})
 }
