@@ -4,6 +4,6 @@ about: >
 topics: [upgrades]
 storm: true
 focus: upgrade
-upgrade: {from: 2b1a8c5a}
+upgrade: {from: c7e720a4}
 recovery: {leader: 60s, write: 60s, converge: 120s, services: 180s}
 seeds: 6
