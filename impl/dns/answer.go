@@ -26,7 +26,11 @@ type reply struct {
 
 // entry is a part of the answer with its additional records, which later entries may rely on.
 type entry struct {
-	answer, extra []dns.RR
+	answer []dns.RR
+	// extra has the addresses of a target, after any CNAME records that lead to them.
+	extra []dns.RR
+	// metadata, if set, builds further additional records, for which a large answer has no room.
+	metadata func() []dns.RR
 }
 
 // location is where an instance is reached: an IP address, which may have a name, or only a host name to resolve.
@@ -68,21 +72,30 @@ func (r *request) srvRecords(instances []api.CheckServiceNode, ttl time.Duration
 			if !seen[loc.name] {
 				seen[loc.name] = true
 				if loc.ip.IsValid() {
-					e.extra = append(e.extra, addressRecord(loc.name, dns.TypeANY, loc.ip, ttl))
+					e.extra = []dns.RR{addressRecord(loc.name, dns.TypeANY, loc.ip, ttl)}
 				} else {
-					e.extra = append(e.extra, r.resolve(loc.name, ttl)...)
+					e.extra = r.resolve(loc.name, ttl)
 				}
 			}
 			if r.NodeMetaTXT && len(n.Node.Meta) > 0 && !metaAdded[n.Node.Node] {
 				metaAdded[n.Node.Node] = true
-				if name, ok := r.dnsName(n.Node.Node, "node"); ok {
-					e.extra = append(e.extra, metadataRecords(name, n.Node.Meta, ttl)...)
-				}
+				e.metadata = r.metadataOf(n.Node, ttl)
 			}
 			if !yield(e) {
 				return
 			}
 		}
+	}
+}
+
+// metadataOf returns the entry.metadata of an instance on a node.
+func (r *request) metadataOf(n *api.Node, ttl time.Duration) func() []dns.RR {
+	return func() []dns.RR {
+		name, ok := r.dnsName(n.Node, "node")
+		if !ok {
+			return nil
+		}
+		return metadataRecords(name, n.Meta, ttl)
 	}
 }
 
@@ -206,7 +219,7 @@ func (r *request) answerNode(n api.Node) reply {
 			rep.entries = append(rep.entries, entry{answer: []dns.RR{rr}})
 		}
 	case r.NodeMetaTXT && len(rep.entries) > 0:
-		rep.entries[0].extra = meta
+		rep.entries[0].metadata = func() []dns.RR { return meta }
 	}
 	return rep
 }

@@ -1,6 +1,7 @@
 package dns_test
 
 import (
+	"context"
 	"encoding/hex"
 	"fmt"
 	"net/netip"
@@ -246,8 +247,8 @@ func TestMetadataThatDoesNotFitIsOmitted(t *testing.T) {
 		api.NodeService{Service: "web", Port: 80, Weights: weights}, api.HealthPassing)}}
 	inWorld(t, catalog, func(c *dns.Config) { c.Settings.EnableTruncate = true }, func(w *world) {
 		m, _ := w.exchange(query("web.service.consul", miekg.TypeSRV), false)
-		if len(m.Answer) != 1 || len(m.Extra) != 2 || !m.Truncated {
-			t.Errorf("SRV over UDP = %v, want 1 answer, 2 additional records and TC", m)
+		if len(m.Answer) != 1 || len(m.Extra) != 1 || !m.Truncated {
+			t.Errorf("SRV over UDP = %v, want 1 answer, its address and TC", m)
 		}
 		m, _ = w.exchange(query("web.service.consul", miekg.TypeSRV), true)
 		if len(m.Answer) != 1 || len(m.Extra) != 3 || m.Truncated {
@@ -256,6 +257,37 @@ func TestMetadataThatDoesNotFitIsOmitted(t *testing.T) {
 		if m, _ = w.exchange(query("big.node.consul", miekg.TypeTXT), true); len(m.Answer) != 2 ||
 			strings.Join(m.Answer[1].(*miekg.TXT).Txt, "") != "b="+strings.Repeat("b", 300) {
 			t.Errorf("TXT query: response = %v, want two records, the second with 300 letters", m)
+		}
+	})
+}
+
+func TestFurtherAddressesGoAfterMetadata(t *testing.T) {
+	n := api.Node{Node: "n", Address: "db.example.com", Meta: map[string]string{"a": strings.Repeat("a", 500)}}
+	catalog := &fakeCatalog{instances: []api.CheckServiceNode{instance(n, api.NodeService{Service: "db"}, api.HealthPassing)}}
+	inWorld(t, catalog, recursors("10.0.5.1"), func(w *world) {
+		w.recursor("10.0.5.1", respondWith(0, "db.example.com. 0 A 192.0.2.1", "db.example.com. 0 AAAA 2001:db8::1"))
+		const want = "db.example.com. 0 A 192.0.2.1\ndb.example.com. 0 AAAA 2001:db8::1"
+		if m := w.lookup("db.service.consul", miekg.TypeSRV); text(m.Extra) != want {
+			t.Errorf("SRV over UDP = %v, want the additional records %q", m, want)
+		}
+	})
+}
+
+func TestAnswerWithoutRoomForOneRecordHasTC(t *testing.T) {
+	long := strings.Repeat(strings.Repeat("x", 57)+".", 4)
+	service := api.NodeService{Service: long + "a", Address: long + "example.com"}
+	catalog := &fakeCatalog{instances: []api.CheckServiceNode{instance(n1, service, api.HealthPassing)}}
+	inWorld(t, catalog, func(c *dns.Config) {
+		c.Execute = func(context.Context, string, netip.Addr, api.QueryOptions) (dns.QueryResult, error) {
+			return dns.QueryResult{Instances: catalog.instances}, nil
+		}
+	}, func(w *world) {
+		q := query(long+"query.consul", miekg.TypeSRV)
+		if m, _ := w.exchange(q, false); len(m.Answer) != 0 || !m.Truncated {
+			t.Errorf("SRV over UDP = %v, want no answer, and TC even without enable_truncate", m)
+		}
+		if m, _ := w.exchange(q, true); len(m.Answer) != 1 || m.Truncated {
+			t.Errorf("SRV over TCP = %v, want 1 answer and no TC", m)
 		}
 	})
 }

@@ -32,8 +32,8 @@ type request struct {
 
 	datacenter string // the datacenter that the answer describes
 
-	chain           []string // the names whose CNAME records led to this one
-	recursorsFailed bool     // all recursors failed, so they are not asked for further host names
+	chain    []string // the names whose CNAME records led to this one
+	upstream upstreamFailures
 }
 
 // acceptMessage accepts, rejects or ignores a message by its header. Responses are ignored, so that two servers cannot

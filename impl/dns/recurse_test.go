@@ -34,7 +34,8 @@ func (u *upstream) received() []string {
 	return slices.Clone(u.queries)
 }
 
-// recursor starts a recursor on its own host. If respond returns nil, it does not respond.
+// recursor starts a recursor on its own host. If respond returns nil, it does not respond. Like unbound, it sends no
+// records over UDP to a client with EDNS if they exceed 1,232 bytes.
 func (w *world) recursor(ip string, respond func(q *miekg.Msg) *miekg.Msg) *upstream {
 	u := &upstream{}
 	h := w.lab.Machine(ip, ip).Stack()
@@ -49,9 +50,15 @@ func (w *world) recursor(ip string, respond func(q *miekg.Msg) *miekg.Msg) *upst
 	handle := func(transport string) miekg.HandlerFunc {
 		return func(rw miekg.ResponseWriter, q *miekg.Msg) {
 			u.record(transport + " " + q.Question[0].Name + " " + miekg.TypeToString[q.Question[0].Qtype])
-			if m := respond(q); m != nil {
-				_ = rw.WriteMsg(m)
+			m := respond(q)
+			if m == nil {
+				return
 			}
+			if transport == "udp" && q.IsEdns0() != nil && m.Len() > 1232 {
+				m.Answer = nil
+				m.Truncated = true
+			}
+			_ = rw.WriteMsg(m)
 		}
 	}
 	for _, s := range []*miekg.Server{{Listener: l, Handler: handle("tcp")},
@@ -83,6 +90,13 @@ func respondWith(rcode int, records ...string) func(*miekg.Msg) *miekg.Msg {
 }
 
 func noReply(*miekg.Msg) *miekg.Msg { return nil }
+
+// bareHeader returns a handler whose response has an rcode, and not even the question.
+func bareHeader(rcode int) func(*miekg.Msg) *miekg.Msg {
+	return func(q *miekg.Msg) *miekg.Msg {
+		return &miekg.Msg{MsgHdr: miekg.MsgHdr{Id: q.Id, Response: true, Rcode: rcode}}
+	}
+}
 
 func recursors(addresses ...string) func(*dns.Config) {
 	return func(c *dns.Config) { c.Settings.Recursors = addresses }
@@ -127,6 +141,10 @@ func TestRecursorsInOrder(t *testing.T) {
 			[3]int{1, 0, 0}, 0},
 		{"the first refuses", respondWith(miekg.RcodeRefused), respondWith(0), respondWith(0), "NOERROR",
 			[3]int{1, 1, 0}, 0},
+		{"two fail without the question", bareHeader(miekg.RcodeRefused), bareHeader(miekg.RcodeFormatError), respondWith(0),
+			"NOERROR", [3]int{1, 1, 1}, 0},
+		{"NXDOMAIN needs the question", bareHeader(miekg.RcodeNameError), respondWith(0), respondWith(0), "NOERROR",
+			[3]int{1, 1, 0}, 2 * time.Second},
 		{"two time out", noReply, noReply, respondWith(0), "NOERROR", [3]int{1, 1, 1}, 4 * time.Second},
 		{"all fail", noReply, respondWith(miekg.RcodeServerFailure), noReply, "SERVFAIL",
 			[3]int{1, 1, 1}, 4 * time.Second},

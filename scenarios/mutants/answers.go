@@ -41,6 +41,13 @@ func answerMutants() []Mutant {
 				"SRV and ANY answers ignore the tagged addresses `lan_ipv6` and `lan_ipv4`",
 				"dns/datacenter.go", `return cmp.Or(tagged("lan_ipv6"), tagged("lan_ipv4"), primary)`, "return primary",
 			},
+			{ // Release 0.8.0 had this one.
+				"metadata-displaces-instances", "DNS", dnsScenario,
+				"a large SRV answer leaves out instances, and keeps the metadata of the other nodes",
+				"dns/fit.go", "	if p.fill(entries) {\n",
+				"	whole, _ := withMetadata(entries, math.MaxInt32)\n" +
+					"	if p.fillMost(len(whole), func(n int) []entry { return whole[:n] }) > 0 || p.fill(entries) {\n",
+			},
 			{
 				"ptr-with-node-ttl", "DNS", dnsScenario,
 				"PTR records have the TTL of `node_ttl` instead of 0",

@@ -229,6 +229,7 @@ func (r *Run) checkDNS(s spec.Step) error {
 	}
 	c := &r.agent.dns
 	c.Known = len(c.Writes)
+	c.MayDisplace = r.Plan.Scenario.Upgrades()
 	for i, name := range r.Plan.ServerNames() {
 		c.Servers[name] = cluster.Address(0, i+1)[0].String()
 	}

@@ -19,10 +19,28 @@ func newRecord(owner string, ttl int, rrtype uint16, data string) record {
 	return record(fmt.Sprintf("%s %d %v %s", owner, ttl, dns.Type(rrtype), data))
 }
 
-// An entry is a part of an answer that is sent or left out as a whole.
+func (r record) rrtype() string { return strings.Fields(string(r))[2] }
+
+func (r record) isMetadata() bool { return r.rrtype() == "TXT" }
+
+// An entry is a part of an answer that is sent or left out as a whole. A large answer has only its needed additional records.
 type entry struct {
 	key           string // an answer has at most one entry with this key
 	answer, extra []record
+}
+
+// needed returns the additional records that lead to the first address of an entry.
+func (e entry) needed() (all []record) {
+	for _, r := range e.extra {
+		if r.isMetadata() {
+			break
+		}
+		all = append(all, r)
+		if r.rrtype() != "CNAME" {
+			break
+		}
+	}
+	return all
 }
 
 func single(r record) entry { return entry{key: string(r), answer: []record{r}} }

@@ -21,6 +21,8 @@ type Conditions struct {
 	Servers        map[string]string // their addresses, by name
 	ServersHealthy bool              // the catalog shows all servers as passing
 	Disturbed      bool              // reads of the catalog and queries to recursors may fail
+	// MayDisplace is set if the agent may run a release before 0.9.0, in which metadata and further addresses displace instances.
+	MayDisplace bool
 }
 
 // Check returns an error if no possible state explains the response to a question. The error compares the response
@@ -182,11 +184,10 @@ func (v view) compare(r reply, m *dns.Msg, size int) error {
 	return expect("the flag TC", m.Truncated, shortened && v.Settings.EnableTruncate && !v.TCP)
 }
 
-// mayOverflow reports whether the answer is that of one entry, whose additional records beyond extra exceed room bytes.
+// mayOverflow reports whether the additional records that an answer may have beyond extra exceed room bytes.
 func (r reply) mayOverflow(answer, extra []record, room int) bool {
-	return slices.ContainsFunc(r.entries, func(e entry) bool {
-		return slices.Equal(e.answer, answer) && maxSize(without(e.extra, extra)) > room
-	})
+	_, allowed, _, _ := r.match(answer) // compareRecords has reported the error
+	return maxSize(without(allowed, extra)) > room
 }
 
 // without returns the records of all that are not in some.
@@ -213,24 +214,59 @@ func (v view) compareRecords(r reply, answer, extra []record, room int) (shorten
 			return false, mismatch.Got("the additional section has %q", got).Want("only %q", allowed)
 		}
 	}
-	missing := without(required, extra)
-	if len(missing) > 0 && (len(sent) > 1 || maxSize(missing) <= room) {
-		return false, fmt.Errorf("the additional section %q lacks %q", extra, missing)
-	}
-	keys, full := map[string]bool{}, len(missing) > 0
+	keys := map[string]bool{}
+	var needed []record
+	isFull := false // a further entry may not fit
 	for _, e := range r.entries {
 		keys[e.key] = true
-		full = full || !sent[e.key] && maxSize(e.answer)+maxSize(e.extra) > room
+		if sent[e.key] {
+			needed = append(needed, e.needed()...)
+		} else if v.leastSize(e) > room {
+			isFull = true
+		}
 	}
 	chosen := min(len(keys), cmp.Or(r.most, len(keys)))
 	want := chosen
 	if limit := v.Settings.UDPAnswerLimit; limit > 0 && v.sizeLimit() == dns.MinMsgSize && !r.soa {
 		want = min(want, limit)
 	}
-	if len(sent) > want || len(sent) < want && !full && !r.uncertain {
+	isCut := len(sent) < want && !r.uncertain
+	if len(sent) > want || isCut && !isFull {
 		return false, mismatch.Got("the answer is %q", answer).Want("%d of %q", want, r.answers())
 	}
+
+	missing := without(required, extra)
+	missingAddresses := slices.DeleteFunc(slices.Clone(missing), record.isMetadata)
+	var unexplained []record
+	switch unreachable := without(needed, extra); {
+	case len(unreachable) > 0: // only an entry that remains alone may lack its address
+		if len(sent) > 1 || maxSize(unreachable) <= room {
+			unexplained = unreachable
+		}
+	case isCut: // all else goes before an entry does
+		if spare := without(extra, needed); len(spare) > 0 && !v.MayDisplace {
+			return false, mismatch.Got("the answer %q lacks entries, but has the additional records %q", answer, spare).
+				Want("only %q", needed)
+		}
+	case len(missingAddresses) > 0: // they go after the metadata
+		if maxSize(missingAddresses) <= room {
+			unexplained = missingAddresses
+		}
+	case !r.mayOverflow(answer, extra, room):
+		unexplained = missing
+	}
+	if len(unexplained) > 0 {
+		return false, fmt.Errorf("the additional section %q lacks %q", extra, unexplained)
+	}
 	return len(sent) < chosen || len(missing) > 0, nil
+}
+
+// leastSize returns an upper bound on the room that an entry needs.
+func (v view) leastSize(e entry) int {
+	if v.MayDisplace {
+		return maxSize(e.answer) + maxSize(e.extra)
+	}
+	return maxSize(e.answer) + maxSize(e.needed())
 }
 
 // match splits an answer into entries. It returns their keys, and the additional records that may and that must

@@ -104,6 +104,50 @@ func TestTruncationOfOneOfTwoEqualInstances(t *testing.T) {
 	}
 }
 
+// Either instance fits into 512 bytes with its metadata, and both fit without.
+func TestMetadataGoesBeforeAnInstance(t *testing.T) {
+	text := strings.Repeat("x", 250)
+	var (
+		srv1 = "db.service.consul. 0 SRV 1 0 80 n1.node.dc1.consul."
+		srv2 = "db.service.consul. 0 SRV 1 0 80 n2.node.dc1.consul."
+		a1   = "n1.node.dc1.consul. 0 A 10.0.0.1"
+		a2   = "n2.node.dc1.consul. 0 A 10.0.0.2"
+		txt1 = "n1.node.dc1.consul. 0 TXT k=" + text
+	)
+	q := Question{name: "db.service.consul.", qtype: dns.TypeSRV, class: dns.ClassINET, domain: "consul.", subject: "db"}
+	db := &service{ID: "i", Service: "db", Port: 80}
+	n1 := &node{Node: "n1", Address: "10.0.0.1", NodeMeta: map[string]string{"k": text}}
+	n2 := &node{Node: "n2", Address: "10.0.0.2", NodeMeta: map[string]string{"k": text}}
+	writes := []Write{{node: n1}, {node: n2}, {node: n1, service: db}, {node: n2, service: db}}
+	type list = []string
+	for name, c := range map[string]struct {
+		answer, extra       list
+		mayDisplace, wantOK bool
+	}{
+		"without metadata":                {answer: list{srv1, srv2}, extra: list{a1, a2}, wantOK: true},
+		"displaced":                       {answer: list{srv1}, extra: list{a1, txt1}},
+		"displaced in an earlier release": {answer: list{srv1}, extra: list{a1, txt1}, mayDisplace: true, wantOK: true},
+		"left out although there is room": {answer: list{srv1}, extra: list{a1}},
+		"metadata in place of an address": {answer: list{srv1, srv2}, extra: list{a1, txt1}},
+	} {
+		conditions := &Conditions{Writes: writes, Known: len(writes), MayDisplace: c.mayDisplace}
+		conditions.Settings.DisableCompression = true
+		conditions.Settings.NodeMetaTXT = true
+
+		m := new(dns.Msg).SetReply(q.Msg())
+		m.Authoritative = true
+		m.Answer = parse(t, c.answer)
+		m.Extra = parse(t, c.extra)
+		response, err := m.Pack()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := conditions.Check(q, response); (err == nil) != c.wantOK {
+			t.Errorf("%s: Check() = %v, want success: %t", name, err, c.wantOK)
+		}
+	}
+}
+
 func parse(t *testing.T, texts []string) (all []dns.RR) {
 	t.Helper()
 	for _, text := range texts {
