@@ -187,19 +187,22 @@ func (p *prefixBuffer) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// handle runs a handler, and saves the handled result unless the watch was stopped meanwhile.
+// handle runs a handler, and saves what it has handled, unless the watch was stopped meanwhile.
 func (e *Engine) handle(ctx context.Context, id string, w *Watch, c Change, log *slog.Logger) {
 	var out prefixBuffer
 	err := w.Handle(ctx, c, system.Command{Stdout: &out, Stderr: &out})
+	handled := c.Seen
 	switch {
 	case ctx.Err() != nil:
 		return
 	case err != nil:
 		log.Error("watch handler failed", "error", err, "output", string(out))
+		// Without a hash, a restart runs the handler, even if the data are by then those of its last success again.
+		handled = Seen{Index: e.results.last(id).Index}
 	default:
 		log.Debug("watch handler ran", "index", c.Index, "output", string(out))
 	}
-	if err := e.results.put(id, c.Seen); err != nil {
+	if err := e.results.put(id, handled); err != nil {
 		log.Error("could not save the result of a watch; its handler may run again after a restart", "error", err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"net/http"
 	"slices"
@@ -328,16 +329,51 @@ func TestInterruptedHandlerRunsAgain(t *testing.T) {
 		e := a.engine(a.key())
 		a.checkRuns(a.keyRun("MQ==", 5, 0, 5))
 		e.Close()
-		a.onRun = func(context.Context) (int, error) { return 3, nil }
+		a.onRun = func(context.Context) (int, error) { return 0, nil }
 		e = a.engine(a.key())
 		a.checkRuns(a.keyRun("MQ==", 5, 0, 5))
 		e.Close()
-		e = a.engine(a.key()) // the handler failed, but it got the change
-		a.checkRuns()
-		a.put("Mg==", 6)
-		a.checkRuns(a.keyRun("Mg==", 6, 5, 6))
-		e.Close()
 	})
+}
+
+func TestFailedHandlerRunsAgainAfterARestart(t *testing.T) {
+	succeed := func(context.Context) (int, error) { return 0, nil }
+	for name, fail := range map[string]func(context.Context) (int, error){
+		"exit status":  func(context.Context) (int, error) { return 3, nil },
+		"cannot start": func(context.Context) (int, error) { return 0, fs.ErrPermission },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFakeAgent(t, func(a *fakeAgent) {
+				a.onRun = succeed
+				a.put("MQ==", 5)
+				e := a.engine(a.key())
+				a.checkRuns(a.keyRun("MQ==", 5, 0, 5))
+				a.onRun = fail
+				a.put("Mg==", 6)
+				a.checkRuns(a.keyRun("Mg==", 6, 5, 6))
+				e.Set([]*watch.Watch{a.key()}) // a handler may itself cause a reload
+				a.checkRuns()
+				e.Close()
+
+				a.onRun = succeed
+				e = a.engine(a.key())
+				a.checkRuns(a.keyRun("Mg==", 6, 5, 6))
+				a.onRun = fail
+				a.put("Mw==", 7)
+				a.checkRuns(a.keyRun("Mw==", 7, 6, 7))
+				e.Close()
+
+				a.onRun = succeed
+				a.put("Mg==", 6) // as after a restore: the data of the last success
+				e = a.engine(a.key())
+				a.checkRuns(a.keyRun("Mg==", 6, 6, 6))
+				e.Close()
+				e = a.engine(a.key())
+				a.checkRuns()
+				e.Close()
+			})
+		})
+	}
 }
 
 func TestHandlersRunDespiteBrokenResultFile(t *testing.T) {
