@@ -101,8 +101,10 @@ func (g *groupSyncer) admissible(ctx context.Context, members []consensus.Server
 		return false
 	}
 	if disjoint(members, theirs) {
-		g.Logger.Error("not adding a server to the raft group or changing its address: it belongs to another cluster; "+
-			"clear its data directory to join it to this one", "server", c.name, "address", c.server.Address)
+		// The advice takes no side: this leader may be the one that was restored from an old backup.
+		g.Logger.Error("not adding a server to the raft group or changing its address: its group has no server in common with "+
+			"this one. Either group may have the data that you want to keep: compare them before you clear a data directory",
+			"server", c.name, "address", c.server.Address, "its_group_size", len(theirs), "own_group_size", len(members))
 		return false
 	}
 	return true
