@@ -111,6 +111,24 @@ func TestConflictOnSaving(t *testing.T) {
 	}
 }
 
+func TestLargeDifferencesLeaveTheFormInView(t *testing.T) {
+	a := startAgent(t, "server-1", serverConfig)
+	line := strings.Repeat(`{"name": "value"}, `, 3000)
+	a.call("PUT", "/v1/kv/large", line+"a")
+	b := newTab(t, a.url)
+	b.tolerated = []string{"status of 409"}
+	b.do(a.page("kv/large/edit"))
+	b.press("#edit", kb.Enter)
+	b.await("main", "Save")
+	a.call("PUT", "/v1/kv/large", line+"b")
+	b.press(".primary", kb.Enter)
+	b.await("main", "Not saved")
+	screens := evaluate[float64](b, `(document.querySelector("textarea").getBoundingClientRect().top + scrollY) / innerHeight`)
+	if screens > 1.5 {
+		t.Errorf("after a conflict the form begins %.1f screens down, want at most 1.5", screens)
+	}
+}
+
 func TestWithoutJavaScript(t *testing.T) {
 	a := startAgent(t, "server-1", serverConfig)
 	a.create("/v1/session/create", `{"Name": "scheduler"}`)
