@@ -10,10 +10,11 @@ RUN CGO_ENABLED=0 go build -trimpath -ldflags=-s -o /tribune ./cmd/tribune
 
 FROM debian:13-slim
 # tini reaps the orphaned processes of script checks. The UID and GID are those of Consul's image, so that
-# security contexts and the owners of volumes keep working.
+# security contexts and the owners of volumes keep working. So do commands and health checks that run consul or curl.
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends ca-certificates tini \
+    && apt-get install -y --no-install-recommends ca-certificates curl tini \
     && rm -rf /var/lib/apt/lists/* \
+    && ln -s /usr/local/bin/tribune /usr/bin/consul \
     && groupadd --gid 1000 tribune \
     && useradd --uid 100 --gid tribune --no-create-home --home-dir /consul/data tribune \
     && install -d -o tribune -g tribune -m 0750 /consul /consul/data /consul/config
