@@ -7,6 +7,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/catalog"
+	"tribune/impl/fault"
 	"tribune/impl/gossip"
 	"tribune/impl/internal/acl/agenttoken"
 )
@@ -16,6 +17,11 @@ func (a httpAgent) Leave(ctx context.Context) error {
 	if s := a.Server(); s != nil {
 		if err := s.CheckLeave(ctx); err != nil {
 			return err
+		}
+		if err := s.PromoteSuccessor(ctx); err != nil {
+			return fault.New(fault.Internal, "refusing to leave: this is the only voter, and no successor can take over yet. "+
+				"Try again when 'tribune operator raft list-peers' shows that one has caught up, or stop the successors. "+
+				"The cause: %v", err)
 		}
 	}
 	return a.Agent.Leave(ctx)

@@ -75,8 +75,10 @@ func (s *Server) Leave(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("leave: %w", err)
 	}
+	if err := s.PromoteSuccessor(s.ctx); err != nil {
+		s.log.Warn("leaving: no successor has a vote; it will need a recovery", "error", err)
+	}
 	if present && servers > 1 && s.Raft().IsLeader() {
-		s.promoteStandby()
 		if err := s.handOver("", s.handOverTimeout()); err != nil {
 			s.log.Warn("leaving: could not hand over leadership", "error", err)
 			if err := s.Raft().RemoveServer(s.Raft().ID()); err != nil {

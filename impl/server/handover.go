@@ -54,9 +54,15 @@ func (s *Server) handOver(target string, timeout time.Duration) error {
 	resume := s.commits.suspend(ctx)
 	transferErr := node.Transfer(ctx, successor)
 	resume()
-	// After ErrNotLeader, another handover or an election is under way, and its end is worth waiting for too.
-	if transferErr != nil && !errors.Is(transferErr, consensus.ErrNotLeader) {
+	switch {
+	case transferErr == nil:
+	case errors.Is(transferErr, consensus.ErrNotLeader):
+		// Another handover or an election is under way, and its end is worth waiting for too.
+	case node.IsLeader():
 		return fmt.Errorf("transfer the leadership to the server at %s: %w", successor.Address, transferErr)
+	default:
+		// This server has stepped down. raft reports that only once it has stored its vote, so on a slow disk it times out.
+		transferErr = nil
 	}
 	elected := func() bool { // until then the successor may need this server's vote
 		id, _ := node.Leader()

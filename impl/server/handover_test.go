@@ -7,6 +7,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/internal/request"
+	"tribune/netmodel"
 )
 
 // transfer asks server i to transfer the leadership to the server with an ID.
@@ -130,5 +131,21 @@ func TestWritesGoOnAfterFailedTransfer(t *testing.T) {
 			w.Errorf("TransferLeadership() = %v, want a failure of the transfer itself", err)
 		}
 		w.mustPut(leader, "key", "")
+	})
+}
+
+func TestTransferFromASlowDiskReportsItsSuccess(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.startWithDefaultTiming(3)
+		for range 4 { // the request for the leader's vote races with other news of the next term
+			time.Sleep(20 * time.Second)
+			leader, target := w.leader(), w.follower()
+			undo := w.machine(leader).Disk().Slow(netmodel.Constant(1500 * time.Millisecond))
+			err := w.transfer(leader, id(target))
+			undo()
+			if got := w.leader(); err != nil || got != target {
+				w.Errorf("TransferLeadership() = %v, and s%d leads; want success, and s%d", err, got, target)
+			}
+		}
 	})
 }
