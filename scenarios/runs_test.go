@@ -63,7 +63,7 @@ func TestLongAgentsEnterTheForeignCluster(t *testing.T) {
 	}{
 		{"join-during-outage.yaml", 1},
 		{"empty-agents-stray.yaml", 2},
-		{"empty-server-claimed.yaml", 0},
+		{"empty-server-claimed.yaml", 1},
 	} {
 		for seed := uint64(1); seed <= 3; seed++ {
 			r := run(t, load(t, c.file), seed, launch.Perturb{})

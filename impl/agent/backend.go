@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/netip"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"time"
 
@@ -14,7 +13,6 @@ import (
 	"tribune/impl/client"
 	"tribune/impl/config"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/discover"
 	"tribune/impl/internal/request"
 	"tribune/impl/local"
 	"tribune/impl/logging"
@@ -130,7 +128,6 @@ func (a *Agent) serverConfig(address netip.Addr) server.Config {
 		Bootstrap:       c.Bootstrap,
 		BootstrapExpect: c.BootstrapExpect,
 		AwaitsJoin:      len(c.Join.Retry) > 0,
-		Discovers:       slices.ContainsFunc(c.Join.Retry, discover.Is),
 		Limits: server.Limits{MaxValueSize: c.KVMaxValueSize, Requests: requestLimits(c),
 			Port: server.PortLimits(c.PortLimits), Sizes: c.Sizes},
 		Node:         new(a.catalogNode(address)),

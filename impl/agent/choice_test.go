@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"tribune/harness/lab"
 	"tribune/impl/config"
 	"tribune/sim/simnet"
 )
@@ -310,64 +309,23 @@ func TestDevAgentsJoin(t *testing.T) {
 	})
 }
 
-// The other cluster has lost a client agent at the address that the empty server gets.
-func TestEmptyServerIgnoresClusterThatRemembersItsAddress(t *testing.T) {
-	for name, meanwhile := range map[string]func(site){
-		"as a live member":   func(site) {},
-		"as a failed member": func(site) { time.Sleep(time.Minute) },
-		"in its peers file":  func(s site) { s.crash("other"); s.run("other", 9, singleServer) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			inSite(t, func(s site) {
-				s.settled("other", 9, singleServer).admin("PUT /v1/kv/foreign")
-				s.settled("former", 1, `retry_join = ["127.0.0.9"]`)
-				s.crash("former")
-				meanwhile(s)
-				first := s.run("s1", 1, oneOfThree)
-				time.Sleep(2 * time.Minute)
-				s.wantAlive(first.agent.Members(), "s1")
-				s.wantAlive(s.running["other"].agent.Members(), "other")
-
-				s.run("s2", 2, oneOfThree)
-				s.settled("s3", 3, oneOfThree).expect(root, "GET /v1/kv/foreign", 404, "")
-			})
-		})
-	}
-}
-
-// The cluster still has the server's address. If the server's retry_join leads nowhere, the server waits, and logs why.
+// The cluster still has the server's address, and calls it.
 func TestEmptyServerReturnsToItsCluster(t *testing.T) {
-	const stale = `retry_join = ["127.0.0.8"]`
-	const warning = "a cluster calls a former member at this agent's address"
-	for name, c := range map[string]struct {
-		retryJoin string
-		joinAt    string // the server at which an operator runs join, if any
-		joinHost  int
-	}{
-		"by its retry_join":          {retryJoin: joinThree},
-		"without retry_join":         {},
-		"as the only seed":           {retryJoin: joinFirst},
-		"by a join at the server":    {retryJoin: stale, joinAt: "s1", joinHost: 2},
-		"by a join from the cluster": {retryJoin: stale, joinAt: "s2", joinHost: 1},
+	for name, retryJoin := range map[string]string{
+		"by its retry_join":                joinThree,
+		"without retry_join":               "",
+		"as the only seed":                 joinFirst,
+		"as a seed with a further address": `retry_join = ["127.0.0.1", "127.0.1.1"]`,
+		"with a retired seed":              `retry_join = ["127.0.0.8"]`,
+		"with a name that is gone":         `retry_join = ["nowhere.example"]`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			inSite(t, func(s site) {
 				_, s2, _ := s.threeServers()
 				s2.admin("PUT /v1/kv/k kept")
 				s.crash("s1")
-				var log lab.Output
-				empty := s.loggingTo(&log).run("s1", 1, `server = true bootstrap_expect = 3`, emptyDisk, c.retryJoin)
-				if c.joinAt != "" {
-					time.Sleep(time.Minute)
-					s.wantAlive(empty.agent.Members(), "s1")
-					s.running[c.joinAt].admin("PUT /v1/agent/join/127.0.0.%d", c.joinHost)
-				}
+				empty := s.run("s1", 1, `server = true bootstrap_expect = 3`, emptyDisk, retryJoin)
 				empty.await(2*time.Minute, "GET /v1/kv/k?raw&stale", "kept")
-
-				hasWaited := c.retryJoin == stale
-				if got := strings.Contains(log.String(), warning); got != hasWaited {
-					s.Errorf("the server logged %q: %t, want %t:\n%s", warning, got, hasWaited, log.String())
-				}
 			})
 		})
 	}

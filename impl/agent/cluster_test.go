@@ -2,7 +2,6 @@ package agent_test
 
 import (
 	"fmt"
-	"io"
 	"log/slog"
 	"maps"
 	"net/http"
@@ -26,18 +25,11 @@ import (
 type site struct {
 	machine
 	running map[string]aclAgent // by node name
-	log     slog.Handler        // of the agents that it starts
-}
-
-// loggingTo returns the same site, but the agents that are started through the result write their log to w.
-func (s site) loggingTo(w io.Writer) site {
-	s.log = slog.NewTextHandler(w, nil)
-	return s
 }
 
 func inSite(t *testing.T, f func(s site)) {
 	inWorld(t, func(w world) {
-		s := site{w.machine(1), map[string]aclAgent{}, slog.DiscardHandler}
+		s := site{w.machine(1), map[string]aclAgent{}}
 		defer func() { s.crash(slices.Sorted(maps.Keys(s.running))...) }()
 		f(s)
 	})
@@ -72,7 +64,7 @@ func (s site) runWith(name string, host int, change func(*config.Config), settin
 		s.Fatal(err)
 	}
 	change(c)
-	a, err := s.tryStartWith(c, s.log)
+	a, err := s.tryStartWith(c, slog.DiscardHandler)
 	if err != nil {
 		s.Fatalf("start %s: %v", name, err)
 	}

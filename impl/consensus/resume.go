@@ -20,7 +20,13 @@ const listenTime = maxProbePause * 5 / 2
 //   - A non-voter does not respond, or is in a later term. An operator may have recovered the cluster there.
 //   - A leader or a candidate calls, or Config.Announced has a server that the group lacks. The disk may have been restored from a
 //     backup that dates from before the cluster grew. An election would then begin a second history.
-func (n *Node) ResumeAlone() {
+func (n *Node) ResumeAlone() { n.resumeAfter(listenTime) }
+
+// ResumeAloneLate is like ResumeAlone, but listens for an election timeout. That is all that raft's random delay of one to two
+// timeouts guarantees, and the longer delays outlast the requests that wait for a leader.
+func (n *Node) ResumeAloneLate() { n.resumeAfter(n.ElectionTimeout()) }
+
+func (n *Node) resumeAfter(listen time.Duration) {
 	if !n.RestartedAsOnlyVoter() || n.AwaitsRecovery() || n.config.Alone || !n.beginCall() {
 		return
 	}
@@ -38,7 +44,7 @@ func (n *Node) ResumeAlone() {
 		resp, err := n.probe(s)
 		return err != nil || resp.Term > term
 	}
-	listenUntil := time.Now().Add(listenTime)
+	listenUntil := time.Now().Add(listen)
 	n.serial.wg.Go(func() {
 		if slices.ContainsFunc(group, mayHaveMovedOn) {
 			return

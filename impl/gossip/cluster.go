@@ -32,7 +32,6 @@ type Stranger struct {
 type clusters struct {
 	datacenter string        // this agent's
 	own        atomic.Uint64 // this agent's clusterid.ID
-	waiting    atomic.Bool   // see Pool.SetWaiting
 	strangers  chan Stranger
 
 	mu        sync.Mutex
@@ -236,11 +235,6 @@ func (p *Pool) SetCluster(id clusterid.ID) {
 	p.broadcastTags()
 	wakeup.Send(p.serversChanged)
 }
-
-// SetWaiting sets whether this agent, while it has no cluster, waits for a join. It then refuses a cluster that only
-// remembers a member at its address. Unlike an agent with clusterid.Undecided, it admits every agent that joins it, as
-// servers must that have yet to create their cluster.
-func (p *Pool) SetWaiting(waiting bool) { p.admission.clusters.waiting.Store(waiting) }
 
 // SetEra announces this server's Server.Era in the background.
 func (p *Pool) SetEra(era uint64) {

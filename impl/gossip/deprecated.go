@@ -28,3 +28,8 @@ func (p *Pool) RecentServers(within time.Duration) []string {
 	}
 	return found
 }
+
+// SetWaiting does nothing.
+//
+// Deprecated: An agent without a cluster admits any cluster that calls it.
+func (p *Pool) SetWaiting(waiting bool) {}

@@ -51,9 +51,10 @@ type Config struct {
 	PeersFile string                        // file that saves members' addresses across restarts; may be empty
 	WAN       bool                          // the pool spans datacenters
 	Cluster   clusterid.ID                  // this agent's cluster, if it is known; see cluster.go
-	Waiting   bool                          // the first value of Pool.SetWaiting
+	// Deprecated: Waiting has no effect.
+	Waiting bool
 	// RejoinAfter, if set, delays the attempts to reach the members from the last run until it is closed, by at most
-	// three seconds. A Waiting agent logs its refusals only from then on.
+	// three seconds.
 	RejoinAfter <-chan struct{}
 	// Admit, if set, refuses an agent by returning an error with the reason. It may be called under
 	// memberlist's locks, so it must not call the Pool.
@@ -184,10 +185,9 @@ func Start(ctx context.Context, c Config) (*Pool, error) {
 		servers: map[string]liveServer{}, labeled: map[string]bool{}, unlabeled: map[string]bool{},
 	}
 	p.admission.clusters.own.Store(uint64(c.Cluster))
-	p.SetWaiting(c.Waiting)
 	if p.transport == nil {
 		if !c.WAN {
-			p.labels = newLabels(&p.admission.clusters, c.RejoinAfter, c.Logger)
+			p.labels = newLabels(&p.admission.clusters, c.Logger)
 		}
 		if p.transport, err = listen(ctx, c.Bind, c.Advertise, keys.enforced, p.labels); err != nil {
 			return nil, err
@@ -523,7 +523,7 @@ func (p *Pool) resolveAll(ctx context.Context, addresses []string) (targets []st
 }
 
 func (p *Pool) resolve(ctx context.Context, address string) ([]string, error) {
-	// With a node's name the join could get a label, which a waiting agent refuses; see SetWaiting.
+	// With a node's name the join could get a label, and the other side would refuse it without saying why.
 	if slash := strings.LastIndexByte(address, '/'); slash > 0 && !strings.Contains(address, "://") {
 		address = address[slash+1:]
 	}

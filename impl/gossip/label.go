@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
-	"github.com/hashicorp/serf/serf"
 	"golang.org/x/time/rate"
 
 	"tribune/impl/internal/clusterid"
@@ -21,24 +20,7 @@ import (
 // header, and only members that announce tagLabels get one, since earlier releases would drop the message.
 //
 // A join of a bare address has no label. It is refused after the exchange of member lists, which tells both sides why.
-//
-// So a label also marks a message as meant for a member that the sender remembers. A server that starts empty at that
-// member's address may be meant for another cluster, and can refuse such messages; see Pool.SetWaiting.
 const tagLabels = "labels"
-
-// anyMember takes the place of a member's name in a message that must have a label. No node's name has quotation marks.
-const anyMember = "'member'"
-
-// withLabel returns the form of a gossip address with which memberlist's join has a label.
-func withLabel(address string) string { return anyMember + "/" + address }
-
-// joinAddress returns the address for a join with a member. The join has a label if the member reads labels.
-func joinAddress(m serf.Member) string {
-	if m.Tags[tagLabels] == "" {
-		return address(m)
-	}
-	return withLabel(address(m))
-}
 
 const (
 	labelSize     = 8             // a clusterid.ID, big-endian
@@ -49,12 +31,11 @@ const (
 type labels struct {
 	clusters *clusters
 	log      *slog.Logger
-	warnings rate.Sometimes  // a former cluster sends several messages a second
-	asked    <-chan struct{} // Config.RejoinAfter
+	warnings rate.Sometimes // a former cluster sends several messages a second
 }
 
-func newLabels(c *clusters, asked <-chan struct{}, log *slog.Logger) *labels {
-	return &labels{clusters: c, asked: asked, log: log, warnings: rate.Sometimes{Interval: time.Minute}}
+func newLabels(c *clusters, log *slog.Logger) *labels {
+	return &labels{clusters: c, log: log, warnings: rate.Sometimes{Interval: time.Minute}}
 }
 
 // own returns the label of this agent's messages, or "" if it has no cluster.
@@ -68,22 +49,19 @@ func (l *labels) own() string {
 
 // forMember returns the label of a message to a member, which may be "".
 func (l *labels) forMember(name string) string {
-	if name != anyMember && !l.clusters.readsLabels(name) {
+	if !l.clusters.readsLabels(name) {
 		return ""
 	}
 	return l.own()
 }
 
-// check returns an error if label is that of another cluster, or of one for which this agent does not wait.
+// check returns an error if label is that of another cluster.
 func (l *labels) check(label string, from net.Addr) error {
 	if len(label) != labelSize {
 		return nil
 	}
 	own := l.clusters.ownID()
 	theirs := clusterid.ID(binary.BigEndian.Uint64([]byte(label)))
-	if own == clusterid.None {
-		return l.checkCaller(theirs, from)
-	}
 	if !own.Excludes(theirs) {
 		return nil
 	}
@@ -95,23 +73,6 @@ func (l *labels) check(label string, from net.Addr) error {
 	l.clusters.meet(stranger)
 	if own.Known() {
 		l.warnings.Do(func() { l.log.Warn("this agent and another refuse each other's gossip", "error", err) })
-	}
-	return err
-}
-
-// checkCaller is check for an agent without a cluster.
-func (l *labels) checkCaller(caller clusterid.ID, from net.Addr) error {
-	if !l.clusters.waiting.Load() {
-		return nil
-	}
-	if l.clusters.of(l.clusters.datacenter) == caller { // the agent has joined its servers, and is about to get its ID
-		return nil
-	}
-	err := &clusterid.MismatchError{Agent: "the agent at " + from.String(), Got: caller, Want: clusterid.Undecided}
-	select {
-	case <-l.asked:
-		l.warnings.Do(func() { l.log.Warn("a cluster calls a former member at this agent's address", "error", err) })
-	default: // retry_join is probably about to lead to the caller
 	}
 	return err
 }

@@ -125,7 +125,7 @@ func (p *Pool) announceMove(ctx context.Context, isServer bool) {
 			if ctx.Err() != nil || i != chosen && (!isServer || m.Tags[tagRole] != roleServer) {
 				continue
 			}
-			if _, err := p.serf.Join([]string{joinAddress(m)}, false); err != nil {
+			if _, err := p.serf.Join([]string{address(m)}, false); err != nil {
 				p.log.Debug("could not announce the new address", "member", m.Name, "error", err)
 				wakeup.Send(p.admission.moves.outdated)
 			}

@@ -79,7 +79,7 @@ func (p *Pool) serveReconnects(ctx context.Context) {
 			if m.Status != r.status {
 				continue
 			}
-			if _, err := p.serf.Memberlist().Join([]string{joinAddress(m)}); err != nil {
+			if _, err := p.serf.Memberlist().Join([]string{namedAddress(m)}); err != nil {
 				p.log.Info("could not reconnect to a member", "member", m.Name, "error", err)
 			}
 		}

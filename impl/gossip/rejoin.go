@@ -6,11 +6,10 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/serf/serf"
-
-	"tribune/impl/internal/clusterid"
 )
 
 // After a start, an agent tries to reach the members that it knew, at once and then at growing
@@ -117,41 +116,23 @@ func (p *Pool) joinMissing(ctx context.Context, missing []string) {
 		if a == p.self || slices.Contains(addresses(p.serf.Members()), a) {
 			continue
 		}
-		if err := p.joinFormerMember(ctx, a); err != nil {
+		if _, err := p.serf.Join([]string{a}, true); err != nil {
 			p.log.Info("could not rejoin a previously known member", "address", a, "error", err)
 		}
 	}
 }
 
-// joinFormerMember joins the agent at an address from the peers file. An empty server may have that address by now, and
-// needs a label to tell this join from an operator's. So a server without a cluster ID gets one. If its release reads no
-// labels, that server must join by itself.
-func (p *Pool) joinFormerMember(ctx context.Context, target string) error {
-	if p.labels != nil && p.Cluster().Known() {
-		members, err := p.fetchMembers(ctx, target, nil)
-		if err != nil {
-			return err
-		}
-		if other := p.sighting(target, members); other.IsServer && other.Cluster == clusterid.None {
-			target = withLabel(target)
-		}
-	}
-	_, err := p.serf.Join([]string{target}, true)
-	return err
-}
-
 // announce joins a random live member. Both exchange their Lamport times, and serf then announces
 // this agent to all members, with a time later than that of any join or leave that either has seen.
 func (p *Pool) announce() {
-	live := slices.DeleteFunc(p.members(), func(m serf.Member) bool {
+	live := addresses(slices.DeleteFunc(p.members(), func(m serf.Member) bool {
 		return m.Status != serf.StatusAlive || address(m) == p.self
-	})
+	}))
 	if len(live) == 0 {
 		return
 	}
-	chosen := live[rand.IntN(len(live))]
 	// ignoreOld must be false, or serf would drop user events that are still on their way to this agent.
-	if _, err := p.serf.Join([]string{joinAddress(chosen)}, false); err != nil {
+	if _, err := p.serf.Join(live[rand.IntN(len(live)):][:1], false); err != nil {
 		p.log.Info("could not contact a member", "error", err)
 	}
 }
@@ -181,6 +162,14 @@ func addresses(members []serf.Member) []string {
 
 func address(m serf.Member) string {
 	return net.JoinHostPort(m.Addr.String(), strconv.Itoa(int(m.Port)))
+}
+
+// namedAddress returns the form of a member's address with which a join gets a label.
+func namedAddress(m serf.Member) string {
+	if strings.Contains(m.Name, "/") { // memberlist would take the rest of the name for the host
+		return address(m)
+	}
+	return m.Name + "/" + address(m)
 }
 
 func without(list, drop []string) []string {

@@ -16,9 +16,6 @@ import (
 // A server without a raft log belongs to no cluster yet. Each attempt at retry_join decides anew: if the addresses lead to
 // a cluster that runs, the server waits to be added to that one, and otherwise it may create one. So the setting bootstrap
 // can stay in the file of a first server that later loses its disk.
-//
-// Meanwhile the server refuses a cluster that merely remembers a member at its address. The server cannot tell its own
-// former cluster from one that has used the address earlier, and that one would acknowledge its clients' writes.
 
 // founding is the state of a server without a raft log.
 type founding struct {
@@ -44,13 +41,10 @@ func (s *Server) hasLog() bool { return s.Raft().HadState() || s.Raft().Status()
 // RetryJoin is Join for the addresses of retry_join. For a server without a raft log, it first decides on the cluster.
 func (s *Server) RetryJoin(ctx context.Context, addresses []string) (int, error) {
 	if s.hasLog() {
-		s.pool.SetWaiting(false)
 		s.founding.setAsked()
 		return s.pool.Join(ctx, addresses)
 	}
-	resolved, lookupErr := s.pool.Resolve(ctx, addresses) // Join reports the error
-	s.pool.SetWaiting(lookupErr != nil || !s.config.isOnlySeed(resolved))
-	existing, found := s.findCluster(ctx, resolved)
+	existing, found := s.findCluster(ctx, addresses)
 	if err := ctx.Err(); err != nil {
 		return 0, err
 	}

@@ -76,10 +76,10 @@ type Config struct {
 	// If neither of these is set, a new server waits to be added to an existing raft group.
 	Bootstrap       bool // create a group of one, without waiting for other servers
 	BootstrapExpect int  // create the first group once there are this many servers
-	// AwaitsJoin says that the caller will call RetryJoin. A server without a log then leaves the choice of its cluster to
-	// that call: one that needs no others to create a group waits until RetryJoin has found no cluster.
+	// AwaitsJoin makes a server that needs no others to create a group wait until RetryJoin has found no cluster.
 	AwaitsJoin bool
-	Discovers  bool // a program finds some of the addresses for RetryJoin
+	// Deprecated: Discovers has no effect.
+	Discovers bool
 
 	Limits Limits
 	ACL    ACLConfig
@@ -254,8 +254,10 @@ func New(ctx context.Context, c Config) (*Server, error) {
 	s.wg.Go(s.commitCoordinates)
 	s.wg.Go(func() { s.acl.RefreshKeys(s.ctx) })
 	s.wg.Go(func() { away.Record(s.ctx, c.DataDir, s.log) })
-	if away.IsRecent(s.raft.lastRun) { // an older disk may be a backup from before the cluster grew
+	if away.IsRecent(s.raft.lastRun) {
 		s.Raft().ResumeAlone()
+	} else { // the disk may be a backup from before the cluster grew
+		s.Raft().ResumeAloneLate()
 	}
 	return s, nil
 }
@@ -277,8 +279,7 @@ func (s *Server) open(ctx context.Context) error {
 		return err
 	}
 	s.founding.asked = make(chan struct{})
-	isUndecided := c.AwaitsJoin && !s.Raft().HadState()
-	if isUndecided {
+	if c.AwaitsJoin && !s.Raft().HadState() {
 		// The configuration comes before the addresses that the server remembers. One that has also left is being moved.
 		c.Gossip.Rejoin = false
 	} else {
@@ -302,7 +303,7 @@ func (s *Server) open(ctx context.Context) error {
 	s.pool, err = gossip.Start(ctx, gossip.Config{
 		Name: c.NodeName, Bind: c.LAN.Bind, Advertise: c.LAN.Advertise, Tags: tags, Cluster: s.cluster.ID(),
 		Admit: gossip.Only(c.Datacenter), Events: c.Events, Logger: s.log, Metrics: s.config.Metrics, Settings: c.Gossip,
-		PeersFile: c.peersFile("lan"), RejoinAfter: s.founding.asked, Waiting: isUndecided, ServerRemoved: s.serverRemoved,
+		PeersFile: c.peersFile("lan"), RejoinAfter: s.founding.asked, ServerRemoved: s.serverRemoved,
 	})
 	if err == nil && s.wan.err == nil {
 		s.startRouter()

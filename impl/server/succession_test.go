@@ -132,17 +132,20 @@ func TestOnlyVoterLeadsSoonAfterARestart(t *testing.T) {
 	})
 }
 
-func TestOnlyVoterWaitsWithAnOldDisk(t *testing.T) {
+// The start is repeated, since raft's own delay is random, and at times short enough.
+func TestOnlyVoterWaitsOneTimeoutWithAnOldDisk(t *testing.T) {
 	inWorld(t, 1, func(w *world) {
 		w.startDefaultCluster(1)
-		w.close(1)
-		time.Sleep(2 * time.Hour)
-		s := w.start(1, defaultTiming)
-		time.Sleep(time.Second)
-		if s.Raft().IsLeader() {
-			w.Error("IsLeader() a second after the start = true, want false")
+		for range 5 {
+			w.close(1)
+			time.Sleep(2 * time.Hour)
+			start := time.Now()
+			w.start(1, defaultTiming)
+			w.mustPut(1, "k", "v")
+			if took, latest := time.Since(start), defaultTimeout+time.Second; took < defaultTimeout || took > latest {
+				w.Errorf("the first write took %v, want %v to %v", took, defaultTimeout, latest)
+			}
 		}
-		w.leader()
 	})
 }
 

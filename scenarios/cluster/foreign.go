@@ -42,8 +42,6 @@ type foreign struct {
 	newcomers map[string]*newcomer // by machine
 	visited   bool                 // there has been an allowed visit
 	hadStray  bool                 // an empty server has joined it, and may become its leader
-	strays    map[string]bool      // those servers, until they are back in their own cluster
-	joins     map[string]int       // by machine: the operator's joins with it that have not returned
 }
 
 // A loan is the time in which a machine runs an agent of the foreign cluster.
@@ -61,7 +59,7 @@ func (c *Cluster) StartForeign() {
 
 func newForeign(c *Cluster) *foreign {
 	f := &foreign{cluster: c, borrowed: map[string]bool{}, lent: map[string]*loan{}, visitors: map[string]*visitor{},
-		newcomers: map[string]*newcomer{}, strays: map[string]bool{}, joins: map[string]int{}}
+		newcomers: map[string]*newcomer{}}
 	for _, machine := range c.Plan.AgentNames() {
 		f.visitors[machine] = &visitor{}
 	}
@@ -88,9 +86,6 @@ func (c *Cluster) ForeignAddress(machine string) (end func()) {
 // ForeignJoin implements faults.Fleet.
 func (c *Cluster) ForeignJoin(machine string) (end func()) {
 	c.withForeign(func(f *foreign) {
-		f.joins[machine]++
-		defer func() { f.joins[machine]-- }()
-		f.observeNewcomers()
 		if v := f.visitors[machine]; v != nil {
 			v.beginJoin(c.World.Now())
 			defer func() { v.endJoin(c.World.Now()) }()
@@ -112,7 +107,6 @@ func (c *Cluster) ForeignMachine(machine string) (end func()) {
 		}
 		f.borrowed[c.NodeName(machine)] = true
 		f.lent[machine] = &loan{}
-		f.observeNewcomers()
 		node.Start(f.clientAgent(c.NodeName(machine)))
 	})
 	return func() {

@@ -71,8 +71,7 @@ func (c *Cluster) setAside(loss *Loss, servers ...string) {
 }
 
 // setAsideIfEmpty makes a server an outsider if it starts without a log, and can get another log than the cluster's.
-// It notes an empty client agent likewise: that one may join an outsider's cluster, and stays while that works. In a
-// scenario with a foreign cluster, both are also newcomers.
+// It notes an empty client agent likewise: that one may join an outsider's cluster, and stays while that works.
 func (c *Cluster) setAsideIfEmpty(name string) {
 	disk := c.World.Node(name).Disk()
 	isServer := slices.Contains(c.Plan.ServerNames(), name)

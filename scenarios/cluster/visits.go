@@ -89,7 +89,9 @@ func (f *foreign) observeOutages() {
 			v.observeServers(c.anyServerResponds(machine))
 		}
 	}
-	f.observeNewcomers()
+	for _, machine := range c.Plan.MemberNames() {
+		f.observeNewcomer(machine)
+	}
 }
 
 // anyServerResponds reports whether a machine is sure to get a response from one of the cluster's servers.
@@ -118,7 +120,6 @@ func (f *foreign) readLog(e trace.Event) {
 	_, id, _ := strings.Cut(e.Text, " cluster=")
 	if id != f.clusterID {
 		delete(f.newcomers, e.Node)
-		delete(f.strays, e.Node)
 	}
 	world := f.cluster.World
 	v := f.visitors[e.Node]
@@ -184,10 +185,7 @@ func (f *foreign) callBack(machine string, visit *Loss) {
 func (f *foreign) comesFromVisit(machine string, p possession) bool {
 	if machine == foreignName {
 		isWritten := p.kind == "key" || p.kind == "node"
-		if isWritten {
-			return f.visited
-		}
-		return p.kind == "leader" && f.hadStray
+		return f.visited && isWritten || f.hadStray && p.kind == "leader"
 	}
 	v := f.visitors[machine]
 	return v != nil && v.visit != nil

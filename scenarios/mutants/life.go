@@ -45,16 +45,6 @@ func lifeMutants() []Mutant {
 			New:  "cmp.Compare(len(a.Servers), len(b.Servers))",
 		}},
 	}, {
-		Name: "claimed-server", Area: "membership", Scenario: "empty-server-claimed.yaml",
-		Bug: "an empty server joins another cluster that has lost a member at its address",
-		Patches: []overlay.Patch{{
-			Name: "claimed-server",
-			Why:  "the server does not wait for its retry_join",
-			File: "tribune/impl/gossip/label.go",
-			Old:  "if !l.clusters.waiting.Load() {",
-			New:  "if true {",
-		}},
-	}, {
 		Name: "swapped-addresses", Area: "raft", Scenario: "swapped-addresses.yaml",
 		Bug: "when two servers swap their addresses, the leader removes one, although the majority needs it",
 		Patches: []overlay.Patch{{

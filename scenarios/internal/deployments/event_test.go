@@ -30,6 +30,8 @@ type event struct {
 	splits bool
 	// onlyRestarts is set if the target returns with its data and its address, and without having left.
 	onlyRestarts bool
+	// emptiesDisk is set if the event only reinstalls machines. With joinHost, the others would repeat joinFirst.
+	emptiesDisk bool
 	// needsBackup is set if the site must begin with one server, whose disk is copied before the others start.
 	needsBackup bool
 }
@@ -58,8 +60,8 @@ func events() []event {
 	three := layout.hasThreeServers
 	return []event{
 		{name: "restart", targets: anyAgent, happen: restart, onlyRestarts: true},
-		{name: "empty-disk", targets: anyAgent, happen: reinstall},
-		{name: "empty-disks", targets: first, fits: three, extent: onServers, happen: reinstallInTurn},
+		{name: "empty-disk", targets: anyAgent, happen: reinstall, emptiesDisk: true},
+		{name: "empty-disks", targets: first, fits: three, extent: onServers, happen: reinstallInTurn, emptiesDisk: true},
 		{name: "restored-disk", targets: first, fits: layout.growsFromOne, extent: onSite, happen: restoreDisk, needsBackup: true},
 		{name: "new-address", targets: anyAgent, happen: changeAddress},
 		{name: "leave", targets: anyAgent, happen: leaveAndReturn},
@@ -74,7 +76,7 @@ func events() []event {
 		{name: "cut", targets: anyAgent, happen: cutOff},
 		{name: "lookups", targets: anyAgent, fits: layout.usesDNS, happen: reinstallWithoutDNS},
 		{name: "power", targets: anyAgent, extent: onSite, happen: powerFailure(func(*machine) {}), onlyRestarts: true},
-		{name: "power-empty", targets: first, fits: three, extent: onSite, happen: powerFailure((*machine).wipe)},
+		{name: "power-empty", targets: first, fits: three, extent: onSite, happen: powerFailure((*machine).wipe), emptiesDisk: true},
 		{name: "recovery", targets: aServer, fits: layout.keepsData, extent: onServers, happen: recoverByTheBook},
 		{name: "recovery-of-two", targets: first, fits: three, extent: onServers, happen: recoverTheOthers},
 		{name: "recovery-twice", targets: first, fits: three, extent: onServers, happen: recoverTwice, splits: true},

@@ -26,12 +26,18 @@ type discovery string
 const (
 	joinAll    discovery = "all"   // retry_join names all servers
 	joinFirst  discovery = "first" // the first server
+	joinHost   discovery = "host"  // the first server's host name, which leads nowhere at that server itself
 	joinName   discovery = "dns"   // a name that resolves to the current servers
 	joinSeed   discovery = "seed"  // a client agent
 	joinByHand discovery = "join"  // there is no retry_join, and an operator runs join
 )
 
-const serversName = "servers.example"
+const (
+	serversName = "servers.example"
+	firstName   = "first.example"
+	// ownNameAddress is what Debian's /etc/hosts gives for a machine's own name. An agent with -bind does not listen there.
+	ownNameAddress = "127.0.1.1"
+)
 
 type layout struct {
 	Formation formation
@@ -40,7 +46,7 @@ type layout struct {
 
 func layouts() (all []layout) {
 	for _, f := range []formation{oneServer, threeExpected, firstBootstraps, devServer} {
-		for _, d := range []discovery{joinAll, joinFirst, joinName, joinSeed, joinByHand} {
+		for _, d := range []discovery{joinAll, joinFirst, joinHost, joinName, joinSeed, joinByHand} {
 			l := layout{f, d}
 			if l.hasThreeServers() || d != joinAll { // an only server is also the first
 				all = append(all, l)
@@ -117,6 +123,8 @@ func (s *site) retryJoin() []string {
 		return addressesOf(s.servers)
 	case joinFirst:
 		return addressesOf(s.servers[:1])
+	case joinHost:
+		return []string{firstName}
 	case joinName:
 		return []string{serversName}
 	case joinSeed:
@@ -150,6 +158,9 @@ func (s *site) leadsTo(m *machine) (found []*machine) {
 	if slices.Contains(addresses, serversName) {
 		addresses = addressesOf(s.servers)
 	}
+	if slices.Contains(addresses, firstName) {
+		addresses = addressesOf(s.servers[:1])
+	}
 	for _, other := range s.machines {
 		if other != m && other.node.Running() && slices.Contains(addresses, other.address()) {
 			found = append(found, other)
@@ -163,20 +174,32 @@ func (s *site) unusedAddress() netip.Addr {
 	return netip.AddrFrom4([4]byte{10, 0, 0, byte(s.addresses)})
 }
 
-// updateDNS makes serversName resolve to the current servers on all machines.
+// updateDNS makes the names of retry_join resolve to the current servers on all machines.
 func (s *site) updateDNS() {
 	s.hostsVersion++
-	var hosts strings.Builder
-	if s.failingLookups == 0 {
-		for _, address := range addressesOf(s.servers) {
-			fmt.Fprintln(&hosts, address, serversName)
-		}
-	}
 	const minSize = 200
 	for _, m := range s.machines {
 		// Package net reads the file again only if its time or its size has changed.
-		m.provide("/etc/hosts", fmt.Appendf(nil, "%-*s", minSize+s.hostsVersion, hosts.String()))
+		m.provide("/etc/hosts", fmt.Appendf(nil, "%-*s", minSize+s.hostsVersion, s.hostsFile(m)))
 	}
+}
+
+func (s *site) hostsFile(m *machine) string {
+	if s.failingLookups > 0 {
+		return ""
+	}
+	if s.Discovery == joinHost {
+		first := s.servers[0]
+		if m == first {
+			return fmt.Sprintln(ownNameAddress, firstName)
+		}
+		return fmt.Sprintln(first.address(), firstName)
+	}
+	var hosts strings.Builder
+	for _, address := range addressesOf(s.servers) {
+		fmt.Fprintln(&hosts, address, serversName)
+	}
+	return hosts.String()
 }
 
 func addressesOf(machines []*machine) (all []string) {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -55,6 +56,7 @@ type machine struct {
 	firstHeard, lastHeard time.Duration // when its process first got a beat, and when any last did
 	past                  []*cluster    // the clusters that have served it
 	log                   *cluster      // the cluster whose raft log it has, if any
+	callers               *cluster      // the cluster that had it as a voter at this address when it lost its disk
 	keys                  []string      // that this log must have
 	recovery              *recovery     // its peers.json, until it leads or is served
 	left                  bool          // it has left since it was last served
@@ -170,6 +172,7 @@ func (m *machine) leave() bool {
 
 func (m *machine) hasLeft() {
 	m.left = true
+	m.callers = nil
 	m.leftAt = m.site.world.Now()
 	m.sawRecovery = m.sawRecovery && len(m.settings.RetryJoin) > 0
 	m.joined = nil
@@ -178,7 +181,11 @@ func (m *machine) hasLeft() {
 func (m *machine) wipe() {
 	m.site.logf("%s gets an empty disk", m.name)
 	m.node.Wipe()
+	own := m.log
 	m.forget()
+	if own != nil && slices.Contains(own.voters, m) && !m.left {
+		m.callers = own
+	}
 }
 
 func (m *machine) removeRaftData() {
@@ -195,6 +202,7 @@ func (m *machine) forget() {
 	m.heard = beat{}
 	m.past = nil
 	m.log = nil
+	m.callers = nil
 	m.keys = nil
 	m.sawRecovery = false
 	m.recovery = nil
@@ -203,6 +211,7 @@ func (m *machine) forget() {
 // readdress gives a stopped machine another address, and returns its former one.
 func (m *machine) readdress() netip.Addr {
 	m.readdressedAt = m.site.world.Now()
+	m.callers = nil
 	former := m.node.Addrs()[0]
 	m.node.SetAddrs([]netip.Addr{m.site.unusedAddress()})
 	return former

@@ -379,6 +379,8 @@ func (s *site) lockout(m *machine) string {
 		return "" // only an operator may discard a server's data
 	case named != nil:
 		return fmt.Sprintf("is not served by %v, to which its addresses lead", named)
+	case s.works(m.callers) && slices.Contains(m.callers.voters, m):
+		return fmt.Sprintf("has not returned to %v, which calls it at its address", m.callers)
 	case s.works(s.successorOf(own)) && !m.left:
 		return fmt.Sprintf("has not followed the recovery of %v", own)
 	}

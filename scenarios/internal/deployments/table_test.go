@@ -44,6 +44,9 @@ func stepsOf(l layout) (all []step) {
 		if e.fits != nil && !e.fits(l) {
 			continue
 		}
+		if l.Discovery == joinHost && !e.emptiesDisk {
+			continue
+		}
 		for _, t := range e.targets {
 			if t != lastServer || l.hasThreeServers() {
 				all = append(all, step{Event: e.name, Target: t})
@@ -62,7 +65,8 @@ func table() (all []cell) {
 	return all
 }
 
-// sample returns a fixed part of the table, in which each event meets each formation.
+// sample returns a fixed part of the table, in which each event meets each formation. It also has the few cells in
+// which only its cluster can bring a seed back.
 func sample() (some []cell) {
 	type meeting struct {
 		formation formation
@@ -73,7 +77,7 @@ func sample() (some []cell) {
 	met := map[meeting]bool{}
 	for _, c := range all {
 		m := meeting{c.Layout.Formation, c.Steps[0].Event}
-		if !met[m] {
+		if !met[m] || c.Layout == (layout{threeExpected, joinHost}) {
 			met[m] = true
 			some = append(some, c)
 		}
