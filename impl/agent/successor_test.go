@@ -18,7 +18,9 @@ type replacement struct {
 
 func (r *replacement) startFirst() {
 	m := r.machine(1)
-	r.first = aclAgent{m, m.start(defaultTiming)}
+	r.first = aclAgent{m, m.start(defaultTiming, func(c *config.Config) {
+		c.Autopilot.Stabilization = time.Hour // so that only the leave gives the successor its vote
+	})}
 }
 
 // startSuccessor returns as soon as the raft group lists the successor.

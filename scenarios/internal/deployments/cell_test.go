@@ -95,8 +95,12 @@ func (s *site) play(steps []step) {
 		s.checkHappened(steps[0])
 	}
 
-	// A client agent must come to the same result without what it knew while it ran.
 	time.Sleep(calmTime / 2)
+	for _, m := range s.servers {
+		s.checkReturn(m) // now, since the join of the client agent that restarts would bring a seed back
+	}
+
+	// A client agent must come to the same result without what it knew while it ran.
 	last := s.clients[len(s.clients)-1]
 	if len(last.settings.RetryJoin) > 0 {
 		last.stop()

@@ -64,6 +64,17 @@ func (s *site) checkHappened(only step) {
 	}
 }
 
+// checkReturn checks that a working cluster takes back a voter that has lost its disk, wherever that server's retry_join leads.
+func (s *site) checkReturn(m *machine) {
+	isSettled := func() bool {
+		isCalled := s.works(m.callers) && slices.Contains(m.callers.voters, m)
+		return !isCalled || !m.node.Running() || s.serving(m) != nil
+	}
+	if !s.await(settleTime, isSettled) {
+		s.violate(noLockout, "%s has not returned to %v, which calls it at its address", m.name, m.callers)
+	}
+}
+
 // checkRuns checks that an agent has not ended by itself. One with data from before a recovery may.
 func (s *site) checkRuns(m *machine) {
 	if m.wanted && !m.node.Running() && s.successorOf(m.log) == nil {
@@ -379,8 +390,6 @@ func (s *site) lockout(m *machine) string {
 		return "" // only an operator may discard a server's data
 	case named != nil:
 		return fmt.Sprintf("is not served by %v, to which its addresses lead", named)
-	case s.works(m.callers) && slices.Contains(m.callers.voters, m):
-		return fmt.Sprintf("has not returned to %v, which calls it at its address", m.callers)
 	case s.works(s.successorOf(own)) && !m.left:
 		return fmt.Sprintf("has not followed the recovery of %v", own)
 	}
