@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
-	"strconv"
 	"sync"
 
 	"github.com/hashicorp/serf/serf"
@@ -129,8 +128,8 @@ func (p *Pool) respondToKeyQuery(q *serf.Query) error {
 // member that was alone sends all its queued queries to the first peer that joins. Applying those stale
 // queries could bring back a removed key.
 func (p *Pool) superseded(q *serf.Query) bool {
-	next, err := strconv.ParseUint(p.serf.Stats()["query_time"], 10, 64)
-	return err == nil && uint64(q.LTime)+1 < next
+	latest, err := p.latestTime(queryClock)
+	return err == nil && uint64(q.LTime) < latest
 }
 
 // Keyring performs an operation on the keyrings of all live members. A change is sent as a dry run first, and

@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -158,12 +157,12 @@ func (p *Pool) sendRecall(m serf.Member) error {
 		return err
 	}
 	// serf drops a query with an old Lamport time. That of the latest query is recent, and advances no member's clock.
-	next, err := strconv.ParseUint(p.serf.Stats()["query_time"], 10, 64)
+	latest, err := p.latestTime(queryClock)
 	if err != nil {
 		return err
 	}
 	query, err := p.codec.Encode(directQuery{
-		LTime: next - 1, ID: rand.Uint32(), SourceNode: p.admission.self,
+		LTime: latest, ID: rand.Uint32(), SourceNode: p.admission.self,
 		Flags: queryNoBroadcast, Name: recallQueryName, Payload: payload,
 	})
 	if err != nil {

@@ -3,7 +3,6 @@ package gossip
 import (
 	"context"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -117,11 +116,11 @@ func (p *Pool) restore(m serf.Member) error {
 // outdateLeaves gives serf a join of a member at the latest Lamport time, without a broadcast. serf has erased the member's
 // time too, and would otherwise apply an old leave message to it, or the same prune again.
 func (p *Pool) outdateLeaves(name string) error {
-	next, err := strconv.ParseUint(p.serf.Stats()["member_time"], 10, 64)
+	latest, err := p.latestTime(memberClock)
 	if err != nil {
 		return err
 	}
-	state, err := p.codec.Encode(statusTimes{map[string]uint64{name: next - 1}})
+	state, err := p.codec.Encode(statusTimes{map[string]uint64{name: latest}})
 	if err != nil {
 		return err
 	}
