@@ -12,7 +12,8 @@ import (
 // Packages runs go list in dir, and returns one P for each package. The arguments must include -json with the
 // fields of P.
 func Packages[P any](ctx context.Context, dir string, args ...string) ([]P, error) {
-	cmd := exec.CommandContext(ctx, "go", append([]string{"list"}, args...)...)
+	// To list a main package, the go command may ask git, which refuses a clone of another user.
+	cmd := exec.CommandContext(ctx, "go", append([]string{"list", "-buildvcs=false"}, args...)...)
 	cmd.Dir = dir
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
