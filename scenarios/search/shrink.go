@@ -63,8 +63,9 @@ func (o Shrinking) Shrink(ctx context.Context, s spec.Scenario) (spec.Scenario, 
 	if err != nil {
 		return s, r, fmt.Errorf("%w: %w", ErrStopped, err)
 	}
+	keepsSteps := failsWrittenStep(s, r, wanted)
 	smallest, err = shrink.Smallest(shrinkCtx, smallest, shrink.Options[spec.Scenario]{
-		Candidates: Smaller,
+		Candidates: func(s spec.Scenario) []shrink.Candidate[spec.Scenario] { return smaller(s, keepsSteps) },
 		Fails:      func(ctx context.Context, s spec.Scenario) (bool, error) { return o.fails(ctx, s, wanted) },
 		Key:        func(s spec.Scenario) string { return string(format.Write(s, "")) },
 		Parallel:   o.Parallel,

@@ -17,12 +17,17 @@ import (
 // Smaller lists scenarios that are smaller than s and may fail as well, roughly the largest steps first: shorter,
 // with fewer faults, fewer nodes and less work, nearer to the defaults, and finally with simpler faults.
 // Some large steps are listed with several seeds.
-func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] {
+func Smaller(s spec.Scenario) []shrink.Candidate[spec.Scenario] { return smaller(s, false) }
+
+// smaller is like Smaller. With keepsSteps, it leaves the steps of a stepwise scenario as they are.
+func smaller(s spec.Scenario, keepsSteps bool) []shrink.Candidate[spec.Scenario] {
 	l := list{shrink.List[spec.Scenario]{From: s, Valid: valid,
 		Seed: func(s *spec.Scenario) *uint64 { return &s.Seed }}}
 	l.branches()
 	if s.IsStepwise() {
-		l.fewerSteps()
+		if !keepsSteps {
+			l.fewerSteps()
+		}
 		l.withoutParts()
 		l.fewerServers()
 		l.defaultSettings()

@@ -67,6 +67,21 @@ func TestShrinkWritesOutGeneratedSteps(t *testing.T) {
 	}
 }
 
+// Without the write, the read would fail with any agent.
+func TestShrinkKeepsTheStepsBeforeAnExpectation(t *testing.T) {
+	const steps = `{http: 'PUT /v1/kv/a?flags=7'}
+  - {http: GET /v1/kv/a, want: '[{"Flags": 8}]'}`
+	for _, models := range []bool{false, true} {
+		s := parse(t, header+steps)
+		s.Stepwise.Models = models
+		small, r, err := search.Shrinking{Binary: testsim.Binary(t)}.Shrink(t.Context(), s)
+		if v := r.Violations; err != nil || len(v) != 1 || !strings.Contains(v[0].Text, "Flags is 7") {
+			t.Errorf("with models %t: Shrink() = %v, the violations %+v and\n%swant the failure \"Flags is 7\"",
+				models, err, v, format.Write(small, ""))
+		}
+	}
+}
+
 // Storms found these false alarms.
 func TestLongCorrectAgentPasses(t *testing.T) {
 	testenv.Long(t)
