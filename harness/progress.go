@@ -12,6 +12,7 @@ import (
 	"tribune/impl/text"
 	"tribune/linearizability"
 	"tribune/sim/exercise"
+	status "tribune/sim/progress"
 )
 
 // progress logs the progress of a search.
@@ -117,9 +118,9 @@ func (p *progress) totals() (accepted map[Accepted]int, goals map[string]int) {
 }
 
 func (p *progress) summary() string {
-	took := time.Since(p.started).Seconds()
-	return fmt.Sprintf("%s of %d, %.1f runs per second, %.0f times real time, %d fault and event combinations",
-		text.Count(p.finished, "case"), p.cases, float64(p.runs)/took, p.virtual.Seconds()/took, len(p.reached))
+	took := time.Since(p.started)
+	return fmt.Sprintf("%s of %d, %.1f runs per second, %s, %d fault and event combinations",
+		text.Count(p.finished, "case"), p.cases, float64(p.runs)/took.Seconds(), status.Speed(p.virtual, took), len(p.reached))
 }
 
 // maxWarnings is the maximum number of different warnings that are logged.

@@ -76,6 +76,19 @@ func Left(elapsed time.Duration, done, total int) string {
 	return About(time.Duration(float64(elapsed) / float64(done) * float64(total-done)))
 }
 
+// Speed formats how much faster than real time a simulation has run: "12 times real time", or "0.07 times real time".
+func Speed(virtual, took time.Duration) string {
+	ratio := virtual.Seconds() / took.Seconds()
+	decimals := 0
+	switch {
+	case ratio < 0.95:
+		decimals = 2
+	case ratio < 9.95:
+		decimals = 1
+	}
+	return fmt.Sprintf("%.*f times real time", decimals, ratio)
+}
+
 // About formats a remaining time: "about 3 min left".
 func About(left time.Duration) string {
 	switch {

@@ -7,6 +7,19 @@ import (
 	"time"
 )
 
+func TestSpeed(t *testing.T) {
+	for virtual, want := range map[time.Duration]string{
+		70 * time.Millisecond:    "0.07 times real time",
+		800 * time.Millisecond:   "0.80 times real time",
+		time.Second:              "1.0 times real time",
+		12300 * time.Millisecond: "12 times real time",
+	} {
+		if got := Speed(virtual, time.Second); got != want {
+			t.Errorf("Speed(%v, 1s) = %q, want %q", virtual, got, want)
+		}
+	}
+}
+
 func TestLeft(t *testing.T) {
 	for _, c := range []struct {
 		elapsed     time.Duration

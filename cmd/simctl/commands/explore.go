@@ -312,13 +312,13 @@ func (x *exploration) locateDivergence(ctx context.Context) error {
 }
 
 func (x *exploration) status() string {
-	took := time.Since(x.begin).Seconds()
+	took := time.Since(x.begin)
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return fmt.Sprintf("%s, %.1f per second, %.0f times real time; %d fault and event combinations, %s kept, "+
+	return fmt.Sprintf("%s, %.1f per second, %s; %d fault and event combinations, %s kept, "+
 		"%d interleavings (%d new in the last run); %s",
-		text.Count(x.runs, "run"), float64(x.runs)/took, x.virtual.Seconds()/took, x.reached, text.Count(x.kept, "case"),
-		x.explorer.Seen(), x.newInterleavings, text.Count(x.failures, "failure"))
+		text.Count(x.runs, "run"), float64(x.runs)/took.Seconds(), progress.Speed(x.virtual, took), x.reached,
+		text.Count(x.kept, "case"), x.explorer.Seen(), x.newInterleavings, text.Count(x.failures, "failure"))
 }
 
 // timeLeft describes the remaining time, if the exploration has a limit.

@@ -17,6 +17,7 @@ import (
 	"tribune/scenarios/runner"
 	"tribune/scenarios/verdict"
 	"tribune/sim/exercise"
+	"tribune/sim/progress"
 )
 
 // columns is the width of the printed results.
@@ -61,9 +62,9 @@ func (o runOptions) printResult(run report.Run) {
 			"about %.0f distinct sequences of two turns and %.0f of four\n",
 			run.Plan.Scenario.Schedule, turns.Count, turns.Preempted, turns.Pairs.Estimate(), turns.Windows.Estimate())
 	}
-	o.printf("  speed        %v virtual in %v: %.0f times real time, %.0f events per second\n",
+	o.printf("  speed        %v virtual in %v: %s, %.0f events per second\n",
 		r.Virtual.Round(time.Second), run.Took.Round(time.Millisecond),
-		r.Virtual.Seconds()/took, float64(r.Events)/took)
+		progress.Speed(r.Virtual, run.Took), float64(r.Events)/took)
 	o.printf("  fingerprint  %s\n", r.Fingerprint)
 }
 

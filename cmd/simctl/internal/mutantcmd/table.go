@@ -148,8 +148,8 @@ func (t *suiteTable) countRun(virtual time.Duration) {
 func (t *suiteTable) progress() {
 	t.line.Show(func() string {
 		took := time.Since(t.started)
-		return fmt.Sprintf("  %d of %d mutants done, %s, %.0f times real time; now %s; %s",
-			t.done, t.count, text.Count(t.runs, "run"), t.virtual.Seconds()/took.Seconds(),
+		return fmt.Sprintf("  %d of %d mutants done, %s, %s; now %s; %s",
+			t.done, t.count, text.Count(t.runs, "run"), progress.Speed(t.virtual, took),
 			strings.Join(t.running, ", "),
 			cmp.Or(progress.Left(took, t.done, t.count), "no estimate yet"))
 	})
