@@ -63,6 +63,8 @@ func (f Commands) Run(ctx context.Context, c host.Command) (int, error) {
 }
 
 // HostWith is like Host, but uses commands as the host.Exec.
+//
+// Deprecated: Use package harness/lab, whose machines run commands.
 func (n *Network) HostWith(name string, address netip.Addr, disk host.FS, commands Commands) host.Host {
 	return machine{name, stack{n, address}, disk, commands}
 }
@@ -75,6 +77,8 @@ func (n *Network) Cut(a netip.Addr) {
 }
 
 // Mend is the former name of [Network.Heal].
+//
+// Deprecated: Use [Network.Heal].
 func (n *Network) Mend(a netip.Addr) { n.Heal(a) }
 
 // Heal undoes Cut: it reconnects a host.
