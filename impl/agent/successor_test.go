@@ -25,12 +25,18 @@ func (r *replacement) startFirst() {
 
 // startSuccessor returns as soon as the raft group lists the successor.
 func (r *replacement) startSuccessor(bootstrapExpect int) {
+	r.joinSuccessor(bootstrapExpect)
+	r.first.await(time.Minute, "GET /v1/operator/raft/configuration", "10.0.0.2:8300")
+}
+
+// joinSuccessor returns as soon as gossip lists the successor.
+func (r *replacement) joinSuccessor(bootstrapExpect int) {
 	m := r.machine(2)
 	r.successor = aclAgent{m, m.start(defaultTiming, func(c *config.Config) {
 		c.BootstrapExpect = bootstrapExpect
 		c.Join.Retry = []string{"10.0.0.1"}
 	})}
-	r.first.await(time.Minute, "GET /v1/operator/raft/configuration", "10.0.0.2:8300")
+	r.first.await(time.Minute, "GET /v1/agent/members", "10.0.0.2")
 }
 
 // throttle stores a megabyte, and limits the link to the successor, in bits a second.
@@ -72,6 +78,12 @@ func TestLeaveOfAnOnlyVoterEndsWithALeader(t *testing.T) {
 			time.Sleep(10 * time.Second)
 			r.close(r.first.agent)
 			r.startFirst()
+		},
+		"before the raft group has the successor": func(r *replacement) {
+			r.close(r.first.agent)
+			time.Sleep(2 * time.Hour) // so that it leads late
+			r.startFirst()
+			r.joinSuccessor(1)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

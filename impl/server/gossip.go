@@ -71,12 +71,16 @@ const (
 // A leader with peers first transfers its leadership; if that fails, it removes itself. A follower is
 // removed by the leader, which sees it leave.
 func (s *Server) Leave(ctx context.Context) error {
+	if err := s.PromoteSuccessor(s.ctx); err != nil {
+		s.log.Warn("leaving: could not give a successor a vote", "error", err)
+	}
 	present, servers, err := s.inGroup()
 	if err != nil {
 		return fmt.Errorf("leave: %w", err)
 	}
-	if err := s.PromoteSuccessor(s.ctx); err != nil {
-		s.log.Warn("leaving: no successor has a vote; it will need a recovery", "error", err)
+	if servers > 1 && s.isOnlyVoter() {
+		s.log.Warn("leaving as the only voter: the other servers will have no leader, and may lack writes. Keep this " +
+			"server's disk, start it again, and leave when a successor has caught up")
 	}
 	if present && servers > 1 && s.Raft().IsLeader() {
 		if err := s.handOver("", s.handOverTimeout()); err != nil {

@@ -27,6 +27,9 @@ const (
 // errNoOtherVoter has the text of raft's error, which Consul returns.
 var errNoOtherVoter = errors.New("cannot find peer: the raft group has no other voter")
 
+// errNotElected means that this server has given up its leadership, and has not heard of a successor in time.
+var errNotElected = errors.New("was not elected")
+
 // handOverTimeout returns the time for a handover that is in no hurry: an election timeout to find a successor, and
 // three for its election.
 func (s *Server) handOverTimeout() time.Duration {
@@ -69,9 +72,21 @@ func (s *Server) handOver(target string, timeout time.Duration) error {
 		return id != "" && id != node.ID()
 	}
 	if !pollUntil(ctx, elected) {
-		return fmt.Errorf("the server at %s was not elected within %v", successor.Address, timeout)
+		return fmt.Errorf("the server at %s %w within %v", successor.Address, errNotElected, timeout)
 	}
 	return transferErr
+}
+
+// successorLeads reports whether one of the successors for a target says that it leads.
+func (s *Server) successorLeads(ctx context.Context, target string) bool {
+	candidates, _ := s.successors(target) // after an error there is nobody to ask
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	leaders := pollVoters(ctx, candidates, 1, func(ctx context.Context, m consensus.Server) bool {
+		p, err := s.progressOf(ctx, m.Address)
+		return err == nil && p.ID == m.ID && p.Leads
+	})
+	return len(leaders) > 0
 }
 
 // successors returns the voters among which handOver may choose.

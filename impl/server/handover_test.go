@@ -1,6 +1,7 @@
 package server_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -137,14 +138,16 @@ func TestWritesGoOnAfterFailedTransfer(t *testing.T) {
 func TestTransferFromASlowDiskReportsItsSuccess(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		w.startWithDefaultTiming(3)
-		for range 4 { // the request for the leader's vote races with other news of the next term
+		// With the longer syncs, the leader does not even hear of its successor in time.
+		syncs := []time.Duration{1500 * time.Millisecond, 4 * time.Second}
+		for _, sync := range slices.Repeat(syncs, 3) { // the request for the leader's vote races with other news of the next term
 			time.Sleep(20 * time.Second)
 			leader, target := w.leader(), w.follower()
-			undo := w.machine(leader).Disk().Slow(netmodel.Constant(1500 * time.Millisecond))
+			undo := w.machine(leader).Disk().Slow(netmodel.Constant(sync))
 			err := w.transfer(leader, id(target))
 			undo()
 			if got := w.leader(); err != nil || got != target {
-				w.Errorf("TransferLeadership() = %v, and s%d leads; want success, and s%d", err, got, target)
+				w.Errorf("with syncs of %v: TransferLeadership() = %v, and s%d leads; want success, and s%d", sync, err, got, target)
 			}
 		}
 	})

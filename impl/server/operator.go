@@ -25,6 +25,7 @@ type progress struct {
 	Last     uint64        // see consensus.Status.End
 	Contact  time.Duration // see consensus.Node.Contact
 	Ran      time.Time     // see Server.lastRunTime
+	Leads    bool          // always false before release 0.9.0
 }
 
 // progress returns this server's progress.
@@ -33,7 +34,7 @@ func (s *Server) progress(context.Context, *call, empty) (progress, error) {
 	status := raft.Status()
 	p := progress{
 		ID: raft.ID(), Term: status.Term, LastTerm: status.Term, Last: status.End, Contact: raft.Contact(),
-		Ran: s.lastRunTime(),
+		Ran: s.lastRunTime(), Leads: raft.IsLeader(),
 	}
 	if last, err := raft.Entry(status.Last); err == nil {
 		p.LastTerm = last.Term
@@ -146,7 +147,7 @@ func (s *Server) removePeer(_ context.Context, _ *call, r api.RaftPeerRequest) (
 	return api.WriteResponse{}, classifyRaftError(s.withStallWatch(func() error { return s.Raft().RemoveServer(p.ID) }))
 }
 
-func (s *Server) transferLeadership(_ context.Context, _ *call, r api.RaftPeerRequest) (api.WriteResponse, error) {
+func (s *Server) transferLeadership(ctx context.Context, _ *call, r api.RaftPeerRequest) (api.WriteResponse, error) {
 	target := ""
 	if r.ID != "" {
 		p, err := s.findPeer(r)
@@ -155,7 +156,11 @@ func (s *Server) transferLeadership(_ context.Context, _ *call, r api.RaftPeerRe
 		}
 		target = p.ID
 	}
-	return api.WriteResponse{}, classifyRaftError(s.handOver(target, s.handOverTimeout()))
+	err := s.handOver(target, s.handOverTimeout())
+	if errors.Is(err, errNotElected) && s.successorLeads(ctx, target) {
+		err = nil // on a slow disk, this server hears of its successor only after it has stored the term and its vote
+	}
+	return api.WriteResponse{}, classifyRaftError(err)
 }
 
 // classifyRaftError assigns a fault.Kind to an error from changing the raft group or its leader. Raft's

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"tribune/impl/consensus"
 	"tribune/impl/gossip"
@@ -13,16 +14,16 @@ import (
 // need its successor, so the successor gets the data, but no vote yet (leader.Standby). It leads after the voter has
 // left, or after an operator's recovery. It never takes over by itself: a voter that is silent may still accept writes.
 
-// PromoteSuccessor prepares the Leave of an only voter: it waits until a non-voter has the data, and gives it a vote.
-// After an error, a Leave would strand a running server without a leader. If the group has other voters, or no non-voter
+// PromoteSuccessor prepares the Leave of an only voter: it waits until another server has the data, and gives it a vote.
+// After an error, a Leave would strand a running server without a leader. If the group has other voters, or no successor
 // responds, PromoteSuccessor does nothing.
 func (s *Server) PromoteSuccessor(ctx context.Context) error {
 	if !s.isOnlyVoter() {
 		return nil
 	}
-	candidates, err := s.runningNonvoters(ctx)
-	if err != nil || len(candidates) == 0 {
-		return err
+	running := s.runningSuccessors(ctx)
+	if len(running) == 0 {
+		return ctx.Err() // a caller that has given up has learned nothing about them
 	}
 	timeout := s.handOverTimeout()
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -30,7 +31,11 @@ func (s *Server) PromoteSuccessor(ctx context.Context) error {
 	if !pollUntil(ctx, s.Raft().IsLeader) { // it may have just started
 		return errors.New("this server does not lead, so it cannot give its successor a vote")
 	}
-	successor, err := s.firstReady(ctx, candidates, timeout)
+	if !pollUntil(ctx, func() bool { return slices.ContainsFunc(running, s.isInGroup) }) {
+		return fmt.Errorf("the server at %s has not been added to the raft group", running[0].Address)
+	}
+	members := slices.DeleteFunc(running, func(m consensus.Server) bool { return !s.isInGroup(m) })
+	successor, err := s.firstReady(ctx, members, timeout)
 	if err != nil {
 		return err
 	}
@@ -41,29 +46,37 @@ func (s *Server) PromoteSuccessor(ctx context.Context) error {
 	return nil
 }
 
-// runningNonvoters returns the non-voters that respond, and are not leaving themselves.
-func (s *Server) runningNonvoters(ctx context.Context) ([]consensus.Server, error) {
-	peers, err := s.listPeers()
-	if err != nil {
-		return nil, err
-	}
-	var nonvoters []consensus.Server
+// runningSuccessors returns the other servers that respond and depend on this only voter: the members of its group, and
+// the empty servers that wait to be added. Those that are leaving themselves do not count.
+func (s *Server) runningSuccessors(ctx context.Context) []consensus.Server {
+	candidates, _ := s.Raft().Servers() // after an error, gossip lists them too
 	timeout := statusTimeout
-	for _, p := range peers {
-		isLeaving := p.member.Status == gossip.StatusLeaving || p.member.Status == gossip.StatusLeft
-		if p.Voter || isLeaving {
-			continue
-		}
-		nonvoters = append(nonvoters, p.Server)
-		if p.member.Status == gossip.StatusAlive { // on a slow link, the request may queue behind the data
-			timeout = max(timeout, s.handOverTimeout())
+	for _, seen := range s.servers() {
+		isSeen := func(m consensus.Server) bool { return m.ID == seen.ID }
+		switch {
+		case seen.ID == s.Raft().ID():
+		case seen.Status == gossip.StatusLeaving, seen.Status == gossip.StatusLeft:
+			candidates = slices.DeleteFunc(candidates, isSeen)
+		case seen.Status == gossip.StatusAlive:
+			timeout = max(timeout, s.handOverTimeout()) // on a slow link, the request may queue behind the data
+			if !slices.ContainsFunc(candidates, isSeen) {
+				candidates = append(candidates, consensus.Server{ID: seen.ID, Address: seen.Address})
+			}
 		}
 	}
-	askCtx, cancel := context.WithTimeout(ctx, timeout)
+	candidates = slices.DeleteFunc(candidates, func(m consensus.Server) bool { return m.ID == s.Raft().ID() })
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	running := pollVoters(askCtx, nonvoters, len(nonvoters), func(ctx context.Context, m consensus.Server) bool {
+	return pollVoters(ctx, candidates, len(candidates), func(ctx context.Context, m consensus.Server) bool {
 		p, err := s.progressOf(ctx, m.Address)
-		return err == nil && p.ID == m.ID
+		if err != nil || p.ID != m.ID {
+			return false
+		}
+		return p.Last == 0 || s.isInGroup(m) // any other has the log of another group
 	})
-	return running, ctx.Err() // a caller that has given up has learned nothing about them
+}
+
+func (s *Server) isInGroup(server consensus.Server) bool {
+	group, _ := s.Raft().Servers() // after an error there is none
+	return slices.ContainsFunc(group, func(m consensus.Server) bool { return m.ID == server.ID })
 }
