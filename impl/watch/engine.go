@@ -197,6 +197,9 @@ func (e *Engine) handle(ctx context.Context, id string, w *Watch, c Change, log 
 		return
 	case err != nil:
 		log.Error("watch handler failed", "error", err, "output", string(out))
+		if w.kind == "event" {
+			return // the saved result marks the events that have been handled, so a restart passes on the others
+		}
 		// Without a hash, a restart runs the handler, even if the data are by then those of its last success again.
 		handled = Seen{Index: e.results.last(id).Index}
 	default:

@@ -444,8 +444,12 @@ func TestEventIsHandledOnce(t *testing.T) {
 		e.Close()
 		e = a.engine(a.parse(definition))
 		checkHandled("after a restart of the watch", "")
+		a.onRun = func(context.Context) (int, error) { return 3, nil }
 		setEvents(0, 3)
 		checkHandled("after the third event", "[e2]")
+		e.Close()
+		e = a.engine(a.parse(definition))
+		checkHandled("after a failure and a restart of the watch", "[e2]")
 		e.Close()
 		setEvents(0, 0)
 		e = a.engine(a.parse(definition))
