@@ -195,13 +195,18 @@ func (c consumer) checkSRV(name string, m *miekg.Msg) {
 			c.rt.Fatalf("answer %d has port %d, want the order of the query", i, srv.Port)
 		}
 		records := route(m.Extra, srv.Target)
-		if records == nil && len(m.Answer) > 1 {
-			c.rt.Fatalf("the response has no address of %s:\n%v", srv.Target, m)
+		if records == nil {
+			_, records = c.alone(i, name)
+			least.Extra = append(least.Extra, records...)
+			if len(m.Answer) > 1 || least.Len() <= c.limit() {
+				c.rt.Fatalf("the response has no address of %s:\n%v", srv.Target, m)
+			}
+			return // not even the first instance fits with its address
 		}
 		add(srv.Target, records)
 	}
 	sent := len(m.Answer)
-	if sent == c.instances || c.isLimited(sent) || route(m.Extra, m.Answer[0].(*miekg.SRV).Target) == nil {
+	if sent == c.instances || c.isLimited(sent) {
 		return
 	}
 	next, records := c.alone(sent, name)
@@ -231,8 +236,12 @@ func (c consumer) checkAddresses(name string, m *miekg.Msg) {
 	if isAlias {
 		want = c.addresses
 	}
-	if want > 0 && route(m.Answer, miekg.Fqdn(name)) == nil && !m.Truncated {
-		c.rt.Fatalf("the answer leads to no address, want up to %d:\n%v", want, m)
+	if want > 0 && route(m.Answer, miekg.Fqdn(name)) == nil {
+		// Only a chain of CNAME records with long names may leave no room, and the client must then know to use TCP.
+		const maxRecordSize = 250
+		if !m.Truncated || m.Len()+maxRecordSize <= c.limit() {
+			c.rt.Fatalf("the answer leads to no address, want up to %d:\n%v", want, m)
+		}
 	}
 	addresses := slices.DeleteFunc(slices.Clone(m.Answer), func(rr miekg.RR) bool { return rr.Header().Rrtype != c.qtype })
 	got := len(addresses)

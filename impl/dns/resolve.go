@@ -27,7 +27,7 @@ func (r *request) resolve(name string, ttl time.Duration) []dns.RR {
 	var found []dns.RR
 	listed := map[hostRecord]bool{} // both lookups have the CNAME records
 	for _, t := range types {
-		for _, rr := range r.queryRecords(name, t) {
+		for _, rr := range r.queryRecords(name, t, !hasAddress(found)) {
 			key, ok := asHostRecord(rr)
 			if !ok || listed[key] {
 				continue
@@ -42,6 +42,12 @@ func (r *request) resolve(name string, ttl time.Duration) []dns.RR {
 	rank := func(rr dns.RR) int { return slices.Index(order, rr.Header().Rrtype) }
 	slices.SortStableFunc(found, func(a, b dns.RR) int { return cmp.Compare(rank(a), rank(b)) })
 	return found
+}
+
+func hasAddress(records []dns.RR) bool {
+	return slices.ContainsFunc(records, func(rr dns.RR) bool {
+		return rr.Header().Rrtype == dns.TypeA || rr.Header().Rrtype == dns.TypeAAAA
+	})
 }
 
 // A hostRecord identifies a CNAME, A or AAAA record, regardless of its TTL and of letter case.
@@ -68,12 +74,12 @@ func asHostRecord(rr dns.RR) (hostRecord, bool) {
 }
 
 // queryRecords returns the answer records for a name and type, or nil if the lookup fails or the CNAME
-// chain loops or is too long.
-func (r *request) queryRecords(name string, qtype uint16) []dns.RR {
+// chain loops or is too long. See upstreamRecords for isNeeded.
+func (r *request) queryRecords(name string, qtype uint16, isNeeded bool) []dns.RR {
 	canonical := dns.CanonicalName(name)
 	domain := r.domainOf(canonical)
 	if domain == "" {
-		return r.upstreamRecords(name, qtype)
+		return r.upstreamRecords(name, qtype, isNeeded)
 	}
 	chain := append(slices.Clone(r.chain), r.name)
 	if len(chain) > maxChain || slices.Contains(chain, canonical) {
@@ -96,8 +102,9 @@ type upstreamFailures struct {
 	tcp bool // they have failed to repeat a truncated response over TCP
 }
 
-// upstreamRecords returns a recursor's answer records for a name and type, or nil if the lookup fails.
-func (r *request) upstreamRecords(name string, qtype uint16) []dns.RR {
+// upstreamRecords returns a recursor's answer records for a name and type, or nil if the lookup fails. isNeeded says that
+// the name has no address yet, so that a truncated response is worth a second query.
+func (r *request) upstreamRecords(name string, qtype uint16, isNeeded bool) []dns.RR {
 	if r.upstream.all || len(r.recursors) == 0 {
 		return nil
 	}
@@ -109,8 +116,9 @@ func (r *request) upstreamRecords(name string, qtype uint16) []dns.RR {
 		return nil
 	}
 	// If the addresses exceed its own limit for UDP, a recursor usually sends none of them.
-	hasAddress := slices.ContainsFunc(m.Answer, func(rr dns.RR) bool { return rr.Header().Rrtype == qtype })
-	if hasAddress || !m.Truncated || r.tcp || r.upstream.tcp {
+	hasLostAll := m.Truncated && !hasAddress(m.Answer)
+	mayRetry := isNeeded && !r.tcp && !r.upstream.tcp
+	if !hasLostAll || !mayRetry {
 		return m.Answer
 	}
 	whole, err := r.exchange(r.ctx, "tcp", query)

@@ -249,7 +249,7 @@ func (v view) compareRecords(r reply, answer, extra []record, room int) (shorten
 				Want("only %q", needed)
 		}
 	case len(missingAddresses) > 0: // they go after the metadata
-		if maxSize(missingAddresses) <= room {
+		if maxSize(missingAddresses) <= room || slices.ContainsFunc(extra, record.isMetadata) {
 			unexplained = missingAddresses
 		}
 	case !r.mayOverflow(answer, extra, room):
