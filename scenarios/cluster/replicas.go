@@ -15,7 +15,7 @@ import (
 type replicas struct {
 	cluster   *Cluster
 	servers   []string
-	interval  time.Duration   // time until a server is due again; a comparison costs as much as a snapshot
+	interval  time.Duration   // between the rounds of comparisons; a comparison costs as much as a snapshot
 	due       []time.Duration // by server: the earliest time of its next comparison
 	compared  []uint64        // by server: its index at its last comparison; reset while it lags, is down or is paused
 	suspended bool            // a difference is being confirmed, or was reported and may cause others
@@ -141,8 +141,15 @@ func (r *replicas) findMismatch() (first, second string) {
 			if a, b := digest(i), digest(j); a != b && a != "" && b != "" {
 				return r.servers[i], r.servers[j]
 			}
-			r.due[i], r.compared[i] = now+r.interval, states[i].applied
+			r.due[i] = r.nextRound(now)
+			r.compared[i] = states[i].applied
 		}
 	}
 	return "", ""
+}
+
+// nextRound returns when a server that is compared now is due again. All servers are due at the same times, so that each
+// digest serves all comparisons of a round.
+func (r *replicas) nextRound(now time.Duration) time.Duration {
+	return now.Truncate(r.interval) + r.interval
 }

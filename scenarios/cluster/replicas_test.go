@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"testing"
+	"time"
 
 	"tribune/impl/api"
 	"tribune/impl/fsm"
@@ -29,5 +30,19 @@ func TestDifferenceNamesTableRowAndField(t *testing.T) {
 	const want = `table KV.Entries, row Key="a", field Flags is 1 on s1 and 2 on s3`
 	if got := difference(withFlags(1), "on s1", withFlags(2), "on s3"); got != want {
 		t.Errorf("difference() = %s, want %s", got, want)
+	}
+}
+
+func TestServersAreDueTogether(t *testing.T) {
+	const interval = time.Second
+	for _, c := range []struct{ now, want time.Duration }{
+		{5000 * time.Millisecond, 6 * time.Second},
+		{5050 * time.Millisecond, 6 * time.Second},
+		{5950 * time.Millisecond, 6 * time.Second},
+	} {
+		r := replicas{interval: interval}
+		if got := r.nextRound(c.now); got != c.want {
+			t.Errorf("nextRound(%v) = %v, want %v", c.now, got, c.want)
+		}
 	}
 }
