@@ -90,7 +90,7 @@ func Table() []Definition {
 		},
 		{
 			Name: GossipConvergence, Unit: Seconds, Needs: "at least two nodes",
-			Meaning: "the longest time from a join, a failure, a partition or its end until the members agreed with the truth",
+			Meaning: "the longest time from a join, a failure, a partition, its end or a wrong view until the members agreed with the truth",
 		},
 		{
 			Name: CoordinateError, Unit: Fraction, Needs: "at least two nodes with coordinates",

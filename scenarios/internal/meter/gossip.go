@@ -11,7 +11,8 @@ import (
 const agreementInterval = time.Second
 
 // gossip follows the members' views of each other. The change of a member has converged when all others are right
-// about that member, and the start or the end of a cut when all are right about all.
+// about that member, and the start or the end of a cut when all are right about all. A view that goes wrong by itself, as
+// under packet loss, counts like a change of its subject.
 //
 // During a partition only the views on the largest side count. A member that is alone gets no confirmation of its
 // suspicions, and needs minutes to give up on all others: waiting for it would only measure the partition's length.
@@ -27,7 +28,7 @@ type gossip struct {
 	shares    []measure.Point
 }
 
-// A change is a change of the truth that some member has not learned yet.
+// A change is a change of the truth that some member has not learned yet, or a wrong view that it still has.
 type change struct {
 	at      time.Duration // never if there is none
 	laggard int           // the last member that was found to be wrong, or Nobody
@@ -77,8 +78,13 @@ func (m *Meter) compareViews(now time.Duration) {
 	if g.outdated {
 		g.outdated = false
 		for subject, disputed := range m.findDisputes() {
-			if !disputed {
-				m.endChange(now, &g.memberChanges[subject], finished)
+			c := &g.memberChanges[subject]
+			isTimed := c.at != never || g.networkChange.at != never
+			switch {
+			case !disputed:
+				m.endChange(now, c, finished)
+			case !isTimed:
+				c.at = now
 			}
 		}
 		if g.unanimous {

@@ -185,6 +185,33 @@ func TestKnownValues(t *testing.T) {
 			},
 		},
 		{
+			name: "a live member is taken for dead",
+			script: func(s *site) {
+				s.See(s2, a1, false)
+				s.until(43 * sec)
+				s.See(s2, a1, true)
+			},
+			want: []measure.Value{{Name: measure.GossipConvergence, Amount: 33, At: 10 * sec, Node: "s2"}},
+		},
+		{
+			name: "wrong views of two members overlap",
+			script: func(s *site) {
+				s.See(s2, a1, false)
+				s.until(15 * sec)
+				s.See(s3, a2, false)
+				s.until(17 * sec)
+				s.See(s2, a1, true)
+				s.until(25 * sec)
+				s.See(s3, a2, true)
+			},
+			want: []measure.Value{{Name: measure.GossipConvergence, Amount: 10, At: 15 * sec, Node: "s3"}},
+		},
+		{
+			name:   "a wrong view that stays",
+			script: func(s *site) { s.See(s2, a1, false) },
+			want:   []measure.Value{{Name: measure.GossipConvergence, Amount: 90, AtLeast: true, At: 10 * sec, Node: "s2"}},
+		},
+		{
 			name:   "a death that nobody notices",
 			script: func(s *site) { s.SetRunning(s.now, a1, false) },
 			want: []measure.Value{
