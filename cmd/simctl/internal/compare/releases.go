@@ -132,7 +132,7 @@ func (r Releases) shown() []Trial {
 
 func releasesLegend() string {
 	return fmt.Sprintf("Less is better. A difference counts if it exceeds %g %% of the larger value (%g %% for traffic) and a "+
-		"small amount, and fresh seeds confirm it (sign and signed-rank tests, p ≤ %g). Events and leaks are not compared. %s",
+		"small amount, and fresh seeds confirm it (sign and signed-rank tests, p ≤ %.5f). Events and leaks are not compared. %s",
 		100*releaseEffect, 100*trafficEffect, strictLevel, lowerBoundLegend)
 }
 

@@ -43,6 +43,12 @@ func worseIf(condition func(seed uint64) bool) func(uint64) (float64, float64) {
 
 func TestTrial(t *testing.T) {
 	const alike = "Nothing is worse or better than with v1 in 1 scenario."
+	mostlyWorse := func(seed uint64) (float64, float64) {
+		if seed > 3 && seed%3 == 0 {
+			return 25, 2
+		}
+		return 2, 25
+	}
 	for name, c := range map[string]struct {
 		amounts func(uint64) (float64, float64)
 		seeds   int
@@ -52,11 +58,12 @@ func TestTrial(t *testing.T) {
 		"equal":             {always(5, 5), 3, true, alike},
 		"a small share":     {always(50, 55), 3, true, alike},
 		"a small amount":    {always(0.02, 0.3), 3, true, alike},
-		"worse":             {always(7, 11), 15, false, "the median is 11 s instead of 7 s (worse in 12 of 12 fresh seeds)"},
-		"better":            {always(5, 1), 15, true, "Better than v1:"},
+		"worse":             {always(7, 11), 24, false, "the median is 11 s instead of 7 s (worse in 21 of 21 fresh seeds)"},
+		"better":            {always(5, 1), 24, true, "Better than v1:"},
 		"by chance":         {worseIf(func(seed uint64) bool { return seed <= 3 }), 6, true, alike},
-		"every second seed": {worseIf(func(seed uint64) bool { return seed%2 == 0 }), 27, false, "Worse than v1:"},
-		"every third seed":  {worseIf(func(seed uint64) bool { return seed%3 == 0 }), 33, true, "Possibly worse"},
+		"every second seed": {worseIf(func(seed uint64) bool { return seed%2 == 0 }), 42, false, "Worse than v1:"},
+		"every third seed":  {worseIf(func(seed uint64) bool { return seed%3 == 0 }), 60, false, "Worse than v1:"},
+		"two of three":      {mostlyWorse, 63, true, "Possibly worse"},
 	} {
 		trial := runTrial(name, c.amounts)
 		r := NewReleases("v1", []Trial{trial}, nil)
@@ -103,7 +110,7 @@ func TestLossesOfOtherMeasures(t *testing.T) {
 }
 
 func TestEqualReleasesHardlyEverDiffer(t *testing.T) {
-	const trials, limit = 500, 3 // about 0.1 are expected
+	const trials, limit = 500, 1 // about 0.001 are expected
 	r := rand.New(rand.NewPCG(1, 2))
 	noise := func(uint64) (float64, float64) { return 10 * r.ExpFloat64(), 10 * r.ExpFloat64() }
 	var all []Trial

@@ -15,10 +15,13 @@ const (
 	// RoundSeeds is the number of fresh seeds to add while a trial is Open.
 	RoundSeeds = 3
 
-	maxFreshSeeds = 30
-	strictLevel   = 0.001 // 12 seeds reach it if all agree
-	releaseEffect = 0.2   // the share of a margin
-	trafficEffect = 0.1   // that of traffic, which is a mean and so varies less than a worst case
+	maxFreshSeeds = 60
+	// strictLevel allows for the number of tests: the table of conditions has about 90 suspects, and each is tested after
+	// every round. 19 seeds reach it if all agree.
+	strictLevel = 0.00001
+
+	releaseEffect = 0.2 // the share of a margin
+	trafficEffect = 0.1 // that of traffic, which is a mean and so varies less than a worst case
 )
 
 // releaseMargin returns the margin of a measure. Its amount keeps out what no application would notice, such as an outage
