@@ -130,7 +130,7 @@ func reconcileRerun(first, rerun report.Summary, o runOptions, err error) (keep 
 	}
 	rerun.OK = false
 	if rerun.Unreported != "" {
-		output = fmt.Sprintf("  FAILED the report: %s\n", rerun.Unreported)
+		output = fmt.Sprintf("  FAILED the report could not be written: %s\n", rerun.Unreported)
 	}
 	if rerun.Fingerprint != first.Fingerprint || (rerun.Error == "") != (first.Error == "") {
 		o.verbose = false // prove has no -v

@@ -36,7 +36,7 @@ func TestReconcileRerun(t *testing.T) {
 		{"rerun could not start", report.Summary{Error: "no space"}, errors.New("no space"),
 			"no space", "linearizable", "x is lost"},
 		{"a full disk", rerunWith(func(s *report.Summary) { s.Report, s.Unreported = "", "no space" }),
-			errors.New("the report: no space"), "FAILED the report: no space", "linearizable", "x is lost"},
+			errors.New("no space"), "FAILED the report could not be written: no space", "linearizable", "x is lost"},
 		{"a divergent run, which passed", rerunWith(func(s *report.Summary) {
 			s.OK, s.Fingerprint, s.Verdicts = true, "bb", passed
 		}), nil, "aa, which failed with linearizable: x is lost, became bb", "repeated",

@@ -199,7 +199,7 @@ func (o runOptions) finish(ctx context.Context, e *execution, position string) (
 		summary := report.Summarize(run, "", err)
 		summary.Unreported = werr.Error()
 		summary.OK = false
-		return summary, errors.Join(err, fmt.Errorf("the report: %w", werr))
+		return summary, errors.Join(err, fmt.Errorf("the report could not be written: %w", werr))
 	}
 	o.printf("  report       %s\n", filepath.Join(dir, report.PageFile))
 	return report.Summarize(run, dir, err), err

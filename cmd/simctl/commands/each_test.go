@@ -16,10 +16,15 @@ import (
 // runProcess runs "simctl run" as a process in an empty directory, and returns its standard output.
 func runProcess(t *testing.T, wantStatus int, args string) string {
 	t.Helper()
+	return runProcessIn(t, t.TempDir(), wantStatus, args)
+}
+
+func runProcessIn(t *testing.T, dir string, wantStatus int, args string) string {
+	t.Helper()
 	binary := testsim.Binary(t)
 	var stderr strings.Builder
 	cmd := exec.CommandContext(t.Context(), binary)
-	cmd.Args, cmd.Dir, cmd.Stderr = strings.Fields("simctl run "+args), t.TempDir(), &stderr
+	cmd.Args, cmd.Dir, cmd.Stderr = strings.Fields("simctl run "+args), dir, &stderr
 	out, err := cmd.Output()
 	if cmd.ProcessState.ExitCode() != wantStatus {
 		t.Fatalf("simctl run %s: %v, want status %d\n%s%s", args, err, wantStatus, out, &stderr)
@@ -64,6 +69,31 @@ func TestLongRunOutput(t *testing.T) {
 			if len(line) > columns {
 				t.Errorf("simctl run %s printed %d columns, want at most %d: %s", c.args, len(line), columns, line)
 			}
+		}
+	}
+}
+
+func TestLongRunNeedsNoDirectoryForReports(t *testing.T) {
+	testenv.Long(t)
+	dir := t.TempDir()
+	// A file in the place of the directory also stops root, unlike permissions.
+	if err := os.WriteFile(filepath.Join(dir, "runs"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const unwritten = `FAILED linearizable .*FAILED the report could not be written: `
+	for _, c := range []struct {
+		args   string
+		status int
+		want   string
+	}{
+		{"partition", exitOK, `\nPASS`},
+		{"canary", exitFailed, unwritten + `.*For a report: simctl run -report ` + regexp.QuoteMeta(os.TempDir())},
+		{"-brief canary", exitFailed, unwritten},
+		{"-report runs partition", exitInput, `^$`},
+	} {
+		out := runProcessIn(t, dir, c.status, "-duration 15s "+c.args)
+		if !regexp.MustCompile("(?s)" + c.want).MatchString(out) {
+			t.Errorf("simctl run %s printed\n%swant a match of %s", c.args, out, c.want)
 		}
 	}
 }

@@ -202,7 +202,11 @@ func (o runOptions) printSummary(all []report.Summary) {
 		o.printf("To see the report: xdg-open %s\n", text.ShellQuote(filepath.Join(run.Report, report.PageFile)))
 		return
 	}
-	args := append([]string{"run", "-report", cmdline.ReportDir, "-seed", fmt.Sprint(run.Seed)}, o.flags()...)
+	dir := cmdline.ReportDir
+	if cmdline.CheckWritableDir("-report", dir) != nil {
+		dir = filepath.Join(os.TempDir(), dir)
+	}
+	args := append([]string{"run", "-report", dir, "-seed", fmt.Sprint(run.Seed)}, o.flags()...)
 	if o.mutant != "" {
 		args = append(args, "-mutant", o.mutant)
 	}

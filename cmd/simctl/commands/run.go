@@ -84,7 +84,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 		return fmt.Errorf("%w: give at least one scenario file, such as scenarios/partition.yaml", cmdline.ErrInput)
 	}
 	for _, err := range []error{cmdline.CheckOutputFile("-junit", o.junit), cmdline.CheckOutputFile("-json", o.json), o.checkCover(),
-		o.checkLikelihood(), cmdline.CheckWritableDir("-report", cmp.Or(o.report, cmdline.ReportDir))} {
+		o.checkLikelihood(), o.checkReportDir()} {
 		if err != nil {
 			return err
 		}
@@ -123,6 +123,14 @@ and writes a report when a check fails or when -report is given without -brief.`
 		return cmdline.ErrFailed
 	}
 	return nil
+}
+
+// checkReportDir checks the directory of -report. The default one is needed only by a run that fails.
+func (o runOptions) checkReportDir() error {
+	if o.report == "" {
+		return nil
+	}
+	return cmdline.CheckWritableDir("-report", o.report)
 }
 
 // refuseUnworkable returns an error if the configuration of a site kept its applications from working in a run. Package
