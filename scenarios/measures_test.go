@@ -88,3 +88,48 @@ faults: [{kind: slow-link, target: all, by: 40ms, for: 60s}]
 `)
 	checkRanges(t, r, []measureRange{{measure.CoordinateError, "", 0, 0.5}})
 }
+
+// TestLongMeasuresRespondToFaults checks that heavy loss raises gossip_convergence, and a fast clock coordinate_error.
+func TestLongMeasuresRespondToFaults(t *testing.T) {
+	testenv.Long(t)
+	const cluster = `
+topology: {servers: 3, agents: 2, clients: 1}
+workload: {rate: 1}
+recovery: {brief: true}
+duration: 60s
+`
+	for _, d := range []direction{
+		{
+			"loss", cluster + "faults: [{kind: loss, rate: %s, at: 10s, for: 45s}]",
+			"0.01", "0.9", []measure.Name{measure.GossipConvergence}, 10,
+		},
+		{
+			// Clocks at three times the true rate measure three times the round trip, which is an error of 2.
+			"clock-drift", cluster + "faults: [{kind: clock-drift, target: all, rate: %s, at: 5s}]",
+			"200ppm", "3", []measure.Name{measure.CoordinateError}, 1,
+		},
+	} {
+		t.Run(d.setting, d.test)
+	}
+}
+
+// TestLongRemoteOutageLastsAsLongAsTheCut checks that no kind of request hides a part of the outage while it hangs.
+func TestLongRemoteOutageLastsAsLongAsTheCut(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	s, err := format.Parse("test.yaml", []byte(`
+topology: {servers: 1, clients: 1}
+datacenters: [{region: us-east-1}, {region: eu-west-1, servers: 1}]
+workload: {rate: 1}
+duration: 45s
+faults: [{kind: partition, target: dc1, with: dc2, at: 20s, for: 20s}]
+recovery: {brief: true}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The first request after the cut follows within 450 ms. It is a transaction under three seeds of eight.
+	for seed := uint64(1); seed <= 8; seed++ {
+		checkRanges(t, run(t, *s, seed, launch.Perturb{}), []measureRange{{measure.RemoteOutage, "", 19.5, 40}})
+	}
+}

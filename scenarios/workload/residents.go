@@ -199,7 +199,7 @@ func (w *residents) Report(r *verdict.Result) {
 	}
 	w.stopped = true
 	r.Unworkable = w.unworkable()
-	w.measureHistory()
+	w.measureProbe()
 	var err error
 	if r.Measures, err = w.Observer.Finish(); err != nil {
 		r.Exercised.Add(exercise.Warning, false, "the measures may be wrong: %v", err)
@@ -214,33 +214,26 @@ func (w *residents) Report(r *verdict.Result) {
 	}
 }
 
-// measureHistory passes to the meter the operations from the first datacenter on the keys of others and, unless the
-// residents write, those of the probe, which ends the last outage of the KV clients.
-func (w *residents) measureHistory() {
+// measureProbe passes to the meter the operations of the probe, which ends the last outage of the KV clients. In a site the
+// residents write instead.
+func (w *residents) measureProbe() {
 	s := w.Plan.Scenario
-	destinations := map[int]int{} // by the number of the client
-	for dc := 1; dc < len(s.Datacenters); dc++ {
-		_, client := spec.WANClient(0, dc)
-		destinations[client] = dc
+	if s.IsSite() {
+		return
 	}
 	probe := s.Topology.Clients + 1
 	for _, o := range w.History {
-		member, ok := w.Observer.Meter.Index(o.ServedBy)
-		if !ok {
+		member, isMember := w.Observer.Meter.Index(o.ServedBy)
+		if !isMember || o.Client != probe {
 			continue
 		}
-		request := meter.Request{
+		w.Observer.Meter.AddRequest(meter.Request{
 			Member: member,
 			Write:  o.Kind != linearizability.Get,
 			OK:     o.Outcome == linearizability.OK,
 			Call:   o.Call,
 			Return: o.Return,
-		}
-		if dc, isRemote := destinations[o.Client]; isRemote {
-			w.Observer.Meter.AddRemoteRequest(dc, request)
-		} else if o.Client == probe && !s.IsSite() {
-			w.Observer.Meter.AddRequest(request)
-		}
+		})
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"tribune/impl/text"
 	"tribune/linearizability"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/meter"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload/internal/base"
@@ -106,9 +107,11 @@ func (w *wan) step(ctx context.Context, c *base.Client, r base.Route) {
 		w.verifyWriteOnceKeys(ctx, c, r.To)
 		return
 	case n < 3 && r.From != r.To:
-		// The outcome does not matter: verifyWriteOnceKeys detects whether the write was applied twice.
+		// Any outcome is right: verifyWriteOnceKeys detects whether the write was applied twice.
 		options := (&api.QueryOptions{Datacenter: dc}).WithContext(ctx)
-		_, _, _, _ = c.API().Txn().Txn(writeOnce(oncePrefix+c.NewValue()), options)
+		call := w.World.Now()
+		_, _, _, err := c.API().Txn().Txn(writeOnce(oncePrefix+c.NewValue()), options)
+		w.measure(r, c.Endpoints[c.Current], call, err == nil)
 		return
 	case n < 4:
 		o.Kind, o.Value = linearizability.Put, c.NewValue()
@@ -116,11 +119,20 @@ func (w *wan) step(ctx context.Context, c *base.Client, r base.Route) {
 		o.Kind, o.Value, o.Index = linearizability.CAS, c.NewValue(), c.Seen[o.Key]
 	}
 	o = c.Operate(ctx, o)
+	w.measure(r, o.ServedBy, o.Call, o.Outcome == linearizability.OK)
 	if o.Outcome == linearizability.OK {
 		w.lastOK[r] = o.Call
 	}
 	if ctx.Err() == nil {
 		w.checkResponse(w.FaultLog(), r, o)
+	}
+}
+
+// measure passes a request that has just returned to the meter, if it went from the first datacenter to another.
+func (w *wan) measure(r base.Route, agent string, call time.Duration, ok bool) {
+	member, isInFirst := w.Observer.Meter.Index(agent)
+	if isInFirst && r.From != r.To {
+		w.Observer.Meter.AddRemoteRequest(r.To, meter.Request{Member: member, OK: ok, Call: call, Return: w.World.Now()})
 	}
 }
 
