@@ -61,6 +61,7 @@ func (r *Result) CheckExercised(s spec.Scenario) {
 	}
 	r.warnOfEarlyOutage(s.Checks.Outage.Duration)
 	r.warnOfUndecidedLimits(s.Allow)
+	r.reportEarlyFaults(s)
 	r.reportStaleReads(s)
 	r.reportLosses(s.Allow)
 	if s.Checks.Linearizable == spec.Either {

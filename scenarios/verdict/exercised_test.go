@@ -10,6 +10,7 @@ import (
 	"tribune/scenarios/measure"
 	"tribune/scenarios/outage"
 	"tribune/scenarios/spec"
+	"tribune/sim/exercise"
 	"tribune/sim/nemesis"
 )
 
@@ -66,6 +67,36 @@ func TestCheckExercised(t *testing.T) {
 		c.result.CheckExercised(s)
 		if v := c.result.Verdicts[0]; v.Check != Exercised || v.OK != c.ok || !strings.Contains(v.Text, c.text) {
 			t.Errorf("%s: CheckExercised() added %+v, want OK %t and a text with %q", c.name, v, c.ok, c.text)
+		}
+	}
+}
+
+func TestFaultBeforeTheFirstElection(t *testing.T) {
+	const sec = time.Second
+	for name, c := range map[string]struct {
+		node      string
+		at, until time.Duration
+		elected   time.Duration // in the node's datacenter; the other one has its leader at 1 s
+		want      string
+	}{
+		"it holds the election up":     {"s3", 0, 20 * sec, 21 * sec, "kill at 0.0 s began before the first election in dc1"},
+		"it ends before the election":  {"s3", 0, sec, 2 * sec, "came at 2.0 s"},
+		"it outlasts a late election":  {"s3", 0, 40 * sec, 15 * sec, "came at 15.0 s"},
+		"in another datacenter":        {"dc2-s3", 0, 20 * sec, 21 * sec, "the first election in dc2"},
+		"it outlasts a usual election": {"s3", 0, 40 * sec, 2 * sec, ""},
+		"it takes no time":             {"s3", sec, sec, 2 * sec, ""},
+		"it begins after the election": {"s3", 20 * sec, 30 * sec, 15 * sec, ""},
+	} {
+		s := spec.Defaults()
+		s.Datacenters = make([]spec.Datacenter, 2)
+		r := Result{
+			Faults:  []Fault{{Kind: "kill", Nodes: []string{c.node}, At: c.at, Until: c.until}},
+			Leaders: []Leader{{At: sec, Server: s.ServersOf(1 - spec.DatacenterOf(c.node))[0]}, {At: c.elected, Server: c.node}},
+		}
+		r.CheckExercised(s)
+		got := strings.Join(r.Exercised.Texts(exercise.Note), "; ")
+		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s: CheckExercised() has the notes %q, want %q", name, got, c.want)
 		}
 	}
 }

@@ -42,6 +42,39 @@ func (r *Result) reportStaleReads(s spec.Scenario) {
 	}
 }
 
+// reportEarlyFaults points out, for each datacenter, a fault that met servers which were still waiting for each other: one
+// that ended before the first election, or during which that election was late. The measures then show a cluster that
+// cannot form, and not one that loses a server. It is only a note, since a file may mean that.
+func (r *Result) reportEarlyFaults(s spec.Scenario) {
+	const timeouts = 5 // enough for an election and two repetitions
+	usualStart := s.StartWindow() + timeouts*time.Duration(s.Agent.RaftMultiplier)*time.Second
+	for dc := range max(len(s.Datacenters), 1) {
+		isLocal := func(node string) bool { return spec.DatacenterOf(node) == dc }
+		first := slices.IndexFunc(r.Leaders, func(l Leader) bool { return isLocal(l.Server) })
+		if first < 0 {
+			continue // recovery reports that
+		}
+		elected := r.Leaders[first].At
+		early := slices.IndexFunc(r.Faults, func(f Fault) bool {
+			isInstant := f.Until == f.At // what it has changed, such as a clock, stays so
+			if isInstant || f.At >= elected || !slices.ContainsFunc(f.Nodes, isLocal) {
+				return false
+			}
+			return f.Until <= elected || elected > usualStart
+		})
+		if early < 0 {
+			continue
+		}
+		place := ""
+		if len(s.Datacenters) > 0 {
+			place = " in " + spec.DatacenterName(dc)
+		}
+		f := r.Faults[early]
+		r.Exercised.Add(exercise.Note, true, "the fault %s at %.1f s began before the first election%s, which needs all servers "+
+			`and came at %.1f s; to test a running cluster, give it a later "at"`, f.Kind, f.At.Seconds(), place, elected.Seconds())
+	}
+}
+
 // reportLosses says what the checks have left out because an operator may have lost writes.
 func (r *Result) reportLosses(allow exercise.Allow) {
 	if len(r.Losses) == 0 {
