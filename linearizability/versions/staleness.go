@@ -69,12 +69,18 @@ func (k *keyHistory) age(read linearizability.Op) (time.Duration, linearizabilit
 // the age that the server reported (X-Consul-LastContact), capped by
 // max_stale if that is set, plus lag. Default reads have no limit.
 func TooOld(history []linearizability.Op, lag time.Duration) []string {
+	return TooOldBy(history, func(_ linearizability.Op, reported time.Duration) time.Duration { return reported + lag })
+}
+
+// TooOldBy is like TooOld, but asks limit how old each stale read may be, given the capped age that its server reported. So
+// the caller can allow for that server's clock.
+func TooOldBy(history []linearizability.Op, limit func(read linearizability.Op, reported time.Duration) time.Duration) []string {
 	return checkAges(history, func(o linearizability.Op) time.Duration {
 		switch {
 		case o.Mode == "stale" && o.MaxStale > 0:
-			return min(o.Contact, o.MaxStale) + lag
+			return limit(o, min(o.Contact, o.MaxStale))
 		case o.Mode == "stale":
-			return o.Contact + lag
+			return limit(o, o.Contact)
 		case o.Mode == "consistent":
 			return 0
 		}

@@ -96,7 +96,7 @@ func canaries(w *sim.World) map[string]func() {
 		"leader of a majority": func() {
 			m := newMonitor()
 			m.checkElection([]string{"s2", "s3"})
-			time.Sleep(electionLimit(&c.Plan.Scenario) + PollInterval)
+			time.Sleep(m.electionLimit(nil) + PollInterval)
 			m.checkElection([]string{"s2", "s3"})
 		},
 		"data of the majority": func() { c.checkAgentsFollow(c.Until(0, c.agentsReadMajority), 0) },

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"tribune/scenarios/faults"
+	"tribune/scenarios/internal/clocks"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"
@@ -118,6 +119,11 @@ func (c *Cluster) Affected(by nemesis.Effects, until time.Duration, nodes ...str
 		return true
 	}
 	return c.injected(func(f nemesis.FaultRecord) bool { return f.Effects.Any(by) }, until, nodes)
+}
+
+// Clocks returns the bounds of the rates that the clocks of some nodes have had so far.
+func (c *Cluster) Clocks(nodes ...string) clocks.Bounds {
+	return clocks.Of(c.Plan.Scenario, c.Nemesis.Log(), nodes...)
 }
 
 func (c *Cluster) injected(matches func(nemesis.FaultRecord) bool, until time.Duration, nodes []string) bool {

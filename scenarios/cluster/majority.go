@@ -29,7 +29,7 @@ func (m *Monitor) checkElection(able []string) {
 		m.waiting = majority{servers: able, starts: starts, since: w.Now()}
 		return
 	}
-	limit := electionLimit(&m.cluster.Plan.Scenario)
+	limit := m.electionLimit(able)
 	if w.Now()-m.waiting.since > limit && !m.waiting.reported {
 		m.waiting.reported = true
 		invariant.LeaderOfMajority.Violate(w, "%s are a majority of the voters, run and are connected, but have had no "+
@@ -39,9 +39,12 @@ func (m *Monitor) checkElection(able []string) {
 
 // electionLimit returns the time that a majority has to elect a leader: that of a healed cluster, but at least enough
 // for gossip to spread new addresses, and for five of the longest election timeouts.
-func electionLimit(s *spec.Scenario) time.Duration {
+func (m *Monitor) electionLimit(servers []string) time.Duration {
 	const elections = 10 * time.Second
-	return max(s.Recovery.Leader.Duration, s.Latest(liveness.MoveTime+elections*time.Duration(s.Agent.RaftMultiplier)))
+	c := m.cluster
+	s := &c.Plan.Scenario
+	needed := liveness.MoveTime + elections*time.Duration(s.Agent.RaftMultiplier)
+	return max(s.Recovery.Leader.Duration, c.Clocks(servers...).Longest(needed, c.World.Now()))
 }
 
 // AbleMajority returns undisturbed voters with sound links among them that agree on who the voters are, and are a majority

@@ -116,7 +116,7 @@ func (o Order) run(ctx context.Context, runSpec runs.Spec, l Listener) (verdict.
 			if err != nil {
 				return r, fmt.Errorf("limits: %w", err)
 			}
-			r.Check(s.Checks)
+			r.CheckScenario(s)
 			r.CheckProgress(s)
 			r.CheckLimits(limits)
 			r.CheckExercised(s)

@@ -18,9 +18,13 @@ const explainLimit = 10 * time.Second
 // Run is the check name under which a run that ended without a result is reported.
 const Run = "the run"
 
-// Check evaluates the checks of a run, other than that of CheckExercised, and adds their verdicts. It runs in the
-// parent process, since the search for a linearization takes real time and memory.
-func (r *Result) Check(c spec.Checks) {
+// Check is like CheckScenario, for a scenario of which only the checks are known.
+func (r *Result) Check(c spec.Checks) { r.CheckScenario(spec.Scenario{Checks: c}) }
+
+// CheckScenario evaluates the checks of a run, other than those of CheckProgress, CheckLimits and CheckExercised, and adds their
+// verdicts. It runs in the parent process, since the search for a linearization takes real time and memory.
+func (r *Result) CheckScenario(s spec.Scenario) {
+	c := s.Checks
 	for _, o := range r.History {
 		r.Ops.Add(o.Outcome)
 	}
@@ -28,7 +32,7 @@ func (r *Result) Check(c spec.Checks) {
 	if c.Linearizable != spec.Either {
 		r.linearizable(c.Linearizable)
 	}
-	r.versions(c)
+	r.versions(s)
 	if r.Transactions != nil {
 		r.transactions(c.Transactions)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"tribune/linearizability"
 	"tribune/linearizability/versions"
+	"tribune/scenarios/internal/clocks"
 	"tribune/scenarios/outage"
 	"tribune/scenarios/spec"
 )
@@ -37,15 +38,31 @@ func (r *Result) linearizable(expected string) {
 
 // versions checks the properties that need no search: the order of reads, their age, and the durability of
 // acknowledged writes.
-func (r *Result) versions(c spec.Checks) {
+func (r *Result) versions(s spec.Scenario) {
+	c := s.Checks
 	history := r.keptHistory()
 	r.problems("sequential", c.Sequential, "", versions.Order(history))
 	var modes []string
 	for _, mode := range slices.Sorted(maps.Keys(r.Figures.Staleness)) {
 		modes = append(modes, fmt.Sprintf("%s: %v", mode, r.Figures.Staleness[mode]))
 	}
-	r.problems("staleness", c.Staleness, strings.Join(modes, "; "), versions.TooOld(history, c.Lag.Duration))
+	r.problems("staleness", c.Staleness, strings.Join(modes, "; "), versions.TooOldBy(history, r.ageLimit(s)))
 	r.durable(c.Durable, history)
+}
+
+// ageLimit returns the function that converts the age which a stale read reports, plus checks.lag, to true time.
+func (r *Result) ageLimit(s spec.Scenario) func(linearizability.Op, time.Duration) time.Duration {
+	servers := s.ServersOf(0)
+	anyServer := clocks.Of(s, r.Faults, servers...)
+	return func(read linearizability.Op, reported time.Duration) time.Duration {
+		reporter := anyServer // a client agent does not say which server it has asked
+		if slices.Contains(servers, read.ServedBy) {
+			reporter = clocks.Of(s, r.Faults, read.ServedBy)
+		}
+		sinceContact := reporter.Longest(reported, read.Call)
+		// The leader of that contact may have been deposed, and have counted its lease on its own clock.
+		return sinceContact + anyServer.Longest(s.Checks.Lag.Duration, read.Call-sinceContact)
+	}
 }
 
 // transactions checks transactions, each group of keys separately.

@@ -298,11 +298,13 @@ func (s *resolver) checkAge(entries []raftsafety.Entry, commits cluster.Commits)
 	if err != nil {
 		return err
 	}
+	serverClocks := s.Cluster.Clocks(s.Plan.ServerNames()...)
 	for _, a := range s.answers {
 		if len(a.found) == 0 && strings.HasSuffix(a.name, ".query") {
 			continue // the server may not have had the prepared query yet
 		}
-		minIndex := commits.By(a.sent - limit - s.Plan.Scenario.Checks.Lag.Duration - cluster.PollInterval)
+		maxAge := serverClocks.Longest(limit+s.Plan.Scenario.Checks.Lag.Duration, a.sent)
+		minIndex := commits.By(a.sent - maxAge - cluster.PollInterval)
 		maxIndex := commits.By(a.received + commitDelay)
 		if !byService[machine.ServiceName(a.service, s.Machines.ByAgent[a.agent].Group)].had(a.found, minIndex, maxIndex) {
 			invariant.AgeOfDNSAnswers.Violate(s.World,
