@@ -12,6 +12,7 @@ import (
 	"tribune/impl/fsm"
 	"tribune/linearizability/raftsafety"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/liveness"
 	"tribune/scenarios/internal/release"
 	"tribune/scenarios/levels"
 	"tribune/scenarios/outage"
@@ -63,8 +64,10 @@ func NewMonitor(c *Cluster) *Monitor {
 		committedOn: map[string]uint64{},
 	}
 	c.monitor = m
+	tolerance := liveness.ToleranceOf(&c.Plan, c.World.Net().Model())
 	for _, group := range append([]*Monitor{m}, m.remote...) {
 		m.replicas = append(m.replicas, newReplicas(c, group.servers))
+		group.views.tolerance = tolerance
 	}
 	return m
 }

@@ -15,6 +15,8 @@ import (
 
 // views records which agents and links are sound, for package liveness.
 type views struct {
+	tolerance liveness.Tolerance
+
 	all     []liveness.View // one for each change
 	able    []string        // a sound majority of the last one, or nil
 	network simnet.Impairments
@@ -55,10 +57,13 @@ func (m *Monitor) takeView() {
 		agents = c.Plan.AgentNames()
 	}
 	disturbed := m.disturbed(slices.Concat(m.servers, agents))
+	slowdown := m.slowdown()
 	m.views.taken = now
 
 	network := c.World.Net().Impairments()
-	v := liveness.View{At: now, Network: network, Leader: c.Leader(), Agents: map[string]bool{}}
+	v := liveness.View{
+		At: now, Network: m.views.tolerance.Links(network), Slowdown: slowdown, Leader: c.Leader(), Agents: map[string]bool{},
+	}
 	for _, name := range agents {
 		v.Agents[name] = !disturbed[name]
 	}
@@ -84,7 +89,8 @@ func (vs *views) add(v liveness.View, network simnet.Impairments) {
 	if len(vs.all) > 0 {
 		last := vs.all[len(vs.all)-1]
 		sameNodes := slices.Equal(v.Voters, last.Voters) && maps.Equal(v.Agents, last.Agents)
-		if sameNodes && v.Leader == last.Leader && network.Equal(vs.network) {
+		sameFaults := v.Slowdown == last.Slowdown && network.Equal(vs.network)
+		if sameNodes && sameFaults && v.Leader == last.Leader {
 			return
 		}
 	}
@@ -112,13 +118,23 @@ func (m *Monitor) disturbed(agents []string) map[string]bool {
 	}
 	m.views.starts = starts
 	for _, f := range c.Nemesis.Log() {
-		if disturbsTargets(f, m.views.taken) {
+		if disturbsTargets(f, m.views.taken) && !m.views.tolerance.IsMild(f) {
 			for _, name := range f.Nodes {
 				set[name] = true
 			}
 		}
 	}
 	return set
+}
+
+// slowdown returns the most by which mild faults have slowed a clock since the last view.
+func (m *Monitor) slowdown() (most float64) {
+	for _, f := range m.cluster.Nemesis.Log() {
+		if disturbsTargets(f, m.views.taken) {
+			most = max(most, m.views.tolerance.Slowdown(f))
+		}
+	}
+	return most
 }
 
 // disturbsTargets reports whether a fault has held up its targets since a time, in a way that the network does not show.

@@ -31,7 +31,7 @@ func describeCheck(check string) string {
 		"durable": "At the end, each acknowledged write of a unique key is there, and each shared key has its last value.",
 		"outage": "In the fault phase, once a write has succeeded, no attempt to write precedes the next success by " +
 			"more than the scenario allows.",
-		verdict.ProgressCheck: "While no fault affects a majority of the voters or the links among them, and clients ask " +
+		verdict.ProgressCheck: "While at most mild faults affect a majority of the voters or the links among them, and clients ask " +
 			"these servers, reads and writes succeed in time at each agent.",
 		"leaks":           "Processes release goroutines, TCP connections, watch channels and memory.",
 		"transactions":    "Each transaction takes effect as a whole, at one moment between its call and its return.",

@@ -17,8 +17,8 @@ const ProgressCheck = "progress"
 // missed is the verdict on a stall that does not fail the run.
 const missed = "missed"
 
-// Progress says how the sound majorities of the fault phase served clients. A majority of the voters is sound while no fault
-// affects its servers or the links among them.
+// Progress says how the sound majorities of the fault phase served clients. A majority of the voters is sound while at most
+// mild faults affect its servers or the links among them.
 type Progress struct {
 	Unchecked string        `json:",omitempty"` // why the run could show no stall
 	Sound, Of time.Duration // for how long such a majority existed, and the length of the fault phase
@@ -101,7 +101,7 @@ func (r *Result) CheckProgress(s spec.Scenario) {
 	case expected == spec.Violated:
 		r.verdict(ProgressCheck, expected, got, p.String())
 	case p.Unchecked != "":
-		r.Exercised.Add(exercise.Note, true, "not checked: progress, since %s", p.Unchecked)
+		r.Exercised.Add(exercise.Note, true, "not checked: progress, since %s%s", p.Unchecked, r.suggestOutageLimit(s))
 	case got == spec.Holds:
 		r.verdict(ProgressCheck, spec.Holds, got, p.String())
 	case expected == "" && s.Strict, expected == spec.Holds && slices.ContainsFunc(p.Stalls, isUnexcused):
@@ -114,4 +114,15 @@ func (r *Result) CheckProgress(s spec.Scenario) {
 		}
 		r.Exercised.Add(exercise.Warning, expected == spec.Holds, "%s", text)
 	}
+}
+
+// suggestOutageLimit returns the end of a note that names what can take the place of the check, or "" if the scenario has
+// that already or measures no writes.
+func (r *Result) suggestOutageLimit(s spec.Scenario) string {
+	_, isMeasured := r.Measures.Get(measure.WriteOutage, "")
+	_, isLimited := s.Limits[string(measure.WriteOutage)]
+	if !isMeasured || isLimited {
+		return ""
+	}
+	return "; to bound an outage anyway, set limits: {write_outage: ...}"
 }

@@ -1,9 +1,11 @@
 package verdict
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	"tribune/scenarios/measure"
 	"tribune/scenarios/spec"
 	"tribune/sim/exercise"
 )
@@ -42,5 +44,25 @@ func TestStallNamesServersPeriodAndLeader(t *testing.T) {
 	want := "no write succeeded from 1.0 s to 60.0 s, although clients asked a sound majority (s2, s3); the leader was s2"
 	if got != want {
 		t.Errorf("String() = %q, want %q", got, want)
+	}
+}
+
+func TestUncheckedProgressSuggestsALimit(t *testing.T) {
+	writes := measure.Results{Values: []measure.Value{{Name: measure.WriteOutage}}}
+	for name, c := range map[string]struct {
+		measures measure.Results
+		limits   spec.Limits
+		want     bool
+	}{
+		"no limit":  {writes, nil, true},
+		"a limit":   {writes, spec.Limits{"write_outage": "5s"}, false},
+		"no writes": {measure.Results{}, nil, false},
+	} {
+		r := Result{Progress: Progress{Unchecked: "why"}, Measures: c.measures}
+		r.CheckProgress(spec.Scenario{Limits: c.limits})
+		note := r.Exercised.Gaps[0].Text
+		if got := strings.Contains(note, "limits: {write_outage"); got != c.want {
+			t.Errorf("%s: CheckProgress() has the note %q; suggests a limit: %t, want %t", name, note, got, c.want)
+		}
 	}
 }

@@ -31,7 +31,9 @@ func (n *Network) Impairments() Impairments {
 			ofStream := ofLink
 			ofStream.FromPort = t.local.Port()
 			ofStream.ToPort = t.remote.Port()
-			if i.match(ofStream) && !i.match(ofLink) {
+			// Each rule is asked by itself, since a mild one for the whole link must not hide one that blocks a stream.
+			selectsPorts := func(r *installedRule) bool { return r.matchesInAnyFlow(&ofStream) && !r.matchesInAnyFlow(&ofLink) }
+			if slices.ContainsFunc(i.rules, selectsPorts) {
 				i.streams[[2]string{name, c.peer.name}] = true
 			}
 		}

@@ -3,6 +3,7 @@ package simnet
 import (
 	"fmt"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"tribune/netmodel"
@@ -64,6 +65,8 @@ type Rule struct {
 	flows func(Flow) bool
 	// dropsAll, if not nil, reports whether the rule drops every matching packet at a time; see Cuts.
 	dropsAll func(now time.Duration) bool
+	// harm, if not nil, returns the size of the rule's effect on a stream; see Impairments.Harm.
+	harm func() Harm
 }
 
 // Decide returns the verdict on a packet: Pass, Drop, Delay or Copy. The generator belongs to this
@@ -178,7 +181,11 @@ func Flap(name string, m Match, since, down, period time.Duration) Rule {
 // Lose drops packets according to a loss model. A fragmented datagram is lost if any fragment is.
 func Lose(name string, m Match, loss netmodel.Loss) Rule {
 	total := func(time.Duration) bool { return loss == netmodel.Bernoulli(1) }
-	return Rule{Name: name, Match: m, Each: true, dropsAll: total, Start: func() Decide {
+	var harm func() Harm // unknown for bursts
+	if p, isIndependent := loss.(netmodel.Bernoulli); isIndependent {
+		harm = constant(Harm{Loss: float64(p)})
+	}
+	return Rule{Name: name, Match: m, Each: true, dropsAll: total, harm: harm, Start: func() Decide {
 		chain := loss.Start()
 		return func(p *Packet, _ time.Duration, r *rand.Rand) Verdict {
 			v := Pass()
@@ -198,6 +205,7 @@ func Slow(name string, m Match, extra netmodel.Dist) Rule {
 		Name:   name,
 		Match:  m,
 		delays: true,
+		harm:   sync.OnceValue(func() Harm { return Harm{Delay: longDelay(extra)} }),
 		Start:  stateless(func(_ *Packet, _ time.Duration, r *rand.Rand) Verdict { return Delay(extra.Draw(r)) }),
 	}
 }
@@ -205,7 +213,7 @@ func Slow(name string, m Match, extra netmodel.Dist) Rule {
 // Duplicate delivers packets twice with probability p, the copy up to spread later. A fragmented
 // datagram is duplicated only if all fragments are. Streams drop the copies, as TCP does.
 func Duplicate(name string, m Match, p float64, spread time.Duration) Rule {
-	return Rule{Name: name, Match: m, Each: true, Start: stateless(func(pkt *Packet, _ time.Duration,
+	return Rule{Name: name, Match: m, Each: true, harm: constant(Harm{}), Start: stateless(func(pkt *Packet, _ time.Duration,
 		r *rand.Rand) Verdict {
 		duplicated := true
 		delay := time.Duration(0)
@@ -223,7 +231,11 @@ func Duplicate(name string, m Match, p float64, spread time.Duration) Rule {
 // Reorder delays packets with probability p by up to spread, so that later ones overtake them. A
 // fragmented datagram has the delay of its slowest fragment. Streams restore the order, as TCP does.
 func Reorder(name string, m Match, p float64, spread time.Duration) Rule {
-	return Rule{Name: name, Match: m, Each: true, delays: p > 0, Start: stateless(func(pkt *Packet, _ time.Duration,
+	var harm Harm
+	if p > 0 {
+		harm.Delay = spread
+	}
+	return Rule{Name: name, Match: m, Each: true, delays: p > 0, harm: constant(harm), Start: stateless(func(pkt *Packet, _ time.Duration,
 		r *rand.Rand) Verdict {
 		var delay time.Duration
 		for range pkt.wirePackets() {
@@ -251,7 +263,7 @@ func Gray(name string, m Match, limit int) Rule {
 // Throttle limits each link direction to a bandwidth in bits per second. Packets wait in a queue, and are lost when it
 // is full, as on a link with this Bandwidth in its model.
 func Throttle(name string, m Match, bandwidth int64) Rule {
-	return Rule{Name: name, Match: m, Each: true, delays: true, Start: func() Decide {
+	return Rule{Name: name, Match: m, Each: true, delays: true, harm: constant(Harm{Bandwidth: bandwidth}), Start: func() Decide {
 		var queue bottleneck
 		return func(p *Packet, now time.Duration, _ *rand.Rand) Verdict {
 			wait, full := queue.enqueue(p.Size, bandwidth, now, 0)

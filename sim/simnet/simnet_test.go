@@ -217,6 +217,10 @@ func TestForgottenStreamImpairsItsLink(t *testing.T) {
 		if i.Affect("a", "c") {
 			t.Error("with only a later stream, Affect(a, c) = true, want false")
 		}
+		defer n.Add(simnet.Lose("mild", nil, netmodel.Bernoulli(0.01)))()
+		if got := n.Impairments().Harm("a", "b"); got.Loss != 1 {
+			t.Errorf("with a forgotten stream and mild loss, Harm(a, b) = %+v, want a loss of 1", got)
+		}
 	})
 }
 

@@ -51,17 +51,14 @@ func Check(views []View, requests []Request, end time.Duration, timing Timing) v
 		gravest := result.Stalls[0]
 		result.Class = gravest.Class
 		result.Longest = gravest.To - gravest.From
+		result.Limit = histories[0].timingOf(gravest.Servers, gravest.From, gravest.To).Limit()
 		return result
 	}
 
 	if len(histories) > 0 {
 		widest := histories[0]
-		longest, grace := widest.longestWait(periods)
 		result.Class = widest.class
-		result.Longest = longest
-		if longest > result.Limit {
-			result.Limit += grace // explains why that wait was in time
-		}
+		result.Longest, result.Limit = widest.longestWait(periods)
 	}
 	return result
 }
@@ -139,18 +136,28 @@ func (h history) stalls(periods []period) []verdict.Stall {
 	return all
 }
 
-// longestWait returns the longest wait after the start of the cluster, and how much of it did not count towards the limit.
-func (h history) longestWait(periods []period) (longest, grace time.Duration) {
+// longestWait returns the longest wait after the start of the cluster, and its limit.
+func (h history) longestWait(periods []period) (longest, limit time.Duration) {
+	limit = h.timing.Limit()
 	for _, p := range periods {
 		for _, w := range h.waits(p) {
 			isStartup := len(h.successes) > 0 && w.from < h.successes[0]
-			if !isStartup && w.to-w.from > longest {
-				longest = w.to - w.from
-				grace = p.clockStart(w) - w.from
+			if isStartup || w.to-w.from <= longest {
+				continue
+			}
+			longest = w.to - w.from
+			limit = h.timingOf(p.servers, w.from, w.to).Limit()
+			if longest > limit {
+				limit += p.clockStart(w) - w.from // explains why that wait was in time
 			}
 		}
 	}
-	return longest, grace
+	return longest, limit
+}
+
+// timingOf returns the timing for a wait at some servers, which the mild faults of that time stretch.
+func (h history) timingOf(servers []string, from, to time.Duration) Timing {
+	return h.timing.under(strainOn(servers, h.during(from, to)))
 }
 
 // waits returns the waits within a period. A success ends a wait, and so does a long time in which nobody asks.
@@ -212,7 +219,8 @@ func (p period) clockStart(w wait) time.Duration { return max(w.from, p.from+rec
 // stall describes a wait, and reports whether it was too long.
 func (h history) stall(p period, w wait) (s verdict.Stall, isLate bool) {
 	start := p.clockStart(w)
-	if !h.exceeds(w, start, w.to) {
+	timing := h.timingOf(p.servers, w.from, w.to)
+	if !w.exceeds(timing, start, w.to) {
 		return verdict.Stall{}, false
 	}
 	s = verdict.Stall{Class: h.class, Servers: p.servers, From: w.from, To: w.to, LedFromOutside: true}
@@ -228,7 +236,7 @@ func (h history) stall(p period, w wait) (s verdict.Stall, isLate bool) {
 		switch {
 		case v.ledFromOutside(p.servers): // the majority gets its whole time once it is free to elect
 			start = max(start, until)
-		case h.exceeds(w, start, until):
+		case w.exceeds(timing, start, until):
 			s.LedFromOutside = false
 		}
 	}
@@ -237,9 +245,9 @@ func (h history) stall(p period, w wait) (s verdict.Stall, isLate bool) {
 
 // exceeds reports whether a part of a wait was too long. Its length does not show that: a request that was sent to a lost
 // leader may hang. So a further request must have been sent after the time for an election, and have had its own time.
-func (h history) exceeds(w wait, from, to time.Duration) bool {
-	i, _ := slices.BinarySearch(w.calls, from+h.timing.Election)
-	return i < len(w.calls) && w.calls[i]+h.timing.Write < to
+func (w wait) exceeds(t Timing, from, to time.Duration) bool {
+	i, _ := slices.BinarySearch(w.calls, from+t.Election)
+	return i < len(w.calls) && w.calls[i]+t.Write < to
 }
 
 // distinct keeps one of the stalls that are the same outage, as several majorities or agents saw it. The result begins

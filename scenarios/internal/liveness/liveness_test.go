@@ -13,7 +13,7 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// links lists the impaired links: "s1|s2" is cut, and "s1~s2" is degraded.
+// links lists the impaired links: "s1|s2" is cut, "s1~s2" is degraded, and "s1+s2" is sound but slower.
 type links string
 
 func (l links) has(a, sign, b string) bool {
@@ -22,6 +22,13 @@ func (l links) has(a, sign, b string) bool {
 
 func (l links) Separate(a, b string) bool { return l.has(a, "|", b) }
 func (l links) Affect(a, b string) bool   { return l.has(a, "~", b) || l.Separate(a, b) }
+
+func (l links) Delay(a, b string) time.Duration {
+	if l.has(a, "+", b) {
+		return maxDelay
+	}
+	return 0
+}
 
 func seconds(n int) time.Duration { return time.Duration(n) * time.Second }
 

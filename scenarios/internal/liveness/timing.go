@@ -24,6 +24,10 @@ const (
 	// On a network that is always worse than this, TCP's retransmissions and queues leave no bound on a message.
 	maxLoss      = 0.02
 	minBandwidth = 1_000_000 // bits per second
+
+	// A step is a round trip and a sync.
+	electionSteps = 8
+	writeSteps    = 4
 )
 
 // Timing has the two parts of the limit on a wait.
@@ -35,6 +39,14 @@ type Timing struct {
 // Limit returns the longest wait that is never a miss.
 func (t Timing) Limit() time.Duration { return t.Election + t.Write }
 
+// under returns the timing under the strain of mild faults.
+func (t Timing) under(s Strain) Timing {
+	stretch := func(d, steps time.Duration) time.Duration {
+		return d + time.Duration(s.Slowdown*float64(d)) + steps*2*s.Delay
+	}
+	return Timing{Election: stretch(t.Election, electionSteps), Write: stretch(t.Write, writeSteps)}
+}
+
 // TimingOf returns the timing of a run, or else the reason why the run promises no progress.
 func TimingOf(p *spec.Plan, model netmodel.Model) (t Timing, unchecked string) {
 	const (
@@ -43,32 +55,52 @@ func TimingOf(p *spec.Plan, model netmodel.Model) (t Timing, unchecked string) {
 		// The margins are for the turns of the candidates, and for the pauses between the attempts to forward a request.
 		electionMargin = 2 * time.Second
 		writeMargin    = time.Second
-		// A step is a round trip and a sync.
-		electionSteps = 8
-		writeSteps    = 4
-		slowSync      = 2 // times the median
-		// A candidate and then its voter each store a term and a vote, with a sync of the file and of its directory.
-		syncsPerElection = 10
 	)
 	s := p.Scenario
-	timeout := time.Duration(s.Agent.RaftMultiplier) * time.Second
-	roundTrip := slowRoundTrip(p, model)
-	step := roundTrip + slowSync*(s.Disk.Sync.Duration+s.Disk.Write.Duration) + s.Lateness.Duration
+	pace := paceOf(p, model)
 	switch bandwidth := s.Network.Bandwidth; {
 	case s.Network.Loss > maxLoss, bandwidth > 0 && bandwidth < minBandwidth:
 		return Timing{}, "the network is always lossy or narrow"
-	case roundTrip+syncsPerElection*s.Disk.Sync.Duration > timeout: // see section 5.6 of the Raft paper
+	case pace.electionSlack < 0:
 		return Timing{}, "an election takes longer than raft's timeout on these disks and links"
-	case s.Workload.Timeout.Duration < writeSteps*step:
+	case pace.stepSlack < 0:
 		return Timing{}, "workload.timeout is shorter than a write may take"
 	case s.Agent.Encryption == spec.EncryptionExpiring:
 		return Timing{}, "expired certificates can separate the servers"
 	case s.Checks.Recovery == spec.Violated:
 		return Timing{}, "the cluster is expected not to recover"
 	}
-	t.Election = s.Latest(timeouts*timeout+electionMargin) + electionSteps*step
-	t.Write = s.Latest(writeMargin) + writeSteps*step
+	t.Election = s.Latest(timeouts*electionTimeout(s)+electionMargin) + electionSteps*pace.step
+	t.Write = s.Latest(writeMargin) + writeSteps*pace.step
 	return t, ""
+}
+
+func electionTimeout(s spec.Scenario) time.Duration {
+	return time.Duration(s.Agent.RaftMultiplier) * time.Second
+}
+
+// A pace is the speed of a run's links and disks without a fault.
+type pace struct {
+	step time.Duration
+	// By so much a round trip may grow before an election exceeds raft's timeout (see section 5.6 of the Raft paper), and
+	// before a write exceeds that of the clients. They are negative if it already does.
+	electionSlack, stepSlack time.Duration
+}
+
+func paceOf(p *spec.Plan, model netmodel.Model) pace {
+	const (
+		slowSync = 2 // times the median
+		// A candidate and then its voter each store a term and a vote, with a sync of the file and of its directory.
+		syncsPerElection = 10
+	)
+	s := p.Scenario
+	roundTrip := slowRoundTrip(p, model)
+	step := roundTrip + slowSync*(s.Disk.Sync.Duration+s.Disk.Write.Duration) + s.Lateness.Duration
+	return pace{
+		step:          step,
+		electionSlack: electionTimeout(s) - roundTrip - syncsPerElection*s.Disk.Sync.Duration,
+		stepSlack:     s.Workload.Timeout.Duration/writeSteps - step,
+	}
 }
 
 // slowRoundTrip returns about the 90th percentile of the round-trip time on the slowest link of a server.

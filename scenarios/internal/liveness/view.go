@@ -5,6 +5,7 @@
 //   - view.go: the truth about a cluster at one moment, and its sound majorities.
 //   - period.go: for how long each of these lasted.
 //   - check.go: their waits for a read or a write; timing.go: the limit.
+//   - mild.go: the faults that leave a majority sound, and only stretch the limit.
 package liveness
 
 import (
@@ -22,6 +23,8 @@ type View struct {
 	Agents  map[string]bool // the client agents that run undisturbed
 	Leader  string          // "" if there is none
 	Network Network
+
+	Slowdown float64 // by mild drifts; see Strain
 }
 
 // A Voter is a server that has a vote according to its own log.
@@ -32,10 +35,11 @@ type Voter struct {
 	Moved  bool   // it has had its address for less than MoveTime
 }
 
-// Network tells the state of links; see simnet.Impairments.
+// Network tells the state of links; see Tolerance.Links.
 type Network interface {
-	Affect(a, b string) bool
-	Separate(a, b string) bool
+	Affect(a, b string) bool         // the link is not sound
+	Separate(a, b string) bool       // no connection on it works
+	Delay(a, b string) time.Duration // what faults add to the latency of a sound link
 }
 
 // A Majority is a set of undisturbed voters with unaffected links among them, which is large enough to commit.

@@ -1,0 +1,98 @@
+package liveness
+
+import (
+	"time"
+
+	"tribune/netmodel"
+	"tribune/scenarios/internal/clocks"
+	"tribune/scenarios/spec"
+	"tribune/sim/nemesis"
+	"tribune/sim/simnet"
+)
+
+const (
+	// A clock with a rate in this range only stretches the limit.
+	minRate, maxRate = 0.9, 1.1
+	// maxDelay keeps the round trip that a fault adds far below a leader's lease, which is at least 500 ms.
+	maxDelay = 50 * time.Millisecond
+)
+
+// A Tolerance tells which faults are mild. They leave their servers and links sound, as the equal settings of a scenario do.
+type Tolerance struct {
+	loss    float64       // what network.loss leaves of maxLoss
+	delay   time.Duration // each way
+	slowest float64       // the rate of the slowest clock without a fault
+}
+
+// ToleranceOf returns the tolerance of a run.
+func ToleranceOf(p *spec.Plan, model netmodel.Model) Tolerance {
+	steadyLoss := min(p.Scenario.Network.Loss, maxLoss)
+	pace := paceOf(p, model)
+	// With slow links or disks, a fault may use only half of the room: elections begin to fail before it is used up.
+	spareRoundTrip := max(min(pace.electionSlack, pace.stepSlack), 0) / 2
+	return Tolerance{
+		loss:    (maxLoss - steadyLoss) / (1 - steadyLoss),
+		delay:   min(maxDelay, spareRoundTrip/2),
+		slowest: 1 / p.Scenario.Latest(time.Second).Seconds(),
+	}
+}
+
+// allows reports whether a link with this harm is sound.
+func (t Tolerance) allows(h simnet.Harm) bool {
+	isWide := h.Bandwidth == 0 || h.Bandwidth >= minBandwidth
+	return h.Loss <= t.loss && h.Delay <= t.delay && isWide
+}
+
+// IsMild reports whether a fault is a mild drift or a mild loss. Several losses can add up to more; Links knows that.
+func (t Tolerance) IsMild(f nemesis.FaultRecord) bool {
+	if clocks.IsDrift(f) {
+		rate := clocks.RateOf(f)
+		return rate >= minRate && rate <= maxRate
+	}
+	return f.Kind == "loss" && f.Rate <= t.loss
+}
+
+// Slowdown returns the Strain.Slowdown that a fault causes.
+func (t Tolerance) Slowdown(f nemesis.FaultRecord) float64 {
+	if !clocks.IsDrift(f) || !t.IsMild(f) {
+		return 0
+	}
+	return max(t.slowest/clocks.RateOf(f)-1, 0)
+}
+
+// Links returns the network in which only harm beyond the tolerance affects a link.
+func (t Tolerance) Links(i simnet.Impairments) Network { return tolerantLinks{i, t} }
+
+type tolerantLinks struct {
+	impairments simnet.Impairments
+	tolerance   Tolerance
+}
+
+func (l tolerantLinks) Affect(a, b string) bool   { return !l.tolerance.allows(l.impairments.Harm(a, b)) }
+func (l tolerantLinks) Separate(a, b string) bool { return l.impairments.Separate(a, b) }
+
+func (l tolerantLinks) Delay(a, b string) time.Duration {
+	if h := l.impairments.Harm(a, b); l.tolerance.allows(h) {
+		return h.Delay
+	}
+	return 0
+}
+
+// A Strain is what mild faults add to the time that a sound majority needs.
+type Strain struct {
+	Slowdown float64       // the share by which timers take longer than on the slowest clock without a fault
+	Delay    time.Duration // of a message
+}
+
+// strainOn returns the worst strain on some servers in any of the views.
+func strainOn(servers []string, views []View) (worst Strain) {
+	for _, v := range views {
+		worst.Slowdown = max(worst.Slowdown, v.Slowdown)
+		for i, a := range servers {
+			for _, b := range servers[:i] {
+				worst.Delay = max(worst.Delay, v.Network.Delay(a, b))
+			}
+		}
+	}
+	return worst
+}
