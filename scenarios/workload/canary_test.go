@@ -134,8 +134,14 @@ func clientCanaries() map[string]func(*run) {
 			r.overlap(newTenure("u1"), 2*second)
 		},
 		"slots, by a command whose agent is silent": func(r *run) {
-			h := r.cutOffTenure()
+			h := r.harmedTenure(1)
 			h.isCommand = true
+			r.overlap(h, second)
+		},
+		"slots, beside mild loss": func(r *run) { r.overlap(r.harmedTenure(0.01), 14*second) },
+		"slots, long after a cut": func(r *run) {
+			h := r.harmedTenure(1)
+			time.Sleep(minute)
 			r.overlap(h, second)
 		},
 		"wake-up of a lock": func(r *run) {

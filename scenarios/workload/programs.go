@@ -86,7 +86,7 @@ func (w *programs) Start() []*sim.Node {
 		return nil
 	}
 	w.Cluster.Every(workerPause, w.startWorkers)
-	w.Cluster.Every(base.RetryDelay, w.observeRoutes)
+	w.Cluster.Every(routeInterval, w.observeRoutes)
 	for i, n := range w.nodes {
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) error {
 			c, err := w.NewAPIClient(n.Name(), w.agentOf(i), h.Network(), w.QueryTimeout(programWait), programWait)

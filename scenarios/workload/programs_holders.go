@@ -24,12 +24,6 @@ type slots struct {
 	recovered   bool          // the faults have ended, and every program has had a slot since
 }
 
-// A route is the node of a client, and the agent that it uses.
-type route struct {
-	node, agent string
-	impairedAt  time.Duration // the last time at which a fault affected the link between them, or 0
-}
-
 // A tenure is the time for which a client works as the holder of a slot.
 type tenure struct {
 	*route
@@ -84,15 +78,30 @@ func (w *programs) recordStop(s *slots, h *tenure) {
 // checkOverlap reports two holders of a lock that have both worked until now. The second may be the one without the
 // lock, if the response to its acquisition was late.
 func (w *programs) checkOverlap(s *slots, first, second *tenure) {
-	// The holder's agent counts the lock-delay on one clock, and the leader on another.
-	scenario := w.Plan.Scenario
-	clockError := scenario.Latest(defaultLockDelay) - scenario.Earliest(defaultLockDelay)
 	overlap := w.World.Now() - second.start
-	if overlap <= clockError || w.mayMissStart(first, second) || w.mayMissStart(second, first) {
+	explained := w.clockError(first, second) + max(first.delayBefore(second), second.delayBefore(first))
+	if overlap <= explained || w.mayMissStart(first, second) || w.mayMissStart(second, first) {
 		return
 	}
 	invariant.Slots.Violate(w.World, "the %s had two holders for %v: %v since %.1f s, and %v since %.1f s",
 		s.name, overlap.Round(time.Millisecond), first, first.start.Seconds(), second, second.start.Seconds())
+}
+
+// clockError returns the overlap that the rates of the clocks explain. The leader has counted the lock-delay until the second
+// start. The first holder counts it until now, or its agent does, from an age that a server may have told.
+func (w *programs) clockError(first, second *tenure) time.Duration {
+	servers := w.Plan.ServerNames()
+	ofHolder := w.Cluster.Clocks(slices.Concat(servers, []string{first.node, first.agent})...)
+	ofLeader := w.Cluster.Clocks(servers...)
+	return ofHolder.Longest(defaultLockDelay, w.World.Now()) - ofLeader.Shortest(defaultLockDelay, second.start)
+}
+
+// delayBefore returns for how long the link to its agent may have kept a holder from learning of a rival.
+func (h *tenure) delayBefore(rival *tenure) time.Duration {
+	if h.isCommand {
+		return 0 // it has a timer of its own
+	}
+	return h.delaySince(rival.start - defaultLockDelay)
 }
 
 // mayMissStart reports whether a holder met one of the limits in docs/services.md, "Sessions and locks", during the
@@ -118,24 +127,7 @@ func (w *programs) mayMissStart(h, rival *tenure) bool {
 			return true
 		}
 	}
-	return needsAgent && h.impairedAt > connectedFrom
-}
-
-// newRoute returns a route that observeRoutes keeps up to date.
-func (w *programs) newRoute(node, agent string) *route {
-	r := &route{node: node, agent: agent}
-	w.routes = append(w.routes, r)
-	return r
-}
-
-// observeRoutes records the routes that a fault affects now.
-func (w *programs) observeRoutes() {
-	network := w.World.Net().Impairments()
-	for _, r := range w.routes {
-		if network.Affect(r.node, r.agent) {
-			r.impairedAt = w.World.Now()
-		}
-	}
+	return needsAgent && h.brokenAt > connectedFrom
 }
 
 // recordRelease records the response to the release of a slot.

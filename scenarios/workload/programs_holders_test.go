@@ -1,14 +1,20 @@
 package workload
 
-import "time"
+import (
+	"time"
+
+	"tribune/sim/simnet"
+)
 
 func newTenure(node string) *tenure { return &tenure{route: &route{node: node, agent: "a1"}} }
 
-// cutOffTenure returns a tenure whose link to its agent a fault affects now.
-func (r *run) cutOffTenure() *tenure {
-	time.Sleep(second) // the time 0 means never
+// harmedTenure returns a tenure whose link to its agent has lost a share of the packets for the last 10 s.
+func (r *run) harmedTenure(loss float64) *tenure {
 	h := newTenure("u1")
-	h.impairedAt = r.World.Now()
+	for range 10 * second / routeInterval {
+		time.Sleep(routeInterval)
+		h.recordHarm(r.World.Now(), simnet.Harm{Loss: loss})
+	}
 	return h
 }
 
@@ -28,10 +34,12 @@ func holderControls() map[string]func(*run) {
 			r.Plan.Scenario.Clocks.Rates = []float64{0.95, 1.05}
 			r.overlap(newTenure("u1"), second)
 		},
-		"Go client whose agent is silent": func(r *run) { r.overlap(r.cutOffTenure(), second) },
+		"Go client whose agent is silent":           func(r *run) { r.overlap(r.harmedTenure(1), 14*second) },
+		"Go client whose response is retransmitted": func(r *run) { r.overlap(r.harmedTenure(0.01), second) },
 		"Go client whose connection broke long ago": func(r *run) {
-			first := r.cutOffTenure()
-			first.start = first.impairedAt - second
+			first := r.harmedTenure(1)
+			first.brokenAt = r.World.Now()
+			first.start = first.brokenAt - second
 			time.Sleep(minute)
 			rival := newTenure("u2")
 			rival.start = r.World.Now() - second
