@@ -1,8 +1,8 @@
 about: >
-  As catalog-model, but the server has room for only one large request or response at a time. It refuses others with
-  status 429, even without a fault. The reference model must allow that, and still check all other responses.
+  As catalog-model, with a client agent. Each agent has room for only one large request or response at a time, and refuses others with
+  status 429, even without a fault. The reference model must allow that, but no refusal of a request that is alone.
 topics: [discovery]
-topology: {servers: 1, clients: 1}
+topology: {servers: 1, agents: 1, clients: 1}
 agent:
   sizes: {request_buffer_size: 256, response_buffer_size: 256}
 workload: {rate: 1, keys: 1, clerks: 12}

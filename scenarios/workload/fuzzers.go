@@ -214,22 +214,12 @@ func (f *fuzzer) send(ctx context.Context, r apimodel.Request) apimodel.Op {
 	if dc := spec.DatacenterOf(o.Agent); dc > 0 {
 		o.Disturbed = !f.FaultLog().Healthy(base.Route{From: dc}, o.Call)
 	}
-	if o.Status == http.StatusTooManyRequests && f.hasSmallBuffers() {
-		o.Disturbed = true
-	}
 	o.Return = f.World.Now()
 	f.World.Recordf(trace.Op, f.Name, o.Agent, "request sent at %v returns %d at index %d: %.200q",
 		o.Call, o.Status, o.Index, o.Body)
 	f.group.generator.Learn(o)
 	f.group.ops = append(f.group.ops, o)
 	return o
-}
-
-// hasSmallBuffers reports whether a few concurrent requests, or their responses, may exhaust an agent's memory for them.
-// With the default sizes they cannot.
-func (f *fuzzer) hasSmallBuffers() bool {
-	sizes := f.Plan.Scenario.Agent.Sizes
-	return sizes.Requests != 0 || sizes.Responses != 0
 }
 
 func (f *fuzzer) exchange(ctx context.Context, o *apimodel.Op) error {

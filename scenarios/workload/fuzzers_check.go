@@ -24,6 +24,11 @@ func (w *fuzzers) Report(r *verdict.Result) {
 		return
 	}
 	agent := w.Plan.Scenario.Agent
+	for i, o := range w.ops {
+		if o.Status == http.StatusTooManyRequests && hadRival(o, agent.Sizes, w.Exchanges) {
+			w.ops[i].Disturbed = true
+		}
+	}
 	h := apimodel.History{Ops: w.ops, End: w.World.Now(), Clocks: w.clocks(), ACL: apimodel.ACLSettings{
 		DefaultAllow: agent.ACLBootstrap, KeyListPolicy: agent.ACLKeyList, TokenTTL: cluster.TokenTTL,
 	}}

@@ -45,6 +45,7 @@ type Env struct {
 	Observer *observer.Observer
 
 	History         []linearizability.Op // KV operations, in the order in which they returned
+	Exchanges       []*Exchange          // all HTTP requests, in the order of their calls; only with small buffers
 	FailedOps       int                  // operations in the history that returned an error
 	UnknownOps      int                  // those of them with an unknown outcome
 	Healed          time.Duration        // when the faults and restores ended, or 0 until then

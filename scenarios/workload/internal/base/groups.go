@@ -24,7 +24,9 @@ func (g Group) String() string { return strings.ReplaceAll(spec.FileKey(g.Key), 
 
 // WithRequestCounter returns a transport that adds a node's requests to the counters of its client group, if any.
 // Most groups record no history, so nothing else would show that their requests never succeed.
+// It also keeps s.Exchanges up to date.
 func (s *Env) WithRequestCounter(node string, transport http.RoundTripper) http.RoundTripper {
+	transport = s.withExchangeRecorder(transport)
 	i := slices.IndexFunc(s.groups, func(g Group) bool { return g.Nodes == strings.TrimRight(node, "0123456789") })
 	if i < 0 {
 		return transport

@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 )
 
@@ -16,7 +17,7 @@ func (s statusTransport) RoundTrip(*http.Request) (*http.Response, error) {
 }
 
 func TestRequestsAreCountedByGroup(t *testing.T) {
-	var s Env
+	s := Env{Plan: &spec.Plan{}}
 	s.initRequestCounters([]Group{{Key: "listers", Nodes: "l"}})
 	for _, c := range []struct {
 		node   string
