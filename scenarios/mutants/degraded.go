@@ -43,6 +43,11 @@ func degradedMutants() []Mutant {
 			"gossip/position/position.go", "	other := ad.active()", "	rtt /= 2\n	other := ad.active()",
 		},
 		{
+			"inflated-round-trips", "coordinates", "site-regions.yaml",
+			"coordinates predict a hundred times each round-trip time",
+			"gossip/position/position.go", "	other := ad.active()", "	rtt *= 100\n	other := ad.active()",
+		},
+		{
 			"goroutine-per-wake-up", "blocking queries", "default-timing.yaml",
 			"a blocking query leaks a goroutine whenever it wakes",
 			"server/read.go", wake, "		go func() { <-s.ctx.Done() }()\n" + wake,

@@ -68,6 +68,23 @@ func meekRefutation() Mutant {
 	}
 }
 
+func noRefutation() Mutant {
+	const refute = "func (m *Memberlist) refute(me *nodeState, accusedInc uint32) {\n"
+	return Mutant{
+		Name:     "no-refutation",
+		Area:     "gossip",
+		Bug:      "a member never refutes that it is suspected or dead",
+		Scenario: "partition.yaml",
+		Patches: []overlay.Patch{{
+			Name: "no-refutation",
+			Why:  "other members take a live member for dead",
+			File: "github.com/hashicorp/memberlist/state.go",
+			Old:  refute,
+			New:  refute + "	if me != nil {\n		return\n	}\n",
+		}},
+	}
+}
+
 func nowhere() Mutant {
 	const file = "github.com/hashicorp/serf/coordinate/client.go"
 	return Mutant{

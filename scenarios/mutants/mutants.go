@@ -17,6 +17,7 @@
 //   - life.go: machines that change, and servers that are away.
 //   - availability.go: false failures, planned restarts and retries.
 //   - degraded.go: what applications lose although writes go on.
+//   - excuses.go: bugs beside mild faults and small buffers, which must not excuse them.
 //   - log.go: the log and snapshots on disk.
 //   - raft.go: elections, replication, the raft group.
 //   - wan.go: requests between datacenters.
@@ -130,6 +131,7 @@ func definitions() []Mutant {
 		noRejoin(),
 		discoveredOnce(),
 		meekRefutation(),
+		noRefutation(),
 		saidOnce(),
 		erasedAlive(),
 		nowhere(),
@@ -170,5 +172,6 @@ func definitions() []Mutant {
 		snapshotOfADeposedLeader(),
 	}, wanMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants(), removalMutants(),
 		lifeMutants(), operatorMutants(), availabilityMutants(), degradedMutants(),
-		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants())
+		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants(),
+		excusedMutants())
 }

@@ -4,4 +4,7 @@
 // always runs:
 //
 //	go test ./scenarios/... -run EachScenario/bit-rot
+//
+// The scenarios partition, clock-skew and packet-loss must also be linearizable, and keep gossip_convergence and
+// coordinate_error within bounds.
 package suite

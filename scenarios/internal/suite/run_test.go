@@ -80,6 +80,7 @@ func mustPass(t *testing.T, s scenario, seed uint64) verdict.Result {
 	if r.Ops.OK < 20 && r.Stepped == nil {
 		t.Errorf("%d operations succeeded, want at least 20", r.Ops.OK)
 	}
+	checkBounds(t, s, r)
 	if t.Failed() {
 		t.Fatalf("to reproduce: go run ./cmd/simctl run -plain=%t -seed %d scenarios/%s", s.Plain, seed, s.file)
 	}
