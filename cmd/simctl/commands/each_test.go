@@ -53,7 +53,7 @@ func TestLongRunOutput(t *testing.T) {
 			`.*\n  fingerprint  \w+\n\nPASS: [^\n]*\n` +
 			`For a report: simctl run -report runs -seed 1 -duration 15s partition.yaml\n$`},
 		{"-seeds 1..1 partition", exitOK, `faults\n  ok     linearizable, sequential, [^\n]*\n` +
-			`  ok     exercised [^\n]*\n +note: not checked: progress[^\n]*\n  fingerprint  \w+\n\nPASS`},
+			`  ok     exercised [^\n]*\n +note: not checked: progress[^\n]*\n[^\n]*write_outage[^\n]*\n  fingerprint  \w+\n\nPASS`},
 		{"../leader.yaml", exitFailed, `\n  FAILED exercised    violated: .* failure: fault 1 \(kill\) was never ` +
 			`injected: there is no leader at 0s`},
 		{"../trigger.yaml", exitOK, `warning: fault 2 \(kill\) was never injected: ` +
