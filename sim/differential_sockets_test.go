@@ -273,8 +273,10 @@ func optionCalls(s *sequence) {
 			{unix.IPPROTO_TCP, unix.TCP_KEEPIDLE}, {unix.IPPROTO_TCP, unix.TCP_KEEPINTVL}, {unix.IPPROTO_TCP, unix.TCP_KEEPCNT},
 			{unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT}, {unix.IPPROTO_TCP, unix.TCP_NODELAY},
 			{unix.IPPROTO_IP, unix.IP_PKTINFO}, {unix.IPPROTO_IPV6, unix.IPV6_V6ONLY},
+			{unix.IPPROTO_IP, unix.IP_RECVTOS}, {unix.IPPROTO_IP, unix.IP_MTU_DISCOVER},
+			{unix.SOL_SOCKET, unix.SO_RCVBUFFORCE}, {unix.SOL_SOCKET, unix.SO_SNDBUFFORCE},
 		}...)
-		value, got := pick(s, -1, 0, 1, 127, 128, 32767, 32768), 0
+		value, got := pick(s, -1, 0, 1, 5, 6, 127, 128, 32767, 32768), 0
 		err := unix.SetsockoptInt(fd, o[0], o[1], value)
 		if err == nil {
 			got, err = unix.GetsockoptInt(fd, o[0], o[1])
@@ -288,7 +290,7 @@ func optionCalls(s *sequence) {
 		s.logf("buffer %d of #%d = %d: %d, %v", name, slot, size, got, err)
 	}, func() {
 		slot, fd := s.slot()
-		name := pick(s, unix.SO_TYPE, unix.SO_DOMAIN, unix.SO_PROTOCOL, unix.SO_ACCEPTCONN)
+		name := pick(s, unix.SO_TYPE, unix.SO_DOMAIN, unix.SO_PROTOCOL, unix.SO_ACCEPTCONN, unix.SO_RCVBUFFORCE)
 		got, err := unix.GetsockoptInt(fd, unix.SOL_SOCKET, name)
 		s.logf("option %d of #%d: %d, %v", name, slot, got, err)
 	}, func() {

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -34,6 +35,7 @@ func families() map[string]func(*sequence) {
 	return map[string]func(*sequence){
 		"names": pathCalls, "data": dataCalls, "locks": lockCalls, "mmap": mmapCalls,
 		"tcp": tcpCalls, "udp": udpCalls, "pairs": pairCalls, "bind": bindCalls, "options": optionCalls,
+		"batches": batchCalls, "dual stack": dualStackCalls,
 	}
 }
 
@@ -56,6 +58,9 @@ func compareWithLinux(t *testing.T, first, count uint64) {
 	for family := range families() {
 		t.Run(family, func(t *testing.T) {
 			t.Parallel()
+			if family == "dual stack" {
+				skipWithoutIPv6(t)
+			}
 			world := transcript(t, "calls in the world", batch{family, first, count, "/tmp", nil})
 			linux := transcript(t, "calls on linux", batch{family, first, count, t.TempDir(), world})
 			if slices.Equal(world, linux) {
@@ -87,7 +92,20 @@ func transcript(t *testing.T, main string, b batch) []string {
 	return strings.Split(string(out), "\n")
 }
 
-func callsOnLinux(in []byte, out io.Writer) { _, _ = io.WriteString(out, runBatch(in)) }
+func callsOnLinux(in []byte, out io.Writer) {
+	dropNetAdmin()
+	_, _ = io.WriteString(out, runBatch(in))
+}
+
+// dropNetAdmin takes CAP_NET_ADMIN from the calling goroutine, since simulated processes lack it and the test may run as root.
+func dropNetAdmin() {
+	runtime.LockOSThread() // capabilities belong to a thread
+	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
+	var sets [2]unix.CapUserData
+	mustDo(unix.Capget(&header, &sets[0]))
+	sets[0].Effective &^= 1 << unix.CAP_NET_ADMIN
+	mustDo(unix.Capset(&header, &sets[0]))
+}
 
 func callsInTheWorld(in []byte, out io.Writer) {
 	var text string

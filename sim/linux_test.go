@@ -86,14 +86,20 @@ func fakeCommands(ctx context.Context, c host.Command) (int, error) {
 	return 1, nil
 }
 
+func skipWithoutIPv6(t *testing.T) {
+	l, err := net.Listen("tcp6", "[::1]:0")
+	if err != nil {
+		t.Skip("this machine has no IPv6:", err)
+	}
+	_ = l.Close() // no connection was made
+}
+
 func TestLongProgramOutputMatchesLinux(t *testing.T) {
 	testenv.Long(t)
 	for name := range programs() {
 		t.Run(name, func(t *testing.T) {
-			if l, err := net.Listen("tcp6", "[::1]:0"); err == nil {
-				_ = l.Close() // no connection was made
-			} else if name == "ipv6" {
-				t.Skip("this machine has no IPv6:", err)
+			if name == "ipv6" {
+				skipWithoutIPv6(t)
 			}
 			input, err := json.Marshal([2]string{name, t.TempDir()})
 			if err != nil {

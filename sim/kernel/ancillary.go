@@ -25,7 +25,24 @@ func controlMessages(d *descriptor, to netip.Addr) (messages [][]byte) {
 		messages = append(messages,
 			unix.PktInfo4(&unix.Inet4Pktinfo{Ifindex: index, Spec_dst: to.As4(), Addr: to.As4()}))
 	}
+	// The network clears the type of service of each packet, as some routers do.
+	if to.Is4() && d.settings.value(ip(unix.IP_RECVTOS), 0) != 0 {
+		messages = append(messages, zeroMessage(ip(unix.IP_TOS), 1))
+	}
+	if to.Is6() && d.settings.value(ipv6(unix.IPV6_RECVTCLASS), 0) != 0 {
+		messages = append(messages, zeroMessage(ipv6(unix.IPV6_TCLASS), 4))
+	}
 	return messages
+}
+
+// zeroMessage returns a control message whose data are size zero bytes.
+func zeroMessage(id optionID, size int) []byte {
+	b := make([]byte, unix.CmsgSpace(size))
+	h := (*unix.Cmsghdr)(unsafe.Pointer(&b[0]))
+	h.Level = id.level
+	h.Type = id.number
+	h.SetLen(unix.CmsgLen(size))
+	return b
 }
 
 // putControl writes the control messages of recvmsg to the caller's buffer, up to the first that does not fit.
@@ -41,10 +58,10 @@ func putControl(h *unix.Msghdr, messages [][]byte) {
 	h.SetControllen(n)
 }
 
-// sourceAddress returns the source address in the control messages of sendmsg, if there is one. Any other
-// control message is reported as an unsupported feature.
-func (p *Process) sourceAddress(c detrt.Call) (from netip.Addr, _ syscall.Errno) {
-	h := messageHeader(c)
+// sourceAddress returns the source address in the control messages of a call's i-th message, if there is one. An
+// unknown control message is reported as an unsupported feature.
+func (p *Process) sourceAddress(c detrt.Call, i int) (from netip.Addr, _ syscall.Errno) {
+	h := messageHeader(c, i)
 	if h.Controllen == 0 {
 		return from, 0
 	}
@@ -58,6 +75,7 @@ func (p *Process) sourceAddress(c detrt.Call) (from netip.Addr, _ syscall.Errno)
 			from = netip.AddrFrom4([4]byte(m.Data[4:]))
 		case id == ipv6(unix.IPV6_PKTINFO) && len(m.Data) >= unix.SizeofInet6Pktinfo:
 			from = netip.AddrFrom16([16]byte(m.Data)).Unmap()
+		case id == ip(unix.IP_TOS), id == ipv6(unix.IPV6_TCLASS): // without an effect, like these options
 		case id == solSocket(unix.SCM_RIGHTS):
 			return from, p.unsupportedFeature(c, "descriptors in messages (SCM_RIGHTS)")
 		default:

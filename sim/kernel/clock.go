@@ -64,8 +64,10 @@ func clockNanosleep(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, sleep(*(*unix.Timespec)(c.Pointer(2)))
 }
 
+func isValidDuration(t unix.Timespec) bool { return t.Sec >= 0 && t.Nsec >= 0 && t.Nsec < 1e9 }
+
 func sleep(t unix.Timespec) syscall.Errno {
-	if t.Sec < 0 || t.Nsec < 0 || t.Nsec >= 1e9 {
+	if !isValidDuration(t) {
 		return unix.EINVAL
 	}
 	time.Sleep(time.Duration(t.Nano()))

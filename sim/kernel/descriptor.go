@@ -32,6 +32,8 @@ type description struct {
 	flags    int // access mode and status flags, such as O_NONBLOCK
 	refs     int // number of descriptors and memory mappings that refer to it
 	settings socketSettings
+
+	deferredError syscall.Errno // for the next receive or SO_ERROR; see takeDeferredError
 }
 
 // allows reports whether the description was opened for writing or, if write is false, for reading.

@@ -19,6 +19,8 @@ const (
 	mremapFixed     = 2
 	mremapDontUnmap = 4
 	sysFchmodat2    = 452
+	udpSegment      = 103
+	udpGRO          = 104
 )
 
 // support describes what the kernel does with a flag or a socket option; see docs/kernel.md.
@@ -27,7 +29,7 @@ type support uint8
 const (
 	simulated   support = iota
 	noEffect            // accepted without an effect; getsockopt still returns an option's value
-	unavailable         // the call fails as on a Linux system that lacks the feature
+	unavailable         // the call fails as on a Linux system that lacks the feature, or as for a user without the privilege
 	refused             // not simulated: the run ends with an error
 )
 
@@ -158,6 +160,7 @@ var (
 		{"MSG_WAITALL", unix.MSG_WAITALL, refused},
 		{"MSG_ZEROCOPY", unix.MSG_ZEROCOPY, refused},
 	}
+	receiveBatchFlags = append([]flag{{"MSG_WAITFORONE", unix.MSG_WAITFORONE, simulated}}, messageFlags...)
 
 	waitFlags = []flag{
 		{"WNOHANG", unix.WNOHANG, simulated},
@@ -198,6 +201,8 @@ var flagArguments = [len(handlers)]*flagArgument{
 	unix.SYS_RECVFROM:          {3, messageFlags, true},
 	unix.SYS_SENDMSG:           {2, messageFlags, true},
 	unix.SYS_RECVMSG:           {2, messageFlags, true},
+	unix.SYS_SENDMMSG:          {3, messageFlags, true},
+	unix.SYS_RECVMMSG:          {3, receiveBatchFlags, true},
 	unix.SYS_WAIT4:             {2, waitFlags, false},
 	unix.SYS_GETRANDOM:         {2, randomFlags, false},
 }

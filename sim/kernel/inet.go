@@ -97,7 +97,7 @@ func (s *inet) accept() (socketObject, syscall.Errno) {
 }
 
 func (s *inet) connect(to []byte) syscall.Errno {
-	a, err := s.parse(to)
+	a, err := s.parseDestination(to, unix.EAFNOSUPPORT)
 	if err != 0 {
 		return err
 	}
@@ -114,7 +114,7 @@ func (s *inet) sendFrom(b []byte, from netip.Addr, to []byte) (int, syscall.Errn
 	if len(to) == 0 || !s.Datagram() {
 		return s.Write(b)
 	}
-	a, err := s.parse(to)
+	a, err := s.parseDestination(to, unix.ENETUNREACH)
 	if err == 0 {
 		err = s.autobind()
 	}
@@ -133,6 +133,24 @@ func (s *inet) receive(b []byte, peek bool) (receiveResult, syscall.Errno) {
 	return r, err
 }
 
+// parseDestination is like parse, except that a UDP socket of IPv6 also takes a struct sockaddr_in. With IPV6_V6ONLY that
+// gives the error ifV6only, which depends on the call.
+func (s *inet) parseDestination(b []byte, ifV6only syscall.Errno) (netip.AddrPort, syscall.Errno) {
+	isIPv4 := len(b) >= unix.SizeofSockaddrInet4 && addressFamily(b) == unix.AF_INET
+	switch {
+	case !isIPv4 || !s.Datagram():
+		return s.parse(b)
+	case s.v6only:
+		return netip.AddrPort{}, ifV6only
+	}
+	return parseIPv4(b), 0
+}
+
+// parseIPv4 decodes a struct sockaddr_in.
+func parseIPv4(b []byte) netip.AddrPort {
+	return netip.AddrPortFrom(netip.AddrFrom4([4]byte(b[4:])), binary.BigEndian.Uint16(b[2:]))
+}
+
 // parse decodes a struct sockaddr_in or sockaddr_in6. The port is in bytes 2 and 3 of both.
 func (s *inet) parse(b []byte) (a netip.AddrPort, err syscall.Errno) {
 	if len(b) < 8 || s.ipv6 && len(b) < unix.SizeofSockaddrInet6-4 {
@@ -141,7 +159,7 @@ func (s *inet) parse(b []byte) (a netip.AddrPort, err syscall.Errno) {
 	port := binary.BigEndian.Uint16(b[2:])
 	switch family := addressFamily(b); {
 	case !s.ipv6 && family == unix.AF_INET:
-		return netip.AddrPortFrom(netip.AddrFrom4([4]byte(b[4:])), port), 0
+		return parseIPv4(b), 0
 	case s.ipv6 && family == unix.AF_INET6:
 		ip := netip.AddrFrom16([16]byte(b[8:])).Unmap()
 		if s.v6only && ip.Is4() {

@@ -23,6 +23,9 @@ func sendto(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func (d *descriptor) receiveBlocking(sock socketObject, b []byte, flags uintptr) (r receiveResult, err syscall.Errno) {
+	if err := d.takeDeferredError(); err != 0 {
+		return r, err
+	}
 	err = d.retryBlocking(false, flags&unix.MSG_DONTWAIT != 0, func() (e syscall.Errno) {
 		r, e = sock.receive(b, flags&unix.MSG_PEEK != 0)
 		return e
@@ -46,32 +49,49 @@ func recvfrom(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return uintptr(n), 0
 }
 
-// messageHeader returns the header of a message. The header and its buffers may lie on the caller's stack,
-// which may move, so callers read them again after a call that may wait.
-func messageHeader(c detrt.Call) *unix.Msghdr { return (*unix.Msghdr)(c.Pointer(1)) }
+// batchEntry is a struct mmsghdr. The argument of sendmsg and recvmsg is just the header of such an entry.
+type batchEntry struct {
+	header      unix.Msghdr
+	transferred uint32
+}
 
-func messageVectors(c detrt.Call) []unix.Iovec {
-	if h := messageHeader(c); h.Iovlen > 0 {
+// messageHeader returns the header of the i-th message of a call. The header and its buffers may lie on the caller's
+// stack, which may move, so callers read them again after a call that may wait.
+func messageHeader(c detrt.Call, i int) *unix.Msghdr {
+	return (*unix.Msghdr)(unsafe.Add(c.Pointer(1), uintptr(i)*unsafe.Sizeof(batchEntry{})))
+}
+
+func messageVectors(c detrt.Call, i int) []unix.Iovec {
+	if h := messageHeader(c, i); h.Iovlen > 0 {
 		return unsafe.Slice(h.Iov, h.Iovlen)
 	}
 	return nil
 }
 
 func sendmsg(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	return p.sendMessage(c, 0, c.Args[2])
+}
+
+func recvmsg(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	return p.receiveMessage(c, 0, c.Args[2])
+}
+
+// sendMessage sends the i-th message of a call.
+func (p *Process) sendMessage(c detrt.Call, i int, flags uintptr) (uintptr, syscall.Errno) {
 	sock, d, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
-	from, err := p.sourceAddress(c)
+	from, err := p.sourceAddress(c, i)
 	if err != 0 {
 		return 0, err
 	}
 	var to []byte
-	if h := messageHeader(c); h.Name != nil {
+	if h := messageHeader(c, i); h.Name != nil {
 		to = append(to, unsafe.Slice(h.Name, h.Namelen)...)
 	}
-	dontWait := c.Args[2]&unix.MSG_DONTWAIT != 0
-	return writeResult(d.writeAll(gather(messageVectors(c)), dontWait, func(b []byte) (int, syscall.Errno) {
+	dontWait := flags&unix.MSG_DONTWAIT != 0
+	return writeResult(d.writeAll(gather(messageVectors(c, i)), dontWait, func(b []byte) (int, syscall.Errno) {
 		if s, ok := sock.(*inet); ok {
 			return s.sendFrom(b, from, to)
 		}
@@ -79,19 +99,20 @@ func sendmsg(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}))
 }
 
-func recvmsg(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+// receiveMessage receives into the i-th message of a call.
+func (p *Process) receiveMessage(c detrt.Call, i int, flags uintptr) (uintptr, syscall.Errno) {
 	sock, d, err := p.socketObject(c)
 	if err != 0 {
 		return 0, err
 	}
-	b := make([]byte, totalLen(messageVectors(c)))
-	r, err := d.receiveBlocking(sock, b, c.Args[2])
+	b := make([]byte, totalLen(messageVectors(c, i)))
+	r, err := d.receiveBlocking(sock, b, flags)
 	if err != 0 {
 		return 0, err
 	}
 	n := min(r.size, len(b))
-	scatter(messageVectors(c), b[:n])
-	h := messageHeader(c)
+	scatter(messageVectors(c, i), b[:n])
+	h := messageHeader(c, i)
 	h.Flags = 0
 	if r.size > n {
 		h.Flags = unix.MSG_TRUNC

@@ -1,6 +1,7 @@
 package kernel
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -19,6 +20,7 @@ type optionID struct{ level, number int32 }
 
 func solSocket(number int32) optionID { return optionID{unix.SOL_SOCKET, number} }
 func tcp(number int32) optionID       { return optionID{unix.IPPROTO_TCP, number} }
+func udp(number int32) optionID       { return optionID{unix.IPPROTO_UDP, number} }
 func ip(number int32) optionID        { return optionID{unix.IPPROTO_IP, number} }
 func ipv6(number int32) optionID      { return optionID{unix.IPPROTO_IPV6, number} }
 
@@ -71,6 +73,8 @@ var options = []option{
 		func(o *simnet.Options, v int) { o.UserTimeout = time.Duration(v) * time.Millisecond }},
 	{ip(unix.IP_PKTINFO), "IP_PKTINFO", simulated, 0, boolean, nil},
 	{ipv6(unix.IPV6_RECVPKTINFO), "IPV6_RECVPKTINFO", simulated, 0, boolean, nil},
+	{ip(unix.IP_RECVTOS), "IP_RECVTOS", simulated, 0, boolean, nil},
+	{ipv6(unix.IPV6_RECVTCLASS), "IPV6_RECVTCLASS", simulated, 0, boolean, nil},
 	{ipv6(unix.IPV6_V6ONLY), "IPV6_V6ONLY", simulated, 0, boolean, nil},
 
 	{solSocket(unix.SO_BROADCAST), "SO_BROADCAST", noEffect, 0, boolean, nil},
@@ -89,6 +93,13 @@ var options = []option{
 	{ipv6(unix.IPV6_MULTICAST_IF), "IPV6_MULTICAST_IF", noEffect, 0, nil, nil},
 	{ipv6(unix.IPV6_MULTICAST_LOOP), "IPV6_MULTICAST_LOOP", noEffect, 1, boolean, nil},
 	{ipv6(unix.IPV6_MULTICAST_HOPS), "IPV6_MULTICAST_HOPS", noEffect, 1, nil, nil},
+	{ip(unix.IP_MTU_DISCOVER), "IP_MTU_DISCOVER", noEffect, unix.IP_PMTUDISC_WANT, between(0, unix.IP_PMTUDISC_OMIT), nil},
+	{ipv6(unix.IPV6_MTU_DISCOVER), "IPV6_MTU_DISCOVER", noEffect, unix.IPV6_PMTUDISC_WANT, between(0, unix.IPV6_PMTUDISC_OMIT), nil},
+
+	{optionID: solSocket(unix.SO_RCVBUFFORCE), name: "SO_RCVBUFFORCE", support: unavailable},
+	{optionID: solSocket(unix.SO_SNDBUFFORCE), name: "SO_SNDBUFFORCE", support: unavailable},
+	{optionID: udp(udpSegment), name: "UDP_SEGMENT", support: unavailable},
+	{optionID: udp(udpGRO), name: "UDP_GRO", support: unavailable},
 
 	{optionID: solSocket(unix.SO_BINDTODEVICE), name: "SO_BINDTODEVICE", support: refused},
 	{optionID: solSocket(unix.SO_MARK), name: "SO_MARK", support: refused},
@@ -104,9 +115,7 @@ var options = []option{
 	{optionID: tcp(unix.TCP_SYNCNT), name: "TCP_SYNCNT", support: refused},
 	{optionID: ip(unix.IP_ADD_MEMBERSHIP), name: "IP_ADD_MEMBERSHIP", support: refused},
 	{optionID: ip(unix.IP_FREEBIND), name: "IP_FREEBIND", support: refused},
-	{optionID: ip(unix.IP_MTU_DISCOVER), name: "IP_MTU_DISCOVER", support: refused},
 	{optionID: ip(unix.IP_RECVERR), name: "IP_RECVERR", support: refused},
-	{optionID: ip(unix.IP_RECVTOS), name: "IP_RECVTOS", support: refused},
 	{optionID: ip(unix.IP_TRANSPARENT), name: "IP_TRANSPARENT", support: refused},
 	{optionID: ipv6(unix.IPV6_JOIN_GROUP), name: "IPV6_JOIN_GROUP", support: refused},
 }
@@ -136,7 +145,7 @@ func (s *socketSettings) set(id optionID, value int32) {
 }
 
 // hasLevel reports whether a socket supports the options of a protocol level. It is true for all levels other than
-// IP, TCP and IPv6.
+// IP, TCP, UDP and IPv6.
 func hasLevel(sock socketObject, level int32) bool {
 	s, ok := sock.(*inet)
 	switch level {
@@ -144,6 +153,8 @@ func hasLevel(sock socketObject, level int32) bool {
 		return ok
 	case unix.IPPROTO_TCP:
 		return ok && !s.Datagram()
+	case unix.IPPROTO_UDP:
+		return ok && s.Datagram()
 	case unix.IPPROTO_IPV6:
 		return ok && s.ipv6
 	}
@@ -155,6 +166,8 @@ func (p *Process) option(c detrt.Call, id optionID) (*option, syscall.Errno) {
 	for i := range options {
 		switch o := &options[i]; {
 		case o.optionID != id:
+		case o.support == unavailable:
+			return nil, unix.ENOPROTOOPT
 		case o.support == refused:
 			return nil, p.unsupportedFeature(c, "the socket option "+o.name)
 		default:
@@ -204,6 +217,9 @@ func setsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 			d.settings.timeouts[direction(id.number == unix.SO_SNDTIMEO)] = time.Duration(v.Nano())
 		}
 		return 0, err
+	case id == solSocket(unix.SO_RCVBUFFORCE), id == solSocket(unix.SO_SNDBUFFORCE):
+		_, err := optionValue[int32](c)
+		return 0, cmp.Or(err, unix.EPERM) // they need CAP_NET_ADMIN
 	default:
 		return 0, p.setInteger(c, d, id)
 	}
@@ -253,11 +269,18 @@ func getsockopt(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}
 	id := optionID{int32(c.Args[1]), int32(c.Args[2])}
 	if !hasLevel(sock, id.level) {
+		if s, isInet := sock.(*inet); isInet && s.ipv6 {
+			return 0, unix.ENOPROTOOPT
+		}
 		return 0, unix.EOPNOTSUPP
 	}
 	switch id {
 	case solSocket(unix.SO_ERROR):
-		putOption(c, int32(sock.takeError()))
+		pending := d.takeDeferredError()
+		if pending == 0 {
+			pending = sock.takeError()
+		}
+		putOption(c, int32(pending))
 	case solSocket(unix.SO_TYPE):
 		putOption(c, sock.kind())
 	case solSocket(unix.SO_DOMAIN):

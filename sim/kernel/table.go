@@ -96,6 +96,8 @@ var handlers = [...]handler{
 	unix.SYS_RECVFROM:    recvfrom,
 	unix.SYS_SENDMSG:     sendmsg,
 	unix.SYS_RECVMSG:     recvmsg,
+	unix.SYS_SENDMMSG:    sendmmsg,
+	unix.SYS_RECVMMSG:    recvmmsg,
 
 	unix.SYS_GETPID:          constant(pid),
 	unix.SYS_GETTID:          constant(pid),
