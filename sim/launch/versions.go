@@ -71,6 +71,7 @@ type versions struct {
 	sums      []string                 // go.sum files
 	conflicts map[string]bool          // modules that the programs need in different versions
 	hidden    map[string]string        // modules that hideDuplicates has hidden, and the modules that provide their packages
+	raised    []string                 // messages about pins that were raised for the agent
 	notes     []string                 // messages about versions that could not be pinned
 }
 
@@ -111,11 +112,13 @@ func (t *tool) programVersions(o Options, flags []string) (*versions, error) {
 			return nil, err
 		}
 	}
-	if v != nil {
-		for _, path := range slices.Sorted(maps.Keys(v.conflicts)) {
-			v.unpin(path, "the programs need different versions")
-		}
+	if v == nil {
+		return nil, nil
 	}
+	for _, path := range slices.Sorted(maps.Keys(v.conflicts)) {
+		v.unpin(path, "the programs need different versions")
+	}
+	t.raiseForTribune(v, o.Programs, flags)
 	return v, nil
 }
 
@@ -307,7 +310,7 @@ func (t *tool) buildWithVersions(ctx context.Context, o Options, flags []string)
 		}
 		binary, failure := pinnedTool.build(ctx, o, flags)
 		if failure == nil {
-			for _, line := range append(v.notes, v.describeHidden()...) {
+			for _, line := range slices.Concat(v.notes, v.raised, v.describeHidden()) {
 				fmt.Fprintln(os.Stderr, line)
 			}
 			return binary, nil
@@ -320,7 +323,7 @@ func (t *tool) buildWithVersions(ctx context.Context, o Options, flags []string)
 		}
 		testPackages, err := t.listPackages(slices.Concat(flags, []string{fmt.Sprint("-test=", o.Test), o.Package})...)
 		if err != nil || !v.unpinSuspects(failure.Error(), testPackages) {
-			for _, line := range v.describeHidden() {
+			for _, line := range append(v.describeHidden(), v.explainRaised()...) {
 				failure = fmt.Errorf("%w\n%s", failure, line)
 			}
 			return "", failure
