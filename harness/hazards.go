@@ -285,11 +285,11 @@ func (g faultGenerator) clientFault(r *rand.Rand) (nemesis.Fault, bool) {
 }
 
 // effective gives each partition that would cut nothing, such as a ring of three nodes, another of the system's shapes
-// or a single target. It removes the partition if that does not help.
+// or a single target. It removes the partition if that does not help. It confines the other faults to the system's targets.
 func (g faultGenerator) effective(faults []nemesis.Fault) []nemesis.Fault {
 	var all []nemesis.Fault
 	for _, f := range faults {
-		candidates := []nemesis.Fault{f}
+		candidates := []nemesis.Fault{g.system.confine(f)}
 		for _, shape := range append([]string{f.Shape}, g.system.Faults.Shapes...) {
 			f.Shape, f.Target = shape, "random"
 			if shape == "halves" || shape == "ring" {

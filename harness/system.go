@@ -95,7 +95,8 @@ type System struct {
 	// nemesis.DefaultMix, each kind in 50 percent of the cases, a trigger for 25 percent of the faults, and the
 	// targets random, majority and the keys of Roles. If Kinds is empty but not nil, there are no faults. If
 	// Triggers is empty but not nil, faults start at fixed times, unless Together is set. Triggers may include
-	// custom ones, such as a line of the program's log.
+	// custom ones, such as a line of the program's log. If all Targets are nodes or roles, the other nodes get only
+	// faults of the network.
 	Faults nemesis.Mix
 	// Network is the name of the network model; "": lan.
 	Network string
@@ -234,8 +235,7 @@ func (all Systems) get(name string) (System, error) {
 	}
 	s.Faults.Triggered = cmp.Or(s.Faults.Triggered, 25)
 	if len(s.Faults.Targets) == 0 {
-		s.Faults.Targets = []string{"random", "random", "majority"}
-		s.Faults.Targets = append(s.Faults.Targets, slices.Sorted(maps.Keys(s.Roles))...)
+		s.Faults.Targets = s.defaultTargets()
 	}
 	return s, nil
 }
