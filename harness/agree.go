@@ -113,7 +113,7 @@ func (r *run) queryNodes(record func(linearizability.Op) linearizability.Op) (al
 	client := r.startClient(r.c.Clients+1, func(ctx context.Context, c *Client) {
 		for _, request := range r.system.Agree {
 			var byNode []linearizability.Op
-			for _, node := range r.system.Nodes {
+			for _, node := range c.Nodes {
 				var o linearizability.Op
 				for tries := 0; o.Outcome != linearizability.OK && tries < finalOperations; tries++ {
 					time.Sleep(r.system.Every)
@@ -126,7 +126,7 @@ func (r *run) queryNodes(record func(linearizability.Op) linearizability.Op) (al
 			all = append(all, byNode)
 		}
 	})
-	r.await(time.Duration(len(r.system.Agree)*len(r.system.Nodes))*r.clientTimeLimit(), client)
+	r.await(time.Duration(len(r.system.Agree)*len(r.system.serving()))*r.clientTimeLimit(), client)
 	return all
 }
 

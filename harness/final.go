@@ -80,7 +80,7 @@ func (r *run) timedOutNodes() []string {
 			timedOut[o.ServedBy] = r.system.timedOut(o)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(r.system.Nodes), func(node string) bool { return !timedOut[node] })
+	return slices.DeleteFunc(slices.Clone(r.system.serving()), func(node string) bool { return !timedOut[node] })
 }
 
 // responds reports whether a node serves or refuses a request in time.

@@ -214,6 +214,7 @@ func systems() harness.Systems {
 	maps.Copy(all, plantedSystems())
 	maps.Copy(all, workloadSystems())
 	maps.Copy(all, journalSystems())
+	maps.Copy(all, serviceSystems())
 	maps.Copy(all, invalidSystems(with))
 	return all
 }
@@ -228,6 +229,8 @@ func invalidSystems(with func(func(*harness.System)) harness.System) harness.Sys
 		"unknown-fault":   with(func(s *harness.System) { s.Faults.Kinds = []string{"partitoin"} }),
 		"unknown-shape":   with(func(s *harness.System) { s.Faults.Shapes = []string{"round"} }),
 		"unknown-target":  with(func(s *harness.System) { s.Faults.Targets = []string{"leader"} }),
+		"unknown-serving": with(func(s *harness.System) { s.Serving = []string{"m"} }),
+		"serving-twice":   with(func(s *harness.System) { s.Serving = []string{"n", "n"} }),
 		"unknown-op-kind": with(func(s *harness.System) {
 			s.Generate = func(*harness.Client) linearizability.Op { return linearizability.Op{Kind: "take"} }
 		}),
@@ -249,6 +252,8 @@ func TestInvalidSystemsAreRefused(t *testing.T) {
 		"unknown-network": `no network model is called "wlan"`,
 		"unknown-fault":   `no fault is called "partitoin"`, "unknown-shape": `no partition shape is called "round"`,
 		"unknown-target":  `there is no server "leader"`,
+		"unknown-serving": `System.Serving: there is no node "m"`,
+		"serving-twice":   "System.Serving names n twice",
 		"execs":           "node n leaves the simulated world: execve /bin/ls, by syscall.Exec",
 		"invalid-utf8":    `and value "\xff`,
 		"generate-panics": "client1 exited in Generate or Do: panic: nothing to generate",

@@ -368,6 +368,9 @@ func (r *run) startOn(n *sim.Node, number int, work func(context.Context, *Clien
 	name := n.Name()
 	begin := func(ctx context.Context, h host.Host) {
 		c := &Client{Number: number, Name: name, Host: h, Nodes: r.system.Nodes, Draws: r.world.Stream("client " + name)}
+		if isClient(name) {
+			c.Nodes = r.system.serving()
+		}
 		c.At = c.Nodes[c.Rand().IntN(len(c.Nodes))]
 		work(ctx, c)
 	}

@@ -31,7 +31,7 @@ func (f storeFeatures) configure(s *System) error {
 		}
 	}
 	switch {
-	case !f.localReads || len(s.Nodes) < 2 || s.Agree != nil:
+	case !f.localReads || len(s.serving()) < 2 || s.Agree != nil:
 	case f.prefixes:
 		s.Agree = []linearizability.Op{{Kind: linearizability.Get, Key: allKeys(s.Keys)}}
 	default:

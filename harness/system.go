@@ -29,6 +29,9 @@ import (
 type System struct {
 	// Nodes are the names of the machines, which also resolve to their addresses.
 	Nodes []string
+	// Serving are the nodes to which clients send their operations and the requests of Agree; nil: all. The others run
+	// what these depend on, such as a database.
+	Serving []string
 	// Main returns the program of a node: an ordinary func main, such as that of the tested
 	// package, with its arguments and environment. It is called at each start of the node's
 	// process. Each process, including those of clients, has its own package-level variables. A node whose
@@ -114,7 +117,7 @@ type System struct {
 	// Start is the time at which a run begins, in the years 2000 to 2060; zero: the start of 2026 in UTC.
 	Start time.Time
 
-	// Agree lists read requests to which all nodes must give the same response. An extra client sends each of
+	// Agree lists read requests to which all Serving nodes must give the same response. An extra client sends each of
 	// them to each node with Do, in two comparisons.
 	//
 	// The first comparison begins when the last fault has ended (or the fault phase, if a fault has a trigger).
@@ -176,8 +179,8 @@ type Client struct {
 	Host   host.Host // its machine
 	// Draws is the client's random number generator, which [Client.Rand] returns.
 	Draws *rand.Rand
-	// Nodes are the nodes of the system. At is the node to send requests to; it is chosen again at random
-	// after Do returns an error.
+	// Nodes are the nodes of System.Serving; for the operator and for AskState, all nodes. At is the node to send
+	// requests to; it is chosen again at random after Do returns an error.
 	Nodes []string
 	At    string
 	// Operations counts the client's operations, including the one that is being generated or executed.
@@ -238,6 +241,14 @@ func (all Systems) get(name string) (System, error) {
 		s.Faults.Targets = s.defaultTargets()
 	}
 	return s, nil
+}
+
+// serving returns the nodes that get the requests of clients.
+func (s System) serving() []string {
+	if len(s.Serving) == 0 {
+		return s.Nodes
+	}
+	return s.Serving
 }
 
 // programs lists the nodes' programs, for launch.Options.Programs.

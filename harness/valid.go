@@ -54,8 +54,8 @@ func (s System) validate() error {
 	if s.Check != nil && s.Anomalies != nil {
 		return errors.New("it has both a Check and Anomalies: leave one out")
 	}
-	if len(s.Agree) > 0 && len(s.Nodes) == 1 {
-		return errors.New("the field Agree needs at least two nodes, since it compares their responses")
+	if len(s.Agree) > 0 && len(s.serving()) == 1 {
+		return errors.New("the field Agree needs at least two nodes that serve clients, since it compares their responses")
 	}
 	for role, holder := range s.Roles {
 		if role == "" || holder == nil && !s.hasStates() {
@@ -71,7 +71,8 @@ func (s System) validate() error {
 		s.validateGoals(),
 		s.validateActions(),
 		s.validateStates(),
-		s.validateAllow("Allow.Down", s.Allow),
+		s.validateServing(),
+		s.validateNodes("Allow.Down", s.Allow.Down),
 		inRange("len(Nodes)", len(s.Nodes), 1, maxMachines),
 		inRange("Clients", s.Clients, 0, maxMachines),
 		notNegative("Every", s.Every),
@@ -106,9 +107,19 @@ func notNegative(field string, d time.Duration) error {
 	return nil
 }
 
-// validateAllow checks the names of the nodes that may stay down.
-func (s System) validateAllow(field string, a Allow) error {
-	for _, node := range a.Down {
+// validateServing returns an error for an unknown or repeated node in s.Serving.
+func (s System) validateServing() error {
+	for i, node := range s.Serving {
+		if slices.Contains(s.Serving[:i], node) {
+			return fmt.Errorf("System.Serving names %s twice", node)
+		}
+	}
+	return s.validateNodes("System.Serving", s.Serving)
+}
+
+// validateNodes returns an error if a field names a node that does not exist.
+func (s System) validateNodes(field string, nodes []string) error {
+	for _, node := range nodes {
 		if !slices.Contains(s.Nodes, node) {
 			return fmt.Errorf("%s: there is no node %q; there are %s", field, node, strings.Join(s.Nodes, ", "))
 		}
@@ -207,7 +218,7 @@ func (s System) validateCase(c Case) error {
 	if _, err := sim.ParseStart(c.Start); err != nil {
 		return withPath("start", fmt.Errorf("start: %w", err))
 	}
-	if err := s.validateAllow("allow.down", c.Allow); err != nil {
+	if err := s.validateNodes("allow.down", c.Allow.Down); err != nil {
 		return withPath("allow.down", err)
 	}
 	if p, ok := errors.AsType[*nemesis.Problem](nemesis.CheckBranches(c.Branches, c.Duration.Duration)); ok {

@@ -67,7 +67,7 @@ func (s System) withWorkload() (System, error) {
 	if s.Generate == nil {
 		s.Generate = s.generateKeyValue
 	}
-	if s.Consistency == Eventual && s.Agree == nil && len(s.Nodes) > 1 {
+	if s.Consistency == Eventual && s.Agree == nil && len(s.serving()) > 1 {
 		for _, key := range s.Keys {
 			s.Agree = append(s.Agree, linearizability.Op{Kind: linearizability.Get, Key: key})
 		}
@@ -81,7 +81,7 @@ func (s System) generateKeyValue(c *Client) linearizability.Op {
 		c.At = c.Nodes[c.Rand().IntN(len(c.Nodes))]
 	}
 	o := linearizability.Op{Kind: linearizability.Get, Key: s.Keys[c.Rand().IntN(len(s.Keys))]}
-	if s.Consistency == Independent && len(s.Nodes) > 1 {
+	if s.Consistency == Independent && len(s.serving()) > 1 {
 		o.Key += "-" + c.At
 	}
 	switch n := c.Rand().IntN(20); {

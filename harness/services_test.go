@@ -1,0 +1,66 @@
+package harness_test
+
+import (
+	"io"
+	"log"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"sync"
+	"testing"
+	"time"
+
+	"tribune/harness"
+	"tribune/sim"
+)
+
+// serveValues keeps values in memory, like a stand-in for a database.
+func serveValues(address string) {
+	var values sync.Map
+	log.Fatal(http.ListenAndServe(address, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, err := io.ReadAll(r.Body); err != nil {
+			w.WriteHeader(http.StatusBadRequest)
+		} else if r.Method == http.MethodPut {
+			values.Store(r.URL.Path, body)
+		} else if value, ok := values.Load(r.URL.Path); ok {
+			_, _ = w.Write(value.([]byte)) // the client notices an error
+		}
+	})))
+}
+
+// tiers returns the program of a node: the store on db, and a proxy for it on the others.
+func tiers(node string) sim.Main {
+	if node == "db" {
+		return sim.Main{Func: func() { serveValues(":7000") }}
+	}
+	return sim.Main{Func: func() {
+		log.Fatal(http.ListenAndServe(":8080", httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: "db:7000"})))
+	}}
+}
+
+// serviceSystems returns systems with the traits of ordinary services.
+func serviceSystems() harness.Systems {
+	service := func(main func(string) sim.Main, nodes ...string) harness.System {
+		return harness.System{Nodes: nodes, Main: main, Workload: harness.HTTP{Port: 8080}, Duration: time.Second, Settle: time.Second}
+	}
+	all := harness.Systems{}
+	twoTiers := service(tiers, "db", "a", "b")
+	twoTiers.Serving = []string{"a", "b"}
+	twoTiers.Consistency = harness.Eventual
+	all["two-tiers"] = twoTiers
+	return all
+}
+
+func TestClientsAskOnlyServingNodes(t *testing.T) {
+	r, err := systems().Run(t.Context(), harness.Case{System: "two-tiers", Seed: 1})
+	if err != nil || r.Problem != "" {
+		t.Fatalf("Run(two-tiers): problem = %q, %v; want none", r.Problem, err)
+	}
+	asked := map[string]int{}
+	for _, o := range r.History {
+		asked[o.ServedBy]++
+	}
+	if asked["db"] > 0 || asked["a"] == 0 || asked["b"] == 0 {
+		t.Errorf("Run(two-tiers): operations by node = %v, want some on a and b, and none on db", asked)
+	}
+}
