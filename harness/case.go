@@ -114,6 +114,8 @@ type End struct {
 	Text string // the error; for a panic it begins with "panic: "
 	// Logged is the line in which the process has logged the message of its panic with further details, or "".
 	Logged string
+	// Stopped is set if the process had been asked to stop, by a fault or at the end of the run.
+	Stopped bool
 }
 
 // RoleInterval is a period in which a node had a role.

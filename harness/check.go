@@ -135,14 +135,16 @@ func (r *Result) diagnose() string {
 // settleHint ends the text of a problem that a slow recovery can cause too.
 const settleHint = "; if the system needs more time, raise System.Settle"
 
-// describeEnds returns a clause about the processes that ended with an error, or "" if there are none.
+// describeEnds returns a clause about the processes that ended with an error, or "" if there are none. It leaves out those
+// that were asked to stop: many programs then exit with an error, which explains nothing.
 func (r *Result) describeEnds() string {
-	n := len(r.Ends)
+	ends := slices.DeleteFunc(slices.Clone(r.Ends), func(e End) bool { return e.Stopped })
+	n := len(ends)
 	if n == 0 {
 		return ""
 	}
 	return fmt.Sprintf("; processes that ended with an error: %d, most recently on %s with: %s",
-		n, r.Ends[n-1].Node, r.Ends[n-1].Text)
+		n, ends[n-1].Node, ends[n-1].Text)
 }
 
 // callChecker calls a check that the user supplied. A panic in it is a bug in the test, and

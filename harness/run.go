@@ -296,7 +296,9 @@ func (r *run) start(name string) {
 			h.exited(r.world.Now()-started, node.Err())
 		}
 		if err := node.Err(); err != nil {
-			r.result.Ends = append(r.result.Ends, End{r.world.Now(), name, err.Error(), r.loggedCause(name, err.Error())})
+			r.result.Ends = append(r.result.Ends, End{
+				At: r.world.Now(), Node: name, Text: err.Error(), Logged: r.loggedCause(name, err.Error()), Stopped: r.down[name] > 0,
+			})
 		}
 		time.Sleep(restartDelay)
 		if node.Starts() == incarnation {

@@ -6,12 +6,17 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
+	"os"
+	"os/signal"
+	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
 	"tribune/harness"
 	"tribune/sim"
+	"tribune/sim/nemesis"
 )
 
 // serveValues keeps values in memory, like a stand-in for a database.
@@ -38,6 +43,14 @@ func tiers(node string) sim.Main {
 	}}
 }
 
+// awaitStop serves nothing, and exits with an error when it is asked to stop.
+func awaitStop() {
+	stop := make(chan os.Signal, 1)
+	signal.Notify(stop, syscall.SIGTERM)
+	<-stop
+	log.Fatal("stopped on request")
+}
+
 // serviceSystems returns systems with the traits of ordinary services.
 func serviceSystems() harness.Systems {
 	service := func(main func(string) sim.Main, nodes ...string) harness.System {
@@ -48,6 +61,7 @@ func serviceSystems() harness.Systems {
 	twoTiers.Serving = []string{"a", "b"}
 	twoTiers.Consistency = harness.Eventual
 	all["two-tiers"] = twoTiers
+	all["idle"] = service(func(string) sim.Main { return sim.Main{Func: awaitStop} }, "a")
 	return all
 }
 
@@ -62,5 +76,16 @@ func TestClientsAskOnlyServingNodes(t *testing.T) {
 	}
 	if asked["db"] > 0 || asked["a"] == 0 || asked["b"] == 0 {
 		t.Errorf("Run(two-tiers): operations by node = %v, want some on a and b, and none on db", asked)
+	}
+}
+
+func TestRequestedStopsAreNotBlamed(t *testing.T) {
+	restart := nemesis.Fault{Kind: "restart", Target: "a", At: nemesis.Duration{Duration: 500 * time.Millisecond}}
+	r, err := systems().Run(t.Context(), harness.Case{System: "idle", Seed: 1, Faults: []nemesis.Fault{restart}})
+	if err != nil || len(r.Ends) != 2 {
+		t.Fatalf("Run(idle): Ends = %+v, %v; want those of the restart and of the final stop", r.Ends, err)
+	}
+	if !strings.HasPrefix(r.Problem, harness.KindNothingWorks) || strings.Contains(r.Problem, "stopped on request") {
+		t.Errorf("Run(idle): problem = %q, want %q without these ends", r.Problem, harness.KindNothingWorks)
 	}
 }
