@@ -84,6 +84,9 @@ type Result struct {
 	// Goals tells for each goal whether the run has reached it; see System.Goals.
 	Goals map[string]bool
 	Kills []Kill // of the nodes, in order
+	// Caveats say how the program does not fit the simulation, such as by calling C code. They may explain a problem,
+	// but fail no run, not even with System.Strict.
+	Caveats []string
 
 	reported Problem        // the one in the field Problem, or zero
 	failures []page.Finding // all violations and panics that are problems and not accepted
@@ -145,8 +148,9 @@ type childResult struct {
 	Unstarted          string   // describes a node that never started, if any
 	LostNames          bool     // a power failure undid a change of a directory, on a disk without Ordered
 
-	Kills []Kill          // without Ops
-	Goals map[string]bool // those of assertions
+	Kills   []Kill          // without Ops
+	Goals   map[string]bool // those of assertions
+	Caveats []string
 }
 
 // Run runs a case in a process of its own and checks it. An error means that there is no
@@ -201,6 +205,7 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, t
 		Recoveries: result.Recoveries, Deadlocks: facts.Deadlocks, unstarted: result.Unstarted, lostNames: result.LostNames,
 	}
 	r.Kills, r.Goals = result.Kills, result.Goals
+	r.Caveats = result.Caveats
 	r.finalPhase, r.overdue, r.pauses = result.FinalPhase, result.Overdue, result.Pauses
 	switch {
 	case err != nil:
@@ -212,7 +217,21 @@ func (all Systems) run(ctx context.Context, c Case, o runs.Options) (r Result, t
 		}
 	}
 	r.noVerdict = err != nil
-	return r, trace.Bytes(), err
+	return r, trace.Bytes(), r.withCaveats(err)
+}
+
+// caveatPrefix begins the line of a caveat.
+const caveatPrefix = "warning: "
+
+// withCaveats adds the caveats of the run to an error, if there is one.
+func (r Result) withCaveats(err error) error {
+	if err == nil {
+		return nil
+	}
+	for _, caveat := range r.Caveats {
+		err = fmt.Errorf("%w\n%s%s", err, caveatPrefix, caveat)
+	}
+	return err
 }
 
 // runWithRetry is like run without a trace, but repeats a run that has no result once; see runs.Retry.

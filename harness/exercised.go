@@ -74,6 +74,11 @@ func (r Result) summary() []string {
 			lines = append(lines, string(g.Severity)+": "+g.Text)
 		}
 	}
+	if r.Problem == "" { // otherwise Describe has them
+		for _, caveat := range r.Caveats {
+			lines = append(lines, caveatPrefix+caveat)
+		}
+	}
 	return lines
 }
 

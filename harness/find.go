@@ -154,11 +154,11 @@ func (all Systems) Test(t testing.TB, system string, o Search) {
 
 // divergenceError describes the difference between two runs of a case.
 func (all Systems) divergenceError(ctx context.Context, c Case) error {
-	err := all.checkDeterminism(ctx, c)
+	r, err := all.checkDeterminism(ctx, c)
 	if !errors.Is(err, ErrDiverged) { // the repeated runs were identical, or ended with an error
 		err = errors.Join(fmt.Errorf("%w: %s", ErrDiverged, oneLine(c)), err)
 	}
-	return err
+	return r.withCaveats(err)
 }
 
 // newFinding returns the finding for a case with a problem of a kind, after a search has tried a number of cases.

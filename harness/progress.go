@@ -31,6 +31,7 @@ type progress struct {
 	ops       map[linearizability.Outcome]int
 	exercised exercise.Summary
 	warnings  []warning
+	caveats   []string         // see Result.Caveats; each is logged when it first appears
 	reached   map[string]bool  // the states that the runs reached; see nemesis.Reached
 	accepted  map[Accepted]int // the number of cases for each entry of System.Accept
 	goals     map[string]int   // the number of cases that reached each goal
@@ -69,6 +70,12 @@ func (p *progress) countRun(r Result) {
 		p.ops[o.Outcome]++
 	}
 	p.exercised.Merge(r.Exercised)
+	for _, caveat := range r.Caveats {
+		if !slices.Contains(p.caveats, caveat) {
+			p.caveats = append(p.caveats, caveat)
+			p.logf("%s: %s%s", p.system, caveatPrefix, caveat)
+		}
+	}
 	counted := map[int]bool{}
 	for _, gap := range r.Exercised.Texts(exercise.Warning) {
 		i := slices.IndexFunc(p.warnings, func(w warning) bool { return signature(w.text) == signature(gap) })
@@ -147,7 +154,7 @@ func (p *progress) logEnd(findings int) {
 	if len(p.exercised.Faults) == 0 && len(p.kinds) > 0 {
 		warnings = append(warnings, "no fault was injected in any case")
 	}
-	verdict := passText(len(warnings))
+	verdict := passText(len(warnings) + len(p.caveats))
 	if findings > 0 {
 		verdict = text.Count(findings, "finding")
 	}

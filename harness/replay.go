@@ -148,7 +148,7 @@ func (all Systems) replay(ctx context.Context, c Case, o options, w io.Writer) e
 		fmt.Fprintf(w, "HTML timeline: %s\n", o.pageFile)
 	}
 	if r.Problem == "" {
-		fmt.Fprintln(w, passText(len(r.Exercised.Texts(exercise.Warning))))
+		fmt.Fprintln(w, passText(len(r.Exercised.Texts(exercise.Warning))+len(r.Caveats)))
 		return nil
 	}
 	fmt.Fprint(w, r.Describe())
@@ -174,7 +174,7 @@ const orderedHint = "note: a power failure undid a change of a directory that wa
 	"ext4 keeps such a change once a file is synced; to rely on that, set Disk.Ordered in the System"
 
 // Describe describes the problem, with the first few anomalies of the history, the run's other kinds of problems, what
-// nodes were doing when they were killed, and deadlocks. It returns "" if there is no problem.
+// nodes were doing when they were killed, deadlocks and caveats. It returns "" if there is no problem.
 func (r Result) Describe() string {
 	if r.Problem == "" {
 		return ""
@@ -212,6 +212,9 @@ func (r Result) Describe() string {
 	if r.lostNames {
 		fmt.Fprintln(&b, orderedHint)
 	}
+	for _, caveat := range r.Caveats {
+		fmt.Fprintln(&b, caveatPrefix+caveat)
+	}
 	return b.String()
 }
 
@@ -224,19 +227,19 @@ func replayCommand(file string) string {
 }
 
 // checkDeterminism runs a case twice. If the runs differ, the error wraps ErrDiverged and names the
-// first event that differs.
-func (all Systems) checkDeterminism(ctx context.Context, c Case) error {
-	_, first, err := all.run(ctx, c, runs.Options{Passages: maxHits, Trace: true})
+// first event that differs. The result is that of the first run, if both have one.
+func (all Systems) checkDeterminism(ctx context.Context, c Case) (Result, error) {
+	r, first, err := all.run(ctx, c, runs.Options{Passages: maxHits, Trace: true})
 	if err != nil {
-		return err
+		return Result{}, err
 	}
 	_, second, err := all.run(ctx, c, runs.Options{Passages: maxHits, Trace: true})
 	if err != nil {
-		return err
+		return Result{}, err
 	}
 	difference, err := trace.Difference(bytes.NewReader(first), bytes.NewReader(second))
 	if err != nil || difference == "" {
-		return err
+		return r, err
 	}
-	return fmt.Errorf("%w: %s\n%s", ErrDiverged, oneLine(c), difference)
+	return r, fmt.Errorf("%w: %s\n%s", ErrDiverged, oneLine(c), difference)
 }

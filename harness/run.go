@@ -72,6 +72,7 @@ func newRun(w *sim.World, s System, c Case, injections []nemesis.Injection) *run
 		r.observeKills()
 		r.observeLastLines()
 		r.observeAssertions()
+		r.observeCgo()
 		r.roles.observeLines()
 	})
 	r.nemesis.Arm(injections)
