@@ -231,6 +231,7 @@ func invalidSystems(with func(func(*harness.System)) harness.System) harness.Sys
 		"unknown-target":  with(func(s *harness.System) { s.Faults.Targets = []string{"leader"} }),
 		"unknown-serving": with(func(s *harness.System) { s.Serving = []string{"m"} }),
 		"serving-twice":   with(func(s *harness.System) { s.Serving = []string{"n", "n"} }),
+		"path-alone":      with(func(s *harness.System) { s.Order = map[string]harness.Wait{"n": {Path: "/ready"}} }),
 		"unknown-op-kind": with(func(s *harness.System) {
 			s.Generate = func(*harness.Client) linearizability.Op { return linearizability.Op{Kind: "take"} }
 		}),
@@ -254,6 +255,7 @@ func TestInvalidSystemsAreRefused(t *testing.T) {
 		"unknown-target":  `there is no server "leader"`,
 		"unknown-serving": `System.Serving: there is no node "m"`,
 		"serving-twice":   "System.Serving names n twice",
+		"path-alone":      `System.Order["n"].Path: "/ready" needs For`,
 		"execs":           "node n leaves the simulated world: execve /bin/ls, by syscall.Exec",
 		"invalid-utf8":    `and value "\xff`,
 		"generate-panics": "client1 exited in Generate or Do: panic: nothing to generate",

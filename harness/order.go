@@ -18,6 +18,8 @@ import (
 type Wait struct {
 	// For is another node and a port, such as "a:8080". The node starts once a TCP or UDP socket listens there.
 	For string
+	// Path, such as "/ready", makes the node also wait until an HTTP GET of it at For has a status of 2xx.
+	Path string
 	// Delay is a further time to wait. Without For it is the time of the start.
 	Delay time.Duration
 }
@@ -26,6 +28,21 @@ type Wait struct {
 func (w Wait) target() (node, port string) {
 	node, port, _ = net.SplitHostPort(w.For) // validateOrder reports an error
 	return node, port
+}
+
+// url returns the URL of w.Path.
+func (w Wait) url() string { return "http://" + w.For + w.Path }
+
+// validatePath returns an error if w.Path cannot be requested.
+func (s System) validatePath(w Wait) error {
+	switch {
+	case w.Path == "":
+	case w.For == "" || !strings.HasPrefix(w.Path, "/"):
+		return fmt.Errorf("%q needs For, and must begin with a slash", w.Path)
+	case slices.Contains(s.Nodes, probeName):
+		return fmt.Errorf("a node cannot be called %s: that is the name of the machine that requests %s", probeName, w.Path)
+	}
+	return nil
 }
 
 // validateOrder returns an error for unknown nodes, invalid ports, and nodes that wait for each other.
@@ -46,6 +63,9 @@ func (s System) validateOrder() error {
 		if err := notNegative(fmt.Sprintf("System.Order[%q].Delay", name), w.Delay); err != nil {
 			return err
 		}
+		if err := s.validatePath(w); err != nil {
+			return fmt.Errorf("System.Order[%q].Path: %w", name, err)
+		}
 		for chain := []string{name}; node != "" && len(chain) <= len(s.Nodes); node, _ = s.Order[node].target() {
 			if chain = append(chain, node); node == name {
 				return fmt.Errorf("System.Order[%q]: the node would never start: %s", name, strings.Join(chain, " waits for "))
@@ -63,6 +83,7 @@ const orderInterval = 10 * time.Millisecond
 func (r *run) startInOrder() {
 	r.unstarted = maps.Clone(r.system.Order)
 	r.startingUp = len(r.unstarted) > 0
+	r.startProbes()
 	for _, name := range r.system.Nodes {
 		w, waits := r.system.Order[name]
 		if !waits {
@@ -72,6 +93,9 @@ func (r *run) startInOrder() {
 		r.down[name]++
 		go func() {
 			for w.For != "" && !r.listensOn(w.target()) {
+				time.Sleep(orderInterval)
+			}
+			for r.probeError(name) != nil {
 				time.Sleep(orderInterval)
 			}
 			time.Sleep(w.Delay)
@@ -144,6 +168,8 @@ func (r *run) describeUnstarted() string {
 		case !waits || blocked:
 		case w.For != "" && !r.listensOn(node, port):
 			return fmt.Sprintf("%s waits for %s, where nothing listens", name, w.For)
+		case r.probeError(name) != nil:
+			return fmt.Sprintf("%s waits for %s, which fails with: %v", name, w.url(), r.probeError(name))
 		default:
 			return fmt.Sprintf("the run ends within the Delay of %s, %v", name, w.Delay)
 		}

@@ -29,12 +29,13 @@ type run struct {
 	world      *sim.World
 	nemesis    *nemesis.Nemesis
 	clients    []*sim.Node
-	down       map[string]int  // by node: the number of faults that keep it down, plus one before its first start or after shutDown
-	unstarted  map[string]Wait // the nodes of System.Order that still wait
-	upgraded   map[string]bool // the nodes that run the current program instead of their sim.Main.Revision
-	startingUp bool            // the clients wait for those nodes
-	draining   bool            // the clients are performing their final operations
-	comparison comparisonState // for comparing the nodes' responses to System.Agree after the last fault
+	down       map[string]int    // by node: the number of faults that keep it down, plus one before its first start or after shutDown
+	unstarted  map[string]Wait   // the nodes of System.Order that still wait
+	probes     []*readinessProbe // for those whose Wait has a Path
+	upgraded   map[string]bool   // the nodes that run the current program instead of their sim.Main.Revision
+	startingUp bool              // the clients wait for those nodes
+	draining   bool              // the clients are performing their final operations
+	comparison comparisonState   // for comparing the nodes' responses to System.Agree after the last fault
 	nodes      []health
 	lastLines  map[string][]string // by node: the end of its process's log
 	roles      roles

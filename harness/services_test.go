@@ -51,6 +51,20 @@ func awaitStop() {
 	log.Fatal("stopped on request")
 }
 
+// readyAfter is the time that the node db of readyLate takes to become ready.
+const readyAfter = 600 * time.Millisecond
+
+// readyLate returns the program of a node: db listens at once but has its path /ready only later, and the others keep values.
+func readyLate(node string) sim.Main {
+	if node != "db" {
+		return sim.Main{Func: func() { serveValues(":8080") }}
+	}
+	return sim.Main{Func: func() {
+		time.AfterFunc(readyAfter, func() { http.HandleFunc("/ready", func(http.ResponseWriter, *http.Request) {}) })
+		log.Fatal(http.ListenAndServe(":7000", nil))
+	}}
+}
+
 // serviceSystems returns systems with the traits of ordinary services.
 func serviceSystems() harness.Systems {
 	service := func(main func(string) sim.Main, nodes ...string) harness.System {
@@ -62,6 +76,12 @@ func serviceSystems() harness.Systems {
 	twoTiers.Consistency = harness.Eventual
 	all["two-tiers"] = twoTiers
 	all["idle"] = service(func(string) sim.Main { return sim.Main{Func: awaitStop} }, "a")
+	for name, path := range map[string]string{"waits-until-ready": "/ready", "never-ready": "/never"} {
+		s := service(readyLate, "db", "a")
+		s.Serving = []string{"a"}
+		s.Order = map[string]harness.Wait{"a": {For: "db:7000", Path: path}}
+		all[name] = s
+	}
 	return all
 }
 
@@ -87,5 +107,19 @@ func TestRequestedStopsAreNotBlamed(t *testing.T) {
 	}
 	if !strings.HasPrefix(r.Problem, harness.KindNothingWorks) || strings.Contains(r.Problem, "stopped on request") {
 		t.Errorf("Run(idle): problem = %q, want %q without these ends", r.Problem, harness.KindNothingWorks)
+	}
+}
+
+func TestNodeWaitsForAPath(t *testing.T) {
+	r, err := systems().Run(t.Context(), harness.Case{System: "waits-until-ready", Seed: 1})
+	if err != nil || r.Problem != "" {
+		t.Fatalf("Run(waits-until-ready): problem = %q, %v; want none", r.Problem, err)
+	}
+	if first := r.History[0].Call; first < readyAfter {
+		t.Errorf("Run(waits-until-ready): the first operation is at %v, want it after %v", first, readyAfter)
+	}
+	const want = "a waits for http://db:7000/never, which fails with: status 404"
+	if r, err = systems().Run(t.Context(), harness.Case{System: "never-ready", Seed: 1}); err != nil || !strings.Contains(r.Problem, want) {
+		t.Errorf("Run(never-ready): problem = %q, %v; want %q in it", r.Problem, err, want)
 	}
 }
