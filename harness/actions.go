@@ -149,7 +149,7 @@ func (a *action) attempt(ctx context.Context, do func(context.Context, *Operator
 // chooseNode returns the value of Operator.At. It avoids the target, which cannot take a command while the action keeps
 // it down.
 func (a *action) chooseNode() string {
-	others := slices.DeleteFunc(slices.Clone(a.system.Nodes), func(node string) bool { return node == a.target })
+	others := slices.DeleteFunc(slices.Clone(a.system.ownNodes()), func(node string) bool { return node == a.target })
 	if a.via != "" || len(others) == 0 {
 		return cmp.Or(a.via, a.target)
 	}

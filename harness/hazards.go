@@ -152,7 +152,11 @@ func (g faultGenerator) hazards(number uint64) (all []nemesis.Fault) {
 	add(FileCrashes, cmp.Or(g.bounds.FileCrashes, [2]int{0, 6}), g.fileCrash)
 	add(GoalCrashes, cmp.Or(g.bounds.GoalCrashes, [2]int{0, 3}), g.goalCrash)
 	if g.system.Faults.Triggered < 100 { // these begin at fixed times
-		add(LongOutages, [2]int{0, 1}, g.outage)
+		outages := [2]int{0, 1}
+		if g.system.cluster.exists() { // no other fault is long enough to end a session by its TTL
+			outages[0] = 1
+		}
+		add(LongOutages, outages, g.outage)
 		add(ClientFaults, cmp.Or(g.bounds.ClientFaults, [2]int{0, 2}), g.clientFault)
 	}
 	if g.bounds.includes(OperatorActions) {
@@ -253,7 +257,7 @@ func (g faultGenerator) outage(r *rand.Rand) (nemesis.Fault, bool) {
 	if !ok {
 		return f, false
 	}
-	if !g.system.isNodeOrRole(f.Target) {
+	if !g.system.isNodeOrRole(f.Target) && f.Target != anyServer {
 		f.Target = "random"
 	}
 	if f.Kind == "partition" {
@@ -267,7 +271,11 @@ func (g faultGenerator) outage(r *rand.Rand) (nemesis.Fault, bool) {
 	// left before the final operations.
 	f.At.Duration = min(f.At.Duration, g.end/3)
 	longest := min(g.end/2, (g.end+g.system.Settle-f.At.Duration)/2)
-	limits := cmp.Or(g.bounds.Outage, [2]time.Duration{longest / 2, longest})
+	shortest := longest / 2
+	if g.system.cluster.exists() {
+		shortest = max(shortest, min(sessionOutage, longest))
+	}
+	limits := cmp.Or(g.bounds.Outage, [2]time.Duration{shortest, longest})
 	f.For.Duration = nemesis.LogUniform(r, limits[0], limits[1])
 	return f, true
 }

@@ -38,6 +38,7 @@ func (r *run) mainOf(node *sim.Node) sim.Main {
 	if !replaced {
 		m = r.system.Main(node.Name())
 	}
+	m = r.system.cluster.connect(node.Name(), m)
 	m.Inherited = append([]string{assertionOutput}, m.Inherited...)
 	switch {
 	case m.Revision == "":

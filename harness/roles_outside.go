@@ -59,10 +59,11 @@ func (s System) validateStates() error {
 
 // observeLines gives a role to each node that logs its line of System.RoleLines.
 func (r *roles) observeLines() {
+	nodes := r.system.ownNodes()
 	for _, role := range slices.Sorted(maps.Keys(r.system.RoleLines)) {
 		line := regexp.MustCompile(r.system.RoleLines[role]) // validated
 		r.world.Observe(slog.LevelInfo, func(e trace.Event) {
-			if e.Kind != trace.Log || !slices.Contains(r.system.Nodes, e.Node) {
+			if e.Kind != trace.Log || !slices.Contains(nodes, e.Node) {
 				return
 			}
 			match := line.FindStringSubmatch(e.Text)
@@ -87,7 +88,7 @@ type announcement struct {
 // askStates starts the machine that asks each node for its state.
 func (r *run) askStates() {
 	r.startOn(r.helperNode(observerName, 2), 0, func(ctx context.Context, observer *Client) {
-		for _, name := range r.system.Nodes {
+		for _, name := range r.system.ownNodes() {
 			c := *observer
 			c.At = name
 			go r.keepAsking(ctx, &c) // ends with the process

@@ -74,6 +74,7 @@ func newRun(w *sim.World, s System, c Case, injections []nemesis.Injection) *run
 		r.observeLastLines()
 		r.observeAssertions()
 		r.observeCgo()
+		r.observeLocalAgent()
 		r.roles.observeLines()
 	})
 	r.nemesis.Arm(injections)
@@ -263,7 +264,11 @@ func (s System) customTriggers() []nemesis.Trigger {
 
 // topology lists the possible targets of faults, and the program's own triggers.
 func (s System) topology() nemesis.Topology {
-	t := nemesis.Topology{Servers: s.Nodes, Kinds: nemesis.ReleaseKinds(), Points: s.withGoalTriggers(s.customTriggers())}
+	t := nemesis.Topology{Servers: s.ownNodes(), Kinds: nemesis.ReleaseKinds(), Points: s.withGoalTriggers(s.customTriggers())}
+	if s.cluster.exists() {
+		t.Others = s.cluster.servers
+		t.Other = anyServer
+	}
 	for _, name := range slices.Sorted(maps.Keys(s.Roles)) {
 		t.Roles = append(t.Roles, nemesis.Role{Name: name, Words: "the current " + name})
 	}

@@ -41,7 +41,7 @@ type report struct {
 func (r *roles) poll() {
 	at := r.world.Now()
 	if r.system.State != nil {
-		for _, name := range r.system.Nodes {
+		for _, name := range r.system.ownNodes() {
 			r.query(r.world.Node(name))
 		}
 		time.Sleep(time.Nanosecond) // by then every query that does not block has returned
@@ -138,7 +138,7 @@ const stateKey = "state"
 
 // Questions implements runs.System: it returns the debugger's queries for the state of a node.
 func (r *run) Questions(n *sim.Node) []look.Query {
-	if r.system.State == nil || !slices.Contains(r.system.Nodes, n.Name()) {
+	if r.system.State == nil || !slices.Contains(r.system.ownNodes(), n.Name()) {
 		return nil
 	}
 	return []look.Query{{Part: stateKey, Ask: func(respond func(any)) {

@@ -164,6 +164,8 @@ type System struct {
 	// Deprecated: Use Timeout.
 	Patience time.Duration
 
+	cluster cluster // see WithTribune
+
 	deletes bool // the Workload can delete keys
 
 	variesPercent bool // Faults.Percent is the default, which some cases lower
@@ -206,6 +208,9 @@ func (all Systems) get(name string) (System, error) {
 		names := slices.Sorted(maps.Keys(all))
 		return s, fmt.Errorf("there is no system %q; there are %s%s", name, strings.Join(names, ", "),
 			casefile.DidYouMean(name, names))
+	}
+	if s.cluster.exists() && s.Main == nil {
+		return s, fmt.Errorf("system %q: WithTribune needs a system with a Main", name)
 	}
 	s, err := s.withCurrentNames().withLineRoles().withWorkload()
 	if err == nil {

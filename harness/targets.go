@@ -12,39 +12,61 @@ import (
 // defaultTargets returns the default of Faults.Targets.
 func (s System) defaultTargets() []string {
 	targets := []string{"random", "random", "majority"}
+	if s.cluster.exists() {
+		targets = append(targets, anyServer, mostServers)
+	}
 	return append(targets, slices.Sorted(maps.Keys(s.Roles))...)
 }
 
-// namedTargets returns the nodes and roles in Faults.Targets, or nil if a target such as "random" can be any node.
-func (s System) namedTargets() (names []string) {
-	for _, target := range s.Faults.Targets {
-		for entry := range strings.SplitSeq(target, ",") {
-			entry = strings.TrimSpace(entry)
-			if !s.isNodeOrRole(entry) {
-				return nil
-			}
-			names = append(names, entry)
-		}
-	}
-	return names
-}
-
-// confine keeps a generated fault within Faults.Targets. The generators choose some targets on their own, such as the
-// node at which a trigger fires, which may be a store that the test spares. A fault of the network is left alone:
-// it always involves other nodes.
+// confine keeps a generated fault within the nodes that it is meant for. The generators choose some targets on their own,
+// such as the node at which a trigger fires, which may be a store that the test spares.
 func (s System) confine(f nemesis.Fault) nemesis.Fault {
-	names := s.namedTargets()
-	isOfNetwork := s.topology().ClassOf(f.Kind) == "network"
-	followsAction := f.On == nemesis.ActionTrigger().Name // whose target is confined itself
-	if len(names) == 0 || isOfNetwork || followsAction {
+	if s.topology().ClassOf(f.Kind) == "network" { // it always involves other nodes
 		return f
 	}
-	name := pick(sim.Stream(uint64(f.At.Duration), "confine"), names...) // the time is random
+	if f.On == nemesis.ActionTrigger().Name { // it follows an action, which is confined itself
+		return f
+	}
+	scopes := s.targetScopes()
+	if s.isAction(f) && s.cluster.exists() {
+		scopes = slices.DeleteFunc(scopes, func(scope string) bool { return scope == anyServer })
+		if strings.Contains(f.Target, anyServer) {
+			f.Target = "random"
+		}
+	}
+	isUnlimited := slices.Contains(scopes, anyOwnNode) && (!s.cluster.exists() || slices.Contains(scopes, anyServer))
+	if len(scopes) == 0 || isUnlimited {
+		return f
+	}
+	scope := pick(sim.Stream(uint64(f.At.Duration), "confine"), scopes...) // the time is random
 	switch {
 	case f.Target == "here" && f.Of == "":
-		f.Of = name
-	case f.Target == "peer" || f.Target == "random":
-		f.Target = name
+		f.Of = scope
+	case f.Target != "peer" && f.Target != "random":
+	case scope == anyOwnNode:
+		f.Target = "random"
+	default:
+		f.Target = scope
 	}
 	return f
+}
+
+// anyOwnNode is the value of a fault's field Of for all nodes but Tribune's servers.
+const anyOwnNode = "servers"
+
+// targetScopes returns the nodes that each entry of Faults.Targets can hit, as a value of a fault's field Of.
+func (s System) targetScopes() (scopes []string) {
+	for _, target := range s.Faults.Targets {
+		for entry := range strings.SplitSeq(target, ",") {
+			switch entry = strings.TrimSpace(entry); {
+			case s.isNodeOrRole(entry) || entry == nemesis.Follower().Name:
+				scopes = append(scopes, entry)
+			case strings.Contains(entry, anyServer) || strings.HasSuffix(entry, "%"):
+				scopes = append(scopes, anyServer)
+			default:
+				scopes = append(scopes, anyOwnNode)
+			}
+		}
+	}
+	return scopes
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net/netip"
 	"os"
 	"path"
 	"slices"
@@ -161,6 +162,11 @@ func (n *Node) effects(p *process, print func(string)) kernel.Effects {
 		},
 		Refuse: n.world.exitOnUnsupportedSyscall,
 		Print:  print,
+		Connects: func(to netip.AddrPort) {
+			for _, f := range n.world.connectObservers {
+				n.world.OutOfBand(func() { f(n, to) })
+			}
+		},
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"log/slog"
 	"math"
 	"math/rand/v2"
+	"net/netip"
 	"os"
 	"runtime"
 	"slices"
@@ -213,6 +214,8 @@ type World struct {
 	inspecting     atomic.Bool   // an inspection has begun: no more garbage collections
 	observers      []observer
 	diskObservers  []func(*Node, simdisk.Operation) <-chan struct{}
+
+	connectObservers []func(*Node, netip.AddrPort)
 }
 
 // observer receives events.
@@ -364,6 +367,11 @@ func (w *World) ObserveDisks(f func(*Node, simdisk.Operation) (hold <-chan struc
 	for _, n := range w.Nodes() {
 		n.observeDisk(f)
 	}
+}
+
+// ObserveConnects calls f, as OutOfBand does, whenever a program makes the system call connect with an IP address.
+func (w *World) ObserveConnects(f func(n *Node, to netip.AddrPort)) {
+	w.connectObservers = append(w.connectObservers, f)
 }
 
 // minLogLevel returns the lowest level of log lines that the trace or an observer needs.

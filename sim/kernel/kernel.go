@@ -77,6 +77,8 @@ type Effects struct {
 	// Print receives each line of the process's standard output and error; nil: the lines go to the
 	// output of the real process.
 	Print func(line string)
+	// Connects, if not nil, is told each address that the process connects an IP socket to. It must not block.
+	Connects func(to netip.AddrPort)
 }
 
 // Process is the kernel's state of a process.

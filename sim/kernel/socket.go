@@ -136,6 +136,11 @@ func connect(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, err
 	}
 	to := c.Bytes(1, c.Args[2])
+	if s, ok := sock.(*inet); ok && p.Connects != nil {
+		if address, err := s.parse(to); err == 0 {
+			p.Connects(address)
+		}
+	}
 	err = d.retryBlocking(true, false, func() syscall.Errno { return sock.connect(to) })
 	if err != unix.EINPROGRESS || d.flags&unix.O_NONBLOCK != 0 {
 		return 0, err

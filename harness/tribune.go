@@ -1,0 +1,169 @@
+package harness
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"tribune/sim"
+)
+
+// AgentAddress stands for the host and HTTP port of a node's server in the Args, Env and Files of a system [WithTribune].
+const AgentAddress = "{agent}"
+
+const (
+	agentPackage = "tribune/cmd/tribune"
+	agentPort    = 8500
+
+	// The targets of faults for one random server, and for two of the three.
+	anyServer   = "tribune-server"
+	mostServers = "67% of " + anyServer + "s"
+)
+
+// The default times of a system with Tribune. With the defaults of Consul's client, a lock passes on up to 50 s after its
+// holder has fallen silent: twice the session's TTL of 15 s, a lock-delay of 15 s, and 5 s until the next attempt.
+const (
+	sessionOutage   = time.Minute       // also leaves the next holder some time to work
+	sessionDuration = 2 * sessionOutage // an outage takes at most half of the fault phase
+	sessionSettle   = 90 * time.Second  // also covers an election, after which the TTL begins again
+	sessionEvery    = 500 * time.Millisecond
+)
+
+// WithTribune returns an application's system with a cluster of three Tribune servers, on the further nodes tribune1,
+// tribune2 and tribune3. The system needs a Main. Each of config is the text of a configuration file for all servers.
+//
+// The application's nodes get the servers in turn, in the variable CONSUL_HTTP_ADDR and in place of [AgentAddress]. They start
+// once their server has a leader. Clients, State, AskState, RoleLines and Actions concern only these nodes, and so do the
+// targets "random", "majority" and "all". The target "tribune-server" is a random server.
+//
+// Fields that are set keep their values. The others get defaults that suit sessions: a Duration of 2 min, a Settle of 90 s, an
+// Every of 500 ms, faults of both the application and the cluster, and in each case an outage of a minute.
+//
+// The test's go.mod needs the line "tool tribune/cmd/tribune".
+func WithTribune(s System, config ...string) System {
+	c := cluster{application: s.Nodes, servers: []string{"tribune1", "tribune2", "tribune3"}}
+	s.cluster = c
+	if s.Main == nil || len(s.Nodes) == 0 {
+		return s // Systems.get reports that
+	}
+	s.Serving = s.serving()
+	s.Nodes = slices.Concat(c.application, c.servers)
+	s.Order = c.afterElection(s.Order)
+	applicationMain := s.Main
+	s.Main = func(node string) sim.Main {
+		if slices.Contains(c.servers, node) {
+			return c.serverMain(config)
+		}
+		return applicationMain(node)
+	}
+	s.Duration = cmp.Or(s.Duration, sessionDuration)
+	s.Settle = cmp.Or(s.Settle, sessionSettle)
+	s.Every = cmp.Or(s.Every, sessionEvery)
+	return s
+}
+
+// cluster is the cluster that WithTribune has added to a system. It is zero in other systems.
+type cluster struct {
+	application []string // the system's own nodes
+	servers     []string
+}
+
+func (c cluster) exists() bool { return len(c.servers) > 0 }
+
+// ownNodes returns the nodes that run the programs under test: all but Tribune's servers.
+func (s System) ownNodes() []string {
+	if !s.cluster.exists() {
+		return s.Nodes
+	}
+	return slices.DeleteFunc(slices.Clone(s.Nodes), func(node string) bool { return slices.Contains(s.cluster.servers, node) })
+}
+
+// serverMain returns the program of a server. Later settings override earlier ones, so config takes precedence.
+func (c cluster) serverMain(config []string) sim.Main {
+	args := []string{"agent", "-hcl", fmt.Sprintf(
+		`server = true, bootstrap_expect = %d, data_dir = "/data", client_addr = "0.0.0.0", retry_interval = "1s"`, len(c.servers))}
+	for _, server := range c.servers {
+		args = append(args, "-retry-join", server)
+	}
+	for _, text := range config {
+		args = append(args, "-hcl", text)
+	}
+	return sim.Main{Package: agentPackage, Args: args}
+}
+
+// agentOf returns the address of the server for one of the application's nodes, or "" for another node.
+func (c cluster) agentOf(node string) string {
+	i := slices.Index(c.application, node)
+	if i < 0 {
+		return ""
+	}
+	return net.JoinHostPort(c.servers[i%len(c.servers)], strconv.Itoa(agentPort))
+}
+
+// afterElection returns an order in which the application starts once there is a leader. A node that already waits for
+// another one keeps doing so.
+func (c cluster) afterElection(given map[string]Wait) map[string]Wait {
+	// A new leader first adds the servers to the catalog. Until then they can neither create sessions nor register services.
+	const registration = time.Second
+	order := map[string]Wait{}
+	maps.Copy(order, given)
+	for _, node := range c.application {
+		if w := order[node]; w.For == "" {
+			order[node] = Wait{For: c.agentOf(node), Path: "/v1/catalog/nodes", Delay: registration + w.Delay}
+		}
+	}
+	return order
+}
+
+// connect points the program of a node at its server, if it has one.
+func (c cluster) connect(node string, m sim.Main) sim.Main {
+	address := c.agentOf(node)
+	if address == "" {
+		return m
+	}
+	fill := func(text string) string { return strings.ReplaceAll(text, AgentAddress, address) }
+	fillAll := func(texts []string) (filled []string) {
+		for _, text := range texts {
+			filled = append(filled, fill(text))
+		}
+		return filled
+	}
+	m.Inherited = append([]string{"CONSUL_HTTP_ADDR=" + address}, m.Inherited...) // Env overrides it
+	m.Args = fillAll(m.Args)
+	m.Env = fillAll(m.Env)
+	m.Files = maps.Clone(m.Files)
+	for name, text := range m.Files {
+		m.Files[name] = fill(text)
+	}
+	return m
+}
+
+// observeLocalAgent adds a caveat if the application looks for an agent on its own machine.
+func (r *run) observeLocalAgent() {
+	c := r.system.cluster
+	if !c.exists() {
+		return
+	}
+	noticed := false
+	r.world.ObserveConnects(func(n *sim.Node, to netip.AddrPort) {
+		if noticed || to.Port() != agentPort || !slices.Contains(c.application, n.Name()) || !isLocal(n, to.Addr()) {
+			return
+		}
+		noticed = true
+		r.result.Caveats = append(r.result.Caveats, fmt.Sprintf("the application looks for an agent on its own machine, at port %d, "+
+			"but the agents have machines of their own: let it use CONSUL_HTTP_ADDR, as api.DefaultConfig does unless Address is "+
+			"overwritten, or write %s for the address in the Args, Env or Files of its sim.Main", agentPort, AgentAddress))
+	})
+}
+
+// isLocal reports whether a node reaches itself at an address.
+func isLocal(n *sim.Node, a netip.Addr) bool {
+	own, _ := n.Stack().Addrs() // never fails
+	return a.IsLoopback() || a.IsUnspecified() || slices.Contains(own, a)
+}
