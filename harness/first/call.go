@@ -25,6 +25,7 @@ func (p *Program) recordCall(c *ast.CallExpr) {
 		len(c.Args) > 2 {
 		p.flags = append(p.flags, "-"+name)
 	}
+	p.recordAgentSetting(pkg, c.Args)
 	switch {
 	case pkg == "flag" && (name == "String" || name == "StringVar"):
 		p.recordAddressFlag(c.Args[len(c.Args)-min(len(c.Args), 3):])
@@ -96,7 +97,7 @@ func (p *Program) recordListenAddress(address string) bool {
 	if err != nil || !slices.Contains([]string{"", "localhost", "127.0.0.1", "0.0.0.0", "::", "::1"}, host) {
 		return false
 	}
-	if n, err := strconv.Atoi(port); err != nil || n == 0 {
+	if n, err := strconv.Atoi(port); err != nil || n == 0 || p.isAgentAddress(address) {
 		return false
 	}
 	p.Port = cmp.Or(p.Port, port)

@@ -28,6 +28,8 @@ type Program struct {
 	Import string
 	// Workload selects the clients of the test; "": Routes.
 	Workload Workload
+	// Consul is set if the program uses Consul's client. Options.Write finds that out, and adds a cluster to the test.
+	Consul bool
 
 	library       library  // for the workload Library
 	flags         []string // the program's flags
@@ -132,8 +134,11 @@ func declaringFile(files []source, name string, test bool) string {
 }
 
 // Analyze parses the command in a directory and returns what its source reveals.
-func Analyze(dir string) (Program, error) {
-	p := Program{Dir: dir}
+func Analyze(dir string) (Program, error) { return analyze(dir, false) }
+
+// analyze is Analyze for a program that is known to use Consul's client, or not.
+func analyze(dir string, consul bool) (Program, error) {
+	p := Program{Dir: dir, Consul: consul}
 	files, err := parseDir(dir)
 	if err != nil {
 		return p, err

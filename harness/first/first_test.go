@@ -94,12 +94,12 @@ func main() { http.HandleFunc("GET /x", nil); serve(address) }`, Program{Port: "
 func TestInstructionsSayWhatWasNotFound(t *testing.T) {
 	p := Program{Dir: ".", Workload: Routes, peerPorts: []string{"2380"}}
 	for _, want := range []string{"found no routes", "found no port for clients in the source (2380 seems"} {
-		if got := p.instructions(File, OwnModule); !strings.Contains(got, want) {
+		if got := p.instructions(File, OwnModule, ""); !strings.Contains(got, want) {
 			t.Errorf("instructions() =\n%s\nwant %q in it", got, want)
 		}
 	}
 	p.Port, p.Requests = "80", []Request{{"GET", "/x"}}
-	if got := p.instructions(File, OwnModule); strings.Contains(got, "found no") {
+	if got := p.instructions(File, OwnModule, ""); strings.Contains(got, "found no") {
 		t.Errorf("instructions() with a port and a route =\n%s\nwant nothing to be missing", got)
 	}
 }

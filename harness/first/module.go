@@ -57,24 +57,38 @@ type requirement struct{ Path string }
 func readModule(dir string) (module, error) {
 	var m module
 	for _, args := range [][]string{{"env", "-json", "GOMOD", "GOWORK"}, {"mod", "edit", "-json"}} {
-		cmd := exec.Command("go", args...)
-		var stderr bytes.Buffer
-		cmd.Dir, cmd.Stderr = dir, &stderr
-		out, err := cmd.Output()
-		if err == nil {
-			err = json.Unmarshal(out, &m)
-		}
+		out, err := runGo(dir, args...)
 		if err != nil {
-			return m, fmt.Errorf("go %s in %s: %w\n%s", strings.Join(args, " "), dir, err, bytes.TrimSpace(stderr.Bytes()))
+			return m, err
+		}
+		if err := json.Unmarshal(out, &m); err != nil {
+			return m, fmt.Errorf("go %s in %s: %w", strings.Join(args, " "), dir, err)
 		}
 	}
 	return m, nil
 }
 
+// runGo runs the go command in a directory, and returns its output.
+func runGo(dir string, args ...string) ([]byte, error) {
+	cmd := exec.Command("go", args...)
+	var stderr bytes.Buffer
+	cmd.Dir, cmd.Stderr = dir, &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("go %s in %s: %w\n%s", strings.Join(args, " "), dir, err, bytes.TrimSpace(stderr.Bytes()))
+	}
+	return out, nil
+}
+
+// hasTribune reports whether the module is Tribune, or requires it.
+func (m module) hasTribune() bool {
+	return m.Module.Path == "tribune" || slices.Contains(m.Require, requirement{"tribune"})
+}
+
 // layout returns the default layout for the module. It selects OwnModule where requiring Tribune could raise
 // the language version or the dependency versions of the module or its workspace.
 func (m module) layout() Layout {
-	if m.Module.Path == "tribune" || slices.Contains(m.Require, requirement{"tribune"}) {
+	if m.hasTribune() {
 		return SameModule
 	}
 	if len(m.Require) > 0 || m.inWorkspace() || m.Go != "" && version.Compare("go"+m.Go, "go"+goVersion) < 0 {

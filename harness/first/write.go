@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"unicode"
 
 	"tribune/sim/launch"
 )
@@ -23,7 +22,9 @@ const About = `Writes a first test for the command or the embedded store in a di
 runs it in a simulated world, under faults, with the clients of -workload. If the
 module has dependencies, an older language version or a workspace, and does not
 require Tribune yet, the test by default gets a module of its own in the
-subdirectory world (or worldtest if that is taken), and go.mod stays as it is.`
+subdirectory world (or worldtest if that is taken), and go.mod stays as it is.
+For a command that uses Consul's client, the test also runs three Tribune servers,
+and its go.mod is made ready with go mod tidy, which may download modules.`
 
 // Options configure the test to write.
 type Options struct {
@@ -51,6 +52,11 @@ func (o Options) Write(dir string, out io.Writer) error {
 	path, moduleErr := launch.ImportPath(p.Dir)
 	if moduleErr == nil {
 		if m, err = readModule(p.Dir); err != nil {
+			return err
+		}
+	}
+	if p.Workload != Library && m.usesConsul(p.Dir) {
+		if p, err = analyze(p.Dir, true); err != nil {
 			return err
 		}
 	}
@@ -84,7 +90,7 @@ func (o Options) Write(dir string, out io.Writer) error {
 			}
 		}
 	}
-	_, err = io.WriteString(out, p.instructions(name, layout))
+	_, err = io.WriteString(out, p.instructions(name, layout, p.setUp(m, layout)))
 	return err
 }
 
@@ -161,11 +167,7 @@ func create(name string, text []byte) error {
 }
 
 // instructions returns the text that explains how to run the test.
-func (p Program) instructions(name string, layout Layout) string {
-	sources, err := launch.Sources()
-	if err != nil {
-		sources = "DIR" // a placeholder for the path of a clone
-	}
+func (p Program) instructions(name string, layout Layout, commands string) string {
 	var b strings.Builder
 	switch {
 	case p.Port != "" || p.Workload == Library:
@@ -186,32 +188,15 @@ func (p Program) instructions(name string, layout Layout) string {
 	if _, omitted := p.splitRequests(); len(omitted) > 0 && p.Workload == Routes {
 		fmt.Fprintln(&b, "routes that seem to be for other nodes, operators or probes are commented out in func generate")
 	}
+	if p.Consul {
+		fmt.Fprintln(&b, "the program uses Consul's client, so the test also runs three Tribune servers, for which its go.mod gets a tool line")
+	}
 	fmt.Fprintf(&b, "Wrote %s, with -workload %s (there are %s, %s, %s and %s). To run it:\n\n", name, p.Workload,
 		HTTP, Redis, Library, Routes)
-	if p.Dir != "." {
-		fmt.Fprintf(&b, "    cd %s\n", quote(p.Dir))
-	}
-	if _, err := launch.ImportPath(p.Dir); err != nil {
-		fmt.Fprintln(&b, "    go mod init example.com/mine")
-	}
-	fmt.Fprintf(&b, `    go mod edit -require tribune@v0.0.0 -replace tribune=%s
-    go mod tidy
-    go test -v -run '^TestFaults$' .
-`, quote(sources))
-	if layout == SameModule {
+	b.WriteString(commands)
+	if layout == SameModule && !p.Consul {
 		fmt.Fprintf(&b, "\nThis adds Tribune to the program's go.mod. With -layout %s the test gets a module of its own.\n",
 			OwnModule)
 	}
 	return b.String()
-}
-
-// quote quotes a path for the shell, if necessary.
-func quote(path string) string {
-	special := func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("/._-@+", r)
-	}
-	if !strings.ContainsFunc(path, special) {
-		return path
-	}
-	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 }

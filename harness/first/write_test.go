@@ -80,6 +80,13 @@ func (Store) Close()`,
 			t.Errorf("the test in %s is\n%s\n%v; want %q in it", name, text, err, want)
 		}
 	}
+	for _, workload := range []Workload{HTTP, Redis, Routes} {
+		text, err := Program{Workload: workload, Consul: true, Import: "example.com/notes/http"}.Test()
+		if err != nil {
+			t.Fatal(err)
+		}
+		writeFiles(t, filepath.Join(dir, "consul", string(workload)), map[string]string{File: string(text)})
+	}
 	c := exec.CommandContext(t.Context(), "go", "vet", "./...")
 	c.Dir = dir
 	if out, err := c.CombinedOutput(); err != nil {
