@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"tribune/linearizability"
 	"tribune/sim/trace"
 )
 
@@ -54,12 +55,13 @@ func (r Result) writeEvents(recording []byte, brief bool, w io.Writer) error {
 // Limits of the events that a brief replay prints.
 const (
 	maxPerNode = 12 // process events and disk errors of one node
-	maxContext = 10 // log lines before the problem, and operations if the problem names none
+	maxContext = 10 // log lines before the problem, or during its operations; and operations if the problem names none
 )
 
 // relevant selects the events that explain a run: faults, violations, the first process events and disk errors of
 // each node, the last log lines before the problem, and the operations that it names, or else the last ones before it.
-// It also selects the calls that the last kills before the problem interrupted.
+// It also selects the calls that the last kills before the problem interrupted, and what a node logged while it served a named
+// operation: the cause may lie in the earlier of two.
 // Process events and disk errors of clients, or at the end of the run, are left out, except for panics.
 func (r Result) relevant(events []trace.Event) []trace.Event {
 	type opEvent struct {
@@ -67,9 +69,11 @@ func (r Result) relevant(events []trace.Event) []trace.Event {
 		at     time.Duration
 	}
 	named := map[opEvent]bool{}
+	var namedOps []linearizability.Op
 	for _, a := range r.Anomalies[:min(len(r.Anomalies), maxAnomalies)] {
 		for _, id := range a.Ops {
 			o := r.History[id]
+			namedOps = append(namedOps, o)
 			named[opEvent{clientName(o.Client), o.Call}] = true
 			named[opEvent{clientName(o.Client), o.Return}] = true
 		}
@@ -82,6 +86,7 @@ func (r Result) relevant(events []trace.Event) []trace.Event {
 	}
 	keep := make([]bool, len(events))
 	counts := map[string]int{} // by node
+	servingLines := 0
 	for i, e := range events {
 		switch e.Kind {
 		case trace.Fault, trace.Check:
@@ -92,6 +97,12 @@ func (r Result) relevant(events []trace.Event) []trace.Event {
 			keep[i] = counts[e.Node] <= maxPerNode && (!routine || strings.HasPrefix(e.Text, panicPrefix))
 		case trace.Op:
 			keep[i] = named[opEvent{e.Node, e.At}] || interrupted[opEvent{e.Node, e.At}]
+		case trace.Log:
+			isServing := func(o linearizability.Op) bool { return o.ServedBy == e.Node && o.Call <= e.At && e.At <= o.Return }
+			if servingLines < maxContext && slices.ContainsFunc(namedOps, isServing) {
+				keep[i] = true
+				servingLines++
+			}
 		}
 	}
 	if r.Problem != "" || r.noVerdict {

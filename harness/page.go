@@ -88,8 +88,8 @@ func (r Result) facts() page.Facts {
 // pageVerdict returns the verdict, with all findings.
 func (r Result) pageVerdict() page.Verdict {
 	v := page.Verdict{
-		Check: "the system", Means: "No node panics (unless MayPanic is set), all invariants hold, operations " +
-			"succeed after the end of all faults, the history of the clients is correct, the nodes agree (if Agree " +
+		Check: "the system", Means: "It is required that no node panics (unless MayPanic is set), all invariants hold, " +
+			"operations succeed after the end of all faults, the history of the clients is correct, the nodes agree (if Agree " +
 			"is set), and the run has no gap that counts as a failure, such as a node that stays down.",
 		Expected: "holds", Got: "holds", OK: r.Problem == "",
 	}
