@@ -91,6 +91,22 @@ func main() { http.HandleFunc("GET /x", nil); serve(address) }`, Program{Port: "
 	}
 }
 
+func TestInstructionsSayIfNoResponseIsChecked(t *testing.T) {
+	for _, c := range []struct {
+		requests []Request
+		want     bool
+	}{
+		{[]Request{{"POST", "/tickets"}, {"GET", "/healthz"}}, true},
+		{[]Request{{"GET", "/settings"}}, true},
+		{[]Request{{"POST", "/notes"}, {"GET", "/notes"}}, false},
+	} {
+		p := Program{Dir: ".", Workload: Routes, Port: "80", Requests: c.requests}
+		if got := p.instructions(File, OwnModule, ""); strings.Contains(got, "checks no response") != c.want {
+			t.Errorf("instructions() for %v =\n%s\nwant a warning: %t", c.requests, got, c.want)
+		}
+	}
+}
+
 func TestInstructionsSayWhatWasNotFound(t *testing.T) {
 	p := Program{Dir: ".", Workload: Routes, peerPorts: []string{"2380"}}
 	for _, want := range []string{"found no routes", "found no port for clients in the source (2380 seems"} {

@@ -67,6 +67,13 @@ func (p Program) sends(r Request) bool {
 	})
 }
 
+// readsItsWrites reports whether the test sends both writes and reads, which harness.LostWrites needs.
+func (p Program) readsItsWrites() bool {
+	sent, _ := p.splitRequests()
+	isRead := func(r Request) bool { return r.Method == "GET" }
+	return slices.ContainsFunc(sent, Request.Writes) && slices.ContainsFunc(sent, isRead)
+}
+
 // splitRequests splits the requests into those that the test sends, and those that it leaves out. Arbitrary
 // requests to a route for peers or operators could damage a correct service, and a probe that succeeds
 // would hide that all other requests fail.

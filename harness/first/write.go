@@ -181,6 +181,10 @@ func (p Program) instructions(name string, layout Layout, commands string) strin
 		fmt.Fprintf(&b, "found no routes in package main, so the clients only send GET /: write their requests in func generate\n"+
 			"of %s. If the program does not speak HTTP, call its client library in func do\n", name)
 	}
+	if len(p.Requests) > 0 && p.Workload == Routes && !p.readsItsWrites() {
+		fmt.Fprintf(&b, "the clients do not both write and read, so harness.LostWrites checks no response: to test what the program\n"+
+			"promises, set Anomalies in %s to a check of your own\n", name)
+	}
 	if p.Loopback != "" {
 		fmt.Fprintf(&b, "the program listens on %s, which clients on other machines cannot reach: use a flag, or :%s\n",
 			p.Loopback, p.Port)
