@@ -62,24 +62,12 @@ func (f Commands) Run(ctx context.Context, c host.Command) (int, error) {
 	return f(ctx, c)
 }
 
-// HostWith is like Host, but uses commands as the host.Exec.
-//
-// Deprecated: Use package harness/lab, whose machines run commands.
-func (n *Network) HostWith(name string, address netip.Addr, disk host.FS, commands Commands) host.Host {
-	return machine{name, stack{n, address}, disk, commands}
-}
-
 // Cut disconnects a host from the others. Until Heal, streams between it and them stall, and datagrams are lost.
 func (n *Network) Cut(a netip.Addr) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.cut[a] = true
 }
-
-// Mend is the former name of [Network.Heal].
-//
-// Deprecated: Use [Network.Heal].
-func (n *Network) Mend(a netip.Addr) { n.Heal(a) }
 
 // Heal undoes Cut: it reconnects a host.
 func (n *Network) Heal(a netip.Addr) {
