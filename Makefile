@@ -84,13 +84,13 @@ interop:
 	go test -tags interop -count 1 -timeout 30m -v -skip '$(ONLY_SECURE)' ./impl/interop
 	go test -tags interop -count 1 -timeout 30m -v -skip '$(ONLY_INSECURE)' ./impl/interop -secure
 
-# Tests the agent's Windows build under Wine, and its arm64 build under QEMU; ONLY=Windows or ONLY=ARM64
-# selects one. Installs the emulators under the same conditions as interop, and fails without them.
-EMULATORS = wine64 qemu-user-static
+# Tests the agent's Windows build under Wine, and the arm64 builds of the agent and simctl under QEMU; ONLY=Windows or
+# ONLY=ARM64 selects one platform. Installs the emulators under the same conditions as interop, and fails without them.
+EMULATORS = wine64 qemu-user-static qemu-system-arm cpio
 platforms:
 	@if [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null && [ ! -d /run/systemd/system ] && ! dpkg -s iproute2 $(EMULATORS) >/dev/null 2>&1; then \
 		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends iproute2 $(EMULATORS); fi
-	go test -tags platforms -count 1 -timeout 1h -parallel 8 -run '$(ONLY)' -v ./packaging/platforms
+	go test -tags platforms -count 1 -timeout 1h -parallel 8 -run '$(ONLY)' -v ./packaging/platforms/...
 
 # Runs the test suite of Consul's Go client, copied unmodified from the module cache, against
 # the agent installed as "consul". impl/interop/suite.txt lists the exceptions.
