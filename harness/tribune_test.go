@@ -91,14 +91,16 @@ func TestNodeLearnsItsAgent(t *testing.T) {
 }
 
 func TestDefaultFaultsOutlastASession(t *testing.T) {
+	// With the defaults of Consul's client: twice the TTL, the lock-delay, and the pause between attempts.
+	const takeover = 2*15*time.Second + 15*time.Second + 5*time.Second
 	targets := map[string]bool{}
 	for i, c := range generatedCases(t, Bounds{}, application(func(*System) {})) {
 		for _, f := range c.Faults {
 			targets[f.Target] = true
 		}
-		isOutage := func(f nemesis.Fault) bool { return f.For.Duration >= sessionOutage }
+		isOutage := func(f nemesis.Fault) bool { return f.For.Duration > takeover }
 		if fresh := i%4 == 0; fresh && !slices.ContainsFunc(c.Faults, isOutage) {
-			t.Errorf("generated %s, want a fault of %v", oneLine(c), sessionOutage)
+			t.Errorf("generated %s, want a fault of over %v", oneLine(c), takeover)
 		}
 	}
 	for _, want := range []string{"random", anyServer, mostServers} {
