@@ -53,13 +53,3 @@ func must(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
-
-// output runs a command that must succeed, and returns what it printed.
-func output(t *testing.T, cmd *exec.Cmd) string {
-	t.Helper()
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v: %v\n%s", cmd, err, out)
-	}
-	return string(out)
-}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"tribune/packaging/platforms/internal/testprogram"
 	"tribune/sim/overlay"
 )
 
@@ -37,7 +38,7 @@ func native(t *testing.T) *platform {
 // qemu returns Linux on arm64. The programs that the agent starts are those of this machine.
 func qemu(t *testing.T) *platform {
 	p := &platform{goos: "linux", goarch: "arm64", shell: []string{"sh", "-c"},
-		emulator: []string{requireProgram(t, "qemu-aarch64-static", "qemu-user-static")}}
+		emulator: []string{testprogram.Require(t, "qemu-aarch64-static", "qemu-user-static")}}
 	p.build(t, "tribune", cheapBuild)
 	return p
 }
@@ -86,8 +87,8 @@ var winePatches = []overlay.Patch{{
 
 // wine returns Windows on amd64. Wine's server runs until the PID namespace ends.
 func wine(t *testing.T) *platform {
-	loader := requireProgram(t, "/usr/lib/wine/wine64", "wine64")
-	server := requireProgram(t, "/usr/lib/wine/wineserver64", "wine64")
+	loader := testprogram.Require(t, "/usr/lib/wine/wine64", "wine64")
+	server := testprogram.Require(t, "/usr/lib/wine/wineserver64", "wine64")
 	home, err := os.MkdirTemp("", "wine-") // not t.TempDir, since the server outlives the test
 	must(t, err)
 	// A process cannot start if its heap happens to cover the fixed address of Windows' shared user data.
@@ -98,7 +99,7 @@ func wine(t *testing.T) *platform {
 			"WINEDEBUG=-all", "WINEDLLOVERRIDES=mscoree,mshtml,winemenubuilder.exe=", // no downloads, no desktop
 		}}
 
-	goroot := strings.TrimSpace(output(t, exec.Command("go", "env", "GOROOT")))
+	goroot := strings.TrimSpace(testprogram.Output(t, exec.Command("go", "env", "GOROOT")))
 	module, err := filepath.Abs("../..")
 	must(t, err)
 	roots := overlay.Roots{GoVersion: runtime.Version(), GOROOT: goroot, Module: "tribune", Dir: module}
@@ -123,22 +124,13 @@ func wine(t *testing.T) *platform {
 	return p
 }
 
-func requireProgram(t *testing.T, name, debianPackage string) string {
-	t.Helper()
-	path, err := exec.LookPath(name)
-	if err != nil {
-		t.Fatalf("%v: install Debian's package %s", err, debianPackage)
-	}
-	return path
-}
-
 func (p *platform) build(t *testing.T, name string, flags ...string) {
 	t.Helper()
 	p.binary = filepath.Join(t.TempDir(), name)
 	cmd := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s", "-o", p.binary)
 	cmd.Args = append(append(cmd.Args, flags...), "tribune/cmd/tribune")
 	cmd.Env = append(os.Environ(), "GOOS="+p.goos, "GOARCH="+p.goarch)
-	output(t, cmd)
+	testprogram.Output(t, cmd)
 }
 
 // command returns the command to run a program of the platform.

@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"tribune/packaging/platforms/internal/testprogram"
 )
 
 func TestWindows(t *testing.T) {
@@ -160,13 +162,13 @@ func testTools(t *testing.T, p *platform) {
 	s := newServer(t, p)
 	s.start()
 	s.put("key", "kept")
-	output(t, p.command(t.Context(), p.binary, "debug", "-http-addr", s.addr(httpPort), "-duration=10s", "-interval=5s",
+	testprogram.Output(t, p.command(t.Context(), p.binary, "debug", "-http-addr", s.addr(httpPort), "-duration=10s", "-interval=5s",
 		"-output", p.path(s.file("bundle"))))
-	if got := output(t, exec.Command("tar", "-tf", s.file("bundle.tar.gz"))); !strings.Contains(got, "bundle/agent.json") {
+	if got := testprogram.Output(t, exec.Command("tar", "-tf", s.file("bundle.tar.gz"))); !strings.Contains(got, "bundle/agent.json") {
 		t.Errorf("files of the debug archive = %q, want bundle/agent.json among them", got)
 	}
 	s.kill()
-	output(t, p.command(t.Context(), p.binary, "recover", "-write", p.path(s.file("data"))))
+	testprogram.Output(t, p.command(t.Context(), p.binary, "recover", "-write", p.path(s.file("data"))))
 	s.start()
 	s.awaitGet("kv/key?raw&consistent", "kept")
 }
@@ -176,13 +178,13 @@ func testService(t *testing.T, p *platform) {
 	s.configure("log", `log_file = %q, pid_file = %q`, p.path(s.file("output")), p.path(s.file("pid")))
 	must(t, os.WriteFile(s.file("output"), nil, 0o600))
 	line := fmt.Sprintf(`"%s" agent -config-dir "%s" %s`, p.path(p.binary), p.path(s.dir), serviceMark)
-	output(t, p.command(t.Context(), "sc", "create", "Tribune", "binPath=", line))
+	testprogram.Output(t, p.command(t.Context(), "sc", "create", "Tribune", "binPath=", line))
 	s.await("sc start", "", func(ctx context.Context) (string, error) { // Wine waits only ten seconds
 		return "", p.command(ctx, "sc", "start", "Tribune").Run()
 	})
 	s.put("key", "x")
 	s.awaitFile("pid", "\n")
-	output(t, p.command(t.Context(), "sc", "stop", "Tribune"))
+	testprogram.Output(t, p.command(t.Context(), "sc", "stop", "Tribune"))
 	s.await("stat of the pid_file", "no such file", func(context.Context) (string, error) {
 		_, err := os.Stat(s.file("pid")) // only an orderly stop removes it
 		return fmt.Sprint(err), nil

@@ -12,7 +12,11 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"tribune/packaging/platforms/internal/testprogram"
 )
+
+const emulator = "qemu-system-aarch64"
 
 // hangTimeout limits the life of the virtual machine, with a margin for emulation on a busy machine.
 const hangTimeout = 30 * time.Minute
@@ -23,6 +27,10 @@ var (
 )
 
 func TestARM64Simulator(t *testing.T) {
+	// A missing program is reported now, since the build takes minutes.
+	testprogram.Require(t, "cpio", "cpio")
+	testprogram.Require(t, emulator, "qemu-system-arm")
+
 	root := t.TempDir() // of the virtual machine
 	must(t, os.CopyFS(root, os.DirFS("testdata")))
 	kernel, busybox := downloadSystem(t)
@@ -45,10 +53,10 @@ func TestARM64Simulator(t *testing.T) {
 // buildSimctl writes a simctl for arm64 that needs neither Go nor libraries.
 func buildSimctl(t *testing.T, file string) {
 	launcher := filepath.Join(t.TempDir(), "launcher")
-	output(t, exec.Command("go", "build", "-buildvcs=false", "-o", launcher, "tribune/cmd/simctl"))
+	testprogram.Output(t, exec.Command("go", "build", "-buildvcs=false", "-o", launcher, "tribune/cmd/simctl"))
 	build := exec.Command(launcher, "build", "-o", file)
 	build.Env = append(os.Environ(), "GOARCH=arm64", "CGO_ENABLED=0")
-	output(t, build)
+	testprogram.Output(t, build)
 }
 
 // downloadSystem returns the files of Debian's kernel and BusyBox for arm64.
@@ -57,27 +65,29 @@ func downloadSystem(t *testing.T) (kernel, busybox string) {
 	run := func(program string, args ...string) string {
 		cmd := exec.Command(program, args...)
 		cmd.Dir = dir
-		cmd.Env = append(os.Environ(), "APT_CONFIG="+filepath.Join(dir, "apt.conf"), "LC_ALL=C")
-		return output(t, cmd)
+		cmd.Env = append(os.Environ(), "LC_ALL=C")
+		return testprogram.Output(t, cmd)
 	}
 
-	// With its own state, apt leaves the machine's lists of packages unchanged.
+	// With its own state, apt leaves the machine's lists of packages unchanged. The hooks of APT::Update are
+	// cleared, since they act on the machine. For that, apt must read this file last, as it does with -c.
 	must(t, os.MkdirAll(filepath.Join(dir, "lists", "partial"), 0o755))
 	settings := `APT { Architecture "arm64"; Architectures "arm64"; };
-		Dir { State "` + dir + `"; State::status "/dev/null"; Cache "` + dir + `"; };`
+		Dir { State "` + dir + `"; State::status "/dev/null"; Cache "` + dir + `"; };
+		#clear APT::Update;`
 	must(t, os.WriteFile(filepath.Join(dir, "apt.conf"), []byte(settings), 0o644))
-	run("apt-get", "update")
+	run("apt-get", "-c", "apt.conf", "update")
 
 	// This package only depends on the one with the current kernel.
 	const metapackage = "linux-image-cloud-arm64"
-	dependencies := run("apt-cache", "depends", metapackage)
+	dependencies := run("apt-cache", "-c", "apt.conf", "depends", metapackage)
 	current := regexp.MustCompile(`Depends: (linux-image-\S+)`).FindStringSubmatch(dependencies)
 	if current == nil {
 		t.Fatalf("apt-cache depends %s = %q, want a kernel; this test needs Debian", metapackage, dependencies)
 	}
 
 	unpack := func(name, pattern string) string {
-		run("apt-get", "download", name)
+		run("apt-get", "-c", "apt.conf", "download", name)
 		run("dpkg-deb", "--extract", findFile(t, dir, "*/"+name+"_*.deb"), name)
 		return findFile(t, filepath.Join(dir, name), pattern)
 	}
@@ -86,7 +96,7 @@ func downloadSystem(t *testing.T) (kernel, busybox string) {
 
 // findFile returns the first regular file within dir whose path matches the pattern.
 func findFile(t *testing.T, dir, pattern string) string {
-	found := output(t, exec.Command("find", dir, "-type", "f", "-path", pattern, "-print", "-quit"))
+	found := testprogram.Output(t, exec.Command("find", dir, "-type", "f", "-path", pattern, "-print", "-quit"))
 	if found == "" {
 		t.Fatalf("found no file %s in %s", pattern, dir)
 	}
@@ -106,11 +116,11 @@ func boot(t *testing.T, kernel, root string) string {
 	archive := exec.Command("cpio", "--create", "--format=newc", "--file="+initrd)
 	archive.Dir = root
 	archive.Stdin = &names
-	output(t, archive)
+	testprogram.Output(t, archive)
 
 	ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)
 	defer cancel()
-	return output(t, exec.CommandContext(ctx, "qemu-system-aarch64",
+	return testprogram.Output(t, exec.CommandContext(ctx, emulator,
 		"-machine", "virt",
 		"-cpu", "neoverse-n1",
 		"-m", "3G",
@@ -121,16 +131,6 @@ func boot(t *testing.T, kernel, root string) string {
 		"-kernel", kernel,
 		"-initrd", initrd,
 		"-append", "console=ttyAMA0 quiet panic=-1 rdinit=/busybox -- sh /init"))
-}
-
-// output runs a command that must succeed, and returns what it printed.
-func output(t *testing.T, cmd *exec.Cmd) string {
-	t.Helper()
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v: %v\n%s", cmd, err, out)
-	}
-	return string(out)
 }
 
 func must(t *testing.T, err error) {
