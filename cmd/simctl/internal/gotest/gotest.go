@@ -60,9 +60,11 @@ type Options struct {
 	Flags, Trailer []string
 }
 
-// goFlags returns the flags of the go command that select and compile the code.
+// goFlags returns the flags of the go command that select and compile the code. By default they leave out the state of
+// version control, as the build of a test binary does, since git refuses a clone of another user.
 func (o Options) goFlags() []string {
-	return append([]string{"-tags=" + o.Tags, fmt.Sprint("-race=", o.Race)}, o.BuildFlags...)
+	flags := []string{"-buildvcs=false", "-tags=" + o.Tags, fmt.Sprint("-race=", o.Race)}
+	return append(flags, o.BuildFlags...)
 }
 
 // errSetup marks the failure of a test binary that runs no test.

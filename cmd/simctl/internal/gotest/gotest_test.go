@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"tribune/internal/testenv"
@@ -180,4 +181,27 @@ func TestLongRaceDetector(t *testing.T) {
 	text, _ := report(t, o)
 	wantMatches(t, text, `TestDataRace: all 2 seeds\n +data race: \w+ at bad_test.go:\d+, previous \w+ at bad_test.go:\d+`,
 		`ok  \tsample/good`, ` 1 failed\n$`)
+}
+
+// Git also refuses a clone of another user, as in a container. An empty .git has that effect for every user.
+func TestLoadIgnoresARepositoryThatGitRefuses(t *testing.T) {
+	dir := t.TempDir()
+	err := os.CopyFS(dir, fstest.MapFS{
+		".git":                 {Mode: os.ModeDir},
+		"go.mod":               {Data: []byte("module sample\n")},
+		"library/unit_test.go": {Data: []byte("package library\nimport \"testing\"\nfunc TestA(*testing.T) {}\n")},
+		"program/main_test.go": {Data: []byte("package main\nimport \"testing\"\nfunc TestA(*testing.T) {}\n")},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(dir)
+	t.Setenv("GOFLAGS", "-buildvcs=auto") // Go's default, which the machine's go env may have changed
+
+	for _, name := range []string{"./library", "./program"} {
+		p := load(t, options(1, name)).packages[0]
+		if p.err != nil || len(p.tests) != 1 {
+			t.Errorf("Load(%s) = %d tests and the error %v, want 1 test and no error", name, len(p.tests), p.err)
+		}
+	}
 }
