@@ -9,7 +9,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -18,6 +17,7 @@ import (
 
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/internal/userfile"
+	"tribune/scenarios/format"
 	"tribune/sim/trace"
 )
 
@@ -334,10 +334,13 @@ func TestExplainEachScenario(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("Glob(scenarios/*.yaml) = %v, %v; want at least one file", files, err)
 	}
-	// These need the history of the repository.
-	files = slices.DeleteFunc(files, regexp.MustCompile(`/(upgrade|upgrade-identity|last-old-server-leaves|rollback)\.yaml$`).MatchString)
-	if _, _, got := simctl(append([]string{"explain", "-seed", "3"}, files...)...); got != exitOK {
-		t.Errorf("simctl explain = status %d, want 0", got)
+	// An earlier release comes from the git history, which an archive or a shallow clone lacks.
+	files = slices.DeleteFunc(files, func(file string) bool {
+		s, err := format.Load(file)
+		return err == nil && s.Upgrades() // explain reports a file that does not load
+	})
+	if _, stderr, got := simctl(append([]string{"explain", "-seed", "3"}, files...)...); got != exitOK {
+		t.Errorf("simctl explain = status %d, %q; want status 0", got, stderr)
 	}
 }
 
