@@ -23,7 +23,7 @@ type source struct{ importPath, dir string }
 // listSources returns the packages of the test binaries. With -trimpath their files are named by import path.
 func listSources(ctx context.Context, o Options) (sources, error) {
 	list := []string{"list", "-json=false", "-e", "-deps", "-test", "-f={{.ImportPath}}\t{{.Dir}}"}
-	out, err := goCommand(ctx, slices.Concat(list, o.goFlags(), o.Packages)...)
+	out, err := goCommand(ctx, slices.Concat(list, o.listFlags(), o.Packages)...)
 	all := sources{}
 	for line := range strings.Lines(string(out)) {
 		variant, dir, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")

@@ -60,11 +60,14 @@ type Options struct {
 	Flags, Trailer []string
 }
 
-// goFlags returns the flags of the go command that select and compile the code. By default they leave out the state of
-// version control, as the build of a test binary does, since git refuses a clone of another user.
+// goFlags returns the flags of the go command that select and compile the code.
 func (o Options) goFlags() []string {
-	flags := []string{"-buildvcs=false", "-tags=" + o.Tags, fmt.Sprint("-race=", o.Race)}
-	return append(flags, o.BuildFlags...)
+	return append([]string{"-tags=" + o.Tags, fmt.Sprint("-race=", o.Race)}, o.BuildFlags...)
+}
+
+// listFlags returns the flags for go list. Unlike go test, it asks git by default, which refuses a clone of another user.
+func (o Options) listFlags() []string {
+	return append([]string{"-buildvcs=false"}, o.goFlags()...)
 }
 
 // errSetup marks the failure of a test binary that runs no test.
@@ -105,7 +108,7 @@ func Load(ctx context.Context, o Options, line *progress.Line) (*Suite, error) {
 	if s.packages, err = listPackages(ctx, o); err != nil {
 		return nil, err
 	}
-	if s.coverFlags, err = o.Cover.buildFlags(ctx, o.goFlags()); err != nil {
+	if s.coverFlags, err = o.Cover.buildFlags(ctx, o.listFlags()); err != nil {
 		return nil, err
 	}
 	if err := s.writeProfile(); err != nil { // a wrong path must not show only after all runs

@@ -152,7 +152,7 @@ func isGoFile(name string) bool {
 func goList(ctx context.Context, o Options) (all []listed, err error) {
 	const fields = "ImportPath,Dir,DefaultGODEBUG,Match,Deps,GoFiles,TestGoFiles,XTestGoFiles,Module,Error,DepsErrors"
 	args := []string{"list", "-e", "-test", "-json=" + fields, "-cover=false"}
-	out, err := goCommand(ctx, slices.Concat(args, o.goFlags(), o.Packages)...)
+	out, err := goCommand(ctx, slices.Concat(args, o.listFlags(), o.Packages)...)
 	for d := json.NewDecoder(bytes.NewReader(out)); err == nil && d.More(); {
 		var l listed
 		err = d.Decode(&l)
