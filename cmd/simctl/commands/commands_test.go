@@ -334,13 +334,19 @@ func TestExplainEachScenario(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("Glob(scenarios/*.yaml) = %v, %v; want at least one file", files, err)
 	}
-	// An earlier release comes from the git history, which an archive or a shallow clone lacks.
-	files = slices.DeleteFunc(files, func(file string) bool {
+	for _, file := range files {
 		s, err := format.Load(file)
-		return err == nil && s.Upgrades() // explain reports a file that does not load
-	})
-	if _, stderr, got := simctl(append([]string{"explain", "-seed", "3"}, files...)...); got != exitOK {
-		t.Errorf("simctl explain = status %d, %q; want status 0", got, stderr)
+		if err != nil {
+			t.Fatalf("Load(%s) = %v", file, err)
+		}
+		args := []string{"explain", "-seed", "3", file}
+		if s.Upgrades() {
+			// An earlier release comes from the git history, which an archive or a shallow clone lacks.
+			args = append(args, "-from", "current")
+		}
+		if _, stderr, got := simctl(args...); got != exitOK {
+			t.Errorf("simctl %s = status %d, %q; want status 0", strings.Join(args, " "), got, stderr)
+		}
 	}
 }
 
