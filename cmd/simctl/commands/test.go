@@ -259,11 +259,13 @@ func applyGoFlags(f *flag.FlagSet, words []string) error {
 		"failfast fullpath json p parallel race run short shuffle skip tags timeout v")
 	for _, word := range words {
 		name, value, hasValue := strings.Cut(strings.TrimPrefix(strings.TrimLeft(word, "-"), "test."), "=")
-		if !slices.Contains(handled, name) {
-			continue
-		}
 		if !hasValue {
 			value = "true"
+		}
+		// The builds have -buildvcs=false by default, which would override this request.
+		wantsVCS := name == "buildvcs" && value == "true"
+		if !slices.Contains(handled, name) && !wantsVCS {
+			continue
 		}
 		if err := f.Set(name, value); err != nil {
 			return fmt.Errorf("%w: %s in GOFLAGS: %w", cmdline.ErrInput, word, err)
