@@ -645,3 +645,71 @@ func TestNetworkTransportWorksAsAssumed(t *testing.T) {
 		}
 	})
 }
+
+func TestRaftTransferEndsByItsTimeout(t *testing.T) {
+	for _, c := range []struct {
+		name      string
+		hangs     bool // replication to the target
+		transfers int
+		wantWrite bool
+	}{
+		{"the first of a term", true, 1, true},
+		{"to a follower with all entries", false, 3, true},
+		{"hashicorp/raft#696", true, 2, false}, // if this write succeeds, handover.go may be unnecessary
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b := startBareRaft(t)
+				b.lead(t)
+				var hangs atomic.Bool
+				resume := make(chan struct{})
+				defer time.Sleep(time.Second) // the blocked transfer must end before raft does
+				defer close(resume)
+				b.addFollower(t, func(args *raft.AppendEntriesRequest, _ *raft.AppendEntriesResponse) error {
+					if hangs.Load() && !looksLikeHeartbeat(args) {
+						<-resume
+					}
+					return nil
+				})
+				time.Sleep(time.Second)
+				hangs.Store(c.hangs)
+				_ = b.raft.Apply(nil, 0).Error() // the last write shows whether raft accepts any
+				for range c.transfers {
+					time.Sleep(time.Second)
+					if err := b.raft.LeadershipTransferToServer("other", "other").Error(); err == nil {
+						t.Error("LeadershipTransferToServer() = nil, want an error")
+					}
+				}
+				time.Sleep(time.Second)
+				if err := b.raft.Apply(nil, 0).Error(); (err == nil) != c.wantWrite {
+					t.Errorf("Apply() after %d transfers = %v, want success: %t", c.transfers, err, c.wantWrite)
+				}
+			})
+		})
+	}
+}
+
+func TestRaftStandsAgainAfterAFailedBarrier(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := startBareRaft(t)
+		b.lead(t)
+		var isDown atomic.Bool
+		b.addFollower(t, func(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) error {
+			if isDown.Load() {
+				return io.EOF
+			}
+			return nil
+		})
+		if err := b.raft.AddVoter("other", "other", 0, 0).Error(); err != nil {
+			t.Fatal(err)
+		}
+		isDown.Store(true)
+		if err := b.raft.Barrier(0).Error(); err == nil {
+			t.Error("Barrier() without a majority = nil, want an error")
+		}
+		time.Sleep(10 * time.Second)
+		if got := b.preVotesSent.Load(); got == 0 {
+			t.Error("raft has asked for no pre-vote after it stepped down, want at least one")
+		}
+	})
+}

@@ -24,6 +24,7 @@ import (
 // group is a raft group of simulated servers, each with its own disk.
 type group struct {
 	t         *testing.T
+	lab       *lab.Lab
 	configure func(*consensus.Config)
 	servers   []*server
 }
@@ -43,7 +44,7 @@ type server struct {
 }
 
 func newGroup(t *testing.T, l *lab.Lab, servers int, configure func(*consensus.Config)) *group {
-	g := &group{t: t, configure: configure}
+	g := &group{t: t, lab: l, configure: configure}
 	for i := range servers {
 		n := len(l.Nodes())
 		ip := fmt.Sprintf("10.0.%d.%d", n/250, n%250+1)

@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -17,7 +18,21 @@ func (n *Node) Room() error { return n.CheckFreeSpace() }
 //
 // Deprecated: Use [Group.Transfer].
 func (g Group) TransferLeadership() error {
-	return wrapRaftError(g.node.raft.LeadershipTransfer().Error())
+	servers, err := g.Servers()
+	if err != nil {
+		return err
+	}
+	others := slices.DeleteFunc(servers, func(s Server) bool { return !s.Voter || s.ID == g.node.id })
+	var idle *Server
+	if len(others) > 0 { // otherwise raft refuses at once
+		if idle, err = g.node.admitTransfer(context.Background(), others...); err != nil {
+			return err
+		}
+	}
+	if idle == nil {
+		return wrapRaftError(g.node.raft.LeadershipTransfer().Error())
+	}
+	return wrapRaftError(g.node.raft.LeadershipTransferToServer(raft.ServerID(idle.ID), raft.ServerAddress(idle.Address)).Error())
 }
 
 // Deprecated: Use [Group.Transfer].
@@ -29,6 +44,9 @@ func (g Group) TransferTo(id, address string) error {
 //
 // Deprecated: Use [Group.Transfer].
 func (g Group) StartTransfer(to Server) {
+	if _, err := g.node.admitTransfer(context.Background(), to); err != nil {
+		return // like any failure, it leaves this server the leader
+	}
 	g.node.raft.LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Address))
 }
 

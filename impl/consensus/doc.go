@@ -135,6 +135,13 @@
 //   - raft refuses a pre-vote for term 0, with its own term.
 //   - Stats reports the index and the term of the last entry.
 //
+// A transfer of leadership (handover.go) assumes:
+//   - The first transfer of a term ends by its timeout, even if replication to its target hangs.
+//   - So does any transfer to a follower that has acknowledged the last entry.
+//
+// A leader's removal of itself (members.go) assumes:
+//   - A barrier fails without a majority, and leaves the server a voter that stands for election.
+//
 // envelopeTransport (envelope.go) assumes:
 //   - raft refuses a request with an unknown protocol version.
 //

@@ -112,7 +112,10 @@ func (t serialTransport) admit(rpc raft.RPC) error {
 	if err := t.node.unwrap(h); err != nil {
 		return err
 	}
-	// raft records a vote by the candidate's address, and would grant it again to another server that has moved there.
+	// raft grants a recorded vote again without comparing the logs. That is wrong in two cases:
+	//   - The record has only the candidate's address, and another server has moved there.
+	//   - raft writes the term and the candidate separately. After a crash between the two, the record has the new term with
+	//     the candidate of an earlier one (hashicorp/raft#661).
 	if r, ok := rpc.Command.(*raft.RequestVoteRequest); ok && t.node.Vote() == (Vote{r.Term, string(h.Addr)}) {
 		return fmt.Errorf("this server has already voted in term %d", r.Term)
 	}

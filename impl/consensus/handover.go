@@ -1,0 +1,73 @@
+package consensus
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// To bring its target up to date, a transfer of leadership puts a signal into a queue with one slot, which the goroutine that
+// replicates to the target reads. If that goroutine hangs, the transfer times out and leaves its signal there. A second transfer
+// then blocks on the queue, and raft refuses all entries meanwhile. If the term ends first, raft refuses them in every later
+// term too (hashicorp/raft#696).
+//
+// So each transfer but the first of a term waits until replication to its target is idle at the last entry. raft then needs no
+// signal, and an idle goroutine has emptied its queue. The first transfer need not wait, since each term has new queues.
+
+// errTargetLags is the error of a transfer that raft was not asked to make.
+var errTargetLags = errors.New("the successor does not acknowledge the leader's last entries")
+
+// Transfer hands the leadership to a voter, and waits until this server has stepped down or ctx ends. raft refuses
+// commands until the transfer has ended, which takes seconds if the voter is down. So the caller must first check that the
+// voter responds and is up to date.
+//
+// After a failed transfer, the next one first waits for a moment at which the voter has all entries. So the caller should
+// hold back new commands.
+func (g Group) Transfer(ctx context.Context, to Server) error {
+	if _, err := g.node.admitTransfer(ctx, to); err != nil {
+		return err
+	}
+	if !g.node.beginCall() {
+		return errClosed
+	}
+	done := make(chan error, 1)
+	go func() {
+		defer g.node.calls.Done() // raft responds within two election timeouts, or when this server steps down
+		done <- g.node.raft.LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Address)).Error()
+	}()
+	select {
+	case err := <-done:
+		return wrapRaftError(err)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// admitTransfer must precede each of raft's transfers. It returns nil for the first one of a term, which may have any target.
+// Otherwise it returns the first of the targets to which replication is idle. Like raft's own wait for a target, it gives up
+// after an election timeout.
+func (n *Node) admitTransfer(ctx context.Context, targets ...Server) (*Server, error) {
+	const pollInterval = 2 * time.Millisecond
+	term := n.raft.CurrentTerm()
+	isFirst := n.transferTerm.Swap(term) != term
+	if isFirst {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, n.timeout)
+	defer cancel()
+	for n.IsLeader() {
+		for _, target := range targets {
+			if n.followers.isIdleAt(raft.ServerID(target.ID), n.raft.LastIndex()) {
+				return &target, nil
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return nil, errTargetLags
+		case <-time.After(pollInterval):
+		}
+	}
+	return nil, ErrNotLeader
+}
