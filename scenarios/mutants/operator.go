@@ -52,5 +52,35 @@ func operatorMutants() []Mutant {
 			Old:  "p.reportUpdate(ctx, m)",
 			New:  "",
 		}},
+	}, {
+		Name: "blocked-transfer", Area: "raft", Scenario: "former-leader-leads-again.yaml", Origin: "hashicorp/raft#696",
+		Bug: "after two transfers of leadership have timed out, a server refuses all writes whenever it leads",
+		Patches: []overlay.Patch{{
+			Name: "blocked-transfer",
+			Why:  "a second transfer begins while replication to its target hangs",
+			File: "tribune/impl/consensus/handover.go",
+			Old:  "if isFirst {",
+			New:  "if isFirst || true {",
+		}},
+	}, {
+		Name: "removal-without-majority", Area: "raft", Scenario: "leader-of-two-leaves.yaml",
+		Bug: "a leader of two that leaves while its follower is down leaves a group that never elects a leader again",
+		Patches: []overlay.Patch{{
+			Name: "removal-without-majority",
+			Why:  "the leader stores its own removal, which cannot commit",
+			File: "tribune/impl/consensus/members.go",
+			Old:  "if id == g.node.id {",
+			New:  "if id == g.node.id && false {",
+		}},
+	}, {
+		Name: "stranded-successor", Area: "raft", Scenario: "only-voter-stays.yaml",
+		Bug: "an only voter obeys the command leave although its successor has not caught up, which leaves no leader",
+		Patches: []overlay.Patch{{
+			Name: "stranded-successor",
+			Why:  "the leave goes on although the successor has got no vote",
+			File: "tribune/impl/agent/leave.go",
+			Old:  "if err := s.PromoteSuccessor(ctx); err != nil {",
+			New:  "if err := s.PromoteSuccessor(ctx); err != nil && false {",
+		}},
 	}}
 }
