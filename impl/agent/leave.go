@@ -14,17 +14,27 @@ import (
 
 // Leave implements httpapi.Agent. Unlike a signal, an operator's request can be refused.
 func (a httpAgent) Leave(ctx context.Context) error {
-	if s := a.Server(); s != nil {
-		if err := s.CheckLeave(ctx); err != nil {
-			return err
-		}
-		if err := s.PromoteSuccessor(ctx); err != nil {
-			return fault.New(fault.Internal, "refusing to leave: this is the only voter, and no successor can take over yet. "+
-				"Try again when 'tribune operator raft list-peers' shows that one has caught up, or stop the successors. "+
-				"The cause: %v", err)
-		}
+	s := a.Server()
+	if s == nil {
+		return a.Agent.Leave(ctx)
 	}
-	return a.Agent.Leave(ctx)
+	if err := s.CheckLeave(ctx); err != nil {
+		return err
+	}
+	if err := s.PromoteSuccessor(ctx); err != nil {
+		return fault.New(fault.Internal, "refusing to leave: this is the only voter, and no successor can take over yet. "+
+			"Try again when 'tribune operator raft list-peers' shows that one has caught up, or stop the successors. "+
+			"The cause: %v", err)
+	}
+	return a.leaveWith(ctx, s.FinishLeave)
+}
+
+// leaveWith makes the agent leave by a method of its backend, unless it has left already.
+func (a *Agent) leaveWith(ctx context.Context, leave func(context.Context) error) error {
+	return a.leave.do(func() error {
+		a.local.StopSync() // the leader removes the node from the catalog, and anti-entropy would restore it
+		return leave(ctx)
+	})
 }
 
 // ForceLeave implements httpapi.Agent. Gossip does not tell an agent of the members that failed before its start, so

@@ -1,7 +1,10 @@
 package agent_test
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -14,13 +17,19 @@ import (
 type replacement struct {
 	world
 	first, successor aclAgent
+	firstLog         bytes.Buffer // read it only after the first server has stopped
+	successorName    string       // by default the host name
 }
 
 func (r *replacement) startFirst() {
 	m := r.machine(1)
-	r.first = aclAgent{m, m.start(defaultTiming, func(c *config.Config) {
-		c.Autopilot.Stabilization = time.Hour // so that only the leave gives the successor its vote
-	})}
+	c := m.config(defaultTiming)
+	c.Autopilot.Stabilization = time.Hour // so that only the leave gives the successor its vote
+	a, err := m.tryStartWith(c, slog.NewTextHandler(&r.firstLog, nil))
+	if err != nil {
+		r.Fatal(err)
+	}
+	r.first = aclAgent{m, a}
 }
 
 // startSuccessor returns as soon as the raft group lists the successor.
@@ -33,6 +42,7 @@ func (r *replacement) startSuccessor(bootstrapExpect int) {
 func (r *replacement) joinSuccessor(bootstrapExpect int) {
 	m := r.machine(2)
 	r.successor = aclAgent{m, m.start(defaultTiming, func(c *config.Config) {
+		c.NodeName = cmp.Or(r.successorName, c.NodeName)
 		c.BootstrapExpect = bootstrapExpect
 		c.Join.Retry = []string{"10.0.0.1"}
 	})}
@@ -73,6 +83,14 @@ func TestLeaveOfAnOnlyVoterEndsWithALeader(t *testing.T) {
 			r.throttle(800_000)
 			r.startSuccessor(1)
 		},
+		"one that has left under a former name": func(r *replacement) {
+			r.startSuccessor(1)
+			r.successor.admin("PUT /v1/agent/leave")
+			r.close(r.successor.agent)
+			r.successorName = "renamed"
+			r.startSuccessor(1)
+			r.first.await(time.Minute, "GET /v1/operator/raft/configuration", "renamed")
+		},
 		"before the voter leads after its restart": func(r *replacement) {
 			r.startSuccessor(1)
 			time.Sleep(10 * time.Second)
@@ -108,6 +126,24 @@ func TestLeaveOfAnOnlyVoterIsRefusedWhileItsSuccessorLags(t *testing.T) {
 	})
 }
 
+// A signal cannot be refused, so the log is the only sign that the successor is stranded.
+func TestSignalThatStrandsASuccessorIsLogged(t *testing.T) {
+	inReplacement(t, func(r *replacement) {
+		r.startSuccessor(1)
+		defer r.close(r.successor.agent)
+		time.Sleep(10 * time.Second)
+		defer r.successor.disk.Stall()()
+		r.first.admin("PUT /v1/kv/missed")
+		if err := r.first.agent.Leave(r.Context()); err != nil {
+			r.Errorf("Leave() = %v, want nil", err)
+		}
+		r.close(r.first.agent)
+		if got, want := r.firstLog.String(), "leaving as the only voter"; !strings.Contains(got, want) {
+			r.Errorf("the log lacks %q:\n%s", want, got)
+		}
+	})
+}
+
 func TestDeadSuccessorPreventsNoLeave(t *testing.T) {
 	for name, silence := range map[string]func(r *replacement){
 		"stopped": func(*replacement) {},
@@ -119,7 +155,13 @@ func TestDeadSuccessorPreventsNoLeave(t *testing.T) {
 				r.startSuccessor(1)
 				silence(r)
 				r.close(r.successor.agent)
+				start := time.Now()
 				r.first.admin("PUT /v1/agent/leave")
+				// The manual promises about 15 s for the successor. The rest is for gossip and the removal.
+				if took, limit := time.Since(start), 30*time.Second; took > limit {
+					r.Errorf("PUT /v1/agent/leave took %v, want at most %v", took, limit)
+				}
+				r.Logf("took %v", time.Since(start))
 			})
 		})
 	}

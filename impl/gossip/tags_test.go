@@ -26,3 +26,28 @@ func TestServerOf(t *testing.T) {
 		}
 	}
 }
+
+func TestHasLeft(t *testing.T) {
+	const alive, leaving, left, failed = gossip.StatusAlive, gossip.StatusLeaving, gossip.StatusLeft, gossip.StatusFailed
+	for _, c := range []struct {
+		statuses []int // of the records with the ID
+		want     bool
+	}{
+		{nil, false},
+		{[]int{alive}, false},
+		{[]int{failed}, false},
+		{[]int{leaving}, true},
+		{[]int{left}, true},
+		{[]int{left, alive}, false},
+		{[]int{alive, leaving}, false},
+		{[]int{failed, left}, true},
+	} {
+		servers := []gossip.Server{{ID: "other", Status: alive}, {ID: "former", Status: left}}
+		for _, status := range c.statuses {
+			servers = append(servers, gossip.Server{ID: "a", Status: status})
+		}
+		if got := gossip.HasLeft(servers, "a"); got != c.want {
+			t.Errorf("HasLeft(%+v, a) = %t, want %t", servers, got, c.want)
+		}
+	}
+}

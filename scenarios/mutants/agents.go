@@ -89,7 +89,7 @@ func serviceWithoutChecks() Mutant {
 		}, {
 			Name: "sync-while-leaving",
 			Why:  "the catalog loses the node while its agent still writes",
-			File: "tribune/impl/agent/agent.go",
+			File: "tribune/impl/agent/leave.go",
 			Old:  "a.local.StopSync()",
 			New:  "",
 		}},
