@@ -1,6 +1,6 @@
 about: >
-  One of two servers leaves and returns, and its disk stalls before it has a vote again. An operator then runs leave at
-  the only voter. That must be refused, since no server would lead afterwards.
+  One of two servers leaves and returns, and its links drop large packets before it has a vote again. An operator then
+  runs leave at the only voter. That must be refused, since no server would lead afterwards.
 topics: [raft]
 topology: {servers: 2, clients: 2}
 workload: {rate: 10}
@@ -8,6 +8,7 @@ duration: 50s
 recovery: {brief: true}
 faults:
   - {kind: leave, target: s2, at: 8s, for: 8s}
-  - {kind: disk-stall, target: s2, on: logged, of: s1, line: adding a server to the raft group, at: 12s, for: 25s}
-  - {kind: leave, target: s1, on: fault-begins, line: disk-stall, after: 2s, for: 20s, optional: true}
+  - {kind: gray, target: s2, size: 1000, on: logged, of: s1, line: adding a server to the raft group, at: 12s, for: 25s}
+  - {kind: leave, target: s1, on: logged, of: s1, line: adding a server to the raft group, at: 12s, after: 2s, for: 20s, optional: true}
+limits: {write_outage: 12s}
 seeds: 2

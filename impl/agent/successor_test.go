@@ -134,6 +134,7 @@ func TestSignalThatStrandsASuccessorIsLogged(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		defer r.successor.disk.Stall()()
 		r.first.admin("PUT /v1/kv/missed")
+		r.first.labMachine.Enter()
 		if err := r.first.agent.Leave(r.Context()); err != nil {
 			r.Errorf("Leave() = %v, want nil", err)
 		}
@@ -153,15 +154,15 @@ func TestDeadSuccessorPreventsNoLeave(t *testing.T) {
 			inReplacement(t, func(r *replacement) {
 				defer r.close(r.first.agent)
 				r.startSuccessor(1)
+				time.Sleep(time.Minute) // a pool that still announces its join would wait for that connection first
 				silence(r)
 				r.close(r.successor.agent)
 				start := time.Now()
 				r.first.admin("PUT /v1/agent/leave")
-				// The manual promises about 15 s for the successor. The rest is for gossip and the removal.
-				if took, limit := time.Since(start), 30*time.Second; took > limit {
+				// The manual promises about 15 s. A second wait for the successor would add 5 s.
+				if took, limit := time.Since(start), 18*time.Second; took > limit {
 					r.Errorf("PUT /v1/agent/leave took %v, want at most %v", took, limit)
 				}
-				r.Logf("took %v", time.Since(start))
 			})
 		})
 	}
