@@ -159,7 +159,7 @@ func TestDeadSuccessorPreventsNoLeave(t *testing.T) {
 				r.close(r.successor.agent)
 				start := time.Now()
 				r.first.admin("PUT /v1/agent/leave")
-				// The manual promises about 15 s. A second wait for the successor would add 5 s.
+				// The manual promises about 15 s.
 				if took, limit := time.Since(start), 18*time.Second; took > limit {
 					r.Errorf("PUT /v1/agent/leave took %v, want at most %v", took, limit)
 				}
