@@ -2,7 +2,7 @@ package launch
 
 import (
 	"cmp"
-	"path/filepath"
+	"slices"
 	"testing"
 )
 
@@ -21,6 +21,19 @@ func TestCompareVersions(t *testing.T) {
 	}
 }
 
+func TestSummarizeRaised(t *testing.T) {
+	for _, c := range []struct{ raised, want []string }{
+		{nil, nil},
+		{[]string{"a is raised"}, []string{"a is raised"}},
+		{[]string{"a is raised", "b is raised"}, []string{"2 libraries are raised to the versions that the agent needs"}},
+	} {
+		v := versions{raised: c.raised}
+		if got := v.summarizeRaised(); !slices.Equal(got, c.want) {
+			t.Errorf("summarizeRaised() of %q = %q, want %q", c.raised, got, c.want)
+		}
+	}
+}
+
 func TestAgentRaisesOlderPins(t *testing.T) {
 	libraries := []struct{ path, program, agent, want string }{
 		{"lib.test/older", "v1.9.0", "v1.10.0", "lib.test/older@v1.10.0"},
@@ -28,31 +41,17 @@ func TestAgentRaisesOlderPins(t *testing.T) {
 		{"lib.test/forked", "v1.0.0", "v1.1.0", "lib.test/fork@v1.0.0"},
 	}
 	served := []moduleVersion{{"lib.test/fork", "v1.0.0"}}
-	appMod := "module app.test\ngo 1.26\nreplace lib.test/forked => lib.test/fork v1.0.0\n"
-	agentMod := "module tribune\ngo 1.26\n"
-	source := "package main\n"
+	program := importer{directives: "replace lib.test/forked => lib.test/fork v1.0.0\n"}
+	var agent importer
 	for _, l := range libraries {
 		served = append(served, moduleVersion{l.path, l.program}, moduleVersion{l.path, l.agent})
-		appMod += "require " + l.path + " " + l.program + "\n"
-		agentMod += "require " + l.path + " " + l.agent + "\n"
-		source += `import _ "` + l.path + "\"\n"
+		program.directives += "require " + l.path + " " + l.program + "\n"
+		program.imports = append(program.imports, l.path)
+		agent.directives += "require " + l.path + " " + l.agent + "\n"
+		agent.imports = append(agent.imports, l.path)
 	}
 	serveModules(t, served...)
-	dir := t.TempDir()
-	writeFiles(t, dir, map[string]string{
-		"app/go.mod": appMod, "app/main.go": source, "tribune/go.mod": agentMod, "tribune/cmd/tribune/main.go": source,
-		"world/go.mod": "module world.test\ngo 1.26\nrequire tribune v0.0.0\ntool tribune/cmd/tribune\n" +
-			"replace tribune => ../tribune\nreplace app.test => ../app\n",
-	})
-	testTool, err := findTool(module{"world.test", filepath.Join(dir, "world")})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range []string{"app", "world"} {
-		if _, err := testTool.in(filepath.Join(dir, name)).run("mod", "tidy"); err != nil {
-			t.Fatal(err)
-		}
-	}
+	testTool := writeWorld(t, program, agent)
 	v, err := testTool.programVersions(Options{Programs: []string{"app.test", "tribune/cmd/tribune"}}, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -3,6 +3,7 @@ package launch
 import (
 	"archive/zip"
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -29,12 +30,22 @@ func writeFiles(t *testing.T, dir string, files map[string]string) {
 // serveModules points the go command at a file proxy with the given modules, each of which has an empty package.
 func serveModules(t *testing.T, modules ...moduleVersion) {
 	t.Helper()
-	dir := t.TempDir()
+	files := map[moduleVersion]map[string]string{}
 	for _, m := range modules {
-		mod := "module " + m.Path + "\n\ngo 1.21\n"
+		files[m] = map[string]string{"go.mod": "module " + m.Path + "\n\ngo 1.21\n", "lib.go": "package lib\n"}
+	}
+	serveFiles(t, files)
+}
+
+// serveFiles points the go command at a file proxy with modules that consist of the given files.
+func serveFiles(t *testing.T, modules map[moduleVersion]map[string]string) {
+	t.Helper()
+	dir := t.TempDir()
+	for m, files := range modules {
+		mod := cmp.Or(files["go.mod"], "module "+m.Path+"\n")
 		var archive bytes.Buffer
 		z := zip.NewWriter(&archive)
-		for name, text := range map[string]string{"go.mod": mod, "lib.go": "package lib\n"} {
+		for name, text := range files {
 			w, err := z.Create(m.String() + "/" + name)
 			if err == nil {
 				_, err = w.Write([]byte(text))
