@@ -27,7 +27,7 @@ func TestInvalidVariants(t *testing.T) {
 		"run -set workload.rate partition":            "give KEY=VALUE",
 		"run -set name=a -set name=b partition":       "name is set twice",
 	} {
-		_, got, status := simctl(strings.Fields(args)...)
+		_, got, status := simctl(append(strings.Fields(args), "-report", t.TempDir())...)
 		if status != exitInput || !strings.Contains(got, want) {
 			t.Errorf("simctl %s = status %d, %q; want status %d, and %q", args, status, got, exitInput, want)
 		}

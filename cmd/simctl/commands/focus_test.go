@@ -6,6 +6,7 @@ import (
 )
 
 func TestFocus(t *testing.T) {
+	t.Chdir(t.TempDir()) // explore first checks that it can write its reports there
 	for _, c := range []struct {
 		args, want string
 		fails      bool

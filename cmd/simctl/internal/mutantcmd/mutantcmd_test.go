@@ -4,6 +4,7 @@ import (
 	"errors"
 	"flag"
 	"io"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -93,7 +94,8 @@ func TestWrittenSelectsMutantsByName(t *testing.T) {
 }
 
 func TestFirstUpdateNeedsNoFile(t *testing.T) {
-	if rates, err := (record{file: "none.json", update: true}).load(); err != nil || len(rates.Rates) > 0 {
+	missing := filepath.Join(t.TempDir(), "none.json")
+	if rates, err := (record{file: missing, update: true}).load(); err != nil || len(rates.Rates) > 0 {
 		t.Errorf("load() of a missing file with -update = %+v, %v; want no rates and no error", rates.Rates, err)
 	}
 }
