@@ -97,6 +97,10 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /consul/data}
+            - {name: config, mountPath: /consul/config}
+      volumes:
+        - name: config # the entrypoint writes CONSUL_LOCAL_CONFIG there
+          emptyDir: {}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -176,6 +180,9 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /consul/data}
+            - {name: config, mountPath: /consul/config}
       volumes:
         - name: data
+          emptyDir: {}
+        - name: config # the entrypoint writes CONSUL_LOCAL_CONFIG there
           emptyDir: {}

@@ -63,6 +63,7 @@ spec:
           imagePullPolicy: IfNotPresent # the default for "latest" ignores a local image
           args:
             - agent
+            - -config-dir=/consul/config
             - -server
             - -bootstrap-expect=3
             - -bind=$(POD_IP)
@@ -74,6 +75,7 @@ spec:
           env:
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            - {name: CONSUL_CONFIG_DIR, value: /consul/local}
             - {name: CONSUL_HTTP_ADDR, value: "https://127.0.0.1:8501"}
             - {name: CONSUL_CACERT, value: /consul/config/ca.pem}
             - {name: CONSUL_CLIENT_CERT, value: /consul/config/cert.pem}
@@ -102,9 +104,12 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /consul/data}
             - {name: config, mountPath: /consul/config, readOnly: true}
+            - {name: local, mountPath: /consul/local}
       volumes:
         - name: config
           secret: {secretName: tribune-server, defaultMode: 0440}
+        - name: local # the entrypoint writes CONSUL_LOCAL_CONFIG there, since a secret is read-only
+          emptyDir: {}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -152,6 +157,7 @@ spec:
           imagePullPolicy: IfNotPresent # the default for "latest" ignores a local image
           args:
             - agent
+            - -config-dir=/consul/config
             - -node=$(NODE_NAME)
             - -bind=$(POD_IP)
             - -client=0.0.0.0
@@ -162,6 +168,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            - {name: CONSUL_CONFIG_DIR, value: /consul/local}
             - {name: CONSUL_HTTP_ADDR, value: "https://127.0.0.1:8501"}
             - {name: CONSUL_CACERT, value: /consul/config/ca.pem}
             - {name: CONSUL_CLIENT_CERT, value: /consul/config/cert.pem}
@@ -189,8 +196,11 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /consul/data}
             - {name: config, mountPath: /consul/config, readOnly: true}
+            - {name: local, mountPath: /consul/local}
       volumes:
         - name: data
           emptyDir: {}
         - name: config
           secret: {secretName: tribune-agent, defaultMode: 0440}
+        - name: local # the entrypoint writes CONSUL_LOCAL_CONFIG there, since a secret is read-only
+          emptyDir: {}
