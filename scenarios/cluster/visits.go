@@ -183,10 +183,15 @@ func (f *foreign) callBack(machine string, visit *Loss) {
 
 // comesFromVisit reports whether an allowed visit explains that an agent has something of the other cluster.
 func (f *foreign) comesFromVisit(machine string, p possession) bool {
-	if machine == foreignName {
-		isWritten := p.kind == "key" || p.kind == "node"
-		return f.visited && isWritten || f.hadStray && p.kind == "leader"
+	if machine != foreignName {
+		v := f.visitors[machine]
+		return v != nil && v.visit != nil
 	}
-	v := f.visitors[machine]
-	return v != nil && v.visit != nil
+	switch p.kind {
+	case "key", "node": // a visitor has written it to the foreign server
+		return f.visited
+	case "leader": // an empty server that has joined the foreign cluster may lead it
+		return f.hadStray
+	}
+	return false
 }
