@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"tribune/internal/testenv"
 )
 
 // servedSplit returns the history of the module lib.test. It is whole in v0.1.0, which has no go.mod, and in v1.0.0, which has
@@ -43,7 +45,8 @@ func (p importer) source() string {
 	return "package main\nimport _ \"" + strings.Join(p.imports, "\"\nimport _ \"") + "\"\nfunc main() {}\n"
 }
 
-func TestAgentKeepsItsSideOfASplit(t *testing.T) {
+func TestLongAgentKeepsItsSideOfASplit(t *testing.T) {
+	testenv.Long(t)
 	oldImports := []string{"lib.test", "lib.test/a", "lib.test/deep/c"}
 	needsParts := importer{
 		"require lib.test/a v1.1.0\nrequire lib.test/deep/b v1.1.0\n",
