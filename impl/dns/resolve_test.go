@@ -12,7 +12,7 @@ import (
 func TestTruncatedHostNameIsAskedAgainOnlyIfThatCanHelp(t *testing.T) {
 	type handler = func(*miekg.Msg) *miekg.Msg
 	address := respondWith(miekg.RcodeSuccess, "far.example.com. 60 A 192.0.2.1")
-	failure := respondWith(miekg.RcodeServerFailure)
+	failed := respondWith(miekg.RcodeServerFailure)
 	truncated := func(q *miekg.Msg) *miekg.Msg {
 		m := new(miekg.Msg).SetReply(q)
 		m.Truncated = true
@@ -27,7 +27,8 @@ func TestTruncatedHostNameIsAskedAgainOnlyIfThatCanHelp(t *testing.T) {
 	}{
 		{"no address", false, nil, []string{"udp A", "tcp A", "udp AAAA", "tcp AAAA"}},
 		{"an address of the other family", false, []handler{address}, []string{"udp A", "udp AAAA"}},
-		{"TCP has failed", false, []handler{truncated, failure}, []string{"udp A", "tcp A", "udp AAAA"}},
+		{"TCP has timed out", false, []handler{truncated, noReply}, []string{"udp A", "tcp A", "udp AAAA"}},
+		{"one query over TCP has failed", false, []handler{truncated, failed}, []string{"udp A", "tcp A", "udp AAAA", "tcp AAAA"}},
 		{"already over TCP", true, nil, []string{"tcp A", "tcp AAAA"}},
 	} {
 		inWorld(t, sampleCatalog(), recursors("10.0.5.1"), func(w *world) {
