@@ -48,6 +48,16 @@ func answerMutants() []Mutant {
 				"	whole, _ := withMetadata(entries, math.MaxInt32)\n" +
 					"	if p.fillMost(len(whole), func(n int) []entry { return whole[:n] }) > 0 || p.fill(entries) {\n",
 			},
+			{ // Release 0.9.0 had this one.
+				"default-port-ignored", "DNS", dnsScenario,
+				"an agent's service with `ports` has port 0 instead of its default port",
+				"local/register.go", "	d.Port = api.DefaultPort(d.Port, d.Ports)\n", "",
+			},
+			{
+				"named-port-ignored", "DNS", dnsScenario,
+				"the SRV records for the name of a port have the default port",
+				"dns/lookup.go", "			n.Service.Port = n.Service.Ports[i].Port\n", "",
+			},
 			{
 				"ptr-with-node-ttl", "DNS", dnsScenario,
 				"PTR records have the TTL of `node_ttl` instead of 0",

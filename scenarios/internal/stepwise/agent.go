@@ -79,6 +79,7 @@ func (r *Run) sendToAgent(s spec.Step) (response steps.Response, isModelled bool
 	switch {
 	case status != 0:
 		a.dns.Writes = writes
+		r.noteEarlierRelease()
 		return response, true, breaks(invariant.ModelOfDNS, response.Meets(spec.Step{Status: status}))
 	case restores(s) && response.Status == http.StatusOK:
 		a.dns.Writes = a.snapshots[s.Body]
@@ -99,6 +100,7 @@ func (r *Run) avoidDeadlines() error {
 
 // advanceAgent gives the model the probes and the time that have passed.
 func (r *Run) advanceAgent() (err error) {
+	r.agent.MayBeEarlier = !r.AllUpgraded([]string{modelled})
 	for _, p := range r.outside.Probes {
 		err = cmp.Or(err, r.agent.Probed(p))
 	}
@@ -230,6 +232,7 @@ func (r *Run) checkDNS(s spec.Step) error {
 	c := &r.agent.dns
 	c.Known = len(c.Writes)
 	c.MayDisplace = r.Plan.Scenario.Upgrades()
+	r.noteEarlierRelease()
 	for i, name := range r.Plan.ServerNames() {
 		c.Servers[name] = cluster.Address(0, i+1)[0].String()
 	}
@@ -238,4 +241,12 @@ func (r *Run) checkDNS(s spec.Step) error {
 		err = c.Check(q, response)
 	}
 	return breaks(invariant.ModelOfDNS, err)
+}
+
+// noteEarlierRelease tells the model of DNS if an earlier release may handle the current step. That is not taken back,
+// since an upgrade does not change what the catalog has stored.
+func (r *Run) noteEarlierRelease() {
+	if !r.AllUpgraded(r.Names()) {
+		r.agent.dns.MayBeEarlier = true
+	}
 }

@@ -119,6 +119,11 @@ func (r Registry) addService(d serviceSpec, removeOtherChecks bool) (checks []st
 		Service: d.Name, Address: d.Address, Port: d.Port, Tags: d.Tags, Meta: d.Meta, Weights: cmp.Or(d.Weights, weights{1, 1}),
 		TaggedAddresses: d.TaggedAddresses, EnableTagOverride: d.EnableTagOverride, placement: d.placement,
 	}
+	if s.Port == 0 && s.defaultPort() != 0 {
+		s.earlier = new(s)
+		s.earlier.TaggedAddresses = withDefaultAddresses(s)
+		s.Port = s.defaultPort()
+	}
 	s.TaggedAddresses = withDefaultAddresses(s)
 	r.Services[id] = s
 	for i, c := range d.allChecks() {

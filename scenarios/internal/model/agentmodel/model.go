@@ -35,9 +35,10 @@ type Service struct {
 	placement
 
 	fromFile bool
+	earlier  *Service // as releases up to 0.9.0 show it, if they lack its default port
 }
 
-// placement has the fields of a service that an agent only passes on.
+// placement has the fields of a service that an agent passes on as they are.
 type placement struct {
 	SocketPath string   `json:",omitzero"`
 	Ports      []port   `json:",omitzero"`
@@ -48,6 +49,16 @@ type port struct {
 	Name    string
 	Port    int
 	Default bool
+}
+
+// defaultPort returns the number of the first default port, or 0.
+func (p placement) defaultPort() int {
+	for _, named := range p.Ports {
+		if named.Default && named.Port > 0 && named.Port <= 65535 {
+			return named.Port
+		}
+	}
+	return 0
 }
 
 type locality struct{ Region, Zone string }
@@ -85,6 +96,8 @@ type Registry struct {
 	// LeavesNodeMaintenance says that somebody else sets the node's maintenance mode. The model then neither changes nor
 	// predicts that mode.
 	LeavesNodeMaintenance bool
+	// MayBeEarlier says that the agent may run a release up to 0.9.0, in which a default port does not fill Port.
+	MayBeEarlier bool
 }
 
 func newRegistry() Registry {

@@ -93,3 +93,24 @@ func TestNodeMaintenanceOfAnotherClient(t *testing.T) {
 		m.Commit(c)
 	}
 }
+
+func TestDefaultPort(t *testing.T) {
+	ports := placement{Ports: []port{{"admin", 81, false}, {"http", 80, true}}}
+	body := marshal(serviceSpec{Name: namedID, placement: ports})
+	r := newRegistry().Interpret("/v1/agent/service/register", body).after
+	for _, c := range []struct {
+		port            int
+		earlier, wantOK bool
+	}{
+		{port: 80, wantOK: true},
+		{port: 0},
+		{port: 0, earlier: true, wantOK: true},
+		{port: 81, earlier: true},
+	} {
+		r.MayBeEarlier = c.earlier
+		got := Service{Service: namedID, Port: c.port, Weights: weights{1, 1}, placement: ports}
+		if err := r.Compare(Own(map[string]Service{namedID: got}, nil), nil); (err == nil) != c.wantOK {
+			t.Errorf("%+v: Compare() = %v, want success: %t", c, err, c.wantOK)
+		}
+	}
+}

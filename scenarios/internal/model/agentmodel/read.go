@@ -56,7 +56,8 @@ func Own(services map[string]Service, checks []ListedCheck) Registry {
 // Compare returns the first difference of got from r. It ignores the outputs of the checks in anyOutput.
 func (r Registry) Compare(got Registry, anyOutput []string) error {
 	for _, id := range keys(r.Services, got.Services) {
-		if err := compare(got.Services[id], r.Services[id], got.hasService(id), r.hasService(id)); err != nil {
+		want := r.expectedService(id, got.Services[id])
+		if err := compare(got.Services[id], want, got.hasService(id), r.hasService(id)); err != nil {
 			return mismatch.In(err, "the service %q", id)
 		}
 	}
@@ -73,6 +74,15 @@ func (r Registry) Compare(got Registry, anyOutput []string) error {
 		}
 	}
 	return nil
+}
+
+// expectedService returns the service with which to compare the one that the agent shows.
+func (r Registry) expectedService(id string, got Service) Service {
+	want := r.Services[id]
+	if r.MayBeEarlier && want.earlier != nil && got.Port == 0 {
+		return *want.earlier
+	}
+	return want
 }
 
 // compare is like difference, for objects that may not exist.
@@ -141,7 +151,7 @@ func (r Registry) checkService(id string, status int, body []byte) error {
 	if err := json.Unmarshal(body, &got); err != nil {
 		return err
 	}
-	return mismatch.In(difference(got, r.Services[id]), "the service")
+	return mismatch.In(difference(got, r.expectedService(id, got)), "the service")
 }
 
 // checkHealth checks the health of the selected services. The worst one decides the status of the response.
@@ -175,7 +185,8 @@ func (r Registry) checkHealth(selects func(id string, s Service) bool, status in
 		code := map[string]int{passing: http.StatusOK, warning: http.StatusTooManyRequests}[h.AggregatedStatus]
 		worst = max(worst, cmp.Or(code, http.StatusServiceUnavailable))
 	}
-	return cmp.Or(Registry{Services: want.Services}.Compare(Registry{Services: services}, nil), checkStatus(status, worst))
+	want.Checks = nil // compared above
+	return cmp.Or(want.Compare(Registry{Services: services}, nil), checkStatus(status, worst))
 }
 
 // plainService can be embedded without hiding the field Service.

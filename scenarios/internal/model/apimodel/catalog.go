@@ -36,11 +36,18 @@ type service struct {
 	TaggedAddresses   map[string]serviceAddress
 	Meta              map[string]string
 	Port              int
+	Ports             []namedPort `json:",omitzero"`
 	SocketPath        string
 	Weights           weights
 	EnableTagOverride bool
 	Proxy             *proxy `json:",omitzero"`
 	indexes
+}
+
+type namedPort struct {
+	Name    string
+	Port    int
+	Default bool
 }
 
 type proxy struct {
@@ -58,8 +65,14 @@ type serviceAddress struct {
 
 type weights struct{ Passing, Warning int }
 
-// withDefaults returns the service with the default weights, unless its own are valid.
+// withDefaults returns the service with the default weights, unless its own are valid. Without a Port, it gets the first
+// valid default among its named ports.
 func (v service) withDefaults() service {
+	for _, p := range v.Ports {
+		if p.Default && p.Port > 0 && p.Port <= 65535 {
+			v.Port = cmp.Or(v.Port, p.Port)
+		}
+	}
 	if w := v.Weights; w.Passing < 1 || w.Passing > 65535 || w.Warning < 0 || w.Warning > 65535 {
 		v.Weights = weights{1, 1}
 	}

@@ -13,6 +13,7 @@ import (
 type Features struct {
 	ACLs      bool
 	Autopilot bool // set only if the autopilot configuration is the default and no other client changes it
+	Ports     bool // services may have named ports, whose default releases up to 0.9.0 ignore
 }
 
 // A Generator generates the requests of all clients of one history. It is not safe for concurrent use.

@@ -88,6 +88,10 @@ func (g *Generator) service() service {
 		v.Meta = g.meta()
 	case 6:
 		v.Port = pick(g, 0, 80, 443)
+		if g.features.Ports {
+			v.Ports = pick(g, nil, []namedPort{{"admin", 81, false}}, []namedPort{{"admin", 81, false}, {"http", 8080, true}})
+			v.Port = pick(g, 0, v.Port)
+		}
 	case 7:
 		v.SocketPath = pick(g, "", "/run/a.sock")
 	case 8:

@@ -72,6 +72,7 @@ type catalogInstance struct {
 	ServiceWeights                         weights
 	ServiceMeta                            map[string]string
 	ServicePort                            int
+	ServicePorts                           []namedPort
 	ServiceSocketPath                      string
 	ServiceEnableTagOverride               bool
 	ServiceProxy                           *proxy
@@ -81,7 +82,7 @@ type catalogInstance struct {
 func (i instance) flat() catalogInstance {
 	n, v := i.Node, i.Service
 	return catalogInstance{n.ID, n.Node, n.Address, n.Datacenter, n.TaggedAddresses, n.Meta, v.ID, v.Service, v.Address,
-		v.Tags, v.TaggedAddresses, v.Weights, v.Meta, v.Port, v.SocketPath, v.EnableTagOverride, v.Proxy, v.indexes}
+		v.Tags, v.TaggedAddresses, v.Weights, v.Meta, v.Port, v.Ports, v.SocketPath, v.EnableTagOverride, v.Proxy, v.indexes}
 }
 
 // instances returns the instances of a service, or of all services if name is empty, sorted by node and ID.

@@ -7,7 +7,7 @@ import (
 )
 
 func TestParseReadsWhatIsGenerated(t *testing.T) {
-	f := Features{ACLs: true, Autopilot: true}
+	f := Features{ACLs: true, Autopilot: true, Ports: true}
 	q := NewSequence(time.Time{}, f, ACLSettings{})
 	for seed := range uint64(10) {
 		g := NewGenerator(rand.New(rand.NewPCG(seed, 0)), f)

@@ -96,7 +96,9 @@ func (v view) reply() reply {
 	}
 	switch v.kind {
 	case ofService:
-		return v.instancesReply(v.instances(v.subject, v.tags, v.Settings.OnlyPassing, nil), v.Settings.serviceTTL(v.subject))
+		instances := v.instances(v.subject, v.tags, v.Settings.OnlyPassing, nil)
+		lacksPort := func(i instance) bool { return v.port != "" && i.portNumber(v.port) == 0 }
+		return v.instancesReply(slices.DeleteFunc(instances, lacksPort), v.Settings.serviceTTL(v.subject))
 	case ofNode:
 		return v.nodeReply()
 	case ofQuery:
@@ -211,6 +213,23 @@ func (s *service) address(qtype uint16) string {
 	return preferred(qtype, s.Address, s.TaggedAddresses["lan_ipv4"].Address, s.TaggedAddresses["lan_ipv6"].Address)
 }
 
+// portNumber returns the port with a name, or 0. The empty name stands for Port or, without one, for the default port.
+func (s *service) portNumber(name string) int {
+	if name == "" && s.Port != 0 {
+		return s.Port
+	}
+	for _, p := range s.Ports {
+		isMeant := p.Default
+		if name != "" {
+			isMeant = strings.EqualFold(p.Name, name)
+		}
+		if isMeant && p.Port > 0 && p.Port <= 65535 {
+			return p.Port
+		}
+	}
+	return 0
+}
+
 // isHost reports whether an address of a zone is a host name.
 func isHost(address string) bool { return strings.HasSuffix(address, ".") }
 
@@ -281,7 +300,7 @@ func (v view) srv(i instance, address string, ttl int) entry {
 	if v.Settings.NodeMetaTXT && nodeName != "" {
 		e.extra = append(e.extra, i.node.metadata(nodeName, ttl)...)
 	}
-	e.key = fmt.Sprint(i.Port, " ", target)
+	e.key = fmt.Sprint(i.portNumber(v.port), " ", target)
 	e.answer = []record{newRecord(v.name, ttl, dns.TypeSRV, fmt.Sprintf("1 %d %s", i.weight(), e.key))}
 	return e
 }

@@ -74,17 +74,19 @@ func TestTruncationOfOneOfTwoEqualInstances(t *testing.T) {
 	q := Question{name: "db.service.consul.", qtype: dns.TypeSRV, class: dns.ClassINET, domain: "consul.", subject: "db"}
 	db := &service{ID: "i", Service: "db", Address: "10.0.0.9", Port: 80}
 	for _, c := range []struct {
-		metaSize          int
-		truncated, wantOK bool
+		metaSize                   int
+		earlier, truncated, wantOK bool
 	}{
-		{metaSize: 500, truncated: true, wantOK: true},  // the agent chose n1, whose TXT record does not fit
-		{metaSize: 500, truncated: false, wantOK: true}, // it chose n2
-		{metaSize: 5, truncated: true, wantOK: false},
+		{metaSize: 500, truncated: false, wantOK: true},
+		{metaSize: 500, truncated: true, wantOK: false},
+		{metaSize: 500, earlier: true, truncated: true, wantOK: true},  // the agent chose n1, whose TXT record does not fit
+		{metaSize: 500, earlier: true, truncated: false, wantOK: true}, // it chose n2
+		{metaSize: 5, earlier: true, truncated: true, wantOK: false},
 	} {
 		n1 := &node{Node: "n1", Address: "10.0.0.1", NodeMeta: map[string]string{"k": strings.Repeat("x", c.metaSize)}}
 		n2 := &node{Node: "n2", Address: "10.0.0.2"}
 		writes := []Write{{node: n1}, {node: n2}, {node: n1, service: db}, {node: n2, service: db}}
-		conditions := &Conditions{Writes: writes, Known: len(writes)}
+		conditions := &Conditions{Writes: writes, Known: len(writes), MayBeEarlier: c.earlier}
 		conditions.Settings.DisableCompression = true
 		conditions.Settings.EnableTruncate = true
 		conditions.Settings.NodeMetaTXT = true
@@ -99,7 +101,7 @@ func TestTruncationOfOneOfTwoEqualInstances(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := conditions.Check(q, response); (err == nil) != c.wantOK {
-			t.Errorf("%d bytes of metadata, TC %t: Check() = %v, want success: %t", c.metaSize, c.truncated, err, c.wantOK)
+			t.Errorf("%+v: Check() = %v, want success: %t", c, err, c.wantOK)
 		}
 	}
 }
@@ -144,6 +146,42 @@ func TestMetadataGoesBeforeAnInstance(t *testing.T) {
 		}
 		if err := conditions.Check(q, response); (err == nil) != c.wantOK {
 			t.Errorf("%s: Check() = %v, want success: %t", name, err, c.wantOK)
+		}
+	}
+}
+
+func TestPorts(t *testing.T) {
+	n := &node{Node: "n1", Address: "10.0.0.1"}
+	db := &service{ID: "i", Service: "db", Ports: []port{{"admin", 81, false}, {"http", 80, true}}}
+	for _, c := range []struct {
+		name, port      string
+		earlier, wantOK bool
+	}{
+		{name: "db.service.consul.", port: "80", wantOK: true},
+		{name: "db.service.consul.", port: "0"},
+		{name: "db.service.consul.", port: "0", earlier: true, wantOK: true},
+		{name: "db.service.admin.port.consul.", port: "81", wantOK: true},
+		{name: "db.service.admin.port.consul.", port: "80"},
+		{name: "db.service.other.port.consul.", port: "80"},
+	} {
+		conditions := &Conditions{Writes: []Write{{node: n}, {node: n, service: db}}, Known: 2, MayBeEarlier: c.earlier}
+		conditions.Settings.Domain = "consul."
+		conditions.Settings.DisableCompression = true
+		q, err := ParseQuestion(c.name+" SRV", conditions.Settings)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		m := new(dns.Msg).SetReply(q.Msg())
+		m.Authoritative = true
+		m.Answer = parse(t, []string{c.name + " 0 SRV 1 0 " + c.port + " n1.node.dc1.consul."})
+		m.Extra = parse(t, []string{"n1.node.dc1.consul. 0 A 10.0.0.1"})
+		response, err := m.Pack()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := conditions.Check(q, response); (err == nil) != c.wantOK {
+			t.Errorf("%+v: Check() = %v, want success: %t", c, err, c.wantOK)
 		}
 	}
 }

@@ -46,6 +46,7 @@ type Question struct {
 	domain    string
 	subject   string // the name of the service, node or query
 	tags      []string
+	port      string // the name of a port of the service
 	ip        netip.Addr
 	elsewhere bool // about a datacenter that does not exist
 }
@@ -104,6 +105,9 @@ func (z *Zone) name(rng *rand.Rand, s Settings, q *Question) {
 	switch q.kind {
 	case ofService:
 		q.subject = serviceName
+		if q.port = pick(rng, "", "", "", "", "", "http", "admin", "other"); q.port != "" {
+			suffix = q.withPort(rng, suffix)
+		}
 		q.name = q.serviceLabels(rng, s) + suffix
 	case ofNode:
 		q.subject = pick(rng, z.Nodes...)
@@ -117,7 +121,9 @@ func (z *Zone) name(rng *rand.Rand, s Settings, q *Question) {
 		q.name, q.qtype = q.domain, pick(rng, dns.TypeSOA, dns.TypeNS, dns.TypeANY, q.qtype)
 	case nonTerminal:
 		q.name = pick(rng, pick(rng, "service", "node", "query", "_tcp.service")+suffix,
-			pick(rng, "dc.", datacenter+".", datacenter+".dc.")+q.domain)
+			pick(rng, "dc.", datacenter+".", datacenter+".dc.")+q.domain,
+			pick(rng, "port", "http.port", "service.http.port")+suffix,
+			pick(rng, "dc", datacenter+".dc")+".http.port."+q.domain)
 	case nonexistent:
 		q.name = pick(rng, "nowhere", "service.nowhere", "a.b.c", "zz.addr", "0a00.addr", serviceName+".service.a.b",
 			serviceName+".connect", serviceName+".virtual", serviceName+".ingress") + "." + q.domain
@@ -127,6 +133,15 @@ func (z *Zone) name(rng *rand.Rand, s Settings, q *Question) {
 	case external:
 		q.name = pick(rng, externalHost, externalHost, missingHost, "xconsul.")
 	}
+}
+
+// withPort adds the labels of the port to those of the datacenter and the domain. They may come before or after DC.dc.
+func (q *Question) withPort(rng *rand.Rand, suffix string) string {
+	labels := "." + q.port + ".port"
+	if dc, isExplicit := strings.CutSuffix(suffix, ".dc."+q.domain); isExplicit && rng.IntN(2) == 0 {
+		return dc + ".dc" + labels + "." + q.domain
+	}
+	return labels + suffix
 }
 
 // serviceLabels chooses the tags of a question about a service, and returns the labels before the datacenter.

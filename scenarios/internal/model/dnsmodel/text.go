@@ -100,12 +100,16 @@ func (q *Question) interpretLabels(labels []string, s Settings) kind {
 		return ofDomain
 	case at < 0 && underscored:
 		labels, at = slices.Insert(labels, 2, "service"), 2
-	case at < 0 && slices.Contains([]string{"dc", datacenter, datacenter + ".dc"}, strings.Join(labels, ".")):
+	case at < 0 && isParent(labels):
 		return nonTerminal
 	case at < 0:
 		return nonexistent
 	}
-	subject, keyword, dc := labels[:at], labels[at], strings.TrimSuffix(strings.Join(labels[at+1:], "."), ".dc")
+	subject, keyword, scope := labels[:at], labels[at], labels[at+1:]
+	if keyword == "service" {
+		q.port, scope = cutPort(scope)
+	}
+	dc := strings.TrimSuffix(strings.Join(scope, "."), ".dc")
 	isHere, lacksSubject := dc == "" || dc == datacenter, at == 0 || at == 1 && labels[0] == "_tcp"
 	switch q.ip = hexAddress(labels[0]); {
 	case keyword == "addr" && q.ip.IsValid():
@@ -130,6 +134,29 @@ func (q *Question) interpretLabels(labels []string, s Settings) kind {
 		q.tags = []string{strings.Join(q.tags, ".")}
 	}
 	return ofService
+}
+
+// cutPort removes PORT.port from the labels that follow "service". It comes first, or after DC.dc.
+func cutPort(labels []string) (port string, rest []string) {
+	switch {
+	case len(labels) >= 2 && labels[1] == "port":
+		return labels[0], labels[2:]
+	case len(labels) == 4 && labels[1] == "dc" && labels[3] == "port":
+		return labels[2], labels[:2]
+	}
+	return "", labels
+}
+
+// isParent reports whether labels without a keyword are the end of a name in the model's datacenter.
+func isParent(labels []string) bool {
+	switch labels[0] {
+	case "dc":
+		labels = slices.Concat([]string{datacenter}, labels)
+	case "port":
+		labels = slices.Concat([]string{"any"}, labels)
+	}
+	_, labels = cutPort(labels)
+	return slices.Contains([]string{"", datacenter, datacenter + ".dc"}, strings.Join(labels, "."))
 }
 
 // Append is the inverse of [Write.Request]. If the request is a write of a zone whose nodes begin with prefix, it

@@ -16,6 +16,7 @@ func TestParseQuestionFindsTheGeneratedMeaning(t *testing.T) {
 			got, err := ParseQuestion(want.String(), s)
 			hasAddress := want.kind == reverse || want.kind == ofAddress
 			if err != nil || got.String() != want.String() || got.kind != want.kind || got.elsewhere != want.elsewhere ||
+				want.kind == ofService && got.port != want.port ||
 				!strings.EqualFold(got.subject, want.subject) || !slices.Equal(got.tags, want.tags) || hasAddress && got.ip != want.ip {
 				t.Fatalf("ParseQuestion(%q) = %#v, %v; want %#v", want, got, err, want)
 			}

@@ -34,9 +34,15 @@ type (
 	service struct {
 		ID, Service, Address string
 		Port                 int
+		Ports                []port `json:",omitempty"`
 		Tags                 []string
 		TaggedAddresses      map[string]struct{ Address string }
 		Weights              struct{ Passing, Warning int }
+	}
+	port struct {
+		Name    string
+		Port    int
+		Default bool
 	}
 	check        struct{ CheckID, Name, ServiceID, Status string }
 	registration struct {
@@ -164,6 +170,10 @@ func (z *Zone) newService(rng *rand.Rand, id string) *service {
 		ID: id, Service: pick(rng, z.services[0], z.services[0], pick(rng, z.services...)),
 		Address: pick(rng, "", z.address(rng), z.address(rng)), Port: pick(rng, 80, 81, 65535),
 		TaggedAddresses: map[string]struct{ Address string }{},
+	}
+	if rng.IntN(2) == 0 {
+		s.Port = pick(rng, 0, 0, s.Port)
+		s.Ports = pick(rng, []port{{"Admin", 9000, false}, {"http", 8080, true}}, []port{{"http", 80, true}}, []port{{"admin", 81, false}})
 	}
 	for _, tag := range []string{"a", "B", "a.b", "udp"} {
 		if rng.IntN(2) == 0 {
