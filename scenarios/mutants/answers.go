@@ -50,8 +50,8 @@ func answerMutants() []Mutant {
 			},
 			{ // Release 0.9.0 had this one.
 				"default-port-ignored", "DNS", dnsScenario,
-				"an agent's service with `ports` has port 0 instead of its default port",
-				"local/register.go", "	d.Port = api.DefaultPort(d.Port, d.Ports)\n", "",
+				"a service with `ports` has port 0 instead of its default port",
+				"api/mesh.go", "if p.Default && p.Valid() {", "if p.Default && !p.Valid() {",
 			},
 			{
 				"named-port-ignored", "DNS", dnsScenario,
