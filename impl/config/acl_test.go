@@ -43,3 +43,37 @@ func TestInvalidACLSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestOldTokenKeysApplyWithoutACLs(t *testing.T) {
+	c, err := load(t, "-data-dir", "/d", "-hcl", `acl_token = "d" acl_agent_token = "a" acl_master_token = "m" acl_ttl = "1h"`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := config.Default().ACL
+	want.Tokens = config.ACLTokens{Default: "d", Agent: "a"}
+	if c.ACL != want {
+		t.Errorf("ACL = %+v, want %+v", c.ACL, want)
+	}
+}
+
+func TestWarningOfLongTokenTTL(t *testing.T) {
+	for settings, want := range map[string]bool{
+		`acl { enabled = true }`:                                     false,
+		`acl { enabled = true token_ttl = "30s" }`:                   false,
+		`acl { enabled = true token_ttl = "31s" }`:                   true,
+		`acl { enabled = true } acl_ttl = "1h"`:                      true,
+		`acl { enabled = true token_ttl = "1h" role_ttl = "5m" }`:    true,
+		`acl { enabled = true token_ttl = "1h" role_ttl = "10s" }`:   false,
+		`acl { enabled = true token_ttl = "1h" policy_ttl = "10m" }`: false,
+		`acl { enabled = true token_ttl = "1h" policy_ttl = "0s" }`:  false,
+		`acl { token_ttl = "1h" }`:                                   false,
+	} {
+		c, err := load(t, "-data-dir", "/d", "-hcl", settings)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Contains(strings.Join(c.Warnings, "\n"), "acl.policy_ttl"); got != want {
+			t.Errorf("load(%s): a warning names acl.policy_ttl = %t, want %t; Warnings = %q", settings, got, want, c.Warnings)
+		}
+	}
+}
