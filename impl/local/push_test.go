@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/fault"
 	"tribune/impl/local"
 )
 
@@ -68,6 +69,35 @@ func TestSyncIsLogged(t *testing.T) {
 			`"Synced node info"`, `"Synced service" service=web1`, `"Synced check" check=nameless`,
 			`"Deregistered service" service=web1`, `"Deregistered check" check=nameless`,
 		} {
+			if !strings.Contains(a.log.String(), want) {
+				a.Errorf("log lacks %s:\n%s", want, &a.log)
+			}
+		}
+	})
+}
+
+func TestDenialNamesWhatWasWritten(t *testing.T) {
+	withAgent(t, func(a *agent) {
+		a.must(a.AddService(web(ttl("alive")), false))
+		a.must(a.AddCheck(api.CheckDefinition{CheckID: "disk", Name: "disk", TTL: time.Hour}))
+		a.settle()
+		a.catalog.fail(fault.New(fault.Denied, "Permission denied"))
+		for _, c := range []struct {
+			change func()
+			want   string
+		}{
+			{func() { a.must(a.AddService(api.ServiceDefinition{Name: "db"}, false)) }, "register the service db"},
+			{func() { a.must(a.ServiceMaintenance("web1", true, "", "")) },
+				"register the check _service_maintenance:web1 of the service web1"},
+			{func() { a.must(a.NodeMaintenance(true, "", "")) }, "register the check _node_maintenance"},
+			{func() { a.SetNodeMeta(map[string]string{"rack": "r1"}) }, "register the node n1"},
+			{func() { a.must(a.RemoveCheck("disk")) }, "deregister the check disk"},
+			{func() { a.must(a.RemoveService("web1")) }, "deregister the service web1"},
+		} {
+			a.log.Reset()
+			c.change()
+			a.settle()
+			want := `denied a write of this agent" error="` + c.want + `: Permission denied"`
 			if !strings.Contains(a.log.String(), want) {
 				a.Errorf("log lacks %s:\n%s", want, &a.log)
 			}
