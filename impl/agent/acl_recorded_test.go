@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -90,7 +91,11 @@ func TestRecordedACLExchanges(t *testing.T) {
 	})
 }
 
-// TestRecordedDenials sends each request without a token, and with a token that has no permissions.
+// servedByAgent matches the requests whose token no server sees.
+var servedByAgent = regexp.MustCompile(`^\w+ /(debug/|v1/(agent/|acl/|event/list|internal/acl/))`)
+
+// TestRecordedDenials sends each request without a token, and with a token that has no permissions. A client agent
+// without acl.enabled must respond alike, except to the requests that it serves itself.
 func TestRecordedDenials(t *testing.T) {
 	exchanges := readACLExchanges(t, "acl-matrix.jsonl")
 	withACLs(t, func(w *aclWorld) {
@@ -105,13 +110,23 @@ func TestRecordedDenials(t *testing.T) {
 			"410999df-35ef-68c4-08fd-0c50f1e52936": s.admin(query, "qtok", root).ID,
 		}
 		secret := s.admin("PUT /v1/acl/token {}").SecretID
+		disabled := w.client(2, aclsDisabled)
 		for _, e := range exchanges {
-			line := ids.translate(e.Request)
-			if r := s.expect(secret, line, e.Status, e.Response); r.filtered() != e.Filtered {
-				w.Errorf("%s: filtered = %v, want %v", line, r.filtered(), e.Filtered)
+			line, agents := ids.translate(e.Request), []aclAgent{s}
+			if !servedByAgent.MatchString(line) {
+				agents = append(agents, disabled)
 			}
-			if s.expect(anonymous, line, e.Anonymous, e.Response).filtered() {
-				w.Errorf("%s without a token: filtered = true, want false", line)
+			for _, a := range agents {
+				name, want := a.agent.Config().NodeName, e.Response
+				if strings.HasPrefix(line, "PUT /v1/session/create") { // on the agent's own node
+					want = strings.ReplaceAll(want, `"sa"`, strconv.Quote(name))
+				}
+				if r := a.expect(secret, line, e.Status, want); r.filtered() != e.Filtered {
+					w.Errorf("%s at %s: filtered = %v, want %v", line, name, r.filtered(), e.Filtered)
+				}
+				if a.expect(anonymous, line, e.Anonymous, want).filtered() {
+					w.Errorf("%s at %s without a token: filtered = true, want false", line, name)
+				}
 			}
 		}
 	})

@@ -305,8 +305,7 @@ func (s aclAgent) expectDNS(want int) {
 
 func TestACLsWaitForAllServers(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
-		const disabled = "acl { enabled = false }"
-		aclsOff := w.server(1, disabled)
+		aclsOff := w.server(1, aclsDisabled)
 		aclsOn := w.server(2, joinServer1)
 		aclsOn.expect(anonymous, "PUT /v1/acl/bootstrap", 500, "would ignore them: upgrade m1")
 		aclsOn.expect(anonymous, "PUT /v1/kv/a", 500, "would ignore them: upgrade m1")
@@ -318,7 +317,7 @@ func TestACLsWaitForAllServers(t *testing.T) {
 		aclsOn.admin("PUT /v1/kv/a")
 		aclsOn.expectDenied(anonymous, "PUT /v1/kv/a", "'key:write'")
 
-		w.server(3, joinServer1, disabled)
+		w.server(3, joinServer1, aclsDisabled)
 		time.Sleep(time.Minute)
 		first.expect(anonymous, "GET /v1/status/peers", 200, `["10.0.0.1:8300","10.0.0.2:8300"]`)
 
@@ -377,6 +376,72 @@ func TestTokenReplication(t *testing.T) {
 		promoted := w.server(2, `datacenter = "dc2" acl { tokens { initial_management = "" } }`)
 		promoted.admin("PUT /v1/kv/a")
 		promoted.expect(anonymous, "PUT /v1/acl/bootstrap", 403, "no longer allowed")
+	})
+}
+
+// A restart loses a replication token that was set through the API, so nothing maintains the copies of the global tokens.
+func TestSecondaryUsesCopiesOnlyWithoutItsPrimary(t *testing.T) {
+	const settings = `datacenter = "dc2" primary_datacenter = "dc1" retry_join_wan = ["10.0.0.1"] retry_interval_wan = "2s"
+		acl { enable_token_replication = true }`
+	const write = "PUT /v1/kv/a"
+	withACLs(t, func(w *aclWorld) {
+		primary, secondary := w.server(1), w.server(2, settings)
+		restart := func(more string) {
+			w.close(secondary.agent)
+			secondary = w.server(2, settings, more)
+		}
+		secondary.admin(`PUT /v1/agent/token/replication {"Token":%q}`, root)
+		valid := primary.grant("a", `key "a" { policy = "write" }`)
+		revoked := primary.admin("PUT /v1/acl/token/%s/clone", valid.AccessorID)
+		expiring := primary.admin(`PUT /v1/acl/token {"Policies":[{"Name":"a"}],"ExpirationTTL":"1m"}`)
+		time.Sleep(20 * time.Second)
+
+		restart("")
+		primary.admin("DELETE /v1/acl/token/%s", revoked.AccessorID)
+		secondary.expect(revoked.SecretID, write, 403, "ACL not found")
+
+		primary.labMachine.Cut()
+		for _, policy := range []string{"deny", "async-cache", "extend-cache"} {
+			restart(fmt.Sprintf("acl { down_policy = %q }", policy))
+			if policy == "deny" {
+				secondary.expect(valid.SecretID, write, 403, "primary-dc-down")
+			} else {
+				secondary.expect(valid.SecretID, write, 200, "true")
+			}
+		}
+		time.Sleep(time.Minute)
+		secondary.expectDenied(valid.SecretID, "PUT /v1/kv/b", "'key:write'")
+		secondary.expect(expiring.SecretID, write, 403, "ACL not found")
+		secondary.expect(unknownSecret, write, 403, "primary-dc-down")
+		secondary.expect(revoked.SecretID, write, 200, "true") // the limit that docs/acl.md states
+
+		time.AfterFunc(5*time.Second, primary.labMachine.Heal)
+		secondary.expect(revoked.SecretID, "GET /v1/kv/a?index=9999&wait=5m", 403, "ACL not found")
+	})
+}
+
+func TestCachedReadWithTokenOfOtherDatacenter(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		primary := w.server(1)
+		secondary := w.server(2, secondaryDC, "acl { enable_token_replication = true }")
+		agents := []aclAgent{primary, w.client(3), w.client(4, aclsDisabled)}
+		for _, path := range []string{"catalog/services", "catalog/service/consul", "health/service/consul"} {
+			line := "GET /v1/" + path + "?cached"
+			local := secondary.admin(`PUT /v1/acl/token {"Local":true,"ServiceIdentities":[{"ServiceName":"web"}]}`)
+			for _, a := range agents {
+				a.expect(local.SecretID, line+"&dc=dc2", 200, "consul")
+				a.expect(local.SecretID, line+"&dc=dc1", 403, "ACL not found")
+				a.expect(local.SecretID, line, 403, "ACL not found")
+				a.admin("%s&dc=dc2", line)
+				if got := a.send(root, line+"&dc=dc2").header.Get("X-Cache"); got != "HIT" {
+					w.Errorf("second %s&dc=dc2 with a global token: X-Cache = %q, want HIT", line, got)
+				}
+			}
+			secondary.admin("DELETE /v1/acl/token/%s", local.AccessorID)
+			for _, a := range agents {
+				a.expect(local.SecretID, line+"&dc=dc2", 403, "ACL not found")
+			}
+		}
 	})
 }
 

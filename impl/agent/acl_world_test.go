@@ -4,8 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -22,12 +24,13 @@ const (
 // aclWorld starts agents whose ACLs deny by default.
 type aclWorld struct {
 	world
-	started []*agent.Agent
+	started  []*agent.Agent
+	warnings map[*agent.Agent]*agentLog
 }
 
 func withACLs(t *testing.T, f func(w *aclWorld)) {
 	inWorld(t, func(w world) {
-		aw := &aclWorld{world: w}
+		aw := &aclWorld{world: w, warnings: map[*agent.Agent]*agentLog{}}
 		defer func() {
 			for _, a := range aw.started {
 				w.close(a)
@@ -43,12 +46,32 @@ type aclAgent struct {
 	agent *agent.Agent
 }
 
+// agentLog collects the lines that an agent logs.
+type agentLog struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (l *agentLog) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(p)
+}
+
+// count returns how often the log has a text.
+func (l *agentLog) count(text string) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return strings.Count(l.text.String(), text)
+}
+
 // server starts an agent on machine i, with further settings in HCL. It is a server unless they say
 // otherwise.
 func (w *aclWorld) server(i int, settings ...string) aclAgent {
 	w.Helper()
 	m := w.machine(i)
-	a := m.start(func(c *config.Config) {
+	log := &agentLog{}
+	c := m.config(func(c *config.Config) {
 		c.ACL.Enabled, c.ACL.DefaultPolicy, c.ACL.Tokens.InitialManagement = true, "deny", root
 		for _, s := range settings {
 			if err := c.Merge([]byte(s), false); err != nil {
@@ -56,8 +79,13 @@ func (w *aclWorld) server(i int, settings ...string) aclAgent {
 			}
 		}
 	})
+	a, err := m.tryStartWith(c, slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	if err != nil {
+		w.Fatal(err)
+	}
 	w.started = append(w.started, a)
 	time.Sleep(5 * time.Second) // for the agent to join and the servers to elect a leader
+	w.warnings[a] = log
 	return aclAgent{m, a}
 }
 

@@ -37,6 +37,12 @@ func (a *Agent) warnIfUnprotected() {
 	}
 }
 
+// warnOfDisabledACLs logs the warning of a client agent that lacks acl.enabled, although its servers enforce ACLs.
+func (a *Agent) warnOfDisabledACLs() {
+	a.log.Warn("the servers enforce ACLs, but this agent does not: set acl.enabled. Until then, anyone who reaches its " +
+		"HTTP API can use /v1/agent, list events, and fire events before the agent has joined")
+}
+
 func isExposed(l net.Listener) bool {
 	address, ok := l.Addr().(*net.TCPAddr)
 	return ok && !address.IP.IsLoopback()

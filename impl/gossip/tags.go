@@ -27,6 +27,7 @@ const (
 	tagExpect     = "expect"  // a server's bootstrap_expect
 	tagSole       = "sole"    // see Server.Sole
 	tagEra        = "era"     // see Server.Era
+	tagACLs       = "acls"    // whether a server enforces ACLs: "1" or "0"
 
 	tagSegment = "segment" // in Consul: the network segment, empty in the Community Edition
 
@@ -46,6 +47,17 @@ func Tags(datacenter, id, build string, advertise netip.AddrPort, port string) m
 	return tags
 }
 
+// AnnounceACLs adds to a server's tags whether it enforces ACLs.
+func AnnounceACLs(tags map[string]string, enforces bool) {
+	tags[tagACLs] = "0"
+	if enforces {
+		tags[tagACLs] = "1"
+	}
+}
+
+// EnforcesACLs reports whether the server with these tags enforces ACLs.
+func EnforcesACLs(tags map[string]string) bool { return tags[tagACLs] == "1" }
+
 // Server is a server, as known from gossip.
 type Server struct {
 	Name    string // node name
@@ -61,6 +73,8 @@ type Server struct {
 	ElectsEarly bool         // runs a release with early elections
 	Cluster     clusterid.ID // clusterid.None if it does not know its cluster
 	Era         uint64       // the number of recoveries in its cluster's past
+
+	EnforcesACLs bool // has acl.enabled
 }
 
 // ServerOf returns a member as a server; ok is false unless it is a server of the datacenter.
@@ -85,6 +99,8 @@ func ServerOf(m api.Member, datacenter string) (s Server, ok bool) {
 		ElectsEarly: electsEarly(m.Tags[api.ReleaseTag]),
 		Cluster:     clusterOf(m.Tags),
 		Era:         eraOf(m.Tags),
+
+		EnforcesACLs: EnforcesACLs(m.Tags),
 	}, true
 }
 

@@ -13,7 +13,6 @@ import (
 	"tribune/impl/fault"
 	"tribune/impl/fsm"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/acl/aclserver"
 	"tribune/impl/internal/acl/aclstate"
 	"tribune/impl/internal/feature"
 )
@@ -139,7 +138,7 @@ func (s *Server) eligibleServers() []gossip.Server {
 	}
 	enforced := s.config.ACL.Enabled && aclstate.Active(tx)
 	servers := s.servers() // first, so that none of them is new to serversWith
-	capable, enforcing := s.serversWith(inUse.AnnouncedIn), s.serversWith(aclserver.Enforces)
+	capable, enforcing := s.serversWith(inUse.AnnouncedIn), s.serversWith(gossip.EnforcesACLs)
 	group, _ := s.Raft().Servers() // after an error the group cannot be changed anyway
 	return slices.DeleteFunc(servers, func(server gossip.Server) bool {
 		if slices.ContainsFunc(group, func(m consensus.Server) bool { return m.ID == server.ID }) {

@@ -16,20 +16,6 @@ import (
 // So the leader commits the first ACL command only when all servers enforce them. A restore of a snapshot can bring in
 // tokens without this check.
 
-// tagEnforcesACLs is the gossip tag that says whether a server enforces ACLs: "1" or "0", as in Consul.
-const tagEnforcesACLs = "acls"
-
-// Announce adds to a server's gossip tags whether it enforces ACLs.
-func Announce(tags map[string]string, enforces bool) {
-	tags[tagEnforcesACLs] = "0"
-	if enforces {
-		tags[tagEnforcesACLs] = "1"
-	}
-}
-
-// Enforces reports whether the server with these gossip tags enforces ACLs.
-func Enforces(tags map[string]string) bool { return tags[tagEnforcesACLs] == "1" }
-
 // MembersChanged records which live servers ignore the ACLs that this one enforces.
 func (s *Service) MembersChanged() {
 	if !s.config.Enabled {
@@ -38,7 +24,7 @@ func (s *Service) MembersChanged() {
 	known, nonEnforcing := *s.nonEnforcing.Load(), map[string]string{}
 	for _, m := range s.config.Members() {
 		server, ok := gossip.ServerOf(m, s.config.Datacenter)
-		if !ok || m.Status != gossip.StatusAlive || Enforces(m.Tags) {
+		if !ok || m.Status != gossip.StatusAlive || server.EnforcesACLs {
 			continue
 		}
 		nonEnforcing[server.Address] = m.Name
@@ -84,7 +70,7 @@ func (s *Service) checkGroupEnforces() error {
 	}
 	enforcing := map[string]bool{}
 	for _, m := range s.config.Members() {
-		if server, ok := gossip.ServerOf(m, s.config.Datacenter); ok && Enforces(m.Tags) {
+		if server, ok := gossip.ServerOf(m, s.config.Datacenter); ok && server.EnforcesACLs {
 			enforcing[server.Address] = true
 		}
 	}
