@@ -34,7 +34,8 @@ func (c *Cluster) enableACLs(s *config.Config) {
 	if scenario.Config != nil {
 		return // the rest is the operator's choice
 	}
-	s.ACL.Enabled, s.ACL.TokenReplication = true, true
+	s.ACL.Enabled = s.NodeName != scenario.AgentWithoutACLs()
+	s.ACL.TokenReplication = true
 	s.ACL.TokenTTL = TokenTTL
 	if secret != "" {
 		s.ACL.DefaultPolicy = "deny"

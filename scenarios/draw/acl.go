@@ -20,4 +20,8 @@ func (d *generator) acls() {
 		w.Groups = w.Groups.With(spec.Logins, 0)
 	}
 	a.ACLBootstrap = a.ACLBootstrap && len(d.s.Datacenters) == 0
+
+	wanted := a.ACLDisabledAgent || d.s.Storm && d.stream("agent without ACLs").IntN(3) == 0
+	possible := d.s.HasACLs() && d.s.Topology.Agents > 0 && !d.s.Upgrades()
+	a.ACLDisabledAgent = wanted && possible
 }

@@ -99,6 +99,7 @@ func clearFuncs() map[string]func(*spec.Scenario) {
 		"Servers": func(s *spec.Scenario) { s.Topology.Servers = 0 },
 		"Agents": func(s *spec.Scenario) {
 			s.Topology.Agents = 0
+			s.Agent.ACLDisabledAgent = false
 			s.Faults = nil
 			s.Workload.Via = ""
 			s.Workload.Sessions = ""
@@ -139,7 +140,12 @@ func clearFuncs() map[string]func(*spec.Scenario) {
 		"On":      func(s *spec.Scenario) { s.Faults = nil },
 	}
 	for _, g := range workload.Groups() {
-		all[g.Key] = func(s *spec.Scenario) { s.Workload.Groups = s.Workload.Groups.With(g.Key, 0) }
+		all[g.Key] = func(s *spec.Scenario) {
+			s.Workload.Groups = s.Workload.Groups.With(g.Key, 0)
+			if g.Key == spec.Tenants || g.Key == spec.Logins { // they enable ACLs
+				s.Agent.ACLDisabledAgent = false
+			}
+		}
 	}
 	return all
 }

@@ -46,6 +46,12 @@ func aclMutants() []Mutant {
 		e.Permissions, e.Expires = acl.New(c.config.Env, e.Permissions.Accessor()), time.Now().Add(time.Hour)
 `,
 			}),
+		mutant("event-unchecked", "acl-disabled-agent.yaml", "",
+			"a client agent without acl.enabled fires events although its servers would deny them", overlay.Patch{
+				File: "tribune/impl/agent/events.go",
+				Old:  "TokensAreChecked: a.tokensAreChecked,",
+				New:  "ViaServers: c.ACL.Enabled,",
+			}),
 		mutant("concurrent-bootstraps", "acl-bootstrap.yaml", "",
 			"the state machine does not check that an ACL bootstrap is the first, so concurrent ones all succeed",
 			overlay.Patch{

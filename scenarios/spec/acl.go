@@ -1,5 +1,7 @@
 package spec
 
+import "slices"
+
 // Tenants is the key of the group of clients that create, use and revoke ACL tokens. If a scenario has such clients,
 // the agents enforce ACLs.
 const Tenants = "tenants"
@@ -11,4 +13,21 @@ const Logins = "logins"
 func (s Scenario) HasACLs() bool {
 	return s.Workload.Groups[Tenants] > 0 || s.Workload.Groups[Logins] > 0 || s.HasAudit(AuditAgentPermissions) ||
 		s.HasAudit(AuditEqualQueries) || s.Stepwise.ACLs || s.Config != nil && s.Config.ACLs
+}
+
+// AgentWithoutACLs returns the client agent that lacks acl.enabled although all other agents have it, or "".
+func (s Scenario) AgentWithoutACLs() string {
+	if !s.Agent.ACLDisabledAgent || s.Topology.Agents == 0 {
+		return ""
+	}
+	return s.AgentNames()[s.Topology.Agents-1]
+}
+
+// ExceptAgentWithoutACLs returns the given agents but AgentWithoutACLs, for clients that need the ACL endpoints.
+func (s Scenario) ExceptAgentWithoutACLs(agents []string) []string {
+	i := slices.Index(agents, s.AgentWithoutACLs())
+	if i < 0 {
+		return agents
+	}
+	return slices.Concat(agents[:i], agents[i+1:])
 }

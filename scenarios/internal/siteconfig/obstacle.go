@@ -24,7 +24,7 @@ func Obstacle(s spec.Scenario) string {
 		return ofServers
 	}
 	return cmp.Or(missingFiles("client agents", client), gossipMismatch(server, client), tlsMismatch(server, client),
-		aclMismatch(server, client))
+		aclMismatch(s, server, client))
 }
 
 // SessionTTLMin returns the shortest TTL of a session that the servers of a scenario accept.
@@ -87,11 +87,13 @@ func tlsMismatch(server, client *config.Config) string {
 	return ""
 }
 
-// aclMismatch finds client agents whose requests the servers deny: an agent without ACLs has no default token.
-func aclMismatch(server, client *config.Config) string {
-	if server.ACL.Enabled && server.ACL.DefaultPolicy == "deny" && !client.ACL.Enabled {
-		return "the servers enforce ACLs with the default policy deny, but the client agents lack acl.enabled and so " +
-			"send no token; set acl.enabled on all agents"
+// aclMismatch finds client agents whose requests the servers deny: before 0.10.0, an agent without ACLs has no default
+// token.
+func aclMismatch(s spec.Scenario, server, client *config.Config) string {
+	serversDeny := server.ACL.Enabled && server.ACL.DefaultPolicy == "deny"
+	if serversDeny && !client.ACL.Enabled && s.Upgrades() {
+		return "the servers enforce ACLs with the default policy deny, but the client agents lack acl.enabled, without " +
+			"which an earlier release may send no token; set acl.enabled on all agents"
 	}
 	return ""
 }

@@ -162,6 +162,9 @@ func (r *Resolver) varyToken() {
 	if r.AdminSecret == "" || len(r.Plan.Scenario.Datacenters) > 0 { // the WAN workload relies on this agent's DNS
 		return
 	}
+	if r.agent.Name() == r.Plan.Scenario.AgentWithoutACLs() { // its tokens cannot be set through the API
+		return
+	}
 	switch r.asked {
 	case questionsPerZone / 2:
 		rules := r.zone.NewRules(r.rng)

@@ -52,7 +52,8 @@ func (w *workload) Start() []*sim.Node {
 		c := &client{methods: map[string]*method{}, waitingFor: "the end of its setup"}
 		w.all = append(w.all, c)
 		n.Start(func(ctx context.Context, h host.Host, _ *slog.Logger) (err error) {
-			if c.Client, err = w.NewClientOf(w.Plan.MemberNames(), 0, n.Name(), h.Network(), w.Cluster.Timeout()); err != nil {
+			agents := w.Plan.Scenario.ExceptAgentWithoutACLs(w.Plan.MemberNames())
+			if c.Client, err = w.NewClientOf(agents, 0, n.Name(), h.Network(), w.Cluster.Timeout()); err != nil {
 				return err
 			}
 			l, err := h.Network().Listen(ctx, "tcp", ":80")

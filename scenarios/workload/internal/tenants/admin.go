@@ -65,6 +65,7 @@ func (t *tenant) adminOptions(ctx context.Context) *api.WriteOptions {
 func (t *tenant) setUp(ctx context.Context) bool {
 	t.baseRules = append(t.randomRules(1),
 		aclmodel.Rule{Resource: "node", Prefix: true, Level: aclmodel.Read},
+		aclmodel.Rule{Resource: "event", Name: forbiddenEvent, Level: aclmodel.Deny},
 		aclmodel.Rule{Resource: "key", Name: t.watchedName(), Level: aclmodel.Read},
 		aclmodel.Rule{Resource: "service", Name: t.watchedName(), Level: aclmodel.Read})
 	// The data are created before the tenant's tokens, so any state of the primary datacenter that has one of

@@ -51,12 +51,13 @@ type tokenRequest struct {
 var (
 	txnRequest         = tokenRequest{name: "txn", resource: "key", level: aclmodel.Write, mode: modeConsistent, send: (*tenant).txn}
 	agentHealthRequest = tokenRequest{name: "agent health", resource: "service", mode: modeAgent, send: (*tenant).agentHealth}
+	getRequest         = tokenRequest{name: "get", resource: "key", send: (*tenant).getKey}
 	blockingRequest    = tokenRequest{name: "blocking get", resource: "key", blocks: true, send: (*tenant).awaitKey}
 
 	tokenRequests = []tokenRequest{
 		txnRequest,
 		agentHealthRequest,
-		{name: "get", resource: "key", send: (*tenant).getKey},
+		getRequest,
 		{name: "put", resource: "key", level: aclmodel.Write, mode: modeConsistent, send: (*tenant).putKey},
 		{name: "list keys", resource: "key", needsData: true, lists: true, send: (*tenant).listKeys},
 		{name: "register", resource: "service", level: aclmodel.Write, mode: modeConsistent, needsData: true, send: (*tenant).register},
@@ -114,7 +115,10 @@ func (t *tenant) pollAgent(ctx context.Context) {
 }
 
 func (t *tenant) useToken(ctx context.Context, tok *token) {
-	agentIndex := t.agentFor(tok.home)
+	t.useTokenAt(ctx, tok, t.agentFor(tok.home))
+}
+
+func (t *tenant) useTokenAt(ctx context.Context, tok *token, agentIndex int) {
 	for {
 		r := tokenRequests[t.Rand.IntN(len(tokenRequests))]
 		if r.lists && t.Plan.Scenario.Agent.ACLKeyList {
@@ -130,6 +134,9 @@ func (t *tenant) useToken(ctx context.Context, tok *token) {
 // use sends a request about a name to an agent, and keeps the response for checkUses. If the request
 // fails for a reason other than its token, use keeps nothing and returns an empty response.
 func (t *tenant) use(ctx context.Context, tok *token, agentIndex int, r tokenRequest, name string) aclmodel.Response {
+	if r.mode == modeAgent && t.lacksACLs(agentIndex) {
+		r = getRequest // that agent's own endpoints are open to all, so ask its servers about the key of the same name
+	}
 	if r.mode == "" {
 		r.mode = []tokenMode{modeConsistent, modeDefault, modeStale}[t.Rand.IntN(3)]
 	}
