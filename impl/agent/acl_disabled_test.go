@@ -3,6 +3,7 @@ package agent_test
 import (
 	"fmt"
 	"os"
+	"sync"
 	"testing"
 	"time"
 )
@@ -175,5 +176,22 @@ func TestAgentWithoutACLsKeepsCertificatesPerToken(t *testing.T) {
 		c.expectDenied(anonymous, line, "'service:write'")
 		c.expectDenied(s.serviceToken("db"), line, "'service:write'")
 		c.expect(web, line, 200, first.body)
+	})
+}
+
+func TestAgentWithoutACLsSharesNoCertificateWhileItJoins(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		web := w.server(1).serviceToken("web")
+		c := w.server(2, aclsDisabled, "server = false bootstrap_expect = 0")
+		const line = "GET /v1/agent/connect/ca/leaf/web"
+		var callers sync.WaitGroup
+		callers.Go(func() { c.expect(web, line, 200, "PRIVATE KEY") })
+		for range 5 { // each retries at other times, so some come after the one with the token
+			time.Sleep(70 * time.Millisecond)
+			callers.Go(func() { c.expectDenied(anonymous, line, "'service:write'") })
+		}
+		time.Sleep(time.Second)
+		c.admin("PUT /v1/agent/join/10.0.0.1")
+		callers.Wait()
 	})
 }
