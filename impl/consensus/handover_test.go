@@ -90,3 +90,17 @@ func TestLeaderOfTwoRemovesItselfOnlyWithItsFollower(t *testing.T) {
 		}
 	})
 }
+
+func TestLeaderGivesUpItsRemovalBehindAHangingEntry(t *testing.T) {
+	inGroupOfThree(t, func(t *testing.T, _ *group, leader *server, _ []*server) {
+		_, heal := leader.hangEntry()
+		defer heal()
+		defer time.AfterFunc(time.Minute, heal).Stop() // so that a wait without a limit ends too
+		time.Sleep(time.Second)
+		start := time.Now()
+		err := leader.node.RemoveServer(leader.id)
+		if took := time.Since(start); err == nil || took > 5*time.Second {
+			t.Errorf("RemoveServer(the leader) = %v after %v, want an error within 5s", err, took)
+		}
+	})
+}
