@@ -66,6 +66,7 @@ func TestNamesCannotControlTerminalOrForgeLines(t *testing.T) {
 		{"acl policy list", `200 [{"Name":TEXT,"Description":TEXT,"Datacenters":[TEXT]}]`},
 		{"keyring -list", `200 [{"Datacenter":TEXT,"Messages":{TEXT:TEXT},"Keys":{TEXT:1}}]`},
 		{"operator raft list-peers", `200 {"Servers":[{"Node":TEXT,"ID":TEXT}]}`},
+		{"operator raft verify", `200 {"Servers":[{"Node":TEXT,"Status":"agrees","Reason":TEXT}]}`},
 		{"operator autopilot state", `200 {"Leader":TEXT,"Voters":[TEXT],"Servers":{TEXT:{"Name":TEXT,"Version":TEXT}}}`},
 	} {
 		got := output(t, c.line, c.response, hostile, false)

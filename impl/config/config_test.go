@@ -243,7 +243,7 @@ func TestConsulDefaults(t *testing.T) {
 	want := []any{"dc1", "info", "0.0.0.0", "127.0.0.1", config.Ports{HTTP: 8500, DNS: 8600, Server: 8300,
 		SerfLAN: 8301}, 30 * time.Second, 0,
 		config.Leave{SkipOnInterrupt: true}, config.Raft{Multiplier: 5, SnapshotThreshold: 16384,
-			SnapshotInterval: 30 * time.Second, TrailingLogs: 10240}, 524288, true}
+			SnapshotInterval: 30 * time.Second, TrailingLogs: 10240, VerifyInterval: 10 * time.Minute}, 524288, true}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("fields of Default() = %v, want %v", got, want)
 	}

@@ -85,6 +85,11 @@ func testOperator(t *testing.T, c cluster) {
 	if err != nil || len(raft.Servers) != 1 || !raft.Servers[0].Leader {
 		t.Errorf("RaftGetConfiguration() = %+v, %v; want one server, the leader", raft, err)
 	}
+	var verification struct{ Servers []struct{ Status string } }
+	if _, err := c.client.Raw().Query("/v1/operator/raft/verify", &verification, nil); err != nil ||
+		len(verification.Servers) != 1 || verification.Servers[0].Status != "agrees" {
+		t.Errorf("GET /v1/operator/raft/verify = %+v, %v; want one server that agrees", verification, err)
+	}
 	if state, err := operator.AutopilotState(nil); err != nil || !state.Healthy || len(state.Voters) != 1 {
 		t.Errorf("AutopilotState() = %+v, %v; want one healthy voter", state, err)
 	}

@@ -43,15 +43,20 @@ func (b *rounds[Result]) take() *round[Result] {
 
 // run calls exchange for each requested round, one at a time, until ctx ends.
 func (b *rounds[Result]) run(ctx context.Context, exchange func() Result) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-b.kick:
-		}
-		runtime.Gosched() // on a busy server, the requests that are ready to run can still join
-		r := b.take()
-		r.result = exchange()
-		close(r.done)
+	for b.runNext(ctx, exchange) {
 	}
+}
+
+// runNext waits until a round is requested, and calls exchange for it. It returns false if ctx ends first.
+func (b *rounds[Result]) runNext(ctx context.Context, exchange func() Result) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-b.kick:
+	}
+	runtime.Gosched() // on a busy server, the requests that are ready to run can still join
+	r := b.take()
+	r.result = exchange()
+	close(r.done)
+	return true
 }

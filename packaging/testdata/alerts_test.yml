@@ -32,6 +32,32 @@ tests:
           - {labels: '{alertname="TribuneNoLeader"}', value: 1}
           - {labels: '{alertname="TribuneSnapshotOverdue"}', value: 1}
 
+  # The comparison of the servers' data. In "differs" and "skips", s2 takes over as the leader after 20 minutes, and
+  # needs a minute for its first round. "restarts" skips a server in two rounds. All is repaired after 50 minutes.
+  - interval: 1m
+    input_series:
+      - {series: 'consul_raft_verify_differing{job="differs", instance="s1"}', values: 0x9 1x9 0x40}
+      - {series: 'consul_raft_verify_differing{job="differs", instance="s2"}', values: 0x21 1x27 0x10}
+      - {series: 'consul_raft_verify_skipped{job="skips", instance="s1"}', values: 0x9 1x9 0x40}
+      - {series: 'consul_raft_verify_skipped{job="skips", instance="s2"}', values: 0x21 1x27 0x10}
+      - {series: 'consul_raft_verify_skipped{job="restarts", instance="s1"}', values: 0x9 1x19 0x30}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: &firingByJob count by (alertname, job) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 21m
+        expr: *firingByJob
+        exp_samples:
+          - {labels: '{alertname="TribuneServerDataDiffer", job="differs"}', value: 1}
+      - eval_time: 41m
+        expr: *firingByJob
+        exp_samples:
+          - {labels: '{alertname="TribuneServerDataDiffer", job="differs"}', value: 1}
+          - {labels: '{alertname="TribuneServerNotCompared", job="skips"}', value: 1}
+      - eval_time: 58m
+        expr: *firingByJob
+        exp_samples: []
+
   # Seconds until certificates expire: a year, ten days, an hour ago, no TLS, and auto_encrypt that works or fails.
   - interval: 1m
     input_series:
