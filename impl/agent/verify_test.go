@@ -153,6 +153,29 @@ func TestVerifyUnderWritesIsCompleteAndPaced(t *testing.T) {
 	})
 }
 
+func TestClientAgentWaitsForSlowVerify(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		s1, _, _ := w.votersWithKeys(`raft_verify_interval = "0s" disable_coordinates = true`)
+		client := w.client(4, `disable_coordinates = true`, fmt.Sprintf(`acl { tokens { agent = %q } }`, root))
+		client.await(time.Minute, "GET /v1/kv/public/a", "public/a")
+		time.Sleep(5 * time.Second) // until it has registered itself
+		s1.labMachine.Enter()
+		var wg sync.WaitGroup
+		wg.Go(func() { // a round of 9 s, and so a pause of 18 s
+			s1.agent.Server().Raft().Capture(func(uint64) { time.Sleep(9 * time.Second) })
+		})
+		time.Sleep(time.Millisecond)
+		s1.wantVerdicts(root, "s1 agrees, s2 agrees, s3 agrees")
+		wg.Wait()
+		began := time.Now()
+		client.wantVerdicts(root, "s1 agrees, s2 agrees, s3 agrees")
+		if waited := time.Since(began); waited < 16*time.Second {
+			w.Errorf("%s waits %v after a round of 9s, want longer than the timeout of other reads", verifyRoute, waited)
+		}
+		client.expect(root, "GET /v1/agent/metrics?format=prometheus", 200, "\nconsul_client_rpc_failed 0\n")
+	})
+}
+
 // TestVerifyRequestsOfStranger sends the requests between servers from another machine, as anybody can without TLS.
 func TestVerifyRequestsOfStranger(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {

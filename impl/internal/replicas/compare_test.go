@@ -50,13 +50,18 @@ func (f *fake) Remember(_ context.Context, req RememberRequest) (Findings, error
 
 func (f *fake) Rows(context.Context, RowsRequest) ([]Row, error) { return nil, errNoRound }
 
-// compare runs a round on fakes with the given states, which are named s0, s1 and so on.
+// compare runs a round on fakes with the given states, which have the IDs s0, s1 and so on.
 func compare(t *testing.T, fakes []fake, states string, leader int) *Round {
 	t.Helper()
 	var servers []Server
 	for i, state := range strings.Split(states, "") {
 		fakes[i].state = state
-		servers = append(servers, Server{Node: fmt.Sprint("s", i), Voter: state == strings.ToLower(state), Replica: &fakes[i]})
+		id := fmt.Sprint("s", i)
+		node := id
+		if state == "-" {
+			node += ":8300" // gossip may have forgotten its name
+		}
+		servers = append(servers, Server{Node: node, ID: id, Voter: state == strings.ToLower(state), Replica: &fakes[i]})
 	}
 	self := servers[leader]
 	round, err := Compare(t.Context(), self, slices.Delete(servers, leader, leader+1), func() (uint64, error) { return lastIndex, nil })
