@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -41,6 +42,10 @@ type snapshotStore struct {
 
 	renameMu sync.Mutex // held while a snapshot is renamed into place; see localSnapshot
 	newest   uint64     // the index of the last snapshot renamed since the store was opened
+
+	// start is the ID of the snapshot from which the server starts, or "" if it has none. It is nil before check, and
+	// once raft runs. See listStart.
+	start atomic.Pointer[string]
 }
 
 const retainedSnapshots = 2
@@ -180,6 +185,9 @@ func (sink *snapshotSink) rename() error {
 	}
 	sink.file = nil
 	s.newest = sink.index
+	if s.start.Load() != nil { // a recovery has written this one
+		s.start.Store(&sink.id)
+	}
 	if err := system.SyncDir(s.dir); err != nil {
 		return err
 	}
@@ -228,8 +236,11 @@ func (s *snapshotStore) reap() {
 	}
 }
 
-// List implements raft.SnapshotStore, newest first. Unreadable snapshots are logged and left out.
+// List implements raft.SnapshotStore, newest first. Once raft runs, unreadable snapshots are logged and left out.
 func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
+	if id := s.start.Load(); id != nil {
+		return s.listStart(*id)
+	}
 	names, err := s.names(snapshotSuffix)
 	if err != nil {
 		return nil, err
@@ -250,10 +261,28 @@ func (s *snapshotStore) List() ([]*raft.SnapshotMeta, error) {
 	return list, nil
 }
 
+// listStart lists only the snapshot that check has chosen. raft would take the newest that it can read, and a failing
+// disk may let it read another one than check did. After an older one, the log may lack committed entries. After a newer
+// one, raft skips entries that the replay has not applied.
+func (s *snapshotStore) listStart(id string) ([]*raft.SnapshotMeta, error) {
+	if id == "" {
+		return nil, nil
+	}
+	meta, r, err := s.Open(id)
+	if err != nil {
+		return nil, err
+	}
+	_ = r.Close() // opened read-only
+	return []*raft.SnapshotMeta{meta}, nil
+}
+
+// endStart makes List return all snapshots again.
+func (s *snapshotStore) endStart() { s.start.Store(nil) }
+
 // check returns an error if the snapshots and the log, which holds the entries first to last, do
 // not form a complete state. A corrupt snapshot is tolerated if the log has every entry from an older
 // snapshot (or from index 1) up to the corrupt snapshot's index. check returns the newest intact snapshot,
-// with index 0 if there is none.
+// with index 0 if there is none. Until endStart, List has no other.
 func (s *snapshotStore) check(first, last uint64) (intact raft.SnapshotMeta, err error) {
 	names, err := s.names(snapshotSuffix)
 	if err != nil {
@@ -285,6 +314,7 @@ func (s *snapshotStore) check(first, last uint64) (intact raft.SnapshotMeta, err
 	case first > intact.Index+1:
 		return intact, fmt.Errorf("%s holds no snapshot up to entry %d, where the log begins", s.dir, first)
 	}
+	s.start.Store(new(intact.ID))
 	return intact, nil
 }
 
