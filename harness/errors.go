@@ -6,6 +6,7 @@ import (
 
 	"tribune/internal/userfile"
 	"tribune/sim/casefile"
+	"tribune/sim/nemesis"
 )
 
 // origin is the file of a case; the zero value for a case that is not from a file.
@@ -37,7 +38,9 @@ func Load(file string) (Case, error) {
 	b, err := userfile.ReadFile(file)
 	if err == nil {
 		c.origin.file = file
-		c.origin.lines, err = casefile.Read(file, b, &c)
+		var source casefile.Source
+		source, err = casefile.Options{TakesKey: nemesis.Topology{}.TakesKey}.Read(file, b, &c)
+		c.origin.lines = source.Lines
 	}
 	return c, err
 }

@@ -1,12 +1,15 @@
 package format_test
 
 import (
+	"fmt"
 	"math"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
 	"tribune/scenarios/format"
+	"tribune/scenarios/spec"
 )
 
 func TestErrorsIncludeHints(t *testing.T) {
@@ -33,6 +36,41 @@ func TestErrorsIncludeHints(t *testing.T) {
 	} {
 		if _, err := format.Parse("x.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Parse(%q) = %v, want an error with %q", text, err, want)
+		}
+	}
+}
+
+func TestAdviceDependsOnTheKind(t *testing.T) {
+	for fault, want := range map[string]string{
+		"{kind: loss, direction: out}":             `unknown key "direction"; did you mean "to"? (`,
+		"{direction: out, Kind: Loss}":             `did you mean "to"? (`,
+		"{<<: {kind: loss}, direction: out}":       `did you mean "to"? (`,
+		"{kind: reject, direction: out}":           `did you mean "connections"? (`,
+		"{kind: partition, direction: out}":        `did you mean "to" or "cuts" or "connections"? (`,
+		"{kind: loss, rate: 1%, cuts: out}":        `takes no cuts; did you mean "to"?`,
+		"{kind: slow-link, delay: 1s}":             `did you mean "by"? (`,
+		"{kind: kill, delay: 1s}":                  `unknown key "delay" (`,
+		"{kind: replace, delay: 1s}":               `unknown key "delay" (`,
+		"{kind: transfer-leader, attempts: 2}":     `did you mean "retries"? (`,
+		"{rate: 1mbit, kind: throttle}":            `takes no rate; did you mean "bandwidth"? (`,
+		"{kind: throttle, target: s1, rate: 1000}": `needs bandwidth`,
+	} {
+		if _, err := format.Parse("x.yaml", []byte("faults: ["+fault+"]")); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("Parse() of the fault %s = %v, want an error with %q", fault, err, want)
+		}
+	}
+}
+
+func TestRefusalListsOnlyKeysOfTheKind(t *testing.T) {
+	for _, kind := range spec.Kinds() {
+		_, err := format.Parse("x.yaml", []byte("faults: [{frobnicate: 1, kind: "+kind.Name+"}]"))
+		_, list, _ := strings.Cut(fmt.Sprint(err), "(valid here: ")
+		listed := strings.Split(strings.TrimSuffix(list, ")"), ", ")
+		for _, key := range []string{"target", "with", "to", "rate", "by", "bandwidth", "connections", "retries"} {
+			want := slices.Contains(kind.Takes, key) || slices.Contains(kind.Takes, key+"!")
+			if slices.Contains(listed, key) != want {
+				t.Errorf("Parse() of a %s with an unknown key = %v; want that it lists %s: %t", kind.Name, err, key, want)
+			}
 		}
 	}
 }

@@ -3,6 +3,7 @@
 //   - parse.go: reading and writing; set.go: settings from a command line.
 //   - groups.go: the current and older keys of client groups.
 //   - applications.go, config.go, zones.go: the description of a site, and its files; zeros.go: keys with the value 0.
+//   - ambiguous.go: numbers that other tools read differently.
 //   - check.go: validation, with errors that name the line; acl.go, audits.go, branches.go, datacenters.go,
 //     steps.go and upgrade.go validate those parts of a scenario. Package features says which parts go together.
 package format
@@ -40,10 +41,12 @@ func ParseWith(file string, text []byte, settings []casefile.Setting) (*spec.Sce
 	s := spec.Defaults()
 	s.Recovery.Members.Duration = 0
 	s.Workload.Groups, s.Explore.Groups = allGroups[int](), allGroups[[]int]()
-	lines, err := casefile.ReadWith(file, text, &s, layerAgentSettings(settings))
+	options := casefile.Options{Settings: layerAgentSettings(settings), TakesKey: s.FaultTopology().TakesKey}
+	source, err := options.Read(file, text, &s)
 	if err != nil {
 		return nil, err
 	}
+	lines := source.Lines
 	err = cmp.Or(resolveGroups(file, "workload", s.Workload.Groups, lines),
 		resolveGroups(file, "explore", s.Explore.Groups, lines))
 	if err != nil {
@@ -60,6 +63,7 @@ func ParseWith(file string, text []byte, settings []casefile.Setting) (*spec.Sce
 	}
 	c := checker{file: file, lines: lines, scenario: &s}
 	c.readZeros()
+	s.Ambiguous = ambiguousNumbers(s, source.Numbers)
 	c.readConfig()
 	if !c.given("checks.lag") {
 		s.Checks.Lag.Duration = spec.DefaultLag(s.Agent.RaftMultiplier)

@@ -40,41 +40,61 @@ import (
 // struct, as do the keys that an inlined map holds before the call.
 //
 // Three tags are for error messages: "example" is a valid value, "accepts" describes all of them, and "hint" lists the
-// words that people try instead of the key.
+// words that people try instead of the key. The tag kind:"true" marks the field for [Options.TakesKey].
 func Read(file string, text []byte, into any) (Lines, error) {
 	return ReadWith(file, text, into, nil)
 }
 
 // ReadWith is like [Read] for the file as the settings change it, in their order.
 func ReadWith(file string, text []byte, into any, settings []Setting) (Lines, error) {
-	lines, err := read(text, into, settings)
+	source, err := Options{Settings: settings}.Read(file, text, into)
+	return source.Lines, err
+}
+
+// Options are the details of reading a file.
+type Options struct {
+	Settings []Setting // they change the file, in their order
+	// TakesKey reports whether a struct of some kind accepts a key, so that errors point to no other. The kind is the value
+	// of the struct's field with the tag kind:"true". If TakesKey is nil, each kind accepts all keys.
+	TakesKey func(kind, key string) bool
+}
+
+// A Source says where and how a file gives its values.
+type Source struct {
+	Lines   Lines
+	Numbers map[string]string // by path: the spelling of a number that may have a fraction, such as "-60%"
+}
+
+// Read is like the function [Read], with these options.
+func (o Options) Read(file string, text []byte, into any) (Source, error) {
+	source, err := o.read(text, into)
 	var e *lineError
 	switch {
 	case errors.As(err, &e) && e.line > 0:
-		return nil, fmt.Errorf("%s:%d: %s", file, e.line, e.text)
+		return Source{}, fmt.Errorf("%s:%d: %s", file, e.line, e.text)
 	case err != nil:
-		return nil, fmt.Errorf("%s: %w", file, err)
+		return Source{}, fmt.Errorf("%s: %w", file, err)
 	}
-	return lines, nil
+	return source, nil
 }
 
-func read(data []byte, into any, settings []Setting) (Lines, error) {
+func (o Options) read(data []byte, into any) (Source, error) {
 	text, err := Text(data)
 	if err != nil {
-		return nil, err
+		return Source{}, err
 	}
 	document, err := parse(text)
 	if err != nil {
-		return nil, err
+		return Source{}, err
 	}
-	d := decoder{lines: Lines{}, anchors: findAnchors(document), isRelative: map[string]bool{},
-		known: keys("", reflect.ValueOf(into).Elem())}
-	for _, s := range settings {
+	d := decoder{lines: Lines{}, anchors: findAnchors(document), numbers: map[string]string{},
+		known: keys("", reflect.ValueOf(into).Elem()), takesKey: o.TakesKey}
+	for _, s := range o.Settings {
 		if document, err = d.apply(document, s); err != nil {
-			return nil, err
+			return Source{}, err
 		}
 	}
-	return d.lines, d.value("", document, reflect.ValueOf(into).Elem(), "")
+	return Source{d.lines, d.numbers}, d.value("", document, reflect.ValueOf(into).Elem(), "")
 }
 
 // Lines maps paths, such as faults[0].kind, to line numbers. That of a value from a [Setting] is negative.

@@ -93,7 +93,7 @@ func TestEverythingIsInAFocus(t *testing.T) {
 		".About", ".Topics", ".Storm", ".Plain", ".Schedule.Window", ".Branches", ".Explore.", ".Allow.", ".Strict", ".Seeds",
 		".Steps", ".Stepwise.Models", ".Recovery.", ".Checks.Sequential", ".Checks.Staleness", ".Checks.Durable", ".Checks.Leaks",
 		".Checks.Transactions", ".Checks.Locks", ".Checks.Invariants", ".Checks.Recovery", ".Checks.Exclusive", ".Limits",
-		".Zeros",
+		".Zeros", ".Ambiguous",
 	}
 	// These describe an operator's site, in place of the groups, latencies and settings that a focus chooses.
 	exempt = append(exempt, ".Topology.Zones", ".Network.RTT", ".Network.Lossless", ".Config", ".Applications")
