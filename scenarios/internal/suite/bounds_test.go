@@ -19,12 +19,30 @@ import (
 // storms vary and users copy. Each is about three times the worst value of
 //
 //	simctl run -brief -seeds 1..30 partition clock-skew packet-loss
-var bounds = map[string]map[measure.Name]float64{
-	"partition":  {measure.GossipConvergence: 60, measure.CoordinateError: 0.6},
-	"clock-skew": {measure.GossipConvergence: 20, measure.CoordinateError: 0.6},
-	// No seed had a wrong view, so this bound is wider: it allows for one.
-	// The error is relative to a round trip of 0.5 ms, and the fault delays packets by up to 30 ms until 6 s before the end.
-	"packet-loss": {measure.GossipConvergence: 10, measure.CoordinateError: 35},
+var bounds = map[string]map[measure.Name]bound{
+	"partition":  {measure.GossipConvergence: {max: 60}, measure.CoordinateError: {max: 0.6}},
+	"clock-skew": {measure.GossipConvergence: {max: 20}, measure.CoordinateError: {max: 0.6}},
+	"packet-loss": {
+		// No seed had a wrong view, so this bound is wider: it allows for one.
+		measure.GossipConvergence: {max: 10},
+		// The fault delays packets by up to 30 ms until 6 s before the end. Against a round trip of 0.5 ms, the relative
+		// error would say little, so this bounds the absolute one, in seconds.
+		measure.CoordinateError: {max: 0.018, isOfDetail: true},
+	},
+}
+
+// A bound is the maximum of a measure's amount, or of its second figure.
+type bound struct {
+	max        float64
+	isOfDetail bool
+}
+
+// figure returns the part of a value that b applies to.
+func (b bound) figure(v measure.Value) float64 {
+	if b.isOfDetail {
+		return v.Detail
+	}
+	return v.Amount
 }
 
 // checkBounds requires of a scenario with bounds that its run is linearizable and within them, whatever its file expects.
@@ -37,13 +55,13 @@ func checkBounds(t *testing.T, s scenario, r verdict.Result) {
 	if !slices.ContainsFunc(r.Verdicts, isLinearizable) {
 		t.Errorf("verdicts = %+v, want that linearizable holds", r.Verdicts)
 	}
-	for name, bound := range bounds[s.Name] {
+	for name, b := range bounds[s.Name] {
 		// A lower bound passes, since a partition may end before gossip has noticed it.
 		switch v, isMeasured := r.Measures.Get(name, ""); {
 		case !isMeasured:
-			t.Errorf("%s was not measured, want at most %v", name, bound)
-		case v.Amount > bound:
-			t.Errorf("%s = %v (%v), want at most %v", name, v.Amount, v.Where(), bound)
+			t.Errorf("%s was not measured, want at most %v", name, b.max)
+		case b.figure(v) > b.max:
+			t.Errorf("%s = %v (%v), want at most %v", name, b.figure(v), v.Where(), b.max)
 		}
 	}
 }
@@ -79,8 +97,9 @@ func TestLongBoundsCatchMutants(t *testing.T) {
 			}
 			within = slices.DeleteFunc(within, func(name measure.Name) bool {
 				v, _ := r.Measures.Get(name, "")
-				t.Logf("%s, seed %d: %s = %v, bound %v", s.Name, seed, name, v.Amount, bounds[s.Name][name])
-				return v.Amount > bounds[s.Name][name]
+				b := bounds[s.Name][name]
+				t.Logf("%s, seed %d: %s = %v, bound %v", s.Name, seed, name, b.figure(v), b.max)
+				return b.figure(v) > b.max
 			})
 			if len(within) == 0 {
 				return
