@@ -1,6 +1,7 @@
 package scenarios_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -131,5 +132,30 @@ recovery: {brief: true}
 	// The first request after the cut follows within 450 ms. It is a transaction under three seeds of eight.
 	for seed := uint64(1); seed <= 8; seed++ {
 		checkRanges(t, run(t, *s, seed, launch.Perturb{}), []measureRange{{measure.RemoteOutage, "", 19.5, 40}})
+	}
+}
+
+// With the agent's default timing, the first election takes over 5 s.
+func TestLongFaultsFromTheStart(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	r := runText(t, `
+topology: {servers: 3, agents: 2, clients: 1, zones: [{name: main, agents: 1}, {name: edge, servers: 0, agents: 1}]}
+config: {}
+workload: {rate: 2}
+duration: 35s
+faults:
+  - {kind: loss, rate: 0.1%, for: 2s}
+  - {kind: clock-jump, target: s1, by: 1s}
+  - {kind: partition, shape: isolate, target: edge, for: 25s}
+recovery: {brief: true}
+`)
+	checkRanges(t, r, []measureRange{
+		{measure.WriteOutage, "main", 0, 3},
+		{measure.WriteOutage, "edge", 23, 120},
+		{measure.DNSMissing, "edge", 23, 120},
+	})
+	if want := []int{0, 1, 2}; !slices.Equal(r.HarmlessAtStart, want) {
+		t.Errorf("HarmlessAtStart = %v, want %v: none of the faults harms a server", r.HarmlessAtStart, want)
 	}
 }

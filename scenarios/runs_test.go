@@ -3,6 +3,7 @@ package scenarios_test
 import (
 	"errors"
 	"os"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -318,5 +319,25 @@ duration: 12s
 	r := run(t, *s, 1, launch.Perturb{})
 	if !r.OK() || r.Healed <= s.End() {
 		t.Errorf("Run() = %+v with a fault phase of %v, want it to pass, with more than %v", r.Verdicts, r.Healed, s.End())
+	}
+}
+
+// All servers restart just before the final checks, which do not wait for their election. They have replayed their logs, but
+// raft's applied index is still 0.
+func TestLogReplayWithoutALeader(t *testing.T) {
+	t.Parallel()
+	r := runText(t, `
+topology: {servers: 3, clients: 1}
+agent: {raft_multiplier: 10}
+workload: {rate: 1}
+duration: 50s
+faults: [{kind: partition, groups: [[s1], [s2], [s3]], at: 45s}, {kind: kill, target: all, at: 49s}]
+recovery: {brief: true, leader: 1ms, write: 1ms, converge: 1s}
+`)
+	if r.Recovery.Leader.OK {
+		t.Errorf("Recovery.Leader = %+v, want no leader", r.Recovery.Leader)
+	}
+	if len(r.Violations) > 0 || strings.Contains(r.Recovery.Converge.Text, "index 0") {
+		t.Errorf("the run has the violations %v and Recovery.Converge = %+v, want no difference at index 0", r.Violations, r.Recovery.Converge)
 	}
 }

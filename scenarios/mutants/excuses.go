@@ -1,10 +1,13 @@
 package mutants
 
-// excusedMutants returns bugs that a check would miss if a mild fault, or a small buffer, excused more than it explains.
+// excusedMutants returns bugs that a check would miss if a mild fault, a small buffer or a backlog excused more
+// than it explains.
 func excusedMutants() []Mutant {
 	const (
 		buffers = "catalog-model-small-buffers.yaml"
 		commit  = "	index, response, err := s.commitAs(ctx, c, fsm.KVSType, &r)"
+		backlog = "backlog.yaml"
+		send    = "	var err error\n	if ahead := t.followers.begin(id, args);"
 	)
 	return fromEdits([]edit{
 		{
@@ -27,5 +30,37 @@ func excusedMutants() []Mutant {
 			"the leader holds each write of a key until its client gives up, while gossip lists any server as failed",
 			"server/kv.go", commit, ifServerFailed("<-ctx.Done()") + commit,
 		},
+		{
+			"backlog-never-sent", "raft", backlog,
+			"a follower that is far behind gets no entries while the leader waits for a commit",
+			"consensus/prompt.go", send, withBacklog("for isAwaited() && t.node.sleep(maxProbePause) {}") + send,
+		},
+		{
+			"backlog-sent-in-part", "raft", backlog,
+			"a follower that is far behind gets only the first quarter of the log while the leader waits for a commit",
+			"consensus/prompt.go", send,
+			withBacklog("for args.PrevLogEntry > args.LeaderCommitIndex/4 && isAwaited() && t.node.sleep(maxProbePause) {}") + send,
+		},
+		{
+			"backlog-trickles", "raft", backlog,
+			"a follower that is far behind gets one message in 2 s while the leader waits for a commit",
+			"consensus/prompt.go", send, withBacklog("if isAwaited() { t.node.sleep(2 * time.Second) }") + send,
+		},
 	})
+}
+
+// withBacklog returns code for promptTransport.AppendEntries, which executes a statement before entries go to a follower that
+// is far behind. The statement may call isAwaited, which reports whether the leader has an old uncommitted entry. A bug that
+// depends on it ends when another follower returns, so that no check but progress can catch it.
+func withBacklog(statement string) string {
+	return `
+	if hasEntries && args.PrevLogEntry+200 < args.LeaderCommitIndex {
+		isAwaited := func() bool {
+			var next raft.Log
+			err := t.node.entries.GetLog(t.node.raft.CommitIndex()+1, &next)
+			return err == nil && t.leads(id, args.Term) && time.Since(next.AppendedAt) > time.Second/2
+		}
+		` + statement + `
+	}
+`
 }

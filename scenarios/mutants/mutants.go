@@ -17,7 +17,7 @@
 //   - life.go: machines that change, and servers that are away.
 //   - availability.go: false failures, planned restarts and retries.
 //   - degraded.go: what applications lose although writes go on.
-//   - excuses.go: bugs beside mild faults and small buffers, which must not excuse them.
+//   - excuses.go: bugs beside mild faults, small buffers and backlogs, which must not excuse them.
 //   - log.go: the log and snapshots on disk.
 //   - raft.go: elections, replication, the raft group.
 //   - wan.go: requests between datacenters.

@@ -56,14 +56,16 @@ func (c *kvClient) operate(ctx context.Context, endpoint int, o linearizability.
 	k, client := c.keys, c.client
 	agent := client.Endpoints[endpoint]
 	isWrite := o.Kind != linearizability.Get
-	skipped, admitted := k.throttle.admit(agent, isWrite, k.World.Now())
+	call := k.World.Now()
+	skipped, admitted := k.throttle.admit(agent, isWrite, call)
 	if !admitted {
 		return
 	}
-	defer k.throttle.release(agent)
-	request := meter.Request{Write: isWrite, Skipped: skipped}
+	var ok bool
+	defer func() { k.throttle.release(agent, call, ok) }()
+	request := meter.Request{Write: isWrite, Skipped: skipped.all, Shed: skipped.shed}
 	if !isWrite {
-		c.send(ctx, endpoint, o, request)
+		ok = c.send(ctx, endpoint, o, request) == linearizability.OK
 		return
 	}
 
@@ -71,7 +73,7 @@ func (c *kvClient) operate(ctx context.Context, endpoint int, o linearizability.
 	if o.Value != "" && !twice && client.Rand.IntN(uniqueOneIn) == 0 {
 		o = c.onUniqueKey(o)
 	}
-	ok := c.write(ctx, endpoint, o, request)
+	ok = c.write(ctx, endpoint, o, request)
 	if twice && ctx.Err() == nil {
 		second := linearizability.Op{Kind: linearizability.Put, Key: o.Key, Value: client.NewValue()}
 		ok = c.write(ctx, endpoint, second, meter.Request{Write: true})

@@ -43,7 +43,7 @@ func TestThrottleAccountsForEveryRequest(t *testing.T) {
 	for i := range time.Duration(due) {
 		if skipped, ok := throttle.admit("s1", true, i*time.Millisecond); ok {
 			sent++
-			counted += 1 + skipped
+			counted += 1 + skipped.all
 		}
 	}
 	if want := maxWaiting + 10; sent != want || counted != due {
@@ -51,5 +51,66 @@ func TestThrottleAccountsForEveryRequest(t *testing.T) {
 	}
 	if _, ok := throttle.admit("s2", true, 0); !ok {
 		t.Error("admit() at another agent = false, want true")
+	}
+}
+
+// An agent gets a read and a write every 20 ms, for 20 s.
+func TestThrottleTellsOverloadFromHang(t *testing.T) {
+	const timeout = 5 * time.Second
+	// hangs returns the time of the response at an agent that hangs at the start of each period.
+	hangs := func(call, length, period time.Duration) time.Duration {
+		return max(call+time.Millisecond, call.Truncate(period)+length)
+	}
+	for name, c := range map[string]struct {
+		response     func(call time.Duration, isWrite bool) time.Duration
+		isOverloaded bool
+	}{
+		"short hangs": {response: func(call time.Duration, _ bool) time.Duration {
+			return hangs(call, 900*time.Millisecond, 2*time.Second)
+		}},
+		"a hang beyond the timeout": {response: func(call time.Duration, _ bool) time.Duration {
+			return hangs(call, 12*time.Second, time.Hour)
+		}},
+		"only writes hang": {response: func(call time.Duration, isWrite bool) time.Duration {
+			if isWrite {
+				return hangs(call, 3*time.Second, 5*time.Second)
+			}
+			return call + time.Millisecond
+		}},
+		"each request takes a second": {func(call time.Duration, _ bool) time.Duration { return call + time.Second }, true},
+		"also, writes fail": {func(call time.Duration, isWrite bool) time.Duration {
+			if isWrite {
+				return call + time.Hour
+			}
+			return call + 4*time.Second
+		}, true},
+	} {
+		throttle := newThrottle(1)
+		releases := map[time.Duration][]func(){}
+		var total skips
+		for now := time.Duration(0); now < 20*time.Second; now += time.Millisecond {
+			for _, release := range releases[now] {
+				release()
+			}
+			if now%(10*time.Millisecond) != 0 {
+				continue
+			}
+			isWrite := now%(20*time.Millisecond) == 0
+			if skipped, ok := throttle.admit("s1", isWrite, now); ok {
+				total.all += skipped.all
+				total.shed += skipped.shed
+				response := c.response(now, isWrite)
+				end := min(response, now+timeout)
+				call := now
+				releases[end] = append(releases[end], func() { throttle.release("s1", call, response == end) })
+			}
+		}
+		isRight := total.shed == 0
+		if c.isOverloaded {
+			isRight = total.shed > total.all/2
+		}
+		if total.all == 0 || !isRight {
+			t.Errorf("%s: admit() skipped %+v, want some; most of them shed: %t, or else none", name, total, c.isOverloaded)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package simnet_test
 
 import (
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -46,6 +47,35 @@ func TestSockets(t *testing.T) {
 		}}
 		if got := hosts["a"].Sockets(); !slices.Equal(got, want) {
 			t.Errorf("Sockets() of a = %+v, want %+v", got, want)
+		}
+	})
+}
+
+func TestReceived(t *testing.T) {
+	world(t, 1, netmodel.LAN(), func(t *testing.T, n *simnet.Network, hosts map[string]*simnet.Stack) {
+		l := listen(t, hosts["b"], ":80")
+		defer func() { _ = l.Close() }()
+		c := dial(t, hosts["a"], "b:80")
+		defer func() { _ = c.Close() }()
+		write := func(text string) {
+			if _, err := c.Write([]byte(text)); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Second)
+		}
+		write("hello")
+		remove := n.Add(simnet.Block("cut", nil))
+		defer remove()
+		write("lost")
+		want := map[netip.AddrPort]uint64{netip.MustParseAddrPort(c.LocalAddr().String()): 5}
+		if got := hosts["b"].Received(80, []string{"a"}); !maps.Equal(got, want) {
+			t.Errorf("Received(80, a) = %v, want %v", got, want)
+		}
+		if got := hosts["b"].Received(80, []string{"c"}); len(got) > 0 {
+			t.Errorf("Received(80, c) = %v, want no streams", got)
+		}
+		if got := hosts["b"].Received(81, []string{"a"}); len(got) > 0 {
+			t.Errorf("Received(81, a) = %v, want no streams", got)
 		}
 	})
 }

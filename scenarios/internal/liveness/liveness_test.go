@@ -56,6 +56,8 @@ func TestCheck(t *testing.T) {
 	const isolated, degraded = links("s1|s2 s1|s3"), links("s1~s2 s1~s3")
 	moved := view(20, "s2 s3", "", "")
 	moved.Voters[0].Moved = true
+	behind := view(20, "s2 s3", "s2", "")
+	behind.Voters[1].CatchingUp = true
 	hanging := []Request{{Agent: "s2", OK: true}, {Agent: "s2", Call: seconds(20), Return: seconds(50)}}
 	for name, c := range map[string]struct {
 		views  []View
@@ -70,6 +72,8 @@ func TestCheck(t *testing.T) {
 		"no majority":             {[]View{view(20, "s1 s2", "", "s1~s2")}, outage("s2", 60), ""},
 		"the client is cut off":   {[]View{view(20, all, "s1", "c1|s2")}, outage("s2", 60), ""},
 		"a server has just moved": {[]View{moved}, outage("s2", 40), ""},
+		"a server catches up":     {[]View{behind}, outage("s2", 50), ""},
+		"it stops catching up":    {[]View{behind, view(25, "s2 s3", "s2", "")}, outage("s2", 50), "[s2 s3] 25 to 50 under [s2]"},
 		"one write hangs":         {nil, hanging, ""},
 		"through an agent":        {nil, outage("a1", 40), "[s1 s2 s3] 20 to 40 under [s1]"},
 		"the agent was just away": {[]View{view(18, all, "s1", "a1|s1"), view(20, all, "s1", "")}, outage("a1", 50), ""},

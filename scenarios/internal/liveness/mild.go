@@ -52,6 +52,22 @@ func (t Tolerance) IsMild(f nemesis.FaultRecord) bool {
 	return f.Kind == "loss" && f.Rate <= t.loss
 }
 
+// IsHarmless reports whether a fault, taken by itself, cannot keep its targets from joining a cluster or electing its leader.
+func (t Tolerance) IsHarmless(f nemesis.FaultRecord) bool {
+	switch f.Kind {
+	case "loss":
+		return t.allows(simnet.Harm{Loss: f.Rate, Delay: f.By})
+	case "slow-link":
+		return t.allows(simnet.Harm{Delay: f.By * 3 / 2}) // with its jitter
+	case "throttle":
+		return t.allows(simnet.Harm{Bandwidth: f.Bandwidth})
+	case "disk-slow":
+		return f.By*syncsPerElection <= 2*t.delay // an election gets no slower than by a mild round trip
+	}
+	leavesTimersAlone := f.Effects&^nemesis.SetsClock == 0 // timers follow the monotonic clock
+	return leavesTimersAlone || t.IsMild(f)
+}
+
 // Slowdown returns the Strain.Slowdown that a fault causes.
 func (t Tolerance) Slowdown(f nemesis.FaultRecord) float64 {
 	if !clocks.IsDrift(f) || !t.IsMild(f) {

@@ -104,3 +104,32 @@ func TestMildFaultsStretchTheLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestIsHarmless(t *testing.T) {
+	const network = nemesis.DisturbsNetwork
+	tolerance := ToleranceOf(new(spec.NewPlan(spec.Defaults(), 1)), netmodel.LAN())
+	for _, c := range []struct {
+		fault nemesis.FaultRecord
+		want  bool
+	}{
+		{nemesis.FaultRecord{Kind: "loss", Effects: network, Rate: 0.001}, true},
+		{nemesis.FaultRecord{Kind: "loss", Effects: network, Rate: 0.3}, false},
+		{nemesis.FaultRecord{Kind: "loss", Effects: network, By: time.Second}, false},
+		{nemesis.FaultRecord{Kind: "slow-link", Effects: network, By: 20 * time.Millisecond}, true},
+		{nemesis.FaultRecord{Kind: "slow-link", Effects: network, By: time.Second}, false},
+		{nemesis.FaultRecord{Kind: "throttle", Effects: network, Bandwidth: 10_000_000}, true},
+		{nemesis.FaultRecord{Kind: "throttle", Effects: network, Bandwidth: 10_000}, false},
+		{nemesis.FaultRecord{Kind: "disk-slow", Effects: nemesis.DelaysDisk, By: 5 * time.Millisecond}, true},
+		{nemesis.FaultRecord{Kind: "disk-slow", Effects: nemesis.DelaysDisk, By: time.Second}, false},
+		{nemesis.FaultRecord{Kind: "clock-jump", Effects: nemesis.SetsClock, By: time.Hour}, true},
+		{nemesis.FaultRecord{Kind: "clock-drift", Effects: nemesis.ChangesClockRate, Rate: 1.01}, true},
+		{nemesis.FaultRecord{Kind: "clock-drift", Effects: nemesis.ChangesClockRate, Rate: 0.2}, false},
+		{nemesis.FaultRecord{Kind: "service-down"}, true},
+		{nemesis.FaultRecord{Kind: "partition", Effects: nemesis.LosesMessages}, false},
+		{nemesis.FaultRecord{Kind: "kill", Effects: nemesis.EndsProcess}, false},
+	} {
+		if got := tolerance.IsHarmless(c.fault); got != c.want {
+			t.Errorf("IsHarmless(%+v) = %t, want %t", c.fault, got, c.want)
+		}
+	}
+}

@@ -353,6 +353,28 @@ func TestKnownValues(t *testing.T) {
 			want: []measure.Value{{Name: measure.RequestsFailed, Amount: 0.5, At: 89 * sec, Node: "s2"}},
 		},
 		{
+			name: "an overloaded agent gets a quarter of the requests",
+			script: func(s *site) {
+				s.AddRequest(meter.Request{Member: s2, OK: true, Return: 9 * sec})
+				s.AddRequest(meter.Request{Member: s2, OK: true, Skipped: 3, Shed: 3, Call: 10 * sec, Return: 11 * sec})
+			},
+			want: []measure.Value{
+				{Name: measure.RequestsFailed, AtLeast: true, Detail: 0.75},
+				{Name: measure.ReadLatency, Amount: 1, Detail: 1, AtLeast: true, At: 10 * sec, Node: "s2"},
+			},
+		},
+		{
+			name: "requests are skipped during a hang, and a few are shed",
+			script: func(s *site) {
+				s.AddRequest(meter.Request{Member: s2, OK: true, Return: 9 * sec})
+				s.AddRequest(meter.Request{Member: s2, OK: true, Skipped: 19, Shed: 2, Call: 10 * sec, Return: 11 * sec})
+			},
+			want: []measure.Value{
+				{Name: measure.RequestsFailed},
+				{Name: measure.ReadLatency, Amount: 1, Detail: 1, At: 10 * sec, Node: "s2"},
+			},
+		},
+		{
 			name: "a write hangs while later ones succeed",
 			script: func(s *site) {
 				s.write(a1, 10*sec, 20*sec, true)

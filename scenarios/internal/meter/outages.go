@@ -39,6 +39,6 @@ func (m *Meter) AddRemoteRequest(datacenter int, r Request) {
 func (m *Meter) measureRemoteRequests() {
 	for _, datacenter := range slices.Sorted(maps.Keys(m.remoteRequests)) {
 		requests := slices.SortedStableFunc(slices.Values(m.remoteRequests[datacenter]), byReturn)
-		m.measureOutage(key{name: measure.RemoteOutage}, m.afterStartup(requests))
+		m.measureOutage(key{name: measure.RemoteOutage}, m.afterStartup(requests, 0, datacenter))
 	}
 }
