@@ -23,6 +23,7 @@ import (
 	"tribune/scenarios/verdict"
 	"tribune/sim"
 	"tribune/sim/launch"
+	"tribune/sim/trace"
 )
 
 // TestMain rebuilds the test binary with the deterministic runtime.
@@ -65,6 +66,13 @@ func idleCluster(w *sim.World) *Cluster {
 	s := spec.Defaults()
 	s.Topology = spec.Topology{Servers: 3, Clients: 1}
 	return New(w, spec.NewPlan(s, 1))
+}
+
+// raiseAlarm lets s1 report s3, while the simulator's comparison has found a difference between the given servers.
+func raiseAlarm(m *Monitor, differing ...string) {
+	m.replicas[0].differing = differing
+	m.noteAlarm(trace.Event{Node: "s1", Text: "ERROR a server holds different data than the majority server=s3 index=7 tables=kv"})
+	m.checkAlarms()
 }
 
 func canaries(w *sim.World) map[string]func() {
@@ -124,6 +132,8 @@ func canaries(w *sim.World) map[string]func() {
 			r.compare()
 			time.Sleep(PollInterval)
 		},
+		"no false alarm":     func() { raiseAlarm(newMonitor()) },
+		"no server reported": func() { raiseAlarm(newMonitor(), "s1", "s3") },
 		"no panic": func() {
 			n := run(panickingProgram)
 			n.Wait()

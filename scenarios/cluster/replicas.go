@@ -19,6 +19,7 @@ type replicas struct {
 	due       []time.Duration // by server: the earliest time of its next comparison
 	compared  []uint64        // by server: its index at its last comparison; reset while it lags, is down or is paused
 	suspended bool            // a difference is being confirmed, or was reported and may cause others
+	differing []string        // the two servers of the reported difference
 
 	applied func(server string) uint64  // raft's applied index, or 0 if the server is down or paused
 	digest  func(server string) string  // "" if unknown
@@ -105,6 +106,7 @@ func (r *replicas) compare() {
 func (r *replicas) confirm(first, second string) {
 	a, b := r.capture(first), r.capture(second)
 	if r.suspended = a.applied > 0 && a.applied == b.applied && a.digest != b.digest; r.suspended {
+		r.differing = []string{first, second}
 		invariant.EqualReplicas.Violate(r.cluster.World, "%s and %s differ at index %d: %s", first, second, a.applied,
 			difference(a, "on "+first, b, "on "+second))
 	}

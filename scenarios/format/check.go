@@ -102,6 +102,9 @@ func (c *checker) check() {
 	c.between("agent.raft_multiplier", s.Agent.RaftMultiplier, 1, 10)
 	c.between("agent.raft_snapshot_threshold", s.Agent.SnapshotThreshold, 0, 1000000)
 	c.between("agent.raft_trailing_logs", s.Agent.TrailingLogs, 0, 1000000)
+	if d := s.Agent.VerifyInterval; d.Duration != 0 && d.Duration < time.Second {
+		c.fail("agent.raft_verify_interval", "agent.raft_verify_interval: %v is less than 1s", d)
+	}
 	if s.Agent.Encryption != "" {
 		c.oneOf("agent.encryption", s.Agent.Encryption, s.Encryptions())
 	}

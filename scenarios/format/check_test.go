@@ -46,6 +46,8 @@ func invalidFiles() []invalidCase {
 		{"a name with a leading dot", "name: .git\n", `x.yaml:1: name: ".git" is used in file names`},
 		{"a negative snapshot threshold", "agent: {raft_snapshot_threshold: -1}\n",
 			"x.yaml:1: agent.raft_snapshot_threshold: -1 is not between 0 and"},
+		{"a short verify interval", "agent:\n  raft_verify_interval: 10ms\n",
+			"x.yaml:2: agent.raft_verify_interval: 10ms is less than 1s"},
 		{"negative trailing logs", "agent:\n  raft_trailing_logs: -1\n",
 			"x.yaml:2: agent.raft_trailing_logs: -1 is not between 0 and"},
 		{"a zero rate", "workload: {rate: 0}\n",

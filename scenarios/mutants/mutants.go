@@ -8,6 +8,7 @@
 //
 //   - reads.go: reads, blocking queries and DNS.
 //   - state.go: the replicated state and its snapshots.
+//   - verify.go: the leader's comparison of the servers' data.
 //   - names.go: unusual names, rules and sizes in that state.
 //   - sessions.go: sessions and locks.
 //   - agents.go: anti-entropy, and forwarded requests.
@@ -60,6 +61,8 @@ type Mutant struct {
 	Patches []overlay.Patch
 	// Scenario is the file in scenarios/ with a check that must fail.
 	Scenario string
+	// Check, if not empty, is the check that must fail. Other failures then do not count as a catch.
+	Check string
 	// MaxSeeds is the number of seeds after which the mutant counts as missed: 40, unless its definition needs more.
 	// For a mutant that escapes, it is the number that was tried.
 	MaxSeeds int
@@ -111,6 +114,8 @@ func definitions() []Mutant {
 		takenName(),
 		txnHalfway(),
 		clockInTheStateMachine(),
+		oneServerDiverges(),
+		verifyAtAnyIndex(),
 		restoreLosesIndex(),
 		exportLosesIndexes(),
 		ignoredLockDelay(),

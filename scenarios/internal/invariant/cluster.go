@@ -5,7 +5,8 @@ import "tribune/linearizability/property"
 // Cluster lists the invariants that belong to no workload.
 func Cluster() []property.Invariant {
 	return []property.Invariant{
-		EqualReplicas, SizeOfRaftGroup, RemovalOfVoters, LeaderOfMajority, SeparateClusters, DataOfMajority,
+		EqualReplicas, NoFalseAlarm, NoServerReported,
+		SizeOfRaftGroup, RemovalOfVoters, LeaderOfMajority, SeparateClusters, DataOfMajority,
 		UndisturbedLeader, ExactlyOnceApplication, NodesStayInCatalog,
 		DetectionOfDeadNode, Coordinates, NoPanic, ClientsKeepRunning,
 	}
@@ -17,6 +18,17 @@ var (
 		Name:        "equal replicas",
 		Requirement: "servers that have applied the same entries have the same state, also during the run",
 		Source:      "Ongaro and Ousterhout 2014, section 2",
+	}
+	NoFalseAlarm = property.Invariant{
+		Name:        "no false alarm",
+		Requirement: "a leader reports that a server holds different data only if `equal replicas` finds a difference too",
+		Source:      "docs/agent-reference.md",
+	}
+	NoServerReported = property.Invariant{
+		Name: "no server reported",
+		Requirement: "no leader names one of the two servers that `equal replicas` has found to differ. If this fails as well, " +
+			"the agent would have reported the difference in production",
+		Source: "docs/agent-reference.md",
 	}
 	SizeOfRaftGroup = property.Invariant{
 		Name: "size of the raft group",

@@ -38,6 +38,8 @@ steps:
   - {http: PUT /v1/event/fire/deploy, token: anonymous, status: 403}
   - {http: 'GET /v1/event/list?name=unheard&since-ltime=1', want: '[]'}
   - {http: GET /v1/operator/autopilot/health, within: 30s, want: '{"Healthy": true}'}
+  - {http: GET /v1/operator/raft/verify, within: 30s, want: agrees}
+  - {http: GET /v1/operator/raft/verify, token: anonymous, status: 403}
   - {http: 'DELETE /v1/operator/raft/peer?address=192.0.2.1:8300', status: 500}
   - {http: 'GET /v1/operator/usage?global', want: dc1, within: 30s}
   - {http: GET /v1/operator/keyring, token: anonymous, status: 403}

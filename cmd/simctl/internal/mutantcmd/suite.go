@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -184,6 +185,9 @@ func (s *mutantSuite) runSeeds(ctx context.Context, r *mutantResult, binary stri
 			}
 			if falseAlarms[i] {
 				r.falseAlarms = append(r.falseAlarms, uint64(first+i))
+				t.Checks = nil
+			}
+			if required := r.mutant.Check; required != "" && !slices.Contains(t.Checks, required) {
 				t.Checks = nil
 			}
 			r.trials = append(r.trials, t)
