@@ -42,6 +42,13 @@ func TestInvalidFieldsAreRefused(t *testing.T) {
 		"Faults.Percent is 500":                               func(s *System) { s.Faults.Percent = 500 },
 		"Faults.Triggered is 101":                             func(s *System) { s.Faults.Triggered = 101 },
 		"Faults.Together is -1":                               func(s *System) { s.Faults.Together = -1 },
+		`Faults.DiskOperations: no operation is called "reads"`: func(s *System) {
+			s.Faults.DiskOperations = []string{"reads"}
+		},
+		"Faults.DiskOperations applies to disk-error": func(s *System) {
+			s.Faults.Kinds = []string{"kill"}
+			s.Faults.DiskOperations = []string{"read"}
+		},
 		"Faults.Shapes applies to partitions": func(s *System) {
 			s.Faults.Kinds = []string{"kill"}
 			s.Faults.Shapes = []string{"ring"}

@@ -36,7 +36,11 @@ func faccessat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if uint32(c.Args[2])&^(accessRead|accessWrite|accessExecute) != 0 {
 		return 0, unix.EINVAL
 	}
-	info, _, err := p.lookupAt(c, c.Args[3])
+	info, f, err := p.lookupAt(c, c.Args[3])
+	isOnDisk := err == 0 && f != nil
+	if isOnDisk && c.Args[2]&accessWrite != 0 && p.view.ReadOnly() {
+		return 0, unix.EROFS
+	}
 	if err == 0 && c.Args[2]&accessExecute != 0 && info.mode&0o111 == 0 && !info.isDir() {
 		err = unix.EACCES
 	}
@@ -47,10 +51,13 @@ func faccessat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 // setAttributes calls set to change attributes of f, and notifies inotify watches. It returns EPERM if f is nil, that
-// is, for an object that is not on the disk.
+// is, for an object that is not on the disk, and EROFS if the disk is read-only.
 func (p *Process) setAttributes(f *simdisk.File, set func()) syscall.Errno {
 	if f == nil {
 		return unix.EPERM
+	}
+	if p.view.ReadOnly() {
+		return unix.EROFS
 	}
 	set()
 	if name, named := f.Path(); named {
@@ -151,9 +158,13 @@ func statfs(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	capacity, used := p.view.Space()
 	capacity = cmp.Or(capacity, unlimited)
 	free := uint64(max(capacity-used, 0) / blockSize)
-	put(c, 1, unix.Statfs_t{
+	stat := unix.Statfs_t{
 		Type: unix.EXT4_SUPER_MAGIC, Bsize: blockSize, Frsize: blockSize, Namelen: unix.NAME_MAX,
 		Blocks: uint64(capacity / blockSize), Bfree: free, Bavail: free, Files: 1 << 20, Ffree: 1 << 20,
-	})
+	}
+	if p.view.ReadOnly() {
+		stat.Flags = unix.ST_RDONLY
+	}
+	put(c, 1, stat)
 	return 0, 0
 }

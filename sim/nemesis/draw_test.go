@@ -28,6 +28,8 @@ func TestRandomFaultsAreValid(t *testing.T) {
 		mix.Together = 40
 		mix.Triggers = c.AllTriggers()
 		mix.Kinds = append(mix.Kinds, "bit-rot", "no-descriptors", "readdress", "swap-addresses", "rename", "wipe", "clone")
+		mix.Kinds = append(mix.Kinds, nemesis.DiskReadOnly)
+		mix.DiskOperations = nemesis.DiskOperations()
 		faults := nemesis.Random(rand.New(rand.NewPCG(seed, 1)), end, mix)
 		for _, f := range faults {
 			if err := c.Check(f, end); err != nil {

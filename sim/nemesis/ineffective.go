@@ -15,6 +15,14 @@ const (
 	noProcess = "its target was down"
 )
 
+// whyNoEffect returns FaultRecord.NoEffect for an injection of f that has changed nothing.
+func (k Kind) whyNoEffect(f Fault) string {
+	if k.noEffectOf != nil {
+		return k.noEffectOf(f)
+	}
+	return k.noEffect
+}
+
 func (n *Nemesis) markEffective(s Injection) { n.effective[s.name()] = true }
 
 // addRules adds the rules of an injection to the network. It is effective if they affect a packet.

@@ -7,6 +7,10 @@ import (
 	"tribune/sim/nemesis"
 )
 
+func operation(name string) func(*nemesis.Fault) {
+	return func(f *nemesis.Fault) { f.Operation = name }
+}
+
 // ineffectiveCases inject one fault each, from 2 s to 3 s. n3 is down from 1 s to 5 s.
 func ineffectiveCases() map[string]testCase {
 	into := func(kind, target string, change ...func(*nemesis.Fault)) nemesis.Fault {
@@ -21,25 +25,29 @@ func ineffectiveCases() map[string]testCase {
 		fault   nemesis.Fault
 		want    string // the reason why it has no effect
 	}{
-		"a ring of three":          {sendDatagrams, into("partition", "", shape("ring")), "no packet was affected"},
-		"an isolation":             {sendDatagrams, into("partition", "n1", shape("isolate")), ""},
-		"loss that spares all":     {sendDatagrams, into("loss", "n1", rate(1e-12)), "no packet was affected"},
-		"a slow link":              {sendDatagrams, into("slow-link", "n1", by(ms)), ""},
-		"a reset without streams":  {sendDatagrams, into("reset", "n1"), "its target had no connection"},
-		"a full idle disk":         {sendDatagrams, into("disk-full", "n1"), "no write needed more space"},
-		"a slow idle disk":         {sendDatagrams, into("disk-slow", "n1", by(ms)), "its target synced nothing"},
-		"a stalled idle disk":      {sendDatagrams, into("disk-stall", "n1"), "its target did not use the disk"},
-		"a slow disk":              {count, into("disk-slow", "n1", by(ms)), ""},
-		"a stalled disk":           {count, into("disk-stall", "n1"), ""},
-		"disk errors":              {count, into("disk-error", "n1", rate(1), file("/")), ""},
-		"very rare disk errors":    {count, into("disk-error", "n1", rate(1e-12)), "no sync failed"},
-		"a pause of a dead node":   {count, into("pause", "n3", longer), "its target was down"},
-		"a repeated pause":         {count, into("pause", "n3", later), ""},
-		"a kill of a dead node":    {count, into("kill", "n3"), "its target was down"},
-		"a kill that lasts longer": {count, into("kill", "n3", longer), ""},
-		"power after a kill":       {count, into("power", "n3"), ""},
-		"a failed action":          {count, into("flush", "n3"), "it failed for n3: it is down"},
-		"a partly failed action":   {count, into("flush", "all"), ""},
+		"a ring of three":           {sendDatagrams, into("partition", "", shape("ring")), "no packet was affected"},
+		"an isolation":              {sendDatagrams, into("partition", "n1", shape("isolate")), ""},
+		"loss that spares all":      {sendDatagrams, into("loss", "n1", rate(1e-12)), "no packet was affected"},
+		"a slow link":               {sendDatagrams, into("slow-link", "n1", by(ms)), ""},
+		"a reset without streams":   {sendDatagrams, into("reset", "n1"), "its target had no connection"},
+		"a full idle disk":          {sendDatagrams, into("disk-full", "n1"), "no write needed more space"},
+		"a slow idle disk":          {sendDatagrams, into("disk-slow", "n1", by(ms)), "its target synced nothing"},
+		"a stalled idle disk":       {sendDatagrams, into("disk-stall", "n1"), "its target did not use the disk"},
+		"a slow disk":               {count, into("disk-slow", "n1", by(ms)), ""},
+		"a stalled disk":            {count, into("disk-stall", "n1"), ""},
+		"disk errors":               {count, into("disk-error", "n1", rate(1), file("/")), ""},
+		"very rare disk errors":     {count, into("disk-error", "n1", rate(1e-12)), "no sync failed"},
+		"failing writes":            {count, into("disk-error", "n1", rate(1), operation("write")), ""},
+		"failing reads of a writer": {count, into("disk-error", "n1", rate(1), operation("read")), "no read failed"},
+		"a read-only disk":          {count, into("disk-read-only", "n1"), ""},
+		"a read-only idle disk":     {sendDatagrams, into("disk-read-only", "n1"), "its target tried to change nothing"},
+		"a pause of a dead node":    {count, into("pause", "n3", longer), "its target was down"},
+		"a repeated pause":          {count, into("pause", "n3", later), ""},
+		"a kill of a dead node":     {count, into("kill", "n3"), "its target was down"},
+		"a kill that lasts longer":  {count, into("kill", "n3", longer), ""},
+		"power after a kill":        {count, into("power", "n3"), ""},
+		"a failed action":           {count, into("flush", "n3"), "it failed for n3: it is down"},
+		"a partly failed action":    {count, into("flush", "all"), ""},
 	} {
 		faults := []nemesis.Fault{timed("kill", "n3", time.Second, 4*time.Second), c.fault}
 		check := func(s *fixture) {

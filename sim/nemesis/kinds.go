@@ -34,6 +34,8 @@ type Kind struct {
 	// noEffect says why an injection has changed nothing, unless begin calls Nemesis.markEffective. It is empty for a
 	// kind that always changes something.
 	noEffect string
+	// noEffectOf replaces noEffect if the reason depends on the fault's fields.
+	noEffectOf func(f Fault) string
 	// describe replaces Words if the description depends on the fault's fields.
 	describe func(s Injection, loc location) string
 	// check reports wrong values of the fields; may be nil.
@@ -61,7 +63,7 @@ func Kinds() []Kind {
 		partition(), flap(), loss(), slowLink(), gray(), throttle(), reset(), forget(), reject(),
 		kill(), power(), restart(), pause(), noDescriptors(),
 		clockJump(), clockDrift(),
-		diskFull(), diskSlow(), diskStall(), diskError(), bitRot(),
+		diskFull(), diskSlow(), diskStall(), diskError(), diskReadOnly(), bitRot(),
 		readdress(), swapAddresses(), rename(), wipe(), clone(),
 	}
 }

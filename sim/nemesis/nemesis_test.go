@@ -318,6 +318,21 @@ func effectCases() map[string]testCase {
 				}
 			},
 		},
+		"a disk fails writes, and no sync": {
+			faults: []nemesis.Fault{timed("disk-error", "n1", time.Second, time.Second, rate(1), operation("write"))},
+			check: func(s *fixture) {
+				s.checkLog("1s writes of n1 fail with probability 1.000")
+				var failures []string
+				for _, e := range s.events {
+					if e.Kind == trace.DiskFail {
+						failures = append(failures, e.Text)
+					}
+				}
+				if want := []string{"write: input/output error"}; !slices.Equal(slices.Compact(failures), want) {
+					s.errorf("the disks have the failures %q, want only %q", failures, want)
+				}
+			},
+		},
 		"syncs of directories fail too": {
 			faults: []nemesis.Fault{timed("disk-error", "n1", time.Second, time.Second, file("/"), rate(1))},
 			check: func(s *fixture) {

@@ -19,6 +19,8 @@ type Mix struct {
 
 	// Links is the percentage of link faults that affect a single link.
 	Links int
+	// DiskOperations are the values of Fault.Operation to choose from for a disk-error. If it is empty, syncs fail.
+	DiskOperations []string
 
 	// Triggered is the percentage of faults that wait for a trigger instead of a time.
 	Triggered int
@@ -35,7 +37,7 @@ type Mix struct {
 }
 
 // DefaultMix returns the default mix, which has those of Kinds that any program should survive: not bit-rot,
-// no-descriptors, or those with an effect in ChangesMachine.
+// no-descriptors, or those with an effect in ChangesMachine. It also omits disk-read-only, and its disks fail only syncs.
 func DefaultMix() Mix {
 	// New kinds go last: Random generates them in this order, so the faults before them stay the same.
 	kinds := []string{
@@ -75,6 +77,9 @@ func Random(r *rand.Rand, end time.Duration, m Mix) []Fault {
 		f.maybeAddTrigger(m, r)
 		if f.On == "" {
 			f.maybeCorrelate(m, r)
+		}
+		if kind == DiskError && len(m.DiskOperations) > 0 {
+			f.Operation = m.DiskOperations[r.IntN(len(m.DiskOperations))]
 		}
 		if included && f.At.Duration < end {
 			faults = append(faults, f)

@@ -16,7 +16,7 @@
 // later sync does not write it (Rebello et al., Can Applications Recover from fsync Failures?,
 // 2020).
 //
-// Faults are error rules (Fail), a limited capacity, latency, a stall, and flipped bits. An
+// Faults are error rules (Fail), a read-only state, a limited capacity, latency, a stall, and flipped bits. An
 // operation's latency is measured in virtual time, not by the caller's clock, which may be skewed.
 //
 // Files are sparse: a page of 4 KiB takes space only once it has been written to, or reserved by

@@ -21,6 +21,8 @@ type faults struct {
 	added   map[string]int // number of rules ever added, by name
 	stalled chan struct{}  // closed at the end of the last stall; nil: none
 	stalls  int            // number of current stalls
+
+	readOnly int // number of calls of ReadOnly that are not undone
 }
 
 // Limit caps the capacity at bytes, which must be positive, until undo is called. Among several limits the lowest

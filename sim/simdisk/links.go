@@ -61,6 +61,9 @@ func (d *Disk) Make(name string, object Special) error {
 		if err != nil {
 			return pathError("open", name, err)
 		}
+		if err := d.permitChange("open", name); err != nil {
+			return err
+		}
 		d.change("create", name, step{entryRef{parent, baseName(name)}, n})
 		return nil
 	})
