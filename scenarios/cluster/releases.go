@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"syscall"
 
 	"tribune/impl/agent"
 	"tribune/impl/config"
@@ -89,10 +90,14 @@ func newAgent(ctx context.Context, current bool, s *config.Config, log *slog.Log
 	return release.Current(a), a, nil
 }
 
-// stopsAsDocumented reports whether a panic is that of a server that was rolled back after the upgrade of its
-// datacenter was complete. It must stop at the first command that it does not know.
+// stopsAsDocumented reports whether a panic is one of the two that the manual names.
 func (c *Cluster) stopsAsDocumented(name, text string) bool {
-	return c.rolledBackLate[name] && strings.Contains(text, "this server must be upgraded")
+	// A server that was rolled back after the upgrade of its datacenter was complete must stop at the first command that it
+	// does not know.
+	meetsNewCommand := c.rolledBackLate[name] && strings.Contains(text, "this server must be upgraded")
+	// raft panics if the disk fails the read of a committed entry that it must apply.
+	cannotReadLog := strings.Contains(text, "read "+raftDir+"/wal/") && strings.Contains(text, ".wal: "+syscall.EIO.Error())
+	return meetsNewCommand || cannotReadLog
 }
 
 // methodName returns the name of the method in a method expression.

@@ -11,11 +11,11 @@ import (
 // withSmallSizes gives two of three storms sizes that a small run reaches, so that it rotates the log's segments,
 // splits messages, exhausts buffers and evicts from caches. Each size is small in half of those storms.
 //
-// Stepwise runs and audits predict each response, so they keep the defaults. So does a storm that has sizes of its own.
+// Stepwise runs and audits predict each response, so they keep the defaults. So does a storm that has sizes of its own, or
+// large values.
 func withSmallSizes(s spec.Scenario, seed uint64) spec.Scenario {
 	r := sim.Stream(seed, "draw sizes")
-	exact := s.IsStepwise() || len(s.Workload.Audits) > 0
-	if exact || s.Config != nil || s.Agent.Sizes != (spec.AgentSizes{}) || r.IntN(3) == 0 {
+	if keepsSizes(s) || r.IntN(3) == 0 {
 		return s
 	}
 	// small returns low, doubled up to the given number of times, or else zero for the default.
@@ -41,5 +41,30 @@ func withSmallSizes(s spec.Scenario, seed uint64) spec.Scenario {
 	z.Message = slowness * small(512, 2)
 	z.RestoreChunk = slowness * small(4<<10, 2)
 	z.Backlog = slowness * small(16<<10, 2) // a command counts as over 4 KiB
+	return s
+}
+
+// keepsSizes reports whether a storm must keep the sizes of its buffers and values. Small buffers and large values never
+// meet, since a correct cluster would then refuse writes or fall behind.
+func keepsSizes(s spec.Scenario) bool {
+	isExact := s.IsStepwise() || len(s.Workload.Audits) > 0
+	hasOwn := s.Config != nil || s.Agent.Sizes != (spec.AgentSizes{}) || s.Workload.ValueSize > 0
+	return isExact || hasOwn
+}
+
+// withLargeValues gives half of the storms that have the default sizes values larger than a packet. Small values often pass
+// a link that drops large packets, so replication seldom hangs on it.
+//
+// A variation keeps its values, since its checks were written for them. So does an upgrade storm: releases up to 0.9.0 can
+// refuse all writes after transfers of the leadership over such a link.
+func withLargeValues(s spec.Scenario, seed uint64) spec.Scenario {
+	const packet = 1500 // bytes
+	r := sim.Stream(seed, "draw value size")
+	if keepsSizes(s) || s.Focus == spec.FocusVariation || s.Upgrades() || r.IntN(2) == 0 {
+		return s
+	}
+	if s.Network.Bandwidth == 0 { // a narrow network would be too narrow for checks.progress
+		s.Workload.ValueSize = packet + r.IntN(packet)
+	}
 	return s
 }

@@ -180,6 +180,8 @@ func (c *checker) workload() {
 		c.fail("workload.mix", "workload.mix: all weights are zero")
 	}
 	c.probability("workload.twice", w.Twice)
+	const maxValueSize = 512 << 10 // the default of the agents' limits.kv_max_value_size
+	c.between("workload.value_size", w.ValueSize, 0, maxValueSize)
 }
 
 // groups checks the sizes and settings of the client groups.

@@ -20,6 +20,8 @@ type Memory struct {
 	AgentStreams uint64 `json:"agent_streams,omitempty"`
 	// Servers is the number of servers. A client agent needs at most one stream to each.
 	Servers uint64 `json:"servers,omitempty"`
+	// ValueSize is the size to which clients have padded their values, or 0.
+	ValueSize uint64 `json:"value_size,omitempty"`
 }
 
 const (
@@ -36,6 +38,8 @@ const (
 	// States is a server's allowance as a multiple of the state's size. Besides the state itself, a server holds
 	// parts of it in log entries and in messages.
 	States = 3
+	// cachedEntries is the number of entries in a server's cache of the raft log. Each may hold an overwritten value.
+	cachedEntries = 512
 )
 
 // MeasureMemory kills the nodes of w, and measures the memory that this frees. dropState releases the caller's copy of
@@ -79,7 +83,7 @@ func (m Memory) Above() string {
 		name  string
 		limit uint64
 	}{
-		{Server, ServerMemory + States*m.State},
+		{Server, ServerMemory + States*m.State + cachedEntries*m.ValueSize},
 		{Agent, AgentMemory + StreamMemory*min(m.AgentStreams, m.Servers)},
 	} {
 		k.limit += uint64(m.Members) * MemberMemory

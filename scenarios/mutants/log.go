@@ -79,6 +79,31 @@ func logUsedAfterFailure() Mutant {
 	}
 }
 
+func ignoredWriteError() Mutant {
+	return Mutant{
+		Name:     "ignored-write-error",
+		Area:     "log and disk",
+		Bug:      "a write that the disk refuses with an I/O error counts as done",
+		Scenario: "disk-refusals.yaml",
+		Patches: []overlay.Patch{{
+			Name: "ignored-write-error",
+			Why:  "the sync succeeds, so the server acknowledges entries that its log lacks",
+			File: "tribune/impl/consensus/vfs.go",
+			Old:  "func (s *segmentFile) Sync() error {\n",
+			New: `func (s *segmentFile) WriteAt(b []byte, offset int64) (int, error) {
+	n, err := s.File.WriteAt(b, offset)
+	if system.IsDiskFull(err) {
+		return n, err
+	}
+	return len(b), nil
+}
+
+func (s *segmentFile) Sync() error {
+`,
+		}},
+	}
+}
+
 func indexlessSegment() Mutant {
 	return Mutant{
 		Name:     "indexless-segment",

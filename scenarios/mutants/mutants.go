@@ -148,6 +148,7 @@ func definitions() []Mutant {
 		uncheckedLog(),
 		unsyncedSnapshot(),
 		logUsedAfterFailure(),
+		ignoredWriteError(),
 		indexlessSegment(),
 		leakedBacklog(),
 		ackBeforeLeaderSync(),

@@ -140,6 +140,11 @@ func (h *healedRun) canaries() map[string]func() string {
 			})
 			return failureReason(h.Monitor.Equal)
 		},
+		"EachLeads, a server that cannot store a term": func() string {
+			resume := h.World.Node("s2").Disk().Stall()
+			defer resume()
+			return h.Cluster.LeadInTurn().Text
+		},
 		"Group, a server that is down": h.withoutAgents(h.Monitor.Group),
 		"Group, a server too many": func() string {
 			smaller := *h.Cluster

@@ -110,7 +110,7 @@ func (p *prefixWatcher) iterate(ctx context.Context) error {
 	p.lastResponse = p.World.Now()
 	values := map[string]string{}
 	for _, pair := range pairs {
-		values[pair.Key] = string(pair.Value)
+		values[pair.Key] = p.ValueOf(pair.Value)
 	}
 	p.see(values)
 	if p.source() != source || meta.LastContact >= base.UnknownAge { // perhaps from another process, or from the leader
@@ -124,8 +124,8 @@ func (p *prefixWatcher) iterate(ctx context.Context) error {
 		})
 	}
 	var b strings.Builder
-	for _, p := range pairs {
-		fmt.Fprintf(&b, "%s=%s@%d ", p.Key, p.Value, p.ModifyIndex)
+	for _, pair := range pairs {
+		fmt.Fprintf(&b, "%s=%s@%d ", pair.Key, values[pair.Key], pair.ModifyIndex)
 	}
 	p.observe(meta.LastIndex, b.String())
 	return nil
@@ -159,7 +159,7 @@ func (w *prefixWatchers) settled() (bool, string) {
 	}
 	var b strings.Builder
 	for _, e := range resp.Entries {
-		fmt.Fprintf(&b, "%s=%s@%d ", e.Key, e.Value, e.ModifyIndex)
+		fmt.Fprintf(&b, "%s=%s@%d ", e.Key, w.ValueOf(e.Value), e.ModifyIndex)
 	}
 	for _, p := range w.all {
 		if p.list != b.String() {

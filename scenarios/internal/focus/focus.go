@@ -6,7 +6,8 @@
 //   - storm.go: the storm under construction, and its timeline.
 //   - mix.go: what a storm draws independently of its focus; operator.go: the operator's tasks and settings.
 //   - episodes.go: short sequences of faults that several focuses use; firewalls.go: those that close a port.
-//   - raft.go, data.go, agents.go, security.go, datacenters.go, audits.go, life.go, steps.go, timing.go, upgrade.go: the focuses.
+//   - raft.go, data.go, agents.go, security.go, datacenters.go, audits.go, life.go, repeats.go, steps.go, timing.go,
+//     upgrade.go: the focuses.
 package focus
 
 import (
@@ -52,7 +53,7 @@ func All() []Focus {
 			oneServer(1600, true, "dns", "registrations", "outside", "files", "drift")},
 		{"catalog", "many requests about the catalog, and nodes that change their names while agents die", catalog},
 		{"acl-datacenters", "replication of tokens to a datacenter that is cut off or loses power", aclDatacenters},
-		{"disks", "full, failing, slow and stalled disks; writes must resume in time", disks},
+		{"disks", "full, failing, read-only, slow and stalled disks; writes must resume in time", disks},
 		{"elections", "crashes and partitions during elections", elections},
 		{"steps-catalog", "stepwise: the catalog and what depends on it, with ACLs",
 			oneServer(2200, true, "catalog", "sessions", "api")},
@@ -78,6 +79,7 @@ func All() []Focus {
 		{"login", "logins with JWTs while key servers fail, clocks jump and leaders change", login},
 		{"addresses", "agents change or swap their addresses, and another cluster inherits one or is joined", addresses},
 		{"machines", "agents change their disk, name or role, are replaced, lack descriptors, or return alone", machines},
+		{repeatsName, "an operator repeats an action while the leader's links or disk are degraded", repeats},
 	}
 }
 

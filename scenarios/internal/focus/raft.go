@@ -6,6 +6,7 @@ import (
 
 	"tribune/scenarios/faults"
 	"tribune/scenarios/spec"
+	"tribune/sim/nemesis"
 )
 
 func elections(s *storm) {
@@ -200,12 +201,31 @@ func disks(s *storm) {
 	slow := func(s *storm) {
 		s.inject(s.fault("disk-slow", pick(s, leader, majority)), s.between(2*second, 5*second))
 	}
-	fail := func(s *storm) {
-		s.inject(spec.Fault{Kind: "disk-error", Target: pick(s, leader, follower), Rate: 1, File: "*.wal"}, 500*ms)
+	fail := func(operation string) episode {
+		return func(s *storm) { s.inject(diskError(pick(s, leader, follower), operation, "*.wal", 1), 500*ms) }
 	}
-	s.play(4*second, fill, slow, fail, fail)
+	turnReadOnly := func(s *storm) {
+		s.inject(s.fault(nemesis.DiskReadOnly, pick(s, leader, follower)), s.between(500*ms, 3*second))
+	}
+	if s.oneIn(2) {
+		s.smallLog(60)
+	}
+	s.play(4*second, fill, slow, fail(nemesis.DiskSync), pick(s, fail(nemesis.DiskWrite), turnReadOnly), failReads)
 	s.wait(4 * second)
 	s.inject(s.fault("disk-stall", leader), s.Checks.Outage.Duration+2*second)
+}
+
+func diskError(target, operation, file string, rate float64) spec.Fault {
+	return spec.Fault{Kind: nemesis.DiskError, Target: target, Operation: operation, File: file, Rate: rate}
+}
+
+// failReads restarts a server while some of its reads fail, since a server reads its files mostly when it starts.
+func failReads(s *storm) {
+	server := pick(s, s.ServersOf(0)...)
+	file := pick(s, "", "*.wal", "*.snap", "*.json", "committed")
+	s.begin(diskError(server, nemesis.DiskRead, file, pick(s, 0.002, 0.02, 0.2, 1)), 3*second)
+	s.inject(s.crash(server), s.between(100*ms, 500*ms))
+	s.wait(second)
 }
 
 func bitRot(s *storm) {

@@ -22,6 +22,8 @@ type Tolerance struct {
 	loss    float64       // what network.loss leaves of maxLoss
 	delay   time.Duration // each way
 	slowest float64       // the rate of the slowest clock without a fault
+
+	padding int64 // see paddingBandwidth
 }
 
 // ToleranceOf returns the tolerance of a run.
@@ -34,12 +36,19 @@ func ToleranceOf(p *spec.Plan, model netmodel.Model) Tolerance {
 		loss:    (maxLoss - steadyLoss) / (1 - steadyLoss),
 		delay:   min(maxDelay, spareRoundTrip/2),
 		slowest: 1 / p.Scenario.Latest(time.Second).Seconds(),
+		padding: paddingBandwidth(p.Scenario),
 	}
+}
+
+// paddingBandwidth returns the bits per second that a sound link needs beyond minBandwidth, because of workload.value_size.
+func paddingBandwidth(s spec.Scenario) int64 {
+	const headroom = 10 // for a follower that catches up, and for watchers
+	return int64(headroom * s.Workload.Rate * float64(8*s.Workload.ValueSize))
 }
 
 // allows reports whether a link with this harm is sound.
 func (t Tolerance) allows(h simnet.Harm) bool {
-	isWide := h.Bandwidth == 0 || h.Bandwidth >= minBandwidth
+	isWide := h.Bandwidth == 0 || h.Bandwidth >= minBandwidth+t.padding
 	return h.Loss <= t.loss && h.Delay <= t.delay && isWide
 }
 
