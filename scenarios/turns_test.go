@@ -3,6 +3,7 @@ package scenarios_test
 import (
 	"reflect"
 	"testing"
+	"time"
 
 	"tribune/internal/testenv"
 	"tribune/scenarios/format"
@@ -42,5 +43,25 @@ workload: {rate: 0.5}`,
 				t.Errorf("with each_leads, the report has the leaders %v, want those without it, %v", with.Leaders, without.Leaders)
 			}
 		})
+	}
+}
+
+// A server that has lost its log has another ID in the raft group than its node has.
+func TestLongServerWithNewRaftIDGetsItsTurn(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
+	s, err := format.Parse("recovered.yaml", []byte(`
+topology: {servers: 3, clients: 1}
+workload: {rate: 2}
+disk: {sync: 10ms}
+duration: 12s
+recovery: {each_leads: true}
+faults: [{kind: recover, target: s1, at: 6s, for: 1s}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const twoElections = 60 * time.Millisecond // each takes over six syncs
+	if got := run(t, *s, 1, launch.Perturb{}).Recovery.EachLeads; !got.OK || got.After < twoElections {
+		t.Errorf("Recovery.EachLeads = %+v, want it reached after at least %v, for two elections", got, twoElections)
 	}
 }

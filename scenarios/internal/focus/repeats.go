@@ -14,16 +14,20 @@ const repeatsName = "repeated-actions"
 // leave work behind in the leader, which the next command then meets. The damage may show only when that server leads again.
 func repeats(s *storm) {
 	s.nodes(3, s.count(0, 1))
-	s.kv(2, 8, 3)
-	if !s.oneIn(3) {
+	s.kv(2, 6, 3)
+	s.Workload.Mix = map[string]int{"get": 25, "put": 60, "cas": 15} // so that an entry is soon under way
+	if !s.oneIn(4) {
 		s.Workload.ValueSize = s.count(1500, 3000) // no entry passes a link that drops large packets
 	}
 	kind := s.actionToRepeat()
 	// Always the same server, so that at most one leaves the raft group. Transfers go on to new successors.
-	action := spec.Fault{Kind: kind.Name, Target: pick(s, s.ServersOf(0)...), Retries: pick(s, 0, 2, 2)}
+	action := spec.Fault{Kind: kind.Name, Target: pick(s, s.ServersOf(0)...), Retries: pick(s, 0, 1, 2, 2)}
 	switch kind.Name {
 	case faults.TransferLeader:
-		action.Target = pick(s, follower, follower, anyOne)
+		action.Target = follower
+		if !s.oneIn(4) { // a request that another agent forwards often hangs on the degraded link
+			action.With = leader
+		}
 	case faults.Keyring:
 		s.Agent.Encryption = spec.EncryptionRotating
 	case faults.SnapshotRestore:
@@ -57,17 +61,20 @@ func (s *storm) actionToRepeat() nemesis.Kind {
 // repeatAtWeakLeader degrades the leader, and repeats an action of the given length meanwhile. Mostly it then deposes the
 // leader, but leaves its process running: a restart would undo the damage.
 func (s *storm) repeatAtWeakLeader(action spec.Fault, length time.Duration) {
-	weakFor := s.between(6*second, 9*second)
+	weakFor := s.between(7500*ms, 9500*ms) // raft gives up a request after 10 s
 	end := s.now + weakFor
-	// Heartbeats get through most of these, so the leader stays.
-	weakness := pick(s, "gray", "gray", "gray", "gray", "throttle", "loss", "slow-link", "disk-slow", "disk-stall")
+	// Heartbeats get through most of these, so the leader stays. Only gray lets them pass while it stops all entries.
+	weakness := pick(s, "throttle", "loss", "slow-link", "disk-slow", "disk-stall")
+	if s.oneIn(2) {
+		weakness = "gray"
+	}
 	s.begin(s.fault(weakness, leader), weakFor)
-	s.wait(s.between(300*ms, second))
+	s.wait(s.between(800*ms, 1200*ms))
 	for interval := s.between(2*second, 3*second); s.now < end-2*second; s.wait(interval) {
 		s.begin(action, length)
 	}
-	s.now = end - s.between(300*ms, 2*second)
-	if !s.oneIn(5) {
+	s.now = end - s.between(300*ms, 1500*ms)
+	if !s.oneIn(6) {
 		s.begin(pick(s, s.isolate(leader), s.fault("pause", leader)), s.between(3*second, 4*second))
 	}
 	s.now = end + 2*second
