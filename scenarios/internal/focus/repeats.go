@@ -16,16 +16,16 @@ func repeats(s *storm) {
 	s.nodes(3, s.count(0, 1))
 	s.kv(2, 6, 3)
 	s.Workload.Mix = map[string]int{"get": 25, "put": 60, "cas": 15} // so that an entry is soon under way
-	if !s.oneIn(4) {
+	if !s.oneIn(8) {
 		s.Workload.ValueSize = s.count(1500, 3000) // no entry passes a link that drops large packets
 	}
 	kind := s.actionToRepeat()
 	// Always the same server, so that at most one leaves the raft group. Transfers go on to new successors.
-	action := spec.Fault{Kind: kind.Name, Target: pick(s, s.ServersOf(0)...), Retries: pick(s, 0, 1, 2, 2)}
+	action := spec.Fault{Kind: kind.Name, Target: pick(s, s.ServersOf(0)...), Retries: s.count(1, 2)}
 	switch kind.Name {
 	case faults.TransferLeader:
 		action.Target = follower
-		if !s.oneIn(4) { // a request that another agent forwards often hangs on the degraded link
+		if !s.oneIn(8) { // a request that another agent forwards often hangs on the degraded link
 			action.With = leader
 		}
 	case faults.Keyring:
@@ -65,7 +65,7 @@ func (s *storm) repeatAtWeakLeader(action spec.Fault, length time.Duration) {
 	end := s.now + weakFor
 	// Heartbeats get through most of these, so the leader stays. Only gray lets them pass while it stops all entries.
 	weakness := pick(s, "throttle", "loss", "slow-link", "disk-slow", "disk-stall")
-	if s.oneIn(2) {
+	if !s.oneIn(3) {
 		weakness = "gray"
 	}
 	s.begin(s.fault(weakness, leader), weakFor)
@@ -74,8 +74,13 @@ func (s *storm) repeatAtWeakLeader(action spec.Fault, length time.Duration) {
 		s.begin(action, length)
 	}
 	s.now = end - s.between(300*ms, 1500*ms)
-	if !s.oneIn(6) {
-		s.begin(pick(s, s.isolate(leader), s.fault("pause", leader)), s.between(3*second, 4*second))
+	if !s.oneIn(10) {
+		// A leader that is cut off steps down while its requests still hang. A paused one may first get their responses.
+		depose := s.isolate(leader)
+		if s.oneIn(5) {
+			depose = s.fault("pause", leader)
+		}
+		s.begin(depose, s.between(3*second, 4*second))
 	}
 	s.now = end + 2*second
 }
