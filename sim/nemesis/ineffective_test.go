@@ -1,14 +1,31 @@
 package nemesis_test
 
 import (
+	"context"
+	"log/slog"
+	"os"
 	"time"
 
+	"tribune/impl/host"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 )
 
 func operation(name string) func(*nemesis.Fault) {
 	return func(f *nemesis.Fault) { f.Operation = name }
+}
+
+// keepWriting writes and syncs a file every 100 ms, whatever fails.
+func keepWriting(ctx context.Context, h host.Host, _ *slog.Logger) error {
+	f, err := h.FS().OpenFile("/file", os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	for ; ctx.Err() == nil; time.Sleep(100 * ms) {
+		_, _ = f.Write([]byte("x"))
+		_ = f.Sync()
+	}
+	return f.Close()
 }
 
 // ineffectiveCases inject one fault each, from 2 s to 3 s. n3 is down from 1 s to 5 s.
@@ -37,9 +54,9 @@ func ineffectiveCases() map[string]testCase {
 		"a stalled disk":            {count, into("disk-stall", "n1"), ""},
 		"disk errors":               {count, into("disk-error", "n1", rate(1), file("/")), ""},
 		"very rare disk errors":     {count, into("disk-error", "n1", rate(1e-12)), "no sync failed"},
-		"failing writes":            {count, into("disk-error", "n1", rate(1), operation("write")), ""},
+		"failing writes":            {keepWriting, into("disk-error", "n1", rate(1), operation("write")), ""},
 		"failing reads of a writer": {count, into("disk-error", "n1", rate(1), operation("read")), "no read failed"},
-		"a read-only disk":          {count, into("disk-read-only", "n1"), ""},
+		"a read-only disk":          {keepWriting, into("disk-read-only", "n1"), ""},
 		"a read-only idle disk":     {sendDatagrams, into("disk-read-only", "n1"), "its target tried to change nothing"},
 		"a pause of a dead node":    {count, into("pause", "n3", longer), "its target was down"},
 		"a repeated pause":          {count, into("pause", "n3", later), ""},

@@ -319,7 +319,8 @@ func effectCases() map[string]testCase {
 			},
 		},
 		"a disk fails writes, and no sync": {
-			faults: []nemesis.Fault{timed("disk-error", "n1", time.Second, time.Second, rate(1), operation("write"))},
+			program: keepWriting,
+			faults:  []nemesis.Fault{timed("disk-error", "n1", time.Second, time.Second, rate(1), operation("write"))},
 			check: func(s *fixture) {
 				s.checkLog("1s writes of n1 fail with probability 1.000")
 				var failures []string
