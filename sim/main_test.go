@@ -100,6 +100,7 @@ func testCases() map[string]testCase {
 		"raw clocks": rawClocks, "half open": halfOpen, "unbound read": unboundRead,
 		"shared port": sharedPort, "misc flags": miscFlags, "own resolvers": ownResolvers,
 		"finalizers": finalizers, "recovered panics": recoveredPanics, "deadlocks": deadlocks,
+		"sidecar processes": sidecarProcesses, "sidecar machine": sidecarMachine, "sidecar resolver": sidecarResolver,
 		"invalid mmap access": invalidMmapAccess,
 		"random activity":     randomActivity(false), "extra random numbers": randomActivity(true),
 	}

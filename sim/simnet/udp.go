@@ -27,6 +27,8 @@ type packetConn struct {
 	addr  *net.UDPAddr
 	peer  netip.AddrPort // valid only for a connected socket
 
+	forwarded bool // it sends queries to port 53, which go to the host's DNS port
+
 	// guarded by net.mu
 	options  Options
 	queue    []datagram
@@ -240,6 +242,9 @@ func (s *Stack) receive(from *packetConn, to netip.AddrPort, d datagram) {
 			p := Packet{From: from.stack.name, To: s.name, Size: len(d.data) + udpHeader}
 			s.net.recordDrop(&p, s.net.sums.of(d.data), "buffer full")
 			return
+		}
+		if c.forwarded {
+			d = s.asForwarded(d)
 		}
 		c.queue = append(c.queue, d)
 		c.bytes += len(d.data) + udpHeader
