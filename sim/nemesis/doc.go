@@ -13,7 +13,8 @@
 //   - action.go: an operator's actions, which a case schedules like faults.
 //   - topology.go, check.go: the possible targets, and the validation of faults; synonyms.go: hints at a kind.
 //   - link.go: faults of a single link; groups.go: partitions with named sides; sites.go, zones.go: groups of nodes.
-//   - targets.go: lists and shares of nodes as targets, at once or one after another.
+//   - targets.go: lists and shares of nodes as targets, at once or one after another; sidecars.go: a machine
+//     with several processes.
 //   - draw.go: an Injection is a fault at one time. Its random targets and jitter are chosen in advance, from
 //     random streams named after the fault; random.go: the generation of random faults.
 //   - watch.go: the triggers, and the detection of their hits; trigger.go: faults that wait for one.

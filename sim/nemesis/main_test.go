@@ -282,14 +282,14 @@ func childMain(test testCase) launch.Main {
 			program = count
 		}
 		recording := trace.NewRecording(nil, 1<<14)
-		recorder := nemesis.NewRecorder(topology(), 5)
+		cast := topology()
+		if test.topology != nil {
+			cast = *test.topology
+		}
+		recorder := nemesis.NewRecorder(cast, 5)
 		err = sim.Run(sim.Options{Seed: seed, Schedule: schedule, Model: netmodel.LAN(), Trace: recording},
 			func(w *sim.World) {
 				s := &fixture{World: w, cluster: &cluster{w, map[string]int{}, program}, out: out}
-				cast := topology()
-				if test.topology != nil {
-					cast = *test.topology
-				}
 				s.nemesis = nemesis.New(w, cast, s.cluster)
 				if test.recorded {
 					recorder.Attach(w)
@@ -303,12 +303,16 @@ func childMain(test testCase) launch.Main {
 					})
 					n.Start(program)
 				}
+				for _, name := range cast.Sidecars {
+					machine, _, _ := strings.Cut(name, "/")
+					w.Node(machine).AddSidecar(name, simdisk.Options{}).Start(program)
+				}
 				s.nemesis.Schedule(injections)
 				time.Sleep(8 * time.Second)
 				s.nemesis.Heal()
 				time.Sleep(2050 * time.Millisecond)
 				s.events, s.hits = recording.Recent(), recorder.Hits()
-				for _, name := range topology().Servers {
+				for _, name := range slices.Concat(topology().Servers, cast.Sidecars) {
 					if n := w.Node(name); !n.Running() || n.Paused() {
 						s.errorf("%s is down or paused after Heal(), want it running", name)
 					}

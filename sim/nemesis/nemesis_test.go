@@ -53,6 +53,7 @@ func testCases() map[string]testCase {
 	maps.Copy(all, correlatedCases())
 	maps.Copy(all, effectCases())
 	maps.Copy(all, lifeCases())
+	maps.Copy(all, sidecarCases())
 	maps.Copy(all, actionCases())
 	maps.Copy(all, ineffectiveCases())
 	return all

@@ -37,7 +37,7 @@ type Recorder struct {
 // the first limit hits of each trigger and node. Create it before the world, so that it does not
 // change the run.
 func NewRecorder(c Topology, limit int) *Recorder {
-	r := &Recorder{nodes: c.members(), limit: limit}
+	r := &Recorder{nodes: c.processes(), limit: limit}
 	for _, p := range c.AllTriggers() {
 		if p.selectable() {
 			r.watches = append(r.watches, NewWatch(p, "", ""))
