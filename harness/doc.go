@@ -24,7 +24,8 @@
 //   - [Store], [Log], [Queue] or [Lock], which adapt your own client to that kind of system
 //
 // For anything else, set the System's Generate, Do and Anomalies instead. The directory examples/notes has a program
-// with a bug, and the test that finds it. For an application that uses Consul, [WithTribune] adds a cluster.
+// with a bug, and the test that finds it. For an application that uses Consul, [WithLocalAgents] adds a cluster, and a
+// client agent on each machine.
 //
 // # After a finding
 //

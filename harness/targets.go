@@ -70,3 +70,16 @@ func (s System) targetScopes() (scopes []string) {
 	}
 	return scopes
 }
+
+// canHit reports whether a node is within one of the targetScopes.
+func (s System) canHit(scope, node string) bool {
+	switch {
+	case slices.Contains(s.processes(), scope):
+		return scope == node
+	case scope == anyOwnNode:
+		return slices.Contains(s.ownNodes(), node)
+	case scope == anyServer:
+		return slices.Contains(s.cluster.servers, node)
+	}
+	return slices.Contains(s.serving(), node) // the scope is a role, which passes from node to node
+}

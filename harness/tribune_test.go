@@ -129,3 +129,32 @@ func TestActionsAndOwnTargetsSpareTheServers(t *testing.T) {
 		}
 	}
 }
+
+func TestWithLocalAgentsPutsAnAgentBesideEachNode(t *testing.T) {
+	s, err := systemWith(func(s *System) {
+		withProxies(s)
+		*s = WithLocalAgents(*s, "log_level = 1")
+	}).get("s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	agent := strings.Join(s.mainOf("b/agent").Args, " ")
+	afterAgent := Wait{For: "b/agent:8500", Path: "/v1/catalog/nodes", Delay: time.Second}
+	for _, c := range []struct {
+		what      string
+		got, want any
+	}{
+		{"sidecars", s.sidecarNames(), []string{"db/proxy", "a/proxy", "b/proxy", "db/agent", "a/agent", "b/agent"}},
+		{"Order[b]", s.Order["b"], afterAgent},
+		{"Order[b/proxy]", s.Order["b/proxy"], afterAgent},
+		{"Order[b/agent]", s.Order["b/agent"], Wait{}},
+		{"URL of the probe", s.url(afterAgent), "http://b:8500/v1/catalog/nodes"},
+		{"environment of b", s.cluster.connect("b", sim.Main{}).Inherited, []string{"CONSUL_HTTP_ADDR=127.0.0.1:8500"}},
+		{"the agent is a server", strings.Contains(agent, "server = true"), false},
+		{"the agent has the configuration", strings.HasSuffix(agent, "-hcl log_level = 1"), true},
+	} {
+		if !reflect.DeepEqual(c.got, c.want) {
+			t.Errorf("WithLocalAgents(): %s = %v, want %v", c.what, c.got, c.want)
+		}
+	}
+}
