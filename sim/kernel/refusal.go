@@ -98,7 +98,7 @@ func callers(dump string, modules []string) (stdlibFunc string, callSites []Fram
 	for len(callSites) == 0 && goroutine != "" {
 		for _, f := range frames(goroutine) {
 			f.restoreInlinedName(stdlibDir, modules)
-			switch pkg := packageOf(f.Function); {
+			switch pkg := PackageOf(f.Function); {
 			case isStandard(pkg, modules):
 				if len(callSites) == 0 {
 					stdlibFunc = f.Function
@@ -149,7 +149,7 @@ func frames(goroutine string) (list []Frame) {
 func (f *Frame) restoreInlinedName(stdlibDir string, modules []string) {
 	file, ok := strings.CutPrefix(f.Place, stdlibDir)
 	pkg := path.Dir(file)
-	if !ok || path.IsAbs(file) || !isStandard(pkg, modules) || packageOf(f.Function) == pkg {
+	if !ok || path.IsAbs(file) || !isStandard(pkg, modules) || PackageOf(f.Function) == pkg {
 		return
 	}
 	parts := strings.Split(f.Function, ".")
@@ -162,8 +162,8 @@ func (f *Frame) restoreInlinedName(stdlibDir string, modules []string) {
 // escapedDot is how a goroutine dump escapes a dot in the last element of an import path.
 const escapedDot = "%2e"
 
-// packageOf returns the import path of a function's package.
-func packageOf(function string) string {
+// PackageOf returns the import path in the name of a function, as a stack trace has it.
+func PackageOf(function string) string {
 	dir, last := path.Split(function)
 	name, _, _ := strings.Cut(last, ".")
 	return dir + strings.ReplaceAll(name, escapedDot, ".")

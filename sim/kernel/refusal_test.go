@@ -65,3 +65,15 @@ created by example.com/mine_test.start in goroutine 3
 		}
 	}
 }
+
+func TestPackageOf(t *testing.T) {
+	for function, want := range map[string]string{
+		"main._Cfunc_one": "main",
+		"github.com/mattn/go-sqlite3._Cfunc_sqlite3_step": "github.com/mattn/go-sqlite3",
+		"gopkg.in/lib%2ev2.open.func1":                    "gopkg.in/lib.v2",
+	} {
+		if got := PackageOf(function); got != want {
+			t.Errorf("PackageOf(%s) = %s, want %s", function, got, want)
+		}
+	}
+}
