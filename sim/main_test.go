@@ -101,6 +101,7 @@ func testCases() map[string]testCase {
 		"shared port": sharedPort, "misc flags": miscFlags, "own resolvers": ownResolvers,
 		"finalizers": finalizers, "recovered panics": recoveredPanics, "deadlocks": deadlocks,
 		"sidecar processes": sidecarProcesses, "sidecar machine": sidecarMachine, "sidecar resolver": sidecarResolver,
+		"aliases": aliases, "observed sends": observedSends,
 		"invalid mmap access": invalidMmapAccess,
 		"random activity":     randomActivity(false), "extra random numbers": randomActivity(true),
 	}

@@ -45,3 +45,18 @@ func ownResolvers(s *fixture) {
 	b.Kill()
 	expect(s, "web on a, after b has died in its lookup", lookup(a, "web"), "[10.1.0.1]")
 }
+
+// aliases tests that a process has the names of its Main.Aliases, which follow their machines.
+func aliases(s *fixture) {
+	a, b := s.node("a"), s.node("b")
+	lookup := func(aliases map[string]string) string {
+		return s.output(a, sim.Main{Aliases: aliases, Func: func() {
+			addresses, _ := net.LookupHost("db") // an error shows as an empty list
+			fmt.Println(addresses)
+		}})
+	}
+	expect(s, "db as an alias of b", lookup(map[string]string{"db": "b"}), "[10.0.0.2]")
+	b.Readdress()
+	expect(s, "db after b has moved", lookup(map[string]string{"db": "b"}), "[172.16.0.1]")
+	expect(s, "db in a process without aliases", lookup(nil), "[]")
+}

@@ -216,6 +216,7 @@ type World struct {
 	diskObservers  []func(*Node, simdisk.Operation) <-chan struct{}
 
 	connectObservers []func(*Node, netip.AddrPort)
+	sendObservers    []func(*Node, netip.AddrPort, []byte)
 }
 
 // observer receives events.
@@ -372,6 +373,12 @@ func (w *World) ObserveDisks(f func(*Node, simdisk.Operation) (hold <-chan struc
 // ObserveConnects calls f, as OutOfBand does, whenever a program makes the system call connect with an IP address.
 func (w *World) ObserveConnects(f func(n *Node, to netip.AddrPort)) {
 	w.connectObservers = append(w.connectObservers, f)
+}
+
+// ObserveSends calls f, as OutOfBand does, with the data that a program has sent over an IP socket, unless it has accepted
+// that socket. f must not keep or change the data.
+func (w *World) ObserveSends(f func(n *Node, to netip.AddrPort, data []byte)) {
+	w.sendObservers = append(w.sendObservers, f)
 }
 
 // minLogLevel returns the lowest level of log lines that the trace or an observer needs.
