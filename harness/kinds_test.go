@@ -18,6 +18,7 @@ func TestKindsKeepTheirTexts(t *testing.T) {
 		KindNoRecovery:          "a node does not recover",
 		KindNothingWorks:        "nothing works",
 		KindWeakened:            "the check was weakened",
+		KindNotExclusive:        "a role is not exclusive",
 		KindNotLinearizable:     "not linearizable",
 		KindUndecided:           "undecided",
 		KindNoValue:             "no read shows a value",

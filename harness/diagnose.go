@@ -1,0 +1,72 @@
+package harness
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"tribune/linearizability"
+)
+
+// diagnose explains why no operation succeeded after the faults, as far as is known.
+func (r *Result) diagnose(s System) string {
+	ops := r.opsAfterFaults()
+	text := fmt.Sprintf("no operation succeeded after the faults ended (%d tried)", len(ops))
+	text += r.describeEnds()
+	if r.loopback != "" {
+		text += "; " + r.loopback
+	}
+	asked := "" // the node of the last operation
+	if n := len(ops); n > 0 {
+		text += fmt.Sprintf("; the last operation failed with: %s", ops[n-1].Error)
+		asked = ops[n-1].ServedBy
+	}
+	hasWorked := slices.ContainsFunc(r.History, func(o linearizability.Op) bool { return o.Outcome == linearizability.OK })
+	if !hasWorked {
+		text += "; none has ever succeeded" + r.adviseOnSetup(s, asked)
+	}
+	switch {
+	case len(r.overdue) > 0:
+		return text + "; then " + r.overdue[0].Text // which names the settings itself
+	case hasWorked:
+		return text + settleHint
+	}
+	return text
+}
+
+// settleHint ends the text of a problem that a slow recovery can cause too.
+const settleHint = "; if the system needs more time, raise System.Settle"
+
+// adviseOnSetup returns a clause that names the part of the test to check, given the final state of a node that has never
+// served an operation.
+func (r *Result) adviseOnSetup(s System, node string) string {
+	const settings = "the Args, Env and Files of its sim.Main"
+	i := slices.IndexFunc(r.health, func(h health) bool { return h.Node == node })
+	if i < 0 {
+		return ""
+	}
+	switch h := r.health[i]; {
+	case len(h.Listeners) > 0:
+		return fmt.Sprintf(", and %s listens on %s: check the port and the requests of the Workload or of Do",
+			node, strings.Join(h.Listeners, ", "))
+	case !h.Running || h.At-h.Started < restartDelay: // its processes keep exiting
+		return fmt.Sprintf(", and %s does not keep running: check %s", node, settings)
+	case s.cluster.exists():
+		return fmt.Sprintf(", and %s runs, but listens on no TCP port: check %s; if the program has no port, "+
+			"remove Workload, Generate, Do and Anomalies from the System", node, settings)
+	}
+	return fmt.Sprintf(", and %s runs, but listens on no TCP port: check %s", node, settings)
+}
+
+// describeEnds returns clauses about the processes that ended on their own, or "" if there are none. It leaves out those
+// that were asked to stop: many programs then exit with an error, which explains nothing.
+func (r *Result) describeEnds() (text string) {
+	ends := slices.DeleteFunc(slices.Clone(r.Ends), func(e End) bool { return e.Stopped })
+	if n := len(ends); n > 0 {
+		text = fmt.Sprintf("; processes that ended with an error: %d, most recently on %s with: %s", n, ends[n-1].Node, ends[n-1].Text)
+	}
+	if r.lastExit != "" {
+		text += "; " + r.lastExit
+	}
+	return text
+}
