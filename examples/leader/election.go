@@ -6,6 +6,7 @@ import (
 	"log"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/consul/api"
 )
@@ -61,10 +62,31 @@ func (s *service) campaign() error {
 	}
 	log.Print("became the leader")
 	s.term.Store(t)
+	if *resign {
+		go s.keepConfirming(ctx, t) // ends with the term
+	}
 	select {
 	case <-lost:
 	case <-ctx.Done():
 	}
 	s.term.Store(nil)
 	return errors.New("lost the lock")
+}
+
+// keepConfirming ends a term once Consul does not confirm its lock in time. That is before the lock-delay of 15 s lets
+// another instance lead.
+func (s *service) keepConfirming(ctx context.Context, t *term) {
+	const (
+		interval = 2 * time.Second
+		timeout  = 5 * time.Second
+	)
+	defer t.end()
+	for ; ; time.Sleep(interval) {
+		requestCtx, cancel := context.WithTimeout(ctx, timeout)
+		_, err := s.asLeader(requestCtx, t, &api.KVTxnOp{Verb: api.KVGet, Key: lockKey})
+		cancel()
+		if err != nil {
+			return
+		}
+	}
 }

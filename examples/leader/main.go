@@ -1,8 +1,9 @@
 // Command leader is a service on Consul. Its instances register themselves and elect a leader with a lock. The leader serves
 // GET /KEY and PUT /KEY, and keeps the values in Consul; the others respond with the status 503.
 //
-// It has a common bug: the leader serves reads from memory until the lock's channel closes. If it is cut off from its agent,
-// that happens long after another instance has taken over. With -cache=false it has Consul check the lock in each read.
+// It has a common bug: it trusts that it leads until the lock's channel closes, and meanwhile serves reads from memory. If its
+// agent hangs or is out of reach, that happens long after another instance has taken over. With -cache=false it has Consul
+// check the lock in each read. With -resign it also stops leading when Consul does not confirm the lock.
 package main
 
 import (
@@ -17,8 +18,9 @@ import (
 )
 
 var (
-	port  = flag.Int("port", 8080, "the port for clients")
-	cache = flag.Bool("cache", true, "serve reads from the leader's memory")
+	port   = flag.Int("port", 8080, "the port for clients")
+	cache  = flag.Bool("cache", true, "serve reads from the leader's memory")
+	resign = flag.Bool("resign", false, "stop leading when Consul does not confirm the lock in time")
 )
 
 func main() {

@@ -4,7 +4,9 @@ package main
 
 import (
 	"flag"
+	"strings"
 	"testing"
+	"time"
 
 	"tribune/harness"
 	"tribune/sim"
@@ -19,14 +21,28 @@ func TestMain(m *testing.M) { systems().Main(m) }
 
 func systems() harness.Systems {
 	all := setups()
-	all["app"] = harness.WithTribune(application(sim.Main{Func: main}))
-	all["uncached"] = harness.WithTribune(application(sim.Main{Func: main, Args: []string{"-cache=false"}}))
+	all["app"] = harness.WithLocalAgents(application())
+	all["uncached"] = harness.WithLocalAgents(exclusive(application("-cache=false")))
+	all["fixed"] = harness.WithLocalAgents(exclusive(application("-cache=false", "-resign")))
+	all["remote"] = harness.WithTribune(application())
+	all["remote-fixed"] = harness.WithTribune(exclusive(application("-cache=false", "-resign")))
 	return all
 }
 
 // application returns two instances of the service, and their clients.
-func application(m sim.Main) harness.System {
-	return harness.System{Nodes: []string{"a", "b"}, Main: func(string) sim.Main { return m }, Workload: harness.HTTP{Port: 8080}}
+func application(args ...string) harness.System {
+	return harness.System{
+		Nodes:    []string{"a", "b"},
+		Main:     func(string) sim.Main { return sim.Main{Func: main, Args: args} },
+		Workload: harness.HTTP{Port: 8080},
+	}
+}
+
+// exclusive also requires that the instances do not both lead for long.
+func exclusive(s harness.System) harness.System {
+	s.RoleLines = map[string]string{"leader": "became the leader", "": "not the leader"}
+	s.Exclusive = map[string]time.Duration{"leader": 10 * time.Second}
+	return s
 }
 
 func TestSearchFindsStaleReads(t *testing.T) {
@@ -40,19 +56,27 @@ func TestSearchFindsStaleReads(t *testing.T) {
 	t.Logf("found after %d cases: %s", f.Cases, f.Smallest.Describe())
 }
 
-func TestUncachedLeaderPasses(t *testing.T) {
-	systems().Test(t, "uncached", harness.Search{First: *first, Last: *first + *cases - 1})
+func TestFixedLeaderPasses(t *testing.T) {
+	systems().Test(t, "fixed", harness.Search{First: *first, Last: *first + *cases - 1})
 }
 
-func TestLeaderThatIsCutOff(t *testing.T) {
-	c, err := harness.Load("testdata/cut-off.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for system, wantProblem := range map[string]bool{"app": true, "uncached": false} {
-		c.System = system
-		if r, err := systems().Run(t.Context(), c); err != nil || (r.Problem != "") != wantProblem {
-			t.Errorf("Run(%s): problem = %q, %v; want a problem: %v", system, r.Problem, err, wantProblem)
+func TestSavedCases(t *testing.T) {
+	for _, want := range []struct{ file, system, kind string }{
+		{"testdata/hung-agent.yaml", "app", harness.KindNotLinearizable},
+		{"testdata/hung-agent.yaml", "uncached", harness.KindNotExclusive},
+		{"testdata/hung-agent.yaml", "fixed", ""},
+		{"testdata/cut-off.yaml", "remote", harness.KindNotLinearizable},
+		{"testdata/cut-off.yaml", "remote-fixed", ""},
+	} {
+		c, err := harness.Load(want.file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.System = want.system
+		r, err := systems().Run(t.Context(), c)
+		if kind, _, _ := strings.Cut(r.Problem, ":"); err != nil || kind != want.kind || len(r.Caveats) > 0 {
+			t.Errorf("Run(%s, %s): problem = %q, caveats = %q, %v; want the kind %q (empty: no problem), and no caveats",
+				want.file, want.system, r.Problem, r.Caveats, err, want.kind)
 		}
 	}
 }

@@ -81,7 +81,7 @@ func (Store) Close()`,
 		}
 	}
 	for _, workload := range []Workload{HTTP, Redis, Routes} {
-		text, err := Program{Workload: workload, Consul: true, Import: "example.com/notes/http"}.Test()
+		text, err := Program{Workload: workload, Consul: true, AgentNames: []string{"consul"}, Import: "example.com/notes/http"}.Test()
 		if err != nil {
 			t.Fatal(err)
 		}
