@@ -22,6 +22,8 @@ type cell struct {
 	Steps  []step
 	Seed   uint64
 	Logs   bool // adds the agents' logs to the result
+	// IsEarlier is set if the agent is that of another revision, which may be unable to compare the servers.
+	IsEarlier bool
 }
 
 // A step is an event with its target.
@@ -62,7 +64,7 @@ func runCell(in []byte, out io.Writer) {
 		s.logsAgents = c.Logs
 		operator := w.AddNode(sim.NodeConfig{Name: "operator", Addrs: []netip.Addr{netip.MustParseAddr("10.0.0.254")}})
 		operator.Boot()
-		if !operator.Do(func() { s.play(c.Steps) }) {
+		if !operator.Do(func() { s.play(c) }) {
 			panic(operator.Err())
 		}
 		must(json.NewEncoder(out).Encode(s.result))
@@ -71,7 +73,8 @@ func runCell(in []byte, out io.Writer) {
 }
 
 // play deploys the layout, lets the events happen, and judges the end.
-func (s *site) play(steps []step) {
+func (s *site) play(c cell) {
+	steps := c.Steps
 	needsBackup := func(s step) bool { return eventNamed(s.Event).needsBackup }
 	s.deploy(slices.ContainsFunc(steps, needsBackup))
 	if !s.await(settleTime, s.isWell) {
@@ -120,6 +123,9 @@ func (s *site) play(steps []step) {
 	s.result.AwaitsRecovery = s.awaitsRecovery()
 	for _, m := range s.machines {
 		s.checkRuns(m)
+	}
+	if slices.ContainsFunc(steps, needsBackup) && !c.IsEarlier {
+		s.checkReports()
 	}
 }
 

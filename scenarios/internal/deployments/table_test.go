@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 // stepsOf returns the events that can happen to a layout, each with each of its targets.
 func stepsOf(l layout) (all []step) {
 	for _, e := range events() {
-		if e.fits != nil && !e.fits(l) {
+		if e.meetsLimit || e.fits != nil && !e.fits(l) {
 			continue
 		}
 		if l.Discovery == joinHost && !e.emptiesDisk {
@@ -279,6 +279,7 @@ func (r release) compareEndings(t *testing.T, c cell, other release) (better, wo
 }
 
 func (r release) run(t *testing.T, c cell) result {
+	c.IsEarlier = r.binary != ""
 	input, err := json.Marshal(c)
 	if err != nil {
 		t.Fatal(err)
