@@ -2,6 +2,7 @@ package nemesis_test
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"os"
 	"slices"
@@ -15,8 +16,10 @@ import (
 
 // writeWithoutSync leaves much that a power failure can lose.
 func writeWithoutSync(ctx context.Context, _ host.Host, _ *slog.Logger) error {
-	if err := os.WriteFile("/tmp/data", []byte(strings.Repeat("x", 1<<16)), 0o600); err != nil {
-		return err
+	for i := range 32 {
+		if err := os.WriteFile(fmt.Sprint("/tmp/", i), []byte(strings.Repeat("x", 1<<12)), 0o600); err != nil {
+			return err
+		}
 	}
 	<-ctx.Done()
 	return nil
