@@ -14,14 +14,16 @@ type criticalChecks []criticalCheck
 
 // A criticalCheck is a health check that an agent has found critical.
 type criticalCheck struct {
-	agent, id string
-	reason    string
-	reaped    string // the ID of its service, if the agent has deregistered that because of the check
+	agent, id    string
+	reason       string
+	awaitsOutput bool   // its output has several lines, which follow in the log
+	reaped       string // the ID of its service, if the agent has deregistered that because of the check
 }
 
 // The lines of an agent about its checks; see packages impl/check and impl/local. The value of an attribute may be quoted.
 var (
 	checkFails      = regexp.MustCompile(`Check is now critical: check=("[^"]*"|\S+)(?: output=(.*))?`)
+	outputLine      = regexp.MustCompile(`^  \| (.*)`)
 	checkExpires    = regexp.MustCompile(`Check missed TTL, is now critical: check=("[^"]*"|\S+)`)
 	checkRecovers   = regexp.MustCompile(`check changed status: check=("[^"]*"|\S+) from=critical`)
 	checkRemoved    = regexp.MustCompile(`Deregistered check: check=("[^"]*"|\S+)`)
@@ -52,7 +54,12 @@ func (all *criticalChecks) observe(e trace.Event) {
 	case e.Kind == trace.Life && strings.HasPrefix(e.Text, "start "): // the new process runs its checks again
 		forget(func(c criticalCheck) bool { return c.reaped == "" })
 	case matches(checkFails):
-		record(criticalCheck{id: groups[1], reason: groups[2]})
+		record(criticalCheck{id: groups[1], reason: groups[2], awaitsOutput: !strings.Contains(e.Text, " output=")})
+	case matches(outputLine):
+		if i := slices.IndexFunc(*all, func(c criticalCheck) bool { return c.agent == e.Node && c.awaitsOutput }); i >= 0 {
+			(*all)[i].reason = groups[1]
+			(*all)[i].awaitsOutput = false
+		}
 	case matches(checkExpires):
 		record(criticalCheck{id: groups[1], reason: "its TTL has expired"})
 	case matches(serviceReaped):
