@@ -29,9 +29,10 @@ type fixture struct {
 	out       io.Writer
 }
 
-// errorf reports a failure at the current virtual time.
+// errorf reports a failure at the current virtual time. It may be called in a node's process.
 func (s *fixture) errorf(format string, args ...any) {
-	fmt.Fprintf(s.out, "%v: %s\n", s.Now(), fmt.Sprintf(format, args...))
+	line := fmt.Sprintf("%v: %s\n", s.Now(), fmt.Sprintf(format, args...))
+	s.OutOfBand(func() { fmt.Fprint(s.out, line) }) // or the node's kernel would get the write, and the failure would be lost
 }
 
 // must panics if err is not nil.
