@@ -4,11 +4,11 @@ about: >
 topics: [raft]
 topology: {servers: 2, clients: 2}
 workload: {rate: 10}
-duration: 50s
+duration: 56s
 recovery: {brief: true}
 faults:
   - {kind: leave, target: s2, at: 8s, for: 8s}
   - {kind: gray, target: s2, size: 1000, on: logged, of: s1, line: adding a server to the raft group, at: 12s, for: 25s}
-  - {kind: leave, target: s1, on: logged, of: s1, line: adding a server to the raft group, at: 12s, after: 2s, for: 20s, optional: true}
+  - {kind: leave, target: s1, on: logged, of: s1, line: adding a server to the raft group, at: 12s, after: 2s, for: 36s, optional: true}
 limits: {write_outage: 12s}
 seeds: 2
