@@ -99,6 +99,8 @@ func TestVerifyGaugesOutlastLeader(t *testing.T) {
 		s1.wantVerifyGauges(1, 0)
 		s3.labMachine.Cut()
 		s1.admin("POST /v1/operator/raft/transfer-leader?id=%s", s2.agent.Server().Raft().ID())
+		time.Sleep(time.Second)
+		s2.wantVerifyGauges(1, 0) // before its first round
 		time.Sleep(10 * time.Second)
 		s1.wantVerifyGauges(0, 0)
 		s2.wantVerifyGauges(1, 1)
