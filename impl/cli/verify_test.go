@@ -21,5 +21,7 @@ func TestOperatorRaftVerify(t *testing.T) {
 			"Node  Status   Details\ns1    agrees   \ns2    differs  tables: acl, kv; first key: \"a\"\n"+index+advice),
 		{line: "operator raft verify", responses: []string{"500 No cluster leader"}, requests: []string{"GET /v1/operator/raft/verify"},
 			status: 1, stderr: "No cluster leader"},
+		{line: "operator raft verify", responses: []string{"400 rpc error: Unimplemented: unknown method Operator.RaftVerify"},
+			requests: []string{"GET /v1/operator/raft/verify"}, status: 1, stderr: "a release before 0.10.0"},
 	})
 }
