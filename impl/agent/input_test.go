@@ -266,7 +266,7 @@ func badOperatorRequests() []badRequest {
 	for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {
 		list = append(list, badRequest{method + " /v1/operator/keyring", "{}", 500, "encryption not enabled"})
 	}
-	for _, path := range []string{"raft/configuration", "autopilot/configuration", "autopilot/health",
+	for _, path := range []string{"raft/configuration", "raft/verify", "autopilot/configuration", "autopilot/health",
 		"autopilot/state", "usage"} {
 		list = append(list, badRequest{"GET /v1/operator/" + path + "?dc=moon", "", 500, "No path to datacenter"})
 	}
