@@ -128,6 +128,7 @@ func clearFuncs() map[string]func(*spec.Scenario) {
 			s.Agent.RaftMultiplier = 0
 			s.Checks.Lag.Duration = 0
 			clearReplicationSizes(s)
+			s.Workload.ValueSize = 0 // large only while all sizes are the defaults
 		},
 		"Sync": func(s *spec.Scenario) {
 			s.Disk.Sync.Duration = 0
