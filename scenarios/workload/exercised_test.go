@@ -22,7 +22,7 @@ import (
 // usage records for each RPC method of the servers, and for each table of their store, whether a run used it.
 type usage map[string]bool
 
-// TestLongEachRequestAndTableIsExercised checks that the workloads together call every RPC method but three, and add
+// TestLongEachRequestAndTableIsExercised checks that the workloads together call nearly every RPC method, and add
 // a row to every table. The clients that restore snapshots get a separate run, because a restore replaces the state
 // that the other workloads rely on.
 func TestLongEachRequestAndTableIsExercised(t *testing.T) {
@@ -44,6 +44,10 @@ func TestLongEachRequestAndTableIsExercised(t *testing.T) {
 	delete(used, "request Raft.Index") // sent only by followers of 0.2.0, as in upgrade storms
 	// Sent only by a secondary datacenter whose built-in CA is in use. The tests of package agent cover it.
 	delete(used, "request ConnectCA.CrossSign")
+	delete(used, "request Operator.RaftVerify") // it changes no state, so stepwise storms send it (stepwise/routes.yaml)
+	// Sent only after a comparison has found a difference. The tests of package agent cover them.
+	delete(used, "request Raft.VerifyRemember")
+	delete(used, "request Raft.VerifyRows")
 	for _, name := range slices.Sorted(maps.Keys(used)) {
 		if !used[name] {
 			t.Errorf("no workload exercises the %s; add it to the generator and the model in package apimodel", name)

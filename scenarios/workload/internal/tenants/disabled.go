@@ -36,11 +36,19 @@ func (t *tenant) useAgentWithoutACLs(ctx context.Context, agentIndex int) {
 		if node.Starts() != joinedProcess {
 			return
 		}
-		if t.fireForbiddenEvent(ctx, agentIndex) == nil && node.Starts() == joinedProcess {
-			invariant.PermissionsMatchRules.Violate(t.World, "%s, which lacks acl.enabled, fired the event %q with token %s, "+
-				"whose rules deny that", node.Name(), forbiddenEvent, t.permanent.accessor)
+		err := t.fireForbiddenEvent(ctx, agentIndex)
+		if node.Starts() == joinedProcess {
+			t.checkForbiddenEvent(node.Name(), err)
 		}
 	})
+}
+
+// checkForbiddenEvent checks the result of fireForbiddenEvent at an agent that has seen a server.
+func (t *tenant) checkForbiddenEvent(agent string, err error) {
+	if err == nil {
+		invariant.PermissionsMatchRules.Violate(t.World, "%s, which lacks acl.enabled, fired the event %q with token %s, "+
+			"whose rules deny that", agent, forbiddenEvent, t.permanent.accessor)
+	}
 }
 
 func (t *tenant) fireForbiddenEvent(ctx context.Context, agentIndex int) error {

@@ -130,6 +130,12 @@ func deletionFailedInSecondary(home int) func(*base.Env) {
 	}
 }
 
+func forbiddenEventFired(result error) func(*base.Env) {
+	return func(r *base.Env) {
+		(&tenant{Client: r.NewPlainClient(nil, "c1"), permanent: &token{accessor: "a"}}).checkForbiddenEvent("a1", result)
+	}
+}
+
 func canaries() map[string]func(*base.Env) {
 	return map[string]func(*base.Env){
 		"permissions match rules":                                        tokenUsed("s1", modeStale, 21*time.Second, allowedKey("b", 0)),
@@ -145,6 +151,7 @@ func canaries() map[string]func(*base.Env) {
 		"permissions match rules, token without its policy": func(r *base.Env) {
 			(&tenant{Client: r.NewPlainClient(nil, "c1")}).checkLinks(&token{links: 1}, "dc2-s1", &api.ACLToken{})
 		},
+		"permissions match rules, event at an agent without ACLs": forbiddenEventFired(nil),
 		"single bootstrap": func(r *base.Env) {
 			w := &workload{Env: r, bootstrapped: []string{"first"}}
 			w.checkManagement([]*api.ACLTokenListEntry{{SecretID: "second"}})
@@ -156,6 +163,7 @@ func controls() map[string]func(*base.Env) {
 	return map[string]func(*base.Env){
 		"permissions as old as the stale data":     tokenUsed("s1", modeStale, 29*time.Second, allowedKey("a", 5*time.Second)),
 		"deletion not replicated while cut off":    tokenUsed("dc2-s1", modeConsistent, 29*time.Second, allowedKey("a", 0)),
+		"event denied at an agent without ACLs":    forbiddenEventFired(errors.New("denied")),
 		"down policy during an outage":             tokenUsed("dc2-s1", modeAgent, 22*time.Second, byDownPolicy),
 		"global token not revocable while cut off": deletionFailedInSecondary(0),
 	}
