@@ -29,20 +29,10 @@ func (g Group) Transfer(ctx context.Context, to Server) error {
 	if _, err := g.node.admitTransfer(ctx, to); err != nil {
 		return err
 	}
-	if !g.node.beginCall() {
-		return errClosed
-	}
-	done := make(chan error, 1)
-	go func() {
-		defer g.node.calls.Done() // raft responds within two election timeouts, or when this server steps down
-		done <- g.node.raft.LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Address)).Error()
-	}()
-	select {
-	case err := <-done:
-		return wrapRaftError(err)
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return g.node.awaitCall(ctx, func() error { // raft responds within two election timeouts, or when this server steps down
+		future := g.node.raft.LeadershipTransferToServer(raft.ServerID(to.ID), raft.ServerAddress(to.Address))
+		return wrapRaftError(future.Error())
+	})
 }
 
 // admitTransfer must precede each of raft's transfers. It returns nil for the first one of a term, which may have any target.
