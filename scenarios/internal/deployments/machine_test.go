@@ -61,7 +61,7 @@ type machine struct {
 	recovery              *recovery     // its peers.json, until it leads or is served
 	left                  bool          // it has left since it was last served
 	readdressedAt         time.Duration // 0: it has its first address
-	sawRecovery           bool          // it has run undisturbed while a recovered cluster began
+	sawRecovery           bool          // it has run undisturbed while its cluster was recovered
 	moving                bool          // it has a new retry_join, whose cluster has not served it yet
 }
 

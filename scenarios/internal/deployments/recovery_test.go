@@ -65,7 +65,9 @@ func (s *site) recoverWith(survivors ...*machine) bool {
 	for _, m := range s.clients {
 		isNamed := slices.ContainsFunc(s.leadsTo(m), func(other *machine) bool { return slices.Contains(survivors, other) })
 		canFind := isKnown || isNamed
-		m.sawRecovery = canFind && !isDisturbed([]*machine{m}, s.world.Now())
+		// The recovery of a cluster that a client agent has never had means nothing to that agent.
+		isOwn := slices.ContainsFunc(m.past, func(c *cluster) bool { return c.origin() == r.of.origin() })
+		m.sawRecovery = isOwn && canFind && !isDisturbed([]*machine{m}, s.world.Now())
 	}
 	return true
 }

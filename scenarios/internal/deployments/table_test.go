@@ -140,6 +140,11 @@ func TestLongCloseCalls(t *testing.T) {
 			{Event: "foreign-server", Target: lastServer},
 			{Event: "lost-servers", Target: lastServer, Delay: 2 * time.Second},
 		}},
+		// A new cluster is recovered before the client agents have moved to it. They then find its lost servers.
+		{Layout: layout{firstBootstraps, joinByHand}, Steps: []step{
+			{Event: "empty-disks", Target: firstServer},
+			{Event: "lost-servers", Target: lastServer, Delay: 25 * time.Second},
+		}},
 		// The only server leaves, and has a new address before its client agents have joined it again.
 		{Layout: layout{oneServer, joinFirst}, Steps: []step{
 			{Event: "leave", Target: firstServer},
