@@ -47,10 +47,12 @@ func withSmallSizes(s spec.Scenario, seed uint64) spec.Scenario {
 // keepsSizes reports whether a storm must keep the sizes of its buffers and values. Small buffers and large values never
 // meet, since a correct cluster would then refuse writes or fall behind.
 func keepsSizes(s spec.Scenario) bool {
-	isExact := s.IsStepwise() || len(s.Workload.Audits) > 0
 	hasOwn := s.Config != nil || s.Agent.Sizes != (spec.AgentSizes{}) || s.Workload.ValueSize > 0
-	return isExact || hasOwn
+	return isExact(s) || hasOwn
 }
+
+// isExact reports whether a storm's checks expect exact responses and times, so that it must keep the agents' settings.
+func isExact(s spec.Scenario) bool { return s.IsStepwise() || len(s.Workload.Audits) > 0 }
 
 // withLargeValues gives half of the storms that have the default sizes values larger than a packet. Small values often pass
 // a link that drops large packets, so replication seldom hangs on it.

@@ -11,8 +11,7 @@ import (
 // its faults. Stepwise runs get that setting from their steps. Audits, whose times are exact, and a storm that has an
 // interval of its own stay as they are.
 func withFrequentVerify(s spec.Scenario, seed uint64) spec.Scenario {
-	exact := s.IsStepwise() || len(s.Workload.Audits) > 0
-	if exact || s.Config != nil || s.Agent.VerifyInterval.Duration != 0 {
+	if isExact(s) || s.Config != nil || s.Agent.VerifyInterval.Duration != 0 {
 		return s
 	}
 	s.Agent.VerifyInterval.Duration = time.Duration(2+sim.Stream(seed, "draw verify").IntN(5)) * time.Second
