@@ -7,6 +7,7 @@ agent: {raft_verify_interval: 1s, encryption: rotating, raft_snapshot_threshold:
 network: {latency: 10ms}
 workload: {rate: 30}
 duration: 30s
+strict: true # the run fails unless the leader compares
 faults:
   - {kind: pause, target: follower, at: 8s, for: 3s}
   - {kind: kill, target: follower, at: 13s, for: 8s}

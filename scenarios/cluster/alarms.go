@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -17,6 +18,9 @@ import (
 
 // alarmLine matches an alarm. It names either one server that differs, or all servers of a dispute.
 var alarmLine = regexp.MustCompile(`holds different data.* (server|servers)=(\S+) (.*)`)
+
+// roundLine matches the line that a leader logs after each round of comparisons.
+var roundLine = regexp.MustCompile(`^DEBUG compared the servers' data.* servers=(\d+) skipped=(\d+)`)
 
 // An alarm is a leader's report that a server holds different data.
 type alarm struct {
@@ -34,6 +38,30 @@ func (m *Monitor) watchAlarms() {
 			m.noteAlarm(e)
 		}
 	})
+}
+
+// watchRounds makes the monitor count the rounds, if the scenario asks for frequent ones. The absence of an alarm means
+// nothing without them.
+func (m *Monitor) watchRounds() {
+	if m.cluster.Plan.Scenario.Agent.VerifyInterval.Duration == 0 {
+		return // observing debug lines has a cost
+	}
+	m.cluster.World.Observe(slog.LevelDebug, func(e trace.Event) {
+		if e.Kind == trace.Log && comparesServers(e.Text) {
+			m.comparisons++
+		}
+	})
+}
+
+// comparesServers reports whether a line of a log tells of a round in which at least two servers took part.
+func comparesServers(line string) bool {
+	match := roundLine.FindStringSubmatch(line)
+	if match == nil {
+		return false
+	}
+	servers, _ := strconv.Atoi(match[1]) // both consist of digits
+	skipped, _ := strconv.Atoi(match[2])
+	return servers-skipped >= 2
 }
 
 // noteAlarm notes a line of a log if it is an alarm, and no repetition of an earlier one.

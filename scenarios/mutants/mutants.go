@@ -116,6 +116,7 @@ func definitions() []Mutant {
 		clockInTheStateMachine(),
 		oneServerDiverges(),
 		verifyAtAnyIndex(),
+		verifySkipsFollowers(),
 		restoreLosesIndex(),
 		exportLosesIndexes(),
 		ignoredLockDelay(),

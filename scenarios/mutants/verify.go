@@ -41,3 +41,20 @@ func verifyAtAnyIndex() Mutant {
 		}},
 	}
 }
+
+func verifySkipsFollowers() Mutant {
+	return Mutant{
+		Name:     "verify-skips-followers",
+		Area:     "raft",
+		Bug:      "the leader's comparison of data skips all other servers",
+		Scenario: "compared-replicas.yaml",
+		Check:    "exercised",
+		Patches: []overlay.Patch{{
+			Name: "verify-skips-followers",
+			Why:  "the comparison can never find a difference",
+			File: "tribune/impl/server/verify.go",
+			Old:  "			r.Replica = replica{server: s, address: p.Address}\n",
+			New:  "			r.Skip = \"it is a follower\"\n",
+		}},
+	}
+}
