@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -33,6 +34,23 @@ func TestBriefReplayHasTheLogOfAnEarlyOperation(t *testing.T) {
 		got = append(got, e.Text)
 	}
 	if !slices.Equal(got, want) {
+		t.Errorf("relevant() = %q, want %q", got, want)
+	}
+}
+
+func TestBriefReplayHasTheRoleLines(t *testing.T) {
+	r := Result{agents: []string{"tribune1"}, roleLines: []*regexp.Regexp{regexp.MustCompile("elected|resigned")}}
+	events := []trace.Event{
+		{Kind: trace.Log, Node: "a", Text: "a is elected"},
+		{Kind: trace.Log, Node: "tribune1", Text: "tribune1 is elected"},
+		{Kind: trace.Log, Node: "a", Text: "a works"},
+		{Kind: trace.Log, Node: "a", Text: "a has resigned"},
+	}
+	var got []string
+	for _, e := range r.relevant(events) {
+		got = append(got, e.Text)
+	}
+	if want := []string{"a is elected", "a has resigned"}; !slices.Equal(got, want) {
 		t.Errorf("relevant() = %q, want %q", got, want)
 	}
 }
