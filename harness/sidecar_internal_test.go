@@ -52,6 +52,17 @@ func TestProgramsOfSidecarsAreLinked(t *testing.T) {
 	}
 }
 
+func TestSidecarsShareTheSideOfTheirNode(t *testing.T) {
+	var s System
+	withProxies(&s)
+	s.Sidecars[0].Nodes = []string{"a", "b"}
+	sides := [][]string{{"a"}, {"db", "b"}}
+	want := [][]string{{"a", "a/proxy"}, {"db", "b", "b/proxy"}}
+	if got := s.withSidecars(sides); !slices.EqualFunc(got, want, slices.Equal) {
+		t.Errorf("withSidecars(%q) = %q, want %q", sides, got, want)
+	}
+}
+
 func TestSidecarFaultsFollowTheTargets(t *testing.T) {
 	for _, c := range []struct{ targets, want []string }{
 		{nil, []string{"a/proxy", "b/proxy", "db/proxy"}},
