@@ -135,6 +135,19 @@ func applicationSystems() harness.Systems {
 	}
 	files.Check = func([]linearizability.Op) string { return "" }
 	all["files"] = files
+
+	for name, kinds := range map[string][]linearizability.Kind{"only-reads": {"GET"}, "only-writes": {"PUT"}, "both": {"GET", "PUT"}} {
+		s := of(func() { time.Sleep(time.Hour) }, "a")
+		s.Generate = func(c *harness.Client) linearizability.Op {
+			return linearizability.Op{Kind: kinds[c.Operations%len(kinds)], Key: "/x", Value: "v"}
+		}
+		s.Do = func(_ context.Context, _ *harness.Client, o *linearizability.Op) error {
+			o.Done, o.Found, o.Seen = true, true, "v"
+			return nil
+		}
+		s.Anomalies = harness.LostWrites
+		all["lost-writes-"+name] = s
+	}
 	return all
 }
 
@@ -208,6 +221,13 @@ func TestExclusiveRoles(t *testing.T) {
 	pause.At.Duration = 200 * time.Millisecond
 	pause.For.Duration = 2500 * time.Millisecond
 	checkRun(t, harness.Case{System: "stays", Faults: []nemesis.Fault{pause}}, "", "")
+}
+
+func TestLostWritesWarnsIfItChecksNothing(t *testing.T) {
+	const unchecked = "harness.LostWrites checks no response"
+	for clients, caveat := range map[string]string{"only-reads": unchecked, "only-writes": unchecked, "both": ""} {
+		checkRun(t, harness.Case{System: "lost-writes-" + clients}, "", caveat)
+	}
 }
 
 func TestClientReadsFiles(t *testing.T) {

@@ -3,6 +3,7 @@ package harness
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -60,6 +61,24 @@ func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 		}
 	}
 	return lost
+}
+
+// inspectLostWrites adds a caveat if the check of the system is LostWrites, but the clients give it nothing to compare.
+func (r *run) inspectLostWrites() {
+	history := r.result.History
+	if len(history) == 0 || !isLostWrites(r.system.Anomalies) {
+		return
+	}
+	isWrite := func(o linearizability.Op) bool { return !isRead(o) }
+	if !slices.ContainsFunc(history, isRead) || !slices.ContainsFunc(history, isWrite) {
+		r.addCaveat("the clients do not both write and read, so harness.LostWrites checks no response: " +
+			"to test what the program promises, set Anomalies to a check of your own")
+	}
+}
+
+// isLostWrites reports whether check is the function LostWrites itself. Go has no operator that compares functions.
+func isLostWrites(check func([]linearizability.Op) []linearizability.Anomaly) bool {
+	return reflect.ValueOf(check).Pointer() == reflect.ValueOf(LostWrites).Pointer()
 }
 
 // minComparisons is the minimum number of comparisons needed to report that no read shows its expected write.
