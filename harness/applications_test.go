@@ -90,6 +90,10 @@ func applicationSystems() harness.Systems {
 		"spins":       repeatRequest("", "/v1/session/renew/1", often),
 		"spins-alone": repeatRequest("client1:8500", "/v1/kv/x", often),
 		"crashes":     func() { log.Fatal("no licence") },
+		"needs-service": func() {
+			_, _ = fetch(context.Background(), "http://consul:8500/v1/health/service/web")
+			panic("no instance")
+		},
 	} {
 		s := of(main, "a")
 		s.AgentNames = []string{"consul"}
@@ -104,6 +108,7 @@ func applicationSystems() harness.Systems {
 		return s
 	}
 	all["wrong-port"] = service(func() { serveValues(":3456") }, "a")
+	all["on-loopback"] = service(func() { serveValues("127.0.0.1:8080") }, "a")
 	all["quits"] = service(func() { fmt.Println("no settings.yaml\nusage: quits") }, "a")
 	all["quits-with-error"] = service(func() {
 		fmt.Println("no settings.yaml\nusage: quits")
@@ -176,6 +181,7 @@ func TestUseOfTheClusterIsReported(t *testing.T) {
 		{"spins", "", "a made over 100 requests, such as GET /v1/session/renew/1; its last line is: "},
 		{"spins-alone", "", "a made over 100 connections to 10.0.1.1:8500"},
 		{"crashes", "no licence", unused},
+		{"needs-service", "no instance", "without services and keys: a sends requests such as GET /v1/health/service/web;"},
 	} {
 		for _, agents := range []string{"local", "remote"} {
 			checkRun(t, harness.Case{System: "worker-" + c.worker + "-" + agents}, c.problem, c.caveat)
@@ -206,6 +212,7 @@ func TestBusyLoopIsReportedWhileTheCaseRuns(t *testing.T) {
 func TestNothingWorksSaysWhatTheRunKnows(t *testing.T) {
 	for system, want := range map[string]string{
 		"wrong-port":       "a listens on [::]:3456",
+		"on-loopback":      "let a listen on all addresses",
 		"quits":            "a exited with status 0, after: no settings.yaml / usage: quits",
 		"quits-with-error": "the last lines of a were: no settings.yaml / usage: quits",
 	} {

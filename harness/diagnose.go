@@ -46,6 +46,8 @@ func (r *Result) adviseOnSetup(s System, node string) string {
 		return ""
 	}
 	switch h := r.health[i]; {
+	case len(h.Listeners) > 0 && !slices.ContainsFunc(h.Listeners, isReachable):
+		return fmt.Sprintf(": let %s listen on all addresses, through %s", node, settings)
 	case len(h.Listeners) > 0:
 		return fmt.Sprintf(", and %s listens on %s: check the port and the requests of the Workload or of Do",
 			node, strings.Join(h.Listeners, ", "))

@@ -208,8 +208,8 @@ func noneAccepted(history []linearizability.Op) []linearizability.Anomaly {
 		}
 		last := all[len(all)-1]
 		return []linearizability.Anomaly{{Kind: c.kind, Ops: []int{last.ID}, Text: fmt.Sprintf(
-			"rejected %s: %d; the last was %s %s %s, and the response was: %s", c.text, len(all), last.Kind, last.Key,
-			last.Value, last.Seen)}}
+			"rejected %s: %d, so check their methods, paths and bodies in Generate and Do; the last was %s %s %s, "+
+				"and the response was: %s", c.text, len(all), last.Kind, last.Key, last.Value, last.Seen)}}
 	}
 	return nil
 }
