@@ -230,9 +230,9 @@ func TestExclusiveRoles(t *testing.T) {
 	checkRun(t, harness.Case{System: "stays", Faults: []nemesis.Fault{pause}}, "", "")
 }
 
-func TestLostWritesWarnsIfItChecksNothing(t *testing.T) {
-	const unchecked = "harness.LostWrites checks no response"
-	for clients, caveat := range map[string]string{"only-reads": unchecked, "only-writes": unchecked, "both": ""} {
+func TestLostWritesWarnsOfWritesThatNobodyReads(t *testing.T) {
+	const unchecked = "harness.LostWrites can find no lost write"
+	for clients, caveat := range map[string]string{"only-reads": "", "only-writes": unchecked, "both": ""} {
 		checkRun(t, harness.Case{System: "lost-writes-" + clients}, "", caveat)
 	}
 }

@@ -63,16 +63,14 @@ func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 	return lost
 }
 
-// inspectLostWrites adds a caveat if the check of the system is LostWrites, but the clients give it nothing to compare.
+// inspectLostWrites adds a caveat if the check of the system is LostWrites, but no client reads what they write. Clients
+// that only read need none: they have no write to lose.
 func (r *run) inspectLostWrites() {
 	history := r.result.History
-	if len(history) == 0 || !isLostWrites(r.system.Anomalies) {
-		return
-	}
-	isWrite := func(o linearizability.Op) bool { return !isRead(o) }
-	if !slices.ContainsFunc(history, isRead) || !slices.ContainsFunc(history, isWrite) {
-		r.addCaveat("the clients do not both write and read, so harness.LostWrites checks no response: " +
-			"to test what the program promises, set Anomalies to a check of your own")
+	onlyWrites := len(history) > 0 && !slices.ContainsFunc(history, isRead)
+	if onlyWrites && isLostWrites(r.system.Anomalies) {
+		r.addCaveat("the clients write but never read, so harness.LostWrites can find no lost write: " +
+			"add reads to Generate, or set Anomalies to a check of your own")
 	}
 }
 
