@@ -108,7 +108,6 @@ func applicationSystems() harness.Systems {
 		return s
 	}
 	all["wrong-port"] = service(func() { serveValues(":3456") }, "a")
-	all["on-loopback"] = service(func() { serveValues("127.0.0.1:8080") }, "a")
 	all["quits"] = service(func() { fmt.Println("no settings.yaml\nusage: quits") }, "a")
 	all["quits-with-error"] = service(func() {
 		fmt.Println("no settings.yaml\nusage: quits")
@@ -212,7 +211,7 @@ func TestBusyLoopIsReportedWhileTheCaseRuns(t *testing.T) {
 func TestNothingWorksSaysWhatTheRunKnows(t *testing.T) {
 	for system, want := range map[string]string{
 		"wrong-port":       "a listens on [::]:3456",
-		"on-loopback":      "let a listen on all addresses",
+		"on-loopback":      "let n listen on all addresses",
 		"quits":            "a exited with status 0, after: no settings.yaml / usage: quits",
 		"quits-with-error": "the last lines of a were: no settings.yaml / usage: quits",
 	} {
