@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,7 +31,16 @@ func (silentServer) InProcessConn() (net.Conn, error) {
 	return client, nil
 }
 
+// emptyPools empties each sync.Pool, which takes two collections.
+func emptyPools() {
+	runtime.GC()
+	runtime.GC()
+}
+
 func TestClientLeavesASilentServer(t *testing.T) {
+	// Package nats keeps its timers in a global pool, but no timer may enter or leave a bubble.
+	emptyPools()
+	t.Cleanup(emptyPools)
 	synctest.Test(t, func(t *testing.T) {
 		options := clientOptions(campaignflags.Options{}, newConsole(io.Discard, io.Discard))
 		conn, err := nats.Connect("", append(options, nats.InProcessServer(silentServer{}))...)
