@@ -140,11 +140,17 @@ func applicationSystems() harness.Systems {
 	files.Check = func([]linearizability.Op) string { return "" }
 	all["files"] = files
 
-	for name, kinds := range map[string][]linearizability.Kind{"only-reads": {"GET"}, "only-writes": {"PUT"}, "both": {"GET", "PUT"}} {
+	read := linearizability.Op{Kind: "GET", Key: "/x"}
+	write := linearizability.Op{Kind: "PUT", Key: "/x", Value: "v"}
+	for name, ops := range map[string][]linearizability.Op{
+		"only-reads":  {read},
+		"only-writes": {write},
+		"both":        {read, write},
+		"other-key":   {{Kind: "GET", Key: "/y"}, write},
+		"no-value":    {read, {Kind: "POST", Key: "/x"}},
+	} {
 		s := of(func() { time.Sleep(time.Hour) }, "a")
-		s.Generate = func(c *harness.Client) linearizability.Op {
-			return linearizability.Op{Kind: kinds[c.Operations%len(kinds)], Key: "/x", Value: "v"}
-		}
+		s.Generate = func(c *harness.Client) linearizability.Op { return ops[c.Operations%len(ops)] }
 		s.Do = func(_ context.Context, _ *harness.Client, o *linearizability.Op) error {
 			o.Done, o.Found, o.Seen = true, true, "v"
 			return nil
@@ -152,6 +158,9 @@ func applicationSystems() harness.Systems {
 		s.Anomalies = harness.LostWrites
 		all["lost-writes-"+name] = s
 	}
+	oldName := all["lost-writes-only-writes"]
+	oldName.Anomalies = harness.Kept
+	all["lost-writes-old-name"] = oldName
 	return all
 }
 
@@ -231,7 +240,14 @@ func TestExclusiveRoles(t *testing.T) {
 
 func TestLostWritesWarnsOfWritesThatNobodyReads(t *testing.T) {
 	const unchecked = "harness.LostWrites can find no lost write"
-	for clients, caveat := range map[string]string{"only-reads": "", "only-writes": unchecked, "both": ""} {
+	for clients, caveat := range map[string]string{
+		"only-reads":  "",
+		"both":        "",
+		"only-writes": unchecked,
+		"other-key":   unchecked,
+		"no-value":    unchecked,
+		"old-name":    unchecked,
+	} {
 		checkRun(t, harness.Case{System: "lost-writes-" + clients}, "", caveat)
 	}
 }

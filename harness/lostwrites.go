@@ -3,6 +3,7 @@ package harness
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"reflect"
 	"slices"
 	"strings"
@@ -33,7 +34,7 @@ func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 	if a := noneAccepted(history); a != nil {
 		return a
 	}
-	all := comparisons(history)
+	all := slices.Collect(comparisons(history))
 	shown := map[string]bool{} // keys with a read that shows an expected write; only these are checked
 	for _, c := range all {
 		if c.shows() {
@@ -63,20 +64,39 @@ func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 	return lost
 }
 
-// inspectLostWrites adds a caveat if the check of the system is LostWrites, but no client reads what they write. Clients
-// that only read need none: they have no write to lose.
+// inspectLostWrites adds a caveat if the check of the system is LostWrites, but it has no read to compare with the accepted
+// writes. Clients that only read need none: they have no write to lose.
 func (r *run) inspectLostWrites() {
-	history := r.result.History
-	onlyWrites := len(history) > 0 && !slices.ContainsFunc(history, isRead)
-	if onlyWrites && isLostWrites(r.system.Anomalies) {
-		r.addCaveat("the clients write but never read, so harness.LostWrites can find no lost write: " +
-			"add reads to Generate, or set Anomalies to a check of your own")
+	if isLostWrites(r.system.Anomalies) && hasOnlyUncheckedWrites(r.result.History) {
+		r.addCaveat("no read has to show a written value, so harness.LostWrites can find no lost write: " +
+			"let Generate write a Value and read the same Key at the same node, or set Anomalies to a check of your own")
 	}
 }
 
-// isLostWrites reports whether check is the function LostWrites itself. Go has no operator that compares functions.
+// hasOnlyUncheckedWrites reports whether a history has several accepted writes, but no read that must show one of them.
+// A few writes may stay unread by chance, as in a shrunk case.
+func hasOnlyUncheckedWrites(history []linearizability.Op) bool {
+	const minWrites = 10
+	writes := 0
+	for _, o := range history {
+		if !isRead(o) && accepted(o) {
+			writes++
+		}
+	}
+	if writes < minWrites {
+		return false
+	}
+	for range comparisons(history) {
+		return false // one is enough, and finding all is costly
+	}
+	return true
+}
+
+// isLostWrites reports whether check is the function LostWrites, by either of its names. Go has no operator that compares
+// functions.
 func isLostWrites(check func([]linearizability.Op) []linearizability.Anomaly) bool {
-	return reflect.ValueOf(check).Pointer() == reflect.ValueOf(LostWrites).Pointer()
+	code := reflect.ValueOf(check).Pointer()
+	return code == reflect.ValueOf(LostWrites).Pointer() || code == reflect.ValueOf(Kept).Pointer()
 }
 
 // minComparisons is the minimum number of comparisons needed to report that no read shows its expected write.
@@ -96,25 +116,31 @@ func (c comparison) showsLater(o linearizability.Op) bool {
 }
 
 // comparisons pairs each read with outcome OK, even one that found nothing, with the writes that it must show.
-func comparisons(history []linearizability.Op) (all []comparison) {
-	lists := map[string]bool{} // keys whose writes are taken to append; see LostWrites
-	for _, r := range history {
-		if !isRead(r) || r.Outcome != linearizability.OK {
-			continue
-		}
-		writes := recentAppends(r, history)
-		present := slices.DeleteFunc(slices.Clone(writes), func(w linearizability.Op) bool { return !shows(r.Seen, w.Value) })
-		if lists[r.Key] = lists[r.Key] || len(present) > 1; !lists[r.Key] {
-			writes = nil
-			if w, certain := lastWrite(r, history); certain {
-				writes = append(writes, w)
+func comparisons(history []linearizability.Op) iter.Seq[comparison] {
+	return func(yield func(comparison) bool) {
+		lists := map[string]bool{} // keys whose writes are taken to append; see LostWrites
+		for _, r := range history {
+			if !isRead(r) || r.Outcome != linearizability.OK {
+				continue
+			}
+			writes := recentAppends(r, history)
+			present := slices.DeleteFunc(slices.Clone(writes), func(w linearizability.Op) bool { return !shows(r.Seen, w.Value) })
+			if len(present) > 1 {
+				lists[r.Key] = true
+			}
+			if !lists[r.Key] {
+				writes = nil
+				if w, certain := lastWrite(r, history); certain {
+					writes = append(writes, w)
+				}
+			}
+			for _, w := range writes {
+				if !yield(comparison{r, w, lists[r.Key]}) {
+					return
+				}
 			}
 		}
-		for _, w := range writes {
-			all = append(all, comparison{r, w, lists[r.Key]})
-		}
 	}
-	return all
 }
 
 // conflicts finds writes of other nodes that may have overwritten a write in conflict resolution.
