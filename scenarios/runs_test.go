@@ -341,3 +341,18 @@ recovery: {brief: true, leader: 1ms, write: 1ms, converge: 1s}
 		t.Errorf("the run has the violations %v and Recovery.Converge = %+v, want no difference at index 0", r.Violations, r.Recovery.Converge)
 	}
 }
+
+// The first leader is elected after the faults. Its comparisons say nothing about false alarms under them.
+func TestComparisonsCountOnlyInTheFaultPhase(t *testing.T) {
+	t.Parallel()
+	r := runText(t, `
+topology: {servers: 3, clients: 1}
+agent: {raft_verify_interval: 1s}
+workload: {rate: 2, watchers: 1} # the checks of watchers prolong the run
+duration: 5s
+faults: [{kind: partition, groups: [[s1], [s2], [s3]]}]
+`)
+	if !r.Recovery.Leader.OK || r.Comparisons != 0 {
+		t.Errorf("Recovery.Leader = %+v, Comparisons = %d; want a leader, and 0", r.Recovery.Leader, r.Comparisons)
+	}
+}

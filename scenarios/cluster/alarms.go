@@ -40,17 +40,23 @@ func (m *Monitor) watchAlarms() {
 	})
 }
 
-// watchRounds makes the monitor count the rounds, if the scenario asks for frequent ones. The absence of an alarm means
-// nothing without them.
+// watchRounds makes the monitor note when each round ends, if the scenario asks for frequent ones. The absence of an alarm
+// means nothing without them.
 func (m *Monitor) watchRounds() {
 	if m.cluster.Plan.Scenario.Agent.VerifyInterval.Duration == 0 {
 		return // observing debug lines has a cost
 	}
 	m.cluster.World.Observe(slog.LevelDebug, func(e trace.Event) {
 		if e.Kind == trace.Log && comparesServers(e.Text) {
-			m.comparisons++
+			m.comparisons = append(m.comparisons, e.At)
 		}
 	})
+}
+
+// Comparisons returns how often a leader has compared the data of two or more servers before the given time.
+func (m *Monitor) Comparisons(before time.Duration) int {
+	n, _ := slices.BinarySearch(m.comparisons, before)
+	return n
 }
 
 // comparesServers reports whether a line of a log tells of a round in which at least two servers took part.
