@@ -12,14 +12,14 @@ steps:
   - &write {http: PUT /v1/kv/a, body: one, want: 'true'}
   - {do: start, at: s5}
   - {wait: 3s}
-  - &toStopped {http: 'POST /v1/operator/raft/transfer-leader?id={{stopped.Config.NodeID}}', status: 500}
+  - &toStopped {http: 'POST /v1/operator/raft/transfer-leader?id={{stopped.Config.NodeID}}', status: 500, want: does not respond}
   - {wait: 1s}
   - *toStopped
   - *write
   - {do: start, at: s4}
   - {do: cut, at: s5}
   - *write
-  - &toIsolated {http: 'POST /v1/operator/raft/transfer-leader?id={{isolated.Config.NodeID}}', status: 500}
+  - &toIsolated {http: 'POST /v1/operator/raft/transfer-leader?id={{isolated.Config.NodeID}}', status: 500, want: does not respond}
   - *toIsolated
   - *write
   - {do: heal}

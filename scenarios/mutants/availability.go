@@ -50,7 +50,7 @@ func availabilityMutants() []Mutant {
 			"rpc/silence.go", "m.cancel(errWithdrawn)", "_ = m",
 		},
 		{ // Release 0.4.0 had this one.
-			"transfer-to-stopped-server", "raft", "steps-unfit-successor.yaml",
+			"transfer-to-stopped-server", "raft", "unfit-successor.yaml",
 			"the leader hands over to a server that is down, and refuses writes while it waits for that server",
 			"server/handover.go", "err := s.awaitReady(ctx, m)", "err := ctx.Err()",
 		},
