@@ -55,6 +55,7 @@ func anyScenario(t *rapid.T) spec.Scenario {
 	w := &s.Workload
 	w.Rate = float64(number("rate", 1, 100)) / 2
 	w.Keys = number("keys", 1, 9)
+	w.ValueSize = 1000 * number("value size", 0, 2)
 	w.Reads = rapid.SampledFrom([]string{"consistent", "default", "stale"}).Draw(t, "reads")
 	if w.Reads == "stale" {
 		duration("max stale", &w.MaxStale, 0, time.Second)
