@@ -134,6 +134,7 @@ func saidOnce() Mutant {
 		Bug:      "a member that left and returned at once is shown as leaving forever",
 		Origin:   "hashicorp/serf#662",
 		Scenario: "leave-under-loss.yaml",
+		MaxSeeds: 150, // as few as one seed in 20 may catch it
 		Patches: []overlay.Patch{{
 			Name: "said-once",
 			Why:  "other members see a live member as leaving",
