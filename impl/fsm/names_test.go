@@ -117,6 +117,23 @@ func TestRenameToOtherLetterOfSameFold(t *testing.T) {
 	}
 }
 
+// TestRenameLeavesIndexOnlyWithLegacyRules renames the only instance of a service. Release 0.1.0 confuses the two names, and
+// so keeps the index of the old one, which no snapshot holds. That is a stated limit (docs/snapshots.md).
+func TestRenameLeavesIndexOnlyWithLegacyRules(t *testing.T) {
+	for old, name := range map[string]string{"webſ": "webs", "web": "web\x00a"} {
+		for _, legacy := range []bool{false, true} {
+			w := newLogWriter(t, legacy)
+			w.register("1", old)
+			w.register("1", name)
+			index, err := w.Store().Read().Index("services." + old)
+			if isKept := index > 0; isKept != legacy || err != nil {
+				t.Errorf("legacy %t: the index of %q after a rename to %q = %d, %v; want one only with legacy rules",
+					legacy, old, name, index, err)
+			}
+		}
+	}
+}
+
 // TestRepeatedArgumentInGuardedCommand checks that the last value counts, except for an entry of release 0.1.0.
 func TestRepeatedArgumentInGuardedCommand(t *testing.T) {
 	for _, legacy := range []bool{false, true} {
