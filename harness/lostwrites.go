@@ -73,10 +73,12 @@ func (r *run) inspectLostWrites() {
 	}
 }
 
-// hasOnlyUncheckedWrites reports whether a history has several accepted writes, but no read that must show one of them.
-// A few writes may stay unread by chance, as in a shrunk case.
+// hasOnlyUncheckedWrites reports whether a history has writes, but no read that must show one of them.
 func hasOnlyUncheckedWrites(history []linearizability.Op) bool {
-	const minWrites = 10
+	if !slices.ContainsFunc(history, isRead) {
+		return len(history) > 0
+	}
+	const minWrites = 10 // the reads may miss fewer by chance, as in a shrunk case
 	writes := 0
 	for _, o := range history {
 		if !isRead(o) && accepted(o) {
