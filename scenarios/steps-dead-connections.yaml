@@ -11,7 +11,11 @@ steps:
   - &startTimer {http: PUT /v1/agent/check/pass/timer, at: a1}
   - &transfer {http: POST /v1/operator/raft/transfer-leader}
   - &inTime {http: GET /v1/agent/checks, at: a1, want: '{"timer": {"Status": "passing"}}'}
+  - {wait: 300ms}
+  - &led {http: 'GET /v1/status/leader?stale', want: ':8300'}
   - *reset
   - *startTimer
   - *transfer
   - *inTime
+  - {wait: 300ms}
+  - *led
