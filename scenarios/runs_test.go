@@ -352,6 +352,10 @@ workload: {rate: 2, watchers: 1} # the checks of watchers prolong the run
 duration: 5s
 faults: [{kind: partition, groups: [[s1], [s2], [s3]]}]
 `)
+	const twoRounds = 2 * time.Second
+	if led := r.Virtual - r.Healed - r.Recovery.Leader.After; led < twoRounds {
+		t.Fatalf("the run ends %v after the election, want at least %v, so that the leader compares", led, twoRounds)
+	}
 	if !r.Recovery.Leader.OK || r.Comparisons != 0 {
 		t.Errorf("Recovery.Leader = %+v, Comparisons = %d; want a leader, and 0", r.Recovery.Leader, r.Comparisons)
 	}

@@ -7,8 +7,11 @@ agent: {raft_multiplier: 5} # the agent's default, with which a futile transfer 
 workload: {rate: 10}
 duration: 50s
 recovery: {brief: true}
+strict: true
 faults:
   - {kind: restart, target: s3, at: 30s, for: 20s} # if s3 leads, it hands over
   - {kind: transfer-leader, target: s3, with: s1, at: 33s, retries: 1, optional: true} # it must fail
+  # An optional action may be left out. This harmless fault may not, so the run fails unless the action begins.
+  - {kind: clock-jump, target: s2, by: 1s, on: action-begins, line: transfer-leader}
 limits: {write_outage: 2s}
 seeds: 2
