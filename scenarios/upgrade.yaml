@@ -4,6 +4,6 @@ about: >
 topics: [upgrades]
 storm: true
 focus: upgrade
-upgrade: {from: 81b41683}
+upgrade: {from: e40ab6bc}
 recovery: {leader: 60s, write: 60s, converge: 120s, services: 180s}
 seeds: 6
