@@ -18,7 +18,7 @@ dist:
 # Rewrites the generated pages in docs.
 docs:
 	go test ./impl/httpapi ./packaging/manual -run Reference -update
-	go test ./scenarios/mutants ./scenarios/measure ./scenarios/internal/invariant ./scenarios/format \
+	go test ./scenarios/mutants ./scenarios/measure ./scenarios/internal/invariant \
 		./scenarios/internal/features -run PageIsCurrent -update
 
 # Runs the same tests as `go test ./...`, but with the packages that simctl's build has compiled.
