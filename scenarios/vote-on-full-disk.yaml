@@ -6,7 +6,6 @@ topology: {servers: 3, clients: 1}
 workload: {rate: 2, keys: 1}
 schedule: {kind: pct, depth: 1}
 duration: 24s
-seed: 80 # few seeds catch the mutant unstored-vote, and which ones depends on the build
 faults:
   - {kind: disk-full, target: follower, at: 5s, for: 2800ms}
   - {kind: kill, target: leader, at: 5001ms, for: 3s}
