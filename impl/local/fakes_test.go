@@ -134,12 +134,12 @@ type probe struct {
 	d      api.CheckDefinition
 }
 
-// Validate accepts only HTTP and TTL checks, and rejects the URL "invalid".
+// Validate accepts only HTTP checks, TTL checks and local aliases, and rejects the URL "invalid".
 func (p *fakeProber) Validate(d api.CheckDefinition, _ bool) error {
 	switch {
 	case d.HTTP == "invalid":
 		return errors.New("invalid URL")
-	case d.HTTP == "" && d.TTL <= 0:
+	case d.HTTP == "" && d.AliasService == "" && d.TTL <= 0:
 		return errors.New("TTL must be > 0 for TTL checks")
 	}
 	return nil

@@ -52,16 +52,16 @@ func TestRegisterServiceWithChecks(t *testing.T) {
 	})
 }
 
-func TestRepeatedRegistrationChangesNothing(t *testing.T) {
+func TestRepeatedRegistrationRestartsOnlyTheTTL(t *testing.T) {
 	withAgent(t, func(a *agent) {
-		a.must(a.AddService(web(ttl("alive")), false))
+		a.must(a.AddService(web(ttl("alive"), http("up")), false))
 		a.must(a.Touch("alive", api.HealthPassing, "fine"))
 		a.settle()
 		a.catalog.take()
 		a.probes.take()
-		a.must(a.AddService(web(ttl("alive")), true))
+		a.must(a.AddService(web(ttl("alive"), http("up")), true))
 		a.wantWrites("")
-		a.wantProbeCalls("")
+		a.wantProbeCalls("stop alive, start alive")
 		if c := a.Checks(); c[0].Status != api.HealthPassing || c[0].Output != "fine" {
 			t.Errorf("Checks() = %+v, want passing with output fine", c)
 		}

@@ -65,7 +65,7 @@ type check struct {
 	fromConfig    bool
 	probe         Probe     // nil before its start, after removal, and if the check needs none (maintenance)
 	source        source    // of Status
-	criticalSince time.Time // start of the critical status; zero: not critical
+	criticalSince time.Time // first of the consecutive critical results since the last registration; zero: none
 	due           time.Time // time to push a delayed output to the catalog; zero: no output is delayed
 	syncState
 }
@@ -177,10 +177,9 @@ func (t *table) insert(n *service, checks ...*check) {
 	}
 	for _, c := range checks {
 		if old := t.checks[c.CheckID]; old != nil && !old.deleted {
-			c.Status, c.Output, c.criticalSince = old.Status, old.Output, old.criticalSince
+			c.Status, c.Output = old.Status, old.Output
 			c.source = old.source
 		}
-		c.trackCritical()
 		t.setCheck(c)
 	}
 	t.notify()

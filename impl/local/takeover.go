@@ -2,6 +2,7 @@ package local
 
 import (
 	"slices"
+	"time"
 
 	"tribune/impl/api"
 )
@@ -55,9 +56,7 @@ func (s *State) inherit(results map[string]api.HealthCheck) {
 	}
 	s.copyResults(results)
 	for _, c := range aliases {
-		if err := s.startProbe(c); err != nil {
-			s.UpdateCheck(c.CheckID, api.HealthCritical, err.Error())
-		}
+		s.resumeProbe(c)
 	}
 }
 
@@ -72,7 +71,7 @@ func (s *State) copyResults(results map[string]api.HealthCheck) {
 		c.Status = r.Status
 		c.Output = r.Output
 		c.source = fromCatalog
-		c.trackCritical()
+		c.criticalSince = time.Time{} // an inherited status is no result
 		c.verifyInherited()
 	}
 	s.notify()

@@ -28,6 +28,7 @@ func (s *State) UpdateCheck(id, status, output string) {
 		return
 	}
 	c.source = fromProbe
+	c.trackCritical(status)
 	if c.Status == status && c.Output == output {
 		return
 	}
@@ -49,14 +50,14 @@ func (s *State) UpdateCheck(id, status, output string) {
 	}
 	c.Status = status
 	s.invalidate(c)
-	c.trackCritical()
 	s.notify()
 	s.push()
 }
 
-// trackCritical records since when a check has been critical.
-func (c *check) trackCritical() {
-	if c.Status != api.HealthCritical {
+// trackCritical records since when the results of a check have been critical. The initial status is no result: a healthy
+// service may wait for its first probe for longer than its DeregisterCriticalServiceAfter.
+func (c *check) trackCritical(status string) {
+	if status != api.HealthCritical {
 		c.criticalSince = time.Time{}
 	} else if c.criticalSince.IsZero() {
 		c.criticalSince = time.Now()
@@ -95,27 +96,36 @@ func (s *State) reap(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		for _, c := range s.criticalTooLong() {
-			s.log.Info("deregistering a service whose check was critical for too long", "service", c.ServiceID,
-				"check", c.CheckID)
-			if err := s.RemoveService(c.ServiceID); err != nil && fault.Of(err) != fault.NotFound {
-				s.log.Error("could not deregister a critical service", "service", c.ServiceID, "error", err)
+		for _, c := range s.allChecks() {
+			if s.criticalTooLong(c) {
+				s.reapService(c)
 			}
 		}
 	}
 }
 
-// criticalTooLong lists the service checks that have exceeded their DeregisterCriticalServiceAfter.
-func (s *State) criticalTooLong() []*check {
+// reapService deregisters the service of a check that was critical for too long.
+func (s *State) reapService(c *check) {
+	s.changeMu.Lock()
+	defer s.changeMu.Unlock()
+	if !s.criticalTooLong(c) {
+		return // a registration or a result has come first
+	}
+	s.log.Info("deregistering a service whose check was critical for too long", "service", c.ServiceID, "check", c.CheckID)
+	if err := s.removeService(c.ServiceID); err != nil && fault.Of(err) != fault.NotFound {
+		s.log.Error("could not deregister a critical service", "service", c.ServiceID, "error", err)
+	}
+}
+
+// criticalTooLong reports whether c is a registered check of a service, and has exceeded its DeregisterCriticalServiceAfter.
+func (s *State) criticalTooLong(c *check) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var list []*check
-	for _, c := range sorted(s.checks) {
-		limit := c.definition.DeregisterCriticalServiceAfter
-		if limit > 0 && c.ServiceID != "" && !c.deleted && !c.criticalSince.IsZero() &&
-			time.Since(c.criticalSince) > max(limit, minCriticalLimit) {
-			list = append(list, c)
-		}
+	limit := c.definition.DeregisterCriticalServiceAfter
+	applies := limit > 0 && c.ServiceID != ""
+	isRegistered := s.checks[c.CheckID] == c && !c.deleted
+	if !applies || !isRegistered || c.criticalSince.IsZero() {
+		return false
 	}
-	return list
+	return time.Since(c.criticalSince) > max(limit, minCriticalLimit)
 }

@@ -28,8 +28,8 @@ func silentCheck() Mutant {
 			Name: "silent-check",
 			Why:  "clients use a service that is down",
 			File: "tribune/impl/local/update.go",
-			Old:  "	c.trackCritical()\n	s.notify()\n	s.push()\n",
-			New:  "	c.trackCritical()\n	s.notify()\n",
+			Old:  "	s.invalidate(c)\n	s.notify()\n	s.push()\n",
+			New:  "	s.invalidate(c)\n	s.notify()\n",
 		}},
 	}
 }
