@@ -11,6 +11,7 @@ import (
 
 	"tribune/netmodel"
 	"tribune/scenarios/faults"
+	"tribune/scenarios/internal/checks"
 	"tribune/scenarios/internal/features"
 	"tribune/scenarios/internal/focus"
 	"tribune/scenarios/spec"
@@ -252,28 +253,13 @@ func (c *checker) clocks() {
 
 func (c *checker) checks() {
 	e := c.scenario.Checks
-	holdsOrViolated := []string{spec.Holds, spec.Violated}
-	for _, check := range []struct {
-		name, expected string
-		known          []string
-	}{
-		{"sequential", e.Sequential, holdsOrViolated},
-		{"staleness", e.Staleness, holdsOrViolated},
-		{"durable", e.Durable, holdsOrViolated},
-		{"leaks", e.Leaks, holdsOrViolated},
-		{"transactions", e.Transactions, holdsOrViolated},
-		{"locks", e.Locks, holdsOrViolated},
-		{"invariants", e.Invariants, holdsOrViolated},
-		{"recovery", e.Recovery, holdsOrViolated},
-		{"exclusive", e.Exclusive, holdsOrViolated},
-		{"linearizable", e.Linearizable, []string{spec.Holds, spec.Violated, spec.Either}},
-		{"progress", e.Progress, []string{spec.Holds, spec.Violated, spec.Either}},
-		{"bounds", e.Bounds, []string{spec.Holds}},
-		{"stable_leader", e.Reigns, []string{spec.Holds}},
-	} {
-		optional := slices.Contains([]string{"progress", "bounds", "stable_leader"}, check.name)
-		if !optional || check.expected != "" {
-			c.oneOf("checks."+check.name, check.expected, check.known)
+	for _, check := range checks.Table() {
+		if check.Field == nil {
+			continue
+		}
+		expected := *check.Field(&e)
+		if !check.Optional || expected != "" {
+			c.oneOf("checks."+check.Name, expected, check.Allowed)
 		}
 	}
 	for _, limit := range []struct {

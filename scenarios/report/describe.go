@@ -8,6 +8,7 @@ import (
 
 	"tribune/linearizability"
 	"tribune/page"
+	"tribune/scenarios/internal/checks"
 	"tribune/scenarios/measure"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload"
@@ -19,28 +20,8 @@ func describeCheck(check string) string {
 	if d, ok := measure.Lookup(measure.Name(name)); ok {
 		return "The scenario limits " + d.Meaning + "."
 	}
-	return map[string]string{
-		verdict.Limits: "The run measured everything that the scenario limits.",
-		verdict.Run:    "The run completes with a result.",
-		"linearizable": "Each operation on a key, except a read in stale mode, takes effect at one moment between its call and its return.",
-		"sequential": "Reads never go backwards: stale and default reads on one process of a server, consistent " +
-			"reads everywhere.",
-		"staleness": "Consistent reads are current. A stale read is no older than the age in its response plus " +
-			"the scenario's lag.",
-		"behind":  "Default reads are no older than the scenario allows.",
-		"durable": "At the end, each acknowledged write of a unique key is there, and each shared key has its last value.",
-		"outage": "In the fault phase, once a write has succeeded, no attempt to write precedes the next success by " +
-			"more than the scenario allows.",
-		verdict.ProgressCheck: "While at most mild faults affect a majority of the voters or the links among them, and clients ask " +
-			"these servers, reads and writes succeed in time at each agent.",
-		"leaks":           "Processes release goroutines, TCP connections, watch channels and memory.",
-		"transactions":    "Each transaction takes effect as a whole, at one moment between its call and its return.",
-		"invariants":      "The guarantees of raft, sessions, watches and the catalog hold during the whole run.",
-		"recovery":        "After the faults, the cluster works again within the scenario's times.",
-		verdict.Exercised: "The run tested something: faults were injected, and each kind of operation succeeded.",
-		"exclusive":       "No write reaches the protected resource after a write of a later lock holder.",
-		"locks":           "Acquisitions, releases and ends of sessions have an order that is valid for a single lock.",
-	}[check]
+	c, _ := checks.Lookup(check)
+	return c.Meaning
 }
 
 // Findings describes the violations behind a verdict, with their time and the IDs of their operations. It returns

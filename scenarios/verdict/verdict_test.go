@@ -10,6 +10,7 @@ import (
 	"tribune/linearizability"
 	"tribune/linearizability/versions"
 	"tribune/scenarios/canary"
+	"tribune/scenarios/internal/checks"
 	"tribune/scenarios/levels"
 	"tribune/scenarios/outage"
 	"tribune/scenarios/spec"
@@ -99,6 +100,11 @@ func TestEachCheckRejectsItsCanary(t *testing.T) {
 	for _, name := range names {
 		if !hasCanary[name] {
 			t.Errorf("the check %q has no canary; add one to canaries()", name)
+		}
+	}
+	for _, name := range append([]string{Run, Limits, ProgressCheck}, names...) {
+		if c, _ := checks.Lookup(name); c.Meaning == "" {
+			t.Errorf("the check %q has no meaning; add a row to checks.Table", name)
 		}
 	}
 	correct := passingRun()
