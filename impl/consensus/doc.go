@@ -15,6 +15,20 @@
 // wait for the timeout if the leader is silent, but not if it is gone (vacancy.go). An only voter does not wait for it after
 // a restart, unless there is a sign of other voters (resume.go).
 //
+// # Storage
+//
+// stored.go opens and checks what is on disk. The server's ID belongs to its log, so a server that has lost its log
+// returns as a new one (identity.go). A clean stop records the end of the log, by which the next start notices missing
+// entries (end.go). A note of the last applied entry lets a restarted server replay its log without a leader
+// (committed.go). After a failed write, guard.go refuses all others; if the disk was only full, the Node can be opened
+// again (space.go).
+//
+// # Applying commands
+//
+// backlog.go limits the commands that wait for their commit, and waves.go passes them to raft in groups. state.go applies
+// the committed entries, and knows the last one. catchup.go lets a follower apply an entry before its leader announces the
+// commit. recording.go keeps the state after each of a run of entries, so that servers can be compared at one index.
+//
 // # Why an early election is safe
 //
 // The evidence that a leader is gone may be false: a firewall can refuse connections to a leader that runs. Writes and

@@ -2,13 +2,16 @@ package nemesis
 
 import "time"
 
-// Kind defines a kind of fault. To add a kind for any cluster, write its value in kinds_network.go,
-// kinds_process.go, kinds_clock.go, kinds_disk.go or kinds_life.go, and add it to Kinds.
-// Its function begin changes the network
-// (sim/simnet), the disk (sim/simdisk/faults.go), the clock (sim/clock.go) or the process (sim/node.go). To have
-// searches generate it, also add its name to DefaultMix in random.go. Add a test case in nemesis_test.go, and describe it in docs/scenario-reference.md;
-// go test ./scenarios/format reports what is missing from that page.
-// Faults that only Tribune's agents have are in scenarios/faults.
+// Kind defines a kind of fault. Faults that only Tribune's agents have are in scenarios/faults. To add a kind for any cluster:
+//
+//  1. Write its value in kinds_network.go, kinds_process.go, kinds_clock.go, kinds_disk.go or kinds_life.go, and add it to
+//     Kinds. Its function begin changes the network (sim/simnet), the disk (sim/simdisk/faults.go), the clock
+//     (sim/clock.go) or the process (sim/node.go).
+//  2. To have storms generate it, add its name to survivableKinds in scenarios/draw. Leave DefaultMix alone: a further
+//     kind there changes the cases of every user's harness test.
+//  3. Add the names by which people would look for it to synonyms.go, and a test case to nemesis_test.go.
+//  4. Describe it in docs/scenario-reference.md; go test ./scenarios/format reports what is missing from that page. Add
+//     it to the table in docs/checks.md that says when a fault has had an effect.
 type Kind struct {
 	Name string
 	// Takes lists the fields of a Fault that this kind accepts, besides kind, at, for, every, jitter, optional and

@@ -37,7 +37,8 @@ type Mix struct {
 }
 
 // DefaultMix returns the default mix, which has those of Kinds that any program should survive: not bit-rot,
-// no-descriptors, or those with an effect in ChangesMachine. It also omits disk-read-only, and its disks fail only syncs.
+// no-descriptors, or those with an effect in ChangesMachine. It also omits disk-read-only and reject, and its disks
+// fail only syncs.
 func DefaultMix() Mix {
 	// New kinds go last: Random generates them in this order, so the faults before them stay the same.
 	kinds := []string{
