@@ -4,8 +4,8 @@
 // There are three kinds of checks:
 //
 //   - A probe tests its target at an interval: http.go, socket.go (TCP, UDP, HTTP/2
-//     ping), grpc.go, script.go. After the first result, the status changes only after a
-//     configured number of consecutive successes or failures: thresholds.go.
+//     ping), grpc.go, script.go, container.go. After the first result, the status changes only
+//     after a configured number of consecutive successes or failures: thresholds.go.
 //   - A TTL check receives its status from a client, and turns critical if no update
 //     arrives in time: ttl.go.
 //   - An alias mirrors the checks of another service or node: alias.go.
@@ -241,7 +241,11 @@ func (c Config) probe(d api.CheckDefinition) probe {
 	case d.GRPC != "":
 		return withTimeout(timeout, c.grpc(d))
 	case len(d.ScriptArgs) > 0:
-		return withTimeout(scriptTimeout, c.script(d, scriptTimeout))
+		run := withTimeout(scriptTimeout, c.script(d, scriptTimeout))
+		if container, ok := containerOf(d.ScriptArgs); ok {
+			return inContainer(container, run)
+		}
+		return run
 	default:
 		return withTimeout(timeout, c.h2ping(d))
 	}

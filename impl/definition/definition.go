@@ -107,12 +107,13 @@ func Check(tree map[string]any, from Source) (api.CheckDefinition, error) {
 }
 
 // InContainer returns a command line that runs args in a Docker container and exits with the same
-// status (Docker documentation: docker exec).
+// status (Docker documentation: docker exec). The "--" in it means nothing to Docker here. It tells such a check from a
+// user's own script, also on disk, in a form that every release can run.
 func InContainer(container string, args []string) []string {
-	return append([]string{"docker", "exec", container}, args...)
+	return append([]string{"docker", "exec", "--", container}, args...)
 }
 
-// Container reports whether a command has the form that InContainer returns.
+// Container reports whether a command is "docker exec", as are those that InContainer returns.
 func Container(args []string) bool { return len(args) > 2 && args[0] == "docker" && args[1] == "exec" }
 
 // Services reads one service or a list of them. For a file it continues after an invalid service, until it

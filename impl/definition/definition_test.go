@@ -172,7 +172,7 @@ func TestDefaultWeights(t *testing.T) {
 func TestCheckInContainer(t *testing.T) {
 	d, err := definition.Check(map[string]any{"docker_container_id": "db", "args": []any{"pg_isready"},
 		"interval": "10s", "shell": "/bin/sh"}, definition.File)
-	if err != nil || !slices.Equal(d.ScriptArgs, []string{"docker", "exec", "db", "pg_isready"}) {
+	if err != nil || !slices.Equal(d.ScriptArgs, []string{"docker", "exec", "--", "db", "pg_isready"}) {
 		t.Errorf("Check() = %+v, %v; want the command docker exec db pg_isready", d, err)
 	}
 }
