@@ -71,24 +71,34 @@ func (a *alias) watchLocal(ctx context.Context) {
 }
 
 // watchNode reads the checks of a node whenever they change.
+//
+// After a failure it accepts data of any age. Without a leader no server has recent data, but neither does the catalog change,
+// and to fail every alias would end the sessions that are bound to them.
 func (a *alias) watchNode(ctx context.Context) {
 	r := api.CatalogRequest{Node: a.d.AliasNode, QueryOptions: api.QueryOptions{
 		Token: a.d.Token, AllowStale: true, MaxStaleDuration: maxStaleness, MaxQueryTime: maxQueryTime,
 	}}
+	var reported uint64 // the index of the last result
 	for delay := minRetryDelay; ; {
 		index, res, err := a.fetch(ctx, r)
 		switch {
 		case ctx.Err() != nil:
 			return
 		case err == nil:
-			a.report(res)
-			r.MinQueryIndex = max(index, 1) // 0 would not wait
+			// Data of any age may come from a server that lags behind the last result, which then stands.
+			if outdated := r.MaxStaleDuration == 0 && index < reported; !outdated {
+				a.report(res)
+				reported = index
+				r.MinQueryIndex = max(index, 1) // 0 would not wait
+			}
+			r.MaxStaleDuration = maxStaleness
 			delay = minRetryDelay
 			continue
 		case delay > minRetryDelay: // a single failure may be due to an election
 			a.report(result{api.HealthCritical, fmt.Sprintf("Failure checking aliased node or service: %s", err)})
 		}
 		r.MinQueryIndex = 0 // do not block on the retry, so that recovery is reported at once
+		r.MaxStaleDuration = 0
 		select {
 		case <-time.After(delay):
 		case <-ctx.Done():

@@ -20,6 +20,7 @@ type registry struct {
 	checks      []api.HealthCheck
 	err         error // returned by NodeChecks and NodeServices
 	servicesErr error // returned by NodeServices
+	leaderless  bool  // NodeChecks refuses a query that limits the age of the data
 	received    []api.CatalogRequest
 }
 
@@ -87,7 +88,8 @@ func (r *registry) NodeChecks(ctx context.Context, q api.CatalogRequest) (api.Li
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.received = append(r.received, q)
-	for r.err == nil && r.index <= q.MinQueryIndex {
+	tooStale := func() bool { return r.leaderless && q.MaxStaleDuration > 0 }
+	for r.err == nil && !tooStale() && r.index <= q.MinQueryIndex {
 		changed := r.changed
 		r.mu.Unlock()
 		expired := false
@@ -104,6 +106,9 @@ func (r *registry) NodeChecks(ctx context.Context, q api.CatalogRequest) (api.Li
 		if expired {
 			break
 		}
+	}
+	if tooStale() {
+		return api.List[api.HealthCheck]{}, errors.New("No cluster leader")
 	}
 	return api.List[api.HealthCheck]{Items: slices.Clone(r.checks), QueryMeta: api.QueryMeta{Index: r.index}}, r.err
 }
@@ -308,6 +313,31 @@ func TestAliasRecoversSoonAfterServersReturn(t *testing.T) {
 		if took := time.Since(start); took > 2*time.Second {
 			t.Errorf("the alias passed %v after the catalog recovered, want at most 2s", took)
 		}
+		w.stopPromptly(k)
+	})
+}
+
+func TestAliasOutlastsTimeWithoutLeader(t *testing.T) {
+	inWorld(t, func(w *world) {
+		r := newRegistry("db")
+		w.config.Catalog = r
+		r.set(newCheck("remote", "a", "db", api.HealthPassing))
+		k := w.start(api.CheckDefinition{AliasNode: "remote", AliasService: "db"})
+		w.wantResult(<-w.results, api.HealthPassing, "All checks passing.")
+		r.change(func() { r.leaderless = true })
+		time.Sleep(2 * time.Minute)
+		w.wantNoResult()
+
+		r.change(func() { // the server that responds from now on lags behind
+			r.index = 1
+			r.checks[0].Status = api.HealthCritical
+		})
+		time.Sleep(2 * time.Minute)
+		w.wantNoResult()
+
+		// Recent data count whatever their index, as after the cluster was rebuilt.
+		r.change(func() { r.leaderless = false })
+		w.wantResult(<-w.results, api.HealthCritical, `Aliased check "check a" failing: status: passing`)
 		w.stopPromptly(k)
 	})
 }
