@@ -23,7 +23,8 @@ func (s *syncer) compare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if n := remote.Node; n != nil && n.ID != "" && !strings.EqualFold(n.ID, s.config.Node.ID) {
+	foreign := remote.Node != nil && remote.Node.ID != "" && !strings.EqualFold(remote.Node.ID, s.config.Node.ID)
+	if foreign {
 		// A node with another ID has this name. Registering this node is meant to remove that node with its
 		// services and checks (see api.RegisterRequest.Replace), so treat them as absent.
 		remote.Services, checks.Items = nil, nil
@@ -36,12 +37,17 @@ func (s *syncer) compare(ctx context.Context) error {
 	if s.nodeSynced && !s.nodeLogged {
 		s.logNodeSynced() // once after each start, even if there is nothing to write
 	}
-	s.compareServices(remote.Services)
-	s.compareChecks(checks.Items)
+	s.compareServices(remote.Services, foreign)
+	s.compareChecks(checks.Items, foreign)
 	return nil
 }
 
-func (s *syncer) compareServices(remote []api.NodeService) {
+// mayBeHidden reports whether the catalog may have an entry that a read did not return. ACLs can hide it from a token that may
+// still remove it, and the removal of a missing entry is harmless. If the node in the catalog is foreign, its entries are not
+// this agent's to remove.
+func (s syncState) mayBeHidden(foreign bool) bool { return s.offered && !foreign }
+
+func (s *syncer) compareServices(remote []api.NodeService, foreign bool) {
 	inCatalog := map[string]bool{}
 	for _, r := range remote {
 		inCatalog[r.ID] = true
@@ -62,7 +68,7 @@ func (s *syncer) compareServices(remote []api.NodeService) {
 		s.dirtyServices[id] = true
 		switch {
 		case inCatalog[id]:
-		case n.deleted:
+		case n.deleted && !n.mayBeHidden(foreign):
 			delete(s.services, id)
 		default:
 			n.synced = false
@@ -70,7 +76,7 @@ func (s *syncer) compareServices(remote []api.NodeService) {
 	}
 }
 
-func (s *syncer) compareChecks(remote []api.HealthCheck) {
+func (s *syncer) compareChecks(remote []api.HealthCheck, foreign bool) {
 	inCatalog := map[string]bool{}
 	for _, r := range remote {
 		inCatalog[r.CheckID] = true
@@ -87,7 +93,7 @@ func (s *syncer) compareChecks(remote []api.HealthCheck) {
 		s.dirtyChecks[id] = true
 		switch {
 		case inCatalog[id]:
-		case c.deleted:
+		case c.deleted && !c.mayBeHidden(foreign):
 			s.deleteCheck(c)
 		default:
 			c.synced = false

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/fault"
 	"tribune/impl/local"
 )
 
@@ -101,4 +102,72 @@ func TestStartComparesBeforeWriting(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The agent token may remove the node's services and checks, but may not read them.
+func TestRemovalDuringOutageOfHiddenEntries(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		change func(a *agent)
+		want   string
+	}{
+		{"service", func(a *agent) { a.must(a.RemoveService("web1")) }, "deregister web1"},
+		{"maintenance", func(a *agent) { a.must(a.ServiceMaintenance("web1", false, "", "")) },
+			"register web1 with alive critical, deregister _service_maintenance:web1"},
+		{"service that was registered again", func(a *agent) {
+			a.must(a.RemoveService("web1"))
+			a.must(a.AddService(web(), false))
+			a.must(a.RemoveService("web1"))
+		}, "deregister web1"},
+		{"check that was redefined", func(a *agent) {
+			a.must(a.AddService(web(http("alive")), false))
+			a.must(a.RemoveCheck("alive"))
+		}, "register web1 with _service_maintenance:web1 critical, deregister alive"},
+		{"service of the previous process", func(a *agent) {
+			a.restart(local.Definitions{})
+			a.must(a.RemoveService("web1"))
+		}, "deregister web1"},
+		{"service that the catalog never had", func(a *agent) {
+			a.must(a.AddService(api.ServiceDefinition{Name: "job", Check: new(ttl("busy"))}, false))
+			a.must(a.RemoveService("job"))
+			a.must(a.RemoveService("web1"))
+		}, "deregister web1"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			withAgent(t, func(a *agent) {
+				a.must(a.AddService(web(ttl("alive")), false))
+				a.settle()
+				a.must(a.ServiceMaintenance("web1", true, "", ""))
+				a.settle()
+				a.catalog.take()
+				a.catalog.locked(func() { a.catalog.hides = true })
+				a.catalog.fail(fault.New(fault.NoLeader, "No cluster leader"))
+				a.Sync()
+				a.settle()
+				c.change(a)
+				a.settle()
+				a.catalog.fail(nil)
+				a.Sync()
+				a.wantWrites(c.want)
+			})
+		})
+	}
+}
+
+func TestPendingRemovalSparesForeignNode(t *testing.T) {
+	withAgent(t, func(a *agent) {
+		a.must(a.AddService(web(), false))
+		a.settle()
+		other := api.RegisterRequest{Node: node, ID: "22222222-2222-4333-8444-555555555555", Address: "10.0.0.9",
+			Service: &api.NodeService{ID: "web1", Service: "web"}}
+		_, err := a.catalog.Register(t.Context(), other)
+		a.must(err)
+		a.catalog.take()
+		a.catalog.fail(fault.New(fault.NoLeader, "No cluster leader"))
+		a.must(a.RemoveService("web1"))
+		a.settle()
+		a.catalog.fail(nil)
+		a.Sync()
+		a.wantWrites("register node")
+	})
 }

@@ -28,6 +28,9 @@ type fakeCatalog struct {
 	last         api.RegisterRequest    // the latest registration request
 	writes       []string               // registrations and deregistrations
 	err          error                  // returned by every request, while set
+	hides        bool                   // reads return no services and checks, as if ACLs hid them
+	denyService  error                  // returned by each registration of a service, while set
+	comparisons  int                    // reads of the node's services
 	latency      time.Duration          // delay before and after each write
 	betweenReads atomic.Pointer[func()] // called once, between the reads of services and of checks
 }
@@ -40,10 +43,13 @@ func newFakeCatalog(t testing.TB) *fakeCatalog {
 	return &fakeCatalog{store: s}
 }
 
-func (s *fakeCatalog) fail(err error) {
+func (s *fakeCatalog) fail(err error) { s.locked(func() { s.err = err }) }
+
+// locked calls f, which may use the fields of s.
+func (s *fakeCatalog) locked(f func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.err = err
+	f()
 }
 
 // write applies a change to the catalog.
@@ -68,7 +74,11 @@ func (s *fakeCatalog) Register(_ context.Context, r api.RegisterRequest) (api.Wr
 	desc := "register node"
 	s.mu.Lock()
 	s.last = r
+	denial := s.denyService
 	s.mu.Unlock()
+	if r.Service != nil && denial != nil {
+		return api.WriteResponse{}, denial
+	}
 	if r.Service != nil {
 		desc = "register " + r.Service.ID
 	}
@@ -96,7 +106,11 @@ func (s *fakeCatalog) NodeServices(_ context.Context, r api.CatalogRequest) (res
 	if s.err != nil {
 		return resp, s.err
 	}
+	s.comparisons++
 	_, resp.Node, resp.Services, err = catalog.Node(s.store.Read(), nil, r.Node)
+	if s.hides {
+		resp.Services = nil
+	}
 	return resp, err
 }
 
@@ -106,7 +120,7 @@ func (s *fakeCatalog) NodeChecks(_ context.Context, r api.CatalogRequest) (resp 
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.err != nil {
+	if s.err != nil || s.hides {
 		return resp, s.err
 	}
 	_, resp.Items, err = catalog.ChecksOfNode(s.store.Read(), nil, r.Node)
@@ -208,6 +222,10 @@ func withAgent(t *testing.T, f func(a *agent)) {
 
 func (a *agent) start(d local.Definitions) {
 	a.Helper()
+	a.must(a.tryStart(d))
+}
+
+func (a *agent) tryStart(d local.Definitions) error {
 	a.State = local.New(local.Config{
 		Node: api.Node{ID: "11111111-2222-4333-8444-555555555555", Node: node, Address: "10.0.0.1",
 			Datacenter: "dc1", Meta: map[string]string{"a": "b"}},
@@ -216,9 +234,7 @@ func (a *agent) start(d local.Definitions) {
 		OutputDelay: a.outputDelay, Reunited: a.reunited, Takeover: a.takeover,
 	})
 	a.probes = &fakeProber{state: a.State}
-	if err := a.Start(a.probes, d); err != nil {
-		a.Fatal(err)
-	}
+	return a.Start(a.probes, d)
 }
 
 func (a *agent) stop() { a.Close() }

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"golang.org/x/sync/errgroup"
 
@@ -94,14 +95,17 @@ func (f files) deleteChecks(ids ...string) error {
 	return errors.Join(f.remove(ttlResultsDir, ids...), f.remove(checksDir, ids...))
 }
 
-// deleteObsoleteCheck removes a check whose service is gone, or that the configuration overrides. It first syncs
+// deleteObsoleteChecks removes checks whose service is gone, or that the configuration overrides. It first syncs
 // the services directory, because the service's removal may not be durable yet: after a power failure the
 // service would come back without the check.
-func (f files) deleteObsoleteCheck(id string) error {
-	if err := f.syncDir(servicesDir); err != nil {
-		return fmt.Errorf("remove the check %q: %w", id, err)
+func (f files) deleteObsoleteChecks(ids ...string) error {
+	if len(ids) == 0 {
+		return nil
 	}
-	return f.remove(checksDir, id) // its TTL result still holds for a check of the configuration
+	if err := f.syncDir(servicesDir); err != nil {
+		return fmt.Errorf("remove the check %q: %w", ids[0], err)
+	}
+	return f.remove(checksDir, ids...) // a TTL result still holds for a check of the configuration
 }
 
 // remove deletes files durably, if they exist.
@@ -135,8 +139,14 @@ func (f files) lacksService(id string) bool {
 	})
 }
 
+// hintMissingCheck is logged with a check on disk that the agent starts without.
+const hintMissingCheck = "without this check, its service or node may count as healthy although it is not: register the check again"
+
 // readAll reads the records in a directory, which it creates if needed, and migrates legacy file names. An
 // unreadable file is logged and left in place; complete is then false.
+//
+// Only an I/O error in the file of a check is returned. That file may be sound at the next attempt, and without it a dead
+// service would count as passing. The other files fail safely: a service is missing, or a TTL check is critical.
 func readAll[Record any, Pointer interface {
 	*Record
 	record
@@ -157,11 +167,18 @@ func readAll[Record any, Pointer interface {
 		var r Record
 		name := filepath.Join(dirPath, e.Name())
 		b, err := text.ReadFile(name)
+		if dir == checksDir && errors.Is(err, syscall.EIO) {
+			return nil, false, fmt.Errorf("load a saved check: %w; if this error persists, delete %s and register the check again", err, name)
+		}
 		if err == nil {
 			err = json.Unmarshal(b, &r)
 		}
 		if err != nil {
-			f.log.Error("ignoring an unreadable file of a service or check", "file", name, "error", err)
+			details := []any{"file", name, "error", err}
+			if dir == checksDir {
+				details = append(details, "hint", hintMissingCheck)
+			}
+			f.log.Error("ignoring an unreadable file of a service or check", details...)
 			complete = false
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"tribune/impl/api"
@@ -32,7 +33,10 @@ func (s *State) load(d Definitions) error {
 	if err := s.defineChecks(d.Checks); err != nil {
 		return err
 	}
-	return errors.Join(s.loadChecks(complete), s.loadTTLResults())
+	if err := s.loadChecks(complete); err != nil {
+		return err // before loadTTLResults, which would delete the results of the checks that are missing
+	}
+	return s.loadTTLResults()
 }
 
 // loadServices registers the services on disk; complete is false if one could not be loaded.
@@ -68,7 +72,7 @@ func (s *State) loadChecks(complete bool) error {
 		c := stored.CheckDefinition
 		orphaned := c.ServiceID != "" && !s.hasService(c.ServiceID)
 		if s.checks[c.CheckID] != nil || orphaned && complete {
-			err = errors.Join(err, s.files.deleteObsoleteCheck(c.CheckID))
+			err = errors.Join(err, s.files.deleteObsoleteChecks(c.CheckID))
 			continue
 		}
 		if orphaned {
@@ -84,7 +88,7 @@ func (s *State) loadChecks(complete bool) error {
 			checkErr = s.restoreCheck(c)
 		}
 		if checkErr != nil {
-			s.log.Error("ignoring an invalid check on disk", "check", c.CheckID, "error", checkErr)
+			s.log.Error("ignoring an invalid check on disk", "check", c.CheckID, "error", checkErr, "hint", hintMissingCheck)
 		}
 	}
 	return err
@@ -138,18 +142,18 @@ func (s *State) defineChecks(list []api.CheckDefinition) error {
 
 // Reload replaces the configuration's definitions. Unchanged ones continue undisturbed, and missing
 // ones are removed. Registrations made through the API under other IDs stay, except for the checks of
-// removed services.
+// removed services. Those under the same IDs are replaced, also on disk, as at a start.
 func (s *State) Reload(d Definitions) error {
 	s.changeMu.Lock()
 	defer s.changeMu.Unlock()
 	if err := Validate(s.prober, d); err != nil {
 		return err
 	}
-	keepServices := map[string]bool{}
+	definedServices := map[string]bool{}
 	keepChecks := map[string]bool{} // includes the checks embedded in service definitions
 	for _, n := range d.Services {
 		n.ID = cmp.Or(n.ID, n.Name)
-		keepServices[n.ID] = true
+		definedServices[n.ID] = true
 		if err := definition.ValidateService(n); err != nil {
 			return fmt.Errorf("service %q: %w", n.ID, err)
 		}
@@ -164,15 +168,26 @@ func (s *State) Reload(d Definitions) error {
 	s.mu.Lock()
 	services, checks := sorted(s.services), sorted(s.checks)
 	s.mu.Unlock()
+	keepServices := maps.Clone(definedServices)
+	var overriddenServices, overriddenChecks []string
 	for _, n := range services {
-		if !n.fromConfig && !n.deleted {
-			keepServices[n.ID] = true
+		if n.fromConfig || n.deleted {
+			continue
+		}
+		keepServices[n.ID] = true
+		if definedServices[n.ID] {
+			overriddenServices = append(overriddenServices, n.ID)
 		}
 	}
 	for _, c := range d.Checks {
 		id := cmp.Or(c.CheckID, c.Name)
 		if keepChecks[id] = true; c.ServiceID != "" && !keepServices[c.ServiceID] {
 			return fmt.Errorf("check %q: ServiceID %q does not exist", id, c.ServiceID)
+		}
+	}
+	for _, c := range checks {
+		if !c.fromConfig && !c.deleted && keepChecks[c.CheckID] {
+			overriddenChecks = append(overriddenChecks, c.CheckID)
 		}
 	}
 	var errs []error
@@ -182,14 +197,31 @@ func (s *State) Reload(d Definitions) error {
 		}
 	}
 	// Add the new checks before removing the old ones: a service without checks would count as passing.
-	errs = append(errs, s.defineServices(d.Services), s.defineChecks(d.Checks))
+	defineErr := errors.Join(s.defineServices(d.Services), s.defineChecks(d.Checks))
+	errs = append(errs, defineErr)
 	for _, c := range checks {
 		if c.fromConfig && !c.deleted && !keepChecks[c.CheckID] {
 			errs = append(errs, s.removeCheck(c.CheckID))
 		}
 	}
 	s.push()
+	if defineErr == nil {
+		s.deleteOverridden(overriddenServices, overriddenChecks)
+	}
 	return errors.Join(errs...)
+}
+
+// deleteOverridden deletes the files of registrations that a reload has replaced. Otherwise they would come back if their
+// definitions were removed before the next start. A failure does not fail the reload, which has taken effect.
+func (s *State) deleteOverridden(services, checks []string) {
+	// The services go first: without its checks, a service that came back would count as passing.
+	err := s.files.remove(servicesDir, services...)
+	if err == nil {
+		err = s.files.deleteObsoleteChecks(checks...)
+	}
+	if err != nil {
+		s.log.Warn("could not delete a saved registration that the configuration overrides; the next start tries again", "error", err)
+	}
 }
 
 // Validate returns the errors in the checks of d, including those embedded in services. For the services

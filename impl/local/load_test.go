@@ -2,10 +2,12 @@ package local_test
 
 import (
 	"strings"
+	"syscall"
 	"testing"
 
 	"tribune/impl/api"
 	"tribune/impl/local"
+	"tribune/sim/simdisk"
 )
 
 func TestConfigurationOverridesDisk(t *testing.T) {
@@ -22,6 +24,75 @@ func TestConfigurationOverridesDisk(t *testing.T) {
 		}
 		a.wantWrites("register web, register web, deregister web")
 	})
+}
+
+func TestReloadOverridesDisk(t *testing.T) {
+	invalid := api.CheckDefinition{Name: "invalid", HTTP: "invalid"}
+	for _, c := range []struct {
+		name    string
+		defined local.Definitions
+		wantErr bool
+		want    string // after a restart without the definitions
+	}{
+		{"service", local.Definitions{Services: []api.ServiceDefinition{web()}}, false, "node[disk=critical]"},
+		{"equal check", local.Definitions{Checks: []api.CheckDefinition{namedHTTP("disk")}}, false, "web1[up=critical] node[]"},
+		{"embedded check", local.Definitions{Services: []api.ServiceDefinition{{Name: "db", Check: new(ttl("disk"))}}}, false,
+			"web1[up=critical] node[]"},
+		{"failed reload", local.Definitions{Services: []api.ServiceDefinition{web(http("up"))}, Checks: []api.CheckDefinition{invalid}},
+			true, "web1[up=critical] node[disk=critical]"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			withAgent(t, func(a *agent) {
+				a.must(a.AddService(web(http("up")), false))
+				a.must(a.AddCheck(namedHTTP("disk")))
+				if err := a.Reload(c.defined); (err != nil) != c.wantErr {
+					t.Errorf("Reload() = %v, want an error: %t", err, c.wantErr)
+				}
+				a.restart(local.Definitions{})
+				if got := a.summary(); got != c.want {
+					t.Errorf("summary() = %q, want %q", got, c.want)
+				}
+			})
+		})
+	}
+}
+
+func TestStartWithUnreadableFile(t *testing.T) {
+	const all = "web1[alive=passing] node[]"
+	for _, c := range []struct {
+		dir  string
+		err  error
+		want string // the summary; "": the start fails
+	}{
+		{"checks", syscall.EIO, ""},
+		{"checks", syscall.EACCES, "web1[] node[]"},
+		{"checks/state", syscall.EIO, "web1[alive=critical] node[]"},
+		{"services", syscall.EIO, "node[]"},
+	} {
+		t.Run(c.dir+" "+c.err.Error(), func(t *testing.T) {
+			withAgent(t, func(a *agent) {
+				a.must(a.AddService(web(ttl("alive")), false))
+				a.must(a.Touch("alive", api.HealthPassing, ""))
+				a.stop()
+				heal := a.disk.Fail(simdisk.FailRule{Op: "read", Glob: "/data/" + c.dir + "/*", Err: c.err})
+				err := a.tryStart(local.Definitions{})
+				heal()
+				if c.want != "" {
+					if got := a.summary(); err != nil || got != c.want {
+						t.Errorf("Start() = %v, summary() = %q; want success and %q", err, got, c.want)
+					}
+					return
+				}
+				if err == nil || !strings.Contains(err.Error(), "delete /data/checks/") {
+					t.Errorf("Start() = %v, want an error that names the file to delete", err)
+				}
+				a.restart(local.Definitions{})
+				if got := a.summary(); got != all {
+					t.Errorf("summary() after the next start = %q, want %q", got, all)
+				}
+			})
+		})
+	}
 }
 
 func TestReloadAppliesOnlyDifferences(t *testing.T) {

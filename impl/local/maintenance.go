@@ -2,6 +2,7 @@ package local
 
 import (
 	"cmp"
+	"fmt"
 
 	"tribune/impl/api"
 )
@@ -40,6 +41,9 @@ func (s *State) NodeMaintenance(on bool, reason, token string) error {
 }
 
 // setMaintenance adds or removes a maintenance check.
+//
+// A maintenance begins even if it cannot be saved, since a full disk is a usual reason to ask for it. That is still an error:
+// success promises that the maintenance survives a restart.
 func (s *State) setMaintenance(on bool, d api.CheckDefinition) error {
 	s.mu.Lock()
 	c := s.checks[d.CheckID]
@@ -49,15 +53,27 @@ func (s *State) setMaintenance(on bool, d api.CheckDefinition) error {
 	switch {
 	case on && !exists:
 		s.log.Info("maintenance mode enabled", "check", d.CheckID, "reason", d.Notes)
-		if err := s.files.saveCheck(d); err != nil {
-			return err
-		}
-		return s.putCheck(d, false)
-	case !on && exists:
+		c = s.newCheck(d, false) // it needs no probe
+		err := s.saveMaintenance(c)
+		s.insert(nil, c)
+		return err
+	case on && c.unsaved:
+		return s.saveMaintenance(c)
+	case on:
+		return nil
+	case exists:
 		s.log.Info("maintenance mode disabled", "check", d.CheckID)
 		return s.removeCheck(d.CheckID)
-	case !on:
-		return s.files.deleteChecks(d.CheckID) // the check may still be on disk, and must not be loaded again
+	}
+	return s.files.deleteChecks(d.CheckID) // the check may still be on disk, and must not be loaded again
+}
+
+// saveMaintenance saves a maintenance check, and records whether that has succeeded. The caller holds changeMu.
+func (s *State) saveMaintenance(c *check) error {
+	err := s.files.saveCheck(c.definition)
+	c.unsaved = err != nil
+	if err != nil {
+		return fmt.Errorf("maintenance mode is enabled, but is not saved, so a restart of the agent may end it: %w", err)
 	}
 	return nil
 }

@@ -42,6 +42,9 @@ type syncer struct {
 
 	nodeLogged bool // the node has been logged as synced
 	tookOver   bool // see Config.Takeover
+	// awaitsNode is set if the last sync had a service denied for want of node:write. Usually the catalog lacks the node, which
+	// an agent without a token cannot add, and the leader adds it within seconds.
+	awaitsNode bool
 }
 
 // scaledInterval returns the time between full syncs for a cluster of the given size.
@@ -69,7 +72,9 @@ func (s *syncer) run(ctx context.Context) {
 	outputTimer := time.NewTimer(time.Hour)
 	defer outputTimer.Stop()
 	retryDelay := minRetryDelay
-	partialSync := false // if false, the next sync is a full sync
+	nodeDelay := minRetryDelay // like retryDelay, for awaitsNode
+	var nextFullSync time.Time // when fullSyncTimer fires, unless the last sync has failed
+	partialSync := false       // if false, the next sync is a full sync
 	for {
 		var waiting []chan struct{}
 		select {
@@ -104,8 +109,19 @@ func (s *syncer) run(ctx context.Context) {
 			retryDelay = min(2*retryDelay, maxRetryDelay)
 			partialSync = false
 		case !partialSync:
-			fullSyncTimer.Reset(withJitter(scaledInterval(s.config.Members())))
+			nextFullSync = time.Now().Add(withJitter(scaledInterval(s.config.Members())))
+			fullSyncTimer.Reset(time.Until(nextFullSync))
 			partialSync, retryDelay = true, minRetryDelay
+			if !s.awaitsNode {
+				nodeDelay = minRetryDelay
+			}
+		}
+		// A denial may last, so it is no failure, after which each change would cause a full sync. It only brings the next one
+		// forward, until the delay has grown to the usual interval.
+		if err == nil && s.awaitsNode && nodeDelay < time.Until(nextFullSync) {
+			nextFullSync = time.Now().Add(nodeDelay)
+			fullSyncTimer.Reset(withJitter(nodeDelay))
+			nodeDelay *= 2
 		}
 		outputTimer.Reset(s.queueDueOutputs())
 	}
@@ -115,6 +131,7 @@ func (s *syncer) run(ctx context.Context) {
 func (s *syncer) sync(ctx context.Context, full bool) error {
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
+	s.awaitsNode = false
 	if full {
 		switch err := s.compare(ctx); {
 		case fault.Of(err) == fault.Denied: // push anyway: services and checks may have their own valid tokens

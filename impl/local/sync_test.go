@@ -178,6 +178,47 @@ func TestDeniedRegistrationIsRetriedAtNextFullSync(t *testing.T) {
 	})
 }
 
+// denyForWantOfNode makes the catalog deny services as it does while it lacks the node.
+func (a *agent) denyForWantOfNode() {
+	denial := fault.New(fault.Denied, "Permission denied: token lacks permission 'node:write' on %q", node)
+	a.catalog.locked(func() { a.catalog.denyService = denial })
+}
+
+func TestServiceFollowsItsNodeSoon(t *testing.T) {
+	withAgent(t, func(a *agent) {
+		for _, name := range []string{"first", "second", "third"} { // each begins with the shortest delay
+			a.denyForWantOfNode()
+			a.must(a.AddService(api.ServiceDefinition{Name: name}, false))
+			time.Sleep(2 * time.Second)
+			a.catalog.locked(func() { a.catalog.denyService = nil })
+			time.Sleep(2 * time.Second)
+			a.wantWrites("register " + name)
+		}
+	})
+}
+
+func TestLastingDenialCausesFewFullSyncs(t *testing.T) {
+	withAgent(t, func(a *agent) {
+		a.must(a.AddCheck(api.CheckDefinition{Name: "beat", TTL: time.Hour}))
+		a.denyForWantOfNode()
+		for _, c := range []struct{ least, most int }{{10, 16}, {9, 10}} { // the first period includes the backoff
+			a.catalog.locked(func() { a.catalog.comparisons = 0 })
+			for second := range 600 {
+				a.must(a.Touch("beat", api.HealthPassing, fmt.Sprint(second)))
+				if second%10 == 0 {
+					a.must(a.AddService(api.ServiceDefinition{Name: "web", Port: second}, false))
+				}
+				time.Sleep(time.Second)
+			}
+			a.catalog.locked(func() {
+				if got := a.catalog.comparisons; got < c.least || got > c.most {
+					t.Errorf("full syncs in ten minutes = %d, want %d to %d", got, c.least, c.most)
+				}
+			})
+		}
+	})
+}
+
 func TestOutputChangeIsDelayed(t *testing.T) {
 	withOutputDelay(t, func(a *agent) {
 		a.must(a.AddService(web(http("up")), false))

@@ -63,6 +63,7 @@ type check struct {
 	api.HealthCheck
 	definition    api.CheckDefinition
 	fromConfig    bool
+	unsaved       bool      // it is in effect although its file could not be written, as only a maintenance can be; guarded by changeMu
 	probe         Probe     // nil before its start, after removal, and if the check needs none (maintenance)
 	source        source    // of Status
 	criticalSince time.Time // first of the consecutive critical results since the last registration; zero: none
@@ -74,6 +75,8 @@ type check struct {
 type syncState struct {
 	synced  bool // the catalog has the current version (except for a delayed output), or denied the write
 	deleted bool // to be removed from the catalog, and then from the table
+	// offered is set if the catalog may have got an entry with this ID: from an attempt to register it, or before the agent started.
+	offered bool
 }
 
 // allChecks lists the checks, sorted by ID.
@@ -93,6 +96,7 @@ func (t *table) activeChecks(serviceID string) []*check {
 // setCheck adds or replaces a check. The caller holds mu.
 func (t *table) setCheck(c *check) {
 	if old := t.checks[c.CheckID]; old != nil {
+		c.offered = old.offered
 		t.deleteCheck(old)
 	}
 	if t.byService[c.ServiceID] == nil {
@@ -172,6 +176,7 @@ func (t *table) insert(n *service, checks ...*check) {
 			n.Tags = old.Tags // a reload does not undo an override
 		}
 		n.synced = old != nil && !old.deleted && old.synced && old.token == n.token && n.Same(old.NodeService)
+		n.offered = old != nil && old.offered
 		t.services[n.ID] = n
 		t.dirtyServices[n.ID] = true
 	}
@@ -190,4 +195,16 @@ func (t *table) markRemoved(c *check) {
 	c.probe = nil
 	c.deleted = true
 	t.invalidate(c)
+}
+
+// markOffered records that the catalog may have all services and checks of the table.
+func (t *table) markOffered() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, n := range t.services {
+		n.offered = true
+	}
+	for _, c := range t.checks {
+		c.offered = true
+	}
 }

@@ -6,7 +6,7 @@ func stepMutants() []Mutant {
 		{ // A storm found this one in the agent.
 			"overridden-check-forgets", "anti-entropy", "steps-overridden-check.yaml",
 			"a TTL check that is defined in a file and through the API loses its status in a restart",
-			"local/files.go", "return f.remove(checksDir, id) //", "return f.deleteChecks(id) //",
+			"local/files.go", "return f.remove(checksDir, ids...) //", "return f.deleteChecks(ids...) //",
 		},
 		{ // Release 0.7.0 had this one.
 			"only-server-fails-its-checks", "anti-entropy", "steps-only-server.yaml",
