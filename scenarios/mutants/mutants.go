@@ -19,6 +19,7 @@
 //   - availability.go: false failures, planned restarts and retries.
 //   - degraded.go: what applications lose although writes go on.
 //   - excuses.go: bugs beside mild faults, small buffers and backlogs, which must not excuse them.
+//   - rules.go: broken rules that seldom do visible damage, and a deadlock.
 //   - log.go: the log and snapshots on disk.
 //   - raft.go: elections, replication, the raft group.
 //   - wan.go: requests between datacenters.
@@ -180,5 +181,5 @@ func definitions() []Mutant {
 	}, wanMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants(), removalMutants(),
 		lifeMutants(), operatorMutants(), availabilityMutants(), degradedMutants(),
 		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants(),
-		excusedMutants())
+		excusedMutants(), ruleMutants())
 }

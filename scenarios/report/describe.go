@@ -66,9 +66,12 @@ func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 	return all
 }
 
-// recoveryFindings lists the recovery conditions that were not reached in time, and a failed final read.
+// recoveryFindings lists a missed deadline, the recovery conditions that were not reached in time, and a failed final read.
 func recoveryFindings(r verdict.Result) []page.Finding {
 	var all []page.Finding
+	if r.Overdue != "" {
+		all = append(all, page.Finding{Kind: "deadline", Text: r.Overdue, At: int64(r.Virtual)})
+	}
 	for _, p := range r.Recovery.Parts() {
 		if !p.Asked || p.OK {
 			continue

@@ -3,6 +3,7 @@
 //
 //   - runner.go: the specification of a run (Order), and Run, which executes it and computes the verdicts.
 //   - run.go: the agents and clients of a run, in its process; steps.go: those of a stepwise run.
+//   - deadline.go: the limit of all that follows the fault phase.
 //   - copies.go: runs that continue from a copy of another one.
 package runner
 
@@ -109,9 +110,12 @@ func (o Order) run(ctx context.Context, runSpec runs.Spec, l Listener) (verdict.
 	r.Figures.Turns = facts.Turns
 	if !o.Unchecked && !o.Unjudged {
 		s := draw.Plan(o.Scenario, o.Seed).Scenario
-		if r.Stepped != nil {
+		switch {
+		case r.Overdue != "":
+			r.CheckOverdue(s.Checks)
+		case r.Stepped != nil:
 			r.CheckSteps(s.Checks)
-		} else {
+		default:
 			limits, err := s.Limits.Parse()
 			if err != nil {
 				return r, fmt.Errorf("limits: %w", err)

@@ -57,6 +57,13 @@ func (r *Result) CheckScenario(s spec.Scenario) {
 	}
 }
 
+// CheckOverdue replaces all other checks for a run that is Overdue, whose histories may lack operations. Such a run fails, even
+// if its scenario expects no recovery.
+func (r *Result) CheckOverdue(c spec.Checks) {
+	r.invariants(c.Invariants)
+	r.recovery(spec.Holds)
+}
+
 func (r *Result) invariants(expected string) {
 	var texts []string
 	for _, v := range r.Violations {
@@ -67,6 +74,9 @@ func (r *Result) invariants(expected string) {
 
 func (r *Result) recovery(expected string) {
 	var reached, missed []string
+	if r.Overdue != "" {
+		missed = append(missed, r.Overdue)
+	}
 	for _, condition := range r.Recovery.Parts() {
 		switch took := condition.After.Round(time.Millisecond); {
 		case !condition.Asked:
