@@ -120,7 +120,7 @@ func (d *Duties) table() []duty {
 	all := []duty{
 		{run: newGroupSyncer(d).sync, interval: time.Minute, due: d.groupDue},
 		{run: d.syncCatalog, interval: time.Minute, due: d.catalogDue},
-		{run: d.expireSessions, interval: time.Second},
+		{run: (&sessionExpiry{Duties: d}).run, interval: expiryInterval},
 		{run: newTombstones(d).remove, interval: 30 * time.Second},
 		{run: (&restoreCleanup{Duties: d}).run, interval: 5 * time.Second},
 	}

@@ -2,10 +2,13 @@ package leader
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
@@ -15,33 +18,75 @@ import (
 	"tribune/impl/store"
 )
 
-// expireSessions ends the sessions that were not renewed in time, unless a restore's grace period protects them.
-func (d *Duties) expireSessions(ctx context.Context) (done bool) {
-	if err := d.leases.track(d.State.Read(), time.Now()); err != nil {
-		d.Logger.Error("could not read the sessions", "error", err)
+const (
+	expiryInterval = time.Second // between the end of one round of sessionExpiry and the next
+	// maxExpiryDelay is how late a round may begin before the server counts as having been paused.
+	maxExpiryDelay = 2 * time.Second
+	// maxDestructions is the number of expired sessions that are destroyed at a time. Their commits share syncs, as those
+	// that created them did. One commit at a time could fall behind the clients without limit.
+	maxDestructions = 256
+)
+
+// sessionExpiry ends the sessions that were not renewed in time, unless a restore's grace period protects them.
+type sessionExpiry struct {
+	*Duties
+	due time.Time // when the next round should begin; zero if that round must not be skipped
+}
+
+// run is one round. It skips a round that begins late, as on a machine that was frozen: renewals that were sent in time are
+// then waiting in the server's sockets, and must come first. It never skips two in a row.
+func (e *sessionExpiry) run(ctx context.Context) (done bool) {
+	now := time.Now()
+	if !e.due.IsZero() && now.Sub(e.due) > maxExpiryDelay {
+		e.due = time.Time{}
+		return true
+	}
+	done = e.expireAll(ctx, now)
+	e.due = time.Now().Add(expiryInterval)
+	return done
+}
+
+// expireAll ends the sessions whose leases have expired by now. After a failure it begins no further destruction.
+func (e *sessionExpiry) expireAll(ctx context.Context, now time.Time) (done bool) {
+	if err := e.leases.track(e.State.Read(), time.Now()); err != nil {
+		e.Logger.Error("could not read the sessions", "error", err)
 		return false
 	}
-	for _, id := range d.leases.expired(time.Now()) {
-		if s, err := session.Find(d.State.Read(), id); err == nil && s == nil {
-			d.leases.drop(id)
-			continue
+	destructions, untilFailure := errgroup.WithContext(ctx)
+	destructions.SetLimit(maxDestructions)
+	for _, id := range e.leases.expired(now) {
+		if untilFailure.Err() != nil {
+			break
 		}
-		if !d.leases.beginDestroy(id, time.Now()) {
-			continue
-		}
-		d.Logger.Info("session TTL expired", "session", id)
-		destroy := api.SessionApplyRequest{Op: api.SessionDestroy, Session: api.Session{ID: id}}
-		if err := d.commit(ctx, fsm.SessionType, destroy); err != nil {
-			if ctx.Err() == nil {
-				d.Logger.Warn("could not destroy an expired session", "session", id, "error", err)
-			}
-			if fault.Of(err) != fault.Unknown {
-				d.leases.abortDestroy(id, time.Now())
-			}
-			return false
-		}
+		// A failure must not cancel the other commits: their sessions could then be neither renewed nor known to have ended.
+		destructions.Go(func() error { return e.expire(ctx, id) })
 	}
-	return true
+	err := destructions.Wait()
+	if err != nil && ctx.Err() == nil {
+		e.Logger.Warn("could not destroy an expired session", "error", err)
+	}
+	return err == nil
+}
+
+// expire ends a session whose lease has expired, unless it has been renewed meanwhile.
+func (e *sessionExpiry) expire(ctx context.Context, id string) error {
+	if s, err := session.Find(e.State.Read(), id); err == nil && s == nil {
+		e.leases.drop(id)
+		return nil
+	}
+	if !e.leases.beginDestroy(id, time.Now()) {
+		return nil
+	}
+	e.Logger.Info("session TTL expired", "session", id)
+	destroy := api.SessionApplyRequest{Op: api.SessionDestroy, Session: api.Session{ID: id}}
+	err := e.commit(ctx, fsm.SessionType, destroy)
+	if err == nil {
+		return nil
+	}
+	if fault.Of(err) != fault.Unknown {
+		e.leases.abortDestroy(id, time.Now())
+	}
+	return fmt.Errorf("session %s: %w", id, err)
 }
 
 // RenewSession restarts the TTL of a session and returns the session, or nil if it has ended. While an

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"tribune/impl/api"
@@ -142,5 +143,37 @@ func TestLeasesDuringGracePeriod(t *testing.T) {
 	setGrace(0, restoredAt)
 	if early, late := w.pass(20), w.pass(1); early != nil || !slices.Equal(late, []string{"restored"}) {
 		t.Errorf("expired() = %q 20 s and %q 21 s after the grace period, want none and restored", early, late)
+	}
+}
+
+// TestLateRoundOfExpiry uses the sessions' table alone: a round that looks at a session that has ended drops its lease.
+func TestLateRoundOfExpiry(t *testing.T) {
+	tests := []struct {
+		name   string
+		pauses []time.Duration // before each round
+		want   []bool          // whether that round looks at the expired leases
+	}{
+		{"on time", []time.Duration{time.Second, time.Second}, []bool{true, true}},
+		{"a little late", []time.Duration{3 * time.Second}, []bool{true}},
+		{"after a pause", []time.Duration{22 * time.Second, time.Second, time.Second}, []bool{false, true, true}},
+		{"always late", []time.Duration{time.Minute, time.Minute, time.Minute, time.Minute}, []bool{false, true, false, true}},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				e := sessionExpiry{Duties: New(Config{State: newLeaseWorld(t).store})}
+				e.run(t.Context())
+				var got []bool
+				for _, pause := range tt.pauses {
+					e.leases.abortDestroy("ended", time.Now())
+					time.Sleep(pause)
+					e.run(t.Context())
+					got = append(got, e.leases.count() == 0)
+				}
+				if !slices.Equal(got, tt.want) {
+					t.Errorf("after pauses of %v, run() handled the expired leases: %v, want %v", tt.pauses, got, tt.want)
+				}
+			})
+		})
 	}
 }

@@ -1,13 +1,17 @@
 package server_test
 
 import (
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"tribune/impl/api"
 	"tribune/internal/testenv"
+	"tribune/netmodel"
 )
 
 // createSession creates a session through server i. Its node is s1, unless change sets another.
@@ -285,20 +289,89 @@ func TestLongSessionExpires(t *testing.T) {
 	})
 }
 
-// Two sessions expire together, and a stalled disk delays the end of the first one. Meanwhile the second one can
-// still be renewed, but the first one cannot.
+// createSessions creates sessions with a TTL, all at once, and returns their IDs in the order in which they will expire.
+func (w *world) createSessions(i, n int, ttl time.Duration) []string {
+	w.Helper()
+	s := w.server(i)
+	create := api.SessionApplyRequest{Op: api.SessionCreate, Session: api.Session{Node: "s1", TTL: ttl.String()}}
+	ids := make([]string, n)
+	var clients errgroup.Group
+	clients.SetLimit(500)
+	for k := range ids {
+		clients.Go(func() error {
+			resp, err := s.SessionApply(w.Context(), create)
+			ids[k] = resp.ID
+			return err
+		})
+	}
+	if err := clients.Wait(); err != nil {
+		w.Fatalf("SessionApply(%+v) = %v, want success", create, err)
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// A new leader gives 3,000 abandoned sessions one deadline, and each sync takes 10 ms. The locks of dead holders are free
+// within the two seconds of docs/services.md: that of the last of these sessions, and that of one that is due just after them.
+func TestLockIsFreedAmongManyExpiredSessions(t *testing.T) {
+	const (
+		ttl      = 10 * time.Second
+		promised = 2 * time.Second
+	)
+	inWorld(t, 3, func(w *world) {
+		w.startCluster(3)
+		old := w.leader()
+		w.waitForNode(old, "s1")
+		abandoned := w.createSessions(old, 3000, ttl)
+		holders := map[string]string{"last": abandoned[len(abandoned)-1], "later": abandoned[0]} // by key
+		for key, id := range holders {
+			if !w.lock(old, key, id) {
+				w.Fatalf("lock(%s) = false, want true", key)
+			}
+		}
+		for i := 1; i <= 3; i++ {
+			w.machine(i).Disk().Slow(netmodel.Constant(10 * time.Millisecond))
+		}
+		w.close(old)
+		leader := w.leader()
+		time.Sleep(w.server(leader).Raft().SkippedTimeout()) // the leases begin after it
+		due := map[string]time.Time{"last": time.Now().Add(2 * ttl)}
+		time.Sleep(100 * time.Millisecond)
+		if _, err := w.server(leader).SessionRenew(w.Context(), api.SessionRequest{ID: holders["later"]}); err != nil {
+			w.Fatalf("SessionRenew() = %v, want success", err)
+		}
+		due["later"] = time.Now().Add(2 * ttl)
+		time.Sleep(2*ttl - time.Second)
+		for key, id := range holders {
+			if got := w.lockHolder(leader, key); got != id {
+				w.Errorf("before its session is due, the holder of %s is %q, want %s", key, got, id)
+			}
+		}
+		w.waitFor(2*time.Minute, "the release of the locks", func() bool {
+			for key := range holders {
+				if w.lockHolder(leader, key) != "" {
+					continue
+				}
+				if late := time.Since(due[key]); late > promised {
+					w.Errorf("the lock %s was free %v after its session was due, want at most %v", key, late, promised)
+				}
+				delete(holders, key)
+			}
+			return len(holders) == 0
+		})
+	})
+}
+
+// More sessions expire together than the leader destroys at a time, and a stalled disk delays the end of the first ones.
+// Meanwhile the last one can still be renewed, but the first one cannot.
 func TestRenewalWhileOtherSessionEnds(t *testing.T) {
 	const ttl = 10 * time.Second
 	inWorld(t, 1, func(w *world) {
 		s := w.start(1)
 		w.leader()
 		w.waitForNode(1, "s1")
-		withShortTTL := func(s *api.Session) {
-			s.TTL = ttl.String()
-			s.NodeChecks = nil
-		}
-		first, second := w.createSession(1, withShortTTL), w.createSession(1, withShortTTL)
-		first, second = min(first, second), max(first, second)
+		ids := w.createSessions(1, 300, ttl)
+		first, last := ids[0], ids[len(ids)-1]
 		time.Sleep(2*ttl - 2*time.Second)
 		resume := w.stallSyncs(1, "")
 		time.Sleep(4 * time.Second)
@@ -310,15 +383,15 @@ func TestRenewalWhileOtherSessionEnds(t *testing.T) {
 			}
 			return len(resp.Items)
 		}
-		if renew(second) != 1 {
-			w.Error("SessionRenew(second) while the first session was being destroyed returned no session, want one")
+		if renew(last) != 1 {
+			w.Error("SessionRenew(last) while the first session was being destroyed returned no session, want one")
 		}
 		if renew(first) != 0 {
 			w.Error("SessionRenew(first) while it was being destroyed returned the session, want none")
 		}
 		time.Sleep(ttl)
-		if renew(second) != 1 {
-			w.Error("SessionRenew(second) one TTL after its renewal returned no session, want one")
+		if renew(last) != 1 {
+			w.Error("SessionRenew(last) one TTL after its renewal returned no session, want one")
 		}
 	})
 }
