@@ -33,7 +33,7 @@ func readAging[Response any](ctx context.Context, c *Cache, kind string, r api.C
 	resp, meta, err := fetchOnce(ctx, c, r, f)
 	switch {
 	case err == nil:
-	case !isUnreachable(err):
+	case isRejection(err):
 		c.remove(id)
 		return resp, meta, err
 	case found && age <= opts.StaleIfError:

@@ -307,7 +307,7 @@ func TestFailedFetchIsNotStored(t *testing.T) {
 	})
 }
 
-func TestOnlyUnreachableErrorsKeepResult(t *testing.T) {
+func TestOnlyRejectionsDropResult(t *testing.T) {
 	revalidate := func(r *api.CatalogRequest) {
 		r.Cache.MustRevalidate = true
 		r.Cache.StaleIfError = time.Hour
@@ -320,7 +320,7 @@ func TestOnlyUnreachableErrorsKeepResult(t *testing.T) {
 			fx.catalog.set(11, sourceErr)
 			synctest.Wait()
 			switch kind {
-			case fault.NoLeader, fault.NotLeader, fault.Unavailable, fault.Unknown, fault.Busy:
+			case fault.NoLeader, fault.NotLeader, fault.Unavailable, fault.Unknown, fault.Busy, fault.Later, fault.Internal:
 				fx.want(fx.health(), result{name: "10", hit: true})
 				fx.want(fx.services(revalidate), result{name: "10", hit: true})
 			default:

@@ -100,12 +100,12 @@ func (c *Cache) await(ctx context.Context, e *refreshedResult, o api.QueryOption
 	return e.response, meta, nil
 }
 
-// isUnreachable reports whether an error means that no server could serve the request: none responded, there is no
-// leader, or the server is busy. Only then may a stored result replace the response. Other errors, such as a
-// denial, may be permanent and must reach the reader.
-func isUnreachable(err error) bool {
+// isRejection reports whether an error is a server's verdict on a request that has succeeded before, such as a denial. That
+// may be permanent, and must reach the reader. Any other error is an outage, in which a stored result may replace the
+// response. Outages have no kinds of their own: an unreachable or unknown datacenter is fault.Internal, as in Consul.
+func isRejection(err error) bool {
 	switch fault.Of(err) {
-	case fault.NoLeader, fault.NotLeader, fault.Unavailable, fault.Unknown, fault.Busy:
+	case fault.Denied, fault.Invalid, fault.NotFound, fault.TooLarge:
 		return true
 	}
 	return false
@@ -150,7 +150,7 @@ func (c *Cache) recordFetch(id string, e *refreshedResult, resp any, meta api.Qu
 		return false
 	case c.ctx.Err() != nil:
 		e.stopErr = c.ctx.Err()
-	case err != nil && (e.response == nil || !isUnreachable(err)):
+	case err != nil && (e.response == nil || isRejection(err)):
 		e.response, e.stopErr = nil, err
 	case err != nil:
 		if e.unreachableSince.IsZero() {
