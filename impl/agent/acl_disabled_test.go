@@ -166,6 +166,32 @@ func TestCacheOfAgentWithoutACLsFollowsPermissions(t *testing.T) {
 	})
 }
 
+// The servers are restarted one at a time with acl.enabled, as in "On a running cluster" of docs/acl.md.
+func TestCacheWorksWhileACLsAreEnabled(t *testing.T) {
+	const (
+		member   = `bootstrap_expect = 3 retry_join = ["10.0.0.1", "10.0.0.2", "10.0.0.3"] retry_interval = "1s"`
+		allowing = `acl { default_policy = "allow" }`
+		line     = "GET /v1/health/service/consul?cached"
+	)
+	withACLs(t, func(w *aclWorld) {
+		var servers []aclAgent
+		for i := 1; i <= 3; i++ {
+			servers = append(servers, w.server(i, member, aclsDisabled))
+		}
+		c := w.client(4, aclsDisabled)
+		for i, s := range servers {
+			w.close(s.agent)
+			w.server(i+1, member, allowing)
+			time.Sleep(time.Minute)
+			c.expect(anonymous, line, 200, "consul")
+			if got := c.expect(anonymous, line, 200, "consul").header.Get("X-Cache"); got != "HIT" {
+				w.Errorf("with ACLs on %d of 3 servers, %s again has X-Cache %q, want HIT", i+1, line, got)
+			}
+		}
+		w.expectWarnings(c, "could not resolve a token", 0)
+	})
+}
+
 func TestAgentWithoutACLsKeepsCertificatesPerToken(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		s := w.server(1)
