@@ -404,11 +404,11 @@ func TestRetryJoin(t *testing.T) {
 				c.BootstrapExpect = 0
 			}
 		}
-		b := m.start(retry(3))
+		b := m.start(retry(2))
 		start := time.Now()
 		if err := b.Run(w.Context()); !errors.Is(err, agent.ErrNotJoined) ||
 			!strings.Contains(err.Error(), "(attempts: 3)") {
-			w.Errorf("Run() with no agent to join = %v, want ErrNotJoined after 3 attempts", err)
+			w.Errorf("Run() with retry_max = 2 and no agent to join = %v, want ErrNotJoined after 3 attempts", err)
 		}
 		if took := time.Since(start); took < 20*time.Second || took > 40*time.Second {
 			w.Errorf("Run() returned after %v, want 20s to 40s", took)

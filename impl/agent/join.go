@@ -15,7 +15,7 @@ import (
 )
 
 // retryJoin tries to join the cluster until it succeeds or the agent closes. After retry_max
-// attempts, if that is set, it makes Wait return ErrNotJoined.
+// retries, if that is set, it makes Wait return ErrNotJoined.
 func (a *Agent) retryJoin() {
 	j := a.config.Join
 	began := time.Now()
@@ -30,7 +30,7 @@ func (a *Agent) retryJoin() {
 		}
 		// A client agent waits for its own cluster before it goes to another, and would begin again after each exit.
 		mayMove := a.Server() == nil && clusterid.IsMismatch(err) && time.Since(began) < time.Minute
-		if j.Max > 0 && attempt >= j.Max && !mayMove {
+		if j.Max > 0 && attempt > j.Max && !mayMove {
 			a.fail(fmt.Errorf("%w (attempts: %d): %w", ErrNotJoined, attempt, err))
 			return
 		}

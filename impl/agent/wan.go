@@ -39,7 +39,7 @@ func wanConfig(c *config.Config, advertise netip.Addr) server.WANConfig {
 
 // retryJoinWAN joins the servers of retry_join_wan until a join succeeds and the pool includes another
 // datacenter. Success alone is not enough, since the list often names the servers of this datacenter too.
-// It gives up after retry_max_wan attempts, if that is set.
+// It gives up after retry_max_wan retries, if that is set.
 func (a *Agent) retryJoinWAN(s *server.Server) {
 	j := a.config.WAN.Join
 	isRemote := func(m api.Member) bool { return m.Tags["dc"] != a.config.Datacenter }
@@ -52,7 +52,7 @@ func (a *Agent) retryJoinWAN(s *server.Server) {
 		case err == nil && slices.ContainsFunc(s.MembersWAN(), isRemote):
 			a.log.Info("joined the WAN pool")
 			return
-		case j.Max > 0 && attempt >= j.Max:
+		case j.Max > 0 && attempt > j.Max:
 			a.log.Error("could not join another datacenter; giving up (retry with `tribune join -wan`)",
 				"attempts", attempt, "error", err)
 			return

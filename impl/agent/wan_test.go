@@ -65,6 +65,22 @@ func inFederation(t *testing.T, f func(client, server1, server2 wanAgent)) {
 	})
 }
 
+func TestRetryMaxWANCountsRetries(t *testing.T) {
+	inWorld(t, func(w world) {
+		server1 := w.startWANAgent(1, func(c *config.Config) {
+			c.WAN.Join.Retry = []string{"10.0.0.2"}
+			c.WAN.Join.Max = 1
+			c.WAN.Join.Interval = time.Minute
+		})
+		defer server1.stop()
+		time.Sleep(45 * time.Second) // the first attempt has failed
+		server2 := w.startWANAgent(2)
+		defer server2.stop()
+		time.Sleep(time.Minute)
+		server1.expect("GET", "/v1/catalog/datacenters", "", http.StatusOK, `["dc1","dc2"]`)
+	})
+}
+
 func TestRequestsToAnotherDatacenter(t *testing.T) {
 	inFederation(t, func(client, server1, server2 wanAgent) {
 		const ok, failed = http.StatusOK, http.StatusInternalServerError

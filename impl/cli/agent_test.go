@@ -312,8 +312,8 @@ func TestFatalErrorIsLogged(t *testing.T) {
 		}
 		defer taken.Close()
 		for flags, want := range map[string]string{
-			"-http-port 9000":                      "address already in use",
-			"-retry-join 127.0.0.1:1 -retry-max 1": "attempts: 1",
+			"-http-port 9000": "address already in use",
+			"-retry-join 127.0.0.1:1 -retry-max 1 -retry-interval 1s": "attempts: 2",
 		} {
 			status, _, _ := runAgent(cli.None, strings.Fields("-dev -log-file /log/a.log "+flags)...)
 			if log, err := os.ReadFile("/log/a.log"); status != 1 || !strings.Contains(string(log), want) {

@@ -37,7 +37,7 @@ func wanSettings() []setting {
 		{"retry_interval_wan", "retry-interval-wan", "time between attempts to join another datacenter",
 			func(c *Config) any { return &c.WAN.Join.Interval }},
 		{"retry_max_wan", "retry-max-wan",
-			"attempts to join before the server continues without other datacenters; 0: no limit",
+			"retries of a failed join before the server continues without other datacenters; 0: no limit",
 			func(c *Config) any { return &c.WAN.Join.Max }},
 		{"reconnect_timeout_wan", "", "time after which a failed server of the WAN pool is removed",
 			func(c *Config) any { return &c.WAN.Reconnect }},
