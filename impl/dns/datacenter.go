@@ -3,6 +3,7 @@ package dns
 import (
 	"cmp"
 	"context"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -40,10 +41,12 @@ func (r *request) selectAddress(primary string, tagged func(name string) string)
 		switch ip, ok := parseIP(primary); {
 		case !ok || ip.Is4() == (r.q.Qtype == dns.TypeA):
 			return primary
-		case ip.Is4():
-			return cmp.Or(tagged("wan_ipv6"), primary)
+		case r.q.Qtype == dns.TypeA:
+			return cmp.Or(tagged("wan_ipv4"), ifPublic(tagged("lan_ipv4")), primary)
+		case r.q.Qtype == dns.TypeAAAA:
+			return cmp.Or(tagged("wan_ipv6"), ifPublic(tagged("lan_ipv6")), primary)
 		}
-		return cmp.Or(tagged("wan_ipv4"), primary)
+		return cmp.Or(tagged("wan_ipv6"), primary) // here a LAN address would displace the WAN address
 	}
 	switch r.q.Qtype {
 	case dns.TypeA:
@@ -52,4 +55,18 @@ func (r *request) selectAddress(primary string, tagged func(name string) string)
 		return cmp.Or(tagged("lan_ipv6"), primary)
 	}
 	return cmp.Or(tagged("lan_ipv6"), tagged("lan_ipv4"), primary)
+}
+
+// ifPublic returns an IP address that other datacenters can be expected to reach, and "" for any other address.
+func ifPublic(address string) string {
+	ip, ok := parseIP(address)
+	if !ok || !ip.IsGlobalUnicast() || ip.IsPrivate() {
+		return ""
+	}
+	shared := netip.MustParsePrefix("100.64.0.0/10") // RFC 6598
+	siteLocal := netip.MustParsePrefix("fec0::/10")  // RFC 3879
+	if shared.Contains(ip) || siteLocal.Contains(ip) {
+		return ""
+	}
+	return address
 }

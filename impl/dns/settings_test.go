@@ -369,3 +369,24 @@ func TestLookupTimeout(t *testing.T) {
 		}
 	})
 }
+
+func TestDockerResolverIsNotTheServerItself(t *testing.T) {
+	for _, c := range []struct {
+		bind, recursor string
+		isSelf         bool
+	}{
+		{"0.0.0.0:53", "127.0.0.11", false},
+		{"0.0.0.0:53", "127.0.0.11:53", false},
+		{"0.0.0.0:53", "127.0.0.53", true},
+		{"0.0.0.0:8600", "127.0.0.11:8600", true},
+		{"127.0.0.11:53", "127.0.0.11", true},
+	} {
+		inWorld(t, manyInstances(1), func(config *dns.Config) { config.Bind = []string{c.bind} }, func(w *world) {
+			s := dns.DefaultSettings()
+			s.Recursors = []string{c.recursor}
+			if err := w.server.Apply(s); (err != nil) != c.isSelf {
+				w.Errorf("on %s, Apply() with the recursor %s = %v; want an error: %t", c.bind, c.recursor, err, c.isSelf)
+			}
+		})
+	}
+}
