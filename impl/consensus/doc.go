@@ -155,6 +155,7 @@
 //
 // A leader's removal of itself (members.go) assumes:
 //   - A barrier fails without a majority, and leaves the server a voter that stands for election.
+//   - raft may refuse entries for a moment after it has reported a failed transfer, and then accepts them again.
 //
 // envelopeTransport (envelope.go) assumes:
 //   - raft refuses a request with an unknown protocol version.

@@ -167,8 +167,8 @@ func (s *Server) progressOf(ctx context.Context, address string) (progress, erro
 	return p, err
 }
 
-// commitGate keeps commands out of the log during a transfer of leadership. raft does not wait for the pending ones,
-// whose outcome would then be unknown to their clients.
+// commitGate keeps commands out of the log during a transfer of leadership, or a leader's removal. raft does not wait for
+// the pending ones, whose outcome would then be unknown to their clients.
 type commitGate struct {
 	pending     atomic.Int64
 	suspensions atomic.Int64

@@ -13,6 +13,10 @@ import (
 // removalTimeout is how long a leaving server waits for its removal from the raft group (Consul: raftRemoveGracePeriod).
 const removalTimeout = 5 * time.Second
 
+// leaderOfTwoTimeout is how long a leader of two voters repeats its removal. With the default timing, the whole leave then ends
+// within the 60 s after which the packaged unit and manifests kill the agent.
+const leaderOfTwoTimeout = 25 * time.Second
+
 // Leave removes the server from the raft group if possible, and announces to the other agents that
 // it leaves permanently. Close must follow.
 //
@@ -40,7 +44,7 @@ func (s *Server) FinishLeave(ctx context.Context) error {
 	if hasPeers && s.Raft().IsLeader() {
 		if err := s.handOver("", s.handOverTimeout()); err != nil {
 			s.log.Warn("leaving: could not hand over leadership", "error", err)
-			if err := s.Raft().RemoveServer(self.ID); err != nil {
+			if err := s.removeSelf(); err != nil {
 				s.log.Warn("leaving: could not remove this server from the raft group", "error", err)
 			}
 		}
@@ -61,4 +65,27 @@ func (s *Server) FinishLeave(ctx context.Context) error {
 		s.log.Warn("leaving: still in the raft group; the leader will remove this server once it sees that it has left")
 	}
 	return nil
+}
+
+// removeSelf removes this leader from the raft group. Of two voters, the other cannot lead without that. So such a leader takes
+// no more writes, and repeats the removal while it leads: earlier writes may still be on their way, and raft refuses entries
+// for a moment after it has reported a failed transfer.
+func (s *Server) removeSelf() error {
+	node := s.Raft()
+	others, _, err := s.otherVoters()
+	if err != nil {
+		return err
+	}
+	if len(others) != 1 {
+		return node.RemoveServer(node.ID())
+	}
+	ctx, cancel := context.WithTimeout(s.ctx, leaderOfTwoTimeout)
+	defer cancel()
+	resume := s.commits.suspend(ctx)
+	defer resume()
+	pollUntil(ctx, func() bool {
+		err = node.RemoveServer(node.ID())
+		return err == nil || !node.IsLeader()
+	})
+	return err
 }
