@@ -53,6 +53,12 @@ func (s site) run(name string, host int, settings ...string) aclAgent {
 // runWith is like run, but changes the configuration after it is loaded.
 func (s site) runWith(name string, host int, change func(*config.Config), settings ...string) aclAgent {
 	s.Helper()
+	return s.runLogging(name, host, slog.DiscardHandler, change, settings...)
+}
+
+// runLogging is like runWith, but with a log.
+func (s site) runLogging(name string, host int, log slog.Handler, change func(*config.Config), settings ...string) aclAgent {
+	s.Helper()
 	s.labMachine.Enter()
 	args := []string{"-hcl", fmt.Sprintf(`node_name = %q data_dir = "/data/%[1]s" bind_addr = "127.0.0.%d"
 		client_addr = "127.0.0.%[2]d" retry_interval = "2s" performance { raft_multiplier = 1 }`, name, host)}
@@ -64,7 +70,7 @@ func (s site) runWith(name string, host int, change func(*config.Config), settin
 		s.Fatal(err)
 	}
 	change(c)
-	a, err := s.tryStartWith(c, slog.DiscardHandler)
+	a, err := s.tryStartWith(c, log)
 	if err != nil {
 		s.Fatalf("start %s: %v", name, err)
 	}

@@ -21,8 +21,8 @@ func summarize[Item any](
 			hidden := false
 			readable := func(resource acl.Resource) func(string) bool {
 				need := acl.Read
-				if resource == acl.Key && s.config.ACL.KeyListPolicy {
-					need = acl.List // the locks of a session are a list of keys
+				if resource == acl.Key {
+					need = s.keyNameAccess() // the locks of a session are a list of keys
 				}
 				return func(name string) bool {
 					ok := c.Permissions.Allows(resource, need, name)

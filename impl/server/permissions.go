@@ -51,6 +51,14 @@ func (s *Server) mayList(a *acl.Authorizer, prefix string) error {
 	return a.Check(acl.Key, acl.List, prefix)
 }
 
+// keyNameAccess returns the access to a key that a token needs to learn its name.
+func (s *Server) keyNameAccess() acl.Level {
+	if s.config.ACL.KeyListPolicy {
+		return acl.List
+	}
+	return acl.Read
+}
+
 // deniedOps returns the errors of authz.Txn, and one for each get-tree operation that mayList refuses.
 func (s *Server) deniedOps(tx *store.Txn, a *acl.Authorizer, ops []api.TxnOp) []api.TxnError {
 	denied := authz.Txn(tx, a, ops)

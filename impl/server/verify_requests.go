@@ -39,9 +39,10 @@ func (s *Server) verifyRemember(ctx context.Context, _ *call, req replicas.Remem
 	return s.verifier.local.Remember(ctx, req)
 }
 
-// verifyRows lists only the keys that the operator's token may read. Without TLS, anybody can send this request.
+// verifyRows lists only the keys that the operator's token may list. Without TLS, anybody can send this request.
 func (s *Server) verifyRows(ctx context.Context, c *call, req replicas.RowsRequest) ([]replicas.Row, error) {
-	return s.verifier.local.Rows(ctx, req, func(key string) bool { return c.Permissions.Allows(acl.Key, acl.Read, key) })
+	mayList := func(key string) bool { return c.Permissions.Allows(acl.Key, s.keyNameAccess(), key) }
+	return s.verifier.local.Rows(ctx, req, mayList)
 }
 
 // replica implements replicas.Replica with these requests.
