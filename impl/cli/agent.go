@@ -127,12 +127,11 @@ func (c agentCall) openLog(s *config.Config, out io.Writer) (log *slog.Logger, c
 		closeLog = func() { _ = file.Close() } // there is nowhere to report the error
 	}
 	if s.Syslog.Enabled {
-		syslog, err := openSyslog(syslogSockets(), s.Syslog.FacilityNumber(), c.name(), out)
-		if err != nil {
-			s.Warnings = append(s.Warnings, fmt.Sprintf("enable_syslog: syslog is not available: %v", err))
-		} else {
-			out = syslog
+		syslog := &sysLog{console: out, sockets: syslogSockets(), facility: s.Syslog.FacilityNumber(), tag: c.name()}
+		if err := syslog.connect(); err != nil {
+			s.Warnings = append(s.Warnings, fmt.Sprintf("enable_syslog: syslog is not available: %v; the agent keeps trying", err))
 		}
+		out = syslog
 	}
 	if s.LogJSON {
 		c.Stdout = io.Discard // a program that reads JSON cannot read other lines

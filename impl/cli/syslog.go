@@ -31,31 +31,33 @@ type sysLog struct {
 	tag      string // name of the program
 
 	mu          sync.Mutex
-	conn        net.Conn
+	conn        net.Conn // nil while syslog is not available
+	isStream    bool
 	pausedUntil time.Time
 }
 
-// openSyslog connects to syslog at one of sockets.
-func openSyslog(sockets []string, facility int, tag string, console io.Writer) (*sysLog, error) {
-	conn, err := dialSyslog(sockets)
-	if err != nil {
-		return nil, err
+// connect connects to the first available socket, of either kind. If none is available, it returns the first error.
+// s.mu must be held once s is in use.
+func (s *sysLog) connect() error {
+	var first error
+	for _, socket := range s.sockets {
+		for _, network := range []string{"unixgram", "unix"} {
+			conn, err := system.Dial(context.Background(), network, socket)
+			if err == nil {
+				s.conn = conn
+				s.isStream = network == "unix"
+				return nil
+			}
+			first = cmp.Or(first, err)
+		}
 	}
-	return &sysLog{console: console, sockets: sockets, facility: facility, tag: tag, conn: conn}, nil
+	return first
 }
 
-// dialSyslog connects to the first available socket. If none is available, it returns the
-// first error.
-func dialSyslog(sockets []string) (net.Conn, error) {
-	var first error
-	for _, socket := range sockets {
-		conn, err := system.Dial(context.Background(), "unixgram", socket)
-		if err == nil {
-			return conn, nil
-		}
-		first = cmp.Or(first, err)
-	}
-	return nil, first
+// disconnect closes a connection that has failed. s.mu must be held.
+func (s *sysLog) disconnect() {
+	_ = s.conn.Close() // the earlier error is more useful
+	s.conn = nil
 }
 
 // syslogSockets returns the usual paths of the socket on Linux, BSD and macOS.
@@ -70,23 +72,23 @@ func (s *sysLog) Write(line []byte) (int, error) {
 	return n, errors.Join(err, s.send(message))
 }
 
-// send sends a message to syslog, unless sending is paused. After an error other than a timeout it reconnects and
-// retries once, since a restarted daemon has a new socket.
+// send sends a message to syslog, unless sending is paused. Without a connection, or after an error other than a timeout, it
+// connects and tries once: the daemon may have started late, and a restarted one has a new socket.
 func (s *sysLog) send(message string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if time.Now().Before(s.pausedUntil) {
 		return errors.New("syslog is stalled")
 	}
-	if err := s.sendOnce(message); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+	if s.conn != nil {
+		if err := s.sendOnce(message); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+			return err
+		}
+		s.disconnect()
+	}
+	if err := s.connect(); err != nil {
 		return err
 	}
-	conn, err := dialSyslog(s.sockets)
-	if err != nil {
-		return err
-	}
-	_ = s.conn.Close() // it has already failed
-	s.conn = conn
 	return s.sendOnce(message)
 }
 
@@ -95,9 +97,15 @@ func (s *sysLog) sendOnce(message string) error {
 	if err := s.conn.SetWriteDeadline(time.Now().Add(syslogTimeout)); err != nil {
 		return err
 	}
-	_, err := io.WriteString(s.conn, message)
+	if s.isStream {
+		message += "\n" // a stream has no other boundaries
+	}
+	n, err := io.WriteString(s.conn, message)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		s.pausedUntil = time.Now().Add(syslogPause)
+		if n > 0 {
+			s.disconnect() // the next message would continue the incomplete one
+		}
 	}
 	return err
 }

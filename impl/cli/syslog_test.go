@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"io"
@@ -9,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 )
@@ -21,8 +23,8 @@ func TestLinesReachSyslog(t *testing.T) {
 	}
 	defer func() { _ = daemon.Close() }()
 	var console bytes.Buffer
-	l, err := openSyslog([]string{"/none", socket}, 16, "consul", &console)
-	if err != nil {
+	l := &sysLog{console: &console, sockets: []string{"/none", socket}, facility: 16, tag: "consul"}
+	if err := l.connect(); err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = l.conn.Close() }()
@@ -53,8 +55,8 @@ func TestSyslogDaemonRestartsAndStalls(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := openSyslog([]string{socket}, 16, "consul", io.Discard)
-	if err != nil {
+	l := &sysLog{console: io.Discard, sockets: []string{socket}}
+	if err := l.connect(); err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = l.conn.Close() }()
@@ -84,4 +86,50 @@ func TestSyslogDaemonRestartsAndStalls(t *testing.T) {
 	if !errors.Is(err, os.ErrDeadlineExceeded) || l.pausedUntil.IsZero() {
 		t.Errorf("Write() to a stalled daemon = %v, paused until %v; want a timeout and a pause", err, l.pausedUntil)
 	}
+}
+
+func TestSyslogStartsLaterOnAStreamSocket(t *testing.T) {
+	socket := filepath.Join(t.TempDir(), "log")
+	var console bytes.Buffer
+	l := &sysLog{console: &console, sockets: []string{socket}}
+	if err := l.connect(); err == nil {
+		t.Fatal("connect() without a daemon succeeded, want an error")
+	}
+	if _, err := io.WriteString(l, "early"); err == nil || console.String() != "early" {
+		t.Errorf("Write() without a daemon = %v with console output %q; want an error, and the line", err, console.String())
+	}
+	l.console = io.Discard
+	daemon, err := net.Listen("unix", socket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = daemon.Close() }()
+	// wantLines writes lines, which must be the first on the daemon's next connection.
+	wantLines := func(lines ...string) (conn net.Conn) {
+		for _, line := range lines {
+			if _, err := io.WriteString(l, line); err != nil {
+				t.Fatalf("Write(%q) = %v, want nil", line, err)
+			}
+		}
+		conn, err := daemon.Accept()
+		if err != nil {
+			t.Fatal(err)
+		}
+		received := bufio.NewReader(conn)
+		for _, line := range lines {
+			if got, err := received.ReadString('\n'); err != nil || !strings.HasSuffix(got, ": "+line+"\n") {
+				t.Errorf("syslog received %q, %v; want the line %q", got, err, line)
+			}
+		}
+		return conn
+	}
+	defer wantLines("one", "two").Close()
+
+	tooLong := strings.Repeat("x", 4<<20) // for the socket's buffer
+	if _, err := io.WriteString(l, tooLong); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Fatalf("Write() to a stalled daemon = %v, want a timeout", err)
+	}
+	l.pausedUntil = time.Time{}
+	defer wantLines("after an incomplete line").Close()
+	l.disconnect()
 }
