@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha512"
 	"encoding/hex"
+	"fmt"
 	"io"
 	"log/slog"
 	"maps"
@@ -18,6 +19,8 @@ import (
 	"tribune/impl/agent"
 	"tribune/impl/config"
 	"tribune/impl/host"
+	"tribune/impl/internal/encryption/tlstest"
+	"tribune/impl/pki"
 	"tribune/internal/testenv"
 )
 
@@ -79,6 +82,40 @@ func testUnixSocket(t *testing.T, tcpAddr string) {
 	}
 	if err := a.Close(); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestLongHTTPSOnAUnixSocket(t *testing.T) {
+	testenv.Long(t)
+	ca := tlstest.NewCA(t)
+	files := ca.Write(t.TempDir(), ca.Issue(serverName))
+	socket := filepath.Join(t.TempDir(), "https.sock")
+	c, err := config.Load([]string{"-data-dir", t.TempDir(), "-bind", "127.0.0.155", "-client", "127.0.0.155", "-hcl",
+		fmt.Sprintf(`addresses { https = "unix://%s" } ports { https = 8501 } tls { https { cert_file = %q key_file = %q } }`,
+			socket, files.CertFile, files.KeyFile)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	a, err := agent.New(t.Context(), c, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() {
+		if err := a.Close(); err != nil {
+			t.Error(err)
+		}
+	}()
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: ca.ClientConfig(pki.Pair{}),
+		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "unix", socket)
+		}}}
+	r, err := client.Get("https://localhost/v1/agent/members")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Body.Close()
+	if r.StatusCode != http.StatusOK {
+		t.Errorf("GET /v1/agent/members with TLS over the socket: status = %s, want 200", r.Status)
 	}
 }
 

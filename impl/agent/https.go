@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"fmt"
 	"net"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -21,11 +19,10 @@ func (a *Agent) listenHTTPS() error {
 	if !c.ServesHTTPS() {
 		return nil
 	}
-	for _, host := range strings.Fields(cmp.Or(c.Addresses.HTTPS, c.ClientAddr)) {
-		address := net.JoinHostPort(host, strconv.Itoa(c.Ports.HTTPS))
-		l, err := net.Listen("tcp", address)
+	for _, address := range strings.Fields(cmp.Or(c.Addresses.HTTPS, c.ClientAddr)) {
+		l, err := a.listenAPI("HTTPS", address, c.Ports.HTTPS)
 		if err != nil {
-			return fmt.Errorf("the HTTPS API %s: %w", address, err)
+			return err
 		}
 		a.web.secure = append(a.web.secure, l)
 	}

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/go-uuid"
@@ -53,7 +55,8 @@ func (a *Agent) resolveNodeID() (generated bool, err error) {
 }
 
 // advertiseAddr returns the address to advertise to other agents: advertise_addr, else bind_addr, else the
-// only result of advertiseCandidates. A wildcard bind_addr counts as unset, but selects the address family.
+// only result of advertiseCandidates, else that of consulCandidates.
+// A wildcard bind_addr counts as unset, but selects the address family.
 func (a *Agent) advertiseAddr() (netip.Addr, error) {
 	ipv6 := false
 	for _, text := range []string{a.config.AdvertiseAddr, a.config.BindAddr} {
@@ -84,6 +87,13 @@ func (a *Agent) advertiseAddr() (netip.Addr, error) {
 	case 1:
 		return addrs[0], nil
 	default:
+		onLoopback, err := loopbackAddrs()
+		if err != nil {
+			return netip.Addr{}, fmt.Errorf("advertise_addr: list the addresses of the loopback interfaces: %w", err)
+		}
+		if choices := consulCandidates(found, onLoopback, ipv6); len(choices) == 1 {
+			return choices[0], nil
+		}
 		return netip.Addr{},
 			fmt.Errorf("advertise_addr: this host has several %s addresses, %v: choose one with bind_addr "+
 				"or advertise_addr", family, addrs)
@@ -108,4 +118,55 @@ func advertiseCandidates(found []netip.Addr, ipv6 bool) []netip.Addr {
 		return preferred
 	}
 	return others
+}
+
+// consulCandidates returns the addresses among which Consul chooses. It counts more networks as private, and ignores the IPv4
+// addresses of loopback interfaces, such as a load balancer's. This rule only breaks ties: alone, it would refuse some hosts
+// that advertiseCandidates accepts, and give others another address.
+func consulCandidates(found, onLoopback []netip.Addr, ipv6 bool) []netip.Addr {
+	var candidates []netip.Addr
+	for _, a := range found {
+		isCandidate := a.Is4() && isPrivateToConsul(a) && !slices.Contains(onLoopback, a)
+		if ipv6 {
+			isCandidate = a.Is6() && !isPrivateToConsul(a)
+		}
+		if isCandidate {
+			candidates = append(candidates, a)
+		}
+	}
+	return candidates
+}
+
+// isPrivateToConsul reports whether an address is private, or in one of the special networks (RFC 6890) that Consul treats alike.
+func isPrivateToConsul(a netip.Addr) bool {
+	for _, network := range []string{"100.64.0.0/10", "192.0.0.0/24", "192.0.2.0/24", "2001:db8::/32", "fec0::/10"} {
+		if netip.MustParsePrefix(network).Contains(a) {
+			return true
+		}
+	}
+	return a.IsPrivate()
+}
+
+// loopbackAddrs returns the addresses of the machine's loopback interfaces.
+func loopbackAddrs() ([]netip.Addr, error) {
+	interfaces, err := net.Interfaces()
+	if err != nil {
+		return nil, err
+	}
+	var addrs []netip.Addr
+	for _, i := range interfaces {
+		if i.Flags&net.FlagLoopback == 0 {
+			continue
+		}
+		networks, err := i.Addrs()
+		if err != nil {
+			return nil, err
+		}
+		for _, n := range networks {
+			if p, err := netip.ParsePrefix(n.String()); err == nil {
+				addrs = append(addrs, p.Addr().Unmap())
+			}
+		}
+	}
+	return addrs, nil
 }

@@ -18,16 +18,16 @@ import (
 	"tribune/impl/system"
 )
 
-// listenHTTP listens on an address of the HTTP API: an IP address or a Unix socket.
-func (a *Agent) listenHTTP(address string) (l net.Listener, err error) {
+// listenAPI listens on an address of the HTTP API, with or without TLS: an IP address or a Unix socket.
+func (a *Agent) listenAPI(protocol, address string, port int) (l net.Listener, err error) {
 	if path, ok := strings.CutPrefix(address, config.UnixPrefix); ok {
 		l, err = system.ListenUnix(path, a.config.UnixSocket)
 	} else {
-		address = net.JoinHostPort(address, strconv.Itoa(a.config.Ports.HTTP))
+		address = net.JoinHostPort(address, strconv.Itoa(port))
 		l, err = net.Listen("tcp", address)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the HTTP API %s: %w", address, err)
+		return nil, fmt.Errorf("the %s API %s: %w", protocol, address, err)
 	}
 	return l, nil
 }

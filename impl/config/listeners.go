@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 )
 
@@ -30,7 +31,7 @@ func (c *Config) listeners() []listener {
 	)
 }
 
-// validateListeners returns an error if two listeners need the same address and port.
+// validateListeners returns an error if two listeners need the same address and port, or the same Unix socket.
 func (c *Config) validateListeners() error {
 	all := c.listeners()
 	for i, a := range all {
@@ -38,6 +39,15 @@ func (c *Config) validateListeners() error {
 			if a.port > 0 && a.port == b.port && overlap(a.addresses, b.addresses) {
 				return fmt.Errorf("%s and %s are both %d", a.key, b.key, a.port)
 			}
+		}
+	}
+	if !c.ServesHTTPS() || c.Ports.HTTP < 0 {
+		return nil
+	}
+	for address := range strings.FieldsSeq(c.Addresses.HTTPS) {
+		// The second listener would replace the socket of the first, without an error.
+		if strings.HasPrefix(address, UnixPrefix) && slices.Contains(strings.Fields(c.Addresses.HTTP), address) {
+			return fmt.Errorf("addresses.https and addresses.http both have %s", address)
 		}
 	}
 	return nil

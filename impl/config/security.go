@@ -125,7 +125,7 @@ func securitySettings() []setting {
 		{"ports.https", "https-port",
 			"port of the HTTP API with TLS; needs cert_file or auto_encrypt.tls; 0 or less: none",
 			func(c *Config) any { return &c.Ports.HTTPS }},
-		{"addresses.https", "", "addresses for HTTPS; default: client_addr",
+		{"addresses.https", "", "addresses for HTTPS, also unix:///PATH; default: client_addr",
 			func(c *Config) any { return &c.Addresses.HTTPS }},
 		{"enable_agent_tls_for_checks", "", "health checks use the CAs and the certificate of tls.internal_rpc",
 			func(c *Config) any { return &c.TLS.ForChecks }},

@@ -15,9 +15,9 @@ type Owner struct {
 }
 
 // ListenUnix listens on a Unix stream socket at path. It replaces an existing socket, even one that
-// another process still listens on.
+// another process still listens on, and an empty directory, which Docker creates if it is to mount a missing socket.
 func ListenUnix(path string, o Owner) (net.Listener, error) {
-	if info, err := os.Lstat(path); err == nil && info.Mode()&fs.ModeSocket != 0 {
+	if info, err := os.Lstat(path); err == nil && info.Mode()&(fs.ModeSocket|fs.ModeDir) != 0 {
 		if err := os.Remove(path); err != nil {
 			return nil, err
 		}
