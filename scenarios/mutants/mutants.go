@@ -12,6 +12,7 @@
 //   - names.go: unusual names, rules and sizes in that state.
 //   - sessions.go: sessions and locks.
 //   - agents.go: anti-entropy, and forwarded requests.
+//   - registrations.go: an agent's own services and checks in outages and disk faults.
 //   - gossip.go: membership and its effects on the catalog, coordinates and events.
 //   - discovery.go: finding the servers through a program.
 //   - removal.go: the removal of members that are down.
@@ -178,7 +179,7 @@ func definitions() []Mutant {
 		oldLeaveIntent(),
 		snapshotAheadOfItsIndex(),
 		snapshotOfADeposedLeader(),
-	}, wanMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants(), removalMutants(),
+	}, wanMutants(), registrationMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants(), removalMutants(),
 		lifeMutants(), operatorMutants(), availabilityMutants(), degradedMutants(),
 		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants(),
 		excusedMutants(), ruleMutants())

@@ -120,6 +120,8 @@ func (s *Services) Command(ctx context.Context, c host.Command) (status int, err
 		answer := s.answer(ctx, "script", args[1], strings.Join(args, "|"))
 		_, err := io.WriteString(c.Stdout, answer)
 		return map[string]int{Warning: 1, Critical: 2}[answer], cmp.Or(ctx.Err(), err)
+	case args[0] == "docker":
+		return s.docker(ctx, c, args[1:])
 	case args[0] == HandlerCommand:
 		env := map[string]string{}
 		for _, pair := range c.Env {

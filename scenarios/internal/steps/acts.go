@@ -31,6 +31,7 @@ const (
 	Stop        = "stop"
 	Start       = "start"
 	Cut         = "cut"
+	FillDisk    = "fill-disk"
 	Heal        = "heal"
 )
 
@@ -67,6 +68,7 @@ func acts() map[string]act {
 		Stop:        {eachVictim((*Driver).stop), at},
 		Start:       {(*Driver).start, at},
 		Cut:         {eachVictim((*Driver).cut), at},
+		FillDisk:    {each((*Driver).fillDisk), at},
 		Heal:        {(*Driver).heal, nil},
 	}
 }
@@ -309,7 +311,24 @@ func (d *Driver) cut(agent string) {
 	}
 }
 
+// fillDisk leaves no free space on an agent's disk.
+func (d *Driver) fillDisk(s spec.Step) error {
+	d.World.Recordf(trace.Fault, "", "", "the disk of %s is full", s.At)
+	disk := d.World.Node(s.At).Disk()
+	d.diskLimits = append(d.diskLimits, disk.Limit(disk.Used()+1))
+	return nil
+}
+
+// heal ends all cuts, and frees all disks.
 func (d *Driver) heal(spec.Step) error {
+	for _, lift := range d.diskLimits {
+		lift()
+	}
+	d.diskLimits = nil
+	return d.endCuts()
+}
+
+func (d *Driver) endCuts() error {
 	for _, name := range d.Names() {
 		if heal := d.cuts[name]; heal != nil {
 			heal()
@@ -338,7 +357,7 @@ func (d *Driver) WithCut(s spec.Step, take func() error) error {
 	d.cut(d.Resolve(s.Cut))
 	err := take()
 	suspected := d.World.Now()-start > 2*Downtime
-	if err = cmp.Or(err, d.heal(s)); err != nil || !suspected {
+	if err = cmp.Or(err, d.endCuts()); err != nil || !suspected {
 		return err
 	}
 	time.Sleep(suspicionTime)

@@ -70,6 +70,8 @@ type Driver struct {
 	serial  int
 	tokens  map[string]string // by agent and kind: the accessor of the token that an act has set
 	key     string            // for gossip
+
+	diskLimits []func() // each frees a disk that an act has filled
 }
 
 // New returns a driver that sends its requests from a node, which must be running by then.
