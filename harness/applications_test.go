@@ -8,14 +8,17 @@ import (
 	"log"
 	"net/http"
 	"os"
+	"os/signal"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"tribune/harness"
 	"tribune/linearizability"
 	"tribune/sim"
+	"tribune/sim/exercise"
 	"tribune/sim/nemesis"
 )
 
@@ -73,6 +76,24 @@ func leadFor(d time.Duration) func() {
 	}
 }
 
+// stopSlowly serves requests until SIGTERM, and exits some seconds later.
+func stopSlowly() {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
+	defer stop()
+	server := &http.Server{Addr: ":8500", Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})}
+	context.AfterFunc(ctx, func() { _ = server.Close() })
+	log.Print(server.ListenAndServe())
+	time.Sleep(3 * time.Second)
+}
+
+// lackSettings reaches the node db, and then fails for the lack of a file.
+func lackSettings() {
+	if _, err := fetch(context.Background(), "http://db:8500/"); err != nil {
+		log.Fatal(err)
+	}
+	log.Fatal("no settings.yaml")
+}
+
 // applicationSystems returns systems with the traits of applications on Consul.
 func applicationSystems() harness.Systems {
 	of := func(main func(), nodes ...string) harness.System {
@@ -113,6 +134,15 @@ func applicationSystems() harness.Systems {
 		fmt.Println("no settings.yaml\nusage: quits")
 		os.Exit(2)
 	}, "a")
+	unconfigured := service(nil, "a", "db")
+	unconfigured.Serving = []string{"a"}
+	unconfigured.Main = func(node string) sim.Main {
+		return sim.Main{Func: map[string]func(){"a": lackSettings, "db": stopSlowly}[node]}
+	}
+	all["unconfigured"] = unconfigured
+	withSidecar := service(stopSlowly, "db")
+	withSidecar.Sidecars = []harness.Sidecar{{Name: "web", Main: func(string) sim.Main { return sim.Main{Func: lackSettings} }}}
+	all["unconfigured-sidecar"] = withSidecar
 
 	for name, c := range map[string]struct {
 		term time.Duration
@@ -123,6 +153,16 @@ func applicationSystems() harness.Systems {
 		s.Exclusive = map[string]time.Duration{"leader": time.Second}
 		all[name] = s
 	}
+	strict := all["resigns"]
+	strict.Strict = true
+	all["resigns-strict"] = strict
+	lasting := service(func() {
+		log.Print("elected")
+		serveValues(":8080")
+	}, "a")
+	lasting.RoleLines = strict.RoleLines
+	lasting.Exclusive = strict.Exclusive
+	all["keeps-leading"] = lasting
 
 	files := of(func() {
 		if err := errors.Join(os.WriteFile("/tmp/x", []byte("rendered"), 0o600), os.WriteFile("/empty", nil, 0o600)); err != nil {
@@ -225,6 +265,38 @@ func TestNothingWorksSaysWhatTheRunKnows(t *testing.T) {
 		"quits-with-error": "the last lines of a were: no settings.yaml / usage: quits",
 	} {
 		checkRun(t, harness.Case{System: system}, want, "")
+	}
+}
+
+// The shutdown at the end of a run causes errors that say nothing about the program.
+func TestNothingWorksIgnoresTheShutdown(t *testing.T) {
+	for _, system := range []string{"unconfigured", "unconfigured-sidecar"} {
+		checkRun(t, harness.Case{System: system}, "no settings.yaml", "")
+	}
+}
+
+func TestVacantRoles(t *testing.T) {
+	for system, want := range map[string]exercise.Severity{
+		"resigns":        exercise.Warning,
+		"resigns-strict": exercise.Failure,
+		"keeps-leading":  "",
+		"never-leads":    "", // a caveat
+	} {
+		r, err := systems().Run(t.Context(), harness.Case{System: system, Seed: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		const text = harness.KindVacantRole + ": no node has had the role leader since "
+		var got exercise.Severity
+		for _, gap := range r.Exercised.Gaps {
+			if strings.HasPrefix(gap.Text, text) {
+				got = gap.Severity
+			}
+		}
+		if fails := strings.HasPrefix(r.Problem, text); got != want || fails != (want == exercise.Failure) {
+			t.Errorf("Run(%s) has the gaps %q and the problem %q; want a vacant role of severity %q (empty: none)",
+				system, r.Exercised.Gaps, r.Problem, want)
+		}
 	}
 }
 

@@ -2,17 +2,22 @@ package harness
 
 import (
 	"fmt"
+	"time"
 
 	"tribune/linearizability"
 )
 
 // checkEventual is the default check for the consistency Eventual. System.Agree checks that the nodes converge; this
-// checks that they do not converge on something that no client has written.
+// checks that they do not converge on something that no client has written or, with a cluster, on an old value.
 func (r *Result) checkEventual(s System) error {
 	if err := validateHistory(r.generatedOps()); err != nil {
 		return err
 	}
-	return r.adoptAnomalies(s, append(r.unwrittenValues(), r.missingKeys()...))
+	anomalies := append(r.unwrittenValues(), r.missingKeys()...)
+	if s.cluster.exists() {
+		anomalies = append(anomalies, r.outdatedValues()...)
+	}
+	return r.adoptAnomalies(s, anomalies)
 }
 
 // unwrittenValues finds the reads of a value that no write to their key can have stored by then.
@@ -70,4 +75,83 @@ func (r *Result) missingKeys() (all []linearizability.Anomaly) {
 		}
 	}
 	return all
+}
+
+// outdatedValues finds the keys on which the nodes agree in the final comparison, although a write after the faults has
+// replaced that state. Nodes that follow a cluster can all stop at the same value. And a cluster, unlike replicas that resolve
+// conflicts by clocks, applies writes that do not overlap in their order.
+func (r *Result) outdatedValues() (all []linearizability.Anomaly) {
+	for _, byNode := range r.atEnd.withoutFailures(func(string) bool { return true }) {
+		nodesAgree := len(byNode) > 0 && len(responses{byNode}.anomalies("", nil)) == 0
+		if !nodesAgree || byNode[0].Kind != linearizability.Get {
+			continue
+		}
+		read := byNode[0]
+		stored, isKnown := r.storedBy(read)
+		last, isWritten := r.lastWriteAfterFaults(read.Key)
+		if !isKnown || !isWritten || last.Call <= stored {
+			continue
+		}
+		text := fmt.Sprintf("at %.3f s %s returns %s on all nodes, which is the state of %.3f s; %s was acknowledged at %.3f s, after the faults",
+			read.Call.Seconds(), describeRequest(read), shorten(describeResponse(read)), stored.Seconds(),
+			shorten(describeRequest(last)), last.Return.Seconds())
+		all = append(all, linearizability.Anomaly{
+			Kind: linearizability.StaleRead, Key: read.Key, Ops: []int{read.ID, last.ID}, Text: text + settleHint,
+		})
+	}
+	return all
+}
+
+// lastWriteAfterFaults returns the write of a key that began last, among those after the faults that have taken effect.
+func (r *Result) lastWriteAfterFaults(key string) (last linearizability.Op, found bool) {
+	for _, o := range r.generatedOps() {
+		if o.Key == key && hasWritten(o) && o.Call >= max(r.Healed, last.Call) {
+			last, found = o, true
+		}
+	}
+	return last, found
+}
+
+// hasWritten reports whether the response to an operation says that it has written or deleted its key.
+func hasWritten(o linearizability.Op) bool {
+	isUnconditional := o.Kind == linearizability.Put || o.Kind == linearizability.Delete
+	isConditional := o.Kind == linearizability.CAS || o.Kind == linearizability.DeleteCAS
+	return o.Outcome == linearizability.OK && (isUnconditional || isConditional && o.Done)
+}
+
+// storedBy returns a time by which the write that a read has seen had taken effect. A write without a response may do so at
+// any later time, so only a read of its value gives such a bound.
+func (r *Result) storedBy(read linearizability.Op) (at time.Duration, isKnown bool) {
+	if !read.Found {
+		return r.deletedBy(read.Key)
+	}
+	at = read.Return
+	for _, o := range r.History {
+		if o.Key != read.Key {
+			continue
+		}
+		writesValue := o.Kind != linearizability.Get && o.Value == read.Seen
+		readsValue := o.Kind == linearizability.Get && o.Outcome == linearizability.OK && o.Found && o.Seen == read.Seen
+		if readsValue || writesValue && hasWritten(o) {
+			at = min(at, o.Return)
+		}
+		isKnown = isKnown || writesValue && o.Outcome != linearizability.Failed // unwrittenValues reports other values
+	}
+	return at, isKnown
+}
+
+// deletedBy returns the time by which all deletions of a key had taken effect. It is unknown if one of them got no response,
+// and if there is none: missingKeys reports such keys.
+func (r *Result) deletedBy(key string) (at time.Duration, isKnown bool) {
+	for _, o := range r.History {
+		isDeletion := o.Kind == linearizability.Delete || o.Kind == linearizability.DeleteCAS
+		switch {
+		case o.Key != key || !isDeletion:
+		case o.Outcome == linearizability.Unknown:
+			return 0, false
+		case hasWritten(o):
+			at, isKnown = max(at, o.Return), true
+		}
+	}
+	return at, isKnown
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"tribune/sim/exercise"
 )
 
 // An overlap is a period in which several nodes have a role of System.Exclusive.
@@ -68,6 +70,20 @@ func (r *run) inspectExclusiveRoles() {
 		if !slices.ContainsFunc(r.roles.intervals, func(iv RoleInterval) bool { return iv.Role == role }) {
 			r.addCaveat("no node ever had the role %s, so System.Exclusive checks nothing: "+
 				"compare RoleLines, State or AskState with the program", role)
+		}
+	}
+}
+
+// checkVacantRoles adds a gap for each role of System.Exclusive that a node once had, but none from System.Settle after the
+// faults on. It is only a warning, since a role may be needed only at times.
+func (r *Result) checkVacantRoles(s System) {
+	heldUntil := map[string]time.Duration{} // by role
+	for _, iv := range r.Roles {
+		heldUntil[iv.Role] = max(heldUntil[iv.Role], iv.Until)
+	}
+	for _, role := range slices.Sorted(maps.Keys(s.Exclusive)) {
+		if until, wasHeld := heldUntil[role]; wasHeld && until < r.Healed+s.Settle {
+			r.Exercised.Add(exercise.Warning, false, KindVacantRole+": no node has had the role %s since %.3f s", role, until.Seconds())
 		}
 	}
 }

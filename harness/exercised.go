@@ -20,6 +20,7 @@ func (r *Result) checkExercised(s System) {
 	allow := s.Allow.Union(r.Case.Allow)
 	e := &r.Exercised
 	r.checkRecovery(s, allow)
+	r.checkVacantRoles(s)
 	e.AddOperations(r.attempts(), allow)
 	e.AddFaults(r.Faults, r.missed, Allow{MissedFaults: allow.MissedFaults || r.Case.generated})
 	if keys := r.verdict.Relaxed; len(keys) > 0 {

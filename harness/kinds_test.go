@@ -19,6 +19,7 @@ func TestKindsKeepTheirTexts(t *testing.T) {
 		KindNothingWorks:        "nothing works",
 		KindWeakened:            "the check was weakened",
 		KindNotExclusive:        "a role is not exclusive",
+		KindVacantRole:          "a role stays vacant",
 		KindNotLinearizable:     "not linearizable",
 		KindUndecided:           "undecided",
 		KindNoValue:             "no read shows a value",

@@ -33,6 +33,7 @@ const (
 	Independent
 	// Eventual nodes may return old values and lose writes in a fault, but must converge afterwards. A read must
 	// not return a value that no client has written, and a key that is written after the faults must exist in the end.
+	// With a cluster of [WithTribune] or [WithLocalAgents], the nodes must not end with a value that such a write has replaced.
 	Eventual
 )
 
