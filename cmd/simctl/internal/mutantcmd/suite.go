@@ -52,9 +52,19 @@ type mutantResult struct {
 	err         error
 }
 
-// ok reports whether the mutant was caught or is known to escape, with no error, false alarm or halved rate.
-func (r mutantResult) ok() bool {
-	return r.err == nil && len(r.falseAlarms) == 0 && !r.halved && (r.rate.Caught > 0 || r.mutant.Escapes != "")
+// failure returns why the result fails the command, or "".
+func (r mutantResult) failure() string {
+	switch {
+	case r.err != nil:
+		return "error"
+	case len(r.falseAlarms) > 0:
+		return "false alarm"
+	case r.rate.Caught == 0 && r.mutant.Escapes == "":
+		return "not caught"
+	case r.halved:
+		return "rate halved"
+	}
+	return ""
 }
 
 func newMutantSuite(c *console, o suiteOptions, baseline mutants.Rates, wanted []mutants.Mutant,

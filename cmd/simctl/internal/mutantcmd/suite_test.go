@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -15,23 +16,26 @@ import (
 	"tribune/sim/explore"
 )
 
-func TestMutantResultOK(t *testing.T) {
+func TestSummaryEndsWithItsVerdict(t *testing.T) {
 	caught := mutants.Rate{Seeds: 3, Caught: 1}
 	for _, c := range []struct {
 		name string
 		mutantResult
-		ok bool
+		want string
 	}{
-		{"caught", mutantResult{rate: caught}, true},
-		{"not caught", mutantResult{rate: mutants.Rate{Seeds: 3}}, false},
-		{"a known escape", mutantResult{mutant: mutants.Mutant{Escapes: "it is rare"},
-			rate: mutants.Rate{Seeds: 3}}, true},
-		{"the agent without the bug fails too", mutantResult{rate: caught, falseAlarms: []uint64{2}}, false},
-		{"caught half as often as before", mutantResult{rate: caught, halved: true}, false},
-		{"a run that failed to start", mutantResult{rate: caught, err: errors.New("no memory")}, false},
+		{"caught", mutantResult{rate: caught}, "PASS"},
+		{"not caught", mutantResult{rate: mutants.Rate{Seeds: 3}}, "FAIL: m (not caught)"},
+		{"a known escape", mutantResult{mutant: mutants.Mutant{Escapes: "it is rare"}, rate: mutants.Rate{Seeds: 3}}, "PASS"},
+		{"the agent without the bug fails too", mutantResult{rate: caught, falseAlarms: []uint64{2}}, "FAIL: m (false alarm)"},
+		{"caught half as often as before", mutantResult{rate: caught, halved: true}, "FAIL: m (rate halved)"},
+		{"a run that failed to start", mutantResult{rate: caught, err: errors.New("no memory")}, "FAIL: m (error)"},
 	} {
-		if got := c.mutantResult.ok(); got != c.ok {
-			t.Errorf("%s: ok() = %v, want %v", c.name, got, c.ok)
+		c.mutant.Name = "m"
+		var out strings.Builder
+		table := newSuiteTable(&console{out: &out, err: io.Discard}, suiteOptions{}, mutants.Rates{}, 1)
+		ok := table.summary([]mutantResult{c.mutantResult})
+		if ok != (c.want == "PASS") || !strings.HasSuffix(out.String(), "\n"+c.want+"\n") {
+			t.Errorf("%s: summary() = %t, and printed\n%swant the last line %q, and a result that agrees", c.name, ok, &out, c.want)
 		}
 	}
 }

@@ -155,14 +155,17 @@ func (t *suiteTable) progress() {
 	})
 }
 
-// summary prints the totals and the mutants that were not caught, and reports whether all results are ok.
+// summary prints the totals, the mutants that were not caught and the verdict, and reports whether all results are ok.
 func (t *suiteTable) summary(all []mutantResult) bool {
 	t.line.Clear()
-	caught, ok := 0, true
+	caught := 0
+	var failures []string
 	var timesToCatch []time.Duration
 	var missed []mutants.Mutant
 	for _, result := range all {
-		ok = ok && result.ok()
+		if failure := result.failure(); failure != "" {
+			failures = append(failures, fmt.Sprintf("%s (%s)", result.mutant.Name, failure))
+		}
 		if result.rate.Caught == 0 {
 			missed = append(missed, result.mutant)
 			continue
@@ -193,5 +196,10 @@ func (t *suiteTable) summary(all []mutantResult) bool {
 		}
 		t.printf("  not caught: %s (%s): %s\n", m.Name, m.Area, reason)
 	}
-	return ok
+	if len(failures) > 0 {
+		t.println("FAIL: " + strings.Join(failures, ", "))
+		return false
+	}
+	t.println("PASS")
+	return true
 }
