@@ -57,12 +57,12 @@ func (c *kvClient) operate(ctx context.Context, endpoint int, o linearizability.
 	agent := client.Endpoints[endpoint]
 	isWrite := o.Kind != linearizability.Get
 	call := k.World.Now()
-	skipped, admitted := k.throttle.admit(agent, isWrite, call)
+	skipped, admitted := k.throttle.admit(client.Number, agent, isWrite, call)
 	if !admitted {
 		return
 	}
 	var ok bool
-	defer func() { k.throttle.release(agent, call, ok) }()
+	defer func() { k.throttle.release(client.Number, agent, call, ok) }()
 	request := meter.Request{Write: isWrite, Skipped: skipped.all, Shed: skipped.shed}
 	if !isWrite {
 		ok = c.send(ctx, endpoint, o, request) == linearizability.OK

@@ -37,11 +37,11 @@ func TestUnfinishedWritesAreBounded(t *testing.T) {
 }
 
 func TestThrottleAccountsForEveryRequest(t *testing.T) {
-	throttle := newThrottle(1)
+	throttle := newThrottle(1, 0)
 	const due = maxWaiting + 1000
 	var sent, counted int
 	for i := range time.Duration(due) {
-		if skipped, ok := throttle.admit("s1", true, i*time.Millisecond); ok {
+		if skipped, ok := throttle.admit(1, "s1", true, i*time.Millisecond); ok {
 			sent++
 			counted += 1 + skipped.all
 		}
@@ -49,7 +49,7 @@ func TestThrottleAccountsForEveryRequest(t *testing.T) {
 	if want := maxWaiting + 10; sent != want || counted != due {
 		t.Errorf("admit() let %d requests pass, which stand for %d; want %d and %d", sent, counted, want, due)
 	}
-	if _, ok := throttle.admit("s2", true, 0); !ok {
+	if _, ok := throttle.admit(1, "s2", true, 0); !ok {
 		t.Error("admit() at another agent = false, want true")
 	}
 }
@@ -85,7 +85,7 @@ func TestThrottleTellsOverloadFromHang(t *testing.T) {
 			return call + 4*time.Second
 		}, true},
 	} {
-		throttle := newThrottle(1)
+		throttle := newThrottle(1, 0)
 		releases := map[time.Duration][]func(){}
 		var total skips
 		for now := time.Duration(0); now < 20*time.Second; now += time.Millisecond {
@@ -96,13 +96,13 @@ func TestThrottleTellsOverloadFromHang(t *testing.T) {
 				continue
 			}
 			isWrite := now%(20*time.Millisecond) == 0
-			if skipped, ok := throttle.admit("s1", isWrite, now); ok {
+			if skipped, ok := throttle.admit(1, "s1", isWrite, now); ok {
 				total.all += skipped.all
 				total.shed += skipped.shed
 				response := c.response(now, isWrite)
 				end := min(response, now+timeout)
 				call := now
-				releases[end] = append(releases[end], func() { throttle.release("s1", call, response == end) })
+				releases[end] = append(releases[end], func() { throttle.release(1, "s1", call, response == end) })
 			}
 		}
 		isRight := total.shed == 0
@@ -111,6 +111,39 @@ func TestThrottleTellsOverloadFromHang(t *testing.T) {
 		}
 		if total.all == 0 || !isRight {
 			t.Errorf("%s: admit() skipped %+v, want some; most of them shed: %t, or else none", name, total, c.isOverloaded)
+		}
+	}
+}
+
+// An agent gets a request every 5 ms for 10 s, from its clients in turn. The usual time is 500 ms.
+func TestThrottleSendsRequestsThatOnlyTravel(t *testing.T) {
+	const interval = 5 * time.Millisecond
+	for _, c := range []struct {
+		latency   time.Duration
+		clients   int
+		wantSkips bool
+	}{
+		{400 * time.Millisecond, 1, false},
+		{900 * time.Millisecond, 3, false},
+		{900 * time.Millisecond, 1, true}, // the client would need 180 connections
+		{1200 * time.Millisecond, 3, true},
+	} {
+		throttle := newThrottle(c.clients, 500*time.Millisecond)
+		releases := map[time.Duration]func(){}
+		skipped := 0
+		for i := range 2000 {
+			now, client := time.Duration(i)*interval, i%c.clients
+			if release := releases[now]; release != nil {
+				release()
+			}
+			if _, ok := throttle.admit(client, "s1", true, now); ok {
+				releases[now+c.latency] = func() { throttle.release(client, "s1", now, true) }
+			} else {
+				skipped++
+			}
+		}
+		if (skipped > 0) != c.wantSkips {
+			t.Errorf("with %d clients and a latency of %v, admit() skipped %d requests; want some: %t", c.clients, c.latency, skipped, c.wantSkips)
 		}
 	}
 }
