@@ -77,11 +77,6 @@ func (a action) anywhere(ctx context.Context, name string, args ...string) error
 	return err
 }
 
-// nodeID returns the ID on a machine's disk, which a server also has in the raft group; "" if there is none.
-func (c *Cluster) nodeID(machine string) string {
-	return strings.TrimSpace(string(c.World.Node(machine).Disk().Content("/data/node-id")))
-}
-
 func (a action) transferLeader(ctx context.Context) error {
 	if a.target == a.Leader() { // the leader chooses its successor
 		return a.anywhere(ctx, "operator raft transfer-leader")
@@ -105,7 +100,7 @@ func (a action) awaitReturn() {
 	a.Until(limit, func() (bool, string) {
 		isDown := a.closed || a.processes[a.target] == nil
 		isRemote := spec.DatacenterOf(a.target) > 0
-		return isDown || !isRemote && a.inLeadersGroup(a.nodeID(a.target)), ""
+		return isDown || !isRemote && a.inLeadersGroup(a.raftID(a.target)), ""
 	})
 }
 

@@ -50,15 +50,18 @@ func (c *Cluster) StopClient(n *sim.Node) {
 	c.checkPanic(n.Name(), n.Err())
 }
 
-// checkPanic reports whether a process ended with a panic, and if so records a violation.
+// checkPanic reports whether a process ended with a panic, and if so records a violation, unless the manual allows it.
 func (c *Cluster) checkPanic(name string, err error) bool {
 	var p *sim.PanicError
 	if !errors.As(err, &p) {
 		return false
 	}
 	text, _, _ := strings.Cut(strings.TrimSpace(p.Text), "\n")
-	if !c.stopsAsDocumented(name, text) {
+	switch {
+	case !c.stopsAsDocumented(name, text):
 		invariant.NoPanic.Violate(c.World, "%s: %s", name, text)
+	case c.allowedPanics[name] == "":
+		c.allowedPanics[name] = text
 	}
 	return true
 }

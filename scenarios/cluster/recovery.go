@@ -71,7 +71,7 @@ func (r *recovery) startLostServers() {
 // They are unknown while the server is down, and the checks that need the whole log are then skipped.
 func (m *Monitor) logOf(server string) (committed uint64, tail []raftsafety.Entry) {
 	c := m.cluster
-	committed = m.committedOn[c.nodeID(server)]
+	committed = m.committedOn[c.raftID(server)]
 	a, node := c.processes[server], c.World.Node(server)
 	if a == nil || node.Paused() || node.Disk().Stalled() {
 		return committed, nil

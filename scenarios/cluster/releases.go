@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"reflect"
 	"runtime"
 	"slices"
@@ -11,9 +12,12 @@ import (
 
 	"tribune/impl/agent"
 	"tribune/impl/config"
+	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/release"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
 	"tribune/sim"
+	"tribune/sim/exercise"
 	"tribune/sim/nemesis"
 )
 
@@ -98,6 +102,14 @@ func (c *Cluster) stopsAsDocumented(name, text string) bool {
 	// raft panics if the disk fails the read of a committed entry that it must apply.
 	cannotReadLog := strings.Contains(text, "read "+raftDir+"/wal/") && strings.Contains(text, ".wal: "+syscall.EIO.Error())
 	return meetsNewCommand || cannotReadLog
+}
+
+// reportAllowedPanics adds a note for each server that has stopped as documented.
+func (c *Cluster) reportAllowedPanics(r *verdict.Result) {
+	for _, name := range slices.Sorted(maps.Keys(c.allowedPanics)) {
+		r.Exercised.Add(exercise.Note, true, "%s had a panic that is a known limit of the agent, so %q allows it: %s",
+			name, invariant.NoPanic.Name, c.allowedPanics[name])
+	}
 }
 
 // methodName returns the name of the method in a method expression.

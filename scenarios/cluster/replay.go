@@ -30,7 +30,7 @@ func (m *Monitor) Replay(r *verdict.Result) {
 	if gap := m.replay(m.commonState); gap != nil {
 		r.Figures.Unreplayed = gap.Error()
 	}
-	m.checkSnapshots()
+	m.checkSnapshots(r)
 	for _, remote := range m.remote {
 		remote.Replay(r)
 	}
@@ -52,6 +52,11 @@ func (m *Monitor) replay(commonState func() (replica, error)) (gap error) {
 		if m.replica, err = Replay(entries, nil); err != nil {
 			return false, err.Error()
 		}
+		if m.cluster.Plan.Scenario.Upgrades() {
+			if m.leftovers, err = legacyLeftovers(entries); err != nil {
+				return false, err.Error()
+			}
+		}
 		if err := m.replayRecovery(servers); err != nil {
 			return false, err.Error()
 		}
@@ -66,7 +71,7 @@ func (m *Monitor) replay(commonState func() (replica, error)) (gap error) {
 		return true, ""
 	})
 	if gap == nil && !done.OK {
-		violated, text := blame(done.Text, entries, checkRaftSnapshot)
+		violated, text := blame(done.Text, entries, func(f *fsm.FSM) error { return checkRaftSnapshot(f, m.leftovers) })
 		violated.Violate(m.cluster.World, "%s", text)
 	}
 	return gap

@@ -19,7 +19,7 @@ func TestBlame(t *testing.T) {
 			if sample++; sample == lossySample {
 				return errors.New("lost row")
 			}
-			return checkRaftSnapshot(f)
+			return checkRaftSnapshot(f, nil)
 		})
 		if got := violated.Name + ": " + text; got != want {
 			t.Errorf("blame() = %s, want %s", got, want)

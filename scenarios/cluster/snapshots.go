@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"tribune/impl/coordinate"
@@ -13,12 +14,14 @@ import (
 	"tribune/impl/store"
 	"tribune/scenarios/internal/diff"
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/verdict"
 )
 
 // checkSnapshots checks that the final state survives both kinds of snapshots: raft's own, and a backup.
-func (m *Monitor) checkSnapshots() {
+func (m *Monitor) checkSnapshots(r *verdict.Result) {
 	if m.replica != nil {
-		m.reportSnapshot("a raft snapshot", checkRaftSnapshot(m.replica))
+		m.reportSnapshot("a raft snapshot", checkRaftSnapshot(m.replica, m.leftovers))
+		m.reportLeftovers(r)
 	}
 	if leader := m.cluster.Leader(); leader != "" && m.cluster.agents[leader] != nil {
 		var err error
@@ -33,7 +36,8 @@ func (m *Monitor) reportSnapshot(kind string, err error) {
 	}
 }
 
-func checkRaftSnapshot(f *fsm.FSM) error {
+// checkRaftSnapshot returns an error if a snapshot loses anything but the indexes with the names in leftovers.
+func checkRaftSnapshot(f *fsm.FSM, leftovers []string) error {
 	restored, err := copyOf(f)
 	if err != nil {
 		return err
@@ -41,17 +45,20 @@ func checkRaftSnapshot(f *fsm.FSM) error {
 	if err := compareRestored(f.Store().Read(), restored.Store().Read(), func(*fsm.State) {}); err != nil {
 		return err
 	}
-	return compareTables(f.Store(), restored.Store())
+	return compareTables(f.Store(), restored.Store(), leftovers)
 }
 
 // compareTables returns the first row of any table that has not survived a snapshot. It reads the stores themselves,
 // since what fsm.Export leaves out is missing on both sides of compareRestored.
-func compareTables(saved, restored *store.Store) error {
+func compareTables(saved, restored *store.Store, leftovers []string) error {
 	for _, table := range saved.Tables() {
 		a, errA := rowsOf(saved.Read(), table)
 		b, errB := rowsOf(restored.Read(), table)
 		if err := cmp.Or(errA, errB); err != nil {
 			return err
+		}
+		if table == indexTable {
+			a = slices.DeleteFunc(a, func(row any) bool { return slices.Contains(leftovers, indexName(row)) })
 		}
 		if d := diff.Lost(table, diff.Side{Where: "before the snapshot", State: a}, diff.Side{Where: "after it", State: b}); d != "" {
 			return errors.New(d)

@@ -64,6 +64,9 @@ func TestNotes(t *testing.T) {
 		{"faults: [{kind: pause, target: s1, for: 1s, jitter: 20ms}]", ""},
 		{"workload: {lock_delay: 1s}", "workload.lock_delay has no effect"},
 		{"workload: {lock_delay: 1s, contenders: 2}", ""},
+		{"workload: {value_size: 2000}", ""},
+		{site + "config: {}\nworkload: {value_size: 2000}", "value_size has no effect on the applications"},
+		{"datacenters: [{region: us-east-1}, {region: eu-west-1}]\nworkload: {value_size: 2000}", "remote_outage is that of small values"},
 		{site + "config: {}\nnetwork: {latency: 9ms, rtt: {east: {west: 2ms}}}", "no effect between zones"},
 		{"config: {servers: {limits: {request_limits: {mode: enforcing, read_rate: 0}}}}", "refuse all reads"}, // no site
 	} {

@@ -18,7 +18,7 @@ var (
 	}
 	RestorableState = property.Invariant{
 		Name:        "restorable state",
-		Requirement: "a raft snapshot and a backup of the final state can be restored, and give the same rows",
+		Requirement: "a raft snapshot and a backup of the final state can be restored, and give the same rows, except an index that release 0.1.0 leaves behind",
 	}
 	SafeRecovery = property.Invariant{
 		Name:        "safe recovery",

@@ -72,7 +72,7 @@ var (
 	}
 	NoPanic = property.Invariant{
 		Name:        "no panic",
-		Requirement: "no agent and no client panics",
+		Requirement: "no agent and no client panics, except a server that cannot read a committed entry, or that was rolled back too late",
 	}
 	ClientsKeepRunning = property.Invariant{
 		Name:        "clients keep running",

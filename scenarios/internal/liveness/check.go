@@ -41,6 +41,12 @@ func Check(views []View, requests []Request, end time.Duration, timing Timing) v
 	histories := historiesOf(views, requests, timing)
 	result := verdict.Progress{Sound: total, Of: end, Limit: timing.Limit()}
 	result.Unchecked = whyUnchecked(histories, periods, timing)
+	if result.Unchecked != "" {
+		ignoringBacklogs, _ := periodsOf(withoutBacklogs(views), end)
+		if whyUnchecked(histories, ignoringBacklogs, timing) != result.Unchecked {
+			result.Unchecked += " (servers were behind, and do not count while they catch up)"
+		}
+	}
 
 	var stalls []verdict.Stall
 	for _, h := range histories {
@@ -117,6 +123,19 @@ func whyUnchecked(histories []history, periods []period, timing Timing) string {
 		}
 	}
 	return "no KV client asked a lasting sound majority"
+}
+
+// withoutBacklogs returns a copy of the views in which no server is catching up.
+func withoutBacklogs(views []View) []View {
+	views = slices.Clone(views)
+	for i := range views {
+		voters := slices.Clone(views[i].Voters)
+		for j := range voters {
+			voters[j].CatchingUp = false
+		}
+		views[i].Voters = voters
+	}
+	return views
 }
 
 // stalls returns the waits that were too long.

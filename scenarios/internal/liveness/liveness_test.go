@@ -155,6 +155,22 @@ func TestUnchecked(t *testing.T) {
 	}
 }
 
+// s2 catches up from 10 s on. That is a reason only if the majority would have lasted otherwise.
+func TestUncheckedNamesABacklog(t *testing.T) {
+	const brief = "no sound majority lasted for over 18 s"
+	for soundUntil, want := range map[int]string{
+		15: brief,
+		50: brief + " (servers were behind, and do not count while they catch up)",
+	} {
+		behind := view(10, "s1 s2", "s1", "")
+		behind.Voters[1].CatchingUp = true
+		views := []View{view(0, "s1 s2", "s1", ""), behind, view(soundUntil, "s1", "", "")}
+		if got := Check(views, outage("s1", 0), time.Minute, Timing{seconds(7), time.Second}).Unchecked; got != want {
+			t.Errorf("with s2 down from %d s on, Check().Unchecked = %q, want %q", soundUntil, got, want)
+		}
+	}
+}
+
 func TestCheckMeasures(t *testing.T) {
 	views := []View{view(0, "s1 s2", "s1", ""), view(40, "s1", "", ""), view(55, "s1 s3", "s1", "")}
 	got := Check(views, outage("s1", 23), time.Minute, Timing{seconds(7), time.Second}).String()
