@@ -2,10 +2,13 @@ package workload
 
 import (
 	"errors"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"tribune/scenarios/internal/deadline"
 )
 
 // Each read takes 2 s.
@@ -15,13 +18,13 @@ func TestReadKeys(t *testing.T) {
 		keys     int
 		capacity int    // further concurrent reads fail
 		lost     string // a key that cannot be read
-		flaky    bool   // each tenth read fails
+		flaky    bool   // the first read of each tenth key fails
 		within   time.Duration
 		want     error
 	}{
 		"few keys":           {keys: 5, capacity: 1, within: 10 * time.Second},
 		"the most keys":      {keys: 10_000, capacity: 100, within: 200 * time.Second},
-		"some reads fail":    {keys: 10_000, capacity: 100, flaky: true, within: 30 * time.Minute},
+		"some reads fail":    {keys: 10_000, capacity: 100, flaky: true, within: deadline.FinalReads},
 		"a narrow link":      {keys: 1000, capacity: 1, within: 2010 * time.Second},
 		"an unreadable key":  {keys: 1000, capacity: 100, lost: sharedKey(500), within: 5 * time.Minute, want: errRefused},
 		"nothing is allowed": {keys: 1000, within: time.Minute, want: errRefused},
@@ -32,14 +35,16 @@ func TestReadKeys(t *testing.T) {
 				keys = append(keys, sharedKey(i))
 			}
 			var mu sync.Mutex
-			calls, running := 0, 0
+			running := 0
+			tries := map[string]int{}
 			succeeded := map[string]bool{}
 			start := time.Now()
 			err := readKeys(keys, func(key string) error {
 				mu.Lock()
 				defer mu.Unlock()
-				calls++
-				if running >= c.capacity || key == c.lost || c.flaky && calls%10 == 0 {
+				tries[key]++
+				isUnlucky := c.flaky && tries[key] == 1 && strings.HasSuffix(key, "0")
+				if running >= c.capacity || key == c.lost || isUnlucky {
 					return errRefused
 				}
 				running++
