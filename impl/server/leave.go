@@ -13,8 +13,8 @@ import (
 // removalTimeout is how long a leaving server waits for its removal from the raft group (Consul: raftRemoveGracePeriod).
 const removalTimeout = 5 * time.Second
 
-// leaderOfTwoTimeout is how long a leader of two voters repeats its removal. With the default timing, the whole leave then ends
-// within the 60 s after which the packaged unit and manifests kill the agent.
+// leaderOfTwoTimeout is how long a leader of two voters begins new attempts to remove itself. With the default timing, the whole
+// leave then ends within the 60 s after which the packaged unit and manifests kill the agent.
 const leaderOfTwoTimeout = 25 * time.Second
 
 // Leave removes the server from the raft group if possible, and announces to the other agents that

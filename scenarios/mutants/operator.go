@@ -73,6 +73,16 @@ func operatorMutants() []Mutant {
 			New:  "if id == g.node.id && false {",
 		}},
 	}, {
+		Name: "removal-tried-once", Area: "raft", Scenario: "leader-of-two-leaves-busy.yaml",
+		Bug: "a leader of two that leaves behind pending writes stays a voter, so that the other server has no majority",
+		Patches: []overlay.Patch{{
+			Name: "removal-tried-once",
+			Why:  "the leader gives up its removal after one attempt",
+			File: "tribune/impl/server/leave.go",
+			Old:  "if len(others) != 1 {",
+			New:  "if len(others) != 1 || true {",
+		}},
+	}, {
 		Name: "stranded-successor", Area: "raft", Scenario: "only-voter-stays.yaml",
 		Bug: "an only voter obeys the command leave although its successor has not caught up, which leaves no leader",
 		Patches: []overlay.Patch{{
