@@ -51,7 +51,9 @@ func TestAdvertisedAddressAmongSeveral(t *testing.T) {
 					got = a.Advertise()
 					w.close(a)
 				}
-				if got != c.want && (err == nil || !strings.Contains(got, c.want)) {
+				wantsError := strings.Contains(c.want, " ")
+				matches := got == c.want || wantsError && strings.Contains(got, c.want)
+				if !matches {
 					w.Errorf("bind %s on a machine with %s: Advertise() or error = %s, want %s",
 						c.bind, c.addresses, got, c.want)
 				}
