@@ -35,7 +35,7 @@ const (
 	// eventsSuffix is added to Config.PeersFile to name the file of the digests, a JSON list with the newest last.
 	eventsSuffix = ".events"
 	// uniquePrefix begins the names of the events that package event fires for users. Their payloads hold a random ID. Other
-	// events, such as the announcement of a restore, can recur with the same Lamport time, and are never dropped.
+	// events, such as the announcement of a restore, can recur with the same payload, and are never dropped.
 	uniquePrefix = "consul:event:"
 	// maxDigests leaves room for four concurrent events at each of serf's 512 Lamport times.
 	maxDigests = 2048
@@ -44,12 +44,11 @@ const (
 	eventRetryPause = 30 * time.Second // after a write that failed
 )
 
-// An eventDigest identifies an event by its Lamport time, name and payload, as serf does.
+// An eventDigest identifies an event by its payload, which includes its name and its ID.
 type eventDigest uint64
 
 func digestOf(e api.RawEvent) eventDigest {
-	b := fmt.Appendf(nil, "%d %q %s", e.LTime, e.Name, e.Payload)
-	sum := sha256.Sum256(b)
+	sum := sha256.Sum256(e.Payload)
 	return eventDigest(binary.BigEndian.Uint64(sum[:]))
 }
 
