@@ -10,12 +10,14 @@ import (
 	"strings"
 	"time"
 
+	"tribune/impl/api"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/mismatch"
 	"tribune/scenarios/internal/model/aclmodel"
 	"tribune/scenarios/internal/model/agentmodel"
 	"tribune/scenarios/internal/model/dnsmodel"
+	"tribune/scenarios/internal/release"
 	"tribune/scenarios/internal/steps"
 	"tribune/scenarios/spec"
 )
@@ -87,9 +89,26 @@ func (r *Run) sendToAgent(s spec.Step) (response steps.Response, isModelled bool
 	return response, false, nil
 }
 
-// avoidDeadlines waits until no TTL is about to expire, since the order of that and the next step would be unknown.
+// removesSoon reports whether the modelled agent may remove a failed service during the next step.
+func (r *Run) removesSoon() bool {
+	const stepTime = 2 * time.Second
+	return r.agent.Removing(r.World.Now(), r.World.Now()+stepTime)
+}
+
+// avoidDeadlines waits until no service is about to be removed and no TTL is about to expire, since the order of that
+// and the next step would be unknown.
 func (r *Run) avoidDeadlines() error {
 	const margin = 50 * time.Millisecond
+	if err := r.advanceAgent(); err != nil {
+		return err
+	}
+	for r.removesSoon() {
+		time.Sleep(time.Second)
+		if err := r.advanceAgent(); err != nil {
+			return err
+		}
+		time.Sleep(r.settleTime()) // for the handlers of a removal
+	}
 	for _, at := range slices.Sorted(slices.Values(r.agent.Deadlines())) {
 		if left := at - r.World.Now(); left < steps.Downtime+margin {
 			time.Sleep(left + margin)
@@ -105,7 +124,19 @@ func (r *Run) advanceAgent() (err error) {
 		err = cmp.Or(err, r.agent.Probed(p))
 	}
 	r.outside.Probes = nil
-	return breaks(invariant.ModelOfAgent, cmp.Or(err, r.agent.Advance(r.World.Now())))
+	return breaks(invariant.ModelOfAgent, cmp.Or(err, r.agent.Advance(r.World.Now(), witness{r.Process(modelled)})))
+}
+
+// witness implements agentmodel.Witness. It reads the agent's memory, so that no time passes.
+type witness struct{ agent release.Agent } // nil if it is down
+
+func (w witness) HasService(id string) bool {
+	return w.agent == nil || slices.ContainsFunc(w.agent.Local().Services(), func(s api.AgentService) bool { return s.ID == id })
+}
+
+func (w witness) IsCritical(checkID string) bool {
+	isIt := func(c api.HealthCheck) bool { return c.CheckID == checkID && c.Status == api.HealthCritical }
+	return w.agent != nil && slices.ContainsFunc(w.agent.Local().Checks(), isIt)
 }
 
 // compareAgent repeats a comparison with the model for as long as the result of a check may be on its way.
@@ -152,6 +183,7 @@ func (r *Run) actOnAgent(s spec.Step) error {
 			return fmt.Errorf("the models cannot read the configuration: %w", err)
 		}
 		if restarts(s) {
+			a.MayBeEarlier = !r.AllUpgraded([]string{modelled})
 			a.Restart(r.Started)
 		} else {
 			a.Reload(call, r.World.Now())

@@ -55,7 +55,8 @@ func (g *generator) drift() spec.Step {
 		)()
 		writes = append(writes, catalogWrite{ServiceID: id}, catalogWrite{Service: altered})
 	}
-	if ids := slices.Sorted(maps.Keys(g.agent.Checks)); len(ids) > 0 {
+	// The catalog would refuse a check whose service has just been removed.
+	if ids := slices.Sorted(maps.Keys(g.agent.Checks)); len(ids) > 0 && !g.removesSoon() {
 		id := pick(g, ids...)
 		c := g.agent.Checks[id]
 		writes = append(writes, catalogWrite{CheckID: id}, catalogWrite{Check: &catalogCheck{id, stray, c.ServiceID, c.Status}})

@@ -51,13 +51,13 @@ func Kinds() []Kind {
 		{"catalog", mainWeight, "", from((*apimodel.Generator).NextOnCatalog)},
 		{"acls", mainWeight, acls, from((*apimodel.Generator).NextOnACLs)},
 		{"api", 2 * mainWeight, "", from((*apimodel.Generator).Next)},
-		{"registrations", mainWeight, agents, plain((*generator).registration)},
+		{"registrations", mainWeight, agents, timed((*generator).registration)},
 		{"dns", 2 * mainWeight, agents, plain((*generator).question)},
 		{"routes", 15, "", plain((*generator).route)},
 		{"ways", 10, "", plain((*generator).everyWay)},
 		{"watchers", 5, "", plain((*generator).watcher)},
 		{"outside", 12, agents, plain((*generator).serve)},
-		{"files", 12, agents, plain((*generator).configure)},
+		{"files", 12, agents, timed((*generator).configure)},
 		{"drift", 2, agents, plain((*generator).drift)},
 		{"time", 4, "", probed((*generator).wait)},
 		{"clocks", 2, "", probed((*generator).jump)},
@@ -149,6 +149,44 @@ func probed(generate func(*generator) spec.Step) func(*generator) step {
 	}
 }
 
+// timed sometimes follows a step with others that let a timer run out which it has started in a check. Before that, the
+// step is repeated, or the agent reloads or restarts.
+func timed(generate func(*generator) spec.Step) func(*generator) step {
+	return func(g *generator) step {
+		s, began := generate(g), g.World.Now()
+		if g.allows("time") && g.oneIn(6) {
+			g.queue = append(g.queue, func() step { return g.outlast(s, g.agent.Timers(began)) })
+		}
+		return step{Step: s}
+	}
+}
+
+// outlast generates the steps that timed adds to a step, which has started these timers.
+func (g *generator) outlast(s spec.Step, timers []time.Duration) step {
+	const removalTime = 32 * time.Second // within which the agent notices that a limit was exceeded
+	if len(timers) == 0 {
+		return g.next()
+	}
+	timer := pick(g, timers...)
+	if g.allows("restarts") && g.oneIn(4) {
+		s = spec.Step{Do: pick(g, steps.Reload, steps.Restart, steps.Kill), At: modelled}
+	}
+	g.enqueue(s)
+	g.enqueue(waitFor(timer * 9 / 10))
+	if g.oneIn(2) {
+		g.enqueue(waitFor(min(timer, timer/10+removalTime)))
+	}
+	return step{Step: waitFor(timer * pick[time.Duration](g, 5, 9) / 10)}
+}
+
+func waitFor(d time.Duration) spec.Step { return spec.Step{Wait: spec.Duration{Duration: d}} }
+
+// allows reports whether the scenario allows a kind of steps, in any phase.
+func (g *generator) allows(kind string) bool {
+	kinds := g.Plan.Scenario.Stepwise.Kinds
+	return len(kinds) == 0 || slices.Contains(kinds, kind)
+}
+
 // rollOut generates the steps of a cluster that still has agents of an earlier release: requests to the servers, and
 // now and then an upgrade.
 func (g *generator) rollOut() step {
@@ -164,10 +202,7 @@ func (g *generator) rollOut() step {
 
 // beginPhase draws the kinds of steps for the next phaseLength steps: about half of those that the scenario allows.
 func (g *generator) beginPhase() {
-	s := &g.Plan.Scenario
-	allowed := slices.DeleteFunc(Kinds(), func(k Kind) bool {
-		return !k.Possible(s) || len(s.Stepwise.Kinds) > 0 && !slices.Contains(s.Stepwise.Kinds, k.Name)
-	})
+	allowed := slices.DeleteFunc(Kinds(), func(k Kind) bool { return !k.Possible(&g.Plan.Scenario) || !g.allows(k.Name) })
 	isMain := func(k Kind) bool { return k.weight >= mainWeight }
 	needsMain := slices.ContainsFunc(allowed, isMain)
 	for {
@@ -326,7 +361,7 @@ func (g *generator) configure() spec.Step {
 	s := spec.Step{Do: steps.Reload, At: modelled}
 	switch n := g.rng.IntN(12); {
 	case n < 5:
-		s.File, s.Body = servicesFile, g.local.NextFile(g.agent.Registry)
+		return g.load(servicesFile, g.local.NextFile(g.agent.Registry))
 	case n < 9:
 		return g.load(watchesFile, g.nextWatches())
 	case n < 11:
@@ -383,7 +418,7 @@ func (g *generator) wait() spec.Step {
 	if len(all) > 0 {
 		d = max(slices.Min(all)-now+pick(g, -margin, margin, 2*time.Second+margin), margin)
 	}
-	return spec.Step{Wait: spec.Duration{Duration: d.Round(margin / 4)}}
+	return waitFor(d.Round(margin / 4))
 }
 
 func (g *generator) jump() spec.Step {

@@ -6,8 +6,6 @@ import (
 	"maps"
 	"slices"
 	"time"
-
-	"tribune/scenarios/internal/mismatch"
 )
 
 // An Agent is the model of an agent to which nothing happens without the model's knowledge. So it also predicts what
@@ -22,6 +20,16 @@ type Agent struct {
 	saved   map[string]update // by check
 	changed time.Duration     // the end of the last change, after which no removed check runs
 	settled time.Duration
+
+	advanced time.Duration   // the time of the last call of Advance
+	stirred  bool            // a status or a definition has changed since then
+	reprieve map[string]bool // the services whose removal was due since then, until their check recovered
+}
+
+// A Witness tells what the agent has done where the model allows more than one outcome.
+type Witness interface {
+	HasService(id string) bool
+	IsCritical(checkID string) bool
 }
 
 // update is the last update of a TTL check, which survives a restart until a time on the wall clock.
@@ -33,6 +41,7 @@ type update struct {
 // run is the state of a running check.
 type run struct {
 	started, expires    time.Duration
+	expiresEarlier      time.Duration // if an earlier release has ignored a registration, or else 0
 	probed              time.Duration // the end of the last probe, or 0
 	successes, failures int           // consecutive ones
 	answer              string        // to the last probe, if the status reflects it
@@ -40,7 +49,7 @@ type run struct {
 
 // NewAgent returns the model of an agent without registrations.
 func NewAgent() *Agent {
-	return &Agent{Registry: New().Registry, answers: map[string]string{}, saved: map[string]update{}}
+	return &Agent{Registry: New().Registry, answers: map[string]string{}, saved: map[string]update{}, reprieve: map[string]bool{}}
 }
 
 // Commit records a change that was sent at call, and has now got its expected status.
@@ -48,10 +57,28 @@ func (a *Agent) Commit(c Change, call, now time.Duration) {
 	a.Registry = c.after
 	if check, updated := a.Checks[c.updated]; updated {
 		check.run.expires = call + duration(check.spec.TTL)
+		check.run.expiresEarlier = 0
 		a.saved[c.updated] = update{check.result, check.run.expires + a.Offset}
-		a.report(c.updated, check.result)
+		a.report(c.updated, check.result, call, now)
+	}
+	for _, id := range c.registered {
+		if a.Checks[id].run != nil {
+			a.renew(id, call)
+		}
 	}
 	a.start(call, now)
+}
+
+// renew records that a running check was registered again through the API, with an equal definition. Consul replaces such a
+// check like any other (Agent.addCheck), so its TTL begins anew and its failures are forgotten. The two stated differences are
+// that a periodic check keeps its rhythm, and that a reload renews nothing (docs/coming-from-consul.md).
+func (a *Agent) renew(id string, call time.Duration) {
+	c := a.Checks[id]
+	if a.MayBeEarlier {
+		c.run.expiresEarlier = cmp.Or(c.run.expiresEarlier, c.run.expires)
+	}
+	c.run.expires = call + duration(c.spec.TTL)
+	a.forgetFailures(id, call)
 }
 
 func duration(text string) time.Duration {
@@ -108,19 +135,23 @@ func (f file) addTo(r Registry) (checks []string) {
 // Restart records that a new process started at a time. A check then has the result of its last update, if that has
 // not expired, or else the initial status from the file, or is critical.
 func (a *Agent) Restart(at time.Duration) {
+	saved := maps.Clone(a.saved) // unlike a reload, a start keeps the update of a check that has moved from a removed service
 	a.Reload(at, at)
 	for id, c := range a.Checks {
-		if c.result, c.run = (result{Status: critical}), nil; c.fromFile {
+		c.result = result{Status: critical}
+		c.run = nil
+		c.failing = streak{}
+		if c.fromFile {
 			c.Status = cmp.Or(c.spec.Status, critical)
 		}
 		a.Checks[id] = c
-		if u, found := a.saved[id]; found && c.Type == "ttl" && at+a.Offset < u.until {
-			a.report(id, u.result)
-		} else {
-			delete(a.saved, id)
-		}
 	}
 	a.start(at, at)
+	maps.DeleteFunc(saved, func(id string, u update) bool { return a.Checks[id].Type != "ttl" || at+a.Offset >= u.until })
+	for id, u := range saved {
+		a.report(id, u.result, at, at)
+	}
+	a.saved = saved
 }
 
 func (a *Agent) forgetRemoved() {
@@ -130,6 +161,7 @@ func (a *Agent) forgetRemoved() {
 // start starts the new checks after a change.
 func (a *Agent) start(call, now time.Duration) {
 	a.changed = now
+	a.stirred = true
 	a.forgetRemoved()
 	a.awaitProbes(now, func(c Check) bool { return c.run == nil })
 	for id, c := range a.Checks {
@@ -137,40 +169,61 @@ func (a *Agent) start(call, now time.Duration) {
 			c.run = &run{started: call, expires: call + duration(c.spec.TTL), successes: c.spec.SuccessBeforePassing,
 				failures: c.spec.FailuresBeforeCritical}
 			a.Checks[id] = c
+			a.forgetFailures(id, call)
 		}
 	}
 }
 
-// report gives a check a result.
-func (a *Agent) report(id string, r result) {
+// report gives a check a result, which has arrived between two times.
+func (a *Agent) report(id string, r result, from, by time.Duration) {
 	c := a.Checks[id]
+	a.stirred = a.stirred || c.Status != r.Status
+	c.failing = a.streakAfter(c, r, from, by)
 	if c.result = r; a.discard && !r.anyOutput {
 		c.Output = ""
 	}
 	a.Checks[id] = c
 }
 
-// Advance lets the time pass until now. It returns an error if a check has missed a probe.
-func (a *Agent) Advance(now time.Duration) error {
-	ids := slices.Sorted(maps.Keys(a.Checks))
-	for _, id := range ids {
-		switch c := a.Checks[id]; {
-		case c.Type == "ttl" && now >= c.run.expires:
-			a.report(id, result{Status: critical, anyOutput: true})
-		case c.spec.Interval == "":
-		case c.spec.probeName() == "":
-			a.report(id, c.spec.resultOf(a.answers[c.Type]))
-		case now > max(c.run.started, c.run.probed)+c.spec.period():
-			return mismatch.Got("the check %q has not probed for %v", id, (now-max(c.run.started, c.run.probed)).Round(time.Millisecond)).
-				Want("a probe every %s", c.spec.Interval)
+// Advance lets the time pass until now. It returns an error if a check has missed a probe, or if a removal is overdue.
+func (a *Agent) Advance(now time.Duration, w Witness) error {
+	expired := result{Status: critical, anyOutput: true}
+	for id, c := range a.Checks {
+		mayHaveExpired := c.run.expiresEarlier > 0 && now >= c.run.expiresEarlier
+		switch {
+		case c.Type == "ttl" && (now >= c.run.expires || mayHaveExpired && w.IsCritical(id)):
+			a.report(id, expired, cmp.Or(c.run.expiresEarlier, c.run.expires), c.run.expires)
+		case c.spec.Interval != "" && c.spec.probeName() == "": // its probes are not recorded
+			a.report(id, c.spec.resultOf(a.answers[c.Type]), a.advanced, now+c.spec.period())
 		}
 	}
-	for _, id := range ids {
-		if c := a.Checks[id]; c.Type == "alias" {
-			a.report(id, result{Status: a.worstStatus(c.spec.AliasService), anyOutput: true})
+	a.followAliases(now)
+	for a.removeFailed(now, w) {
+		a.followAliases(now)
+	}
+	a.advanced = now
+	clear(a.reprieve)
+	for _, id := range slices.Sorted(maps.Keys(a.Checks)) {
+		if err := cmp.Or(a.Checks[id].checkProbed(id, now), a.Checks[id].checkNotOverdue(id, now)); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// followAliases gives the aliases their results.
+func (a *Agent) followAliases(now time.Duration) {
+	for id, c := range a.Checks {
+		if c.Type != "alias" {
+			continue
+		}
+		if a.stirred { // it may have passed for a moment
+			c.failing.by = 0
+			a.Checks[id] = c
+		}
+		a.report(id, result{Status: a.worstStatus(c.spec.AliasService), anyOutput: true}, a.advanced, now)
+	}
+	a.stirred = false
 }
 
 // worstStatus returns the status of a service, as an alias shows it.
@@ -189,12 +242,23 @@ func (a *Agent) worstStatus(service string) string {
 func (a *Agent) Deadlines() (all []time.Duration) {
 	for id, c := range a.Checks {
 		if c.Type == "ttl" {
-			all = append(all, c.run.expires)
+			all = append(all, c.run.expires, cmp.Or(c.run.expiresEarlier, c.run.expires))
 		}
 		if u, found := a.saved[id]; found {
 			all = append(all, u.until-a.Offset)
 		}
 	}
+	return all
+}
+
+// Timers returns, in order, the finite TTLs and the limits of failure of the checks that have started since a time.
+func (a *Agent) Timers(since time.Duration) (all []time.Duration) {
+	for _, c := range a.Checks {
+		if c.run.started >= since {
+			all = append(all, c.spec.timers()...)
+		}
+	}
+	slices.Sort(all)
 	return all
 }
 

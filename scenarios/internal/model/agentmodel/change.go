@@ -27,8 +27,9 @@ type Change struct {
 	// Delayed is the ID of a check of which only the output changes, so that the catalog may get it late.
 	Delayed string
 
-	after   Registry
-	updated string // the ID of the check that gets a result
+	after      Registry
+	updated    string   // the ID of the check that gets a result
+	registered []string // the IDs of the checks that it defines
 }
 
 func (c Change) String() string {
@@ -73,14 +74,18 @@ func (c *Change) apply(path string, q url.Values) int {
 			return http.StatusBadRequest
 		}
 		const replace = "replace-existing-checks"
-		r.addService(s, q.Has(replace) && q.Get(replace) != "false")
+		c.registered = r.addService(s, q.Has(replace) && q.Get(replace) != "false")
 		return http.StatusOK
 	case "check register":
 		var s checkSpec
 		if json.Unmarshal(c.Body, &s) != nil || !s.valid() || s.Name == "" {
 			return http.StatusBadRequest
 		}
-		return found(r.addCheck(s))
+		if !r.addCheck(s) {
+			return http.StatusNotFound
+		}
+		c.registered = []string{s.id()}
+		return http.StatusOK
 	case "service deregister":
 		defer r.removeService(id)
 		return found(r.hasService(id))
@@ -164,6 +169,7 @@ func (r Registry) addCheck(s checkSpec) (added bool) {
 	c := Check{
 		definition: definition{s.Name, s.Notes, s.ServiceID, s.kind()},
 		result:     cmp.Or(old.result, result{Status: cmp.Or(s.Status, critical)}), spec: &s,
+		failing: old.failing,
 	}
 	if reflect.DeepEqual(old.spec, c.spec) {
 		c.run = old.run

@@ -47,6 +47,7 @@ type checkSpec struct {
 	ID, CheckID, Name, Notes, ServiceID, Status string `json:",omitzero"`
 	TTL, Interval, Timeout                      string `json:",omitzero"`
 	AliasNode, AliasService                     string `json:",omitzero"`
+	DeregisterCriticalServiceAfter              string `json:",omitzero"`
 
 	HTTP, TCP, UDP, GRPC, H2PING string              `json:",omitzero"`
 	Args                         []string            `json:",omitzero"`

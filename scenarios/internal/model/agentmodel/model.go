@@ -4,7 +4,8 @@
 //
 //   - model.go: the state, and what unknown outcomes and restarts may do to it.
 //   - generate.go: random changes; definition.go: their bodies; change.go: their effects.
-//   - agent.go: the exact model, with time and configuration files; probe.go: its periodic checks.
+//   - agent.go: the exact model, with time and configuration files; probe.go: its periodic checks;
+//     removal.go: its removal of services that keep failing.
 //   - read.go: the responses to reads, and their comparison.
 package agentmodel
 
@@ -79,6 +80,7 @@ type Check struct {
 
 	spec     *checkSpec
 	run      *run // nil until an Agent has started the check
+	failing  streak
 	fromFile bool
 }
 
@@ -96,7 +98,8 @@ type Registry struct {
 	// LeavesNodeMaintenance says that somebody else sets the node's maintenance mode. The model then neither changes nor
 	// predicts that mode.
 	LeavesNodeMaintenance bool
-	// MayBeEarlier says that the agent may run a release up to 0.9.0, in which a default port does not fill Port.
+	// MayBeEarlier says that the agent may run an earlier release. Up to 0.9.0, a default port does not fill Port. Up to
+	// 0.10.0, a registration restarts no timer of an equal check, and a critical status counts as a failure without a result.
 	MayBeEarlier bool
 }
 

@@ -32,6 +32,20 @@ func (c checkSpec) period() time.Duration {
 	return duration(c.Interval) + duration(c.Timeout) + 2*tolerance
 }
 
+// isSlow reports whether a run does not wait for the probes of a check. They are recorded, so the model is exact without that.
+func (c checkSpec) isSlow() bool {
+	return c.probeName() != "" && duration(c.Interval) > minFailureLimit
+}
+
+// checkProbed returns an error if a check has missed a probe that would have been recorded.
+func (c Check) checkProbed(id string, now time.Duration) error {
+	if pause := now - max(c.run.started, c.run.probed); c.spec.probeName() != "" && pause > c.spec.period() {
+		return mismatch.Got("the check %q has not probed for %v", id, pause.Round(time.Millisecond)).
+			Want("a probe every %s", c.spec.Interval)
+	}
+	return nil
+}
+
 // request returns outside.Probe.Request for the probes of a check.
 func (c checkSpec) request() string {
 	u, err := url.Parse(c.HTTP)
@@ -73,7 +87,7 @@ func (a *Agent) Serve(kind, answer string, now time.Duration) {
 // awaitProbes postpones Settled until the selected checks have probed.
 func (a *Agent) awaitProbes(now time.Duration, selects func(Check) bool) {
 	for _, c := range a.Checks {
-		if c.spec.Interval != "" && selects(c) {
+		if c.spec.Interval != "" && !c.spec.isSlow() && selects(c) {
 			a.settled = max(a.settled, now+c.spec.period()+duration(c.spec.Timeout))
 		}
 	}
@@ -85,7 +99,7 @@ func (a *Agent) Settled() time.Duration { return a.settled }
 // Counting reports whether further probes will change the status of a check, although its service stays as it is.
 func (a *Agent) Counting() bool {
 	for _, c := range a.Checks {
-		if c.spec.probeName() != "" && c.run.answer != cmp.Or(a.answers[c.Type], passing) {
+		if c.spec.probeName() != "" && !c.spec.isSlow() && c.run.answer != cmp.Or(a.answers[c.Type], passing) {
 			return true
 		}
 	}
@@ -99,13 +113,14 @@ func (a *Agent) Probed(p outside.Probe) error {
 			continue
 		}
 		pause, took := p.Began-c.run.probed, p.Ended-p.Began
+		mayBeCancelled := a.mayRemove(c.ServiceID, p.Ended) && took < duration(c.spec.Timeout)
 		switch {
 		case p.Request != c.spec.request():
 			return mismatch.Got("the check %q sent %s", id, p.Request).Want("%s", c.spec.request())
 		case c.run.probed > 0 && (pause-duration(c.spec.Interval)).Abs() > tolerance:
 			return mismatch.Got("the check %q probed again after %v", id, pause.Round(time.Millisecond)).
 				Want("%s", c.spec.Interval)
-		case p.Answer == outside.Silent && (took-duration(c.spec.Timeout)).Abs() > tolerance:
+		case p.Answer == outside.Silent && !mayBeCancelled && (took-duration(c.spec.Timeout)).Abs() > tolerance:
 			return mismatch.Got("the check %q gave up after %v", id, took.Round(time.Millisecond)).
 				Want("%s", c.spec.Timeout)
 		}
@@ -137,5 +152,5 @@ func (a *Agent) count(id string, p outside.Probe) {
 	default:
 		return
 	}
-	a.report(id, next)
+	a.report(id, next, p.Ended, p.Ended)
 }

@@ -10,12 +10,18 @@ steps:
   - {<<: *register, body: '{"Name": "changed", "Tags": ["own"], "Check": {"TTL": "9000h", "Status": "passing"}}'}
   - {<<: *register, body: '{"Name": "removed", "Check": {"TTL": "9000h", "Status": "passing"}}'}
   - {<<: *register, body: '{"Name": "overridden", "Tags": ["own"], "EnableTagOverride": true}'}
-  - {wait: 4500ms}
+  - {<<: *register, body: '{"Name": "unheard", "Check": {"TTL": "1h", "DeregisterCriticalServiceAfter": "1m"}}'} # critical without a result
+  - &returning {<<: *register, body: '{"Name": "returning", "Check": {"TTL": "1s", "DeregisterCriticalServiceAfter": "1m"}}'}
+  - &renewed {<<: *register, body: '{"Name": "renewed", "Check": {"TTL": "5s", "Status": "passing"}}'}
+  - {wait: 2s}
+  - *renewed # restarts its TTL
+  - {wait: 2500ms}
   - {http: GET /v1/health/checks/unlimited, want: &passing '[{"Status": "passing"}]'}
   - {http: GET /v1/health/checks/alias, want: *passing}
   - {wait: 1500ms}
   - {http: GET /v1/health/checks/unlimited, want: &critical '[{"Status": "critical"}]'}
   - {http: GET /v1/health/checks/alias, want: *critical}
+  - {http: GET /v1/health/checks/renewed, want: *passing}
 
   # Change the node behind the agent's back.
   - {http: GET /v1/catalog/node/a1, save: a1}
@@ -31,6 +37,7 @@ steps:
 
   - {wait: 45s}
   - {http: 'PUT /v1/agent/check/pass/service:recovering', at: a1} # restarts its timer
+  - *returning # so does this
   - {wait: 13s}
   - {http: GET /v1/catalog/service/expiring, want: '[{}]'}
   - {wait: 12s} # 70 s after the changes, a full sync has reverted them
@@ -41,7 +48,11 @@ steps:
   - {http: 'GET /v1/health/node/a1?filter=CheckID==stray', want: '[]'}
   - {http: GET /v1/agent/service/overridden, at: a1, want: '{"Tags": ["other"]}'}
   - {wait: 20s} # the agent looks for critical services every 30 s
-  - {http: GET /v1/catalog/node/a1, want: '{"Services": {"expiring": null, "recovering": {}, "patient": {}, "unlimited": {}}}'}
+  - http: GET /v1/catalog/node/a1
+    want: '{"Services": {"expiring": null, "recovering": {}, "patient": {}, "unlimited": {}, "unheard": {}, "returning": {}}}'
+  - {http: PUT /v1/agent/service/deregister/returning, at: a1}
+  - {http: PUT /v1/agent/service/deregister/unheard, at: a1}
+  - {http: PUT /v1/agent/service/deregister/renewed, at: a1}
   - {http: PUT /v1/agent/service/deregister/recovering, at: a1}
   - {http: PUT /v1/agent/service/deregister/patient, at: a1}
   - {http: PUT /v1/agent/service/deregister/unlimited, at: a1}
