@@ -57,6 +57,14 @@ func (r *replacement) throttle(bandwidth int64) {
 	r.lab.Net().Add(simnet.Throttle("slow link", simnet.OneWay([]string{"m1"}, []string{"m2"}), bandwidth))
 }
 
+// keepFailedServers stops autopilot from removing a failed successor from the raft group.
+func (r *replacement) keepFailedServers() {
+	const path = "/v1/operator/autopilot/configuration"
+	const cleanup = `"CleanupDeadServers":true`
+	settings := r.first.expect(root, "GET "+path, 200, cleanup).body
+	r.first.admin("PUT %s %s", path, strings.Replace(settings, cleanup, `"CleanupDeadServers":false`, 1))
+}
+
 func inReplacement(t *testing.T, f func(r *replacement)) {
 	inWorld(t, func(w world) {
 		r := &replacement{world: w}
@@ -153,14 +161,15 @@ func TestDeadSuccessorPreventsNoLeave(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inReplacement(t, func(r *replacement) {
 				defer r.close(r.first.agent)
+				r.keepFailedServers() // otherwise a slow leave can save its last wait, and look fast
 				r.startSuccessor(1)
 				time.Sleep(time.Minute) // a pool that still announces its join would wait for that connection first
 				silence(r)
 				r.close(r.successor.agent)
 				start := time.Now()
 				r.first.admin("PUT /v1/agent/leave")
-				// The manual promises about 15 s.
-				if took, limit := time.Since(start), 18*time.Second; took > limit {
+				// The manual promises about 15 s. A second search for a silent successor would add 5 s.
+				if took, limit := time.Since(start), 17*time.Second; took > limit {
 					r.Errorf("PUT /v1/agent/leave took %v, want at most %v", took, limit)
 				}
 			})
