@@ -15,6 +15,7 @@
 //   - registrations.go: an agent's own services and checks in outages and disk faults.
 //   - gossip.go: membership and its effects on the catalog, coordinates and events.
 //   - discovery.go: finding the servers through a program.
+//   - outages.go: old events, cached results and joins after a restart or an outage.
 //   - removal.go: the removal of members that are down.
 //   - life.go: machines that change, and servers that are away.
 //   - availability.go: false failures, planned restarts and retries.
@@ -182,5 +183,6 @@ func definitions() []Mutant {
 	}, wanMutants(), registrationMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants(), removalMutants(),
 		lifeMutants(), operatorMutants(), availabilityMutants(), degradedMutants(),
 		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants(),
+		outageMutants(),
 		excusedMutants(), ruleMutants())
 }

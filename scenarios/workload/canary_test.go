@@ -117,6 +117,12 @@ func clientCanaries() map[string]func(*run) {
 			r.events.recordEvents("s1", 1, []*capi.UserEvent{{Payload: []byte("e")}})
 			r.events.recordEvents("s1", 1, nil)
 		},
+		"each event once, after a restart": func(r *run) {
+			r.events.listings = map[agentEvent]listings{}
+			for _, incarnation := range []int{1, 1, 1, 2} {
+				r.events.checkOldEvents("s1", incarnation, []*capi.UserEvent{{ID: "e"}})
+			}
+		},
 		"renamed nodes": func(r *run) {
 			(&renamer{Client: r.client(), nodeName: "ext-2"}).checkNodes([]string{"ext-1", "ext-2"})
 		},

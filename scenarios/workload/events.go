@@ -16,6 +16,7 @@ import (
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
+	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )
 
@@ -30,6 +31,12 @@ const (
 	listEvery   = 3 * time.Second
 	maxListed   = 20 // agents in one round of the listener
 	finalEvents = 3  // how many events, sent during Settle, must reach every agent of the first datacenter
+
+	eventsSaved = 2048 // how many events an agent remembers across a restart
+	// An agent saves an event within a second and a write. One that has listed it listingsUntilSaved times has had that time,
+	// even if it was paused between two listings, unless its disk is slower than slowestDisk.
+	listingsUntilSaved = 3
+	slowestDisk        = 100 * time.Millisecond
 )
 
 // events is the workload of clients that send user events through agents, and of a listener that polls the agents'
@@ -43,10 +50,14 @@ type events struct {
 	final        []string                   // payloads of the first finalEvents events sent while settling
 	received     map[string]map[string]bool // by agent: the payloads that it last listed
 	incarnations map[string]int             // by agent: the incarnation that listed them
+
+	sent     int                     // events that the senders have tried to fire
+	listings map[agentEvent]listings // by processes of the current release
 }
 
 func newEvents(s *base.Env) Workload {
 	e := &events{Env: s, received: map[string]map[string]bool{}, incarnations: map[string]int{}}
+	e.listings = map[agentEvent]listings{}
 	if s.Plan.Scenario.Workload.Groups[eventSendersGroup.Key] > 0 {
 		e.listener = s.AddNode("listener")
 		e.senders = s.AddGroup(eventSendersGroup)
@@ -94,6 +105,7 @@ func (e *events) send(number int, name string) sim.Program {
 			agentIndex := c.Rand.IntN(len(members))
 			payload := fmt.Sprintf("%s-%d", name, n)
 			settling := e.settling
+			e.sent++
 			_, _, err := c.APIs[agentIndex].Event().Fire(&api.UserEvent{Name: eventName, Payload: []byte(payload)},
 				(&api.WriteOptions{}).WithContext(ctx))
 			e.World.Recordf(trace.Op, name, members[agentIndex], "event %s: %v", payload, err)
@@ -125,6 +137,9 @@ func (e *events) listen(ctx context.Context, h host.Host, _ *slog.Logger) error 
 				continue // if the agent cannot resolve the token, acl.down_policy may hide all events
 			}
 			e.recordEvents(member, incarnation, events)
+			if e.remembersEvents(member) {
+				e.checkOldEvents(member, incarnation, events)
+			}
 		}
 		select {
 		case <-ctx.Done():
@@ -177,6 +192,41 @@ func (e *events) recordEvents(member string, incarnation int, events []*api.User
 	e.received[member] = listed
 	e.incarnations[member] = incarnation
 	e.World.Recordf(trace.Op, "listener", member, "%d events", len(listed))
+}
+
+// An agentEvent is an event, by its ID, at one agent.
+type agentEvent struct{ agent, id string }
+
+// listings counts how often one process has listed an event.
+type listings struct{ incarnation, count int }
+
+// remembersEvents reports whether an agent must keep old events from arriving again (docs/agent-reference.md, "Gossip of
+// events"). Earlier releases do not, and an agent needs a working disk for it.
+func (e *events) remembersEvents(member string) bool {
+	const losesFile = nemesis.DelaysDisk | nemesis.FailsDisk | nemesis.LosesDisk | nemesis.DeniesDescriptors
+	disk := e.Plan.Scenario.Disk
+	diskWorks := disk.Sync.Duration+disk.Write.Duration <= slowestDisk && !e.Cluster.Affected(losesFile, 0, member)
+	isCurrent := e.Cluster.Agent(member) != nil
+	return isCurrent && diskWorks && e.sent <= eventsSaved
+}
+
+// checkOldEvents checks the invariant "each event once" across restarts.
+func (e *events) checkOldEvents(member string, incarnation int, events []*api.UserEvent) {
+	for _, event := range events {
+		key := agentEvent{member, event.ID}
+		l := e.listings[key]
+		switch {
+		case l.incarnation == incarnation:
+			l.count++
+		case l.count >= listingsUntilSaved:
+			invariant.EachEventOnce.Violate(e.World, "%s, process %d, lists the event %s, which process %d had received",
+				member, incarnation, event.Payload, l.incarnation)
+			fallthrough
+		default:
+			l = listings{incarnation: incarnation, count: 1}
+		}
+		e.listings[key] = l
+	}
 }
 
 // settled reports whether the final events have been sent, and every agent of the first datacenter lists them.

@@ -57,9 +57,10 @@ var (
 		Source:      "Consul, \"Register entity\"; hashicorp/consul#3974",
 	}
 	EachEventOnce = property.Invariant{
-		Name:        "each event once",
-		Requirement: "no agent process lists a user event twice, or drops one before its list is full",
-		Source:      "Consul, \"consul event\"",
+		Name: "each event once",
+		Requirement: "no agent process lists a user event twice, or drops one before its list is full; with a working disk, " +
+			"none lists one that an earlier process had saved",
+		Source: "Consul, \"consul event\"",
 	}
 	PageAgreesWithHealth = property.Invariant{
 		Name:        "page agrees with health",
