@@ -5,6 +5,7 @@ about: >
 topics: [gossip]
 topology: {servers: 1, agents: 1}
 steps:
+  - {do: restart, at: a1, file: retry.hcl, body: 'retry_interval = "1h"'}
   - {do: stop, at: a1}
   - {http: PUT /v1/event/fire/before-join, at: s1}
   - {wait: 45s}
@@ -17,7 +18,7 @@ steps:
   - {wait: 45s}
   - {do: cut, at: a1}
   - {do: start, at: a1}
-  - {wait: 21s}
+  - {wait: 81s} # until a pause between its attempts to rejoin
   - {do: heal}
   - {wait: 35s}
   - {http: PUT /v1/event/fire/new, at: s1}
