@@ -78,7 +78,8 @@ func (a *alias) watchNode(ctx context.Context) {
 	r := api.CatalogRequest{Node: a.d.AliasNode, QueryOptions: api.QueryOptions{
 		Token: a.d.Token, AllowStale: true, MaxStaleDuration: maxStaleness, MaxQueryTime: maxQueryTime,
 	}}
-	var reported uint64 // the index of the last result
+	var last result      // the last one that the catalog gave
+	var lastIndex uint64 // its index
 	for delay := minRetryDelay; ; {
 		index, res, err := a.fetch(ctx, r)
 		switch {
@@ -86,11 +87,13 @@ func (a *alias) watchNode(ctx context.Context) {
 			return
 		case err == nil:
 			// Data of any age may come from a server that lags behind the last result, which then stands.
-			if outdated := r.MaxStaleDuration == 0 && index < reported; !outdated {
-				a.report(res)
-				reported = index
+			outdated := r.MaxStaleDuration == 0 && index < lastIndex
+			if !outdated {
+				last = res
+				lastIndex = index
 				r.MinQueryIndex = max(index, 1) // 0 would not wait
 			}
+			a.report(last)
 			r.MaxStaleDuration = maxStaleness
 			delay = minRetryDelay
 			continue

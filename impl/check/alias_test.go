@@ -335,6 +335,12 @@ func TestAliasOutlastsTimeWithoutLeader(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		w.wantNoResult()
 
+		// After a time in which no server responds, the last result counts again.
+		r.change(func() { r.err = errors.New("no server") })
+		w.wantResult(<-w.results, api.HealthCritical, "Failure checking aliased node or service: no server")
+		r.change(func() { r.err = nil })
+		w.wantResult(<-w.results, api.HealthPassing, "All checks passing.")
+
 		// Recent data count whatever their index, as after the cluster was rebuilt.
 		r.change(func() { r.leaderless = false })
 		w.wantResult(<-w.results, api.HealthCritical, `Aliased check "check a" failing: status: passing`)
