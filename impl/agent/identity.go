@@ -124,17 +124,17 @@ func advertiseCandidates(found []netip.Addr, ipv6 bool) []netip.Addr {
 // addresses of loopback interfaces, such as a load balancer's. This rule only breaks ties: alone, it would refuse some hosts
 // that advertiseCandidates accepts, and give others another address.
 func consulCandidates(found, onLoopback []netip.Addr, ipv6 bool) []netip.Addr {
-	var candidates []netip.Addr
-	for _, a := range found {
-		isCandidate := a.Is4() && isPrivateToConsul(a) && !slices.Contains(onLoopback, a)
-		if ipv6 {
-			isCandidate = a.Is6() && !isPrivateToConsul(a)
-		}
-		if isCandidate {
-			candidates = append(candidates, a)
+	candidates := slices.Clone(found)
+	if ipv6 {
+		return slices.DeleteFunc(candidates, func(a netip.Addr) bool { return a.Is4() || isPrivateToConsul(a) })
+	}
+	for _, a := range onLoopback {
+		// If another interface has the same address, found lists it twice, and it stays a candidate.
+		if i := slices.Index(candidates, a); i >= 0 {
+			candidates = slices.Delete(candidates, i, i+1)
 		}
 	}
-	return candidates
+	return slices.DeleteFunc(candidates, func(a netip.Addr) bool { return a.Is6() || !isPrivateToConsul(a) })
 }
 
 // isPrivateToConsul reports whether an address is private, or in one of the special networks (RFC 6890) that Consul treats alike.
