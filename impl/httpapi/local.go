@@ -166,7 +166,7 @@ func (s localAPI) serviceMaintenance(w http.ResponseWriter, r *http.Request) (an
 	if err := authorizeRegistration(s.acls, r, RegistrationPermissions.MayChangeService, id); err != nil {
 		return nil, err
 	}
-	return s.flushAndRespond(w, r, s.ServiceMaintenance(id, on, reason, secret))
+	return s.respondToMaintenance(w, r, s.ServiceMaintenance(id, on, reason, secret))
 }
 
 func (s localAPI) nodeMaintenance(w http.ResponseWriter, r *http.Request) (any, error) {
@@ -174,7 +174,16 @@ func (s localAPI) nodeMaintenance(w http.ResponseWriter, r *http.Request) (any, 
 	if err != nil {
 		return nil, err
 	}
-	return s.flushAndRespond(w, r, s.NodeMaintenance(on, reason, secret))
+	return s.respondToMaintenance(w, r, s.NodeMaintenance(on, reason, secret))
+}
+
+// respondToMaintenance is like flushAndRespond, but also waits after an internal error: a change of maintenance mode takes
+// effect even if it cannot be saved.
+func (s localAPI) respondToMaintenance(w http.ResponseWriter, r *http.Request, err error) (any, error) {
+	if err == nil || fault.Of(err) == fault.Internal {
+		s.Flush(r.Context())
+	}
+	return respondEmpty(w, err)
 }
 
 func (s localAPI) registerCheck(w http.ResponseWriter, r *http.Request) (any, error) {
