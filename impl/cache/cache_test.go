@@ -278,6 +278,29 @@ func TestAgeWithoutServers(t *testing.T) {
 	})
 }
 
+func TestResultInUseFollowsDatacenterThatReturns(t *testing.T) {
+	withFixture(t, func(fx fixture) {
+		unreachable := fault.New(fault.Internal, "No path to datacenter")
+		fx.health()
+		fx.catalog.set(10, unreachable)
+		for range 10 {
+			time.Sleep(time.Minute)
+			fx.health()
+		}
+		fx.catalog.set(11, nil)
+		time.Sleep(5 * time.Second)
+		fx.want(fx.health(), result{name: "11", hit: true})
+
+		fx.catalog.set(11, unreachable)
+		time.Sleep(10 * time.Minute)
+		fx.catalog.takeCount()
+		time.Sleep(10 * time.Minute)
+		if n := fx.catalog.takeCount(); n > 10 {
+			fx.Errorf("the source received %d requests in ten minutes without a reader, want at most 10", n)
+		}
+	})
+}
+
 func TestAgeOfBlockingReadWithoutServers(t *testing.T) {
 	withFixture(t, func(fx fixture) {
 		fx.health()

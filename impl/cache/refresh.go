@@ -13,6 +13,9 @@ import (
 const (
 	minBackoff = time.Second
 	maxBackoff = time.Minute
+	// remoteBackoff is the limit instead while another datacenter is unreachable and the result is in use. The local servers
+	// work then, so the readers should soon see the changes when that datacenter is back.
+	remoteBackoff = 2 * time.Second
 )
 
 // refreshedResult is a result that a blocking query keeps up to date. It is guarded by the cache's mutex.
@@ -132,12 +135,22 @@ func refresh[Response any](ctx context.Context, c *Cache, id string, e *refreshe
 			continue
 		}
 		r.MinQueryIndex = 0
+		if fault.Of(err) == fault.Internal && c.isInUse(e) { // see isRejection for that kind
+			backoff = min(backoff, remoteBackoff)
+		}
 		select {
 		case <-ctx.Done():
 		case <-time.After(backoff + rand.N(backoff)):
 		}
 		backoff = min(2*backoff, maxBackoff)
 	}
+}
+
+// isInUse reports whether a reader waits for a result, or has read it recently.
+func (c *Cache) isInUse(e *refreshedResult) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return e.readers > 0 || time.Since(e.lastRead) < 2*maxBackoff
 }
 
 // recordFetch stores the outcome of a fetch and reports whether another one should follow.
