@@ -160,6 +160,13 @@ func (k *Check) Hurry() {
 	}
 }
 
+// Renew gives a TTL check a whole TTL from now, and reports no result. It has no effect on other checks.
+func (k *Check) Renew() {
+	if k.ttl != nil {
+		k.ttl.renew()
+	}
+}
+
 // Touch sets the status of a TTL check for one TTL from now, and returns the output, truncated if it
 // is too long. It returns an error if the check is of another kind or has been stopped, or if the
 // status is unknown.
@@ -241,11 +248,11 @@ func (c Config) probe(d api.CheckDefinition) probe {
 	case d.GRPC != "":
 		return withTimeout(timeout, c.grpc(d))
 	case len(d.ScriptArgs) > 0:
-		run := withTimeout(scriptTimeout, c.script(d, scriptTimeout))
 		if container, ok := containerOf(d.ScriptArgs); ok {
-			return inContainer(container, run)
+			d.ScriptArgs = withoutMark(d.ScriptArgs, container)
+			return inContainer(container, withTimeout(scriptTimeout, c.script(d, scriptTimeout)))
 		}
-		return run
+		return withTimeout(scriptTimeout, c.script(d, scriptTimeout))
 	default:
 		return withTimeout(timeout, c.h2ping(d))
 	}

@@ -25,6 +25,16 @@ func containerOf(args []string) (container string, ok bool) {
 	return container, slices.Equal(args[:prefixLen], definition.InContainer(container, nil))
 }
 
+// withoutMark returns a command of definition.InContainer without its "--", which a wrapper or a rule of sudo that was written
+// for "docker exec CONTAINER" would refuse. The mark stays if Docker would take the container's name for a flag.
+func withoutMark(args []string, container string) []string {
+	if strings.HasPrefix(container, "-") {
+		return args
+	}
+	mark := slices.Index(args, "--")
+	return slices.Concat(args[:mark], args[mark+1:])
+}
+
 // inContainer returns a probe that runs exec, a "docker exec" in a container, and is critical if that container is down.
 //
 // Docker exits with status 1 for its own errors, as a command does for a warning. Its messages change between versions, so

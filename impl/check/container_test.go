@@ -44,11 +44,11 @@ func TestContainerCheck(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				w.handleCommands(func(ctx context.Context, run system.Command) (int, error) {
-					if slices.Equal(run.Args, c.args) {
+					if slices.Equal(run.Args, []string{"docker", "exec", "web", "/healthy"}) {
 						return slow(exitingCommand(c.status, "output"))(ctx, run)
 					}
 					if !slices.Contains(run.Args, "inspect") || run.Args[len(run.Args)-1] != "web" {
-						t.Errorf("command = %q, want the check's or an inspect of web", run.Args)
+						t.Errorf("command = %q, want docker exec web /healthy, or an inspect of web", run.Args)
 					}
 					return slow(c.inspect)(ctx, run)
 				})

@@ -60,6 +60,18 @@ func (t *ttl) expire() {
 	t.config.report(t.id, result{api.HealthCritical, output})
 }
 
+func (t *ttl) renew() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.restart()
+}
+
+// restart begins a new TTL. The caller holds mu.
+func (t *ttl) restart() {
+	t.expiry = time.Now().Add(t.ttl)
+	t.timer.Reset(t.ttl)
+}
+
 func (t *ttl) touch(status, output string) (kept string, err error) {
 	switch status {
 	case api.HealthPassing, api.HealthWarning, api.HealthCritical:
@@ -73,7 +85,7 @@ func (t *ttl) touch(status, output string) (kept string, err error) {
 		return "", fault.New(fault.NotFound, "the check has been stopped")
 	}
 	t.config.report(t.id, result{status, output})
-	t.lastOutput, t.expiry = output, time.Now().Add(t.ttl)
-	t.timer.Reset(t.ttl)
+	t.lastOutput = output
+	t.restart()
 	return output, nil
 }

@@ -36,6 +36,13 @@ func TestTTLExpires(t *testing.T) {
 			t.Errorf("the check expired %v after the update, want %v", r.elapsed-reported.elapsed, ttl)
 		}
 		w.wantResult(r, api.HealthCritical, "TTL expired (last output before timeout follows): ok")
+
+		k.Renew()
+		time.Sleep(ttl / 2)
+		k.Renew()
+		time.Sleep(ttl - time.Millisecond)
+		w.wantNoResult()
+		w.wantResult(<-w.results, api.HealthCritical, "TTL expired (last output before timeout follows): ok")
 		w.stopPromptly(k)
 		time.Sleep(time.Hour)
 		w.wantNoResult()

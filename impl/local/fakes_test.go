@@ -173,6 +173,8 @@ func (p probe) Stop() {
 
 func (p probe) Hurry() { p.prober.log = append(p.prober.log, "hurry "+p.d.CheckID) }
 
+func (p probe) Renew() { p.prober.log = append(p.prober.log, "renew "+p.d.CheckID) }
+
 // Touch truncates the output to eight bytes.
 func (p probe) Touch(status, output string) (string, error) {
 	output = output[:min(len(output), 8)]

@@ -61,7 +61,7 @@ func TestRepeatedRegistrationRestartsOnlyTheTTL(t *testing.T) {
 		a.probes.take()
 		a.must(a.AddService(web(ttl("alive"), http("up")), true))
 		a.wantWrites("")
-		a.wantProbeCalls("stop alive, start alive")
+		a.wantProbeCalls("renew alive")
 		if c := a.Checks(); c[0].Status != api.HealthPassing || c[0].Output != "fine" {
 			t.Errorf("Checks() = %+v, want passing with output fine", c)
 		}

@@ -56,7 +56,9 @@ func (s *State) inherit(results map[string]api.HealthCheck) {
 	}
 	s.copyResults(results)
 	for _, c := range aliases {
-		s.resumeProbe(c)
+		if err := s.startProbe(c); err != nil {
+			s.UpdateCheck(c.CheckID, api.HealthCritical, err.Error())
+		}
 	}
 }
 
