@@ -129,13 +129,14 @@ func (r Registry) link() {
 // A Model tracks the registry of an agent.
 type Model struct {
 	Registry
-	saved map[string]result // the last update of each TTL check, which survives a restart
+	saved   map[string]result   // the last update of each TTL check, which survives a restart
+	updates map[string][]result // all that each may have had since it was last removed; a disk may keep any of them
 
 	// After a change with an unknown outcome, the agent's memory and disk may each hold either version of an object,
 	// until an acknowledged change replaces it.
 	otherServices map[string][]Service
 	otherChecks   map[string][]definition
-	unknownResult map[string]bool
+	unknownResult map[string]bool // see mayShow
 
 	doubted   *Change // a change with an unknown outcome since the last call of Observe
 	restarted bool    // since the last call of Observe
@@ -146,6 +147,7 @@ func New() *Model {
 	return &Model{
 		Registry:      newRegistry(),
 		saved:         map[string]result{},
+		updates:       map[string][]result{},
 		otherServices: map[string][]Service{},
 		otherChecks:   map[string][]definition{},
 		unknownResult: map[string]bool{},
@@ -180,13 +182,21 @@ func (m *Model) Commit(c Change) {
 		delete(m.otherChecks, id)
 		if !c.after.hasCheck(id) {
 			delete(m.saved, id)
+			delete(m.updates, id)
 		}
 	}
 	if c.updated != "" {
+		m.addUpdate(c)
 		m.saved[c.updated] = c.after.Checks[c.updated].result
 		delete(m.unknownResult, c.updated)
 	}
 	m.Registry = c.after
+}
+
+func (m *Model) addUpdate(c Change) {
+	if next := c.after.Checks[c.updated].result; !slices.Contains(m.updates[c.updated], next) {
+		m.updates[c.updated] = append(m.updates[c.updated], next)
+	}
 }
 
 // Doubt records that the outcome of a change is unknown. Observe must precede the next change.
@@ -200,6 +210,7 @@ func (m *Model) Doubt(c Change) {
 		m.unknownResult[id] = true
 	}
 	if c.updated != "" {
+		m.addUpdate(c)
 		m.unknownResult[c.updated] = true
 	}
 	m.doubted = &c
@@ -256,7 +267,10 @@ func (m *Model) closestTo(got Registry) Registry {
 		if slices.Contains(others, got.Checks[id].definition) || !got.hasCheck(id) && slices.ContainsFunc(others, orphaned) {
 			c.definition = got.Checks[id].definition
 		}
-		if m.unknownResult[id] || !want.hasCheck(id) {
+		if !want.hasCheck(id) {
+			c.result = result{Status: critical}
+		}
+		if isUnknown := m.unknownResult[id] || !want.hasCheck(id); isUnknown && m.mayShow(id, got.Checks[id].result) {
 			c.result = got.Checks[id].result
 		}
 		if want.Checks[id] = c; !want.hasCheck(id) || orphaned(c.definition) {
@@ -265,6 +279,12 @@ func (m *Model) closestTo(got Registry) Registry {
 	}
 	want.link()
 	return want
+}
+
+// mayShow reports whether a check whose result is unknown may have this one. A fault can lose updates, but cannot invent one.
+func (m *Model) mayShow(id string, r result) bool {
+	isInitial := m.doubted != nil && !m.restarted && r == m.doubted.after.Checks[id].result
+	return isInitial || r == result{Status: critical} || slices.Contains(m.updates[id], r)
 }
 
 // checkAtomic reports a service that an interrupted registration or removal has left without one of its checks: it

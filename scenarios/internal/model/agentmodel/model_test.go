@@ -31,6 +31,8 @@ func TestObserve(t *testing.T) {
 	up, down := map[string]string{"c": passing}, map[string]string{"c": critical}
 	register := func(m *Model) { m.Commit(Change{after: registry(1, up)}) }
 	update := func(m *Model) { m.Commit(Change{after: registry(1, up), updated: "c"}) }
+	fail := func(m *Model) { m.Commit(Change{after: registry(1, down), updated: "c"}) }
+	remove := func(m *Model) { m.Commit(Change{after: registry(0, nil)}) }
 	doubt := func(after Registry) func(*Model) { return func(m *Model) { m.Doubt(Change{after: after}) } }
 	kill := func(m *Model) { m.Restart(false) }
 	crash := func(m *Model) { m.Restart(true) }
@@ -40,19 +42,25 @@ func TestObserve(t *testing.T) {
 		got   Registry
 		want  string
 	}{
-		"equal":                   {steps{register}, registry(1, up), ""},
-		"wrong field":             {steps{register}, registry(2, up), `the service "own-0": Port is "2", want "1"`},
-		"extra service":           {nil, registry(1, nil), `the service "own-0": it exists`},
-		"lost check":              {steps{register, crash}, registry(1, nil), `the check "c": it is missing`},
-		"initial status ends":     {steps{register, kill}, registry(1, down), ""},
-		"kill loses an update":    {steps{update, kill}, registry(1, down), `Status is "critical", want "passing"`},
-		"crash loses an update":   {steps{update, crash}, registry(1, down), ""},
-		"doubt, old version":      {steps{register, doubt(registry(2, up))}, registry(1, up), ""},
-		"doubt, new version":      {steps{register, doubt(registry(2, up))}, registry(2, up), ""},
-		"doubt, neither version":  {steps{register, doubt(registry(2, up))}, registry(3, up), `Port is "3"`},
-		"half of a registration":  {steps{doubt(registry(1, up)), crash}, registry(1, nil), "without its check"},
-		"half of a removal":       {steps{register, doubt(registry(0, nil)), crash}, registry(1, nil), "without its check"},
-		"check without a service": {steps{doubt(registry(1, up)), crash}, registry(0, down), `the check "c": it exists`},
+		"equal":                       {steps{register}, registry(1, up), ""},
+		"wrong field":                 {steps{register}, registry(2, up), `the service "own-0": Port is "2", want "1"`},
+		"extra service":               {nil, registry(1, nil), `the service "own-0": it exists`},
+		"lost check":                  {steps{register, crash}, registry(1, nil), `the check "c": it is missing`},
+		"initial status ends":         {steps{register, kill}, registry(1, down), ""},
+		"kill loses an update":        {steps{update, kill}, registry(1, down), `Status is "critical", want "passing"`},
+		"crash loses an update":       {steps{update, crash}, registry(1, down), ""},
+		"crash keeps an update":       {steps{update, crash}, registry(1, up), ""},
+		"crash keeps an older update": {steps{update, fail, crash}, registry(1, up), ""},
+		"crash invents an update":     {steps{register, fail, crash}, registry(1, up), `Status is "passing", want "critical"`},
+		"crash revives an update":     {steps{update, remove, register, crash}, registry(1, up), `Status is "passing", want "critical"`},
+		"doubt, initial status":       {steps{doubt(registry(1, up))}, registry(1, up), ""},
+		"doubt, invented status":      {steps{doubt(registry(1, down))}, registry(1, up), `Status is "passing", want "critical"`},
+		"doubt, old version":          {steps{register, doubt(registry(2, up))}, registry(1, up), ""},
+		"doubt, new version":          {steps{register, doubt(registry(2, up))}, registry(2, up), ""},
+		"doubt, neither version":      {steps{register, doubt(registry(2, up))}, registry(3, up), `Port is "3"`},
+		"half of a registration":      {steps{doubt(registry(1, up)), crash}, registry(1, nil), "without its check"},
+		"half of a removal":           {steps{register, doubt(registry(0, nil)), crash}, registry(1, nil), "without its check"},
+		"check without a service":     {steps{doubt(registry(1, up)), crash}, registry(0, down), `the check "c": it exists`},
 	} {
 		m := New()
 		for _, step := range c.steps {
