@@ -35,5 +35,20 @@ func auditMutants() []Mutant {
 			"local/authorize.go", "if !c.deleted && names.Equal(existingID, id) {",
 			"if c.deleted && names.Equal(existingID, id) {",
 		},
+		{ // Release 0.10.0 had this one and the next two.
+			"removed-before-first-result", "anti-entropy", "audit-anti-entropy.yaml",
+			"the initial status of a check counts toward the removal of its service",
+			"local/table.go", "		t.setCheck(c)\n", "		c.trackCritical(c.Status)\n		t.setCheck(c)\n",
+		},
+		{
+			"removed-after-registration", "anti-entropy", "audit-anti-entropy.yaml",
+			"a service that was registered again is removed for its earlier failures",
+			"local/register.go", "	c.criticalSince = time.Time{}\n", "	_ = time.Time{}\n",
+		},
+		{
+			"registration-keeps-ttl", "anti-entropy", "audit-anti-entropy.yaml",
+			"an equal registration does not restart the TTL of its check",
+			"local/register.go", "if c.definition.TTL > 0 && c.probe != nil {", "if c.definition.TTL < 0 && c.probe != nil {",
+		},
 	})
 }

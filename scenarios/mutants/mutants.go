@@ -31,6 +31,7 @@
 //   - login.go: auth methods and logins.
 //   - api.go: corner cases of the API.
 //   - audits.go: bugs that audits catch; steps.go: those that stepwise runs catch.
+//   - models.go: leaks, orders, empty values and recursors, for which the models have rules of their own.
 //   - backup.go: snapshots, restores and recoveries.
 //   - leaks.go: resources that are never released.
 //   - ui.go: the web UI.
@@ -183,6 +184,6 @@ func definitions() []Mutant {
 	}, wanMutants(), registrationMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants(), removalMutants(),
 		lifeMutants(), operatorMutants(), availabilityMutants(), degradedMutants(),
 		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants(),
-		outageMutants(),
+		outageMutants(), modelMutants(),
 		excusedMutants(), ruleMutants())
 }

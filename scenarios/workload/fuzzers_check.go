@@ -29,7 +29,7 @@ func (w *fuzzers) Report(r *verdict.Result) {
 			w.ops[i].Disturbed = true
 		}
 	}
-	h := apimodel.History{Ops: w.ops, End: w.World.Now(), Clocks: w.clocks(), ACL: apimodel.ACLSettings{
+	h := apimodel.History{Ops: w.ops, End: w.World.Now(), Clocks: w.clocks(), EmptyForms: true, ACL: apimodel.ACLSettings{
 		DefaultAllow: agent.ACLBootstrap, KeyListPolicy: agent.ACLKeyList, TokenTTL: cluster.TokenTTL,
 	}}
 	h.Disturbed, h.Stalled = w.disturbances()

@@ -19,23 +19,29 @@ const (
 	dnsTimeout = 10 * time.Second // longer than an agent tries to answer
 )
 
-// Exchange sends a question to the agent of this machine, and returns its response. The recursors run meanwhile.
-func Exchange(n host.Network, q dnsmodel.Question, recursors []dnsmodel.Recursor) ([]byte, error) {
+// Exchange sends a question to the agent of this machine, which has these settings, and returns its response. The recursors
+// run meanwhile.
+func Exchange(n host.Network, q dnsmodel.Question, settings dnsmodel.Settings) ([]byte, error) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	network, listen := "udp", listenUDP
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	network, listen := "udp", recursor.listenUDP
 	if q.TCP {
-		network, listen = "tcp", listenTCP
+		network, listen = "tcp", recursor.listenTCP
 	}
-	for _, r := range recursors {
-		socket, serve, err := listen(n, r)
+	for _, address := range settings.Recursors {
+		trouble := address.Trouble(q)
+		if trouble == dnsmodel.Down {
+			continue
+		}
+		socket, err := listen(recursor{n, string(address), trouble, trouble.Delay(settings), &wg}, ctx)
 		if err != nil {
 			return nil, err
 		}
 		defer socket.Close()
-		wg.Go(serve)
 	}
-	socket, err := n.Dial(context.Background(), network, dnsAddress)
+	socket, err := n.Dial(ctx, network, dnsAddress)
 	if err != nil {
 		return nil, err
 	}
@@ -50,37 +56,75 @@ func Exchange(n host.Network, q dnsmodel.Question, recursors []dnsmodel.Recursor
 	return c.ReadMsgHeader(nil)
 }
 
-// listenUDP returns the socket of a recursor, and a function that serves until it is closed. A response that the
-// recursor fails to send shows in the agent's answer.
-func listenUDP(n host.Network, r dnsmodel.Recursor) (socket io.Closer, serve func(), err error) {
-	c, err := n.ListenPacket(context.Background(), "udp", string(r))
-	return c, func() {
+// A recursor serves queries concurrently, until its socket is closed and the context has ended. A response that it fails to
+// send shows in the agent's answer.
+type recursor struct {
+	network host.Network
+	address string
+	trouble dnsmodel.Trouble
+	delay   time.Duration
+	tasks   *sync.WaitGroup
+}
+
+// respond returns the response to a query, after the delay. It reports false if there is none.
+func (r recursor) respond(ctx context.Context, query *dns.Msg) ([]byte, bool) {
+	m := r.trouble.Respond(query)
+	if m == nil {
+		<-ctx.Done() // a connection stays open
+		return nil, false
+	}
+	select {
+	case <-time.After(r.delay):
+	case <-ctx.Done():
+	}
+	response, err := m.Pack()
+	return response, err == nil
+}
+
+func (r recursor) listenUDP(ctx context.Context) (io.Closer, error) {
+	c, err := r.network.ListenPacket(ctx, "udp", r.address)
+	if err != nil {
+		return nil, err
+	}
+	r.tasks.Go(func() {
 		for buffer := make([]byte, dns.MinMsgSize); ; {
 			size, from, err := c.ReadFrom(buffer)
 			var query dns.Msg
 			if err != nil || query.Unpack(buffer[:size]) != nil {
 				return
 			}
-			if response, err := r.Respond(&query).Pack(); err == nil {
-				_, _ = c.WriteTo(response, from)
-			}
+			r.tasks.Go(func() {
+				if response, ok := r.respond(ctx, &query); ok {
+					_, _ = c.WriteTo(response, from)
+				}
+			})
 		}
-	}, err
+	})
+	return c, nil
 }
 
-// listenTCP is like listenUDP.
-func listenTCP(n host.Network, r dnsmodel.Recursor) (socket io.Closer, serve func(), err error) {
-	l, err := n.Listen(context.Background(), "tcp", string(r))
-	respond := func(socket net.Conn) {
-		defer socket.Close()
-		c := dns.Conn{Conn: socket}
-		if query, err := c.ReadMsg(); err == nil {
-			_ = c.WriteMsg(r.Respond(query))
-		}
+func (r recursor) listenTCP(ctx context.Context) (io.Closer, error) {
+	l, err := r.network.Listen(ctx, "tcp", r.address)
+	if err != nil {
+		return nil, err
 	}
-	return l, func() {
+	r.tasks.Go(func() {
 		for socket, err := l.Accept(); err == nil; socket, err = l.Accept() {
-			respond(socket)
+			r.tasks.Go(func() { r.serve(ctx, socket) })
 		}
-	}, err
+	})
+	return l, nil
+}
+
+// serve responds to one query over TCP.
+func (r recursor) serve(ctx context.Context, socket net.Conn) {
+	defer socket.Close()
+	c := dns.Conn{Conn: socket}
+	query, err := c.ReadMsg()
+	if err != nil {
+		return
+	}
+	if response, ok := r.respond(ctx, query); ok {
+		_, _ = c.Write(response)
+	}
 }

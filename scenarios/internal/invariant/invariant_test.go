@@ -52,7 +52,7 @@ func TestAllListsExactlyTheCheckedInvariants(t *testing.T) {
 	// These are reported through a variable. Packages cluster and stepwise have their canaries.
 	for _, name := range []string{
 		invariant.ExactlyOnceApplication.Name, invariant.Step.Name, invariant.NeutralStep.Name, invariant.SameAnswer.Name,
-		invariant.WatcherWakes.Name,
+		invariant.WatcherWakes.Name, invariant.NothingLeftRunning.Name,
 	} {
 		calls = append(calls, canary.Call{Check: name})
 	}

@@ -5,7 +5,7 @@ import "tribune/linearizability/property"
 func models() []property.Invariant {
 	return []property.Invariant{
 		ReferenceModel, WaitOfBlockingQuery, Expiry, ResponseWithoutFaults, ModelOfDNS, ModelOfAgent, Audit,
-		Step, NeutralStep, SameAnswer, WatcherWakes,
+		Step, NeutralStep, SameAnswer, WatcherWakes, NothingLeftRunning,
 	}
 }
 
@@ -64,5 +64,11 @@ var (
 	WatcherWakes = property.Invariant{
 		Name:        "watcher wakes",
 		Requirement: "after a step, each blocking query and each handler of a watch has got the current result, once",
+	}
+	NothingLeftRunning = property.Invariant{
+		Name: "nothing left running",
+		Requirement: "in a stepwise run with models: once all watchers, watches, services and checks are removed, " +
+			"no agent has more goroutines than before the first step, except for cached reads, snapshots and connections",
+		Source: "leak detection as in goleak",
 	}
 )

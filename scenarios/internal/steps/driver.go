@@ -139,7 +139,7 @@ func (d *Driver) Ask(s spec.Step, settings dnsmodel.Settings) (q dnsmodel.Questi
 		return q, nil, err
 	}
 	n := d.World.Node(d.Resolve(s.At))
-	if !n.Do(func() { response, err = dnsclient.Exchange(n.Host().Network(), q, settings.Recursors) }) {
+	if !n.Do(func() { response, err = dnsclient.Exchange(n.Host().Network(), q, settings) }) {
 		err = mismatch.Got("%s is down", n.Name()).Want("an answer")
 	}
 	d.Requests++

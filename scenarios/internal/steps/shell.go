@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"tribune/impl/text"
 	"tribune/scenarios/internal/jsondiff"
+	"tribune/scenarios/internal/model/dnsmodel"
 	"tribune/scenarios/spec"
 )
 
@@ -62,10 +64,15 @@ func Shell(s spec.Step, managementSecret string) string {
 	switch {
 	case s.DNS != "":
 		words := append([]string{"dig", "@" + s.At, "-p", "8600"}, strings.Fields(s.DNS)...)
+		comment := ""
+		if i := slices.IndexFunc(words, func(w string) bool { return strings.HasPrefix(w, dnsmodel.TroubleOption) }); i >= 0 {
+			comment = " # " + words[i]
+			words = slices.Delete(words, i, i+1)
+		}
 		if !strings.Contains(s.DNS, "+bufsize") {
 			words = append(words, "+noedns")
 		}
-		return quote(words...)
+		return quote(words...) + comment
 	case s.Wait.Duration > 0:
 		return fmt.Sprint("sleep ", s.Wait.Seconds())
 	case s.HTTP == "":

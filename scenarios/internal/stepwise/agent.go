@@ -89,20 +89,14 @@ func (r *Run) sendToAgent(s spec.Step) (response steps.Response, isModelled bool
 	return response, false, nil
 }
 
-// removesSoon reports whether the modelled agent may remove a failed service during the next step.
-func (r *Run) removesSoon() bool {
-	const stepTime = 2 * time.Second
-	return r.agent.Removing(r.World.Now(), r.World.Now()+stepTime)
-}
-
 // avoidDeadlines waits until no service is about to be removed and no TTL is about to expire, since the order of that
 // and the next step would be unknown.
 func (r *Run) avoidDeadlines() error {
-	const margin = 50 * time.Millisecond
+	const margin, stepTime = 50 * time.Millisecond, 2 * time.Second
 	if err := r.advanceAgent(); err != nil {
 		return err
 	}
-	for r.removesSoon() {
+	for r.agent.Removing(r.World.Now(), r.World.Now()+stepTime) {
 		time.Sleep(time.Second)
 		if err := r.advanceAgent(); err != nil {
 			return err

@@ -58,7 +58,7 @@ func (r *Run) checkReplicas() error {
 		err := r.Eventually(r.wakeTime(), func() error {
 			want, wantErr := r.readGlobalACLs(steps.Leader)
 			got, err := r.readGlobalACLs(server)
-			differs := mismatch.As(difference(got, want), "in the primary datacenter")
+			differs := mismatch.As(difference(spec.Step{}, got, want), "in the primary datacenter")
 			return cmp.Or(wantErr, err, mismatch.In(differs, "then in the ACLs of %s", server))
 		})
 		if err != nil {

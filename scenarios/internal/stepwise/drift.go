@@ -56,7 +56,8 @@ func (g *generator) drift() spec.Step {
 		writes = append(writes, catalogWrite{ServiceID: id}, catalogWrite{Service: altered})
 	}
 	// The catalog would refuse a check whose service has just been removed.
-	if ids := slices.Sorted(maps.Keys(g.agent.Checks)); len(ids) > 0 && !g.removesSoon() {
+	mayVanish := func(id string) bool { return g.agent.HasFailureLimit(g.agent.Checks[id].ServiceID) }
+	if ids := slices.DeleteFunc(slices.Sorted(maps.Keys(g.agent.Checks)), mayVanish); len(ids) > 0 {
 		id := pick(g, ids...)
 		c := g.agent.Checks[id]
 		writes = append(writes, catalogWrite{CheckID: id}, catalogWrite{Check: &catalogCheck{id, stray, c.ServiceID, c.Status}})

@@ -108,7 +108,21 @@ func pick[T any](g *generator, values ...T) T { return values[g.rng.IntN(len(val
 
 func (g *generator) oneIn(n int) bool { return g.rng.IntN(n) == 0 }
 
+// next returns the next step. In the last quarter of a run, a reload takes the place of each restart, so that checkLeaks
+// meets processes that have done some work.
 func (g *generator) next() step {
+	s, scenario := g.draw(), &g.Plan.Scenario
+	if remaining := scenario.StepCount() - g.Taken(); remaining > scenario.Stepwise.Generate/4 {
+		return s
+	}
+	if restarts(s.Step) && s.Do != steps.Upgrade {
+		s.Do = steps.Reload
+	}
+	s.Interrupt = ""
+	return s
+}
+
+func (g *generator) draw() step {
 	if !g.AllUpgraded(g.Names()) {
 		return g.rollOut()
 	}
@@ -165,7 +179,7 @@ func timed(generate func(*generator) spec.Step) func(*generator) step {
 func (g *generator) outlast(s spec.Step, timers []time.Duration) step {
 	const removalTime = 32 * time.Second // within which the agent notices that a limit was exceeded
 	if len(timers) == 0 {
-		return g.next()
+		return g.draw()
 	}
 	timer := pick(g, timers...)
 	if g.allows("restarts") && g.oneIn(4) {
@@ -247,13 +261,8 @@ func (g *generator) watchable() (_ steps.Line, token string) {
 		return steps.LineOf(get("/v1/" + target)), ""
 	}
 	g.api.Follow(g.servers.Sequence) // learns the current IDs; a read has no use for the removal that it may return
-	for {
-		s := stepOf(g.api.Watch(), "")
-		line := steps.LineOf(s.Step)
-		if !line.Has("near") { // that order follows the coordinates, which change by themselves
-			return line.Without(modeParams...), s.Token
-		}
-	}
+	s := stepOf(g.api.Watch(), "")
+	return steps.LineOf(s.Step).Without(modeParams...), s.Token
 }
 
 func (g *generator) everyWay() spec.Step {

@@ -24,8 +24,8 @@ var volatile = []string{
 }
 
 func isVolatile(l steps.Line) bool {
-	isUnordered := l.Has("near") || l.Under("/v1/query/") && strings.HasSuffix(l.Path, "/execute")
-	return isUnordered || l.Under(volatile...)
+	isShuffled := l.Under("/v1/query/") && strings.HasSuffix(l.Path, "/execute")
+	return isShuffled || l.Under(volatile...)
 }
 
 // isNeutral reports whether a step must change nothing.
@@ -100,8 +100,9 @@ func (r *Run) checkNeutral(s spec.Step, take func() error) error {
 		if agent != agentAfter && showsAgent(line, got, want) {
 			continue
 		}
-		if err := difference(got, want); err != nil {
-			return breaks(invariant.NeutralStep, r.in(spec.Step{HTTP: line, At: at}, mismatch.As(err, "before the step")))
+		read := spec.Step{HTTP: line, At: at}
+		if err := difference(read, got, want); err != nil {
+			return breaks(invariant.NeutralStep, r.in(read, mismatch.As(err, "before the step")))
 		}
 	}
 	return nil
@@ -115,8 +116,8 @@ func showsAgent(line string, a, b steps.Response) bool {
 // varyingFields are the fields of responses that describe the moment or the way of the request.
 var varyingFields = []string{"Index", "LastContact", "KnownLeader", "ConsistencyLevel", "ResolvedByAgent", "AgentACLDownPolicy"}
 
-// difference returns how a response differs from another one, or nil. Errors need only have the same status.
-func difference(got, want steps.Response) error {
+// difference returns how a response to a read differs from another one, or nil. Errors need only have the same status.
+func difference(read spec.Step, got, want steps.Response) error {
 	if got.Status == want.Status && (got.Status >= http.StatusBadRequest || string(got.Body) == string(want.Body)) {
 		return nil
 	}
@@ -129,6 +130,9 @@ func difference(got, want steps.Response) error {
 		object, _ := v.(map[string]any)
 		for _, name := range varyingFields {
 			delete(object, name)
+		}
+		if list, _ := v.([]any); steps.LineOf(read).Has("near") { // coordinates change by themselves, and wake no query
+			slices.SortFunc(list, func(x, y any) int { return strings.Compare(jsondiff.Text(x), jsondiff.Text(y)) })
 		}
 	}
 	return jsondiff.Compare(a, b)

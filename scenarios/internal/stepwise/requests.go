@@ -29,7 +29,7 @@ type serverModel struct {
 }
 
 func newServerModel(s spec.Scenario, epoch time.Time) *serverModel {
-	f := apimodel.Features{ACLs: s.HasACLs(), Autopilot: true, Ports: !s.Upgrades()}
+	f := apimodel.Features{ACLs: s.HasACLs(), Autopilot: true, Ports: !s.Upgrades(), EmptyForms: !s.Upgrades()}
 	acl := apimodel.ACLSettings{KeyListPolicy: s.Agent.ACLKeyList, TokenTTL: cluster.TokenTTL}
 	return &serverModel{Sequence: apimodel.NewSequence(epoch, f, acl), features: f}
 }

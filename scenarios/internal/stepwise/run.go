@@ -34,6 +34,7 @@ type Run struct {
 	watchers []*watcher
 	recent   []string // the last reads, for survey
 
+	fresh     map[string]tasks // by agent: before the first step, if checksLeaks
 	records   []record
 	recovered time.Duration // recoveryTime after the last disruption
 }
@@ -73,7 +74,7 @@ func (r *Run) TakeAll() {
 		}
 	}
 	if err == nil && r.servers != nil && len(r.World.Violations()) == 0 {
-		err = inOrder(r.checkReplicas, r.checkCoordinates)
+		err = inOrder(r.checkReplicas, r.checkCoordinates, r.checkLeaks)
 	}
 	if err != nil {
 		broken := invariant.Step
@@ -90,7 +91,11 @@ func (r *Run) start() error {
 		r.StartAgent(name)
 	}
 	time.Sleep(startupTime)
-	return cmp.Or(r.outside.Start(), r.AwaitReady())
+	err := cmp.Or(r.outside.Start(), r.AwaitReady())
+	if r.checksLeaks() {
+		r.fresh = r.countTasks()
+	}
+	return err
 }
 
 // A violation is an error that breaks an invariant other than invariant.Step.

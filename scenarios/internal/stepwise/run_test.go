@@ -38,11 +38,17 @@ func TestLongEachCheckRejectsItsCanary(t *testing.T) {
 			"{dns: consul SOA, at: a1}"}, "3600 1 86400"},
 		"neutral step": {[]string{`{do: reload, file: x.hcl, body: 'http_config { block_endpoints = ["/v1/agent/version"] }'}`,
 			"{do: restart}"}, "then GET /v1/agent/version at s1: status 403"},
+		"nothing left running": {[]string{`{do: reload, file: x.hcl, body: 'check { name = "kept", ttl = "1h" }'}`},
+			"goroutines of s1 in check."},
 		"same answer":   {[]string{"{http: GET /v1/agent/self, at: all}"}, "as at the leader"},
 		"watcher wakes": {[]string{"{watch: '/v1/kv/a?wait=1s'}", "{wait: 2s}"}, "returned early"},
 	} {
 		t.Run(invariant, func(t *testing.T) {
-			s := parse(t, header+strings.Join(append(c.steps, "{wait: 1s}"), "\n  - "))
+			all := c.steps
+			if invariant != "nothing left running" { // that is checked after the last step
+				all = append(all, "{wait: 1s}")
+			}
+			s := parse(t, header+strings.Join(all, "\n  - "))
 			r, err := runner.Run(t.Context(), testsim.Binary(t), runner.Order{Scenario: s, Seed: 1}, launch.Perturb{}, runner.Listener{})
 			if err != nil {
 				t.Fatal(err)

@@ -66,7 +66,7 @@ func (w *watcher) run(world *sim.World, done chan<- struct{}) {
 		s, call := w.read.Step, time.Now()
 		s.HTTP = steps.LineOf(s).With(position(w.last), "wait="+watchTime.String()).String()
 		next := w.conn.Send(s)
-		if position(next) == position(w.last) && difference(next, w.last) == nil && time.Since(call) < watchTime {
+		if position(next) == position(w.last) && difference(s, next, w.last) == nil && time.Since(call) < watchTime {
 			w.needless, w.returned = w.needless+1, world.Now()
 		} else if position(next) == "" {
 			w.returned = world.Now()
@@ -128,7 +128,7 @@ func (r *Run) checkWatcher(w *watcher) error {
 		if wrongRead != nil || w.done == nil || w.returned < r.recovered && !w.running() {
 			return nil
 		}
-		return mismatch.In(mismatch.As(difference(w.last, current), "in a new read"), "in the last response of its blocking query")
+		return mismatch.In(mismatch.As(difference(w.read.Step, w.last, current), "in a new read"), "in the last response of its blocking query")
 	})
 	switch {
 	case wrongRead != nil:

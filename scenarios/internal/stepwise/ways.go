@@ -70,10 +70,10 @@ func (r *Run) askEveryWay(first step) error {
 		}
 		err := r.Eventually(limit, func() error {
 			got := r.Send(way)
-			if difference(got, want) != nil {
+			if difference(s, got, want) != nil {
 				want = r.Send(s)
 			}
-			return mismatch.As(difference(got, want), "at the leader")
+			return mismatch.As(difference(s, got, want), "at the leader")
 		})
 		if err != nil {
 			return breaks(invariant.SameAnswer, r.in(way, err))

@@ -74,6 +74,16 @@ func (a *Agent) forgetFailures(id string, at time.Duration) {
 	a.Checks[id] = c
 }
 
+// HasFailureLimit reports whether one of the checks of a service can cause its removal.
+func (r Registry) HasFailureLimit(service string) bool {
+	for _, c := range r.Checks {
+		if c.ServiceID == service && c.spec.failureLimit() > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // mayRemove reports whether the agent may have removed a service by a time.
 func (a *Agent) mayRemove(service string, at time.Duration) bool {
 	for _, c := range a.Checks {

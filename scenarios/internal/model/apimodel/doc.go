@@ -34,12 +34,14 @@
 //
 // # Requirements on a response
 //
-//   - Status and body equal the model's in every field. A missing field equals an empty one, and an error must contain
-//     the model's text.
+//   - Status and body equal the model's in every field. An error must contain the model's text. A missing field equals
+//     an empty one, except where clients rely on the form (empty.go).
 //   - X-Consul-Results-Filtered-By-ACLs is set exactly if a row was hidden. In a list that also has the objects of other
 //     clients, it may be set for those too.
 //   - The result has not changed since X-Consul-Index, or since tombstones were last reaped. For an existing key, key
-//     prefix, node or service, that index is exactly the index of the last change or restore. Reads with near are exempt.
+//     prefix, node or service, that index is exactly the index of the last change or restore. The order of a read with
+//     near may change without it.
+//   - The instances of a prepared query are sorted by their distance from near or Near. Otherwise their order is free.
 //   - During faults, a stale or default read may show any earlier state. Without faults, a stale read and an agent's
 //     cached permissions may be at most token_ttl plus 4 s old.
 //   - During faults, any status other than 200, 400, 403, 404, 409 and 413 is an unknown outcome, since Consul's API uses

@@ -1,6 +1,7 @@
 package apimodel
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -59,7 +60,7 @@ func (o *observation) diff(r response) error {
 		return mismatch.Got("the status is %d with %s", o.Status, show(o.body)).Want("%d with %s", r.status, show(want))
 	}
 	if o.matchesBody(r) {
-		return mismatch.Got("%s is %t", filteredHeader, o.filtered).Want("%t", r.filtered)
+		return cmp.Or(checkDistances(o.Body, r.distances), mismatch.Got("%s is %t", filteredHeader, o.filtered).Want("%t", r.filtered))
 	}
 	gotValue, isJSON := jsondiff.Parse([]byte(o.body))
 	wantValue, _ := jsondiff.Parse([]byte(want))

@@ -11,9 +11,10 @@ import (
 
 // Features selects the optional parts of the API that a [Generator] uses.
 type Features struct {
-	ACLs      bool
-	Autopilot bool // set only if the autopilot configuration is the default and no other client changes it
-	Ports     bool // services may have named ports, whose default releases up to 0.9.0 ignore
+	ACLs       bool
+	Autopilot  bool // set only if the autopilot configuration is the default and no other client changes it
+	Ports      bool // services may have named ports, whose default releases up to 0.9.0 ignore
+	EmptyForms bool // see History.EmptyForms
 }
 
 // A Generator generates the requests of all clients of one history. It is not safe for concurrent use.

@@ -265,7 +265,9 @@ func (g *Generator) writeQuery() request {
 }
 
 func (g *Generator) executeQuery() request {
-	return queryExecute{name: pick(g, g.id("query"), g.queryName()), explain: g.oneIn(3), limitOne: g.oneIn(4)}
+	return queryExecute{
+		name: pick(g, g.id("query"), g.queryName()), explain: g.oneIn(3), limitOne: g.oneIn(4), near: rarely(g, 3, g.nodeName(), ""),
+	}
 }
 
 func (g *Generator) autopilot() request {

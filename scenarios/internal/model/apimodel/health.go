@@ -116,7 +116,8 @@ func hasTag(tags []string, tag string) bool {
 func (r catalogRead) apply(s *step) response {
 	resp := r.read(s)
 	if r.near != "" {
-		resp.indexed = false // new coordinates change the order, but do not wake a blocking query
+		r.near = ""
+		resp.content = r.read(s).bodies
 	}
 	return resp
 }
@@ -235,16 +236,18 @@ type withServices[Services any] struct {
 
 // nearestFirst sorts items by the distance of their nodes from a node, if one is given.
 func nearestFirst[Item any](s state, from string, items []Item, nodeOf func(Item) string) []Item {
-	distance := func(i Item) float64 {
-		a, b := s.coordinates[fold(from)], s.coordinates[fold(nodeOf(i))]
-		switch {
-		case from == "" || sameName(from, nodeOf(i)):
-			return 0
-		case a.Node == "" || b.Node == "":
-			return math.Inf(1)
-		}
-		return math.Abs(a.Coord.Vec[0] - b.Coord.Vec[0]) // all nodes lie on one axis
-	}
-	slices.SortStableFunc(items, func(a, b Item) int { return cmp.Compare(distance(a), distance(b)) })
+	slices.SortStableFunc(items, func(a, b Item) int { return cmp.Compare(s.distance(from, nodeOf(a)), s.distance(from, nodeOf(b))) })
 	return items
+}
+
+// distance returns the distance between two nodes, or 0 if the first is "".
+func (s state) distance(from, to string) float64 {
+	a, b := s.coordinates[fold(from)], s.coordinates[fold(to)]
+	switch {
+	case from == "" || sameName(from, to):
+		return 0
+	case a.Node == "" || b.Node == "":
+		return math.Inf(1)
+	}
+	return math.Abs(a.Coord.Vec[0] - b.Coord.Vec[0]) // all nodes lie on one axis
 }

@@ -184,6 +184,8 @@ type History struct {
 	Clocks Clocks
 
 	ACL ACLSettings
+	// EmptyForms says that all agents run the current release, so that empty values must have the forms in empty.go.
+	EmptyForms bool
 
 	// Disturbed are the periods in which requests may fail or be slow, and default reads may be stale.
 	Disturbed []Span

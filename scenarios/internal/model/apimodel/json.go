@@ -11,15 +11,17 @@ import (
 )
 
 // canonical returns JSON with sorted keys, normalized by prune. Other text is returned as is.
-func canonical(text []byte) string { return message{}.canonical(text) }
-
-// canonical returns the canonical form of the part of a response that the model describes: it drops m.ignored and,
-// if m.shared is set, the objects of other clients.
-func (m message) canonical(text []byte) string {
+func canonical(text []byte) string {
 	v, isJSON := jsondiff.Parse(text)
 	if !isJSON {
 		return string(text)
 	}
+	return message{}.canonical(v)
+}
+
+// canonical returns the canonical form of the part of a response that the model describes: it drops m.ignored and,
+// if m.shared is set, the objects of other clients. It modifies v.
+func (m message) canonical(v any) string {
 	switch top := v.(type) {
 	case map[string]any:
 		for key := range top {

@@ -1,10 +1,15 @@
 package apimodel
 
 import (
+	"cmp"
+	"encoding/json"
+	"math"
 	"net/http"
 	"regexp"
 	"slices"
 	"strings"
+
+	"tribune/scenarios/internal/mismatch"
 )
 
 type query struct {
@@ -127,15 +132,19 @@ func (r queryRead) apply(s *step) response {
 type queryExecute struct {
 	name     string
 	explain  bool
-	limitOne bool // send limit=1
+	limitOne bool   // send limit=1
+	near     string // overrides the query's Near
 }
 
 func (e queryExecute) encode() message {
 	m := get("/v1/query/"+e.name+"/execute", nil)
-	if e.explain {
+	switch {
+	case e.explain:
 		m.path = "/v1/query/" + e.name + "/explain"
-	} else if e.limitOne {
-		m.query = params("limit", "1")
+	case e.limitOne:
+		m.query = params("near", e.near, "limit", "1")
+	default:
+		m.query = params("near", e.near)
 	}
 	m.ignored = metaFields
 	return m
@@ -143,7 +152,7 @@ func (e queryExecute) encode() message {
 
 type queryResult struct {
 	Service, Datacenter string
-	Nodes               []instance // in any order; see unorderedFields
+	Nodes               []instance // see unorderedFields and response.distances
 	DNS                 struct{ TTL string }
 }
 
@@ -161,14 +170,44 @@ func (e queryExecute) apply(s *step) response {
 	found := slices.DeleteFunc(s.instances(q.Service.Service), func(i instance) bool { return !q.Service.selects(i) })
 	found = visible(s, found)
 	result := queryResult{Service: q.Service.Service, Datacenter: datacenter, Nodes: found, DNS: q.DNS}
+	distances, least := map[string]float64{}, math.Inf(1)
+	for _, i := range found {
+		d := s.distance(cmp.Or(e.near, q.Service.Near), i.Node.Node)
+		distances[fold(i.Node.Node)] = d
+		least = min(least, d)
+	}
 	if !e.limitOne || len(found) == 0 {
-		return ok(result)
+		r := ok(result)
+		r.distances = distances
+		return r
 	}
 	r := response{status: http.StatusOK}
 	for result.Nodes = range slices.Chunk(found, 1) {
-		r.bodies = append(r.bodies, marshal(result))
+		if distances[fold(result.Nodes[0].Node.Node)] == least {
+			r.bodies = append(r.bodies, marshal(result))
+		}
 	}
 	return r
+}
+
+// checkDistances returns an error unless the instances in the result of a query are sorted by distance. Ties are shuffled.
+func checkDistances(body []byte, distances map[string]float64) error {
+	if len(distances) < 2 {
+		return nil
+	}
+	var result struct {
+		Nodes []struct{ Node struct{ Node string } }
+	}
+	if err := json.Unmarshal(body, &result); err != nil {
+		return err
+	}
+	for i := 1; i < len(result.Nodes); i++ {
+		first, second := result.Nodes[i-1].Node.Node, result.Nodes[i].Node.Node
+		if distances[fold(first)] > distances[fold(second)] {
+			return mismatch.Got("an instance on %s comes before one on %s", first, second).Want("the nearer one first")
+		}
+	}
+	return nil
 }
 
 // findQuery returns the query for an ID or a name, or the zero query.

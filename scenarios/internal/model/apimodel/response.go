@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"tribune/scenarios/internal/jsondiff"
 	"tribune/scenarios/internal/mismatch"
 )
 
@@ -52,7 +53,7 @@ func (c *checker) observe(op Op, faultFree bool) *observation {
 		o.definite = false
 	}
 	if o.definite && !(o.message.statusOnly && o.Status == http.StatusOK) {
-		o.body = o.message.canonical(o.Body)
+		c.readBody(o)
 	}
 	switch o.request.(type) {
 	case stateless, protected, authorizeRead, coordinate, unprintable:
@@ -64,11 +65,27 @@ func (c *checker) observe(op Op, faultFree bool) *observation {
 	return o
 }
 
+// readBody sets o.body. It first checks the forms of empty values, which the canonical form does not tell apart.
+func (c *checker) readBody(o *observation) {
+	v, isJSON := jsondiff.Parse(o.Body)
+	if !isJSON {
+		o.body = string(o.Body)
+		return
+	}
+	if c.EmptyForms && o.Status == http.StatusOK {
+		if err := o.message.checkEmptyForms(v); err != nil {
+			c.report(Responses, mismatch.In(err, "in the response to %s %s", o.message.method, o.message.path))
+		}
+	}
+	o.body = o.message.canonical(v)
+}
+
 // matches reports whether the operation got the response r, apart from its index.
 func (o *observation) matches(r response) bool {
 	// In a shared list, the hidden rows may be those of other clients.
 	mayHide := o.message.shared && o.caller != caller{} && o.caller != anonymous
-	return o.Status == r.status && (o.filtered == r.filtered || o.filtered && mayHide) && o.matchesBody(r)
+	return o.Status == r.status && (o.filtered == r.filtered || o.filtered && mayHide) && o.matchesBody(r) &&
+		checkDistances(o.Body, r.distances) == nil
 }
 
 func (o *observation) matchesBody(r response) bool {
@@ -84,7 +101,11 @@ func (o *observation) matchesBody(r response) bool {
 	return has(r.text) || slices.ContainsFunc(r.otherTexts, has)
 }
 
+// equal reports whether two responses to one request show the same result.
 func (r response) equal(other response) bool {
+	if r.content != nil {
+		r.bodies, other.bodies = r.content, other.content
+	}
 	return r.status == other.status && r.text == other.text && slices.EqualFunc(r.bodies, other.bodies,
 		func(a, b []byte) bool { return bytes.Equal(a, b) || canonical(a) == canonical(b) })
 }

@@ -28,8 +28,9 @@ const commitError = 100 * time.Millisecond
 
 // NewSequence returns the model of an empty cluster, whose clocks show epoch at time 0.
 func NewSequence(epoch time.Time, f Features, acl ACLSettings) *Sequence {
+	h := History{End: math.MaxInt64, Clocks: Clocks{Epoch: epoch, Slowest: 1, Fastest: 1}, ACL: acl, EmptyForms: f.EmptyForms}
 	q := &Sequence{
-		c:     newChecker(History{End: math.MaxInt64, Clocks: Clocks{Epoch: epoch, Slowest: 1, Fastest: 1}, ACL: acl}),
+		c:     newChecker(h),
 		fixed: map[string]request{}, writes: map[string][]*observation{}, renewed: map[string]Span{},
 		listed: map[string]response{},
 	}

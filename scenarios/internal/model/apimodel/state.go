@@ -76,6 +76,12 @@ type response struct {
 	bodies [][]byte // in JSON; any of them is correct
 	text   string   // if bodies is nil: the exact body, or a substring of it for an error
 
+	// content, if not nil, is a body without the order that coordinates give it. A change of that order alone need not
+	// raise the index, or wake a blocking query.
+	content [][]byte
+	// distances, if not nil, are those of the nodes by which the instances of a prepared query must be sorted, by lower-cased name.
+	distances map[string]float64
+
 	otherTexts []string // substrings that an error may have instead of text
 	filtered   bool     // the response says that ACLs have hidden a row
 

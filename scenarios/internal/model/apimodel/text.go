@@ -208,7 +208,7 @@ func (m message) parseQuery(id, action string) request {
 	case action == "":
 		return queryRead{id}
 	}
-	return queryExecute{id, action == "explain", m.query.Has("limit")}
+	return queryExecute{id, action == "explain", m.query.Has("limit"), m.query.Get("near")}
 }
 
 // isBuiltIn reports whether the end of a path names a token or policy that every cluster has, and the model has not.

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -38,9 +39,10 @@ type Question struct {
 
 	name         string
 	qtype, class uint16
-	size         uint16 // the UDP size of EDNS; 0: no EDNS
-	version      uint8  // of EDNS
-	subnet       bool   // with an EDNS Client Subnet
+	size         uint16  // the UDP size of EDNS; 0: no EDNS
+	version      uint8   // of EDNS
+	subnet       bool    // with an EDNS Client Subnet
+	trouble      Trouble // of the recursor Working, until the question is answered
 
 	kind      kind
 	domain    string
@@ -80,6 +82,9 @@ func (z *Zone) NewQuestion(rng *rand.Rand, s Settings) Question {
 		ip:     pick(rng, z.addresses...),
 	}
 	z.name(rng, s, &q)
+	if slices.Contains(s.Recursors, Working) {
+		q.trouble = z.nextTrouble(rng)
+	}
 	if oneIn(3) { // as resolvers do against spoofing
 		q.name = strings.Map(func(c rune) rune { return pick(rng, unicode.ToLower(c), unicode.ToUpper(c)) }, q.name)
 	}

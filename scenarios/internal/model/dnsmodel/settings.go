@@ -4,11 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"strings"
 	"time"
-
-	"github.com/miekg/dns"
 
 	"tribune/scenarios/internal/model/aclmodel"
 )
@@ -26,15 +23,16 @@ type Answers struct {
 	NodeTTL            seconds            `json:"node_ttl,omitempty"`
 	ServiceTTL         map[string]seconds `json:"service_ttl,omitempty"`
 	SOA                `json:"soa"`
-	AllowStale         bool   `json:"allow_stale"`
-	OnlyPassing        bool   `json:"only_passing,omitempty"`
-	SeveralTags        bool   `json:"several_tags,omitempty"`
-	NodeMetaTXT        bool   `json:"enable_additional_node_meta_txt"`
-	EnableTruncate     bool   `json:"enable_truncate,omitempty"`
-	DisableCompression bool   `json:"disable_compression,omitempty"`
-	UDPAnswerLimit     int    `json:"udp_answer_limit"`
-	ARecordLimit       int    `json:"a_record_limit,omitempty"`
-	RecursorStrategy   string `json:"recursor_strategy"`
+	AllowStale         bool    `json:"allow_stale"`
+	OnlyPassing        bool    `json:"only_passing,omitempty"`
+	SeveralTags        bool    `json:"several_tags,omitempty"`
+	NodeMetaTXT        bool    `json:"enable_additional_node_meta_txt"`
+	EnableTruncate     bool    `json:"enable_truncate,omitempty"`
+	DisableCompression bool    `json:"disable_compression,omitempty"`
+	UDPAnswerLimit     int     `json:"udp_answer_limit"`
+	ARecordLimit       int     `json:"a_record_limit,omitempty"`
+	RecursorStrategy   string  `json:"recursor_strategy"`
+	RecursorTimeout    seconds `json:"recursor_timeout,omitempty"`
 }
 
 // SOA has the times of the SOA record, in seconds.
@@ -76,14 +74,15 @@ func NewSettings(rng *rand.Rand, agent int) Settings {
 	coin := func() bool { return rng.IntN(2) == 0 }
 	s := Settings{
 		Domain: "consul.", AltDomain: pick(rng, "", "alt.consul.", "discovery.test."),
-		Recursors: pick(rng, nil, nil, []Recursor{Working}, []Recursor{Failing, Working}, []Recursor{Failing}),
+		Recursors: pick(rng, nil, nil, []Recursor{Working}, []Recursor{Working}, []Recursor{Failing, Working}, []Recursor{Failing},
+			[]Recursor{Working, Spare}),
 		Answers: Answers{
 			NodeTTL: pick[seconds](rng, 0, 7, 7), ServiceTTL: map[string]seconds{},
 			SOA:        SOA{100 + rng.Uint32N(9), 200 + rng.Uint32N(9), 300 + rng.Uint32N(9), rng.Uint32N(4)},
 			AllowStale: coin(), OnlyPassing: coin(), SeveralTags: coin(), NodeMetaTXT: rng.IntN(3) > 0,
 			EnableTruncate: coin(), DisableCompression: coin(),
 			UDPAnswerLimit: pick(rng, 0, 1, 2, 3), ARecordLimit: pick(rng, 0, 1, 2),
-			RecursorStrategy: pick(rng, "sequential", "random"),
+			RecursorStrategy: pick(rng, "sequential", "random"), RecursorTimeout: pick[seconds](rng, 0, 1),
 		},
 	}
 	if s.AltDomain != "" && coin() {
@@ -144,51 +143,4 @@ func (z *Zone) NewRules(rng *rand.Rand) aclmodel.Rules {
 	maybe("service", true, "zdb")
 	maybe("service", false, z.services...)
 	return rules
-}
-
-// A Recursor is the address of a simulated upstream server on the agent's machine.
-type Recursor string
-
-// The recursors.
-const (
-	Working Recursor = "127.0.0.1:5301" // knows only externalHost
-	Failing Recursor = "127.0.0.1:5302" // responds with SERVFAIL
-)
-
-const (
-	externalHost = "db.example.com."
-	missingHost  = "gone.example.com."
-	upstreamTTL  = 300
-)
-
-// upstreamAddresses returns the addresses of externalHost. There are more than udp_answer_limit allows of instances.
-func upstreamAddresses(qtype uint16) []string {
-	switch qtype {
-	case dns.TypeA:
-		return []string{"192.0.2.1", "192.0.2.2", "192.0.2.3", "192.0.2.4"}
-	case dns.TypeAAAA:
-		return []string{"2001:db8::1"}
-	}
-	return nil
-}
-
-// Respond returns the recursor's response to a query.
-func (r Recursor) Respond(query *dns.Msg) *dns.Msg {
-	m, q := new(dns.Msg).SetReply(query), query.Question[0]
-	switch {
-	case r == Failing:
-		m.Rcode = dns.RcodeServerFailure
-	case !strings.EqualFold(q.Name, externalHost):
-		m.Rcode = dns.RcodeNameError
-	default:
-		h := dns.RR_Header{Name: q.Name, Rrtype: q.Qtype, Class: dns.ClassINET, Ttl: upstreamTTL}
-		for _, address := range upstreamAddresses(q.Qtype) {
-			if q.Qtype == dns.TypeA {
-				m.Answer = append(m.Answer, &dns.A{Hdr: h, A: net.ParseIP(address)})
-			} else {
-				m.Answer = append(m.Answer, &dns.AAAA{Hdr: h, AAAA: net.ParseIP(address)})
-			}
-		}
-	}
-	return m
 }

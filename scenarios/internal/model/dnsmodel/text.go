@@ -15,7 +15,8 @@ import (
 
 // This file converts questions and writes to and from the text of a scenario's steps.
 
-// String returns the question as the arguments of dig, except that EDNS is off unless there is +bufsize.
+// String returns the question as the arguments of dig, except that EDNS is off unless there is +bufsize, and that
+// dig has no TroubleOption.
 func (q Question) String() string {
 	words := []string{q.name, dns.TypeToString[q.qtype]}
 	add := func(needed bool, word string) {
@@ -28,10 +29,14 @@ func (q Question) String() string {
 	add(q.size > 0, fmt.Sprint("+bufsize=", q.size))
 	add(q.version > 0, fmt.Sprint("+edns=", q.version))
 	add(q.size > 0 && q.subnet, subnetOption)
+	add(q.trouble != "", TroubleOption+string(q.trouble))
 	return strings.Join(words, " ")
 }
 
 const subnetOption = "+subnet=192.0.2.0/24"
+
+// TroubleOption, followed by a Trouble, is the word in a question that makes the recursor Working misbehave.
+const TroubleOption = "+recursor="
 
 // ParseQuestion is the inverse of [Question.String], for an agent with these settings. The type A may be omitted.
 func ParseQuestion(text string, s Settings) (Question, error) {
@@ -44,11 +49,14 @@ func ParseQuestion(text string, s Settings) (Question, error) {
 		return q, fmt.Errorf("%q is no domain name", words[0])
 	}
 	for _, word := range words[1:] {
+		trouble, namesTrouble := strings.CutPrefix(word, TroubleOption)
 		switch qtype := dns.StringToType[strings.ToUpper(word)]; {
 		case qtype != 0:
 			q.qtype = qtype
 		case word == "+tcp":
 			q.TCP = true
+		case namesTrouble && slices.Contains(troubles(), Trouble(trouble)):
+			q.trouble = Trouble(trouble)
 		case word == subnetOption:
 			q.subnet = true
 		case !scans(word, "CLASS%d", &q.class) && !scans(word, "+bufsize=%d", &q.size) && !scans(word, "+edns=%d", &q.version):

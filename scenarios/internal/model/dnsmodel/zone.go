@@ -5,7 +5,7 @@
 // own. Each is written once and never changed. So a repeated or late write does no harm, and whatever a server knows
 // of a zone, however stale, is a prefix of its writes.
 //
-//   - zone.go: zones; settings.go: the settings and the token of the agent, and its recursors.
+//   - zone.go: zones; settings.go: the settings and the token of the agent; recursor.go: its recursors.
 //   - question.go: random questions; text.go: their text, and its meaning.
 //   - answer.go: the possible responses to a question; check.go: their comparison with a response.
 package dnsmodel
@@ -90,6 +90,8 @@ type Zone struct {
 	id        string
 	services  []string
 	addresses []netip.Addr
+	isHosted  bool    // half of its addresses are external host names
+	trouble   Trouble // at the last question
 }
 
 // zoneID returns the part that the names of an agent's nth zone have in common.
@@ -106,7 +108,7 @@ func pick[T any](rng *rand.Rand, values ...T) T { return values[rng.IntN(len(val
 // NewZone returns the nth zone of the agent with a number below 256. The names of its nodes begin with prefix.
 func NewZone(rng *rand.Rand, prefix string, agent, n int) *Zone {
 	id := zoneID(agent, n)
-	z := &Zone{id: id, services: serviceNames(id)}
+	z := &Zone{id: id, services: serviceNames(id), isHosted: rng.IntN(3) == 0}
 	for _, suffix := range []string{"a", "B", "c.d", "e+f"} { // the last is no host name
 		z.Nodes = append(z.Nodes, prefix+"-"+id+"-"+suffix)
 	}
@@ -140,6 +142,9 @@ func (z *Zone) ip(rng *rand.Rand, family int) string {
 // address returns an IP address or a host name. Host names of nodes may form chains and loops, but no chain is long
 // enough to reach an agent's limit.
 func (z *Zone) address(rng *rand.Rand) string {
+	if z.isHosted && rng.IntN(2) == 0 {
+		return pick(rng, externalHost, externalHost, missingHost)
+	}
 	v4, v6 := z.ip(rng, 0), z.ip(rng, 1)
 	return pick(rng, v4, v4, v4, v4, v6, v6, pick(rng, externalHost, missingHost), pick(rng, z.Nodes[:3]...)+nodeSuffix)
 }

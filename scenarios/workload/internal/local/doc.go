@@ -12,6 +12,7 @@
 // Each process of the agent gets random domains, recursors and dns_config settings. The client registers nodes,
 // instances, checks and prepared queries. It asks about them with every form of name and all common types, over UDP,
 // EDNS and TCP. With ACLs and one datacenter, it also sets dns tokens with random rules, and an unknown token.
+// For some questions in a row, a recursor is slow, fails, refuses, is silent or is down.
 //
 // During faults SERVFAIL is allowed. Any other response must reflect the writes that were acknowledged:
 //

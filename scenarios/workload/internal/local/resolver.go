@@ -218,7 +218,7 @@ func (r *Resolver) ask() error {
 	q := r.zone.NewQuestion(r.rng, settings)
 	var response []byte
 	var err error
-	if !r.do(func() { response, err = dnsclient.Exchange(r.agent.Host().Network(), q, settings.Recursors) }) {
+	if !r.do(func() { response, err = dnsclient.Exchange(r.agent.Host().Network(), q, settings) }) {
 		return nil
 	}
 	calm, faults := r.calmSince(call), r.FaultLog().Faults
