@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -389,4 +390,27 @@ func TestDockerResolverIsNotTheServerItself(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestQueryThatComesBackGoesToNextRecursor(t *testing.T) {
+	onPort53 := func(c *dns.Config) { c.Bind = []string{"0.0.0.0:53", serverAddr.String()} }
+	inWorld(t, manyInstances(1), onPort53, func(w *world) {
+		var queries atomic.Int64
+		w.recursor("10.0.5.1", func(q *miekg.Msg) *miekg.Msg {
+			queries.Add(1)
+			return new(miekg.Msg).SetRcode(q, miekg.RcodeNameError)
+		})
+		s := dns.DefaultSettings()
+		s.Recursors = []string{"127.0.0.11", "10.0.5.1"} // without Docker, the first is the server itself
+		if err := w.server.Apply(s); err != nil {
+			w.Fatal(err)
+		}
+		for _, tcp := range []bool{false, true} {
+			m, _ := w.exchange(query("example.com", miekg.TypeA), tcp)
+			if n := queries.Swap(0); m.Rcode != miekg.RcodeNameError || n != 1 {
+				w.Errorf("A example.com, TCP %t = %s after %d queries to the second recursor, want NXDOMAIN after 1",
+					tcp, miekg.RcodeToString[m.Rcode], n)
+			}
+		}
+	})
 }
