@@ -6,7 +6,8 @@ import "tribune/linearizability/property"
 func Invariants() []property.Invariant {
 	return []property.Invariant{
 		electionSafety, votesOfMajority, oneVotePerTerm, monotonicVote, monotonicTerm, monotonicCommitIndex,
-		monotonicAppliedIndex, logCoversAppliedState, leaderStoresFirst, stateMachineSafety, leaderCompleteness,
+		monotonicAppliedIndex, logCoversAppliedState, leaderStoresFirst, majorityStoresFirst, stateMachineSafety,
+		leaderCompleteness,
 	}
 }
 
@@ -55,6 +56,11 @@ var (
 		Name:        "leader stores first",
 		Requirement: "a leader commits no entry before it has stored that entry itself",
 		Source:      "docs/agent-reference.md",
+	}
+	majorityStoresFirst = property.Invariant{
+		Name:        "majority stores first",
+		Requirement: "a leader commits no entry before a majority of the voters has stored it",
+		Source:      "Ongaro and Ousterhout 2014, section 5.3",
 	}
 	stateMachineSafety = property.Invariant{
 		Name:        "state machine safety",

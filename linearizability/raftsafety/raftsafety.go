@@ -80,6 +80,7 @@ type incarnation struct {
 	committed uint64
 	applied   uint64
 	led       leadership // of the last term in which it was leader
+	quorum    quorum     // with which it last led
 	shortLogs int        // number of observations in a row with a log that ends before the applied index
 	// deferred are checks that wait until the log can be read.
 	deferred []func(current Observation)
@@ -112,6 +113,9 @@ func (m *Monitor) Observe(all []Observation) (elected []Observation) {
 			}
 			inc = &incarnation{number: o.Life}
 			m.incarnations[o.Server] = inc
+		}
+		if o.Leader {
+			m.checkStoredByMajority(inc, o, all)
 		}
 		m.checkIndexes(inc, o)
 		m.checkPersistence(o)

@@ -25,7 +25,8 @@ func (m *Monitor) isCatchingUp(server string, end uint64) bool {
 	if now := c.World.Now(); b.IsDue(now) {
 		// A leader dials its followers, so responses to the requests that this server forwards are on other streams.
 		streams := c.World.Node(server).Stack().Received(faults.Ports()["server"], m.servers)
-		b.Add(liveness.Sample{At: now, End: end, Goal: m.goal(), Received: growth(b.streams, streams)})
+		link := m.views.tolerance.LinkTo(server, m.servers, c.World.Net().Impairments())
+		b.Add(liveness.Sample{At: now, End: end, Goal: m.goal(), Received: growth(b.streams, streams), Link: link})
 		b.streams = streams
 	}
 	return b.Shrinks()

@@ -220,6 +220,16 @@ func raftCanaries(w *sim.World) map[string]func() {
 			}
 		}
 	}
+	all["majority stores first"] = func() {
+		monitor := raftsafety.New(w)
+		for _, index := range []uint64{3, 4} {
+			leader := state(1, asLeader(func(o *raftsafety.Observation) {
+				o.Voters = []string{"id1", "id2"}
+				o.Last, o.End, o.Committed = index, index, index
+			}))
+			monitor.Observe([]raftsafety.Observation{leader, state(2, noChange)})
+		}
+	}
 	return all
 }
 

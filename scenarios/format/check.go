@@ -181,6 +181,9 @@ func (c *checker) workload() {
 		c.fail("workload.mix", "workload.mix: all weights are zero")
 	}
 	c.probability("workload.twice", w.Twice)
+	if d := w.BurstEvery.Duration; d < 0 || d > time.Minute {
+		c.fail("workload.burst_every", "workload.burst_every: %v is not between 0 and 1m", d)
+	}
 	const maxValueSize = 512 << 10 // the default of the agents' limits.kv_max_value_size
 	c.between("workload.value_size", w.ValueSize, 0, maxValueSize)
 }

@@ -63,6 +63,7 @@ func anyScenario(t *rapid.T) spec.Scenario {
 	w.Mix = rapid.MapOfN(rapid.SampledFrom([]string{"get", "put", "cas", "delete", "delete-cas"}),
 		rapid.IntRange(1, 50), 1, 5).Draw(t, "mix")
 	w.Twice = float64(number("twice", 0, 2)) / 10
+	duration("burst every", &w.BurstEvery, 0, time.Second)
 	w.Stick = rapid.Bool().Draw(t, "stick")
 	duration("timeout", &w.Timeout, time.Second, 9*time.Second)
 	duration("lock-delay", &w.LockDelay, 0, 15*time.Second)

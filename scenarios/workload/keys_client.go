@@ -29,9 +29,13 @@ func (c *kvClient) run(ctx context.Context) {
 	mean := float64(len(k.nodes)) / k.Plan.Scenario.Workload.Rate * float64(time.Second)
 	var requests sync.WaitGroup
 	defer requests.Wait()
+	period := k.Plan.Scenario.Workload.BurstEvery.Duration
+	var steady time.Duration // when the last operation was due, without bursts
 	for {
+		last := steady
 		// Uniformly distributed around the mean, so that clients do not run in lockstep.
-		base.Sleep(ctx, time.Duration((0.5+client.Rand.Float64())*mean))
+		steady += time.Duration((0.5 + client.Rand.Float64()) * mean)
+		base.Sleep(ctx, inBursts(steady, period)-inBursts(last, period))
 		if ctx.Err() != nil {
 			return
 		}
@@ -41,6 +45,15 @@ func (c *kvClient) run(ctx context.Context) {
 			requests.Go(func() { c.operate(ctx, endpoint, o) })
 		}
 	}
+}
+
+// inBursts moves a time into the first eighth of its period. All clients start together, so their bursts coincide.
+func inBursts(at, period time.Duration) time.Duration {
+	const compression = 8
+	if period == 0 {
+		return at
+	}
+	return at.Truncate(period) + at%period/compression
 }
 
 // nextEndpoint chooses the agent of a request. Taking them in turn leaves none without requests during a fault.

@@ -147,3 +147,17 @@ func TestThrottleSendsRequestsThatOnlyTravel(t *testing.T) {
 		}
 	}
 }
+
+func TestInBursts(t *testing.T) {
+	const ms = time.Millisecond
+	for _, c := range []struct{ at, period, want time.Duration }{
+		{1800 * ms, 0, 1800 * ms},
+		{800 * ms, time.Second, 100 * ms},
+		{1000 * ms, time.Second, 1000 * ms},
+		{1800 * ms, time.Second, 1100 * ms},
+	} {
+		if got := inBursts(c.at, c.period); got != c.want {
+			t.Errorf("inBursts(%v, %v) = %v, want %v", c.at, c.period, got, c.want)
+		}
+	}
+}

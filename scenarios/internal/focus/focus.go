@@ -80,6 +80,7 @@ func All() []Focus {
 		{"addresses", "agents change or swap their addresses, and another cluster inherits one or is joined", addresses},
 		{"machines", "agents change their disk, name or role, are replaced, lack descriptors, or return alone", machines},
 		{repeatsName, "an operator repeats an action while the leader's links or disk are degraded", repeats},
+		{aclDisabledName, "events and certificates at a client agent without acl.enabled, which restarts and loses all servers", aclDisabled},
 	}
 }
 

@@ -202,7 +202,4 @@ func (m mixer) addSettings() {
 	if draw(leaves) || onlyWayBack {
 		m.try(func() { m.Agent.RejoinAfterLeave = true })
 	}
-	if m.Topology.Agents >= 2 && m.oneIn(3) { // the focus may need a client agent that does enforce ACLs
-		m.try(func() { m.Agent.ACLDisabledAgent = true })
-	}
 }

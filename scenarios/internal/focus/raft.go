@@ -130,6 +130,9 @@ func power(s *storm) {
 	}
 	s.smallLog(60)
 	s.clients(spec.Fuzzers, 1)
+	if s.oneIn(2) {
+		s.bursts()
+	}
 	cut := func(s *storm) {
 		s.inject(s.fault("power", pick(s, majority, all)), s.between(200*ms, 2*second))
 		s.wait(second)
@@ -140,7 +143,8 @@ func power(s *storm) {
 			s.wait(second)
 		}
 	}
-	s.play(2*second, cut, cut, isolateLeader, failBehindFollower, cutAt("log-write", "log-written", "log-sync", "log-synced"),
+	s.play(2*second, cut, cut, isolateLeader, failBehindFollower, outpaceFollowers,
+		cutAt("log-write", "log-written", "log-sync", "log-synced"),
 		cutAt("snapshot-taken", "log-compacting"), cutAt("log-truncated", "segment-created", "segment-remove"))
 }
 
@@ -157,6 +161,15 @@ func failBehindFollower(s *storm) {
 	cut.Nth = s.count(1, 5)
 	s.begin(cut, s.between(200*ms, 2*second))
 	s.wait(length + second)
+}
+
+// outpaceFollowers slows all disks, but the leader's less than the others. So the leader stores further entries while the
+// followers store one, and the monitor has the time to see what they lack.
+func outpaceFollowers(s *storm) {
+	length := s.between(4*second, 6*second)
+	s.begin(spec.Fault{Kind: "disk-slow", Target: all, By: spec.Duration{Duration: s.between(120*ms, 220*ms)}}, length)
+	s.wait(ms) // the later fault applies
+	s.inject(spec.Fault{Kind: "disk-slow", Target: leader, By: spec.Duration{Duration: s.between(30*ms, 70*ms)}}, length)
 }
 
 func snapshots(s *storm) {
@@ -194,6 +207,7 @@ func stallFollower(s *storm) { s.inject(s.fault("disk-stall", follower), snapsho
 func disks(s *storm) {
 	s.nodes(3, 0)
 	s.kv(4, 15, 8)
+	s.bursts()
 	s.Checks.Outage.Duration = 25 * second
 	fill := func(s *storm) {
 		s.inject(s.fault("disk-full", pick(s, leader, follower)), s.between(2*second, 6*second))
@@ -210,7 +224,7 @@ func disks(s *storm) {
 	if s.oneIn(2) {
 		s.smallLog(60)
 	}
-	s.play(4*second, fill, slow, fail(nemesis.DiskSync), pick(s, fail(nemesis.DiskWrite), turnReadOnly), failReads)
+	s.play(4*second, fill, slow, outpaceFollowers, fail(nemesis.DiskSync), pick(s, fail(nemesis.DiskWrite), turnReadOnly), failReads)
 	s.wait(4 * second)
 	s.inject(s.fault("disk-stall", leader), s.Checks.Outage.Duration+2*second)
 }

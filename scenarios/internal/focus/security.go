@@ -3,6 +3,7 @@ package focus
 import (
 	"time"
 
+	"tribune/scenarios/machine"
 	"tribune/scenarios/spec"
 )
 
@@ -32,6 +33,34 @@ func aclOutage(s *storm) {
 	s.calm()
 	s.inject(s.fault("kill", all), s.between(14*second, 20*second))
 	s.wait(calmAfter + 8*second)
+}
+
+const aclDisabledName = "acl-disabled"
+
+func aclDisabled(s *storm) {
+	s.nodes(pick(s, 1, 3), 2)
+	s.kv(1, 2, 1)
+	s.Agent.ACLDisabledAgent = true
+	s.clients(spec.Tenants, 2)
+	s.clients(registrars, 1)
+	restart := func(s *storm) { s.inject(s.crash(s.AgentWithoutACLs()), s.between(second, 3*second)) }
+	s.wait(8 * second)
+	s.play(6*second, restart, loseAllServers)
+}
+
+// loseAllServers leaves the agent without acl.enabled alone for so long that gossip finds all servers dead, and its
+// clients try again.
+func loseAllServers(s *storm) {
+	const (
+		slowestProbe = 8 // intervals; each failed probe makes the next take one more
+		nextRequests = 10 * second
+	)
+	members := s.Topology.Servers + s.Topology.Agents
+	outage := machine.MaxSuspicion(members) + nextRequests
+	for probe := 1; probe <= members; probe++ {
+		outage += time.Duration(min(probe, slowestProbe)) * machine.ProbeInterval
+	}
+	s.inject(pick(s, s.fault("kill", all), s.isolate(s.AgentWithoutACLs())), outage)
 }
 
 func login(s *storm) {

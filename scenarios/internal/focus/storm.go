@@ -121,6 +121,9 @@ func (s *storm) mostlyReads(percent int) {
 	s.Workload.Stick = true
 }
 
+// bursts makes the KV clients send their operations in bursts, between which even a slow follower catches up.
+func (s *storm) bursts() { s.Workload.BurstEvery.Duration = s.between(600*ms, 1200*ms) }
+
 // clients sets the size of a group of clients.
 func (s *storm) clients(group string, n int) { s.Workload.Groups = s.Workload.Groups.With(group, n) }
 

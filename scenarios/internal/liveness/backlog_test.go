@@ -1,6 +1,7 @@
 package liveness
 
 import (
+	"cmp"
 	"testing"
 	"time"
 
@@ -13,8 +14,15 @@ func TestBacklog(t *testing.T) {
 		narrowLink = 200 << 10 // likewise
 		far        = 100_000   // entries
 	)
+	var (
+		slowest = Link{Step: 300 * time.Millisecond}
+		lan     = Link{Step: 3 * time.Millisecond}
+		lossy   = Link{Step: 3 * time.Millisecond, Loss: 0.02}
+		narrow  = Link{Step: 3 * time.Millisecond, Bandwidth: minBandwidth}
+	)
 	for name, c := range map[string]struct {
 		sizes          spec.AgentSizes
+		link Link // slowest, if not set
 		snapshot       uint64
 		behind         uint64
 		entries, bytes uint64 // in each window
@@ -33,10 +41,17 @@ func TestBacklog(t *testing.T) {
 		"it receives a large message": {behind: far, bytes: narrowLink, windows: 10, want: true},
 		"it receives a snapshot":      {snapshot: 20 << 20, behind: far, bytes: narrowLink, windows: 100, want: true},
 		"a transfer never ends":       {snapshot: 5 << 20, behind: far, bytes: narrowLink, windows: 100},
+
+		"it fetches small entries on a LAN": {link: lan, behind: far, entries: 3000, windows: 5, want: true},
+		"it trickles on a LAN": {link: lan, behind: far, entries: 1000, bytes: narrowLink, windows: 5},
+		"it fetches large entries on a LAN": {link: lan, behind: far, entries: 1, bytes: 1 << 20, windows: 5, want: true},
+		"loss explains its speed": {link: lossy, behind: far, entries: 1000, windows: 5, want: true},
+		"loss does not explain its speed": {link: lossy, behind: far, entries: 200, bytes: 200 * smallEntry, windows: 5},
+		"a narrow link explains its speed": {link: narrow, behind: far, entries: 1, bytes: narrowLink, windows: 5, want: true},
 	} {
 		b := NewBacklog(c.sizes, func() uint64 { return c.snapshot })
 		for i := range c.windows {
-			s := Sample{At: time.Duration(i+1) * backlogWindow, End: uint64(i) * c.entries, Received: c.bytes}
+			s := Sample{At: time.Duration(i+1) * backlogWindow, End: uint64(i) * c.entries, Received: c.bytes, Link: cmp.Or(c.link, slowest)}
 			s.Goal = max(s.End, c.behind)
 			if b.IsDue(s.At-time.Millisecond) || !b.IsDue(s.At) {
 				t.Fatalf("%s: IsDue() does not become true at %v", name, s.At)

@@ -24,6 +24,7 @@ type Tolerance struct {
 	slowest float64       // the rate of the slowest clock without a fault
 
 	padding int64 // see paddingBandwidth
+	steady  Link  // the slowest one without a fault
 }
 
 // ToleranceOf returns the tolerance of a run.
@@ -37,6 +38,7 @@ func ToleranceOf(p *spec.Plan, model netmodel.Model) Tolerance {
 		delay:   min(maxDelay, spareRoundTrip/2),
 		slowest: 1 / p.Scenario.Latest(time.Second).Seconds(),
 		padding: paddingBandwidth(p.Scenario),
+		steady:  Link{Step: pace.step, Loss: p.Scenario.Network.Loss, Bandwidth: p.Scenario.Network.Bandwidth},
 	}
 }
 
@@ -50,6 +52,23 @@ func paddingBandwidth(s spec.Scenario) int64 {
 func (t Tolerance) allows(h simnet.Harm) bool {
 	isWide := h.Bandwidth == 0 || h.Bandwidth >= minBandwidth+t.padding
 	return h.Loss <= t.loss && h.Delay <= t.delay && isWide
+}
+
+// LinkTo returns the worst of the sound links from any of the senders to a server, with their mild faults.
+func (t Tolerance) LinkTo(server string, senders []string, i simnet.Impairments) Link {
+	worst := t.steady
+	for _, sender := range senders {
+		h := i.Harm(sender, server)
+		if sender == server || !t.allows(h) {
+			continue
+		}
+		worst.Step = max(worst.Step, t.steady.Step+2*h.Delay)
+		worst.Loss = max(worst.Loss, t.steady.Loss+h.Loss)
+		if h.Bandwidth > 0 && (worst.Bandwidth == 0 || h.Bandwidth < worst.Bandwidth) {
+			worst.Bandwidth = h.Bandwidth
+		}
+	}
+	return worst
 }
 
 // IsMild reports whether a fault is a mild drift or a mild loss. Several losses can add up to more; Links knows that.

@@ -2,15 +2,21 @@ package tenants
 
 import (
 	"context"
+	"slices"
+	"time"
 
 	"github.com/hashicorp/consul/api"
 
 	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/internal/model/aclmodel"
 	"tribune/sim/trace"
 )
 
 // forbiddenEvent is an event that the base policy of every tenant denies.
 const forbiddenEvent = "forbidden"
+
+// certificatePause is the mean pause between the requests for certificates.
+const certificatePause = 2 * time.Second
 
 // lacksACLs reports whether an agent is the client agent without acl.enabled.
 func (t *tenant) lacksACLs(agentIndex int) bool {
@@ -56,4 +62,37 @@ func (t *tenant) fireForbiddenEvent(ctx context.Context, agentIndex int) error {
 	_, _, err := t.APIs[agentIndex].Event().Fire(event, (&api.WriteOptions{Token: t.permanent.secret}).WithContext(ctx))
 	t.World.Recordf(trace.Op, t.Name, t.Endpoints[agentIndex], "forbidden event with token %s: %v", t.permanent.accessor, err)
 	return err
+}
+
+// requestCertificate asks the agent without acl.enabled for the certificate of a service, first with the management token, and
+// then with one of the tenant's. The agent cannot check that token, so it must not answer from what it has cached for another.
+func (t *tenant) requestCertificate(ctx context.Context, agentIndex int) {
+	const maxTokens = 4 // the agent keeps a certificate for each token, which must not look like a leak
+	tokens := []*token{t.permanent}
+	if t.home == 0 {
+		tokens = append(tokens, t.issued[:min(len(t.issued), maxTokens)]...)
+	}
+	services := append(t.names(), t.watchedName())
+	tok, service := tokens[t.Rand.IntN(len(tokens))], services[t.Rand.IntN(len(services))]
+	request := func(secret string) error {
+		_, _, err := t.APIs[agentIndex].Agent().ConnectCALeaf(service, (&api.QueryOptions{Token: secret}).WithContext(ctx))
+		return err
+	}
+	_ = request(t.AdminSecret) // it only fills the cache
+	err := request(tok.secret)
+	t.World.Recordf(trace.Op, t.Name, t.Endpoints[agentIndex], "certificate of %s with token %s: %v", service, tok.accessor, err)
+	if err == nil {
+		t.checkCertificate(t.Endpoints[agentIndex], tok, service)
+	}
+}
+
+// checkCertificate checks that a token that has received a certificate has had the permission at some time. The agent keeps
+// a certificate after the token has lost it.
+func (t *tenant) checkCertificate(agent string, tok *token, service string) {
+	needed := aclmodel.Permission{Resource: "service", Name: service, Level: aclmodel.Write}
+	allows := func(v aclmodel.Version) bool { return v.Exists && v.Rules.Allow(needed, tok.DefaultAllow) }
+	if !slices.ContainsFunc(tok.Versions, allows) {
+		invariant.PermissionsMatchRules.Violate(t.World, "%s, which lacks acl.enabled, gave the private key of %s to token %s, "+
+			"which has never had %v", agent, service, tok.accessor, needed)
+	}
 }

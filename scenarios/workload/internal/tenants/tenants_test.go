@@ -136,6 +136,15 @@ func forbiddenEventFired(result error) func(*base.Env) {
 	}
 }
 
+// certificateReceived returns a test case in which a token that could write the service "a", until its deletion, gets a certificate.
+func certificateReceived(service string) func(*base.Env) {
+	return func(r *base.Env) {
+		tok := new(token)
+		tok.Versions = []aclmodel.Version{{Exists: true, Rules: aclmodel.Rules{{Resource: "service", Name: "a", Level: aclmodel.Write}}}, {}}
+		(&tenant{Client: r.NewPlainClient(nil, "c1")}).checkCertificate("a1", tok, service)
+	}
+}
+
 func canaries() map[string]func(*base.Env) {
 	return map[string]func(*base.Env){
 		"permissions match rules":                                        tokenUsed("s1", modeStale, 21*time.Second, allowedKey("b", 0)),
@@ -152,6 +161,7 @@ func canaries() map[string]func(*base.Env) {
 			(&tenant{Client: r.NewPlainClient(nil, "c1")}).checkLinks(&token{links: 1}, "dc2-s1", &api.ACLToken{})
 		},
 		"permissions match rules, event at an agent without ACLs": forbiddenEventFired(nil),
+		"permissions match rules, certificate of another service": certificateReceived("b"),
 		"single bootstrap": func(r *base.Env) {
 			w := &workload{Env: r, bootstrapped: []string{"first"}}
 			w.checkManagement([]*api.ACLTokenListEntry{{SecretID: "second"}})
@@ -164,6 +174,7 @@ func controls() map[string]func(*base.Env) {
 		"permissions as old as the stale data":     tokenUsed("s1", modeStale, 29*time.Second, allowedKey("a", 5*time.Second)),
 		"deletion not replicated while cut off":    tokenUsed("dc2-s1", modeConsistent, 29*time.Second, allowedKey("a", 0)),
 		"event denied at an agent without ACLs":    forbiddenEventFired(errors.New("denied")),
+		"certificate kept for a deleted token": certificateReceived("a"),
 		"down policy during an outage":             tokenUsed("dc2-s1", modeAgent, 22*time.Second, byDownPolicy),
 		"global token not revocable while cut off": deletionFailedInSecondary(0),
 	}
