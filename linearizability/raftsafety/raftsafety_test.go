@@ -335,13 +335,14 @@ func TestMajorityStoresFirst(t *testing.T) {
 	current := func(n int) raftsafety.Observation { return voted(server(n, 3, 3, 3, 3), 3, 1) }
 	first := sample{asLeader(behind(1)), behind(2), behind(3)}
 	leader := asLeader(current(1))
+	withoutLog := with(behind(3), func(o *raftsafety.Observation) { o.First, o.Last = 0, 0 })
 	withFourVoters := with(leader, func(o *raftsafety.Observation) { o.Voters = append(o.Voters, "id4") })
 	checkObservations(t, []raftCase{
 		{"one follower has the entry", []sample{first, {leader, current(2), behind(3)}}, ""},
 		{"no follower has it", []sample{first, {leader, behind(2), behind(3)}}, "majority stores first"},
 		{"only a server without a vote has it", []sample{first, {leader, behind(2), behind(3), current(4)}}, "majority stores first"},
 		{"a follower is down", []sample{first, {leader, behind(2)}}, ""},
-		{"a follower replaces its log", []sample{first, {leader, behind(2), voted(server(3, 3), 3, 1)}}, ""},
+		{"a follower replaces its log", []sample{first, {leader, behind(2), withoutLog}}, ""},
 		{"earlier voters have committed it", []sample{first, {withFourVoters, current(2), behind(3), behind(4)}}, ""},
 	})
 }

@@ -45,6 +45,8 @@ type Machine struct {
 	Stopped time.Duration            // when the agent's process ended; 0 while it runs
 	// Configure, if not nil, completes the configuration of each process of the agent.
 	Configure func(*config.Config)
+	// Commands simulate further programs on the machine, by name. Any other name runs the check of the service Job.
+	Commands map[string]func(context.Context, host.Command) (int, error)
 
 	web        *sim.Node // the machine of the web server
 	webAddress string
@@ -149,8 +151,11 @@ func (m *Machine) serve(ctx context.Context, h host.Host, _ *slog.Logger) error 
 	return nil
 }
 
-// script simulates the check script of the service Job, and returns its exit code.
+// script simulates one of the Commands or the check script of the service Job, and returns its exit code.
 func (m *Machine) script(ctx context.Context, c host.Command) (int, error) {
+	if run := m.Commands[c.Args[0]]; run != nil {
+		return run(ctx, c)
+	}
 	select {
 	case <-ctx.Done():
 		return 0, ctx.Err()

@@ -22,6 +22,7 @@
 //   - degraded.go: what applications lose although writes go on.
 //   - excuses.go: bugs beside mild faults, small buffers and backlogs, which must not excuse them.
 //   - rules.go: broken rules that seldom do visible damage, and a deadlock.
+//   - neighbors.go: bugs that need a handler, the target of a check or a token that misbehaves.
 //   - log.go: the log and snapshots on disk.
 //   - raft.go: elections, replication, the raft group.
 //   - wan.go: requests between datacenters.
@@ -185,5 +186,5 @@ func definitions() []Mutant {
 		lifeMutants(), operatorMutants(), availabilityMutants(), degradedMutants(),
 		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants(),
 		outageMutants(), modelMutants(),
-		excusedMutants(), ruleMutants())
+		excusedMutants(), ruleMutants(), neighborMutants())
 }

@@ -178,3 +178,16 @@ func TestViolatedVerdictHasOnlyItsFirstProblem(t *testing.T) {
 		}
 	}
 }
+
+func TestOverdueRunFailsWhateverItsScenarioExpects(t *testing.T) {
+	const overdue = "it has waited 20m for the final reads"
+	for _, expected := range []string{spec.Holds, spec.Violated} {
+		c := spec.Defaults().Checks
+		c.Recovery = expected
+		r := Result{Overdue: overdue}
+		r.CheckOverdue(c)
+		if r.OK() || !slices.ContainsFunc(r.Verdicts, func(v Verdict) bool { return v.Text == overdue }) {
+			t.Errorf("CheckOverdue() with recovery: %s gave %+v, want a failure with the text %q", expected, r.Verdicts, overdue)
+		}
+	}
+}

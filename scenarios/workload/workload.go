@@ -28,6 +28,7 @@
 //   - fuzzers.go: random requests; fuzzers_check.go checks the responses against package apimodel.
 //   - upgrade.go: requests that need the newest features, in scenarios with an earlier release.
 //   - agent_fuzzers.go: random requests to the own API and the DNS server of client agents (internal/local).
+//   - neighbors.go: handlers, targets of checks and tokens that misbehave (internal/neighbors).
 //   - residents.go: applications on the agents' machines, for the measures. Each is a resident.go, with a lock
 //     (resident_lock.go) and lookups (resident_dns.go).
 //   - false_failures.go: the check of the measure false_failures, which has no clients.
@@ -125,6 +126,7 @@ func table() []row {
 		{new: logins.New, groups: []Group{logins.Group}, needsWriters: true},
 		{new: newResidents, describe: describeResidents, needsWriters: true},
 		{new: newSentinels, describe: describeSentinels},
+		{new: newNeighborhood, groups: []Group{neighborsGroup}},
 	}
 }
 

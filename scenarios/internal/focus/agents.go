@@ -44,6 +44,25 @@ func antiEntropy(s *storm) {
 	s.inject(s.fault("power", agent), second) // no later registration repairs what this one loses
 }
 
+// neighborhood restarts the agents while their neighbors misbehave. In between, the checks of time apply.
+func neighborhood(s *storm) {
+	s.nodes(pick(s, 1, 1, 3), 2)
+	s.kv(1, 1, 1)
+	s.clients(neighbors, 2)
+	s.clients(spec.Tenants, 1) // enables ACLs
+	s.calm()
+	restartAgents := func() {
+		for _, name := range []string{"a1", "a2"} {
+			s.begin(s.fault(pick(s, "kill", "power", "restart"), name), s.between(second, 3*second))
+		}
+		s.wait(5 * second)
+	}
+	s.wait(s.between(20*second, 30*second))
+	restartAgents()
+	s.wait(calmAfter + s.between(15*second, 25*second))
+	restartAgents()
+}
+
 func forwarding(s *storm) {
 	s.nodes(3, 2)
 	s.kv(4, 20, 2)

@@ -81,6 +81,7 @@ func All() []Focus {
 		{"machines", "agents change their disk, name or role, are replaced, lack descriptors, or return alone", machines},
 		{repeatsName, "an operator repeats an action while the leader's links or disk are degraded", repeats},
 		{aclDisabledName, "events and certificates at a client agent without acl.enabled, which restarts and loses all servers", aclDisabled},
+		{"neighbors", "watch handlers, targets of checks and tokens of services misbehave, while their agents restart", neighborhood},
 	}
 }
 

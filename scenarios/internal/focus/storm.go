@@ -36,6 +36,7 @@ const (
 	keepers        = "keepers"
 	keyWatchers    = "watchers"
 	listers        = "listers"
+	neighbors      = "neighbors"
 	prefixWatchers = "prefix_watchers"
 	programs       = "programs"
 	recoverers     = "recoverers"

@@ -5,7 +5,7 @@ import "tribune/linearizability/property"
 func services() []property.Invariant {
 	return []property.Invariant{
 		ServicesWithTheirChecks, AntiEntropyQuiesces, DetectionOfDeadService, DNS, WatchOfChecks, AgeOfDNSAnswers,
-		RenamedNodes, ReservedNodeNames, EachEventOnce, PageAgreesWithHealth, PageIsLive,
+		RenamedNodes, ReservedNodeNames, EachEventOnce, PageAgreesWithHealth, PageIsLive, IndependentNeighbors,
 	}
 }
 
@@ -71,5 +71,11 @@ var (
 		Name:        "page is live",
 		Requirement: "after the faults, an open home page of the UI shows a change",
 		Source:      "docs/ui.md",
+	}
+	IndependentNeighbors = property.Invariant{
+		Name: "independent neighbors",
+		Requirement: "a watch handler, the target of a check or the token of a service that misbehaves delays no other, and " +
+			"the agent catches up with it afterwards, also after a restart",
+		Source: "docs/services.md",
 	}
 )

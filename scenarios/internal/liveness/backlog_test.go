@@ -22,7 +22,7 @@ func TestBacklog(t *testing.T) {
 	)
 	for name, c := range map[string]struct {
 		sizes          spec.AgentSizes
-		link Link // slowest, if not set
+		link           Link // slowest, if not set
 		snapshot       uint64
 		behind         uint64
 		entries, bytes uint64 // in each window
@@ -43,11 +43,11 @@ func TestBacklog(t *testing.T) {
 		"a transfer never ends":       {snapshot: 5 << 20, behind: far, bytes: narrowLink, windows: 100},
 
 		"it fetches small entries on a LAN": {link: lan, behind: far, entries: 3000, windows: 5, want: true},
-		"it trickles on a LAN": {link: lan, behind: far, entries: 1000, bytes: narrowLink, windows: 5},
+		"it trickles on a LAN":              {link: lan, behind: far, entries: 1000, bytes: narrowLink, windows: 5},
 		"it fetches large entries on a LAN": {link: lan, behind: far, entries: 1, bytes: 1 << 20, windows: 5, want: true},
-		"loss explains its speed": {link: lossy, behind: far, entries: 1000, windows: 5, want: true},
-		"loss does not explain its speed": {link: lossy, behind: far, entries: 200, bytes: 200 * smallEntry, windows: 5},
-		"a narrow link explains its speed": {link: narrow, behind: far, entries: 1, bytes: narrowLink, windows: 5, want: true},
+		"loss explains its speed":           {link: lossy, behind: far, entries: 1000, windows: 5, want: true},
+		"loss does not explain its speed":   {link: lossy, behind: far, entries: 200, bytes: 200 * smallEntry, windows: 5},
+		"a narrow link explains its speed":  {link: narrow, behind: far, entries: 1, bytes: narrowLink, windows: 5, want: true},
 	} {
 		b := NewBacklog(c.sizes, func() uint64 { return c.snapshot })
 		for i := range c.windows {

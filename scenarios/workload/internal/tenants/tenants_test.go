@@ -174,7 +174,7 @@ func controls() map[string]func(*base.Env) {
 		"permissions as old as the stale data":     tokenUsed("s1", modeStale, 29*time.Second, allowedKey("a", 5*time.Second)),
 		"deletion not replicated while cut off":    tokenUsed("dc2-s1", modeConsistent, 29*time.Second, allowedKey("a", 0)),
 		"event denied at an agent without ACLs":    forbiddenEventFired(errors.New("denied")),
-		"certificate kept for a deleted token": certificateReceived("a"),
+		"certificate kept for a deleted token":     certificateReceived("a"),
 		"down policy during an outage":             tokenUsed("dc2-s1", modeAgent, 22*time.Second, byDownPolicy),
 		"global token not revocable while cut off": deletionFailedInSecondary(0),
 	}
