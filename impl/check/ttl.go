@@ -25,10 +25,9 @@ type ttl struct {
 }
 
 func (c Config) newTTL(d api.CheckDefinition) *ttl {
-	return &ttl{
-		config: c, id: d.CheckID, ttl: d.TTL, limit: c.outputMaxSize(d),
-		timer: time.NewTimer(d.TTL), expiry: time.Now().Add(d.TTL),
-	}
+	t := &ttl{config: c, id: d.CheckID, ttl: d.TTL, limit: c.outputMaxSize(d), expiry: time.Now().Add(d.TTL)}
+	t.timer = time.NewTimer(d.TTL) // after the expiry is set: expire ignores a timer that fires before it
+	return t
 }
 
 func (t *ttl) run(ctx context.Context) {
