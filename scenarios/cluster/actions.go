@@ -81,11 +81,20 @@ func (a action) transferLeader(ctx context.Context) error {
 	if a.target == a.Leader() { // the leader chooses its successor
 		return a.anywhere(ctx, "operator raft transfer-leader")
 	}
-	return a.anywhere(ctx, "operator raft transfer-leader", "-id="+a.nodeID(a.target))
+	return a.anywhere(ctx, "operator raft transfer-leader", "-id="+a.peerID())
+}
+
+// peerID returns the ID by which an operator names the target in its raft group.
+func (a action) peerID() string {
+	isClientAgent := slices.Contains(a.Plan.AgentNames(), a.target)
+	if isClientAgent || a.World.Node(a.target).Paused() { // a paused process may hold the lock of its ID
+		return a.nodeID(a.target)
+	}
+	return a.raftID(a.target)
 }
 
 func (a action) removePeer(ctx context.Context) error {
-	peer := "-id=" + a.nodeID(a.target)
+	peer := "-id=" + a.peerID()
 	if a.rand.IntN(2) == 0 {
 		peer = "-address=" + a.AddressOf(a.target) + ":8300"
 	}

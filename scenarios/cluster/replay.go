@@ -193,4 +193,5 @@ func (m *Monitor) MeasureMemory(r *verdict.Result) {
 	m.replica = state
 	r.Figures.Memory = m.levels.MeasureMemory(func() { m.replica = nil }, m.cluster.World.Live)
 	r.Figures.Memory.ValueSize = uint64(m.cluster.Plan.Scenario.Workload.ValueSize)
+	r.Figures.Memory.AfterTour = r.Recovery.Tour.Asked
 }

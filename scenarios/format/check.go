@@ -114,6 +114,7 @@ func (c *checker) check() {
 	c.groups()
 	c.audits()
 	c.steps()
+	c.chores()
 	c.durations()
 	c.clocks()
 	if err := s.Schedule.Check(); err != nil {

@@ -5,7 +5,7 @@
 //   - applications.go, config.go, zones.go: the description of a site, and its files; zeros.go: keys with the value 0.
 //   - ambiguous.go: numbers that other tools read differently.
 //   - check.go: validation, with errors that name the line; acl.go, audits.go, branches.go, datacenters.go,
-//     steps.go and upgrade.go validate those parts of a scenario. Package features says which parts go together.
+//     steps.go, tour.go and upgrade.go validate those parts of a scenario. Package features says which parts go together.
 package format
 
 import (

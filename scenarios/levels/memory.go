@@ -22,6 +22,8 @@ type Memory struct {
 	Servers uint64 `json:"servers,omitempty"`
 	// ValueSize is the size to which clients have padded their values, or 0.
 	ValueSize uint64 `json:"value_size,omitempty"`
+	// AfterTour is set if the run has ended with a tour, whose objects are not part of State.
+	AfterTour bool `json:"after_tour,omitempty"`
 }
 
 const (
@@ -40,6 +42,9 @@ const (
 	States = 3
 	// cachedEntries is the number of entries in a server's cache of the raft log. Each may hold an overwritten value.
 	cachedEntries = 512
+	// tourServerMemory and tourAgentMemory are the additional limits after a tour, which leaves checks, events, certificates
+	// and full caches. With one chore, it added 20 to 320 KiB to a server, and 90 to 150 KiB to a client agent.
+	tourServerMemory, tourAgentMemory = 384 << 10, 192 << 10
 )
 
 // MeasureMemory kills the nodes of w, and measures the memory that this frees. dropState releases the caller's copy of
@@ -80,13 +85,16 @@ func (w *Watch) MeasureMemory(dropState func(), liveBytes func() uint64) Memory 
 // Above describes the first kind of process that exceeds its limit, or returns "".
 func (m Memory) Above() string {
 	for _, k := range []struct {
-		name  string
-		limit uint64
+		name        string
+		limit, tour uint64
 	}{
-		{Server, ServerMemory + States*m.State + cachedEntries*m.ValueSize},
-		{Agent, AgentMemory + StreamMemory*min(m.AgentStreams, m.Servers)},
+		{Server, ServerMemory + States*m.State + cachedEntries*m.ValueSize, tourServerMemory},
+		{Agent, AgentMemory + StreamMemory*min(m.AgentStreams, m.Servers), tourAgentMemory},
 	} {
 		k.limit += uint64(m.Members) * MemberMemory
+		if m.AfterTour {
+			k.limit += k.tour
+		}
 		if held := m.Held[k.name]; held > k.limit {
 			return fmt.Sprintf("%s uses %d KiB of memory on average; the limit is %d KiB (replicated state: %d KiB)",
 				DescribeKind(k.name), held>>10, k.limit>>10, m.State>>10)

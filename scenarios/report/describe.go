@@ -76,6 +76,11 @@ func recoveryFindings(r verdict.Result) []page.Finding {
 		if !p.Asked || p.OK {
 			continue
 		}
+		if p.Reached == r.Recovery.Tour { // it ends the run, and the result does not have its leaders
+			text := fmt.Sprintf("the cluster recovered, but did not keep serving (recovery.tour): %s", p.Text)
+			all = append(all, page.Finding{Kind: "no " + p.Name, Text: text, At: int64(r.Virtual)})
+			continue
+		}
 		text := fmt.Sprintf("the faults ended at %.3f s, and the cluster did not recover in time (%s)", r.Healed.Seconds(), p.Name)
 		switch {
 		case p.Text != "":

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"tribune/scenarios/format"
 	"tribune/scenarios/internal/features"
+	"tribune/scenarios/internal/tour"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"
 	"tribune/sim/nemesis"
@@ -24,6 +26,7 @@ func smaller(s spec.Scenario, keepsSteps bool) []shrink.Candidate[spec.Scenario]
 	l := list{shrink.List[spec.Scenario]{From: s, Valid: valid,
 		Seed: func(s *spec.Scenario) *uint64 { return &s.Seed }}}
 	l.branches()
+	l.fewerChores()
 	if s.IsStepwise() {
 		if !keepsSteps {
 			l.fewerSteps()
@@ -106,6 +109,25 @@ func (l *list) branches() {
 	l.Seeds = 1
 	for _, c := range nemesis.SmallerBranches(from.Branches, from.Duration.Duration) {
 		l.Add(c.What, func(s *spec.Scenario) { s.Branches = c.Case })
+	}
+}
+
+// fewerChores adds scenarios whose tours lack some chores: first a half of them, and then each one.
+func (l *list) fewerChores() {
+	if !l.From.HasTour() {
+		return
+	}
+	all := tour.Itinerary(l.From, l.From.Seed)
+	drop := func(from, to int) {
+		kept := append([]string{}, slices.Concat(all[:from], all[to:])...) // nil would stand for all chores
+		l.Add("a tour without "+strings.Join(all[from:to], ", "), func(s *spec.Scenario) { s.Recovery.Chores = &kept })
+	}
+	if half := len(all) / 2; half > 1 {
+		drop(half, len(all))
+		drop(0, half)
+	}
+	for i := range all {
+		drop(i, i+1)
 	}
 }
 

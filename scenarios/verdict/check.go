@@ -80,6 +80,8 @@ func (r *Result) recovery(expected string) {
 	for _, condition := range r.Recovery.Parts() {
 		switch took := condition.After.Round(time.Millisecond); {
 		case !condition.Asked:
+		case condition.OK && condition.Text != "":
+			reached = append(reached, fmt.Sprintf("%s after %v (%s)", condition.Name, took, condition.Text))
 		case condition.OK:
 			reached = append(reached, fmt.Sprintf("%s after %v", condition.Name, took))
 		default:

@@ -12,6 +12,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/host"
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/tour"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload/internal/base"
@@ -20,7 +21,10 @@ import (
 
 // healedRun is a cluster of three servers and a client agent without faults. It has a stub key watcher, a stub prefix
 // watcher, and three events that are marked as received by every agent.
-type healedRun struct{ *run }
+type healedRun struct {
+	*run
+	tour *tour.Tour
+}
 
 // recoveries plants one canary after another in a healed cluster. It returns the failure that the recovery check
 // reports for each, by canary name. The key "no canary" holds any failure reported while no canary is planted.
@@ -34,16 +38,26 @@ func recoveries(w *sim.World) map[string]string {
 		}
 	}
 	h.Cluster.Close()
+	found["Tour, an agent that does not respond"] = h.tourWithPausedAgent()
 	return found
+}
+
+// tourWithPausedAgent is a canary that cannot be removed, since the tour leaves its objects in the catalog.
+func (h *healedRun) tourWithPausedAgent() string {
+	resume := h.World.Node("a1").Pause()
+	defer resume()
+	return h.tour.Take(tour.Run{Begin: func(string, time.Duration) {}, LeadInTurn: func() bool { return false }}).Text
 }
 
 func newHealedRun(w *sim.World) *healedRun {
 	s := spec.Defaults()
 	s.Topology = spec.Topology{Servers: 3, Agents: 1, Clients: 1}
+	s.Recovery.Tour = new(true)
 	c := cluster.New(w, spec.NewPlan(s, 1))
 	set := New(c, cluster.NewMonitor(c))
 	set.env.Machines.Calm = true
 	r := &run{Env: set.env}
+	h := &healedRun{r, tour.New(c, r.Monitor)}
 	for _, workload := range set.workloads {
 		switch workload := workload.(type) {
 		case *services:
@@ -72,7 +86,7 @@ func newHealedRun(w *sim.World) *healedRun {
 	r.lock.acquisitions = []acquisition{{1, time.Hour}}
 	r.programs.all = []*program{{programs: r.programs, name: "u1", lockAcquired: 1, slotAcquired: 1,
 		found: []string{"u1"}}}
-	return &healedRun{r}
+	return h
 }
 
 // firstFailure waits in turn for the recovery conditions, except Write, Datacenters and Tokens. It returns why the

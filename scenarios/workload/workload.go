@@ -262,3 +262,12 @@ func (s *Set) Report(r *verdict.Result) {
 	}
 	r.Requests = s.requests
 }
+
+// Dismiss kills the clients that still run after their reports, so that they do not judge what follows. It returns the
+// secret of the management token that they have used or bootstrapped, or "".
+func (s *Set) Dismiss() (adminSecret string) {
+	for _, n := range s.env.Nodes {
+		n.Kill()
+	}
+	return s.env.AdminSecret
+}

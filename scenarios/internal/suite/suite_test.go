@@ -24,7 +24,7 @@ var byDefault = []string{
 	"start-on-full-disk", "vote-on-full-disk", // disks
 	"behind-its-snapshot", "old-server-returns", // raft
 	"steps", "one-machine", // locks
-	"discovery", "steps-agent", // discovery
+	"discovery", "steps-agent", "tour", // discovery
 	"acl-bootstrap", "steps-first-certificates", // access
 	"wan-failover",     // datacenters
 	"operator",         // upgrades

@@ -53,6 +53,9 @@ type Env struct {
 	RestoresPending int                  // number of workloads and audits that may still undo writes by a restore
 	Removed         map[string]bool      // the client agents that a client may have removed from the catalog
 
+	// Nodes are those that the methods of the Env have added for clients.
+	Nodes []*sim.Node
+
 	groups   []Group
 	requests []verdict.Requests // by group
 
@@ -94,7 +97,7 @@ func (s *Env) NewConfiguredNetwork() (add func(sim.NodeConfig) *sim.Node) {
 	return func(c sim.NodeConfig) *sim.Node {
 		hosts++
 		c.Addrs = cluster.Address(network, hosts)
-		return s.World.AddNode(c)
+		return s.addNode(c)
 	}
 }
 
@@ -115,7 +118,13 @@ func (s *Env) AddGroup(g Group) []*sim.Node {
 // AddNode adds a node in the network of nodes without a group.
 func (s *Env) AddNode(name string) *sim.Node {
 	s.ungrouped++
-	return s.World.AddNode(sim.NodeConfig{Name: name, Addrs: cluster.Address(cluster.ClientNetworks, s.ungrouped)})
+	return s.addNode(sim.NodeConfig{Name: name, Addrs: cluster.Address(cluster.ClientNetworks, s.ungrouped)})
+}
+
+func (s *Env) addNode(c sim.NodeConfig) *sim.Node {
+	n := s.World.AddNode(c)
+	s.Nodes = append(s.Nodes, n)
+	return n
 }
 
 // Remaining returns how much of limit is left, counted from the end of the faults and restores.

@@ -1,0 +1,162 @@
+package tour
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"tribune/scenarios/cluster"
+	"tribune/sim"
+)
+
+const (
+	touristName    = "tourist"
+	touristNetwork = cluster.ClientNetworks - 1
+)
+
+// A client sends the tour's requests from a machine of its own. No fault affects that machine or its links.
+type client struct {
+	world       *sim.World
+	node        *sim.Node
+	adminSecret string
+	links       map[string]*link // by agent
+}
+
+// A link holds the connections to one process of an agent.
+type link struct {
+	process   int
+	transport *http.Transport
+	ctx       context.Context // of all requests
+	cancel    context.CancelFunc
+}
+
+func newClient(w *sim.World, adminSecret string) *client {
+	node := w.AddNode(sim.NodeConfig{Name: touristName, Addrs: cluster.Address(touristNetwork, 1)})
+	node.Boot()
+	return &client{world: w, node: node, adminSecret: adminSecret, links: map[string]*link{}}
+}
+
+// close ends all requests, and gives the agents time to notice that.
+func (c *client) close() {
+	c.node.Kill()
+	time.Sleep(time.Second)
+}
+
+// linkTo returns the link to an agent's current process. It ends the requests to an earlier one: after a power failure or a
+// change of address, nothing else would. It must run in the client's process.
+func (c *client) linkTo(agent string) *link {
+	const idleConnections = 32
+	process := c.world.Node(agent).Starts()
+	if old := c.links[agent]; old != nil {
+		if old.process == process {
+			return old
+		}
+		defer old.transport.CloseIdleConnections()
+		defer old.cancel()
+	}
+	l := &link{process: process}
+	l.transport = &http.Transport{DialContext: c.node.Stack().Dial, DisableCompression: true, MaxIdleConnsPerHost: idleConnections}
+	l.ctx, l.cancel = context.WithCancel(context.Background())
+	c.links[agent] = l
+	return l
+}
+
+// A request is an HTTP request.
+type request struct {
+	line    string // such as "GET /v1/kv/a"
+	body    string
+	secret  string // of its token
+	timeout time.Duration
+}
+
+// A response has the status 0 if there was none. Its body then says why.
+type response struct {
+	status      int
+	body, index string
+}
+
+func (c *client) send(agent string, r request) response {
+	got := response{body: "the tour has ended"}
+	c.node.Do(func() {
+		var err error
+		if got, err = c.linkTo(agent).roundTrip(agent, r); err != nil {
+			got.body = err.Error()
+		}
+	})
+	return got
+}
+
+func (l *link) roundTrip(agent string, r request) (response, error) {
+	ctx, cancel := context.WithTimeout(l.ctx, r.timeout)
+	defer cancel()
+	method, path, _ := strings.Cut(r.line, " ")
+	sent, err := http.NewRequestWithContext(ctx, method, "http://"+httpAddress(agent)+path, strings.NewReader(r.body))
+	if err != nil {
+		return response{}, err
+	}
+	if r.secret != "" {
+		sent.Header.Set("X-Consul-Token", r.secret)
+	}
+	got, err := l.transport.RoundTrip(sent)
+	if err != nil {
+		return response{}, err
+	}
+	defer got.Body.Close()
+	body, err := io.ReadAll(got.Body)
+	if err != nil {
+		return response{}, err
+	}
+	return response{got.StatusCode, strings.TrimSpace(string(body)), got.Header.Get("X-Consul-Index")}, nil
+}
+
+func httpAddress(agent string) string { return agent + ":8500" }
+
+// unless returns an error that describes the response, unless it is right.
+func (r response) unless(right bool) error {
+	switch {
+	case right:
+		return nil
+	case r.status == 0:
+		return errors.New("got no response: " + r.body)
+	}
+	return fmt.Errorf("got status %d, %.200q", r.status, r.body)
+}
+
+func (r response) is(status int) error { return r.unless(r.status == status) }
+
+func (r response) ok() error { return r.is(http.StatusOK) }
+
+func (r response) has(text string) error {
+	return r.unless(r.status == http.StatusOK && strings.Contains(r.body, text))
+}
+
+func (r response) decode(into any) error {
+	return r.unless(r.status == http.StatusOK && json.Unmarshal([]byte(r.body), into) == nil)
+}
+
+// resolve returns an error unless an agent's DNS server has an address for a name.
+func (c *client) resolve(agent, name string) (err error) {
+	c.node.Do(func() { err = c.exchange(agent, name) })
+	return err
+}
+
+func (c *client) exchange(agent, name string) error {
+	socket, err := c.node.Stack().Dial(context.Background(), "udp", agent+":8600")
+	if err != nil {
+		return err
+	}
+	defer socket.Close()
+	question := new(dns.Msg).SetQuestion(name, dns.TypeA)
+	answer, _, err := (&dns.Client{Timeout: prompt}).ExchangeWithConn(question, &dns.Conn{Conn: socket})
+	if err == nil && len(answer.Answer) == 0 {
+		return fmt.Errorf("got %s without an address", dns.RcodeToString[answer.Rcode])
+	}
+	return err
+}

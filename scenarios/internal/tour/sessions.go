@@ -1,0 +1,165 @@
+package tour
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/consul/api"
+
+	"tribune/scenarios/spec"
+)
+
+const (
+	// sessionTTL is the shortest one. A session lasts for twice as long.
+	sessionTTL = 10 * time.Second
+	// expiryDelay is the time in which the leader ends a session that is due, according to docs/services.md.
+	expiryDelay = 2 * time.Second
+)
+
+// A holder is a session with its lock.
+type holder struct{ session, key string }
+
+// sessionOn returns the body that creates a session on an agent's node. fields are further ones, in JSON.
+func (t *Tour) sessionOn(agent, fields string) string {
+	return fmt.Sprintf(`{"Node": %q, "LockDelay": "1ms", %s}`, t.cluster.NodeName(agent), fields)
+}
+
+// expiring are the fields of a session that only its TTL ends.
+const expiring = `"TTL": "10s", "NodeChecks": []`
+
+// acquire creates a session, and locks a new key with it.
+func (v *visit) acquire(agent, fields string) holder {
+	var session struct{ ID string }
+	v.create("PUT /v1/session/create", v.sessionOn(agent, fields), agent, &session)
+	h := holder{session.ID, "/v1/kv/tour/locks/" + v.mark()}
+	v.await([]string{agent}, prompt, "a free lock", func(string) error {
+		return v.send(agent, "PUT "+h.key+"?acquire="+h.session, "").has("true")
+	})
+	return h
+}
+
+// expiry lets one session expire, which must free its lock in time, and renews another.
+func expiry(v *visit) {
+	const fields = expiring + `, "Behavior": "delete"`
+	agent := v.dc.last()
+	_, term := leaderOf(v.cluster, v.dc)
+	kept := v.acquire(agent, fields)
+	abandoned := v.acquire(agent, fields)
+	created := v.now()
+
+	v.sleep(sessionTTL / 2)
+	v.expect(abandoned.key, abandoned.session, agent)
+	v.sleep(sessionTTL / 2)
+	v.must("PUT /v1/session/renew/"+kept.session, "", agent)
+	v.awaitExpiry(created, term, prompt, func() error { return v.get(agent, abandoned.key).is(http.StatusNotFound) })
+
+	isDue := v.now()-created >= v.cluster.Plan.Scenario.Earliest(2*sessionTTL)+sessionTTL/2
+	if !isDue { // as it may be after an election
+		v.expect(kept.key, kept.session, agent)
+	}
+	v.must("PUT /v1/session/destroy/"+kept.session, "", agent)
+}
+
+// awaitExpiry waits for sessions that were last renewed at a time and in a term. The limit counts from their deadline.
+func (v *visit) awaitExpiry(renewed time.Duration, term uint64, limit time.Duration, haveEnded func() error) {
+	lifetime := v.cluster.Plan.Scenario.Latest(2 * sessionTTL)
+	v.sleep(renewed + lifetime - v.now())
+	if _, current := leaderOf(v.cluster, v.dc); current != term {
+		limit += lifetime + v.cluster.Plan.Scenario.Recovery.Leader.Duration // a new leader restarts the timers
+	}
+	want := fmt.Sprintf("the end of sessions with a TTL of %v that were due at %v,", sessionTTL, (renewed + lifetime).Round(time.Millisecond))
+	v.await([]string{v.dc.last()}, limit, want, func(string) error { return haveEnded() })
+}
+
+// expireTogether abandons many sessions at once. The leader must not end them one commit after another.
+func (v *visit) expireTogether(commit time.Duration) {
+	const workers, each = 25, 4
+	agent := v.dc.last()
+	name := v.mark()
+	_, term := leaderOf(v.cluster, v.dc)
+	body := v.sessionOn(agent, expiring+`, "Name": "`+name+`"`)
+	for range each {
+		v.must("PUT /v1/session/create", body, slices.Repeat([]string{agent}, workers)...)
+	}
+	commits := 20
+	if v.cluster.Plan.Scenario.Agent.Sizes != (spec.AgentSizes{}) {
+		commits = 2 * workers * each // small messages and files leave little to batch
+	}
+	v.awaitExpiry(v.now(), term, expiryDelay+time.Duration(commits)*commit, func() error {
+		var sessions []struct{ Name string }
+		if err := v.get(agent, "/v1/session/node/"+v.cluster.NodeName(agent)).decode(&sessions); err != nil {
+			return err
+		}
+		sessions = slices.DeleteFunc(sessions, func(s struct{ Name string }) bool { return s.Name != name })
+		if len(sessions) > 0 {
+			return fmt.Errorf("%d of %d remain", len(sessions), workers*each)
+		}
+		return nil
+	})
+}
+
+// A contender is a program that wants a slot of a semaphore.
+type contender struct {
+	agent   string
+	outcome error // nil once it has a slot
+	release func()
+}
+
+// semaphores lets two programs compete for one slot, with Consul's client. The second must get it as soon as the first is done.
+func semaphores(v *visit) {
+	prefix := "tour/semaphores/" + v.mark()
+	awaitSlot := func(c *contender) {
+		v.await([]string{c.agent}, prompt, "a free slot of a semaphore", func(string) error { return c.outcome })
+	}
+	first := v.contend(v.dc.first(), prefix)
+	awaitSlot(first)
+	second := v.contend(v.dc.last(), prefix)
+	v.sleep(time.Second)
+	if second.outcome == nil {
+		v.fail(second.agent, "a program has the only slot of a semaphore, which one at %s holds", first.agent)
+	}
+	first.release()
+	awaitSlot(second)
+	second.release()
+	v.must("DELETE /v1/kv/"+prefix+"/?recurse", "", v.dc.first())
+}
+
+// contend starts a contender.
+func (v *visit) contend(agent, prefix string) *contender {
+	released, done := make(chan struct{}), make(chan struct{})
+	c := &contender{agent: agent, outcome: errors.New("it still waits")}
+	c.release = sync.OnceFunc(func() {
+		close(released)
+		if c.outcome == nil {
+			<-done
+		}
+	})
+	v.client.node.Go(func() {
+		defer close(done)
+		semaphore, err := v.client.semaphore(agent, prefix)
+		if err != nil {
+			c.outcome = err
+			return
+		}
+		if _, c.outcome = semaphore.Acquire(released); c.outcome == nil {
+			<-released
+			_ = semaphore.Release() // a failure shows in the wait of the next contender
+		}
+	})
+	return c
+}
+
+// semaphore must run in the client's process.
+func (c *client) semaphore(agent, prefix string) (*api.Semaphore, error) {
+	consul, err := api.NewClient(&api.Config{
+		Address: httpAddress(agent), Token: c.adminSecret, HttpClient: &http.Client{Transport: c.linkTo(agent).transport},
+	})
+	if err != nil {
+		return nil, err
+	}
+	return consul.SemaphoreOpts(&api.SemaphoreOptions{Prefix: prefix, Limit: 1, SemaphoreWaitTime: time.Minute})
+}

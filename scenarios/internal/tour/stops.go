@@ -1,0 +1,42 @@
+package tour
+
+// A stop uses one feature. The stops of a lap run at the same time, so each has objects of its own.
+type stop struct {
+	name   string
+	visit  func(*visit)
+	routes []string         // the groups of routes below /v1/ that it stands for
+	needs  func(*Tour) bool // nil: any cluster has the feature
+	global bool             // one visit covers all datacenters
+}
+
+// stops returns the table of stops. docs/tour.md describes them.
+func stops() []stop {
+	return []stop{
+		{name: "keys", visit: keys, routes: []string{"kv", "txn"}},
+		{name: "blocking-queries", visit: blockingQueries, routes: []string{"catalog"}},
+		{name: "expiry", visit: expiry, routes: []string{"session"}},
+		{name: "semaphores", visit: semaphores},
+		{name: "services", visit: services, routes: []string{"agent/service", "agent/check", "agent/health", "health"}},
+		{name: "registrations", visit: registrations, routes: []string{"agent/services", "agent/checks"}},
+		{name: "aliases", visit: aliases},
+		{name: "prepared-queries", visit: preparedQueries, routes: []string{"query"}},
+		{name: "events", visit: events, routes: []string{"event"}},
+		{name: "watch-handlers", visit: watchHandlers, routes: []string{"agent/reload"}, needs: decidesSettings, global: true},
+		{name: "exec", visit: remoteExec, needs: decidesSettings},
+		{name: "certificates", visit: certificates, routes: []string{"agent/connect", "connect"}},
+		{name: "tokens", visit: revocation, routes: []string{"acl"}, needs: managesACLs, global: true},
+		{name: "permissions", visit: permissions, needs: managesACLs, global: true},
+		{name: "logins", visit: logins, needs: managesACLs},
+		{name: "refusals", visit: refusals},
+		{name: "datacenters", visit: otherDatacenters, needs: isFederated},
+		{name: "coordinates", visit: coordinates, routes: []string{"coordinate"}},
+		{name: "operator", visit: operator, routes: []string{"operator", "snapshot", "status", "agent/members", "agent/self"}},
+	}
+}
+
+func decidesSettings(t *Tour) bool { return !t.hasOwnSettings() }
+
+// managesACLs reports whether the cluster has ACLs, and the tour a management token. With acl_bootstrap there may be none.
+func managesACLs(t *Tour) bool { return t.client.adminSecret != "" }
+
+func isFederated(t *Tour) bool { return len(t.datacenters) > 1 }

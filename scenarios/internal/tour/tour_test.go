@@ -1,0 +1,160 @@
+package tour
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"tribune/scenarios/spec"
+)
+
+func read(t *testing.T, file string) string {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestEachActionIsAChore(t *testing.T) {
+	for _, k := range spec.Kinds() {
+		if k.IsAction() && !slices.Contains(Chores(), k.Name) {
+			t.Errorf("the action %s is no chore; add a row with that name to chores", k.Name)
+		}
+	}
+}
+
+// withoutStop says why some groups of routes have no stop.
+var withoutStop = map[string]string{
+	"agent/force-leave": "a chore",
+	"agent/join":        "a chore",
+	"agent/leave":       "a chore",
+	"agent/maintenance": "a chore",
+	"agent/token":       "a part of the chore client-outage",
+	"agent/host":        "it describes the machine, which no chore changes",
+	"agent/monitor":     "it only copies the log",
+	"agent/metrics":     "a scrape costs as much as several stops; sentinels make them",
+	"agent/version":     "a constant",
+	"config":            "it lists nothing, and refuses writes",
+	"peering":           "it lists nothing, and refuses writes",
+	"peerings":          "it lists nothing",
+	"internal":          "it evaluates a token as any other request does",
+}
+
+// routeGroups returns the groups of the routes in the reference, which a test of package httpapi keeps current.
+func routeGroups(t *testing.T) []string {
+	t.Helper()
+	var groups []string
+	row := regexp.MustCompile("(?m)^\\| `/v1/((?:agent/)?[a-z-]+)")
+	for _, match := range row.FindAllStringSubmatch(read(t, "../../../docs/http-api.md"), -1) {
+		groups = append(groups, match[1])
+	}
+	return slices.Compact(groups)
+}
+
+func TestEachGroupOfRoutesHasAStop(t *testing.T) {
+	files, err := filepath.Glob("*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var source strings.Builder
+	for _, file := range files {
+		source.WriteString(read(t, file))
+	}
+	claimed := slices.Collect(maps.Keys(withoutStop))
+	for _, s := range stops() {
+		claimed = append(claimed, s.routes...)
+		for _, group := range s.routes {
+			if !strings.Contains(source.String(), "/v1/"+group) {
+				t.Errorf("the stop %s stands for /v1/%s, but no request has such a path", s.name, group)
+			}
+		}
+	}
+	groups := routeGroups(t)
+	for _, group := range groups {
+		if !slices.Contains(claimed, group) {
+			t.Errorf("no stop stands for /v1/%s; add one to stops, or the reason to withoutStop", group)
+		}
+	}
+	for _, group := range claimed {
+		if !slices.Contains(groups, group) {
+			t.Errorf("the tables name /v1/%s, which is no group of routes", group)
+		}
+	}
+}
+
+func TestManualListsEachStopAndChore(t *testing.T) {
+	page := read(t, "../../../docs/tour.md")
+	for _, s := range stops() {
+		if !strings.Contains(page, "\n| `"+s.name+"` | ") {
+			t.Errorf("docs/tour.md lacks a row for the stop %s", s.name)
+		}
+	}
+	for _, c := range chores() {
+		var needs []string
+		for _, n := range c.needs {
+			needs = append(needs, n.words)
+		}
+		lastColumn := strings.TrimSpace(strings.Join(needs, "; ") + " |")
+		row := fmt.Sprintf("(?m)^\\| `%s` \\| [^|]+ \\| %s$", c.name, regexp.QuoteMeta(lastColumn))
+		if !regexp.MustCompile(row).MatchString(page) {
+			t.Errorf("docs/tour.md lacks a row for the chore %s that ends with %q", c.name, lastColumn)
+		}
+	}
+}
+
+func TestParseTasks(t *testing.T) {
+	const dump = `goroutine 7 [select, node s1]:
+tribune/impl/leader.wait(...)
+	/impl/leader/leader.go:9
+tribune/impl/leader.(*Duties).Run.func1({0x1, 0x2})
+	/impl/leader/leader.go:1 +0x1
+sync.(*WaitGroup).Go.func1()
+	/sync/waitgroup.go:1 +0x1
+created by sync.(*WaitGroup).Go in goroutine 6
+	/sync/waitgroup.go:1 +0x1
+
+goroutine 8 [select, node s1]:
+tribune/impl/httpapi.serve()
+	/impl/httpapi/httpapi.go:1
+net/http.(*conn).serve(0x1)
+	/net/http/server.go:1
+
+goroutine 9 [select, node s2 (dead)]:
+tribune/impl/leader.wait()
+	/impl/leader/leader.go:9
+`
+	got := parseTasks(dump)
+	if want := (tasks{"7": "leader.(*Duties).Run.func1"}); len(got) != 1 || !maps.Equal(got["s1"], want) {
+		t.Errorf("parseTasks() = %v, want only s1 with %v", got, want)
+	}
+}
+
+func TestCompareCensuses(t *testing.T) {
+	of := func(samples ...tasks) (c census) {
+		for _, s := range samples {
+			c.add(s)
+		}
+		return c
+	}
+	earlier := of(tasks{"1": "sync", "2": "request"}, tasks{"1": "sync"})
+	for name, test := range map[string]struct {
+		later census
+		want  string
+	}{
+		"restarted task":   {of(tasks{"3": "sync"}, tasks{"3": "sync"}), "<nil>"},
+		"brief goroutines": {of(tasks{"1": "sync", "3": "probe"}, tasks{"1": "sync", "4": "probe"}), "<nil>"},
+		"ended task":       {of(tasks{}, tasks{}), "0 goroutines run sync, and 1 did before"},
+		"doubled task":     {of(tasks{"1": "sync", "3": "sync"}, tasks{"1": "sync", "3": "sync"}), "2 goroutines run sync, and 1 did before"},
+	} {
+		if got := fmt.Sprint(test.later.compare(earlier)); got != test.want {
+			t.Errorf("%s: compare() = %s, want %s", name, got, test.want)
+		}
+	}
+}
