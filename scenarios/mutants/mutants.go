@@ -21,6 +21,7 @@
 //   - availability.go: false failures, planned restarts and retries.
 //   - degraded.go: what applications lose although writes go on.
 //   - excuses.go: bugs beside mild faults, small buffers and backlogs, which must not excuse them.
+//   - tour.go: what goes wrong only in a process that has been through something.
 //   - rules.go: broken rules that seldom do visible damage, and a deadlock.
 //   - neighbors.go: bugs that need a handler, the target of a check or a token that misbehaves.
 //   - log.go: the log and snapshots on disk.
@@ -186,5 +187,5 @@ func definitions() []Mutant {
 		lifeMutants(), operatorMutants(), availabilityMutants(), degradedMutants(),
 		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants(),
 		outageMutants(), modelMutants(),
-		excusedMutants(), ruleMutants(), neighborMutants())
+		excusedMutants(), ruleMutants(), neighborMutants(), tourMutants())
 }
