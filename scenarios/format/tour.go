@@ -2,7 +2,8 @@ package format
 
 import "tribune/scenarios/internal/tour"
 
-// chores validates the chores of the scenario's tour. A storm may name any, and leaves out those that its seed rules out.
+// chores validates the chores of the scenario's tour. Like a fault, a chore need not fit a storm or a generated case, whose
+// nodes may vary. The tour then leaves it out.
 func (c *checker) chores() {
 	const key = "recovery.chores"
 	s := c.scenario
@@ -11,7 +12,7 @@ func (c *checker) chores() {
 	}
 	for _, name := range *s.Recovery.Chores {
 		c.oneOf(key, name, tour.Chores())
-		if c.err != nil || s.Storm {
+		if c.err != nil || s.Storm || s.Allow.MissedFaults {
 			continue
 		}
 		if lacking := tour.Lacks(*s, name); lacking != "" {
