@@ -24,7 +24,7 @@ func (d *generator) datacenters() {
 	for i, region := range r.Perm(len(regions))[:nemesis.Uniform(r, max(bounds[0], 2), bounds[1])] {
 		dc := spec.Datacenter{Region: regions[region]}
 		if i > 0 {
-			dc.Servers = 1 + 2*r.IntN(2)
+			dc.Servers = []int{1, 3, 3, 3}[r.IntN(4)] // an only server never leads a second time
 		}
 		d.s.Datacenters = append(d.s.Datacenters, dc)
 	}

@@ -248,6 +248,7 @@ func TestLongRemovingABoundKeepsOtherValues(t *testing.T) {
 			differs = differs || !reflect.DeepEqual(a, b)
 			clearAffected(&a)
 			clearAffected(&b)
+			a.Recovery.Chores, b.Recovery.Chores = nil, nil // each chore needs certain nodes and settings
 			if !reflect.DeepEqual(a, b) {
 				t.Fatalf("Scenario(seed %d) without the bound %s =\n%s\nwant the other values unchanged from\n%s",
 					seed, bound, format.Write(b, ""), format.Write(a, ""))

@@ -32,7 +32,7 @@ func failover(s *storm) {
 }
 
 func wanLinks(s *storm) {
-	s.datacenters(3, pick(s, 1, 3))
+	s.datacenters(3, pick(s, 1, 3, 3, 3))
 	s.clients(spec.Fuzzers, 1)
 	if s.oneIn(2) {
 		s.Agent.Encryption = spec.EncryptionRotating
@@ -51,7 +51,7 @@ func wanLinks(s *storm) {
 }
 
 func aclDatacenters(s *storm) {
-	s.datacenters(pick(s, 1, 3), pick(s, 1, 3))
+	s.datacenters(pick(s, 1, 3), pick(s, 1, 3, 3, 3)) // an only server never leads a second time
 	s.clients(spec.Tenants, 3)
 	s.clients(spec.Fuzzers, 2)
 	s.Agent.ACLKeyList = s.oneIn(2)
