@@ -3,10 +3,11 @@ package tour
 import (
 	"fmt"
 	"maps"
-	"runtime"
 	"slices"
 	"strings"
 	"time"
+
+	"tribune/scenarios/internal/goroutines"
 )
 
 // A task that has ended, or that runs twice, may do no visible harm for a long time. So each lap ends with a census of the
@@ -19,7 +20,6 @@ const (
 )
 
 // tasks holds the outermost function of each goroutine that a process has started in the agent's own code, by goroutine ID.
-// Any inner function would depend on where the goroutine waits.
 type tasks map[string]string
 
 func (ts tasks) count() map[string]int {
@@ -95,13 +95,13 @@ func (t *Tour) compareCensuses(incumbents []incumbent, current map[incumbent]cen
 
 // addSample adds the present tasks of the visited agents, which it returns.
 func (t *Tour) addSample(to map[incumbent]census) (incumbents []incumbent) {
-	byNode := parseTasks(dumpGoroutines())
+	byNode := goroutines.ByNode()
 	for _, dc := range t.datacenters {
 		leader, _ := leaderOf(t.cluster, dc)
 		for _, agent := range dc.agents {
 			i := incumbent{agent, t.cluster.World.Node(agent).Starts(), agent == leader.agent}
 			c := to[i]
-			c.add(byNode[agent])
+			c.add(ownTasks(byNode[agent]))
 			to[i] = c
 			incumbents = append(incumbents, i)
 		}
@@ -109,43 +109,13 @@ func (t *Tour) addSample(to map[incumbent]census) (incumbents []incumbent) {
 	return incumbents
 }
 
-func dumpGoroutines() string {
-	for size := 2 << 20; ; size *= 2 {
-		dump := make([]byte, size)
-		if n := runtime.Stack(dump, true); n < size {
-			return string(dump[:n])
+// ownTasks returns those goroutines of a process that began in the agent's own code.
+func ownTasks(all map[string]string) tasks {
+	own := tasks{}
+	for id, function := range all {
+		if name, isOwn := strings.CutPrefix(function, goroutines.AgentPrefix); isOwn {
+			own[id] = name
 		}
 	}
-}
-
-// parseTasks returns the tasks of the running processes in a dump of all goroutines, by node.
-func parseTasks(dump string) map[string]tasks {
-	byNode := map[string]tasks{}
-	for stack := range strings.SplitSeq(dump, "\n\n") {
-		header, frames, _ := strings.Cut(stack, "\n") // such as "goroutine 7 [select, node s1]:"
-		_, rest, hasNode := strings.Cut(header, ", node ")
-		function, isOwn := strings.CutPrefix(outermost(frames), "tribune/impl/")
-		if !hasNode || !isOwn || strings.Contains(rest, "(dead)") {
-			continue
-		}
-		node := rest[:strings.IndexAny(rest, ",]")]
-		if byNode[node] == nil {
-			byNode[node] = tasks{}
-		}
-		id := strings.Fields(header)[1]
-		byNode[node][strings.Clone(id)] = strings.Clone(function) // so that the dump can be freed
-	}
-	return byNode
-}
-
-// outermost returns the first function that a goroutine has called, apart from those of package sync.
-func outermost(frames string) string {
-	for _, line := range slices.Backward(strings.Split(frames, "\n")) {
-		arguments := strings.LastIndex(line, "(")
-		isCall := arguments > 0 && line[0] != '\t' && !strings.HasPrefix(line, "created by ")
-		if isCall && !strings.HasPrefix(line, "sync.") {
-			return line[:arguments]
-		}
-	}
-	return ""
+	return own
 }

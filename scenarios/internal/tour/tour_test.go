@@ -109,30 +109,10 @@ func TestManualListsEachStopAndChore(t *testing.T) {
 	}
 }
 
-func TestParseTasks(t *testing.T) {
-	const dump = `goroutine 7 [select, node s1]:
-tribune/impl/leader.wait(...)
-	/impl/leader/leader.go:9
-tribune/impl/leader.(*Duties).Run.func1({0x1, 0x2})
-	/impl/leader/leader.go:1 +0x1
-sync.(*WaitGroup).Go.func1()
-	/sync/waitgroup.go:1 +0x1
-created by sync.(*WaitGroup).Go in goroutine 6
-	/sync/waitgroup.go:1 +0x1
-
-goroutine 8 [select, node s1]:
-tribune/impl/httpapi.serve()
-	/impl/httpapi/httpapi.go:1
-net/http.(*conn).serve(0x1)
-	/net/http/server.go:1
-
-goroutine 9 [select, node s2 (dead)]:
-tribune/impl/leader.wait()
-	/impl/leader/leader.go:9
-`
-	got := parseTasks(dump)
-	if want := (tasks{"7": "leader.(*Duties).Run.func1"}); len(got) != 1 || !maps.Equal(got["s1"], want) {
-		t.Errorf("parseTasks() = %v, want only s1 with %v", got, want)
+func TestOwnTasks(t *testing.T) {
+	all := map[string]string{"7": "tribune/impl/leader.(*Duties).Run.func1", "8": "net/http.(*conn).serve"}
+	if got, want := ownTasks(all), (tasks{"7": "leader.(*Duties).Run.func1"}); !maps.Equal(got, want) {
+		t.Errorf("ownTasks(%v) = %v, want %v", all, got, want)
 	}
 }
 
