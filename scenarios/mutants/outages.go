@@ -1,6 +1,6 @@
 package mutants
 
-// outageMutants returns bugs in what an agent keeps through a restart or an outage: events, cached results and its retries.
+// outageMutants returns bugs in what an agent keeps through a restart or an outage: events, sessions, cached results and its retries.
 func outageMutants() []Mutant {
 	return fromEdits([]edit{
 		{ // Release 0.10.0 had this one.
@@ -17,6 +17,11 @@ func outageMutants() []Mutant {
 			"new-event-taken-for-old", "events", "steps-old-events.yaml",
 			"after all agents have restarted, a new event is dropped because an old one had its Lamport time",
 			"gossip/past_events.go", "sha256.Sum256(e.Payload)", "sha256.Sum256(fmt.Append(nil, e.LTime))",
+		},
+		{ // Release 0.10.0 had this one.
+			"sessions-end-one-by-one", "locks", "expiring-sessions.yaml",
+			"the leader waits for the commit of each expired session before it ends the next",
+			"leader/sessions.go", "maxDestructions = 256", "maxDestructions = 1",
 		},
 		{ // Release 0.10.0 had this one.
 			"cache-drops-remote-result", "catalog", "steps-cached-remote.yaml",
