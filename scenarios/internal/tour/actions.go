@@ -2,6 +2,7 @@ package tour
 
 import (
 	"fmt"
+	"net/url"
 	"strings"
 	"time"
 
@@ -92,7 +93,9 @@ func leave(v *visit) {
 	v.disturb(agent)
 	v.forgetEvents(agent)
 	v.begin(lasting(faults.Leave, agent, 3*prompt))
-	v.expect("/v1/catalog/node/"+v.cluster.NodeName(agent), "null", v.leader())
+	// A lookup of the node would take a missing name such as a1 for the beginning of another node's ID.
+	byName := fmt.Sprintf("Node == %q", v.cluster.NodeName(agent))
+	v.expect("/v1/catalog/nodes?filter="+url.QueryEscape(byName), "[]", v.leader())
 }
 
 func reload(v *visit) { v.act(faults.Reload, v.everyAgent()...) }
