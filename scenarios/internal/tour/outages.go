@@ -24,16 +24,21 @@ func restartLeader(v *visit) {
 }
 
 // reboot cuts the power of the client agents, or else of a follower, for long enough that gossip notices. They start before
-// their network does.
+// their network does. At first their own joins still fail, as if they waited for a retry, so other members make the first contact.
 func reboot(v *visit) {
-	const downTime, networkDelay = 15 * time.Second, 5 * time.Second
+	const downTime, networkDelay, joinDelay = 15 * time.Second, 5 * time.Second, 10 * time.Second
 	agents := v.dc.clientAgents
 	if len(agents) == 0 {
 		agents = []string{v.follower()}
 	}
 	v.disturb(agents...)
 	for _, agent := range agents {
-		v.inject(lasting("power", agent, downTime), isolation(agent, downTime+networkDelay))
+		// A join that hangs would hide a bug, since serf ignores old events as long as one runs.
+		joins := lasting("reject", agent, downTime+networkDelay+joinDelay)
+		joins.Protocol = "tcp"
+		joins.Port = "serf_lan"
+		joins.Connections = nemesis.Outbound
+		v.inject(lasting("power", agent, downTime), isolation(agent, downTime+networkDelay), joins)
 	}
 }
 
