@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"tribune/impl/api"
 	"tribune/scenarios/cluster"
 )
 
@@ -85,6 +86,22 @@ func revocation(v *visit) {
 	v.revoke(aged, v.datacenters[len(v.datacenters)-1].first(), prompt) // a secondary relays it
 	v.awaitToken(v.tokens.aged, true)
 	v.awaitToken(aged, false)
+}
+
+// serviceTokens registers a service with a token of its own, and deletes that token first, as a scheduler does when a job ends.
+// The service must still leave the catalog at once: as in Consul, an agent deregisters with the agent token.
+func serviceTokens(v *visit) {
+	const service = "tour-owned"
+	agents := v.enforcing(v.dc.agents)
+	agent := agents[len(agents)-1]
+	own := v.newToken(`service "` + service + `" { policy = "write" }`)
+	v.await([]string{agent}, prompt, "a registration with the service's own token", func(string) error {
+		return v.sendAs(own.SecretID, agent, "PUT /v1/agent/service/register", passingService(service)).ok()
+	})
+	v.awaitChecks([]string{agent}, v.syncLimit(), statuses{service: api.HealthPassing})
+	v.revoke(own, v.dc.first(), prompt)
+	v.must("PUT /v1/agent/service/deregister/"+service, "", agent)
+	v.awaitChecks([]string{agent}, prompt, statuses{service: absent})
 }
 
 // permissions sends requests with a token that may do little. Its rules deny explicitly, since the default policy may be allow.

@@ -78,8 +78,9 @@ type request struct {
 
 // A response has the status 0 if there was none. Its body then says why.
 type response struct {
-	status      int
-	body, index string
+	status int
+	header http.Header
+	body   string
 }
 
 func (c *client) send(agent string, r request) response {
@@ -113,7 +114,7 @@ func (l *link) roundTrip(agent string, r request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
-	return response{got.StatusCode, strings.TrimSpace(string(body)), got.Header.Get("X-Consul-Index")}, nil
+	return response{got.StatusCode, got.Header, strings.TrimSpace(string(body))}, nil
 }
 
 func httpAddress(agent string) string { return agent + ":8500" }
@@ -137,26 +138,46 @@ func (r response) has(text string) error {
 	return r.unless(r.status == http.StatusOK && strings.Contains(r.body, text))
 }
 
+// equals returns an error that shows where the response begins to differ from a body.
+func (r response) equals(body string) error {
+	if r.status != http.StatusOK || r.body == body {
+		return r.ok()
+	}
+	const leadIn = 30 // bytes before the difference
+	same := 0
+	for same < min(len(r.body), len(body)) && r.body[same] == body[same] {
+		same++
+	}
+	from := max(same-leadIn, 0)
+	return fmt.Errorf("got %.100q instead of %.100q", r.body[from:], body[from:])
+}
+
 func (r response) decode(into any) error {
 	return r.unless(r.status == http.StatusOK && json.Unmarshal([]byte(r.body), into) == nil)
 }
 
-// resolve returns an error unless an agent's DNS server has an address for a name.
-func (c *client) resolve(agent, name string) (err error) {
-	c.node.Do(func() { err = c.exchange(agent, name) })
-	return err
+// lookUp returns the first record of a type that an agent's DNS server has for a name.
+func (c *client) lookUp(agent, name string, kind uint16) (dns.RR, error) {
+	var reply *dns.Msg
+	err := errors.New("the tour has ended")
+	c.node.Do(func() { reply, err = c.exchange(agent, new(dns.Msg).SetQuestion(name, kind)) })
+	if err != nil {
+		return nil, err
+	}
+	for _, record := range reply.Answer {
+		if record.Header().Rrtype == kind {
+			return record, nil
+		}
+	}
+	return nil, fmt.Errorf("got %s without an %s record for %s", dns.RcodeToString[reply.Rcode], dns.TypeToString[kind], name)
 }
 
-func (c *client) exchange(agent, name string) error {
+func (c *client) exchange(agent string, question *dns.Msg) (*dns.Msg, error) {
 	socket, err := c.node.Stack().Dial(context.Background(), "udp", agent+":8600")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer socket.Close()
-	question := new(dns.Msg).SetQuestion(name, dns.TypeA)
-	answer, _, err := (&dns.Client{Timeout: prompt}).ExchangeWithConn(question, &dns.Conn{Conn: socket})
-	if err == nil && len(answer.Answer) == 0 {
-		return fmt.Errorf("got %s without an address", dns.RcodeToString[answer.Rcode])
-	}
-	return err
+	reply, _, err := (&dns.Client{Timeout: prompt}).ExchangeWithConn(question, &dns.Conn{Conn: socket})
+	return reply, err
 }

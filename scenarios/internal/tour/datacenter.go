@@ -26,6 +26,9 @@ type datacenter struct {
 	holders  map[string]holder         // by agent
 	listed   map[string]map[string]int // by agent and ID of an event: the process that first listed it
 
+	quietAnswer string  // see sameAnswers
+	keeper      *keeper // see renewals
+
 	hasAliases, hasRegistrations, hasQuery, hasAuthMethod bool
 }
 

@@ -57,11 +57,13 @@ func (dc *datacenter) cachedRead() string {
 // follow repeats a blocking query until the client is closed. The query waits for longer than any lap, so that only a
 // wake-up can deliver a change.
 func (c *client) follow(w *watcher) {
+	index := ""
 	for c.node.Running() {
-		line := fmt.Sprintf("GET %s&wait=10m&index=%s", w.path, cmp.Or(w.last.index, "0"))
+		line := fmt.Sprintf("GET %s&wait=10m&index=%s", w.path, cmp.Or(index, "0"))
 		w.last = c.send(w.agent, request{line: line, secret: c.adminSecret, timeout: time.Hour})
+		index = w.last.header.Get("X-Consul-Index")
 		if w.last.ok() != nil {
-			w.last.index = ""
+			index = ""
 			time.Sleep(2 * time.Second)
 		}
 	}
@@ -107,7 +109,8 @@ func preparedQueries(v *visit) {
 		v.dc.hasQuery = true
 	}
 	mark := v.mark()
-	instance := fmt.Sprintf(`{"Node": "ext-queried", "Address": "192.0.2.2", "Service": {"Service": %q, "Tags": [%q]}}`, service, mark)
+	node := "ext-for-" + v.dc.name // only its home has that name, so a DNS answer must name the right datacenter
+	instance := fmt.Sprintf(`{"Node": %q, "Address": "192.0.2.2", "Service": {"Service": %q, "Tags": [%q]}}`, node, service, mark)
 	v.must("PUT /v1/catalog/register", instance, home.first())
 	v.expect("/v1/query/tour/execute", mark, v.dc.agents...)
 	v.expectAddress("tour.query.consul.", v.dc.agents...)

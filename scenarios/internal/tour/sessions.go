@@ -75,6 +75,61 @@ func (v *visit) awaitExpiry(renewed time.Duration, term uint64, limit time.Durat
 	v.await([]string{v.dc.last()}, limit, want, func(string) error { return haveEnded() })
 }
 
+// A keeper renews a session from the first lap on, also during the chores.
+type keeper struct {
+	renewed time.Duration // when it sent the last request that gave the session another TTL
+	lost    error         // set if a session has ended within its TTL
+}
+
+// renewals requires that a session has lasted for as long as it was renewed in time, whichever servers have led meanwhile.
+func renewals(v *visit) {
+	if v.dc.keeper == nil {
+		// An agent's node would take the session with it when that agent leaves.
+		v.must("PUT /v1/catalog/register", `{"Node": "ext-kept", "Address": "192.0.2.7"}`, v.dc.first())
+		v.dc.keeper = &keeper{}
+		v.cluster.World.Go(func() { v.keep(v.dc) })
+	}
+	k, began := v.dc.keeper, v.now()
+	v.await([]string{v.dc.name}, sessionTTL+prompt, "the renewal of a standing session", func(string) error {
+		if k.renewed < began {
+			return errors.New("no agent has acknowledged one")
+		}
+		return nil
+	})
+	if k.lost != nil {
+		v.fail(v.dc.name, "%v", k.lost)
+	}
+}
+
+// keep renews a session at each agent in turn, until the client is closed. If an outage ends the session, keep creates another.
+func (t *Tour) keep(dc *datacenter) {
+	const interval = sessionTTL / 4
+	k := dc.keeper
+	var session struct{ ID string }
+	for agent := dc.first(); t.client.node.Running(); agent = dc.next(agent) {
+		sent := t.cluster.World.Now()
+		var r response
+		if session.ID == "" {
+			r = t.send(agent, "PUT /v1/session/create", `{"Node": "ext-kept", `+expiring+`}`)
+			_ = r.decode(&session) // after a failure, the next round tries again
+		} else {
+			r = t.send(agent, "PUT /v1/session/renew/"+session.ID, "")
+		}
+		switch r.status {
+		case http.StatusOK:
+			k.renewed = sent
+		case http.StatusNotFound:
+			session.ID = ""
+			// Consul promises the TTL, and not the second one that it grants.
+			if age := t.cluster.World.Now() - k.renewed; age < t.cluster.Plan.Scenario.Earliest(sessionTTL) {
+				k.lost = fmt.Errorf("want a session with a TTL of %v to last; %v after its renewal at %v, %s did not find it",
+					sessionTTL, age.Round(time.Millisecond), k.renewed.Round(time.Millisecond), agent)
+			}
+		}
+		time.Sleep(interval)
+	}
+}
+
 // expireTogether abandons many sessions at once. The leader must not end them one commit after another.
 func (v *visit) expireTogether(commit time.Duration) {
 	const workers, each = 25, 4

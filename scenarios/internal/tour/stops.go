@@ -14,7 +14,9 @@ func stops() []stop {
 	return []stop{
 		{name: "keys", visit: keys, routes: []string{"kv", "txn"}},
 		{name: "blocking-queries", visit: blockingQueries, routes: []string{"catalog"}},
+		{name: "same-answers", visit: sameAnswers},
 		{name: "expiry", visit: expiry, routes: []string{"session"}},
+		{name: "renewals", visit: renewals},
 		{name: "semaphores", visit: semaphores},
 		{name: "services", visit: services, routes: []string{"agent/service", "agent/check", "agent/health", "health"}},
 		{name: "registrations", visit: registrations, routes: []string{"agent/services", "agent/checks"}},
@@ -25,6 +27,7 @@ func stops() []stop {
 		{name: "exec", visit: remoteExec, needs: decidesSettings},
 		{name: "certificates", visit: certificates, routes: []string{"agent/connect", "connect"}},
 		{name: "tokens", visit: revocation, routes: []string{"acl"}, needs: managesACLs, global: true},
+		{name: "service-tokens", visit: serviceTokens, needs: managesACLs, global: true},
 		{name: "permissions", visit: permissions, needs: managesACLs, global: true},
 		{name: "logins", visit: logins, needs: managesACLs},
 		{name: "refusals", visit: refusals},

@@ -9,8 +9,8 @@
 //
 //   - tour.go: the sequence of laps and chores; datacenter.go: what stays in place between them.
 //   - visit.go: waiting for an outcome; client.go: the requests.
-//   - stops.go: the table of stops. They are in queries.go, keys.go, sessions.go, services.go, events.go, access.go,
-//     certificates.go, wan.go and operator.go.
+//   - stops.go: the table of stops. They are in queries.go, answers.go, keys.go, sessions.go, services.go, events.go,
+//     access.go, certificates.go, wan.go and operator.go.
 //   - chores.go: the table of chores. They are in actions.go and outages.go.
 //   - census.go: the comparison of the agents' goroutines between laps.
 package tour

@@ -121,7 +121,7 @@ func (v *visit) expect(path, text string, agents ...string) {
 	v.await(agents, prompt, fmt.Sprintf("%#q in GET %s", text, path), func(agent string) error { return v.get(agent, path).has(text) })
 }
 
-// expectAddress requires that each agent promptly resolves a name.
+// expectAddress requires that each agent promptly resolves the name of a service or a prepared query.
 func (v *visit) expectAddress(name string, agents ...string) {
 	v.await(agents, prompt, "an address for "+name, func(agent string) error { return v.client.resolve(agent, name) })
 }

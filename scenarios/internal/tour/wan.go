@@ -1,6 +1,9 @@
 package tour
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // neighbour returns the datacenter that follows another, in a circle.
 func (t *Tour) neighbour(dc *datacenter) *datacenter {
@@ -18,7 +21,7 @@ func otherDatacenters(v *visit) {
 		key := "/v1/kv/tour/from/" + v.dc.name + "?raw&dc=" + other.name
 		v.must("PUT "+key, mark, v.dc.last())
 		v.expect(key, mark, append([]string{other.first()}, v.dc.agents...)...)
-		instance := `{"Node": "ext-remote", "Address": "192.0.2.3", "Service": {"Service": "` + service + `"}}`
+		instance := fmt.Sprintf(`{"Node": "ext-from-%s", "Address": "192.0.2.3", "Service": {"Service": %q}}`, v.dc.name, service)
 		v.must("PUT /v1/catalog/register?dc="+other.name, instance, v.dc.first())
 		v.expectAddress(service+".service."+other.name+".consul.", v.dc.last())
 		v.expect("/v1/catalog/datacenters", other.name, v.dc.last())
