@@ -34,8 +34,8 @@ const (
 	failedReloadMarker = "from-a-failed-reload" // a service name and metadata key that must never take effect
 )
 
-// rotateCertificates reloads an agent with new certificates and with bad files. If some certificates are
-// short-lived, it installs a long-lived one after the faults end.
+// rotateCertificates reloads an agent with new certificates and with bad files. After the faults it leaves good files,
+// since others reload the agent too. If some certificates are short-lived, it also installs a long-lived one then.
 func (e *encryption) rotateCertificates(name string) {
 	rng := e.World.Stream("certificates of " + name)
 	expiring := e.Plan.Scenario.Agent.Encryption == spec.EncryptionExpiring
@@ -55,6 +55,7 @@ func (e *encryption) rotateCertificates(name string) {
 		})
 	}
 	if !expiring {
+		e.repairFiles(name)
 		return
 	}
 	// A server that has founded a second cluster counts as down, and so gets no reload until it has joined again. For
@@ -62,6 +63,18 @@ func (e *encryption) rotateCertificates(name string) {
 	e.Cluster.Secrets.Agents[name].Cert = e.Cluster.Secrets.Issue(name)
 	for renewed := false; !renewed && !e.Cluster.Closed(); time.Sleep(base.RetryDelay) {
 		e.inAgent(name, func(a *agent.Agent) { renewed = e.install(name, a, e.Cluster.Secrets.Issue(name)) })
+	}
+}
+
+// repairFiles rewrites an agent's TLS files as soon as it runs and its disk works.
+func (e *encryption) repairFiles(name string) {
+	store := e.Cluster.Secrets
+	for ; ; time.Sleep(base.RetryDelay) {
+		repaired := false
+		e.inAgent(name, func(*agent.Agent) { repaired = store.Write(store.Agents[name].Cert) == nil })
+		if repaired || e.Cluster.Closed() {
+			return
+		}
 	}
 }
 

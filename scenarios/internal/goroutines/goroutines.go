@@ -10,6 +10,9 @@ import (
 // AgentPrefix begins the names of the agent's own functions.
 const AgentPrefix = "tribune/impl/"
 
+// CacheRefresh follows AgentPrefix in the name of the task that keeps a cached result current for three days, with a blocking query.
+const CacheRefresh = "cache.readRefreshed"
+
 // ByNode returns the outermost function of each goroutine of a running process, by node and goroutine ID. Any inner function
 // would depend on where the goroutine waits.
 func ByNode() map[string]map[string]string {

@@ -17,7 +17,7 @@ import (
 
 // These functions of the agent may run more often at the end of a run than at its start.
 const (
-	refreshTask  = "cache.readRefreshed"              // keeps a cached result current for three days, with a blocking query
+	refreshTask  = goroutines.CacheRefresh
 	snapshotTask = "agent.(*Agent).scheduleSnapshots" // one of the serverSettings starts it
 )
 

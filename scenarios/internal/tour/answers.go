@@ -77,6 +77,12 @@ func (c *client) resolve(agent, service string) error {
 	if err != nil {
 		return err
 	}
-	_, err = c.lookUp(agent, record.(*dns.SRV).Target, dns.TypeA)
-	return err
+	target := record.(*dns.SRV).Target
+	if _, err = c.lookUp(agent, target, dns.TypeA); err == nil {
+		return nil
+	}
+	if _, errIPv6 := c.lookUp(agent, target, dns.TypeAAAA); errIPv6 != nil {
+		return fmt.Errorf("%w, and %w", err, errIPv6)
+	}
+	return nil
 }

@@ -101,12 +101,22 @@ func (t *Tour) addSample(to map[incumbent]census) (incumbents []incumbent) {
 		for _, agent := range dc.agents {
 			i := incumbent{agent, t.cluster.World.Node(agent).Starts(), agent == leader.agent}
 			c := to[i]
-			c.add(ownTasks(byNode[agent]))
+			c.add(t.comparableTasks(byNode[agent]))
 			to[i] = c
 			incumbents = append(incumbents, i)
 		}
 	}
 	return incumbents
+}
+
+// comparableTasks returns those goroutines of a process whose number a lap must not change.
+func (t *Tour) comparableTasks(all map[string]string) tasks {
+	own := ownTasks(all)
+	if t.cluster.Plan.Scenario.Agent.Sizes.Cache != 0 {
+		// A small cache evicts results, and the order of the reads decides how many remain.
+		maps.DeleteFunc(own, func(_, function string) bool { return strings.HasPrefix(function, goroutines.CacheRefresh) })
+	}
+	return own
 }
 
 // ownTasks returns those goroutines of a process that began in the agent's own code.

@@ -26,7 +26,6 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/config"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/secrets"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim/nemesis"
@@ -137,7 +136,6 @@ func (t *Tour) applies() bool {
 func (t *Tour) takeLaps(r Run) error {
 	r.Begin("the first lap of the tour", phaseLimit)
 	t.after = aftermath{of: "the faults", backoff: true}
-	t.restoreCertificates()
 	if err := t.awaitNodes(); err != nil && !t.hasOwnSettings() {
 		return fmt.Errorf("the first lap cannot begin: %w", err)
 	}
@@ -177,19 +175,6 @@ func (t *Tour) awaitNodes() error {
 	v := &visit{Tour: t}
 	v.awaitChecks(t.everyAgent(), t.cluster.Plan.Scenario.Recovery.Members.Duration, statuses{api.SerfCheckID: api.HealthPassing})
 	return v.err
-}
-
-// restoreCertificates rewrites the agents' TLS files. The last reload of the fault phase may have been one with damaged files.
-func (t *Tour) restoreCertificates() {
-	store := t.cluster.Secrets
-	if store == nil {
-		return
-	}
-	for _, name := range store.Names {
-		if a := store.Agents[name]; a.Stage != secrets.Plaintext {
-			t.cluster.World.Node(name).Do(func() { _ = store.Write(a.Cert) }) // a failure shows at the next reload
-		}
-	}
 }
 
 // takeLap makes all stops at the same time, in all datacenters, and then takes the census.
