@@ -41,10 +41,15 @@ func (c *census) add(sample tasks) {
 		c.standing = maps.Clone(sample)
 		c.most = map[string]int{}
 	}
-	maps.DeleteFunc(c.standing, func(id, _ string) bool { return sample[id] == "" })
+	c.keepCommon(sample)
 	for function, n := range sample.count() {
 		c.most[function] = max(c.most[function], n)
 	}
+}
+
+// keepCommon makes only those tasks count as standing that are also in a sample.
+func (c *census) keepCommon(sample tasks) {
+	maps.DeleteFunc(c.standing, func(id, _ string) bool { return sample[id] == "" })
 }
 
 // compare returns an error if a function certainly runs more or less often than in an earlier census.
@@ -63,8 +68,9 @@ func (c census) compare(earlier census) error {
 	return nil
 }
 
-// takeCensus compares each agent with the first census of its process in its role, or records that one.
-func (t *Tour) takeCensus() error {
+// takeCensus compares each agent with the first census of its process in its role, or records that one. beforeLap holds
+// the goroutines of each node at the start of the lap.
+func (t *Tour) takeCensus(beforeLap map[string]map[string]string) error {
 	current := map[incumbent]census{}
 	t.addSample(current)
 	for began := t.cluster.World.Now(); ; {
@@ -72,6 +78,10 @@ func (t *Tour) takeCensus() error {
 		incumbents := t.addSample(current)
 		err := t.compareCensuses(incumbents, current)
 		if err == nil {
+			// A younger task need not go on. It may be a timer, such as the one that closes the connection to a departed server.
+			for i, c := range current {
+				c.keepCommon(beforeLap[i.agent])
+			}
 			maps.Copy(current, t.censuses)
 			t.censuses = current
 			return nil
@@ -101,7 +111,7 @@ func (t *Tour) addSample(to map[incumbent]census) (incumbents []incumbent) {
 		for _, agent := range dc.agents {
 			i := incumbent{agent, t.cluster.World.Node(agent).Starts(), agent == leader.agent}
 			c := to[i]
-			c.add(t.comparableTasks(byNode[agent]))
+			c.add(ownTasks(byNode[agent]))
 			to[i] = c
 			incumbents = append(incumbents, i)
 		}
@@ -109,21 +119,13 @@ func (t *Tour) addSample(to map[incumbent]census) (incumbents []incumbent) {
 	return incumbents
 }
 
-// comparableTasks returns those goroutines of a process whose number a lap must not change.
-func (t *Tour) comparableTasks(all map[string]string) tasks {
-	own := ownTasks(all)
-	if t.cluster.Plan.Scenario.Agent.Sizes.Cache != 0 {
-		// A small cache evicts results, and the order of the reads decides how many remain.
-		maps.DeleteFunc(own, func(_, function string) bool { return strings.HasPrefix(function, goroutines.CacheRefresh) })
-	}
-	return own
-}
-
-// ownTasks returns those goroutines of a process that began in the agent's own code.
+// ownTasks returns those goroutines of a process that began in the agent's own code. It leaves out those that refresh
+// cached results: a small cache evicts results, and those of an earlier client end some time after its token is revoked.
 func ownTasks(all map[string]string) tasks {
 	own := tasks{}
 	for id, function := range all {
-		if name, isOwn := strings.CutPrefix(function, goroutines.AgentPrefix); isOwn {
+		name, isOwn := strings.CutPrefix(function, goroutines.AgentPrefix)
+		if isOwn && !strings.HasPrefix(name, goroutines.CacheRefresh) {
 			own[id] = name
 		}
 	}

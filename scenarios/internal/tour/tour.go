@@ -26,6 +26,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/config"
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/internal/goroutines"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim/nemesis"
@@ -183,6 +184,7 @@ func (t *Tour) takeLap(isControl bool) error {
 	all := slices.DeleteFunc(stops(), func(s stop) bool {
 		return slices.Contains(t.skipped, s.name) || s.needs != nil && !s.needs(t)
 	})
+	beforeLap := goroutines.ByNode()
 	errs := make([]error, len(all))
 	var wg sync.WaitGroup
 	for i, s := range all {
@@ -201,7 +203,7 @@ func (t *Tour) takeLap(isControl bool) error {
 	if len(t.skipped) > 0 && isControl {
 		return nil // those stops may have left tasks that end later
 	}
-	if err := t.takeCensus(); err != nil {
+	if err := t.takeCensus(beforeLap); err != nil {
 		return fmt.Errorf("the census failed after %s: %w", t.after.of, err)
 	}
 	return nil

@@ -110,7 +110,7 @@ func TestManualListsEachStopAndChore(t *testing.T) {
 }
 
 func TestOwnTasks(t *testing.T) {
-	all := map[string]string{"7": "tribune/impl/leader.(*Duties).Run.func1", "8": "net/http.(*conn).serve"}
+	all := map[string]string{"7": "tribune/impl/leader.(*Duties).Run.func1", "8": "net/http.(*conn).serve", "9": "tribune/impl/cache.readRefreshed[...].func1"}
 	if got, want := ownTasks(all), (tasks{"7": "leader.(*Duties).Run.func1"}); !maps.Equal(got, want) {
 		t.Errorf("ownTasks(%v) = %v, want %v", all, got, want)
 	}
@@ -123,7 +123,8 @@ func TestCompareCensuses(t *testing.T) {
 		}
 		return c
 	}
-	earlier := of(tasks{"1": "sync", "2": "request"}, tasks{"1": "sync"})
+	earlier := of(tasks{"1": "sync", "2": "request", "5": "timer"}, tasks{"1": "sync", "5": "timer"})
+	earlier.keepCommon(tasks{"1": "sync"}) // the timer began during the lap
 	for name, test := range map[string]struct {
 		later census
 		want  string
