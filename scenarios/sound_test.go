@@ -6,7 +6,7 @@ import (
 	"tribune/internal/testenv"
 )
 
-// TestLongSoundClustersPass runs set-ups of storms in which the checks that follow the faults have blamed a correct agent.
+// TestLongSoundClustersPass runs set-ups of storms in which a check has blamed a correct agent.
 func TestLongSoundClustersPass(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
@@ -29,6 +29,18 @@ recovery: {brief: true, tour: true, chores: [snapshot-restore]}
 topology: {servers: 1}
 steps: [{do: restart, at: s1, file: ipv6.hcl, body: 'advertise_addr_ipv6 = "2001:db8::72"'}]
 recovery: {brief: true, tour: true, chores: [join]}
+`,
+		"a watched service is removed, and at once registered again": `
+topology: {servers: 1, agents: 1}
+stepwise: {models: true}
+steps:
+  - &register
+    http: PUT /v1/agent/service/register
+    at: a1
+    body: '{"Name": "own-x", "Check": {"TTL": "1s", "DeregisterCriticalServiceAfter": "1m"}}'
+  - {watch: /v1/agent/service/own-x, at: a1}
+  - {wait: 60s}
+  - *register
 `,
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -108,6 +108,7 @@ func (r *Run) avoidDeadlines() error {
 			time.Sleep(left + margin)
 		}
 	}
+	r.stopWatchersOfRemoved()
 	return r.advanceAgent()
 }
 

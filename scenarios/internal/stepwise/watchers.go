@@ -48,6 +48,16 @@ func (r *Run) closeWatchers() {
 	}
 }
 
+// stopWatchersOfRemoved makes the next check start those watchers anew whose service the agent has removed since the last one.
+// They have ended with status 404, so they cannot notice a step that registers the service again.
+func (r *Run) stopWatchersOfRemoved() {
+	for _, w := range r.watchers {
+		if !w.running() && w.last.Status == http.StatusNotFound {
+			w.stop()
+		}
+	}
+}
+
 // position returns the parameter with which a query waits for a change of a response, or "" if it cannot.
 func position(r steps.Response) string {
 	if hash := r.Header.Get("X-Consul-ContentHash"); hash != "" {
