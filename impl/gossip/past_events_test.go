@@ -237,3 +237,19 @@ func TestEventsFileIsBounded(t *testing.T) {
 		}
 	})
 }
+
+// This is a limit of serf (docs/upstream-bugs.md). If the test fails since the event arrives, remove it from that page.
+func TestJoinHidesEventsOfAMemberWhoseClockLags(t *testing.T) {
+	inEventWorld(t, func(w *eventWorld) {
+		w.boot(1)
+		w.fire(1, "first", "second", "third")
+		w.boot(2)
+		w.boot(3)
+		w.join(3, 2)
+		w.join(3, 1) // agent 3 now ignores all Lamport times before that of agent 1
+		w.fire(2, "lagging")
+		time.Sleep(2 * time.Minute) // no exchange of state repairs it
+		w.wantEvents(1, "first", "lagging", "second", "third")
+		w.wantEvents(3)
+	})
+}
