@@ -94,13 +94,13 @@ func TestReloadRestartsNoTimer(t *testing.T) {
 // Two services are due for removal. While the first is being removed, the second recovers.
 func TestRemovalOfCriticalServiceIsDecidedLast(t *testing.T) {
 	withAgent(t, func(a *agent) {
+		a.probes.onStop = func() { a.UpdateCheck("second", api.HealthPassing, "") }
 		for _, id := range []string{"first", "second"} {
 			d := limited(http(id))
 			d.ID = id
 			a.must(a.AddService(d, false))
 			a.UpdateCheck(id, api.HealthCritical, "")
 		}
-		a.probes.onStop = func() { a.UpdateCheck("second", api.HealthPassing, "") }
 		time.Sleep(criticalLimit + time.Minute)
 		if got, want := a.summary(), "second[second=passing] node[]"; got != want {
 			t.Errorf("summary() = %q, want %q", got, want)
