@@ -4,6 +4,6 @@ about: >
 topics: [upgrades]
 storm: true
 focus: upgrade
-upgrade: {from: e40ab6bc}
+upgrade: {from: f6174c51}
 recovery: {leader: 60s, write: 60s, converge: 120s, services: 180s}
 seeds: 6
