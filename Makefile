@@ -18,8 +18,7 @@ dist:
 # Rewrites the generated pages in docs.
 docs:
 	go test ./impl/httpapi ./packaging/manual -run Reference -update
-	go test ./scenarios/mutants ./scenarios/measure ./scenarios/internal/invariant \
-		./scenarios/internal/features -run PageIsCurrent -update
+	go test ./scenarios/mutants ./scenarios/measure ./scenarios/internal/invariant -run PageIsCurrent -update
 
 # Runs the same tests as `go test ./...`, but with the packages that simctl's build has compiled.
 # FLAGS are further flags of go test, as in FLAGS='-run EachScenario/locks'.

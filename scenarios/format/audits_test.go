@@ -1,13 +1,11 @@
 package format_test
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"tribune/scenarios/format"
-	"tribune/scenarios/workload"
 )
 
 func TestInvalidAudits(t *testing.T) {
@@ -42,15 +40,5 @@ func TestOlderAuditName(t *testing.T) {
 	}
 	if got, want := s.AuditNames(), []string{"agent-permissions"}; !slices.Equal(got, want) || !s.HasACLs() {
 		t.Errorf("Parse(%q) has the audits %q and HasACLs() = %t, want %q and true", text, got, s.HasACLs(), want)
-	}
-}
-
-func TestDocsListEachAudit(t *testing.T) {
-	text := scenarioReference(t)
-	for _, a := range workload.Audits() {
-		row := fmt.Sprintf("| `%s` | %s | %s | %.0f s |\n", a.Name, a.Checks, a.Needs.Text, a.MaxDuration.Seconds())
-		if row = strings.ReplaceAll(row, "|  |", "| |"); !strings.Contains(text, row) {
-			t.Errorf("docs/scenario-reference.md lacks this line under Audits:\n%s", row)
-		}
 	}
 }

@@ -138,7 +138,7 @@ func Groups() (all []Group) {
 	return all
 }
 
-// Invariants lists all invariants, as in docs/checks.md.
+// Invariants lists all invariants, as in docs/invariants.md.
 func Invariants() (all []verdict.Invariant) {
 	for _, i := range invariant.All() {
 		all = append(all, verdict.Invariant{Names: i.Name, Means: i.Requirement, Source: i.Source})

@@ -1,9 +1,8 @@
 // Package features has the table of a scenario's features: what each needs, what it excludes, and how a search may
-// treat it. Validation, the generation of storms, shrinking and a table in docs/scenario-reference.md follow from it.
+// treat it. Validation, the generation of storms and shrinking follow from it.
 //
 //   - features.go: a row, and the questions that the table answers.
 //   - table.go: the rows; rows.go: their constructors.
-//   - page.go: the table in Markdown.
 package features
 
 import (

@@ -1,17 +1,12 @@
 package features
 
 import (
-	"flag"
-	"os"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 
 	"tribune/scenarios/spec"
 )
-
-var update = flag.Bool("update", false, "rewrite the table of features in docs/scenario-reference.md")
 
 func TestNamesAreUniqueAndExist(t *testing.T) {
 	var names []string
@@ -70,25 +65,5 @@ func TestAllowsFaultIgnoresOtherProblems(t *testing.T) {
 		if got := All().AllowsFault(s, spec.Fault{Kind: kind}); got != want {
 			t.Errorf("AllowsFault(%s) with tenants = %t, want %t", kind, got, want)
 		}
-	}
-}
-
-func TestPageIsCurrent(t *testing.T) {
-	const file = "../../../docs/scenario-reference.md"
-	page, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	table := All().Markdown()
-	header, _, _ := strings.Cut(table, "\n")
-	before, rest, _ := strings.Cut(string(page), header)
-	_, after, _ := strings.Cut(rest, "\n\n")
-	want := before + table + "\n" + after
-	if *update {
-		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	} else if string(page) != want {
-		t.Error("the table of features in docs/scenario-reference.md is out of date; run make docs")
 	}
 }

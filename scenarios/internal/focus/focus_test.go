@@ -149,13 +149,13 @@ func TestStormsWithSettingsStayBroad(t *testing.T) {
 }
 
 func TestDocsListEachFocus(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/scenario-reference.md")
+	text, err := os.ReadFile("../../../docs/storms.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, f := range append(focus.All(), focus.Upgrade()) {
 		if row := fmt.Sprintf("| `%s` | %s |\n", f.Name, f.About); !strings.Contains(string(text), row) {
-			t.Errorf("docs/scenario-reference.md lacks this line under Focused storms:\n%s", row)
+			t.Errorf("docs/storms.md lacks this line under Focused storms:\n%s", row)
 		}
 	}
 }

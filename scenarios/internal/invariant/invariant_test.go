@@ -13,13 +13,16 @@ import (
 	"tribune/scenarios/internal/invariant"
 )
 
-var update = flag.Bool("update", false, "rewrite the table of invariants in docs/checks.md")
+var update = flag.Bool("update", false, "rewrite the table of invariants in docs/invariants.md")
 
-const checksPage = "../../../docs/checks.md"
+const (
+	checksPage     = "../../../docs/checks.md"
+	invariantsPage = "../../../docs/invariants.md"
+)
 
-func readChecksPage(t *testing.T) string {
+func readPage(t *testing.T, name string) string {
 	t.Helper()
-	text, err := os.ReadFile(checksPage)
+	text, err := os.ReadFile(name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,15 +35,15 @@ func TestPageIsCurrent(t *testing.T) {
 	for _, i := range invariant.All() {
 		table += strings.ReplaceAll(fmt.Sprintf("| `%s` | %s | %s |\n", i.Name, i.Requirement, i.Source), "|  |", "| |")
 	}
-	page := readChecksPage(t)
+	page := readPage(t, invariantsPage)
 	if *update {
 		page = regexp.MustCompile(regexp.QuoteMeta(header)+`(\|.*\n)*`).ReplaceAllLiteralString(page, table)
-		if err := os.WriteFile(checksPage, []byte(page), 0o644); err != nil {
+		if err := os.WriteFile(invariantsPage, []byte(page), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if !strings.Contains(page, table+"\n") {
-		t.Error("the table of invariants in docs/checks.md differs from All(); run make docs")
+		t.Error("the table of invariants in docs/invariants.md differs from All(); run make docs")
 	}
 }
 
@@ -71,7 +74,7 @@ func TestPageNamesEachVerdict(t *testing.T) {
 	if err != nil || len(calls) == 0 {
 		t.Fatalf("Calls() = %v, %v; want the calls that add verdicts", calls, err)
 	}
-	page := readChecksPage(t)
+	page := readPage(t, checksPage)
 	for _, name := range canary.Checks(calls) {
 		if !strings.Contains(page, "`"+name+"`") {
 			t.Errorf("docs/checks.md lacks the check %q", name)

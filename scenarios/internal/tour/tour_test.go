@@ -89,13 +89,8 @@ func TestEachGroupOfRoutesHasAStop(t *testing.T) {
 	}
 }
 
-func TestManualListsEachStopAndChore(t *testing.T) {
+func TestManualListsEachChore(t *testing.T) {
 	page := read(t, "../../../docs/tour.md")
-	for _, s := range stops() {
-		if !strings.Contains(page, "\n| `"+s.name+"` | ") {
-			t.Errorf("docs/tour.md lacks a row for the stop %s", s.name)
-		}
-	}
 	for _, c := range chores() {
 		var needs []string
 		for _, n := range c.needs {
