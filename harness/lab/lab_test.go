@@ -17,7 +17,10 @@ import (
 	"tribune/harness/lab"
 )
 
-func TestMain(m *testing.M) { lab.Main(m) }
+func TestMain(m *testing.M) {
+	_ = os.Setenv(ownProxy, ownProxyValue) // TestShellVariables fails without it
+	lab.Main(m)
+}
 
 func TestMachinesHaveSocketsAndFiles(t *testing.T) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
