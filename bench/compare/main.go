@@ -16,6 +16,7 @@ import (
 	"syscall"
 	"time"
 
+	_ "tribune/internal/cleanenv" // the clients must not use the token of the user's shell
 	"tribune/sim/progress"
 )
 

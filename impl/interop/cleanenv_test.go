@@ -1,0 +1,5 @@
+//go:build interop
+
+package interop
+
+import _ "tribune/internal/cleanenv" // the tests must not use the agent or the token of the user's shell
