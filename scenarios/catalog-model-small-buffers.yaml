@@ -1,6 +1,7 @@
 about: >
-  As catalog-model, with a client agent. Each agent has room for only one large request or response at a time, and refuses others with
-  status 429, even without a fault. The reference model must allow that, but no refusal of a request that is alone.
+  Clients send random requests about the catalog to agents that have room for only one large request or response at a
+  time. The agents refuse others with status 429, even without a fault. The reference model must allow that, but no
+  refusal of a request that is alone.
 topics: [discovery]
 topology: {servers: 1, agents: 1, clients: 1}
 agent:

@@ -1,6 +1,7 @@
 about: >
-  A machine that retry_join names runs an agent of another cluster. A client agent and a server start with empty disks
-  while their own cluster has a leader. Both must join that cluster, since it has more servers.
+  Agents that start with empty disks find their own cluster and a smaller foreign one, and must join their own. A
+  machine that retry_join names runs the foreign agent. A client agent and a server start while their own cluster has a
+  leader.
 topics: [network, discovery]
 topology: {servers: 5, agents: 1, clients: 1}
 workload: {rate: 2, mix: {get: 1, put: 1}}

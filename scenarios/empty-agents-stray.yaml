@@ -1,6 +1,7 @@
 about: >
-  A machine that retry_join names runs an agent of another cluster. While their own cluster has no leader, a server and a
-  client agent start with empty disks, and join the other. The operator brings them back, and the cluster must recover.
+  Agents that start with empty disks join a foreign cluster while their own has no leader, and the operator brings them
+  back. A machine that retry_join names runs the foreign agent. A server and a client agent stray, and the cluster must
+  recover.
 topics: [network, discovery]
 topology: {servers: 3, agents: 2, clients: 1}
 workload: {rate: 2, mix: {get: 1, put: 1}, via: agents}

@@ -1,7 +1,7 @@
 about: >
-  A firewall closes the leader's server port, and an operator destroys the sessions of holders who cannot learn of that.
-  Then the leader loses power, and its successor has the same firewall. The election has given the holders more time, so
-  their lock-delays must begin again.
+  Lock holders lose their sessions behind a firewall, and then an election gives them more time, so their lock-delays
+  must begin again. The firewall closes the leader's server port, and an operator destroys the sessions. Then the leader
+  loses power, and its successor has the same firewall.
 topics: [locks]
 topology: {servers: 3, agents: 1, clients: 1}
 agent: {raft_multiplier: 5}

@@ -1,7 +1,7 @@
 about: >
-  A firewall closes the leader's server port, and an operator destroys the sessions of holders who cannot learn of that.
-  For a while the firewall opens for a moment every second. A confirmation that slips through then must not keep a holder
-  working whose query has not.
+  Lock holders lose their sessions behind a firewall that opens for a moment every second, and must still stop in time.
+  The firewall closes the leader's server port, and an operator destroys the sessions. A confirmation that slips through
+  a gap must not keep a holder working whose query has not.
 topics: [locks]
 topology: {servers: 5, agents: 2, clients: 1}
 workload: {rate: 2, mix: {get: 50, put: 50}, programs: 8}

@@ -1,6 +1,6 @@
 about: >
-  A fallible operator. Commands go to a dead server, are interrupted and repeated, and a crash is aimed into a
-  leave. In the end the operator restores a snapshot.
+  An operator's commands go to a dead server, are interrupted and are repeated. A crash is aimed into a leave, and in
+  the end the operator restores a snapshot.
 topics: [raft, upgrades]
 topology: {servers: 3, agents: 1, clients: 2}
 workload: {rate: 4, sentinels: true}

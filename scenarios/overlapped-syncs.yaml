@@ -1,6 +1,6 @@
 about: >
-  Each sync takes about 5 ms. The leader sends an entry during its own sync, so a write waits for one disk, and not for
-  two in turn.
+  The leader sends an entry to its followers during its own sync, so a write waits for one disk, and not for two in
+  turn. Each sync takes about 5 ms.
 topics: [disks, raft]
 topology: {servers: 3, clients: 1}
 disk: {sync: 5ms}

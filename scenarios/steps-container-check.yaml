@@ -1,5 +1,6 @@
 about: >
-  docker exec exits with status 1 both for a warning of its command and if the container is gone. Only the warning may keep a service in DNS.
+  A check in a Docker container must keep its service in DNS after a warning, but not when the container is gone. docker
+  exec exits with status 1 in both cases.
 topics: [discovery]
 topology: {servers: 1, agents: 1}
 steps:

@@ -1,6 +1,6 @@
 about: >
-  A follower has an entry that its leader has not stored. The leader is asked to hand over, and loses power or fills its
-  disk before it can. No acknowledged write may be lost.
+  The leader is asked to hand over while a follower has an entry that the leader has not stored. It loses power or fills
+  its disk before it can. No acknowledged write may be lost.
 topics: [disks, raft]
 topology: {servers: 3, clients: 3}
 agent: {sizes: {segment_size_mb: 0.002}}   # a full disk fails the next segment

@@ -1,6 +1,6 @@
 about: >
-  A follower has an entry that its leader has not stored. The leader then loses power, fails to sync, fills its disk or
-  stalls. No acknowledged write may be lost, and a write that has failed at the leader may still take effect.
+  A follower has an entry that its leader has not stored, and then the leader loses power, fails to sync, fills its disk
+  or stalls. No acknowledged write may be lost, and a write that has failed at the leader may still take effect.
 topics: [disks, raft]
 topology: {servers: 3, clients: 3}
 agent: {sizes: {segment_size_mb: 0.002}}   # a full disk fails the next segment

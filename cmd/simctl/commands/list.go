@@ -49,8 +49,14 @@ func (c *Console) list(_ context.Context, args []string) error {
 	}
 	if len(dirs)+len(*topics) == 0 { // not on standard output, which has a line for each scenario
 		c.printError("\nlist and run select with -topic: %s", strings.Join(spec.Topics(), ", "))
+		c.printError("begin with: %s", strings.Join(firstScenarios(), ", "))
 	}
 	return nil
+}
+
+// firstScenarios returns the built-in scenarios that a newcomer should try first, as in scenarios/README.md.
+func firstScenarios() []string {
+	return []string{"partition", "canary", "interrupted-votes", "steps", "storm"}
 }
 
 func (c *Console) triggers(_ context.Context, args []string) error {

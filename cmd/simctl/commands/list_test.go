@@ -30,6 +30,31 @@ func TestListShowsLocalScenarios(t *testing.T) {
 	}
 }
 
+func TestListSaysWhereToBegin(t *testing.T) {
+	listed, hints, _ := simctl("list")
+	_, names, found := strings.Cut(strings.TrimSpace(hints), "\nbegin with: ")
+	if !found {
+		t.Fatalf("simctl list printed %q on standard error, want a last line with the scenarios to begin with", hints)
+	}
+	for name := range strings.SplitSeq(names, ", ") {
+		if !strings.Contains(listed, "\n"+name+".yaml ") {
+			t.Errorf("simctl list says to begin with %q, want only scenarios that it lists", name)
+		}
+	}
+}
+
+func TestListGivesEachScenarioItsOwnSentence(t *testing.T) {
+	fileOf := map[string]string{}
+	for line := range strings.Lines(mustRun(t, []string{"list"})) {
+		file, sentence, _ := strings.Cut(line, " ")
+		sentence = strings.TrimSpace(sentence)
+		if other, isTaken := fileOf[sentence]; isTaken {
+			t.Errorf("simctl list describes both %s and %s as %q, want each about to begin with its own sentence", other, file, sentence)
+		}
+		fileOf[sentence] = file
+	}
+}
+
 func TestListSelectsTopics(t *testing.T) {
 	dir := t.TempDir()
 	for name, topics := range map[string]string{"a": "disks", "b": "raft, locks", "c": ""} {
