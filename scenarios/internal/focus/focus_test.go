@@ -1,8 +1,6 @@
 package focus_test
 
 import (
-	"fmt"
-	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -144,18 +142,6 @@ func TestStormsWithSettingsStayBroad(t *testing.T) {
 		_, err := format.Parse("x.yaml", []byte("storm: true\nfocus: locks\n"+setting))
 		if want := "x.yaml:3: " + key + " cannot be combined with the focus"; err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("Parse() with the focus locks and %s = %v, want an error that begins %q", setting, err, want)
-		}
-	}
-}
-
-func TestDocsListEachFocus(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/storms.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, f := range append(focus.All(), focus.Upgrade()) {
-		if row := fmt.Sprintf("| `%s` | %s |\n", f.Name, f.About); !strings.Contains(string(text), row) {
-			t.Errorf("docs/storms.md lacks this line under Focused storms:\n%s", row)
 		}
 	}
 }
