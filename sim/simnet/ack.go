@@ -85,7 +85,7 @@ func (c *conn) acknowledge() {
 // written, loss recovery can proceed, or the stream can end.
 func (c *conn) awaitsAck() bool {
 	o := &c.out
-	return o.fin || c.writable.Awaited() || o.una < o.recover || uint64(len(o.data)) > o.nxt-o.una
+	return o.fin || c.writable.Awaited() || c.noSpace || o.una < o.recover || uint64(len(o.data)) > o.nxt-o.una
 }
 
 // processAcks handles the acknowledgements that have arrived.
@@ -179,6 +179,9 @@ func (c *conn) advance(a ack) {
 		o.exitRecovery()
 	}
 	c.writable.Broadcast()
+	if c.watcher != nil {
+		c.notifySender()
+	}
 }
 
 // detectLosses marks overdue segments as lost, and updates the congestion window (see reduce).

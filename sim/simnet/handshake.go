@@ -34,6 +34,7 @@ type listener struct {
 	halfOpen   int // number of streams in the state synReceived
 	closed     bool
 	acceptable deadline.Signal
+	watcher    *watcher
 }
 
 // Listen implements host.Network.
@@ -357,6 +358,7 @@ func (c *conn) connected(far *conn) {
 	c.open()
 	c.acknowledge()
 	c.writable.Broadcast()
+	c.watcher.notify(eventAny)
 }
 
 // establish completes the handshake at the listening end: the stream can be accepted.
@@ -366,6 +368,7 @@ func (c *conn) establish() {
 	c.stack.record(trace.NetOpen, c.peer.name, "")
 	l.queue = append(l.queue, c)
 	l.acceptable.Broadcast()
+	l.watcher.notify(eventIn)
 }
 
 // open starts a stream after its handshake.

@@ -48,8 +48,10 @@ type conn struct {
 	pendingErr  error // pending error, like SO_ERROR; only one call returns it
 	broken      bool  // the stream was reset or has timed out
 	closedByApp bool  // closed by the program, or its process has ended
+	noSpace     bool  // the watcher waits for space in the send buffer, like SOCK_NOSPACE
 	readable    deadline.Signal
 	writable    deadline.Signal
+	watcher     *watcher
 }
 
 // sender is the sending half.
@@ -148,6 +150,7 @@ func (c *conn) close() {
 		return
 	}
 	c.closedByApp = true
+	c.watcher = nil // the stream may outlive its process
 	if c.broken {
 		c.stack.broken = slices.DeleteFunc(c.stack.broken, func(x *conn) bool { return x == c })
 	}
@@ -193,6 +196,7 @@ func (c *conn) fail(err syscall.Errno) {
 	c.remove()
 	c.readable.Broadcast()
 	c.writable.Broadcast()
+	c.watcher.notify(eventAny)
 }
 
 // takePendingErr returns and clears the pending error of a failed stream.

@@ -36,6 +36,7 @@ type packetConn struct {
 	refused  bool // the peer's port is closed (ICMP), and no call has returned that yet
 	closed   bool
 	readable deadline.Signal
+	watcher  *watcher
 
 	readDeadline, writeDeadline deadline.Deadline
 }
@@ -214,6 +215,7 @@ func (c *packetConn) trySend(b []byte, from netip.Addr, to netip.AddrPort) error
 	if source.IsLoopback() && target != c.stack {
 		return os.NewSyscallError("sendto", syscall.EINVAL) // as in Linux
 	}
+	c.watcher.notify(eventOut | eventOutBand) // as in Linux, whose send buffer each datagram leaves
 	if target == nil {
 		if n.onUnknown != nil {
 			n.onUnknown(to)
@@ -249,6 +251,7 @@ func (s *Stack) receive(from *packetConn, to netip.AddrPort, d datagram) {
 		c.queue = append(c.queue, d)
 		c.bytes += len(d.data) + udpHeader
 		c.readable.Broadcast()
+		c.watcher.notify(eventIn)
 		return
 	}
 	if !from.peer.IsValid() || from.closed {
@@ -259,6 +262,7 @@ func (s *Stack) receive(from *packetConn, to netip.AddrPort, d datagram) {
 	s.net.send(s, from.stack, &p, 0, nil, func() {
 		from.refused = true
 		from.readable.Broadcast()
+		from.watcher.notify(eventError)
 	})
 }
 
