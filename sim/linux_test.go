@@ -28,6 +28,7 @@ func programs() map[string]func() {
 		"interfaces": interfaces, "unix sockets": unixSockets, "unix datagrams": unixDatagrams, "links": links,
 		"ipv6": dualStack, "inotify": inotifyEvents, "direct syscalls": directSyscalls, "pipes": pipes,
 		"snapshots": snapshots, "signals": selfSignals, "commands": subprocesses, "environment": environment,
+		"event loops": eventLoops,
 	}
 }
 

@@ -100,6 +100,8 @@ func testCases() map[string]testCase {
 		"failed syncs":     failedSyncs, "mmap on a full disk": mmapOnFullDisk, "mmap across a crash": mmapAcrossCrash,
 		"raw clocks": rawClocks, "half open": halfOpen, "unbound read": unboundRead,
 		"shared port": sharedPort, "misc flags": miscFlags, "own resolvers": ownResolvers,
+		"epoll timeouts": epollTimeouts, "epoll_pwait2": epollPwait2, "epoll busy loop": epollBusyLoop,
+		"epoll descriptors": epollDescriptors, "epoll network faults": epollNetworkFaults, "epoll send edges": epollSendEdges,
 		"finalizers": finalizers, "recovered panics": recoveredPanics, "deadlocks": deadlocks,
 		"sidecar processes": sidecarProcesses, "sidecar machine": sidecarMachine, "sidecar resolver": sidecarResolver,
 		"aliases": aliases, "observed sends": observedSends,
