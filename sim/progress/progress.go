@@ -1,6 +1,6 @@
 // Package progress reports the progress of long work: on a terminal in one line that is updated in
 // place, and otherwise in a new line from time to time. Commands write it to standard error, so
-// that other programs can read their standard output.
+// that other programs can read their standard output. A [Watchdog] tells which case holds up a search.
 package progress
 
 import (
@@ -65,6 +65,17 @@ func (l *Line) Clear() {
 		_, _ = fmt.Fprint(l.w, "\r\x1b[K")
 		l.shown = false
 	}
+}
+
+// Print writes a message that stays, in place of the line.
+func (l *Line) Print(message string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.shown {
+		message = "\r\x1b[K" + message
+		l.shown = false
+	}
+	_, _ = fmt.Fprintln(l.w, message)
 }
 
 // Left estimates the remaining time from the time taken by the finished part: "about 3 min left".

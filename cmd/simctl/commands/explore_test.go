@@ -65,6 +65,22 @@ func TestFailureLine(t *testing.T) {
 	}
 }
 
+func TestSlowCaseIsSaved(t *testing.T) {
+	x := newTestExploration(t, "duration: 5s\n")
+	var stderr strings.Builder
+	x.line = progress.New(&stderr)
+	slow := x.scenario
+	slow.Seed = 9
+	x.reportSlow(progress.SlowRun[spec.Scenario]{Case: slow, Took: time.Minute})
+	file := filepath.Join(x.options.dir, "tiny-9-slow.yaml")
+	if want := "warning: a case with seed 9 has not finished after 1m0s: simctl run " + file + "\n"; stderr.String() != want {
+		t.Errorf("reportSlow() printed %q, want %q", stderr.String(), want)
+	}
+	if text, err := os.ReadFile(file); err != nil || !strings.Contains(string(text), "seed: 9\n") {
+		t.Errorf("%s = %q, %v; want the case with seed 9", file, text, err)
+	}
+}
+
 func TestExplorationWithoutARunIsAnError(t *testing.T) {
 	x := newTestExploration(t, "duration: 5s\n")
 	x.options.parallel = 1
