@@ -28,7 +28,9 @@ func programs() map[string]func() {
 		"interfaces": interfaces, "unix sockets": unixSockets, "unix datagrams": unixDatagrams, "links": links,
 		"ipv6": dualStack, "inotify": inotifyEvents, "direct syscalls": directSyscalls, "pipes": pipes,
 		"snapshots": snapshots, "signals": selfSignals, "commands": subprocesses, "environment": environment,
-		"event loops": eventLoops,
+		"event loops":        eventLoops,
+		"chosen descriptors": chosenDescriptors, "vectors": vectoredTransfers, "process settings": processSettings,
+		"tuned sockets": tunedSockets, "source addresses": sourceAddresses, "extended stat": extendedStat,
 	}
 }
 

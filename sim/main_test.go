@@ -106,7 +106,9 @@ func testCases() map[string]testCase {
 		"sidecar processes": sidecarProcesses, "sidecar machine": sidecarMachine, "sidecar resolver": sidecarResolver,
 		"aliases": aliases, "observed sends": observedSends,
 		"invalid mmap access": invalidMmapAccess,
-		"random activity":     randomActivity(false), "extra random numbers": randomActivity(true),
+		"durable calls":       durableCalls, "failed sync of all": failedSyncOfAll, "retries": retries, "redirected output": redirectedOutput,
+		"lacking features": lackingFeatures, "machine identity": machineIdentity, "syn count": synCount,
+		"random activity": randomActivity(false), "extra random numbers": randomActivity(true),
 	}
 }
 

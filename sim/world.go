@@ -217,6 +217,7 @@ type World struct {
 
 	connectObservers []func(*Node, netip.AddrPort)
 	sendObservers    []func(*Node, netip.AddrPort, []byte)
+	lackObservers    []func(feature string)
 }
 
 // observer receives events.
@@ -254,6 +255,7 @@ func Run(o Options, f func(*World)) error {
 		}
 		w.seed.Store(o.Seed)
 		detrt.SetPace(o.Pace)
+		detrt.Notice(w.notice)
 		w.net = simnet.New(w.loop, w, o.Seed, o.Model)
 		ctx, cancel := context.WithCancel(context.Background())
 		w.tick()

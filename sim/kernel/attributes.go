@@ -19,6 +19,18 @@ func fstatat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return 0, err
 }
 
+func statx(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	const reservedField = 1 << 31
+	if c.Args[2]&statxSyncType == statxSyncType || c.Args[3]&reservedField != 0 {
+		return 0, unix.EINVAL
+	}
+	info, _, err := p.lookupAt(c, c.Args[2])
+	if err == 0 {
+		put(c, 4, info.extended())
+	}
+	return 0, err
+}
+
 func fstat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	info, _, err := p.lookupDescriptor(c)
 	if err == 0 {
@@ -83,12 +95,12 @@ func fchmodat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func fchmod(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	_, f, err := p.lookupDescriptor(c)
-	switch {
+	info, f, err := p.lookupDescriptor(c)
+	switch kind := info.mode & unix.S_IFMT; {
 	case err != 0:
 		return 0, err
-	case f == nil:
-		return 0, p.unsupportedFeature(c, "fchmod for objects that are not on the disk, such as sockets and pipes")
+	case kind == unix.S_IFSOCK, kind == unix.S_IFIFO:
+		return 0, 0 // there are no other users whom the mode could keep out
 	}
 	mode := fileMode(c.Args[1])
 	return 0, p.setAttributes(f, func() { f.SetMode(mode) })

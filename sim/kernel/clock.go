@@ -1,7 +1,6 @@
 package kernel
 
 import (
-	"fmt"
 	"syscall"
 	"time"
 
@@ -13,7 +12,7 @@ import (
 // readClock returns the time, in nanoseconds, of the clock whose ID is the call's first argument.
 func (p *Process) readClock(c detrt.Call) (int64, syscall.Errno) {
 	now := time.Now() // called for every clock ID, because the runtime counts clock reads to advance time in busy loops
-	switch id := int32(c.Args[0]); id {
+	switch int32(c.Args[0]) {
 	case unix.CLOCK_REALTIME, unix.CLOCK_REALTIME_COARSE, unix.CLOCK_TAI:
 		return now.UnixNano(), 0
 	case unix.CLOCK_MONOTONIC, unix.CLOCK_MONOTONIC_COARSE, unix.CLOCK_MONOTONIC_RAW, unix.CLOCK_BOOTTIME:
@@ -21,7 +20,7 @@ func (p *Process) readClock(c detrt.Call) (int64, syscall.Errno) {
 	case unix.CLOCK_PROCESS_CPUTIME_ID, unix.CLOCK_THREAD_CPUTIME_ID:
 		return 0, 0 // computation takes no time
 	default:
-		return 0, p.unsupportedFeature(c, fmt.Sprintf("the clock %d", id))
+		return 0, unix.EINVAL // as on a machine without such a clock
 	}
 }
 

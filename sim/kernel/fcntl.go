@@ -1,7 +1,6 @@
 package kernel
 
 import (
-	"fmt"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -42,7 +41,34 @@ func fcntl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		}
 		return uintptr(e.size), err
 	}
-	return p.unsupportedCall(c)
+	return d.hints.handle(c)
+}
+
+// fcntlHints are settings of a description that have no effect. The owner and the signal matter only with O_ASYNC.
+type fcntlHints struct {
+	owner, signal uintptr
+	writeLifetime uint64
+}
+
+// handle handles the commands of fcntl for the hints. All others fail as in a kernel without leases, seals and dnotify.
+func (h *fcntlHints) handle(c detrt.Call) (uintptr, syscall.Errno) {
+	switch c.Args[1] {
+	case unix.F_SETOWN:
+		h.owner = c.Args[2]
+	case unix.F_GETOWN:
+		return h.owner, 0
+	case unix.F_SETSIG:
+		h.signal = c.Args[2]
+	case unix.F_GETSIG:
+		return h.signal, 0
+	case unix.F_SET_RW_HINT:
+		h.writeLifetime = *(*uint64)(c.Pointer(2))
+	case unix.F_GET_RW_HINT:
+		put(c, 2, h.writeLifetime)
+	default:
+		return 0, unix.EINVAL
+	}
+	return 0, 0
 }
 
 // setFlags changes the flags that can change after open. Linux ignores the others.
@@ -50,10 +76,10 @@ func (p *Process) setFlags(c detrt.Call, d *description, flags int) syscall.Errn
 	const settable = unix.O_APPEND | unix.O_NONBLOCK | unix.O_DIRECT | unix.O_NOATIME
 	r, isFile := d.object.(*regularFile)
 	switch {
-	case flags&unix.O_ASYNC != 0:
-		return p.unsupportedFeature(c, "the flag O_ASYNC")
+	case flags&^d.flags&unix.O_ASYNC != 0:
+		return p.unsupportedFeature(c, "the flag O_ASYNC of F_SETFL")
 	case flags&^d.flags&unix.O_DIRECT != 0 && !isFile:
-		return p.unsupportedFeature(c, "the flag O_DIRECT for anything but regular files on the disk")
+		return unix.EINVAL
 	}
 	if d.flags = d.flags&^settable | flags&settable; isFile {
 		r.flags = d.flags
@@ -71,11 +97,31 @@ const (
 	fioasync = 0x5452
 )
 
-// ioctl handles FIONBIO, FIOCLEX, FIONCLEX, FIONREAD and, for TCP and UDP, SIOCOUTQ. It reports FIOASYNC as
-// unsupported, and on a socket also SIOC requests that it does not handle. The rest, such as requests for terminals,
-// fail with ENOTTY.
+// refusedRequests names the requests of ioctl for sockets that every kernel answers, and that are not simulated.
+var refusedRequests = map[uint32]string{
+	unix.SIOCATMARK:     "SIOCATMARK",
+	unix.SIOCGARP:       "SIOCGARP",
+	unix.SIOCGIFADDR:    "SIOCGIFADDR",
+	unix.SIOCGIFBRDADDR: "SIOCGIFBRDADDR",
+	unix.SIOCGIFCONF:    "SIOCGIFCONF",
+	unix.SIOCGIFDSTADDR: "SIOCGIFDSTADDR",
+	unix.SIOCGIFFLAGS:   "SIOCGIFFLAGS",
+	unix.SIOCGIFHWADDR:  "SIOCGIFHWADDR",
+	unix.SIOCGIFINDEX:   "SIOCGIFINDEX",
+	unix.SIOCGIFMAP:     "SIOCGIFMAP",
+	unix.SIOCGIFMETRIC:  "SIOCGIFMETRIC",
+	unix.SIOCGIFMTU:     "SIOCGIFMTU",
+	unix.SIOCGIFNAME:    "SIOCGIFNAME",
+	unix.SIOCGIFNETMASK: "SIOCGIFNETMASK",
+	unix.SIOCGIFTXQLEN:  "SIOCGIFTXQLEN",
+	unix.SIOCGSTAMP:     "SIOCGSTAMP",
+	unix.SIOCGSTAMPNS:   "SIOCGSTAMPNS",
+	unix.SIOCOUTQNSD:    "SIOCOUTQNSD",
+}
+
+// ioctl handles FIONBIO, FIOCLEX, FIONCLEX, FIONREAD and, for TCP and UDP, SIOCOUTQ. It refuses FIOASYNC and
+// refusedRequests. The rest, such as requests for terminals and drivers, fail with ENOTTY.
 func ioctl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	const socketRequests = 0x89
 	d, err := p.find(c, 0)
 	if err != 0 {
 		return 0, err
@@ -105,8 +151,10 @@ func ioctl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		}
 		put(c, 2, int32(s.Status().Unsent))
 		return 0, 0
-	case request == fioasync, request>>8 == socketRequests && isSocket:
-		return 0, p.unsupportedFeature(c, fmt.Sprintf("the request %#x of ioctl", request))
+	case request == fioasync:
+		return 0, p.unsupportedFeature(c, "the request FIOASYNC")
+	case isSocket && refusedRequests[request] != "":
+		return 0, p.unsupportedFeature(c, "the request "+refusedRequests[request])
 	}
 	return 0, unix.ENOTTY
 }

@@ -1,7 +1,7 @@
 package kernel
 
 import (
-	"fmt"
+	"bytes"
 	"slices"
 	"syscall"
 
@@ -193,7 +193,7 @@ func (p *Process) unmap(addr, size uintptr) {
 
 func mremap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	addr, oldSize, size := c.Args[0], roundUp(c.Args[1]), roundUp(c.Args[2])
-	if addr%pageSize != 0 || size == 0 {
+	if addr%pageSize != 0 || size == 0 || c.Args[3]&mremapDontUnmap != 0 {
 		return 0, unix.EINVAL
 	}
 	if oldSize == 0 {
@@ -271,13 +271,24 @@ func madvise(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case unix.MADV_NORMAL, unix.MADV_RANDOM, unix.MADV_SEQUENTIAL, unix.MADV_WILLNEED, unix.MADV_FREE, unix.MADV_COLD,
 		unix.MADV_PAGEOUT, unix.MADV_HUGEPAGE, unix.MADV_NOHUGEPAGE, unix.MADV_MERGEABLE, unix.MADV_UNMERGEABLE,
 		unix.MADV_DONTDUMP, unix.MADV_DODUMP, unix.MADV_DONTFORK, unix.MADV_DOFORK, unix.MADV_WIPEONFORK,
-		unix.MADV_KEEPONFORK, unix.MADV_POPULATE_READ, unix.MADV_POPULATE_WRITE:
+		unix.MADV_KEEPONFORK, unix.MADV_POPULATE_READ, unix.MADV_POPULATE_WRITE, madvCollapse:
 		// Ignore the advice, but let the real kernel validate the range.
 		return passThrough(p, c.Set(2, unix.MADV_NORMAL))
 	case unix.MADV_REMOVE:
-		return 0, p.unsupportedFeature(c, "the advice MADV_REMOVE")
+		return 0, unix.EOPNOTSUPP // like FALLOC_FL_PUNCH_HOLE
 	}
-	return 0, p.unsupportedFeature(c, fmt.Sprintf("the advice %d", c.Args[2]))
+	return 0, unix.EINVAL
+}
+
+// mincore reports that all pages are in memory. The answer of the real machine would differ between runs.
+func mincore(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	validation := c.Set(2, unix.MADV_NORMAL)
+	validation.Number = unix.SYS_MADVISE
+	if _, err := passThrough(p, validation); err != 0 {
+		return 0, err
+	}
+	c.Write(2, bytes.Repeat([]byte{1}, int(roundUp(c.Args[1])/pageSize)))
+	return 0, 0
 }
 
 // unmapAll frees all mapped memory at the end of the process. Pending mmap writes reach the page cache.

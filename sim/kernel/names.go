@@ -52,7 +52,15 @@ func openat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case policy == entry && l.slash && !l.isDotOrRoot():
 		return 0, unix.EISDIR
 	}
-	if o := p.syntheticFile(l.name); o != nil {
+	switch o := p.syntheticFile(l.name).(type) {
+	case nil:
+	case *regularFile: // /dev/stdout or /dev/stderr leads to the file to which the program has redirected it
+		name, named := o.file.Path()
+		if !named {
+			return 0, unix.ENOENT
+		}
+		l.name = name
+	default:
 		return p.openSynthetic(o, flags)
 	}
 	old, _ := p.view.Open(l.name) // if this fails, Disk.Open below creates the file or reports the error
@@ -87,6 +95,16 @@ func (p *Process) openSynthetic(o object, flags int) (uintptr, syscall.Errno) {
 	case readOnly && flags&(unix.O_ACCMODE|unix.O_TRUNC) != unix.O_RDONLY:
 		return 0, unix.EACCES
 	}
+	switch o := o.(type) {
+	case *pipeEnd: // a redirected /dev/stdout or /dev/stderr; the pipe stays open until both descriptions are closed
+		if o.isWriteEnd {
+			o.writers++
+		} else {
+			o.readers++
+		}
+	case waiter: // such as a socket, which cannot be opened by a name
+		return 0, unix.ENXIO
+	}
 	return p.add(o, flags), 0
 }
 
@@ -106,6 +124,9 @@ func (p *Process) resolveNew(c detrt.Call, dir, name int, isDir bool) (string, s
 }
 
 func linkat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	if c.Args[4]&unix.AT_EMPTY_PATH != 0 {
+		return 0, unix.ENOENT // it needs CAP_DAC_READ_SEARCH
+	}
 	from, err := p.locate(c, 0, 1, followUnless(^c.Args[4], unix.AT_SYMLINK_FOLLOW))
 	if err == 0 {
 		_, err = p.peek(from.name)
@@ -146,6 +167,7 @@ func readlinkat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}
 	target := p.view.Readlink(l.name)
 	if l.name == "/proc/self/exe" {
+		p.provideDir(path.Dir(p.program)) // for a process without a call of Enter
 		target = p.program
 	}
 	if target == "" {

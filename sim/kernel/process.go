@@ -18,6 +18,34 @@ const (
 	userID = 1000
 )
 
+// setIDs returns the handler of a call, such as setuid or setresgid, whose n arguments are user or group IDs. It refuses a
+// change: with EPERM, a program that is meant to start as root would fail wrongly.
+func setIDs(n int) handler {
+	return func(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+		for _, id := range c.Args[:n] {
+			if int32(id) != -1 && int32(id) != userID {
+				return 0, p.unsupportedFeature(c, "other users or groups")
+			}
+		}
+		return 0, 0
+	}
+}
+
+// getIDs handles getresuid and getresgid.
+func getIDs(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	for arg := range 3 {
+		put(c, arg, uint32(userID))
+	}
+	return 0, 0
+}
+
+// times reports no usage, like getrusage, and returns the uptime in clock ticks.
+func times(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	const tick = 10 * time.Millisecond
+	put(c, 0, unix.Tms{})
+	return uintptr(p.uptime() / tick), 0
+}
+
 // uname returns the system's name and release, and the host name.
 func uname(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	var u unix.Utsname

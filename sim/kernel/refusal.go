@@ -1,7 +1,6 @@
 package kernel
 
 import (
-	"cmp"
 	"fmt"
 	"path"
 	"regexp"
@@ -18,7 +17,7 @@ import (
 
 // Refusal is the error for an unsupported system call: the call, or a feature that it uses, is not simulated.
 type Refusal struct {
-	Node    string
+	Node    string  // "" if it is not known
 	Call    string  // such as openat /etc/passwd
 	Through string  // the function of the standard library that the program called, such as os.ReadFile
 	Callers []Frame // the innermost callers outside the standard library and the simulator, innermost first
@@ -34,7 +33,11 @@ type Frame struct {
 // Error implements error.
 func (r *Refusal) Error() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "node %s leaves the simulated world: %s", r.Node, r.Call)
+	who := "a node"
+	if r.Node != "" {
+		who = "node " + r.Node
+	}
+	fmt.Fprintf(&b, "%s leaves the simulated world: %s", who, r.Call)
 	if r.Through != "" {
 		fmt.Fprintf(&b, ", by %s", r.Through)
 	}
@@ -45,20 +48,37 @@ func (r *Refusal) Error() string {
 	return b.String()
 }
 
-// unsupportedCall ends the run with an error that names the call and its caller.
-func (p *Process) unsupportedCall(c detrt.Call) (uintptr, syscall.Errno) {
-	return 0, p.unsupportedFeature(c, cmp.Or(calls[c.Number].feature, "such a call"))
-}
-
-// unsupportedFeature is like unsupportedCall, for a call that uses a feature, such as a flag, which is not simulated.
+// unsupportedFeature ends the run with an error that names a call, its caller, and the feature that is not simulated,
+// such as a flag.
 func (p *Process) unsupportedFeature(c detrt.Call, feature string) syscall.Errno {
-	r := &Refusal{Node: p.Name, Call: describe(c), Instead: "the simulated machine does not have " + feature}
-	r.Through, r.Callers = callers(stacks(false), modules())
-	if len(r.Callers) == 0 { // a goroutine of the standard library: look at its creator
-		r.Through, r.Callers = callers(stacks(true), modules())
-	}
+	r := newRefusal(syscallEntry, describe(c), feature)
+	r.Node = p.Name
 	p.Refuse(r)
 	return unix.ENOSYS
+}
+
+// RefusalOf returns the error for a function of the standard library, such as "runtime.StartTrace", that needs a feature
+// which is not simulated. The calling goroutine must be in that function.
+func RefusalOf(function, feature string) *Refusal { return newRefusal(function, function, feature) }
+
+// syscallEntry is the function through which a system call enters the simulator.
+const syscallEntry = "syscall.simSyscall"
+
+// newRefusal returns a Refusal with the callers of the function entry.
+func newRefusal(entry, call, feature string) *Refusal {
+	r := &Refusal{Call: call, Instead: "the simulated machine does not have " + feature}
+	r.Through, r.Callers = callersOf(entry, stacks(false), modules())
+	if len(r.Callers) == 0 { // a goroutine of the standard library: look at its creator
+		r.Through, r.Callers = callersOf(entry, stacks(true), modules())
+	}
+	return r
+}
+
+// reportLack passes a feature to Effects.Lacks.
+func (p *Process) reportLack(feature string) {
+	if p.Lacks != nil {
+		p.Lacks(feature)
+	}
 }
 
 // stacks returns a dump of the running goroutine, or of all goroutines with the running one first.
@@ -87,14 +107,14 @@ func modules() []string {
 // maxCallers is the maximum number of callers in a Refusal.
 const maxCallers = 4
 
-// callers finds the caller of the system call in a dump of goroutines; the first goroutine made the
+// callersOf finds the callers of the function entry in a dump of goroutines; the first goroutine made the
 // call. If that is a goroutine of the standard library, such as one that dials for an http.Client,
-// callers searches the goroutine that started it.
-func callers(dump string, modules []string) (stdlibFunc string, callSites []Frame) {
-	_, dump, _ = strings.Cut(dump, "\nsyscall.simSyscall") // skips the simulator's own functions
+// callersOf searches the goroutine that started it.
+func callersOf(entry, dump string, modules []string) (stdlibFunc string, callSites []Frame) {
+	_, dump, _ = strings.Cut(dump, "\n"+entry) // skips the simulator's own functions
 	goroutine, _, _ := strings.Cut(dump, "\n\n")
 	_, stdlibDir, _ := strings.Cut(goroutine, "\n\t")
-	stdlibDir, _, _ = strings.Cut(stdlibDir, "syscall/") // the directory of the standard library, if the dump has it
+	stdlibDir, _, _ = strings.Cut(stdlibDir, PackageOf(entry)+"/") // the directory of the standard library, if the dump has it
 	for len(callSites) == 0 && goroutine != "" {
 		for _, f := range frames(goroutine) {
 			f.restoreInlinedName(stdlibDir, modules)

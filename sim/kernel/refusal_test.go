@@ -58,9 +58,9 @@ created by example.com/mine_test.start in goroutine 3
 `, "net/http.ListenAndServe", []Frame{{"example.com/mine_test.start", "/home/me/mine/run_test.go:5"}}},
 		"no caller": {prefix, "syscall.Syscall6", nil},
 	} {
-		stdlibFunc, callSites := callers(c.dump, modules)
+		stdlibFunc, callSites := callersOf(syscallEntry, c.dump, modules)
 		if stdlibFunc != c.stdlibFunc || !reflect.DeepEqual(callSites, c.callSites) {
-			t.Errorf("%s: callers() = %s, %+v; want %s, %+v",
+			t.Errorf("%s: callersOf() = %s, %+v; want %s, %+v",
 				name, stdlibFunc, callSites, c.stdlibFunc, c.callSites)
 		}
 	}

@@ -87,6 +87,19 @@ func (f fileStat) linux() unix.Stat_t {
 	return s
 }
 
+// extended returns the metadata as a Linux struct statx. Like some file systems, it has no time of birth.
+func (f fileStat) extended() unix.Statx_t {
+	s := f.linux()
+	timestamp := func(t unix.Timespec) unix.StatxTimestamp {
+		return unix.StatxTimestamp{Sec: t.Sec, Nsec: uint32(t.Nsec)}
+	}
+	return unix.Statx_t{
+		Mask: unix.STATX_BASIC_STATS, Dev_minor: uint32(s.Dev), Ino: s.Ino, Mode: uint16(s.Mode), Nlink: uint32(s.Nlink),
+		Uid: s.Uid, Gid: s.Gid, Size: uint64(s.Size), Blksize: uint32(s.Blksize), Blocks: uint64(s.Blocks),
+		Atime: timestamp(s.Atim), Mtime: timestamp(s.Mtim), Ctime: timestamp(s.Ctim),
+	}
+}
+
 // timespec converts a time. The zero time, which objects without timestamps have, becomes the Unix epoch.
 func timespec(t time.Time) unix.Timespec {
 	if t.IsZero() {

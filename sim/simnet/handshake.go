@@ -1,6 +1,7 @@
 package simnet
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/netip"
@@ -234,7 +235,8 @@ func (h handshake) syn() {
 		}
 		h.peer.handleSyn(h.conn)
 	})
-	wait, expires := synTimeout<<h.out.retries, false
+	const maxDoublings, maxWait = 7, 2 * time.Minute // TCP_RTO_MAX
+	wait, expires := min(synTimeout<<min(h.out.retries, maxDoublings), maxWait), false
 	if left := h.out.waitingSince + h.options.UserTimeout - n.sched.Now(); h.options.UserTimeout > 0 && left <= wait {
 		wait, expires = max(left, 0), true
 	}
@@ -245,7 +247,7 @@ func (h handshake) syn() {
 		if h.state != synSent {
 			return
 		}
-		if h.out.retries++; h.out.retries > maxSynRetries || expires {
+		if h.out.retries++; h.out.retries > cmp.Or(h.options.SynRetries, maxSynRetries) || expires {
 			h.fail(syscall.ETIMEDOUT)
 			return
 		}

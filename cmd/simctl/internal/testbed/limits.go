@@ -32,7 +32,7 @@ func (r *run) refuse(what string) {
 // A Lack is something that a test did not get, but may not need.
 type Lack struct {
 	Kind LackKind
-	Name string // of the host, file or function
+	Name string // of the host, file, function or feature
 	Test string // the test or subtest whose goroutine asked for it, if known
 }
 
@@ -44,6 +44,7 @@ const (
 	OutsideHost LackKind = iota
 	SystemFile
 	MemStats
+	Feature // of the kernel, such as multicast
 )
 
 // String describes the lack as a predicate of the test.
@@ -53,6 +54,8 @@ func (l Lack) String() string {
 		return "needs the outside host " + l.Name
 	case SystemFile:
 		return "needs the file " + l.Name
+	case Feature:
+		return "needs " + l.Name
 	}
 	return "calls " + l.Name + ", which here returns zeros"
 }

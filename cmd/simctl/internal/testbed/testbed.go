@@ -172,6 +172,7 @@ func (r *run) simulate(main func(), traceOut io.Writer) error {
 			r.revealFiles(machine)
 		}
 		detrt.Notice(r.notice)
+		w.ObserveLacks(func(feature string) { r.lack(Feature, feature) })
 		w.Net().SetLoopback(loopback())
 		if s.Stress {
 			w.Go(func() { // even without pauses, since it changes the lineage of later goroutines
@@ -202,7 +203,7 @@ func (r *run) end() {
 func (r *run) addMachine() *sim.Node {
 	machine := r.world.AddNode(sim.NodeConfig{
 		Name: Node, Addrs: []netip.Addr{netip.MustParseAddr("10.255.255.254")}, Disk: disk(r.spec),
-		Strict: true, CallTime: callTime(), Missing: r.lackFile, NameHash: nameHash(r.spec),
+		Strict: true, CallTime: callTime(), Missing: r.lackFile, NameHash: nameHash(r.spec), CPUs: r.spec.CPUs,
 	})
 	view := simdisk.ViewOf(machine.Disk())
 	for _, dir := range r.spec.Empty {

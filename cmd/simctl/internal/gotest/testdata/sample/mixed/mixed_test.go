@@ -84,6 +84,12 @@ func TestLacksMetricsThenProc(t *testing.T) { require(t, hasHeap() && hasResiden
 
 func TestLacksProfiler(t *testing.T) { _ = pprof.StartCPUProfile(io.Discard) }
 
+func TestLacksMulticast(t *testing.T) {
+	if _, err := net.ListenMulticastUDP("udp4", nil, &net.UDPAddr{IP: net.IPv4(239, 1, 2, 3)}); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestLacksTracer(t *testing.T) { _ = trace.Start(io.Discard) }
 
 func TestLacksMemStats(t *testing.T) {
