@@ -30,6 +30,9 @@ func (c *Config) Explicit() map[string]any {
 		}
 		values[s.key] = reflect.ValueOf(s.target(c)).Elem().Interface()
 	}
+	for _, o := range c.overrides() { // the result does not show which file came later
+		values[o.current] = o.value.Interface()
+	}
 	return values
 }
 
