@@ -321,8 +321,10 @@ func TestKeySetRestrictsItsKeys(t *testing.T) {
 	key := jwttest.NewKey(t, "e", jose.ES256)
 	for edit, want := range map[string]string{
 		`[{"kty":"future"},{"kty":"oct","k":"YQ"},{"use":"sig","alg":"ES256",`: accepted,
-		`[{"use":"enc",`:   "failed to verify",
-		`[{"alg":"ES384",`: "failed to verify",
+		`[{"use":"jwt-svid",`:  accepted,
+		`[{"use":"x509-svid",`: "failed to verify",
+		`[{"use":"enc",`:       "failed to verify",
+		`[{"alg":"ES384",`:     "failed to verify",
 	} {
 		url, _ := issuer(t, false, map[string]string{"/": strings.Replace(jwttest.Set(key), "[{", edit, 1)})
 		_, err := newVerifier(t).Verify(t.Context(), methodWith(`"JWKSURL":%q`, url), key.Sign(`{"iat":now,"exp":now+3600}`))
