@@ -500,3 +500,70 @@ func TestSecondaryWithoutTokenReplication(t *testing.T) {
 		secondary.expect(token.SecretID, "GET /v1/kv/a?index=9999&wait=1m", 403, "ACL not found")
 	})
 }
+
+func TestAllowDoesNotOpenServerWithoutLeader(t *testing.T) {
+	const allow = `acl { down_policy = "allow" }`
+	const self = "GET /v1/agent/self"
+	withACLs(t, func(w *aclWorld) {
+		primary, primaryPeer := w.server(1, allow), w.server(2, allow, joinServer1)
+		const replicating = secondaryDC + " acl { enable_token_replication = true }"
+		secondary := w.server(3, allow, replicating)
+		secondaryPeer := w.server(4, allow, replicating, `bootstrap_expect = 0 retry_join = ["10.0.0.3"]`)
+		reader := primary.grant("reader", `agent_prefix "" { policy = "read" }`).SecretID
+		time.Sleep(time.Minute) // until the peers are voters
+
+		primaryPeer.labMachine.Cut()
+		secondaryPeer.labMachine.Cut()
+		time.Sleep(time.Minute)
+		for _, s := range []aclAgent{primary, secondary} {
+			s.expectDenied(anonymous, self, "'agent:read'")
+			s.expect(unknownSecret, self, 403, "ACL not found")
+			s.expect(reader, self, 200, "")
+			s.expectDenied(reader, `PUT /v1/agent/token/dns {"Token":"x"}`, "'agent:write'")
+		}
+
+		withoutData := w.server(5, allow, "bootstrap_expect = 3")
+		withoutData.expect(unknownSecret, self, 200, "")
+	})
+}
+
+func TestReplicationGauges(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		// expectGauges checks the gauges of policies, roles and tokens; "-" stands for a missing one.
+		expectGauges := func(s aclAgent, when, want string) {
+			w.Helper()
+			scraped := s.expect(root, "GET /v1/agent/metrics?format=prometheus", 200, "").body
+			got := ""
+			for _, kind := range []string{"policies", "roles", "tokens"} {
+				_, rest, _ := strings.Cut(scraped, "\nconsul_leader_replication_acl_"+kind+"_status ")
+				value, _, _ := strings.Cut(rest, "\n")
+				got += cmp.Or(value, "-")
+			}
+			if got != want {
+				w.Errorf("%s: the gauges of policies, roles and tokens are %s, want %s", when, got, want)
+			}
+		}
+		const replicating = secondaryDC + " acl { enable_token_replication = true }"
+		primary := w.server(1)
+		leader := w.server(2, replicating)
+		follower := w.server(3, replicating, `bootstrap_expect = 0 retry_join = ["10.0.0.2"]`)
+		expectGauges(primary, "in the primary", "---")
+		expectGauges(w.server(4, secondaryDC, `datacenter = "dc3"`), "without token replication", "11-")
+
+		token := primary.admin(`PUT /v1/acl/token {"Policies":[{"Name":"global-management"}]}`)
+		setToken := func(secret string) {
+			leader.admin(`PUT /v1/agent/token/replication {"Token":%q}`, secret)
+			time.Sleep(2 * time.Minute) // until the next round
+		}
+		setToken(token.SecretID)
+		expectGauges(leader, "with a valid token", "111")
+		primary.admin("DELETE /v1/acl/token/%s", token.AccessorID)
+		time.Sleep(5 * time.Second)
+		expectGauges(leader, "with a deleted token", "000")
+		expectGauges(follower, "on a follower", "111")
+		setToken(root)
+		expectGauges(leader, "with a new token", "111")
+		setToken("")
+		expectGauges(leader, "without a token", "000")
+	})
+}
