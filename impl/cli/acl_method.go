@@ -93,7 +93,7 @@ func methodUpdateCommand() command {
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out, ref, setFields := aclOutputFlags(f, c), aclRefFlags(f, methodKind), methodFlags(f, c)
 			noMerge := f.Bool("no-merge", false, noMergeUsage)
-			return withoutArguments(func() error {
+			return c.retryingConflicts(func() error {
 				method, err := readACL[capi.ACLAuthMethod](c, *ref, nil)
 				if err != nil {
 					return err

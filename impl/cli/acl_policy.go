@@ -63,7 +63,7 @@ func policyUpdateCommand() command {
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out, ref, apply := aclOutputFlags(f, c), aclRefFlags(f, policyKind), definePolicyFlags(f, c)
 			noMerge := f.Bool("no-merge", false, noMergeUsage)
-			return withoutArguments(func() error {
+			return c.retryingConflicts(func() error {
 				policy, err := readFromPrimary[capi.ACLPolicy](c, *ref)
 				if err != nil {
 					return err

@@ -64,7 +64,7 @@ func ruleUpdateCommand() command {
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out, ref, setFields := aclOutputFlags(f, c), aclRefFlags(f, ruleKind), ruleFlags(f)
 			noMerge := f.Bool("no-merge", false, "clear all fields that the options do not set, except the ID and the method")
-			return withoutArguments(func() error {
+			return c.retryingConflicts(func() error {
 				rule, err := readACL[capi.ACLBindingRule](c, *ref, nil)
 				if err != nil {
 					return err

@@ -1,12 +1,17 @@
 package cli_test
 
 import (
+	"fmt"
 	"os"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 
+	"github.com/go-jose/go-jose/v4"
+
 	"tribune/impl/config"
+	"tribune/impl/internal/acl/jwttest"
 )
 
 const (
@@ -81,6 +86,9 @@ func TestACLUpdates(t *testing.T) {
 			{"acl role update -name ops -policy-name two -policy-name one", "one two n1", ""},
 			{"acl role update -name ops -replace-templated-policy-file /data/t.json", "one s1 s2", "n1"},
 			{"acl role update -name ops -no-merge -service-identity web:east,west", "web east, west", "one s1"},
+			{"acl role update -name ops -service-identity db", "web east, west db", ""},
+			{"acl role update -name ops -service-identity web:north -service-identity web:south", "north south db", "east west"},
+			{"acl role update -name ops -no-merge -service-identity web", "web", "north south"},
 			{"acl role read -name ops", "web", ""},
 
 			{"acl token create -accessor " + testAccessor + " -description kept -expires-ttl 1h -policy-name one", "Expiration", ""},
@@ -111,6 +119,49 @@ func TestACLUpdates(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestConcurrentACLUpdates(t *testing.T) {
+	const hosts = 5
+	withACLs(t, func(a *localAgent) {
+		key := jwttest.NewKey(t, "k", jose.ES256)
+		a.writeFile("/data/method.json", fmt.Sprintf(`{"JWTValidationPubKeys": [%q]}`, key.PEM()))
+		a.mustRun("acl auth-method create -name m -type jwt -config @/data/method.json")
+		a.mustRun("acl policy create -name p")
+		a.mustRun("acl role create -name r")
+		rule := strings.Fields(a.mustRun("acl binding-rule create -method m -bind-name web"))[1]
+		for _, line := range []string{
+			"acl token update -accessor-id anonymous -append-service-identity host%d",
+			"acl role update -name r -service-identity host%d",
+			"acl policy update -name p -description host%d",
+			"acl auth-method update -name m -description host%d",
+			"acl binding-rule update -id " + rule + " -description host%d",
+		} {
+			var wg sync.WaitGroup
+			for i := range hosts {
+				wg.Go(func() { a.mustRun(fmt.Sprintf(line, i)) })
+			}
+			wg.Wait()
+		}
+		for _, line := range []string{"acl token read -accessor-id anonymous", "acl role read -name r"} {
+			if out := a.mustRun(line); strings.Count(out, "host") != hosts {
+				a.Errorf("tribune %s printed\n%s\nwant the identities of all %d hosts", line, out, hosts)
+			}
+		}
+	})
+}
+
+func TestACLUpdateGivesUpAndKeepsItsInput(t *testing.T) {
+	const policy = "/v1/acl/policy/" + testAccessor
+	c := cliCase{line: "acl policy update -rules - -id " + testAccessor, stdin: "rules", status: 1, stderr: "cas index 20 is stale"}
+	for index := 1; index <= 20; index++ {
+		c.responses = append(c.responses, "200 {}", fmt.Sprintf(`200 {"ID":%q,"ModifyIndex":%d}`, testAccessor, index),
+			fmt.Sprintf("400 cas index %d is stale: the object was modified at index %d", index, index+1))
+		c.requests = append(c.requests, "GET /v1/acl/replication", "GET "+policy, fmt.Sprintf(
+			`PUT %s?cas=%d {"ID":%q,"Name":"","Description":"","Rules":"rules","Datacenters":null,"Hash":null,`+
+				`"CreateIndex":0,"ModifyIndex":%[2]d}`+"\n", policy, index, testAccessor))
+	}
+	c.check(t)
 }
 
 func TestACLRequests(t *testing.T) {

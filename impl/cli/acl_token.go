@@ -166,7 +166,7 @@ func tokenUpdateCommand() command {
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out, ref, update := aclOutputFlags(f, c), aclRefFlags(f, tokenKind), defineTokenUpdateFlags(f)
 			description := f.String("description", "", descriptionUsage)
-			return withoutArguments(func() error {
+			return c.retryingConflicts(func() error {
 				token, err := readACL[capi.ACLToken](c, *ref, nil)
 				if err == nil && !token.Local {
 					token, err = readFromPrimary[capi.ACLToken](c, aclRef{kind: tokenKind, id: token.AccessorID})

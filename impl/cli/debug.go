@@ -59,7 +59,7 @@ func (c *call) debug(o bundle.Options, dir string, pack bool) error {
 	fmt.Fprintf(c.Stdout, "==> Recording %s for %v to %s\n", strings.Join(o.Targets, ", "), o.Duration, result)
 	o.Progress = func(line string) { fmt.Fprintln(c.Stdout, "==>", line) }
 	config := c.config()
-	if err := loadClientFiles(config); err != nil {
+	if err := c.loadClientFiles(config); err != nil {
 		return err
 	}
 	if err := bundle.Record(c.signalContext(), config, dir, o); err != nil {

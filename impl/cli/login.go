@@ -48,7 +48,7 @@ func loginCommand() command {
 func (c *call) login(params *capi.ACLLoginParams, sink string) error {
 	config := c.config()
 	config.Token, config.TokenFile = api.ACLAnonymousSecret, "" // CONSUL_HTTP_TOKEN_FILE may name the missing sink
-	client, err := newClient(config)
+	client, err := c.newClient(config)
 	if err != nil {
 		return err
 	}

@@ -60,7 +60,7 @@ func (c *call) readSource(from, tokenFile string) (s migrationSource, err error)
 			}
 			config.Token, config.TokenFile = strings.TrimSpace(string(token)), ""
 		}
-		if s.consul, err = newClient(config); err == nil {
+		if s.consul, err = c.newClient(config); err == nil {
 			s.Snapshot, err = c.download(s.consul)
 		}
 		return s, err
