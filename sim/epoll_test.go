@@ -7,7 +7,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"tribune/netmodel"
 	"tribune/sim"
+	"tribune/sim/simnet"
 )
 
 // The test cases in this file cover what the comparisons with Linux cannot: epoll under faults, and exact times.
@@ -219,4 +221,26 @@ func epollSendEdges(s *fixture) {
 	expect(s, "the events after shutdown", next(), "OUT")
 	expect(s, "the events after the acknowledgement of the FIN", next(), "OUT")
 	expect(s, "the later events", next(), "none")
+}
+
+// epollLossyTransfer tests that no edge goes missing in a transfer with lost and reordered packets and a partition.
+func epollLossyTransfer(s *fixture) {
+	const size = 2 << 20
+	c := s.connectWatched()
+	link := simnet.Between([]string{c.client.Name()}, []string{c.server.Name()})
+	s.Net().Add(simnet.Lose("loss", link, netmodel.Bernoulli(0.05)))
+	s.Net().Add(simnet.Reorder("reorder", link, 0.05, time.Millisecond))
+	s.After(5*time.Second, s.Net().Add(simnet.Block("partition", link)))
+	c.client.Go(func() {
+		for sent := fill(c.clientFD); sent < size; sent += fill(c.clientFD) {
+			nextEvents(c.instance, -1)
+		}
+	})
+	received := false
+	c.server.Go(func() {
+		drain(c.serverFD, size)
+		received = true
+	})
+	time.Sleep(5 * time.Minute)
+	expect(s, "all data has arrived after 5 minutes", received, true)
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"runtime"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -56,6 +58,7 @@ func drain(fd, size int) {
 // eventLoops covers what the random calls do not: waits that block, full buffers, and invalid arguments.
 func eventLoops() {
 	epollErrors()
+	epollLegacyCalls()
 	epollWaits()
 	for _, kind := range []int{unix.AF_INET, unix.AF_UNIX} {
 		epollConnections(kind)
@@ -93,6 +96,24 @@ func epollErrors() {
 	fmt.Println(epollWait(counter, 1, 0))
 	fmt.Println(unix.EpollCreate1(unix.O_NONBLOCK))
 	fmt.Println(unix.Eventfd(0, unix.O_APPEND))
+}
+
+// epollLegacyCalls uses the older calls that only amd64 has. On arm64, package syscall uses their successors.
+func epollLegacyCalls() {
+	fmt.Println(syscall.EpollCreate(0))
+	instance, err := syscall.EpollCreate(1)
+	mustDo(err)
+	counter := newEventfd(1, 0)
+	if runtime.GOARCH == "amd64" {
+		const sysEventfd = 284
+		fd, _, errno := syscall.Syscall(sysEventfd, 1, math.MaxUint32, 0) // it takes no flags
+		fmt.Println("eventfd:", errno)
+		counter = int(fd)
+	}
+	mustDo(syscall.EpollCtl(instance, syscall.EPOLL_CTL_ADD, counter, &syscall.EpollEvent{Events: syscall.EPOLLIN, Fd: 7}))
+	events := make([]syscall.EpollEvent, 2)
+	n, err := syscall.EpollWait(instance, events, 0)
+	fmt.Println("epoll_wait:", n, err, events)
 }
 
 func epollWaits() {
@@ -136,6 +157,8 @@ func epollConnections(family int) {
 	}
 	server, _, err := unix.Accept4(listener, unix.SOCK_NONBLOCK)
 	mustDo(err)
+	_, _, _, _, err = unix.Recvmsg(server, make([]byte, 1), nil, unix.MSG_ERRQUEUE) // as netpoll does after EPOLLERR
+	fmt.Println("the queue of errors:", err)
 	epollFullBuffer(client, server)
 	mustDo(unix.Shutdown(listener, unix.SHUT_RDWR))
 	fmt.Println("listener after shutdown:", nextEvents(listenerEvents, -1))
