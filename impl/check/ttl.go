@@ -25,9 +25,10 @@ type ttl struct {
 }
 
 func (c Config) newTTL(d api.CheckDefinition) *ttl {
-	t := &ttl{config: c, id: d.CheckID, ttl: d.TTL, limit: c.outputMaxSize(d), expiry: time.Now().Add(d.TTL)}
-	t.timer = time.NewTimer(d.TTL) // after the expiry is set: expire ignores a timer that fires before it
-	return t
+	return &ttl{
+		config: c, id: d.CheckID, ttl: d.TTL, limit: c.outputMaxSize(d),
+		expiry: time.Now().Add(d.TTL), timer: time.NewTimer(d.TTL),
+	}
 }
 
 func (t *ttl) run(ctx context.Context) {
@@ -48,8 +49,9 @@ func (t *ttl) run(ctx context.Context) {
 func (t *ttl) expire() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if time.Now().Before(t.expiry) {
-		return // renewed after the timer had fired
+	if left := time.Until(t.expiry); left > 0 {
+		t.timer.Reset(left) // the expiry was set after the timer had started, as by a renewal
+		return
 	}
 	t.config.Logger.Warn("Check missed TTL, is now critical")
 	output := "TTL expired"
