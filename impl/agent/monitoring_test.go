@@ -21,7 +21,12 @@ func TestMonitoringFilesUseExistingMetrics(t *testing.T) {
 	}
 	inWorld(t, func(w world) {
 		exposition := ""
-		for i, role := range []func(*config.Config){withScheduledSnapshots, joinServers(1, false)} {
+		inSecondary := func(c *config.Config) {
+			c.Datacenter, c.Primary = "dc2", "dc1"
+			c.ACL.Enabled, c.ACL.Tokens.AgentRecovery = true, root
+			c.ACL.Tokens.Default = root // for the scrape, since the primary is unreachable
+		}
+		for i, role := range []func(*config.Config){withScheduledSnapshots, joinServers(1, false), inSecondary} {
 			m := w.machine(i + 1)
 			a := m.start(role)
 			defer w.close(a)

@@ -32,6 +32,40 @@ tests:
           - {labels: '{alertname="TribuneNoLeader"}', value: 1}
           - {labels: '{alertname="TribuneSnapshotOverdue"}', value: 1}
 
+  # From minute 10 to 30, a firewall closes the server port of s3, which only the leader notices, and the client agent a1 knows
+  # no server. a2 has a single failure. In "west" the replication of ACLs fails under two leaders, and in "east" only briefly.
+  - interval: 1m
+    input_series:
+      - {series: 'consul_server_isLeader{job="dc1", instance="s1"}', values: 1x40}
+      - {series: 'consul_autopilot_healthy{job="dc1", instance="s1"}', values: 1x9 0x19 1x10}
+      - {series: 'consul_autopilot_failure_tolerance{job="dc1", instance="s1"}', values: 1x9 0x19 1x10}
+      - {series: 'consul_raft_peers{job="dc1", instance="s1"}', values: 3x40}
+      - {series: 'consul_server_isLeader{job="dc1", instance="s2"}', values: 0x40}
+      - {series: 'consul_autopilot_healthy{job="dc1", instance="s2"}', values: 1x40}
+      - {series: 'consul_autopilot_failure_tolerance{job="dc1", instance="s2"}', values: 1x40}
+      - {series: 'consul_raft_peers{job="dc1", instance="s2"}', values: 3x40}
+      - {series: 'consul_client_rpc{job="dc1", instance="a1"}', values: 0+6x40}
+      - {series: 'consul_client_rpc_failed{job="dc1", instance="a1"}', values: 0x9 6+6x19 120x10}
+      - {series: 'consul_client_rpc{job="dc1", instance="a2"}', values: 0+6x40}
+      - {series: 'consul_client_rpc_failed{job="dc1", instance="a2"}', values: 0x9 1x30}
+      - {series: 'consul_leader_replication_acl_policies_status{job="west", instance="s1"}', values: 1x9 0x7 1x22}
+      - {series: 'consul_leader_replication_acl_policies_status{job="west", instance="s2"}', values: 1x17 0x11 1x10}
+      - {series: 'consul_leader_replication_acl_policies_status{job="east", instance="s1"}', values: 1x19 0x7 1x12}
+    promql_expr_test:
+      - eval_time: 9m
+        expr: &firingWhere count by (alertname, job, instance) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 25m
+        expr: *firingWhere
+        exp_samples:
+          - {labels: '{alertname="TribuneServerFailed", job="dc1", instance="s1"}', value: 1}
+          - {labels: '{alertname="TribuneNoFailureTolerance", job="dc1", instance="s1"}', value: 1}
+          - {labels: '{alertname="TribuneClientRequestsFailing", job="dc1", instance="a1"}', value: 1}
+          - {labels: '{alertname="TribuneACLReplicationStopped", job="west"}', value: 1}
+      - eval_time: 39m
+        expr: *firingWhere
+        exp_samples: []
+
   # The comparison of the servers' data. In "differs" and "skips", s2 takes over as the leader after 20 minutes, and
   # needs a minute for its first round. "restarts" skips a server in two rounds. All is repaired after 50 minutes.
   - interval: 1m
