@@ -12,6 +12,7 @@ import (
 	"tribune/impl/config"
 	"tribune/impl/gossip"
 	"tribune/internal/testenv"
+	"tribune/sim/simnet"
 )
 
 // startDatacenter starts the servers m1, m2 and m3, and the client agents m4 and m5. The result is indexed by
@@ -180,6 +181,57 @@ func TestEveryServerReportsGroupHealth(t *testing.T) {
 		crash(agents, 3)
 		time.Sleep(time.Minute)
 		check(0, 1, 2)
+	})
+}
+
+func TestLeaderReportsVoterThatGetsNoEntries(t *testing.T) {
+	inWorld(t, func(w world) {
+		agents := w.startDatacenter()
+		defer stopAll(agents)
+		var leader, follower wanAgent
+		for i := 1; i <= 3; i++ {
+			if agents[i].agent.Server().Raft().IsLeader() {
+				leader = agents[i]
+			} else {
+				follower = agents[i]
+			}
+		}
+		check := func(when string, want float64) {
+			leader.labMachine.Enter()
+			for _, name := range []string{"consul_autopilot_healthy", "consul_autopilot_failure_tolerance"} {
+				if got := leader.gaugeValue(leader.agent, name); got != want {
+					w.Errorf("%s on the leader %s = %v, want %v", name, when, got, want)
+				}
+			}
+		}
+		heal := w.lab.Net().Add(simnet.Block("firewall", func(p *simnet.Packet) bool {
+			return p.To == follower.labMachine.Name() && p.ToPort == 8300
+		}))
+		time.Sleep(5 * time.Second)
+		check("5 s after a firewall has closed a follower's port", 1)
+		time.Sleep(7 * time.Second)
+		check("12 s after a firewall has closed a follower's port", 0)
+		heal()
+		time.Sleep(30 * time.Second)
+		check("after the port has opened", 1)
+	})
+}
+
+func TestClientAgentWithoutServersCountsEachRequestOnce(t *testing.T) {
+	inWorld(t, func(w world) {
+		client := w.startMember(4, false)
+		defer client.stop()
+		const requests = 3
+		for range requests {
+			client.expect("GET", "/v1/kv/a", "", 500, "No known Consul servers")
+		}
+		families := client.scrape(client.agent)
+		count := func(name string) float64 { return families[name].GetMetric()[0].GetCounter().GetValue() }
+		all, failed := count("consul_client_rpc"), count("consul_client_rpc_failed")
+		const most = 3 * requests // the agent also sends requests of its own
+		if all != failed || failed < requests || failed > most {
+			w.Errorf("consul_client_rpc = %v and consul_client_rpc_failed = %v, want them equal, and %d to %d", all, failed, requests, most)
+		}
 	})
 }
 

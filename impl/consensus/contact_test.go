@@ -26,6 +26,29 @@ func TestPromiseRoundTrip(t *testing.T) {
 	}
 }
 
+func TestSilenceOfServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var leader contact
+		check := func(when string, term uint64, want time.Duration) {
+			t.Helper()
+			if got := leader.silence("s2", term); got != want {
+				t.Errorf("silence() %s = %v, want %v", when, got, want)
+			}
+		}
+		check("before a message", 1, 0)
+		leader.next("s2", 1)
+		time.Sleep(3 * time.Second)
+		second, _ := leader.next("s2", 1)
+		check("without a response", 1, 3*time.Second)
+		leader.recordResponse("s2", 1, second.number, time.Now())
+		time.Sleep(time.Second)
+		check("after a response", 1, time.Second)
+		check("in a later term", 2, 0)
+		leader.next("s2", 2)
+		check("at the first message of a later term", 2, 0)
+	})
+}
+
 func TestFollowerFreshnessFromPromises(t *testing.T) {
 	const ms = time.Millisecond
 	type message struct {

@@ -216,6 +216,10 @@ func TestPreparedQueries(t *testing.T) {
 		{"best.query.consul", miekg.TypeA, response{ok, "best.query.consul. 12 A 10.0.0.1", "", ""}},
 		{"_best._tcp.query.dc1.consul", miekg.TypeA, response{ok, "_best._tcp.query.dc1.consul. 12 A 10.0.0.1", "", ""}},
 		{"dotted.name.query.consul", miekg.TypeA, response{ok, "dotted.name.query.consul. 5 A 10.0.0.1", "", ""}},
+		{"_dotted.name._tcp.query.consul", miekg.TypeA, response{ok, "_dotted.name._tcp.query.consul. 5 A 10.0.0.1", "", ""}},
+		{"_dotted.name._udp.query.dc1.consul", miekg.TypeA, response{ok, "_dotted.name._udp.query.dc1.consul. 5 A 10.0.0.1", "", ""}},
+		{"_ldap._tcp.dc._msdcs.query.consul", miekg.TypeA, response{ok, "_ldap._tcp.dc._msdcs.query.consul. 5 A 10.0.0.1", "", ""}},
+		{"dotted.name._tcp.query.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
 		{"empty.query.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
 		{"missing.query.consul", miekg.TypeA, response{nxdomain, "", soa, ""}},
 		{"broken.query.consul", miekg.TypeA, response{"SERVFAIL", "", "", ""}},
@@ -269,7 +273,7 @@ func execute(_ context.Context, name string, _ netip.Addr, _ api.QueryOptions) (
 	switch name {
 	case "best":
 		return dns.QueryResult{Instances: found, TTL: 12 * time.Second}, nil
-	case "dotted.name":
+	case "dotted.name", "_ldap._tcp.dc._msdcs":
 		return dns.QueryResult{Instances: found, TTL: 5 * time.Second}, nil
 	case "empty":
 		return dns.QueryResult{}, nil

@@ -37,17 +37,13 @@ func (u *upstream) received() []string {
 // recursor starts a recursor on its own host. If respond returns nil, it does not respond. Like unbound, it sends no
 // records over UDP to a client with EDNS if they exceed 1,232 bytes.
 func (w *world) recursor(ip string, respond func(q *miekg.Msg) *miekg.Msg) *upstream {
+	return w.splitRecursor(ip, respond, respond)
+}
+
+// splitRecursor is like recursor, with a function for each transport. If overUDP is nil, that port is closed.
+func (w *world) splitRecursor(ip string, overUDP, overTCP func(q *miekg.Msg) *miekg.Msg) *upstream {
 	u := &upstream{}
-	h := w.lab.Machine(ip, ip).Stack()
-	l, err := h.Listen(w.Context(), "tcp", ":53")
-	if err != nil {
-		w.Fatal(err)
-	}
-	p, err := h.ListenPacket(w.Context(), "udp", ":53")
-	if err != nil {
-		w.Fatal(err)
-	}
-	handle := func(transport string) miekg.HandlerFunc {
+	handle := func(transport string, respond func(q *miekg.Msg) *miekg.Msg) miekg.HandlerFunc {
 		return func(rw miekg.ResponseWriter, q *miekg.Msg) {
 			u.record(transport + " " + q.Question[0].Name + " " + miekg.TypeToString[q.Question[0].Qtype])
 			m := respond(q)
@@ -61,8 +57,20 @@ func (w *world) recursor(ip string, respond func(q *miekg.Msg) *miekg.Msg) *upst
 			_ = rw.WriteMsg(m)
 		}
 	}
-	for _, s := range []*miekg.Server{{Listener: l, Handler: handle("tcp")},
-		{PacketConn: p, Handler: handle("udp"), UDPSize: 4096}} {
+	h := w.lab.Machine(ip, ip).Stack()
+	l, err := h.Listen(w.Context(), "tcp", ":53")
+	if err != nil {
+		w.Fatal(err)
+	}
+	servers := []*miekg.Server{{Listener: l, Handler: handle("tcp", overTCP)}}
+	if overUDP != nil {
+		p, err := h.ListenPacket(w.Context(), "udp", ":53")
+		if err != nil {
+			w.Fatal(err)
+		}
+		servers = append(servers, &miekg.Server{PacketConn: p, Handler: handle("udp", overUDP), UDPSize: 4096})
+	}
+	for _, s := range servers {
 		go s.ActivateAndServe()
 		w.lab.Quiesce()
 		w.Cleanup(func() { _ = s.Shutdown() })

@@ -5,8 +5,11 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	miekg "github.com/miekg/dns"
+
+	"tribune/impl/api"
 )
 
 func TestTruncatedHostNameIsAskedAgainOnlyIfThatCanHelp(t *testing.T) {
@@ -47,6 +50,48 @@ func TestTruncatedHostNameIsAskedAgainOnlyIfThatCanHelp(t *testing.T) {
 			}
 			if !slices.Equal(got, c.want) {
 				w.Errorf("%s: SRV far.service.consul sent the recursor %q, want %q", c.name, got, c.want)
+			}
+		})
+	}
+}
+
+func TestHostNamesOfAnswerOverTCP(t *testing.T) {
+	type handler = func(*miekg.Msg) *miekg.Msg
+	type recursor struct{ udp, tcp handler }
+	const hosts = 5
+	withAddresses := func(n int, truncated bool) handler {
+		return func(q *miekg.Msg) *miekg.Msg {
+			name := q.Question[0].Name
+			m := respondWith(miekg.RcodeSuccess, []string{name + " A 192.0.2.1", name + " A 192.0.2.2"}[:n]...)(q)
+			m.Truncated = truncated
+			return m
+		}
+	}
+	both, one := withAddresses(2, false), withAddresses(1, true)
+	unknown := respondWith(miekg.RcodeNameError)
+	catalog := &fakeCatalog{nodes: []api.Node{n1}, instances: hostedService{hosts: hosts, badEvery: 1}.instances()}
+
+	for _, c := range []struct {
+		name          string
+		first, second recursor
+		want          int // addresses of each host
+		within        time.Duration
+	}{
+		{"UDP is enough", recursor{both, noReply}, recursor{both, noReply}, 2, time.Second},
+		{"UDP is closed", recursor{nil, both}, recursor{nil, both}, 2, time.Second},
+		{"UDP is closed at the recursor that knows the names", recursor{nil, both}, recursor{unknown, unknown}, 2, time.Second},
+		{"truncated", recursor{one, both}, recursor{unknown, unknown}, 2, time.Second},
+		{"truncated, and TCP fails", recursor{one, bareHeader(miekg.RcodeRefused)}, recursor{one, noReply}, 1, 3 * time.Second},
+		{"truncated, and the first is down", recursor{noReply, noReply}, recursor{one, both}, 2, 3 * time.Second},
+	} {
+		inWorld(t, catalog, recursors("10.0.5.1", "10.0.5.2"), func(w *world) {
+			w.splitRecursor("10.0.5.1", c.first.udp, c.first.tcp)
+			w.splitRecursor("10.0.5.2", c.second.udp, c.second.tcp)
+			started := time.Now()
+			got := w.askAtOnce("web", 1, true)
+			if took := time.Since(started); got != hosts*c.want || took > c.within {
+				w.Errorf("%s: SRV web.service.consul has %d addresses after %v, want %d within %v",
+					c.name, got, took, hosts*c.want, c.within)
 			}
 		})
 	}

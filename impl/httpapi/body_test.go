@@ -1,13 +1,18 @@
 package httpapi_test
 
 import (
+	"context"
 	"encoding/json"
+	"log/slog"
 	"net/http/httptest"
 	"reflect"
 	"strings"
 	"testing"
 
 	capi "github.com/hashicorp/consul/api"
+
+	"tribune/impl/api"
+	"tribune/impl/httpapi"
 )
 
 // sendJSON sends a body to target, which has the form "METHOD PATH", and returns the response.
@@ -129,5 +134,48 @@ func fill(v reflect.Value, depth int) {
 		v.SetUint(1)
 	case reflect.Float32, reflect.Float64:
 		v.SetFloat(1)
+	}
+}
+
+// datacenterRecorder records the datacenter of the last write.
+type datacenterRecorder struct {
+	backend
+	datacenter string
+}
+
+func (b *datacenterRecorder) Register(_ context.Context, r api.RegisterRequest) (api.WriteResponse, error) {
+	b.datacenter = r.Datacenter
+	return api.WriteResponse{}, nil
+}
+
+func (b *datacenterRecorder) Deregister(_ context.Context, r api.DeregisterRequest) (api.WriteResponse, error) {
+	b.datacenter = r.Datacenter
+	return api.WriteResponse{}, nil
+}
+
+func (b *datacenterRecorder) CoordinateUpdate(_ context.Context, r api.CoordinateUpdate) (api.WriteResponse, error) {
+	b.datacenter = r.Datacenter
+	return api.WriteResponse{}, nil
+}
+
+func TestDatacenterOfBodyAndOfParameter(t *testing.T) {
+	for _, c := range []struct{ target, inBody, want string }{
+		{"catalog/register?dc=east", "west", "west"},
+		{"catalog/register?dc=east", "", "east"},
+		{"catalog/deregister?dc=east", "west", "west"},
+		{"catalog/deregister?datacenter=east", "west", "west"},
+		{"catalog/deregister?dc=east", "", "east"},
+		{"catalog/deregister", "west", "west"},
+		{"coordinate/update?dc=east", "west", "east"},
+		{"coordinate/update", "west", "west"},
+	} {
+		b := &datacenterRecorder{backend: backend{&fake{}}}
+		handler := httpapi.New(httpapi.Config{Catalog: b, Coordinate: b, Agent: b, Logger: slog.New(slog.DiscardHandler)})
+		body := `{"Node": "n", "Datacenter": "` + c.inBody + `"}`
+		w := httptest.NewRecorder()
+		handler.ServeHTTP(w, httptest.NewRequest("PUT", "/v1/"+c.target, strings.NewReader(body)))
+		if w.Code != 200 || b.datacenter != c.want {
+			t.Errorf("PUT %s with %s has status %d and went to %q, want 200 and %q", c.target, body, w.Code, b.datacenter, c.want)
+		}
 	}
 }

@@ -1,12 +1,15 @@
 package httpapi_test
 
 import (
+	"context"
+	"errors"
 	"log/slog"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"tribune/impl/api"
+	"tribune/impl/fault"
 	"tribune/impl/httpapi"
 )
 
@@ -49,6 +52,37 @@ func TestServiceHealth(t *testing.T) {
 			t.Errorf("health %q, GET %s, Accept %q: got %d, reason %q, body %s; want %d, %q, body prefix %s",
 				c.health, c.path, c.accept, w.Code,
 				w.Header().Get("X-Consul-Reason"), w.Body, c.status, c.reason, c.body)
+		}
+	}
+}
+
+// flushCounter counts the calls of Flush.
+type flushCounter struct {
+	fakeLocal
+	flushes int
+}
+
+func (l *flushCounter) Flush(context.Context) { l.flushes++ }
+
+// A change of maintenance mode that is not saved is still in effect, so a script may go on to stop the service.
+func TestResponseToMaintenanceWaitsForCatalog(t *testing.T) {
+	for _, c := range []struct {
+		err             error
+		status, flushes int
+	}{
+		{nil, 200, 1},
+		{errors.New("maintenance mode is enabled, but is not saved"), 500, 1},
+		{fault.New(fault.NotFound, "unknown service"), 404, 0},
+	} {
+		for _, target := range []string{"maintenance?enable=true", "maintenance?enable=false", "service/maintenance/web?enable=true"} {
+			l := &flushCounter{fakeLocal: fakeLocal{backend{&fake{err: c.err}}}}
+			handler := httpapi.New(httpapi.Config{Local: l, Agent: l.backend, Logger: slog.New(slog.DiscardHandler)})
+			w := httptest.NewRecorder()
+			handler.ServeHTTP(w, httptest.NewRequest("PUT", "/v1/agent/"+target, nil))
+			if w.Code != c.status || l.flushes != c.flushes {
+				t.Errorf("PUT %s with the error %v has status %d after %d calls of Flush, want %d after %d",
+					target, c.err, w.Code, l.flushes, c.status, c.flushes)
+			}
 		}
 	}
 }

@@ -322,6 +322,54 @@ func TestNodeWithNameOfFormerMember(t *testing.T) {
 	}
 }
 
+func TestNodeWithNameOfFailedMember(t *testing.T) {
+	serf := &api.HealthCheck{CheckID: api.SerfCheckID, Status: api.HealthPassing}
+	for _, c := range []struct {
+		name     string
+		memberID string
+		node     api.RegisterRequest
+		want     string // the ID and the status of serfHealth of the node a
+	}{
+		{"the member's node", "f1", api.RegisterRequest{ID: "f1", Node: "a", Check: serf}, "f1 critical"},
+		{"the member's node, without serfHealth", "f1", api.RegisterRequest{ID: "f1", Node: "a"}, "f1 critical"},
+		{"the member's ID in another case", "f1", api.RegisterRequest{ID: "F1", Node: "a"}, "F1 critical"},
+		{"the node of an earlier agent", "f1", api.RegisterRequest{ID: "2", Node: "a", Check: serf}, "f1 critical"},
+		{"a node without an ID", "f1", api.RegisterRequest{Node: "a"}, "f1 critical"},
+		{"an external node", "f1", api.RegisterRequest{ID: "2", Node: "a"}, "2"},
+		{"an external node, in another case", "f1", api.RegisterRequest{ID: "2", Node: "A"}, "2"},
+		{"deregistered", "f1", api.RegisterRequest{ID: "2", Node: "b"}, ""},
+		{"deregistered, and without an ID", "", api.RegisterRequest{ID: "2", Node: "b"}, ""},
+		{"another name has its ID", "f1", api.RegisterRequest{ID: "f1", Node: "b"}, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				member := api.Member{Name: "a", Status: gossip.StatusFailed, Tags: map[string]string{"dc": "dc1", "id": c.memberID}}
+				s := formerMemberServer{newServer(t), []api.Member{member}}
+				if err := s.Commit(t.Context(), fsm.RegisterType, c.node); err != nil {
+					t.Fatal(err)
+				}
+				_, end := lead(t, s, s.state.Store())
+				defer end()
+				time.Sleep(2 * time.Minute)
+
+				tx := s.state.Store().Read()
+				node, nodeErr := catalog.Find(tx, "a")
+				check, checkErr := catalog.FindCheck(tx, "a", api.SerfCheckID)
+				var got string
+				if node != nil {
+					got = node.ID
+				}
+				if check != nil {
+					got += " " + check.Status
+				}
+				if err := errors.Join(nodeErr, checkErr); got != c.want || err != nil {
+					t.Errorf("the ID and serfHealth of the node a = %q, %v; want %q", got, err, c.want)
+				}
+			})
+		})
+	}
+}
+
 // membersServer is a server with members in its gossip pool.
 type membersServer struct {
 	*server

@@ -7,6 +7,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fault"
+	"tribune/impl/internal/request"
 	"tribune/impl/quota"
 	"tribune/internal/testenv"
 )
@@ -132,6 +133,33 @@ func TestQuota(t *testing.T) {
 		w.mustPut(1, "a", "d")
 		s.Quota().Set(quota.Limits{Mode: quota.Disabled})
 		w.mustPut(1, "a", "e")
+	})
+}
+
+func TestOperatorsAreExemptFromQuota(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.startCluster(3)
+		leader, follower := w.leader(), w.follower()
+		for i := 1; i <= 3; i++ {
+			w.server(i).Quota().Set(quota.Limits{Mode: quota.Enforcing, Read: 0, Write: 0})
+		}
+		if _, _, err := w.get(follower, "a", stale()); fault.Of(err) != fault.Busy {
+			w.Errorf("get() = %v, want fault.Busy", err)
+		}
+		read := &api.QueryOptions{}
+		for _, call := range []*request.Call{
+			request.RaftConfiguration().NewCall(read, &api.RaftConfiguration{}),
+			request.GroupHealth().NewCall(read, &api.GroupHealth{}),
+			request.Autopilot().NewCall(read, &api.AutopilotConfig{}),
+			request.SetAutopilot().NewCall(&api.AutopilotApplyRequest{Config: api.DefaultAutopilot()}, &api.AutopilotApplyResponse{}),
+			request.TransferLeadership().NewCall(&api.RaftPeerRequest{ID: id(follower)}, &api.WriteResponse{}),
+			request.RemovePeer().NewCall(&api.RaftPeerRequest{ID: id(leader)}, &api.WriteResponse{}),
+		} {
+			w.machine(follower).Enter()
+			if err := w.server(follower).Do(w.Context(), call); err != nil {
+				w.Errorf("%s with rates of 0 = %v, want success", call.Name, err)
+			}
+		}
 	})
 }
 
