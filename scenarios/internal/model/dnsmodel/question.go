@@ -119,7 +119,7 @@ func (z *Zone) name(rng *rand.Rand, s Settings, q *Question) {
 		q.name = q.subject + ".node" + suffix
 	case ofQuery:
 		q.subject = pick(rng, z.queryName(), z.templateName()+serviceName)
-		q.name = pick(rng, q.subject, q.subject, "_"+q.subject+"._tcp") + ".query" + suffix
+		q.name = pick(rng, q.subject, q.subject, "_"+q.subject+pick(rng, "._tcp", "._udp")) + ".query" + suffix
 	case ofAddress:
 		q.name = fmt.Sprintf("%x.addr%s%s", q.ip.AsSlice(), pick(rng, "", ".x.y"), suffix)
 	case ofDomain:

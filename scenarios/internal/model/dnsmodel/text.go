@@ -126,6 +126,8 @@ func (q *Question) interpretLabels(labels []string, s Settings) kind {
 		return nonTerminal
 	case keyword == "addr", lacksSubject, strings.Contains(dc, "."):
 		return nonexistent
+	case keyword == "query":
+		subject = queryLabels(subject)
 	case underscored && subject[1] == "_tcp":
 		subject = []string{subject[0][1:]}
 	case underscored:
@@ -142,6 +144,20 @@ func (q *Question) interpretLabels(labels []string, s Settings) kind {
 		q.tags = []string{strings.Join(q.tags, ".")}
 	}
 	return ofService
+}
+
+// queryLabels returns the labels of a prepared query's name, given those before the keyword. In the form _NAME._tcp, the name
+// may have dots.
+func queryLabels(labels []string) []string {
+	name, protocol := labels[:len(labels)-1], labels[len(labels)-1]
+	if len(name) == 0 || name[0][0] != '_' {
+		return labels
+	}
+	isAnyProtocol := len(name) == 1 && protocol[0] == '_'
+	if protocol != "_tcp" && protocol != "_udp" && !isAnyProtocol {
+		return labels
+	}
+	return slices.Concat([]string{name[0][1:]}, name[1:])
 }
 
 // cutPort removes PORT.port from the labels that follow "service". It comes first, or after DC.dc.

@@ -100,7 +100,7 @@ func zoneID(agent, n int) string { return fmt.Sprintf("%d-%d", agent, n) }
 // serviceNames returns the names of a zone's services. They have common prefixes, for rules and service_ttl.
 func serviceNames(id string) []string { return []string{"zdb-" + id, "zdbx-" + id, "Zapi-" + id} }
 
-func (z *Zone) queryName() string    { return "zq-" + z.id }
+func (z *Zone) queryName() string    { return "zq." + z.id }
 func (z *Zone) templateName() string { return "zt-" + z.id + "-" }
 
 func pick[T any](rng *rand.Rand, values ...T) T { return values[rng.IntN(len(values))] }
