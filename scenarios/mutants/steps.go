@@ -38,6 +38,41 @@ func stepMutants() []Mutant {
 			"a request for one service's certificate drops the entry that another request is about to fill",
 			"leaf/leaf.go", "other.users.Load() == 0 &&", "other.users.Load() >= 0 &&",
 		},
+		{ // Release 0.11.0 had this one, and the next five.
+			"dead-node-returns", "catalog", "steps-dead-node.yaml",
+			"the leader registers the node of a dead agent again after its deregistration",
+			"leader/catalog.go", "r); !found || err != nil {", "r); !found && err != nil {",
+		},
+		{
+			"dead-agent-replaces-external-node", "catalog", "steps-dead-node.yaml",
+			"the leader deletes an external node that has the name of a dead agent",
+			"leader/catalog.go", "return serfCheck != nil, err", "return serfCheck != nil || err == nil, err",
+		},
+		{
+			"parameter-overrides-datacenter", "catalog", "steps-datacenter-in-body.yaml",
+			"a write to the catalog goes to the datacenter of ?dc, although its body names another",
+			"httpapi/body.go", "cmp.Or(o.Datacenter, datacenter(q))", "cmp.Or(datacenter(q), o.Datacenter)",
+		},
+		{
+			"silent-voter-counts-as-healthy", "raft", "steps-silent-voter.yaml",
+			"the leader's gauges hide a voter that gets no entries, as long as its gossip works",
+			"agent/leader.go", "Silence(member.ID) < maxSilence", "Silence(member.ID) >= 0",
+		},
+		{
+			"limits-lock-operators-out", "forwarding", "steps-request-limits.yaml",
+			"the servers' rate limits also refuse the requests for raft and autopilot",
+			"server/pipeline.go", "if !c.Unlimited {", "if !c.AnyServer {",
+		},
+		{
+			"dotted-query-not-found", "catalog", "steps-dotted-query.yaml",
+			"a prepared query with a dot in its name has no name in the form of RFC 2782",
+			"dns/question.go", "name: queryName(labels)}", `name: strings.Join(labels, ".")}`,
+		},
+		{
+			"recursor-needs-udp", "catalog", "steps-recursors.yaml",
+			"an SRV answer over TCP lacks the addresses from a recursor whose UDP port is closed",
+			"dns/recurse.go", `failedAtOnce && network == "udp" && r.tcp`, `failedAtOnce && network == "" && r.tcp`,
+		},
 		{
 			"hang-up-ends-equal-queries", "blocking queries", "steps-interference.yaml",
 			"when a client hangs up, the blocking queries that shared its execution end too",

@@ -31,6 +31,7 @@ const (
 	Stop        = "stop"
 	Start       = "start"
 	Cut         = "cut"
+	BlockRPC    = "block-rpc"
 	FillDisk    = "fill-disk"
 	Heal        = "heal"
 )
@@ -68,6 +69,7 @@ func acts() map[string]act {
 		Stop:        {eachVictim((*Driver).stop), at},
 		Start:       {(*Driver).start, at},
 		Cut:         {eachVictim((*Driver).cut), at},
+		BlockRPC:    {eachVictim((*Driver).blockRPC), at},
 		FillDisk:    {each((*Driver).fillDisk), at},
 		Heal:        {(*Driver).heal, nil},
 	}
@@ -305,10 +307,22 @@ func (d *Driver) start(s spec.Step) error {
 
 // cut cuts the links of an agent to all others.
 func (d *Driver) cut(agent string) {
-	if d.cuts[agent] == nil {
-		d.World.Recordf(trace.Fault, "", "", "%s is cut off", agent)
-		d.cuts[agent] = d.World.Net().Add(simnet.Block("cut "+agent, simnet.Between([]string{agent}, d.Names())))
+	d.World.Recordf(trace.Fault, "", "", "%s is cut off", agent)
+	d.block(agent, simnet.Between([]string{agent}, d.Names()))
+}
+
+// blockRPC drops the packets to an agent's server port, as a firewall does. Its gossip still works.
+func (d *Driver) blockRPC(agent string) {
+	d.World.Recordf(trace.Fault, "", "", "the server port of %s is blocked", agent)
+	d.block(agent, func(p *simnet.Packet) bool { return p.To == agent && p.ToPort == ServerPort })
+}
+
+// block drops packets until the cuts end, in place of an agent's earlier cut. The agent counts as cut off.
+func (d *Driver) block(agent string, packets simnet.Match) {
+	if heal := d.cuts[agent]; heal != nil {
+		heal()
 	}
+	d.cuts[agent] = d.World.Net().Add(simnet.Block("cut "+agent, packets))
 }
 
 // fillDisk leaves no free space on an agent's disk.

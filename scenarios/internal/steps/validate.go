@@ -138,7 +138,7 @@ func validateIn(scenario *spec.Scenario, s spec.Step) error {
 		return errors.New("upgrade needs an earlier release, such as upgrade: {from: v0.2.0}")
 	case LosesResponse(s) && !forwards:
 		return fmt.Errorf("cut: %s needs a request at a client agent, at follower or in another datacenter, such as at: a1", s.Cut)
-	case hasModels && (s.Do == Stop || s.Do == Cut || s.Do == FillDisk):
+	case hasModels && slices.Contains([]string{Stop, Cut, BlockRPC, FillDisk}, s.Do):
 		return fmt.Errorf("the models need all agents after each step, so they cannot be combined with do: %s", s.Do)
 	case hasModels && s.Do == Jump && s.At != Servers && !slices.Contains(clients, s.At):
 		return errors.New("the models need equal clocks on all servers: write at: servers")
