@@ -103,6 +103,16 @@ func stepMutants() []Mutant {
 			"	b.Roles = slices.DeleteFunc(b.Roles, func(r api.ACLRole) bool { return local.Roles.Hashes[r.ID] != nil })\n" +
 				"	return b, cmp.Or(errs[:]...)",
 		},
+		{ // Release 0.11.0 had this one.
+			"allow-opens-leaderless-server", "access control", "steps-allow-without-leader.yaml",
+			"with the down policy allow, a server without a leader serves its own endpoints to any token",
+			"internal/acl/aclserver/resolve.go", "s.Secondary() || aclstate.Active(tx)", "s.Secondary()",
+		},
+		{
+			"stalled-replication-hidden", "access control", "steps-stalled-replication.yaml",
+			"the gauges of ACL replication stay at 1 after its token was deleted",
+			"internal/acl/aclrepl/aclrepl.go", "return r.roundDone != nil &&", "return !r.status.LastSuccess.IsZero() &&",
+		},
 		{
 			"probe-without-body", "anti-entropy", "steps-agent.yaml",
 			"an HTTP check does not send its body",
