@@ -136,3 +136,35 @@ func TestFirstJoins(t *testing.T) {
 		}
 	}
 }
+
+// The others see a server with a slow disk from 2 s on. Its start ends at 4 s, is reported again at 6 s, and it knows them at 8 s.
+func TestFirstJoinWithASlowDisk(t *testing.T) {
+	m := meter.New([]meter.Member{{Name: "s1"}, {Name: "s2"}, {Name: "s3"}}, nil)
+	for now := time.Duration(0); now < 20*sec; now += sec {
+		switch now {
+		case 0:
+			m.Start(now, s1)
+			m.Start(now, s2)
+			m.See(s1, s2, true)
+			m.See(s2, s1, true)
+		case 2 * sec:
+			m.See(s1, s3, true)
+			m.See(s2, s3, true)
+		case 4 * sec:
+			m.Start(now, s3)
+		case 6 * sec:
+			m.SetRunning(now, s3, false)
+			m.SetRunning(now, s3, true)
+		case 8 * sec:
+			m.See(s3, s1, true)
+			m.See(s3, s2, true)
+		case 10 * sec:
+			m.FirstFault(now)
+		}
+		m.Advance(now)
+	}
+	m.Heal(20 * sec)
+	if got, ok := m.Finish(20*sec).Get(measure.GossipConvergence, ""); !ok || got.Amount != 0 {
+		t.Errorf("Get(gossip_convergence) = %v, %t; want 0 s, since all has converged before the first fault", got, ok)
+	}
+}
