@@ -35,13 +35,14 @@ type serviceQuery struct {
 }
 
 // queryWrite creates, updates or deletes a query. Each definition has a unique DNS TTL, which identifies it in the log.
+// Other clients may choose the same TTL, but not for the same service.
 type queryWrite struct {
 	verb string
 	query
 }
 
 func (w queryWrite) signature() string {
-	return strings.Join([]string{w.verb, "query", w.ID, w.DNS.TTL}, " ")
+	return strings.Join([]string{w.verb, "query", w.ID, w.Service.Service, w.DNS.TTL}, " ")
 }
 
 func (w queryWrite) encode() message {
