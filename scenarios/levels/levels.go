@@ -170,6 +170,6 @@ func DescribeKind(kind string) string {
 
 // String lists the resources.
 func (l Level) String() string {
-	return fmt.Sprintf("%s, %s and %s", text.Count(l.Goroutines, "goroutine"), text.Count(l.Streams, "stream"),
+	return fmt.Sprintf("%s, %s and %s", text.Count(l.Goroutines, "goroutine"), text.Count(l.Streams, "TCP connection"),
 		text.Count(l.Watched, "watch channel"))
 }

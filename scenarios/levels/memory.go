@@ -105,6 +105,6 @@ func (m Memory) Above() string {
 
 // String lists the measured sizes.
 func (m Memory) String() string {
-	return fmt.Sprintf("%d KiB per server, %d KiB per client agent, %d KiB of state, %d KiB for the world",
+	return fmt.Sprintf("%d KiB per server, %d KiB per client agent, %d KiB of state, %d KiB for the whole simulation",
 		m.Held[Server]>>10, m.Held[Agent]>>10, m.State>>10, m.World>>10)
 }
