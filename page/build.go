@@ -38,7 +38,7 @@ func Build(r Run, traceFile io.Reader) (Data, error) {
 	b.data = Data{
 		Version: Version, Run: r.Facts, Nodes: []Node{}, Faults: []Fault{}, Reigns: []RoleInterval{}, Texts: []string{},
 		Died: r.Died, Settings: r.Settings, Plan: r.Plan, Steps: r.Steps, Replay: append([]Command{}, r.Replay...),
-		Likelihood: likelihoodOf(r.Likelihood), Measures: r.Measures, Notes: r.Notes,
+		Likelihood: likelihoodOf(r.Likelihood), Measures: r.Measures, Notes: r.Notes, Tour: r.Tour,
 	}
 	if err := b.read(traceFile); err != nil {
 		return Data{}, err

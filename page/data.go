@@ -32,6 +32,7 @@ type Data struct {
 	Likelihood *Likelihood `json:"likelihood,omitempty"` // set if the likelihood of the failure was measured
 	Measures   Measures    `json:"measures,omitzero"`
 	Notes      []string    `json:"notes,omitempty"` // see Run.Notes
+	Tour       []Phase     `json:"tour,omitempty"`  // in the order of time
 }
 
 // Death describes a run whose process crashed or was killed before it had a result.
@@ -97,6 +98,14 @@ type Fault struct {
 
 	Class string  `json:"class,omitempty"` // see Injection
 	Sides [][]int `json:"sides,omitempty"` // the groups of nodes that a partition separates
+}
+
+// Phase is a part of the tour that ends a run: a lap, or a chore.
+type Phase struct {
+	From  int64  `json:"from"`
+	Until int64  `json:"until"`
+	Name  string `json:"name"` // "lap", or a short name such as "reboot"
+	Text  string `json:"text"`
 }
 
 // StateInterval is an interval in which a node was in one state: up, paused or down.

@@ -18,6 +18,7 @@ type Run struct {
 	Faults   []Injection
 	Reigns   []Lead // the roles of the nodes, such as leadership terms
 	Clocks   []Start
+	Tour     []Phase // may be empty
 	// Role returns the role of a node: server, agent, client or other. The page's timeline has a lane for each
 	// node, and sorts the lanes of a group in this order.
 	Role func(node string) string

@@ -14,6 +14,7 @@ function load(text) {
   run.faults = raw.faults.map((f, id) => ({ sides: [], class: "other", ...f, id, type: "fault" }));
   run.states = raw.lives.map((s, id) => ({ ...s, id, type: "stateInterval" }));
   run.terms = raw.reigns.map((r, id) => ({ ...r, id, type: "roleInterval" }));
+  run.tour = (raw.tour ?? []).map((p, id) => ({ ...p, id, type: "phase" }));
   run.findings = raw.verdicts.flatMap((v) => (v.findings || []).map((f) => ({ ops: [], ...f, type: "finding", check: v.check, expected: v.ok })));
   run.measures = { zones: [], rows: [], plots: [], ...raw.measures };
   run.notes = raw.notes ?? [];

@@ -30,7 +30,7 @@ class Details {
   }
 
   show(item) {
-    const methods = { op: "operation", fault: "fault", stateInterval: "stateInterval", roleInterval: "roleInterval", message: "message", event: "event", node: "node", finding: "finding" };
+    const methods = { op: "operation", fault: "fault", phase: "phase", stateInterval: "stateInterval", roleInterval: "roleInterval", message: "message", event: "event", node: "node", finding: "finding" };
     const content = item ? this[methods[item.type]](item) : this.legend();
     this.element.replaceChildren(...content);
     this.element.dataset.type = item ? item.type : "";
@@ -111,11 +111,12 @@ class Details {
     ].filter(Boolean);
   }
 
-  // conditionsAt lists the roles (such as leader), faults, paused nodes, and down nodes other than clients, at a time.
+  // conditionsAt lists the phase of the tour, the roles (such as leader), faults, paused nodes, and down nodes other than clients, at a time.
   conditionsAt(time) {
-    const { faults, terms, states, nodes } = this.app.run;
+    const { tour, faults, terms, states, nodes } = this.app.run;
     const isUnusual = (s) => s.state === "paused" || (s.state === "down" && nodes[s.node].role !== "client");
     return [
+      ...tour.filter((p) => p.from <= time && time <= p.until).map((p) => [p.from, p.text, p, 0]),
       ...terms.filter((r) => r.from <= time && time <= r.until).map((r) => [r.from, `${this.name(r.node)} was the ${r.role}${termSuffix(r)}`, r, 0]),
       ...faults.filter((f) => f.from <= time && time <= f.until).map((f) => [f.from, f.text, f, 2]),
       ...states.filter((s) => isUnusual(s) && s.from <= time && time < s.until).map((s) => [s.from, `${this.name(s.node)} is ${s.state} (${s.why})`, s, 2]),
@@ -132,6 +133,15 @@ class Details {
       ]),
       this.zoomTo(f.from, f.until),
       this.commands(f.from - 0.05 * SECOND, f.until + 0.05 * SECOND),
+    ];
+  }
+
+  phase(p) {
+    return [
+      heading(p.text, "tour"),
+      definitionList([["began", formatSeconds(p.from)], ["ended", formatSeconds(p.until)], ["lasted", formatDuration(p.until - p.from)]]),
+      this.zoomTo(p.from, p.until),
+      this.commands(p.from - 0.05 * SECOND, p.until + 0.05 * SECOND),
     ];
   }
 

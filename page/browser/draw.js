@@ -109,6 +109,7 @@ function drawLane(scene, lane) {
   if (lane.node) addHitBox(scene, 0, lane.y, view.left, lane.height, lane.node);
   if (lane.kind === "server") drawOffsetLabel(scene, lane);
   clipped(scene, () => {
+    if (lane.kind === "tour") return drawTour(scene, lane);
     if (lane.kind === "faults") {
       drawFaults(scene, lane);
       return drawEvents(scene, lane, scene.run.worldEvents.filter((e) => e.shown));
@@ -118,6 +119,33 @@ function drawLane(scene, lane) {
     drawOps(scene, lane);
     drawEvents(scene, lane, lane.node.shownEvents);
   });
+}
+
+// drawTour draws the phases of the tour. A chore may take no time, so its name may reach into the following laps, which get
+// the space that remains.
+function drawTour(scene, lane) {
+  const { ctx, run, view, colors } = scene;
+  const y = lane.y + 4;
+  const height = lane.height - 8;
+  const laps = run.tour.filter((p) => p.name === "lap");
+  const chores = run.tour.filter((p) => p.name !== "lap");
+  const visible = (phases) => phases.map((p) => ({ p, b: bar(view, p.from, p.until, 2) })).filter(({ b }) => b);
+  for (const { p, b } of visible([...laps, ...chores])) {
+    const isLap = p.name === "lap";
+    ctx.fillStyle = isLap ? colors.soft : colors.action;
+    ctx.globalAlpha = isLap ? 0.15 : 0.28;
+    ctx.fillRect(b.x, y, b.width, height);
+    ctx.globalAlpha = 1;
+    if (!isLap) ctx.fillRect(b.x, y, 2.5, height);
+    addHitBox(scene, b.x, y, b.width, height, p);
+  }
+  ctx.fillStyle = colors.ink;
+  visible(chores).forEach(({ p, b }, i, all) => {
+    const end = all[i + 1]?.b.x ?? view.width;
+    drawLabel(scene, p.name, b.x + 5, y + height / 2 + 0.5, end - b.x - 6);
+  });
+  ctx.fillStyle = colors.soft;
+  for (const { p, b } of visible(laps)) drawLabel(scene, p.name, b.x + 6, y + height / 2 + 0.5, b.width - 8);
 }
 
 function drawFaults(scene, lane) {
@@ -443,7 +471,7 @@ function startTime(item) {
   if (item.type === "op") return item.call;
   if (item.type === "message") return item.sent;
   if (item.type === "finding" || item.type === "event") return item.at;
-  if (item.type === "fault" || item.type === "roleInterval" || item.type === "stateInterval") return item.from;
+  if (["fault", "phase", "roleInterval", "stateInterval"].includes(item.type)) return item.from;
   return null;
 }
 

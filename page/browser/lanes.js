@@ -2,13 +2,13 @@
 
 // Heights in pixels.
 const RULER = 26;
-const HEIGHTS = { server: 46, agent: 30, client: 22, other: 20, group: 24, plot: 76 };
+const HEIGHTS = { server: 46, agent: 30, client: 22, other: 20, group: 24, tour: 24, plot: 76 };
 const FAULT_ROW = 15;
 
 // Maximum number of rows in the lane of the faults.
 const FAULT_ROWS = 9;
 
-// computeLayout computes the position of each lane. The lane of the faults comes first, then the plots and the nodes.
+// computeLayout computes the position of each lane. The lanes of the tour and the faults come first, then the plots and the nodes.
 function computeLayout(run, filter) {
   const rows = packFaults(run.faults.filter((f) => f.shown));
   const lanes = [];
@@ -17,6 +17,7 @@ function computeLayout(run, filter) {
     lanes.push({ ...lane, y, height });
     y += height;
   };
+  if (run.tour.length > 0) add({ kind: "tour", label: "tour" }, HEIGHTS.tour);
   const hasEvents = run.worldEvents.some((e) => e.shown);
   if (rows > 0 || hasEvents) add({ kind: "faults", label: "faults" }, rows * FAULT_ROW + 8 + (hasEvents ? 12 : 0));
   if (filter.kinds.has("plots")) {

@@ -81,7 +81,7 @@ class App {
     }
     const at = startTime(item);
     if (at === null || (at >= this.view.from && at <= this.view.until)) return;
-    const until = { op: item.end, fault: item.until, roleInterval: item.until, stateInterval: item.until }[item.type] || at;
+    const until = { op: item.end, fault: item.until, phase: item.until, roleInterval: item.until, stateInterval: item.until }[item.type] || at;
     const half = Math.max(this.view.length / 2, (until - at) * 1.2);
     this.view.set(at - half, at + half);
   }
@@ -219,7 +219,7 @@ function describeItem(run, item) {
   const name = (i) => (i >= 0 ? run.nodes[i].name : "");
   switch (item.type) {
     case "op": return `${name(item.node)}: ${item.what}${item.answer ? " → " + item.answer : ""} · ${item.outcome} · ${formatDuration(item.took)}${item.findings.length > 0 ? " · " + item.findings[0].kind : ""}`;
-    case "fault": return `${item.text} · ${formatDuration(item.until - item.from)}`;
+    case "fault": case "phase": return `${item.text} · ${formatDuration(item.until - item.from)}`;
     case "roleInterval": return `${name(item.node)} is the ${item.role}${termSuffix(item)} · ${formatDuration(item.until - item.from)}`;
     case "stateInterval": return `${name(item.node)} is ${item.state} · ${item.why}`;
     case "message": return `${name(item.from)} → ${name(item.to)} · ${item.bytes} bytes · ${item.fate || item.protocol + ", " + formatDuration(item.took)}`;

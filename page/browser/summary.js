@@ -14,6 +14,7 @@ function writeSummary(app) {
   pill.textContent = run.died ? "the run died" : r.ok ? "all as expected" : failed === 0 ? "nothing was checked" : `${failed} of ${run.verdicts.length} checks failed`;
   pill.className = "pill " + (r.ok ? "good" : "bad");
   document.getElementById("about").textContent = r.about;
+  const faultsOfTour = run.faults.filter((f) => run.tour.length > 0 && f.from > run.tour[0].from).length;
   const pairs = [
     ["virtual time", formatSeconds(r.virtual, 1)],
     ["real time", formatSeconds(r.took, 1)],
@@ -21,7 +22,8 @@ function writeSummary(app) {
     ["operations done", r.done.toLocaleString("en")],
     ["failed", (r.refused + r.unknown).toLocaleString("en")],
     ["of these, outcome unknown", r.unknown.toLocaleString("en")],
-    ["faults", String(run.faults.length)],
+    ["faults", String(run.faults.length - faultsOfTour)],
+    ["faults in the tour", String(faultsOfTour || "")],
     ["elections won", String(run.terms.filter((r) => r.role === "leader" && r.term > 0).length || "")],
     ["faults ended at", r.healed > 0 ? formatSeconds(r.healed, 1) : ""],
     ["memory", r.memory > 0 ? `${(r.memory / 1048576).toFixed(0)} MiB` : ""],
@@ -126,6 +128,7 @@ function writeMore(app) {
   addSection("Replay", true, make("div", { class: "commands" }, ...run.replay.map((c) => make("div", {}, make("code", {}, c.line), make("span", {}, c.about))),
     run.run.fingerprint ? make("div", {}, "Fingerprint ", make("code", {}, run.run.fingerprint)) : ""));
   if (run.faults.length > 0) addSection(`Faults (${run.faults.length})`, false, faultTable(app));
+  if (run.tour.length > 0) addSection("Tour", false, tourTable(app));
   if (run.terms.length > 0) addSection(`Leaders and other roles (${run.terms.length})`, false, termTable(app));
   addSection("Settings", false, make("pre", {}, run.settings));
   if (run.plan) addSection("Plan", false, make("pre", {}, run.plan));
@@ -153,6 +156,11 @@ function table(head, rows) {
 function faultTable(app) {
   return table(["#from", "#until", "#lasted", "kind", "what"], app.run.faults.map((f) => [
     formatSeconds(f.from), formatSeconds(f.until), formatDuration(f.until - f.from), f.kind, make("button", { class: "link", onclick: () => app.select(f, true) }, f.text)]));
+}
+
+function tourTable(app) {
+  return table(["#from", "#until", "#lasted", "what"], app.run.tour.map((p) => [
+    formatSeconds(p.from), formatSeconds(p.until), formatDuration(p.until - p.from), make("button", { class: "link", onclick: () => app.select(p, true) }, p.text)]));
 }
 
 function termTable(app) {

@@ -1,5 +1,7 @@
 package mutants
 
+import "tribune/sim/overlay"
+
 // tourMutants returns bugs that need an event, and then the use of a feature in a calm cluster.
 func tourMutants() []Mutant {
 	const replicator = "internal/acl/aclrepl/aclrepl.go"
@@ -14,7 +16,25 @@ func tourMutants() []Mutant {
 			old: "type Replicator struct {\n", new: "type Replicator struct {\n	hasRun bool\n",
 		},
 	})
-	return append(blindMutants(), oneTerm)
+	return append(blindMutants(), oneTerm, unstoredTransferVote())
+}
+
+// unstoredTransferVote acts only in a chore of its scenario, and harms no stop. It shows that raft's invariants are checked there.
+func unstoredTransferVote() Mutant {
+	return Mutant{
+		Name:     "unstored-transfer-vote",
+		Area:     "raft",
+		Bug:      "a server does not store the vote that it grants in a transfer of the leadership",
+		Scenario: "tour.yaml",
+		Check:    "votes of a majority",
+		Patches: []overlay.Patch{{
+			Name: "unstored-transfer-vote",
+			Why:  "a server that forgets its vote can help elect two leaders in one term",
+			File: "github.com/hashicorp/raft/raft.go",
+			Old:  "	// Persist a vote for safety\n",
+			New:  "	if req.LeadershipTransfer {\n		resp.Granted = true\n		r.setLastContact()\n		return\n	}\n",
+		}},
+	}
 }
 
 // blindMutants returns those of the bugs that a language model planted blind (docs/mutants.md) which the checks missed at first.

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -39,9 +40,14 @@ func Build(r Run, dir string, recording io.Reader) (page.Data, error) {
 	} else {
 		p.Group = r.Plan.Scenario.ZoneOf
 	}
-	for _, f := range result.Faults {
+	for _, f := range slices.Concat(result.Faults, result.Toured.Faults) {
 		p.Faults = append(p.Faults, page.Injection{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes,
 			Sides: f.Sides, Text: f.Description(), Class: r.Plan.Scenario.FaultTopology().ClassOf(f.Kind)})
+	}
+	for _, phase := range result.Toured.Phases {
+		p.Tour = append(p.Tour, page.Phase{
+			From: int64(phase.At), Until: int64(cmp.Or(phase.Until, result.Virtual)), Name: phase.Name, Text: phase.String(),
+		})
 	}
 	for _, l := range result.Leaders {
 		p.Reigns = append(p.Reigns, page.Lead{Node: l.Server, Role: "leader", At: l.At, Until: l.Until, Term: l.Term})

@@ -12,6 +12,7 @@ import (
 
 	"tribune/linearizability"
 	"tribune/page"
+	"tribune/scenarios/internal/tour"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim/trace"
@@ -104,6 +105,7 @@ func (s *traceParser) parse(e trace.Event) {
 		}
 	case trace.Op:
 		s.op(e)
+		s.phase(e)
 	case trace.Check:
 		invariant, text, _ := strings.Cut(e.Text, ": ")
 		r.Violations = append(r.Violations, verdict.Violation{At: e.At, Invariant: invariant, Text: text})
@@ -201,6 +203,19 @@ func (s *traceParser) log(e trace.Event) {
 	case strings.HasPrefix(e.Text, "INFO entering follower state"):
 		delete(s.currentLeaders, e.Node)
 	}
+}
+
+// phase records the beginning of a phase of the tour, which ends the one before.
+func (s *traceParser) phase(e trace.Event) {
+	name := tour.PhaseOf(e)
+	if name == "" {
+		return
+	}
+	phases := s.result.Toured.Phases
+	if len(phases) > 0 {
+		phases[len(phases)-1].Until = e.At
+	}
+	s.result.Toured.Phases = append(phases, verdict.Phase{Name: name, At: e.At})
 }
 
 // op records the call or the return of an operation on a key, if clientNumber knows its client.

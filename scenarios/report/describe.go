@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -76,9 +77,8 @@ func recoveryFindings(r verdict.Result) []page.Finding {
 		if !p.Asked || p.OK {
 			continue
 		}
-		if p.Reached == r.Recovery.Tour { // it ends the run, and the result does not have its leaders
-			text := fmt.Sprintf("the cluster recovered, but did not keep serving (recovery.tour): %s", p.Text)
-			all = append(all, page.Finding{Kind: "no " + p.Name, Text: text, At: int64(r.Virtual)})
+		if p.IsTour() {
+			all = append(all, page.Finding{Kind: "tour", Text: p.Text, At: int64(cmp.Or(r.Toured.FailedAt, r.Virtual))})
 			continue
 		}
 		text := fmt.Sprintf("the faults ended at %.3f s, and the cluster did not recover in time (%s)", r.Healed.Seconds(), p.Name)

@@ -396,8 +396,8 @@ func TestRecoveryFindings(t *testing.T) {
 		var r verdict.Result
 		reflect.ValueOf(&r.Recovery).Elem().Field(i).Set(reflect.ValueOf(verdict.Reached{Asked: true, Text: "not there"}))
 		found := report.Findings(r, verdict.Verdict{Check: "recovery", Got: "violated"})
-		if len(found) != 1 || !strings.Contains(found[0].Text, "): not there") {
-			t.Errorf("Findings() with Recovery.%s not reached = %+v, want one about the recovery",
+		if len(found) != 1 || !strings.HasSuffix(found[0].Text, "not there") {
+			t.Errorf("Findings() with Recovery.%s not reached = %+v, want one with the reason",
 				conditions.Field(i).Name, found)
 		}
 	}

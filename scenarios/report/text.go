@@ -7,6 +7,7 @@ import (
 
 	"tribune/page"
 	"tribune/scenarios/explain"
+	"tribune/scenarios/verdict"
 )
 
 // Text returns the report as plain text.
@@ -60,6 +61,9 @@ func Text(run Run, d page.Data) string {
 	for _, f := range r.Faults {
 		fmt.Fprintf(&b, "  %9.3fs to %9.3fs  %s\n", f.At.Seconds(), f.Until.Seconds(), f.Description())
 	}
+	if len(d.Tour) > 0 {
+		b.WriteString("\nTour\n" + tourLines(d.Tour, r.Toured.Faults))
+	}
 	b.WriteString("\nLeaders\n")
 	for _, l := range r.Leaders {
 		fmt.Fprintf(&b, "  %9.3fs to %9.3fs  term %d  %s\n", l.At.Seconds(), l.Until.Seconds(), l.Term, l.Server)
@@ -77,6 +81,20 @@ func Text(run Run, d page.Data) string {
 		fmt.Fprintf(&b, ", %s (the history that is not linearizable)", PictureFile)
 	}
 	b.WriteString(".\n")
+	return b.String()
+}
+
+// tourLines lists the phases of a tour, each with the faults that began in it.
+func tourLines(phases []page.Phase, faults []verdict.Fault) string {
+	var b strings.Builder
+	for _, p := range phases {
+		until := time.Duration(p.Until)
+		fmt.Fprintf(&b, "  %9.3fs to %9.3fs  %s\n", time.Duration(p.From).Seconds(), until.Seconds(), p.Text)
+		for ; len(faults) > 0 && faults[0].At < until; faults = faults[1:] {
+			f := faults[0]
+			fmt.Fprintf(&b, "  %9.3fs to %9.3fs    %s\n", f.At.Seconds(), f.Until.Seconds(), f.Description())
+		}
+	}
 	return b.String()
 }
 

@@ -28,6 +28,7 @@ func (r *run) withDeadline(phases func()) {
 		c.Close()
 		r.monitor.Report(&r.result) // it waits for no agent
 	}
+	r.result.Leaders = r.monitor.Leaders() // the tour may have added some
 }
 
 // workloadLimit returns the time for which one pass over the workloads may wait by the scenario's limits.

@@ -1,9 +1,11 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -214,7 +216,7 @@ func (o Shrinking) run(ctx context.Context, s spec.Scenario, hitLimit int) (verd
 // maxAnomalies limits the anomalies that Describe lists for a check.
 const maxAnomalies = 3
 
-// Describe describes a failing run in a few lines: the failed checks, the faults, and the leaders.
+// Describe describes a failing run in a few lines: the failed checks, the faults, the tour, and the leaders.
 func Describe(r verdict.Result) string {
 	var b strings.Builder
 	for _, v := range r.Verdicts {
@@ -230,16 +232,32 @@ func Describe(r verdict.Result) string {
 		}
 	}
 	b.WriteString("\n")
-	leaders := r.Leaders
-	for _, f := range r.Faults {
-		for len(leaders) > 0 && leaders[0].At < f.At {
-			fmt.Fprintf(&b, "%9.3fs  %s leads in term %d\n", leaders[0].At.Seconds(), leaders[0].Server, leaders[0].Term)
-			leaders = leaders[1:]
-		}
-		fmt.Fprintf(&b, "%9.3fs  %s, until %.3fs\n", f.At.Seconds(), f.Text, f.Until.Seconds())
-	}
-	for _, l := range leaders {
-		fmt.Fprintf(&b, "%9.3fs  %s leads in term %d\n", l.At.Seconds(), l.Server, l.Term)
+	for _, m := range moments(r) {
+		fmt.Fprintf(&b, "%9.3fs  %s\n", m.at.Seconds(), m.text)
 	}
 	return b.String()
+}
+
+// A moment is a line of a run's timeline.
+type moment struct {
+	at   time.Duration
+	text string
+}
+
+// moments returns the phases of the tour, the faults and the elections of a run, in the order of time.
+func moments(r verdict.Result) (all []moment) {
+	for _, p := range r.Toured.Phases {
+		all = append(all, moment{p.At, p.String() + " begins"})
+	}
+	for _, f := range slices.Concat(r.Faults, r.Toured.Faults) {
+		all = append(all, moment{f.At, fmt.Sprintf("%s, until %.3fs", f.Text, f.Until.Seconds())})
+	}
+	for _, l := range r.Leaders {
+		all = append(all, moment{l.At, fmt.Sprintf("%s leads in term %d", l.Server, l.Term)})
+	}
+	if at := r.Toured.FailedAt; at > 0 {
+		all = append(all, moment{at, "the tour fails"})
+	}
+	slices.SortStableFunc(all, func(a, b moment) int { return cmp.Compare(a.at, b.at) })
+	return all
 }

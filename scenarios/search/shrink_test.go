@@ -37,3 +37,24 @@ func TestDescribe(t *testing.T) {
 		t.Errorf("Describe() =\n%s\nwant\n%s", got, want)
 	}
 }
+
+func TestDescribeATour(t *testing.T) {
+	r := verdict.Result{
+		Leaders: []verdict.Leader{{At: 4 * time.Second, Term: 3, Server: "s2"}},
+		Toured: verdict.Toured{
+			Phases:   []verdict.Phase{{Name: "restart", At: 2 * time.Second}, {Name: verdict.LapPhase, At: 6 * time.Second}},
+			Faults:   []nemesis.FaultRecord{{At: 2 * time.Second, Until: 3 * time.Second, Text: "restart of s1"}},
+			FailedAt: 5 * time.Second,
+		},
+	}
+	const want = `
+    2.000s  the chore restart begins
+    2.000s  restart of s1, until 3.000s
+    4.000s  s2 leads in term 3
+    5.000s  the tour fails
+    6.000s  a lap of the tour begins
+`
+	if got := search.Describe(r); got != want {
+		t.Errorf("Describe() =\n%s\nwant\n%s", got, want)
+	}
+}

@@ -28,6 +28,7 @@ func TestMain(m *testing.M) {
 	launch.ChildMain(map[string]launch.Main{
 		"canaries":   func(_ []byte, out io.Writer) { canary.World(out, canaryProgram(canaries)) },
 		"controls":   func(_ []byte, out io.Writer) { canary.World(out, canaryProgram(controls)) },
+		"reaping":    func(_ []byte, out io.Writer) { canary.World(out, canaryProgram(reaping)) },
 		"recoveries": func(_ []byte, out io.Writer) { canary.World(out, recoveries) },
 
 		"usage":               func(_ []byte, out io.Writer) { canary.World(out, usageOfAll) },
@@ -126,6 +127,23 @@ func TestLongInvariantsAcceptCorrectBehaviour(t *testing.T) {
 		if len(violations) > 0 {
 			t.Errorf("%s: violations = %q, want none", name, violations)
 		}
+	}
+}
+
+// reaping returns a control that needs a world of its own, since it ends an invariant.
+func reaping() map[string]func(*run) {
+	return map[string]func(*run){"reaped": func(r *run) {
+		time.Sleep(72 * time.Hour)
+		r.services.lastListed["a1"] = 1
+		r.services.checkNodesStay(nil, 2)
+	}}
+}
+
+func TestLongNodeMayGoAfterTheReconnectTimeout(t *testing.T) {
+	testenv.Long(t)
+	found, err := canary.Result[map[string][]string](t.Context(), "reaping")
+	if violations, ran := found["reaped"]; err != nil || !ran || len(violations) > 0 {
+		t.Errorf("checkNodesStay() after three days reports %q, and the error %v; want neither", found, err)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"tribune/scenarios/internal/tour"
 	"tribune/scenarios/machine"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload/internal/base"
 	"tribune/sim"
 )
@@ -46,7 +47,10 @@ func recoveries(w *sim.World) map[string]string {
 func (h *healedRun) tourWithPausedAgent() string {
 	resume := h.World.Node("a1").Pause()
 	defer resume()
-	return h.tour.Take(tour.Run{Begin: func(string, time.Duration) {}, LeadInTurn: func() bool { return false }}).Text
+	return h.tour.Take(tour.Run{
+		Record: &verdict.Toured{}, Begin: func(string, time.Duration) {}, Omit: func(string, ...any) {},
+		LeadInTurn: func() bool { return false },
+	}).Text
 }
 
 func newHealedRun(w *sim.World) *healedRun {

@@ -273,7 +273,9 @@ func (c *Console) newDisplay(p spec.Plan, position string) *display {
 func (d *display) progress(p runner.Progress) {
 	d.line.Show(func() string {
 		phase := "recovering"
-		if n := d.plan.Scenario.StepCount(); n > 0 {
+		if p.Tour != "" {
+			phase = "tour: " + p.Tour
+		} else if n := d.plan.Scenario.StepCount(); n > 0 {
 			phase = fmt.Sprintf("step %d of %d", p.Steps, n)
 		} else if end := workload.FaultPhase(d.plan.Scenario); p.At < end {
 			phase = fmt.Sprintf("%3.0f %%", 100*p.At.Seconds()/end.Seconds())

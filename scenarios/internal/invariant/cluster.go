@@ -12,6 +12,9 @@ func Cluster() []property.Invariant {
 	}
 }
 
+// untilReaping limits the invariants that the documented removal of failed members breaks.
+const untilReaping = "Checked until the run is as old as `reconnect_timeout`"
+
 // The invariants of the cluster as a whole.
 var (
 	EqualReplicas = property.Invariant{
@@ -33,14 +36,15 @@ var (
 	SizeOfRaftGroup = property.Invariant{
 		Name: "size of the raft group",
 		Requirement: "a raft group keeps more than half of its original number of voters, so that it cannot split " +
-			"into two. Each server that leaves, is removed by an operator or changes its disk, name or role lowers that bound by one",
+			"into two. Each server that leaves, is removed by an operator or changes its disk, name or role lowers that bound by one. " +
+			untilReaping,
 		Source: "Ongaro 2014 (thesis), section 4.2",
 	}
 	RemovalOfVoters = property.Invariant{
 		Name: "removal of voters",
 		Requirement: "a server keeps its vote unless it leaves, loses its disk, or changes its name or role; " +
 			"only a group of five or more may remove " +
-			"failed servers, no earlier than 30 s after the first fault",
+			"failed servers, no earlier than 30 s after the first fault. " + untilReaping,
 		Source: "docs/agent.md",
 	}
 	UndisturbedLeader = property.Invariant{
@@ -57,7 +61,7 @@ var (
 		Name: "nodes stay in the catalog",
 		Requirement: "no client agent is deregistered, unless agents leave, it changes its disk, name or role, " +
 			"an audit removes it or a renamed node " +
-			"takes its name",
+			"takes its name. " + untilReaping,
 		Source: "Consul, \"Reaping\" of failed members after 72 hours",
 	}
 	DetectionOfDeadNode = property.Invariant{

@@ -69,8 +69,8 @@ func (v *visit) awaitToken(t token, isValid bool) {
 // tokenTTL returns the longest time for which an agent caches a token.
 func (t *Tour) tokenTTL() time.Duration {
 	ttl := cluster.TokenTTL
-	for _, c := range t.configs {
-		ttl = max(ttl, c.ACL.TokenTTL)
+	for _, agent := range t.members() {
+		ttl = max(ttl, t.cluster.Settings(agent).ACL.TokenTTL)
 	}
 	return ttl
 }
@@ -95,7 +95,7 @@ func serviceTokens(v *visit) {
 	agents := v.enforcing(v.dc.agents)
 	agent := agents[len(agents)-1]
 	own := v.newToken(`service "` + service + `" { policy = "write" }`)
-	v.await([]string{agent}, prompt, "a registration with the service's own token", func(string) error {
+	v.awaitOnce(agent, prompt, "a registration with the service's own token", func() error {
 		return v.sendAs(own.SecretID, agent, "PUT /v1/agent/service/register", passingService(service)).ok()
 	})
 	v.awaitChecks([]string{agent}, v.syncLimit(), statuses{service: api.HealthPassing})
@@ -147,7 +147,7 @@ func refusals(v *visit) {
 		v.await([]string{v.dc.first(), v.dc.last()}, prompt, "the refusal of "+r.line, func(agent string) error {
 			got := v.send(agent, r.line, r.body)
 			if got.status == http.StatusOK {
-				v.fail(agent, "want the refusal of %s; %v", r.line, got.unless(false))
+				v.fail(agent, "want the refusal of %s; got %v", r.line, got)
 			}
 			return got.unless(got.status != 0)
 		})
@@ -170,7 +170,7 @@ func logins(v *visit) {
 	var issued token
 	v.create("POST /v1/acl/login", fmt.Sprintf(`{"AuthMethod": "tour", "BearerToken": %q}`, signJWT(key)), agent, &issued)
 	use := func(at, line string, status int) {
-		v.await([]string{at}, prompt, fmt.Sprintf("status %d for %s with the token of a login", status, line), func(string) error {
+		v.awaitOnce(at, prompt, fmt.Sprintf("status %d for %s with the token of a login", status, line), func() error {
 			return v.sendAs(issued.SecretID, at, line, "").is(status)
 		})
 	}

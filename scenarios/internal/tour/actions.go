@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/gossip"
 	"tribune/scenarios/faults"
 	"tribune/scenarios/spec"
 )
@@ -54,7 +55,7 @@ func leadAgain(v *visit) {
 
 // transferTo repeats a transfer until a server leads. A sound cluster may elect another one.
 func (v *visit) transferTo(server string) {
-	v.await([]string{server}, v.cluster.Plan.Scenario.Recovery.TurnLimit(), "the leadership", func(string) error {
+	v.awaitOnce(server, v.cluster.Plan.Scenario.Recovery.TurnLimit(), "the leadership", func() error {
 		if v.leader() != server {
 			v.act(faults.TransferLeader, server)
 			v.sleep(time.Second) // so that its tasks begin
@@ -87,15 +88,52 @@ func forceLeave(v *visit) {
 
 func join(v *visit) { v.begin(spec.Fault{Kind: faults.Join, Target: v.dc.last(), With: v.dc.first()}) }
 
-// leave makes an agent leave, which must promptly remove it from the catalog.
+// leave makes an agent leave, which must promptly remove it from the catalog. Gossip is random: about once in 130 times, the
+// leader hears of the member's end but not of its intent, and rightly keeps the node. The agent then leaves a second time.
 func leave(v *visit) {
 	agent := v.spare()
 	v.disturb(agent)
 	v.forgetEvents(agent)
+	if seemedFailed := v.leaveOnce(agent, true); !seemedFailed {
+		return
+	}
+	v.note("the leader took the leave of %s for a failure", agent)
+	v.awaitFaults()
+	v.settle()
+	v.leaveOnce(agent, false)
+}
+
+// leaveOnce makes an agent leave, and waits until the catalog lacks its node. With acceptFailed, it also stops waiting if the
+// leader lists the member as failed, and reports that.
+func (v *visit) leaveOnce(agent string, acceptFailed bool) (seemedFailed bool) {
 	v.begin(lasting(faults.Leave, agent, 3*prompt))
+	node, leader := v.cluster.NodeName(agent), v.leader()
 	// A lookup of the node would take a missing name such as a1 for the beginning of another node's ID.
-	byName := fmt.Sprintf("Node == %q", v.cluster.NodeName(agent))
-	v.expect("/v1/catalog/nodes?filter="+url.QueryEscape(byName), "[]", v.leader())
+	path := "/v1/catalog/nodes?filter=" + url.QueryEscape(fmt.Sprintf("Node == %q", node))
+	v.awaitOnce(leader, prompt, "a catalog without "+node+", which has left,", func() error {
+		err := v.get(leader, path).has("[]")
+		if err != nil && acceptFailed && v.listsAsFailed(leader, node) {
+			seemedFailed = true
+			return nil
+		}
+		return err
+	})
+	return seemedFailed
+}
+
+// listsAsFailed reports whether an agent's gossip regards a member as failed.
+func (t *Tour) listsAsFailed(agent, member string) bool {
+	var members []struct {
+		Name   string
+		Status int
+	}
+	_ = t.get(agent, "/v1/agent/members").decode(&members) // after an error, it lists none
+	for _, m := range members {
+		if m.Name == member {
+			return m.Status == gossip.StatusFailed
+		}
+	}
+	return false
 }
 
 func reload(v *visit) { v.act(faults.Reload, v.everyAgent()...) }

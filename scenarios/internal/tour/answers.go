@@ -2,7 +2,9 @@ package tour
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/miekg/dns"
@@ -19,7 +21,8 @@ const quietInstance = `{"Node": "ext-quiet", "ID": "00000000-0000-4000-8000-0000
 		"Weights": {"Passing": 3, "Warning": 2}, "EnableTagOverride": true},
 	"Check": {"CheckID": "quiet", "Name": "quiet", "ServiceID": "tour-quiet", "Status": "warning", "Notes": "notes", "Output": "output"}}`
 
-// sameAnswers requires that each kind of read of an unchanged service returns what it did in the first lap, and claims to be current.
+// sameAnswers requires that stale and cached reads of an unchanged service return what a consistent read did in the first lap,
+// and claim to be current.
 func sameAnswers(v *visit) {
 	const read = "/v1/health/service/tour-quiet"
 	if v.dc.quietAnswer == "" {
@@ -30,8 +33,8 @@ func sameAnswers(v *visit) {
 			return r.has("ext-quiet")
 		})
 	}
-	expect := func(mode string, limit time.Duration, isCurrent func(response) error) {
-		v.await(v.dc.agents, limit, "the answer of the first lap to GET "+read+mode, func(agent string) error {
+	expect := func(agents []string, mode string, limit time.Duration, isCurrent func(response) error) {
+		v.await(agents, limit, "the answer of the first lap to GET "+read+mode, func(agent string) error {
 			r := v.get(agent, read+mode)
 			if err := r.equals(v.dc.quietAnswer); err != nil {
 				return err
@@ -39,13 +42,23 @@ func sameAnswers(v *visit) {
 			return isCurrent(r)
 		})
 	}
-	expect("?stale", prompt, v.isInContact)
+	expect(v.dc.agents, "?stale", prompt, v.isInContact)
 
 	cacheLimit := prompt
 	if v.after.backoff {
 		cacheLimit += 2 * longestBackoff // with its jitter
 	}
-	expect("?cached", cacheLimit, isRefreshed)
+	expect(v.caching(v.dc.agents), "?cached", cacheLimit, isRefreshed)
+}
+
+// caching returns those of the agents whose caches serve HTTP requests, and records the others as an omission.
+func (t *Tour) caching(agents []string) []string {
+	lacksCache := func(agent string) bool { return !t.cluster.Settings(agent).HTTP.Cache }
+	with := slices.DeleteFunc(slices.Clone(agents), lacksCache)
+	if others := without(agents, with...); len(others) > 0 {
+		t.run.Omit(`the Age of cached reads in the tour's stop "same-answers", since http_config.use_cache is false at %s`, strings.Join(others, ", "))
+	}
+	return with
 }
 
 // isInContact returns an error unless a response comes from a server that has recently heard from a leader.
@@ -59,29 +72,34 @@ func (t *Tour) isInContact(r response) error {
 	return nil
 }
 
-// isRefreshed returns an error if a cached response says that its refresh fails.
+// isRefreshed returns an error unless a response comes from a cache whose refresh works. The read that fills a cache has no
+// Age, so it must be repeated.
 func isRefreshed(r response) error {
-	if age := r.header.Get("Age"); age != "" && age != "0" {
+	switch age := r.header.Get("Age"); age {
+	case "0":
+		return nil
+	case "":
+		return fmt.Errorf("got X-Cache %q and no Age", r.header.Get("X-Cache"))
+	default:
 		return fmt.Errorf("got the Age %s, although the servers are reachable", age)
 	}
-	return nil
 }
 
 // resolve returns an error unless a program can reach a service through an agent's DNS server, both by its address and by
 // the target of its first SRV record.
-func (c *client) resolve(agent, service string) error {
-	if _, err := c.lookUp(agent, service, dns.TypeA); err != nil {
+func (c *client) resolve(agent, service string, deadline time.Duration) error {
+	if _, err := c.lookUp(agent, service, dns.TypeA, deadline); err != nil {
 		return err
 	}
-	record, err := c.lookUp(agent, service, dns.TypeSRV)
+	record, err := c.lookUp(agent, service, dns.TypeSRV, deadline)
 	if err != nil {
 		return err
 	}
 	target := record.(*dns.SRV).Target
-	if _, err = c.lookUp(agent, target, dns.TypeA); err == nil {
+	if _, err = c.lookUp(agent, target, dns.TypeA, deadline); err == nil {
 		return nil
 	}
-	if _, errIPv6 := c.lookUp(agent, target, dns.TypeAAAA); errIPv6 != nil {
+	if _, errIPv6 := c.lookUp(agent, target, dns.TypeAAAA, deadline); errIPv6 != nil {
 		return fmt.Errorf("%w, and %w", err, errIPv6)
 	}
 	return nil

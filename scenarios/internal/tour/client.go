@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"time"
 
@@ -119,15 +120,20 @@ func (l *link) roundTrip(agent string, r request) (response, error) {
 
 func httpAddress(agent string) string { return agent + ":8500" }
 
+// String describes the response. The text completes "got".
+func (r response) String() string {
+	if r.status == 0 {
+		return "no response: " + r.body
+	}
+	return fmt.Sprintf("status %d, %.200q", r.status, r.body)
+}
+
 // unless returns an error that describes the response, unless it is right.
 func (r response) unless(right bool) error {
-	switch {
-	case right:
+	if right {
 		return nil
-	case r.status == 0:
-		return errors.New("got no response: " + r.body)
 	}
-	return fmt.Errorf("got status %d, %.200q", r.status, r.body)
+	return fmt.Errorf("got %v", r)
 }
 
 func (r response) is(status int) error { return r.unless(r.status == status) }
@@ -156,11 +162,11 @@ func (r response) decode(into any) error {
 	return r.unless(r.status == http.StatusOK && json.Unmarshal([]byte(r.body), into) == nil)
 }
 
-// lookUp returns the first record of a type that an agent's DNS server has for a name.
-func (c *client) lookUp(agent, name string, kind uint16) (dns.RR, error) {
+// lookUp returns the first record of a type that an agent's DNS server has for a name. It waits until the deadline.
+func (c *client) lookUp(agent, name string, kind uint16, deadline time.Duration) (dns.RR, error) {
 	var reply *dns.Msg
 	err := errors.New("the tour has ended")
-	c.node.Do(func() { reply, err = c.exchange(agent, new(dns.Msg).SetQuestion(name, kind)) })
+	c.node.Do(func() { reply, err = c.exchange(agent, new(dns.Msg).SetQuestion(name, kind), deadline-c.world.Now()) })
 	if err != nil {
 		return nil, err
 	}
@@ -172,12 +178,31 @@ func (c *client) lookUp(agent, name string, kind uint16) (dns.RR, error) {
 	return nil, fmt.Errorf("got %s without an %s record for %s", dns.RcodeToString[reply.Rcode], dns.TypeToString[kind], name)
 }
 
-func (c *client) exchange(agent string, question *dns.Msg) (*dns.Msg, error) {
+func (c *client) exchange(agent string, question *dns.Msg, timeout time.Duration) (*dns.Msg, error) {
 	socket, err := c.node.Stack().Dial(context.Background(), "udp", agent+":8600")
 	if err != nil {
 		return nil, err
 	}
 	defer socket.Close()
-	reply, _, err := (&dns.Client{Timeout: prompt}).ExchangeWithConn(question, &dns.Conn{Conn: socket})
-	return reply, err
+	return ask(&dns.Conn{Conn: socket}, question, timeout)
+}
+
+// resendInterval is the time after which a DNS question is sent again.
+const resendInterval = time.Second
+
+// ask repeats a question until it has a reply or the timeout has passed, and waits for at least one interval. The reply to
+// any copy counts, so a lost packet costs one interval, and a network that is slower than that costs nothing more.
+func ask(conn *dns.Conn, question *dns.Msg, timeout time.Duration) (*dns.Msg, error) {
+	for waited := resendInterval; ; waited += resendInterval {
+		if err := conn.SetDeadline(time.Now().Add(resendInterval)); err != nil {
+			return nil, err
+		}
+		if err := conn.WriteMsg(question); err != nil {
+			return nil, err
+		}
+		reply, err := conn.ReadMsg()
+		if !errors.Is(err, os.ErrDeadlineExceeded) || waited >= timeout {
+			return reply, err
+		}
+	}
 }

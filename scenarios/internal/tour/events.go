@@ -109,13 +109,17 @@ type handler struct {
 }
 
 // watchesOf returns the watches for an agent's configuration.
-func (hs handlers) watchesOf(agent string) []map[string]any {
-	if hs[agent] == nil {
+func (t *Tour) watchesOf(agent string) []map[string]any {
+	if t.handlers[agent] == nil {
 		return nil
 	}
 	watch := func(kind, parameter, value string) map[string]any {
 		url := fmt.Sprintf("http://%s/%s/%s", cluster.Address(touristNetwork, 1)[0], agent, kind)
-		return map[string]any{"type": kind, parameter: value, "handler_type": "http", "http_handler_config": map[string]any{"path": url}}
+		w := map[string]any{"type": kind, parameter: value, "handler_type": "http", "http_handler_config": map[string]any{"path": url}}
+		if t.mayExcuse() { // a user's agents need not have a default token
+			w["token"] = t.client.adminSecret
+		}
+		return w
 	}
 	return []map[string]any{watch("key", "key", "tour/handled"), watch("event", "name", "tour")}
 }
@@ -154,14 +158,14 @@ func watchHandlers(v *visit) {
 	if v.after.backoff {
 		limit += longestWatchBackoff
 	}
-	v.await([]string{agent}, limit, "a run of the handler of a key", func(string) error {
+	v.awaitOnce(agent, limit, "a run of the handler of a key", func() error {
 		return response{status: http.StatusOK, body: h.key}.has(encode(mark))
 	})
 
 	v.sleep(time.Duration(len(v.dc.agents)+1) * time.Second) // the stop events fires its events
 	var listed []event
 	v.create("GET /v1/event/list?name=tour", "", agent, &listed)
-	v.await([]string{agent}, prompt, "a run of the handler for each listed event", func(string) error {
+	v.awaitOnce(agent, prompt, "a run of the handler for each listed event", func() error {
 		if i := slices.IndexFunc(listed, func(e event) bool { return !h.events[e.ID] }); i >= 0 {
 			return fmt.Errorf("it has not got %s", listed[i].Payload)
 		}
@@ -182,8 +186,8 @@ func (v *visit) addHandler(agent string) {
 		}
 		v.fail(touristName, "serve the handlers: %v", err)
 	})
-	c := v.configs[agent]
-	c.Watches = slices.Concat(c.Watches, v.handlers.watchesOf(agent))
+	c := v.cluster.Settings(agent)
+	c.Watches = slices.Concat(c.Watches, v.watchesOf(agent))
 	v.must("PUT /v1/agent/reload", "", agent)
 }
 
@@ -197,7 +201,7 @@ func remoteExec(v *visit) {
 		"exec", "-http-addr", httpAddress(v.dc.first()), "-token", v.client.adminSecret, "-wait", wait.String(),
 		"-node", "^" + regexp.QuoteMeta(node) + "$", "-shell=false", "uptime",
 	}
-	v.await([]string{target}, attempts*wait, "the exit code of tribune exec", func(string) error {
+	v.awaitOnce(target, attempts*wait, "the exit code of tribune exec", func() error {
 		if output := v.client.run(args); !strings.Contains(output, node+": finished with exit code") {
 			return fmt.Errorf("it printed %.200q", output)
 		}

@@ -15,7 +15,7 @@ func keys(v *visit) {
 	v.await(v.dc.agents, prompt, "a response to a consistent read", func(agent string) error {
 		r := v.get(agent, "/v1/kv/tour/keys/"+v.dc.next(agent)+"?raw&consistent")
 		if r.status == http.StatusNotFound || r.status == http.StatusOK && r.body != mark {
-			v.fail(agent, "want the acknowledged value %q in a consistent read; %v", mark, r.unless(false))
+			v.fail(agent, "want the acknowledged value %q in a consistent read; got %v", mark, r)
 			return nil
 		}
 		return r.ok()

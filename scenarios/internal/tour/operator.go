@@ -26,7 +26,7 @@ func operator(v *visit) {
 	v.expect("/v1/agent/members", `"`+v.cluster.NodeName(v.dc.first())+`"`, agent)
 	v.expect("/v1/agent/self", `"`+v.cluster.NodeName(agent)+`"`, agent)
 	v.expect("/v1/operator/raft/configuration", `"Leader":true`, agent)
-	v.await([]string{agent}, stabilizationTime+prompt, "healthy servers according to autopilot", func(string) error {
+	v.awaitOnce(agent, stabilizationTime+prompt, "healthy servers according to autopilot", func() error {
 		return v.get(agent, "/v1/operator/autopilot/health").ok()
 	})
 	if managesACLs(v.Tour) || !v.cluster.Plan.Scenario.HasACLs() {

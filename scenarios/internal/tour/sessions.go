@@ -36,7 +36,7 @@ func (v *visit) acquire(agent, fields string) holder {
 	var session struct{ ID string }
 	v.create("PUT /v1/session/create", v.sessionOn(agent, fields), agent, &session)
 	h := holder{session.ID, "/v1/kv/tour/locks/" + v.mark()}
-	v.await([]string{agent}, prompt, "a free lock", func(string) error {
+	v.awaitOnce(agent, prompt, "a free lock", func() error {
 		return v.send(agent, "PUT "+h.key+"?acquire="+h.session, "").has("true")
 	})
 	return h
@@ -72,13 +72,13 @@ func (v *visit) awaitExpiry(renewed time.Duration, term uint64, limit time.Durat
 		limit += lifetime + v.cluster.Plan.Scenario.Recovery.Leader.Duration // a new leader restarts the timers
 	}
 	want := fmt.Sprintf("the end of sessions with a TTL of %v that were due at %v,", sessionTTL, (renewed + lifetime).Round(time.Millisecond))
-	v.await([]string{v.dc.last()}, limit, want, func(string) error { return haveEnded() })
+	v.awaitOnce(v.dc.last(), limit, want, func() error { return haveEnded() })
 }
 
 // A keeper renews a session from the first lap on, also during the chores.
 type keeper struct {
 	renewed time.Duration // when it sent the last request that gave the session another TTL
-	lost    error         // set if a session has ended within its TTL
+	lost    *failure      // set if a session has ended within its TTL
 }
 
 // renewals requires that a session has lasted for as long as it was renewed in time, whichever servers have led meanwhile.
@@ -90,14 +90,14 @@ func renewals(v *visit) {
 		v.cluster.World.Go(func() { v.keep(v.dc) })
 	}
 	k, began := v.dc.keeper, v.now()
-	v.await([]string{v.dc.name}, sessionTTL+prompt, "the renewal of a standing session", func(string) error {
+	v.awaitOnce(v.dc.name, sessionTTL+prompt, "the renewal of a standing session", func() error {
 		if k.renewed < began {
 			return errors.New("no agent has acknowledged one")
 		}
 		return nil
 	})
 	if k.lost != nil {
-		v.fail(v.dc.name, "%v", k.lost)
+		v.failAt(k.lost.at, v.dc.name, k.lost.text)
 	}
 }
 
@@ -121,9 +121,10 @@ func (t *Tour) keep(dc *datacenter) {
 		case http.StatusNotFound:
 			session.ID = ""
 			// Consul promises the TTL, and not the second one that it grants.
-			if age := t.cluster.World.Now() - k.renewed; age < t.cluster.Plan.Scenario.Earliest(sessionTTL) {
-				k.lost = fmt.Errorf("want a session with a TTL of %v to last; %v after its renewal at %v, %s did not find it",
-					sessionTTL, age.Round(time.Millisecond), k.renewed.Round(time.Millisecond), agent)
+			now := t.cluster.World.Now()
+			if age := now - k.renewed; k.lost == nil && age < t.cluster.Plan.Scenario.Earliest(sessionTTL) {
+				k.lost = &failure{now, fmt.Sprintf("want a session with a TTL of %v to last; %v after its renewal at %v, %s did not find it",
+					sessionTTL, age.Round(time.Millisecond), k.renewed.Round(time.Millisecond), agent)}
 			}
 		}
 		time.Sleep(interval)
@@ -168,7 +169,7 @@ type contender struct {
 func semaphores(v *visit) {
 	prefix := "tour/semaphores/" + v.mark()
 	awaitSlot := func(c *contender) {
-		v.await([]string{c.agent}, prompt, "a free slot of a semaphore", func(string) error { return c.outcome })
+		v.awaitOnce(c.agent, prompt, "a free slot of a semaphore", func() error { return c.outcome })
 	}
 	first := v.contend(v.dc.first(), prefix)
 	awaitSlot(first)

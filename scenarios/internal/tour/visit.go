@@ -1,7 +1,6 @@
 package tour
 
 import (
-	"cmp"
 	"fmt"
 	"sync"
 	"time"
@@ -25,9 +24,24 @@ type visit struct {
 	err error
 }
 
-// fail records a failure at an agent.
-func (v *visit) fail(agent, format string, args ...any) {
-	v.err = cmp.Or(v.err, fmt.Errorf("at %s, %s", agent, fmt.Sprintf(format, args...)))
+// A failure is the error of a visit.
+type failure struct {
+	at   time.Duration // when it was observed
+	text string
+}
+
+func (f *failure) Error() string { return f.text }
+
+// fail records a failure at an agent, or at another place such as a datacenter.
+func (v *visit) fail(where, format string, args ...any) {
+	v.failAt(v.now(), where, fmt.Sprintf(format, args...))
+}
+
+// failAt is like fail, for a failure that was observed earlier.
+func (v *visit) failAt(at time.Duration, where, text string) {
+	if v.err == nil {
+		v.err = &failure{at, "at " + where + ", " + text}
+	}
 }
 
 func (v *visit) now() time.Duration { return v.cluster.World.Now() }
@@ -82,6 +96,11 @@ func (v *visit) await(agents []string, limit time.Duration, want string, check f
 	}
 }
 
+// awaitOnce is like await, for a single check. where is the agent, or another place such as a datacenter.
+func (v *visit) awaitOnce(where string, limit time.Duration, want string, check func() error) {
+	v.await([]string{where}, limit, want, func(string) error { return check() })
+}
+
 // poll calls check at growing intervals, until it succeeds or the deadline has passed.
 func (v *visit) poll(deadline time.Duration, check func() error) error {
 	const firstPause, longestPause = 250 * time.Millisecond, 2 * time.Second
@@ -113,7 +132,7 @@ func (v *visit) must(line, body string, agents ...string) {
 
 // create is like must at one agent, and decodes the response.
 func (v *visit) create(line, body, agent string, into any) {
-	v.await([]string{agent}, prompt, "status 200 for "+line, func(string) error { return v.send(agent, line, body).decode(into) })
+	v.awaitOnce(agent, prompt, "status 200 for "+line, func() error { return v.send(agent, line, body).decode(into) })
 }
 
 // expect requires that the response to a read promptly has a text at each agent.
@@ -123,5 +142,6 @@ func (v *visit) expect(path, text string, agents ...string) {
 
 // expectAddress requires that each agent promptly resolves the name of a service or a prepared query.
 func (v *visit) expectAddress(name string, agents ...string) {
-	v.await(agents, prompt, "an address for "+name, func(agent string) error { return v.client.resolve(agent, name) })
+	deadline := v.now() + v.stretch(prompt)
+	v.await(agents, prompt, "an address for "+name, func(agent string) error { return v.client.resolve(agent, name, deadline) })
 }
