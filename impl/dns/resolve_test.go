@@ -96,3 +96,24 @@ func TestHostNamesOfAnswerOverTCP(t *testing.T) {
 		})
 	}
 }
+
+func TestTimeoutOverTCPKeepsTheOrderOverUDP(t *testing.T) {
+	onlyAAAA := func(q *miekg.Msg) *miekg.Msg {
+		if q.Question[0].Qtype == miekg.TypeAAAA {
+			return respondWith(miekg.RcodeSuccess, "far.example.com. 60 AAAA 2001:db8::1")(q)
+		}
+		m := new(miekg.Msg).SetReply(q)
+		m.Truncated = true
+		return m
+	}
+	unknown := respondWith(miekg.RcodeNameError)
+	inWorld(t, sampleCatalog(), recursors("10.0.5.1", "10.0.5.2"), func(w *world) {
+		w.splitRecursor("10.0.5.1", onlyAAAA, noReply)
+		w.splitRecursor("10.0.5.2", unknown, unknown)
+		m, _ := w.exchange(query("far.service.consul", miekg.TypeSRV), false)
+		isAAAA := func(rr miekg.RR) bool { return rr.Header().Rrtype == miekg.TypeAAAA }
+		if !slices.ContainsFunc(m.Extra, isAAAA) {
+			w.Errorf("SRV far.service.consul has the additional records %v, want the first recursor's AAAA record", m.Extra)
+		}
+	})
+}
