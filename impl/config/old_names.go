@@ -12,6 +12,10 @@ type override struct {
 	field, value reflect.Value // field belongs to the current key
 }
 
+func (o override) String() string {
+	return fmt.Sprintf("%s overrides %s of an earlier file", o.old, o.current)
+}
+
 // overrides lists where an old name changes a setting that an earlier file has made under its current name. Within a
 // file, the current name takes precedence. The old names that are missing here, such as ui and start_join, share the
 // field of their current key.
@@ -27,7 +31,14 @@ func (c *Config) overrides() []override {
 			all = append(all, override{old, current, fields[current], value})
 		}
 	}
-	renamed := func(old, current string) { implies(old, current, fields[old]) }
+	renamed := func(old, current string) {
+		// Templates leave empty values behind. Only for a token does that have a meaning; for a policy or a CA it
+		// would prevent the start.
+		isEmpty := fields[old].Equal(reflect.ValueOf(""))
+		if !isEmpty || strings.HasPrefix(current, "acl.tokens.") {
+			implies(old, current, fields[old])
+		}
+	}
 
 	for _, s := range aclTable() {
 		for old := range strings.FieldsSeq(s.oldKeys) {
@@ -43,12 +54,13 @@ func (c *Config) overrides() []override {
 	for _, k := range tlsKeys() {
 		renamed(k.name, "tls.defaults."+k.name)
 	}
-	renamed("verify_server_hostname", "tls.internal_rpc.verify_server_hostname") // its current name in Consul
+	// This key has a second current name, which is Consul's. The first takes precedence over the old name here too.
+	if c.lastFile["verify_server_hostname"] > c.lastFile["tls.defaults.verify_server_hostname"] {
+		renamed("verify_server_hostname", "tls.internal_rpc.verify_server_hostname")
+	}
 	renamed("verify_incoming_rpc", "tls.internal_rpc.verify_incoming")
 	renamed("verify_incoming_https", "tls.https.verify_incoming")
-	if c.oldUIPath != "" {
-		renamed("ui_content_path", "ui_config.content_path")
-	}
+	renamed("ui_content_path", "ui_config.content_path")
 	return all
 }
 
@@ -56,6 +68,6 @@ func (c *Config) overrides() []override {
 func (c *Config) applyOverrides() {
 	for _, o := range c.overrides() {
 		o.field.Set(o.value)
-		c.Warnings = append(c.Warnings, fmt.Sprintf("%s overrides %s of an earlier file", o.old, o.current))
+		c.Warnings = append(c.Warnings, o.String())
 	}
 }
