@@ -38,6 +38,28 @@ func TestLongVariedCasesAreValid(t *testing.T) {
 }
 
 func TestCampaignInputFollowsTheSystem(t *testing.T) {
+	testCampaignInput(t, []systemChange{
+		{"Clients", func(s *System) { s.Clients = 7 }, true},
+	})
+}
+
+func TestLongCampaignInputFollowsTheSystem(t *testing.T) {
+	testenv.Long(t)
+	testCampaignInput(t, []systemChange{
+		{"Duration", func(s *System) { s.Duration = time.Minute }, true},
+		{"Faults", func(s *System) { s.Faults.Kinds = []string{"kill"} }, true},
+		{"Strict", func(s *System) { s.Strict = true }, false}, // each run takes it from the System
+	})
+}
+
+// A systemChange sets one field of a System.
+type systemChange struct {
+	field  string
+	change func(*System)
+	want   bool // whether the input of a campaign changes
+}
+
+func testCampaignInput(t *testing.T, changes []systemChange) {
 	inputAfter := func(change func(*System)) string {
 		s := System{
 			Nodes:   []string{"a", "b"},
@@ -53,16 +75,7 @@ func TestCampaignInputFollowsTheSystem(t *testing.T) {
 		return subject{system: s, name: "any"}.input()
 	}
 	before := inputAfter(func(*System) {})
-	for _, c := range []struct {
-		field  string
-		change func(*System)
-		want   bool
-	}{
-		{"Clients", func(s *System) { s.Clients = 7 }, true},
-		{"Duration", func(s *System) { s.Duration = time.Minute }, true},
-		{"Faults", func(s *System) { s.Faults.Kinds = []string{"kill"} }, true},
-		{"Strict", func(s *System) { s.Strict = true }, false}, // each run takes it from the System
-	} {
+	for _, c := range changes {
 		if got := inputAfter(c.change) != before; got != c.want {
 			t.Errorf("input() changes with System.%s: %t, want %t", c.field, got, c.want)
 		}

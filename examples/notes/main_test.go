@@ -3,6 +3,7 @@ package main
 import (
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"testing"
 
 	"tribune/harness"
@@ -40,6 +41,13 @@ func TestPowerFailureLosesNotes(t *testing.T) {
 }
 
 func TestSyncedNotesAreNeverLost(t *testing.T) {
+	systems().Test(t, "synced", harness.Search{Last: 5})
+}
+
+func TestLongSyncedNotesAreNeverLost(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; set TRIBUNE_LONG=1")
+	}
 	systems().Test(t, "synced", harness.Search{Last: 30})
 }
 

@@ -1,6 +1,7 @@
 package register_test
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -30,7 +31,23 @@ func systems() harness.Systems {
 }
 
 func TestFindFindsRegisterBug(t *testing.T) {
-	f, err := systems().Find(t.Context(), "register", harness.Search{Logf: t.Logf})
+	findBug(t, harness.Search{Shrink: -1, Logf: t.Logf})
+}
+
+func TestLongBugShrinksToOneFault(t *testing.T) {
+	if os.Getenv("TRIBUNE_LONG") == "" {
+		t.Skip("long test; set TRIBUNE_LONG=1")
+	}
+	f := findBug(t, harness.Search{Logf: t.Logf})
+	if n := len(f.Smallest.Case.Faults); n != 1 {
+		t.Errorf("the smallest case has %d faults, want one", n)
+	}
+}
+
+// findBug searches for a case whose history is not linearizable.
+func findBug(t *testing.T, search harness.Search) *harness.Finding {
+	t.Helper()
+	f, err := systems().Find(t.Context(), "register", search)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,12 +55,10 @@ func TestFindFindsRegisterBug(t *testing.T) {
 		t.Fatal("Find(register) = nil, want a failing case")
 	}
 	t.Log(f)
-	if n := len(f.Smallest.Case.Faults); n != 1 {
-		t.Errorf("the smallest case has %d faults, want one", n)
-	}
 	if want := "not linearizable"; !strings.HasPrefix(f.Smallest.Problem, want) {
 		t.Errorf("Smallest.Problem = %q, want prefix %q", f.Smallest.Problem, want)
 	}
+	return f
 }
 
 func TestStoredCaseStillFails(t *testing.T) {

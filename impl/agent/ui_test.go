@@ -17,6 +17,7 @@ import (
 	"tribune/impl/agent"
 	"tribune/impl/api"
 	"tribune/impl/config"
+	"tribune/internal/testenv"
 )
 
 // browser is a web browser without JavaScript on the machine of an agent.
@@ -172,13 +173,22 @@ func TestUIBookmarks(t *testing.T) {
 	})
 }
 
-// TestUIAnyKey finds keys with unusual names by following links, then edits and deletes them.
 func TestUIAnyKey(t *testing.T) {
-	firstEntry := regexp.MustCompile(`<li id="\w+"><a [^>]*?href="(.*?)"`)
-	keys := []string{".", "..", "../a", "a//b", "/a", "a/", "~", "~..", " a /b ", "%2F", "edit", "create", "\u202e", "\n/a"}
+	testUIKeys(t, []string{".", "..", "../a", "a//b", "/a", "a/", "~", "~..", " a /b ", "%2F", "edit", "create", "\u202e", "\n/a"})
+}
+
+func TestLongUIAnyByteInKey(t *testing.T) {
+	testenv.Long(t)
+	var keys []string
 	for c := range 256 {
 		keys = append(keys, string([]byte{'k', byte(c), 'y'}))
 	}
+	testUIKeys(t, keys)
+}
+
+// testUIKeys finds keys with unusual names by following links, then edits and deletes them.
+func testUIKeys(t *testing.T, keys []string) {
+	firstEntry := regexp.MustCompile(`<li id="\w+"><a [^>]*?href="(.*?)"`)
 	withBrowser(t, func(b *browser) {
 		for _, key := range keys {
 			entry := api.DirEntry{Key: key, Value: []byte("old value")}

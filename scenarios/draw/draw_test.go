@@ -261,25 +261,40 @@ func TestLongRemovingABoundKeepsOtherValues(t *testing.T) {
 }
 
 func TestRemovingAKindKeepsOtherFaults(t *testing.T) {
+	for seed, removed := range removableKinds() {
+		checkRemovalOfKind(t, uint64(seed), removed)
+	}
+}
+
+func TestLongRemovingAKindKeepsOtherFaults(t *testing.T) {
+	testenv.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
-		var s spec.Scenario
-		s.Storm = true
-		s.Duration.Duration = time.Minute
-		s.Explore.Kinds = []string{"partition", "loss", "kill", "power", "pause", "disk-full", "clock-jump"}
 		seed := rapid.Uint64().Draw(t, "seed")
-		removed := rapid.SampledFrom(s.Explore.Kinds).Draw(t, "removed")
-		var want []spec.Fault
-		for _, f := range draw.Scenario(s, seed).Faults {
-			if f.Kind != removed {
-				want = append(want, f)
-			}
-		}
-		s.Explore.Kinds = slices.DeleteFunc(slices.Clone(s.Explore.Kinds),
-			func(kind string) bool { return kind == removed })
-		if got := draw.Scenario(s, seed).Faults; !slices.Equal(got, want) {
-			t.Errorf("faults without the kind %s =\n%v\nwant\n%v", removed, got, want)
-		}
+		removed := rapid.SampledFrom(removableKinds()).Draw(t, "removed")
+		checkRemovalOfKind(t, seed, removed)
 	})
+}
+
+func removableKinds() []string {
+	return []string{"partition", "loss", "kill", "power", "pause", "disk-full", "clock-jump"}
+}
+
+// checkRemovalOfKind checks that a storm without one of removableKinds has the same faults of the other kinds.
+func checkRemovalOfKind(t rapid.TB, seed uint64, removed string) {
+	var s spec.Scenario
+	s.Storm = true
+	s.Duration.Duration = time.Minute
+	s.Explore.Kinds = removableKinds()
+	var want []spec.Fault
+	for _, f := range draw.Scenario(s, seed).Faults {
+		if f.Kind != removed {
+			want = append(want, f)
+		}
+	}
+	s.Explore.Kinds = slices.DeleteFunc(removableKinds(), func(kind string) bool { return kind == removed })
+	if got := draw.Scenario(s, seed).Faults; !slices.Equal(got, want) {
+		t.Errorf("seed %d: faults without the kind %s =\n%v\nwant\n%v", seed, removed, got, want)
+	}
 }
 
 // In a sensitive scenario (see draw.Sensitive), only the parts that have explicit bounds may vary.

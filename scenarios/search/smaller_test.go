@@ -176,7 +176,23 @@ func size(t interface{ Fatal(...any) }, s spec.Scenario) []float64 {
 		float64(weights), float64(nonDefault), hitCounts, links, magnitude}
 }
 
-func TestSmaller(t *testing.T) {
+func TestSmaller(t *testing.T) { checkSmaller(t, rapid.Custom(anyScenario).Example(0)) }
+
+func TestSmallestScenario(t *testing.T) {
+	s, err := format.Parse("plain.yaml", []byte(`
+topology: {servers: 3, agents: 1, clients: 2}
+workload: {via: agents, watchers: 1}
+duration: 10s
+faults: [{kind: kill, target: leader, at: 5s, for: 1s}]
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkSmallestScenario(t, *s)
+}
+
+func TestLongSmaller(t *testing.T) {
+	testenv.Long(t)
 	for seed := range 2 {
 		s := rapid.Custom(anyScenario).Example(seed)
 		checkSmaller(t, s)

@@ -24,11 +24,11 @@ var byDefault = []string{
 	"start-on-full-disk", "vote-on-full-disk", // disks
 	"behind-its-snapshot", "old-server-returns", // raft
 	"steps", "one-machine", // locks
-	"discovery", "steps-agent", "tour", // discovery
+	"tour",                                      // discovery
 	"acl-bootstrap", "steps-first-certificates", // access
-	"wan-failover",     // datacenters
-	"operator",         // upgrades
-	"site-server-lost", // sites
+	"steps-cached-remote", // datacenters
+	"operator",            // upgrades
+	"site-server-lost",    // sites
 }
 
 // TestEachScenario runs the first seed of the default scenarios, or of any that -run names.
