@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // Write is the inverse of Read: it returns the text of a file for the fields of a struct that have the
@@ -114,14 +115,20 @@ func flowStyle(v, defaults reflect.Value) string {
 	return fmt.Sprint(v.Interface())
 }
 
+// The patterns of quoteIfNeeded are compiled at their first use, since most processes write no case.
+var (
+	plainWord   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z/_][\w/.-]*$`) })
+	yamlKeyword = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?i:null|true|false|yes|no|on|off|y|n|nan|inf)$`)
+	})
+)
+
 // quoteIfNeeded quotes a string unless it is a simple word or path that YAML reads as a string.
 func quoteIfNeeded(s string) string {
 	if strings.Contains(s, `"`) && !strings.ContainsFunc(s, func(r rune) bool { return r == '\'' || !strconv.IsPrint(r) }) {
 		return "'" + s + "'" // keeps JSON readable
 	}
-	plain := regexp.MustCompile(`^[A-Za-z/_][\w/.-]*$`)
-	keyword := regexp.MustCompile(`^(?i:null|true|false|yes|no|on|off|y|n|nan|inf)$`)
-	if plain.MatchString(s) && !keyword.MatchString(s) {
+	if plainWord().MatchString(s) && !yamlKeyword().MatchString(s) {
 		return s
 	}
 	return strconv.Quote(s)
