@@ -1,0 +1,66 @@
+package dns_test
+
+import (
+	"sync"
+	"testing"
+	"time"
+
+	miekg "github.com/miekg/dns"
+
+	"tribune/impl/api"
+)
+
+func withAddress(q *miekg.Msg) *miekg.Msg {
+	return respondWith(miekg.RcodeSuccess, q.Question[0].Name+" A 192.0.2.1")(q)
+}
+
+func TestFallbacksLimitTheirConnections(t *testing.T) {
+	const hosts, answers, dnsmasqLimit = 15, 10, 20
+	catalog := &fakeCatalog{nodes: []api.Node{n1}, instances: hostedService{hosts: hosts, badEvery: 1}.instances()}
+	inWorld(t, catalog, recursors("10.0.5.1"), func(w *world) {
+		var mu sync.Mutex
+		var open, most int
+		count := func(change int) {
+			mu.Lock()
+			defer mu.Unlock()
+			open += change
+			most = max(most, open)
+		}
+		w.splitRecursor("10.0.5.1", nil, func(q *miekg.Msg) *miekg.Msg {
+			count(1)
+			defer count(-1)
+			time.Sleep(20 * time.Millisecond)
+			return withAddress(q)
+		})
+		if got := w.askAtOnce("web", answers, true); got != hosts*answers || most > dnsmasqLimit {
+			w.Errorf("%d answers at once have %d addresses after %d connections at a time, want %d after at most %d",
+				answers, got, most, hosts*answers, dnsmasqLimit)
+		}
+	})
+}
+
+// A host limits its ICMP errors, so after the first few, a closed port looks like one that drops packets.
+func TestClosedPortIsRemembered(t *testing.T) {
+	const hosts = 5
+	catalog := &fakeCatalog{nodes: []api.Node{n1}, instances: hostedService{hosts: hosts, badEvery: 1}.instances()}
+	inWorld(t, catalog, recursors("10.0.5.1"), func(w *world) {
+		w.splitRecursor("10.0.5.1", nil, withAddress)
+		w.askAtOnce("web", 1, true)
+
+		silentPort, err := w.lab.Node("10.0.5.1").Stack().ListenPacket(w.Context(), "udp", ":53")
+		if err != nil {
+			w.Fatal(err)
+		}
+		defer silentPort.Close()
+		if got := w.askAtOnce("web", 1, true); got != hosts {
+			w.Errorf("just after the UDP port was found closed, an answer has %d addresses, want %d over TCP", got, hosts)
+		}
+
+		time.Sleep(time.Minute)
+		w.askAtOnce("web", 1, true)
+		_ = silentPort.SetReadDeadline(time.Now().Add(time.Second))
+		if _, _, err := silentPort.ReadFrom(make([]byte, 512)); err != nil {
+			w.Errorf("a minute later, reading the UDP port gives %v, want a query", err)
+		}
+	})
+}
