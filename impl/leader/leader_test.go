@@ -322,6 +322,26 @@ func TestNodeWithNameOfFormerMember(t *testing.T) {
 	}
 }
 
+func TestNodeOfFailedMemberIsCriticalOnceItIsRegisteredAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		member := api.Member{Name: "a", Status: gossip.StatusFailed, Tags: map[string]string{"dc": "dc1", "id": "f1"}}
+		s := formerMemberServer{newServer(t), []api.Member{member}}
+		duties, end := lead(t, s, s.state.Store())
+		defer end()
+		time.Sleep(90 * time.Second)
+
+		commit := func(r api.RegisterRequest) error { return s.Commit(t.Context(), fsm.RegisterType, r) }
+		if err := duties.Register(api.RegisterRequest{Node: "a"}, commit); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		check, err := catalog.FindCheck(s.state.Store().Read(), "a", api.SerfCheckID)
+		if err != nil || check == nil || check.Status != api.HealthCritical {
+			t.Errorf("a second after the registration, serfHealth of the node a = %+v, %v; want it critical", check, err)
+		}
+	})
+}
+
 func TestNodeWithNameOfFailedMember(t *testing.T) {
 	serf := &api.HealthCheck{CheckID: api.SerfCheckID, Status: api.HealthPassing}
 	for _, c := range []struct {

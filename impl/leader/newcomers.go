@@ -19,6 +19,7 @@ const newcomerWait = retryPause
 type newcomers struct {
 	mu     sync.Mutex
 	byName map[string]newcomer
+	dead   map[string]bool // the failed members that the last sync did not find either, by folded name
 }
 
 type newcomer struct {
@@ -33,8 +34,12 @@ func (d *Duties) filterNewcomers(members []api.Member, nodes map[string]api.Node
 	defer d.newcomers.mu.Unlock()
 	previous := d.newcomers.byName
 	d.newcomers.byName = map[string]newcomer{}
+	d.newcomers.dead = map[string]bool{}
 	for _, m := range members {
 		_, known := nodes[fold(m.Name)]
+		if !known && m.Status == gossip.StatusFailed {
+			d.newcomers.dead[fold(m.Name)] = true
+		}
 		if d.Node != nil && !known && m.Status == gossip.StatusAlive && m.Name != d.NodeName {
 			since := cmp.Or(previous[m.Name].since, time.Now())
 			d.newcomers.byName[m.Name] = newcomer{m, since}
@@ -52,7 +57,11 @@ func (d *Duties) filterNewcomers(members []api.Member, nodes map[string]api.Node
 func (d *Duties) Register(r api.RegisterRequest, commit func(api.RegisterRequest) error) error {
 	d.newcomers.mu.Lock()
 	n, ok := d.newcomers.byName[r.Node]
+	isDead := d.newcomers.dead[fold(r.Node)]
 	d.newcomers.mu.Unlock()
+	if isDead { // a tool brings back the node of a failed agent, whose services must not pass until the next periodic sync
+		defer makeDue(d.catalogDue)
+	}
 	if !ok || r.ID != n.member.Tags["id"] {
 		return commit(r)
 	}
