@@ -162,6 +162,7 @@ func TestDatacenterOfBodyAndOfParameter(t *testing.T) {
 	for _, c := range []struct{ target, inBody, want string }{
 		{"catalog/register?dc=east", "west", "west"},
 		{"catalog/register?dc=east", "", "east"},
+		{"catalog/register?dc=east", "East", "east"},
 		{"catalog/deregister?dc=east", "west", "west"},
 		{"catalog/deregister?datacenter=east", "west", "west"},
 		{"catalog/deregister?dc=east", "", "east"},
