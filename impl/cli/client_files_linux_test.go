@@ -5,10 +5,14 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
+	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"tribune/impl/cli"
@@ -31,6 +35,45 @@ func pipeOf(t *testing.T, file string) string {
 		t.Fatal(err)
 	}
 	return fmt.Sprintf("/dev/fd/%d", r.Fd())
+}
+
+func TestRequestsOfACommandShareAConnection(t *testing.T) {
+	agent := &fakeAgent{responses: []string{`200 [{"ID":"1","Name":"p"}]`, "200 {}"}}
+	server := httptest.NewUnstartedServer(agent)
+	var connections atomic.Int32
+	server.Config.ConnState = func(_ net.Conn, state http.ConnState) {
+		if state == http.StateNew {
+			connections.Add(1)
+		}
+	}
+	server.Start()
+	defer server.Close()
+	defer server.CloseClientConnections()
+	args := []string{"acl", "policy", "read", "-name", "p", "-http-addr", server.URL}
+	var out bytes.Buffer
+	status := cli.Run(cli.Env{Stdout: &out, Stderr: &out}, args)
+	if status != 0 || len(agent.requests) != 2 || connections.Load() != 1 {
+		t.Errorf("tribune %s: status %d after the requests %q on %d connections, want 0 after two on one\n%s",
+			strings.Join(args, " "), status, agent.requests, connections.Load(), &out)
+	}
+}
+
+func TestTokenFileIsDecodedAlthoughItIsAlsoAValue(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "token")
+	if err := os.WriteFile(file, []byte("\ufeffsecret"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	agent := &fakeAgent{responses: []string{"200 true"}}
+	server := httptest.NewServer(agent)
+	defer server.Close()
+	defer server.CloseClientConnections()
+	args := []string{"kv", "put", "-http-addr", server.URL, "-token-file", file, "k", "@" + file}
+	var out bytes.Buffer
+	status := cli.Run(cli.Env{Stdout: &out, Stderr: &out}, args)
+	if status != 0 || len(agent.requests) != 1 || !strings.Contains(agent.requests[0], " as secret") {
+		t.Errorf("tribune %s: status %d after the requests %q, want 0 after one with the token secret\n%s",
+			strings.Join(args, " "), status, agent.requests, &out)
+	}
 }
 
 func TestClientFilesMayBePipes(t *testing.T) {
