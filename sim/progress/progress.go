@@ -1,6 +1,6 @@
 // Package progress reports the progress of long work: on a terminal in one line that is updated in
 // place, and otherwise in a new line from time to time. Commands write it to standard error, so
-// that other programs can read their standard output. A [Watchdog] tells which case holds up a search.
+// that other programs can read their standard output.
 package progress
 
 import (

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/watchdog"
 	"tribune/scenarios/format"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
@@ -71,7 +72,7 @@ func TestSlowCaseIsSaved(t *testing.T) {
 	x.line = progress.New(&stderr)
 	slow := x.scenario
 	slow.Seed = 9
-	x.reportSlow(progress.SlowRun[spec.Scenario]{Case: slow, Took: time.Minute})
+	x.reportSlow(watchdog.SlowRun[spec.Scenario]{Case: slow, Took: time.Minute})
 	file := filepath.Join(x.options.dir, "tiny-9-slow.yaml")
 	if want := "warning: a case with seed 9 has not finished after 1m0s: simctl run " + file + "\n"; stderr.String() != want {
 		t.Errorf("reportSlow() printed %q, want %q", stderr.String(), want)

@@ -1,4 +1,4 @@
-package progress_test
+package watchdog_test
 
 import (
 	"context"
@@ -7,13 +7,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tribune/sim/progress"
+	"tribune/internal/watchdog"
 )
 
-type slowRun = progress.SlowRun[string]
+type slowRun = watchdog.SlowRun[string]
 
 // runFor tracks a run that takes a given time, even if ctx ends earlier.
-func runFor(ctx context.Context, w *progress.Watchdog[string], name string, d time.Duration) {
+func runFor(ctx context.Context, w *watchdog.Watchdog[string], name string, d time.Duration) {
 	defer w.Track(ctx, name)()
 	time.Sleep(d)
 }
@@ -21,7 +21,7 @@ func runFor(ctx context.Context, w *progress.Watchdog[string], name string, d ti
 func TestWatchdogWarnsLessAndLessOften(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var got []slowRun
-		w := progress.NewWatchdog(t.Context(), func(r slowRun) { got = append(got, r) })
+		w := watchdog.New(t.Context(), func(r slowRun) { got = append(got, r) })
 		runFor(t.Context(), w, "quick", 59*time.Second)
 		runFor(t.Context(), w, "first heavy", 90*time.Second)
 		runFor(t.Context(), w, "second heavy", 90*time.Second)
@@ -42,7 +42,7 @@ func TestWatchdogWarnsLessAndLessOften(t *testing.T) {
 func TestWatchdogNamesTheLongestInterruptedRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		w := progress.NewWatchdog(ctx, func(r slowRun) { t.Errorf("warning about %+v, want none", r) })
+		w := watchdog.New(ctx, func(r slowRun) { t.Errorf("warning about %+v, want none", r) })
 		defer w.Stop()
 		endStuck := w.Track(ctx, "stuck")
 		for range 10 {
@@ -67,7 +67,7 @@ func TestWatchdogReportsARunThatIgnoresTheDeadline(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
 		var got []slowRun
-		w := progress.NewWatchdog(ctx, func(r slowRun) { got = append(got, r) })
+		w := watchdog.New(ctx, func(r slowRun) { got = append(got, r) })
 		runFor(ctx, w, "deaf", 20*time.Second)
 		w.Stop()
 		want := []slowRun{{Case: "deaf", Took: 6 * time.Second, Outlier: true, Overdue: true}}

@@ -1,4 +1,5 @@
-package progress
+// Package watchdog tells which case holds up a search.
+package watchdog
 
 import (
 	"cmp"
@@ -45,9 +46,9 @@ const (
 	minOutlier    = time.Second
 )
 
-// NewWatchdog returns a watchdog for a search that ends with ctx. Until Stop it calls warn, on a goroutine of its own,
+// New returns a watchdog for a search that ends with ctx. Until Stop it calls warn, on a goroutine of its own,
 // with the oldest run if that takes long or is overdue.
-func NewWatchdog[C any](ctx context.Context, warn func(SlowRun[C])) *Watchdog[C] {
+func New[C any](ctx context.Context, warn func(SlowRun[C])) *Watchdog[C] {
 	stopped := make(chan struct{})
 	var watching sync.WaitGroup
 	w := &Watchdog[C]{stop: func() {
