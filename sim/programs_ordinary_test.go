@@ -117,6 +117,16 @@ func extendedStat() {
 	fmt.Println(unix.Statx(unix.AT_FDCWD, "f", unix.AT_STATX_SYNC_TYPE, 0, &unix.Statx_t{}))
 }
 
+// processGroup makes the system call getpgrp where that exists. unix.Getpgrp uses getpgid instead.
+func processGroup() int {
+	if runtime.GOARCH != "amd64" {
+		return unix.Getpgrp()
+	}
+	const sysGetpgrp = 111
+	group, _, _ := unix.Syscall(sysGetpgrp, 0, 0, 0) // cannot fail
+	return int(group)
+}
+
 // processSettings changes settings of the process or thread that need no privilege, and reads them back.
 func processSettings() {
 	runtime.LockOSThread()
@@ -129,6 +139,16 @@ func processSettings() {
 	check("sched_getaffinity", unix.SchedGetaffinity(0, &cpus))
 	fmt.Println("affinity:", cpus.Count() > 0, unix.SchedSetaffinity(0, &cpus), unix.SchedSetaffinity(0, &unix.CPUSet{}))
 	fmt.Println("mlockall:", unix.Mlockall(0), unix.Mlockall(unix.MCL_ONFAULT), unix.Munlockall())
+
+	group, err := unix.Getpgid(0)
+	fmt.Println("process group:", group == processGroup(), err)
+	var slice unix.Timespec
+	_, _, errno := unix.Syscall(unix.SYS_SCHED_RR_GET_INTERVAL, 0, uintptr(unsafe.Pointer(&slice)), 0)
+	fmt.Println("time slice:", slice.Sec, errno)
+	var header unix.CapUserHeader
+	var sets [2]unix.CapUserData
+	fmt.Println("capget:", unix.Capget(&header, &sets[0]), unix.Capget(&header, &sets[0]), unix.Capget(&header, nil))
+	fmt.Println("version of capabilities:", header.Version, unix.Capget(&unix.CapUserHeader{}, nil))
 
 	name := []byte("a name that is too long\x00")
 	for _, option := range []uintptr{unix.PR_SET_NAME, unix.PR_GET_NAME} {
@@ -174,6 +194,11 @@ func tunedSockets() {
 		got, getErr := unix.GetsockoptInt(fd, o[0], o[1])
 		fmt.Println("option", o, setErr, got, getErr)
 	}
+	shared := newSocket(unix.SOCK_DGRAM)
+	check("SO_REUSEPORT", unix.SetsockoptInt(shared, unix.SOL_SOCKET, unix.SO_REUSEPORT, 1))
+	firstSocket := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
+	fmt.Println("steering:", unix.SetsockoptSockFprog(shared, unix.SOL_SOCKET, unix.SO_ATTACH_REUSEPORT_CBPF, &firstSocket))
+	fmt.Println("no errors of UDP:", unix.SetsockoptInt(shared, unix.IPPROTO_IP, unix.IP_RECVERR, 0))
 	for _, name := range []string{"reno", "none"} {
 		setErr := unix.SetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION, name)
 		got, getErr := unix.GetsockoptString(fd, unix.IPPROTO_TCP, unix.TCP_CONGESTION)

@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 	"syscall"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -80,6 +81,13 @@ func schedGetscheduler(p *Process, _ detrt.Call) (uintptr, syscall.Errno) { retu
 
 func schedGetparam(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	put(c, 1, p.tuning.priority)
+	return 0, 0
+}
+
+// schedRRGetInterval reports the default time slice of SCHED_RR, whatever the policy.
+func schedRRGetInterval(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	const timeSlice = 100 * time.Millisecond
+	put(c, 1, unix.NsecToTimespec(int64(timeSlice)))
 	return 0, 0
 }
 
@@ -185,6 +193,24 @@ func prctl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	case unix.PR_GET_SECUREBITS:
 	default:
 		return 0, unix.EINVAL
+	}
+	return 0, 0
+}
+
+// capget reports no capabilities. The version in its header determines the size of the result.
+func capget(_ *Process, c detrt.Call) (uintptr, syscall.Errno) {
+	const version1, version2, version3 = 0x19980330, 0x20071026, 0x20080522
+	type sets struct{ Effective, Permitted, Inheritable uint32 }
+	switch *(*uint32)(c.Pointer(0)) {
+	case version1:
+		put(c, 1, sets{})
+	case version2, version3:
+		put(c, 1, [2]sets{})
+	default: // without a buffer, this is how a program asks for the kernel's version
+		put(c, 0, uint32(version3))
+		if c.Args[1] != 0 {
+			return 0, unix.EINVAL
+		}
 	}
 	return 0, 0
 }
