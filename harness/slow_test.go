@@ -24,6 +24,10 @@ func spin() {
 	}
 }
 
+func joinGroup() {
+	_, _ = net.ListenMulticastUDP("udp4", nil, &net.UDPAddr{IP: net.IPv4(239, 1, 2, 3), Port: 5353})
+}
+
 // ordinarySystems returns systems that hold up a search, or lack a feature.
 func ordinarySystems(with func(func(*harness.System)) harness.System) harness.Systems {
 	after := func(first func()) harness.System {
@@ -35,10 +39,11 @@ func ordinarySystems(with func(func(*harness.System)) harness.System) harness.Sy
 		})
 	}
 	return harness.Systems{
-		"spins": after(func() { go spin() }),
-		"joins-group": after(func() {
-			_, _ = net.ListenMulticastUDP("udp4", nil, &net.UDPAddr{IP: net.IPv4(239, 1, 2, 3), Port: 5353})
+		"spins": after(func() {
+			joinGroup() // its caveat tells the test that the run has begun
+			go spin()
 		}),
+		"joins-group": after(joinGroup),
 		// Every case fails, but the smaller ones without a second client never end.
 		"spins-when-shrunk": with(func(s *harness.System) {
 			s.Faults = nemesis.Mix{Kinds: []string{}}
@@ -82,10 +87,15 @@ func TestSearchThatRunsOutOfTimeNamesItsCase(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			defer cancel()
+			ctx, cancel := context.WithCancelCause(t.Context())
+			defer cancel(nil)
+			logf := func(format string, args ...any) {
+				if strings.Contains(fmt.Sprintf(format, args...), "asks for multicast") {
+					time.AfterFunc(time.Second, func() { cancel(context.DeadlineExceeded) }) // the case is then an outlier
+				}
+			}
 			dir := t.TempDir()
-			err := search(ctx, harness.Search{First: 7, Parallel: 1, Folder: dir})
+			err := search(ctx, harness.Search{First: 7, Parallel: 1, Folder: dir, Logf: logf})
 			if !errors.Is(err, context.DeadlineExceeded) {
 				t.Fatalf("%s() = %v, want an exceeded deadline", name, err)
 			}
@@ -98,14 +108,18 @@ func TestSearchThatRunsOutOfTimeNamesItsCase(t *testing.T) {
 
 func TestLongShrinkingThatRunsOutOfTimeNamesItsCase(t *testing.T) {
 	testenv.Long(t)
-	dir := t.TempDir()
-	o := harness.Search{Last: 1, Parallel: 1, Folder: dir, Shrink: 15 * time.Second}
-	f, err := systems().Find(t.Context(), "spins-when-shrunk", o)
-	if err != nil || f == nil || !f.Stopped {
-		t.Fatalf("Find() = %+v, %v; want a finding whose shrinking has stopped", f, err)
-	}
-	if c := checkSlowCase(t, f.String(), dir); c.Clients != 1 {
-		t.Errorf("the saved case has %d clients, want 1", c.Clients)
+	// Nothing tells when a candidate begins. The one that spins comes in the end, so a slow machine gets more time.
+	for limit := 4 * time.Second; ; limit *= 2 {
+		dir := t.TempDir()
+		o := harness.Search{Last: 1, Parallel: 1, Folder: dir, Shrink: limit}
+		f, err := systems().Find(t.Context(), "spins-when-shrunk", o)
+		if err != nil || f == nil || !f.Stopped {
+			t.Fatalf("Find() with %v for shrinking = %+v, %v; want a finding whose shrinking has stopped", limit, f, err)
+		}
+		if strings.Contains(f.String(), "was waiting for a case") && checkSlowCase(t, f.String(), dir).Clients == 1 {
+			return
+		}
+		t.Logf("after %v, the finding does not name the case with one client:\n%v", limit, f)
 	}
 }
 
