@@ -89,6 +89,19 @@ func TestLongExtraFoundFailureShrinksToAFileThatFails(t *testing.T) {
 	checkEachFaultIsNeeded(t, reloaded, want)
 }
 
+func TestShrinkingTracksARunThatEndsWithAnError(t *testing.T) {
+	s, err := format.Parse("late-write", []byte(lateWrite))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ended := 0
+	track := func(context.Context, spec.Scenario) func() { return func() { ended++ } }
+	_, _, err = search.Shrinking{Binary: "/no/such/binary", Track: track}.Shrink(t.Context(), *s)
+	if err == nil || ended != 1 {
+		t.Errorf("Shrink() without a binary = %v after %d tracked runs, want an error after 1", err, ended)
+	}
+}
+
 // checkEachFaultIsNeeded checks that removing any one fault of a scenario changes or removes its failure.
 func checkEachFaultIsNeeded(t *testing.T, s spec.Scenario, signature []string) {
 	t.Helper()

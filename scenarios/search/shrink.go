@@ -31,6 +31,8 @@ type Shrinking struct {
 	Parallel int    // maximum number of concurrent runs; 0: one
 	// Tried is called with the outcome of each candidate that influenced the search; it may be nil.
 	Tried func(what string, fails bool)
+	// Track is called when a run begins, and its result when that run ends. It may be nil, or called concurrently.
+	Track func(context.Context, spec.Scenario) (end func())
 }
 
 // Shrink makes a scenario smaller as long as its run with its seed still fails in the same way: with a [Signature]
@@ -179,6 +181,7 @@ func (o Shrinking) truncate(ctx context.Context, s spec.Scenario, r verdict.Resu
 
 // fails reports whether a scenario fails with a signature that overlaps wanted; see failsWith.
 func (o Shrinking) fails(ctx context.Context, s spec.Scenario, wanted []string) (bool, error) {
+	defer o.track(ctx, s)()
 	return failsWith(ctx, wanted, func(ctx context.Context, l runner.Listener) (verdict.Result, error) {
 		return runner.Run(ctx, o.Binary, runner.Order{Scenario: s, Seed: s.Seed}, launch.Perturb{}, l)
 	})
@@ -210,7 +213,15 @@ func failsWith(ctx context.Context, wanted []string,
 }
 
 func (o Shrinking) run(ctx context.Context, s spec.Scenario, hitLimit int) (verdict.Result, error) {
+	defer o.track(ctx, s)()
 	return runner.RunWithRetry(ctx, o.Binary, runner.Order{Scenario: s, Seed: s.Seed, Passages: hitLimit})
+}
+
+func (o Shrinking) track(ctx context.Context, s spec.Scenario) (end func()) {
+	if o.Track == nil {
+		return func() {}
+	}
+	return o.Track(ctx, s)
 }
 
 // maxAnomalies limits the anomalies that Describe lists for a check.
