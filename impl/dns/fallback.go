@@ -2,90 +2,107 @@ package dns
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"sync"
 	"time"
 
 	"github.com/miekg/dns"
+
+	"tribune/impl/system"
 )
 
-// The host names of an answer are looked up over UDP, even for a client over TCP. A recursor may serve only the client's
-// transport, as through a tunnel, so such a lookup falls back to TCP.
-const (
-	// maxConnections limits those lookups at a recursor. dnsmasq serves 20 connections.
-	maxConnections = 16
-	// closedPortMemory is how long lookups go straight to TCP after one has found the recursor's UDP port closed. They cannot
-	// each find that out: a host sends only about one ICMP error a second, so the others would wait for their timeout.
-	closedPortMemory = 5 * time.Second
-)
+// The host names of an answer are looked up over UDP even for a client over TCP, since recursors serve few connections. But
+// a response over UDP may be truncated, and a recursor may serve only the client's transport, as through a tunnel. Such names
+// get a second pass over TCP, with fewer workers; see resolveTargets.
+//
+// Letting each lookup fall back by itself would be simpler. But the lookups would then open too many connections, or queue for
+// them behind the dead names of other answers.
 
-// A fallback is what the lookups for clients over TCP share about one recursor.
-type fallback struct {
-	connections chan struct{} // has an element for each
+// errNeedsTCP ends a lookup of the first pass that the second must repeat.
+var errNeedsTCP = errors.New("the recursor does not serve this query over UDP")
 
+// closedPortMemory is how long the first pass takes a recursor's UDP port for closed after any query has found it so. The lookups
+// cannot each find that out: a host sends only about one ICMP error a second, so the others would wait for their timeout.
+const closedPortMemory = 5 * time.Second
+
+// A udpPort is what all queries have learned about the UDP port of a recursor.
+type udpPort struct {
 	mu       sync.Mutex
-	udp      context.Context // canceled when the UDP port is found closed
-	closeUDP context.CancelFunc
+	state    *portState
 	closedAt time.Time
 }
 
-func newFallback() *fallback {
-	f := &fallback{connections: make(chan struct{}, maxConnections)}
-	f.udp, f.closeUDP = context.WithCancel(context.Background())
-	return f
+// A portState lasts until closedPortMemory after the port was found closed.
+type portState struct {
+	open       context.Context // canceled when the port is found closed
+	markClosed context.CancelFunc
+
+	dial       sync.Once // sets acceptsTCP
+	acceptsTCP bool
 }
 
-// whileUDPIsOpen returns a context that ends when a lookup finds the UDP port closed. It has ended if one did so recently.
-func (f *fallback) whileUDPIsOpen() context.Context {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.udp.Err() != nil && time.Since(f.closedAt) >= closedPortMemory {
-		f.udp, f.closeUDP = context.WithCancel(context.Background())
+// current returns the port's state.
+func (p *udpPort) current() *portState {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.currentLocked()
+}
+
+func (p *udpPort) currentLocked() *portState {
+	isOutdated := p.state != nil && p.state.open.Err() != nil && time.Since(p.closedAt) >= closedPortMemory
+	if p.state == nil || isOutdated {
+		p.state = &portState{}
+		p.state.open, p.state.markClosed = context.WithCancel(context.Background())
 	}
-	return f.udp
+	return p.state
 }
 
-// recordClosedPort ends the contexts of whileUDPIsOpen.
-func (f *fallback) recordClosedPort() {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.udp.Err() == nil {
-		f.closedAt = time.Now()
-		f.closeUDP()
+// recordClosed records that a query has found the port closed.
+func (p *udpPort) recordClosed() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if state := p.currentLocked(); state.open.Err() == nil {
+		p.closedAt = time.Now()
+		state.markClosed()
 	}
 }
 
-// queryWithFallback queries a recursor over UDP, and over TCP if the recursor does not serve UDP. A recursor that is silent
-// is not asked again, since it may only be unable to resolve this name.
-func (r *request) queryWithFallback(ctx context.Context, addr netip.AddrPort, query *dns.Msg) (*dns.Msg, error) {
-	f := r.fallbacks[addr]
-	if open := f.whileUDPIsOpen(); open.Err() == nil {
-		udpCtx, cancel := context.WithCancel(ctx)
+// queryInFirstPass queries a recursor over UDP for a client over TCP. It returns errNeedsTCP if the recursor may do better over
+// TCP. That excludes a timeout and SERVFAIL, which are what a dead name gets.
+func (r *request) queryInFirstPass(ctx context.Context, addr netip.AddrPort, query *dns.Msg) (*dns.Msg, error) {
+	port := r.udpPorts[addr].current()
+	udpCtx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if port.open.Err() != nil {
+		cancel()
+	}
+	stop := context.AfterFunc(port.open, cancel)
+	defer stop()
+
+	udp := endpoint{"udp", addr}
+	resp, err := r.queryEndpoint(udpCtx, udp, query)
+	switch {
+	case err == nil && isFailure(resp) && resp.Rcode != dns.RcodeServerFailure:
+		return nil, errNeedsTCP
+	case err == nil || r.hasTimedOut(udp):
+		return resp, err
+	case port.open.Err() != nil && !r.acceptsTCP(ctx, addr, port):
+		return nil, errors.New("its ports for UDP and TCP are closed") // the next recursor can still be asked over UDP
+	}
+	return nil, errNeedsTCP
+}
+
+// acceptsTCP reports whether a recursor whose UDP port is closed accepts connections. Only the first lookup tries that.
+func (r *request) acceptsTCP(ctx context.Context, addr netip.AddrPort, port *portState) bool {
+	port.dial.Do(func() {
+		ctx, cancel := context.WithTimeout(ctx, r.RecursorTimeout)
 		defer cancel()
-		stop := context.AfterFunc(open, cancel)
-		defer stop()
-
-		udp := endpoint{"udp", addr}
-		resp, err := r.queryEndpoint(udpCtx, udp, query)
-		switch {
-		case err == nil && resp.Rcode != dns.RcodeRefused:
-			return resp, nil
-		case err == nil: // the recursor may refuse only this transport
-		case r.hasTimedOut(udp):
-			return nil, err
-		case udpCtx.Err() == nil: // the query has failed by itself, and at once
-			f.recordClosedPort()
+		socket, err := system.Dial(ctx, "tcp", addr.String())
+		if err == nil {
+			_ = socket.Close() // nothing was written
 		}
-	}
-	return r.queryEndpoint(ctx, endpoint{"tcp", addr}, query)
-}
-
-// awaitConnection waits until a lookup may connect to the recursor. Unless it fails, the caller must call release.
-func (f *fallback) awaitConnection(ctx context.Context) (release func(), err error) {
-	select {
-	case f.connections <- struct{}{}:
-		return func() { <-f.connections }, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
+		port.acceptsTCP = !system.IsRefused(err) // after any other error, the second pass decides
+	})
+	return port.acceptsTCP
 }

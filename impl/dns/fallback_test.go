@@ -2,6 +2,7 @@ package dns_test
 
 import (
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,7 +16,7 @@ func withAddress(q *miekg.Msg) *miekg.Msg {
 }
 
 func TestFallbacksLimitTheirConnections(t *testing.T) {
-	const hosts, answers, dnsmasqLimit = 15, 10, 20
+	const hosts, answers, dnsmasqLimit = 15, 5, 20
 	catalog := &fakeCatalog{nodes: []api.Node{n1}, instances: hostedService{hosts: hosts, badEvery: 1}.instances()}
 	inWorld(t, catalog, recursors("10.0.5.1"), func(w *world) {
 		var mu sync.Mutex
@@ -45,7 +46,7 @@ func TestClosedPortIsRemembered(t *testing.T) {
 	catalog := &fakeCatalog{nodes: []api.Node{n1}, instances: hostedService{hosts: hosts, badEvery: 1}.instances()}
 	inWorld(t, catalog, recursors("10.0.5.1"), func(w *world) {
 		w.splitRecursor("10.0.5.1", nil, withAddress)
-		w.askAtOnce("web", 1, true)
+		w.exchange(query("forwarded.example.com", miekg.TypeA), false) // any query can get the error
 
 		silentPort, err := w.lab.Node("10.0.5.1").Stack().ListenPacket(w.Context(), "udp", ":53")
 		if err != nil {
@@ -61,6 +62,47 @@ func TestClosedPortIsRemembered(t *testing.T) {
 		_ = silentPort.SetReadDeadline(time.Now().Add(time.Second))
 		if _, _, err := silentPort.ReadFrom(make([]byte, 512)); err != nil {
 			w.Errorf("a minute later, reading the UDP port gives %v, want a query", err)
+		}
+	})
+}
+
+func TestDeadNamesAtARecursorWithoutUDPDelayNoOtherAnswer(t *testing.T) {
+	const hosts = 40
+	instances := hostedService{hosts: hosts, badEvery: 1}.instances()
+	catalog := &fakeCatalog{nodes: []api.Node{n1}, instances: instances}
+	inWorld(t, catalog, recursors("10.0.5.1"), func(w *world) {
+		var isDead atomic.Bool
+		w.splitRecursor("10.0.5.1", nil, func(q *miekg.Msg) *miekg.Msg {
+			if isDead.Load() {
+				return nil
+			}
+			return withAddress(q)
+		})
+		isDead.Store(true)
+		var stalled sync.WaitGroup
+		defer stalled.Wait()
+		stalled.Go(func() { w.askAtOnce("web", 2, true) })
+		time.Sleep(100 * time.Millisecond)
+
+		isDead.Store(false)
+		started := time.Now()
+		got := w.askAtOnce("web", 1, true)
+		if took := time.Since(started); got != hosts || took > time.Second {
+			w.Errorf("beside two answers that wait for a timeout, one has %d addresses after %v, want %d within 1s", got, took, hosts)
+		}
+	})
+}
+
+func TestSlowRecursorWithoutUDPServesEachAnswer(t *testing.T) {
+	const hosts, answers = 5, 30
+	catalog := &fakeCatalog{nodes: []api.Node{n1}, instances: hostedService{hosts: hosts, badEvery: 1}.instances()}
+	inWorld(t, catalog, recursors("10.0.5.1"), func(w *world) {
+		w.splitRecursor("10.0.5.1", nil, func(q *miekg.Msg) *miekg.Msg {
+			time.Sleep(400 * time.Millisecond)
+			return withAddress(q)
+		})
+		if got := w.askAtOnce("web", answers, true); got != hosts*answers {
+			w.Errorf("%d answers at once have %d addresses, want %d", answers, got, hosts*answers)
 		}
 	})
 }

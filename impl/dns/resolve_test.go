@@ -81,6 +81,7 @@ func TestHostNamesOfAnswerOverTCP(t *testing.T) {
 		{"UDP is closed", recursor{nil, both}, recursor{nil, both}, 2, time.Second},
 		{"UDP is closed at the recursor that knows the names", recursor{nil, both}, recursor{unknown, unknown}, 2, time.Second},
 		{"refused over UDP", recursor{bareHeader(miekg.RcodeRefused), both}, recursor{unknown, unknown}, 2, time.Second},
+		{"not implemented over UDP", recursor{bareHeader(miekg.RcodeNotImplemented), both}, recursor{unknown, unknown}, 2, time.Second},
 		{"truncated", recursor{one, both}, recursor{unknown, unknown}, 2, time.Second},
 		{"truncated, and TCP fails", recursor{one, bareHeader(miekg.RcodeRefused)}, recursor{one, noReply}, 1, 3 * time.Second},
 		{"truncated, and the first is down", recursor{noReply, noReply}, recursor{one, both}, 2, 3 * time.Second},

@@ -89,9 +89,9 @@ func (s Settings) ValidateRecursors() error {
 type compiledSettings struct {
 	Settings
 	recursors []netip.AddrPort
-	fallbacks map[netip.AddrPort]*fallback // by recursor
-	exact     map[string]time.Duration     // TTL of a service by its name
-	prefixes  []prefixTTL                  // longest first
+	udpPorts  map[netip.AddrPort]*udpPort // by recursor
+	exact     map[string]time.Duration    // TTL of a service by its name
+	prefixes  []prefixTTL                 // longest first
 }
 
 type prefixTTL struct {
@@ -100,7 +100,7 @@ type prefixTTL struct {
 }
 
 func compile(s Settings) (*compiledSettings, error) {
-	r := &compiledSettings{Settings: s, fallbacks: map[netip.AddrPort]*fallback{}, exact: map[string]time.Duration{}}
+	r := &compiledSettings{Settings: s, udpPorts: map[netip.AddrPort]*udpPort{}, exact: map[string]time.Duration{}}
 	for _, name := range slices.Sorted(maps.Keys(s.ServiceTTL)) {
 		ttl := s.ServiceTTL[name]
 		if ttl < 0 {
@@ -120,7 +120,7 @@ func compile(s Settings) (*compiledSettings, error) {
 		}
 		if !slices.Contains(r.recursors, addr) { // as in Consul, duplicates are dropped
 			r.recursors = append(r.recursors, addr)
-			r.fallbacks[addr] = newFallback()
+			r.udpPorts[addr] = &udpPort{}
 		}
 	}
 	switch {
