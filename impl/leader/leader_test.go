@@ -326,11 +326,17 @@ func TestNodeOfFailedMemberIsCriticalOnceItIsRegisteredAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		member := api.Member{Name: "a", Status: gossip.StatusFailed, Tags: map[string]string{"dc": "dc1", "id": "f1"}}
 		s := formerMemberServer{newServer(t), []api.Member{member}}
+		commit := func(r api.RegisterRequest) error { return s.Commit(t.Context(), fsm.RegisterType, r) }
+		if err := commit(api.RegisterRequest{ID: "f1", Node: "a"}); err != nil {
+			t.Fatal(err)
+		}
 		duties, end := lead(t, s, s.state.Store())
 		defer end()
 		time.Sleep(90 * time.Second)
 
-		commit := func(r api.RegisterRequest) error { return s.Commit(t.Context(), fsm.RegisterType, r) }
+		if err := s.Commit(t.Context(), fsm.DeregisterType, api.DeregisterRequest{Node: "a"}); err != nil {
+			t.Fatal(err)
+		}
 		if err := duties.Register(api.RegisterRequest{Node: "a"}, commit); err != nil {
 			t.Fatal(err)
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/catalog"
 	"tribune/impl/gossip"
 )
 
@@ -19,7 +20,7 @@ const newcomerWait = retryPause
 type newcomers struct {
 	mu     sync.Mutex
 	byName map[string]newcomer
-	dead   map[string]bool // the failed members that the last sync did not find either, by folded name
+	failed map[string]bool // the members that had failed at the last sync, by folded name
 }
 
 type newcomer struct {
@@ -34,11 +35,11 @@ func (d *Duties) filterNewcomers(members []api.Member, nodes map[string]api.Node
 	defer d.newcomers.mu.Unlock()
 	previous := d.newcomers.byName
 	d.newcomers.byName = map[string]newcomer{}
-	d.newcomers.dead = map[string]bool{}
+	d.newcomers.failed = map[string]bool{}
 	for _, m := range members {
 		_, known := nodes[fold(m.Name)]
-		if !known && m.Status == gossip.StatusFailed {
-			d.newcomers.dead[fold(m.Name)] = true
+		if m.Status == gossip.StatusFailed {
+			d.newcomers.failed[fold(m.Name)] = true
 		}
 		if d.Node != nil && !known && m.Status == gossip.StatusAlive && m.Name != d.NodeName {
 			since := cmp.Or(previous[m.Name].since, time.Now())
@@ -57,11 +58,8 @@ func (d *Duties) filterNewcomers(members []api.Member, nodes map[string]api.Node
 func (d *Duties) Register(r api.RegisterRequest, commit func(api.RegisterRequest) error) error {
 	d.newcomers.mu.Lock()
 	n, ok := d.newcomers.byName[r.Node]
-	isDead := d.newcomers.dead[fold(r.Node)]
 	d.newcomers.mu.Unlock()
-	if isDead { // a tool brings back the node of a failed agent, whose services must not pass until the next periodic sync
-		defer makeDue(d.catalogDue)
-	}
+	defer d.NodeWritten(r.Node)
 	if !ok || r.ID != n.member.Tags["id"] {
 		return commit(r)
 	}
@@ -80,4 +78,18 @@ func (d *Duties) Register(r api.RegisterRequest, commit func(api.RegisterRequest
 		d.Logger.Info("member joined, marking health alive", "member", r.Node)
 	}
 	return nil
+}
+
+// NodeWritten must be called after a client has written a node. If the client has brought back the deregistered node of a
+// failed agent, the node gets its critical check now, so that its services do not pass until the next periodic sync.
+func (d *Duties) NodeWritten(name string) {
+	d.newcomers.mu.Lock()
+	hasFailed := d.newcomers.failed[fold(name)]
+	d.newcomers.mu.Unlock()
+	if !hasFailed {
+		return
+	}
+	if check, _ := catalog.FindCheck(d.State.Read(), name, api.SerfCheckID); check == nil { // the sync reports any error
+		makeDue(d.catalogDue)
+	}
 }

@@ -120,6 +120,30 @@ func (w *world) checkStatuses(i int, node, state string, effective bool) string 
 	return strings.Join(found, ", ")
 }
 
+func TestTransactionBringsBackDeadNodeAsCritical(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.startCluster(3)
+		victim := w.follower()
+		node := "s" + string(rune('0'+victim))
+		w.waitForNode(w.leader(), node)
+		w.close(victim)
+		time.Sleep(2 * time.Minute)
+		leader := w.server(w.leader())
+		if _, err := leader.Deregister(w.Context(), api.DeregisterRequest{Node: node}); err != nil {
+			w.Fatal(err)
+		}
+		set := api.TxnOp{Node: &api.TxnNodeOp{Verb: api.TxnSet, Node: api.Node{Node: node, Address: "10.0.9.9"}}}
+		if resp, err := leader.TxnApply(w.Context(), api.TxnRequest{Ops: []api.TxnOp{set}}); err != nil || len(resp.Errors) > 0 {
+			w.Fatalf("TxnApply = %+v, %v; want success", resp, err)
+		}
+		time.Sleep(time.Second)
+		critical, err := leader.ChecksInState(w.Context(), api.CatalogRequest{State: api.HealthCritical})
+		if err != nil || len(critical.Items) != 1 {
+			w.Errorf("a second after the transaction, the critical checks = %+v, %v; want serfHealth of %s", critical.Items, err, node)
+		}
+	})
+}
+
 // TestEffectiveStatusOnDeadAgent stops a server with a passing service. Requests with Effective set must then
 // report its check as critical, while the stored status stays passing.
 func TestEffectiveStatusOnDeadAgent(t *testing.T) {

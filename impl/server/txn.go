@@ -45,6 +45,11 @@ func (s *Server) txnApply(ctx context.Context, c *call, r api.TxnRequest) (api.T
 	if err != nil {
 		return api.TxnResponse{}, err
 	}
+	for _, op := range r.Ops {
+		if op.Node != nil && !op.Reads() {
+			s.duties.NodeWritten(op.Node.Node.Node)
+		}
+	}
 	resp, ok := response.(api.TxnResponse)
 	if !ok {
 		return api.TxnResponse{}, fault.New(fault.Internal, "a transaction returned a %T", response)
