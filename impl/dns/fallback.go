@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
-
-	"tribune/impl/system"
 )
 
 // The host names of an answer are looked up over UDP even for a client over TCP, since recursors serve few connections. But
@@ -26,83 +24,66 @@ var errNeedsTCP = errors.New("the recursor does not serve this query over UDP")
 // cannot each find that out: a host sends only about one ICMP error a second, so the others would wait for their timeout.
 const closedPortMemory = 5 * time.Second
 
+// secondPassReserve is the least time that the second pass gets. Dead names could otherwise use up all the time of an answer.
+const secondPassReserve = 750 * time.Millisecond
+
 // A udpPort is what all queries have learned about the UDP port of a recursor.
 type udpPort struct {
-	mu       sync.Mutex
-	state    *portState
-	closedAt time.Time
-}
-
-// A portState lasts until closedPortMemory after the port was found closed.
-type portState struct {
+	mu         sync.Mutex
 	open       context.Context // canceled when the port is found closed
 	markClosed context.CancelFunc
-
-	dial       sync.Once // sets acceptsTCP
-	acceptsTCP bool
+	closedAt   time.Time
 }
 
-// current returns the port's state.
-func (p *udpPort) current() *portState {
+// whileOpen returns a context that ends when a query finds the port closed. It has ended if one did so recently.
+func (p *udpPort) whileOpen() context.Context {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.currentLocked()
-}
-
-func (p *udpPort) currentLocked() *portState {
-	isOutdated := p.state != nil && p.state.open.Err() != nil && time.Since(p.closedAt) >= closedPortMemory
-	if p.state == nil || isOutdated {
-		p.state = &portState{}
-		p.state.open, p.state.markClosed = context.WithCancel(context.Background())
-	}
-	return p.state
+	p.renew()
+	return p.open
 }
 
 // recordClosed records that a query has found the port closed.
 func (p *udpPort) recordClosed() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if state := p.currentLocked(); state.open.Err() == nil {
+	p.renew()
+	if p.open.Err() == nil {
 		p.closedAt = time.Now()
-		state.markClosed()
+		p.markClosed()
+	}
+}
+
+// renew takes the port for open, unless it was found closed recently. The caller holds p.mu.
+func (p *udpPort) renew() {
+	isOutdated := p.open != nil && p.open.Err() != nil && time.Since(p.closedAt) >= closedPortMemory
+	if p.open == nil || isOutdated {
+		p.open, p.markClosed = context.WithCancel(context.Background())
 	}
 }
 
 // queryInFirstPass queries a recursor over UDP for a client over TCP. It returns errNeedsTCP if the recursor may do better over
 // TCP. That excludes a timeout and SERVFAIL, which are what a dead name gets.
 func (r *request) queryInFirstPass(ctx context.Context, addr netip.AddrPort, query *dns.Msg) (*dns.Msg, error) {
-	port := r.udpPorts[addr].current()
 	udpCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if port.open.Err() != nil {
-		cancel()
+	for _, condition := range []context.Context{r.udpPorts[addr].whileOpen(), r.firstPass} {
+		if condition.Err() != nil {
+			cancel() // AfterFunc would do so only after the query is sent
+		}
+		stop := context.AfterFunc(condition, cancel)
+		defer stop()
 	}
-	stop := context.AfterFunc(port.open, cancel)
-	defer stop()
 
 	udp := endpoint{"udp", addr}
 	resp, err := r.queryEndpoint(udpCtx, udp, query)
+	hasResult := err == nil && (!isFailure(resp) || resp.Rcode == dns.RcodeServerFailure)
 	switch {
-	case err == nil && isFailure(resp) && resp.Rcode != dns.RcodeServerFailure:
-		return nil, errNeedsTCP
-	case err == nil || r.hasTimedOut(udp):
+	case hasResult || r.hasTimedOut(udp):
 		return resp, err
-	case port.open.Err() != nil && !r.acceptsTCP(ctx, addr, port):
-		return nil, errors.New("its ports for UDP and TCP are closed") // the next recursor can still be asked over UDP
+	case len(r.upstream.silent) > 0 && r.firstPass.Err() == nil:
+		// Another recursor has timed out, and the second pass would wait for that one again.
+		return r.queryEndpoint(ctx, endpoint{"tcp", addr}, query)
 	}
 	return nil, errNeedsTCP
-}
-
-// acceptsTCP reports whether a recursor whose UDP port is closed accepts connections. Only the first lookup tries that.
-func (r *request) acceptsTCP(ctx context.Context, addr netip.AddrPort, port *portState) bool {
-	port.dial.Do(func() {
-		ctx, cancel := context.WithTimeout(ctx, r.RecursorTimeout)
-		defer cancel()
-		socket, err := system.Dial(ctx, "tcp", addr.String())
-		if err == nil {
-			_ = socket.Close() // nothing was written
-		}
-		port.acceptsTCP = !system.IsRefused(err) // after any other error, the second pass decides
-	})
-	return port.acceptsTCP
 }

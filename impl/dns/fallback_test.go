@@ -106,3 +106,72 @@ func TestSlowRecursorWithoutUDPServesEachAnswer(t *testing.T) {
 		}
 	})
 }
+
+func TestRecursorIsAskedAgainAfterItsRestart(t *testing.T) {
+	const hosts = 5
+	catalog := &fakeCatalog{nodes: []api.Node{n1}, instances: hostedService{hosts: hosts, badEvery: 1}.instances()}
+	inWorld(t, catalog, recursors("10.0.5.1"), func(w *world) {
+		machine := w.lab.Machine("10.0.5.1", "10.0.5.1")
+		w.askAtOnce("web", 1, true)
+
+		l, err := machine.Stack().Listen(w.Context(), "tcp", ":53")
+		if err != nil {
+			w.Fatal(err)
+		}
+		respond := func(rw miekg.ResponseWriter, q *miekg.Msg) { _ = rw.WriteMsg(withAddress(q)) }
+		server := &miekg.Server{Listener: l, Handler: miekg.HandlerFunc(respond)}
+		go server.ActivateAndServe()
+		w.lab.Quiesce()
+		defer server.Shutdown()
+		if got := w.askAtOnce("web", 1, true); got != hosts {
+			w.Errorf("just after the recursor has started, an answer has %d addresses, want %d", got, hosts)
+		}
+	})
+}
+
+func TestOneDeadNameAmongOthersOverTCP(t *testing.T) {
+	const hosts = 5
+	instances := hostedService{hosts: hosts, badEvery: 1}.instances()
+	type handler = func(*miekg.Msg) *miekg.Msg
+	truncated := func(q *miekg.Msg) *miekg.Msg {
+		m := new(miekg.Msg).SetReply(q)
+		m.Truncated = true
+		return m
+	}
+	refused, unknown := bareHeader(miekg.RcodeRefused), respondWith(miekg.RcodeNameError)
+	for _, c := range []struct {
+		name     string
+		deadType uint16  // for one name, the first recursor ignores queries of this type
+		overUDP  handler // the first recursor's other responses
+		others   handler // those of the two further recursors
+		want     int
+		within   time.Duration
+	}{
+		{"it takes all the time", miekg.TypeA, truncated, noReply, hosts - 1, 6 * time.Second},
+		{"the other recursors refuse", miekg.TypeA, withAddress, refused, hosts - 1, 3 * time.Second},
+		{"only its AAAA query is lost", miekg.TypeAAAA, truncated, unknown, hosts, 3 * time.Second},
+	} {
+		catalog := &fakeCatalog{nodes: []api.Node{n1}, instances: instances}
+		inWorld(t, catalog, recursors("10.0.5.1", "10.0.5.2", "10.0.5.3"), func(w *world) {
+			var dead atomic.Pointer[string]
+			withDeadName := func(respond handler) handler {
+				return func(q *miekg.Msg) *miekg.Msg {
+					question := q.Question[0]
+					dead.CompareAndSwap(nil, &question.Name)
+					if question.Name == *dead.Load() && question.Qtype == c.deadType {
+						return nil
+					}
+					return respond(q)
+				}
+			}
+			w.splitRecursor("10.0.5.1", withDeadName(c.overUDP), withDeadName(withAddress))
+			w.splitRecursor("10.0.5.2", c.others, c.others)
+			w.splitRecursor("10.0.5.3", c.others, c.others)
+			started := time.Now()
+			got := w.askAtOnce("web", 1, true)
+			if took := time.Since(started); got != c.want || took > c.within {
+				w.Errorf("%s: an answer has %d addresses after %v, want %d within %v", c.name, got, took, c.want, c.within)
+			}
+		})
+	}
+}
