@@ -337,7 +337,8 @@ func TestNodeOfFailedMemberIsCriticalOnceItIsRegisteredAgain(t *testing.T) {
 		if err := s.Commit(t.Context(), fsm.DeregisterType, api.DeregisterRequest{Node: "a"}); err != nil {
 			t.Fatal(err)
 		}
-		if err := duties.Register(api.RegisterRequest{Node: "a"}, commit); err != nil {
+		passing := &api.HealthCheck{CheckID: api.SerfCheckID, Status: api.HealthPassing} // as a tool that copies nodes sends
+		if err := duties.Register(api.RegisterRequest{Node: "a", Check: passing}, commit); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)

@@ -20,7 +20,7 @@ const newcomerWait = retryPause
 type newcomers struct {
 	mu     sync.Mutex
 	byName map[string]newcomer
-	failed map[string]bool // the members that had failed at the last sync, by folded name
+	failed map[string]api.Member // the members that had failed at the last sync, by folded name
 }
 
 type newcomer struct {
@@ -35,11 +35,11 @@ func (d *Duties) filterNewcomers(members []api.Member, nodes map[string]api.Node
 	defer d.newcomers.mu.Unlock()
 	previous := d.newcomers.byName
 	d.newcomers.byName = map[string]newcomer{}
-	d.newcomers.failed = map[string]bool{}
+	d.newcomers.failed = map[string]api.Member{}
 	for _, m := range members {
 		_, known := nodes[fold(m.Name)]
 		if m.Status == gossip.StatusFailed {
-			d.newcomers.failed[fold(m.Name)] = true
+			d.newcomers.failed[fold(m.Name)] = m
 		}
 		if d.Node != nil && !known && m.Status == gossip.StatusAlive && m.Name != d.NodeName {
 			since := cmp.Or(previous[m.Name].since, time.Now())
@@ -84,12 +84,17 @@ func (d *Duties) Register(r api.RegisterRequest, commit func(api.RegisterRequest
 // failed agent, the node gets its critical check now, so that its services do not pass until the next periodic sync.
 func (d *Duties) NodeWritten(name string) {
 	d.newcomers.mu.Lock()
-	hasFailed := d.newcomers.failed[fold(name)]
+	m, hasFailed := d.newcomers.failed[fold(name)]
 	d.newcomers.mu.Unlock()
 	if !hasFailed {
 		return
 	}
-	if check, _ := catalog.FindCheck(d.State.Read(), name, api.SerfCheckID); check == nil { // the sync reports any error
+	// After an error, the next periodic sync reports it.
+	tx := d.State.Read()
+	isOfMember, _ := hasNodeOf(tx, api.RegisterRequest{ID: m.Tags["id"], Node: m.Name})
+	check, _ := catalog.FindCheck(tx, name, api.SerfCheckID)
+	isCritical := check != nil && check.Status == api.HealthCritical
+	if isOfMember && !isCritical {
 		makeDue(d.catalogDue)
 	}
 }
