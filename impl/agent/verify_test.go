@@ -333,9 +333,10 @@ func (i incident) voters(n int) []api.RaftServer {
 	return slices.DeleteFunc(group.Servers, func(s api.RaftServer) bool { return !s.Voter })
 }
 
+// awaitVoters allows for a running server that was removed: the leader adds it again within a minute, and promotes it after that.
 func (i incident) awaitVoters(n, want int) {
 	i.Helper()
-	i.eventually(time.Minute, func() error {
+	i.eventually(2*time.Minute, func() error {
 		if got := i.voters(n); len(got) != want {
 			return fmt.Errorf("s%d lists the voters %v, want %d", n, got, want)
 		}
