@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"tribune/impl/cli"
 )
@@ -37,13 +38,18 @@ func pipeOf(t *testing.T, file string) string {
 	return fmt.Sprintf("/dev/fd/%d", r.Fd())
 }
 
-func TestRequestsOfACommandShareAConnection(t *testing.T) {
+// A firewall may forget a connection while a command waits for its input, and an agent limits the open ones.
+func TestCommandReplacesItsConnection(t *testing.T) {
 	agent := &fakeAgent{responses: []string{`200 [{"ID":"1","Name":"p"}]`, "200 {}"}}
 	server := httptest.NewUnstartedServer(agent)
 	var connections atomic.Int32
+	closed := make(chan struct{}, len(agent.responses))
 	server.Config.ConnState = func(_ net.Conn, state http.ConnState) {
-		if state == http.StateNew {
+		switch state {
+		case http.StateNew:
 			connections.Add(1)
+		case http.StateClosed:
+			closed <- struct{}{}
 		}
 	}
 	server.Start()
@@ -52,9 +58,14 @@ func TestRequestsOfACommandShareAConnection(t *testing.T) {
 	args := []string{"acl", "policy", "read", "-name", "p", "-http-addr", server.URL}
 	var out bytes.Buffer
 	status := cli.Run(cli.Env{Stdout: &out, Stderr: &out}, args)
-	if status != 0 || len(agent.requests) != 2 || connections.Load() != 1 {
-		t.Errorf("tribune %s: status %d after the requests %q on %d connections, want 0 after two on one\n%s",
+	if status != 0 || len(agent.requests) != 2 || connections.Load() != 2 {
+		t.Fatalf("tribune %s: status %d after the requests %q on %d connections, want 0 after two on two\n%s",
 			strings.Join(args, " "), status, agent.requests, connections.Load(), &out)
+	}
+	select {
+	case <-closed:
+	case <-time.After(time.Minute):
+		t.Errorf("tribune %s has left both connections open, want the first one closed", strings.Join(args, " "))
 	}
 }
 
