@@ -89,9 +89,8 @@ func (s Settings) ValidateRecursors() error {
 type compiledSettings struct {
 	Settings
 	recursors []netip.AddrPort
-	udpPorts  map[netip.AddrPort]*udpPort // by recursor
-	exact     map[string]time.Duration    // TTL of a service by its name
-	prefixes  []prefixTTL                 // longest first
+	exact     map[string]time.Duration // TTL of a service by its name
+	prefixes  []prefixTTL              // longest first
 }
 
 type prefixTTL struct {
@@ -100,7 +99,7 @@ type prefixTTL struct {
 }
 
 func compile(s Settings) (*compiledSettings, error) {
-	r := &compiledSettings{Settings: s, udpPorts: map[netip.AddrPort]*udpPort{}, exact: map[string]time.Duration{}}
+	r := &compiledSettings{Settings: s, exact: map[string]time.Duration{}}
 	for _, name := range slices.Sorted(maps.Keys(s.ServiceTTL)) {
 		ttl := s.ServiceTTL[name]
 		if ttl < 0 {
@@ -120,7 +119,6 @@ func compile(s Settings) (*compiledSettings, error) {
 		}
 		if !slices.Contains(r.recursors, addr) { // as in Consul, duplicates are dropped
 			r.recursors = append(r.recursors, addr)
-			r.udpPorts[addr] = &udpPort{}
 		}
 	}
 	switch {

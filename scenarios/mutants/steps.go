@@ -71,7 +71,7 @@ func stepMutants() []Mutant {
 		{
 			"recursor-needs-udp", "catalog", "steps-recursors.yaml",
 			"an SRV answer over TCP lacks the addresses from a recursor whose UDP port is closed",
-			"dns/recurse.go", `if network == "udp" && r.tcp {`, `if network == "" && r.tcp {`,
+			"dns/resolve.go", "r.exchange(r.ctx, r.network(), query)", `r.exchange(r.ctx, "udp", query)`,
 		},
 		{
 			"hang-up-ends-equal-queries", "blocking queries", "steps-interference.yaml",
