@@ -40,7 +40,7 @@ func (w *world) recursor(ip string, respond func(q *miekg.Msg) *miekg.Msg) *upst
 	return w.splitRecursor(ip, respond, respond)
 }
 
-// splitRecursor is like recursor, with a function for each transport. If overUDP is nil, that port is closed.
+// splitRecursor is like recursor, with a function for each transport.
 func (w *world) splitRecursor(ip string, overUDP, overTCP func(q *miekg.Msg) *miekg.Msg) *upstream {
 	u := &upstream{}
 	handle := func(transport string, respond func(q *miekg.Msg) *miekg.Msg) miekg.HandlerFunc {
@@ -62,13 +62,13 @@ func (w *world) splitRecursor(ip string, overUDP, overTCP func(q *miekg.Msg) *mi
 	if err != nil {
 		w.Fatal(err)
 	}
-	servers := []*miekg.Server{{Listener: l, Handler: handle("tcp", overTCP)}}
-	if overUDP != nil {
-		p, err := h.ListenPacket(w.Context(), "udp", ":53")
-		if err != nil {
-			w.Fatal(err)
-		}
-		servers = append(servers, &miekg.Server{PacketConn: p, Handler: handle("udp", overUDP), UDPSize: 4096})
+	p, err := h.ListenPacket(w.Context(), "udp", ":53")
+	if err != nil {
+		w.Fatal(err)
+	}
+	servers := []*miekg.Server{
+		{Listener: l, Handler: handle("tcp", overTCP)},
+		{PacketConn: p, Handler: handle("udp", overUDP), UDPSize: 4096},
 	}
 	for _, s := range servers {
 		go s.ActivateAndServe()
