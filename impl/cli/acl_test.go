@@ -73,6 +73,7 @@ func TestACLUpdates(t *testing.T) {
 		a.writeFile("/data/t.hcl",
 			"\ufeffTemplatedPolicy \"builtin/node\" { Name = \"n1\" }\r\nTemplatedPolicy \"builtin/dns\" {}\r\n")
 		a.writeFile("/data/t.json", `{"TemplatedPolicy": {"builtin/service": [{"Name": "s1"}, {"Name": "s2"}]}}`)
+		// The words are counted in the whole output, so none may look like a part of a random ID, as "db" does.
 		for _, step := range []struct{ line, present, absent string }{
 			{`acl policy create -name one -description kept -valid-datacenter east -rules operator="read"`, "kept east", ""},
 			{`acl policy update -name one -rules keyring="read"`, "kept east keyring", "operator"},
@@ -86,8 +87,8 @@ func TestACLUpdates(t *testing.T) {
 			{"acl role update -name ops -policy-name two -policy-name one", "one two n1", ""},
 			{"acl role update -name ops -replace-templated-policy-file /data/t.json", "one s1 s2", "n1"},
 			{"acl role update -name ops -no-merge -service-identity web:east,west", "web east, west", "one s1"},
-			{"acl role update -name ops -service-identity db", "web east, west db", ""},
-			{"acl role update -name ops -service-identity web:north -service-identity web:south", "north south db", "east west"},
+			{"acl role update -name ops -service-identity mail", "web east, west mail", ""},
+			{"acl role update -name ops -service-identity web:north -service-identity web:south", "north south mail", "east west"},
 			{"acl role update -name ops -no-merge -service-identity web", "web", "north south"},
 			{"acl role read -name ops", "web", ""},
 
