@@ -1,6 +1,7 @@
 package server_test
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -51,9 +52,8 @@ func (w *world) lockHolder(i int, key string) string {
 // waitForNode waits until server i's catalog has the node at 10.0.0.1, with a passing serfHealth.
 func (w *world) waitForNode(i int, node string) {
 	w.Helper()
-	w.waitFor(time.Minute, node+" in the catalog", func() bool {
-		return strings.Contains(w.catalog(i), node+"@10.0.0.1 serfHealth=passing")
-	})
+	passing := regexp.MustCompile(regexp.QuoteMeta(node) + `@\S+ serfHealth=passing`)
+	w.waitFor(time.Minute, node+" in the catalog", func() bool { return passing.MatchString(w.catalog(i)) })
 }
 
 func TestInvalidSessions(t *testing.T) {
