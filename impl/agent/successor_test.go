@@ -88,8 +88,14 @@ func TestLeaveOfAnOnlyVoterEndsWithALeader(t *testing.T) {
 		"a standby":                     func(r *replacement) { r.startSuccessor(1) },
 		"a successor without bootstrap": func(r *replacement) { r.startSuccessor(0) },
 		"one that still receives the data": func(r *replacement) {
+			r.throttle(2_000_000)
+			r.startSuccessor(1)
+		},
+		// The request for the successor's progress can time out behind the data. The leave is then refused early, and must be repeated.
+		"one whose data fill the link for 10 s": func(r *replacement) {
 			r.throttle(800_000)
 			r.startSuccessor(1)
+			r.first.await(time.Minute, "PUT /v1/agent/leave", "")
 		},
 		"one that has left under a former name": func(r *replacement) {
 			r.startSuccessor(1)
