@@ -152,9 +152,7 @@ func TestEffectiveStatusOnDeadAgent(t *testing.T) {
 		w.waitForNode(w.leader(), "s1")
 		victim := w.follower()
 		node := "s" + string(rune('0'+victim))
-		w.waitFor(time.Minute, node+" in the catalog", func() bool {
-			return strings.Contains(w.catalog(w.leader()), node+"@")
-		})
+		w.waitForNode(w.leader(), node)
 		_, err := w.server(w.leader()).Register(w.Context(), api.RegisterRequest{
 			Node: node, SkipNodeUpdate: true, Service: &api.NodeService{Service: "web"},
 			Check: &api.HealthCheck{CheckID: "up", ServiceID: "web", Status: api.HealthPassing, Output: "fine"},

@@ -1,7 +1,6 @@
 package server_test
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -49,11 +48,13 @@ func (w *world) lockHolder(i int, key string) string {
 	return resp.Entries[0].Session
 }
 
-// waitForNode waits until server i's catalog has the node at 10.0.0.1, with a passing serfHealth.
+// waitForNode waits until server i's catalog has a server's node at its address, such as s2 at 10.0.0.2, with a passing serfHealth.
 func (w *world) waitForNode(i int, node string) {
 	w.Helper()
-	passing := regexp.MustCompile(regexp.QuoteMeta(node) + `@\S+ serfHealth=passing`)
-	w.waitFor(time.Minute, node+" in the catalog", func() bool { return passing.MatchString(w.catalog(i)) })
+	address := "10.0.0." + strings.TrimPrefix(node, "s")
+	w.waitFor(time.Minute, node+" in the catalog", func() bool {
+		return strings.Contains(w.catalog(i), node+"@"+address+" serfHealth=passing")
+	})
 }
 
 func TestInvalidSessions(t *testing.T) {
