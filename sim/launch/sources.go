@@ -83,13 +83,15 @@ func Sources() (string, error) {
 	return m.dir, err
 }
 
+var errTrimmed = errors.New("this program was built with -trimpath and does not know where its sources are")
+
 // tribuneSources returns the Tribune module from which this program was built: a clone, or a directory of the
 // module cache. The compiler records its location unless -trimpath is set.
 func tribuneSources() (module, error) {
 	_, file, _, _ := runtime.Caller(0)
 	dir := filepath.Dir(filepath.Dir(filepath.Dir(file)))
 	if !filepath.IsAbs(dir) {
-		return module{}, errors.New("this program was built with -trimpath and does not know where its sources are")
+		return module{}, errTrimmed
 	}
 	m, err := enclosingModule(dir)
 	if m.path != tribuneModule || err != nil {
