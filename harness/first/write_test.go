@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -15,7 +16,7 @@ import (
 // TestLongWrittenTestCompiles runs go vet on the generated test of each workload, in a module outside this repository.
 func TestLongWrittenTestCompiles(t *testing.T) {
 	testenv.Long(t)
-	sources, err := launch.Sources()
+	sources, err := launch.ModuleDir("tribune/harness")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,7 +31,7 @@ func TestLongWrittenTestCompiles(t *testing.T) {
 	_, requirements, _ := strings.Cut(read("go.mod"), "\n") // without the name of the module
 	for name, text := range map[string]string{
 		"go.mod": "module example.com/notes\n" + requirements +
-			"\nrequire tribune v0.0.0\nreplace tribune => " + sources + "\n",
+			"\nrequire tribune v0.0.0\nreplace tribune => " + strconv.Quote(sources) + "\n",
 		"go.sum":         read("go.sum"),
 		"http/notes.go":  read("examples/notes/main.go"),
 		"routes/main.go": "package main\nimport \"net/http\"\nfunc main() { http.Handle(\"POST /notes\", nil) }",
