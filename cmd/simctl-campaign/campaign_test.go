@@ -104,6 +104,25 @@ func TestExitStatus(t *testing.T) {
 	}
 }
 
+func TestSharedGapFailsCampaign(t *testing.T) {
+	t.Parallel()
+	f := fake{t.TempDir()}
+	f.set("passing", "")
+	f.set("gaps", "")
+	f.start(t, "a", "-cases 9").wantExit(exitOK, "9 cases")
+
+	const advice = "no put succeeded; if that is intended, add this line"
+	const failure = "FAILED fake-test: tested too little in 10 cases:\n  - " + advice + "\n  report:"
+	f.start(t, "a", "-cases 10").wantExit(exitFailed, failure)
+	f.start(t, "a", "-results -junit junit.xml").wantExit(exitFailed, failure)
+	for _, file := range []string{"junit.xml", "runs/campaign/fake-test/index.html"} {
+		if text, err := os.ReadFile(filepath.Join(f.dir, file)); err != nil || !strings.Contains(string(text), advice) {
+			t.Errorf("%s = %q, %v; want %q in it", file, text, err, advice)
+		}
+	}
+	f.start(t, "b", "-renew -cases 9").wantExit(exitOK, "9 cases")
+}
+
 func TestInterruptWithoutFindings(t *testing.T) {
 	t.Parallel()
 	f := fake{t.TempDir()}

@@ -31,13 +31,18 @@ type junitFailure struct {
 	Text    string `xml:",chardata"`
 }
 
-// writeJUnit writes a JUnit report: one test for the search, and for each finding a failed test with the text of its
-// smallest case. dir is the directory with the files of the cases.
+// writeJUnit writes a JUnit report: one test for the search, a failed test for each gap that all cases share, and one
+// for each finding with the text of its smallest case. dir is the directory with the files of the cases.
 func writeJUnit(file string, s status, dir string) error {
 	suite := junitSuite{Name: s.Name, Time: fmt.Sprintf("%.3f", s.Elapsed.Seconds()), Failures: len(s.Findings),
 		Cases: []junitCase{{Class: s.Name, Name: "search", Out: s.summary()}}}
 	if s.Err != nil {
 		suite.Cases[0].Failure = &junitFailure{Message: s.Err.Error()}
+		suite.Failures++
+	}
+	for _, g := range s.Untested {
+		failure := &junitFailure{Message: s.UntestedHeading(), Text: g.String()}
+		suite.Cases = append(suite.Cases, junitCase{Class: s.Name, Name: g.Text, Failure: failure})
 		suite.Failures++
 	}
 	for _, g := range s.Findings {

@@ -87,6 +87,11 @@ func (l *ledger) record(ctx context.Context, r result) (counted bool, err error)
 	}
 	l.state.Cases++
 	l.state.Busy += r.Took
+	if r.Gaps != nil {
+		l.state.Shared.Add(*r.Gaps)
+	} else { // the case has no gap, or has failed; a campaign with findings needs no other reason to fail
+		l.state.Shared.Add(nil)
+	}
 	switch {
 	case r.Failure != nil:
 		err = l.addFailure(ctx, finding{Identity: r.Identity, Number: r.Number, Failure: *r.Failure})
@@ -129,6 +134,7 @@ func (l *ledger) status(name string) status {
 	s := status{
 		Name: name, Build: l.state.Identity.Build, Cases: l.state.Cases, Busy: l.state.Busy, Elapsed: l.state.Elapsed,
 		Total: l.state.Last - l.state.Outstanding.size(), States: len(l.features), Growth: slices.Clip(l.growth),
+		Untested: l.state.Shared.Conclusive(),
 	}
 	for _, c := range l.state.Causes {
 		s.Findings = append(s.Findings, group{l.findings[c.Finding], name, c.Cases})

@@ -40,8 +40,8 @@ const (
 	exitInterrupted = 130
 )
 
-// errFindings means that the campaign has findings, which were printed.
-var errFindings = errors.New("the campaign has findings")
+// errFindings means that the campaign has findings, or gaps that all its cases share. They were printed.
+var errFindings = errors.New("the campaign has failed")
 
 // inputError is an error that the user must correct.
 type inputError struct{ error }

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/sim/exercise/untested"
 	"tribune/sim/explore"
 	"tribune/sim/worker"
 )
@@ -47,6 +48,7 @@ const asCommandEnv = "TEST_AS_COMMAND"
 //	broken     every run is an error
 //	huge       every run reaches a state whose name exceeds the maximum message size
 //	passing    no case fails, and all reach the same state
+//	gaps       with passing: all cases have one gap, and all but case 3 have another
 type fake struct{ dir string }
 
 func (f fake) search(build string) worker.Search[uint64] {
@@ -79,11 +81,22 @@ func (f fake) Run(ctx context.Context, c uint64) (explore.Outcome, error) {
 	case f.has("huge"):
 		return explore.Outcome{Features: []string{strings.Repeat("x", 2<<20)}}, nil
 	case f.has("passing"):
-		return explore.Outcome{Features: []string{"the state"}}, nil
+		return explore.Outcome{Features: []string{"the state"}, Gaps: f.gaps(c)}, nil
 	case c%2 == 1:
 		return explore.Outcome{Failure: fmt.Sprintf("<b>ends in %d</b>", c%10)}, nil
 	}
 	return explore.Outcome{Features: []string{fmt.Sprint("state ", c)}}, nil
+}
+
+func (f fake) gaps(c uint64) []untested.Gap {
+	if !f.has("gaps") {
+		return nil
+	}
+	gaps := []untested.Gap{{Subject: "put", Text: "no put succeeded", Accept: "this line"}}
+	if c != 3 {
+		gaps = append(gaps, untested.Gap{Subject: "luck"})
+	}
+	return gaps
 }
 
 func (f fake) has(name string) bool {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"tribune/sim/exercise/untested"
 	"tribune/sim/worker"
 )
 
@@ -55,6 +56,8 @@ type state struct {
 	Busy    time.Duration // the sum of the cases' wall-clock times
 	Elapsed time.Duration // the total time for which coordinators have run since Identity last changed
 	Causes  []cause       // in the order of discovery
+
+	Shared untested.Shared // the gaps that all counted cases have
 }
 
 // corpusEntry is a case of the corpus. It has the settings and checks of the input from which it was generated, so
@@ -99,11 +102,12 @@ type result struct {
 	Shrunk  *worker.Shrunk `json:",omitempty"`
 }
 
-// truncated returns r without its corpus entry and the texts of its cases, and with a cause of at most 1000 bytes.
+// truncated returns r without its corpus entry, its gaps and the texts of its cases, and with a cause of at most 1000 bytes.
 // Treating an oversized result as an error would stop every worker to which the task is redelivered.
 func (r result) truncated() result {
 	const note = "the case is too large for max_payload of NATS"
 	r.Entry = nil
+	r.Gaps = nil
 	if f := r.Failure; f != nil {
 		r.Failure = &worker.Failure{
 			Cause: f.Cause[:min(len(f.Cause), 1000)], Case: "# " + note, Command: f.Command, Diverged: f.Diverged,

@@ -82,13 +82,20 @@ func (r *report) write(g group) error {
 	return nil
 }
 
-// finish prints a summary and writes all files. It returns errFindings if there are findings and no other error.
+// finish prints a summary and writes all files. It returns errFindings if the campaign has failed, and
+// there is no other error.
 func (r *report) finish(s status) error {
 	r.out.printf("%s: %s", s.Name, s.summary())
 	var errs []error
 	for _, g := range s.Findings {
 		errs = append(errs, r.write(g))
 		r.out.printf("  %s: %s\n    %s", count(g.Cases, "case"), g.Cause, g.Replay(r.dir))
+	}
+	if len(s.Untested) > 0 {
+		r.out.printf("FAILED %s: %s:", s.Name, s.UntestedHeading())
+	}
+	for _, g := range s.Untested {
+		r.out.printf("  - %s", g)
 	}
 	var page bytes.Buffer
 	file := filepath.Join(r.dir, pageFile)
@@ -100,7 +107,7 @@ func (r *report) finish(s status) error {
 		return fmt.Errorf("write the results: %w", err)
 	}
 	r.out.printf("  report: %s", file)
-	if len(s.Findings) > 0 {
+	if len(s.Findings) > 0 || len(s.Untested) > 0 {
 		return errFindings
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"tribune/sim/exercise/untested"
 	"tribune/sim/progress"
 )
 
@@ -19,6 +20,7 @@ type status struct {
 	States        int
 	Growth        []growthPoint // one for each corpus entry that reached a new state
 	Findings      []group
+	Untested      []untested.Gap // what no case has checked; empty if there are findings
 
 	// The remaining fields are set only by a coordinator.
 	Phase    phase
@@ -50,6 +52,11 @@ func (s status) startMessage() string {
 func (s status) summary() string {
 	return fmt.Sprintf("%s in %v; %s reached, %s kept; %s", count(s.Cases, "case"), s.Elapsed.Round(time.Second),
 		count(s.States, "state"), count(len(s.Growth), "case"), count(len(s.Findings), "finding"))
+}
+
+// UntestedHeading introduces the list s.Untested.
+func (s status) UntestedHeading() string {
+	return "tested too little in " + count(s.Cases, "case")
 }
 
 // line returns the progress for a terminal, usually within 80 columns.

@@ -9,7 +9,11 @@
 // descriptor 3 is closed it abandons its work and exits. An abandoned request has no response.
 package worker
 
-import "time"
+import (
+	"time"
+
+	"tribune/sim/exercise/untested"
+)
 
 // Variable is the name of the environment variable that a campaign sets for the programs that it starts.
 const Variable = "TRIBUNE_CAMPAIGN_WORKER"
@@ -48,10 +52,12 @@ type Entry struct {
 	Features []string // the states that its run reached
 }
 
-// Result is the result of a case. For most cases both fields are nil.
+// Result is the result of a case.
 type Result struct {
 	Entry   *Entry   `json:",omitempty"` // the case passed, and reached a state that is not in the corpus
 	Failure *Failure `json:",omitempty"`
+	// Gaps are those of a case that passed, if it has any. It is a pointer so that results can be compared with ==.
+	Gaps *[]untested.Gap `json:",omitempty"`
 }
 
 // Failure is a case that fails.
