@@ -11,6 +11,8 @@ import (
 
 	"tribune/internal/testenv"
 	"tribune/internal/testsim"
+	"tribune/scenarios/format"
+	"tribune/scenarios/spec"
 )
 
 // runProcess runs "simctl run" as a process in an empty directory, and returns its standard output.
@@ -48,7 +50,7 @@ func TestLongRunOutput(t *testing.T) {
 		status int
 		want   string
 	}{
-		{"partition", exitOK, `\n  ok     leaks        holds: a server held .*\n` +
+		{"partition", exitOK, `KV clients, 15s with faults\n  about        .*minority.*\n  ok     leaks        holds: a server held .*\n` +
 			`  ok     exercised    holds: \d+ cas, \d+ delete, \d+ get, \d+ put; faults: 1 partition\n` +
 			`.*\n  fingerprint  \w+\n\nPASS: [^\n]*\n` +
 			`For a report: simctl run -report runs -seed 1 -duration 15s partition.yaml\n$`},
@@ -113,5 +115,22 @@ func TestLongParallelRunsPrintInOrder(t *testing.T) {
 	got := stable.FindAllString(runProcess(t, exitOK, args+"3"), -1)
 	if len(got) != 9 || !slices.Equal(got, want) {
 		t.Errorf("simctl run -parallel 3 printed\n%q\nwant 9 lines, the same as with -parallel 1:\n%q", got, want)
+	}
+}
+
+func TestHeading(t *testing.T) {
+	const datacenters = "datacenters: [{region: us-east-1}, {region: eu-west-1, servers: 1}]"
+	for file, want := range map[string]string{
+		"topology: {servers: 3, agents: 37, clients: 1}":                          "3 servers, 37 client agents, 1 KV client, 20s",
+		"topology: {servers: 1, clients: 30}\nfaults: [{kind: kill, target: s1}]": "1 server, 30 KV clients, 20s with faults",
+		"topology: {servers: 1, agents: 2}\n" + datacenters:                       "2 servers in 2 datacenters, 2 client agents, 20s",
+	} {
+		s, err := format.Parse("x.yaml", []byte("duration: 20s\n"+file))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := heading(spec.NewPlan(*s, 7)); got != "x, seed 7: "+want {
+			t.Errorf("heading() of %q = %q, want the name, the seed and %q", file, got, want)
+		}
 	}
 }
