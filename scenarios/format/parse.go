@@ -77,6 +77,7 @@ func ParseWith(file string, text []byte, settings []casefile.Setting) (*spec.Sce
 		s.Name = strings.TrimSuffix(filepath.Base(file), filepath.Ext(file))
 	}
 	c.check()
+	c.limitsOfMembers()
 	if c.err != nil {
 		return nil, c.err
 	}

@@ -105,3 +105,14 @@ false_failures    0`
 		t.Errorf("Lines() =\n%s\nwant\n%s", got, want)
 	}
 }
+
+func TestMeasuresOfMembersNameTheirDatacenter(t *testing.T) {
+	const key = "detection in dc1"
+	if limit, err := measure.ParseLimit(key, "5s"); err != nil || limit.Zone != "" || limit.Key() != key {
+		t.Errorf("ParseLimit(%q) = %+v, %v; want a limit with that key and without a zone", key, limit, err)
+	}
+	r := measure.Results{OfFirstDatacenter: true, Values: []measure.Value{{Name: measure.RemoteOutage}, {Name: measure.Detection}}}
+	if lines := r.Lines(); strings.Contains(lines[0], "dc1") || !strings.HasPrefix(lines[1], key) {
+		t.Errorf("Lines() = %q, want dc1 only after detection", lines)
+	}
+}

@@ -13,7 +13,7 @@ func pageMeasures(r measure.Results) page.Measures {
 		if !ok {
 			continue
 		}
-		row := page.Measure{Name: string(d.Name), Means: d.Meaning, Values: []string{v.String()}, Note: v.Note()}
+		row := page.Measure{Name: r.Label(d.Name), Means: d.Meaning, Values: []string{v.String()}, Note: v.Note()}
 		for _, zone := range r.Zones {
 			cell := ""
 			if inZone, ok := r.Get(d.Name, zone); ok {

@@ -13,7 +13,9 @@ import (
 	"tribune/scenarios/earlier"
 	"tribune/scenarios/format"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict"
 	"tribune/sim"
+	"tribune/sim/exercise/untested"
 )
 
 // A releasePair is one variant on an earlier revision, and on this build.
@@ -41,6 +43,16 @@ func (p releasePair) failures() []string {
 	check, _, _ := strings.Cut(firstFailure(failed[0]), ":")
 	return []string{fmt.Sprintf("%d of %d runs (%s); on %s, %d", len(failed), len(p.current.runs), check,
 		p.earlier.options.from, len(p.earlier.failed()))}
+}
+
+// failUntested fails the runs for the gaps that both releases share. The tour is no such gap: it is not the file that leaves
+// it out, but the role of an earlier release.
+func (p releasePair) failUntested() {
+	isOmitted := func(g untested.Gap) bool { return strings.HasPrefix(g.Subject, verdict.OmittedPrefix) }
+	for i, run := range p.current.runs {
+		p.current.runs[i].Gaps = slices.DeleteFunc(run.Gaps, isOmitted)
+	}
+	failUntestedVariants(p.earlier, p.current)
 }
 
 // compareReleases compares each variant with itself on the revision o.from. acceptedFile may be "".
@@ -76,6 +88,7 @@ func (o runOptions) compareReleases(ctx context.Context, files []string, seeds [
 		if err := refuseUnworkable(p.current.runs); err != nil && refuseUnworkable(p.earlier.runs) != nil {
 			return err
 		}
+		p.failUntested()
 		trials = append(trials, p.trial(seeds))
 		remarks = append(remarks, p.remarks()...)
 	}

@@ -25,6 +25,8 @@ type Gap struct {
 // String returns the text of the gap, and how to accept it.
 func (g Gap) String() string { return g.Text + "; if that is intended, add " + g.Accept }
 
+func (g Gap) minRuns() int { return cmp.Or(g.MinRuns, MinRuns) }
+
 // Shared accumulates the gaps that all runs of a test have. The zero value has seen no run.
 type Shared struct {
 	Runs int
@@ -40,9 +42,14 @@ func (s *Shared) Add(gaps []Gap) {
 	}
 	var common []Gap
 	for _, g := range s.Gaps {
-		if slices.ContainsFunc(gaps, func(other Gap) bool { return other.Subject == g.Subject }) {
-			common = append(common, g)
+		i := slices.IndexFunc(gaps, func(other Gap) bool { return other.Subject == g.Subject })
+		if i < 0 {
+			continue
 		}
+		if gaps[i].minRuns() > g.minRuns() {
+			g.MinRuns = gaps[i].MinRuns
+		}
+		common = append(common, g)
 	}
 	s.Gaps = common
 }
@@ -51,7 +58,7 @@ func (s *Shared) Add(gaps []Gap) {
 func (s Shared) Conclusive() []Gap {
 	var conclusive []Gap
 	for _, g := range s.Gaps {
-		if s.Runs >= cmp.Or(g.MinRuns, MinRuns) {
+		if s.Runs >= g.minRuns() {
 			conclusive = append(conclusive, g)
 		}
 	}

@@ -34,6 +34,7 @@ func TestConclusive(t *testing.T) {
 		{"one subject", append(times(5, missed), times(5, noEffect)...), run{missed}},
 		{"two subjects", append(times(10, missed), times(10, missedToo)...), nil},
 		{"independent of luck", times(1, noPut, certain), run{certain}},
+		{"independent of luck in one run only", []run{{certain}, {{Subject: certain.Subject}}}, nil},
 		{"too few runs for what is rare", times(99, rare, noPut), run{noPut}},
 		{"enough runs for what is rare", times(100, rare), run{rare}},
 	} {

@@ -1,0 +1,114 @@
+package commands
+
+import (
+	"fmt"
+	"strings"
+
+	"tribune/impl/text"
+	"tribune/scenarios/report"
+	"tribune/sim/exercise"
+	"tribune/sim/exercise/untested"
+)
+
+// sharedGaps returns the gaps that all runs have, unless bad luck may explain them, and the number of seeds.
+func sharedGaps(runs []report.Summary) (gaps []untested.Gap, seeds int) {
+	var shared untested.Shared
+	distinct := map[uint64]bool{}
+	for _, run := range runs {
+		shared.Add(run.Gaps)
+		distinct[run.Seed] = true
+	}
+	shared.Runs = len(distinct) // variants that run on the same seed have much the same luck
+	return shared.Conclusive(), shared.Runs
+}
+
+// untestedReason returns the text of the verdict with which runs fail for the gaps that they share.
+func untestedReason(gaps []untested.Gap, seeds int) string {
+	return fmt.Sprintf("tested too little in %s: %s", text.Count(seeds, "seed"), strings.Join(untestedLines(gaps), ". "))
+}
+
+// untestedLines describes each gap with the setting that accepts it.
+func untestedLines(gaps []untested.Gap) []string {
+	var lines []string
+	for _, g := range gaps {
+		lines = append(lines, g.String())
+	}
+	if line, joined := exercise.JoinAllow(gaps); joined {
+		lines = append(lines, "as one line: "+line)
+	}
+	return lines
+}
+
+// printUntested prints why a command fails although its runs have passed. size is their number, such as "10 seeds".
+func (c *Console) printUntested(name, size string, gaps []untested.Gap) {
+	c.printf("FAILED %s: tested too little in %s:\n", name, size)
+	for _, line := range untestedLines(gaps) {
+		runOptions{Console: c}.printWords("  - ", wordsKeepingSettings(line))
+	}
+}
+
+// wordsKeepingSettings splits a line into words, but keeps an allow at its end whole, so that it can be copied.
+func wordsKeepingSettings(line string) []string {
+	i := strings.LastIndex(line, "allow: {")
+	if i < 0 {
+		return strings.Fields(line)
+	}
+	return append(strings.Fields(line[:i]), line[i:])
+}
+
+// failUntested fails the runs of each file for the gaps that they share, and prints those. It returns the number of such runs.
+// reported has the runs that have passed with gaps, by the directories of their reports; those reports are corrected.
+func (o runOptions) failUntested(all []report.Summary, reported map[string]report.Run) (failed int) {
+	for _, runs := range byFile(all) {
+		gaps, seeds := sharedGaps(runs)
+		if len(gaps) == 0 {
+			continue
+		}
+		o.println()
+		o.printUntested(runs[0].Scenario, text.Count(seeds, "seed"), gaps)
+		reason := untestedReason(gaps, seeds)
+		for i := range runs {
+			summary := &runs[i]
+			summary.FailUntested(gaps, reason)
+			run, hasReport := reported[summary.Report]
+			if !hasReport {
+				continue
+			}
+			run.Result.FailUntested(gaps, reason)
+			if err := o.rewriteReport(summary.Report, run); err != nil {
+				summary.Unreported = err.Error()
+				o.printf("  FAILED the report could not be written: %v\n", err)
+			}
+		}
+		failed += len(runs)
+	}
+	return failed
+}
+
+// rewriteReport replaces the report in dir by one of run, with the same trace.
+func (o runOptions) rewriteReport(dir string, run report.Run) error {
+	trace, err := openTrace(dir) // it stays readable when the old report is removed
+	if err != nil {
+		return err
+	}
+	defer func() { _ = trace.Close() }() // only read
+	return writeReport(dir, o.binary, run, trace)
+}
+
+// failUntestedVariants fails the runs of the variants for the gaps that they all share. A gap of only some variants is a
+// result of the comparison.
+func failUntestedVariants(variants ...*variant) {
+	var all []report.Summary
+	for _, v := range variants {
+		all = append(all, v.runs...)
+	}
+	gaps, seeds := sharedGaps(all)
+	if len(gaps) == 0 {
+		return
+	}
+	for _, v := range variants {
+		for i := range v.runs {
+			v.runs[i].FailUntested(gaps, untestedReason(gaps, seeds))
+		}
+	}
+}

@@ -1,0 +1,49 @@
+package verdict
+
+import (
+	"slices"
+
+	"tribune/scenarios/spec"
+	"tribune/sim/exercise"
+	"tribune/sim/exercise/untested"
+)
+
+// notChecked returns a warning that allow.unchecked accepts. isCertain says that it follows from the file, whatever the
+// seed, so that one run suffices to fail a command.
+func notChecked(subject, text string, isCertain bool) exercise.Gap {
+	g := exercise.Gap{Severity: exercise.Warning, Subject: subject, Text: "not checked: " + text, Accept: exercise.AcceptUnchecked}
+	if isCertain {
+		g.MinRuns = 1
+	}
+	return g
+}
+
+// weakened returns a warning that allow.weakened accepts.
+func weakened(subject, text string) exercise.Gap {
+	return exercise.Gap{Severity: exercise.Warning, Subject: subject, Text: text, Accept: exercise.AcceptWeakened}
+}
+
+// Untested returns the gaps for which a command fails if all its runs of a file have them. Those are the warnings that name
+// a setting to accept them: the others are about what promises nothing, such as stale reads.
+func (r Result) Untested(file spec.Scenario) []untested.Gap {
+	if !r.OK() || !file.IsHeldToItsDescription() {
+		return nil
+	}
+	return slices.DeleteFunc(exercise.Warnings(r.Exercised.Gaps), func(g untested.Gap) bool { return g.Accept == "" })
+}
+
+// FailUntested fails the check exercised for gaps that all runs of a command have. reason becomes the text of its verdict.
+func (r *Result) FailUntested(gaps []untested.Gap, reason string) {
+	for i, g := range r.Exercised.Gaps {
+		if slices.ContainsFunc(gaps, func(shared untested.Gap) bool { return shared.Subject == g.Subject }) {
+			r.Exercised.Gaps[i].Severity = exercise.Failure
+		}
+	}
+	for i := range r.Verdicts {
+		if v := &r.Verdicts[i]; v.Check == Exercised {
+			v.OK = false
+			v.Got = spec.Violated
+			v.Text = reason
+		}
+	}
+}
