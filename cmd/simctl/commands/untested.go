@@ -24,36 +24,32 @@ func sharedGaps(runs []report.Summary) (gaps []untested.Gap, seeds int) {
 
 // untestedReason returns the text of the verdict with which runs fail for the gaps that they share.
 func untestedReason(gaps []untested.Gap, seeds int) string {
-	return fmt.Sprintf("tested too little in %s: %s", text.Count(seeds, "seed"), strings.Join(untestedLines(gaps), ". "))
+	var sentences []string
+	for _, words := range describeGaps(gaps) {
+		sentences = append(sentences, strings.Join(words, " "))
+	}
+	return fmt.Sprintf("tested too little in %s: %s", text.Count(seeds, "seed"), strings.Join(sentences, ". "))
 }
 
-// untestedLines describes each gap with the setting that accepts it.
-func untestedLines(gaps []untested.Gap) []string {
-	var lines []string
+// describeGaps returns the words of a sentence for each gap. The setting that accepts it counts as one word, so that it can
+// be copied from wrapped text.
+func describeGaps(gaps []untested.Gap) (sentences [][]string) {
 	for _, g := range gaps {
-		lines = append(lines, g.String())
+		words := strings.Fields(strings.TrimSuffix(g.String(), g.Accept))
+		sentences = append(sentences, append(words, g.Accept))
 	}
 	if line, joined := exercise.JoinAllow(gaps); joined {
-		lines = append(lines, "as one line: "+line)
+		sentences = append(sentences, []string{"as one line:", line})
 	}
-	return lines
+	return sentences
 }
 
 // printUntested prints why a command fails although its runs have passed. size is their number, such as "10 seeds".
-func (c *Console) printUntested(name, size string, gaps []untested.Gap) {
-	c.printf("FAILED %s: tested too little in %s:\n", name, size)
-	for _, line := range untestedLines(gaps) {
-		runOptions{Console: c}.printWords("  - ", wordsKeepingSettings(line))
+func (o runOptions) printUntested(name, size string, gaps []untested.Gap) {
+	o.printf("FAILED %s: tested too little in %s:\n", name, size)
+	for _, words := range describeGaps(gaps) {
+		o.printWords("  - ", words)
 	}
-}
-
-// wordsKeepingSettings splits a line into words, but keeps an allow at its end whole, so that it can be copied.
-func wordsKeepingSettings(line string) []string {
-	i := strings.LastIndex(line, "allow: {")
-	if i < 0 {
-		return strings.Fields(line)
-	}
-	return append(strings.Fields(line[:i]), line[i:])
 }
 
 // failUntested fails the runs of each file for the gaps that they share, and prints those. It returns the number of such runs.
