@@ -97,7 +97,8 @@ func TestLongUnworkableSiteIsRefused(t *testing.T) {
 func TestLongExtraCompareFindsARegression(t *testing.T) {
 	testenv.Long(t)
 	const scenario = "topology: {servers: 3, clients: 1}\nworkload: {rate: 5}\nduration: 25s\n" +
-		"faults: [{kind: kill, target: follower, at: 5s, for: 20s}]\n"
+		"faults: [{kind: kill, target: follower, at: 5s, for: 20s}]\n" +
+		"checks: {progress: either}\n" // so that only the comparison fails
 	dir := t.TempDir()
 	file := filepath.Join(dir, "a.yaml")
 	if err := os.WriteFile(file, []byte(scenario), 0o600); err != nil {
@@ -106,7 +107,7 @@ func TestLongExtraCompareFindsARegression(t *testing.T) {
 	args := []string{"compare", "-from", "current", "-mutant", "writes-need-all-servers", "-seeds", "1..3", "-report", dir, file}
 	cmd := exec.CommandContext(t.Context(), testsim.Binary(t), args...)
 	out, err := cmd.CombinedOutput()
-	const want = `Worse than current:\n  a.yaml\n    write_outage(?s:.*)WARNING .*no write succeeded`
+	const want = `Worse than current:\n  a.yaml\n    write_outage`
 	if cmd.ProcessState.ExitCode() != 1 || !regexp.MustCompile(want).Match(out) {
 		t.Errorf("simctl %q: %v\n%s\nwant status 1, and output that matches %s", args, err, out, want)
 	}
