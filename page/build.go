@@ -39,6 +39,7 @@ func Build(r Run, traceFile io.Reader) (Data, error) {
 		Version: Version, Run: r.Facts, Nodes: []Node{}, Faults: []Fault{}, Reigns: []RoleInterval{}, Texts: []string{},
 		Died: r.Died, Settings: r.Settings, Plan: r.Plan, Steps: r.Steps, Replay: append([]Command{}, r.Replay...),
 		Likelihood: likelihoodOf(r.Likelihood), Measures: r.Measures, Notes: r.Notes, Tour: r.Tour,
+		Warnings: r.Warnings, Remarks: r.Remarks,
 	}
 	if err := b.read(traceFile); err != nil {
 		return Data{}, err

@@ -11,6 +11,8 @@ type Data struct {
 	Version     int             `json:"version"`
 	Run         Facts           `json:"run"`
 	Verdicts    []Verdict       `json:"verdicts"`
+	Warnings    []string        `json:"warnings,omitempty"` // see Run.Warnings
+	Remarks     []string        `json:"remarks,omitempty"`
 	Nodes       []Node          `json:"nodes"`
 	Faults      []Fault         `json:"faults"`
 	Lives       []StateInterval `json:"lives"`  // the states of the nodes' processes over time
@@ -57,6 +59,9 @@ type Facts struct {
 	Done        int    `json:"done"`     // number of operations that returned a result: Done or Unmet
 	Refused     int    `json:"refused"`  // number that failed and had no effect
 	Unknown     int    `json:"unknown"`  // number whose outcome is unknown
+
+	Mutant  string `json:"mutant,omitempty"`  // the deliberate bug that the system had
+	Options string `json:"options,omitempty"` // the other options of the command that changed the run
 }
 
 // Verdict is the result of a check.

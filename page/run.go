@@ -14,6 +14,10 @@ import (
 type Run struct {
 	Facts    Facts
 	Verdicts []Verdict
+	// Warnings and Remarks are what the terminal prints beside the verdicts, and the page shows with them at its top. A
+	// run with warnings is not shown as a clean pass. Of a text with several lines, only the first is shown at once.
+	Warnings []string
+	Remarks  []string
 	Ops      []Op
 	Faults   []Injection
 	Reigns   []Lead // the roles of the nodes, such as leadership terms

@@ -18,7 +18,7 @@ var sources embed.FS
 func scripts() []string {
 	return []string{
 		"data.js", "view.js", "filter.js", "lanes.js", "theme.js", "draw.js", "ops.js", "messages.js", "details.js",
-		"summary.js", "likelihood.js", "measures.js", "main.js",
+		"summary.js", "likelihood.js", "measures.js", "controls.js", "scroll.js", "link.js", "main.js",
 	}
 }
 

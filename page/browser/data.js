@@ -18,6 +18,10 @@ function load(text) {
   run.findings = raw.verdicts.flatMap((v) => (v.findings || []).map((f) => ({ ops: [], ...f, type: "finding", check: v.check, expected: v.ok })));
   run.measures = { zones: [], rows: [], plots: [], ...raw.measures };
   run.notes = raw.notes ?? [];
+  run.warnings = raw.warnings ?? [];
+  run.remarks = raw.remarks ?? [];
+  // The keys to filter by. A scenario has hundreds of unique ones, with one operation each, which the search finds.
+  run.keys = [...new Set(run.ops.map((o) => o.key))].filter((key) => !/^unique\//.test(key)).sort();
   linkItems(run);
   return run;
 }
@@ -50,6 +54,11 @@ function linkItems(run) {
   });
   run.nodes.forEach((n) => { n.maxOpDuration = n.ops.reduce((max, o) => Math.max(max, o.took), 0); });
   run.findings.sort((a, b) => a.at - b.at);
+}
+
+// nodeName returns the name of the node with an index, or "" for -1.
+function nodeName(run, i) {
+  return i >= 0 ? run.nodes[i].name : "";
 }
 
 // sideOf returns the number of the side of a partition that has a node, or -1.
@@ -97,6 +106,15 @@ function lowerBound(items, value, limit) {
 }
 
 const SECOND = 1e9;
+
+function formatNumber(n) {
+  return n.toLocaleString("en");
+}
+
+// formatCount returns a phrase such as "1 fault" or "1,200 operations".
+function formatCount(n, noun) {
+  return `${formatNumber(n)} ${noun}${n === 1 ? "" : "s"}`;
+}
 
 // formatSeconds formats nanoseconds as seconds.
 function formatSeconds(ns, digits = 3) {

@@ -22,6 +22,16 @@ function heading(text, kind) {
   return make("h2", {}, text, make("small", {}, kind));
 }
 
+// firstOf returns the elements that render makes of the first items, and a button that puts the others in its place.
+// Every list that may be long goes through it, so that none is cut without a word.
+function firstOf(items, count, render) {
+  const first = items.slice(0, count).map(render);
+  if (items.length <= count) return first;
+  const more = make("button", { class: "link more" }, `and ${formatNumber(items.length - count)} more`);
+  more.addEventListener("click", () => more.replaceWith(...items.slice(count).map(render)));
+  return [...first, more];
+}
+
 // Details shows the selected item in the side panel.
 class Details {
   constructor(element, app) {
@@ -31,12 +41,27 @@ class Details {
 
   show(item) {
     const methods = { op: "operation", fault: "fault", phase: "phase", stateInterval: "stateInterval", roleInterval: "roleInterval", message: "message", event: "event", node: "node", finding: "finding" };
-    const content = item ? this[methods[item.type]](item) : this.legend();
+    this.shownWindow = null; // see useWindow
+    const content = item ? this[methods[item.type]](item) : [...this.searchResults(), ...this.legend()];
     this.element.replaceChildren(...content);
     this.element.dataset.type = item ? item.type : "";
   }
 
-  name(i) { return i >= 0 ? this.app.run.nodes[i].name : ""; }
+  // useWindow returns the visible window of time, and notes that the details depend on it.
+  useWindow() {
+    const { from, until } = this.app.view;
+    this.shownWindow = { from, until };
+    return this.shownWindow;
+  }
+
+  // followWindow updates the details if they depend on a window that has moved.
+  followWindow() {
+    const { view, selected } = this.app;
+    const shown = this.shownWindow;
+    if (shown && (shown.from !== view.from || shown.until !== view.until)) this.show(selected);
+  }
+
+  name(i) { return nodeName(this.app.run, i); }
 
   // link creates a button that selects another item.
   link(text, item) {
@@ -48,12 +73,12 @@ class Details {
   operation(op) {
     return [
       heading(op.what, "operation"),
-      ...op.findings.slice(0, 5).map((f) => this.findingBox(f)),
+      ...firstOf(op.findings, 5, (f) => this.findingBox(f)),
       definitionList([
         ["client", this.nodeLink(op.node)],
         ["server", this.nodeLink(op.server)],
         ["key", op.key],
-        ["outcome", op.outcome],
+        ["outcome", outcomeLabel(op.outcome)],
         ["response", op.answer],
         ["error", op.error],
         ["called", formatSeconds(op.call, 6)],
@@ -69,19 +94,19 @@ class Details {
     return make("div", { class: "violation" }, make("b", {}, finding.kind), ": " + finding.text, " ", this.link("show it", finding));
   }
 
-  // nearbyWrites lists up to 12 other operations on the key of op, within 0.5 s of it. It omits reads: operations
+  // nearbyWrites lists the other operations on the key of op, within 0.5 s of it. It omits reads: operations
   // whose steps all begin with "get" or "read".
   nearbyWrites(op) {
     const onlyReads = (o) => o.what.split("; ").every((step) => /^(get|read)/i.test(step));
     const same = this.app.run.ops.filter((o) => o.key === op.key && o !== op && o.call < op.end + 0.5 * SECOND && o.end > op.call - 0.5 * SECOND && !onlyReads(o));
     if (same.length === 0) return [];
-    return [make("h3", {}, `Writes to ${op.key} at that time`), this.list(same.slice(0, 12).map((o) => [o.call, `${this.name(o.node)}: ${o.what} (${o.outcome})`, o, 0]))];
+    return [make("h3", {}, `Writes to ${op.key} at that time`), this.list(same.map((o) => [o.call, `${this.name(o.node)}: ${o.what} (${outcomeLabel(o.outcome)})`, o, 0]), 12)];
   }
 
-  // list creates a clickable list from rows of [time, text, item, level].
-  list(rows) {
-    return make("ul", { class: "lines" }, ...rows.map(([at, text, item, level]) => make("li", {},
-      make("button", { class: "level" + level, onclick: () => this.app.select(item, true) }, make("time", {}, formatSeconds(at, 4)), text))));
+  // list creates a clickable list from rows of [time, text, item, level]. At first it shows only count of them.
+  list(rows, count = 20) {
+    return make("div", { class: "lines" }, ...firstOf(rows, count, ([at, text, item, level]) =>
+      make("button", { class: "line level" + level, onclick: () => this.app.select(item, true) }, make("time", {}, formatSeconds(at, 4)), text)));
   }
 
   // commands shows the command lines for printing an interval's trace and for debugging at the interval's midpoint.
@@ -104,7 +129,7 @@ class Details {
       make("div", { class: "violation" }, f.text),
       f.expected ? make("p", {}, "The scenario expects this check to fail.") : null,
       make("h3", {}, f.ops.length > 0 ? "Operations involved" : ""),
-      this.list(f.ops.slice(0, 20).map((i) => this.app.run.ops[i]).map((o) => [o.call, `${this.name(o.node)}: ${o.what}${o.answer ? " → " + o.answer : ""}${o.server >= 0 ? ", via " + this.name(o.server) : ""}`, o, 0])),
+      this.list(f.ops.map((i) => this.app.run.ops[i]).map((o) => [o.call, `${this.name(o.node)}: ${o.what}${o.answer ? " → " + o.answer : ""}${o.server >= 0 ? ", via " + this.name(o.server) : ""}`, o, 0])),
       make("h3", {}, "Faults and leader at that time"),
       this.list(this.conditionsAt(f.at)),
       this.commands(f.at - 0.2 * SECOND, f.at + 0.2 * SECOND),
@@ -185,8 +210,9 @@ class Details {
   }
 
   node(n) {
-    const { view } = this.app;
-    const middle = (view.from + view.until) / 2;
+    const { from, until } = this.useWindow();
+    const middle = (from + until) / 2;
+    const isFiltered = this.app.filter.node === n.name;
     const state = stateAt(n, middle);
     const offset = offsetAt(n, middle);
     return [
@@ -199,7 +225,7 @@ class Details {
         ["operations", n.ops.length > 0 ? n.ops.length.toLocaleString("en") : ""],
         ["faults", n.faults.length > 0 ? String(n.faults.length) : ""],
       ]),
-      make("button", { class: "only", onclick: () => this.app.toggleNodeFilter(n.name) }, this.app.filter.node === n.name ? "show all nodes" : "only this node"),
+      make("button", { class: "only", onclick: () => this.app.setFilter({ node: isFiltered ? "" : n.name }) }, isFiltered ? "show all nodes" : "only this node"),
       ...this.logs(n),
     ];
   }
@@ -208,17 +234,31 @@ class Details {
     return make("p", {}, make("button", { onclick: () => this.app.view.reveal(from, until) }, "zoom to it"));
   }
 
-  // logs lists the log lines and events of a node in the window, or within 2 s of a given event.
+  // logs lists the log lines and events of a node in the window that match the search. For a given event it lists
+  // all within 2 s, as its context.
   logs(node, event) {
-    const { view } = this.app;
-    const [from, until] = event ? [event.at - 2 * SECOND, event.at + 2 * SECOND] : [view.from, view.until];
-    const lines = node.events.filter((e) => e.at >= from && e.at <= until);
-    if (lines.length === 0) return [];
-    const maxLines = 300;
-    const range = `${formatSeconds(Math.max(from, 0), 2)} to ${formatSeconds(Math.min(until, this.app.run.end), 2)}`;
+    const { run, filter } = this.app;
+    const { from, until } = event ? { from: event.at - 2 * SECOND, until: event.at + 2 * SECOND } : this.useWindow();
+    const all = node.events.filter((e) => e.at >= from && e.at <= until);
+    const lines = event ? all : all.filter((e) => filter.matchesEvent(e));
+    const range = `${formatSeconds(Math.max(from, 0), 2)} to ${formatSeconds(Math.min(until, run.end), 2)}`;
+    const remarks = [];
+    if (lines.length < all.length) remarks.push(`${formatNumber(lines.length)} of ${formatNumber(all.length)} match the search`);
+    if (!run.sample.all_events) remarks.push("the page has only a sample");
+    if (all.length === 0 && remarks.length === 0) return [];
     return [
-      make("h3", {}, `Log lines and events of ${node.name}, ${range}` + (lines.length > maxLines ? ` (the first ${maxLines} of ${lines.length})` : "")),
-      this.list(lines.slice(0, maxLines).map((e) => [e.at, e.text, e, e.level])),
+      make("h3", {}, [`Log lines and events of ${node.name}, ${range}`, ...remarks].join("; ")),
+      this.list(lines.map((e) => [e.at, e.text, e, e.level]), 300),
+    ];
+  }
+
+  // searchResults lists the log lines and events that the search finds, also those that the timeline hides.
+  searchResults() {
+    const { foundEvents } = this.app.filter;
+    if (foundEvents.length === 0) return [];
+    return [
+      heading("Log lines and events", "that match the search"),
+      this.list(foundEvents.map((e) => [e.at, `${this.name(e.node)} ${e.text}`, e, e.level])),
     ];
   }
 
@@ -234,7 +274,7 @@ class Details {
       }
       return svg;
     };
-    const rows = [...OUTCOMES.map((o) => [outcomeShape(o), "operation: " + o]),
+    const rows = [...OUTCOMES.map((o) => [outcomeShape(o), "operation: " + outcomeLabel(o)]),
       [[["rect", { x: 2, y: 1, width: 24, height: 12, rx: 4, fill: "none", stroke: "var(--bad)", "stroke-width": 2 }]], "operation with an impossible result"],
       [[["rect", { x: 0, y: 1, width: 28, height: 12, rx: 3, fill: "var(--leader)" }]], "leader, with its term"],
       [[["rect", { x: 0, y: 0, width: 28, height: 14, fill: "var(--up)" }], ["path", { d: "M0 14L14 0M7 14L21 0M14 14L28 0M21 14L28 7M0 7L7 0", stroke: "var(--paused)", "stroke-width": 1.6 }]], "paused"],
@@ -244,6 +284,10 @@ class Details {
       [[1, 2].map((n) => ["rect", { x: 0, y: 7 * (n - 1), width: 28, height: 7, fill: `var(--series${n})`, opacity: 0.35 }]), "sides of a partition"],
       [[["path", { d: "M0 12L10 4L28 8", stroke: "var(--clock)", "stroke-width": 1.6, fill: "none" }]], "offset of a server's clock"],
       [[["path", { d: "M9 2L19 2L14 12Z", fill: "var(--disk)" }]], "disk error"],
+      [[["path", { d: "M9 2L19 2L14 12Z", fill: "var(--bad)" }]], "finding, or violated invariant"],
+      [[["rect", { x: 13, y: 3, width: 2, height: 8, fill: "var(--soft)" }]], "log line or other event"],
+      [[["rect", { x: 0, y: 0, width: 28, height: 14, fill: "var(--good)", opacity: 0.12 }]], "recovery phase"],
+      ...(this.app.filter.messages ? messageLegend(this.app.run) : []),
     ];
     return [
       heading("Nothing is selected", ""),
@@ -252,6 +296,21 @@ class Details {
       make("div", { class: "legend" }, ...rows.flatMap(([shapes, text]) => [swatch(shapes), make("span", {}, text)])),
     ];
   }
+}
+
+// messageLegend returns the rows of the legend for what drawMessages draws.
+function messageLegend(run) {
+  const arrow = (color, dashes) => [
+    ["path", { d: "M1 7H22", stroke: color, "stroke-dasharray": dashes }],
+    ["path", { d: "M20 4L27 7L20 10Z", fill: color }],
+  ];
+  const rows = [
+    [arrow("var(--tcp)", "none"), "message over TCP"],
+    [arrow("var(--udp)", "3 2"), "message over UDP"],
+    [[["path", { d: "M1 7H22M19 4L25 10M25 4L19 10", stroke: "var(--bad)" }]], "lost message"],
+  ];
+  const shade = [["rect", { x: 0, y: 0, width: 28, height: 14, fill: "var(--soft)", opacity: 0.2 }]];
+  return run.sample.all_messages ? rows : [...rows, [shade, "time whose messages the page omits"]];
 }
 
 // outcomeShape returns the SVG shapes of an outcome for the legend. They match those of drawOp.

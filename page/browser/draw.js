@@ -1,7 +1,7 @@
 "use strict";
 
 // A scene holds the state that the draw functions share; App.scene in main.js lists its fields. Drawing
-// adds a hit box for each clickable item to hits. The window is the visible time range, view.from to view.until.
+// adds a hit box or a hit line for each clickable item to hits. The window is the visible time range, view.from to view.until.
 
 const FONT = '11px system-ui, -apple-system, "Segoe UI", Roboto, "DejaVu Sans", sans-serif';
 
@@ -16,8 +16,8 @@ function drawChart(scene) {
   for (const lane of layout.lanes) drawLane(scene, lane);
   drawGrid(scene);
   clipped(scene, () => {
-    drawMessages(scene);
     drawFindings(scene);
+    drawMessages(scene); // later, so that a ring does not take the clicks on the arrows in it
     drawSelection(scene);
   });
   drawRuler(scene);
@@ -38,14 +38,42 @@ function addHitBox(scene, x, y, width, height, item) {
   scene.hits.push({ x, y, width, height, item });
 }
 
-// itemAt returns the last item drawn at a position, with a horizontal tolerance of two pixels.
+function addHitLine(scene, start, end, item) {
+  scene.hits.push({ start, end, item });
+}
+
+// itemAt returns the item at a position: the nearest line that is within reach, or else the last box drawn there.
 function itemAt(scene, x, y) {
-  const tolerance = 2;
-  for (let i = scene.hits.length - 1; i >= 0; i--) {
-    const h = scene.hits[i];
-    if (x >= h.x - tolerance && x <= h.x + h.width + tolerance && y >= h.y && y <= h.y + h.height) return h.item;
+  // What begins before the window reaches under the labels, where it is not drawn.
+  const hits = x < scene.view.left ? scene.hits.filter((h) => h.item.type === "node") : scene.hits;
+  const hit = nearestLine(hits.filter((h) => h.start), { x, y }) ?? hits.findLast((h) => !h.start && boxContains(h, x, y));
+  return hit?.item ?? null;
+}
+
+function boxContains(box, x, y) {
+  const tolerance = 2; // a short operation is only three pixels wide
+  return x >= box.x - tolerance && x <= box.x + box.width + tolerance && y >= box.y && y <= box.y + box.height;
+}
+
+// nearestLine returns the hit line that is nearest to a point, or null if none is within four pixels.
+function nearestLine(lines, point) {
+  let nearest = null;
+  let reach = 4;
+  for (const line of lines) {
+    const distance = distanceToLine(line, point);
+    if (distance > reach) continue;
+    nearest = line;
+    reach = distance;
   }
-  return null;
+  return nearest;
+}
+
+function distanceToLine({ start, end }, point) {
+  const dx = end.x - start.x;
+  const dy = end.y - start.y;
+  const projection = ((point.x - start.x) * dx + (point.y - start.y) * dy) / (dx * dx + dy * dy || 1);
+  const along = Math.min(Math.max(projection, 0), 1); // 0 is the start, and 1 the end
+  return Math.hypot(start.x + along * dx - point.x, start.y + along * dy - point.y);
 }
 
 // bar returns the x and width in pixels of a time interval, clipped to the timeline and at least minWidth wide,
@@ -176,9 +204,9 @@ function faultLabel(scene, f, width) {
 function drawAgent(scene, lane) {
   for (const interval of lane.node.states) drawState(scene, lane, interval);
   drawInjectedFaults(scene, lane);
-  if (scene.filter.kinds.has("leaders")) for (const interval of lane.node.terms) drawTerm(scene, lane, interval);
+  if (scene.filter.toggles.has("leaders")) for (const interval of lane.node.terms) drawTerm(scene, lane, interval);
   for (const f of lane.node.faults) drawSideLabel(scene, lane, f);
-  if (scene.filter.kinds.has("clocks")) drawClock(scene, lane);
+  if (scene.filter.toggles.has("clocks")) drawClock(scene, lane);
 }
 
 // drawPauses draws the pauses of a client, such as those of the holder of a lock. Its other states say nothing about the system.
@@ -223,7 +251,7 @@ function drawInjectedFaults(scene, lane) {
   const { ctx, view, colors } = scene;
   const order = ["network", "process", "disk", "clock", "action", "other"];
   for (const f of lane.node.faults) {
-    const b = f.shown && bar(view, f.from, f.until, 2);
+    const b = f.tints && bar(view, f.from, f.until, 2);
     if (!b) continue;
     const side = sideOf(f, lane.node);
     ctx.fillStyle = side < 0 ? colors[f.class] : seriesColor(colors, side);
@@ -241,7 +269,7 @@ function drawInjectedFaults(scene, lane) {
 function drawSideLabel(scene, lane, f) {
   const { ctx, view, colors } = scene;
   const side = sideOf(f, lane.node);
-  const b = side >= 0 && f.shown && bar(view, f.from, f.until);
+  const b = side >= 0 && f.tints && bar(view, f.from, f.until);
   if (!b) return;
   const label = [sideName(side), String(side + 1)].find((text) => ctx.measureText(text).width + 8 <= b.width);
   if (!label) return;
@@ -296,7 +324,7 @@ function clockRange(run, node) {
 // drawOffsetLabel draws, below a server's name, the offset that its clock has at the window's midpoint.
 function drawOffsetLabel(scene, lane) {
   const { ctx, view, colors, run } = scene;
-  if (!scene.filter.kinds.has("clocks") || !clockRange(run, lane.node)) return;
+  if (!scene.filter.toggles.has("clocks") || !clockRange(run, lane.node)) return;
   const offset = offsetAt(lane.node, (view.from + view.until) / 2);
   ctx.fillStyle = colors.clock;
   ctx.fillText((offset > 0 ? "+" : offset < 0 ? "−" : "") + formatDuration(Math.abs(Math.round(offset))), 8, lane.y + 31);

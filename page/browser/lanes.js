@@ -20,7 +20,7 @@ function computeLayout(run, filter) {
   if (run.tour.length > 0) add({ kind: "tour", label: "tour" }, HEIGHTS.tour);
   const hasEvents = run.worldEvents.some((e) => e.shown);
   if (rows > 0 || hasEvents) add({ kind: "faults", label: "faults" }, rows * FAULT_ROW + 8 + (hasEvents ? 12 : 0));
-  if (filter.kinds.has("plots")) {
+  if (filter.toggles.has("plots")) {
     for (const plot of run.measures.plots) add({ kind: "plot", plot, axis: plotAxis(plot) }, HEIGHTS.plot);
   }
   let group;

@@ -13,7 +13,7 @@ function writeLikelihood(app) {
   }
   const show = () => {
     app.view.reveal(rise.from, rise.until);
-    app.chart.scrollIntoView({ block: "nearest" });
+    scrollToItem(app, null);
   };
   const section = document.getElementById("likelihood");
   section.hidden = false;

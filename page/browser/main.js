@@ -11,6 +11,8 @@ class App {
     this.details = new Details(document.getElementById("details"), this);
     this.theme = "system";
     this.selected = null;
+    this.lastFinding = null; // the one that was selected last
+    this.linkTimer = null; // see saveLink
     this.maxLatency = run.messages.reduce((max, m) => Math.max(max, m.took), 0);
     this.overviewOps = [...run.ops].sort((a, b) => a.call - b.call);
     this.colors = applyTheme(this.theme);
@@ -25,6 +27,7 @@ class App {
   // resize adapts the canvases to the page and the screen's resolution.
   resize() {
     this.layout = computeLayout(this.run, this.filter);
+    document.documentElement.style.setProperty("--toolbar", document.getElementById("toolbar").offsetHeight + "px");
     this.view.width = this.chart.clientWidth || 800;
     this.chart.style.height = this.layout.height + "px";
     for (const [canvas, height] of [[this.chart, this.layout.height], [this.overview, 54]]) {
@@ -52,22 +55,25 @@ class App {
     drawOverview(this.overview.getContext("2d"), this.lastScene, 54);
     const { view } = this;
     document.getElementById("window").textContent = `${formatSeconds(view.from)} to ${formatSeconds(view.until)} (${formatDuration(Math.round(view.length))})`;
-    document.getElementById("matches").textContent = this.filter.active ? `${this.filter.shownOpCount.toLocaleString("en")} of ${this.run.ops.length.toLocaleString("en")} operations` : "";
-    // The list of log lines depends on the visible window of time.
-    if (this.selected && this.selected.type === "node") this.details.show(this.selected);
+    this.details.followWindow();
+    saveLink(this);
   }
 
-  // select selects an item, or none if it is null, and shows its details. If reveal is set, it also calls reveal.
+  // select selects an item, or none if it is null, and shows its details. If reveal is set, it also moves the window
+  // and scrolls the page to them.
   select(item, reveal = false) {
     this.selected = item;
+    if (item?.type === "finding") this.lastFinding = item;
+    if (item && reveal) this.moveWindowTo(item);
     this.details.show(item);
+    this.details.element.scrollTop = 0;
     document.querySelectorAll("[data-finding]").forEach((b) => b.classList.toggle("selected", item !== null && item.type === "finding" && b.dataset.finding === String(item.id)));
-    if (item && reveal) this.reveal(item);
+    if (item && reveal) scrollToItem(this, item);
     this.redraw();
   }
 
-  // reveal zooms to a finding. For any other item, it moves the window only if the item begins outside it.
-  reveal(item) {
+  // moveWindowTo zooms to a finding. For any other item, it moves the window only if the item begins outside it.
+  moveWindowTo(item) {
     if (item.type === "finding") {
       const ops = item.ops.slice(0, 3).map((i) => this.run.ops[i]);
       const from = Math.min(item.at, ...ops.map((o) => o.call));
@@ -75,8 +81,6 @@ class App {
       // If the operations involved began more than 5 s earlier, start the window shortly before the finding.
       if (item.at - from > 5 * SECOND) this.view.reveal(item.at - 0.2 * SECOND, until);
       else this.view.reveal(from, until);
-      this.chart.scrollIntoView({ block: "nearest" });
-      if (ops.length > 0) this.scrollToLane(ops[0].node);
       return;
     }
     const at = startTime(item);
@@ -86,14 +90,6 @@ class App {
     this.view.set(at - half, at + half);
   }
 
-  // scrollToLane scrolls down to a node's lane, which may lie below the screen if the chart is taller than that.
-  scrollToLane(node) {
-    const lane = this.layout.byNode.get(node);
-    if (!lane) return;
-    const bottom = this.chart.getBoundingClientRect().top + lane.y + 2 * lane.height;
-    window.scrollBy(0, Math.max(bottom - window.innerHeight, 0));
-  }
-
   // zoom zooms around the start of the selected item if that is in the window, and otherwise around the centre.
   zoom(factor) {
     const at = this.selected ? startTime(this.selected) : null;
@@ -101,25 +97,26 @@ class App {
     else this.view.zoom(factor);
   }
 
-  // stepFinding selects the next or the previous finding.
+  // stepFinding selects the finding after (direction 1) or before (-1) the one that was selected last. If there is
+  // none yet, it starts from the selected item.
   stepFinding(direction) {
     const { findings } = this.run;
     if (findings.length === 0) return;
-    const current = this.selected && this.selected.type === "finding" ? findings.indexOf(this.selected) : direction > 0 ? -1 : findings.length;
-    this.select(findings[(current + direction + findings.length) % findings.length], true);
+    let index = findings.indexOf(this.lastFinding) + direction;
+    if (!this.lastFinding) {
+      const at = this.selected && startTime(this.selected);
+      const following = lowerBound(findings, (f) => f.at, at ?? 0);
+      index = direction > 0 ? following : following - 1;
+    }
+    this.select(findings.at(index % findings.length), true);
   }
 
-  // applyFilter recomputes the visible items and the layout after a change of the filter.
-  applyFilter() {
-    this.filter.apply();
-    this.resize();
-  }
-
-  toggleNodeFilter(name) {
-    this.filter.node = this.filter.node === name ? "" : name;
-    document.getElementById("filter-node").value = this.filter.node;
-    this.applyFilter();
+  // setFilter changes fields of the filter, and updates all that depends on it.
+  setFilter(changes) {
+    this.filter.set(changes);
+    showFilter(this);
     this.details.show(this.selected);
+    this.resize();
   }
 
   setTheme(theme) {
@@ -138,7 +135,7 @@ class App {
   }
 }
 
-// bindEvents installs the handlers for the pointer, resizing, printing and the system's color scheme.
+// bindEvents installs the handlers for the pointer, resizing, the URL, printing and the system's color scheme.
 function bindEvents(app) {
   const { chart, view } = app;
   chart.addEventListener("wheel", (e) => {
@@ -153,6 +150,7 @@ function bindEvents(app) {
   chart.addEventListener("dblclick", (e) => view.zoom(0.25, view.t(e.offsetX)));
   app.overview.addEventListener("pointerdown", (e) => brush(app, app.overview, e, (x) => ((x - view.left) / (view.width - view.left)) * view.end));
   window.addEventListener("resize", () => app.resize());
+  window.addEventListener("hashchange", () => followLink(app));
   window.addEventListener("beforeprint", () => { app.colors = applyTheme("light"); app.draw(); });
   window.addEventListener("afterprint", () => app.setTheme(app.theme));
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => app.setTheme(app.theme));
@@ -216,9 +214,9 @@ function hover(app, e) {
 // describeItem describes an item in one line. An operation's "what" and "answer" are its request and response; a
 // message's "fate" is the reason why it was dropped, if it was.
 function describeItem(run, item) {
-  const name = (i) => (i >= 0 ? run.nodes[i].name : "");
+  const name = (i) => nodeName(run, i);
   switch (item.type) {
-    case "op": return `${name(item.node)}: ${item.what}${item.answer ? " → " + item.answer : ""} · ${item.outcome} · ${formatDuration(item.took)}${item.findings.length > 0 ? " · " + item.findings[0].kind : ""}`;
+    case "op": return `${name(item.node)}: ${item.what}${item.answer ? " → " + item.answer : ""} · ${outcomeLabel(item.outcome)} · ${formatDuration(item.took)}${item.findings.length > 0 ? " · " + item.findings[0].kind : ""}`;
     case "fault": case "phase": return `${item.text} · ${formatDuration(item.until - item.from)}`;
     case "roleInterval": return `${name(item.node)} is the ${item.role}${termSuffix(item)} · ${formatDuration(item.until - item.from)}`;
     case "stateInterval": return `${name(item.node)} is ${item.state} · ${item.why}`;
@@ -236,7 +234,7 @@ function bindKeys(app) {
     "+": () => app.zoom(0.5), "=": () => app.zoom(0.5), "-": () => app.zoom(2), "0": () => view.set(0, view.end),
     ArrowLeft: () => view.move(-view.length / 5), ArrowRight: () => view.move(view.length / 5),
     n: () => app.stepFinding(1), p: () => app.stepFinding(-1),
-    m: () => cycle(document.getElementById("messages"), ["", "servers", "all"]),
+    m: () => app.setFilter({ messages: nextOf(MESSAGE_MODES, app.filter.messages) }),
     "/": () => document.getElementById("search").focus(),
     Escape: () => app.select(null),
   };
@@ -247,51 +245,6 @@ function bindKeys(app) {
     e.preventDefault();
     actions[e.key]();
   });
-}
-
-// cycle sets a select element to the next of values.
-function cycle(select, values) {
-  select.value = values[(values.indexOf(select.value) + 1) % values.length];
-  select.dispatchEvent(new Event("change"));
-}
-
-// bindControls installs the handlers of the buttons and fields above the chart.
-function bindControls(app) {
-  const { filter, run, view } = app;
-  const on = (id, event, f) => document.getElementById(id).addEventListener(event, f);
-  on("zoom-in", "click", () => app.zoom(0.5));
-  on("zoom-out", "click", () => app.zoom(2));
-  on("zoom-fit", "click", () => view.set(0, view.end));
-  on("previous", "click", () => app.stepFinding(-1));
-  on("next", "click", () => app.stepFinding(1));
-  on("theme", "click", () => app.setTheme(THEMES[(THEMES.indexOf(app.theme) + 1) % THEMES.length]));
-  on("search", "input", (e) => { filter.search(e.target.value); app.resize(); });
-  on("filter-node", "change", (e) => { filter.node = e.target.value; app.applyFilter(); });
-  on("filter-key", "change", (e) => { filter.key = e.target.value; app.applyFilter(); });
-  on("messages", "change", (e) => { filter.messages = e.target.value; app.redraw(); });
-  addOptions("filter-node", run.nodes.map((n) => n.name));
-  // A scenario has hundreds of unique keys, with one operation each.
-  addOptions("filter-key", [...new Set(run.ops.map((o) => o.key))].filter((key) => !/^unique\//.test(key)).sort());
-  for (const id of ["previous", "next"]) document.getElementById(id).disabled = run.findings.length === 0;
-  addToggles(app, "outcomes", OUTCOMES, filter.outcomes);
-  addToggles(app, "kinds", KINDS.filter((k) => k !== "plots" || run.measures.plots.length > 0), filter.kinds);
-}
-
-function addOptions(id, values) {
-  document.getElementById(id).append(...values.map((v) => make("option", { value: v }, v)));
-}
-
-// addToggles creates the checkboxes for groups of items.
-function addToggles(app, id, names, selected) {
-  document.getElementById(id).append(...names.map((name) => {
-    const box = make("input", { type: "checkbox", checked: selected.has(name), "data-show": name });
-    box.addEventListener("change", () => {
-      if (box.checked) selected.add(name);
-      else selected.delete(name);
-      app.applyFilter();
-    });
-    return make("label", { class: "toggle" }, box, name);
-  }));
 }
 
 // writeSamplingNotice says how much of the run's data the page includes, if it omits any.
@@ -317,8 +270,7 @@ function main() {
   bindControls(app);
   bindEvents(app);
   bindKeys(app);
-  app.select(null);
-  app.resize();
+  followLink(app);
   window.report = app;
 }
 

@@ -68,7 +68,7 @@ function shadeFaults(scene, y, height) {
   const { ctx, run, view, colors } = scene;
   ctx.beginPath();
   for (const f of run.faults) {
-    const b = f.shown && bar(view, f.from, f.until);
+    const b = f.tints && bar(view, f.from, f.until);
     if (b) ctx.rect(b.x, y, b.width, height);
   }
   ctx.fillStyle = colors.other;

@@ -3,18 +3,20 @@
 // Maximum number of arrows that a reader can distinguish.
 const MAX_ARROWS = 1500;
 
-// drawMessages draws packets as arrows from sender to receiver, if they are enabled. If the window has none or
-// too many, it shows a notice instead.
+// drawMessages draws packets as arrows from sender to receiver, if they are enabled. A notice says why some or all
+// are missing.
 function drawMessages(scene) {
-  const { view, run, filter } = scene;
-  if (!filter.messages) return;
-  shadeOmittedIntervals(scene);
+  if (!scene.filter.messages) return;
+  const omitted = omittedIntervals(scene);
+  for (const interval of omitted) shadeInterval(scene, interval);
   const messages = visibleMessages(scene);
   if (messages.length > MAX_ARROWS) {
-    return drawNotice(scene, `${messages.length.toLocaleString("en")} messages in this window: zoom in to see them`);
+    const count = (omitted.length > 0 ? "at least " : "") + formatNumber(messages.length);
+    return drawNotice(scene, `${count} messages in this window: zoom in to see them`);
   }
-  if (messages.length === 0) drawNotice(scene, "no messages to show in this window");
   for (const m of messages) drawArrow(scene, m);
+  if (omitted.length > 0) drawNotice(scene, "this page omits the messages of the shaded time; the trace has them");
+  else if (messages.length === 0) drawNotice(scene, "no messages to show in this window");
 }
 
 // visibleMessages returns the messages in the window that are between visible nodes and pass the filter.
@@ -57,7 +59,7 @@ function drawArrow(scene, m) {
   ctx.setLineDash([]);
   if (m.fate) drawCross(ctx, end);
   else drawArrowhead(ctx, start, end);
-  addHitBox(scene, end.x - 4, end.y - 5, 8, 10, m);
+  addHitLine(scene, start, end, m);
 }
 
 function drawArrowhead(ctx, from, to) {
@@ -80,34 +82,38 @@ function drawCross(ctx, at) {
   ctx.stroke();
 }
 
-// shadeOmittedIntervals shades the intervals whose messages the page omits.
-function shadeOmittedIntervals(scene) {
-  const { ctx, view, run, layout, colors } = scene;
-  if (run.sample.all_messages) return;
+// omittedIntervals returns the intervals in the window whose messages the page omits.
+function omittedIntervals({ run, view }) {
+  const gaps = [];
   let from = 0;
-  const shade = (until) => {
-    const b = until > from && bar(view, from, until);
-    if (!b) return;
-    ctx.fillStyle = colors.soft;
-    ctx.globalAlpha = 0.12;
-    ctx.fillRect(b.x, RULER, b.width, layout.height - RULER);
-    ctx.globalAlpha = 1;
-  };
-  for (const w of run.sample.windows) {
-    shade(w.from);
-    from = w.until;
+  for (const included of run.sample.windows) {
+    gaps.push({ from, until: included.from });
+    from = included.until;
   }
-  shade(run.end);
+  gaps.push({ from, until: run.run.virtual });
+  return gaps.filter((gap) => Math.max(gap.from, view.from) < Math.min(gap.until, view.until));
 }
 
+function shadeInterval(scene, { from, until }) {
+  const { ctx, view, layout, colors } = scene;
+  const b = bar(view, from, until);
+  ctx.fillStyle = colors.soft;
+  ctx.globalAlpha = 0.12;
+  ctx.fillRect(b.x, RULER, b.width, layout.height - RULER);
+  ctx.globalAlpha = 1;
+}
+
+// drawNotice draws a text just above the lanes of the nodes, where the reader looks for arrows.
 function drawNotice(scene, text) {
-  const { ctx, view, colors } = scene;
+  const { ctx, view, layout, colors } = scene;
   const width = ctx.measureText(text).width + 20;
+  const height = 24;
   const x = (view.left + view.width - width) / 2;
+  const y = Math.max((layout.lanes.find((l) => l.node)?.y ?? 0) - height, RULER);
   ctx.fillStyle = colors.ink;
   ctx.beginPath();
-  ctx.roundRect(x, RULER + 8, width, 24, 6);
+  ctx.roundRect(x, y, width, height, 6);
   ctx.fill();
   ctx.fillStyle = colors.card;
-  ctx.fillText(text, x + 10, RULER + 20);
+  ctx.fillText(text, x + 10, y + height / 2);
 }

@@ -4,36 +4,82 @@
 // small display.
 const FIRST_FINDINGS = 3;
 
-// writeSummary fills in the header and the verdicts.
+// writeSummary fills in the header, the verdicts, and the warnings and remarks that qualify them.
 function writeSummary(app) {
   const { run } = app;
+  writeHeader(run);
+  const isPlainPass = (v) => v.ok && v.got === v.expected && !run.findings.some((f) => f.check === v.check);
+  const notable = run.verdicts.filter((v) => !isPlainPass(v)).sort((a, b) => a.ok - b.ok);
+  const nothingElse = notable.length === 0 && run.measures.rows.length === 0;
+  document.getElementById("verdicts").append(
+    ...notable.map((v) => verdictCard(app, v)),
+    remarkList("warnings", run.warnings.map((text) => "warning: " + text)),
+    remarkList("remarks", run.remarks),
+    ...passedVerdicts(app, run.verdicts.filter(isPlainPass), nothingElse));
+}
+
+function writeHeader(run) {
   const r = run.run;
-  const failed = run.verdicts.filter((v) => !v.ok).length;
   document.getElementById("scenario").append(r.scenario + " ", make("small", {}, "seed " + r.seed));
   const pill = document.getElementById("outcome");
-  pill.textContent = run.died ? "the run died" : r.ok ? "all as expected" : failed === 0 ? "nothing was checked" : `${failed} of ${run.verdicts.length} checks failed`;
-  pill.className = "pill " + (r.ok ? "good" : "bad");
+  const hasWarnings = run.warnings.length > 0;
+  pill.textContent = describeOutcome(run) + (hasWarnings ? ", with " + formatCount(run.warnings.length, "warning") : "");
+  if (!r.ok) pill.classList.add("bad");
+  else pill.classList.add(hasWarnings ? "doubtful" : "good");
+  if (r.mutant) pill.after(make("span", { id: "mutant", class: "pill doubtful" }, "with the deliberate bug " + r.mutant));
   document.getElementById("about").textContent = r.about;
-  const faultsOfTour = run.faults.filter((f) => run.tour.length > 0 && f.from > run.tour[0].from).length;
-  const pairs = [
+  const facts = runFacts(run).filter(([, value]) => value !== "");
+  document.getElementById("facts").append(...facts.map(([name, value]) => make("div", {}, make("dt", {}, name), make("dd", {}, value))));
+}
+
+function describeOutcome(run) {
+  const failed = run.verdicts.filter((v) => !v.ok).length;
+  if (run.died) return "the run died";
+  if (failed > 0) return `${failed} of ${run.verdicts.length} checks failed`;
+  return run.verdicts.length === 0 ? "nothing was checked" : "all as expected";
+}
+
+// runFacts returns the names and values of the figures in the header. A value is "" if the run has none.
+function runFacts(run) {
+  const r = run.run;
+  const faults = run.faults.filter((f) => run.tour.length === 0 || f.from <= run.tour[0].from);
+  const faultsEnded = Math.max(0, ...faults.map((f) => f.until));
+  const hasEnded = faults.length > 0 && faultsEnded < r.virtual; // a run may die during a fault
+  return [
+    ["options", r.options ? make("code", {}, r.options) : ""],
     ["virtual time", formatSeconds(r.virtual, 1)],
     ["real time", formatSeconds(r.took, 1)],
     ["speed", r.took > 0 ? `${(r.virtual / r.took).toFixed(0)} × real time` : ""],
-    ["operations done", r.done.toLocaleString("en")],
-    ["failed", (r.refused + r.unknown).toLocaleString("en")],
-    ["of these, outcome unknown", r.unknown.toLocaleString("en")],
-    ["faults", String(run.faults.length - faultsOfTour)],
-    ["faults in the tour", String(faultsOfTour || "")],
-    ["elections won", String(run.terms.filter((r) => r.role === "leader" && r.term > 0).length || "")],
-    ["faults ended at", r.healed > 0 ? formatSeconds(r.healed, 1) : ""],
+    ...operationFacts(run),
+    ["faults", String(faults.length)],
+    ["faults in the tour", String(run.faults.length - faults.length || "")],
+    ["elections won", String(run.terms.filter((t) => t.role === "leader" && t.term > 0).length || "")],
+    ["faults ended at", hasEnded ? formatSeconds(faultsEnded, 1) : ""],
     ["memory", r.memory > 0 ? `${(r.memory / 1048576).toFixed(0)} MiB` : ""],
     ["fingerprint", r.fingerprint ? make("code", { title: r.fingerprint }, r.fingerprint.slice(0, 16) + "…") : ""],
   ];
-  document.getElementById("facts").append(...pairs.filter(([, v]) => v !== "").map(([name, value]) => make("div", {}, make("dt", {}, name), make("dd", {}, value))));
-  const withProblems = run.verdicts.filter((v) => !v.ok || run.findings.some((f) => f.check === v.check));
-  const passed = run.verdicts.filter((v) => !withProblems.includes(v));
-  const nothingElse = withProblems.length === 0 && run.measures.rows.length === 0;
-  document.getElementById("verdicts").append(...withProblems.map((v) => verdictCard(app, v)), ...passedVerdicts(app, passed, nothingElse));
+}
+
+// operationFacts counts operations as the terminal does, and then those that only the timeline has.
+function operationFacts(run) {
+  const { done, refused, unknown } = run.run;
+  const others = run.sample.ops - done - refused - unknown;
+  if (run.sample.ops === 0) return [];
+  return [
+    ["operations succeeded", formatNumber(done)],
+    ["failed", formatNumber(refused + unknown)],
+    ["of these, outcome unknown", formatNumber(unknown)],
+    ["other operations", others > 0 ? formatNumber(others) : ""],
+  ];
+}
+
+// remarkList shows the first line of each text, and its other lines, such as a stack, on request.
+function remarkList(id, texts) {
+  if (texts.length === 0) return "";
+  return make("ul", { id, class: "verdict" }, ...texts.map((text) => {
+    const [first, ...rest] = text.trimEnd().split("\n");
+    return make("li", {}, rest.length === 0 ? first : make("details", {}, make("summary", {}, first), make("pre", {}, rest.join("\n"))));
+  }));
 }
 
 // writeNotes lists what the run left out. Like the measures, the list is collapsed if a check failed.
@@ -60,8 +106,10 @@ function verdictCard(app, v) {
   const failure = v.expected === "holds" && v.got === "violated" ? "failed" : `${v.got}, expected ${v.expected}`;
   const status = v.ok ? asExpected : failure;
   const findings = app.run.findings.filter((f) => f.check === v.check);
-  return make("div", { class: "verdict" + (v.ok ? "" : " bad") + (findings.length > 0 ? " long" : "") },
-    make("div", {}, make("span", { class: "mark" }, v.ok ? "✓" : "✗"), make("span", { class: "name" }, v.check), ` ${status}`, v.text ? make("span", { class: "text" }, " · " + v.text) : ""),
+  // A check that could not decide fails no run, but has not passed either.
+  const [mark, style] = !v.ok ? ["✗", "bad"] : v.got === v.expected ? ["✓", "good"] : ["?", "doubtful"];
+  return make("div", { class: "verdict " + style + (findings.length > 0 ? " long" : "") },
+    make("div", {}, make("span", { class: "mark" }, mark), make("span", { class: "name" }, v.check), ` ${status}`, v.text ? make("span", { class: "text" }, " · " + v.text) : ""),
     make("div", { class: "description" }, v.means),
     findings.length > 0 ? findingList(app, findings) : "");
 }
