@@ -15,6 +15,7 @@ import (
 	"tribune/scenarios/format"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/sim/exercise"
 	"tribune/sim/likelihood"
 )
 
@@ -26,7 +27,8 @@ func Build(r Run, dir string, recording io.Reader) (page.Data, error) {
 		Facts: facts(r), Verdicts: verdicts(result), Ops: ops(r), Role: r.Plan.Role,
 		Settings: scenarioYAML(r.Plan), Plan: explain.Plan(r.Plan), Replay: commands(r, dir), Picture: result.Picture,
 		Likelihood: r.Likelihood, Steps: stepLines(result), Measures: pageMeasures(result.Measures),
-		Notes: slices.Concat(explain.Notes(r.Scenario), explain.Unmeasured(r.Scenario, result.Measures)),
+		Notes:    slices.Concat(explain.Notes(r.Scenario), explain.Unmeasured(r.Scenario, result.Measures)),
+		Warnings: result.Exercised.Texts(exercise.Warning), Remarks: remarks(result),
 	}
 	hasMeasures := len(result.Measures.Values) > 0
 	if timing := explain.RaftTiming(r.Plan.Scenario); timing != "" && hasMeasures {
@@ -62,6 +64,18 @@ func Build(r Run, dir string, recording io.Reader) (page.Data, error) {
 	return page.Build(p, recording)
 }
 
+// remarks returns the gaps that a run was expected to have and, if it failed, its stuck goroutines.
+func remarks(r verdict.Result) []string {
+	var all []string
+	for _, note := range r.Exercised.Texts(exercise.Note) {
+		all = append(all, "note: "+note)
+	}
+	if len(r.Deadlocks) > 0 && !r.OK() {
+		all = append(all, "stuck: "+strings.Join(r.Deadlocks, "\n"))
+	}
+	return all
+}
+
 // stepLines returns the last steps of a stepwise run, as lines for the shell.
 func stepLines(r verdict.Result) string {
 	if r.Stepped == nil {
@@ -83,6 +97,7 @@ func facts(run Run) page.Facts {
 		Virtual:     int64(r.Virtual), Healed: int64(r.Healed), Took: int64(run.Took), Happened: r.Events,
 		Memory: r.PeakMemory,
 		Done:   r.Ops.OK, Refused: r.Ops.Failed, Unknown: r.Ops.Unknown,
+		Mutant: run.Mutant, Options: shellWords(run.Flags),
 	}
 }
 
@@ -127,8 +142,11 @@ func (r Run) explainCommand() string {
 }
 
 // simctl returns the shell command that runs simctl with the arguments.
-func simctl(args ...string) string {
-	words := []string{"simctl"}
+func simctl(args ...string) string { return "simctl " + shellWords(args) }
+
+// shellWords returns arguments as they are typed in a shell.
+func shellWords(args []string) string {
+	var words []string
 	for _, arg := range args {
 		words = append(words, text.ShellQuote(arg))
 	}

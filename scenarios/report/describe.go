@@ -81,7 +81,8 @@ func recoveryFindings(r verdict.Result) []page.Finding {
 			all = append(all, page.Finding{Kind: "tour", Text: p.Text, At: int64(cmp.Or(r.Toured.FailedAt, r.Virtual))})
 			continue
 		}
-		text := fmt.Sprintf("the faults ended at %.3f s, and the cluster did not recover in time (%s)", r.Healed.Seconds(), p.Name)
+		text := fmt.Sprintf("the fault phase ended at %.3f s, and the cluster did not recover in time (%s)",
+			r.Healed.Seconds(), p.Name)
 		switch {
 		case p.Text != "":
 			text += ": " + p.Text

@@ -2,6 +2,7 @@
 // (report.html), plain text, JSON, JUnit XML, and the data for a replay.
 //
 //   - report.go: writing a report; dir.go: its files, and reading them; run.go: the run that it describes.
+//   - amend.go: failures that are known only after the report was written.
 //   - text.go: the text; describe.go: verdicts and operations in words.
 //   - build.go: the data for package page.
 //   - crash.go: the result of a crashed run, from its trace.

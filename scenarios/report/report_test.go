@@ -380,8 +380,8 @@ func TestWriteAndRead(t *testing.T) {
 		"FAILED  linearizable: violated, expected holds", "stale read: client 2 read k=c1-1 at 0.300 s from s2; c1-1 " +
 			"was overwritten by c1-2 of client 1, acknowledged at 0.220 s",
 		"election safety: at 0.333 s s1 and s2 both lead in term 2 (at most one leader per term)",
-		"the faults ended at 1.000 s, and the cluster did not recover in time (leader): no server leads; the last leader was s1, in " +
-			"term 2, seen until 0.350 s",
+		"the fault phase ended at 1.000 s, and the cluster did not recover in time (leader): no server leads; " +
+			"the last leader was s1, in term 2, seen until 0.350 s",
 		"late write: at 1.500 s a write of h1 with token 3, after token 4;", "simctl replay " + dir,
 	} {
 		if !strings.Contains(string(text), want) {

@@ -15,6 +15,9 @@ func Text(run Run, d page.Data) string {
 	r := run.Result
 	var b strings.Builder
 	b.WriteString(d.Plan)
+	if run.Mutant != "" {
+		fmt.Fprintf(&b, "\nThe agents had the deliberate bug %s.\n", run.Mutant)
+	}
 	b.WriteString("\nVerdicts\n")
 	for _, v := range d.Verdicts {
 		mark := "ok"

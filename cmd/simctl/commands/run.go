@@ -113,7 +113,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 		run = (&batch{options: o}).run
 	}
 	summaries, err := o.withCoverage(run)(ctx, o.jobs(all, files, seeds))
-	if err := errors.Join(err, o.write(summaries)); err != nil {
+	if err := errors.Join(err, amendReports(summaries), o.write(summaries)); err != nil {
 		return err
 	}
 	if err := refuseUnworkable(summaries); err != nil {
@@ -225,6 +225,16 @@ func (o runOptions) flags() []string {
 		all = append(all, "-v")
 	}
 	return all
+}
+
+// amendReports makes the reports of runs agree with their final verdicts.
+func amendReports(summaries []report.Summary) error {
+	for _, s := range summaries {
+		if err := report.Amend(s); err != nil {
+			return fmt.Errorf("update the report in %s: %w", s.Report, err)
+		}
+	}
+	return nil
 }
 
 // write writes the files of -junit and -json, if they are requested.

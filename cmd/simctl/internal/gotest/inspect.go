@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"tribune/cmd/simctl/internal/interleaving"
@@ -112,26 +113,32 @@ func (r *Recording) WritePage(w io.Writer) error {
 		return r.explanation.WritePage(w)
 	}
 	o := r.outcome
-	v := page.Verdict{
-		Check: r.test.name, Means: "The test passes.", Expected: "holds", Got: "holds", OK: o.status <= passed,
-	}
-	if !v.OK {
-		v.Got = "violated"
-		v.Findings = []page.Finding{{Kind: "failure", Text: o.message, At: int64(o.result.FailedAt)}}
-	}
 	command := func(flags ...string) string { return r.suite.command(r.pkg, r.test, o.seed, flags...) }
-	data, err := page.Build(page.Run{
+	run := page.Run{
 		Facts: page.Facts{
-			Scenario: r.test.name, About: r.pkg.path, Seed: o.seed, OK: v.OK, Fingerprint: o.result.Fingerprint,
-			Virtual: int64(o.result.Virtual), Healed: int64(o.result.Virtual), Took: int64(r.took),
+			Scenario: r.test.name, About: r.pkg.path, Seed: o.seed, OK: o.status <= passed, Fingerprint: o.result.Fingerprint,
+			Virtual: int64(o.result.Virtual), Took: int64(r.took),
 		},
-		Verdicts: []page.Verdict{v},
-		Role:     func(string) string { return "server" },
+		Remarks: (&verdict{test: r.test, shown: o}).notes(),
+		Role:    func(string) string { return "server" },
 		Replay: []page.Command{
 			{Line: command("-v"), About: "run it again, and print its output"},
 			{Line: command("-debug"), About: "inspect its goroutines, sockets and files at any moment"},
 		},
-	}, bytes.NewReader(r.trace))
+	}
+	v := page.Verdict{Check: r.test.name, Means: "The test passes.", Expected: "holds", Got: "holds", OK: true}
+	switch o.status {
+	case passed:
+		run.Verdicts = []page.Verdict{v}
+	case failed:
+		v.Got, v.OK = "violated", false
+		text := strings.Join(append([]string{o.message}, o.details()...), "\n")
+		v.Findings = []page.Finding{{Kind: "failure", Text: text, At: int64(o.result.FailedAt)}}
+		run.Verdicts = []page.Verdict{v}
+	default: // a test that was skipped or not simulated has neither passed nor failed
+		run.Warnings = []string{r.String()}
+	}
+	data, err := page.Build(run, bytes.NewReader(r.trace))
 	if err != nil {
 		return err
 	}
