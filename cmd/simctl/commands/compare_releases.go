@@ -32,15 +32,14 @@ func (p releasePair) trial(firstSeeds []uint64) compare.Trial {
 	}
 }
 
-// failures says how often this build has failed, if it has. The remarks have the details.
+// failures says which checks this build has failed, if any. The remarks have the details.
 func (p releasePair) failures() []string {
-	failed := p.current.failed()
-	if len(failed) == 0 {
+	current := columnOf("", p.current.runs).Failures()
+	if current == "" {
 		return nil
 	}
-	check, _, _ := strings.Cut(firstFailure(failed[0]), ":")
-	return []string{fmt.Sprintf("%d of %d runs (%s); on %s, %d", len(failed), len(p.current.runs), check,
-		p.earlier.options.from, len(p.earlier.failed()))}
+	earlier := cmp.Or(columnOf("", p.earlier.runs).Failures(), "no check")
+	return []string{fmt.Sprintf("%s; %s fails %s", current, p.earlier.options.from, earlier)}
 }
 
 // compareReleases compares each variant with itself on the revision o.from. acceptedFile may be "".
@@ -56,6 +55,7 @@ func (o runOptions) compareReleases(ctx context.Context, files []string, seeds [
 	if err != nil {
 		return err
 	}
+	remarks = append(remarks, o.mutantNote()...)
 	libraries, err := earlier.ChangedLibraries(o.from)
 	if err != nil {
 		return err

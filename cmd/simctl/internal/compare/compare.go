@@ -3,7 +3,7 @@
 //   - variants.go: the variants that files and settings stand for.
 //   - sample.go: quantiles and their confidence intervals; difference.go: the test of two samples.
 //   - pairs.go: which runs can be compared.
-//   - conclusion.go, table.go: what a comparison says; text.go, page.go, csv.go: its forms of output.
+//   - conclusion.go, failures.go, table.go, remarks.go: what a comparison says; text.go, page.go, csv.go: its forms of output.
 //   - trial.go: one scenario on two releases; releases.go, releases_page.go: what many trials say; accepted.go: the
 //     losses that were chosen on purpose.
 package compare
@@ -20,6 +20,7 @@ type Run struct {
 	Values []measure.Value // none if the run ended without a result
 	// MissedFaults counts by kind the faults that were planned and did not strike.
 	MissedFaults map[string]int
+	Failed       []string // the names of the checks that it has failed
 }
 
 // A Column holds the runs of one variant.

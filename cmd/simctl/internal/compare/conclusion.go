@@ -9,6 +9,7 @@ import (
 // A conclusion says in plain words how one variant differs from the first.
 type conclusion struct {
 	Variant, Base string
+	Failures      []string // a sentence for each of the two that has failed a check
 	Caveats       []string // sentences on faults that did not strike
 	Differences   []string // a sentence for each measure that differs
 	Rest          []string // a sentence for all that do not, and one for all that the runs cannot decide
@@ -25,6 +26,7 @@ func (c Comparison) conclusions() []conclusion {
 
 func (c Comparison) conclude(column int) conclusion {
 	result := conclusion{Variant: c.columns[column].Name, Base: c.columns[0].Name}
+	result.Failures = describeFailures(c.columns[column], c.columns[0])
 	result.Caveats = describeMissedFaults(c.columns[0], c.columns[column])
 	var alike, slight, undecided []string
 	for _, rows := range c.byMeasure() {

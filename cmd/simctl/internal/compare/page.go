@@ -1,7 +1,7 @@
 package compare
 
 import (
-	_ "embed"
+	"embed"
 	"errors"
 	"html/template"
 	"io/fs"
@@ -15,11 +15,11 @@ import (
 	"tribune/scenarios/measure"
 )
 
-//go:embed summary.html
-var summaryTemplate string
+//go:embed *.html
+var templates embed.FS
 
-// Write writes the page, its plots and the CSV files into a directory. The page begins with the conclusions and the
-// remarks, and names the command that made the comparison.
+// Write writes the page, its plots and the CSV files into a directory. The page begins as Text does,
+// and names the command that made the comparison.
 func (c Comparison) Write(dir, command string, remarks []string) error {
 	summary, err := c.summary(remarks)
 	if err != nil {
@@ -63,15 +63,16 @@ func (c Comparison) paperTable(name, title string) paper.Table {
 
 // summary returns the beginning of the page.
 func (c Comparison) summary(remarks []string) (template.HTML, error) {
-	t, err := template.New("summary").Parse(summaryTemplate)
+	t, err := template.ParseFS(templates, "summary.html", "remarks.html")
 	if err != nil {
 		return "", err
 	}
+	failures, others := parseRemarks(remarks)
 	var b strings.Builder
 	err = t.Execute(&b, struct {
-		Conclusions []conclusion
-		Remarks     []string
-	}{c.conclusions(), remarks})
+		Conclusions       []conclusion
+		Failures, Remarks []remark
+	}{c.conclusions(), failures, others})
 	return template.HTML(b.String()), err
 }
 

@@ -1,7 +1,6 @@
 package compare
 
 import (
-	_ "embed"
 	"errors"
 	"fmt"
 	"html/template"
@@ -13,9 +12,6 @@ import (
 
 	"tribune/evaluate/paper"
 )
-
-//go:embed releases.html
-var releasesTemplate string
 
 // Write is like Comparison.Write. The CSV files have all trials, also those that the page leaves out.
 func (r Releases) Write(dir, command string, remarks []string) error {
@@ -55,7 +51,7 @@ func removeSections(dir string) error {
 }
 
 func (r Releases) summary(remarks []string) (template.HTML, error) {
-	t, err := template.New("releases").Parse(releasesTemplate)
+	t, err := template.ParseFS(templates, "releases.html", "remarks.html")
 	if err != nil {
 		return "", err
 	}
@@ -63,8 +59,9 @@ func (r Releases) summary(remarks []string) (template.HTML, error) {
 	err = t.Execute(&b, struct {
 		Headline, Legend string
 		Lists            []list
-		Remarks          []string
-	}{r.headline(), releasesLegend(), r.lists(), remarks})
+		Remarks          []remark
+		OK               bool
+	}{r.headline(), releasesLegend(), r.lists(), slices.Concat(parseRemarks(remarks)), r.OK() && !r.Interrupted})
 	return template.HTML(b.String()), err
 }
 

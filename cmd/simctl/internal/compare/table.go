@@ -12,9 +12,10 @@ type line struct {
 	differs bool     // some variant differs from the first
 }
 
-// lines returns the body of the table: the medians, each with the verdict of its variant against the first.
+// lines returns the body of the table: the failed runs, and the medians, each with the verdict of its variant against
+// the first.
 func (c Comparison) lines() []line {
-	var all []line
+	all := c.failureLines()
 	for _, r := range c.rows {
 		medians := line{cells: []string{r.label()}}
 		counts := line{cells: []string{"    runs with a value"}}

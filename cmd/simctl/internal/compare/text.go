@@ -27,10 +27,14 @@ func Distributions(c Column) string {
 	return align(cells)
 }
 
-// Text returns the conclusions, the remarks and the table, in lines of at most width characters. Only a longer word,
-// such as a path, or a command exceeds that.
+// Text returns the failures, the conclusions, the other remarks and the table, in lines of at most width characters.
+// Only a longer word, such as a path, or a command exceeds that.
 func (c Comparison) Text(remarks []string, width int) string {
 	var b strings.Builder
+	failures, others := parseRemarks(remarks)
+	if len(failures) > 0 {
+		b.WriteString(layOut(failures, width) + "\n")
+	}
 	for _, conclusion := range c.conclusions() {
 		with, instead := "With "+conclusion.Variant, "instead of "+conclusion.Base+":"
 		if heading := with + " " + instead; widthOf(heading) <= width {
@@ -38,33 +42,16 @@ func (c Comparison) Text(remarks []string, width int) string {
 		} else {
 			b.WriteString(wrap("", "", with, width) + wrap("", "", instead, width))
 		}
-		for _, sentence := range slices.Concat(conclusion.Caveats, conclusion.Differences, conclusion.Rest) {
+		for _, sentence := range slices.Concat(conclusion.Failures, conclusion.Caveats, conclusion.Differences, conclusion.Rest) {
 			b.WriteString(wrap("  ", "    ", sentence, width))
 		}
 		b.WriteString("\n")
 	}
-	if len(remarks) > 0 {
-		b.WriteString(Remarks(remarks, width) + "\n")
+	if len(others) > 0 {
+		b.WriteString(layOut(others, width) + "\n")
 	}
 	b.WriteString(c.table(width) + "\n")
 	b.WriteString(wrap("", "", c.legend(), width))
-	return b.String()
-}
-
-// Remarks lays out notes and warnings like the rows of simctl run. The first word of each, such as NOTE, is its label.
-// A second line holds a command, and is not wrapped.
-func Remarks(remarks []string, width int) string {
-	var b strings.Builder
-	for _, remark := range remarks {
-		word, rest, _ := strings.Cut(remark, " ")
-		text, command, hasCommand := strings.Cut(rest, "\n")
-		label := fmt.Sprintf("  %-12s ", word)
-		indent := strings.Repeat(" ", len(label))
-		b.WriteString(wrap(label, indent, text, width))
-		if hasCommand {
-			b.WriteString(indent + command + "\n")
-		}
-	}
 	return b.String()
 }
 
