@@ -42,17 +42,23 @@ func reportFromTest(t *testing.T, test string) (file string) {
 	return file
 }
 
-// runScenario runs a scenario and returns the path of its report.html. It ignores simctl's exit status,
-// which is 1 if a check fails.
-func runScenario(t *testing.T, scenario string, args ...string) string {
+// simctl runs simctl in Tribune's module, and returns its output. It ignores the exit status, which is 1 if a check fails.
+func simctl(t *testing.T, args ...string) string {
 	t.Helper()
-	dir := t.TempDir()
-	all := append([]string{"run", "tribune/cmd/simctl", "run", "-seed", "1", "-report", dir}, args...)
-	out, err := goCommand(append(all, "scenarios/"+scenario+".yaml")...)
+	out, err := goCommand(append([]string{"run", "tribune/cmd/simctl"}, args...)...)
 	var exitErr *exec.ExitError
 	if err != nil && !errors.As(err, &exitErr) {
 		t.Fatal(err)
 	}
+	return string(out)
+}
+
+// runScenario runs a scenario and returns the path of its report.html.
+func runScenario(t *testing.T, scenario string, args ...string) string {
+	t.Helper()
+	dir := t.TempDir()
+	all := append([]string{"run", "-seed", "1", "-report", dir}, args...)
+	out := simctl(t, append(all, "scenarios/"+scenario+".yaml")...)
 	file := filepath.Join(dir, scenario+"-1", "report.html")
 	if info, err := os.Stat(file); err != nil || info.Size() > 10<<20 {
 		t.Fatalf("simctl run %s: Stat(%s) = %v, want a report of at most 10 MiB; output:\n%s", scenario, file, err, out)
@@ -65,6 +71,12 @@ func TestReportOfAFailedRun(t *testing.T) {
 	file := runScenario(t, "canary")
 	t.Run("findings", func(t *testing.T) { checkFindings(open(t, file)) })
 	t.Run("zoom, filter, messages", func(t *testing.T) { checkTimeline(open(t, file)) })
+	t.Run("links", func(t *testing.T) { checkLinks(t, file) })
+	t.Run("filters", func(t *testing.T) { checkFilters(open(t, file)) })
+	t.Run("search in logs", func(t *testing.T) { checkSearchInLogs(open(t, file)) })
+	t.Run("cut lists", func(t *testing.T) { checkCutLists(open(t, file)) })
+	t.Run("arrows", func(t *testing.T) { checkMessages(open(t, file)) })
+	t.Run("scrolling", func(t *testing.T) { checkScrolling(open(t, file)) })
 }
 
 // checkFindings checks the verdicts and the navigation from a finding to its operation.
@@ -289,6 +301,7 @@ func TestPageOfAHarnessRun(t *testing.T) {
 	if got := b.text("#outcome"); got != "1 of 1 checks failed" {
 		t.Fatalf("outcome = %q, want 1 of 1 checks failed", got)
 	}
+	b.wantText("#verdicts", "exercised: ")
 	b.do(chromedp.Click(chromedp.CSS("[data-finding]")))
 	if got := b.text("#details"); !strings.Contains(got, "was overwritten by") || !strings.Contains(got,
 		"simctl trace "+filepath.Join(dir, "split.trace")+" -from") || !strings.Contains(got, "-harness.debug 'goto ") ||
