@@ -13,8 +13,8 @@ import (
 
 // The checks in this file are parts of TestReportOfAFailedRun, and expect the report of the scenario canary.
 
-// run runs JavaScript statements in the page.
-func (b *tab) run(statements string) {
+// execute runs JavaScript statements in the page.
+func (b *tab) execute(statements string) {
 	b.t.Helper()
 	evaluate[bool](b, "{ "+statements+"; return true }")
 }
@@ -22,7 +22,7 @@ func (b *tab) run(statements string) {
 // choose selects an option of a select element.
 func (b *tab) choose(selector, value string) {
 	b.t.Helper()
-	b.run(fmt.Sprintf(`const s = document.querySelector(%q); s.value = %q; s.dispatchEvent(new Event("change"))`, selector, value))
+	b.execute(fmt.Sprintf(`const s = document.querySelector(%q); s.value = %q; s.dispatchEvent(new Event("change"))`, selector, value))
 }
 
 // wantText checks that an element contains a text now.
@@ -72,7 +72,7 @@ func checkLinks(t *testing.T, file string) {
 	b.do(chromedp.KeyEvent("nnm"))
 	b.choose("#filter-node", "s1")
 	b.choose("#filter-key", "k0")
-	b.run(`for (const name of ["unknown", "logs"]) document.querySelector("[data-show=" + name + "]").click()`)
+	b.execute(`for (const name of ["unknown", "logs"]) document.querySelector("[data-show=" + name + "]").click()`)
 	b.press("#search", "k0 = c")
 	want := b.timelineState()
 	eventually(t, func() error {
@@ -89,7 +89,7 @@ func checkLinks(t *testing.T, file string) {
 		}
 	}
 
-	b.run(`addEventListener("unload", () => {})`) // keeps the page out of the back/forward cache
+	b.execute(`addEventListener("unload", () => {})`) // keeps the page out of the back/forward cache
 	b.do(chromedp.Navigate("about:blank"))
 	b.must(chromedp.Run(b.ctx, chromedp.Evaluate[bool]("setTimeout(() => history.back()), true")))
 	check("Back", b, want)
@@ -102,7 +102,7 @@ func checkLinks(t *testing.T, file string) {
 	if !colleague.isOnScreen("#details h2") {
 		t.Errorf("after opening %s the details are off the screen, want them on it", link)
 	}
-	colleague.run(`location.hash = "from=soon&to=1e999&node=s99&key=%&messages=some&select=op-999999&hide=nothing"`)
+	colleague.execute(`location.hash = "from=soon&to=1e999&node=s99&key=%&messages=some&select=op-999999&hide=nothing"`)
 	check("a link with what the run lacks", colleague, initial)
 }
 
@@ -122,7 +122,7 @@ func checkFilters(b *tab) {
 		}
 	}
 	b.choose("#filter-node", "c1")
-	b.run("report.view.set(5e9, 10e9)")
+	b.execute("report.view.set(5e9, 10e9)")
 	if texts := b.drawnTexts(); !slices.Contains(texts, "side 2") {
 		t.Errorf("with the filter c1 the timeline has the labels %q, want the sides of the servers", texts)
 	}
@@ -135,7 +135,7 @@ func checkSearchInLogs(b *tab) {
 	b.press("#search", word)
 	b.wantText("#matches", fmt.Sprintf(", %d log lines", lines))
 	b.wantText("#details", word+" acquired")
-	b.run("report.select(report.run.nodes[report.run.terms[0].node])")
+	b.execute("report.select(report.run.nodes[report.run.terms[0].node])")
 	listed := evaluate[[]string](b, `[...document.querySelectorAll("#details time")].map((time) => time.parentNode.innerText)`)
 	if len(listed) == 0 || slices.ContainsFunc(listed, func(line string) bool { return !strings.Contains(line, word) }) {
 		b.t.Errorf("the first leader lists the lines %.60q, want some, and %q in each", listed, word)
@@ -152,9 +152,9 @@ func checkCutLists(b *tab) {
 		"writes to a key": `const op = run.ops.find((o) => o.kind === "put"); run.ops.push(...many({ ...op })); report.select(op)`,
 		"log lines":       "const node = run.nodes[0]; node.events = many(node.events[0]); report.select(node)",
 	} {
-		b.run(fmt.Sprintf("const { run } = report, many = (item) => Array(%d).fill(item); %s", entries, selection))
+		b.execute(fmt.Sprintf("const { run } = report, many = (item) => Array(%d).fill(item); %s", entries, selection))
 		b.wantText("#details", " more")
-		b.run(`document.querySelector("#details .more")?.click()`)
+		b.execute(`document.querySelector("#details .more")?.click()`)
 		if got := evaluate[int](b, `document.querySelectorAll("#details button").length`); got < entries {
 			b.t.Errorf("the expanded list of %s has %d buttons, want at least %d", name, got, entries)
 		}
@@ -165,7 +165,7 @@ func checkCutLists(b *tab) {
 func checkMessages(b *tab) {
 	t := b.t
 	b.choose("#messages", "all")
-	b.run(`const { windows } = report.run.sample, i = windows.findIndex((w, i) => windows[i + 1]?.from > w.until + 2e8);
+	b.execute(`const { windows } = report.run.sample, i = windows.findIndex((w, i) => windows[i + 1]?.from > w.until + 2e8);
 		report.view.set(windows[i].until + 1e8, windows[i].until + 2e8)`)
 	if texts := strings.Join(b.drawnTexts(), "; "); !strings.Contains(texts, "omits the messages") || strings.Contains(texts, "no messages") {
 		t.Errorf("where messages are omitted the timeline draws %q, want a notice that says so", texts)
@@ -185,7 +185,7 @@ func checkMessages(b *tab) {
 		return { tip, middle: { x: (start.x + tip.x) / 2, y: (start.y + tip.y) / 2 } };
 	}`)
 	for name, p := range points {
-		b.run("report.select(null); report.draw()")
+		b.execute("report.select(null); report.draw()")
 		b.do(chromedp.MouseClickXY(p.X, p.Y))
 		if got := evaluate[string](b, `report.selected?.type ?? "nothing"`); got != "message" {
 			t.Errorf("a click on the %s of an arrow selects %s, want the message", name, got)
@@ -198,7 +198,7 @@ func checkScrolling(b *tab) {
 	t := b.t
 	for _, width := range []int64{1280, 800} {
 		b.do(chromedp.EmulateViewport(width, 800))
-		b.run(`document.querySelectorAll("#more details:has(table)").forEach((d) => { d.open = true })`)
+		b.execute(`document.querySelectorAll("#more details:has(table)").forEach((d) => { d.open = true })`)
 		links := map[string]string{
 			"the next finding": "#next",
 			"the last fault":   "#more details:has(table) tr:last-child button",

@@ -126,7 +126,7 @@ func (r *Recording) WritePage(w io.Writer) error {
 			{Line: command("-debug"), About: "inspect its goroutines, sockets and files at any moment"},
 		},
 	}
-	v := page.Verdict{Check: r.test.name, Means: "The test passes.", Expected: "holds", Got: "holds", OK: true}
+	v := page.Verdict{Check: r.test.name, Means: "The test must pass.", Expected: "holds", Got: "holds", OK: true}
 	switch o.status {
 	case passed:
 		run.Verdicts = []page.Verdict{v}
