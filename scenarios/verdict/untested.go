@@ -31,19 +31,3 @@ func (r Result) Untested(file spec.Scenario) []untested.Gap {
 	}
 	return slices.DeleteFunc(exercise.Warnings(r.Exercised.Gaps), func(g untested.Gap) bool { return g.Accept == "" })
 }
-
-// FailUntested fails the check exercised for gaps that all runs of a command have. reason becomes the text of its verdict.
-func (r *Result) FailUntested(gaps []untested.Gap, reason string) {
-	for i, g := range r.Exercised.Gaps {
-		if slices.ContainsFunc(gaps, func(shared untested.Gap) bool { return shared.Subject == g.Subject }) {
-			r.Exercised.Gaps[i].Severity = exercise.Failure
-		}
-	}
-	for i := range r.Verdicts {
-		if v := &r.Verdicts[i]; v.Check == Exercised {
-			v.OK = false
-			v.Got = spec.Violated
-			v.Text = reason
-		}
-	}
-}

@@ -53,8 +53,7 @@ func (o runOptions) printUntested(name, size string, gaps []untested.Gap) {
 }
 
 // failUntested fails the runs of each file for the gaps that they share, and prints those. It returns the number of such runs.
-// reported has the runs that have passed with gaps, by the directories of their reports; those reports are corrected.
-func (o runOptions) failUntested(all []report.Summary, reported map[string]report.Run) (failed int) {
+func (o runOptions) failUntested(all []report.Summary) (failed int) {
 	for _, runs := range byFile(all) {
 		gaps, seeds := sharedGaps(runs)
 		if len(gaps) == 0 {
@@ -64,31 +63,11 @@ func (o runOptions) failUntested(all []report.Summary, reported map[string]repor
 		o.printUntested(runs[0].Scenario, text.Count(seeds, "seed"), gaps)
 		reason := untestedReason(gaps, seeds)
 		for i := range runs {
-			summary := &runs[i]
-			summary.FailUntested(gaps, reason)
-			run, hasReport := reported[summary.Report]
-			if !hasReport {
-				continue
-			}
-			run.Result.FailUntested(gaps, reason)
-			if err := o.rewriteReport(summary.Report, run); err != nil {
-				summary.Unreported = err.Error()
-				o.printf("  FAILED the report could not be written: %v\n", err)
-			}
+			runs[i].FailUntested(gaps, reason)
 		}
 		failed += len(runs)
 	}
 	return failed
-}
-
-// rewriteReport replaces the report in dir by one of run, with the same trace.
-func (o runOptions) rewriteReport(dir string, run report.Run) error {
-	trace, err := openTrace(dir) // it stays readable when the old report is removed
-	if err != nil {
-		return err
-	}
-	defer func() { _ = trace.Close() }() // only read
-	return writeReport(dir, o.binary, run, trace)
 }
 
 // failUntestedVariants fails the runs of the variants for the gaps that they all share. A gap of only some variants is a
