@@ -223,3 +223,30 @@ func TestPatientRequestsOutwaitASilence(t *testing.T) {
 		w.outstanding.Wait()
 	})
 }
+
+func TestUnanswered(t *testing.T) {
+	rules := map[string]func(string, simnet.Match) simnet.Rule{"dropped": simnet.Block, "refused": simnet.Reject}
+	for name, rule := range rules {
+		t.Run(name, func(t *testing.T) {
+			inForwarder(t, func(w *forwarder) {
+				expect := func(when string, least, most time.Duration) {
+					if got := w.client.Unanswered(addrPort(1).String()); got < least || got > most {
+						w.t.Errorf("Unanswered() = %v %s, want %v to %v", got, when, least, most)
+					}
+				}
+				time.Sleep(time.Minute)
+				expect("on an idle connection", 0, 0)
+
+				reopen := w.lab.Net().Add(rule("firewall", simnet.Between([]string{"a"}, []string{"b"})))
+				for start := time.Now(); time.Since(start) < 6*time.Second; time.Sleep(100 * ms) {
+					_ = w.forward(rpc.Repeatable, EchoRequest{}) // fails
+				}
+				expect("after 6s of requests behind a firewall", 5*time.Second, 7*time.Second)
+
+				reopen()
+				time.Sleep(10 * time.Second)
+				expect("after the repair", 0, 0)
+			})
+		})
+	}
+}
