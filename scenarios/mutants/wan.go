@@ -48,6 +48,18 @@ func wanMutants() []Mutant {
 				New: "		l.selectServer()\n" +
 					"		if l.current().err != nil {\n			next, l.wake = time.After(30*time.Second), nil\n		}\n",
 			}),
+		mutant("no-detour", "wan-lost-route.yaml",
+			"a server without a route to a datacenter does not ask the others for theirs", overlay.Patch{
+				File: "tribune/impl/server/detour.go",
+				Old:  "if len(lost) == 0 && !hasWatches {",
+				New:  "if len(lost) == 0 || !hasWatches {",
+			}),
+		mutant("stranded-follower-kept", "wan-stranded-follower.yaml",
+			"a follower that hears its leader but cannot reach it tells other datacenters that it has one", overlay.Patch{
+				File: "tribune/impl/server/wan.go",
+				Old:  "	return s.client.Unanswered(leader) <= minLeaderSilence\n",
+				New:  "	return true\n",
+			}),
 		mutant("failover-by-name", "wan-failover.yaml",
 			"datacenters are ordered by name instead of distance", overlay.Patch{
 				File: "tribune/impl/internal/wan/wan.go",

@@ -34,6 +34,13 @@ func firewallCases() map[string]testCase {
 				if got := s.nodesThatLogAfter(f.At.Duration); !slices.Equal(got, test.broken) {
 					s.errorf("%v have connected again, want %v", got, test.broken)
 				}
+				var ends []string
+				if f.With != "" {
+					ends = []string{f.Target, f.With}
+				}
+				if got := s.nemesis.Log()[0].Ends; !slices.Equal(got, ends) {
+					s.errorf("FaultRecord.Ends = %v, want %v", got, ends)
+				}
 			}}
 		}
 	}

@@ -67,7 +67,7 @@ func All() []Focus {
 		{"rollout", "encryption is turned on by restarts, with power failures", rollout},
 		{"acl-outage", "cached tokens on client agents while the servers are down", aclOutage},
 		{"leaves", "client agents that leave and return under packet loss, and may find the servers through a program", leaves},
-		{"wan-links", "writes to another datacenter over a bad link", wanLinks},
+		{"wan-links", "writes to another datacenter over a bad link, or around a blocked server", wanLinks},
 		{"restore-audits", "the audits of restores and tombstones", restoreAudits},
 		{"autopilot", "servers that leave, or fail one by one", autopilot},
 		{"bit-rot", "corrupted files of servers", bitRot},

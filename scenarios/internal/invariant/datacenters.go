@@ -4,7 +4,8 @@ import "tribune/linearizability/property"
 
 func datacenters() []property.Invariant {
 	return []property.Invariant{
-		RemoteWriteAtMostOnce, LocalOperationsUndisturbed, DeadLinkFailsFast, HealedLinkWorks, NearestFailover,
+		RemoteWriteAtMostOnce, LocalOperationsUndisturbed, DeadLinkFailsFast, HealedLinkWorks, BlockedServerBypassed,
+		NearestFailover,
 	}
 }
 
@@ -25,6 +26,11 @@ var (
 	HealedLinkWorks = property.Invariant{
 		Name:        "healed link works",
 		Requirement: "a request between healthy datacenters succeeds if their link has had no fault for 10 s",
+	}
+	BlockedServerBypassed = property.Invariant{
+		Name: "blocked server bypassed",
+		Requirement: "a request between otherwise healthy datacenters succeeds 22 s after one of three or more servers lost its route, or a firewall " +
+			"came between two at the destination",
 	}
 	NearestFailover = property.Invariant{
 		Name: "nearest failover",
