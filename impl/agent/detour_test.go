@@ -9,8 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"tribune/impl/api"
 	"tribune/impl/config"
 	"tribune/impl/internal/wan"
+	"tribune/impl/rpc"
 	"tribune/sim/simnet"
 )
 
@@ -76,21 +78,38 @@ func TestServerWithoutARouteTakesADetour(t *testing.T) {
 	})
 }
 
-// Each server still lists the other as its detour when the last route fails.
 func TestDetourHasOneHop(t *testing.T) {
+	withThreeServers(t, otherDatacenter, func(servers []wanAgent, remote wanAgent) {
+		cut := servers[0]
+		defer cut.closeRoute(simnet.Reject, remote)()
+		time.Sleep(detourDelay)
+		cut.expect("PUT", "/v1/kv/k?dc=dc2", "", http.StatusOK, "true")
+
+		servers[1].labMachine.Enter()
+		client := rpc.NewClient()
+		defer client.Close()
+		request := api.KVRequest{Key: "k", QueryOptions: api.QueryOptions{Datacenter: "dc2"}}
+		_, err := rpc.Call[api.KVResponse](cut.Context(), client, cut.addr.String()+":8300", "Detoured.KV.Get", request)
+		if err == nil || !strings.Contains(err.Error(), wan.TextUnreachable) {
+			cut.Errorf("Detoured.KV.Get at a server without a route = %v, want %q", err, wan.TextUnreachable)
+		}
+	})
+}
+
+func TestRequestsFailQuicklyWhenTheirDetourLosesItsRoute(t *testing.T) {
 	withThreeServers(t, otherDatacenter, func(servers []wanAgent, remote wanAgent) {
 		defer servers[0].closeRoute(simnet.Reject, remote)()
 		defer servers[1].closeRoute(simnet.Reject, remote)()
 		time.Sleep(detourDelay)
 		defer servers[2].closeRoute(simnet.Reject, remote)()
 		time.Sleep(time.Second)
-		for range 150 {
+		for range 50 {
 			for _, s := range servers {
 				s.within(time.Second, "a write to dc2", func() {
 					s.expect("PUT", "/v1/kv/k?dc=dc2", "", http.StatusInternalServerError, wan.TextUnreachable)
 				})
 			}
-			time.Sleep(100 * time.Millisecond)
+			time.Sleep(300 * time.Millisecond)
 		}
 	})
 }
@@ -121,7 +140,7 @@ func TestNoDetourToADatacenterWithoutALeader(t *testing.T) {
 			defer s.stop()
 			servers = append(servers, s)
 		}
-		remote := w.startWANAgent(3, otherDatacenter, awaitsThreeServers)
+		remote := w.startWANAgent(3, otherDatacenter, func(c *config.Config) { c.BootstrapExpect = 3 }) // the others never start
 		defer remote.stop()
 		time.Sleep(15 * time.Second)
 		defer servers[0].closeRoute(simnet.Reject, remote)()
@@ -130,8 +149,6 @@ func TestNoDetourToADatacenterWithoutALeader(t *testing.T) {
 		servers[0].expectQuickFailure()
 	})
 }
-
-func awaitsThreeServers(c *config.Config) { c.BootstrapExpect = 3 }
 
 func TestWatchLeavesASilentDetour(t *testing.T) {
 	for _, isRepaired := range []bool{false, true} {
@@ -172,7 +189,7 @@ func TestWriteOnADetourIsNotSentAgain(t *testing.T) {
 		remote.labMachine.Enter()
 		_, sessions, err := remote.request(remote.agent, "GET", "/v1/session/list", "")
 		if err != nil || strings.Count(sessions, `"once"`) != 1 {
-			t.Errorf("GET /v1/session/list = %s, %v; want one session", sessions, err)
+			remote.Errorf("GET /v1/session/list = %s, %v; want one session", sessions, err)
 		}
 	})
 }
@@ -220,7 +237,7 @@ func TestLinkStaysWithAFollowerWhoseLeaderStalls(t *testing.T) {
 		time.AfterFunc(8*time.Second, resume)
 		remote.expect("PUT", "/v1/kv/k?dc=dc1", "", http.StatusOK, "true")
 		if used, _ := serverInUse(remote, "?dc=dc1", servers); used.addr != follower.addr {
-			t.Errorf("after a stall of the leader, requests go to %v, want %v as before", used.addr, follower.addr)
+			w.Errorf("after a stall of the leader, requests go to %v, want %v as before", used.addr, follower.addr)
 		}
 	})
 }
