@@ -32,7 +32,8 @@
 // # Why an early election is safe
 //
 // The evidence that a leader is gone may be false: a firewall can refuse connections to a leader that runs. Writes and
-// consistent reads depend on no timing at all. All other reads, and the age that a leader reports, depend on one rule:
+// confirmed reads depend on no timing at all. The reads that package server leaves to the lease (blocking queries, and default
+// reads with performance.lease_reads), and the age that a leader reports, depend on one rule:
 //
 //	A server votes no sooner than vacancyAge after the arrival of a leader's last message.
 //
