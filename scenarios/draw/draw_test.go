@@ -205,13 +205,18 @@ explore: {contenders: [0, 0], bank_clients: [0, 0], reads: [stale]}
 	}
 }
 
-func TestGeneratedDefaultReadsNeedNotBeLinearizable(t *testing.T) {
+func TestOnlyReadsUnderALeaseNeedNotBeLinearizable(t *testing.T) {
+	const lease = "agent: {lease_reads: true}\n"
 	for _, c := range []struct{ text, want string }{
-		{"explore: {reads: [default]}", "either"},
-		{"explore: {reads: [consistent]}", "holds"},
-		{"explore: {reads: [stale]}", "holds"},
-		{"workload: {reads: default}", "either"},
-		{"storm: true\nexplore: {reads: [default]}", "either"},
+		{"explore: {reads: [default]}", "holds"},
+		{"workload: {reads: default}", "holds"},
+		{lease + "explore: {reads: [default]}", "either"},
+		{lease + "explore: {reads: [consistent]}", "holds"},
+		{lease + "explore: {reads: [stale]}", "holds"},
+		{lease + "workload: {reads: default}", "either"},
+		{lease + "storm: true\nexplore: {reads: [default]}", "either"},
+		{"config: {servers: {performance: {lease_reads: true}}}\nworkload: {reads: default}", "either"},
+		{"upgrade: {from: v1}\nworkload: {reads: default}", "either"},
 		{"workload: {reads: default}\nchecks: {linearizable: violated}", "violated"},
 	} {
 		s, err := format.Parse("x.yaml", []byte(c.text+"\n"))

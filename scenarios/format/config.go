@@ -24,6 +24,7 @@ func (c *checker) readConfig() {
 	}
 	site.All = ""
 	site.RaftMultiplier = servers.Raft.Multiplier
+	site.LeaseReads = servers.Raft.LeaseReads
 	site.ACLs = servers.ACL.Enabled
 	site.TLS = servers.TLS != config.TLS{} || agents.TLS != config.TLS{}
 	site.AutoEncrypt = agents.AutoEncrypt.TLS

@@ -30,6 +30,7 @@
 //   - encryption.go: gossip keys, TLS and reloads.
 //   - certificates.go: the built-in CA, and the renewal of certificates.
 //   - acl.go: access control.
+//   - trust.go: leases and copies of tokens that are trusted for too long.
 //   - login.go: auth methods and logins.
 //   - api.go: corner cases of the API.
 //   - audits.go: bugs that audits catch; steps.go: those that stepwise runs catch.
@@ -186,6 +187,6 @@ func definitions() []Mutant {
 	}, wanMutants(), registrationMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants(), removalMutants(),
 		lifeMutants(), operatorMutants(), availabilityMutants(), degradedMutants(),
 		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants(),
-		outageMutants(), modelMutants(),
+		outageMutants(), modelMutants(), trustMutants(),
 		excusedMutants(), ruleMutants(), neighborMutants(), tourMutants())
 }

@@ -73,9 +73,9 @@ func checkExpectations(t *rapid.T, c, from spec.Scenario) {
 		t.Fatalf("lag = %v, want the default for raft_multiplier %d", c.Checks.Lag, c.Agent.RaftMultiplier)
 	}
 	switch got, want := c.Checks.Linearizable, from.Checks.Linearizable; {
-	case want == "holds" && c.Workload.Reads == "default":
+	case want == "holds" && c.Workload.Reads == "default" && !c.ConfirmsDefaultReads():
 		if got != "either" {
-			t.Fatalf("with default reads, checks.linearizable = %s, want either", got)
+			t.Fatalf("with reads under a lease, checks.linearizable = %s, want either", got)
 		}
 	case got != want:
 		t.Fatalf("with %s reads, checks.linearizable = %s, want %s", c.Workload.Reads, got, want)

@@ -73,3 +73,17 @@ func TestLossLeavesFewUnknownWrites(t *testing.T) {
 		t.Errorf("linearizable is %s, want %s", got, spec.Holds)
 	}
 }
+
+func TestOnlyConfirmedReadsCountAfterALoss(t *testing.T) {
+	for _, leaseReads := range []bool{false, true} {
+		s := spec.Defaults()
+		s.Agent.LeaseReads = leaseReads
+		r := Result{Losses: []outage.Span{{From: second, To: 2 * second}}, History: []linearizability.Op{
+			{Key: "x", Kind: linearizability.Get, Mode: "default", Outcome: linearizability.OK, Call: 3 * second, Return: 4 * second},
+		}}
+		r.CheckScenario(s)
+		if isKept := len(r.keptHistory()) == 1; isKept == leaseReads {
+			t.Errorf("with lease_reads %t, keptHistory() has a default read after a loss: %t, want %t", leaseReads, isKept, !leaseReads)
+		}
+	}
+}

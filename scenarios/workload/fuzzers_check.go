@@ -32,6 +32,7 @@ func (w *fuzzers) Report(r *verdict.Result) {
 	h := apimodel.History{Ops: w.ops, End: w.World.Now(), Clocks: w.clocks(), EmptyForms: true, ACL: apimodel.ACLSettings{
 		DefaultAllow: agent.ACLBootstrap, KeyListPolicy: agent.ACLKeyList, TokenTTL: cluster.TokenTTL,
 	}}
+	h.ConfirmsDefaultReads = w.Plan.Scenario.ConfirmsDefaultReads()
 	h.Disturbed, h.Stalled = w.disturbances()
 	logEnd := h.End + time.Hour // the monitor may see the last commits only now
 	for _, l := range w.Cluster.Losses() {

@@ -61,10 +61,21 @@ func leases(s *storm) {
 	s.clients(spec.Fuzzers, 4)
 	if s.oneIn(4) { // while clocks run true, the lease alone keeps reads linearizable
 		s.Workload.Reads = "default"
+		s.Agent.LeaseReads = true
 		s.play(3*second, pauseLeaderPastItsLease, pauseLeaderPastItsLease, isolateLeader, rejectLeader, rejectLeader)
 		return
 	}
+	s.confirmedReads()
 	s.play(3*second, deposeSlowLeader, deposeSlowLeader, deposePausedLeader)
+}
+
+// confirmedReads chooses reads that must not trust the lease: default ones, or consistent ones although the default ones do.
+func (s *storm) confirmedReads() {
+	if s.oneIn(3) {
+		s.Workload.Reads = "default"
+	} else {
+		s.Agent.LeaseReads = true
+	}
 }
 
 func pauseLeaderPastItsLease(s *storm) { s.inject(s.fault("pause", leader), 3*second) }
@@ -78,6 +89,7 @@ func slowMinorities(s *storm) {
 	s.mostlyReads(88)
 	s.Workload.Timeout.Duration = 400 * ms
 	s.clients(spec.Fuzzers, 3)
+	s.confirmedReads()
 	strandSlowMinorities(s)
 }
 

@@ -12,7 +12,10 @@ func aclRevocation(s *storm) {
 	s.kv(2*s.Topology.Servers, 25, 1)
 	s.mostlyReads(85)
 	s.Workload.Reads = "default"
-	s.Checks.Linearizable = spec.Either
+	if s.oneIn(2) {
+		s.Agent.LeaseReads = true
+		s.Checks.Linearizable = spec.Either
+	}
 	s.Checks.Behind.Duration = 2 * second
 	s.Disk.Sync.Duration = s.between(2*ms, 8*ms) // so that a write can follow a change of its token in one batch
 	s.smallLog(100)

@@ -5,8 +5,8 @@
 // been in effect at the response's index. The clients of package tenants also require that a response reflects every
 // change that was acknowledged at least this long before the request (lag is the scenario's checks.lag):
 //
-//   - a write, a consistent read, or any "ACL not found": at once.
-//   - a default read: twice lag.
+//   - a write, a consistent or default read, or any "ACL not found": at once.
+//   - a default read under the leader's lease (if it blocks, with lease_reads, or beside an earlier release): twice lag.
 //   - a stale read: twice lag plus X-Consul-LastContact.
 //   - /v1/agent: without faults, token_ttl plus 2 s. During faults there is a bound only under the down policy deny:
 //     twice lag plus token_ttl.

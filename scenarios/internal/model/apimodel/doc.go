@@ -42,8 +42,8 @@
 //     prefix, node or service, that index is exactly the index of the last change or restore. The order of a read with
 //     near may change without it.
 //   - The instances of a prepared query are sorted by their distance from near or Near. Otherwise their order is free.
-//   - During faults, a stale or default read may show any earlier state. Without faults, a stale read and an agent's
-//     cached permissions may be at most token_ttl plus 4 s old.
+//   - During faults, a stale read may show any earlier state. So may a default read if it blocks, or with lease_reads.
+//     Without faults, a stale read and an agent's cached permissions may be at most token_ttl plus 4 s old.
 //   - During faults, any status other than 200, 400, 403, 404, 409 and 413 is an unknown outcome, since Consul's API uses
 //     500 both for invalid requests and for the loss of the leader. Responses that depend on cached permissions are
 //     then left to package aclmodel.

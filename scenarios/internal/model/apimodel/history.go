@@ -186,8 +186,10 @@ type History struct {
 	ACL ACLSettings
 	// EmptyForms says that all agents run the current release, so that empty values must have the forms in empty.go.
 	EmptyForms bool
+	// ConfirmsDefaultReads says that default reads that do not block must be linearizable even while disturbed.
+	ConfirmsDefaultReads bool
 
-	// Disturbed are the periods in which requests may fail or be slow, and default reads may be stale.
+	// Disturbed are the periods in which requests may fail or be slow, and reads under a leader's lease may be stale.
 	Disturbed []Span
 	// Stalled are the disturbed periods in which a leader may also apply entries late, or shut down.
 	Stalled []Span

@@ -60,7 +60,8 @@ func (c *checker) observe(op Op, faultFree bool) *observation {
 	case sessionRenew, write:
 		o.ordered = true
 	default:
-		o.ordered = o.mode == Consistent || o.mode == Default && o.faultFree
+		isConfirmed := c.ConfirmsDefaultReads && o.wait == 0
+		o.ordered = o.mode == Consistent || o.mode == Default && (o.faultFree || isConfirmed)
 	}
 	return o
 }

@@ -249,7 +249,7 @@ func (r *Resolver) known(call time.Duration) int {
 	leaseHolds := base.HasTimingGuarantees(r.Plan.Scenario) && r.FaultLog().LeasesHold()
 	var age time.Duration
 	switch stale := r.settings.AllowStale; {
-	case !stale && r.calmSince(call):
+	case !stale && (r.Plan.Scenario.ConfirmsDefaultReads() || r.calmSince(call)):
 	case !stale && leaseHolds:
 		age = 2 * r.Plan.Scenario.Checks.Lag.Duration
 	case stale && r.calmSince(call) && (len(faults) == 0 || r.calmSince(call-catchUpTime)):

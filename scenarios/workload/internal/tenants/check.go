@@ -111,7 +111,8 @@ type faultLog struct{ base.FaultLog }
 func (l faultLog) cutoff(u tokenUse) time.Duration {
 	const instant = 1 // a request may follow an acknowledgment without virtual time passing
 	s, quiet := l.Scenario, l.quiet(u.call, u.Return)
-	current := u.NotFound || u.mode == modeConsistent // only a confirmed leader declares a token unknown
+	isConfirmed := u.mode == modeConsistent || u.mode == modeDefault && !u.blocks && s.ConfirmsDefaultReads()
+	current := u.NotFound || isConfirmed // only a confirmed leader declares a token unknown
 	switch {
 	case current && !u.inOtherDatacenter(), u.NotFound && quiet:
 		return u.call + instant

@@ -149,6 +149,7 @@ func canaries() map[string]func(*base.Env) {
 	return map[string]func(*base.Env){
 		"permissions match rules":                                        tokenUsed("s1", modeStale, 21*time.Second, allowedKey("b", 0)),
 		"revocation takes effect, consistent read after the deletion":    tokenUsed("s1", modeConsistent, 25*time.Second, allowedKey("a", 0)),
+		"revocation takes effect, default read after the deletion":       tokenUsed("s1", modeDefault, 25*time.Second, allowedKey("a", 0)),
 		"revocation takes effect, permissions older than the stale data": tokenUsed("s1", modeStale, 29*time.Second, allowedKey("a", time.Second)),
 		"revocation takes effect, deletion never replicated":             tokenUsed("dc2-s1", modeConsistent, 2*time.Minute, allowedKey("a", 0)),
 		"revocation takes effect, permissions cached beyond the TTL":     tokenUsed("a1", modeAgent, 2*time.Minute, allowedKey("a", 0)),
