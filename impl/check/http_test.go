@@ -1,6 +1,7 @@
 package check_test
 
 import (
+	"cmp"
 	"crypto/tls"
 	"io"
 	"net/http"
@@ -219,5 +220,55 @@ func TestHTTPHandshakeTimeout(t *testing.T) {
 		w.serveSilently(":443")
 		w.wantResult(w.firstResult(api.CheckDefinition{HTTP: "https://10.0.0.2:443/"}), api.HealthCritical,
 			`Get "https://10.0.0.2:443/": context deadline exceeded`)
+	})
+}
+
+func TestHTTPOutputHidesCredentials(t *testing.T) {
+	inWorld(t, func(w *world) {
+		var requested string
+		w.serve(":80", func(_ http.ResponseWriter, r *http.Request) {
+			user, password, _ := r.BasicAuth()
+			requested = user + password + r.URL.RawQuery
+		})
+		for _, c := range []struct{ url, want string }{ // want is empty if the URL is shown as it is
+			{"http://monitor:s3cret@HOST/health", "http://***@HOST/health"},
+			{"http://s3cret@HOST", "http://***@HOST"},
+			{"http://monitor:s3cret@s3cret@HOST/a@b", "http://***@HOST/a@b"},
+			{"http://HOST/?token=s3cret&full=1&X-Amz-Signature=s3cret", "http://HOST/?token=***&full=1&X-Amz-Signature=***"},
+			{"http://HOST/?api_key=s3cret&apiKey2=s3cret&code=s3cret", "http://HOST/?api_key=***&apiKey2=***&code=***"},
+			{"http://HOST/?user=a;PASSWORD=s3cret#s3cret", "http://HOST/?user=a;PASSWORD=***"},
+			{"http://HOST/?db=postgres://app:s3cret@db/app", "http://HOST/?db=postgres://***@db/app"},
+			{"http://HOST/?passing=true&author=ops&keyspace=users&design=2&errorcode=500", ""},
+			{"http://HOST/@scope?mail=ops@example.test&target=http://db&to=a@b", ""},
+		} {
+			at := func(url, host string) string { return strings.Replace(url, "HOST", host, 1) }
+			want := cmp.Or(c.want, c.url)
+			w.wantResult(w.firstResult(api.CheckDefinition{HTTP: at(c.url, "10.0.0.2")}), api.HealthPassing,
+				"HTTP GET "+at(want, "10.0.0.2")+": 200 OK Output: ")
+			if c.want != "" && !strings.Contains(requested, "s3cret") {
+				t.Errorf("the check of %s has sent %q, want its secret", c.url, requested)
+			}
+			r := w.firstResult(api.CheckDefinition{HTTP: at(c.url, "10.0.0.2:81")})
+			if prefix := `Get "` + at(want, "10.0.0.2:81") + `": dial tcp`; !strings.HasPrefix(r.output, prefix) {
+				t.Errorf("output for %s at a closed port = %q, want the prefix %q", c.url, r.output, prefix)
+			}
+		}
+	})
+}
+
+func TestHTTPOutputOmitsURLWithBrokenPassword(t *testing.T) {
+	inWorld(t, func(w *world) {
+		for _, url := range []string{
+			"http://monitor:s3cret/s3cret@10.0.0.2/", "http://monitor:s3cret#s3cret@10.0.0.2/", "http://monitor:s3cret?@10.0.0.2/",
+			"http://monitor:s3cret%zz@10.0.0.2/", "http://monitor:s3cret s3cret@10.0.0.2/", " http://monitor:s3cret@10.0.0.2/",
+			// These parse, but not as intended.
+			"monitor:s3cret@10.0.0.2/", "http:/monitor:s3cret@10.0.0.2/", "http://monitor:/s3cret@10.0.0.2/",
+			"http://monitor:12#s3cret@10.0.0.2/", "http://monitor:a@s3cret/s3cret@10.0.0.2/",
+		} {
+			r := w.firstResult(api.CheckDefinition{HTTP: url})
+			if r.status != api.HealthCritical || strings.Contains(r.output, "s3cret") || !strings.Contains(r.output, "%XX") {
+				t.Errorf("result for %q = %+v, want critical, with advice and without the password", url, r)
+			}
+		}
 	})
 }
