@@ -30,12 +30,19 @@ func rejectConsulData(dir string, server bool) error {
 		dir, strings.Join(found, ", "))
 }
 
-// takesOverFromConsul reports whether a Consul agent has used the data directory, and no Tribune agent has joined a
-// cluster with it yet.
-func takesOverFromConsul(dir string) bool {
-	const consul, tribune = "serf/local.snapshot", "serf/lan-peers.json"
-	found, _ := existingFiles(dir, consul, tribune) // an unreadable directory fails the start elsewhere
-	return slices.Equal(found, []string{consul})
+// dirHistory says which agents have used a data directory.
+type dirHistory struct {
+	replacesConsul bool // a Consul agent has, and no Tribune agent has joined a cluster with it yet
+	isNew          bool // it has no trace of a Tribune agent, though it may have files that were copied from Consul
+}
+
+func readDirHistory(dir string) dirHistory {
+	const consul, client, server = "serf/local.snapshot", "serf/lan-peers.json", "raft/wal/meta.json"
+	found, _ := existingFiles(dir, consul, client, server) // an unreadable directory fails the start elsewhere
+	return dirHistory{
+		replacesConsul: slices.Contains(found, consul) && !slices.Contains(found, client),
+		isNew:          !slices.Contains(found, client) && !slices.Contains(found, server),
+	}
 }
 
 // existingFiles returns the given files that exist in a directory.

@@ -140,6 +140,7 @@ func (s *fakeCatalog) take() string {
 type fakeProber struct {
 	state  *local.State
 	log    []string
+	noHTTP bool   // HTTP checks are invalid, as scripts are where they are turned off
 	onStop func() // called when a probe stops; nil: no call
 }
 
@@ -151,6 +152,8 @@ type probe struct {
 // Validate accepts only HTTP checks, TTL checks and local aliases, and rejects the URL "invalid".
 func (p *fakeProber) Validate(d api.CheckDefinition, _ bool) error {
 	switch {
+	case d.HTTP != "" && p.noHTTP:
+		return errors.New("HTTP checks are disabled")
 	case d.HTTP == "invalid":
 		return errors.New("invalid URL")
 	case d.HTTP == "" && d.AliasService == "" && d.TTL <= 0:
@@ -192,14 +195,17 @@ func (p *fakeProber) take() string {
 type agent struct {
 	*testing.T
 	*local.State
-	catalog     *fakeCatalog
-	probes      *fakeProber
-	lab         *lab.Lab
-	disk        *simdisk.Disk
-	outputDelay time.Duration
-	takeover    bool
-	reunited    chan struct{}
-	log         bytes.Buffer
+	catalog        *fakeCatalog
+	probes         *fakeProber
+	lab            *lab.Lab
+	disk           *simdisk.Disk
+	outputDelay    time.Duration
+	takeover       bool
+	noHTTP         bool
+	replacesConsul bool
+	newDir         bool
+	reunited       chan struct{}
+	log            bytes.Buffer
 }
 
 const node = "n1"
@@ -234,8 +240,9 @@ func (a *agent) tryStart(d local.Definitions) error {
 		Dir: "/data", Catalog: a.catalog, Members: func() int { return 3 },
 		Token: func() string { return "" }, Logger: slog.New(slog.NewTextHandler(&a.log, nil)),
 		OutputDelay: a.outputDelay, Reunited: a.reunited, Takeover: a.takeover,
+		ReplacesConsul: a.replacesConsul, NewDir: a.newDir,
 	})
-	a.probes = &fakeProber{state: a.State}
+	a.probes = &fakeProber{state: a.State, noHTTP: a.noHTTP}
 	return a.Start(a.probes, d)
 }
 

@@ -53,7 +53,10 @@ func (s *storedService) UnmarshalJSON(b []byte) error {
 //	 "ChkType": {"HTTP": ..., "Interval": 10000000000, ...}, "Token": "", "Source": "remote"}
 //
 // ChkType defines how to run the check. It may lack a name, and is null for a maintenance check.
-type storedCheck struct{ api.CheckDefinition }
+type storedCheck struct {
+	api.CheckDefinition
+	byConsul bool
+}
 
 func (s *storedCheck) id() string { return s.CheckID }
 
@@ -73,6 +76,7 @@ func (s *storedCheck) UnmarshalJSON(b []byte) error {
 	if consul.Check.CheckID == "" {
 		return json.Unmarshal(b, &s.CheckDefinition)
 	}
+	s.byConsul = true
 	s.CheckDefinition = consul.ChkType.CheckDefinition
 	s.CheckID = cmp.Or(s.CheckID, consul.Check.CheckID)
 	s.Name = cmp.Or(s.Name, consul.Check.Name)
