@@ -1,5 +1,5 @@
 // Package system supplements packages os, net and os/exec with durable files, locks, the machine's
-// addresses, and commands that can be stopped together with their descendants.
+// addresses and boot, and commands that can be stopped together with their descendants.
 //
 // Written bytes are durable after a successful Sync of their file. A created, renamed or removed directory entry
 // is durable after a successful [SyncDir], except for a removal on Windows. Before that, any subset of the changes
