@@ -15,12 +15,18 @@ import (
 type resultStore struct {
 	mu   sync.Mutex
 	file string // "": no file
-	seen map[string]Seen
+	seen map[string]savedResult
+}
+
+// savedResult is a result that was handled.
+type savedResult struct {
+	Seen
+	Boot system.Boot `json:",omitzero"` // in which it was handled; releases up to 0.12.0 saved none
 }
 
 // load reads the file. After an error the store is empty.
 func (r *resultStore) load() error {
-	r.seen = map[string]Seen{}
+	r.seen = map[string]savedResult{}
 	if r.file == "" {
 		return nil
 	}
@@ -32,11 +38,11 @@ func (r *resultStore) load() error {
 		return err
 	}
 	if err := json.Unmarshal(b, &r.seen); err != nil {
-		r.seen = map[string]Seen{}
+		r.seen = map[string]savedResult{}
 		return fmt.Errorf("%s is corrupt: %w", r.file, err)
 	}
 	if r.seen == nil { // JSON's null
-		r.seen = map[string]Seen{}
+		r.seen = map[string]savedResult{}
 	}
 	return nil
 }
@@ -44,13 +50,30 @@ func (r *resultStore) load() error {
 func (r *resultStore) last(id string) Seen {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.seen[id]
+	return r.seen[id].Seen
 }
 
-func (r *resultStore) put(id string, s Seen) error {
+func (r *resultStore) put(id string, s Seen, boot system.Boot) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.seen[id] = s
+	r.seen[id] = savedResult{s, boot}
+	return r.save()
+}
+
+// enterBoot drops the hash of a result that was handled in another boot, since what its handler has written or set may be gone.
+// A result whose boot is unknown counts as one of this boot, so that an upgrade runs no handler.
+func (r *resultStore) enterBoot(id string, boot system.Boot) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	last := r.seen[id]
+	if last.Hash == "" || last.Boot == boot {
+		return nil
+	}
+	if last.Boot.Differs(boot) {
+		last.Hash = ""
+	}
+	last.Boot = boot
+	r.seen[id] = last
 	return r.save()
 }
 
