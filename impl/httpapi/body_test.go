@@ -67,6 +67,25 @@ func TestKeysThatConsulAcceptsAreAccepted(t *testing.T) {
 	}
 }
 
+func TestWritesForAPeerAreRefused(t *testing.T) {
+	for _, c := range []struct{ target, body string }{
+		{"PUT /v1/catalog/register", `{"Node": "n", "Address": "a", "PeerName": NAME}`},
+		{"PUT /v1/catalog/register", `{"Node": "n", "Address": "a", "Service": {"Service": "s", "PeerName": NAME}}`},
+		{"PUT /v1/catalog/register", `{"Node": "n", "Address": "a", "Checks": [{"Name": "c", "PeerName": NAME}]}`},
+		{"PUT /v1/catalog/deregister", `{"Node": "n", "peername": NAME}`},
+		{"PUT /v1/txn", `[{"Node": {"Verb": "delete", "Node": {"Node": "n", "PeerName": NAME}}}]`},
+		{"PUT /v1/txn", `[{"Service": {"Verb": "delete", "Node": "n", "Service": {"ID": "s", "PeerName": NAME}}}]`},
+		{"PUT /v1/txn", `[{"Check": {"Verb": "delete", "Check": {"Node": "n", "CheckID": "c", "PeerName": NAME}}}]`},
+	} {
+		for name, want := range map[string]int{`"partner"`: 400, `1`: 400, `""`: 200, `null`: 200, `"local"`: 200} {
+			body := strings.Replace(c.body, "NAME", name, 1)
+			if w := sendJSON(c.target, body); w.Code != want || want == 400 && !strings.Contains(w.Body.String(), "PeerName") {
+				t.Errorf("%s %s = %d %s, want %d; an error must name PeerName", c.target, body, w.Code, w.Body, want)
+			}
+		}
+	}
+}
+
 // TestAllFieldsOfOfficialClient checks that the official client's request types can be decoded
 // when their fields are set to non-zero values.
 func TestAllFieldsOfOfficialClient(t *testing.T) {
@@ -89,8 +108,8 @@ func TestAllFieldsOfOfficialClient(t *testing.T) {
 			t.Fatal(err)
 		}
 		// The combination of all fields may be invalid and refused, but only after all keys were
-		// read. Kind and DockerContainerID are cleared, since "1s" makes no sense for them.
-		text := strings.NewReplacer(`"Kind":"1s"`, `"Kind":""`, `"DockerContainerID":"1s"`,
+		// read. Kind, PeerName and DockerContainerID are cleared, since "1s" makes no sense for them.
+		text := strings.NewReplacer(`"Kind":"1s"`, `"Kind":""`, `"PeerName":"1s"`, `"PeerName":""`, `"DockerContainerID":"1s"`,
 			`"DockerContainerID":""`).Replace(string(body))
 		if w := sendJSON(c.target, text); w.Code == 413 || strings.Contains(w.Body.String(), "decode failed") ||
 			strings.Contains(w.Body.String(), "parse body") {
