@@ -25,6 +25,7 @@ func (c *Config) Expand() error {
 		errs = append(errs, err)
 		*a.target = strings.Join(words, " ")
 	}
+	c.warnOfLoopback() // while retry_join still has its templates
 	for _, list := range []struct {
 		key    string
 		items  *[]string

@@ -53,3 +53,38 @@ func TestErrorsInJoinEntriesShowNoSecrets(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningOfLoopbackAddress(t *testing.T) {
+	for _, c := range []struct{ args, want string }{ // want is the key that the warning names
+		{"-bind 127.0.0.1 -retry-join 10.0.0.1", "bind_addr"},
+		{"-bind [::1] -retry-join 127.0.0.2 -retry-join server.test:8301", "bind_addr"},
+		{"-bind 127.0.0.1 -advertise 10.0.0.2 -join [2001:db8::1]:8301", "bind_addr"},
+		{"-bind 127.0.0.1 -retry-join provider=aws", "bind_addr"},
+		{`-bind {{"127.0.0.1"}} -retry-join 10.0.0.1`, "bind_addr"},
+		{"-bind 127.0.0.1 -serf-lan-bind 10.0.0.2 -server -retry-join 10.0.0.1", "bind_addr"},
+		{"-serf-lan-bind 127.0.0.1 -retry-join 10.0.0.1", "serf_lan"},
+
+		{"-bind 127.0.0.1", ""},
+		{"-retry-join 10.0.0.1", ""},
+		{"-bind 127.0.0.1 -serf-lan-bind 10.0.0.2 -retry-join 10.0.0.1", ""},
+		{"-bind 127.0.0.1 -retry-join 127.0.0.2:8301 -retry-join localhost:9301 -retry-join ::1 -retry-join [::1]", ""},
+		{`-bind 127.0.0.1 -retry-join {{"10.0.0.2"}}`, ""},
+	} {
+		settings, err := load(t, strings.Fields("-data-dir /d "+c.args)...)
+		if err == nil {
+			err = settings.Expand()
+		}
+		if err != nil {
+			t.Fatalf("load %s: %v", c.args, err)
+		}
+		got := ""
+		for _, warning := range settings.Warnings {
+			if strings.Contains(warning, "is a loopback address") {
+				got, _, _ = strings.Cut(warning, ":")
+			}
+		}
+		if got != c.want {
+			t.Errorf("with %s, the warning of a loopback address names %q, want %q; Warnings = %q", c.args, got, c.want, settings.Warnings)
+		}
+	}
+}
