@@ -13,6 +13,7 @@
 //   - sessions.go: sessions and locks.
 //   - agents.go: anti-entropy, and forwarded requests.
 //   - registrations.go: an agent's own services and checks in outages and disk faults.
+//   - defaults.go: leaks and wrong results under the default settings.
 //   - gossip.go: membership and its effects on the catalog, coordinates and events.
 //   - discovery.go: finding the servers through a program.
 //   - outages.go: old events, cached results and joins after a restart or an outage.
@@ -186,6 +187,6 @@ func definitions() []Mutant {
 	}, wanMutants(), registrationMutants(), backupMutants(), aclMutants(), loginMutants(), apiMutants(), auditMutants(), removalMutants(),
 		lifeMutants(), operatorMutants(), availabilityMutants(), degradedMutants(),
 		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants(),
-		outageMutants(), modelMutants(),
+		outageMutants(), modelMutants(), defaultMutants(),
 		excusedMutants(), ruleMutants(), neighborMutants(), tourMutants())
 }

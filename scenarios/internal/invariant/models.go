@@ -63,7 +63,7 @@ var (
 	}
 	WatcherWakes = property.Invariant{
 		Name:        "watcher wakes",
-		Requirement: "after a step, each blocking query and each handler of a watch has got the current result, once",
+		Requirement: "after a step, each blocking query and each handler of a watch has got the current result, once in each boot",
 	}
 	NothingLeftRunning = property.Invariant{
 		Name: "nothing left running",

@@ -164,6 +164,12 @@ func (r *Run) actOnAgent(s spec.Step) error {
 	if err := inOrder(r.checkHandlers, r.avoidDeadlines); err != nil {
 		return err
 	}
+	if s.Do == steps.Power && r.AllUpgraded([]string{modelled}) { // releases up to 0.12.0 do not notice a reboot
+		if err := r.checkHandlers(); err != nil { // for the runs during avoidDeadlines
+			return err
+		}
+		r.expectHandlers()
+	}
 	a, call := r.agent, r.World.Now()
 	err := r.Take(s)
 	switch {

@@ -100,6 +100,14 @@ type handler struct {
 	watch
 	last    *outside.Delivery
 	checked uint64 // the commit index when it was last compared
+	isDue   bool   // the machine has rebooted, and the handler has not run since
+}
+
+// expectHandlers records a reboot, after which each handler but those of events must run once more.
+func (r *Run) expectHandlers() {
+	for _, h := range r.agent.handlers {
+		h.isDue = h.Type != "event"
+	}
 }
 
 // configureHandlers follows watchesFile. An unchanged watch keeps its state, also across a restart.
@@ -118,7 +126,7 @@ func (r *Run) configureHandlers() error {
 	return err
 }
 
-// checkHandlers requires that the handler of each configured watch has got the current result, once.
+// checkHandlers requires that the handler of each configured watch has got the current result, once in each boot.
 func (r *Run) checkHandlers() error {
 	if r.agent == nil {
 		return nil
@@ -126,7 +134,7 @@ func (r *Run) checkHandlers() error {
 	err := r.readDeliveries()
 	for _, name := range slices.Sorted(maps.Keys(r.agent.handlers)) {
 		h := r.agent.handlers[name]
-		if err != nil || h.checked == r.committed() && h.Type != "event" {
+		if err != nil || h.checked == r.committed() && h.Type != "event" && !h.isDue {
 			continue
 		}
 		h.checked = r.committed()
@@ -150,12 +158,13 @@ func (r *Run) readDeliveries() error {
 			return mismatch.Got("the handler %s ran", d.Name).Want("no run of a removed watch")
 		}
 		switch before := cmp.Or(h.last, &outside.Delivery{Index: "0"}); {
-		case string(d.Data) == string(before.Data):
+		case string(d.Data) == string(before.Data) && !h.isDue:
 			return mismatch.Got("the handler %s (watch type %s) ran twice for one result", d.Name, h.Type).Want("once")
 		case d.Previous != before.Index:
 			return mismatch.Got("the handler %s got the previous index %q", d.Name, d.Previous).Want("%s", before.Index)
 		}
 		h.last = &d
+		h.isDue = false
 	}
 	r.outside.Deliveries = nil
 	return nil
@@ -164,6 +173,9 @@ func (r *Run) readDeliveries() error {
 func (r *Run) compareHandler(h *handler) error {
 	if h.last == nil {
 		return mismatch.Got("nothing has arrived").Want("a run for the first result")
+	}
+	if h.isDue {
+		return mismatch.Got("nothing has arrived since the reboot").Want("a run for the current result")
 	}
 	target, convert := h.source()
 	current, data := r.Send(spec.Step{HTTP: "GET " + target, At: modelled}), h.last.Data

@@ -1,7 +1,9 @@
 package stepwise
 
 import (
+	"net/http"
 	"slices"
+	"time"
 
 	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/internal/mismatch"
@@ -11,6 +13,14 @@ import (
 
 // modeParams are the parameters that choose a way to read.
 var modeParams = []string{"stale", "max_stale", "consistent", "leader", "cached"}
+
+// cachedListAge is the age up to which the cache may serve the list of services to a reader without Cache-Control.
+const cachedListAge = 5 * time.Second
+
+// listsServices reports whether s reads the list of services.
+func listsServices(s spec.Step) bool {
+	return steps.LineOf(s).Is(http.MethodGet, "/v1/catalog/services")
+}
 
 // ways returns the other ways to send a read, which has no modeParams, than to the leader.
 func (r *Run) ways(s spec.Step) (all []spec.Step) {
@@ -28,6 +38,9 @@ func (r *Run) ways(s spec.Step) (all []spec.Step) {
 		case name == r.Leader():
 			add(name, "consistent")
 		case name == modelled && r.mayReadCache(s):
+			if listsServices(s) && r.AllUpgraded([]string{name}) { // releases up to 0.12.0 never renew it
+				add(name, "cached")
+			}
 			add(name, "cached").Header = "Cache-Control: must-revalidate"
 			fallthrough
 		default:
@@ -67,6 +80,9 @@ func (r *Run) askEveryWay(first step) error {
 		limit := r.settleTime() // for a change that the cluster makes by itself
 		if steps.LineOf(way).Has("cached") {
 			limit = r.wakeTime()
+			if listsServices(way) && way.Header == "" {
+				limit += cachedListAge
+			}
 		}
 		err := r.Eventually(limit, func() error {
 			got := r.Send(way)

@@ -16,6 +16,9 @@ import (
 // tolerance is the time that a probe may spend in the network and in the agent.
 const tolerance = 100 * time.Millisecond
 
+// secret is the value of a parameter in the URL of some checks. Their output must hide it.
+const secret = "s3cret"
+
 // probeName returns the name under which package outside reports the probes of a check, or "" if it does not.
 func (c checkSpec) probeName() string {
 	switch target, _, _ := strings.Cut(c.HTTP+c.GRPC, "?"); {
@@ -70,7 +73,8 @@ func (c checkSpec) resultOf(answer string) result {
 		return c.resultOf(passing)
 	case c.HTTP != "":
 		code, kept := outside.StatusCode(answer), min(cmp.Or(c.OutputMaxSize, len(answer)), len(answer))
-		r.Output = fmt.Sprintf("HTTP %s %s: %d %s Output: %s", cmp.Or(c.Method, http.MethodGet), c.HTTP, code,
+		shown := strings.Replace(c.HTTP, "token="+secret, "token=***", 1)
+		r.Output = fmt.Sprintf("HTTP %s %s: %d %s Output: %s", cmp.Or(c.Method, http.MethodGet), shown, code,
 			http.StatusText(code), answer[len(answer)-kept:])
 	case c.Args == nil:
 		r.anyOutput = true
@@ -137,6 +141,9 @@ func (a *Agent) Probed(p outside.Probe) error {
 func (a *Agent) count(id string, p outside.Probe) {
 	s, r := a.Checks[id].spec, a.Checks[id].run
 	next := s.resultOf(p.Answer)
+	if a.MayBeEarlier && strings.Contains(s.HTTP, secret) { // releases up to 0.12.0 show it
+		next = result{Status: next.Status, anyOutput: true}
+	}
 	r.probed, r.answer = p.Ended, ""
 	failed := next.Status == critical
 	if failed {

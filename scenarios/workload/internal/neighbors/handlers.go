@@ -28,7 +28,7 @@ const (
 const MaxBackoff = 3 * time.Minute
 
 // handlers are those of three watches of one key: two scripts, and a URL. Each process of the agent must call each handler with
-// the latest version of the key, unless such a call has succeeded (docs/services.md, Events, watches and remote execution).
+// the latest version of the key, unless such a call has succeeded in this boot (docs/services.md, Events, watches and remote execution).
 //
 // The next version would make up for a call that the agent has left out. So it is written only when none is missing.
 type handlers struct {
@@ -44,6 +44,7 @@ type handlers struct {
 type handler struct {
 	neighbor
 	succeeded uint64 // the latest version with which a call has succeeded
+	boot      int    // of that call, as counted by sim.Node.Crashes
 	called    uint64 // the latest version with which a process has called it
 	process   int    // that process, as counted by sim.Node.Starts
 
@@ -103,9 +104,11 @@ func (hs *handlers) call(ctx context.Context, h *handler, input io.Reader) bool 
 		h.called = 0
 	}
 	h.called = max(h.called, key.ModifyIndex)
+	boot := hs.World.Node(hs.Agent).Crashes()
 	if !h.respond(ctx) {
 		return false
 	}
+	h.boot = max(h.boot, boot)
 	h.succeeded = max(h.succeeded, key.ModifyIndex)
 	return true
 }
@@ -113,7 +116,9 @@ func (hs *handlers) call(ctx context.Context, h *handler, input io.Reader) bool 
 // isCurrent reports whether the agent owes a handler no call.
 func (hs *handlers) isCurrent(h *handler) bool {
 	wasCalled := h.called >= hs.version && h.process == hs.World.Node(hs.Agent).Starts()
-	return wasCalled || h.succeeded >= hs.version
+	// Releases up to 0.12.0 do not notice a reboot.
+	hasRebooted := h.boot != hs.World.Node(hs.Agent).Crashes() && !hs.Plan.Scenario.Upgrades()
+	return wasCalled || h.succeeded >= hs.version && !hasRebooted
 }
 
 // Step implements Party.
