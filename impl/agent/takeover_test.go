@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"net"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/config"
+	"tribune/impl/system"
 )
 
 // An agent that replaces Consul's does not report its checks as critical before they have run. That would end the
@@ -60,6 +62,43 @@ func TestTakeoverKeepsSessionsBoundToChecks(t *testing.T) {
 				defer client.stop()
 				time.Sleep(11 * time.Minute)
 				server.expect("GET", "/v1/session/list", "", http.StatusOK, c.want)
+			})
+		})
+	}
+}
+
+// A check that Consul has run until now must not count as one that an earlier release of Tribune has long ignored.
+func TestSavedCheckOfConsulThatCannotRun(t *testing.T) {
+	const record = `{"Check": {"CheckID": "sshd", "Name": "sshd"}, "ChkType": {"OSService": "sshd", "Interval": 1000000000}}`
+	for _, c := range []struct {
+		name       string
+		files      []string // beside that of the check
+		isCritical bool
+	}{
+		{"Consul's data directory", []string{"serf/local.snapshot"}, true},
+		{"a copy of its registrations", nil, true},
+		{"an earlier release has run since", []string{"serf/local.snapshot", "serf/lan-peers.json"}, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			inWorld(t, func(w world) {
+				a := w.startWANAgent(1, func(conf *config.Config) {
+					m := w.machine(1)
+					m.labMachine.Enter()
+					save := func(name, text string) {
+						if err := system.SaveFile(path.Join(conf.DataDir, name), []byte(text)); err != nil {
+							w.Fatal(err)
+						}
+					}
+					save(fmt.Sprintf("checks/%x", sha256.Sum256([]byte("sshd"))), record)
+					for _, name := range c.files {
+						save(name, "[]")
+					}
+				})
+				defer a.stop()
+				a.waitReady(a.agent)
+				if got := a.agent.Local().Checks(); (len(got) == 1 && got[0].Status == api.HealthCritical) != c.isCritical {
+					w.Errorf("Checks() = %+v, want a critical check: %t", got, c.isCritical)
+				}
 			})
 		})
 	}
