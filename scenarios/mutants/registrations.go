@@ -32,7 +32,7 @@ func registrationMutants() []Mutant {
 		{
 			"start-without-unreadable-check", "anti-entropy", "unreadable-check.yaml",
 			"after an I/O error in the file of a check, its service starts without it and counts as passing",
-			"local/files.go", "errors.Is(err, syscall.EIO)", "errors.Is(err, syscall.EINVAL)",
+			"local/files.go", "errors.Is(err, syscall.EIO) {\n", "errors.Is(err, syscall.EIO) {\n			continue\n",
 		},
 		{
 			"maintenance-needs-space", "anti-entropy", "steps-maintenance-on-full-disk.yaml",
