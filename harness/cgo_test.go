@@ -8,7 +8,7 @@ import (
 	"tribune/internal/testenv"
 )
 
-func TestLongCCodeCausesAWarning(t *testing.T) {
+func TestLongCCodeFails(t *testing.T) {
 	testenv.Long(t)
 	if enabled, err := exec.Command("go", "env", "CGO_ENABLED").Output(); err != nil || strings.TrimSpace(string(enabled)) != "1" {
 		t.Skip("this machine has no C compiler")

@@ -18,6 +18,8 @@ func TestKindsKeepTheirTexts(t *testing.T) {
 		KindNoRecovery:          "a node does not recover",
 		KindNothingWorks:        "nothing works",
 		KindWeakened:            "the check was weakened",
+		KindNeverServes:         "a node never serves",
+		KindUnreachedGoal:       "a goal is never reached",
 		KindNotExclusive:        "a role is not exclusive",
 		KindVacantRole:          "a role stays vacant",
 		KindNotLinearizable:     "not linearizable",

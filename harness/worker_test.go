@@ -6,11 +6,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"tribune/harness"
+	"tribune/sim/exercise/untested"
 	"tribune/sim/worker"
 )
 
@@ -85,5 +87,18 @@ func TestFindServesAsCampaignWorker(t *testing.T) {
 					shrunk, test.shrunk, test.description)
 			}
 		})
+	}
+}
+
+func TestCampaignWorkerReportsGaps(t *testing.T) {
+	if worker.Requested() {
+		_, err := systems().Find(t.Context(), "gap-other-port", harness.Search{})
+		t.Fatalf("Find() in a worker returned %v, want it to exit the process", err)
+	}
+	_, call := startWorker(t, "/proc/self/exe", t.Name())
+	const accept = `Allow: harness.Allow{Down: []string{"b"}}`
+	hasLine := func(g untested.Gap) bool { return g.Accept == accept }
+	if r := call(worker.Request{Run: 1}).Run; r.Gaps == nil || !slices.ContainsFunc(*r.Gaps, hasLine) {
+		t.Errorf("case 1 has the gaps %v and the failure %v; want a gap with the line %s", r.Gaps, r.Failure, accept)
 	}
 }

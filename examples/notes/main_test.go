@@ -23,7 +23,7 @@ func systems() harness.Systems {
 			Consistency: harness.Independent,
 		}
 	}
-	return harness.Systems{"notes": notes(), "synced": notes("-sync")}
+	return harness.Systems{"notes": notes(), "synced": notes("-sync"), "synced-elsewhere": notes("-sync", "-folder", "/")}
 }
 
 func TestPowerFailureLosesNotes(t *testing.T) {
@@ -41,7 +41,9 @@ func TestPowerFailureLosesNotes(t *testing.T) {
 }
 
 func TestSyncedNotesAreNeverLost(t *testing.T) {
-	systems().Test(t, "synced", harness.Search{Last: 5})
+	for _, name := range []string{"synced", "synced-elsewhere"} {
+		t.Run(name, func(t *testing.T) { systems().Test(t, name, harness.Search{Last: 5}) })
+	}
 }
 
 func TestLongSyncedNotesAreNeverLost(t *testing.T) {

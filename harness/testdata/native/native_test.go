@@ -42,27 +42,32 @@ func systems() harness.Systems {
 			Strict:   true,
 		}
 	}
+	accepted := system(func() { one() }, "")
+	accepted.Accept = []harness.Accepted{{Kind: warning + ", which is not simulated", Reason: "it only computes"}}
 	return harness.Systems{
-		"pure":    system(func() { user.Lookup("nobody") }, ""),
-		"early":   system(func() {}, "", "EARLY=1"),
-		"passing": system(func() { one() }, ""),
-		"failing": system(func() { one() }, "wrong"),
+		"accepted": accepted,
+		"pure":     system(func() { user.Lookup("nobody") }, ""),
+		"early":    system(func() {}, "", "EARLY=1"),
+		"calling":  system(func() { one() }, ""),
+		"failing":  system(func() { one() }, "wrong"),
 	}
 }
 
-func TestSearchWarnsOnce(t *testing.T) {
-	for system, want := range map[string]int{"pure": 0, "early": 1, "passing": 1, "failing": 1} {
+func TestCFailsUnlessAccepted(t *testing.T) {
+	const accept = `Accept: []harness.Accepted{{Kind: "` + warning + `, which is not simulated", Reason: "..."}}`
+	for system, want := range map[string]string{"pure": "", "accepted": "", "early": accept, "calling": accept, "failing": warning} {
 		var logged strings.Builder
 		logf := func(format string, args ...any) { fmt.Fprintf(&logged, format+"\n", args...) }
 		f, err := systems().Find(t.Context(), system, harness.Search{Last: 2, Shrink: -1, Logf: logf})
-		if err != nil || (f != nil) != (system == "failing") {
-			t.Fatalf("Find(%s) = %v, %v; want a finding only for the system failing", system, f, err)
+		if err != nil || (f != nil) != (want != "") || f != nil && !strings.Contains(f.String(), want) {
+			t.Errorf("Find(%s) = %v, %v; want a finding with %q (empty: none)", system, f, err, want)
 		}
-		if text := logged.String(); strings.Count(text, "(cgo)") != want || strings.Count(text, warning) != want {
-			t.Errorf("Find(%s) logged\n%swant %q %d times, and no other warning about cgo", system, text, warning, want)
+		wantWarnings := 1
+		if want == "" {
+			wantWarnings = 0
 		}
-		if f != nil && !strings.Contains(f.String(), warning) {
-			t.Errorf("Find(%s) = %v, want %q in it", system, f, warning)
+		if strings.Count(logged.String(), "warning: "+warning) != wantWarnings {
+			t.Errorf("Find(%s) logged\n%swant %d warnings about cgo", system, &logged, wantWarnings)
 		}
 	}
 }
