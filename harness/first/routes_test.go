@@ -53,3 +53,16 @@ func TestGeneratedTestRoutes(t *testing.T) {
 		})
 	}
 }
+
+// LostWrites compares no nodes, and a client stays with its node unless generate moves it.
+func TestRoutesTestNoticesReplicasAndDeafNodes(t *testing.T) {
+	text, err := Program{Workload: Routes}.Test()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"Consistency: harness.Independent,", "c.At = c.Nodes["} {
+		if !strings.Contains(string(text), want) {
+			t.Errorf("Test() =\n%s\nwant %q in it", text, want)
+		}
+	}
+}
