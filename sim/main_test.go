@@ -108,7 +108,9 @@ func testCases() map[string]testCase {
 		"aliases": aliases, "observed sends": observedSends,
 		"invalid mmap access": invalidMmapAccess,
 		"durable calls":       durableCalls, "failed sync of all": failedSyncOfAll, "retries": retries, "redirected output": redirectedOutput,
-		"lacking features": lackingFeatures, "machine identity": machineIdentity, "syn count": synCount,
+		"sync errors reach each file": syncErrorsReachEachFile, "log on a full disk": logOnFullDisk,
+		"probes of the standard library": probesOfStandardLibrary,
+		"lacking features":               lackingFeatures, "machine identity": machineIdentity, "syn count": synCount,
 		"random activity": randomActivity(false), "extra random numbers": randomActivity(true),
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"runtime"
+	"slices"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -96,6 +97,25 @@ func vectoredTransfers() {
 	fmt.Println(unix.Pwritev2(pipe[1], parts, -1, 0))
 	fmt.Println("syncfs:", unix.Syncfs(pipe[0]), unix.Syncfs(-1))
 	fmt.Println("fchmod of a pipe:", unix.Fchmod(pipe[0], 0o600))
+	manyVectors(fd)
+}
+
+// manyVectors makes each vectored call with as many vectors as Linux allows, and with one more.
+func manyVectors(file int) {
+	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_NONBLOCK, 0)
+	check("socketpair", err)
+	for _, count := range []int{1024, 1025} {
+		parts := slices.Repeat([][]byte{[]byte("x")}, count)
+		fmt.Println(unix.Pwritev(file, parts, 0))
+		fmt.Println(unix.Pwritev2(file, parts, 0, 0))
+		fmt.Println(unix.Preadv(file, parts, 0))
+		fmt.Println(unix.Preadv2(file, parts, 0, 0))
+		fmt.Println(unix.Writev(pair[0], parts))
+		fmt.Println(unix.Readv(pair[1], parts))
+		fmt.Println(unix.SendmsgBuffers(pair[0], parts, nil, nil, 0))
+		_, _, _, _, err := unix.RecvmsgBuffers(pair[1], parts, nil, 0)
+		fmt.Println("recvmsg:", err)
+	}
 }
 
 // extendedStat compares statx with stat.

@@ -10,8 +10,8 @@ import (
 	"tribune/sim/detrt"
 )
 
-// maxBatch is the number of messages at which Linux cuts off a batch of sendmmsg (UIO_MAXIOV).
-const maxBatch = 1024
+// maxBatch is the number of messages at which Linux cuts off a batch of sendmmsg.
+const maxBatch = maxVectors
 
 // sendmmsg sends messages until one fails, or is sent only in part. It returns an error only if it has sent none.
 func sendmmsg(p *Process, c detrt.Call) (uintptr, syscall.Errno) {

@@ -41,7 +41,7 @@ func fcntl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		}
 		return uintptr(e.size), err
 	}
-	return d.hints.handle(c)
+	return d.hints.handle(p, c)
 }
 
 // fcntlHints are settings of a description that have no effect. The owner and the signal matter only with O_ASYNC.
@@ -51,7 +51,7 @@ type fcntlHints struct {
 }
 
 // handle handles the commands of fcntl for the hints. All others fail as in a kernel without leases, seals and dnotify.
-func (h *fcntlHints) handle(c detrt.Call) (uintptr, syscall.Errno) {
+func (h *fcntlHints) handle(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	switch c.Args[1] {
 	case unix.F_SETOWN:
 		h.owner = c.Args[2]
@@ -66,7 +66,7 @@ func (h *fcntlHints) handle(c detrt.Call) (uintptr, syscall.Errno) {
 	case unix.F_GET_RW_HINT:
 		put(c, 2, h.writeLifetime)
 	default:
-		return 0, unix.EINVAL
+		return 0, p.reportVariant(fcntlCommands, "command %d", c.Args[1])
 	}
 	return 0, 0
 }
@@ -119,6 +119,12 @@ var refusedRequests = map[uint32]string{
 	unix.SIOCOUTQNSD:    "SIOCOUTQNSD",
 }
 
+// isForTerminals reports whether a request of ioctl is one for terminals. For other files, these fail on Linux too.
+func isForTerminals(request uint32) bool {
+	const groupShift = 8
+	return byte(request>>groupShift) == 'T'
+}
+
 // ioctl handles FIONBIO, FIOCLEX, FIONCLEX, FIONREAD and, for TCP and UDP, SIOCOUTQ. It refuses FIOASYNC and
 // refusedRequests. The rest, such as requests for terminals and drivers, fail with ENOTTY.
 func ioctl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
@@ -155,6 +161,8 @@ func ioctl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, p.unsupportedFeature(c, "the request FIOASYNC")
 	case isSocket && refusedRequests[request] != "":
 		return 0, p.unsupportedFeature(c, "the request "+refusedRequests[request])
+	case !isForTerminals(request):
+		return 0, p.reportVariant(ioctlRequests, "request %#x", request)
 	}
 	return 0, unix.ENOTTY
 }

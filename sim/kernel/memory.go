@@ -193,8 +193,11 @@ func (p *Process) unmap(addr, size uintptr) {
 
 func mremap(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	addr, oldSize, size := c.Args[0], roundUp(c.Args[1]), roundUp(c.Args[2])
-	if addr%pageSize != 0 || size == 0 || c.Args[3]&mremapDontUnmap != 0 {
+	if addr%pageSize != 0 || size == 0 {
 		return 0, unix.EINVAL
+	}
+	if c.Args[3]&mremapDontUnmap != 0 {
+		return 0, p.report(remapWithoutUnmap)
 	}
 	if oldSize == 0 {
 		return 0, p.unsupportedFeature(c, "mremap with an old size of 0")
@@ -255,7 +258,7 @@ func msync(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 			continue
 		}
 		if err := r.file.object.(*regularFile).file.SyncRange(r.offset, int64(r.to-r.from)); err != nil {
-			return 0, errno(err)
+			return 0, p.syncErrors.record(err)
 		}
 	}
 	if !covered {
@@ -275,7 +278,7 @@ func madvise(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		// Ignore the advice, but let the real kernel validate the range.
 		return passThrough(p, c.Set(2, unix.MADV_NORMAL))
 	case unix.MADV_REMOVE:
-		return 0, unix.EOPNOTSUPP // like FALLOC_FL_PUNCH_HOLE
+		return 0, p.report(holesInMappings) // like FALLOC_FL_PUNCH_HOLE
 	}
 	return 0, unix.EINVAL
 }

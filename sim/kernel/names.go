@@ -33,7 +33,7 @@ func openat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	policy := followUnless(c.Args[2], unix.O_NOFOLLOW)
 	switch {
 	case flags&unix.O_TMPFILE == unix.O_TMPFILE:
-		return 0, unix.EOPNOTSUPP
+		return 0, p.report(temporaryFiles)
 	case flags&unix.O_CREAT == 0:
 	case flags&unix.O_DIRECTORY != 0:
 		return 0, unix.EINVAL
@@ -82,7 +82,7 @@ func openat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	if old == nil {
 		f.SetMode(fileMode(c.Args[3] &^ uintptr(p.umask)))
 	}
-	return p.add(&regularFile{file: f, inode: statOf(f).inode, flags: flags}, flags), 0
+	return p.add(&regularFile{file: f, inode: statOf(f).inode, flags: flags, syncErrors: &p.syncErrors}, flags), 0
 }
 
 func (p *Process) openSynthetic(o object, flags int) (uintptr, syscall.Errno) {
@@ -224,7 +224,7 @@ func renameat(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	}
 	noReplace := c.Args[4]&unix.RENAME_NOREPLACE != 0
 	if c.Args[4]&^unix.RENAME_NOREPLACE != 0 {
-		return 0, unix.EINVAL
+		return 0, p.reportVariant(renameModes, "flags %#x", c.Args[4])
 	}
 	from, err := p.locate(c, 0, 1, entry)
 	if err != 0 {

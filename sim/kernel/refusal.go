@@ -74,13 +74,6 @@ func newRefusal(entry, call, feature string) *Refusal {
 	return r
 }
 
-// reportLack passes a feature to Effects.Lacks.
-func (p *Process) reportLack(feature string) {
-	if p.Lacks != nil {
-		p.Lacks(feature)
-	}
-}
-
 // stacks returns a dump of the running goroutine, or of all goroutines with the running one first.
 func stacks(all bool) string {
 	for size := 1 << 20; ; size *= 2 {

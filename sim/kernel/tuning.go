@@ -192,7 +192,7 @@ func prctl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		return 0, unix.EPERM
 	case unix.PR_GET_SECUREBITS:
 	default:
-		return 0, unix.EINVAL
+		return 0, p.reportVariant(prctlOptions, "option %d", int32(c.Args[0]))
 	}
 	return 0, 0
 }

@@ -13,11 +13,11 @@ import (
 const currentOffset = ^uintptr(0)
 
 // transferFlagsOf returns the flags of preadv2 or pwritev2, and EOPNOTSUPP if the file system lacks one of them.
-func transferFlagsOf(c detrt.Call) (uint32, syscall.Errno) {
+func (p *Process) transferFlagsOf(c detrt.Call) (uint32, syscall.Errno) {
 	const supported = unix.RWF_HIPRI | unix.RWF_DSYNC | unix.RWF_SYNC | unix.RWF_APPEND
 	flags := uint32(c.Args[5])
 	if flags&^supported != 0 {
-		return 0, unix.EOPNOTSUPP
+		return 0, p.reportVariant(transferFlags, "flags %#x", flags)
 	}
 	return flags, 0
 }
@@ -42,7 +42,7 @@ func pwritev(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func preadv2(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	if _, err := transferFlagsOf(c); err != 0 {
+	if _, err := p.transferFlagsOf(c); err != 0 {
 		return 0, err
 	}
 	if c.Args[3] == currentOffset {
@@ -52,7 +52,7 @@ func preadv2(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 func pwritev2(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
-	flags, err := transferFlagsOf(c)
+	flags, err := p.transferFlagsOf(c)
 	if err != 0 {
 		return 0, err
 	}
