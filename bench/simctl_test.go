@@ -34,7 +34,9 @@ func BenchmarkTestCommand(b *testing.B) {
 	run(b, "..", "go", "build", "-o", simctl, "./cmd/simctl")
 	run(b, suites, start...)
 	b.Run("Start", func(b *testing.B) { measure(b, start...) })
-	b.Run("Seed", func(b *testing.B) { measure(b, simctl, "test", "-seeds", "1", "-date", "2027-01-01", raft) })
+	b.Run("Seed", func(b *testing.B) {
+		measure(b, simctl, "test", "-strict=false", "-seeds", "1", "-date", "2027-01-01", raft)
+	})
 	b.Run("Real", func(b *testing.B) {
 		isolated := []string{"unshare", "-rn", "sh", "-c", `ip link set lo up && exec "$0"`}
 		if out, err := exec.Command(isolated[0], append(isolated[1:], "true")...).CombinedOutput(); err != nil {

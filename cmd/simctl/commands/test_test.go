@@ -5,6 +5,18 @@ import (
 	"testing"
 )
 
+func TestFindingsFailATestByDefault(t *testing.T) {
+	for args, want := range map[string]bool{"": true, "-strict": true, "-strict=false": false} {
+		o, err := parseTestOptions(strings.Fields(args), nil)
+		if err != nil || o.Strict != want {
+			t.Errorf("simctl test %s: Strict = %t, error %v; want %t", args, o.Strict, err, want)
+		}
+		if len(o.Flags) > 0 {
+			t.Errorf("simctl test %s: Flags = %q, want none, so that a printed command repeats a finding", args, o.Flags)
+		}
+	}
+}
+
 func TestFlagsOfGoTest(t *testing.T) {
 	for _, c := range []struct{ args, goFlags, binary, build, err string }{
 		{},

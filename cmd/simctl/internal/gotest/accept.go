@@ -20,7 +20,7 @@ import (
 // AcceptedFile, beside go.mod, lists the findings that a module accepts.
 const AcceptedFile = "simctl-accepted.txt"
 
-const acceptedHeading = "# Findings that simctl test -strict accepts, one on each line: KIND FUNCTION # REASON\n"
+const acceptedHeading = "# Findings that simctl test accepts, one on each line: KIND FUNCTION # REASON\n"
 
 var kindNames = []string{deadlock.Crash: "crash", deadlock.Lock: "lock", deadlock.Leak: "leak"}
 

@@ -69,6 +69,9 @@ func (s *Suite) Record(ctx context.Context) (*Recording, error) {
 // Failed reports whether the test failed.
 func (r *Recording) Failed() bool { return r.outcome.status == failed }
 
+// IsSimulated reports whether the test could run on the simulated machine.
+func (r *Recording) IsSimulated() bool { return r.outcome.status != notSimulated }
+
 // String describes the outcome.
 func (r *Recording) String() string {
 	if r.explanation != nil {

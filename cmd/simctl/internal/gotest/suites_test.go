@@ -45,6 +45,7 @@ func TestReleasedSuites(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			o := options(5, c.packages...)
 			o.Workers, o.Date = runtime.GOMAXPROCS(0), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
+			o.Strict = false // the table counts the results of the tests themselves
 			var results collector
 			if err := load(t, o).reportTo(t.Context(), &results); len(results.all) == 0 {
 				t.Fatalf("no test has run: %v", err)

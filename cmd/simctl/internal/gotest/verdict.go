@@ -22,6 +22,9 @@ const (
 // tally counts tests by their status.
 type tally [failed + 1]int
 
+// fails reports whether the tests fail the command. One that has not run has not passed.
+func (t tally) fails() bool { return t[failed] > 0 || t[notSimulated] > 0 }
+
 // verdict collects the outcomes of a test under all seeds.
 type verdict struct {
 	pkg  *pkg

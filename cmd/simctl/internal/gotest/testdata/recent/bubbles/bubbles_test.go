@@ -67,6 +67,20 @@ func TestWrongDeadlock(t *testing.T) {
 	synctest.Test(t, func(*testing.T) { <-make(chan int) })
 }
 
+func TestWrongSleepUnderLock(t *testing.T) {
+	synctest.Test(t, func(*testing.T) {
+		var mu sync.Mutex
+		mu.Lock()
+		time.AfterFunc(time.Second, mu.Unlock)
+		mu.Lock()
+	})
+}
+
+func TestWrongHangAfterBubble(t *testing.T) {
+	synctest.Test(t, func(*testing.T) { time.Sleep(time.Hour) })
+	select {}
+}
+
 func TestWrongLeak(t *testing.T) {
 	synctest.Test(t, func(*testing.T) { go time.Sleep(time.Second) })
 }

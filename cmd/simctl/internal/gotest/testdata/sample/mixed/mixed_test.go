@@ -10,6 +10,7 @@ import (
 	"runtime/pprof"
 	"runtime/trace"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -86,6 +87,12 @@ func TestLacksProfiler(t *testing.T) { _ = pprof.StartCPUProfile(io.Discard) }
 
 func TestLacksMulticast(t *testing.T) {
 	if _, err := net.ListenMulticastUDP("udp4", nil, &net.UDPAddr{IP: net.IPv4(239, 1, 2, 3)}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestLacksLeases(t *testing.T) {
+	if _, _, err := syscall.Syscall(syscall.SYS_FCNTL, 0, syscall.F_GETLEASE, 0); err != 0 {
 		t.Fatal(err)
 	}
 }
