@@ -43,6 +43,12 @@ func asLeader(o raftsafety.Observation) raftsafety.Observation {
 	return voted(o, o.Term, int(o.Server[1]-'0'))
 }
 
+// moved gives a server a new address. Its vote keeps the old one.
+func moved(o raftsafety.Observation) raftsafety.Observation {
+	o.Address = "10.0.1.1"
+	return o
+}
+
 func withoutCandidate(o raftsafety.Observation) raftsafety.Observation {
 	o.VotedFor = ""
 	return o
@@ -110,6 +116,14 @@ func TestElectionInvariants(t *testing.T) {
 			"election safety"},
 		{"a leader without votes",
 			[]sample{{asLeader(server(1, 3)), voted(server(2, 3), 3, 3), voted(server(3, 3), 3, 3)}},
+			"votes of a majority"},
+		{"a leader that was elected under its former address",
+			[]sample{{server(1, 2)}, {moved(asLeader(server(1, 3))), voted(server(2, 3), 3, 1), server(3, 3)}}, ""},
+		{"a leader without votes that has moved",
+			[]sample{{server(1, 2)}, {moved(asLeader(server(1, 3))), voted(server(2, 3), 3, 3), server(3, 3)}},
+			"votes of a majority"},
+		{"a leader that has voted for another server, like all others",
+			[]sample{{voted(asLeader(server(1, 3)), 3, 2), voted(server(2, 3), 3, 2), voted(server(3, 3), 3, 2)}},
 			"votes of a majority"},
 		{"a leader that has changed the membership",
 			[]sample{{withConfigChange(asLeader(server(1, 3, 2, 3, 3)), 2), server(2, 3), server(3, 3)}}, ""},
