@@ -1,7 +1,6 @@
 package stepwise
 
 import (
-	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -62,14 +61,21 @@ func (r *Run) survey(at string) map[string]steps.Response {
 	return responses
 }
 
-// predicted returns texts that change whenever the models predict a change of the servers' own objects, and of the
-// modelled agent's.
-func (r *Run) predicted() (servers, agent string, err error) {
+// A prediction changes whenever the models predict a change of the servers' own objects, or of the modelled agent's.
+type prediction struct {
+	index   uint64 // of the servers' state
+	expired int    // the number of tokens that have expired, and are not deleted yet
+	agent   string // a digest of its state
+}
+
+func (r *Run) predict() (p prediction, err error) {
 	if err = r.settle(); err == nil && r.agent != nil {
 		err = r.advanceAgent()
-		agent = r.agent.Digest(r.World.Now())
+		p.agent = r.agent.Digest(r.World.Now())
 	}
-	return fmt.Sprint(r.servers.Index(), r.servers.Expired(r.World.Now())), agent, err
+	p.index = r.servers.Index()
+	p.expired = r.servers.Expired(r.World.Now())
+	return p, err
 }
 
 // checkNeutral calls take. If the step is neutral, all routes must then respond as before. Time passes meanwhile, so
@@ -79,7 +85,7 @@ func (r *Run) checkNeutral(s spec.Step, take func() error) error {
 		return take()
 	}
 	at := r.Targets(s.At)[0]
-	servers, agent, err := r.predicted()
+	first, err := r.predict()
 	if err == nil {
 		err = r.checkAgent(s) // the catalog may lag behind a TTL that has just expired
 	}
@@ -87,17 +93,22 @@ func (r *Run) checkNeutral(s spec.Step, take func() error) error {
 		return err
 	}
 	before := r.survey(at)
+	// A token may expire during that survey, and be valid again once the step has set the clocks back.
+	expiredBetween := r.servers.Expired(r.World.Now())
 	if err := take(); err != nil {
 		return err
 	}
 	after := r.survey(at)
-	serversAfter, agentAfter, err := r.predicted()
-	if err != nil || servers != serversAfter {
+	last, err := r.predict()
+	if err != nil {
 		return err
+	}
+	if first.index != last.index || first.expired != expiredBetween || first.expired != last.expired {
+		return nil
 	}
 	for _, line := range slices.Sorted(maps.Keys(before)) {
 		got, want := after[line], before[line]
-		if agent != agentAfter && showsAgent(line, got, want) {
+		if first.agent != last.agent && showsAgent(line, got, want) {
 			continue
 		}
 		read := spec.Step{HTTP: line, At: at}
