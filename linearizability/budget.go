@@ -10,8 +10,10 @@ import (
 // count and not a time, so a verdict does not depend on the machine's load. A million steps take one or two seconds.
 type Budget int
 
-// DefaultBudget is far more than one key needs in a healthy run of a few minutes. The
-// search caches the states that it visits, so the budget also limits memory.
+// DefaultBudget is far more than one key needs in a healthy run of a few minutes.
+//
+// A budget does not limit memory, which grows with the square of one key's operations: the search takes about 270 MB
+// for 20,000 of them, and 950 MB for 40,000.
 const DefaultBudget Budget = 5_000_000
 
 // search runs porcupine's search, and stops it when the budget is spent.

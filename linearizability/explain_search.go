@@ -279,7 +279,7 @@ func keyAnomalies(history []Txn, key string) []Anomaly {
 			ops = append(ops, o)
 		}
 	}
-	return newExplainer(key, ops, all).anomalies()
+	return simpleAnomalies(key, ops, all)
 }
 
 func txnReduction(history []Txn, ops []int) reduction {

@@ -467,3 +467,33 @@ func TestTruncationIsDescribed(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedValuesBlameNoCorrectRead(t *testing.T) {
+	var history []op
+	var txns []linearizability.Txn
+	for i, word := range strings.Fields("put=1 get=1 put=2 get=2 put=1 get=1 put=3 get=2") {
+		kind, value, _ := strings.Cut(word, "=")
+		o := op{ID: i, Key: "x", Kind: linearizability.Kind(kind), Outcome: ok, Call: time.Duration(10 * i)}
+		o.Return = o.Call + 5
+		step := linearizability.Step{Verb: linearizability.StepSet, Key: "x", Value: value}
+		if o.Kind == linearizability.Get {
+			o.Found, o.Seen = true, value
+			step = linearizability.Step{Verb: linearizability.StepGet, Key: "x", Found: true, Seen: value}
+		} else {
+			o.Value = value
+		}
+		history = append(history, o)
+		txns = append(txns, linearizability.Txn{
+			ID: i, Steps: []linearizability.Step{step}, Done: true, Outcome: ok, Call: o.Call, Return: o.Return,
+		})
+	}
+	const budget = linearizability.DefaultBudget
+	for name, all := range map[string][]linearizability.Anomaly{
+		"Explain":     linearizability.Explain(history, linearizability.Check(history, budget), time.Hour),
+		"ExplainTxns": linearizability.ExplainTxns(txns, linearizability.CheckTxns(txns, budget), time.Hour),
+	} {
+		if last := len(history) - 1; len(all) != 1 || all[0].Ops[0] != last {
+			t.Errorf("%s() = %+v, want one anomaly, which blames operation %d", name, all, last)
+		}
+	}
+}

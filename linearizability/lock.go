@@ -48,8 +48,11 @@ type LockOp struct {
 // last holder's session ended while holding the lock. Each acquisition of a free lock increments the token.
 //
 // If the search exceeds its budget, CheckLock searches again without the acquisitions that were refused to
-// live sessions, and sets Result.Relaxed.
+// live sessions, and sets Result.Relaxed. A malformed history is Undecided, as for [Check].
 func CheckLock(history []LockOp, budget Budget) Result {
+	if err := validateLock(history); err != nil {
+		return Result{Verdict: Undecided, Err: err}
+	}
 	r := Result{Verdict: Holds, checked: map[string]searchResult{}}
 	all, facts := lockCalls(history)
 	r.Ops = len(all)

@@ -9,9 +9,6 @@ import (
 // isRefuted reports whether at most three operations prove that a key's history is not linearizable. A search would
 // have to rule out every order of all that came before them.
 func isRefuted(key string, history []Op) bool {
-	if !hasUniqueValues(history) {
-		return false
-	}
 	all := make([]int, len(history))
 	for i := range all {
 		all[i] = i
@@ -19,7 +16,7 @@ func isRefuted(key string, history []Op) bool {
 	// One of two successes may be a delete-cas that found no entry. Only the search can tell.
 	hasDeleteCAS := slices.ContainsFunc(history, func(o Op) bool { return o.Kind == DeleteCAS })
 	isProof := func(a Anomaly) bool { return a.Kind != TwoSuccesses || !hasDeleteCAS }
-	return slices.ContainsFunc(newExplainer(key, history, all).anomalies(), isProof)
+	return slices.ContainsFunc(simpleAnomalies(key, history, all), isProof)
 }
 
 // searchForPicture searches a refuted history just long enough to draw it: the longest valid order is usually found long

@@ -55,8 +55,11 @@ type Txn struct {
 // CheckTxns checks a history of transactions over several keys. Keys that are connected by
 // transactions, directly or through other keys, form one object and are checked together, so
 // groups should be small. Result.Keys names a group by its keys, joined by "+". The budget is
-// for each group.
+// for each group. A malformed history is Undecided, as for [Check].
 func CheckTxns(history []Txn, budget Budget) Result {
+	if err := validateTxns(history); err != nil {
+		return Result{Verdict: Undecided, Err: err}
+	}
 	r := Result{Verdict: Holds, checked: map[string]searchResult{}}
 	groups := groupTxns(history)
 	for _, name := range sortedKeys(groups) {
