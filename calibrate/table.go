@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"gonum.org/v1/gonum/stat"
+
+	"tribune/internal/quantile"
 )
 
 // comparison compares the real and the simulated sample of one measurement. It is one row of the printed table.
@@ -38,7 +40,7 @@ func newSortedSample(all []time.Duration) sortedSample {
 }
 
 func (s sortedSample) quantile(p float64) float64 {
-	return stat.Quantile(p, stat.Empirical, s.seconds, nil)
+	return quantile.Of(p, s.seconds)
 }
 
 // verdict is the result of a comparison.

@@ -103,8 +103,8 @@ func (t trial) run(w *sim.World) (Series, error) {
 		t.probe(r, all)
 		if slices.Contains(t.checkpoints, float64(cycle)) {
 			errs := t.errors(all)
-			s["median"] = append(s["median"], quantile(.5, errs))
-			s["p90"] = append(s["p90"], quantile(.9, errs))
+			s["median"] = append(s["median"], quantileOf(.5, errs))
+			s["p90"] = append(s["p90"], quantileOf(.9, errs))
 		}
 		if cycle%50 == 0 {
 			w.Live() // collects garbage

@@ -138,7 +138,7 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 		Tolerance: "the paper's agents send other traffic, too",
 	})
 	medianTime := func(name string) []float64 {
-		return r.Each(name, func(s Series) float64 { return quantile(.5, s["all"]) })
+		return r.Each(name, func(s Series) float64 { return quantileOf(.5, s["all"]) })
 	}
 	return append(claims, paper.Claim{
 		Text: "time until all members detect a failure, relative to SWIM", Of: "Lifeguard, alpha 5", Source: lifeguardPaper,

@@ -81,7 +81,7 @@ func reportElections(r *Results) paper.Section {
 		})
 		row := []string{name, fmt.Sprintf("%.2f (%.2f)", stat.Mean(got, nil), expected)}
 		for _, p := range []float64{.5, .9, .99} {
-			row = append(row, fmt.Sprintf("%.2f (%.2f)", quantile(p, got), quantile(p, want)))
+			row = append(row, fmt.Sprintf("%.2f (%.2f)", quantileOf(p, got), quantileOf(p, want)))
 		}
 		t.Rows = append(t.Rows, append(row, fmt.Sprintf("%.3f", ksDistance(got, want))))
 		f.Lines = append(f.Lines, cdfLine("measured, "+name, i, got, false), cdfLine("model, "+name, i, want, true))

@@ -57,7 +57,7 @@ func live(network string, duration time.Duration) Case {
 				errs = append(errs, math.Abs(a.DistanceTo(b).Seconds()-row[j])/row[j])
 			}
 		}
-		return Series{"median": {quantile(.5, errs)}, "p90": {quantile(.9, errs)}}, nil
+		return Series{"median": {quantileOf(.5, errs)}, "p90": {quantileOf(.9, errs)}}, nil
 	}
 	return Case{Name: "live " + network, Model: truth, Run: run}
 }

@@ -77,7 +77,7 @@ func (t trial) runRestarts(w *sim.World) (Series, error) {
 	checkpoints := restartCheckpoints()
 	s := Series{"cycle": checkpoints, "median": make([]float64, len(checkpoints))}
 	for restart := range restarts {
-		s["settled"] = append(s["settled"], quantile(.5, t.errors(all)))
+		s["settled"] = append(s["settled"], quantileOf(.5, t.errors(all)))
 		member := restart % len(all)
 		if all[member], err = t.newEstimator(member); err != nil {
 			return nil, err
@@ -88,7 +88,7 @@ func (t trial) runRestarts(w *sim.World) (Series, error) {
 		for k, cycle := range checkpoints {
 			advance(int(cycle - elapsed))
 			elapsed = cycle
-			s["median"][k] += quantile(.5, ownPaths.errors(all)) / restarts
+			s["median"][k] += quantileOf(.5, ownPaths.errors(all)) / restarts
 		}
 		w.Live()
 	}

@@ -62,7 +62,7 @@ func successionTable(r *Results) paper.Table {
 // figures returns the mean, median and 99th percentile of the time without a leader, and the percentage of split votes.
 func (s succession) figures(r *Results) []float64 {
 	times := s.times(r)
-	return []float64{stat.Mean(times, nil), quantile(.5, times), quantile(.99, times), stat.Mean(s.splitVotes(r), nil)}
+	return []float64{stat.Mean(times, nil), quantileOf(.5, times), quantileOf(.99, times), stat.Mean(s.splitVotes(r), nil)}
 }
 
 // times returns the sorted times without a leader.

@@ -39,7 +39,7 @@ func reportWAN(r *Results) paper.Section {
 	} {
 		seconds := r.Pooled("agents", event.series)
 		times.Rows = append(times.Rows,
-			[]string{event.text, fmt.Sprintf("%.1f s", quantile(.5, seconds)), fmt.Sprintf("%.1f s", slices.Max(seconds))})
+			[]string{event.text, fmt.Sprintf("%.1f s", quantileOf(.5, seconds)), fmt.Sprintf("%.1f s", slices.Max(seconds))})
 	}
 	serf, tribune, end := figure.Lines[0].Y, figure.Lines[1].Y, len(wanMinutes())-1
 	accuracy := r.Each("agents", func(s Series) float64 { return 100 * s["picked"][0] })

@@ -17,6 +17,7 @@ import (
 
 	"tribune/impl/agent"
 	"tribune/impl/config"
+	"tribune/internal/quantile"
 )
 
 // cluster is a cluster of servers in this process.
@@ -178,8 +179,8 @@ type latencies []time.Duration
 
 func (l latencies) report(b *testing.B) {
 	slices.Sort(l)
-	b.ReportMetric(float64(l[len(l)/2].Nanoseconds()), "p50-ns")
-	b.ReportMetric(float64(l[len(l)*99/100].Nanoseconds()), "p99-ns")
+	b.ReportMetric(float64(quantile.Median(l).Nanoseconds()), "p50-ns")
+	b.ReportMetric(float64(quantile.Of(0.99, l).Nanoseconds()), "p99-ns")
 }
 
 // instance returns the registration of a service instance with a passing check, on node number i.

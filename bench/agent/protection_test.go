@@ -21,6 +21,7 @@ import (
 
 	"tribune/impl/config"
 	"tribune/impl/pki"
+	"tribune/internal/quantile"
 )
 
 const (
@@ -135,7 +136,7 @@ func medianRatio(b *testing.B, x, y operation) float64 {
 	}
 	b.ReportMetric(0, "ns/op") // the combined time of both is meaningless
 	slices.Sort(ratios)
-	return ratios[len(ratios)/2]
+	return quantile.Median(ratios)
 }
 
 // operations returns requests like those of the other benchmarks. The HTTP requests use persistent

@@ -11,7 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	"gonum.org/v1/gonum/stat"
+
+	"tribune/internal/quantile"
 )
 
 // throughputClients is the number of clients that measure throughput, and latency under load.
@@ -133,7 +134,7 @@ func (o outcome) quantile(p float64) float64 {
 	if len(o.latencies) == 0 {
 		return 0
 	}
-	return stat.Quantile(p, stat.Empirical, o.latencies, nil)
+	return quantile.Of(p, o.latencies)
 }
 
 // repeat makes each client send requests sequentially while running returns true. Each sends at least one,

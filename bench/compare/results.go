@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"tribune/internal/quantile"
 	"tribune/internal/signtest"
 )
 
@@ -59,11 +60,7 @@ func (r results) median(k key) float64 {
 	if len(r[k]) == 0 {
 		return math.NaN()
 	}
-	return medianOfSorted(slices.Sorted(slices.Values(r[k])))
-}
-
-func medianOfSorted(sorted []float64) float64 {
-	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
+	return quantile.Median(slices.Sorted(slices.Values(r[k])))
 }
 
 // ratio is how many times better a system is than another one, with a confidence interval.
@@ -107,7 +104,7 @@ func divide(dividends, divisors []float64) (ratio, bool) {
 // medianInterval returns the median of sorted values, and the ends of its confidence interval.
 func medianInterval(sorted []float64) (middle, low, high float64) {
 	skip := trimCount(len(sorted))
-	return medianOfSorted(sorted), sorted[skip], sorted[len(sorted)-1-skip]
+	return quantile.Median(sorted), sorted[skip], sorted[len(sorted)-1-skip]
 }
 
 // confidence is the minimum probability with which an interval covers the median, given enough rounds.

@@ -1,6 +1,5 @@
-// Package spread summarizes durations: their number and common quantiles. A quantile is the
-// smallest value that is at least as large as the given fraction of the values (Hyndman and Fan,
-// Sample Quantiles in Statistical Packages, 1996, definition 1), so it is a measured value.
+// Package spread summarizes durations: their number and common quantiles. The median of an even count is the mean of
+// the two middle values. The other quantiles are by nearest rank, so each is a measured value.
 // The package also computes confidence intervals for rates ([Wilson]).
 package spread
 
@@ -9,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"gonum.org/v1/gonum/stat"
+	"tribune/internal/quantile"
 )
 
 // Spread summarizes a distribution of durations. All fields are zero if Count is.
@@ -26,15 +25,10 @@ func Of(all []time.Duration) Spread {
 	if len(all) == 0 {
 		return Spread{}
 	}
-	sorted := make([]float64, len(all))
-	for i, d := range all {
-		sorted[i] = float64(d)
-	}
-	slices.Sort(sorted)
-	quantile := func(p float64) time.Duration { return time.Duration(stat.Quantile(p, stat.Empirical, sorted, nil)) }
+	sorted := slices.Sorted(slices.Values(all))
 	return Spread{
-		Count: len(all), P50: quantile(0.5), P90: quantile(0.9), P99: quantile(0.99),
-		Max: time.Duration(sorted[len(sorted)-1]),
+		Count: len(all), P50: quantile.Median(sorted), P90: quantile.Of(0.9, sorted), P99: quantile.Of(0.99, sorted),
+		Max: sorted[len(sorted)-1],
 	}
 }
 

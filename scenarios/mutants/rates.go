@@ -14,6 +14,7 @@ import (
 
 	"gonum.org/v1/gonum/stat/combin"
 
+	"tribune/internal/quantile"
 	"tribune/internal/userfile"
 	"tribune/linearizability/spread"
 )
@@ -98,7 +99,7 @@ func thousandths(x float64) float64 { return math.Round(x*1000) / 1000 }
 func Wilson(caught, runs int) (low, high float64) { return spread.Wilson(caught, runs) }
 
 // TimeToCatch measures the virtual time until the first catch with each trial as the starting point,
-// wrapping around after the last trial, and returns the lower median of these times. It returns false if
+// wrapping around after the last trial, and returns the median of these times. It returns false if
 // there was no catch.
 func TimeToCatch(trials []Trial) (time.Duration, bool) {
 	var all []time.Duration
@@ -116,15 +117,16 @@ func TimeToCatch(trials []Trial) (time.Duration, bool) {
 	return Median(all, len(all))
 }
 
-// Median returns the lower median of the virtual times to the first catch of total mutants. caught holds
-// the times of the caught mutants; the rest count as infinitely late. Median returns false if the median
-// mutant was not caught.
+// Median returns the median of the virtual times to the first catch of total mutants. caught holds
+// the times of the caught mutants; the rest count as infinitely late. Median returns false if that makes the
+// median infinite.
 func Median(caught []time.Duration, total int) (time.Duration, bool) {
-	middle := (total - 1) / 2
-	if middle >= len(caught) || total < 1 {
+	low, high := quantile.Middle(total)
+	if high >= len(caught) || total < 1 {
 		return 0, false
 	}
-	return slices.Sorted(slices.Values(caught))[middle], true
+	sorted := slices.Sorted(slices.Values(caught))
+	return quantile.Median(sorted[low : high+1]), true
 }
 
 // Halved reports whether a rate is at most half of an earlier one, and significantly lower: with

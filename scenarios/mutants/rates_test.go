@@ -111,7 +111,8 @@ func TestMedianCountsMissedMutantsAsInfinite(t *testing.T) {
 		{nil, 0, 0, false},
 		{[]time.Duration{3, 1, 2}, 3, 2, true},
 		{[]time.Duration{3, 1, 2}, 5, 3, true},
-		{[]time.Duration{3, 1, 2}, 6, 3, true},
+		{[]time.Duration{30, 10, 20}, 4, 25, true},
+		{[]time.Duration{3, 1, 2}, 6, 0, false},
 		{[]time.Duration{3, 1, 2}, 7, 0, false},
 	} {
 		if got, ok := mutants.Median(c.caught, c.total); got != c.want || ok != c.ok {

@@ -173,6 +173,8 @@ func TestCosts(t *testing.T) {
 		"found in 3 of 3 searches, 13.0 s in total; median: 3.0 s, 3 cases":            {found(9), found(1), found(3)},
 		"found in 2 of 3 searches, 12.0 s in total; median: 9.0 s, 9 cases":            {found(9), missed, found(1)},
 		"found in 1 of 3 searches, 13.0 s in total; median: more than 2.0 s, 50 cases": {missed, found(9), missed},
+		"found in 2 of 2 searches, 10.0 s in total; median: 5.0 s, 5 cases":            {found(9), found(1)},
+		"found in 1 of 2 searches, 3.0 s in total; median: more than 1.5 s, 25 cases":  {missed, found(1)},
 	} {
 		if got := costs.String(); got != want {
 			t.Errorf("String() of %#v = %q, want %q", costs, got, want)

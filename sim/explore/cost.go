@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"tribune/impl/text"
+	"tribune/internal/quantile"
 )
 
 // Cost is what one search needed to find a failure, or to reach its limit.
@@ -67,8 +68,8 @@ func (c Cost) String() string {
 // Costs are the costs of one kind of search, repeated with different first cases.
 type Costs []Cost
 
-// Median returns the cost with the median time, or the upper median if the count is even. A search that found nothing
-// counts as longer than all that found a failure. Costs must not be empty.
+// Median returns the cost with the median time, or the mean of the two middle costs if the count is even. A search that
+// found nothing counts as longer than all that found a failure. Costs must not be empty.
 func (all Costs) Median() Cost {
 	sorted := slices.SortedFunc(slices.Values(all), func(a, b Cost) int {
 		switch {
@@ -79,7 +80,9 @@ func (all Costs) Median() Cost {
 		}
 		return 1
 	})
-	return sorted[len(sorted)/2]
+	i, j := quantile.Middle(len(sorted))
+	low, high := sorted[i], sorted[j]
+	return Cost{Cases: (low.Cases + high.Cases) / 2, Time: (low.Time + high.Time) / 2, Found: high.Found}
 }
 
 // String summarizes the costs, of which there must be at least one.

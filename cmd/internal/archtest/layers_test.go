@@ -15,7 +15,7 @@ func (s stack) layer(pkg string) int {
 }
 
 var moduleLayers = stack{
-	{"internal/userfile"},
+	{"internal/quantile", "internal/userfile"},
 	{"impl"},
 	{"netmodel"},
 	{"sim", "linearizability", "internal"},

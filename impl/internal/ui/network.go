@@ -10,6 +10,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/coordinate"
 	"tribune/impl/internal/names"
+	"tribune/internal/quantile"
 )
 
 // The map is a polar plot. A dot's distance from the centre is the estimated round trip time from the origin
@@ -91,7 +92,11 @@ func (n *network) layOut(peers []peer) {
 	if len(peers) == 0 {
 		return
 	}
-	n.Min, n.Median, n.Max = peers[0].RTT, peers[len(peers)/2].RTT, peers[len(peers)-1].RTT
+	rtts := make([]time.Duration, len(peers))
+	for i, p := range peers {
+		rtts[i] = p.RTT
+	}
+	n.Min, n.Median, n.Max = rtts[0], quantile.Median(rtts), rtts[len(rtts)-1]
 	const rings = 4
 	step := roundUp(n.Max / rings)
 	for i := 1; i <= rings; i++ {

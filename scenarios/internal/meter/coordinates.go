@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"gonum.org/v1/gonum/floats"
-	"gonum.org/v1/gonum/stat"
 
+	"tribune/internal/quantile"
 	"tribune/linearizability/spread"
 	"tribune/scenarios/measure"
 )
@@ -34,10 +34,9 @@ func (m *Meter) SetEstimates(now time.Duration, estimates []Estimate) {
 	}
 	worst := estimates[floats.MaxIdx(relative)]
 	slices.Sort(relative)
-	median := stat.Quantile(0.5, stat.Empirical, relative, nil)
 	m.coordinates = append(m.coordinates, measure.Value{
 		Name:   measure.CoordinateError,
-		Amount: median,
+		Amount: quantile.Median(relative),
 		Detail: spread.Of(absolute).P50.Seconds(),
 		At:     now,
 		Node:   m.members[worst.Member].Name,

@@ -135,6 +135,16 @@ func TestTextFitsTheWidth(t *testing.T) {
 	}
 }
 
+func TestMedianOfAnEvenCount(t *testing.T) {
+	var runs []Run
+	for _, amount := range []float64{5.83, 0.002, 4.58, 0.006, 0.125, 5.19} {
+		runs = append(runs, Run{Values: detection(amount, false)})
+	}
+	if got, want := sampleOf(runs, measure.Detection, "").median().String(), "2.35 s"; got != want {
+		t.Errorf("median() of %v = %s, want %s", runs, got, want)
+	}
+}
+
 // TestLowerBoundsClaimNothingFalse hides some values behind lower bounds, and compares with the complete sample.
 func TestLowerBoundsClaimNothingFalse(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -148,6 +158,9 @@ func TestLowerBoundsClaimNothingFalse(t *testing.T) {
 		p := rapid.IntRange(1, 100).Draw(t, "p")
 		if got, want := s.percentile(p), truth.percentile(p); got.Amount > want.Amount || got.upper() < want.Amount {
 			t.Errorf("percentile(%d) = %v, want it to allow %v", p, got, want)
+		}
+		if got, want := s.median(), truth.median(); got.Amount > want.Amount || !got.AtLeast && got.Amount != want.Amount {
+			t.Errorf("median() = %v, want it to allow %v", got, want)
 		}
 		low, high, _ := s.interval()
 		if wantLow, wantHigh, _ := truth.interval(); low > wantLow || high < wantHigh {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"tribune/internal/quantile"
 	"tribune/internal/signtest"
 	"tribune/scenarios/measure"
 )
@@ -81,8 +82,17 @@ func (s sample) percentile(p int) observation {
 	return o
 }
 
-func (s sample) median() observation { return s.percentile(50) }
-func (s sample) worst() observation  { return s.percentile(100) }
+// median returns the median, which is a lower bound if the lower bounds in s could raise it. It may lie between the
+// values of two runs, so it names no seed. The sample must not be empty.
+func (s sample) median() measure.Value {
+	low, high := quantile.Middle(len(s))
+	median := s[low].Value
+	median.Amount = quantile.Median([]float64{s[low].Amount, s[high].Amount})
+	median.AtLeast = quantile.Median([]float64{s.upper(low), s.upper(high)}) > median.Amount
+	return median
+}
+
+func (s sample) worst() observation { return s.percentile(100) }
 
 // interval returns the confidence interval of the median, from order statistics: it assumes no distribution.
 // Lower bounds can make high infinite. With fewer than minSeeds values there is no interval.
