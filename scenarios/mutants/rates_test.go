@@ -91,7 +91,7 @@ func TestTimeToCatch(t *testing.T) {
 		{[]mutants.Trial{missed(5), missed(7)}, 0, false},
 		{[]mutants.Trial{caught(5)}, 5, true},
 		{[]mutants.Trial{caught(5), caught(7), caught(6)}, 6, true},
-		{[]mutants.Trial{caught(5), caught(7)}, 5, true},
+		{[]mutants.Trial{caught(5), caught(7)}, 6, true},
 		// From trial 1: 10+20; from trial 2: 20; from trial 3, wrapping around: 30+10+20.
 		{[]mutants.Trial{missed(10), caught(20), missed(30)}, 30, true},
 	} {

@@ -340,7 +340,7 @@ func TestKnownValues(t *testing.T) {
 					s.AddRequest(meter.Request{Member: s2, OK: true, Call: s.now, Return: s.now + took})
 				}
 			},
-			want:   []measure.Value{{Name: measure.ReadLatency, Amount: 0.099, Detail: 0.05, At: 10 * sec, Node: "s2"}},
+			want:   []measure.Value{{Name: measure.ReadLatency, Amount: 0.099, Detail: 0.0505, At: 10 * sec, Node: "s2"}},
 			absent: []measure.Name{measure.WriteOutage, measure.WriteLatency},
 		},
 		{

@@ -37,7 +37,7 @@ func column(name, words string) Column {
 
 func TestDistributions(t *testing.T) {
 	for runs, want := range map[string]string{
-		"1 2 10 3 4 5 6 7 8 9": "5 s 9 s 10 s 3",
+		"1 2 10 3 4 5 6 7 8 9": "5.5 s 9 s 10 s 3",
 		"2 2 2":                "2 s 2 s 2 s 1",
 		"1 2 9+":               "2 s ≥ 9 s ≥ 9 s 3 (≥ in 1)",
 		"1+ 2 9":               "≥ 2 s ≥ 9 s ≥ 9 s 3 (≥ in 1)",
@@ -54,14 +54,14 @@ func TestDistributions(t *testing.T) {
 func TestComparison(t *testing.T) {
 	const alike = "No evidence of a difference in detection."
 	for _, tt := range []struct{ base, other, cell, conclusion string }{
-		{"1 2 3 4 5 6", "2 4 6 8 10 12", "6 s (worse)", "detection is worse in 6 of 6 seeds: the median is 6 s instead of 3 s."},
-		{"1 2 3 4 5 6", "1 2 3 4 5 6", "3 s", alike},
+		{"1 2 3 4 5 6", "2 4 6 8 10 12", "7 s (worse)", "detection is worse in 6 of 6 seeds: the median is 7 s instead of 3.5 s."},
+		{"1 2 3 4 5 6", "1 2 3 4 5 6", "3.5 s", alike},
 		{"1 1 1 1 1", "9 9 9 9 9", "9 s", "Too few seeds to compare detection: it takes 6 with a value in both variants, after the same faults."},
 		{"9 9 9 9 9 9", "8.9 8.9 8.9 8.9 8.9 1", "8.9 s", "No evidence of a difference of more than 5 % in detection."},
 		{"9 9 9 9 9 9", "9.1 9.1 9.1 9.1 9.1 20", "9.1 s", "No evidence of a difference of more than 5 % in detection."},
 		{"9 9 9 9 9 9", "8.9 8 8 8 8 8", "8 s (better)", "detection is better in 6 of 6 seeds: the median is 8 s instead of 9 s."},
-		{"9 9 9 9 9 9 9 9 9 9", "1 2 3 4 5 6 7 8 8 10", "5 s (better)", "detection is better in 9 of 10 seeds: the median is 5 s instead of 9 s."},
-		{"0 0 0 0 0 0 0 0 0 0 0 0", "0 0 0 0 0 0 1 1 1 1 1 1", "0 s (worse)", "detection is worse in 6 of 12 seeds: both medians are 0 s."},
+		{"9 9 9 9 9 9 9 9 9 9", "1 2 3 4 5 6 7 8 8 10", "5.5 s (better)", "detection is better in 9 of 10 seeds: the median is 5.5 s instead of 9 s."},
+		{"0 0 0 0 0 0 0 0 0 0 0 0 0", "0 0 0 0 0 0 0 1 1 1 1 1 1", "0 s (worse)", "detection is worse in 6 of 13 seeds: both medians are 0 s."},
 		{"5 5 5 5 5 5", "9+ 9+ 9+ 9+ 9+ 9+", "≥ 9 s (worse)", "detection is worse in 6 of 6 seeds: the median is at least 9 s instead of 5 s."},
 		{"5 5 5 5 5 5", "2+ 2+ 2+ 2+ 2+ 2+", "≥ 2 s", alike},
 		{"5 5 5 5 5 5 5", "1 1 1 - 1 1 1", "1 s (better)", "detection is better in 6 of 6 seeds: the median is 1 s instead of 5 s."},
@@ -258,7 +258,7 @@ func TestWrite(t *testing.T) {
 	}
 	for file, want := range map[string]string{
 		"runs.csv":      "\ndetection,,seconds,<script>,6,8,true\n",
-		"summary.csv":   ",a,6,0,2,2,2,1,2,2,2,2,2,,,\ndetection,,seconds,<script>,6,1,5,8,8,6,3,+Inf,,,,6,0,0.031",
+		"summary.csv":   ",a,6,0,2,2,2,1,2,2,2,2,2,,,\ndetection,,seconds,<script>,6,1,5.5,8,8,6,3,+Inf,,,,6,0,0.031",
 		"detection.svg": `lengthAdjust="spacingAndGlyphs">a run with at least this value`,
 		"index.html":    "&lt;script&gt;</text>",
 	} {
@@ -306,9 +306,9 @@ func TestOnlyRunsWithTheSameFaultsArePaired(t *testing.T) {
 		{[2]int{0, 8}, "8 of 8 seeds cannot be compared, since different faults struck. " +
 			"Planned faults did not strike with b: partition in 8 seeds. Too few seeds"},
 		{[2]int{0, 2}, "2 of 8 seeds cannot be compared, since different faults struck. " +
-			"Planned faults did not strike with b: partition in 2 seeds. detection is better in 6 of 6 seeds: the median is 5 s"},
+			"Planned faults did not strike with b: partition in 2 seeds. detection is better in 6 of 6 seeds: the median is 5.5 s"},
 		{[2]int{1, 1}, "Planned faults did not strike with a: partition in 1 seed. " +
-			"Planned faults did not strike with b: partition in 1 seed. detection is better in 8 of 8 seeds: the median is 4 s"},
+			"Planned faults did not strike with b: partition in 1 seed. detection is better in 8 of 8 seeds: the median is 4.5 s"},
 	} {
 		columns := []Column{column("a", "9 9 9 9 9 9 9 9"), column("b", "1 2 3 4 5 6 7 8")}
 		for i, seeds := range tt.missed {
