@@ -14,6 +14,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"tribune/evaluate/paper"
+	"tribune/internal/quantile"
 )
 
 const introduction = `<p>The same load on each system, one at a time on one machine. Ratios
@@ -388,6 +389,6 @@ func (s *study) describeBackgroundLoad() string {
 		return "not measured"
 	}
 	slices.Sort(all)
-	cores := max(medianOfSorted(all), 0) // the values are differences of coarse counters
+	cores := max(quantile.Median(all), 0) // the values are differences of coarse counters
 	return fmt.Sprintf("%.1f cores", cores)
 }
