@@ -149,7 +149,7 @@ func TestVerdicts(t *testing.T) {
 func TestTableIsMarkdown(t *testing.T) {
 	var out strings.Builder
 	link := Link{Delay: 5 * time.Millisecond, Jitter: time.Millisecond, Loss: 0.02}
-	all := []time.Duration{1500 * time.Microsecond, 2 * time.Second}
+	all := []time.Duration{time.Millisecond, 1500 * time.Microsecond, 2 * time.Second}
 	if err := writeTable(&out, []comparison{compare(Plan{Link: link}, Get, all, all)}); err != nil {
 		t.Fatal(err)
 	}
