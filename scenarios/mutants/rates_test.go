@@ -91,7 +91,7 @@ func TestTimeToCatch(t *testing.T) {
 		{[]mutants.Trial{missed(5), missed(7)}, 0, false},
 		{[]mutants.Trial{caught(5)}, 5, true},
 		{[]mutants.Trial{caught(5), caught(7), caught(6)}, 6, true},
-		{[]mutants.Trial{caught(5), caught(7)}, 5, true},
+		{[]mutants.Trial{caught(5), caught(7)}, 6, true},
 		// From trial 1: 10+20; from trial 2: 20; from trial 3, wrapping around: 30+10+20.
 		{[]mutants.Trial{missed(10), caught(20), missed(30)}, 30, true},
 	} {
@@ -111,7 +111,8 @@ func TestMedianCountsMissedMutantsAsInfinite(t *testing.T) {
 		{nil, 0, 0, false},
 		{[]time.Duration{3, 1, 2}, 3, 2, true},
 		{[]time.Duration{3, 1, 2}, 5, 3, true},
-		{[]time.Duration{3, 1, 2}, 6, 3, true},
+		{[]time.Duration{30, 10, 20}, 4, 25, true},
+		{[]time.Duration{3, 1, 2}, 6, 0, false},
 		{[]time.Duration{3, 1, 2}, 7, 0, false},
 	} {
 		if got, ok := mutants.Median(c.caught, c.total); got != c.want || ok != c.ok {
