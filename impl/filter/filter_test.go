@@ -33,6 +33,23 @@ func TestBy(t *testing.T) {
 	}
 }
 
+func TestSelectors(t *testing.T) {
+	type part struct {
+		Items  []*item
+		Labels map[string]string
+	}
+	type whole struct {
+		Name   string `bexpr:"Title"`
+		Hidden string `bexpr:"-"`
+		Items  []item
+		Part   *part
+	}
+	const want = "Title Items.Name Items.Tags Part.Items.FIELD Part.Labels.KEY"
+	if got := strings.Join(filter.Selectors[whole](), " "); got != want {
+		t.Errorf("Selectors() = %s, want %s", got, want)
+	}
+}
+
 func TestByValidatesExpressionAgainstType(t *testing.T) {
 	for _, expression := range []string{
 		`Name ==`, `Color == "red"`, `Name.First == "a"`, `Name == "a" or Color == "red"`,

@@ -60,8 +60,8 @@ func resolve(scope []variable, o operand, throughList bool) (selector, error) {
 func (s *selector) enter(name string) bool {
 	switch t := s.typ; t.Kind() {
 	case reflect.Struct:
-		for f := range t.Fields() { // the tag renames a field, or hides it
-			if tag := f.Tag.Get("bexpr"); f.IsExported() && tag != "-" && cmp.Or(tag, f.Name) == name {
+		for f := range t.Fields() {
+			if selected, ok := selectorName(f); ok && selected == name {
 				s.add(step{index: f.Index[0]}, f.Type)
 				return true
 			}
@@ -78,6 +78,39 @@ func (s *selector) enter(name string) bool {
 		}
 	}
 	return false
+}
+
+// selectorName returns the name that selects a field, if there is one. The tag renames a field, or hides it.
+func selectorName(f reflect.StructField) (string, bool) {
+	tag := f.Tag.Get("bexpr")
+	return cmp.Or(tag, f.Name), f.IsExported() && tag != "-"
+}
+
+// Selectors lists the selectors of the type Item with up to two names, for a user who has written an invalid one.
+// The word KEY stands for a key of a map, and FIELD for a field that lies deeper.
+func Selectors[Item any]() []string { return selectorsOf(reflect.TypeFor[Item](), "", 2) }
+
+// selectorsOf returns the selectors that begin with path, which leads to type t, and have up to depth more names.
+func selectorsOf(t reflect.Type, path string, depth int) []string {
+	t = indirect(t)
+	if t.Kind() == reflect.Slice {
+		t = indirect(t.Elem())
+	}
+	switch {
+	case t.Kind() == reflect.Map:
+		return []string{path + ".KEY"}
+	case t.Kind() != reflect.Struct:
+		return []string{path}
+	case depth == 0:
+		return []string{path + ".FIELD"}
+	}
+	var all []string
+	for f := range t.Fields() {
+		if name, ok := selectorName(f); ok {
+			all = append(all, selectorsOf(f.Type, strings.TrimPrefix(path+"."+name, "."), depth-1)...)
+		}
+	}
+	return all
 }
 
 func (s *selector) add(next step, t reflect.Type) {
