@@ -14,23 +14,45 @@ import (
 const hidden = "***"
 
 var (
-	// userInfo matches a URL up to the end of its user and password, and nestedUserInfo those of a URL in a parameter.
-	userInfo       = regexp.MustCompile(`^([^/?#]*//)[^/?#]*@`)
-	nestedUserInfo = regexp.MustCompile(`(://)[^/?#&]*@`)
+	// userInfo matches a URL up to the end of its user and password, and upToLastAt up to its last "@".
+	userInfo   = regexp.MustCompile(`^([^/?#]*//)[^/?#]*@`)
+	upToLastAt = regexp.MustCompile(`^([^/?#]*//).*@`)
+
+	// These match the user and password of an address in a parameter, with and without a scheme. It may be escaped.
+	nestedUserInfo = regexp.MustCompile(`(?i)(://|%3A%2F%2F)[^/?#&]*(@|%40)`)
+	bareUserInfo   = regexp.MustCompile(`(?i)(=)[^=&/:]+(?::|%3A)[^&/]+(@|%40)`)
 
 	// secretParameter matches the name of a parameter that is named like a secret, and its value. Short words count only
 	// at the end of a name, since they also begin harmless ones: passing, author, keyspace.
 	secretParameter = regexp.MustCompile(`(?i)([?&;#](?:` +
 		`[^=&?]*(?:token|secret|passw|passphrase|pwd|credential|signature)[^=&]*` +
-		`|[^=&?]*(?:pass|pw|auth|authorization|key|sig|jwt)[-_]?\d*` +
+		`|[^=&?]*(?:pass|pw|auth|authorization|key|sig|jwt)[-_]?\d*(?:\]|%5D)?` +
 		`|code)=)[^&]+`)
 )
 
 // redactURL hides the user and password of a URL, and the values of parameters that are named like secrets.
 func redactURL(address string) string {
-	address = userInfo.ReplaceAllString(address, "${1}"+hidden+"@")
-	address = nestedUserInfo.ReplaceAllString(address, "${1}"+hidden+"@")
+	credentials := userInfo
+	if mayTakeUserForHost(address) {
+		credentials = upToLastAt
+	}
+	address = credentials.ReplaceAllString(address, "${1}"+hidden+"@")
+	address = nestedUserInfo.ReplaceAllString(address, "${1}"+hidden+"${2}")
+	address = bareUserInfo.ReplaceAllString(address, "${1}"+hidden+"${2}")
 	return secretParameter.ReplaceAllString(address, "${1}"+hidden)
+}
+
+// mayTakeUserForHost reports whether a "#" or "/" in a password may have ended the host of a valid URL, as in
+// http://user:12/34@host. A request for it can get a response, for example from a proxy.
+func mayTakeUserForHost(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil {
+		return false
+	}
+	host := u.Hostname()
+	isLikeUser := !strings.ContainsAny(host, ".:") && host != "localhost"
+	hasPort := strings.Contains(u.Host, ":")
+	return isLikeUser && hasPort && strings.Contains(u.Path+u.Fragment, "@")
 }
 
 // redactError returns the text of the error of a request for address, without the credentials in it.

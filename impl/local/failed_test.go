@@ -94,6 +94,7 @@ func TestUnreadableCheck(t *testing.T) {
 		register func(a *agent) error
 		denied   []string
 		garbled  []string // files that get other content
+		empty    []string
 		want     string
 	}{
 		{name: "default ID", register: withChecks(ttl("")), denied: []string{"checks/*"}, want: "web1[service:web1=critical] node[]"},
@@ -107,14 +108,20 @@ func TestUnreadableCheck(t *testing.T) {
 			garbled: []string{"services/notes.txt"}, want: "web1[] node[" + unknown + "]"},
 		{name: "garbled", register: withChecks(ttl("")), garbled: []string{"checks/" + fileName("service:web1")},
 			want: "web1[service:web1=critical] node[]"},
+		{name: "garbled, with another ID", register: withChecks(ttl("alive")), garbled: []string{"checks/" + fileName("alive")},
+			want: "web1[] node[" + unknown + "]"},
 		{name: "stray files", register: withChecks(), denied: []string{"checks/.notes.swp"},
-			garbled: []string{"checks/.notes.swp", "checks/" + fileName("stray")}, want: "web1[] node[]"},
+			garbled: []string{"checks/.notes.swp", "checks/notes.txt"}, empty: []string{"checks/" + fileName("stray")},
+			want: "web1[] node[]"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			withAgent(t, func(a *agent) {
 				a.must(c.register(a))
 				for _, name := range c.garbled {
 					a.must(os.WriteFile("/data/"+name, []byte("no JSON"), 0o600))
+				}
+				for _, name := range c.empty {
+					a.must(os.WriteFile("/data/"+name, nil, 0o600))
 				}
 				a.restartWith(true, c.denied...)
 				a.wantSummary("after a restart", c.want)
