@@ -49,7 +49,7 @@ func TestOnlyLegacyLeftoversMayBeLost(t *testing.T) {
 		}
 		var r verdict.Result
 		if m.reportLeftovers(&r); len(r.Exercised.Gaps) != len(c.want) {
-			t.Errorf("%s: reportLeftovers() added %q, want a note for each of %q", name, r.Exercised.Gaps, c.want)
+			t.Errorf("%s: reportLeftovers() added %+v, want a note for each of %q", name, r.Exercised.Gaps, c.want)
 		}
 		if len(c.want) == 0 {
 			continue
