@@ -3,6 +3,7 @@ package agent_test
 import (
 	"fmt"
 	"html"
+	"io"
 	"regexp"
 	"slices"
 	"strings"
@@ -57,8 +58,8 @@ func TestUIEditKeepsOtherFields(t *testing.T) {
 		const policyFields = `"Description":"a\u001b\nb","Rules":"# c\racl = \"read\"\r\n","Datacenters":["dc7"]`
 		policy := s.admin(`PUT /v1/acl/policy {"Name":"p",%s}`, policyFields).ID
 		edit := aclPages + "policies/" + policy + "/edit"
-		page := b.open(edit, "a\\x1b\nb</textarea>", "# c\nacl = \"read\"\n</textarea>", "dc7")
-		b.expect("POST", edit, page.form("name", "q", "description", "a\\x1b\r\nb", "rules", "# c\r\nacl = \"read\"\r\n"), 200)
+		page := b.open(edit, "a\x1b\nb</textarea>", "# c\nacl = \"read\"\n</textarea>", "dc7")
+		b.expect("POST", edit, page.form("name", "q", "description", "a\x1b\r\nb", "rules", "# c\r\nacl = \"read\"\r\n"), 200)
 		b.open("/v1/acl/policy/"+policy, `"Name":"q"`, policyFields)
 
 		const identities = `"ServiceIdentities":[{"ServiceName":"web","Datacenters":["dc7"]}],` +
@@ -145,8 +146,10 @@ func checkEditConflict(s aclAgent, kind, list, field string) {
 	b.open(apiPath, "mine")
 
 	b.expect("POST", page+"/delete", b.open(page+"/delete").form(), 200)
+	time.Sleep(11 * time.Second) // or the same form would count as a double click
 	missing := s.send(root, "GET "+apiPath).status
 	b.expect("POST", page+"/edit", form.form(input...), missing, "does not exist", "mine")
+	b.open(form.Request.URL.Path+"?index=1", "changed or deleted", "<textarea") // as after Back
 }
 
 func TestUIChangesACLsOnlyInOwnDatacenter(t *testing.T) {
@@ -176,6 +179,9 @@ func TestUIShowsSecretOnce(t *testing.T) {
 			b.Errorf("POST %s: URL and header = %s, want no secret, and Cache-Control: no-store", create, envelope)
 		}
 
+		b.expect("POST", create, form, 200, secret) // a double click
+		s.visitor(root).expect("POST", create, form, 403)
+		time.Sleep(11 * time.Second)
 		reloaded := b.expect("POST", create, form, 409, "already created the token "+accessor)
 		b.wantAbsent(reloaded, secret)
 		for _, page := range []string{"", "/edit", "/delete"} {
@@ -289,5 +295,47 @@ func TestUIExplainsUnverifiedToken(t *testing.T) {
 		server.labMachine.Enter()
 		b = server.visitor(root)
 		b.wantAbsent(b.open("/ui/dc1/cluster", "has no leader", `id="agents"`, "m3"), hint)
+	})
+}
+
+func TestUISigningOutOrInEndsStreams(t *testing.T) {
+	withACLBrowser(t, func(s aclAgent, admin *browser) {
+		signIn := func(b *browser) webPage {
+			return b.expect("POST", "/ui/dc1/sign-in", b.open("/ui/dc1/sign-in").form("secret", root), 200)
+		}
+		colleague := s.browser(s.agent)
+		signIn(colleague)
+		next, stop := colleague.follow("/ui/dc1/key/k")
+		defer stop()
+
+		for _, action := range []string{"sign-out", "sign-in"} {
+			b := s.browser(s.agent)
+			page := signIn(b)
+			b.header.Set("Accept", "text/event-stream")
+			stream := b.send("GET", "/ui/dc1/key/k", "").Body
+			b.header.Del("Accept")
+			b.expect("POST", "/ui/dc1/"+action, page.form("secret", s.grant(action, "").SecretID), 200)
+
+			admin.expect("PUT", "/v1/kv/k", "after "+action, 200)
+			next("after " + action)
+			timer := time.AfterFunc(time.Minute, func() { stream.Close() })
+			events, err := io.ReadAll(stream)
+			timer.Stop()
+			stream.Close()
+			if leaked := strings.Contains(string(events), "after "+action); leaked || err != nil {
+				s.Errorf("after %s, the stream has the new value: %t, and ends with %v; want false and nil", action, leaked, err)
+			}
+		}
+	})
+}
+
+func TestUISemaphoreRevealsNoUnreadableHolders(t *testing.T) {
+	withACLBrowser(t, func(s aclAgent, admin *browser) {
+		id := admin.createSession()
+		s.admin("PUT /v1/kv/jobs/%s?acquire=%[1]s", id)
+		admin.expect("PUT", "/v1/kv/jobs/.lock", `{"Holders": {}}`, 200)
+		admin.open("/ui/dc1/sessions", "it waits")
+		token := s.grant("p", `session_prefix "" { policy = "read" } key_prefix "" { policy = "read" } key "jobs/.lock" { policy = "deny" }`)
+		s.visitor(token.SecretID).open("/ui/dc1/sessions", "you may not read the holders")
 	})
 }

@@ -224,6 +224,8 @@ func TestUIDeleteFolder(t *testing.T) {
 		b.expect("PUT", "/v1/kv/app/newer", "", 200)
 		page = b.expect("POST", remove, page.form(), 409, "Not deleted", "4 keys")
 		b.expect("POST", remove, page.form(), 200)
+		b.expect("POST", remove, page.form(), 200) // a double click
+		time.Sleep(11 * time.Second)
 		b.expect("POST", remove, page.form(), 404, "no folder")
 
 		for folder, inURL := range map[string]string{
@@ -419,6 +421,7 @@ func TestUIDuringOutage(t *testing.T) {
 		next("The request failed")
 		time.Sleep(time.Minute)
 		b.open("/ui/dc1/cluster", "incomplete", "failed", "m1")
+		b.expect("GET", "/ui/dc1/", "", 500, "data-outage", "reaches no server of dc1", `href="/ui/dc1/cluster"`)
 
 		const oneWait = 10 * time.Second // a request waits 7s for a server
 		for path, status := range map[string]int{
@@ -452,5 +455,32 @@ func TestUIObeysKeyListPolicy(t *testing.T) {
 	}, func(c *config.Config) {
 		c.ACL.Enabled, c.ACL.DefaultPolicy, c.ACL.KeyListPolicy = true, "deny", true
 		c.ACL.Tokens.InitialManagement = management
+	})
+}
+
+func TestUINameOfNewKey(t *testing.T) {
+	withBrowser(t, func(b *browser) {
+		create := func(folder string, page webPage, status int, pairs ...string) webPage {
+			b.Helper()
+			return b.expect("POST", "/ui/dc1/create/"+folder, page.form(pairs...), status)
+		}
+		form := b.open("/ui/dc1/create/")
+		create("", form, 200, "name", "//config/db")
+		create("c/", form, 200, "name", "/x")
+		create("", form, 400, "name", "nul", "value", "a\x00")
+		b.open("/v1/kv/?keys", `["c/x","config/db"]`)
+
+		// The conflict is with one key, so it allows replacing no other, even one with the same index.
+		b.expect("PUT", "/v1/txn", `[{"KV": {"Verb": "set", "Key": "a"}}, {"KV": {"Verb": "set", "Key": "b"}}]`, 200)
+		conflict := create("", form, 409, "name", "a", "value", "mine")
+		create("", conflict, 409, "name", "b", "value", "mine")
+		create("", conflict, 200, "name", "a", "value", "mine")
+		b.open("/v1/kv/a?raw", "mine")
+
+		// The same input into a new form is no double click.
+		for range 2 {
+			create("", b.open("/ui/dc1/create/"), 200, "name", "again")
+			b.expect("DELETE", "/v1/kv/again", "", 200)
+		}
 	})
 }

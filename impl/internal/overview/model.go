@@ -97,7 +97,7 @@ func newPage[Row, Item any](m model, r Request, rows []Row, item func(Row) Item)
 	return p
 }
 
-// search returns the rows that match r: every word of r.Search must occur in texts(row), and r.Filter
+// search returns the rows that match r: every word of r.Search must match one of texts(row), and r.Filter
 // must match at least one element of subjects(row).
 func search[Row, Subject any](rows []Row, r Request, texts func(Row) []string,
 	subjects func(Row) []Subject) ([]Row, error) {
@@ -132,6 +132,7 @@ func (n *node) texts() []string {
 // texts returns the strings in which Request.Search looks for words.
 func (i instance) texts() []string {
 	texts := []string{i.Service, i.ID, i.node.Node.Node, Address(i.node.Node, i.NodeService), i.status}
+	texts = append(texts, cmp.Or(i.Address, i.node.Address)) // without the port, for a quoted address
 	texts = append(texts, i.Tags...)
 	texts = appendPairs(texts, i.Meta)
 	for key, value := range i.node.Meta {

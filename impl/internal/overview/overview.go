@@ -4,7 +4,6 @@
 package overview
 
 import (
-	"strings"
 	"time"
 
 	"tribune/impl/api"
@@ -17,8 +16,8 @@ const PageSize = 100
 type Request struct {
 	Node    string // only this node; ignored for sessions if ID is set
 	Service string // only instances of this service; ignored for sessions
-	ID      string // only the instance or session with this ID
-	Search  string // words that must all occur in an item, ignoring case
+	ID      string // only the instance or session with this ID; Offset and Limit then apply to a session's locks
+	Search  string // words that must all match an item; see ParseWords
 	Offset  int
 	Limit   int // at most PageSize; 0: PageSize
 	api.QueryOptions
@@ -85,24 +84,4 @@ func pageItems[Item any](items []Item, r Request) []Item {
 	}
 	items = items[min(max(r.Offset, 0), len(items)):]
 	return items[:min(limit, len(items))]
-}
-
-// Words is a search for plain words.
-type Words []string
-
-// ParseWords splits a search into its words.
-func ParseWords(search string) Words { return strings.Fields(strings.ToLower(search)) }
-
-// Match reports whether each word occurs in one of the texts, ignoring case.
-func (w Words) Match(texts ...string) bool {
-	if len(w) == 0 {
-		return true
-	}
-	all := strings.ToLower(strings.Join(texts, "\n"))
-	for _, word := range w {
-		if !strings.Contains(all, word) {
-			return false
-		}
-	}
-	return true
 }

@@ -105,7 +105,7 @@ func (p problem) texts() []string {
 		texts = append(texts, i.texts()...)
 	}
 	for _, c := range p.failing {
-		texts = append(texts, c.Name, c.Output, c.Notes)
+		texts = append(texts, WithPairs(c.Name, c.Output, c.Notes)...)
 	}
 	return texts
 }

@@ -25,6 +25,7 @@ type Session struct {
 type Lock struct {
 	Key   []byte    // not a string, since JSON would replace invalid UTF-8
 	Since time.Time // when the lock was acquired; zero if unknown
+	Slot  Slot      `json:",omitempty"`
 }
 
 // Sessions lists sessions, the newest first. A filter applies to an api.Session.
@@ -46,12 +47,26 @@ func Sessions(tx *store.Txn, ws store.WatchSet, r Request, canRead Permissions) 
 	rows, err = search(rows, r,
 		func(s api.Session) []string { return append([]string{s.ID, s.Name, s.Node}, keysOf(s)...) },
 		func(s api.Session) []api.Session { return []api.Session{s} })
+	if err != nil {
+		return 0, Page[Session]{}, err
+	}
 	slices.SortStableFunc(rows, func(a, b api.Session) int { return cmp.Compare(b.CreateIndex, a.CreateIndex) })
-	return max(index, lockIndex), newPage(model{}, r, rows, func(s api.Session) Session {
+
+	sessionPage, lockPage := r, Request{}
+	if r.ID != "" {
+		sessionPage, lockPage = Request{}, r
+	}
+	page := Page[Session]{Items: []Session{}, Total: len(rows)}
+	for _, s := range pageItems(rows, sessionPage) {
 		item := Session{Session: s, Since: since.Session(tx, s.ID), TotalLocks: len(keysOf(s))}
-		for _, key := range pageItems(keysOf(s), Request{}) {
-			item.Locks = append(item.Locks, Lock{[]byte(key), since.Lock(tx, key)})
+		for _, key := range pageItems(keysOf(s), lockPage) {
+			slot, err := slotOf(tx, ws, canRead, s.ID, key)
+			if err != nil {
+				return 0, Page[Session]{}, err
+			}
+			item.Locks = append(item.Locks, Lock{Key: []byte(key), Since: since.Lock(tx, key), Slot: slot})
 		}
-		return item
-	}), err
+		page.Items = append(page.Items, item)
+	}
+	return max(index, lockIndex), page, nil
 }

@@ -24,10 +24,27 @@ func accessList[Item any](title, kind string, objects listing[Item]) pageFunc {
 	}
 }
 
-func tokenListing() listing[api.ACLToken] {
+// tokensPage lists the tokens. Words also find a token by the policies of its roles, so a search for a policy's ID
+// gives the tokens that the page for deleting it counts.
+func tokensPage(ctx context.Context, v *visit) (view, error) {
+	policiesOfRole := map[string][]api.ACLLink{}
+	if len(v.Words()) > 0 {
+		err := v.get(ctx, "/v1/acl/roles", nil, eachItem(func(r api.ACLRole) { policiesOfRole[r.ID] = r.Policies }))
+		if err := ignoreDenied(err); err != nil {
+			return view{}, err
+		}
+	}
+	return accessList("Tokens", "tokens", tokenListing(policiesOfRole))(ctx, v)
+}
+
+func tokenListing(policiesOfRole map[string][]api.ACLLink) listing[api.ACLToken] {
 	return listing[api.ACLToken]{
 		texts: func(t api.ACLToken) []string {
-			return appendGrants(appendLinks([]string{t.Description, t.AccessorID, t.AuthMethod}, t.Roles), t.ACLGrants)
+			texts := appendLinks([]string{t.Description, t.AccessorID, t.AuthMethod}, t.Roles)
+			for _, role := range t.Roles {
+				texts = appendLinks(texts, policiesOfRole[role.ID])
+			}
+			return appendGrants(texts, t.ACLGrants)
 		},
 		compare: func(a, b api.ACLToken) int { return cmp.Compare(a.Description, b.Description) },
 		shorten: func(t *api.ACLToken) { t.Description = clip(maxListedDescription, t.Description) },

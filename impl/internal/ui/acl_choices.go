@@ -3,6 +3,9 @@ package ui
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
+	"strings"
 
 	"tribune/impl/api"
 )
@@ -10,7 +13,7 @@ import (
 // choiceList has a checkbox for each policy, or each role, that an object can link to.
 type choiceList struct {
 	Title   string
-	Kind    aclKind // also the name of the form's field
+	Kind    aclKind
 	Choices []choice
 	Error   error // why only the checked choices are listed
 }
@@ -55,10 +58,18 @@ func (v *visit) choices(ctx context.Context, title string, kind aclKind, linked,
 }
 
 // chosen returns the links that are checked in the submitted choiceList of a kind.
+//
+// A checkbox is named KIND:ID. After Back, a browser restores those of one name by their position, and so would check
+// another policy if the list has changed. The form of an older agent has the name KIND for all.
 func (v *visit) chosen(kind aclKind) []api.ACLLink {
 	var linked []api.ACLLink
-	for _, id := range v.request.PostForm[string(kind)] {
-		linked = append(linked, api.ACLLink{ID: id})
+	for _, name := range slices.Sorted(maps.Keys(v.request.PostForm)) {
+		if prefix, _, _ := strings.Cut(name, ":"); prefix != string(kind) {
+			continue
+		}
+		for _, id := range v.request.PostForm[name] {
+			linked = append(linked, api.ACLLink{ID: id})
+		}
 	}
 	return linked
 }

@@ -31,6 +31,7 @@ func (d aclDeletion) UserCount() int { return d.Roles.Count + d.Tokens.Count + d
 type users struct {
 	Count int
 	First []link
+	Rest  string // URL of a list that leads to the others
 }
 
 func (u *users) add(label, url string) {
@@ -49,6 +50,9 @@ func (k aclKind) deletion(ctx context.Context, v *visit) (aclDeletion, error) {
 		return d, err
 	}
 	d.Object = object.fields()
+	d.Roles.Rest = v.Link("acls", "roles") + "?filter=" + d.Object.ID
+	d.Tokens.Rest = v.Link("acls", "tokens") + "?filter=" + d.Object.ID
+	d.BindingRules.Rest = v.Link("acls", "auth-methods")
 
 	own, err := v.ownAccessor(ctx)
 	if err != nil {

@@ -21,6 +21,7 @@ type aclEditor struct {
 	Kind       aclKind
 	New        bool
 	Own        bool          // it is the visitor's token
+	Outdated   bool          // as in draft
 	Lifetime   string        // of a new token, as typed
 	Identities identityTexts // as typed
 	Lists      []choiceList
@@ -35,11 +36,21 @@ func (k aclKind) createPage(ctx context.Context, v *visit) (view, error) {
 }
 
 func (k aclKind) editPage(ctx context.Context, v *visit) (view, error) {
-	object, err := k.readOriginal(ctx, v, v.pathValue("id"))
-	if err != nil {
-		return view{}, err
+	e := aclEditor{Kind: k, aclFields: aclFields{ID: v.pathValue("id")}}
+	object, err := k.readOriginal(ctx, v, e.ID)
+	if err == nil {
+		e.aclFields = object.fields()
 	}
-	e := aclEditor{Kind: k, aclFields: object.fields()}
+	d, begun := v.draft(e.Index)
+	switch {
+	case begun && isMissing(err): // the browser needs a form for what was typed
+	case err != nil:
+		return view{}, err
+	case !begun:
+		return v.beginDraft(e.Index), nil
+	}
+	e.Index = d.Index
+	e.Outdated = d.Outdated
 	e.Identities = identityTextsOf(e.ACLGrants)
 	own, err := v.ownAccessor(ctx)
 	if err != nil {
@@ -100,7 +111,9 @@ func (e aclEditor) createToken(ctx context.Context, v *visit) (view, error) {
 	if err != nil {
 		return e.failed(ctx, v, err)
 	}
-	return view{template: "token-secret", Title: "Token created", Data: t.ACLToken}, nil
+	// The view is kept for a double click, so it must be small.
+	shown := api.ACLToken{AccessorID: t.AccessorID, SecretID: t.SecretID, Description: clip(maxListedDescription, t.Description)}
+	return view{template: "token-secret", Title: "Token created", Data: shown}, nil
 }
 
 func checkLifetime(lifetime string) error {
@@ -203,7 +216,7 @@ func (e aclEditor) FaultyLine() string {
 	if match == nil || e.Kind != policyKind {
 		return ""
 	}
-	lines := strings.Split(toTextArea(e.Rules), "\n")
+	lines := strings.Split(visibleLines(e.Rules), "\n")
 	n, _ := strconv.Atoi(match[1]) // a number that overflows is out of range below
 	if n < 1 || n > len(lines) {
 		return ""

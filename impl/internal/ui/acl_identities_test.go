@@ -49,7 +49,7 @@ func TestEditIdentities(t *testing.T) {
 		a.respond("GET "+kind.apiPath("i"), `{"ID":"i","AccessorID":"i","ModifyIndex":5,`+services+nodes+template+"}")
 		written := a.recordWrite("PUT " + kind.apiPath("i"))
 		edit := "acls/" + kind.Plural() + "/i/edit"
-		a.expect(edit, nil, http.StatusOK, "\nweb\n"+line+"</textarea>", "\nn:dc2</textarea>", "It keeps", "builtin/dns")
+		a.expect(edit+"?index=5", nil, http.StatusOK, "\nweb\n"+line+"</textarea>", "\nn:dc2</textarea>", "It keeps", "builtin/dns")
 
 		for _, c := range []struct {
 			form url.Values

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -111,14 +112,25 @@ func (t *tokenObject) fields() aclFields {
 func (t *tokenObject) edit(f aclFields) {
 	t.Description = editedText(t.Description, f.Description)
 	editGrants(&t.ACLGrants, f.ACLGrants)
-	t.Roles = f.Roles
+	t.Roles = inStoredOrder(f.Roles, t.Roles)
 }
 
 // editGrants sets the grants that a form can change, which are all but the templated policies.
 func editGrants(g *api.ACLGrants, edited api.ACLGrants) {
-	g.Policies = edited.Policies
+	g.Policies = inStoredOrder(edited.Policies, g.Policies)
 	g.ServiceIdentities = edited.ServiceIdentities
 	g.NodeIdentities = edited.NodeIdentities
+}
+
+// inStoredOrder returns the chosen links in the order of the stored ones, and then the new ones. Checkboxes have no order.
+func inStoredOrder(chosen, stored []api.ACLLink) []api.ACLLink {
+	position := func(l api.ACLLink) int {
+		if i := slices.IndexFunc(stored, func(s api.ACLLink) bool { return s.ID == l.ID }); i >= 0 {
+			return i
+		}
+		return len(stored)
+	}
+	return slices.SortedStableFunc(slices.Values(chosen), func(a, b api.ACLLink) int { return cmp.Compare(position(a), position(b)) })
 }
 
 // ownDatacenterOnly restricts a form to the agent's own datacenter. The API ignores ?dc in writes of ACL objects,
@@ -177,6 +189,11 @@ func (k aclKind) write(ctx context.Context, v *visit, object aclObject) error {
 // indexStale reports whether err is the API's refusal to replace an object that has changed.
 func indexStale(err error) bool {
 	return statusOf(err) == http.StatusBadRequest && strings.Contains(err.Error(), "is stale")
+}
+
+// isMissing reports whether err says that an object does not exist. For a token, the status is that of a denial.
+func isMissing(err error) bool {
+	return statusOf(err) == http.StatusNotFound || err != nil && strings.Contains(err.Error(), acl.ErrNoSuchToken.Error())
 }
 
 // accessorInUse reports whether err is the API's refusal to create a token that exists.

@@ -39,10 +39,16 @@ func servicesPage(ctx context.Context, v *visit) (view, error) {
 func servicePage(ctx context.Context, v *visit) (view, error) {
 	name := v.pathValue("service")
 	l, err := fetchList[overview.Instance](ctx, v, instancesPath, url.Values{"service": {name}}, rowsPerPage)
-	if err == nil && l.FilterError == "" && l.Instances.Total() == 0 {
+	if err == nil && l.FilterError == nil && l.Instances.Total() == 0 {
 		err = v.notFoundError("service", name)
 	}
 	return view{template: "service", Title: name, SearchScope: "instances", Data: l}, err
+}
+
+// instancesPage lists the instances of all services.
+func instancesPage(ctx context.Context, v *visit) (view, error) {
+	l, err := fetchList[overview.Instance](ctx, v, instancesPath, nil, rowsPerPage)
+	return view{template: "instances", Title: "Instances", SearchScope: "instances", Data: l}, err
 }
 
 // notFoundError returns the error for an item that the API does not return.

@@ -37,7 +37,7 @@ func textDifferences(field, stored, submitted string) []difference {
 		return nil
 	}
 	d := difference{Field: field}
-	edits, ok := diffTexts(toTextArea(stored), toTextArea(submitted))
+	edits, ok := diffTexts(visibleLines(stored), visibleLines(submitted))
 	d.Rows = excerpts(edits)
 	markReplacements(d.Rows)
 	switch {

@@ -127,7 +127,7 @@ func TestConflictOfACLObject(t *testing.T) {
 			a.expect(edit, form, http.StatusConflict,
 				`"p1" checked>`, "kept <small>", `"p2" checked>`, "saving adds it", `"p3">`, "saving removes it", "unused <small>")
 		}
-		if page := a.expect(edit, nil, http.StatusOK); strings.Contains(page, "saving ") {
+		if page := a.expect(edit+"?index=6", nil, http.StatusOK); strings.Contains(page, "saving ") {
 			t.Errorf("GET %s =\n%s\nwant no marks without a conflict", edit, page)
 		}
 	}

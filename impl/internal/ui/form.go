@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -15,9 +16,13 @@ import (
 )
 
 const (
-	formCookie   = "tribune_form"  // random CSRF token, repeated in a field of each POST form
-	secretCookie = "tribune_token" // the secret of the visitor's ACL token
+	formCookie   = "tribune_form"   // random CSRF token, repeated in a field of each POST form
+	secretCookie = "tribune_token"  // the secret of the visitor's ACL token
+	searchCookie = "tribune_search" // changes with each search, and is never read
 )
+
+// maxReturnURL limits the URL to which signing in leads back, since the agent keeps that result for a double click.
+const maxReturnURL = 16 << 10
 
 // form handles a POST, provided that it comes from a page of this UI.
 func (h *Handler) form(section string, f pageFunc) http.HandlerFunc {
@@ -29,7 +34,7 @@ func (h *Handler) form(section string, f pageFunc) http.HandlerFunc {
 			if err := v.checkForm(); err != nil {
 				return view{}, err
 			}
-			return f(ctx, v)
+			return h.submissions.once(ctx, v, f)
 		})
 		page.Static = true
 		h.respond(w, v, page)
@@ -45,9 +50,15 @@ func (v *visit) checkForm() error {
 		}
 		return errorf(http.StatusBadRequest, "The form cannot be read: %v.", err)
 	}
-	if subtle.ConstantTimeCompare([]byte(v.field("form-token")), []byte(v.FormToken)) != 1 {
+	if subtle.ConstantTimeCompare([]byte(browserOf(v.field("form-token"))), []byte(browserOf(v.FormToken))) != 1 {
 		return errorf(http.StatusForbidden,
 			"The form has expired, or cookies are blocked. Nothing was changed: reload its page and try again.")
+	}
+	for name, values := range v.request.PostForm {
+		if slices.ContainsFunc(values, func(s string) bool { return isBinary([]byte(s)) }) { // no page could return it
+			return errorf(http.StatusBadRequest,
+				"The field %q has a NUL character or is not UTF-8. Nothing was changed: go back, and correct it.", name)
+		}
 	}
 	return nil
 }
@@ -62,15 +73,22 @@ func trimWord(s string) string {
 	return strings.TrimFunc(s, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
 }
 
-// formToken returns the CSRF token for the visitor's forms, and issues one if there is none. It lives in a
-// cookie and not in the agent, so that forms survive restarts and load balancers.
+// formToken returns the token for the forms of one page. Its first part identifies the browser, against CSRF. That lives
+// in a cookie and not in the agent, so that forms survive restarts and load balancers. The second part is new for
+// each page, which tells a double click from the same input into another form.
 func (h *Handler) formToken(w http.ResponseWriter, r *http.Request) string {
-	if c, err := r.Cookie(formCookie); err == nil && c.Value != "" {
-		return c.Value
+	c, err := r.Cookie(formCookie)
+	if err != nil || browserOf(c.Value) == "" {
+		c = newCookie(r, h.config.Path, formCookie, rand.Text())
+		http.SetCookie(w, c)
 	}
-	c := newCookie(r, h.config.Path, formCookie, rand.Text())
-	http.SetCookie(w, c)
-	return c.Value
+	return c.Value + "." + rand.Text()
+}
+
+// browserOf returns the part of a form token that all pages in a browser share.
+func browserOf(formToken string) string {
+	browser, _, _ := strings.Cut(formToken, ".")
+	return browser
 }
 
 // newCookie returns a cookie that browsers also send when they follow a link from another site, such as that of
@@ -103,7 +121,7 @@ func signInPage(_ context.Context, v *visit) (view, error) {
 	return signInView(v.request.URL.Query().Get("next"), ""), nil
 }
 
-func signIn(ctx context.Context, v *visit) (view, error) {
+func (h *Handler) signIn(ctx context.Context, v *visit) (view, error) {
 	secret := v.wordField("secret")
 	next := v.field("next")
 	err := errorf(http.StatusBadRequest, "the secret is empty")
@@ -117,9 +135,10 @@ func signIn(ctx context.Context, v *visit) (view, error) {
 		page.status = statusOf(err)
 		return page, nil
 	}
-	if !v.isUIURL(next) {
+	if len(next) > maxReturnURL || !v.isUIURL(next) {
 		next = v.Home()
 	}
+	h.streams.end(browserOf(v.FormToken))
 	return redirectWithCookie(newCookie(v.request, v.Root, secretCookie, url.QueryEscape(secret)), next), nil
 }
 
@@ -130,7 +149,8 @@ func (l links) isUIURL(target string) bool {
 		strings.HasPrefix(path.Clean(u.Path), l.Root)
 }
 
-func signOut(_ context.Context, v *visit) (view, error) {
+func (h *Handler) signOut(_ context.Context, v *visit) (view, error) {
+	h.streams.end(browserOf(v.FormToken))
 	c := newCookie(v.request, v.Root, secretCookie, "")
 	c.MaxAge = -1
 	return redirectWithCookie(c, v.Home()), nil

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"mime"
 	"net/http"
@@ -43,24 +44,14 @@ type keyRow struct {
 // folder returns one page of the entries of a folder or, with a search, of the matching keys below it.
 func (v *visit) folder(ctx context.Context, folder string, size int) (list[keyRow], error) {
 	p := newPager(v, size, listing[keyRow]{
-		texts:   func(r keyRow) []string { return []string{r.Name} },
-		compare: foldersFirst,
+		texts:   func(r keyRow) []string { return append(strings.Split(r.Name, "/"), r.Name) },
+		compare: func(a, b keyRow) int { return falseFirst(!a.Folder, !b.Folder) },
 	})
 	err := v.eachKey(ctx, folder, v.Search != "", func(key string) {
 		name := key[len(folder):]
 		p.add(keyRow{Key: key, Name: name, Folder: strings.HasSuffix(name, "/")})
 	})
 	return p.page(), err
-}
-
-func foldersFirst(a, b keyRow) int {
-	switch {
-	case a.Folder == b.Folder:
-		return 0
-	case a.Folder:
-		return -1
-	}
-	return 1
 }
 
 func folderPage(ctx context.Context, v *visit) (view, error) {
@@ -126,12 +117,16 @@ func downloadKey(ctx context.Context, v *visit) (view, error) {
 
 // editor is the form for a value.
 type editor struct {
-	Key          string // the key, or its folder if New is set
-	New          bool
-	Name         string // name of the new key, relative to its folder
-	Text         string
-	CRLF         bool
-	Index, Flags uint64 // ModifyIndex and Flags of the entry being replaced
+	draft
+	Key   string // the key, or its folder if New is set
+	New   bool
+	Name  string // name of the new key, relative to its folder
+	Text  string
+	CRLF  bool
+	Flags uint64 // of the entry being replaced
+
+	// Replaces is the Name that turned out to exist. Index and Flags belong to that key, and to no other.
+	Replaces string
 
 	Error       error
 	Conflict    bool
@@ -151,15 +146,27 @@ func (e editor) view() view {
 }
 
 func editPage(ctx context.Context, v *visit) (view, error) {
-	e, err := v.existingEntry(ctx)
+	entry, err := v.entry(ctx, v.key())
 	if err != nil {
 		return view{}, err
 	}
-	val := newValue(e.Value)
-	if !val.Editable {
-		return redirect(v.KeyLink("key", e.Key)), nil
+	stored := cmp.Or(entry, &api.DirEntry{})
+	val := newValue(stored.Value)
+	d, begun := v.draft(stored.ModifyIndex)
+	switch {
+	case begun && d.Outdated: // whatever has become of the key, the browser needs a form for what was typed
+	case entry == nil:
+		return view{}, v.notFoundError("key", v.key())
+	case !val.Editable:
+		return redirect(v.KeyLink("key", v.key())), nil
+	case !begun:
+		return v.beginDraft(stored.ModifyIndex), nil
 	}
-	return editor{Key: e.Key, Text: val.Text, CRLF: val.CRLF, Index: e.ModifyIndex, Flags: e.Flags}.view(), nil
+	e := editor{draft: d, Key: v.key(), CRLF: val.CRLF, Flags: stored.Flags}
+	if val.Editable {
+		e.Text = string(stored.Value)
+	}
+	return e.view(), nil
 }
 
 func createPage(_ context.Context, v *visit) (view, error) {
@@ -174,19 +181,33 @@ func (v *visit) numberField(name string) (uint64, error) {
 	return n, nil
 }
 
-func saveKey(ctx context.Context, v *visit) (_ view, err error) {
-	e := editor{Key: v.key(), Text: v.field("value"), CRLF: v.field("crlf") == "true"}
+// readReplaced sets Index and Flags from the submitted form.
+func (e *editor) readReplaced(v *visit) (err error) {
 	if e.Index, err = v.numberField("index"); err != nil {
-		return view{}, err
+		return err
 	}
-	if e.Flags, err = v.numberField("flags"); err != nil {
+	e.Flags, err = v.numberField("flags")
+	return err
+}
+
+func saveKey(ctx context.Context, v *visit) (view, error) {
+	e := editor{Key: v.key(), Text: v.field("value"), CRLF: v.field("crlf") == "true"}
+	if err := e.readReplaced(v); err != nil {
 		return view{}, err
 	}
 	return e.save(ctx, v), nil
 }
 
 func createKey(ctx context.Context, v *visit) (view, error) {
-	return editor{Key: v.key(), New: true, Name: v.field("name"), Text: v.field("value")}.save(ctx, v), nil
+	name := strings.TrimLeft(v.field("name"), "/") // as "kv get" and "kv delete" read it
+	e := editor{Key: v.key(), New: true, Name: name, Text: v.field("value")}
+	if e.Name != "" && e.Name == v.field("replaces") {
+		e.Replaces = e.Name
+		if err := e.readReplaced(v); err != nil {
+			return view{}, err
+		}
+	}
+	return e.save(ctx, v), nil
 }
 
 // save stores the value. If it cannot, it shows the form again, so that the visitor's text is not lost.
@@ -207,7 +228,9 @@ func (e editor) save(ctx context.Context, v *visit) view {
 		e.Error = err
 		return e.view()
 	}
-	e = editor{Key: key, Text: e.Text, CRLF: e.CRLF, Flags: e.Flags, Conflict: true}
+	e.Conflict = true
+	e.Replaces = e.Name
+	e.Index = 0
 	if current != nil {
 		e.Index, e.Flags, e.Stored = current.ModifyIndex, current.Flags, new(newValue(current.Value))
 		e.Differences = valueDifferences(current.Value, submitted)

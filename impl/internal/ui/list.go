@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 
+	"tribune/impl/api"
 	"tribune/impl/filter"
 	"tribune/impl/internal/overview"
 )
@@ -21,9 +22,23 @@ var filterPattern = regexp.MustCompile(
 // list is one page of a paginated list.
 type list[Item any] struct {
 	overview.Page[Item]
-	FilterError    string // why the filter expression was rejected
+	FilterError    *filterError
 	First, Last    int    // 1-based positions of the first and last item on the page
 	Previous, Next string // URLs, if there are such pages
+}
+
+// filterError says why a filter expression was rejected, and what it may select.
+type filterError struct {
+	Message   string
+	Selectors []string
+}
+
+// Words returns the words of the search, or none if that is a filter expression.
+func (v *visit) Words() overview.Words {
+	if filterPattern.MatchString(v.Search) {
+		return nil
+	}
+	return overview.ParseWords(v.Search)
 }
 
 func (v *visit) offset() int {
@@ -58,10 +73,23 @@ func fetchList[Item any](ctx context.Context, v *visit, path string, query url.V
 	var l list[Item]
 	err := v.read(ctx, c.with(parameter, v.Search), &l.Page)
 	if parameter == "filter" && statusOf(err) == http.StatusBadRequest {
-		return list[Item]{FilterError: err.Error()}, nil
+		return list[Item]{FilterError: &filterError{err.Error(), selectorsAt(path)}}, nil
 	}
 	l.paginate(v, size)
 	return l, err
+}
+
+// selectorsAt returns the selectors of a list that the servers filter. The API's error, which is Consul's, names none.
+func selectorsAt(path string) []string {
+	switch path {
+	case problemsPath:
+		return filter.Selectors[api.HealthCheck]()
+	case nodesPath:
+		return filter.Selectors[api.Node]()
+	case sessionsPath:
+		return filter.Selectors[api.Session]()
+	}
+	return filter.Selectors[api.CheckServiceNode]()
 }
 
 // A listing describes how to search, order and show a list that the API returns whole.
@@ -69,6 +97,17 @@ type listing[Item any] struct {
 	texts   func(Item) []string // what a plain-word search matches against
 	compare func(a, b Item) int // equal items, or all if it is nil, keep the API's order
 	shorten func(*Item)         // if set, it cuts an item down to what its row shows
+}
+
+// falseFirst compares two conditions for sorting.
+func falseFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case b:
+		return -1
+	}
+	return 1
 }
 
 // A pager picks the requested page from the items of a list as they arrive. It drops those that do not match the
@@ -95,7 +134,7 @@ func newPager[Item any](v *visit, size int, l listing[Item]) *pager[Item] {
 func (l listing[Item]) matcher(search string) (func(Item) bool, error) {
 	if !filterPattern.MatchString(search) {
 		words := overview.ParseWords(search)
-		return func(item Item) bool { return words.Match(l.texts(item)...) }, nil
+		return func(item Item) bool { return len(words) == 0 || words.Match(overview.WithPairs(l.texts(item)...)...) }, nil
 	}
 	keep, err := filter.By[Item](search)
 	if err != nil {
@@ -131,7 +170,7 @@ func (p *pager[Item]) dropLaterPages() {
 // page returns the requested page, once all items have been added.
 func (p *pager[Item]) page() list[Item] {
 	if p.filterErr != nil {
-		return list[Item]{FilterError: p.filterErr.Error()}
+		return list[Item]{FilterError: &filterError{p.filterErr.Error(), filter.Selectors[Item]()}}
 	}
 	p.dropLaterPages()
 	var l list[Item]

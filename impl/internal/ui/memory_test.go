@@ -80,7 +80,7 @@ func TestPagesRetainLittleOfLongLists(t *testing.T) {
 		{"acls/policies/p/delete", "/v1/acl/binding-rules", longList{item: `{"Description": "@", "BindType": "policy"}`}, "1,000 binding rules"},
 		{"queries", "/v1/query", longList{item: `{"Name": "@"}`}, "1–100 of 1,000"},
 		{"queries?try=q", "/v1/query/q/execute",
-			longList{opening: `{"Nodes":`, item: `{"Node": {}, "Service": {"ID": "@"}}`, closing: `, "DNS": {}, "Service": "web"}`},
+			longList{opening: `{"Nodes":`, item: `{"Node": {}, "Service": {"Meta": {"m": "@"}}}`, closing: `, "DNS": {}, "Service": "web"}`},
 			"1,000 instances of web"},
 		{"cluster", "/v1/agent/members", longList{item: `{"Name": "n", "Status": 1, "Tags": {"t": "@"}}`}, "1–100 of 1,000"},
 	} {
@@ -132,6 +132,7 @@ func TestListsShortenDescriptions(t *testing.T) {
 	description := strings.Repeat("x", 50_000) + "middle" + strings.Repeat("x", 50_000)
 	for _, kind := range []string{"tokens", "policies", "roles", "auth-methods"} {
 		a := newFakeAPI(t)
+		a.respond("/", "null")
 		a.respond("/v1/acl/"+kind, fmt.Sprintf(`[{"Description": %q}]`, description))
 		if page := a.expect("acls/"+kind+"?filter=middle", nil, http.StatusOK, "x … x"); len(page) > 10_000 {
 			t.Errorf("the list of %s has %d bytes, want at most 10000", kind, len(page))

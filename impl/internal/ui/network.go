@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"tribune/impl/api"
@@ -24,7 +26,9 @@ const (
 // network is the content of the page of round trip times.
 type network struct {
 	Origin           string
-	Min, Median, Max time.Duration
+	OriginFailed     bool
+	Known, Alive     int           // numbers of peers
+	Min, Median, Max time.Duration // of the peers that are alive
 	Rings            []ring
 	Dots             []dot
 	Peers            list[peer]
@@ -33,6 +37,7 @@ type network struct {
 type peer struct {
 	Node      string
 	RTT       time.Duration
+	Failed    bool // gossip has lost the node; its last coordinate stays in the catalog
 	direction float64
 }
 
@@ -54,6 +59,10 @@ func networkPage(ctx context.Context, v *visit) (view, error) {
 	if err := v.get(ctx, "/v1/coordinate/nodes", nil, collect); err != nil {
 		return view{}, err
 	}
+	failed, err := v.failedNodes(ctx)
+	if err != nil {
+		return view{}, err
+	}
 	n := network{Origin: v.pathValue("node")}
 	name := cmp.Or(n.Origin, v.Config.Node)
 	originIndex := slices.IndexFunc(all, func(c api.NodeCoordinate) bool { return names.Equal(c.Node, name) })
@@ -62,38 +71,66 @@ func networkPage(ctx context.Context, v *visit) (view, error) {
 	}
 	if originIndex >= 0 {
 		n.Origin = all[originIndex].Node
-		peers := peersOf(all[originIndex], all)
+		n.OriginFailed = failed[strings.ToLower(n.Origin)]
+		peers := peersOf(all[originIndex], all, failed)
 		n.Peers = searchList(v, peers, rowsPerPage, func(p peer) []string { return []string{p.Node} })
+		n.summarize(peers)
 		n.layOut(peers)
 	}
 	return view{template: "network", Title: "Network", SearchScope: "nodes", Data: n}, nil
 }
 
-// peersOf returns the other nodes whose distance from origin is known, the nearest first.
-func peersOf(origin api.NodeCoordinate, all []api.NodeCoordinate) []peer {
+// failedNodes returns the names, in lower case, of the nodes whose gossip check fails.
+func (v *visit) failedNodes(ctx context.Context) (map[string]bool, error) {
+	failed := map[string]bool{}
+	query := url.Values{"filter": {"CheckID == " + api.SerfCheckID}}
+	err := v.get(ctx, "/v1/health/state/critical", query, eachItem(func(c api.HealthCheck) {
+		failed[strings.ToLower(c.Node)] = true
+	}))
+	return failed, ignoreDenied(err)
+}
+
+// peersOf returns the other nodes whose distance from origin is known, the nearest first and the failed ones last.
+func peersOf(origin api.NodeCoordinate, all []api.NodeCoordinate, failed map[string]bool) []peer {
 	var peers []peer
 	for i, c := range all {
 		p := peer{Node: c.Node, RTT: coordinate.Distance([]api.NodeCoordinate{origin}, all[i:i+1])}
 		if c.Node == origin.Node || p.RTT == coordinate.Unknown {
 			continue
 		}
+		p.Failed = failed[strings.ToLower(c.Node)]
 		if from, to := origin.Coord.Vec, c.Coord.Vec; len(from) >= 2 && len(to) >= 2 {
 			p.direction = math.Atan2(to[1]-from[1], to[0]-from[0])
 		}
 		peers = append(peers, p)
 	}
-	slices.SortStableFunc(peers, func(a, b peer) int { return cmp.Compare(a.RTT, b.RTT) })
+	slices.SortStableFunc(peers, func(a, b peer) int {
+		return cmp.Or(falseFirst(a.Failed, b.Failed), cmp.Compare(a.RTT, b.RTT))
+	})
 	return peers
 }
 
-// layOut computes the rings and dots of the map. peers must be sorted by distance.
+// summarize computes the figures above the map. peers must be in the order of peersOf.
+func (n *network) summarize(peers []peer) {
+	alive := slices.DeleteFunc(slices.Clone(peers), func(p peer) bool { return p.Failed })
+	n.Known = len(peers)
+	n.Alive = len(alive)
+	if n.Alive == 0 {
+		return
+	}
+	n.Min = alive[0].RTT
+	n.Median = (alive[(n.Alive-1)/2].RTT + alive[n.Alive/2].RTT) / 2
+	n.Max = alive[n.Alive-1].RTT
+}
+
+// layOut computes the rings and dots of the map.
 func (n *network) layOut(peers []peer) {
 	if len(peers) == 0 {
 		return
 	}
-	n.Min, n.Median, n.Max = peers[0].RTT, peers[len(peers)/2].RTT, peers[len(peers)-1].RTT
+	peers = slices.SortedStableFunc(slices.Values(peers), func(a, b peer) int { return cmp.Compare(a.RTT, b.RTT) })
 	const rings = 4
-	step := roundUp(n.Max / rings)
+	step := roundUp(peers[len(peers)-1].RTT / rings)
 	for i := 1; i <= rings; i++ {
 		n.Rings = append(n.Rings, ring{mapRadius * i / rings, step * time.Duration(i)})
 	}

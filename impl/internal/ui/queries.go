@@ -20,8 +20,8 @@ type execution struct {
 	Datacenter string
 	Failovers  int
 
-	Total     int                 // number of instances
-	Instances []overview.Instance // at most the first rowsPerPage of them
+	// Instances has no pages, since each would come from another execution, with another order.
+	Instances []overview.Instance
 }
 
 func (v *visit) execute(ctx context.Context, query string) execution {
@@ -30,12 +30,7 @@ func (v *visit) execute(ctx context.Context, query string) execution {
 		"Service":    &e.Service,
 		"Datacenter": &e.Datacenter,
 		"Failovers":  &e.Failovers,
-		"Nodes": eachItem(func(n api.CheckServiceNode) {
-			e.Total++
-			if len(e.Instances) < rowsPerPage {
-				e.Instances = append(e.Instances, instanceOf(n))
-			}
-		}),
+		"Nodes":      eachItem(func(n api.CheckServiceNode) { e.Instances = append(e.Instances, instanceRow(n)) }),
 	}))
 	return e
 }
@@ -65,11 +60,24 @@ func queriesPage(ctx context.Context, v *visit) (view, error) {
 	}, nil
 }
 
-func instanceOf(n api.CheckServiceNode) overview.Instance {
-	i := overview.Instance{Node: n.Node, Service: n.Service, Status: api.HealthPassing}
+// instanceRow returns as much of an instance as its row in a table shows.
+func instanceRow(n api.CheckServiceNode) overview.Instance {
+	s := n.Service
+	i := overview.Instance{
+		Node: &api.Node{Node: n.Node.Node, Address: n.Node.Address},
+		Service: &api.NodeService{
+			ID: s.ID, Service: s.Service, Tags: s.Tags, Address: s.Address, Port: s.Port, SocketPath: s.SocketPath,
+		},
+		Status: api.HealthPassing,
+	}
 	for _, c := range n.Checks {
 		i.Status = health.Worse(i.Status, c.Status)
-		i.Checks = append(i.Checks, overview.Check{HealthCheck: c})
+		shown := api.HealthCheck{CheckID: c.CheckID, Name: c.Name, Status: c.Status}
+		if c.Status != api.HealthPassing {
+			shown.Output = c.Output
+			shown.Notes = c.Notes
+		}
+		i.Checks = append(i.Checks, overview.Check{HealthCheck: shown})
 	}
 	return i
 }

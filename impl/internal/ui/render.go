@@ -2,9 +2,12 @@ package ui
 
 import (
 	"cmp"
+	"context"
+	"crypto/rand"
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"strings"
 )
 
@@ -26,8 +29,13 @@ func (h *Handler) page(section string, f pageFunc) http.HandlerFunc {
 		token := h.formToken(w, r)
 		load := func() (*visit, view) { return h.load(r, section, token, f) }
 		if r.Method == http.MethodGet && r.Header.Get("Accept") == "text/event-stream" {
-			h.stream(r.Context(), w, load)
+			h.streams.run(r.Context(), browserOf(token), func(ctx context.Context) { h.stream(ctx, w, load) })
 			return
+		}
+		if r.URL.RawQuery != "" {
+			// After Back, Chromium would show the last page as it was left, with this search in the box above another
+			// list. It loads that page again if a cookie has changed, which needs no JavaScript.
+			http.SetCookie(w, newCookie(r, h.config.Path, searchCookie, rand.Text()))
 		}
 		v, page := load()
 		h.respond(w, v, page)
@@ -49,8 +57,7 @@ func (h *Handler) respond(w http.ResponseWriter, v *visit, page view) {
 	_, _ = io.WriteString(w, html) // an error means that the client has disconnected
 }
 
-// render returns the document of a view. It applies visibleText to the whole document, so that
-// templates need not escape control characters individually.
+// render returns the document of a view.
 func (h *Handler) render(v *visit, page view) (string, error) {
 	var b strings.Builder
 	for _, name := range []string{"header", page.template, "footer"} {
@@ -59,5 +66,23 @@ func (h *Handler) render(v *visit, page view) (string, error) {
 			return "", fmt.Errorf("render the page: %w", err)
 		}
 	}
-	return visibleText(b.String()), nil
+	return visibleDocument(b.String()), nil
+}
+
+// fieldPattern matches a form's field with its content. Data cannot imitate one, since templates escape "<" and ">".
+var fieldPattern = regexp.MustCompile(`(?s)<(?:input [^>]*>|textarea .*?</textarea>)`)
+
+// visibleDocument applies visibleText to a document, so that templates need not escape control characters
+// individually. It spares the fields of forms, which would submit the escapes in place of the characters.
+func visibleDocument(html string) string {
+	var b strings.Builder
+	copied := 0
+	for _, field := range fieldPattern.FindAllStringIndex(html, -1) {
+		start, end := field[0], field[1]
+		b.WriteString(visibleText(html[copied:start]))
+		b.WriteString(fieldText(html[start:end]))
+		copied = end
+	}
+	b.WriteString(visibleText(html[copied:]))
+	return b.String()
 }

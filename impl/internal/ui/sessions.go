@@ -1,9 +1,11 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"net/url"
+	"strconv"
 
 	"tribune/impl/internal/overview"
 )
@@ -13,6 +15,22 @@ const sessionsPath = "/v1/session/overview"
 func sessionsPage(ctx context.Context, v *visit) (view, error) {
 	l, err := fetchList[overview.Session](ctx, v, sessionsPath, nil, rowsPerPage)
 	return view{template: "sessions", Title: "Sessions", SearchScope: "sessions", Data: l}, err
+}
+
+// sessionPage lists the locks of a session, which may be more than its row in a table shows.
+func sessionPage(ctx context.Context, v *visit) (view, error) {
+	id := v.pathValue("id")
+	var found overview.Page[overview.Session]
+	if err := v.get(ctx, sessionsPath, url.Values{"id": {id}, "offset": {strconv.Itoa(v.offset())}}, &found); err != nil {
+		return view{}, err
+	}
+	if len(found.Items) == 0 {
+		return view{}, v.notFoundError("session", id)
+	}
+	session := found.Items[0]
+	locks := list[overview.Lock]{Page: overview.Page[overview.Lock]{Items: session.Locks, Total: session.TotalLocks}}
+	locks.paginate(v, rowsPerPage)
+	return view{template: "session", Title: cmp.Or(session.Name, id), Data: locks}, nil
 }
 
 func endSession(ctx context.Context, v *visit) (view, error) {

@@ -15,6 +15,45 @@ const (
 	writeTimeout   = 30 * time.Second // for writing one event; disconnects a browser that has stopped reading
 )
 
+// streams holds the open streams. Each keeps the ACL token of its request, so it must end when its browser signs out,
+// or in with another token. The browser then connects again, with the cookie that it has by then.
+type streams struct {
+	mu   sync.Mutex
+	open map[*openStream]bool
+}
+
+type openStream struct {
+	browser string
+	cancel  context.CancelFunc
+}
+
+// run runs a stream of a browser, with a context that end cancels.
+func (s *streams) run(ctx context.Context, browser string, stream func(context.Context)) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	o := &openStream{browser, cancel}
+	s.mu.Lock()
+	s.open[o] = true
+	s.mu.Unlock()
+	defer func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.open, o)
+	}()
+	stream(ctx)
+}
+
+// end ends the streams of a browser.
+func (s *streams) end(browser string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for o := range s.open {
+		if o.browser == browser {
+			o.cancel()
+		}
+	}
+}
+
 // stream sends a page as a server-sent event, and, unless it is static, again whenever it may have changed.
 // It ends without an event if the view has a handler, such as a redirect.
 // The script in the browser finds the rows that differ, so the server keeps no copy and a reconnect needs no state.

@@ -26,10 +26,12 @@ func templateFuncs() template.FuncMap {
 		"clip":     clip,
 		"count":    count,
 		"duration": func(d api.Duration) time.Duration { return time.Duration(d) },
+		"hides":    func(s string) bool { return strings.ContainsFunc(fieldText(s), invisible) },
 		"host":     hostName,
 		"isNever":  func(d api.Duration) bool { return d < 0 || d == math.MaxInt64 },
 		"isURL":    isWebURL,
 		"minus":    func(a, b int) int { return a - b },
+		"lines":    visibleLines,
 		"ms":       milliseconds,
 		"name":     visibleName,
 		"node":     formatNode,
@@ -42,7 +44,6 @@ func templateFuncs() template.FuncMap {
 		"string":   func(b []byte) string { return string(b) },
 		"target":   checkTarget,
 		"text":     visibleText,
-		"textarea": toTextArea,
 	}
 }
 

@@ -53,14 +53,16 @@ const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 
 
 // Handler serves the UI.
 type Handler struct {
-	config Config
-	mux    *http.ServeMux
+	config      Config
+	mux         *http.ServeMux
+	streams     streams
+	submissions submissions
 }
 
 // New returns the handler of the UI. The caller must put a check of the origin of POST requests in front of it,
 // as package access has.
 func New(c Config) *Handler {
-	h := &Handler{config: c, mux: http.NewServeMux()}
+	h := &Handler{config: c, mux: http.NewServeMux(), streams: streams{open: map[*openStream]bool{}}}
 	h.mux.Handle("GET /{$}", h.redirectTo(""))
 	for _, r := range h.routes() {
 		method, path, _ := strings.Cut(r.pattern, " ")
@@ -103,6 +105,7 @@ func (h *Handler) routes() []route {
 		{"GET {dc}/services", h.page("Services", servicesPage)},
 		{"GET {dc}/services/{service}", h.page("Services", servicePage)},
 		{"GET {dc}/services/{service}/instances/{node}/{id}", h.page("Services", instancePage)},
+		{"GET {dc}/instances", h.page("Services", instancesPage)},
 		{"GET {dc}/nodes", h.page("Nodes", nodesPage)},
 		{"GET {dc}/nodes/{node}", h.page("Nodes", nodePage)},
 		{"GET {dc}/kv/{key...}", h.page("Keys", folderPage)},
@@ -112,13 +115,14 @@ func (h *Handler) routes() []route {
 		{"GET {dc}/create/{key...}", h.page("Keys", createPage)},
 		{"GET {dc}/delete-folder/{key...}", h.page("Keys", deleteFolderPage)},
 		{"GET {dc}/sessions", h.page("Sessions", sessionsPage)},
+		{"GET {dc}/sessions/{id}", h.page("Sessions", sessionPage)},
 		{"GET {dc}/queries", h.page("Queries", queriesPage)},
 		{"GET {dc}/events", h.page("Events", eventsPage)},
 		{"GET {dc}/cluster", h.page("Cluster", clusterPage)},
 		{"GET {dc}/network", h.page("Network", networkPage)},
 		{"GET {dc}/network/{node}", h.page("Network", networkPage)},
 		{"GET {dc}/acls/self", h.page("Access", ownTokenPage)},
-		{"GET {dc}/acls/tokens", h.page("Access", accessList("Tokens", "tokens", tokenListing()))},
+		{"GET {dc}/acls/tokens", h.page("Access", tokensPage)},
 		{"GET {dc}/acls/tokens/{id}", h.page("Access", tokenPage)},
 		{"GET {dc}/acls/policies", h.page("Access", accessList("Policies", "policies", policyListing()))},
 		{"GET {dc}/acls/policies/{id}", h.page("Access", policyPage)},
@@ -134,8 +138,8 @@ func (h *Handler) routes() []route {
 		{"POST {dc}/delete/{key...}", h.form("Keys", deleteKey)},
 		{"POST {dc}/delete-folder/{key...}", h.form("Keys", deleteFolder)},
 		{"POST {dc}/sessions/{id}/end", h.form("Sessions", endSession)},
-		{"POST {dc}/sign-in", h.form("", signIn)},
-		{"POST {dc}/sign-out", h.form("", signOut)},
+		{"POST {dc}/sign-in", h.form("", h.signIn)},
+		{"POST {dc}/sign-out", h.form("", h.signOut)},
 
 		// Redirects for bookmarked URLs of Consul's UI. folderPage redirects the URLs of keys.
 		{"GET settings", h.redirectTo("")},

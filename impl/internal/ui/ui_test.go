@@ -55,7 +55,8 @@ func TestNewValue(t *testing.T) {
 		{"\na\tb\n", "\na\tb\n", true},
 		{"\ufeffa\r\nb\r\n", "\ufeffa\nb\n", true},
 		{"a\r\nb\n", "a\nb\n", false},
-		{"a\rb\x1b[0m\u202e", `a\rb\x1b[0m\u202e`, false},
+		{"a\rb", `a\rb`, false},
+		{"a\x1b[0m\u202e", `a\x1b[0m\u202e`, true},
 		{"\xff\xfea\x00", "00000000  ff fe 61 00", false},
 	} {
 		if v := newValue([]byte(c.stored)); !strings.HasPrefix(v.Text, c.shown) || v.Editable != c.editable {

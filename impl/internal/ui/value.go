@@ -19,7 +19,7 @@ type value struct {
 	Binary    bool
 	Truncated bool
 	CRLF      bool // the value is text, and at least one line ends in CRLF
-	Editable  bool // submitting Text from a textarea gives the same value
+	Editable  bool // a textarea with the value submits the same bytes
 }
 
 func isBinary(b []byte) bool { return !utf8.Valid(b) || bytes.IndexByte(b, 0) >= 0 }
@@ -30,7 +30,7 @@ func newValue(b []byte) value {
 	}
 	s := string(b)
 	v := value{Text: visibleText(s), Size: len(b), CRLF: strings.Contains(s, "\r\n")}
-	v.Editable = string(fromTextArea(v.Text, v.CRLF)) == s
+	v.Editable = string(fromTextArea(fieldText(s), v.CRLF)) == s
 	return v
 }
 
@@ -43,13 +43,18 @@ func fromTextArea(s string, crlf bool) []byte {
 	return []byte(s)
 }
 
-// toTextArea returns a text as a textarea shows it: with LF for each line break, and escapes for control characters.
-func toTextArea(s string) string { return visibleText(string(text.NormalizeNewlines([]byte(s)))) }
+// fieldText returns a text as a form's field holds it: with LF for each line break, and without NUL, which HTML lacks.
+func fieldText(s string) string {
+	return strings.ReplaceAll(string(text.NormalizeNewlines([]byte(s))), "\x00", "\ufffd")
+}
+
+// visibleLines returns the lines of a textarea for display, with escapes for control characters.
+func visibleLines(s string) string { return visibleText(fieldText(s)) }
 
 // editedText returns the text to store for a textarea that showed stored. A text that the visitor left alone
 // keeps every byte, also those that a browser cannot submit.
 func editedText(stored, submitted string) string {
-	if toTextArea(submitted) == toTextArea(stored) {
+	if fieldText(submitted) == fieldText(stored) {
 		return stored
 	}
 	return string(fromTextArea(submitted, strings.Contains(stored, "\r\n")))

@@ -148,8 +148,11 @@ func (v *visit) pathValue(wildcard string) string { return unmark(v.request.Path
 // Local reports whether the page is about the agent's own datacenter.
 func (v *visit) Local() bool { return v.Datacenter == v.Config.Datacenter }
 
+// NoServer reports whether the agent reaches no server of the datacenter.
+func (v *visit) NoServer() bool { return statusOf(v.api.unreachable) >= http.StatusInternalServerError }
+
 // Outage reports whether the datacenter has no leader, or no reachable server.
-func (v *visit) Outage() bool { return v.NoLeader || v.api.unreachable != nil }
+func (v *visit) Outage() bool { return v.NoLeader || v.NoServer() }
 
 // SignedIn reports whether the visitor has signed in. A token in a request header does not count.
 func (v *visit) SignedIn() bool { return v.api.token != "" }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
@@ -31,17 +32,24 @@ func TestGrantAccess(t *testing.T) {
 
 	b.do(a.page("acls/roles/create"))
 	b.press("[name=name]", "developer")
-	b.press("[name=policy]", " ") // the first in the alphabet
+	b.press("[name^=policy]", " ") // the first in the alphabet
 	b.press("[name=service-identities]", "web"+kb.Enter+"db:dc2")
 	b.activate(".primary", "service db:dc2", "What it grants", "app2/", "web-sidecar-proxy")
 
 	b.do(a.page("acls/tokens/create"))
-	b.press("[name=role]", " ")
+	b.press("[name^=role]", " ")
 	b.activate(".primary", "Token created")
 	secret, err := chromedp.Run(b.ctx, chromedp.Evaluate[string]("document.querySelector('#secret').innerText"))
 	b.must(secret, err)
-	b.do(chromedp.Reload())
-	b.await("main", "already created")
+	eventually(t, func() error { // at first, a reload counts as a double click
+		b.do(chromedp.Reload())
+		page, err := chromedp.Run(b.ctx, chromedp.Evaluate[string]("document.body.innerText"))
+		if !strings.Contains(page, "already created") {
+			time.Sleep(time.Second)
+			return fmt.Errorf("the reloaded page of the secret = %q, %v; want that the token is already created", page, err)
+		}
+		return nil
+	})
 
 	a.signIn(b, " "+secret+" ")
 	b.do(a.page("edit/app/a"))

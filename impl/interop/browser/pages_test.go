@@ -107,6 +107,7 @@ func TestPages(t *testing.T) {
 		{"services", "services", []string{"billing", "1 critical", "api"}},
 		{"service", "services/web", []string{"app-4", "10.0.1.4:8080", "100% full"}},
 		{"instance", "services/web/instances/app-4/web", []string{"Disk space", "/ready · every 10s", "runbook"}},
+		{"instances", "instances?filter=rack=r4", []string{"app-4", "100% full", "1–2 of 2"}},
 		{"nodes", "nodes", []string{"app-4", "app-1", "server-1"}},
 		{"node", "nodes/" + longServer, []string{"Agent alive", "consul", "scheduler"}},
 		{"folder", "kv/config/", []string{"billing/", "logo.png", "web.json"}},
@@ -119,7 +120,8 @@ func TestPages(t *testing.T) {
 		{"cluster", "cluster", []string{"server-1", "leader", "Autopilot", "alive"}},
 		{"network", "network/app-1", []string{"from app-1", "app-4", "0.95 ms"}},
 		{"search", "search?filter=billing", []string{"Problems", "Instances", "config/billing/currency"}},
-		{"filter", "services?filter=Service.Prot==1", []string{"not valid"}},
+		{"filter", "services?filter=Service.Prot==1", []string{"not valid", "Service.Port"}},
+		{"words", "search?filter=Node.Meta.rack+=+%22r1%22", []string{"Nothing matches", "read as words"}},
 		{"long-service", "services/" + longService, []string{longInstance, longNode, longTag, longOutput}},
 		{"long-instance", "services/" + longService + "/instances/" + longNode + "/" + longInstance, []string{longTag}},
 		{"long-node", "nodes/" + longNode, []string{longOutput, longTag, longKey}},
@@ -227,13 +229,15 @@ func TestMarkupIsEscaped(t *testing.T) {
 	b := newTab(t, a.url)
 	a.signIn(b, managementToken)
 	b.do(chromedp.EmulateViewport(360, 640))
-	queue := []string{a.url + "/ui/dc1/search?filter=" + url.QueryEscape(markup)}
+	queue := []string{a.url + "/ui/dc1/search?filter=" + url.QueryEscape(markup), a.url + "/ui/dc1/search?filter=planted"}
 	withMarkup := 0
 	for i := 0; i < len(queue); i++ {
 		b.do(chromedp.Navigate(queue[i]))
 		if evaluate[bool](b, "'live' in document.querySelector('main').dataset") {
 			b.await("#freshness", "live")
 		}
+		// A textarea must hold the control characters, in order to submit them.
+		evaluate[bool](b, "document.querySelectorAll('textarea').forEach((field) => field.remove()) ?? true")
 		page := evaluate[struct {
 			Text           string
 			Injected, Wide bool

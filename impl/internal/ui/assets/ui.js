@@ -1,9 +1,10 @@
-// Keeps an open page current. Every page works without this script.
+// Keeps an open page current, and what was typed into it. Every page works without this script.
 
 const main = document.querySelector('main');
 const freshness = document.getElementById('freshness');
 const heartbeatTimeout = 15_000; // three missed heartbeats
 const retryInterval = 5_000;
+const draftDelay = 200;
 
 const clockOffset = freshness.dataset.now - Date.now(); // ages are measured with the agent's clock
 let confirmedAt = Date.now(); // when the content was last known to be current
@@ -112,15 +113,64 @@ function tick() {
   const staleness = Date.now() - confirmedAt;
   const live = stream?.readyState === EventSource.OPEN && confirmedAt >= openedAt && staleness < heartbeatTimeout;
   const offline = stream && !live && staleness > retryInterval;
-  freshness.className = live ? 'status passing' : offline ? 'status warning' : 'soft';
-  setText(freshness, live ? 'live' : `${offline ? 'offline, ' : ''}${age(staleness)} old`);
+  if (live && 'outage' in main.dataset) showFreshness('status critical', 'outage');
+  else if (live) showFreshness('status passing', 'live');
+  else if (offline) showFreshness('status warning', `offline, ${age(staleness)} old`);
+  else showFreshness('soft', `${age(staleness)} old`);
+}
+
+function showFreshness(className, text) {
+  freshness.className = className;
+  setText(freshness, text);
+}
+
+// keepDraft keeps the fields of an editor in its entry of the history. By themselves, browsers drop them on a reload,
+// and Firefox also on Back, since it may not cache the page.
+function keepDraft(form) {
+  const fields = [...form.elements].filter((field) => field.name && field.type !== 'hidden');
+  const property = (field) => field.type === 'checkbox' ? 'checked' : 'value';
+  const draft = history.state ?? {};
+  for (const field of fields) {
+    if (field.name in draft) field[property(field)] = draft[field.name];
+  }
+  const startOver = document.getElementById('start-over');
+  if (startOver && !history.state) location.replace(startOver.href); // nothing was typed
+
+  let timer = null; // browsers limit how often the state may change
+  function save() {
+    if (timer === null) return;
+    clearTimeout(timer);
+    timer = null;
+    history.replaceState(draft, '');
+  }
+  form.addEventListener('input', ({target}) => {
+    draft[target.name] = target[property(target)];
+    timer ??= setTimeout(save, draftDelay);
+  });
+  form.addEventListener('change', save);
+  addEventListener('beforeunload', save);
+}
+
+// followSignIn reloads a live page when another window has signed in or out. The agent ends the stream too, but
+// behind a load balancer that may be with another agent.
+function followSignIn() {
+  const signedIn = document.getElementById('sign-out') !== null;
+  const windows = new BroadcastChannel('signed-in');
+  windows.postMessage(signedIn);
+  windows.addEventListener('message', ({data}) => {
+    if (data !== signedIn && 'live' in main.dataset) location.reload();
+  });
 }
 
 function closeMenus(except) {
   for (const menu of document.querySelectorAll('details[open]')) menu.open = menu.contains(except);
 }
 
-document.addEventListener('click', (event) => closeMenus(event.target));
+document.addEventListener('click', (event) => {
+  // The second half of a double click may land on the next page, whose button would confirm what nobody has read.
+  if (event.detail > 1 && event.target.matches('form[method=post] button')) event.preventDefault();
+  closeMenus(event.target);
+});
 document.addEventListener('keydown', (event) => {
   if (event.key === 'Escape') {
     event.target.closest('details')?.querySelector('summary').focus();
@@ -131,5 +181,11 @@ document.addEventListener('keydown', (event) => {
   }
 });
 document.addEventListener('visibilitychange', tick);
+addEventListener('pageshow', (event) => { // after Back, a search box must again say what the page shows
+  if (event.persisted) document.querySelectorAll('form[autocomplete=off]').forEach((form) => form.reset());
+});
+const editor = document.getElementById('editor');
+if (editor) keepDraft(editor);
+followSignIn();
 setInterval(tick, 1000);
 tick();
