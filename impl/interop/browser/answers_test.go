@@ -44,7 +44,7 @@ func TestSearchLeadsToItsInstances(t *testing.T) {
 func TestSearchBoxAgreesWithListAfterBack(t *testing.T) {
 	withAndWithoutScript(t, func(a *agent, b *tab, _ bool) {
 		b.do(a.page("nodes?filter=server"))
-		for _, back := range []func(){func() { b.backAfresh(a) }, func() { b.run("history.back()") }} {
+		for _, back := range []func(){func() { b.backAfresh(a) }, func() { b.leave("history.back()") }} {
 			b.press("#search", kb.End+"-absent"+kb.Enter)
 			b.await("main", "Nothing matches")
 			back()

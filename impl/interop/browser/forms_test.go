@@ -33,10 +33,12 @@ func withAndWithoutScript(t *testing.T, test func(a *agent, b *tab, hasScript bo
 	}
 }
 
-// run evaluates an expression for its effect. Unlike evaluate, it works on a page without JavaScript.
-func (b *tab) run(expression string) {
+// leave evaluates an expression that leaves the page, and waits for the next one. It works without JavaScript too.
+func (b *tab) leave(expression string) {
 	b.t.Helper()
-	b.must(chromedp.Run(b.ctx, chromedp.Evaluate[bool](expression+", true")))
+	b.must(chromedp.Run(b.ctx, chromedp.Evaluate[bool]("window.isLeft = true")))
+	_, _ = chromedp.Run(b.ctx, chromedp.Evaluate[bool](expression+", true")) // fails if the page is gone before it returns
+	b.awaitValue("typeof isLeft", "undefined")
 }
 
 // awaitValue waits until the page has loaded and an expression has a value.
@@ -62,8 +64,7 @@ func (b *tab) backAfresh(a *agent) {
 	b.t.Helper()
 	b.must(chromedp.Call(b.ctx, network.SetCookie,
 		network.SetCookieParams{Name: "evict", Value: fmt.Sprint(time.Now().UnixNano()), URL: a.url, HTTPOnly: new(true)}))
-	b.run("window.isLeft = true, history.back()")
-	b.awaitValue("typeof isLeft", "undefined")
+	b.leave("history.back()")
 }
 
 func (a *agent) wantValue(key, want string) {
@@ -119,7 +120,7 @@ func TestReloadOfUntouchedEditorStartsOver(t *testing.T) {
 	b := newTab(t, a.url)
 	b.do(a.page("edit/k"))
 	a.call("PUT", "/v1/kv/k", "theirs")
-	b.run("location.reload()")
+	b.leave("location.reload()")
 	b.awaitValue("document.querySelector('textarea').value + !!document.querySelector('.notice')", "theirsfalse")
 	b.press("textarea", kb.End+" mine")
 	b.activate(".primary", "modify index", "theirs mine")
@@ -229,7 +230,7 @@ func TestSignOutEndsLiveUpdatesOfOtherWindows(t *testing.T) {
 	other.do(a.page("key/k"))
 	other.await("#freshness", "live")
 
-	b.run("document.querySelector('header button').click()")
+	b.leave("document.querySelector('header button').click()")
 	b.await("header", "Sign in")
 	a.call("PUT", "/v1/kv/k", "second")
 	other.await("main", "Not allowed")
