@@ -1,6 +1,7 @@
 package local_test
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"os"
@@ -143,6 +144,50 @@ func TestRegistrationEndsPlaceholderOfUnknownCheck(t *testing.T) {
 	})
 }
 
+func TestStrayCopies(t *testing.T) {
+	replace := func(a *agent) { a.must(a.AddService(web(ttl("up")), false)) }
+	remove := func(a *agent) { a.must(a.RemoveCheck("up")) }
+	for _, c := range []struct {
+		name       string
+		change     func(a *agent) // after the copies were made
+		canRunHTTP bool
+		want       string // the types of the checks
+	}{
+		{name: "replaced", change: replace, canRunHTTP: true, want: "ttl"},
+		{name: "replaced, and unable to run", change: replace, want: "ttl"},
+		{name: "deregistered, and unable to run", change: remove},
+		{name: "the only file of a check", change: remove, canRunHTTP: true, want: "http"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			withAgent(t, func(a *agent) {
+				a.must(a.AddService(web(http("up")), false))
+				service := "/data/services/" + fileName("web1")
+				for dir, id := range map[string]string{"/data/services/": "web1", "/data/checks/": "up"} {
+					content, err := os.ReadFile(dir + fileName(id))
+					a.must(err)
+					for _, name := range []string{"#old#", fileName(id) + ".bak"} { // listed before and after the original
+						a.must(os.WriteFile(dir+name, content, 0o600))
+					}
+				}
+				c.change(a)
+				for start := range 2 {
+					a.restartWith(c.canRunHTTP)
+					var types []string
+					for _, check := range a.Checks() {
+						types = append(types, cmp.Or(check.Type, "placeholder"))
+					}
+					if got := strings.Join(types, " "); got != c.want {
+						t.Errorf("start %d: the types of Checks() = %q, want %q", start+1, got, c.want)
+					}
+				}
+				if _, err := os.Stat(service); err != nil {
+					t.Errorf("Stat() of the service's own file = %v, want it kept", err)
+				}
+			})
+		})
+	}
+}
+
 func TestFirstStartAfterEarlierRelease(t *testing.T) {
 	const (
 		ignored = "db[only=critical] web1[alive=critical] node[]"
@@ -184,6 +229,32 @@ func TestFirstStartAfterEarlierRelease(t *testing.T) {
 			a.restartWith(false, "checks/"+fileName("disk"))
 			a.restartWith(false, "checks/"+fileName("up"))
 			a.wantSummary("with another unreadable file", ignored)
+		},
+		"nor a first start without their service": func(a *agent) {
+			a.restartWith(false, "services/"+fileName("web1"))
+			a.restartWith(false)
+			a.wantSummary("with the service", ignored)
+		},
+		"nor one at which their files are unreadable too": func(a *agent) {
+			a.restartWith(false, "services/"+fileName("web1"), "checks/"+fileName("up"), "checks/"+fileName("disk"))
+			a.restartWith(false, "checks/"+fileName("up"), "checks/"+fileName("disk"))
+			a.wantSummary("with the service", ignored)
+		},
+		"nor one at which the configuration overrides an unreadable file": func(a *agent) {
+			defer a.disk.Fail(simdisk.FailRule{Op: "read", Glob: "/data/checks/" + fileName("disk"), Err: syscall.EACCES})()
+			disk := ttl("disk")
+			disk.Name = "disk"
+			a.noHTTP = true
+			a.restart(local.Definitions{Checks: []api.CheckDefinition{disk}})
+			a.restartWith(false)
+			a.wantSummary("without that configuration", ignored)
+		},
+		"an unreadable list is made again": func(a *agent) {
+			a.restartWith(false)
+			a.restartWith(false, "ignored-checks.json")
+			a.wantSummary("with an unreadable list", ignored)
+			a.restartWith(false)
+			a.wantSummary("with the new list", ignored)
 		},
 		"Consul's directory": func(a *agent) {
 			a.replacesConsul = true

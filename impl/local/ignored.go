@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"tribune/impl/system"
 	"tribune/impl/text"
@@ -13,16 +14,25 @@ import (
 
 // Releases up to 0.12.0 ignored a saved check that could not run, and kept its file. Such a check may have been replaced long ago,
 // and its placeholder (failed.go) would take a healthy service out of DNS at the upgrade. So the first start of a later release
-// lists those checks. Each stays ignored until it has run, or has been registered again.
+// lists every saved check that does not run then, unless a loaded service is left without one. Each stays ignored until it has
+// run, or has been registered again.
 
 // ignoredFile, in Config.Dir, has the IDs of these checks in JSON. It is written even if there are none, to mark the first start.
 const ignoredFile = "ignored-checks.json"
 
-// loadIgnored reads the list, or makes it from the checks that fail at the first start. The caller holds changeMu.
+// loadIgnored reads the list. At the first start, or if the list is unreadable, it makes one from the checks that fail. The caller
+// holds changeMu.
 func (s *State) loadIgnored(failed []failedCheck) {
 	name := filepath.Join(s.files.dir, ignoredFile)
 	b, err := text.ReadFile(name)
-	if errors.Is(err, fs.ErrNotExist) {
+	if err == nil {
+		err = json.Unmarshal(b, &s.ignored)
+	}
+	if err != nil {
+		if !errors.Is(err, fs.ErrNotExist) {
+			s.log.Warn("could not read the list of ignored checks; making a new one", "file", name, "error", err)
+		}
+		s.ignored = nil // Unmarshal may have set a part
 		for _, f := range failed {
 			if s.mayBeAbandoned(f) {
 				s.ignored = append(s.ignored, f.CheckID)
@@ -30,12 +40,6 @@ func (s *State) loadIgnored(failed []failedCheck) {
 		}
 		s.saveIgnored()
 		return
-	}
-	if err == nil {
-		err = json.Unmarshal(b, &s.ignored)
-	}
-	if err != nil && len(failed) > 0 {
-		s.log.Error("could not read the list of ignored checks, so none is ignored", "file", name, "error", err)
 	}
 	for _, c := range s.allChecks() {
 		if !c.fromConfig {
@@ -45,11 +49,14 @@ func (s *State) loadIgnored(failed []failedCheck) {
 }
 
 // mayBeAbandoned reports whether the site may have done without a check for long. That is not so if Consul has run it until
-// now, or if its service has no other.
+// now, or if its service is loaded and has no other.
 func (s *State) mayBeAbandoned(f failedCheck) bool {
 	ranUnderConsul := s.config.ReplacesConsul || s.config.NewDir && f.byConsul
 	if f.CheckID == "" || ranUnderConsul {
 		return false
+	}
+	if f.dormant {
+		return true
 	}
 	if f.ServiceID == "" {
 		return true // the node has serfHealth
@@ -63,7 +70,15 @@ func (s *State) isIgnored(id string) bool {
 
 // isSameCheck reports whether two IDs stand for one file, which may have been readable at one start and not at another.
 func (s *State) isSameCheck(a, b string) bool {
-	return a == b || a == unknownCheckID(s.files.file(checksDir, b)) || b == unknownCheckID(s.files.file(checksDir, a))
+	return a == b || s.standsFor(a, b) || s.standsFor(b, a)
+}
+
+// standsFor reports whether unknown is the ID that a check gets while its file is unreadable.
+func (s *State) standsFor(unknown, id string) bool {
+	if !strings.HasPrefix(unknown, unknownCheckPrefix) {
+		return false // without the cost of a hash
+	}
+	return unknown == unknownCheckID(s.files.file(checksDir, id)) || unknown == unknownCheckID(s.files.legacyFile(checksDir, id))
 }
 
 // stopIgnoring removes a check from the list, so that its next failure counts. The caller holds changeMu.
