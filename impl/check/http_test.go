@@ -236,8 +236,8 @@ func TestHTTPOutputHidesCredentials(t *testing.T) {
 			{"http://monitor:s3cret@s3cret@HOST/a@b", "http://***@HOST/a@b"},
 			{"http://HOST/?token=s3cret&full=1&X-Amz-Signature=s3cret", "http://HOST/?token=***&full=1&X-Amz-Signature=***"},
 			{"http://HOST/?api_key=s3cret&apiKey2=s3cret&code=s3cret", "http://HOST/?api_key=***&apiKey2=***&code=***"},
-			{"http://HOST/?user=a;PASSWORD=s3cret#s3cret", "http://HOST/?user=a;PASSWORD=***"},
-			{"http://HOST/?db=postgres://app:s3cret@db/app", "http://HOST/?db=postgres://***@db/app"},
+			{"http://HOST/?user=a;PASSWORD=s3cret#s3cret", "http://HOST/?user=***"},
+			{"http://HOST/?db=postgres://app:s3cret@db/app", "http://HOST/?db=***"},
 			{"http://HOST/?passing=true&author=ops&keyspace=users&design=2&errorcode=500", ""},
 			{"http://HOST/@scope?mail=ops@example.test&target=http://db&to=a@b", ""},
 		} {

@@ -5,6 +5,8 @@ import (
 	"net"
 	"net/url"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -18,28 +20,63 @@ var (
 	userInfo   = regexp.MustCompile(`^([^/?#]*//)[^/?#]*@`)
 	upToLastAt = regexp.MustCompile(`^([^/?#]*//).*@`)
 
-	// These match the user and password of an address in a parameter, with and without a scheme. It may be escaped.
+	// nestedUserInfo matches the user and password of a further URL, as in the path of a request for a proxy. It may be escaped.
 	nestedUserInfo = regexp.MustCompile(`(?i)(://|%3A%2F%2F)[^/?#&]*(@|%40)`)
-	bareUserInfo   = regexp.MustCompile(`(?i)(=)[^=&/:]+(?::|%3A)[^&/]+(@|%40)`)
 
-	// secretParameter matches the name of a parameter that is named like a secret, and its value. Short words count only
-	// at the end of a name, since they also begin harmless ones: passing, author, keyspace.
-	secretParameter = regexp.MustCompile(`(?i)([?&;#](?:` +
-		`[^=&?]*(?:token|secret|passw|passphrase|pwd|credential|signature)[^=&]*` +
-		`|[^=&?]*(?:pass|pw|auth|authorization|key|sig|jwt)[-_]?\d*(?:\]|%5D)?` +
-		`|code)=)[^&]+`)
+	// secretName matches the name of a parameter that is named like a secret. Short words count only at the end of a name, or
+	// before a bracket, since they also begin harmless ones: passing, author, keyspace.
+	secretName = regexp.MustCompile(`(?i)token|secret|passw|passphrase|pwd|credential|signature|bearer` +
+		`|(pass|pw|auth|authorization|key|sig|jwt|psk)[-_]?(code)?\d*(\[|\]|$)` +
+		`|^code$`)
+
+	// escapedByte matches %XX, also if it has been escaped again, as for a URL in a parameter of another.
+	escapedByte = regexp.MustCompile(`%(25)*[[:xdigit:]]{2}`)
+
+	// quoted matches a string as %q prints it, which is how the errors of net/http and net/url repeat a URL.
+	quoted = regexp.MustCompile(`"([^"\\]|\\.)*"`)
 )
 
-// redactURL hides the user and password of a URL, and the values of parameters that are named like secrets.
+// redactURL hides the user and password of a URL, and the values of parameters that have a secret.
 func redactURL(address string) string {
 	credentials := userInfo
 	if mayTakeUserForHost(address) {
 		credentials = upToLastAt
 	}
 	address = credentials.ReplaceAllString(address, "${1}"+hidden+"@")
-	address = nestedUserInfo.ReplaceAllString(address, "${1}"+hidden+"${2}")
-	address = bareUserInfo.ReplaceAllString(address, "${1}"+hidden+"${2}")
-	return secretParameter.ReplaceAllString(address, "${1}"+hidden)
+	parameters := strings.Split(address, "&") // the first begins with the rest of the URL
+	for i, parameter := range parameters {
+		name, value, _ := strings.Cut(parameter, "=")
+		if value != "" && (hasSecretName(unescape(parameter)) || hasPassword(unescape(value))) {
+			parameters[i] = name + "=" + hidden
+		}
+	}
+	return nestedUserInfo.ReplaceAllString(strings.Join(parameters, "&"), "${1}"+hidden+"${2}")
+}
+
+// hasSecretName reports whether a parameter is named like a secret, or has such a parameter in its value.
+func hasSecretName(parameter string) bool {
+	parts := strings.Split(parameter, "=")
+	for _, beforeValue := range parts[:len(parts)-1] {
+		name := beforeValue[strings.LastIndexAny(beforeValue, "/?&;#")+1:]
+		if secretName.MatchString(name) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasPassword reports whether a value looks like user:password@host, or like a URL with a user.
+func hasPassword(value string) bool {
+	_, afterColon, _ := strings.Cut(value, ":")
+	return strings.Contains(afterColon, "@")
+}
+
+// unescape decodes each %XX. Unlike url.QueryUnescape, it does not give up at an invalid one.
+func unescape(s string) string {
+	return escapedByte.ReplaceAllStringFunc(s, func(escaped string) string {
+		decoded, _ := url.PathUnescape("%" + escaped[len(escaped)-2:]) // these are two hexadecimal digits
+		return decoded
+	})
 }
 
 // mayTakeUserForHost reports whether a "#" or "/" in a password may have ended the host of a valid URL, as in
@@ -61,10 +98,21 @@ func redactError(address string, err error) string {
 		return `the URL is invalid, or its host was not found. It is not shown, since it has an "@": ` +
 			"write special characters in a user or password as %XX"
 	}
-	if e, ok := errors.AsType[*url.Error](err); ok {
-		err = &url.Error{Op: e.Op, URL: redactURL(e.URL), Err: e.Err}
+	text := err.Error()
+	if slices.ContainsFunc(quoted.FindAllString(text, -1), isInvalidURLWithAt) {
+		return `the URL of a redirect is invalid. It is not shown, since it has an "@"`
 	}
-	return err.Error()
+	return quoted.ReplaceAllStringFunc(text, func(q string) string {
+		return `"` + redactURL(q[1:len(q)-1]) + `"`
+	})
+}
+
+// isInvalidURLWithAt reports whether a quoted string is a URL that cannot be parsed, and may have a password. The reason for
+// that may repeat a part of the password, for example as an invalid port.
+func isInvalidURLWithAt(q string) bool {
+	address, _ := strconv.Unquote(q) // empty if %q has not printed it
+	_, err := url.Parse(address)
+	return err != nil && upToLastAt.MatchString(address)
 }
 
 // mayHaveBrokenPassword reports whether a request may have failed because its URL has a password that was not parsed as one.
