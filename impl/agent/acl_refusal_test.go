@@ -35,10 +35,25 @@ func (f aclFederation) revoke(token createdIDs) {
 	f.primary.admin("DELETE /v1/acl/token/%s", token.AccessorID)
 }
 
+func (s aclAgent) setReplicationToken(secret string) {
+	s.admin(`PUT /v1/agent/token/replication {"Token":%q}`, secret)
+}
+
+// endReplicationRound ends the replicator's blocking query, which still has the token that it started with.
+func (f aclFederation) endReplicationRound() {
+	f.primary.admin(`PUT /v1/acl/token {}`)
+	time.Sleep(time.Second)
+}
+
 func TestSecondaryRefusesRevokedTokensWithoutReplication(t *testing.T) {
 	for name, stopReplication := range map[string]func(aclFederation){
 		"deleted token":  func(f aclFederation) { f.revoke(f.replication) },
 		"deleted policy": func(f aclFederation) { f.primary.admin("DELETE /v1/acl/policy/%s", f.replication.ID) },
+		"reserved word": func(f aclFederation) {
+			f.leader.setReplicationToken("allow")
+			f.follower.setReplicationToken("allow")
+			f.endReplicationRound()
+		},
 		"only acl:read": func(f aclFederation) {
 			f.primary.admin(`PUT /v1/acl/policy/%s {"Name":"replication","Rules":"acl = \"read\""}`, f.replication.ID)
 		},
@@ -134,10 +149,80 @@ func TestReplicationTokenMayBeLocalToThePrimary(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		f := w.federate("")
 		local := f.primary.admin(`PUT /v1/acl/token {"Local":true,"Policies":[{"Name":"replication"}]}`)
-		f.leader.admin(`PUT /v1/agent/token/replication {"Token":%q}`, local.SecretID)
+		f.leader.setReplicationToken(local.SecretID)
 		time.Sleep(tokenCheck)
 		if n := w.warnings[f.leader.agent].count(refusalWarning); n != 0 {
 			w.Errorf("the leader has logged %q %d times, want never", refusalWarning, n)
+		}
+	})
+}
+
+func TestFollowerRefusesRevokedTokensIfTheLeaderCannotReplicate(t *testing.T) {
+	for name, secret := range map[string]string{"refused": unknownSecret, "missing": ""} {
+		t.Run(name, func(t *testing.T) {
+			withACLs(t, func(w *aclWorld) {
+				f := w.federate("")
+				f.leader.setReplicationToken(secret)
+				f.endReplicationRound()
+				f.revoke(f.user)
+				time.Sleep(2 * tokenCheck) // for the leader's check, and then the follower's
+				f.follower.expect(f.user.SecretID, "GET /v1/kv/a?stale", 403, "ACL not found")
+				f.follower.expect(root, "GET /v1/kv/a?stale", 200, "")
+			})
+		})
+	}
+}
+
+func TestSecondRefusalRestoresNoOldPermissions(t *testing.T) {
+	for name, settings := range map[string]string{
+		"async-cache":    `acl { down_policy = "async-cache" }`,
+		"extend-cache":   `acl { down_policy = "extend-cache" }`,
+		"within the TTL": `acl { token_ttl = "1h" }`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			withACLs(t, func(w *aclWorld) {
+				f := w.federate(settings)
+				setRules := func(rules string) {
+					f.primary.admin(`PUT /v1/acl/policy/%s {"Name":"replication","Rules":%q}`, f.replication.ID, rules)
+				}
+				setRules("")
+				time.Sleep(tokenCheck)
+				f.leader.expect(f.user.SecretID, writeOfA, 200, "true")
+				setRules(`acl = "write"`)
+				time.Sleep(2 * tokenCheck)
+				f.leader.admin(`PUT /v1/acl/token/%s {}`, f.user.AccessorID)
+				setRules("")
+				time.Sleep(tokenCheck)
+				f.primary.labMachine.Cut()
+				f.leader.expectDenied(f.user.SecretID, writeOfA, "'key:write'")
+			})
+		})
+	}
+}
+
+func TestRateLimitOfThePrimaryAffectsOnlyOutdatedCopies(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		f := w.federate(`acl { token_ttl = "1s" }`)
+		const create = `PUT /v1/acl/token {"Policies":[{"Name":"a"}]}`
+		unused, deleted, narrowed := f.leader.admin(create), f.leader.admin(create), f.leader.admin(create)
+		f.revoke(f.replication)
+		f.revoke(deleted)
+		f.primary.admin(`PUT /v1/acl/token/%s {}`, narrowed.AccessorID)
+		time.Sleep(tokenCheck)
+		f.leader.expect(f.user.SecretID, writeOfA, 200, "true")
+		f.leader.expect(deleted.SecretID, writeOfA, 403, "ACL not found")
+		f.leader.expectDenied(narrowed.SecretID, writeOfA, "'key:write'")
+
+		w.close(f.primary.agent)
+		time.Sleep(2 * tokenCheck) // an outage makes the secondary forget nothing
+		w.server(1, `retry_join_wan = ["10.0.0.2"] limits { request_limits { mode = "enforcing" read_rate = 0 } }`)
+		time.Sleep(time.Minute)
+		for range 3 {
+			time.Sleep(tokenCheck)
+			f.leader.expect(f.user.SecretID, writeOfA, 200, "true")
+			f.leader.expect(unused.SecretID, writeOfA, 200, "true")
+			f.leader.expect(deleted.SecretID, writeOfA, 403, "ACL not found")
+			f.leader.expect(narrowed.SecretID, writeOfA, 429, "rate limit exceeded")
 		}
 	})
 }

@@ -208,4 +208,6 @@ type ACLReplicationStatus struct {
 	LastSuccess          time.Time
 	LastError            time.Time
 	LastErrorMessage     string
+	// LacksToken tells the other servers that the leader has no token with which it may replicate tokens.
+	LacksToken bool `json:"-" codec:"LacksToken,omitempty"`
 }

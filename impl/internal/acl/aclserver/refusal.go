@@ -15,14 +15,14 @@ import (
 )
 
 // While the primary datacenter refuses the replication token, nothing revokes a secondary's copies of global tokens. So its
-// servers then ask the primary about those tokens. Each server checks the replication token for itself: only the leader
-// sees replication fail, but the others serve stale reads and their own endpoints.
+// servers then ask the primary about those tokens. Only the leader sees replication fail, but the others serve stale reads
+// and their own endpoints. So each server checks its own replication token, and asks the leader about the one in use.
 
 const (
 	// tokenCheckInterval is the time between two checks of the replication token. It exceeds the longest pause between
 	// two attempts of the replicator.
 	tokenCheckInterval = 10 * time.Second
-	// tokenCheckTimeout bounds one check, which takes up to two requests.
+	// tokenCheckTimeout bounds each request of a check.
 	tokenCheckTimeout = 2 * primaryTimeout
 )
 
@@ -35,7 +35,7 @@ func (s *Service) WatchReplicationToken(ctx context.Context) {
 	if !s.Secondary() || !s.config.TokenReplication {
 		return
 	}
-	wasRefused := false
+	var wasRefused, isDistrusted bool
 	for {
 		select {
 		case <-ctx.Done():
@@ -43,34 +43,43 @@ func (s *Service) WatchReplicationToken(ctx context.Context) {
 		case <-time.After(tokenCheckInterval):
 		}
 		isRefused, err := s.primaryRefusesReplication(ctx)
-		switch {
-		case aclcache.IsOutage(err): // the copies are all that this datacenter has
-			s.distrustsCopies.Store(false)
-		case err != nil: // a rate limit, which any client can cause, must not revive a token
-		default:
-			// After a repair the replicator needs until the next check to delete what was revoked meanwhile.
-			s.distrustsCopies.Store(isRefused || wasRefused)
+		// A check that fails decides nothing. In particular a rate limit, which any client can cause, must not revive a token.
+		if err == nil {
 			if isRefused && !wasRefused {
-				s.config.Logger.Warn("the primary datacenter refuses the replication token, so this server asks it about " +
-					"each global token; set a replication token with acl:write")
+				s.config.Logger.Warn("the primary datacenter refuses the replication token of this server or the leader, " +
+					"or the leader has none, so this server asks the primary about each global token; " +
+					"set a replication token with acl:write on every server")
 			}
+			// After a repair the replicator needs until the next check to delete what was revoked meanwhile.
+			isDistrusted = isRefused || wasRefused
 			wasRefused = isRefused
+		}
+		// In an outage the copies are all that this datacenter has.
+		s.distrustsCopies.Store(isDistrusted && !aclcache.IsOutage(err))
+		if !isDistrusted {
+			s.originals.forget() // replication will make the copies newer
 		}
 	}
 }
 
-// primaryRefusesReplication reports whether the cluster from which the copies come refuses the replication token.
+// primaryRefusesReplication reports whether the cluster from which the copies come responds, but would not let this
+// server or the leader replicate.
 func (s *Service) primaryRefusesReplication(ctx context.Context) (bool, error) {
 	if !s.replicatesTokens() {
 		return false, nil // Resolve already ignores the copies
 	}
-	ctx, cancel := context.WithTimeout(ctx, tokenCheckTimeout)
-	defer cancel()
-	if isAccepted, err := s.mayReplicateTokens(ctx); isAccepted || err != nil {
+	isAccepted, err := s.mayReplicateTokens(ctx)
+	if err != nil {
 		return false, err
+	}
+	s.tokenRefused.Store(!isAccepted)
+	if isAccepted && !s.leaderLacksToken(ctx) {
+		return false, nil
 	}
 	// Empty servers that replace a lost primary know no token until they are restored, but have revoked none.
 	// Their anonymous token has another creation time.
+	ctx, cancel := context.WithTimeout(ctx, tokenCheckTimeout)
+	defer cancel()
 	original, err := s.fetchFromPrimary(ctx, "")
 	if err != nil {
 		return false, err
@@ -82,11 +91,29 @@ func (s *Service) primaryRefusesReplication(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
+// leaderLacksToken reports whether the leader's replication token is missing or refused. If no leader responds, the
+// last response holds.
+func (s *Service) leaderLacksToken(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, tokenCheckTimeout)
+	defer cancel()
+	status, err := request.ACLReplication().Do(ctx, s.config.Servers, api.QueryOptions{})
+	if err == nil {
+		s.leaderLackedToken = status.LacksToken
+	}
+	return s.leaderLackedToken
+}
+
 // mayReplicateTokens reports whether the replication token has the permission to copy tokens in the primary datacenter.
 // Unlike fetchFromPrimary it accepts a token that is local there, as replication does.
 func (s *Service) mayReplicateTokens(ctx context.Context) (bool, error) {
+	secret := s.config.Tokens.Get(agenttoken.Replication)
+	if acl.CheckSecret(secret) != nil {
+		return false, nil // the primary's error for a reserved word would look like an outage
+	}
+	ctx, cancel := context.WithTimeout(ctx, tokenCheckTimeout)
+	defer cancel()
 	resp, err := request.ACLResolve().Do(ctx, s.config.Servers, api.ACLResolveRequest{
-		QueryOptions: api.QueryOptions{Datacenter: s.config.Primary, Token: s.config.Tokens.Get(agenttoken.Replication)},
+		QueryOptions: api.QueryOptions{Datacenter: s.config.Primary, Token: secret},
 	})
 	if acl.IsNotFound(err) {
 		return false, nil
@@ -99,18 +126,4 @@ func (s *Service) mayReplicateTokens(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	return authz.SecretsVisible(permissions), nil
-}
-
-// resolveDistrusted resolves a global token at the primary datacenter, although this one has a copy with the given permissions.
-// In an outage the copy applies whatever the down policy, as it does while replication works.
-func (s *Service) resolveDistrusted(ctx context.Context, secret string, copied *aclstate.Token,
-	permissions *acl.Authorizer) (Principal, error) {
-	ctx, cancel := context.WithTimeout(ctx, primaryTimeout)
-	defer cancel()
-	p, err := s.resolveThroughCache(ctx, secret)
-	isFallback := err == nil && p.Fetched == nil // the down policy has decided
-	if isFallback || aclcache.IsOutage(err) {
-		return copiedPrincipal(copied, permissions, p.Recheck)
-	}
-	return p, err
 }
