@@ -467,6 +467,7 @@ func TestUINameOfNewKey(t *testing.T) {
 		form := b.open("/ui/dc1/create/")
 		create("", form, 200, "name", "//config/db")
 		create("c/", form, 200, "name", "/x")
+		create("c/", form, 400, "name", "/")
 		create("", form, 400, "name", "nul", "value", "a\x00")
 		b.open("/v1/kv/?keys", `["c/x","config/db"]`)
 
@@ -482,5 +483,14 @@ func TestUINameOfNewKey(t *testing.T) {
 			create("", b.open("/ui/dc1/create/"), 200, "name", "again")
 			b.expect("DELETE", "/v1/kv/again", "", 200)
 		}
+	})
+}
+
+func TestUIEditorRemembersADeletedKey(t *testing.T) {
+	withBrowser(t, func(b *browser) {
+		b.expect("PUT", "/v1/kv/k?flags=7", "a\r\nb", 200)
+		editor := b.open("/ui/dc1/edit/k").Request.URL.RequestURI()
+		b.expect("DELETE", "/v1/kv/k", "", 200)
+		b.open(editor, `name="flags" value="7"`, `name="crlf" value="true"`) // as after Back
 	})
 }

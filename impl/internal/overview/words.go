@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 // Words is a search for plain words.
@@ -13,6 +15,7 @@ type Words []Word
 type Word struct {
 	Text  string // in lower case, without quotes
 	Whole bool   // it matches only a whole value, not a part of one
+	typed string // in lower case, with its quotes
 }
 
 var (
@@ -28,20 +31,32 @@ func ParseWords(search string) Words {
 		key, value, _ := strings.Cut(text, "=")
 		isPair := key != "" && value != ""
 		if text != "" {
-			words = append(words, Word{Text: text, Whole: isPair || text != typed})
+			words = append(words, Word{Text: text, Whole: isPair || text != typed, typed: typed})
 		}
 	}
 	return words
 }
 
-// Match reports whether each word matches one of the texts, ignoring case.
+// Match reports whether each word matches one of the texts, ignoring case, or all words together are one of them.
 func (w Words) Match(texts ...string) bool {
 	for _, word := range w {
 		if !slices.ContainsFunc(texts, word.matches) {
-			return false
+			return len(w) > 1 && slices.ContainsFunc(texts, w.spell)
 		}
 	}
 	return true
+}
+
+// spell reports whether the words are a text that was pasted whole, such as the pair "os=Ubuntu 22.04".
+func (w Words) spell(text string) bool {
+	for _, word := range w {
+		rest, found := strings.CutPrefix(strings.ToLower(text), word.typed)
+		if !found {
+			return false
+		}
+		text = strings.TrimSpace(rest)
+	}
+	return text == ""
 }
 
 func (w Word) matches(text string) bool {
@@ -50,7 +65,31 @@ func (w Word) matches(text string) bool {
 		return strings.Contains(text, w.Text)
 	}
 	_, value, _ := strings.Cut(text, "=") // "r1" finds rack=r1
-	return w.Text == text || w.Text == value
+	if w.Text == text || w.Text == value {
+		return true
+	}
+	isOnlyPair := strings.Count(text, "=") == 1 && strings.HasPrefix(text, w.typed)
+	if isOnlyPair { // its value goes on to the end of the text
+		return w.typed == text
+	}
+	return standsAlone(w.typed, text) // as in JSON, a URL or a tag with several pairs
+}
+
+// standsAlone reports whether a word occurs in a text other than as a part of a longer name or value.
+func standsAlone(word, text string) bool {
+	continues := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune("-_./", r) }
+	for from := 0; ; from++ {
+		i := strings.Index(text[from:], word)
+		if i < 0 {
+			return false
+		}
+		from += i
+		before, _ := utf8.DecodeLastRuneInString(text[:from])
+		after, _ := utf8.DecodeRuneInString(text[from+len(word):])
+		if !continues(before) && !continues(after) {
+			return true
+		}
+	}
 }
 
 // WithPairs returns free texts, such as a check's output, together with their words of the form key=value.

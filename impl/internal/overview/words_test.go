@@ -19,3 +19,27 @@ func TestWords(t *testing.T) {
 		}
 	}
 }
+
+func TestWordsFindPastedText(t *testing.T) {
+	for _, c := range []struct {
+		search, text string
+		want         bool
+	}{
+		{`Get "http://a/health": dial tcp`, `Get "http://a/health": dial tcp 10.0.0.1:80`, true},
+		{`"status":"DOWN"`, `Output: {"status":"DOWN"}`, true},
+		{"full=1", "GET /health?full=1: 200", true},
+		{"a=1", "a=1,b=2", true},
+		{"b=2", "ab=2,b=20,b=2", true},
+		{"urlprefix-/foo strip=/foo", "urlprefix-/foo strip=/foo", true},
+		{`rule=Host("a.b")`, `rule=Host("a.b")`, true},
+		{"os=Ubuntu 22.04", "os=Ubuntu 22.04", true},
+		{"os=Ubuntu 22", "os=Ubuntu 22.04", false},
+		{"strip=/foo", "urlprefix-/foo strip=/foo/bar", false},
+		{"rack=r1", "zone=a,rack=r1-b", false},
+		{"rack=r1", "sub-rack=r1", false},
+	} {
+		if got := overview.ParseWords(c.search).Match(c.text); got != c.want {
+			t.Errorf("ParseWords(%q).Match(%q) = %t, want %t", c.search, c.text, got, c.want)
+		}
+	}
+}

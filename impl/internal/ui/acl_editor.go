@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"net/url"
 	"regexp"
 	"strconv"
 	"strings"
@@ -47,7 +48,7 @@ func (k aclKind) editPage(ctx context.Context, v *visit) (view, error) {
 	case err != nil:
 		return view{}, err
 	case !begun:
-		return v.beginDraft(e.Index), nil
+		return v.beginDraft(e.Index, url.Values{}), nil
 	}
 	e.Index = d.Index
 	e.Outdated = d.Outdated

@@ -1,6 +1,9 @@
 package ui
 
-import "strconv"
+import (
+	"net/url"
+	"strconv"
+)
 
 // After Back, a browser may load an editor again, and put what was typed into its fields, but not into the hidden
 // ones. The index of the new page would then let the old text replace a version that the visitor has never seen.
@@ -18,7 +21,8 @@ func (v *visit) draft(stored uint64) (d draft, ok bool) {
 	return draft{Index: index, Outdated: index != stored}, err == nil
 }
 
-// beginDraft redirects to the editor's URL for a version.
-func (v *visit) beginDraft(index uint64) view {
-	return redirect(v.Path() + "?index=" + strconv.FormatUint(index, 10))
+// beginDraft redirects to the editor's URL for a version. It adds that version to query.
+func (v *visit) beginDraft(index uint64, query url.Values) view {
+	query.Set("index", strconv.FormatUint(index, 10))
+	return redirect(v.Path() + "?" + query.Encode())
 }

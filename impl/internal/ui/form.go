@@ -18,7 +18,7 @@ import (
 const (
 	formCookie   = "tribune_form"   // random CSRF token, repeated in a field of each POST form
 	secretCookie = "tribune_token"  // the secret of the visitor's ACL token
-	searchCookie = "tribune_search" // changes with each search, and is never read
+	changeCookie = "tribune_change" // see reloadOnBack; it is never read
 )
 
 // maxReturnURL limits the URL to which signing in leads back, since the agent keeps that result for a double click.
@@ -37,6 +37,7 @@ func (h *Handler) form(section string, f pageFunc) http.HandlerFunc {
 			return h.submissions.once(ctx, v, f)
 		})
 		page.Static = true
+		h.reloadOnBack(w, r) // with a new form token, so that sending the form again is not taken for a double click
 		h.respond(w, v, page)
 	}
 }
@@ -49,6 +50,11 @@ func (v *visit) checkForm() error {
 				v.Config.MaxValueSize, acl.MaxRulesSize)
 		}
 		return errorf(http.StatusBadRequest, "The form cannot be read: %v.", err)
+	}
+	for _, values := range v.request.PostForm {
+		for i := range values {
+			values[i] = strings.Clone(values[i]) // a result that is kept for a double click must not keep the whole body
+		}
 	}
 	if subtle.ConstantTimeCompare([]byte(browserOf(v.field("form-token"))), []byte(browserOf(v.FormToken))) != 1 {
 		return errorf(http.StatusForbidden,
@@ -122,7 +128,7 @@ func signInPage(_ context.Context, v *visit) (view, error) {
 }
 
 func (h *Handler) signIn(ctx context.Context, v *visit) (view, error) {
-	secret := v.wordField("secret")
+	secret := strings.Clone(v.wordField("secret")) // without the spaces around it, which may be many
 	next := v.field("next")
 	err := errorf(http.StatusBadRequest, "the secret is empty")
 	if secret != "" {

@@ -160,13 +160,30 @@ func editPage(ctx context.Context, v *visit) (view, error) {
 	case !val.Editable:
 		return redirect(v.KeyLink("key", v.key())), nil
 	case !begun:
-		return v.beginDraft(stored.ModifyIndex), nil
+		return v.beginDraft(stored.ModifyIndex, hiddenFields(stored.Flags, val.CRLF)), nil
 	}
 	e := editor{draft: d, Key: v.key(), CRLF: val.CRLF, Flags: stored.Flags}
+	if entry == nil { // saving may create it again, as it was
+		query := v.request.URL.Query()
+		e.Flags, _ = strconv.ParseUint(query.Get("flags"), 10, 64) // 0 if there are none
+		e.CRLF = query.Has("crlf")
+	}
 	if val.Editable {
 		e.Text = string(stored.Value)
 	}
 	return e.view(), nil
+}
+
+// hiddenFields returns what the URL of an editor must remember of a key besides its index, in case the key is deleted.
+func hiddenFields(flags uint64, crlf bool) url.Values {
+	fields := url.Values{}
+	if flags != 0 {
+		fields.Set("flags", strconv.FormatUint(flags, 10))
+	}
+	if crlf {
+		fields.Set("crlf", "true")
+	}
+	return fields
 }
 
 func createPage(_ context.Context, v *visit) (view, error) {
@@ -201,6 +218,10 @@ func saveKey(ctx context.Context, v *visit) (view, error) {
 func createKey(ctx context.Context, v *visit) (view, error) {
 	name := strings.TrimLeft(v.field("name"), "/") // as "kv get" and "kv delete" read it
 	e := editor{Key: v.key(), New: true, Name: name, Text: v.field("value")}
+	if name == "" && v.field("name") != "" {
+		e.Error = errorf(http.StatusBadRequest, "the name has only slashes")
+		return e.view(), nil
+	}
 	if e.Name != "" && e.Name == v.field("replaces") {
 		e.Replaces = e.Name
 		if err := e.readReplaced(v); err != nil {

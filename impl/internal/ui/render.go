@@ -33,13 +33,17 @@ func (h *Handler) page(section string, f pageFunc) http.HandlerFunc {
 			return
 		}
 		if r.URL.RawQuery != "" {
-			// After Back, Chromium would show the last page as it was left, with this search in the box above another
-			// list. It loads that page again if a cookie has changed, which needs no JavaScript.
-			http.SetCookie(w, newCookie(r, h.config.Path, searchCookie, rand.Text()))
+			h.reloadOnBack(w, r) // or the last page would have this search in the box above another list
 		}
 		v, page := load()
 		h.respond(w, v, page)
 	}
+}
+
+// reloadOnBack keeps Chromium from showing earlier pages as they were left. It loads them again if a cookie has changed,
+// which needs no JavaScript.
+func (h *Handler) reloadOnBack(w http.ResponseWriter, r *http.Request) {
+	http.SetCookie(w, newCookie(r, h.config.Path, changeCookie, rand.Text()))
 }
 
 func (h *Handler) respond(w http.ResponseWriter, v *visit, page view) {

@@ -24,8 +24,11 @@ func sessionPage(ctx context.Context, v *visit) (view, error) {
 	if err := v.get(ctx, sessionsPath, url.Values{"id": {id}, "offset": {strconv.Itoa(v.offset())}}, &found); err != nil {
 		return view{}, err
 	}
-	if len(found.Items) == 0 {
+	if found.Total == 0 {
 		return view{}, v.notFoundError("session", id)
+	}
+	if len(found.Items) == 0 { // they apply the offset to the sessions
+		return view{}, errorf(http.StatusNotImplemented, "Further locks of this session can be listed once the servers are upgraded.")
 	}
 	session := found.Items[0]
 	locks := list[overview.Lock]{Page: overview.Page[overview.Lock]{Items: session.Locks, Total: session.TotalLocks}}

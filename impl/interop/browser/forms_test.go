@@ -114,6 +114,19 @@ func TestBackKeepsTextAndFindsConflict(t *testing.T) {
 	})
 }
 
+func TestSavingAgainAfterBackIsNoDoubleClick(t *testing.T) {
+	withAndWithoutScript(t, func(a *agent, b *tab, _ bool) {
+		a.call("PUT", "/v1/kv/k", "old")
+		b.do(a.page("edit/k"))
+		b.press("textarea", kb.End+" mine")
+		b.activate(".primary", "modify index", "old mine")
+		a.call("PUT", "/v1/kv/k", "theirs")
+		b.leave("history.back()")
+		b.awaitField("value", "old mine")
+		b.activate(".primary", "Not saved", "theirs")
+	})
+}
+
 func TestReloadOfUntouchedEditorStartsOver(t *testing.T) {
 	a := startAgent(t, "server-1", serverConfig)
 	a.call("PUT", "/v1/kv/k", "old")

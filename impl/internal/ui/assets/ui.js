@@ -143,8 +143,8 @@ function keepDraft(form) {
     timer = null;
     history.replaceState(draft, '');
   }
-  form.addEventListener('input', ({target}) => {
-    draft[target.name] = target[property(target)];
+  form.addEventListener('input', () => {
+    for (const field of fields) draft[field.name] = field[property(field)]; // all, since the object may be deleted
     timer ??= setTimeout(save, draftDelay);
   });
   form.addEventListener('change', save);
@@ -155,7 +155,7 @@ function keepDraft(form) {
 // behind a load balancer that may be with another agent.
 function followSignIn() {
   const signedIn = document.getElementById('sign-out') !== null;
-  const windows = new BroadcastChannel('signed-in');
+  const windows = new BroadcastChannel(`signed-in ${import.meta.url}`); // one origin may have the UIs of several clusters
   windows.postMessage(signedIn);
   windows.addEventListener('message', ({data}) => {
     if (data !== signedIn && 'live' in main.dataset) location.reload();
