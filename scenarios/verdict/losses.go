@@ -59,7 +59,7 @@ func (r *Result) lossDuring(o linearizability.Op) int {
 // showsNothing reports whether an operation has changed nothing, and may have seen a state that was lost.
 func (r *Result) showsNothing(o linearizability.Op) bool {
 	isRead := o.Kind == linearizability.Get
-	isConfirmed := o.Mode == "consistent" || o.Mode == "default" && r.confirmsDefaultReads
+	isConfirmed := o.Mode == "consistent" || o.Mode == "default" && r.ConfirmsDefaultReads
 	if isRead && !isConfirmed && o.Return >= r.firstLoss() {
 		return true // a server that lags may show lost writes at any later time
 	}
