@@ -38,11 +38,8 @@ var (
 
 // redactURL hides the user and password of a URL, and the values of parameters that have a secret.
 func redactURL(address string) string {
-	credentials := userInfo
-	if mayTakeUserForHost(address) {
-		credentials = upToLastAt
-	}
-	address = credentials.ReplaceAllString(address, "${1}"+hidden+"@")
+	isMisparsed := mayTakeUserForHost(address)
+	address = userInfo.ReplaceAllString(address, "${1}"+hidden+"@")
 	parameters := strings.Split(address, "&") // the first begins with the rest of the URL
 	for i, parameter := range parameters {
 		name, value, _ := strings.Cut(parameter, "=")
@@ -50,7 +47,11 @@ func redactURL(address string) string {
 			parameters[i] = name + "=" + hidden
 		}
 	}
-	return nestedUserInfo.ReplaceAllString(strings.Join(parameters, "&"), "${1}"+hidden+"${2}")
+	address = strings.Join(parameters, "&")
+	if isMisparsed { // only now, since the last "@" may have been in a secret parameter
+		address = upToLastAt.ReplaceAllString(address, "${1}"+hidden+"@")
+	}
+	return nestedUserInfo.ReplaceAllString(address, "${1}"+hidden+"${2}")
 }
 
 // hasSecretName reports whether a parameter is named like a secret, or has such a parameter in its value.
@@ -89,7 +90,8 @@ func mayTakeUserForHost(address string) bool {
 	host := u.Hostname()
 	isLikeUser := !strings.ContainsAny(host, ".:") && host != "localhost"
 	hasPort := strings.Contains(u.Host, ":")
-	return isLikeUser && hasPort && strings.Contains(u.Path+u.Fragment, "@")
+	rest := strings.ReplaceAll(u.Path, "/@", "/") + u.Fragment // a segment such as @scope is common
+	return isLikeUser && hasPort && strings.Contains(rest, "@")
 }
 
 // redactError returns the text of the error of a request for address, without the credentials in it.

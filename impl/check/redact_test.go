@@ -23,6 +23,8 @@ func TestRedactURL(t *testing.T) {
 		{"http://app/x;password=s3cret", "http://app/x;password=***"},
 		{"http://app/proxy/http://u:s3cret@db/?a=1", "http://app/proxy/http://***@db/?a=1"},
 		{"http://app/tokens?passing=1&author=ops&keyspace=users&next=%2Ftokens%3Fpage%3D2", ""},
+		{"http://web:8080/users/a@b.test?password=s3cret@s3cret", "http://***@b.test?password=***"},
+		{"http://web:8080/@scope/name", ""},
 		{"http://localhost:8080/@scope", ""},
 		{"http://10.0.0.1:8080/@scope", ""},
 		{"http://app:8080/?mail=ops@example.test&target=db:5432", ""},

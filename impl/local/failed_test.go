@@ -2,6 +2,7 @@ package local_test
 
 import (
 	"cmp"
+	"crypto/md5"
 	"crypto/sha256"
 	"fmt"
 	"os"
@@ -188,6 +189,17 @@ func TestStrayCopies(t *testing.T) {
 	}
 }
 
+func TestRemovalOfPlaceholderDeletesFileWithLegacyName(t *testing.T) {
+	withAgent(t, func(a *agent) {
+		a.must(a.AddService(web(), false))
+		a.must(os.WriteFile(fmt.Sprintf("/data/checks/%x", md5.Sum([]byte("service:web1"))), []byte("no JSON"), 0o600))
+		a.restartWith(true)
+		a.must(a.RemoveCheck("service:web1"))
+		a.restartWith(true)
+		a.wantSummary("after the removal and a restart", "web1[] node[]")
+	})
+}
+
 func TestFirstStartAfterEarlierRelease(t *testing.T) {
 	const (
 		ignored = "db[only=critical] web1[alive=critical] node[]"
@@ -255,6 +267,18 @@ func TestFirstStartAfterEarlierRelease(t *testing.T) {
 			a.wantSummary("with an unreadable list", ignored)
 			a.restartWith(false)
 			a.wantSummary("with the new list", ignored)
+		},
+		"nor does a copy that runs for a time": func(a *agent) {
+			original := "/data/checks/" + fileName("disk")
+			content, err := os.ReadFile(original)
+			a.must(err)
+			a.must(os.WriteFile(original+".bak", content, 0o600))
+			for range 2 {
+				a.restartWith(true, "checks/"+fileName("disk"))
+			}
+			a.must(os.Remove(original + ".bak"))
+			a.restartWith(true, "checks/"+fileName("disk"))
+			a.wantSummary("without the copy", "db[only=critical] web1[alive=critical up=critical] node[]")
 		},
 		"Consul's directory": func(a *agent) {
 			a.replacesConsul = true

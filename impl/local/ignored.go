@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"tribune/impl/system"
 	"tribune/impl/text"
@@ -25,6 +26,7 @@ const ignoredFile = "ignored-checks.json"
 func (s *State) loadIgnored(failed []failedCheck) {
 	name := filepath.Join(s.files.dir, ignoredFile)
 	b, err := text.ReadFile(name)
+	maySucceedLater := errors.Is(err, syscall.EIO)
 	if err == nil {
 		err = json.Unmarshal(b, &s.ignored)
 	}
@@ -38,11 +40,15 @@ func (s *State) loadIgnored(failed []failedCheck) {
 				s.ignored = append(s.ignored, f.CheckID)
 			}
 		}
-		s.saveIgnored()
+		if !maySucceedLater { // the new list may have checks that failed only after the first start
+			s.saveIgnored()
+		}
 		return
 	}
 	for _, c := range s.allChecks() {
-		if !c.fromConfig {
+		// The check may run from another file, such as a copy, while the one for which it is listed still fails.
+		stillFails := slices.ContainsFunc(failed, func(f failedCheck) bool { return s.isSameCheck(f.CheckID, c.CheckID) })
+		if !c.fromConfig && !stillFails {
 			s.stopIgnoring(c.CheckID)
 		}
 	}

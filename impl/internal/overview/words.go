@@ -78,15 +78,18 @@ func (w Word) matches(text string) bool {
 // standsAlone reports whether a word occurs in a text other than as a part of a longer name or value.
 func standsAlone(word, text string) bool {
 	continues := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune("-_./", r) }
+	key, _, _ := strings.Cut(word, "=")
+	hasOwnStart := strings.ContainsAny(key, "?&,;") // as in health?full=1, whose key is whole
 	for from := 0; ; from++ {
 		i := strings.Index(text[from:], word)
 		if i < 0 {
 			return false
 		}
 		from += i
-		before, _ := utf8.DecodeLastRuneInString(text[:from])
+		before, _ := utf8.DecodeLastRuneInString(strings.TrimRight(text[:from], "-")) // a flag is a pair too
 		after, _ := utf8.DecodeRuneInString(text[from+len(word):])
-		if !continues(before) && !continues(after) {
+		startsWhole := hasOwnStart || !continues(before)
+		if startsWhole && !continues(after) {
 			return true
 		}
 	}

@@ -28,6 +28,8 @@ func TestWordsFindPastedText(t *testing.T) {
 		{`Get "http://a/health": dial tcp`, `Get "http://a/health": dial tcp 10.0.0.1:80`, true},
 		{`"status":"DOWN"`, `Output: {"status":"DOWN"}`, true},
 		{"full=1", "GET /health?full=1: 200", true},
+		{"/health?full=1", "GET http://a:80/health?full=1: 200", true},
+		{"mode=fast", "run --mode=fast", true},
 		{"a=1", "a=1,b=2", true},
 		{"b=2", "ab=2,b=20,b=2", true},
 		{"urlprefix-/foo strip=/foo", "urlprefix-/foo strip=/foo", true},
