@@ -24,9 +24,20 @@ import (
 	"tribune/internal/testenv"
 )
 
+// anyPorts returns ports for an agent on the real machine, where the user's own agent may have the usual ones.
+func anyPorts(t *testing.T) config.Ports {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	return config.Ports{HTTP: l.Addr().(*net.TCPAddr).Port, DNS: -1} // 0 is any free port
+}
+
 func TestLongUnixSockets(t *testing.T) {
 	testenv.Long(t)
-	for name, tcpAddr := range map[string]string{"with a TCP address": "127.0.0.155 ", "alone": ""} {
+	for name, tcpAddr := range map[string]string{"with a TCP address": "127.0.0.1 ", "alone": ""} {
 		t.Run(name, func(t *testing.T) { testUnixSocket(t, tcpAddr) })
 	}
 }
@@ -49,8 +60,9 @@ func testUnixSocket(t *testing.T, tcpAddr string) {
 	c.Server = true
 	c.Bootstrap = true
 	c.Raft.Multiplier = 1
-	c.BindAddr = "127.0.0.155"
-	c.ClientAddr = "127.0.0.155"
+	c.BindAddr = "127.0.0.1"
+	c.Ports = anyPorts(t)
+	c.WAN.Port = -1
 	c.Addresses.HTTP = tcpAddr + config.UnixPrefix + socket
 	c.UnixSocket = host.Owner{Mode: "0600"}
 	c.Watches = []map[string]any{{"type": "nodes", "args": []any{"touch", marker}}}
@@ -90,12 +102,13 @@ func TestLongHTTPSOnAUnixSocket(t *testing.T) {
 	ca := tlstest.NewCA(t)
 	files := ca.Write(t.TempDir(), ca.Issue(serverName))
 	socket := filepath.Join(t.TempDir(), "https.sock")
-	c, err := config.Load([]string{"-data-dir", t.TempDir(), "-bind", "127.0.0.155", "-client", "127.0.0.155", "-hcl",
+	c, err := config.Load([]string{"-data-dir", t.TempDir(), "-bind", "127.0.0.1", "-hcl",
 		fmt.Sprintf(`addresses { https = "unix://%s" } ports { https = 8501 } tls { https { cert_file = %q key_file = %q } }`,
 			socket, files.CertFile, files.KeyFile)})
 	if err != nil {
 		t.Fatal(err)
 	}
+	c.Ports = config.Ports{HTTP: -1, DNS: -1, HTTPS: c.Ports.HTTPS} // the socket needs no port, and gossip takes any
 	a, err := agent.New(t.Context(), c, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
