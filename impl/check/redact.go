@@ -38,7 +38,10 @@ var (
 
 // redactURL hides the user and password of a URL, and the values of parameters that have a secret.
 func redactURL(address string) string {
-	isMisparsed := mayTakeUserForHost(address)
+	if mayTakeUserForHost(address) { // nobody knows where its password ends
+		scheme, _, _ := strings.Cut(address, "//")
+		return scheme + "//" + hidden
+	}
 	address = userInfo.ReplaceAllString(address, "${1}"+hidden+"@")
 	parameters := strings.Split(address, "&") // the first begins with the rest of the URL
 	for i, parameter := range parameters {
@@ -47,11 +50,7 @@ func redactURL(address string) string {
 			parameters[i] = name + "=" + hidden
 		}
 	}
-	address = strings.Join(parameters, "&")
-	if isMisparsed { // only now, since the last "@" may have been in a secret parameter
-		address = upToLastAt.ReplaceAllString(address, "${1}"+hidden+"@")
-	}
-	return nestedUserInfo.ReplaceAllString(address, "${1}"+hidden+"${2}")
+	return nestedUserInfo.ReplaceAllString(strings.Join(parameters, "&"), "${1}"+hidden+"${2}")
 }
 
 // hasSecretName reports whether a parameter is named like a secret, or has such a parameter in its value.
@@ -90,7 +89,7 @@ func mayTakeUserForHost(address string) bool {
 	host := u.Hostname()
 	isLikeUser := !strings.ContainsAny(host, ".:") && host != "localhost"
 	hasPort := strings.Contains(u.Host, ":")
-	rest := strings.ReplaceAll(u.Path, "/@", "/") + u.Fragment // a segment such as @scope is common
+	rest := strings.TrimPrefix(u.Path, "/@") + u.Fragment // a path such as /@scope is common
 	return isLikeUser && hasPort && strings.Contains(rest, "@")
 }
 

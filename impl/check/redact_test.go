@@ -10,8 +10,8 @@ import (
 
 func TestRedactURL(t *testing.T) {
 	for _, c := range []struct{ url, want string }{ // want is empty if the URL is shown as it is
-		{"http://monitor:#s3cret@app.test/health", "http://***@app.test/health"},
-		{"http://monitor:12/s3cret@app.test/health", "http://***@app.test/health"},
+		{"http://monitor:#s3cret@app.test/health", "http://***"},
+		{"http://monitor:12/s3cret@app.test/health", "http://***"},
 		{"http://app/?target=postgres%3A%2F%2Fu%3As3cret%40db", "http://app/?target=***"},
 		{"http://app/?target=u:s3cret@db:5432&full=1", "http://app/?target=***&full=1"},
 		{"http://app/?auth[key]=s3cret&auth%5Bpass%5D=s3cret", "http://app/?auth[key]=***&auth%5Bpass%5D=***"},
@@ -23,7 +23,9 @@ func TestRedactURL(t *testing.T) {
 		{"http://app/x;password=s3cret", "http://app/x;password=***"},
 		{"http://app/proxy/http://u:s3cret@db/?a=1", "http://app/proxy/http://***@db/?a=1"},
 		{"http://app/tokens?passing=1&author=ops&keyspace=users&next=%2Ftokens%3Fpage%3D2", ""},
-		{"http://web:8080/users/a@b.test?password=s3cret@s3cret", "http://***@b.test?password=***"},
+		{"http://web:8080/users/a@b.test?password=s3cret@s3cret", "http://***"},
+		{"http://monitor:12/s3cret==@app.test/?token=s3cret", "http://***"},
+		{"http://monitor:/s3cret/@app.test/", "http://***"},
 		{"http://web:8080/@scope/name", ""},
 		{"http://localhost:8080/@scope", ""},
 		{"http://10.0.0.1:8080/@scope", ""},

@@ -142,6 +142,11 @@ func TestRegistrationEndsPlaceholderOfUnknownCheck(t *testing.T) {
 		a.restartWith(true, "checks/*")
 		a.must(a.AddService(web(ttl("alive")), false))
 		a.wantSummary("after the registration", "web1[alive=critical] node[]")
+
+		a.must(os.WriteFile(fmt.Sprintf("/data/checks/%x", md5.Sum([]byte("old"))), []byte("no JSON"), 0o600))
+		a.restartWith(true)
+		a.must(a.AddService(web(ttl("old")), true))
+		a.wantSummary("after the registration of a check with a legacy file", "web1[old=critical] node[]")
 	})
 }
 

@@ -21,9 +21,9 @@ import (
 // ignoredFile, in Config.Dir, has the IDs of these checks in JSON. It is written even if there are none, to mark the first start.
 const ignoredFile = "ignored-checks.json"
 
-// loadIgnored reads the list. At the first start, or if the list is unreadable, it makes one from the checks that fail. The caller
-// holds changeMu.
-func (s *State) loadIgnored(failed []failedCheck) {
+// loadIgnored reads the list. At the first start, or if the list is unreadable, it makes one from the checks that fail. The checks in
+// fromStrays stay listed although they run, since their own files may still fail. The caller holds changeMu.
+func (s *State) loadIgnored(failed []failedCheck, fromStrays []string) {
 	name := filepath.Join(s.files.dir, ignoredFile)
 	b, err := text.ReadFile(name)
 	maySucceedLater := errors.Is(err, syscall.EIO)
@@ -46,9 +46,7 @@ func (s *State) loadIgnored(failed []failedCheck) {
 		return
 	}
 	for _, c := range s.allChecks() {
-		// The check may run from another file, such as a copy, while the one for which it is listed still fails.
-		stillFails := slices.ContainsFunc(failed, func(f failedCheck) bool { return s.isSameCheck(f.CheckID, c.CheckID) })
-		if !c.fromConfig && !stillFails {
+		if !c.fromConfig && !slices.Contains(fromStrays, c.CheckID) {
 			s.stopIgnoring(c.CheckID)
 		}
 	}
