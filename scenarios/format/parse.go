@@ -14,6 +14,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"tribune"
 	"tribune/internal/userfile"
@@ -38,6 +39,21 @@ func Parse(file string, text []byte) (*spec.Scenario, error) { return ParseWith(
 
 // ParseWith is like [Parse] for the file as the settings change it.
 func ParseWith(file string, text []byte, settings []casefile.Setting) (*spec.Scenario, error) {
+	return parse(file, text, settings, 0)
+}
+
+// ParseFor is like [ParseWith] for a caller that then sets the length of the fault phase to duration. So it also accepts
+// a scenario that is valid only with that longer phase.
+func ParseFor(file string, text []byte, settings []casefile.Setting, duration time.Duration) (*spec.Scenario, error) {
+	s, err := ParseWith(file, text, settings)
+	if err != nil && duration > 0 {
+		return parse(file, text, settings, duration)
+	}
+	return s, err
+}
+
+// parse is ParseWith with a fault phase of at least minDuration.
+func parse(file string, text []byte, settings []casefile.Setting, minDuration time.Duration) (*spec.Scenario, error) {
 	s := spec.Defaults()
 	s.Recovery.Members.Duration = 0
 	s.Workload.Groups, s.Explore.Groups = allGroups[int](), allGroups[[]int]()
@@ -55,6 +71,9 @@ func ParseWith(file string, text []byte, settings []casefile.Setting) (*spec.Sce
 	for _, g := range workload.Groups() {
 		s.Workload.Groups = s.Workload.Groups.With(g.Key, s.Workload.Groups[g.Key])
 		s.Explore.Groups = s.Explore.Groups.With(g.Key, s.Explore.Groups[g.Key])
+	}
+	if minDuration > 0 {
+		s.Duration.Duration = max(s.Duration.Duration, minDuration)
 	}
 	s.Schedule.Kind = strings.ToLower(s.Schedule.Kind)
 	lowerNodes(s.Faults)

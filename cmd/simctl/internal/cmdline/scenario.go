@@ -91,7 +91,7 @@ func Load(files []string, duration time.Duration, settings ...casefile.Setting) 
 			return nil, fmt.Errorf("%w: %w", ErrInput, err)
 		}
 		files[i] = file
-		s, err := format.ParseWith(file, text, settings)
+		s, err := format.ParseFor(file, text, settings, duration)
 		if err != nil && len(settings) > 0 {
 			err = fmt.Errorf("%w (with %s)", err, strings.Join(SetOptions(settings), " "))
 		}

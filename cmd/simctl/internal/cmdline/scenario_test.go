@@ -1,10 +1,14 @@
 package cmdline
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"tribune/sim/casefile"
 )
 
 // TestReadScenario checks each location of a scenario, in increasing order of precedence.
@@ -40,6 +44,37 @@ func TestReadScenario(t *testing.T) {
 		}
 		if file, text, err := readScenario("partition"); file != local || string(text) != local || err != nil {
 			t.Errorf("readScenario(partition) = %q, %q, %v; want the file %s", file, text, err, local)
+		}
+	}
+}
+
+func TestDurationAppliesBeforeTheCheck(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "late.yaml")
+	text := "duration: 60s\nfaults: [{kind: kill, target: s1, at: 30s}, {kind: kill, target: s2, at: 10s}]\n"
+	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		duration time.Duration
+		at       string
+		problem  string // "": none
+	}{
+		{160 * time.Second, "130s", ""},
+		{20 * time.Second, "30s", ""}, // the other fault still fires
+		{100 * time.Second, "130s", "not before the end of the fault phase, 1m40s"},
+		{0, "130s", "not before the end of the fault phase, 1m0s"},
+	} {
+		all, err := Load([]string{file}, c.duration, casefile.Setting{Key: "faults[0].at", Value: c.at})
+		call := fmt.Sprintf("Load() with -duration %v and a fault at %s", c.duration, c.at)
+		switch {
+		case c.problem != "":
+			if err == nil || !strings.Contains(err.Error(), c.problem) {
+				t.Errorf("%s = %v, want an error with %q", call, err, c.problem)
+			}
+		case err != nil:
+			t.Errorf("%s = %v, want no error", call, err)
+		case all[0].Duration.Duration != c.duration:
+			t.Errorf("%s has the duration %v", call, all[0].Duration)
 		}
 	}
 }
