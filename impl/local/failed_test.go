@@ -205,6 +205,15 @@ func TestRemovalOfPlaceholderDeletesFileWithLegacyName(t *testing.T) {
 	})
 }
 
+func TestSupersededLegacyFileGetsNoPlaceholder(t *testing.T) {
+	withAgent(t, func(a *agent) {
+		a.must(a.AddService(web(http("up")), false))
+		a.must(os.WriteFile(fmt.Sprintf("/data/checks/%x", md5.Sum([]byte("up"))), []byte("no JSON"), 0o600))
+		a.restartWith(false)
+		a.wantSummary("without HTTP checks", "web1[up=critical] node[]")
+	})
+}
+
 func TestFirstStartAfterEarlierRelease(t *testing.T) {
 	const (
 		ignored = "db[only=critical] web1[alive=critical] node[]"
