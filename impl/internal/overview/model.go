@@ -133,7 +133,7 @@ func (n *node) texts() []string {
 func (i instance) texts() []string {
 	texts := []string{i.Service, i.ID, i.node.Node.Node, Address(i.node.Node, i.NodeService), i.status}
 	texts = append(texts, cmp.Or(i.Address, i.node.Address)) // without the port, for a quoted address
-	texts = append(texts, WithPairs(i.Tags...)...) // a tag may hold several words
+	texts = append(texts, WithPairs(i.Tags...)...)           // a tag may hold several words
 	texts = appendPairs(texts, i.Meta)
 	for key, value := range i.node.Meta {
 		// Each agent has pairs such as consul-network-segment, so "network" would find all instances.
