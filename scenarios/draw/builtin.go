@@ -33,6 +33,7 @@ func variation(storm spec.Scenario, seed uint64) spec.Scenario {
 	s.Schedule, s.Branches, s.Explore = storm.Schedule, storm.Branches, storm.Explore
 	s.Recovery = laterRecovery(s.Recovery, storm.Recovery)
 	s.Limits = storm.Limits
+	s.Ambiguous = nil // the user has not written those numbers
 	s.Allow.MissedFaults = true
 	s.Allow.Unchecked = true
 	if !Sensitive(s) {
