@@ -45,6 +45,7 @@ func TestLongEachRequestAndTableIsExercised(t *testing.T) {
 	// Sent only by a secondary datacenter whose built-in CA is in use. The tests of package agent cover it.
 	delete(used, "request ConnectCA.CrossSign")
 	delete(used, "request Operator.RaftVerify") // it changes no state, so stepwise storms send it (stepwise/routes.yaml)
+	delete(used, "request WAN.Routes")          // sent only after a route is lost, as in wan-lost-route and in storms
 	// Sent only after a comparison has found a difference. The tests of package agent cover them.
 	delete(used, "request Raft.VerifyRemember")
 	delete(used, "request Raft.VerifyRows")
