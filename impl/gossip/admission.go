@@ -172,17 +172,3 @@ func (a *admission) forget(name string) {
 	defer a.mu.Unlock()
 	delete(a.admitted, name)
 }
-
-// tagMagicByte precedes msgpack-encoded tags, as in serf. Metadata without it is a plain role name.
-const tagMagicByte = 255
-
-// decodeTags decodes tags as serf encodes them.
-func (a *admission) decodeTags(b []byte) (map[string]string, error) {
-	tags := make(map[string]string)
-	if len(b) == 0 || b[0] != tagMagicByte {
-		tags[tagRole] = string(b)
-		return tags, nil
-	}
-	err := a.codec.Decode(b[1:], &tags)
-	return tags, err
-}

@@ -14,6 +14,9 @@ func ParsePeers(b []byte) ([]string, error) { return parsePeers(b) }
 // DecodeList exports decodeList to its fuzz test.
 func DecodeList(b []byte) ([]*memberlist.Node, error) { return decodeList(b) }
 
+// DecodeUsualTags exports decodeUsualTags to its tests.
+func DecodeUsualTags(b []byte) (map[string]string, bool) { return decodeUsualTags(string(b)) }
+
 // NewAdmission returns the memberlist delegate that decides, with admit, which agents may be members.
 func NewAdmission(admit func(api.Member) error) interface {
 	memberlist.AliveDelegate

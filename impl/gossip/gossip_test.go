@@ -42,7 +42,7 @@ func inWorld(t *testing.T, f func(w *world)) {
 	lab.Test(t, func(t *testing.T, l *lab.Lab) {
 		w := &world{T: t, lab: l, machines: map[int]*lab.Machine{}, pools: map[int]*gossip.Pool{}}
 		f(w)
-		for i := range 100 {
+		for i := range 256 {
 			if w.pools[i] != nil {
 				w.close(i)
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/time/rate"
 
 	"tribune/impl/internal/clusterid"
 	"tribune/impl/internal/wakeup"
@@ -198,6 +199,7 @@ func (p *Pool) receiveRecall(q *serf.Query) {
 func (p *Pool) serveRecalls(ctx context.Context) {
 	var responses errgroup.Group
 	responses.SetLimit(maxRecallResponses)
+	direct := rate.NewLimiter(rate.Every(recallPoll), 1) // all client agents may recall a server at once
 	for {
 		select {
 		case <-ctx.Done():
@@ -207,6 +209,9 @@ func (p *Pool) serveRecalls(ctx context.Context) {
 			wakeup.Send(p.reunited)
 			responses.TryGo(func() error {
 				p.raiseIncarnation()
+				if direct.Allow() {
+					p.sendAlive(ctx) // after a restart, the ping has no room for the announcement
+				}
 				// memberlist adds the newest broadcasts to a ping. Its gossip would not reach a caller that is listed as failed.
 				p.ping(caller)
 				return nil

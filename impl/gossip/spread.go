@@ -35,7 +35,7 @@ func NewSpreader(settings *memberlist.Config, transport memberlist.NodeAwareTran
 func (s *Spreader) Wake() { wakeup.Send(s.wake) }
 
 // Run gossips the queue of settings.Delegate from each Wake until that queue is empty, with at most GossipNodes packets
-// in each GossipInterval. It returns when done is closed. members lists the pool; Run may modify its result.
+// in each GossipInterval. It returns when done is closed. members lists the pool; Run may reorder its result.
 func (s *Spreader) Run(done <-chan struct{}, members func() []serf.Member) {
 	for {
 		select {
@@ -64,20 +64,20 @@ func (s *Spreader) gossip(members []serf.Member) (sent bool) {
 			break
 		}
 		for part := range slices.Chunk(messages, maxMessages) {
-			_ = s.send(m, part) // gossip tolerates the loss of a packet
+			_ = s.send(m, compound(part)) // gossip tolerates the loss of a packet
 		}
 		sent = true
 	}
 	return sent
 }
 
-// targets picks up to GossipNodes other live members at random. It modifies members.
+// targets picks up to GossipNodes other live members at random. It reorders members.
 func (s *Spreader) targets(members []serf.Member) []serf.Member {
 	var targets []serf.Member
 	for len(members) > 0 && len(targets) < s.settings.GossipNodes {
 		i := rand.N(len(members))
 		m := members[i]
-		members[i] = members[0]
+		members[0], members[i] = m, members[0]
 		members = members[1:]
 
 		// A member that is listed as leaving still runs, and may have returned; see leaving.go.
@@ -116,9 +116,10 @@ func (s *Spreader) room() int {
 	return room
 }
 
-// send sends up to maxMessages messages in one packet.
-func (s *Spreader) send(to serf.Member, messages [][]byte) error {
-	packet := encodePacket(messages)
+// send sends one of memberlist's messages in a packet.
+func (s *Spreader) send(to serf.Member, message []byte) error {
+	packet := binary.BigEndian.AppendUint32([]byte{checksumType}, crc32.ChecksumIEEE(message))
+	packet = append(packet, message...)
 	if sendsEncrypted(s.settings) {
 		gcm, err := newGCM(s.settings.Keyring.GetPrimaryKey())
 		if err != nil {
@@ -130,16 +131,27 @@ func (s *Spreader) send(to serf.Member, messages [][]byte) error {
 	return err
 }
 
-// encodePacket returns the plain packet with the messages.
-func encodePacket(messages [][]byte) []byte {
-	compound := []byte{compoundType, byte(len(messages))}
+// compound returns the message of memberlist that holds up to maxMessages of serf's.
+func compound(messages [][]byte) []byte {
+	b := []byte{compoundType, byte(len(messages))}
 	for _, m := range messages {
-		compound = binary.BigEndian.AppendUint16(compound, uint16(1+len(m)))
+		b = binary.BigEndian.AppendUint16(b, uint16(1+len(m)))
 	}
 	for _, m := range messages {
-		compound = append(compound, userType)
-		compound = append(compound, m...)
+		b = append(b, userType)
+		b = append(b, m...)
 	}
-	header := binary.BigEndian.AppendUint32([]byte{checksumType}, crc32.ChecksumIEEE(compound))
-	return append(header, compound...)
+	return b
+}
+
+// spreadEvents runs the pool's Spreader until serf has shut down. To copy the members of a large pool for each round
+// would cost more than the round, so their list is reused until one of them changes.
+func (p *Pool) spreadEvents() {
+	var members []serf.Member
+	p.spreader.Run(p.serf.ShutdownCh(), func() []serf.Member {
+		if p.memberChanged.Swap(false) || len(members) <= largePool {
+			members = p.serf.Members()
+		}
+		return members
+	})
 }

@@ -42,6 +42,8 @@ type listEntry struct {
 	Meta  []byte
 	State memberlist.NodeStateType
 	Vsn   []uint8 // the lowest, highest and current version of memberlist's protocol, and then of serf's
+
+	Incarnation uint32
 }
 
 const (
@@ -142,6 +144,26 @@ func (p *Pool) sighting(target string, members []*serf.Member) Sighting {
 // fetchMembers sends a list to the agent at target, and returns the members in its response. It is an error if this
 // pool would refuse them for another reason than their cluster.
 func (p *Pool) fetchMembers(ctx context.Context, target string, list []listEntry) ([]*serf.Member, error) {
+	response, err := p.requestList(ctx, target, list)
+	if err != nil {
+		return nil, err
+	}
+	nodes, err := decodeList(response)
+	if err != nil {
+		return nil, err
+	}
+	members, err := p.admission.decode(nodes)
+	if err == nil {
+		err = p.admission.checkKind(members)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return members, nil
+}
+
+// requestList sends a list to the agent at target, and returns its response, unsealed.
+func (p *Pool) requestList(ctx context.Context, target string, list []listEntry) ([]byte, error) {
 	request, err := p.encodeList(list)
 	if err != nil {
 		return nil, err
@@ -160,18 +182,7 @@ func (p *Pool) fetchMembers(ctx context.Context, target string, list []listEntry
 	if err != nil {
 		return nil, err
 	}
-	nodes, err := decodeList(p.unseal(response))
-	if err != nil {
-		return nil, err
-	}
-	members, err := p.admission.decode(nodes)
-	if err == nil {
-		err = p.admission.checkKind(members)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return members, nil
+	return p.unseal(response), nil
 }
 
 func (p *Pool) encodeList(list []listEntry) ([]byte, error) {
@@ -206,6 +217,15 @@ func decompress(message []byte) ([]byte, error) {
 }
 
 func decodeList(message []byte) ([]*memberlist.Node, error) {
+	entries, err := decodeEntries(message)
+	var nodes []*memberlist.Node
+	for _, e := range entries {
+		nodes = append(nodes, &memberlist.Node{Name: e.Name, Addr: e.Addr, Port: e.Port, Meta: e.Meta, State: e.State})
+	}
+	return nodes, err
+}
+
+func decodeEntries(message []byte) ([]listEntry, error) {
 	message, err := decompress(message)
 	if err != nil {
 		return nil, fmt.Errorf("decompress the list of members: %w", err)
@@ -218,13 +238,13 @@ func decodeList(message []byte) ([]*memberlist.Node, error) {
 	if err := decoder.Decode(&header); err != nil {
 		return nil, fmt.Errorf("decode the list of members: %w", err)
 	}
-	var nodes []*memberlist.Node
+	var entries []listEntry
 	for range header.Nodes {
 		var e listEntry
 		if err := decoder.Decode(&e); err != nil {
 			return nil, fmt.Errorf("decode the list of members: %w", err)
 		}
-		nodes = append(nodes, &memberlist.Node{Name: e.Name, Addr: e.Addr, Port: e.Port, Meta: e.Meta, State: e.State})
+		entries = append(entries, e)
 	}
-	return nodes, nil
+	return entries, nil
 }
