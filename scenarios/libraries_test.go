@@ -43,6 +43,7 @@ func TestLibraryPatchesPreserveFingerprints(t *testing.T) {
 			t.Parallel()
 			s := load(t, file)
 			s.Topology.Agents = agents
+			s.RealJoins = true
 			s.Schedule.Kind = "shuffle" // other schedules can preempt a goroutine at each lock
 			var fingerprints [2]string
 			for i, binary := range binaries {

@@ -212,6 +212,7 @@ type World struct {
 	nodeCount      atomic.Uint64 // number of nodes
 	panics         int           // detrt.Panics() at the last call of Reap
 	inspecting     atomic.Bool   // an inspection has begun: no more garbage collections
+	attached       any           // see Attach
 	observers      []observer
 	diskObservers  []func(*Node, simdisk.Operation) <-chan struct{}
 
@@ -352,6 +353,9 @@ func (w *World) Record(e trace.Event) {
 // random numbers, not even for the hash seed of a new map. Observers use it to leave the run unchanged. f must
 // not block, or start or wake goroutines.
 func (w *World) OutOfBand(f func()) { detrt.OutOfBand(f) }
+
+// Attach gives a value to all processes that start from now on. Patched libraries find it with detrt.Attached.
+func (w *World) Attach(value any) { w.attached = value }
 
 // Observe calls f for each event of the trace as it happens, and for each log line of nodes at or
 // above a level, even if the trace does not record the line.

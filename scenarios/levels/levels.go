@@ -36,8 +36,8 @@ type Kind struct {
 	Watched func(*sim.Node) int
 }
 
-func (k Kind) level(n *sim.Node) Level {
-	l := Level{Goroutines: n.Goroutines(), Streams: n.Stack().Streams()}
+func (k Kind) level(n *sim.Node, goroutines int) Level {
+	l := Level{Goroutines: goroutines, Streams: n.Stack().Streams()}
 	if k.Watched != nil {
 		l.Watched = k.Watched(n)
 	}
@@ -111,8 +111,8 @@ func (w *Watch) agents() (n int) {
 func (w *Watch) highest() map[string]Level {
 	current := map[string]Level{}
 	for _, k := range w.kinds {
-		for _, n := range k.Nodes {
-			current[k.Name] = current[k.Name].max(k.level(n))
+		for i, goroutines := range sim.CountGoroutines(k.Nodes) {
+			current[k.Name] = current[k.Name].max(k.level(k.Nodes[i], goroutines))
 		}
 	}
 	return current

@@ -1,6 +1,6 @@
-// Package libraries holds patches to third-party libraries that speed up simulations with many nodes. The
-// patches do not change the libraries' behavior; `make libraries` tests that. They add one file to each library,
-// with helpers that call into this module.
+// Package libraries holds patches to third-party libraries that speed up simulations with many nodes. Unless
+// the world has a Board, the patches do not change the libraries' behavior; `make libraries` tests that. They add one
+// file to each library, with helpers that call into this module.
 //
 // Agents gossip through hashicorp/serf and hashicorp/memberlist. While a large pool starts, every agent
 // receives messages about every other one many times, and handling them takes most of the processor time.

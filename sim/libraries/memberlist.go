@@ -77,6 +77,18 @@ var memberlist = []overlay.Patch{{
 	Old:  "	var updatesNode bool\n",
 	New:  "	a.share()\n	var updatesNode bool\n",
 }, {
+	Name: "memberlist-post",
+	Why:  "the first joins of a large pool would fill all packets for minutes; see Board",
+	File: "github.com/hashicorp/memberlist/state.go",
+	Old:  "		m.encodeBroadcastNotify(a.Node, aliveMsg, a, notify)\n",
+	New:  "		if !m.post(a) {\n			m.encodeBroadcastNotify(a.Node, aliveMsg, a, notify)\n		}\n",
+}, {
+	Name: "memberlist-read",
+	Why:  "see memberlist-post",
+	File: "github.com/hashicorp/memberlist/state.go",
+	Old:  "func (m *Memberlist) gossip() {\n",
+	New:  "func (m *Memberlist) gossip() {\n	m.readBoard()\n",
+}, {
 	Name: "memberlist-compound",
 	Why:  "the buffer would grow several times, and binary.Write would allocate for each length",
 	File: util,

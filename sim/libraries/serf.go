@@ -10,6 +10,8 @@ var serf = []overlay.Patch{{
 	New: `package serf
 
 import (
+	"bytes"
+
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
 	"tribune/impl/pack"
@@ -34,7 +36,19 @@ func decodeJoin(data []byte, join *messageJoin) (err error) {
 	*join, err = joinMessages.Value(data)
 	return err
 }
+
+// post reports whether the world's board takes a join message that this member would pass on.
+func (s *Serf) post(join *messageJoin, message []byte) bool {
+	news := libraries.News{Kind: libraries.Join, Subject: join.Node, Version: uint64(join.LTime)}
+	return libraries.WorldBoard().Post(s.config.NodeName, news, func() []byte { return bytes.Clone(message) })
+}
 `,
+}, {
+	Name: "serf-post",
+	Why:  "the first joins of a large pool would fill all packets for minutes; see Board",
+	File: "github.com/hashicorp/serf/serf/delegate.go",
+	Old:  "d.serf.handleNodeJoinIntent(&join)\n\n",
+	New:  "d.serf.handleNodeJoinIntent(&join) && !d.serf.post(&join, buf)\n\n",
 }, {
 	Name: "serf-decode",
 	Why:  "creating a msgpack decoder for each message takes longer than the decoding",

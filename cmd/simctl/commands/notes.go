@@ -67,7 +67,11 @@ func variantNotes(variants []*variant) []string {
 	var notes []string
 	owners := map[string][]string{} // by note
 	for _, v := range variants {
-		for _, note := range slices.Concat(explain.Notes(*v.scenario), unmeasured(v.runs)) {
+		own := slices.Concat(explain.Notes(*v.scenario), unmeasured(v.runs))
+		if joins := explain.FirstJoins(*v.scenario); joins != "" {
+			own = append(own, joins)
+		}
+		for _, note := range own {
 			if owners[note] == nil {
 				notes = append(notes, note)
 			}

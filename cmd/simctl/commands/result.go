@@ -53,7 +53,8 @@ func (o runOptions) printResult(run report.Run) {
 		o.printf("  stuck        %s\n", strings.ReplaceAll(r.Deadlocks[0], "\n", "\n"+findingIndent))
 	}
 	o.printMeasures(r.Measures)
-	o.printTiming(explain.RaftTiming(run.Plan.Scenario))
+	o.printDistinct(timingLabel, explain.RaftTiming(run.Plan.Scenario))
+	o.printDistinct(firstJoinsLabel, explain.FirstJoins(run.Plan.Scenario))
 	o.printf("  operations   %v\n", r.Ops)
 	o.printf("  cluster      %s injected, %s\n", text.Count(len(r.Faults), "fault"), text.Count(len(r.Leaders), "election"))
 	took, turns := run.Took.Seconds(), r.Figures.Turns
@@ -77,23 +78,30 @@ func (o runOptions) printMeasures(results measure.Results) {
 	}
 }
 
-// printTiming prints the result of explain.RaftTiming, if there is one.
-func (o runOptions) printTiming(timing string) {
-	if timing != "" {
-		o.printRow("  timing       ", timing)
+// The labels of the rows that say how a run differs from a real cluster.
+const (
+	timingLabel     = "  timing       "
+	firstJoinsLabel = "  start        "
+)
+
+// printDistinct prints a row for each distinct text that is not empty.
+func (o runOptions) printDistinct(label string, texts ...string) {
+	for _, text := range slices.Compact(slices.Sorted(slices.Values(texts))) {
+		if text != "" {
+			o.printRow(label, text)
+		}
 	}
 }
 
-// printTimings prints the distinct timings of runs.
-func (o runOptions) printTimings(runs []report.Summary) {
-	var timings []string
+// printConditions prints how the timings and the first joins of runs differ from those of a real cluster.
+func (o runOptions) printConditions(runs []report.Summary) {
+	var timings, firstJoins []string
 	for _, run := range runs {
 		timings = append(timings, run.Timing)
+		firstJoins = append(firstJoins, run.FirstJoins)
 	}
-	slices.Sort(timings)
-	for _, timing := range slices.Compact(timings) {
-		o.printTiming(timing)
-	}
+	o.printDistinct(timingLabel, timings...)
+	o.printDistinct(firstJoinsLabel, firstJoins...)
 }
 
 // printExercised prints what a run exercised, and below it what it did not.

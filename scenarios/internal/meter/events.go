@@ -65,7 +65,7 @@ func (m *Meter) measureEvents(end time.Duration) {
 	deliveries := 0
 	for _, e := range m.events.all {
 		audience := len(e.arrivals) + len(e.waiting)
-		if audience == 0 {
+		if audience == 0 || e.fired < m.settled {
 			continue
 		}
 		deliveries += audience

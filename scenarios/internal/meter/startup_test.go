@@ -104,9 +104,10 @@ func TestFirstJoins(t *testing.T) {
 		fault time.Duration // 0: none
 		want  float64
 	}{
-		"without a fault":       {0, 3},
-		"before a fault":        {10 * sec, 0},
-		"a fault prolongs them": {3 * sec, 3},
+		"without a fault": {0, 3},
+		"before a fault":  {10 * sec, 0},
+		"during a fault":  {3 * sec, 0},
+		"after a fault":   {1 * sec, 0},
 	} {
 		m := meter.New([]meter.Member{{Name: "s1"}, {Name: "s2"}, {Name: "s3"}}, nil)
 		meet := func(a, b int) {
@@ -134,6 +135,89 @@ func TestFirstJoins(t *testing.T) {
 		if got, ok := m.Finish(20*sec).Get(measure.GossipConvergence, ""); !ok || got.Amount != c.want {
 			t.Errorf("%s: Get(gossip_convergence) = %v, %t; want %v s", name, got, ok, c.want)
 		}
+	}
+}
+
+// s3 has not heard of s2 until 18 s. A fault at 5 s ends at 8 s, and all else is known at 10 s.
+func TestFirstJoinsThatOutlastAFault(t *testing.T) {
+	cutOff := func(member int) func(*meter.Meter, time.Duration, bool) {
+		return func(m *meter.Meter, now time.Duration, active bool) {
+			m.SetCuts(now, func(a, b int) bool { return active && (a == member || b == member) })
+		}
+	}
+	pause := func(member int) func(*meter.Meter, time.Duration, bool) {
+		return func(m *meter.Meter, now time.Duration, active bool) { m.SetRunning(now, member, !active) }
+	}
+	for name, c := range map[string]struct {
+		fault  func(m *meter.Meter, now time.Duration, active bool)
+		target int
+		want   float64
+	}{
+		"another member is cut off": {cutOff(s1), s1, 2},
+		"another member is paused":  {pause(s1), s1, 2},
+		"the stranger is cut off":   {cutOff(s2), s2, 10},
+		"the stranger is paused":    {pause(s2), s2, 10},
+	} {
+		m := meter.New([]meter.Member{{Name: "s1"}, {Name: "s2"}, {Name: "s3"}}, nil)
+		see := func(subject int, alive bool) {
+			for _, observer := range []int{s1, s2, s3} {
+				if observer != s3 || subject != s2 {
+					m.See(observer, subject, alive)
+				}
+			}
+		}
+		for now := time.Duration(0); now < 20*sec; now += sec {
+			switch now {
+			case 0:
+				for _, member := range []int{s1, s2, s3} {
+					m.Start(now, member)
+				}
+				for _, member := range []int{s1, s2, s3} {
+					see(member, true)
+				}
+			case 5 * sec:
+				m.FirstFault(now)
+				c.fault(m, now, true)
+			case 6 * sec:
+				see(c.target, false)
+			case 8 * sec:
+				c.fault(m, now, false)
+			case 10 * sec:
+				see(c.target, true)
+			case 18 * sec:
+				m.See(s3, s2, true)
+			}
+			m.Advance(now)
+		}
+		m.Heal(20 * sec)
+		if got, ok := m.Finish(20*sec).Get(measure.GossipConvergence, ""); !ok || got.Amount != c.want {
+			t.Errorf("%s: Get(gossip_convergence) = %v, %t; want %v s", name, got, ok, c.want)
+		}
+	}
+}
+
+func TestSkipStart(t *testing.T) {
+	m := meter.New([]meter.Member{{Name: "s1"}, {Name: "s2"}}, nil)
+	m.Start(0, s1)
+	m.Start(0, s2)
+	sent := func(bytes uint64) func(from, to int) uint64 {
+		return func(from, to int) uint64 {
+			if from == to {
+				return 0
+			}
+			return bytes
+		}
+	}
+	m.HasEvent(1*sec, s1, "slow")
+	m.HasEvent(9*sec, s2, "slow")
+	m.SkipStart(10*sec, sent(50000))
+	m.HasEvent(11*sec, s1, "fast")
+	m.HasEvent(12*sec, s2, "fast")
+	m.Heal(20 * sec)
+	m.SetTraffic(20*sec, sent(51000))
+	got := m.Finish(20 * sec).Amounts("")
+	if got[measure.Traffic] != 100 || got[measure.EventSpread] != 1 {
+		t.Errorf("after SkipStart(), traffic = %v and event_spread = %v; want 100 and 1", got[measure.Traffic], got[measure.EventSpread])
 	}
 }
 
