@@ -6,6 +6,7 @@ topics: [network, discovery, gossip]
 topology: {servers: 1, agents: 44, clients: 1}
 config: {all: {gossip_lan: {gossip_nodes: 1, retransmit_mult: 8, suspicion_mult: 100}}}
 workload: {rate: 1, event_senders: 1}
+real_joins: true # their gossip helps to fill the packets
 duration: 60s
 faults:
   - {kind: loss, rate: 30%, at: 35s}
