@@ -25,7 +25,7 @@ func TestSearchGeneratesWithinBounds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := subject{system: system, name: "s", bounds: b}
+	s := generatorOf(system, b)
 	within := func(d nemesis.Duration, limits [2]time.Duration) bool {
 		return d.Duration >= limits[0] && d.Duration <= limits[1]
 	}

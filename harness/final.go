@@ -42,7 +42,7 @@ func (r *run) runFinalPhase() {
 	}
 	r.result.FinalPhase = len(r.result.History)
 	f := &finalPhase{
-		timeout:  finalAttempts * (r.system.Settle + r.system.Timeout),
+		timeout:  finalAttempts*(r.system.Settle+r.system.Timeout) + r.c.catchUpTime(),
 		settings: "System.Settle",
 		maxSteps: 2*len(r.result.History) + 100,
 	}

@@ -17,25 +17,33 @@ import (
 // never is later than the end of any run.
 const never time.Duration = math.MaxInt64
 
-// overtime returns the longest time for which a run waits beyond Settle.
-func (s System) overtime() time.Duration {
+// usualOvertime is the overtime of a case without a load.
+const usualOvertime = time.Minute
+
+// overtime returns the longest time for which the run of a case waits beyond Settle.
+func (s System) overtime(c Case) time.Duration {
 	if s.Strict {
-		return 0
+		return c.catchUpTime()
 	}
-	return time.Minute
+	return usualOvertime + c.catchUpTime()
 }
 
 // awaitComeback lets the clients go on for the overtime, as long as the verdict depends on it.
 func (r *run) awaitComeback(healed time.Duration) {
-	const interval = 5 * time.Second // each look at the history is costly
-	end := r.world.Now() + r.system.overtime()
-	for r.world.Now() < end && r.needsOvertime(healed) {
-		time.Sleep(interval)
+	const looksPerMinute = 12 // each look at the history is costly, so they become rarer after that minute
+	begin := r.world.Now()
+	for waited := time.Duration(0); waited < r.system.overtime(r.c); waited = r.world.Now() - begin {
+		if !r.needsOvertime(healed, waited) {
+			break
+		}
+		r.load.isWaiting = waited >= usualOvertime
+		time.Sleep(max(waited, usualOvertime) / looksPerMinute)
 	}
+	r.load.isWaiting = false
 }
 
 // needsOvertime reports whether something has yet to come back, and the run would otherwise pass. It changes nothing in the world.
-func (r *run) needsOvertime(healed time.Duration) (needs bool) {
+func (r *run) needsOvertime(healed, waited time.Duration) (needs bool) {
 	r.world.OutOfBand(func() {
 		r.inspectNodes()
 		soFar := Result{
@@ -46,11 +54,18 @@ func (r *run) needsOvertime(healed time.Duration) (needs bool) {
 			iv.Until = cmp.Or(iv.Until, r.world.Now())
 			soFar.Roles = append(soFar.Roles, iv)
 		}
+		if soFar.failsComeback(r.system, never) { // no time would help
+			return
+		}
+		if soFar.stalled() { // only a load excuses that
+			needs = waited < r.c.catchUpTime()
+			return
+		}
 		recently := healed + r.system.Settle/2
 		isLacking := soFar.failsComeback(r.system, recently)
 		// Clients that change nodes may not have asked a node yet, but will. Others never return to a node that they have left.
 		isUnseen := r.result.ChoosesNodes && soFar.missesNode(r.system)
-		needs = (isLacking || isUnseen) && !soFar.failsComeback(r.system, never) && !soFar.stalled()
+		needs = isLacking || isUnseen
 	})
 	return needs
 }

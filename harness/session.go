@@ -7,8 +7,6 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -53,6 +51,7 @@ func connectWith[C any](ctx context.Context, c *Client, open func(context.Contex
 
 // A generator generates the operations of all clients of a run.
 type generator interface {
+	carrier
 	next(s *session) request
 	// finish demands that everything works again, after the clients are done.
 	finish(f *finalPhase)
@@ -147,6 +146,7 @@ func (r *run) withSession(work func(context.Context, *Client)) func(context.Cont
 	}
 	if r.generator == nil {
 		r.generator = w.begin(r, r.world.Stream("workload"))
+		r.load.carrier = r.generator
 	}
 	return func(ctx context.Context, c *Client) {
 		ctx, cancel := context.WithCancel(ctx)
@@ -168,7 +168,11 @@ func (s *session) generate() linearizability.Op {
 	if s.client.Rand().IntN(20) == 0 { // otherwise all clients could stay with one node
 		s.client.At = pick(s.client.Rand(), s.client.Nodes...)
 	}
-	next := s.generator.next(s)
+	return s.prepare(s.generator.next(s))
+}
+
+// prepare makes a request the one that Do executes next, and returns its operation.
+func (s *session) prepare(next request) linearizability.Op {
 	s.pending = &next
 	return next.op
 }
@@ -222,44 +226,4 @@ func pick[T any](rng *rand.Rand, choices ...T) T { return choices[rng.IntN(len(c
 // logUniform returns a number between two positive ones, such that each order of magnitude is equally likely.
 func logUniform[T ~int | ~int64](rng *rand.Rand, lo, hi T) T {
 	return T(float64(lo) * math.Pow(float64(hi)/float64(lo), rng.Float64()))
-}
-
-// values generates unique values. A long value is a name that ends with +N, followed by N dots. The history has only
-// the names.
-type values struct{ maxSize int }
-
-// maxValueSize is the limit of the field MaxValueSize.
-const maxValueSize = 16 << 20
-
-// newValues returns the values of a run. Most runs have short ones, which cost less.
-func newValues(rng *rand.Rand, maxSize int) values { return values{pick(rng, 0, 0, maxSize)} }
-
-// name returns the name of a value for a client's current operation. The values of one operation need different suffixes.
-func (v values) name(c *Client, suffix string) string {
-	name := fmt.Sprintf("%s-%d%s", c.Name, c.Operations, suffix)
-	room := v.maxSize - len(name) - len("+"+strconv.Itoa(v.maxSize))
-	if room <= 0 {
-		return name
-	}
-	return fmt.Sprintf("%s+%d", name, 1+c.Rand().IntN(room))
-}
-
-// padded returns the value that has a name.
-func padded(name string) string {
-	_, count, _ := strings.Cut(name, "+")
-	n, err := strconv.Atoi(count)
-	if err != nil || n < 0 || n > maxValueSize {
-		return name
-	}
-	return name + strings.Repeat(".", n)
-}
-
-// nameOf returns the name of a value. For a value that is damaged, it returns a short text that is no name.
-func nameOf(value string) string {
-	const maxName = 64
-	name := strings.TrimRight(value, ".")
-	if len(name) <= maxName && padded(name) == value {
-		return name
-	}
-	return fmt.Sprintf("%.40q (%d bytes)", value, len(value))
 }

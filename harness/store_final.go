@@ -79,7 +79,7 @@ func (g *storeGenerator) demandWrites(f *finalPhase, key string) {
 			continue
 		}
 		f.demand(kind, key, g.afterRead(f, key, func() request {
-			current := checker.Condition{Key: key, Revision: g.modified[slices.Index(g.keys, key)]}
+			current := checker.Condition{Key: key, Revision: g.modified[key]}
 			return g.writeRequest(kind, checker.Txn{If: []checker.Condition{current}, Then: g.putStep(f.client, key)})
 		}))
 	}

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -39,6 +40,7 @@ func (f storeFeatures) configure(s *System) error {
 			s.Agree = append(s.Agree, linearizability.Op{Kind: linearizability.Get, Key: key})
 		}
 	}
+	s.loads.carry(oldKeys, cmp.Or(f.maxValueSize, maxValueSize))
 	return inRange("MaxValueSize", f.maxValueSize, 0, maxValueSize)
 }
 
@@ -62,6 +64,8 @@ type storeGenerator struct {
 	run           *run
 	store         storeClient
 	keys          []string
+	busy          []string // those of keys that are no old data
+	keyCarrier
 
 	kinds          []linearizability.Kind // of the operations; a kind that occurs twice is twice as likely
 	values         values
@@ -72,14 +76,14 @@ type storeGenerator struct {
 
 	// What the clients know. They share it, so that they can aim at revisions that other clients have caused.
 	latest    int64
-	compacted int64   // the highest revision of a compaction that was requested
-	modified  []int64 // by key: the revision of its value; 0: it does not exist
+	compacted int64            // the highest revision of a compaction that was requested
+	modified  map[string]int64 // by key: the revision of its value; 0: it does not exist
 }
 
 // newStoreGenerator chooses the features that a run uses, and how often.
 func newStoreGenerator(r *run, rng *rand.Rand, store storeClient, f storeFeatures) *storeGenerator {
 	keys := r.system.Keys
-	g := &storeGenerator{storeFeatures: f, run: r, store: store, keys: keys, modified: make([]int64, len(keys))}
+	g := &storeGenerator{storeFeatures: f, run: r, store: store, keys: keys, busy: r.load.busy(keys), modified: map[string]int64{}}
 	add := func(supported bool, kind linearizability.Kind, weights ...int) bool {
 		if weight := pick(rng, weights...); supported {
 			g.kinds = append(g.kinds, slices.Repeat([]linearizability.Kind{kind}, weight)...)
@@ -93,6 +97,7 @@ func newStoreGenerator(r *run, rng *rand.Rand, store storeClient, f storeFeature
 	add(f.txns, checker.Transact, 0, 2, 8)
 	add(f.compactions, checker.Compact, 0, 1, 1, 4)
 
+	g.keyCarrier = keyCarrier{load: r.load, canDelete: g.deletes, operation: g.keyOperation}
 	g.values = newValues(rng, f.maxValueSize)
 	g.pastReadsInTxn = rng.IntN(4) == 0 && f.pastReads
 	g.futureWatches = rng.IntN(2) == 0
@@ -109,7 +114,7 @@ func (g *storeGenerator) next(s *session) request {
 		s.startStreams(g.streams)
 	}
 	c, rng := s.client, s.client.Rand()
-	kind, key := pick(rng, g.kinds...), pick(rng, g.keys...)
+	kind, key := pick(rng, g.kinds...), pick(rng, g.busy...)
 	quiet := g.quietEvery > 0 && g.run.world.Now()%g.quietEvery > g.quietEvery*2/3
 	switch {
 	case kind == checker.Compact && g.latest > g.compacted:
@@ -127,6 +132,17 @@ func (g *storeGenerator) next(s *session) request {
 		t.If = []checker.Condition{g.newCondition(rng, key)}
 	}
 	return g.writeRequest(kind, t)
+}
+
+// keyOperation implements keyCarrier.operation.
+func (g *storeGenerator) keyOperation(c *Client, kind linearizability.Kind, key string) linearizability.Op {
+	switch kind {
+	case linearizability.Put:
+		return c.session.prepare(g.putting(c, key)())
+	case linearizability.Delete:
+		return c.session.prepare(g.deleting(key)())
+	}
+	return c.session.prepare(g.readRequest(Read{Key: key}))
 }
 
 // between returns a revision from lo to hi, or lo if hi is less.
@@ -155,7 +171,7 @@ func (g *storeGenerator) newRead(rng *rand.Rand, key string) Read {
 
 // newCondition returns a condition that probably holds, unless it is one of the few that name another revision.
 func (g *storeGenerator) newCondition(rng *rand.Rand, key string) checker.Condition {
-	modified := g.modified[slices.Index(g.keys, key)]
+	modified := g.modified[key]
 	return checker.Condition{Key: key, Revision: pick(rng, modified, modified, modified, modified, 0, g.pastRevision(rng))}
 }
 
@@ -163,8 +179,8 @@ func (g *storeGenerator) newTxn(c *Client) checker.Txn {
 	const maxConditions, maxSteps = 2, 3
 	rng := c.Rand()
 	someKeys := func(least, most int) (keys []string) {
-		for _, i := range rng.Perm(len(g.keys))[:min(least+rng.IntN(most-least+1), len(g.keys))] {
-			keys = append(keys, g.keys[i])
+		for _, i := range rng.Perm(len(g.busy))[:min(least+rng.IntN(most-least+1), len(g.busy))] {
+			keys = append(keys, g.busy[i])
 		}
 		return keys
 	}

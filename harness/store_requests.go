@@ -123,7 +123,7 @@ func (g *storeGenerator) adopt(result TxnResult, o *linearizability.Op, d *check
 			}
 		}
 		if step.At == 0 && o.Mode != checker.Local {
-			g.modified[slices.Index(g.keys, step.Key)] = modified
+			g.modified[step.Key] = modified
 		}
 		g.latest = max(g.latest, modified)
 	}
@@ -166,7 +166,8 @@ func (g *storeGenerator) stream(ctx context.Context, conn connection, s checker.
 	return g.store.watch(ctx, conn, w, func(r WatchResponse) {
 		var items []checker.Item
 		for _, e := range r.Events {
-			if w.Prefix && !slices.Contains(g.keys, e.Key) {
+			isOurs := slices.Contains(g.keys, e.Key) || g.load.isOld(e.Key)
+			if w.Prefix && !isOurs {
 				continue // the program may have keys of its own
 			}
 			g.requireRevision("an Event", e.Key, e.Revision)

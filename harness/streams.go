@@ -49,6 +49,12 @@ func (s *session) startStreams(plan streamPlan) {
 		return
 	}
 	s.streaming = true
+	if s.run.load.isBulky() { // each stream delivers it all again, so one lasting and one brief stream must do
+		if s.client.Number > 1 {
+			return
+		}
+		plan.perClient = 2
+	}
 	followers := make([]*follower, plan.perClient)
 	for i := range followers {
 		rng := s.run.world.Stream(fmt.Sprintf("follower %d of %s", i, s.client.Name))
@@ -57,7 +63,7 @@ func (s *session) startStreams(plan streamPlan) {
 	c := *s.client // Connect gets a client of its own, since the streams choose their node themselves
 	c.Draws = s.run.world.Stream("streams of " + c.Name)
 	s.streams.Go(func() {
-		for sleep(s.ctx, s.run.system.Every) {
+		for sleep(s.ctx, s.run.load.every()) {
 			c.At = pick(c.Rand(), c.Nodes...)
 			s.streamFromNode(&c, plan, followers)
 		}
@@ -72,7 +78,7 @@ func (s *session) streamFromNode(c *Client, plan streamPlan, followers []*follow
 		return // the operations of the client report it
 	}
 	defer closeConn()
-	every, phase := s.run.system.Every, s.run.system.Duration
+	every, phase := s.run.load.every(), s.run.system.Duration
 	ctx, cancel := context.WithTimeout(s.ctx, phase/4+time.Duration(c.Rand().Float64()*float64(phase)))
 	defer cancel()
 	var wg sync.WaitGroup
@@ -98,7 +104,7 @@ func (s *session) connectForStreams(c *Client) (connection, func(), error) {
 
 // follow reads streams until one fails for another reason than a compaction, or ctx ends.
 func (s *session) follow(ctx context.Context, r reader, f *follower) {
-	every := s.run.system.Every
+	every := s.run.load.every()
 	for sleep(ctx, logUniform(f.rng, every, 5*every)) {
 		stream := r.source.newStream(f.rng)
 		if f.next != nil {

@@ -128,7 +128,7 @@ func (r *Result) goalGaps(s System) (gaps []exercise.Gap) {
 		}
 		name := strconv.Quote(goal.Name)
 		g := newGap(exercise.Warning, KindUnreachedGoal+": %s", name)
-		g.Subject, g.MinRuns = g.Text, minCasesForGoals
+		g.Subject, g.MinRuns, g.AnyRun = g.Text, minCasesForGoals, true
 		g.Accept = fmt.Sprintf("Accept: []harness.Accepted{{Kind: harness.KindUnreachedGoal, Text: %#q, Reason: \"...\"}}", name)
 		gaps = append(gaps, g)
 	}

@@ -156,7 +156,7 @@ func TestGeneratedFaultsFollowTheMix(t *testing.T) {
 			t.Fatal(err)
 		}
 		triggered, faults := 0, 0
-		sub := subject{system: s, name: "s"}
+		sub := generatorOf(s, Bounds{})
 		for number := range uint64(50) {
 			fresh := sub.Fresh(number)
 			for _, f := range append(fresh.Faults, sub.Vary(number, fresh, fresh).Faults...) {

@@ -25,7 +25,7 @@ func TestLongVariedCasesAreValid(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := subject{all: all, system: system, name: "any"}
+	s := generatorOf(system, Bounds{})
 	for number := range uint64(100) {
 		c, other := s.Fresh(number), s.Fresh(number+1)
 		for n := range uint64(20) {
@@ -72,7 +72,7 @@ func testCampaignInput(t *testing.T, changes []systemChange) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return subject{system: s, name: "any"}.input()
+		return generatorOf(s, Bounds{}).input()
 	}
 	before := inputAfter(func(*System) {})
 	for _, c := range changes {

@@ -58,6 +58,7 @@ func (l Lock[C]) Do(ctx context.Context, c *Client, o *linearizability.Op) error
 }
 
 func (l Lock[C]) configure(s *System) error {
+	s.loads.carry(oldLock, 0)
 	if l.Connect == nil || l.Acquire == nil {
 		return errors.New("a Lock needs Connect and Acquire")
 	}
@@ -72,8 +73,12 @@ func (l Lock[C]) begin(r *run, rng *rand.Rand) generator {
 	acquire := func(ctx context.Context, conn connection, lock string) (Grant, error) {
 		return l.Acquire(ctx, as[C](conn), lock)
 	}
-	return &lockGenerator{acquire: acquire, lease: l.Lease, fenced: l.Fenced, pauses: pick(rng, 0, 5, 20),
+	g := &lockGenerator{acquire: acquire, lease: l.Lease, fenced: l.Fenced, pauses: pick(rng, 0, 5, 20),
 		longestPause: 3 * max(l.Lease, r.system.Timeout)}
+	if r.c.Writes > 0 { // a holder that is paused would keep all others from writing
+		g.pauses = 0
+	}
+	return g
 }
 
 func (l Lock[C]) check(run checker.Run) checker.Result {
@@ -87,6 +92,7 @@ type lockGenerator struct {
 	fenced       bool
 	pauses       int // percentage of a holder's operations before which it is paused
 	longestPause time.Duration
+	keeping      keeping
 }
 
 // A tenure is the state of a client that holds a lock.
@@ -94,13 +100,14 @@ type tenure struct {
 	Grant
 	lock, node string
 	lost       bool // a renewal has failed
+	errors     int  // renewals in a row that got no answer
 	releases   int  // calls of Release
 }
 
 func (g *lockGenerator) next(s *session) request {
 	t, rng := s.holding, s.client.Rand()
 	if t == nil {
-		return g.acquireRequest(s, pick(rng, s.run.system.Keys...))
+		return g.acquireRequest(s, pick(rng, s.run.load.busy(s.run.system.Keys)...))
 	}
 	s.client.At = t.node
 	if t.lost || t.releases > 0 {
@@ -138,6 +145,7 @@ func (g *lockGenerator) acquireRequest(s *session, lock string) request {
 				return err
 			}
 			s.holding = &tenure{Grant: grant, lock: lock, node: o.ServedBy}
+			g.noteGrant(s, lock)
 			if d.Position = grant.Token; g.fenced {
 				o.Seen = fmt.Sprintf("token %d", grant.Token)
 			}
@@ -153,6 +161,10 @@ func renewRequest(t *tenure) request {
 			held, err := t.Renew(ctx)
 			o.Done = held && err == nil
 			t.lost = !o.Done
+			t.errors++
+			if err == nil {
+				t.errors = 0
+			}
 			if !held && err == nil {
 				o.Seen = "the lock is lost"
 			}

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,6 +55,7 @@ func (l Log[C]) configure(s *System) error {
 	if l.Connect == nil || l.Append == nil || l.Subscribe == nil {
 		return errors.New("a Log needs Connect, Append and Subscribe")
 	}
+	s.loads.carry(noOldData, cmp.Or(l.MaxValueSize, maxValueSize))
 	return errors.Join(s.configureOneKey(), inRange("MaxValueSize", l.MaxValueSize, 0, maxValueSize))
 }
 

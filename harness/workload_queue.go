@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,6 +49,7 @@ func (q Queue[C]) Do(ctx context.Context, c *Client, o *linearizability.Op) erro
 }
 
 func (q Queue[C]) configure(s *System) error {
+	s.loads.carry(oldMessages, cmp.Or(q.MaxValueSize, maxValueSize))
 	switch {
 	case q.Connect == nil || q.Enqueue == nil || q.Dequeue == nil && q.Receive == nil:
 		return errors.New("a Queue needs Connect, Enqueue and Dequeue, or Receive in place of Dequeue")
@@ -102,6 +104,7 @@ type queueGenerator struct {
 	enqueues     int  // percentage of the operations; above 50, the queues grow
 	acknowledges bool // the queue has Receive
 	abandons     int  // percentage of the dequeues that do not acknowledge their message
+	backlog      backlog
 }
 
 // The ways in which a consumer abandons a message. Some queues offer it again after a timeout, and others when the
@@ -127,7 +130,11 @@ func (g *queueGenerator) enqueueRequest(c *Client, queue string) request {
 	return request{
 		op: linearizability.Op{Kind: checker.Enqueue, Key: queue, Value: g.values.name(c, "")},
 		send: func(ctx context.Context, conn connection, o *linearizability.Op, _ *checker.Detail) error {
-			return g.queue.enqueue(ctx, conn, queue, padded(o.Value))
+			err := g.queue.enqueue(ctx, conn, queue, padded(o.Value))
+			if queue == g.names[0] {
+				g.backlog.noteEnqueue(err)
+			}
+			return err
 		},
 	}
 }
@@ -137,6 +144,9 @@ func (g *queueGenerator) dequeueRequest(queue string, abandon error) request {
 	return request{
 		op: linearizability.Op{Kind: checker.Dequeue, Key: queue},
 		send: func(ctx context.Context, conn connection, o *linearizability.Op, _ *checker.Detail) error {
+			if queue == g.names[0] {
+				g.backlog.noteDequeue()
+			}
 			value, err := g.take(ctx, conn, queue, abandon)
 			o.Seen, o.Found = nameOf(value), value != ""
 			return err

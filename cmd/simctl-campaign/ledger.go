@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"tribune/sim/exercise/untested"
 	"tribune/sim/worker"
 )
 
@@ -87,10 +88,14 @@ func (l *ledger) record(ctx context.Context, r result) (counted bool, err error)
 	}
 	l.state.Cases++
 	l.state.Busy += r.Took
+	var gaps []untested.Gap // none for a case that has failed: a campaign with findings needs no other reason to fail
 	if r.Gaps != nil {
-		l.state.Shared.Add(*r.Gaps)
-	} else { // the case has no gap, or has failed; a campaign with findings needs no other reason to fail
-		l.state.Shared.Add(nil)
+		gaps = *r.Gaps
+	}
+	if r.Unusual {
+		l.state.Shared.AddUnusual(gaps)
+	} else {
+		l.state.Shared.Add(gaps)
 	}
 	switch {
 	case r.Failure != nil:

@@ -58,6 +58,8 @@ type Result struct {
 	Failure *Failure `json:",omitempty"`
 	// Gaps are those of a case that passed, if it has any. It is a pointer so that results can be compared with ==.
 	Gaps *[]untested.Gap `json:",omitempty"`
+	// Unusual is that of explore.Outcome, for a case that passed.
+	Unusual bool `json:",omitempty"`
 }
 
 // Failure is a case that fails.

@@ -20,6 +20,8 @@ type Gap struct {
 	Accept  string // the line that accepts the gap
 	// MinRuns replaces the constant [MinRuns], unless it is 0. It is 1 for a gap that does not depend on luck.
 	MinRuns int `json:",omitempty"`
+	// AnyRun says that even an unusual run can close the gap; see [Shared.AddUnusual].
+	AnyRun bool `json:",omitempty"`
 }
 
 // String returns the text of the gap, and how to accept it.
@@ -27,10 +29,14 @@ func (g Gap) String() string { return g.Text + "; if that is intended, add " + g
 
 func (g Gap) minRuns() int { return cmp.Or(g.MinRuns, MinRuns) }
 
+func (g Gap) hasSameSubject(other Gap) bool { return other.Subject == g.Subject }
+
 // Shared accumulates the gaps that all runs of a test have. The zero value has seen no run.
 type Shared struct {
 	Runs int
 	Gaps []Gap `json:",omitempty"` // with the texts of the first run
+
+	Unusual *Shared `json:",omitempty"` // the runs of AddUnusual; nil if there are none
 }
 
 // Add adds a run with its gaps. It modifies no slice, so copies of s stay valid.
@@ -42,7 +48,7 @@ func (s *Shared) Add(gaps []Gap) {
 	}
 	var common []Gap
 	for _, g := range s.Gaps {
-		i := slices.IndexFunc(gaps, func(other Gap) bool { return other.Subject == g.Subject })
+		i := slices.IndexFunc(gaps, g.hasSameSubject)
 		if i < 0 {
 			continue
 		}
@@ -54,11 +60,29 @@ func (s *Shared) Add(gaps []Gap) {
 	s.Gaps = common
 }
 
+// AddUnusual adds a run that is too unlike the others to make up for their gaps, such as a much longer one. It counts only
+// for the gaps with AnyRun.
+func (s *Shared) AddUnusual(gaps []Gap) {
+	var unusual Shared // a new value, so that copies of s stay valid
+	if s.Unusual != nil {
+		unusual = *s.Unusual
+	}
+	unusual.Add(gaps)
+	s.Unusual = &unusual
+}
+
 // Conclusive returns the shared gaps that bad luck does not explain. A test that has any must fail.
 func (s Shared) Conclusive() []Gap {
 	var conclusive []Gap
 	for _, g := range s.Gaps {
-		if s.Runs >= g.minRuns() {
+		runs := s.Runs
+		if g.AnyRun && s.Unusual != nil {
+			if !slices.ContainsFunc(s.Unusual.Gaps, g.hasSameSubject) {
+				continue
+			}
+			runs += s.Unusual.Runs
+		}
+		if runs >= g.minRuns() {
 			conclusive = append(conclusive, g)
 		}
 	}

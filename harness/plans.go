@@ -1,0 +1,105 @@
+package harness
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"tribune/sim/nemesis"
+)
+
+// Some bugs need a sequence of faults that chance hardly ever draws. This file has what the cases with such a plan share.
+
+// allowsPlans reports whether a case may have faults at fixed times that its bounds do not count.
+func (g faultGenerator) allowsPlans() bool {
+	b := g.bounds
+	demanded := b.FileCrashes[0] + b.GoalCrashes[0] + b.ClientFaults[0] + b.Actions[0] + b.SidecarFaults[0]
+	return g.system.Faults.Triggered < 100 && b.Faults[1] == 0 && demanded == 0
+}
+
+// allowsLongOutages reports whether a plan may keep a node away for as long as it likes.
+func (g faultGenerator) allowsLongOutages() bool {
+	return len(g.system.Nodes) > 1 && g.bounds.includes(LongOutages) && g.bounds.Outage[1] == 0
+}
+
+// hittableNodes returns the nodes that Faults.Targets can hit.
+func (s System) hittableNodes() (nodes []string) {
+	for _, node := range s.Nodes {
+		if slices.ContainsFunc(s.targetScopes(), func(scope string) bool { return s.canHit(scope, node) }) {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// turnTimes says when a fault hits the first of several nodes, for how long, and how much later it hits the next.
+type turnTimes struct{ at, length, step time.Duration }
+
+// inTurn returns a fault that hits one node after another. Its kind is the first of kinds that the system has; if there is none,
+// it returns no fault.
+func (g faultGenerator) inTurn(nodes []string, times turnTimes, kinds ...string) []nemesis.Fault {
+	mix := g.system.Faults
+	i := slices.IndexFunc(kinds, func(kind string) bool {
+		if kind == "partition" && !slices.Contains(mix.Shapes, "isolate") {
+			return false
+		}
+		return slices.Contains(mix.Kinds, kind)
+	})
+	if i < 0 || len(nodes) == 0 {
+		return nil
+	}
+	f := nemesis.Fault{Kind: kinds[i], Target: strings.Join(nodes, ", ")}
+	f.At.Duration, f.For.Duration = times.at, times.length
+	if len(nodes) > 1 {
+		f.Stagger.Duration = times.step
+	}
+	if f.Kind == "partition" {
+		f.Shape = "isolate"
+	}
+	return []nemesis.Fault{f}
+}
+
+// briefOutage is shorter than most leases, so that clients can rely on a grant throughout a restart.
+const briefOutage = 500 * time.Millisecond
+
+// restartKinds returns the kinds of faults that restart a node, in random order.
+func restartKinds(r *rand.Rand) []string {
+	kinds := []string{"kill", "power", "restart"}
+	r.Shuffle(len(kinds), func(i, j int) { kinds[i], kinds[j] = kinds[j], kinds[i] })
+	return kinds
+}
+
+// restartTogether returns a brief restart of all nodes, after which none can take data from the memory of another. It returns no
+// fault if the system's faults hit only one of several nodes at a time.
+func (g faultGenerator) restartTogether(at time.Duration, kinds []string) []nemesis.Fault {
+	nodes, targets := g.system.hittableNodes(), g.system.Faults.Targets
+	hitsSeveral := slices.Contains(targets, "majority") || slices.Contains(targets, "all")
+	if len(nodes) > 1 && !hitsSeveral {
+		return nil
+	}
+	return g.inTurn(nodes, turnTimes{at: at, length: briefOutage}, kinds...)
+}
+
+// heldUpTurn selects the cases of heldUp; see turns.
+const heldUpTurn = 16
+
+// heldUp returns the faults of some cases of a cluster, and nil for the others: each node in turn is cut off while its disk
+// stalls. A leader that is merely cut off soon steps down, but one that waits for its disk may go on answering reads.
+func (g faultGenerator) heldUp(number uint64) []nemesis.Fault {
+	if number%turns != heldUpTurn || !g.allowsPlans() || !g.allowsLongOutages() {
+		return nil
+	}
+	nodes := g.system.hittableNodes()
+	if len(nodes) < 2 || g.system.cluster.exists() { // each case with a Tribune cluster needs the outage that ends a session
+		return nil
+	}
+	times := turnTimes{at: g.earliest()}
+	times.step = ((g.end - times.at) / time.Duration(len(nodes))).Round(time.Millisecond)
+	times.length = (times.step * 3 / 4).Round(time.Millisecond)
+	cut, stall := g.inTurn(nodes, times, "partition"), g.inTurn(nodes, times, "disk-stall")
+	if cut == nil || stall == nil {
+		return nil
+	}
+	return append(cut, stall...)
+}

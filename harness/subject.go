@@ -1,0 +1,162 @@
+package harness
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"tribune/sim"
+	"tribune/sim/casefile"
+	"tribune/sim/exercise"
+	"tribune/sim/explore"
+	"tribune/sim/nemesis"
+)
+
+// subject adapts a system to explore.Subject.
+type subject struct {
+	all         Systems
+	system      System
+	name        string
+	dir         string // where cases that end without a result are saved; "": nowhere
+	bounds      Bounds
+	progress    *progress
+	coverBinary string // the program with coverage counters; "": none
+	loads       *loadPlan
+}
+
+var _ explore.Repeater = subject{}
+
+func (all Systems) newSubject(ctx context.Context, name string, s System, o Search) subject {
+	return subject{
+		all: all, system: s, name: name, bounds: o.Bounds,
+		progress: newProgress(name, s, o), loads: all.newLoadPlan(ctx, name, s, o.Bounds),
+	}
+}
+
+func (s subject) Fresh(number uint64) Case {
+	c := Case{System: s.name, Seed: number, Clients: s.system.Clients, generated: true, verbatim: true}
+	c.Duration.Duration = s.system.Duration
+	s.bounds.generate(&c, number, s.system)
+	c.Faults = s.faults(c).fresh(number)
+	s.loads.addLoad(&c, number)
+	return c
+}
+
+// faults returns the generator of the faults of a case.
+func (s subject) faults(c Case) faultGenerator {
+	return faultGenerator{system: s.system, bounds: s.bounds, end: c.Duration.Duration}
+}
+
+func (s subject) Vary(number uint64, parent, other Case) Case {
+	if len(s.system.Faults.Kinds) == 0 { // there are no faults to vary
+		return s.Fresh(number)
+	}
+	if s.mustBeFresh(number, parent) {
+		return s.Fresh(number)
+	}
+	if other.hasCostlyLoad() { // its faults suit no ordinary case
+		other = parent
+	}
+	r := sim.Stream(number, "vary")
+	c := parent
+	c.Branches = nil // a variation diverges from the start, so the parent's branches no longer apply
+	c.Faults = s.faults(c).vary(r, number, parent.Faults, other.Faults)
+	if r.IntN(4) == 0 {
+		c.Seed = number
+	}
+	s.bounds.vary(number, &c, s.Fresh(number))
+	c.Once = s.loads.ordinaryOldData(number, c.Faults)
+	return c
+}
+
+// mustBeFresh reports whether a case cannot stem from parent. Costly and planned cases thus keep to their share of a search.
+func (s subject) mustBeFresh(number uint64, parent Case) bool {
+	return parent.hasCostlyLoad() || s.loads.costlyLoad(number) != "" || s.faults(parent).heldUp(number) != nil
+}
+
+// Repeats implements explore.Repeater.
+func (s subject) Repeats(first, number uint64) bool { return s.loads.isFirstOfItsLoad(first, number) }
+
+func (s subject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
+	c.onCaveat = s.progress.logCaveat
+	r, err := s.run(ctx, c)
+	if s.blamesLoad(ctx, c, r, err) {
+		return explore.Outcome{Fingerprint: r.Fingerprint, Gaps: exercise.Warnings(r.goalGaps(s.system)), Unusual: true}, nil
+	}
+	s.progress.countRun(r)
+	if err != nil && ctx.Err() == nil {
+		err = errors.Join(err, saveCase(s.dir, c, "broken", "This case ended without a result."))
+	}
+	outcome := explore.Outcome{Features: r.features(), Failure: r.reported.Kind, Fingerprint: r.Fingerprint,
+		Moments: append(nemesis.Moments(r.hits, r.Faults), r.blocks...), Cutoff: r.Case.end()}
+	if err != nil || r.fails() { // its gaps are probably consequences
+		return outcome, err
+	}
+	outcome.Unusual = c.hasCostlyLoad() // a few long runs do not make up for a Duration in which nothing serves
+	var accepted []Accepted
+	outcome.Gaps, accepted = r.searchGaps(s.system)
+	for _, a := range accepted { // counted like problems, so that the entries do not seem obsolete
+		if feature := acceptedFeature + a.String(); !slices.Contains(outcome.Features, feature) {
+			outcome.Features = append(outcome.Features, feature)
+		}
+	}
+	return outcome, nil
+}
+
+// saveCase writes c to a file in dir whose name ends with a label, since a varied case cannot be generated again from its
+// seed. It returns an error with the command that runs the case again, or with the case's text if it is not saved.
+func saveCase(dir string, c Case, label, comment string) error {
+	content := casefile.Write(c, Case{}, comment)
+	if dir == "" {
+		return fmt.Errorf("the case, as a file for -%s:\n%s", caseFlag, content)
+	}
+	name := filepath.Join(dir, fmt.Sprintf("%s-%d-%s.yaml", c.System, c.Seed, label))
+	name = availableName(name, func(name string) bool {
+		existing, err := os.ReadFile(name)
+		return err == nil && bytes.Equal(existing, content)
+	})
+	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(name, content, 0o644)); err != nil {
+		return fmt.Errorf("the case, which could not be saved (%w):\n%s", err, content)
+	}
+	return fmt.Errorf("to run the case again: %s", replayCommand(name))
+}
+
+// The beginnings of the features that an Outcome has besides Result.Reached, which begin with the names of triggers.
+const (
+	problemFeature  = "\x00problem "  // and the kind of a problem that is not accepted
+	acceptedFeature = "\x00accepted " // and the description of an entry of System.Accept
+	goalFeature     = "\x00goal "     // and the name of a goal
+)
+
+// features returns the states that guide a search, and that it counts.
+func (r Result) features() []string {
+	all := slices.Clone(r.Reached)
+	for _, p := range r.Problems {
+		feature := problemFeature + p.Kind
+		if p.isAccepted() {
+			feature = acceptedFeature + p.Accepted.String()
+		}
+		if !slices.Contains(all, feature) {
+			all = append(all, feature)
+		}
+	}
+	for _, name := range r.reachedGoals() {
+		all = append(all, goalFeature+name)
+	}
+	return all
+}
+
+// withoutPrefix returns the rest of each feature that has a prefix.
+func withoutPrefix(prefix string, features []string) (rests []string) {
+	for _, f := range features {
+		if rest, ok := strings.CutPrefix(f, prefix); ok {
+			rests = append(rests, rest)
+		}
+	}
+	return rests
+}
