@@ -101,6 +101,7 @@ func ExampleLog() {
 				from = m.Offset + 1
 			}
 		},
+		Retention: harness.Retention{Age: 24 * time.Hour, Messages: 100_000}, // whichever is reached first
 	})
 }
 
@@ -121,6 +122,7 @@ func ExampleQueue() {
 			}
 			return value, acknowledge, err
 		},
+		Visibility: 30 * time.Second,
 		Duplicates: true,
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"tribune/harness"
 	"tribune/internal/testenv"
 	"tribune/linearizability"
+	"tribune/sim/nemesis"
 )
 
 // These systems are the journal, behind adapters that withhold answers or differ from it in legal ways.
@@ -192,6 +193,28 @@ func logWithRetention(declared bool) harness.Log[string] {
 	return l
 }
 
+// statedRetention returns a log that keeps 11 messages, and claims to keep some number.
+func statedRetention(messages int) harness.Log[string] {
+	l := logWithRetention(false)
+	l.Retention = harness.Retention{Age: time.Hour, Messages: messages}
+	return l
+}
+
+// logOfOneMessage keeps only its latest message.
+func logOfOneMessage() harness.Log[string] {
+	l := journalLog()
+	subscribe := l.Subscribe
+	l.DropsOldMessages = true
+	l.Subscribe = func(ctx context.Context, node, log string, from int64, deliver func(harness.Message)) error {
+		now, err := journalTxn(ctx, "a", nil)
+		if err != nil {
+			return err
+		}
+		return subscribe(ctx, node, log, max(from, now.Revision), deliver)
+	}
+	return l
+}
+
 func logWithShortStreams() harness.Log[string] {
 	l := journalLog()
 	subscribe := l.Subscribe
@@ -223,6 +246,13 @@ func waitingQueue() harness.Queue[string] {
 		}
 		return "", ctx.Err()
 	}
+	return q
+}
+
+// hidingQueue hides a message for journalLease, and claims to hide it for some time.
+func hidingQueue(visibility time.Duration) harness.Queue[string] {
+	q := acknowledgedQueue()
+	q.Visibility = visibility
 	return q
 }
 
@@ -300,14 +330,19 @@ func answerTests() map[string]answerTest {
 		"one node serves":            {logOfOneNode(), "", nineNodes, "", nil},
 		"short streams":              {logWithShortStreams(), "", nil, "", nil},
 		"retention":                  {logWithRetention(true), "", nil, "", nil},
-		"retention is not declared":  {logWithRetention(false), "", nil, harness.KindLostMessage, nil},
+		"retention is not declared":  {logWithRetention(false), "", nil, harness.KindLostMessage, []string{"DropsOldMessages: true"}},
+		"retention is stated":        {statedRetention(11), "", nil, "", nil},
+		"retention is overstated":    {statedRetention(100), "", nil, harness.KindDroppedEarly, []string{"harness.Retention{"}},
+		"dropped at once":            {logOfOneMessage(), "", nil, harness.KindDroppedEarly, []string{"5 messages"}},
+		"visibility":                 {hidingQueue(journalLease), "", nil, "", nil},
+		"visibility is overstated":   {hidingQueue(2 * journalLease), "", nil, harness.KindTwoConsumers, nil},
 		"retention and a gap":        {logWithRetention(true), "skips events", nil, harness.KindGap, nil},
 		"loss is accepted":           {journalLog(), "drops messages", acceptLosses, "", nil},
 		"loss hides no duplicate":    {logWithRetention(false), "stores messages twice", acceptLosses, harness.KindDuplicateMessage, nil},
 		"waiting dequeue":            {waitingQueue(), "", nil, "", nil},
 		"waiting dequeue and loss":   {waitingQueue(), "drops messages", nil, harness.KindLostMessage, nil},
 		"acknowledgments":            {acknowledgedQueue(), "", nil, "", nil},
-		"no redelivery":              {acknowledgedQueue(), "never offers a message again", nil, harness.KindLostMessage, nil},
+		"no redelivery":              {acknowledgedQueue(), "never offers a message again", nil, harness.KindLostMessage, []string{"dead letter"}},
 		"queue never drains":         {queueWithoutRemoval(), "", nil, harness.KindFinalReadFails, []string{"queue x"}},
 		"long lease":                 {jammedLock(2*time.Second, atFirst), "", nil, "", nil},
 		"long lease is not declared": {jammedLock(0, atFirst), "", nil, harness.KindNothingWorks, []string{"Lock.Lease"}},
@@ -361,6 +396,29 @@ func TestLongMissingAnswersAreFindings(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestVisibilityAllowsForTheFaultsOfClocks(t *testing.T) {
+	jump := nemesis.Fault{Kind: "clock-jump", Target: "a", By: nemesis.Duration{Duration: time.Minute}}
+	drift := nemesis.Fault{Kind: "clock-drift", Target: "a", Rate: 3, For: nemesis.Duration{Duration: 2 * time.Second}}
+	for seed := uint64(1); seed <= 50; seed++ { // not each case abandons messages
+		c := harness.Case{System: "journal answers visibility is overstated", Seed: seed}
+		r, err := systems().Run(t.Context(), c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.Problem == "" {
+			continue
+		}
+		for _, fault := range []nemesis.Fault{jump, drift} {
+			c.Faults = []nemesis.Fault{fault}
+			if r, err := systems().Run(t.Context(), c); err != nil || r.Problem != "" {
+				t.Errorf("Run(seed %d) with a %s = %q, %v; want no problem", seed, fault.Kind, r.Problem, err)
+			}
+		}
+		return
+	}
+	t.Error("Run() without faults found no problem in 50 seeds, want one")
 }
 
 func TestClientsLeaveWithoutALock(t *testing.T) {

@@ -59,6 +59,8 @@ func TestKindsKeepTheirTexts(t *testing.T) {
 		KindTwoMessages:         "two messages at one offset",
 		KindOffsetWentBack:      "offset that went back",
 		KindMessageOutOfOrder:   "message out of order",
+		KindDroppedEarly:        "message dropped too early",
+		KindTwoConsumers:        "two consumers of a message",
 		KindTwoHolders:          "two holders of a lock",
 		KindSharedToken:         "two holders of one token",
 		KindTokenWentBack:       "token that went back",

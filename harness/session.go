@@ -112,6 +112,17 @@ func (s *System) configureOneKey() error {
 	return nil
 }
 
+// outlast sets the default of Duration such that a workload's timeout can expire several times during the faults.
+func (s *System) outlast(timeout time.Duration) {
+	const (
+		expiries = 10
+		longest  = 10 * time.Minute // bounds the cost of a case
+	)
+	if s.Duration == 0 {
+		s.Duration = min(max(expiries*timeout, defaultDuration), longest)
+	}
+}
+
 // A session is the state of one client of a typedWorkload.
 type session struct {
 	ctx       context.Context // ends when the client is done

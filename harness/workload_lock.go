@@ -29,8 +29,9 @@ type Lock[C any] struct {
 	Acquire func(ctx context.Context, conn C, lock string) (Grant, error)
 
 	// Lease, if not 0, is the time for which a holder relies on the lock, from its call of Acquire or of the last
-	// successful Renew. Leave a margin for the drift of the nodes' clocks. Without a fault, Renew must not find the lock
-	// lost within that time. After the faults, the harness waits five times as long for a lock that was not released.
+	// successful Renew. Leave a margin: generated faults let a node's clock run up to 10% fast or slow. Without a fault,
+	// Renew must not find the lock lost within that time. After the faults, the harness waits five times as long for a lock
+	// that was not released. A long Lease raises the default of System.Duration.
 	Lease time.Duration
 	// Fenced demands that the token of each grant is higher than those of earlier grants, except that a client may get
 	// its own again. Without a Lease, a holder then does not rely on the lock: the resource that the lock protects would
@@ -61,6 +62,7 @@ func (l Lock[C]) configure(s *System) error {
 	if l.Connect == nil || l.Acquire == nil {
 		return errors.New("a Lock needs Connect and Acquire")
 	}
+	s.outlast(l.Lease)
 	return errors.Join(s.configureOneKey(), notNegative("Lease", l.Lease))
 }
 

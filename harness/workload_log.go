@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"tribune/harness/internal/checker"
 	"tribune/linearizability"
@@ -32,11 +34,34 @@ type Log[C any] struct {
 
 	// Duplicates allows a message to be stored at several offsets, and a subscription to deliver an offset again.
 	Duplicates bool
-	// DropsOldMessages allows the log to discard its oldest messages at any time. A subscription that needs one of them
-	// continues with the oldest that is left, or returns ErrCompacted.
+	// Retention, if not zero, allows the log to discard its oldest messages when they reach a limit. A subscription that
+	// needs one of them continues with the oldest that is left, or returns ErrCompacted.
+	Retention Retention
+	// DropsOldMessages stands for a Retention whose limits are not known. The log must then keep a message only for 1 s, or
+	// until it is not among the last 5 messages or 256 bytes of all logs together.
 	DropsOldMessages bool
 	// MaxValueSize is the size in bytes up to which some cases pad their values; 0: values have about 15 bytes.
 	MaxValueSize int
+}
+
+// Retention has the limits of each log of a [Log]. The log may drop a message as soon as that reaches one of them, and
+// may keep it longer. A field that is 0 means that the log has no such limit.
+//
+// State what the log keeps at least: leave a margin if it drops whole segments, or counts headers or entries of its own.
+type Retention struct {
+	// Age is the time from the call of Append. The check allows for the faults of the nodes' clocks.
+	Age time.Duration
+	// Messages is the number of the newest messages that the log keeps.
+	Messages int
+	// Bytes is the total size of the values of the newest messages that the log keeps.
+	Bytes int
+}
+
+func (r Retention) validate() error {
+	return errors.Join(
+		notNegative("Retention.Age", r.Age),
+		inRange("Retention.Messages", r.Messages, 0, math.MaxInt),
+		inRange("Retention.Bytes", r.Bytes, 0, math.MaxInt))
 }
 
 // A Message is an entry of a [Log].
@@ -54,7 +79,7 @@ func (l Log[C]) configure(s *System) error {
 	if l.Connect == nil || l.Append == nil || l.Subscribe == nil {
 		return errors.New("a Log needs Connect, Append and Subscribe")
 	}
-	return errors.Join(s.configureOneKey(), inRange("MaxValueSize", l.MaxValueSize, 0, maxValueSize))
+	return errors.Join(s.configureOneKey(), l.Retention.validate(), inRange("MaxValueSize", l.MaxValueSize, 0, maxValueSize))
 }
 
 func (l Log[C]) connect(ctx context.Context, c *Client) (connection, func(), error) {
@@ -63,13 +88,24 @@ func (l Log[C]) connect(ctx context.Context, c *Client) (connection, func(), err
 
 func (l Log[C]) begin(r *run, rng *rand.Rand) generator {
 	g := newLogGenerator(r, rng, l, l.MaxValueSize)
-	g.dropsOld = l.DropsOldMessages
+	g.dropsOld = l.dropsOld()
 	return g
 }
 
 func (l Log[C]) check(run checker.Run) checker.Result {
-	return checker.Log(run, checker.LogRules{Duplicates: l.Duplicates, DropsOld: l.DropsOldMessages})
+	return checker.Log(run, checker.LogRules{
+		Duplicates: l.Duplicates,
+		DropsOld:   l.dropsOld(),
+		Retention:  checker.Retention(l.Retention),
+		Size:       paddedSize,
+	})
 }
+
+// dropsOld reports whether the log may discard old messages.
+func (l Log[C]) dropsOld() bool { return l.DropsOldMessages || l.Retention != Retention{} }
+
+// paddedSize returns the size of the value that has a name.
+func paddedSize(name string) int { return len(padded(name)) }
 
 // logClient is a Log without its type parameter.
 type logClient interface {

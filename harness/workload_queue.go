@@ -1,10 +1,12 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"time"
 
 	"tribune/harness/internal/checker"
 	"tribune/linearizability"
@@ -34,6 +36,10 @@ type Queue[C any] struct {
 	// acknowledge, and may close their connection.
 	Receive func(ctx context.Context, conn C, queue string) (value string, acknowledge func(context.Context) error, err error)
 
+	// Visibility, if not 0, is the time from a call of Receive in which the queue gives its message to no other consumer,
+	// even if the connection is closed or a node restarts. The check allows for the faults of the nodes' clocks. A long
+	// Visibility raises the defaults of System.Duration and System.Settle.
+	Visibility time.Duration
 	// Duplicates allows a message to be dequeued successfully more than once.
 	Duplicates bool
 	// FIFO demands that messages are first received in the order in which they were enqueued.
@@ -53,8 +59,13 @@ func (q Queue[C]) configure(s *System) error {
 		return errors.New("a Queue needs Connect, Enqueue and Dequeue, or Receive in place of Dequeue")
 	case q.Dequeue != nil && q.Receive != nil:
 		return errors.New("a Queue has both Dequeue and Receive: leave out one")
+	case q.Visibility != 0 && q.Receive == nil:
+		return errors.New("a Queue with a Visibility needs Receive in place of Dequeue")
 	}
-	return errors.Join(s.configureOneKey(), inRange("MaxValueSize", q.MaxValueSize, 0, maxValueSize))
+	s.outlast(q.Visibility)
+	s.Settle = cmp.Or(s.Settle, max(defaultSettle, 2*q.Visibility)) // abandoned messages must come back within it
+	return errors.Join(s.configureOneKey(), notNegative("Visibility", q.Visibility),
+		inRange("MaxValueSize", q.MaxValueSize, 0, maxValueSize))
 }
 
 func (q Queue[C]) connect(ctx context.Context, c *Client) (connection, func(), error) {
@@ -71,7 +82,7 @@ func (q Queue[C]) begin(r *run, rng *rand.Rand) generator {
 }
 
 func (q Queue[C]) check(run checker.Run) checker.Result {
-	return checker.Queue(run, checker.QueueRules{Duplicates: q.Duplicates, FIFO: q.FIFO})
+	return checker.Queue(run, checker.QueueRules{Duplicates: q.Duplicates, FIFO: q.FIFO, Visibility: q.Visibility})
 }
 
 // queueClient is a Queue without its type parameter.

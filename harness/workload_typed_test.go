@@ -378,6 +378,8 @@ func TestInvalidTypedWorkloadsAreRefused(t *testing.T) {
 	withoutWatch.Watch, hugeValues.MaxValueSize = nil, 1<<30
 	twoWays := acknowledgedQueue()
 	twoWays.Dequeue = journalQueue().Dequeue
+	unhidden := journalQueue()
+	unhidden.Visibility = time.Second
 	get := []linearizability.Op{{Kind: linearizability.Get, Key: "x"}}
 	for want, s := range map[string]harness.System{
 		"a Store needs Connect, Get and Put":         {Workload: harness.Store[string]{}},
@@ -387,6 +389,9 @@ func TestInvalidTypedWorkloadsAreRefused(t *testing.T) {
 		"both Dequeue and Receive":                   {Workload: twoWays},
 		"RequestProgress needs Watch":                {Workload: withoutWatch},
 		"MaxValueSize is 1073741824":                 {Workload: hugeValues},
+		"Visibility needs Receive":                   {Workload: unhidden},
+		"Visibility is -1s":                          {Workload: hidingQueue(-time.Second)},
+		"Retention.Messages is -1":                   {Workload: statedRetention(-1)},
 		"Lease is -1s":                               {Workload: journalLock(-time.Second, false)},
 		"leave out Generate":                         {Workload: journalStore(), Generate: generate},
 		"keys must differ":                           {Workload: journalStore(), Keys: []string{"x", "x"}},

@@ -22,7 +22,7 @@ func systems() harness.Systems {
 			Workload: harness.Lock[string]{ // a connection is just the URL of a node
 				Connect: func(_ context.Context, c *harness.Client) (string, error) { return "http://" + c.At + ":8080", nil },
 				Acquire: acquire,
-				Lease:   2 * time.Second, // less than ttl, since the node's clock may drift
+				Lease:   2 * time.Second, // less than ttl, since the node's clock may drift by 10%
 			},
 			Duration: 4 * time.Second,
 			Settle:   4 * time.Second,

@@ -63,6 +63,7 @@ type Run struct {
 	// Faults are the periods in which a fault, or the recovery from it, may have affected the system.
 	Faults []Period
 	Pauses []Pause
+	Clocks Clocks
 }
 
 // A Period is an interval of a run's time.

@@ -303,12 +303,26 @@ func TestQueue(t *testing.T) {
 		"more overtaken than excused": {ops(add("a"), add("b"), add("c"), failed(take("")), take("c"), take("a"), take("b"), empty),
 			want("message out of order [4 2 1 6]")},
 		"idle dequeue excuses nothing": {ops(add("a"), idle, empty), want("lost message [0 2]")},
-		"not removed":                  {ops(add("a"), failed(take("a")), empty), want("lost message [0 2]")},
+		"not removed":                  {ops(add("a"), failed(take("a")), empty), want("lost message [0 2 1]")},
 		"more lost than excused":       {ops(add("a"), add("b"), unknown(take("")), empty), want("lost message [0 3]", "lost message [1 3]")},
 		"invented":                     {ops(take("a")), want("read of a value that was never written [0]")},
 		"order and duplicate":          {disorderly, want("message out of order [2 1 0 3]", "duplicate message [4 3]")},
 	})
 	run(t, func(r Run) Result { return Queue(r, QueueRules{Duplicates: true}) }, map[string]test{"allowed": {disorderly, nil}})
+
+	hiding := func(timeout time.Duration) func(Run) Result {
+		return func(r Run) Result { return Queue(r, QueueRules{Visibility: timeout}) }
+	}
+	retaken := ops(add("a"), failed(take("a")), take("a"), empty) // within 15 s
+	run(t, hiding(16*time.Second), map[string]test{
+		"offered again too early": {retaken, want("two consumers of a message [2 1]")},
+		"at the same time":        {ops(add("a"), take("a"), early(failed(take("a"))), empty), want("two consumers of a message [2 1]")},
+		"different messages":      {ops(add("a"), add("b"), take("a"), take("b"), empty), nil},
+		"a slow consumer":         {ops(add("a"), take(""), take("a"), early(early(failed(take("a")))), empty), nil},
+	})
+	run(t, hiding(15*time.Second), map[string]test{"offered again in time": {retaken, nil}})
+	drift := Clocks{Drifts: []Drift{{Period{0, time.Minute}, 1.1}}}
+	run(t, withClocks(drift, hiding(16*time.Second)), map[string]test{"a clock is fast": {retaken, nil}})
 }
 
 func TestIncompleteFinalReadWeakensTheCheck(t *testing.T) {

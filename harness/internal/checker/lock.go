@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"sort"
 	"time"
 
 	"tribune/linearizability"
@@ -66,11 +67,10 @@ type locks struct {
 func Lock(r Run, rules LockRules) Result {
 	l := locks{Run: r}
 	tenures := findTenures(pointers(r.History), rules)
-	for i, b := range tenures {
-		for _, a := range tenures[:i] {
-			if a.acquire.Key != b.acquire.Key {
-				continue
-			}
+	earlier := map[string]pastTenures{} // by lock
+	for _, b := range tenures {
+		past := earlier[b.acquire.Key]
+		for _, a := range past.rivals(b, rules.Fenced) {
 			if b.acquire.Return < a.until && a.acquire.Return < b.until {
 				l.reportOverlap(a, b)
 			}
@@ -79,8 +79,42 @@ func Lock(r Run, rules LockRules) Result {
 			}
 		}
 		l.checkRefusal(b)
+		earlier[b.acquire.Key] = past.with(b)
 	}
 	return Result{Anomalies: r.anomalies(l.findings)}
+}
+
+// pastTenures are the tenures of one lock, in the order in which their acquisitions returned.
+type pastTenures []pastTenure
+
+// A pastTenure has the maxima over a tenure and all before it.
+type pastTenure struct {
+	*tenure
+	maxUntil time.Duration
+	maxToken int64
+}
+
+// with returns p with a further tenure.
+func (p pastTenures) with(t *tenure) pastTenures {
+	next := pastTenure{t, t.until, t.acquire.Position}
+	if len(p) > 0 {
+		last := p[len(p)-1]
+		next.maxUntil = max(next.maxUntil, last.maxUntil)
+		next.maxToken = max(next.maxToken, last.maxToken)
+	}
+	return append(p, next)
+}
+
+// rivals returns the tenures that may conflict with the next one. It leaves out the first ones, as long as they had ended
+// before it and have lower tokens, so that the check of a correct lock takes linear time.
+func (p pastTenures) rivals(next *tenure, fenced bool) (rivals []*tenure) {
+	first := sort.Search(len(p), func(i int) bool {
+		return p[i].maxUntil > next.acquire.Return || fenced && p[i].maxToken >= next.acquire.Position
+	})
+	for _, past := range p[first:] {
+		rivals = append(rivals, past.tenure)
+	}
+	return rivals
 }
 
 // reportOverlap reports two tenures that overlap, of which a was acknowledged first. It blames the operation that

@@ -13,6 +13,7 @@ const (
 	TwoMessages      linearizability.AnomalyKind = "two messages at one offset"
 	OffsetWentBack   linearizability.AnomalyKind = "offset that went back"
 	Overtaken        linearizability.AnomalyKind = "message out of order"
+	TwoConsumers     linearizability.AnomalyKind = "two consumers of a message"
 )
 
 // incompleteRead is Result.Weakened if lost messages cannot be told from those that were not read yet.
@@ -21,7 +22,10 @@ const incompleteRead = "the final read did not reach the end, so lost messages m
 // LogRules are the promises in which logs differ.
 type LogRules struct {
 	Duplicates bool // a message may have several offsets, and a stream may deliver an offset again
-	DropsOld   bool // a node may discard its oldest messages at any time
+	DropsOld   bool // a node may discard its oldest messages
+	// With DropsOld: when it may, and the size of a value in bytes. A zero Retention stands for very low limits.
+	Retention Retention
+	Size      func(value string) int
 }
 
 // log is the state of the check of logs.
@@ -30,16 +34,26 @@ type log struct {
 	LogRules
 	ops     []*Op
 	appends map[keyValue]*Op
-	void    map[keyValue]bool // the messages that are lost, and those that have taken their place
+	void    map[keyValue]bool      // the messages that are lost, and those that have taken their place
+	reads   map[string][]finalRead // by log
+	oldest  map[nodeLog]int64      // the first offset in the final read of a node
 
 	contradictions findings // in the log's data
 	others         findings
 }
 
+// nodeLog identifies a node's replica of a log.
+type nodeLog struct{ node, log string }
+
+// nodeLogOf returns the source of a response of a stream.
+func nodeLogOf(o *Op) nodeLog { return nodeLog{o.ServedBy, o.Delivery.Key} }
+
 // Log checks the history of logs. The key of an operation or item is the name of its log.
 func Log(r Run, rules LogRules) Result {
 	l := &log{Run: r, LogRules: rules, ops: pointers(r.History), void: map[keyValue]bool{}}
 	l.appends = writesOf(l.ops, Append)
+	l.reads = l.finalReads()
+	l.oldest = l.oldestOffsets()
 	lost, weakened := l.findLost()
 	if !r.acceptsAll(lost) { // the run fails anyway, and the loss probably explains the other anomalies
 		return Result{Anomalies: r.anomalies(lost)}
@@ -47,7 +61,7 @@ func Log(r Run, rules LogRules) Result {
 	l.findDisplaced()
 	l.checkSubscriptions(l.checkMessages())
 	anomalies := append(r.anomalies(lost), r.withoutConsequences(l.contradictions, l.others)...)
-	return Result{Anomalies: anomalies, Weakened: weakened}
+	return Result{Anomalies: dropsLast(anomalies), Weakened: weakened}
 }
 
 // checkMessages checks the value and the offset of each message, and returns those that have a valid place in a log.
@@ -94,30 +108,42 @@ func (l *log) checkMessages() (facts []fact) {
 func (l *log) checkSubscriptions(facts []fact) {
 	var streams []*streamCheck
 	rules := streamRules{redelivers: l.Duplicates, void: l.void}
+	rules.hint = func(f fact, next *Op) string { return l.hintIfOld(f.Item, next) }
 	if l.DropsOld {
 		// By response: the streams that were opened after it, and yet got an older message.
 		witnesses := map[*Op][]*streamCheck{}
-		rules.maySkip = func(_ *streamCheck, f fact, next *Op) bool {
+		rules.maySkipAll = func(next *Op) bool {
 			if _, known := witnesses[next]; !known {
 				witnesses[next] = olderStreams(streams, next)
 			}
-			return !slices.ContainsFunc(witnesses[next], func(w *streamCheck) bool { return w.showsKept(f, next.ServedBy) })
+			return len(witnesses[next]) == 0
+		}
+		rules.maySkip = func(_ *streamCheck, f fact, next *Op) bool {
+			return !slices.ContainsFunc(witnesses[next], func(w *streamCheck) bool { return w.showsKept(f) })
 		}
 	}
 	streams = readStreams(l.Run, l.ops, rules)
 	l.others = append(l.others, checkStreams(streams, facts)...)
+	if l.DropsOld {
+		l.others = append(l.others, l.checkRetention(streams, facts)...)
+		return
+	}
 	for _, o := range l.ops {
-		if o.Compacted && !l.DropsOld && len(l.void) == 0 { // otherwise it is a consequence of the loss
-			l.others.add(UnfoundedRefusal, o.Key, []*Op{o}, "%v was refused as compacted, but the log must keep all messages", o)
+		if o.Compacted && len(l.void) == 0 { // otherwise it is a consequence of the loss
+			l.others.add(UnfoundedRefusal, o.Key, []*Op{o}, "%v was refused as compacted, but the log must keep all messages%s",
+				o, retentionHint)
 		}
 	}
 }
 
-// olderStreams returns the streams of the same log that were opened after a response, and begin before its last message.
+// olderStreams returns the streams of the same node and log that were opened after a response, and begin before its last
+// message. Those of other nodes show nothing: a replica that lags has older messages than the others, and may never get
+// those that its leader drops meanwhile.
 func olderStreams(streams []*streamCheck, o *Op) (older []*streamCheck) {
 	last := o.Delivery.Items[len(o.Delivery.Items)-1]
 	for _, s := range streams {
-		if s.Key == last.Key && s.Opened > o.Return && len(s.items) > 0 && s.items[0].number < last.Position {
+		isLater := s.Opened > o.Return && s.node == o.ServedBy && s.Key == last.Key
+		if isLater && len(s.items) > 0 && s.items[0].number < last.Position {
 			older = append(older, s)
 		}
 	}
@@ -125,15 +151,15 @@ func olderStreams(streams []*streamCheck, o *Op) (older []*streamCheck) {
 }
 
 // showsKept reports whether the stream shows that a message was not yet due to be dropped when it was opened, although
-// an earlier stream from a node has skipped it.
-func (s *streamCheck) showsKept(message fact, node string) bool {
+// an earlier stream from its node has skipped it.
+func (s *streamCheck) showsKept(message fact) bool {
 	if s.items[0].number > message.Position {
 		return false
 	}
 	if s.Final {
-		return s.node == node
+		return true
 	}
-	// Before the end, a replica that lags may have older messages than the others. But it would have this one, too.
+	// Before the end, a node may get older messages back, as after a crash. But it would have this one, too.
 	_, passed := s.items.above(message.Position)
 	return passed && s.delivered[message.slot()] == nil
 }

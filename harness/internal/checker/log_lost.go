@@ -11,10 +11,13 @@ import (
 type finalRead struct {
 	end     *Op
 	horizon time.Duration // the call of that append: the read must have all messages that were shown before
-	kept    []Item        // in a log that drops old messages: those that the node still had afterwards
+	// In a log that drops old messages, kept has those that the node still had afterwards. firstKept is the earliest
+	// acknowledged append of any of them, or nil.
+	kept      []Item
+	firstKept *Op
 }
 
-// finalReads returns the final reads by log, or only those that show which messages a log must not have dropped.
+// finalReads returns the final reads by log.
 func (l *log) finalReads() map[string][]finalRead {
 	reads := map[string][]finalRead{}
 	for _, o := range l.ops {
@@ -28,9 +31,8 @@ func (l *log) finalReads() map[string][]finalRead {
 			}
 		}
 		if l.DropsOld {
-			if read.kept = l.deliveredAfter(o); len(read.kept) == 0 {
-				continue
-			}
+			read.kept = l.deliveredAfter(o)
+			read.firstKept = l.firstAcknowledged(read.kept)
 		}
 		reads[o.Delivery.Key] = append(reads[o.Delivery.Key], read)
 	}
@@ -48,6 +50,41 @@ func (l *log) deliveredAfter(end *Op) (items []Item) {
 	return items
 }
 
+// firstAcknowledged returns the append of one of the messages that was acknowledged first, or nil if none was.
+func (l *log) firstAcknowledged(messages []Item) (first *Op) {
+	for _, message := range messages {
+		writer := l.appends[message.value()]
+		if writer != nil && writer.succeeded() && (first == nil || writer.Return < first.Return) {
+			first = writer
+		}
+	}
+	return first
+}
+
+// oldestOffsets returns the offsets at which the final reads begin.
+func (l *log) oldestOffsets() map[nodeLog]int64 {
+	oldest := map[nodeLog]int64{}
+	for _, o := range l.ops {
+		if o.Delivery == nil || !o.Delivery.Final || len(o.Delivery.Items) == 0 {
+			continue
+		}
+		if _, begun := oldest[nodeLogOf(o)]; !begun {
+			oldest[nodeLogOf(o)] = o.Delivery.Items[0].Position
+		}
+	}
+	return oldest
+}
+
+// hintIfOld returns retentionHint if a retention would explain that a response lacks a message, and otherwise "".
+func (l *log) hintIfOld(message Item, response *Op) string {
+	oldest, wasRead := l.oldest[nodeLogOf(response)]
+	hasOlder := wasRead && oldest <= message.Position
+	if l.DropsOld || hasOlder {
+		return ""
+	}
+	return retentionHint
+}
+
 // mustHave reports whether a final read must have a message that an operation has shown.
 func (l *log) mustHave(read finalRead, message Item, shownBy *Op) bool {
 	switch {
@@ -55,16 +92,14 @@ func (l *log) mustHave(read finalRead, message Item, shownBy *Op) bool {
 		return false
 	case !l.DropsOld:
 		return true
+	case len(read.kept) == 0:
+		return false
 	case message.Position >= 0:
 		return message.Position > read.kept[0].Position
 	case l.Duplicates: // an earlier append may have a copy after the message
 		return false
 	}
-	call := l.appends[message.value()].Call
-	return slices.ContainsFunc(read.kept, func(other Item) bool {
-		writer := l.appends[other.value()]
-		return writer != nil && writer.succeeded() && writer.Return < call
-	})
+	return read.firstKept != nil && read.firstKept.Return < l.appends[message.value()].Call
 }
 
 // findLost finds the messages that were acknowledged or delivered, but are in no final read of their log. It adds them to
@@ -78,7 +113,6 @@ func (l *log) findLost() (lost findings, weakened string) {
 			}
 		}
 	}
-	reads := l.finalReads()
 	for _, o := range l.ops {
 		shown := messages(o)
 		if o.Kind == Append && o.succeeded() {
@@ -89,21 +123,22 @@ func (l *log) findLost() (lost findings, weakened string) {
 			if kept[item.value()] || l.void[item.value()] || writer == nil || writer.Outcome == linearizability.Failed {
 				continue
 			}
-			if len(reads[item.Key]) == 0 && !l.DropsOld {
+			if len(l.reads[item.Key]) == 0 && !l.DropsOld {
 				weakened = incompleteRead
 			}
-			i := slices.IndexFunc(reads[item.Key], func(read finalRead) bool { return l.mustHave(read, item, o) })
+			i := slices.IndexFunc(l.reads[item.Key], func(read finalRead) bool { return l.mustHave(read, item, o) })
 			if i < 0 {
 				continue
 			}
 			l.void[item.value()] = true
-			end := reads[item.Key][i].end
+			end := l.reads[item.Key][i].end
+			hint := l.hintIfOld(item, end)
 			if writer.succeeded() {
-				lost.add(LostMessage, item.Key, []*Op{writer, end}, "%v was acknowledged, but %v reached the end without it",
-					writer, end)
+				lost.add(LostMessage, item.Key, []*Op{writer, end}, "%v was acknowledged, but %v reached the end without it%s",
+					writer, end, hint)
 			} else {
-				lost.add(LostMessage, item.Key, []*Op{o, writer, end}, "%v delivered %v, but %v reached the end without it",
-					o, item, end)
+				lost.add(LostMessage, item.Key, []*Op{o, writer, end}, "%v delivered %v, but %v reached the end without it%s",
+					o, item, end, hint)
 			}
 		}
 	}

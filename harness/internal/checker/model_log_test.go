@@ -1,8 +1,10 @@
 package checker
 
 import (
+	"cmp"
 	"slices"
 	"testing"
+	"time"
 
 	"tribune/linearizability"
 )
@@ -12,6 +14,7 @@ type logModel struct {
 	LogRules
 	offsets  bool // appends report their offset
 	messages []Item
+	storedAt map[Item]time.Duration
 	next     int64
 	keepsAll bool // from now on, so that a defect cannot pass for the loss of an old message
 }
@@ -19,6 +22,7 @@ type logModel struct {
 func (m *logModel) store(value string) Item {
 	m.next += int64(m.number(1, 2))
 	m.messages = append(m.messages, item(value, m.next))
+	m.storedAt[item(value, m.next)] = m.now + tick // when the next operation takes effect
 	return item(value, m.next)
 }
 
@@ -40,7 +44,22 @@ func (m *logModel) add() (message Item) {
 
 func (m *logModel) drop() {
 	if m.DropsOld && !m.keepsAll {
-		m.messages = m.messages[m.number(0, len(m.messages)):]
+		m.dropUpTo(m.number(0, len(m.messages)))
+	}
+}
+
+// dropUpTo drops up to n of the oldest messages, as far as the retention allows.
+func (m *logModel) dropUpTo(n int) {
+	for range n {
+		size := 0
+		for _, message := range m.messages {
+			size += len(message.Value)
+		}
+		age := m.now - m.storedAt[m.messages[0]]
+		if !cmp.Or(m.Retention, leastRetention).isExceededBy(age, volume{len(m.messages), size}) {
+			return
+		}
+		m.messages = m.messages[1:]
 	}
 }
 
@@ -75,7 +94,7 @@ func (m *logModel) readToEnd() {
 	for next := s.From; next <= marker.Position; {
 		next = m.deliver(s, next)
 		if m.DropsOld && !m.keepsAll && len(m.messages) > 3 && m.flip() {
-			m.messages = m.messages[2:]
+			m.dropUpTo(2)
 		}
 	}
 	m.history[len(m.history)-1].Complete = true
@@ -112,6 +131,18 @@ func TestLogAgainstAModel(t *testing.T) {
 			last := m.add()
 			m.respond(m.open("x", first.Position), last)
 		}},
+		"drops a message at once": {DroppedEarly, func(m *logModel) {
+			if !m.DropsOld {
+				m.t.Skip("the message is lost")
+			}
+			m.keepsAll = true
+			m.Retention = Retention{Age: time.Hour}
+			m.history = nil // the earlier messages were dropped by other limits
+			first := m.add()
+			last := m.add()
+			m.messages = []Item{last}
+			m.respond(m.open("x", first.Position), last)
+		}},
 		"has two orders": {TwoMessages, func(m *logModel) {
 			m.keepsAll = true
 			first := m.add()
@@ -121,6 +152,9 @@ func TestLogAgainstAModel(t *testing.T) {
 		}},
 	}, func(r *recorder, scene func(*logModel)) Result {
 		m := &logModel{recorder: r, LogRules: LogRules{Duplicates: r.flip(), DropsOld: r.flip()}, offsets: r.flip()}
+		m.storedAt = map[Item]time.Duration{}
+		m.Size = valueSize
+		m.Retention = Retention{Age: time.Duration(r.number(0, 3)) * 10 * tick, Messages: r.number(0, 6), Bytes: r.number(0, 15)}
 		steps := []func(){func() { m.add() }, m.subscribe, m.drop}
 		m.repeat(steps...)
 		m.alone(func() { scene(m) })

@@ -2,8 +2,10 @@ package checker
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"sort"
+	"time"
 
 	"tribune/linearizability"
 )
@@ -12,6 +14,8 @@ import (
 type QueueRules struct {
 	Duplicates bool // a message may be dequeued more than once
 	FIFO       bool // messages are first dequeued in the order in which they were enqueued
+	// Visibility, if not 0, is the time after the call of a dequeue in which no other one may receive its message.
+	Visibility time.Duration
 }
 
 // Queue checks the history of queues. The key of an operation is the name of its queue. Seen is the message of a
@@ -30,6 +34,9 @@ func Queue(run Run, rules QueueRules) Result {
 	for _, name := range names {
 		q := queue{name: name, ops: byQueue[name], first: map[string]*Op{}, removed: map[string]*Op{}, findings: &all}
 		q.checkDequeues(rules.Duplicates)
+		if rules.Visibility > 0 {
+			q.checkVisibility(rules.Visibility, run.Clocks)
+		}
 		if rules.FIFO {
 			q.checkOrder()
 		}
@@ -80,6 +87,27 @@ func (q *queue) checkDequeues(duplicates bool) {
 			q.removed[o.Seen] = o
 		case o.succeeded() && !duplicates:
 			q.findings.add(DuplicateMessage, q.name, []*Op{o, earlier}, "%v got %s, and so did %v", o, o.Seen, earlier)
+		}
+	}
+}
+
+// checkVisibility reports two dequeues that received one message within the visibility timeout.
+func (q *queue) checkVisibility(timeout time.Duration, clocks Clocks) {
+	previous := map[string]*Op{} // by message
+	for _, o := range q.ops {
+		if o.Kind != Dequeue || o.Seen == "" {
+			continue
+		}
+		other := previous[o.Seen]
+		previous[o.Seen] = o
+		if other == nil {
+			continue
+		}
+		// Either may have been served first, but both were served within this time.
+		apart := o.Return - min(o.Call, other.Call)
+		if apart+clocks.maxError(o.Return) < timeout {
+			q.findings.add(TwoConsumers, q.name, []*Op{o, other}, "%v got %s, and so did %v, at most %.3f s apart, but Visibility is %v",
+				o, o.Seen, other, apart.Seconds(), timeout)
 		}
 	}
 }
@@ -141,9 +169,16 @@ func (q *queue) checkLosses(end *Op) {
 	if len(missing) <= len(q.blind) {
 		return
 	}
+	empty := fmt.Sprintf("%v found the queue empty for Settle (messages missing: %d, dequeues without a response: %d)",
+		end, len(missing), len(q.blind))
 	for _, o := range missing {
-		q.findings.add(LostMessage, q.name, []*Op{o, end},
-			"%v was acknowledged and never dequeued, but %v found the queue empty for Settle (messages missing: %d, "+
-				"dequeues without a response: %d)", o, end, len(missing), len(q.blind))
+		receipt := q.first[o.Value]
+		if receipt == nil {
+			q.findings.add(LostMessage, q.name, []*Op{o, end}, "%v was acknowledged and never dequeued, but %s", o, empty)
+			continue
+		}
+		q.findings.add(LostMessage, q.name, []*Op{o, end, receipt},
+			"%v was acknowledged, and %v received the message without removing it, but %s; if the queue offers it again later, "+
+				"raise System.Settle; if it has become a dead letter, let the adapter receive those too", o, receipt, empty)
 	}
 }

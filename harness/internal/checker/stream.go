@@ -84,6 +84,11 @@ type streamRules struct {
 	void       map[keyValue]bool // the items that another anomaly has left without a valid position
 	// maySkip, if not nil, reports whether a stream may pass a fact with the response next, without delivering it.
 	maySkip func(s *streamCheck, f fact, next *Op) bool
+	// maySkipAll, if not nil, is asked before maySkip whether a stream may pass all facts before the item of next. That
+	// saves a step for each.
+	maySkipAll func(next *Op) bool
+	// hint, if not nil, returns the end of the text about a fact that was left out.
+	hint func(f fact, next *Op) string
 }
 
 // readStreams returns the streams of a history, after checking the order of the responses of each.
@@ -214,7 +219,8 @@ func (s *streamCheck) findGaps(facts []fact) {
 	if s.Now {
 		from = s.chosenStart()
 	}
-	for _, f := range facts[countUpTo(facts, from-1):] {
+	for i := countUpTo(facts, from-1); i < len(facts); i++ {
+		f := facts[i]
 		if !s.covers(f.Key) || s.delivered[f.slot()] != nil {
 			continue
 		}
@@ -225,20 +231,31 @@ func (s *streamCheck) findGaps(facts []fact) {
 				return
 			}
 		}
-		ops := []*Op{next.op, f.source}
 		switch {
+		case byItem && s.maySkipAll != nil && s.maySkipAll(next.op):
+			i = countUpTo(facts, next.number-1) - 1
 		case s.maySkip != nil && s.maySkip(s, f, next.op):
 		case byItem:
-			kind := Gap
-			if atStart := next == s.items[0] || f.Position == s.From; atStart && !s.Now {
-				kind = LateStart
-			}
-			s.report(kind, ops, "%v delivered position %d, but never %v, which %v shows", next.op, next.number, f.Item, f.source)
+			s.reportGap(f, next)
 		default:
-			s.report(ProgressAhead, ops, "%v reported progress to %d, but never delivered %v, which %v shows",
+			s.report(ProgressAhead, []*Op{next.op, f.source}, "%v reported progress to %d, but never delivered %v, which %v shows",
 				next.op, next.number, f.Item, f.source)
 		}
 	}
+}
+
+// reportGap reports a fact that the stream has left out before the item next.
+func (s *streamCheck) reportGap(f fact, next mark) {
+	kind := Gap
+	if atStart := next == s.items[0] || f.Position == s.From; atStart && !s.Now {
+		kind = LateStart
+	}
+	hint := ""
+	if s.hint != nil {
+		hint = s.hint(f, next.op)
+	}
+	s.report(kind, []*Op{next.op, f.source}, "%v delivered position %d, but never %v, which %v shows%s",
+		next.op, next.number, f.Item, f.source, hint)
 }
 
 // chosenStart returns the first position that a stream certainly includes, if the system has chosen its start.
