@@ -26,6 +26,7 @@ func TestKindsKeepTheirTexts(t *testing.T) {
 		KindUndecided:           "undecided",
 		KindNoValue:             "no read shows a value",
 		KindLostWrite:           "lost write",
+		KindUnreadable:          "old data cannot be read",
 		KindDisagreeAfterFaults: "the nodes disagree after the faults",
 		KindDisagreeInTheEnd:    "the nodes disagree in the end",
 		KindDivergedAfterFaults: "the nodes have diverged after the faults",

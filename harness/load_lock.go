@@ -1,6 +1,8 @@
 package harness
 
 import (
+	"cmp"
+
 	"tribune/linearizability"
 )
 
@@ -12,7 +14,7 @@ const (
 	keeperNumber = 1
 	// trialRenewals is the number of the keeper's renewals within which another lock must be granted. Otherwise the adapter
 	// presumably ignores the names of locks, and the keeper would block all others.
-	trialRenewals = 40
+	trialRenewals = 20
 )
 
 // keeping is the state of the keeper.
@@ -67,10 +69,21 @@ func (g *lockGenerator) oldData(c *Client) (linearizability.Op, bool) {
 		}
 	case isKeeper && g.isOld(s, t.lock) && t.isWorthRenewing():
 		g.keeping.renewals++
+		if g.keeping.coexists {
+			g.rest(s)
+		}
 		c.At = t.node
 		return s.prepare(renewRequest(t)), true
 	}
 	return linearizability.Op{}, false
+}
+
+// rest delays the keeper's next renewal. If a restart has lost the grant, the others need time to take the lock before the keeper
+// learns of that, and stops relying on it.
+func (g *lockGenerator) rest(s *session) {
+	r := s.run
+	wait := cmp.Or(g.lease/2, 3*r.load.every()) - r.load.every()
+	sleep(s.ctx, min(wait, r.c.end()-r.world.Now()))
 }
 
 // isWorthRenewing reports whether the keeper goes on with a grant. Unlike other holders it bears a few errors, so that its grant

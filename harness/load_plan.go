@@ -232,10 +232,11 @@ func (s System) oldDataAtMost(wanted int) int {
 	return min(wanted, s.maxOnce())
 }
 
-// stretchedBy returns c with about the same operations and faults, in a time that is longer by a factor.
+// stretchedBy returns c with the same faults in a time that is longer by a factor. It has about as many operations as a case of
+// the default length.
 func (c Case) stretchedBy(factor int) Case {
 	c = c.scaled(float64(factor))
-	c.Stretch = factor
+	c.Stretch = int(c.Duration.Duration / defaultDuration)
 	return c
 }
 

@@ -41,7 +41,7 @@ type Log[C any] struct {
 	// DropsOldMessages stands for a Retention whose limits are not known. The log must then keep a message only for 1 s, or
 	// until it is not among the last 5 messages or 256 bytes of all logs together.
 	DropsOldMessages bool
-	// MaxValueSize is the size in bytes up to which some cases pad their values; 0: values have about 15 bytes.
+	// MaxValueSize is the size in bytes up to which a third of the cases pad their values; 0: only LargeValues pads them.
 	MaxValueSize int
 }
 

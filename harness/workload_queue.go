@@ -44,7 +44,7 @@ type Queue[C any] struct {
 	Duplicates bool
 	// FIFO demands that messages are first received in the order in which they were enqueued.
 	FIFO bool
-	// MaxValueSize is the size in bytes up to which some cases pad their values; 0: values have about 15 bytes.
+	// MaxValueSize is the size in bytes up to which a third of the cases pad their values; 0: only LargeValues pads them.
 	MaxValueSize int
 }
 

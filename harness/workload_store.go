@@ -54,7 +54,7 @@ type Store[C any] struct {
 	// Coalesces allows a watch to skip a change that a later one of the same key has replaced, as a blocking query does.
 	// An Event with Deleted then says only that the key is absent at its Revision, even if it never existed.
 	Coalesces bool
-	// MaxValueSize is the size in bytes up to which some cases pad their values; 0: values have about 15 bytes.
+	// MaxValueSize is the size in bytes up to which a third of the cases pad their values; 0: only LargeValues pads them.
 	MaxValueSize int
 }
 

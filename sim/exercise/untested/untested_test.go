@@ -47,3 +47,31 @@ func TestConclusive(t *testing.T) {
 		}
 	}
 }
+
+func TestUnusualRunsCloseOnlySomeGaps(t *testing.T) {
+	var (
+		noPut = untested.Gap{Subject: "put"}
+		goal  = untested.Gap{Subject: "goal", MinRuns: 12, AnyRun: true}
+	)
+	for _, c := range []struct {
+		name    string
+		usual   int              // runs with both gaps
+		unusual [][]untested.Gap // the gaps of each such run
+		want    []untested.Gap
+	}{
+		{"one reaches the goal", 20, [][]untested.Gap{nil, {goal}}, []untested.Gap{noPut}},
+		{"they count for the goal", 10, [][]untested.Gap{{goal}, {goal}}, []untested.Gap{noPut, goal}},
+		{"and for nothing else", 9, [][]untested.Gap{{noPut}}, nil},
+	} {
+		var shared untested.Shared
+		for _, gaps := range c.unusual {
+			shared.AddUnusual(gaps)
+		}
+		for range c.usual {
+			shared.Add([]untested.Gap{noPut, goal})
+		}
+		if diff := cmp.Diff(c.want, shared.Conclusive()); diff != "" {
+			t.Errorf("%s: Conclusive() (-want +got):\n%s", c.name, diff)
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package harness
+
+import (
+	"maps"
+	"testing"
+	"time"
+
+	"tribune/linearizability"
+	"tribune/sim/nemesis"
+)
+
+// keyValueSystem returns a system with a key/value workload, its defaults, and one change.
+func keyValueSystem(t *testing.T, change func(*System)) (given Systems, s System) {
+	t.Helper()
+	given = systemWith(func(s *System) {
+		s.Generate, s.Do, s.Workload = nil, nil, HTTP{Port: 80}
+		change(s)
+	})
+	s, err := given.get("s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return given, s
+}
+
+func TestShareOfCostlyLoads(t *testing.T) {
+	for _, test := range []struct {
+		name   string
+		change func(*System)
+		want   map[Hazard]int
+	}{
+		{"one node", func(*System) {}, map[Hazard]int{LargeValues: 9, ManyWrites: 4, LongRuns: 9, Marathons: 2}},
+		{"a cluster", threeNodes, map[Hazard]int{LargeValues: 9, ManyWrites: 4, LongRuns: 4, Marathons: 2}},
+		{"a Duration", func(s *System) { s.Duration = time.Minute }, map[Hazard]int{LargeValues: 9, ManyWrites: 4}},
+		{"an Every", func(s *System) { s.Every = time.Second }, map[Hazard]int{LargeValues: 9}},
+		{"too few keys", func(s *System) { s.Keys = []string{"x"} }, map[Hazard]int{LargeValues: 9, ManyWrites: 4, LongRuns: 9}},
+		{"Eventual", func(s *System) { s.Consistency = Eventual }, map[Hazard]int{LargeValues: 9, LongRuns: 9, Marathons: 2}},
+		{"a check of its own", func(s *System) { s.Anomalies = LostWrites }, map[Hazard]int{}},
+	} {
+		given, s := keyValueSystem(t, test.change)
+		plan := given.newLoadPlan(t.Context(), "s", s, Bounds{})
+		plan.stretch = func() int { return 40 }
+		got := map[Hazard]int{}
+		for number := range uint64(100) {
+			got[plan.costlyLoad(1+number)]++
+		}
+		delete(got, "")
+		if !maps.Equal(got, test.want) {
+			t.Errorf("%s: the costly loads of 100 cases are %v, want %v", test.name, got, test.want)
+		}
+	}
+}
+
+func TestRunThatHasLostDataIsNotOnlyOverloaded(t *testing.T) {
+	_, s := keyValueSystem(t, func(*System) {})
+	put := linearizability.Op{Client: 1, Kind: linearizability.Put, Key: "x", Value: "v", Call: 1, Return: 2, Outcome: linearizability.OK}
+	get := linearizability.Op{ID: 1, Client: 1, Kind: linearizability.Get, Key: "x", Call: 3, Return: 4, Outcome: linearizability.OK}
+	for _, found := range []bool{true, false} {
+		get.Found, get.Seen = found, map[bool]string{true: "v"}[found]
+		r := Result{Case: Case{Clients: 1}, Healed: time.Second, History: []linearizability.Op{put, get}}
+		r.add(newProblem(KindNothingWorks, "after the faults"))
+		if got := r.isOnlyOverloaded(s); got != found {
+			t.Errorf("isOnlyOverloaded() after a get with Found %t = %t, want %t", found, got, found)
+		}
+	}
+}
+
+func TestEndingAfterKeepsTheTimesOfOldKeys(t *testing.T) {
+	fault := func(at time.Duration) nemesis.Fault {
+		return nemesis.Fault{Kind: "kill", At: nemesis.Duration{Duration: at}}
+	}
+	long := Case{Once: 100, Stretch: 40, Faults: []nemesis.Fault{fault(time.Minute), fault(15 * time.Minute)}}
+	long.Duration.Duration = 20 * time.Minute
+	got, ok := long.endingAfter(100 * time.Second)
+	if !ok || got.Duration.Duration != 108*time.Second || got.Once != 9 || len(got.Faults) != 1 {
+		t.Errorf("endingAfter(100s) = %s, %t; want 9 old keys in 108 s, and one fault", oneLine(got), ok)
+	}
+	if _, ok := long.endingAfter(15 * time.Minute); ok {
+		t.Error("endingAfter(15m) reports a much shorter case, want none")
+	}
+}
+
+func TestReachHasTheHighestFigures(t *testing.T) {
+	receipt := linearizability.Op{Kind: "dequeue", Seen: "m", Found: true}
+	var all reach
+	all.add(Result{Healed: 20 * time.Minute, written: volume{Writes: 12_000, Bytes: 100_000, Largest: 12}})
+	all.add(Result{
+		Healed: time.Minute, written: volume{Writes: 400, Bytes: 10<<20 + 1, Largest: 128 << 10},
+		History: []linearizability.Op{receipt, receipt}, details: make([]opDetail, 2),
+	})
+	const want = "at most 20m0s of faults, 12000 writes, 11 MiB in all, 128 KiB at once, 1 repeated receipt in one case; " +
+		"what the program does only beyond that is untested"
+	if got := all.String(); got != want {
+		t.Errorf("String() = %q, want %q", got, want)
+	}
+}
