@@ -18,6 +18,7 @@ func (r *Result) checkTyped(s System, w typedWorkload) (anomalies []linearizabil
 		Faults:  r.disturbances(s),
 		Pauses:  r.clientPauses(),
 		Clocks:  r.clocks(),
+		Settle:  s.Settle,
 	})
 	if len(r.overdue) == 0 { // otherwise that says why a final read is missing
 		r.weakened = result.Weakened

@@ -64,6 +64,8 @@ type Run struct {
 	Faults []Period
 	Pauses []Pause
 	Clocks Clocks
+	// Settle is the time for which a queue was empty at the end of its final read.
+	Settle time.Duration
 }
 
 // A Period is an interval of a run's time.

@@ -323,6 +323,15 @@ func TestQueue(t *testing.T) {
 	run(t, hiding(15*time.Second), map[string]test{"offered again in time": {retaken, nil}})
 	drift := Clocks{Drifts: []Drift{{Period{0, time.Minute}, 1.1}}}
 	run(t, withClocks(drift, hiding(16*time.Second)), map[string]test{"a clock is fast": {retaken, nil}})
+
+	abandoned := ops(add("a"), failed(take("a")), empty)
+	run(t, hiding(time.Second), map[string]test{"never offered again": {abandoned, want("lost message [0 2 1]")}})
+	setBack := Clocks{Jumps: []Jump{{At: 16 * time.Second, By: -time.Minute}}}
+	run(t, withClocks(setBack, hiding(time.Second)), map[string]test{
+		"a clock was set back":      {abandoned, nil},
+		"and a response was lost":   {ops(add("a"), failed(take("")), empty), nil},
+		"but nothing hid a message": {ops(add("a"), take(""), empty), want("lost message [0 2]")},
+	})
 }
 
 func TestIncompleteFinalReadWeakensTheCheck(t *testing.T) {

@@ -21,7 +21,7 @@ type Drift struct {
 	Rate float64
 }
 
-// maxError returns by how much a system can have overestimated an interval that ends at a time. It may have read the start
+// maxError returns by how much a system can have mismeasured an interval that ends at a time. It may have read the start
 // from one node's clock and the end from another's. So a clock that is behind counts like one that is ahead, and a fault
 // counts after its end, since the offset remains.
 func (c Clocks) maxError(until time.Duration) time.Duration {

@@ -32,7 +32,8 @@ func Queue(run Run, rules QueueRules) Result {
 		byQueue[o.Key] = append(byQueue[o.Key], o)
 	}
 	for _, name := range names {
-		q := queue{name: name, ops: byQueue[name], first: map[string]*Op{}, removed: map[string]*Op{}, findings: &all}
+		q := queue{name: name, ops: byQueue[name], first: map[string]*Op{}, last: map[string]*Op{}, removed: map[string]*Op{},
+			findings: &all}
 		q.checkDequeues(rules.Duplicates)
 		if rules.Visibility > 0 {
 			q.checkVisibility(rules.Visibility, run.Clocks)
@@ -41,7 +42,7 @@ func Queue(run Run, rules QueueRules) Result {
 			q.checkOrder()
 		}
 		if end := slices.IndexFunc(q.ops, func(o *Op) bool { return o.Complete }); end >= 0 {
-			q.checkLosses(q.ops[end])
+			q.checkLosses(q.ops[end], stillHidden(run, rules, q.ops[end]))
 		} else {
 			r.Weakened = incompleteRead
 		}
@@ -55,6 +56,7 @@ type queue struct {
 	name     string
 	ops      []*Op
 	first    map[string]*Op // by message: the first call of a dequeue that received it
+	last     map[string]*Op // by message: the last dequeue that received it
 	removed  map[string]*Op // by message: a dequeue that may have removed it; one that did, if there is one
 	blind    []*Op          // dequeues that may have removed a message without receiving it
 	failed   []*Op          // dequeues that may have hidden a message for a while without receiving it
@@ -80,6 +82,7 @@ func (q *queue) checkDequeues(duplicates bool) {
 		if first := q.first[o.Seen]; first == nil || o.Call < first.Call {
 			q.first[o.Seen] = o
 		}
+		q.last[o.Seen] = o
 		earlier := q.removed[o.Seen]
 		switch {
 		case o.Outcome == linearizability.Failed:
@@ -157,22 +160,41 @@ func (q *queue) checkOrder() {
 	}
 }
 
-// checkLosses reports the acknowledged messages that no dequeue removed, unless the dequeues without a response can
-// account for all of them.
-func (q *queue) checkLosses(end *Op) {
+// stillHidden returns a function that reports whether the message of a dequeue may have been hidden until the end of the
+// final read. A queue must offer it again within Settle, but the faults of clocks can extend a visibility timeout.
+func stillHidden(run Run, rules QueueRules, end *Op) func(dequeue *Op) bool {
+	emptySince := end.Call - run.Settle
+	extension := run.Clocks.maxError(end.Return)
+	return func(dequeue *Op) bool {
+		return rules.Visibility > 0 && emptySince-extension < dequeue.Return && dequeue.Return < emptySince
+	}
+}
+
+// checkLosses reports the acknowledged messages that no dequeue removed and that cannot be hidden, unless the dequeues
+// without a response can account for all of them.
+func (q *queue) checkLosses(end *Op, hides func(dequeue *Op) bool) {
 	var missing []*Op
 	for _, o := range q.ops {
-		if o.Kind == Enqueue && o.succeeded() && o.Return < end.Call && q.removed[o.Value] == nil {
+		if o.Kind != Enqueue || !o.succeeded() || o.Return >= end.Call || q.removed[o.Value] != nil {
+			continue
+		}
+		if receipt := q.last[o.Value]; receipt == nil || !hides(receipt) {
 			missing = append(missing, o)
 		}
 	}
-	if len(missing) <= len(q.blind) {
+	excused := len(q.blind)
+	for _, o := range q.failed {
+		if o.Outcome == linearizability.Failed && hides(o) { // the others are blind
+			excused++
+		}
+	}
+	if len(missing) <= excused {
 		return
 	}
 	empty := fmt.Sprintf("%v found the queue empty for Settle (messages missing: %d, dequeues without a response: %d)",
-		end, len(missing), len(q.blind))
+		end, len(missing), excused)
 	for _, o := range missing {
-		receipt := q.first[o.Value]
+		receipt := q.last[o.Value]
 		if receipt == nil {
 			q.findings.add(LostMessage, q.name, []*Op{o, end}, "%v was acknowledged and never dequeued, but %s", o, empty)
 			continue
