@@ -6,7 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"tribune/harness/internal/checker"
 	"tribune/impl/text"
+	"tribune/linearizability"
+	"tribune/sim/exercise"
 	"tribune/sim/runs"
 )
 
@@ -15,21 +18,34 @@ import (
 // always a finding: no run can tell a limit by design from a bug, so the finding names the line that leaves the load out.
 
 // isOverload reports whether a problem may only mean that a program refuses a load, or is too slow for it.
-func isOverload(p Problem) bool {
+func (r Result) isOverload(p Problem) bool {
 	switch p.Kind {
-	case KindNoRecovery, KindNothingWorks, KindVacantRole, KindWeakened, KindUndecided:
-	case KindLagsAfterFaults, KindLagsInTheEnd, KindNoResponseInTheEnd:
-	case KindKeepsFailing, KindFinalReadFails, KindStalledStream:
-	default:
-		return false
+	case KindNoRecovery, KindNothingWorks: // a process that cannot start again has lost its data
+		return !slices.ContainsFunc(r.health, health.crashLoops)
+	case KindKeepsFailing: // and so has one that serves, but no longer gives the data out
+		return !slices.ContainsFunc(r.overdue, r.isAboutReading)
+	case KindVacantRole, KindWeakened, KindUndecided, KindLagsAfterFaults, KindLagsInTheEnd, KindNoResponseInTheEnd:
+		return true
 	}
-	return true
+	return false
 }
 
-// isOnlyOverloaded reports whether a run has no other problem than those of isOverload, and no wrong data in its history.
+// isAboutReading reports whether an anomaly of the final phase concerns an operation that returns data.
+func (r Result) isAboutReading(a linearizability.Anomaly) bool {
+	kind := r.History[a.Ops[0]].Kind
+	return kind == linearizability.Get || kind == checker.Dequeue
+}
+
+// isOnlyOverloaded reports whether a run shows nothing else than the problems of isOverload. It also makes the checks that those
+// problems have cut short.
 func (r Result) isOnlyOverloaded(s System) bool {
 	r.Problems = slices.Clone(r.Problems)
-	if r.stalled() { // then the history is unchecked so far
+	for _, g := range r.observedGaps {
+		if g.Severity == exercise.Failure {
+			r.add(s.judge(textProblem(g.Text)))
+		}
+	}
+	if r.stalled() {
 		if w, isTyped := s.Workload.(typedWorkload); isTyped {
 			anomalies, _ := r.checkTyped(s, w)
 			r.addAnomalies(s, anomalies)
@@ -37,7 +53,7 @@ func (r Result) isOnlyOverloaded(s System) bool {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(r.Problems, func(p Problem) bool { return !p.isAccepted() && !isOverload(p) })
+	return !slices.ContainsFunc(r.Problems, func(p Problem) bool { return !p.isAccepted() && !r.isOverload(p) })
 }
 
 // A loadTrial adds one load to a case without faults.
@@ -67,7 +83,7 @@ func (s subject) blamesLoad(ctx context.Context, c Case, r Result, err error) bo
 	if !c.hasLoad() || !isSuspect || ctx.Err() != nil {
 		return false
 	}
-	control := Case{System: c.System, Seed: c.Seed, Clients: c.Clients, generated: true}
+	control := Case{System: c.System, Seed: c.Seed, Clients: c.Clients, Surroundings: c.Surroundings, generated: true}
 	if !c.isStretched() {
 		control.Duration = c.Duration
 	}
@@ -99,26 +115,47 @@ func (s subject) leaveOut(load Hazard, control Case, problem string) {
 	s.loads.drop(load)
 	warningText := fmt.Sprintf("the search has left out %s, with which the program fails even without faults: %s. "+
 		"That is a bug, unless the program has such a limit; then add to the Search: %s; %v",
-		load, shorten(problem), excludeLine(load), saveCase(s.dir, control, "load", "This case fails without faults."))
+		load, shorten(problem), s.bounds.excludeLine(load), saveCase(s.dir, control, "load", "This case fails without faults."))
 	s.progress.noteLeftOut(load, warning{text: warningText, seed: control.Seed})
 }
 
-// excludeLine returns the field of a Search that leaves out loads.
-func excludeLine(loads ...Hazard) string {
-	constants := map[Hazard]string{OldData: "OldData", LargeValues: "LargeValues", ManyWrites: "ManyWrites", LongRuns: "LongRuns"}
-	var names []string
-	for _, load := range loads {
-		names = append(names, "harness."+constants[load])
+// excludeLine returns the field of a Search that leaves out loads, besides the hazards that b excludes.
+func (b Bounds) excludeLine(loads ...Hazard) string {
+	var constants []string
+	for _, h := range Hazards() {
+		if !b.includes(h) || slices.Contains(loads, h) {
+			constants = append(constants, "harness."+h.constant())
+		}
 	}
-	return fmt.Sprintf("Bounds: harness.Bounds{Exclude: []harness.Hazard{%s}}", strings.Join(names, ", "))
+	return fmt.Sprintf("Bounds: harness.Bounds{Exclude: []harness.Hazard{%s}}", strings.Join(constants, ", "))
+}
+
+// constant returns the name of a hazard in Go.
+func (h Hazard) constant() (name string) {
+	for word := range strings.FieldsSeq(string(h)) {
+		name += strings.ToUpper(word[:1]) + word[1:]
+	}
+	return name
+}
+
+// sameLimit returns, for a load, the other one that the same limit of a program would fail next. Both kinds of writing fill a capacity,
+// and long runs outlast the lifetime of any key.
+func sameLimit(load Hazard) Hazard {
+	switch load {
+	case LargeValues:
+		return ManyWrites
+	case ManyWrites:
+		return LargeValues
+	}
+	return LongRuns
 }
 
 // loadHint returns the note that follows a finding with a load, or "".
-func (s System) loadHint(c Case) string {
+func (s System) loadHint(c Case, b Bounds) string {
 	var loads []Hazard
 	var descriptions []string
 	for _, trial := range s.loadTrials(c) {
-		loads = append(loads, trial.load)
+		loads = append(loads, trial.load, sameLimit(trial.load))
 		descriptions = append(descriptions, s.describeLoad(c, trial.load))
 	}
 	if len(loads) == 0 {
@@ -126,7 +163,7 @@ func (s System) loadHint(c Case) string {
 	}
 	return fmt.Sprintf("note: this case has %s.\n"+
 		"  If the program has a lower limit by design, such as a lifetime, a capacity or a longest outage,\n"+
-		"  add to the Search: %s\n", strings.Join(descriptions, ", "), excludeLine(loads...))
+		"  add to the Search: %s\n", strings.Join(descriptions, ", "), b.excludeLine(loads...))
 }
 
 func (s System) describeLoad(c Case, load Hazard) string {

@@ -14,7 +14,9 @@ import (
 // would keep it from getting far, and restart its timers.
 func (g faultGenerator) forLoad(number uint64) []nemesis.Fault {
 	r, mix := sim.Stream(number, "faults of a load"), g.system.Faults
-	mix.Percent /= 10
+	if g.system.variesPercent {
+		mix.Percent /= 10
+	}
 	faults := slices.DeleteFunc(nemesis.Random(r, g.end, mix), isClockJump)
 	add := func(n int, generate func(*rand.Rand) (nemesis.Fault, bool)) {
 		for range n {
@@ -34,7 +36,17 @@ func (g faultGenerator) forLoad(number uint64) []nemesis.Fault {
 		add(3, g.firstFileCrash)
 		faults = append(faults, g.crashSeries(r)...)
 	}
-	return g.effective(withTriggersFrom(faults, g.earliest())) // the first compaction may be the only one
+	faults = withTriggersFrom(faults, g.earliest()) // the first compaction may be the only one
+
+	// Of the other hazards, the case has only what the bounds demand.
+	if g.system.Faults.Triggered < 100 {
+		add(g.bounds.ClientFaults[0], g.clientFault)
+		add(g.bounds.SidecarFaults[0], g.sidecarFault)
+	}
+	if least := g.bounds.Actions[0]; least > 0 {
+		faults = append(faults, g.actions(r, [2]int{least, least})...)
+	}
+	return g.effective(faults)
 }
 
 // earliest returns the time before which no generated fault begins. That spares the first start: bbolt and goleveldb do not

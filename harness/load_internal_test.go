@@ -2,6 +2,7 @@ package harness
 
 import (
 	"maps"
+	"strings"
 	"testing"
 	"time"
 
@@ -92,5 +93,38 @@ func TestReachHasTheHighestFigures(t *testing.T) {
 		"what the program does only beyond that is untested"
 	if got := all.String(); got != want {
 		t.Errorf("String() = %q, want %q", got, want)
+	}
+}
+
+func TestPlansSpareTheNodesThatOnlyARoleCanHit(t *testing.T) {
+	for want, targets := range map[string][]string{"": {"backup"}, "b": {"backup", "b"}, "a b c": {"backup", "random"}} {
+		_, s := keyValueSystem(t, func(s *System) {
+			threeNodes(s)
+			s.Roles, s.Faults.Targets = map[string]func() string{"backup": func() string { return "" }}, targets
+		})
+		if got := strings.Join(s.hittableNodes(), " "); got != want {
+			t.Errorf("hittableNodes() with the targets %q = %q, want %q", targets, got, want)
+		}
+	}
+}
+
+func TestLoadHintKeepsWhatIsExcluded(t *testing.T) {
+	_, s := keyValueSystem(t, func(*System) {})
+	got := s.loadHint(Case{Size: 1 << 10}, Bounds{Exclude: []Hazard{ClientFaults}})
+	const want = "Exclude: []harness.Hazard{harness.ClientFaults, harness.ManyWrites, harness.LargeValues}"
+	if !strings.Contains(got, want) {
+		t.Errorf("loadHint() = %q, want it to contain %q", got, want)
+	}
+}
+
+func TestDataThatCannotBeReadIsNoOverload(t *testing.T) {
+	for kind, want := range map[linearizability.Kind]bool{"enqueue": true, "put": true, "dequeue": false, "get": false} {
+		r := Result{History: []linearizability.Op{{Kind: kind}}, overdue: []linearizability.Anomaly{{Ops: []int{0}}}}
+		if got := r.isOverload(Problem{Kind: KindKeepsFailing}); got != want {
+			t.Errorf("isOverload() of a %s that keeps failing = %t, want %t", kind, got, want)
+		}
+	}
+	if r := (Result{health: []health{{Failures: 3}}}); r.isOverload(Problem{Kind: KindNothingWorks}) {
+		t.Error("isOverload() of a node that keeps exiting = true, want false")
 	}
 }

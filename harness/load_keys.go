@@ -95,15 +95,20 @@ func (k keyCarrier) keys() keyCarrier { return k }
 
 // readOldKeys has the first client read each old key, after the clients are done. For Eventual nodes, System.Agree does that.
 func (r *run) readOldKeys() {
-	owner, hasKeys := r.load.carrier.(interface{ keys() keyCarrier })
+	workload, hasKeys := r.load.carrier.(interface{ keys() keyCarrier })
 	if !hasKeys || len(r.load.oldPuts) == 0 || r.result.Broken != "" || r.system.Consistency == Eventual {
 		return
 	}
-	k := owner.keys()
+	k := workload.keys()
 	client := r.startClient(1, func(ctx context.Context, c *Client) {
+		isSilent := map[string]bool{} // by the node that alone has a key, or "" if all have it
 		for _, put := range r.load.oldPuts {
-			if !k.readBack(ctx, c, put) {
-				return
+			owner := ""
+			if r.system.Consistency == Independent {
+				owner = put.ServedBy
+			}
+			if !isSilent[owner] {
+				isSilent[owner] = !k.readBack(ctx, c, put)
 			}
 		}
 	})
@@ -119,16 +124,18 @@ func (k keyCarrier) maxAttempts() int { return 2 * finalOperations * len(k.load.
 func (k keyCarrier) readBack(ctx context.Context, c *Client, put linearizability.Op) bool {
 	r := k.load.run
 	s := &r.system
+	pause := s.Every / 10
 	read := func(node, key string) linearizability.Op {
-		time.Sleep(s.Every / 10)
+		time.Sleep(pause)
 		c.At = node
 		c.Operations++
 		return r.perform(ctx, c, k.operation(c, linearizability.Get, key))
 	}
 	var o linearizability.Op
-	conclusive := 0 // failures at a node that serves
+	conclusive := 0                              // failures at a node that serves
+	first := max(slices.Index(c.Nodes, c.At), 0) // Do may have followed a redirect to another node
 	for attempt := range k.maxAttempts() {
-		node := c.Nodes[(slices.Index(c.Nodes, c.At)+min(attempt, 1))%len(c.Nodes)] // after an error, the next one
+		node := c.Nodes[(first+attempt)%len(c.Nodes)]
 		if s.Consistency == Independent {
 			node = put.ServedBy
 		}
@@ -136,11 +143,11 @@ func (k keyCarrier) readBack(ctx context.Context, c *Client, put linearizability
 		if succeeded(failed) {
 			return true
 		}
+		pause = s.Every // the program may limit the rate of requests
 		if succeeded(read(node, s.keyAt(s.Keys[0], node))) {
 			o = failed
 			conclusive++
 		}
-		c.At = node
 	}
 	if conclusive >= finalOperations {
 		r.addGap(exercise.Failure, KindUnreadable+": %s was acknowledged at %.3f s, but after the faults each get of that key fails, "+

@@ -20,8 +20,10 @@ type loadPlan struct {
 	// stretch returns the factor by which a run may be longer than usual.
 	stretch func() int
 
+	allowed []Hazard // at first
+
 	mu      sync.Mutex
-	allowed []Hazard // changes only while cases run, and so never while they are generated
+	dropped []Hazard // changes only while cases run, and so never while they are generated
 }
 
 const (
@@ -56,14 +58,14 @@ func (all Systems) newLoadPlan(ctx context.Context, name string, s System, b Bou
 func (p *loadPlan) allows(h Hazard) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.Contains(p.allowed, h)
+	return slices.Contains(p.allowed, h) && !slices.Contains(p.dropped, h)
 }
 
 // drop ends the use of a load.
 func (p *loadPlan) drop(h Hazard) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.allowed = slices.DeleteFunc(p.allowed, func(other Hazard) bool { return other == h })
+	p.dropped = append(p.dropped, h)
 }
 
 // affordableStretch learns the cost of idle time from two runs without faults, of which one has fewer operations. It counts events
@@ -74,10 +76,13 @@ func (all Systems) affordableStretch(ctx context.Context, name string, s System)
 		pulses     = 8 // most of the world's own events in a second, which cost little
 	)
 	c := Case{System: name, Seed: 1}
-	busy, _, errBusy := all.run(ctx, c, runs.Options{})
+	busy, _, err := all.run(ctx, c, runs.Options{})
+	if err != nil { // the cases will report that
+		return 1
+	}
 	c.Every.Duration = 10 * s.Every
-	calm, _, errCalm := all.run(ctx, c, runs.Options{})
-	if errBusy != nil || errCalm != nil { // the cases will report that
+	calm, _, err := all.run(ctx, c, runs.Options{})
+	if err != nil {
 		return 1
 	}
 	// For both runs, work = perOperation*operations + perSecond*seconds.
@@ -124,12 +129,14 @@ func (p *loadPlan) costlyLoad(number uint64) Hazard {
 // isFirstOfItsLoad reports whether no case from first on has had the costly load of the case with the given number. Marathons do
 // not count: they cost the most, and only combine other loads.
 func (p *loadPlan) isFirstOfItsLoad(first, number uint64) bool {
-	h := p.costlyLoad(number)
+	// Cases that run meanwhile may drop a load, on which the answer must not depend.
+	initial := &loadPlan{system: p.system, bounds: p.bounds, stretch: p.stretch, allowed: p.allowed}
+	h := initial.costlyLoad(number)
 	if h == "" || h == Marathons {
 		return false
 	}
 	for earlier := number - 1; earlier >= first && earlier > plainCases; earlier-- {
-		if p.costlyLoad(earlier) == h {
+		if initial.costlyLoad(earlier) == h {
 			return false
 		}
 	}
@@ -145,7 +152,8 @@ func (p *loadPlan) addLoad(c *Case, number uint64) {
 	}
 	p.speedUp(c, h)
 	r := sim.Stream(number, "load")
-	c.Faults = p.faults(*c).forLoad(number)
+	g := p.faults(*c)
+	c.Faults = g.forLoad(number)
 	switch h {
 	case ManyWrites:
 		c.Writes = inTurns(number/turns, 3000, 1500)
@@ -153,8 +161,11 @@ func (p *loadPlan) addLoad(c *Case, number uint64) {
 	case LargeValues:
 		// Some programs write all their data for each change, so the old data must stay small.
 		const maxOldBytes = 512 << 10
-		size := inTurns(number/(turns/2), 32<<10, 8<<10, 128<<10, 8<<10, 1<<10)
-		c.Size = min(size, p.system.loads.maxValueSize)
+		turn := inTurns(number/(turns/2), largeValueTurns()...)
+		c.Size = min(turn.size, p.system.loads.maxValueSize)
+		if turn.isCalm && g.allowsPlans() {
+			c.Faults = nil
+		}
 		c.Once = min(p.oldData(r, *c), maxOldBytes/c.Size)
 	case LongRuns:
 		*c = c.stretchedBy(p.stretch())
@@ -165,13 +176,29 @@ func (p *loadPlan) addLoad(c *Case, number uint64) {
 	case Marathons:
 		p.makeMarathon(r, c, number)
 	}
-	g := p.faults(*c)
+	g = p.faults(*c) // the fault phase may have grown
 	if h != Marathons {
 		c.Faults = append(c.Faults, g.lastRestart(r)...)
 	}
 	if p.bounds.Faults[1] > 0 {
 		spare := slices.DeleteFunc(g.fresh(number), isClockJump)
 		c.Faults = nemesis.Within(r, c.Faults, spare, p.bounds.Faults[0], p.bounds.Faults[1])
+	}
+}
+
+// A largeValueTurn describes a case with LargeValues.
+type largeValueTurn struct {
+	size int
+	// isCalm leaves the case only its last restart. Crashes prefer rare code, which they would otherwise always interrupt.
+	isCalm bool
+}
+
+// largeValueTurns returns the turns of 100 cases. Only the largest size gets all workloads to maxPadding, and costs the most.
+func largeValueTurns() []largeValueTurn {
+	const small, medium, large, largest = 1 << 10, 8 << 10, 32 << 10, 128 << 10
+	return []largeValueTurn{
+		{size: small}, {size: medium}, {size: largest, isCalm: true}, {size: medium}, {size: largest},
+		{size: small}, {size: large}, {size: medium}, {size: medium}, {size: large},
 	}
 }
 
@@ -255,6 +282,7 @@ func (c Case) scaled(factor float64) Case {
 			scale(&f.At)
 			scale(&f.Every)
 			scale(&f.Jitter)
+			scale(&f.Stagger)
 		}
 		if f.For.Duration > end/2 {
 			scale(&f.For)

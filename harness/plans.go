@@ -23,10 +23,15 @@ func (g faultGenerator) allowsLongOutages() bool {
 	return len(g.system.Nodes) > 1 && g.bounds.includes(LongOutages) && g.bounds.Outage[1] == 0
 }
 
-// hittableNodes returns the nodes that Faults.Targets can hit.
+// hittableNodes returns the nodes that a plan may name. A role among Faults.Targets does not count: the test may spare the
+// node that has another role.
 func (s System) hittableNodes() (nodes []string) {
+	isRole := func(scope string) bool {
+		return scope != anyOwnNode && scope != anyServer && !slices.Contains(s.processes(), scope)
+	}
+	scopes := slices.DeleteFunc(s.targetScopes(), isRole)
 	for _, node := range s.Nodes {
-		if slices.ContainsFunc(s.targetScopes(), func(scope string) bool { return s.canHit(scope, node) }) {
+		if slices.ContainsFunc(scopes, func(scope string) bool { return s.canHit(scope, node) }) {
 			nodes = append(nodes, node)
 		}
 	}

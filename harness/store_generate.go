@@ -83,7 +83,8 @@ type storeGenerator struct {
 // newStoreGenerator chooses the features that a run uses, and how often.
 func newStoreGenerator(r *run, rng *rand.Rand, store storeClient, f storeFeatures) *storeGenerator {
 	keys := r.system.Keys
-	g := &storeGenerator{storeFeatures: f, run: r, store: store, keys: keys, busy: r.load.busy(keys), modified: map[string]int64{}}
+	g := &storeGenerator{storeFeatures: f, run: r, store: store, keys: keys, busy: r.load.busy(keys)}
+	r.world.OutOfBand(func() { g.modified = map[string]int64{} }) // its seed would change the runs of saved cases
 	add := func(supported bool, kind linearizability.Kind, weights ...int) bool {
 		if weight := pick(rng, weights...); supported {
 			g.kinds = append(g.kinds, slices.Repeat([]linearizability.Kind{kind}, weight)...)

@@ -31,10 +31,22 @@ type subject struct {
 
 var _ explore.Repeater = subject{}
 
-func (all Systems) newSubject(ctx context.Context, name string, s System, o Search) subject {
+func (all Systems) newSubject(name string, s System, o Search) subject {
 	return subject{
 		all: all, system: s, name: name, bounds: o.Bounds,
-		progress: newProgress(name, s, o), loads: all.newLoadPlan(ctx, name, s, o.Bounds),
+		progress: newProgress(name, s, o), loads: all.newLoadPlan(context.Background(), name, s, o.Bounds),
+	}
+}
+
+// begin returns the context for all runs of a search, including those by which it plans its loads. The context ends before the
+// test's deadline, and slow watches its runs. The caller must call end.
+func (s *subject) begin(ctx context.Context, o Search) (_ context.Context, slow *slowCases, end func()) {
+	ctx, cancel := withTestDeadline(ctx)
+	ctx, slow = watchSlowCases(ctx, s.name, o)
+	s.loads = s.all.newLoadPlan(ctx, s.name, s.system, s.bounds)
+	return ctx, slow, func() {
+		slow.Stop()
+		cancel()
 	}
 }
 

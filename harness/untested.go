@@ -15,8 +15,8 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// ErrUntested means that a search of ten or more cases has found nothing, but that none of its runs has checked something that
-// the System describes. The error says what, and has the line that accepts it.
+// ErrUntested means that a search has found nothing in ten or more cases without a costly load, but that none of its runs has
+// checked something that the System describes. The error says what, and has the line that accepts it.
 var ErrUntested = errors.New("the search has tested too little")
 
 // minCasesForGoals is the number of cases from which a search must reach each goal. Goals are often rare.

@@ -53,5 +53,15 @@ func nameOf(value string) string {
 
 var longPadding = regexp.MustCompile(`\.{100,}`)
 
-// withoutPadding shortens the values in the text of an error, which may quote a whole request.
-func withoutPadding(text string) string { return longPadding.ReplaceAllString(text, "...") }
+// withoutPadding shortens the values in the text of an error, which may quote a whole request. err may be nil.
+func withoutPadding(err error) error {
+	if err == nil {
+		return nil
+	}
+	return shortenedError{err}
+}
+
+type shortenedError struct{ err error }
+
+func (e shortenedError) Error() string { return longPadding.ReplaceAllString(e.err.Error(), "...") }
+func (e shortenedError) Unwrap() error { return e.err }
