@@ -3,8 +3,10 @@ package gossip
 import (
 	"context"
 	"errors"
-	"slices"
+	"math"
+	"time"
 
+	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 )
 
@@ -15,6 +17,13 @@ import (
 // So the agent sends its alive message directly to the servers, one of which keeps the catalog, and to a few other
 // members, which gossip it at once. That costs each of them one small packet. A second join would deliver the message too,
 // but only to one member, and at the price of two member lists for each agent that restarts.
+//
+// The message counts only if its incarnation number exceeds that of the agent's last run, but memberlist starts at 1. The
+// first join corrects that only if the other member remembers the failure: not if it has restarted too, or has dropped
+// the entry. So an agent that was in a large pool takes its first number from the clock.
+
+// ownPortTimeout limits a request to this agent's own gossip port, which a firewall may drop.
+const ownPortTimeout = 500 * time.Millisecond
 
 // aliveType is memberlist's type of an aliveMessage.
 const aliveType = 4
@@ -54,22 +63,12 @@ func (p *Pool) sendAlive(ctx context.Context) {
 	}
 }
 
-// ownAliveMessage returns this agent's current alive message, encoded. memberlist shows the incarnation number only in the
-// member lists that it sends, so the agent asks its own gossip port for one.
+// ownAliveMessage returns this agent's current alive message, encoded.
 func (p *Pool) ownAliveMessage(ctx context.Context) ([]byte, error) {
-	response, err := p.requestList(ctx, p.bind, nil)
+	own, err := p.ownEntry(ctx)
 	if err != nil {
 		return nil, err
 	}
-	entries, err := decodeEntries(response)
-	if err != nil {
-		return nil, err
-	}
-	i := slices.IndexFunc(entries, func(e listEntry) bool { return e.Name == p.admission.self })
-	if i < 0 {
-		return nil, errors.New("the agent is missing from its own list of members")
-	}
-	own := entries[i]
 	body, err := p.codec.Encode(aliveMessage{
 		Incarnation: own.Incarnation, Node: own.Name, Addr: own.Addr, Port: own.Port, Meta: own.Meta, Vsn: own.Vsn,
 	})
@@ -77,4 +76,44 @@ func (p *Pool) ownAliveMessage(ctx context.Context) ([]byte, error) {
 		return nil, err
 	}
 	return append([]byte{aliveType}, body...), nil
+}
+
+// skipPastIncarnations raises this agent's incarnation number above the clock's count of seconds, and so above the
+// numbers of its earlier runs. If that fails, or the clock was set back, joins and recalls raise the number later.
+func (p *Pool) skipPastIncarnations(ctx context.Context) {
+	own, err := p.ownEntry(ctx)
+	if err == nil {
+		// memberlist skips numbers only to refute a suspicion.
+		own.State = memberlist.StateSuspect
+		own.Incarnation = uint32(time.Now().Unix() & math.MaxInt32) // whatever the clock says, far from an overflow
+		_, err = p.requestOwnList(ctx, []listEntry{own})
+	}
+	if err != nil {
+		p.log.Debug("could not raise the incarnation number", "error", err)
+	}
+}
+
+// ownEntry returns this agent's entry in its member list. memberlist shows the incarnation number nowhere else.
+func (p *Pool) ownEntry(ctx context.Context) (listEntry, error) {
+	response, err := p.requestOwnList(ctx, nil)
+	if err != nil {
+		return listEntry{}, err
+	}
+	entries, err := decodeEntries(response)
+	if err != nil {
+		return listEntry{}, err
+	}
+	for _, e := range entries {
+		if e.Name == p.admission.self && e.State == memberlist.StateAlive {
+			return e, nil
+		}
+	}
+	return listEntry{}, errors.New("the agent has left")
+}
+
+// requestOwnList is requestList for this agent's own gossip port. memberlist has merged the list when it returns.
+func (p *Pool) requestOwnList(ctx context.Context, list []listEntry) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, ownPortTimeout)
+	defer cancel()
+	return p.requestList(ctx, p.bind, list)
 }

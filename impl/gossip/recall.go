@@ -209,11 +209,11 @@ func (p *Pool) serveRecalls(ctx context.Context) {
 			wakeup.Send(p.reunited)
 			responses.TryGo(func() error {
 				p.raiseIncarnation()
+				// memberlist adds the newest broadcasts to a ping. Its gossip would not reach a caller that is listed as failed.
+				p.ping(caller)
 				if direct.Allow() {
 					p.sendAlive(ctx) // after a restart, the ping has no room for the announcement
 				}
-				// memberlist adds the newest broadcasts to a ping. Its gossip would not reach a caller that is listed as failed.
-				p.ping(caller)
 				return nil
 			})
 		}
