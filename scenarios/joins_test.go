@@ -80,22 +80,26 @@ recovery: {brief: true}
 	}
 	for _, size := range []struct{ agents, faultAt int }{{100, 90}, {300, 130}} {
 		t.Run(fmt.Sprint(size.agents), func(t *testing.T) {
-			means := func(realJoins bool) map[measure.Name]float64 {
+			addRun := func(mean map[measure.Name]float64, realJoins bool, seed uint64) {
 				text := fmt.Sprintf(scenario, size.agents, realJoins, size.faultAt+30, size.faultAt)
-				mean := map[measure.Name]float64{}
-				for seed := uint64(1); seed <= seeds; seed++ {
-					amounts := measuresOf(t, text, seed)
-					for _, c := range tolerances {
-						amount, ok := amounts[c.name]
-						if !ok {
-							t.Errorf("real_joins: %t, seed %d: the run lacks %s", realJoins, seed, c.name)
-						}
-						mean[c.name] += amount / seeds
+				amounts := measuresOf(t, text, seed)
+				line := fmt.Sprintf("real_joins: %t, seed %d", realJoins, seed)
+				for _, c := range tolerances {
+					amount, ok := amounts[c.name]
+					if !ok {
+						t.Errorf("real_joins: %t, seed %d: the run lacks %s", realJoins, seed, c.name)
 					}
+					mean[c.name] += amount / seeds
+					line += fmt.Sprintf(", %s %.3f", c.name, amount)
 				}
-				return mean
+				t.Log(line) // a run takes minutes
 			}
-			bypassed, waited := means(false), means(true)
+			bypassed := map[measure.Name]float64{}
+			waited := map[measure.Name]float64{}
+			for seed := uint64(1); seed <= seeds; seed++ {
+				addRun(bypassed, false, seed)
+				addRun(waited, true, seed)
+			}
 			for _, c := range tolerances {
 				got, want := bypassed[c.name], waited[c.name]
 				t.Logf("%-18s %10.3f bypassed %10.3f real", c.name, got, want)
