@@ -9,6 +9,9 @@ import (
 	"tribune/sim/trace"
 )
 
+// BranchText is the text of the event that marks a [Branch]. Its kind is trace.Fault.
+const BranchText = "branch: random streams reseeded"
+
 // Branch is a moment at which a run's random streams are reseeded. Before it, the run is the same as without the
 // branch, event by event.
 type Branch struct {
@@ -28,7 +31,7 @@ func (w *World) scheduleBranches(from time.Duration) {
 
 // reseed reseeds all random streams. Streams that are created later derive from the new seed too.
 func (w *World) reseed(seed uint64) {
-	w.Recordf(trace.Fault, "", "", "branch: random streams reseeded")
+	w.Recordf(trace.Fault, "", "", BranchText)
 	w.seed.Store(seed)
 	detrt.Reseed(seed)
 	w.net.Reseed(seed)

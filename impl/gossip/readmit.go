@@ -3,7 +3,6 @@ package gossip
 import (
 	"context"
 	"errors"
-	"math"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -20,7 +19,12 @@ import (
 //
 // The message counts only if its incarnation number exceeds that of the agent's last run, but memberlist starts at 1. The
 // first join corrects that only if the other member remembers the failure: not if it has restarted too, or has dropped
-// the entry. So an agent that was in a large pool takes its first number from the clock.
+// the entry. The leader then recalls the agent, which would raise the number by only one a second. So at its first recall
+// the agent exchanges member lists with the caller, and learns the number.
+
+// restartWindow is the time after an agent's start in which a recall may mean that its incarnation number is too low. Later
+// recalls follow partitions, after which hundreds of exchanges would burden the caller for nothing.
+const restartWindow = time.Minute
 
 // ownPortTimeout limits a request to this agent's own gossip port, which a firewall may drop.
 const ownPortTimeout = 500 * time.Millisecond
@@ -78,24 +82,18 @@ func (p *Pool) ownAliveMessage(ctx context.Context) ([]byte, error) {
 	return append([]byte{aliveType}, body...), nil
 }
 
-// skipPastIncarnations raises this agent's incarnation number above the clock's count of seconds, and so above the
-// numbers of its earlier runs. If that fails, or the clock was set back, joins and recalls raise the number later.
-func (p *Pool) skipPastIncarnations(ctx context.Context) {
-	own, err := p.ownEntry(ctx)
-	if err == nil {
-		// memberlist skips numbers only to refute a suspicion.
-		own.State = memberlist.StateSuspect
-		own.Incarnation = uint32(time.Now().Unix() & math.MaxInt32) // whatever the clock says, far from an overflow
-		_, err = p.requestOwnList(ctx, []listEntry{own})
-	}
-	if err != nil {
-		p.log.Debug("could not raise the incarnation number", "error", err)
+// learnIncarnation exchanges member lists with an agent that lists this one as failed, so that memberlist refutes that.
+func (p *Pool) learnIncarnation(caller serf.Member) {
+	if _, err := p.serf.Memberlist().Join([]string{namedAddress(caller)}); err != nil {
+		p.log.Debug("could not exchange member lists after a recall", "member", caller.Name, "error", err)
 	}
 }
 
 // ownEntry returns this agent's entry in its member list. memberlist shows the incarnation number nowhere else.
 func (p *Pool) ownEntry(ctx context.Context) (listEntry, error) {
-	response, err := p.requestOwnList(ctx, nil)
+	ctx, cancel := context.WithTimeout(ctx, ownPortTimeout)
+	defer cancel()
+	response, err := p.requestList(ctx, p.bind, nil)
 	if err != nil {
 		return listEntry{}, err
 	}
@@ -109,11 +107,4 @@ func (p *Pool) ownEntry(ctx context.Context) (listEntry, error) {
 		}
 	}
 	return listEntry{}, errors.New("the agent has left")
-}
-
-// requestOwnList is requestList for this agent's own gossip port. memberlist has merged the list when it returns.
-func (p *Pool) requestOwnList(ctx context.Context, list []listEntry) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, ownPortTimeout)
-	defer cancel()
-	return p.requestList(ctx, p.bind, list)
 }

@@ -66,22 +66,29 @@ func (w *world) fail(agents ...int) {
 
 func TestServersReadmitAtOnceInLargePool(t *testing.T) {
 	inWorld(t, func(w *world) {
+		const limit = 100 * time.Millisecond // less than a round of gossip
 		wantReadmitted := func(i int, how string) {
 			w.Helper()
-			const limit = 100 * time.Millisecond // less than a round of gossip
 			time.Sleep(limit)
 			if n := w.serversListing(i); n != 2 {
 				w.Errorf("%v after %s restarted %s, %d servers list it as alive, want 2", limit, name(i), how, n)
 			}
 		}
 		w.startPaddedPool()
+		for era := range uint64(5) { // each change of its tags raises the incarnation number
+			w.pool(2).SetEra(1 + era)
+			time.Sleep(2 * time.Second)
+		}
 		w.fail(1, 2, 3)
 
 		w.startPadded(1)
 		wantReadmitted(1, "with its peers file")
 
 		w.startPadded(2) // joins its first peer, which does not know of the failure
-		wantReadmitted(2, "through a member that has just restarted")
+		time.Sleep(limit)
+		stopRecalls := w.recallAt(firstServer)
+		wantReadmitted(2, "through a member that has just restarted, and was recalled once")
+		stopRecalls()
 
 		if err := w.machine(3).Disk().RemoveAll(peersFile); err != nil {
 			w.Fatal(err)

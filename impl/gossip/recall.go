@@ -200,6 +200,7 @@ func (p *Pool) serveRecalls(ctx context.Context) {
 	var responses errgroup.Group
 	responses.SetLimit(maxRecallResponses)
 	direct := rate.NewLimiter(rate.Every(recallPoll), 1) // all client agents may recall a server at once
+	start, hasLearned := time.Now(), false
 	for {
 		select {
 		case <-ctx.Done():
@@ -207,11 +208,16 @@ func (p *Pool) serveRecalls(ctx context.Context) {
 			return
 		case caller := <-p.recallers:
 			wakeup.Send(p.reunited)
+			learns := !hasLearned && time.Since(start) < restartWindow && p.Size() > largePool
+			hasLearned = hasLearned || learns
 			responses.TryGo(func() error {
 				p.raiseIncarnation()
 				// memberlist adds the newest broadcasts to a ping. Its gossip would not reach a caller that is listed as failed.
 				p.ping(caller)
-				if direct.Allow() {
+				if learns {
+					p.learnIncarnation(caller)
+				}
+				if direct.Allow() || learns {
 					p.sendAlive(ctx) // after a restart, the ping has no room for the announcement
 				}
 				return nil

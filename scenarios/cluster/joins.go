@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"time"
 
+	"tribune/sim"
 	"tribune/sim/libraries"
 	"tribune/sim/trace"
 )
@@ -20,7 +21,7 @@ func (c *Cluster) BypassFirstJoins() {
 	c.At(end-lastReads, board.Close)
 	c.At(end, board.End)
 	c.World.Observe(slog.LevelError, func(e trace.Event) {
-		if e.Kind == trace.Fault { // a branch may add an earlier fault
+		if e.Kind == trace.Fault && e.Text != sim.BranchText { // a branch may add an earlier fault
 			board.End()
 		}
 	})

@@ -125,13 +125,18 @@ func availabilityMutants() []Mutant {
 			"internal/stall/stall.go", "c.mayPause.Store(true)", "c.mayPause.Store(false)",
 		},
 		{
+			"readmission-queued", "gossip", "restart-in-large-pool.yaml",
+			"in a large pool, the news of a restart waits behind that of all other members",
+			"gossip/readmit.go", "if p.Size() <= largePool {", "if true {",
+		},
+		{
 			"refused-join-succeeds", "gossip", "steps-refused-join.yaml",
 			"join reports success although the agent has the node ID of a member",
 			"gossip/verify_join.go", "err != nil && p.responds(rival)", "err != nil && false",
 		},
 	})
-	return append(caught, readmissionQueued(), followerNeverCatchesUp(), retryMergesResponses(), logReplayedTwice(),
-		withdrawnAtEachGap(), heartbeatsConfirmHolder())
+	return append(caught, followerNeverCatchesUp(), retryMergesResponses(), logReplayedTwice(), withdrawnAtEachGap(),
+		heartbeatsConfirmHolder())
 }
 
 // heartbeatsConfirmHolder is a bug of release 0.7.0.
@@ -178,21 +183,6 @@ func logReplayedTwice() Mutant {
 		{
 			name: "replay-before-write", bug: "the log is replayed before the last write of a start",
 			file: "consensus/consensus.go", old: "	if err := n.log.clearEnd();", new: "	_, _ = n.replay(newest)\n	if err := n.log.clearEnd();",
-		},
-	})
-}
-
-// readmissionQueued is a bug of release 0.12.0. Its first part alone passes the scenario.
-func readmissionQueued() Mutant {
-	return fromParts([]edit{
-		{
-			"readmission-queued", "gossip", "restart-in-large-pool.yaml",
-			"in a large pool, the news of a restart waits behind that of all other members",
-			"gossip/readmit.go", "if p.Size() <= largePool {", "if true {",
-		},
-		{
-			name: "first-incarnation", bug: "a restarted member must refute its failure before its join counts",
-			file: "gossip/gossip.go", old: "p.skipPastIncarnations(ctx)",
 		},
 	})
 }

@@ -66,7 +66,7 @@ func TestNotesOnEachVariant(t *testing.T) {
 		"NOTE all variants: replaced in the simulation: data_dir",
 		"NOTE servers={}: in 1 of 2 runs not measured: x",
 		"NOTE all variants: the first joins bypass gossip until 28s, so that the faults meet a settled cluster " +
-			"(real_joins: true turns that off)",
+			"(real_joins: true turns that off); traffic and events count from 28s",
 		"NOTE " + variants[1].Name + ": without effect in this version of the agent: performance.rpc_hold_timeout",
 	}
 	if got := variantNotes(variants); !slices.Equal(got, want) {
