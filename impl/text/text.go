@@ -15,25 +15,20 @@ import (
 	"tribune/internal/userfile"
 )
 
-// Decode returns text in UTF-8 without a byte order mark. It recognises UTF-16 by its byte order
-// mark (Unicode Standard, section 23.8) or, since configuration files begin with an ASCII character, by the
-// zero byte in that character. Any other input must be valid UTF-8, since other encodings cannot be identified.
+// Decode returns text in UTF-8 without a byte order mark. The input is UTF-8, or UTF-16 with a byte order mark
+// (Unicode Standard, section 23.8). Other encodings cannot be identified, so invalid UTF-8 is an error. So is a NUL
+// character, which is the sign of a binary file, or of UTF-16 without a mark.
 func Decode(b []byte) ([]byte, error) {
-	order := unicode.LittleEndian
-	switch {
-	case bytes.HasPrefix(b, []byte{0xEF, 0xBB, 0xBF}):
-		return checkUTF8(b[3:])
-	case bytes.HasPrefix(b, []byte{0xFF, 0xFE}):
-	case bytes.HasPrefix(b, []byte{0xFE, 0xFF}):
-		order = unicode.BigEndian
-	case len(b) > 1 && b[0] == 0 && b[1] != 0:
-		order = unicode.BigEndian
-	case len(b) > 1 && b[0] != 0 && b[1] == 0:
-	default:
-		return checkUTF8(b)
+	if HasBOM(b) { // other input needs no copy
+		var err error
+		if b, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), b); err != nil {
+			return nil, err
+		}
 	}
-	decoded, _, err := transform.Bytes(unicode.UTF16(order, unicode.UseBOM).NewDecoder(), b)
-	return decoded, err
+	if err := checkUTF8(b); err != nil {
+		return nil, err
+	}
+	return b, nil
 }
 
 // ReadFile returns the content of a file, decoded by [Decode]. It refuses a file of over 128 MiB.
@@ -62,14 +57,19 @@ func DecodePEM(b []byte) []byte {
 	return bytes.Join(lines, []byte("\n"))
 }
 
-// checkUTF8 returns a UTF-8 text unchanged, or an error that names the first invalid line.
-func checkUTF8(b []byte) ([]byte, error) {
-	for n, line := range bytes.Split(b, []byte("\n")) {
-		if !utf8.Valid(line) {
-			return nil, fmt.Errorf("line %d: invalid UTF-8: save the file as UTF-8", n+1)
+// checkUTF8 returns an error that names the first line with invalid UTF-8 or a NUL character, if there is one.
+func checkUTF8(b []byte) error {
+	number := 0
+	for line := range bytes.Lines(b) {
+		number++
+		switch {
+		case !utf8.Valid(line):
+			return fmt.Errorf("line %d: invalid UTF-8: save the file as UTF-8", number)
+		case bytes.IndexByte(line, 0) >= 0:
+			return fmt.Errorf("line %d: NUL character: save the file as UTF-8 text", number)
 		}
 	}
-	return b, nil
+	return nil
 }
 
 // HasBOM reports whether b begins with a UTF-8 or UTF-16 byte order mark.

@@ -8,38 +8,47 @@ import (
 	"tribune/impl/text"
 )
 
+func encodeUTF16(s string, order binary.AppendByteOrder) string {
+	var b []byte
+	for _, unit := range utf16.Encode([]rune(s)) {
+		b = order.AppendUint16(b, unit)
+	}
+	return string(b)
+}
+
+const mark = "\uFEFF"
+
 func TestDecode(t *testing.T) {
-	const want = "{\"node_name\": \"käse 🧀\"}\r\n"
-	utf16 := func(order binary.AppendByteOrder, withBOM bool) []byte {
-		var b []byte
-		if withBOM {
-			b = order.AppendUint16(b, 0xFEFF)
-		}
-		for _, unit := range utf16.Encode([]rune(want)) {
-			b = order.AppendUint16(b, unit)
-		}
-		return b
-	}
-	for name, encoded := range map[string][]byte{
-		"UTF-8": []byte(want), "UTF-8 with BOM": []byte("\uFEFF" + want),
-		"UTF-16LE with BOM": utf16(binary.LittleEndian, true), "UTF-16BE with BOM": utf16(binary.BigEndian, true),
-		"UTF-16LE": utf16(binary.LittleEndian, false), "UTF-16BE": utf16(binary.BigEndian, false),
-	} {
-		if got, err := text.Decode(encoded); err != nil || string(got) != want {
-			t.Errorf("Decode(%s) = %q, %v; want %q", name, got, err, want)
-		}
-	}
-	for _, input := range []string{"", "x", "\x00", "\x00\x00\x01"} {
-		if got, err := text.Decode([]byte(input)); err != nil || string(got) != input {
-			t.Errorf("Decode(%q) = %q, %v; want it unchanged", input, got, err)
+	for _, want := range []string{"", "x", "{\"node_name\": \"käse 🧀\"}\r\n"} {
+		for name, encoded := range map[string]string{
+			"UTF-8":           want,
+			"UTF-8 with mark": mark + want,
+			"UTF-16LE":        encodeUTF16(mark+want, binary.LittleEndian),
+			"UTF-16BE":        encodeUTF16(mark+want, binary.BigEndian),
+		} {
+			if got, err := text.Decode([]byte(encoded)); err != nil || string(got) != want {
+				t.Errorf("Decode(%q in %s) = %q, %v; want that text", want, name, got, err)
+			}
 		}
 	}
 }
 
 func TestDecodeRefusesOtherEncodings(t *testing.T) {
-	got, err := text.Decode([]byte("{\n  \"name\": \"k\xE4se\"\n}")) // Windows-1252
-	if err == nil || err.Error() != "line 2: invalid UTF-8: save the file as UTF-8" {
-		t.Errorf("Decode(Windows-1252) = %q, %v; want an encoding error for line 2", got, err)
+	const (
+		invalid = ": invalid UTF-8: save the file as UTF-8"
+		nul     = ": NUL character: save the file as UTF-8 text"
+	)
+	for _, tt := range []struct{ name, input, want string }{
+		{"Windows-1252", "{\n  \"name\": \"k\xE4se\"\n}", "line 2" + invalid},
+		{"Windows-1252 after the mark of UTF-8", mark + "k\xE4se", "line 1" + invalid},
+		{"UTF-16LE without a mark", encodeUTF16("{}", binary.LittleEndian), "line 1" + nul},
+		{"UTF-16BE without a mark", encodeUTF16("{}", binary.BigEndian), "line 1" + nul},
+		{"UTF-32LE", "\xFF\xFE\x00\x00a\x00\x00\x00", "line 1" + nul},
+		{"zeros after text", "{}\n\x00\x00", "line 2" + nul},
+	} {
+		if got, err := text.Decode([]byte(tt.input)); err == nil || err.Error() != tt.want {
+			t.Errorf("Decode(%s) = %q, %v; want the error %q", tt.name, got, err, tt.want)
+		}
 	}
 }
 

@@ -196,7 +196,6 @@ func TestRead(t *testing.T) {
 		"byte order mark":       "\ufeff" + plain,
 		"UTF-16, little endian": utf16Text("\ufeff"+plain, binary.LittleEndian),
 		"UTF-16, big endian":    utf16Text("\ufeff"+plain, binary.BigEndian),
-		"UTF-16, no BOM":        utf16Text(plain, binary.LittleEndian),
 		"Windows line endings":  strings.ReplaceAll(plain, "\n", "\r\n"),
 		"old Mac line endings":  strings.ReplaceAll(plain, "\n", "\r"),
 		"no-break spaces":       strings.ReplaceAll(plain, " ", "\u00a0"),

@@ -8,7 +8,7 @@ import (
 	"tribune/impl/text"
 )
 
-// Text decodes a text file: UTF-8 or UTF-16, with or without a byte order mark, and with any line
+// Text decodes a text file: UTF-8, or UTF-16 with a byte order mark, with any line
 // endings. It replaces no-break spaces, as copied from web pages, by plain ones, and removes zero-width
 // spaces. Invalid UTF-8 or a NUL character is an error with its line number.
 func Text(file []byte) (string, error) {

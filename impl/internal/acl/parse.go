@@ -23,6 +23,7 @@ const MaxRulesSize = 512 << 10
 // Parse parses the rules of a stored policy, in HCL or JSON. Policies from a snapshot of Consul may
 // contain unknown keywords, which it skips, and repeated arguments, whose last value counts.
 func Parse(source string) (*Rules, error) {
+	source = markUTF16(source)
 	p := parser{rules: &Rules{}}
 	if err := p.parse(source); err != nil {
 		return nil, err
@@ -35,6 +36,19 @@ func Parse(source string) (*Rules, error) {
 		p.rules.legacy = legacy.rules
 	}
 	return p.rules, nil
+}
+
+// markUTF16 adds the byte order mark to rules in UTF-16 that lack it, which releases before 0.13.0 accepted and stored.
+// Rules begin with an ASCII character, so the position of its zero byte gives the order.
+func markUTF16(source string) string {
+	switch {
+	case len(source) < 2:
+	case source[0] == 0:
+		return "\xFE\xFF" + source
+	case source[1] == 0:
+		return "\xFF\xFE" + source
+	}
+	return source
 }
 
 // Validate checks new or changed rules. Unlike Parse it rejects unknown keywords, repeated arguments

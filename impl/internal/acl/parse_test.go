@@ -68,3 +68,18 @@ func TestValidateNamesTheLine(t *testing.T) {
 		}
 	}
 }
+
+func TestRulesInUTF16WithoutMarkAreReadButNotAccepted(t *testing.T) {
+	characters := strings.Split(`acl = "read"`, "")
+	for _, source := range []string{
+		strings.Join(characters, "\x00") + "\x00",
+		"\x00" + strings.Join(characters, "\x00"),
+	} {
+		if got := mustCompile(t, false, source); !got.Allows(ACL, Read, "") {
+			t.Errorf("the stored rules %q do not allow acl:read, want them to", source)
+		}
+		if err := Validate(source); err == nil {
+			t.Errorf("Validate(%q) = nil, want an error", source)
+		}
+	}
+}

@@ -41,10 +41,7 @@ type table struct {
 func ParseCSV(data []byte, zones []string) (Matrix, error) {
 	text, err := casefile.Text(data)
 	if err != nil {
-		// Excel's plain CSV is in Windows-1252, which has the same letters and µ as Latin-1.
-		if text, err = casefile.Text(fromLatin1(data)); err != nil {
-			return nil, errors.New("it is not a text file; save the table as CSV")
-		}
+		return nil, errors.New("it is not text in UTF-8; save the table as CSV in UTF-8")
 	}
 	var (
 		firstErr error
@@ -72,14 +69,6 @@ func ParseCSV(data []byte, zones []string) (Matrix, error) {
 	}
 	return nil, fmt.Errorf("found no table of the zones: %s. It needs a line with exactly their names, such as %q, and "+
 		"below it a line for each zone that begins with its name", likely.describe(), "ms,"+strings.Join(zones, ","))
-}
-
-func fromLatin1(data []byte) []byte {
-	runes := make([]rune, len(data))
-	for i, b := range data {
-		runes[i] = rune(b)
-	}
-	return []byte(string(runes))
 }
 
 func split(text string, separator rune, zones []string) (table, error) {

@@ -23,7 +23,7 @@ var spellings = map[string]string{
 	"units in cells":   "x,north,west\neast,1500 µs,0.02s\nnorth,,7 MS\n",
 	"unit in corner":   "s,north,west\neast,0.0015,2e-2\nnorth,,.007\n",
 	"unit in headings": "zone,north (us),west (us)\neast,1500,20000\nnorth,,7000\n",
-	"Windows-1252":     "RTT in \xb5s\n;north;west\neast;1500;20000\nnorth;;7000\n",
+	"unit in title":    "RTT in µs\n;north;west\neast;1500;20000\nnorth;;7000\n",
 	"title and note":   "Bob's pings in us-east, west, north\n\n,,north,west\n,east,1.5,20\n,north,,7\nevery 10 seconds\n",
 	"further zone":     ",south,west,north\nsouth,1,2,3\nnorth,3,7,\neast,4,20,1.5\n",
 	"two directions":   ",east,north,west\neast,,1,20\nnorth,2,,7\n",
@@ -57,6 +57,7 @@ func TestParseCSVNamesTheCause(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                       "found no table",
 		"PK\x03\x04\x00":         "save the table as CSV",
+		"RTT in \xb5s\n":         "as CSV in UTF-8", // Windows-1252
 		header + "east,1,2\n":    "between the zones north and west",
 		header + "east,1,5,20\n": "line 2: it has 4 cells, but the header has 3",
 		",east,north,west\neats,1,2,3\nnorth,2,1,4\nwest,3,4,1":       "no time from east to east",
