@@ -1,6 +1,6 @@
 # The targets are shortcuts for go commands and scripts. Building and `go test ./...` do not need make.
 
-.PHONY: all dist docs test test-long quick-check check release-check api other-go campaigns packages deployments conditions interop platforms client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
+.PHONY: all dist docs test test-long quick-check check release-check other-go campaigns packages deployments conditions interop platforms client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
 all: bin/tribune bin/simctl
 
 bin/tribune: FORCE
@@ -48,8 +48,6 @@ release-check:
 	@./.ci/release-check $(PART)
 
 # Parts of the release check; each script says what it tests.
-api:
-	.ci/apidiff -all
 other-go:
 	.ci/other-go
 campaigns:

@@ -18,39 +18,25 @@ func (s *server) hangEntry() (result <-chan error, heal func()) {
 }
 
 func TestLeaderAcceptsWritesAfterFailedTransfers(t *testing.T) {
-	for name, transfer := range map[string]func(*testing.T, *consensus.Node, consensus.Server){
-		"Transfer": func(t *testing.T, n *consensus.Node, to consensus.Server) {
-			if err := n.Transfer(t.Context(), to); err == nil {
+	inGroupOfThree(t, func(t *testing.T, _ *group, leader *server, followers []*server) {
+		hanging, heal := leader.hangEntry()
+		target := consensus.Server{ID: followers[0].id, Address: followers[0].address}
+		for range 3 {
+			time.Sleep(1200 * time.Millisecond)
+			if err := leader.node.Transfer(t.Context(), target); err == nil {
 				t.Error("Transfer() to a server that lacks an entry = nil, want an error")
 			}
-		},
-		"TransferLeadership": func(t *testing.T, n *consensus.Node, _ consensus.Server) {
-			if err := n.TransferLeadership(); err == nil {
-				t.Error("TransferLeadership() to servers that lack an entry = nil, want an error")
+		}
+		time.Sleep(1200 * time.Millisecond)
+		next := leader.beginApply("next")
+		time.Sleep(time.Second)
+		heal()
+		for _, result := range []<-chan error{hanging, next} {
+			if err := <-result; err != nil {
+				t.Errorf("Apply() = %v, want nil", err)
 			}
-		},
-		"StartTransfer": func(_ *testing.T, n *consensus.Node, to consensus.Server) { n.StartTransfer(to) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			inGroupOfThree(t, func(t *testing.T, _ *group, leader *server, followers []*server) {
-				hanging, heal := leader.hangEntry()
-				target := consensus.Server{ID: followers[0].id, Address: followers[0].address}
-				for range 3 {
-					time.Sleep(1200 * time.Millisecond)
-					transfer(t, leader.node, target)
-				}
-				time.Sleep(1200 * time.Millisecond)
-				next := leader.beginApply("next")
-				time.Sleep(time.Second)
-				heal()
-				for _, result := range []<-chan error{hanging, next} {
-					if err := <-result; err != nil {
-						t.Errorf("Apply() = %v, want nil", err)
-					}
-				}
-			})
-		})
-	}
+		}
+	})
 }
 
 func TestTransferSucceedsAfterAFailedOne(t *testing.T) {

@@ -70,13 +70,6 @@ func (m *moves) isFailed(name string) bool {
 	return failed
 }
 
-// failedWithin reports whether a member has failed at most d ago.
-func (m *moves) failedWithin(name string, d time.Duration) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return time.Since(m.failed[name].failedAt) <= d
-}
-
 // checkReclaim returns an error if n has the name of a member that has just failed, but neither its ID nor its
 // address. That member may only be partitioned.
 func (a *admission) checkReclaim(n *memberlist.Node) error {

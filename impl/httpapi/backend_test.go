@@ -18,12 +18,48 @@ func listOf[Item any](b backend, item Item) (api.List[Item], error) {
 	return api.List[Item]{Items: []Item{item}, QueryMeta: meta}, b.err
 }
 
+// Do implements request.Backend. A request without a canned response gets the zero value and the fake's err.
+func (f *fake) Do(ctx context.Context, c *request.Call) error {
+	b := backend{f}
+	switch c.Name {
+	case request.KVGet().Name:
+		return serveWith(ctx, c, b.KVGet)
+	case request.KVKeys().Name:
+		return serveWith(ctx, c, b.KVKeys)
+	case request.KVApply().Name:
+		return serveWith(ctx, c, b.KVApply)
+	case request.SessionRead().Name:
+		return serveWith(ctx, c, b.SessionRead)
+	case request.SessionRenew().Name:
+		return serveWith(ctx, c, b.SessionRenew)
+	case request.TxnRead().Name:
+		return serveWith(ctx, c, b.TxnRead)
+	case request.CoordinateNodes().Name:
+		return serveWith(ctx, c, b.CoordinateNodes)
+	case request.CoordinateNode().Name:
+		return serveWith(ctx, c, b.CoordinateNode)
+	case request.QueryRead().Name:
+		return serveWith(ctx, c, b.QueryRead)
+	case request.RaftLeader().Name:
+		return serveWith(ctx, c, b.RaftLeader)
+	case request.RaftPeers().Name:
+		return serveWith(ctx, c, b.RaftPeers)
+	}
+	return f.err
+}
+
+// serveWith passes the request of a call to handle, and stores its response.
+func serveWith[Req, Resp any](ctx context.Context, c *request.Call, handle func(context.Context, Req) (Resp, error)) error {
+	resp, err := handle(ctx, *c.Request.(*Req))
+	*c.Response.(*Resp) = resp
+	return err
+}
+
 // newHandler returns the API handler over a fake backend that returns err. ACL and WAN are nil.
 func newHandler(err error) http.Handler {
 	b := backend{&fake{entries: []api.DirEntry{{Key: "a", Value: []byte("v")}}, err: err}}
 	return httpapi.New(httpapi.Config{
-		KV: b, Catalog: b, Session: b, Txn: b, Coordinate: b, Query: b, Events: b, Status: b, Agent: b,
-		Local: fakeLocal{b}, Authority: b, Operator: fakeOperator{err}, Backend: fakeOperator{err},
+		Backend: b, Catalog: b, Events: b, Agent: b, Local: fakeLocal{b}, Authority: b,
 		Logger:   slog.New(slog.DiscardHandler),
 		Settings: httpapi.Settings{MaxValueSize: 10, MaxTxnLen: 1 << 20, CheckKeys: true},
 	})
@@ -65,23 +101,14 @@ func (b backend) ChecksInState(context.Context, api.CatalogRequest) (api.List[ap
 func (b backend) HealthOfService(context.Context, api.CatalogRequest) (api.List[api.CheckServiceNode], error) {
 	return listOf(b, api.CheckServiceNode{Node: &api.Node{}, Service: &api.NodeService{}, Checks: []api.HealthCheck{{}}})
 }
-func (b backend) SessionApply(context.Context, api.SessionApplyRequest) (api.SessionApplyResponse, error) {
-	return api.SessionApplyResponse{}, b.err
-}
 func (b backend) SessionRead(context.Context, api.SessionRequest) (api.List[api.Session], error) {
 	return listOf(b, api.Session{})
 }
 func (b backend) SessionRenew(context.Context, api.SessionRequest) (api.List[api.Session], error) {
 	return listOf(b, api.Session{})
 }
-func (b backend) TxnApply(context.Context, api.TxnRequest) (api.TxnResponse, error) {
-	return api.TxnResponse{}, b.err
-}
 func (b backend) TxnRead(context.Context, api.TxnReadRequest) (api.TxnReadResponse, error) {
 	return api.TxnReadResponse{TxnResponse: api.TxnResponse{Errors: []api.TxnError{{What: "no"}}}}, b.err
-}
-func (b backend) CoordinateUpdate(context.Context, api.CoordinateUpdate) (api.WriteResponse, error) {
-	return api.WriteResponse{}, b.err
 }
 func (b backend) CoordinateNodes(context.Context, api.CoordinateRequest) (api.List[api.NodeCoordinate], error) {
 	return listOf(b, api.NodeCoordinate{})
@@ -89,20 +116,8 @@ func (b backend) CoordinateNodes(context.Context, api.CoordinateRequest) (api.Li
 func (b backend) CoordinateNode(context.Context, api.CoordinateRequest) (api.List[api.NodeCoordinate], error) {
 	return listOf(b, api.NodeCoordinate{})
 }
-func (b backend) CoordinateDatacenters(context.Context, api.QueryOptions) ([]api.DatacenterCoordinates, error) {
-	return nil, b.err
-}
-func (b backend) QueryApply(context.Context, api.QueryApplyRequest) (api.QueryApplyResponse, error) {
-	return api.QueryApplyResponse{}, b.err
-}
 func (b backend) QueryRead(context.Context, api.QueryRequest) (api.List[api.PreparedQuery], error) {
 	return listOf(b, api.PreparedQuery{})
-}
-func (b backend) QueryExecute(context.Context, api.QueryExecuteRequest) (api.QueryExecuteResponse, error) {
-	return api.QueryExecuteResponse{}, b.err
-}
-func (b backend) QueryExplain(context.Context, api.QueryExecuteRequest) (api.QueryExplainResponse, error) {
-	return api.QueryExplainResponse{}, b.err
 }
 func (b backend) EventFire(_ context.Context, r api.EventFireRequest) (api.UserEvent, error) {
 	return r.Event, b.err
@@ -139,30 +154,4 @@ func backendErrors() []error {
 		fault.New(fault.NotFound, "not found"), fault.New(fault.Denied, fault.TextPermissionDenied),
 		fault.New(fault.TooLarge, "too large"),
 	}
-}
-
-// fakeOperator returns zero values and err for the operator API and all requests without an interface of their own.
-type fakeOperator struct{ err error }
-
-func (o fakeOperator) Do(context.Context, *request.Call) error { return o.err }
-func (o fakeOperator) RaftConfiguration(context.Context, api.QueryOptions) (api.RaftConfiguration, error) {
-	return api.RaftConfiguration{}, o.err
-}
-func (o fakeOperator) RemovePeer(context.Context, api.RaftPeerRequest) (api.WriteResponse, error) {
-	return api.WriteResponse{}, o.err
-}
-func (o fakeOperator) TransferLeadership(context.Context, api.RaftPeerRequest) (api.WriteResponse, error) {
-	return api.WriteResponse{}, o.err
-}
-func (o fakeOperator) Autopilot(context.Context, api.QueryOptions) (api.AutopilotConfig, error) {
-	return api.AutopilotConfig{}, o.err
-}
-func (o fakeOperator) SetAutopilot(context.Context, api.AutopilotApplyRequest) (api.AutopilotApplyResponse, error) {
-	return api.AutopilotApplyResponse{}, o.err
-}
-func (o fakeOperator) Health(context.Context, api.QueryOptions) (api.GroupHealth, error) {
-	return api.GroupHealth{}, o.err
-}
-func (o fakeOperator) Usage(context.Context, api.QueryOptions) (api.UsageResponse, error) {
-	return api.UsageResponse{}, o.err
 }

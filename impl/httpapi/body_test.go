@@ -13,6 +13,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/httpapi"
+	"tribune/impl/internal/request"
 )
 
 // sendJSON sends a body to target, which has the form "METHOD PATH", and returns the response.
@@ -172,9 +173,9 @@ func (b *datacenterRecorder) Deregister(_ context.Context, r api.DeregisterReque
 	return api.WriteResponse{}, nil
 }
 
-func (b *datacenterRecorder) CoordinateUpdate(_ context.Context, r api.CoordinateUpdate) (api.WriteResponse, error) {
-	b.datacenter = r.Datacenter
-	return api.WriteResponse{}, nil
+func (b *datacenterRecorder) Do(_ context.Context, c *request.Call) error {
+	b.datacenter = c.Request.(*api.CoordinateUpdate).Datacenter
+	return nil
 }
 
 func TestDatacenterOfBodyAndOfParameter(t *testing.T) {
@@ -190,7 +191,7 @@ func TestDatacenterOfBodyAndOfParameter(t *testing.T) {
 		{"coordinate/update", "west", "west"},
 	} {
 		b := &datacenterRecorder{backend: backend{&fake{}}}
-		handler := httpapi.New(httpapi.Config{Catalog: b, Coordinate: b, Agent: b, Logger: slog.New(slog.DiscardHandler)})
+		handler := httpapi.New(httpapi.Config{Catalog: b, Backend: b, Agent: b, Logger: slog.New(slog.DiscardHandler)})
 		body := `{"Node": "n", "Datacenter": "` + c.inBody + `"}`
 		w := httptest.NewRecorder()
 		handler.ServeHTTP(w, httptest.NewRequest("PUT", "/v1/"+c.target, strings.NewReader(body)))

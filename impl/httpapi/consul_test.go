@@ -25,7 +25,7 @@ func TestKeyValidation(t *testing.T) {
 		for i, key := range append(good, bad...) {
 			for _, check := range []bool{true, false} {
 				var f fake
-				h := httpapi.New(httpapi.Config{KV: &f, Logger: slog.New(slog.DiscardHandler),
+				h := httpapi.New(httpapi.Config{Backend: &f, Logger: slog.New(slog.DiscardHandler),
 					Settings: httpapi.Settings{MaxValueSize: 10, CheckKeys: check}})
 				w := httptest.NewRecorder()
 				h.ServeHTTP(w, httptest.NewRequest(method, "/v1/kv/"+key+"?recurse", nil))
@@ -42,7 +42,7 @@ func TestKeyValidation(t *testing.T) {
 
 // A client that is still sending may not read the response, so the server keeps reading, up to a limit.
 func TestDrainOfOversizedBodyIsLimited(t *testing.T) {
-	h := httpapi.New(httpapi.Config{KV: &fake{}, Logger: slog.New(slog.DiscardHandler),
+	h := httpapi.New(httpapi.Config{Backend: &fake{}, Logger: slog.New(slog.DiscardHandler),
 		Settings: httpapi.Settings{MaxValueSize: 10}})
 	for size, want := range map[int]int{10: 200, 11: 413, 1000: 413, 20 << 20: 413} {
 		body := strings.NewReader(strings.Repeat("x", size))
@@ -100,7 +100,7 @@ func TestSpellingsOfSeparator(t *testing.T) {
 func TestTokenPrecedence(t *testing.T) {
 	tokenOf := func(query string, headers ...string) string {
 		var f fake
-		h := httpapi.New(httpapi.Config{KV: &f, Logger: slog.New(slog.DiscardHandler)})
+		h := httpapi.New(httpapi.Config{Backend: &f, Logger: slog.New(slog.DiscardHandler)})
 		r := httptest.NewRequest("GET", "/v1/kv/a"+query, nil)
 		for i := 0; i < len(headers); i += 2 {
 			r.Header.Set(headers[i], headers[i+1])
@@ -130,7 +130,7 @@ func TestCacheControlValidation(t *testing.T) {
 	for header, want := range map[string]int{"": 404, "max-age=30": 404,
 		"no-cache, Max-Age=1, must-revalidate": 404, "max-age=30 stale-if-error=60": 404, "max-age=x": 400,
 		"stale-if-error=": 400} {
-		h := httpapi.New(httpapi.Config{KV: &fake{}, Logger: slog.New(slog.DiscardHandler)})
+		h := httpapi.New(httpapi.Config{Backend: &fake{}, Logger: slog.New(slog.DiscardHandler)})
 		r := httptest.NewRequest("GET", "/v1/kv/a", nil)
 		r.Header.Set("Cache-Control", header)
 		w := httptest.NewRecorder()
@@ -229,7 +229,7 @@ func TestEnterpriseParameters(t *testing.T) {
 		}
 		w := httptest.NewRecorder()
 		f := &fake{}
-		httpapi.New(httpapi.Config{KV: f, Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w, r)
+		httpapi.New(httpapi.Config{Backend: f, Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w, r)
 		refused := w.Code == http.StatusBadRequest
 		if refused != (c.want != "") || refused && w.Body.String() != c.want {
 			t.Errorf("GET %s with header %q = %d %s, want error %q", c.target, c.header, w.Code, w.Body, c.want)

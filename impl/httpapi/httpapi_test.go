@@ -90,7 +90,7 @@ func (f *fake) Listen(string, bool) (<-chan string, func(), error) {
 }
 
 func do(f *fake, method, target, body string) *http.Response {
-	h := httpapi.New(httpapi.Config{KV: f, Status: f, Agent: f, Logger: slog.New(slog.DiscardHandler),
+	h := httpapi.New(httpapi.Config{Backend: f, Agent: f, Logger: slog.New(slog.DiscardHandler),
 		Settings: httpapi.Settings{MaxValueSize: 10}})
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequest(method, target, strings.NewReader(body)))
@@ -319,7 +319,7 @@ func TestOnlyAgentSelfEndpointCallsSelf(t *testing.T) {
 	} {
 		f := &fake{}
 		method, path, _ := strings.Cut(target, " ")
-		h := httpapi.New(httpapi.Config{Catalog: backend{f}, Session: backend{f}, Query: backend{f}, Agent: f,
+		h := httpapi.New(httpapi.Config{Catalog: backend{f}, Backend: f, Agent: f,
 			Logger: slog.New(slog.DiscardHandler)})
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequest(method, path, nil))

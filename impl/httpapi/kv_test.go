@@ -11,10 +11,18 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/httpapi"
+	"tribune/impl/internal/request"
 )
 
 // slowKV takes a minute for each read.
 type slowKV struct{ *fake }
+
+func (s slowKV) Do(ctx context.Context, c *request.Call) error {
+	if c.Name == request.KVGet().Name {
+		return serveWith(ctx, c, s.KVGet)
+	}
+	return s.fake.Do(ctx, c)
+}
 
 func (slowKV) KVGet(ctx context.Context, _ api.KVRequest) (api.KVResponse, error) {
 	select {
@@ -37,7 +45,7 @@ func TestFirstReadOfLockMonitorFailsWithinLockDelay(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f := &fake{}
-			h := httpapi.New(httpapi.Config{KV: slowKV{f}, Status: f, Agent: f, Logger: slog.New(slog.DiscardHandler)})
+			h := httpapi.New(httpapi.Config{Backend: slowKV{f}, Agent: f, Logger: slog.New(slog.DiscardHandler)})
 			w := httptest.NewRecorder()
 			start := time.Now()
 			h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, test.target, nil))

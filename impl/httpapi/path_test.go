@@ -51,7 +51,7 @@ func TestUnusualNamesInPaths(t *testing.T) {
 		{"a//b", "DELETE", "/v1/kv/a/%2Fb", true, 200, ""},
 	} {
 		h := httpapi.New(httpapi.Config{
-			KV:       &fake{entries: []api.DirEntry{{Key: tt.stored}}},
+			Backend:  &fake{entries: []api.DirEntry{{Key: tt.stored}}},
 			Local:    oneService{id: tt.stored},
 			Logger:   slog.New(slog.DiscardHandler),
 			Settings: httpapi.Settings{CheckKeys: true, MergeSlashes: tt.mergeSlashes},

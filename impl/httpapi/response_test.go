@@ -56,7 +56,7 @@ func TestLargeListIsWrittenInChunks(t *testing.T) {
 		f.entries = append(f.entries, api.DirEntry{Key: fmt.Sprint(i), Value: make([]byte, 100)})
 	}
 	w := &chunkRecorder{ResponseRecorder: *httptest.NewRecorder()}
-	httpapi.New(httpapi.Config{KV: f, Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w,
+	httpapi.New(httpapi.Config{Backend: f, Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w,
 		httptest.NewRequest("GET", "/v1/kv/?recurse", nil))
 	if total := w.Body.Len(); total < 4<<20 || w.longest > 100<<10 {
 		t.Errorf("GET /v1/kv/?recurse wrote %d bytes, up to %d per write; want at least 4 MiB, at most 100 KiB per write",

@@ -11,17 +11,17 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/httpapi"
+	"tribune/impl/internal/request"
 )
 
 // sessionRecorder records the last created session.
 type sessionRecorder struct {
-	httpapi.Session
 	created api.Session
 }
 
-func (s *sessionRecorder) SessionApply(_ context.Context, r api.SessionApplyRequest) (api.SessionApplyResponse, error) {
-	s.created = r.Session
-	return api.SessionApplyResponse{}, nil
+func (s *sessionRecorder) Do(_ context.Context, c *request.Call) error {
+	s.created = c.Request.(*api.SessionApplyRequest).Session
+	return nil
 }
 
 // createSession creates a session and returns it, or the error message.
@@ -29,7 +29,7 @@ func createSession(t *testing.T, body string) (api.Session, string) {
 	t.Helper()
 	var s sessionRecorder
 	w := httptest.NewRecorder()
-	h := httpapi.New(httpapi.Config{Session: &s, Agent: &fake{}, Logger: slog.New(slog.DiscardHandler)})
+	h := httpapi.New(httpapi.Config{Backend: &s, Agent: &fake{}, Logger: slog.New(slog.DiscardHandler)})
 	h.ServeHTTP(w, httptest.NewRequest("PUT", "/v1/session/create", strings.NewReader(body)))
 	if w.Code != 200 {
 		return api.Session{}, w.Body.String()

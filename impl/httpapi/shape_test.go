@@ -122,7 +122,7 @@ func TestCheckTypeIsInferred(t *testing.T) {
 func TestCompression(t *testing.T) {
 	long := strings.Repeat("value ", 1000)
 	f := &fake{entries: []api.DirEntry{{Key: "a", Value: []byte(long)}}}
-	h := httpapi.New(httpapi.Config{KV: f, Agent: f, Logger: slog.New(slog.DiscardHandler)})
+	h := httpapi.New(httpapi.Config{Backend: f, Agent: f, Logger: slog.New(slog.DiscardHandler)})
 	for accept, want := range map[string]string{"": "", "gzip": "gzip", "br": ""} {
 		r := httptest.NewRequest("GET", "/v1/kv/a?raw", nil)
 		r.Header.Set("Accept-Encoding", accept)
@@ -147,7 +147,7 @@ func TestCompression(t *testing.T) {
 func TestPrettySettingAlwaysIndents(t *testing.T) {
 	f := &fake{}
 	w := httptest.NewRecorder()
-	httpapi.New(httpapi.Config{Status: f, Agent: f, Settings: httpapi.Settings{Pretty: true},
+	httpapi.New(httpapi.Config{Backend: f, Agent: f, Settings: httpapi.Settings{Pretty: true},
 		Logger: slog.New(slog.DiscardHandler)}).ServeHTTP(w, httptest.NewRequest("GET", "/v1/status/peers", nil))
 	if !strings.HasPrefix(w.Body.String(), "[\n    ") {
 		t.Errorf("GET /v1/status/peers = %q, want indented JSON", w.Body)

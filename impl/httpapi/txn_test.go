@@ -13,7 +13,7 @@ import (
 
 // transact sends a transaction to a handler whose backend fails all read-only transactions.
 func transact(query, body string) *http.Response {
-	h := httpapi.New(httpapi.Config{Txn: backend{&fake{}}, Logger: slog.New(slog.DiscardHandler),
+	h := httpapi.New(httpapi.Config{Backend: &fake{}, Logger: slog.New(slog.DiscardHandler),
 		Settings: httpapi.Settings{MaxValueSize: 10, MaxTxnLen: 1000}})
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequest("PUT", "/v1/txn"+query, strings.NewReader(body)))

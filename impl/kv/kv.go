@@ -209,6 +209,3 @@ func KeysOf(found []*api.DirEntry, prefix, separator string) []string {
 	}
 	return keys
 }
-
-// Count returns the number of entries.
-func Count(tx *store.Txn) (int, error) { return tx.Count(entries) }

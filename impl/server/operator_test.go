@@ -18,8 +18,8 @@ func TestOperator(t *testing.T) {
 		w.startCluster(3)
 		leader := w.leader()
 		follower := w.follower()
-		o := w.server(follower).Operator()
-		group, err := o.RaftConfiguration(w.Context(), api.QueryOptions{})
+		asked := w.server(follower)
+		group, err := request.RaftConfiguration().Do(w.Context(), asked, api.QueryOptions{})
 		if err != nil || len(group.Servers) != 3 {
 			w.Fatalf("RaftConfiguration() = %+v, %v; want three servers", group, err)
 		}
@@ -30,14 +30,14 @@ func TestOperator(t *testing.T) {
 			}
 		}
 		next := 6 - leader - follower // the third server
-		if _, err := o.TransferLeadership(w.Context(), api.RaftPeerRequest{ID: id(next)}); err != nil {
+		if _, err := request.TransferLeadership().Do(w.Context(), asked, api.RaftPeerRequest{ID: id(next)}); err != nil {
 			w.Error(err)
 		}
 		if got := w.leader(); got != next {
 			w.Errorf("leader after TransferLeadership() = %d, want %d", got, next)
 		}
 		health := func() api.GroupHealth {
-			h, err := o.Health(w.Context(), api.QueryOptions{})
+			h, err := request.GroupHealth().Do(w.Context(), asked, api.QueryOptions{})
 			if err != nil {
 				w.Error(err)
 			}
@@ -52,7 +52,7 @@ func TestOperator(t *testing.T) {
 			h := health()
 			return !h.Healthy && h.FailureTolerance == 0
 		})
-		if _, err := o.RemovePeer(w.Context(), api.RaftPeerRequest{ID: id(leader)}); err != nil {
+		if _, err := request.RemovePeer().Do(w.Context(), asked, api.RaftPeerRequest{ID: id(leader)}); err != nil {
 			w.Error(err)
 		}
 		if n := w.groupSize(next); n != 2 {
@@ -60,7 +60,7 @@ func TestOperator(t *testing.T) {
 		}
 		for want, r := range map[string]api.RaftPeerRequest{`id "x" was not found`: {ID: "x"},
 			`address "1.2.3.4:8300" was not found`: {Address: "1.2.3.4:8300"}} {
-			if _, err := o.RemovePeer(w.Context(), r); err == nil || !strings.Contains(err.Error(), want) {
+			if _, err := request.RemovePeer().Do(w.Context(), asked, r); err == nil || !strings.Contains(err.Error(), want) {
 				w.Errorf("RemovePeer(%+v) = %v, want %q", r, err, want)
 			}
 		}
@@ -76,7 +76,7 @@ func TestRemovePeerWithoutMajority(t *testing.T) {
 		follower := w.follower()
 		w.close(follower)
 		w.close(6 - leader - follower)
-		_, err := w.server(leader).Operator().RemovePeer(w.Context(), api.RaftPeerRequest{ID: id(follower)})
+		_, err := request.RemovePeer().Do(w.Context(), w.server(leader), api.RaftPeerRequest{ID: id(follower)})
 		if kind := fault.Of(err); kind != fault.Unknown && kind != fault.NoLeader {
 			w.Errorf("RemovePeer() = %v of kind %v, want kind %v or %v", err, kind, fault.Unknown, fault.NoLeader)
 		}
@@ -89,13 +89,13 @@ func TestLongMinQuorumKeepsFailedServers(t *testing.T) {
 		inWorld(t, 5, func(w *world) {
 			w.startCluster(5)
 			leader := w.leader()
-			o := w.server(leader).Operator()
-			c, err := o.Autopilot(w.Context(), api.QueryOptions{})
+			asked := w.server(leader)
+			c, err := request.Autopilot().Do(w.Context(), asked, api.QueryOptions{})
 			if want := api.DefaultAutopilot(); err != nil || c != want {
 				w.Errorf("Autopilot() = %+v, %v; want %+v", c, err, want)
 			}
 			c.MinQuorum = minimum
-			if resp, err := o.SetAutopilot(w.Context(), api.AutopilotApplyRequest{Config: c, CAS: true}); err != nil ||
+			if resp, err := request.SetAutopilot().Do(w.Context(), asked, api.AutopilotApplyRequest{Config: c, CAS: true}); err != nil ||
 				!resp.OK {
 				w.Fatalf("SetAutopilot() = %+v, %v; want OK", resp, err)
 			}
@@ -170,12 +170,12 @@ func TestStaleHealthOnLaggingFollower(t *testing.T) {
 		leader, follower := w.leader(), w.follower()
 		resume := w.stallSyncs(follower, "")
 		defer resume()
-		settings, err := w.server(leader).Operator().Autopilot(w.Context(), api.QueryOptions{})
+		settings, err := request.Autopilot().Do(w.Context(), w.server(leader), api.QueryOptions{})
 		w.must(err)
 		for range settings.MaxTrailingLogs + 10 {
 			w.mustPut(leader, "key", "value")
 		}
-		health, err := w.server(follower).Operator().Health(w.Context(), stale())
+		health, err := request.GroupHealth().Do(w.Context(), w.server(follower), stale())
 		if err != nil || len(health.Servers) != 3 {
 			w.Fatalf("Health() = %+v, %v; want three servers", health, err)
 		}

@@ -97,7 +97,7 @@ func Resolve(s *spec.Scenario) error {
 	if err != nil {
 		return err
 	}
-	// Exported names are never removed, so a revision has a feature if it declares the feature's first one.
+	// A revision has a feature if it declares the feature's first name, so these declarations must stay.
 	for _, f := range []struct{ feature, dir, declaration string }{
 		{spec.FeatureACLs, "impl/config", `type ACL\b`},
 		{spec.FeatureDatacenters, "impl/config", `type WAN\b`},

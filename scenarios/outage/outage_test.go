@@ -10,34 +10,6 @@ import (
 
 const s = time.Second
 
-func TestOutageByKind(t *testing.T) {
-	injections := []outage.Injection{
-		{Kind: "pause", Span: outage.Span{From: 10 * s, To: 12 * s}},
-		{Kind: "kill", Span: outage.Span{From: 30 * s, To: 31 * s}},
-		{Kind: "kill", Span: outage.Span{From: 50 * s, To: 51 * s}},
-	}
-	leaderless := []outage.Span{{From: 0, To: 2 * s}, {From: 11 * s, To: 16 * s}, {From: 33 * s, To: 34 * s},
-		{From: 80 * s, To: 99 * s}}
-	writeless := outage.Between([]time.Duration{29 * s, 36 * s, 1 * s, 9 * s, 17 * s, 51 * s, 49 * s}, 55*s)
-	got := outage.ByKind(injections, leaderless, writeless)
-	if len(got) != 3 || got[0].Kind != outage.All || got[1].Kind != "kill" || got[2].Kind != "pause" {
-		t.Fatalf("ByKind() = %+v, want the total, kill and pause", got)
-	}
-	for i, want := range []struct {
-		count         int
-		leader, write time.Duration
-	}{{3, 5 * s, 8 * s}, {2, 1 * s, 7 * s}, {1, 5 * s, 8 * s}} {
-		o := got[i]
-		if o.Leaderless.Count != want.count || o.Leaderless.Max != want.leader || o.Writeless.Max != want.write {
-			t.Errorf("ByKind()[%d] = %+v, want count %d, a maximum of %v without a leader and %v without a write",
-				i, o, want.count, want.leader, want.write)
-		}
-	}
-	if got := outage.ByKind(nil, leaderless, writeless); got != nil {
-		t.Errorf("ByKind() without injections = %+v, want nil", got)
-	}
-}
-
 func TestBetween(t *testing.T) {
 	got := outage.Between([]time.Duration{3 * s, 1 * s, 3 * s}, 7*s)
 	if want := []outage.Span{{From: 0, To: 1 * s}, {From: 1 * s, To: 3 * s},

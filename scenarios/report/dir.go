@@ -64,9 +64,13 @@ func Read(dir string) (Made, verdict.Result, error) {
 	var m Made
 	var r verdict.Result
 	for _, file := range []struct {
-		name string
-		into any
-	}{{OrderFile, &m}, {ResultFile, &r}} {
+		name   string
+		into   any
+		strict bool // unknown fields are errors
+	}{
+		{OrderFile, &m, true},   // a replay that ignored an input would be another run
+		{ResultFile, &r, false}, // other releases have further figures
+	} {
 		b, err := os.ReadFile(filepath.Join(dir, file.name))
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 			return m, r, NoReport(dir, file.name)
@@ -75,7 +79,9 @@ func Read(dir string) (Made, verdict.Result, error) {
 			return m, r, err
 		}
 		decoder := json.NewDecoder(bytes.NewReader(b))
-		decoder.DisallowUnknownFields()
+		if file.strict {
+			decoder.DisallowUnknownFields()
+		}
 		if err := decoder.Decode(file.into); err != nil {
 			return m, r, fmt.Errorf("%s: %w: %w", filepath.Join(dir, file.name), ErrOtherVersion, err)
 		}

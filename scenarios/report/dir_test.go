@@ -24,6 +24,25 @@ func TestReportReplacesAnEarlierOne(t *testing.T) {
 	}
 }
 
+// The result of release 0.12.0 has the figures Outages and Detection, which later releases lack.
+func TestReportOfAnEarlierReleaseOpens(t *testing.T) {
+	const (
+		dir         = "testdata/0.12.0"
+		fingerprint = "11b6831b7c57df4676d6b1e307758c386f184097cf31d751a5d170cea49515ef"
+	)
+	made, result, err := report.Read(dir)
+	if err != nil {
+		t.Fatalf("Read(%s) failed: %v", dir, err)
+	}
+	if s := made.Scenario; s.Name != "partition" || len(s.Faults) != 1 {
+		t.Errorf("Read(%s) has the scenario %s with %d faults, want partition with 1", dir, s.Name, len(s.Faults))
+	}
+	if result.Fingerprint != fingerprint || result.Ops.OK != 15 {
+		t.Errorf("Read(%s) has the fingerprint %s and %d successful operations, want %s and 15",
+			dir, result.Fingerprint, result.Ops.OK, fingerprint)
+	}
+}
+
 func TestReportOfAnotherVersionIsRefused(t *testing.T) {
 	r, events := tinyRun()
 	dir := writeReport(t, r, encodeTrace(t, events).Bytes())

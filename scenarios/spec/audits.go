@@ -25,7 +25,7 @@ func (s Scenario) AuditNames() []string {
 }
 
 func currentAuditName(name string) string {
-	if name == AuditAgentRights {
+	if name == "agent-rights" { // as in the saved cases of release 0.1.0
 		return AuditAgentPermissions
 	}
 	return name

@@ -81,20 +81,6 @@ func (r *Result) locks(expected string) {
 	r.object("locks", expected, fmt.Sprintf("%d operations", result.Ops), result, anomalies)
 }
 
-// measure fills in the staleness of reads and the outages.
-func (r *Result) measure() {
-	r.Figures.Staleness = versions.Measure(r.keptHistory())
-	var injections []outage.Injection
-	for _, f := range r.Faults {
-		injections = append(injections, outage.Injection{Kind: f.Kind, Span: outage.Span{From: f.At, To: f.Until}})
-	}
-	end := time.Duration(0) // when the last KV operation returned
-	for _, o := range r.History {
-		end = max(end, o.Return)
-	}
-	r.Figures.Outages = outage.ByKind(injections, r.Figures.Leaderless, outage.Between(r.writes(), end))
-}
-
 // writes returns the return times of successful KV writes, including CAS operations whose comparison failed.
 func (r *Result) writes() (times []time.Duration) {
 	for _, o := range r.History {

@@ -8,7 +8,6 @@ import (
 
 	"tribune/impl/api"
 	"tribune/linearizability"
-	"tribune/linearizability/spread"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/internal/meter"
 	"tribune/scenarios/machine"
@@ -205,8 +204,6 @@ func (w *residents) Report(r *verdict.Result) {
 		r.Exercised.Add(exercise.Warning, false, "the measures may be wrong: %v", err)
 	}
 	checkFalseFailures(w.Env, w.Observer.Meter.FalseFailures())
-	times, missed := w.Observer.Meter.Detections()
-	r.Figures.Detection = verdict.Detection{Time: spread.Of(times), Missed: missed}
 	for _, home := range w.all {
 		if home.current != nil {
 			home.current.cancel()

@@ -138,14 +138,6 @@ func Groups() (all []Group) {
 	return all
 }
 
-// Invariants lists all invariants, as in docs/invariants.md.
-func Invariants() (all []verdict.Invariant) {
-	for _, i := range invariant.All() {
-		all = append(all, verdict.Invariant{Names: i.Name, Means: i.Requirement, Source: i.Source})
-	}
-	return all
-}
-
 // Meaning returns the requirement of an invariant, or "" if it is unknown.
 func Meaning(name string) string {
 	for _, i := range slices.Concat(invariant.All(), invariant.Replaced()) {

@@ -1,9 +1,9 @@
 // Package coverage reads the coverage counters of runs.
 //
 // A binary that was built with launch.Options.Cover writes Go's coverage data when a run's process exits. A process
-// that crashes or is killed writes no counters. [Measure] returns the counters of one run; a [Collector] merges any
-// number of runs into a coverage profile; [Discard] drops their data. Without one of these, the binary prints a warning
-// unless GOCOVERDIR is set. For a search, a [Timeline] reads the counters during a run.
+// that crashes or is killed writes no counters. A [Collector] merges any number of runs into a coverage profile;
+// [Discard] drops their data. Without one of these, the binary prints a warning unless GOCOVERDIR is set. For a search,
+// a [Timeline] reads the counters during a run.
 package coverage
 
 import (

@@ -38,10 +38,6 @@ func TestLongCountersOfPatchedProgram(t *testing.T) {
 		}
 		return err
 	}
-	counters, err := Measure(t.Context(), run)
-	if err != nil || !slices.ContainsFunc(counters, func(c Counter) bool { return c.Count == 321 }) {
-		t.Errorf("Measure() = %v, %v; want a block that ran 321 times", counters, err)
-	}
 
 	c, err := NewCollector()
 	if err != nil {

@@ -188,11 +188,8 @@ func (s *Session) Until(predicate string) error {
 func nextCommand(_ context.Context, s *Session, arg string) error { return s.seekNamed(arg, false) }
 func prevCommand(_ context.Context, s *Session, arg string) error { return s.seekNamed(arg, true) }
 
-// Arguments of next and prev that stand for any trigger.
-const (
-	anyTrigger    = "trigger"
-	oldAnyTrigger = "point" // the spelling of release 0.1.0
-)
+// anyTrigger is the argument of next and prev that stands for any trigger.
+const anyTrigger = "trigger"
 
 // seekNamed goes to the next or the previous event or hit of what arg names: a node, a trigger or a kind of event.
 func (s *Session) seekNamed(arg string, back bool) error {
@@ -202,7 +199,7 @@ func (s *Session) seekNamed(arg string, back bool) error {
 	if slices.Contains(s.triggers, arg) {
 		return s.seekHit(arg, back)
 	}
-	if arg == anyTrigger || arg == oldAnyTrigger {
+	if arg == anyTrigger {
 		return s.seekHit("", back)
 	}
 	k, err := trace.ParseKind(arg)

@@ -100,12 +100,10 @@ func TestComplete(t *testing.T) {
 func TestNextHitOfAnyTrigger(t *testing.T) {
 	r := fakeRun()
 	r.Passages = []nemesis.Hit{{At: time.Second, Point: "elected", Node: "s2"}}
-	for _, command := range []string{"next trigger", "next point"} {
-		var out bytes.Buffer
-		err := New(r, Program{}, &out).Do(t.Context(), command)
-		if want := "s2 hits the trigger elected\n"; err != nil || !strings.HasPrefix(out.String(), want) {
-			t.Errorf("Do(%q) printed %q, %v; want the prefix %q", command, out.String(), err, want)
-		}
+	var out bytes.Buffer
+	err := New(r, Program{}, &out).Do(t.Context(), "next trigger")
+	if want := "s2 hits the trigger elected\n"; err != nil || !strings.HasPrefix(out.String(), want) {
+		t.Errorf("Do(next trigger) printed %q, %v; want the prefix %q", out.String(), err, want)
 	}
 }
 

@@ -82,23 +82,6 @@ func TestBranchingFindsRareFailure(t *testing.T) {
 	}
 }
 
-// withHorizon is a dice subject that sets Outcome.Horizon instead of Outcome.Cutoff.
-type withHorizon struct{ dice }
-
-func (s withHorizon) Run(ctx context.Context, c string) (explore.Outcome, error) {
-	o, err := s.dice.Run(ctx, c)
-	o.Cutoff, o.Horizon = 0, o.Cutoff
-	return o, err
-}
-
-func TestHorizonAppliesWithoutCutoff(t *testing.T) {
-	subject, options := dice{asBlocks: true}, explore.Options{First: 1, Last: 200, Branch: true}
-	got, want := allRuns(t, withHorizon{subject}, options), allRuns(t, subject, options)
-	if !slices.EqualFunc(got, want, func(a, b explore.Run[string]) bool { return a.Case == b.Case }) {
-		t.Errorf("Explore() with Horizon reported %+v, want the same cases as with Cutoff: %+v", got, want)
-	}
-}
-
 // earlyCutoff is a dice subject whose Outcome.Cutoff is at its first moment.
 type earlyCutoff struct{ dice }
 

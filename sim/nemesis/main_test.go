@@ -128,7 +128,6 @@ func topology() nemesis.Topology {
 		Ports:   map[string]uint16{"echo": 7},
 		Roles: []nemesis.Role{
 			{Name: "first", Words: "the first live node"}, {Name: "rest", ComplementOf: "first"},
-			{Name: "not-first", Unless: "first"},
 		},
 		Kinds: []nemesis.Kind{{Name: "broken", Instant: true, Words: "the code of the fault panics"}},
 		Points: []nemesis.Trigger{{

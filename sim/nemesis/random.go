@@ -1,7 +1,6 @@
 package nemesis
 
 import (
-	"cmp"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -29,11 +28,6 @@ type Mix struct {
 	// Together is the percentage of the remaining faults that fire within 2 s after another one begins. In reality,
 	// faults with a common cause, such as a broken switch, happen together.
 	Together int
-
-	// Aimed is an older name of Triggered. It applies if Triggered is 0.
-	Aimed int
-	// Points is an older name of Triggers. It applies if Triggers is nil.
-	Points []Trigger
 }
 
 // DefaultMix returns the default mix, which has those of Kinds that any program should survive: not bit-rot,
@@ -131,11 +125,7 @@ func Clock(seed uint64, node string, skew time.Duration, rates []float64) (offse
 }
 
 func (m Mix) selectable() []Trigger {
-	triggers := m.Triggers
-	if triggers == nil {
-		triggers = m.Points
-	}
-	return slices.DeleteFunc(slices.Clone(triggers), func(p Trigger) bool { return !p.selectable() })
+	return slices.DeleteFunc(slices.Clone(m.Triggers), func(p Trigger) bool { return !p.selectable() })
 }
 
 // maybeCorrelate makes f fire within 2 s after another fault begins, with the probability Mix.Together.
@@ -167,7 +157,7 @@ func (f *Fault) maybeAddTrigger(m Mix, r *rand.Rand) {
 		return
 	}
 	p := candidates[r.IntN(len(candidates))]
-	triggered := r.IntN(100) < cmp.Or(m.Triggered, m.Aimed)
+	triggered := r.IntN(100) < m.Triggered
 	targetChoice := r.IntN(4)
 	nth := 1 + r.IntN(3)
 	times := 1 + r.IntN(3)

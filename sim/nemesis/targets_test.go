@@ -45,10 +45,6 @@ func targetCases() map[string]testCase {
 			faults: []nemesis.Fault{timed("reset", "rest", time.Second, 0, every)},
 			check:  func(s *fixture) { s.checkResetNodes("n2", "n3") },
 		},
-		"targets a shared role that is declared with Role.Unless": {
-			faults: []nemesis.Fault{timed("reset", "not-first", time.Second, 0, every)},
-			check:  func(s *fixture) { s.checkResetNodes("n2", "n3") },
-		},
 		"targets the running nodes of a shared role": {
 			faults: []nemesis.Fault{timed("kill", "n2", ms, time.Minute), timed("reset", "rest", time.Second, 0, every)},
 			check:  func(s *fixture) { s.checkResetNodes("n3") },

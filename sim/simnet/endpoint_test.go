@@ -13,11 +13,6 @@ import (
 )
 
 func TestResetOnClose(t *testing.T) {
-	setAbrupt := func(e *simnet.Endpoint, on bool) {
-		o := e.Options()
-		o.Abrupt = on
-		e.SetOptions(o)
-	}
 	for _, c := range []struct {
 		name string
 		set  func(*simnet.Endpoint)
@@ -25,10 +20,7 @@ func TestResetOnClose(t *testing.T) {
 	}{
 		{"default", func(*simnet.Endpoint) {}, io.EOF},
 		{"SetResetOnClose", func(e *simnet.Endpoint) { e.SetResetOnClose(true) }, syscall.ECONNRESET},
-		{"method Abrupt", func(e *simnet.Endpoint) { e.Abrupt(true) }, syscall.ECONNRESET},
-		{"field Abrupt", func(e *simnet.Endpoint) { setAbrupt(e, true) }, syscall.ECONNRESET},
-		{"field clears method", func(e *simnet.Endpoint) { e.Abrupt(true); setAbrupt(e, false) }, io.EOF},
-		{"SetResetOnClose clears field", func(e *simnet.Endpoint) { setAbrupt(e, true); e.SetResetOnClose(false) }, io.EOF},
+		{"set and cleared", func(e *simnet.Endpoint) { e.SetResetOnClose(true); e.SetResetOnClose(false) }, io.EOF},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			world(t, 1, netmodel.LAN(), func(t *testing.T, _ *simnet.Network, hosts map[string]*simnet.Stack) {

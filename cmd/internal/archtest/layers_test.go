@@ -38,13 +38,9 @@ var agentLayers = stack{
 }
 
 // TestLayerDependencies checks that no package depends on a higher layer, directly or through other packages.
-// Deprecated packages are exempt.
 func TestLayerDependencies(t *testing.T) {
 	_, packages := parseModule(t)
-	for pkg, files := range packages {
-		if strings.Contains(files[0].Doc.Text(), "\nDeprecated: ") {
-			continue // a deprecated package may forward to its replacement, which can be in any layer
-		}
+	for pkg := range packages {
 		if moduleLayers.layer(pkg) < 0 {
 			t.Errorf("package %s is in no layer, want it listed in moduleLayers", pkg)
 		}

@@ -124,9 +124,6 @@ func Run(c Console, args []string) (status int) {
 		c.usage()
 		return exitOK
 	}
-	if args[0] == "points" { // former name of the triggers command
-		args = append([]string{"triggers"}, args[1:]...)
-	}
 	if args[0] == "-version" || args[0] == "--version" {
 		args = []string{"version"}
 	}

@@ -37,7 +37,7 @@ func TestBadInputStatus(t *testing.T) {
 		{"mutants", "frob"},
 		{"mutants", "-parallel", "0"},
 		{"mutants", "-rates", "x"},
-		{"mutants", "-rate", "5", "-update"},
+		{"mutants", "rate", "-update"},
 		{"build", "x"},
 		{"clean", "x"},
 		{"test", "-seeds", "0"},
@@ -243,9 +243,9 @@ func TestMistypedCommand(t *testing.T) {
 }
 
 func TestMutantsListShowsMeasurements(t *testing.T) {
-	got := mustRun(t, []string{"mutants", "-list", "blind-cas"})
+	got := mustRun(t, []string{"mutants", "list", "blind-cas"})
 	if !strings.Contains(got, "| partition | linearizable | 1 | 1m0s |") {
-		t.Errorf("simctl mutants -list blind-cas printed\n%s\nwant a row with partition, linearizable, 1 and 1m0s", got)
+		t.Errorf("simctl mutants list blind-cas printed\n%s\nwant a row with partition, linearizable, 1 and 1m0s", got)
 	}
 }
 
@@ -319,7 +319,7 @@ func TestFullDiskIsAnError(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, args := range [][]string{{"trace", name}, {"list", "../../../scenarios"},
-		{"explain", "../../../scenarios/storm.yaml"}, {"points"}, {"kinds"}} {
+		{"explain", "../../../scenarios/storm.yaml"}, {"triggers"}, {"kinds"}} {
 		if Run(Console{Out: full, Err: io.Discard}, args) == exitOK {
 			t.Errorf("simctl %v succeeded on a full disk, want an error", args)
 		}

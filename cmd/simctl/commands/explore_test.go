@@ -146,9 +146,9 @@ func TestCorpusOfSeveralScenarios(t *testing.T) {
 
 func TestInvalidSearchOptions(t *testing.T) {
 	for line, want := range map[string]string{
-		"explore -unguided -branch storm": "cannot be combined with -unguided",
-		"run -likelihood -1 canary":       "give a number of futures",
-		"run -likelihood 5 -v canary":     "cannot be combined with -v",
+		"explore -unguided -shipped storm": "cannot be combined with -unguided",
+		"run -likelihood -1 canary":        "give a number of futures",
+		"run -likelihood 5 -v canary":      "cannot be combined with -v",
 	} {
 		if _, stderr, _ := simctl(strings.Fields(line)...); !strings.Contains(stderr, want) {
 			t.Errorf("simctl %s: stderr = %q, want it to contain %q", line, stderr, want)

@@ -14,14 +14,13 @@ import (
 
 // System describes nodes that share one store. Each key must be linearizable.
 func System(nodes []string, main func(node string) sim.Main) harness.System {
-	// Draw, the older name of Generate, applies only if Generate is nil. Setting it lets callers override either field.
-	return harness.System{Nodes: nodes, Main: main, Draw: Generate, Do: harness.HTTP{Port: 8080}.Do}
+	return harness.System{Nodes: nodes, Main: main, Generate: Generate, Do: harness.HTTP{Port: 8080}.Do}
 }
 
 // Independent describes independent nodes. Each node has a key of its own.
 func Independent(nodes []string, main func(node string) sim.Main) harness.System {
 	s := System(nodes, main)
-	s.Draw = func(c *harness.Client) linearizability.Op { // Draw, not Generate: see System
+	s.Generate = func(c *harness.Client) linearizability.Op {
 		o := Generate(c)
 		o.Key = c.At
 		return o

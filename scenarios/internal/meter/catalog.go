@@ -74,16 +74,8 @@ func (m *Meter) endDetection(now time.Duration, member int, e ending) {
 		return
 	}
 	m.keepWorst(period(measure.Detection, m.members[member].Name, entry.undetectedSince, now, e))
-	if e == finished {
-		m.detections = append(m.detections, now-entry.undetectedSince)
-	} else {
-		m.undetected++
-	}
 	entry.undetectedSince = never
 }
-
-// Detections returns the times in which the catalog showed lost members as failed, and how often it did not.
-func (m *Meter) Detections() (times []time.Duration, missed int) { return m.detections, m.undetected }
 
 // catalogIsRight reports whether the catalog lists no lost member as alive, and no running one as failed.
 func (m *Meter) catalogIsRight() bool {

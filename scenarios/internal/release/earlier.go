@@ -19,8 +19,8 @@ import (
 	"tribune/impl/store"
 )
 
-// Earlier is an agent of the linked revision. It uses only exported names of the oldest baseline of .ci/apidiff, which
-// every later revision has.
+// Earlier is an agent of the linked revision. It uses only exported names that every release has, from the first
+// one on.
 type Earlier struct{ *linkedAgent }
 
 // EarlierDefaults returns the default settings of the linked revision, and the current defaults for those that it lacks.

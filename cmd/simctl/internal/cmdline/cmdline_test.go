@@ -2,7 +2,6 @@ package cmdline
 
 import (
 	"errors"
-	"flag"
 	"strings"
 	"testing"
 
@@ -28,19 +27,6 @@ func TestLongUnknownGeneratedMutant(t *testing.T) {
 	for _, name := range []string{"kv.None-drop-012345", "nowhere.None-drop-012345"} {
 		if _, err := Build(name); !errors.Is(err, ErrInput) {
 			t.Errorf("Build(%q) = %v, want ErrInput", name, err)
-		}
-	}
-}
-
-func TestOptionsWithoutEffectAreAccepted(t *testing.T) {
-	for option, warns := range map[string]bool{"-branch": true, "-coverage": true, "-shipped": false} {
-		var g Guide
-		f := flag.NewFlagSet("explore", flag.ContinueOnError)
-		g.Define(f)
-		err := f.Parse([]string{option})
-		var warning strings.Builder
-		if g.WarnIgnored(&warning); err != nil || strings.Contains(warning.String(), option) != warns {
-			t.Errorf("with %s: error %v, warning %q; want no error, and a warning: %t", option, err, &warning, warns)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package cmdline
 import (
 	"flag"
 	"fmt"
-	"io"
 
 	"tribune/scenarios"
 	"tribune/scenarios/search"
@@ -13,27 +12,12 @@ import (
 // Guide has the options that select what guides a search, besides the states that runs reach.
 type Guide struct {
 	Shipped bool
-
-	branch, coverage bool // accepted for older scripts; see WarnIgnored
 }
 
 // Define defines the options in f.
 func (o *Guide) Define(f *flag.FlagSet) {
-	f.BoolVar(&o.branch, "branch", false, "has no effect")
-	f.BoolVar(&o.coverage, "coverage", false, "has no effect")
 	f.BoolVar(&o.Shipped, "shipped", false, "also start from the scenarios that come with simctl, except "+
 		"storms, upgrades and the canary")
-}
-
-// AnySet reports whether any of the options is set.
-func (o Guide) AnySet() bool { return o != Guide{} }
-
-// WarnIgnored prints a warning if an option without effect is set.
-func (o Guide) WarnIgnored(w io.Writer) {
-	if o.branch || o.coverage {
-		fmt.Fprintln(w, "warning: -branch and -coverage have no effect, since they found the agent's bugs no sooner "+
-			"(docs/search.md)")
-	}
 }
 
 // Subject returns the search subject for a scenario, without its Binary. seed shuffles the scenarios that -shipped

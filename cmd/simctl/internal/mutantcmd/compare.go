@@ -54,8 +54,8 @@ func (o compareOptions) check() error {
 		return fmt.Errorf("%w: -starts must be at least 1, and -bound at most %d", cmdline.ErrInput, startSpacing)
 	case !o.plain && !o.guided:
 		return fmt.Errorf("%w: give -plain, -guided or both", cmdline.ErrInput)
-	case o.guide.AnySet() && !o.guided:
-		return fmt.Errorf("%w: -branch, -coverage and -shipped require -guided", cmdline.ErrInput)
+	case o.guide.Shipped && !o.guided:
+		return fmt.Errorf("%w: -shipped requires -guided", cmdline.ErrInput)
 	}
 	return o.common.check()
 }
@@ -85,7 +85,6 @@ func (o *compareOptions) run(ctx context.Context, c *console, names []string) er
 		return fmt.Errorf("%w: -focused needs a storm with the key focus, unlike %s", cmdline.ErrInput, all[0].Name)
 	}
 	cmdline.EnsureRuntime()
-	o.guide.WarnIgnored(c.err)
 	x := comparison{console: c, options: *o, scenario: *all[0], line: progress.New(c.err)}
 	if len(wanted) > 1 { // one build then serves for all
 		if x.programs, err = newPrograms(ctx, x.line); err != nil {

@@ -42,20 +42,22 @@ func verbs() []verb {
 	}
 }
 
+// defaultVerb is the command of a command line that names none.
+const defaultVerb = "run"
+
 // Run runs simctl mutants with the arguments that follow its name.
 func Run(ctx context.Context, out, errOut io.Writer, args []string) error {
-	v, found := verb{}, false
+	name := defaultVerb
 	if len(args) > 0 {
-		v, found = verbNamed(args[0])
-	}
-	if !found {
-		args, err := withVerb(args)
-		if err != nil {
-			return err
+		if slices.Contains([]string{"-h", "--h", "-help", "--help"}, args[0]) {
+			return help()
 		}
-		return Run(ctx, out, errOut, args)
+		if _, isVerb := verbNamed(args[0]); isVerb {
+			name, args = args[0], args[1:]
+		}
 	}
-	names, err := cmdline.Parse(v.flags(), args[1:])
+	v, _ := verbNamed(name)
+	names, err := cmdline.Parse(v.flags(), args)
 	if err != nil {
 		return err
 	}

@@ -50,34 +50,13 @@ func TestBadInput(t *testing.T) {
 		"compare blind-cas":                   "give -plain, -guided or both",
 		"compare -starts -1 -plain blind-cas": "-starts must be at least 1",
 		"compare -plain -cpu -1s blind-cas":   "must not be negative",
-		"compare -plain -shipped blind-cas":   "require -guided",
-		"-sample 5":                           "-sample does not apply to simctl mutants run",
-		"-guided -branch blind-cas":           "-branch does not apply",
-		"-generate -rate 3":                   "-rate does not apply",
-		"-generate -starts 3":                 "-starts does not apply",
-		"-starts 3 -plain -rate 2 blind-cas":  "-rate does not apply",
-		"-starts 3 -plain -list":              "-list does not apply",
+		"compare -plain -shipped blind-cas":   "requires -guided",
+		"-bound 0":                            "at least 1", // run is the default
+		"-list":                               "not defined: -list",
 	} {
 		err := Run(t.Context(), io.Discard, io.Discard, strings.Fields(line))
 		if !errors.Is(err, cmdline.ErrInput) || !strings.Contains(err.Error(), want) {
 			t.Errorf("simctl mutants %s: error %v, want ErrInput with %q", line, err, want)
-		}
-	}
-}
-
-func TestFlagsWithoutAVerb(t *testing.T) {
-	for line, want := range map[string]string{
-		"":                                    "run",
-		"a -plain b -parallel 1":              "run -plain=true -parallel=1 a b",
-		"-rate 0 -starts 0 -generate=false":   "run",
-		"-list -rates r.json -rate 3 -guided": "list -rates=r.json",
-		"-rate 10 -rates r.json -update a":    "rate -rates=r.json -update=true -seeds=10 a",
-		"-generate -list -sample 3 -seed 2":   "generate -sample=3 -seed=2 -list=true",
-		"-guided -branch -starts 3 -from s a": "compare -guided=true -branch=true -from=s -starts=3 a",
-	} {
-		args, err := withVerb(strings.Fields(line))
-		if got := strings.Join(args, " "); got != want || err != nil {
-			t.Errorf("withVerb(%q) = %q, %v; want %q", line, got, err, want)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"runtime"
 
 	"tribune/cmd/simctl/internal/cmdline"
-	"tribune/sim/mutants"
+	"tribune/scenarios/mutants"
 )
 
 // A record is the file of measurements that -rates names.

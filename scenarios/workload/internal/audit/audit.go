@@ -30,12 +30,8 @@ type Audit struct {
 	Name        string
 	Checks      string // the behaviour that it verifies, for descriptions
 	Needs       Requirement
-	MaxDuration time.Duration // upper bound on its duration
-	// Takes is an older name of MaxDuration, and has the same value.
-	//
-	// Deprecated: Use MaxDuration.
-	Takes time.Duration
-	run   func(*auditor) // nil for a list of steps
+	MaxDuration time.Duration  // upper bound on its duration
+	run         func(*auditor) // nil for a list of steps
 }
 
 // A Requirement is a condition on a scenario. Every scenario meets the zero value.
@@ -58,15 +54,11 @@ var (
 
 // All lists the audits.
 func All() []Audit {
-	all := []Audit{
+	return []Audit{
 		registrationsAudit, antiEntropyAudit, agentPermissionsAudit, eventFiltersAudit, forceLeaveAudit, membersAudit,
 		absentNodesAudit, sessionsAudit, tombstonesAudit, externalServicesAudit, compactionAudit, graceAudit,
 		restoredLocksAudit, translationAudit, connectionsAudit, equalQueriesAudit, outagesAudit, largeValuesAudit,
 	}
-	for i := range all {
-		all[i].Takes = all[i].MaxDuration
-	}
-	return all
 }
 
 // Runner is the workload that runs the audits of a scenario, one after the other.

@@ -1,4 +1,0 @@
-package values
-
-// Deprecated: Use [ErrWrongNode], which is the same value.
-var ErrElsewhere = ErrWrongNode

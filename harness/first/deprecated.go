@@ -1,6 +1,0 @@
-package first
-
-// Look calls Analyze.
-//
-// Deprecated: Use [Analyze].
-func Look(dir string) (Program, error) { return Analyze(dir) }

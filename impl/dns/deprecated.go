@@ -1,4 +1,0 @@
-package dns
-
-// Deprecated: Use [QueryResult].
-type Executed = QueryResult

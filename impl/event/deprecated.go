@@ -1,4 +1,0 @@
-package event
-
-// Deprecated: Use [QueueSize].
-const Queue = QueueSize

@@ -1,4 +1,0 @@
-package fsm
-
-// Deprecated: Use [CriticalTimeType].
-const SpellType = CriticalTimeType

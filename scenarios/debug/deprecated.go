@@ -1,9 +1,0 @@
-package debug
-
-import "tribune/sim/debugger"
-
-// Deprecated: Use [debugger.Session].
-type Session = debugger.Session
-
-// Deprecated: Use [debugger.ErrQuit].
-var ErrQuit = debugger.ErrQuit

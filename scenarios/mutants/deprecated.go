@@ -1,4 +1,0 @@
-package mutants
-
-// Deprecated: Use [GeneratedResult].
-type Generated = GeneratedResult

@@ -1,4 +1,0 @@
-package runner
-
-// Deprecated: Use [ExitError].
-type Death = ExitError

@@ -1,7 +1,0 @@
-package look
-
-// Deprecated: Use [Snapshot].
-type Seen = Snapshot
-
-// Deprecated: Use [Query].
-type Question = Query

@@ -1,4 +1,0 @@
-package shrink
-
-// Deprecated: Use [List.Defaults].
-func (l *List[C]) Usual(defaults C, parts []Part[C]) { l.Defaults(defaults, parts) }
