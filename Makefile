@@ -18,7 +18,7 @@ dist:
 # Rewrites the generated pages in docs.
 docs:
 	go test ./impl/httpapi ./packaging/manual -run Reference -update
-	go test ./scenarios/mutants ./scenarios/measure ./scenarios/internal/invariant -run PageIsCurrent -update
+	go test ./scenarios/mutants ./scenarios/spec/measure ./scenarios/spec/invariant -run PageIsCurrent -update
 
 # Runs the same tests as `go test ./...`, but with the packages that simctl's build has compiled.
 # FLAGS are further flags of go test, as in FLAGS='-run EachScenario/locks'.
@@ -32,13 +32,13 @@ test-long:
 	TRIBUNE_LONG=1 go run ./internal/maketest -timeout 1h -run '^TestLong' $(FLAGS) \
 		$$(grep -rl --include='*_test.go' --exclude-dir=testdata '^func TestLong' . | xargs dirname | sort -u)
 
-# Enough for a small change, and needs no root. PKGS names the changed packages, as in PKGS='./impl/kv ./impl/fsm'.
+# Enough for a small change, and needs no root. PKGS names the changed packages, as in PKGS='./impl/fsm/kv ./impl/fsm'.
 PKGS ?= ./...
 quick-check:
 	@! gofmt -l . | sed 's/^/not formatted: /' | grep .
 	go vet $(PKGS)
 	go tool -modfile=.ci/tools/go.mod staticcheck $(PKGS)
-	go run ./internal/maketest $(PKGS) ./cmd/internal/archtest ./scenarios/mutants ./scenarios/internal/suite
+	go run ./internal/maketest $(PKGS) ./cmd/internal/archtest ./scenarios/mutants ./scenarios/suite
 
 check:
 	./.ci/run
@@ -57,16 +57,16 @@ packages:
 
 # Runs the whole table of deployments, and 300 pairs of events (docs/deployments.md).
 deployments:
-	cd scenarios/internal/deployments && TRIBUNE_LONG=1 go test -timeout 2h -run '$(ONLY)' -v \
+	cd scenarios/suite/deployments && TRIBUNE_LONG=1 go test -timeout 2h -run '$(ONLY)' -v \
 		-all -pairs 300 -seed $(or $(SEED),1) -earlier $(shell .ci/releases 0.3.0 | cut -c 1-8 | paste -sd ,) $(FLAGS)
 
 # Compares the table of conditions with the last release, or with the revision FROM (docs/conditions.md).
 # CELLS='far-*-leader-*' selects cells.
 conditions:
 	rm -rf runs/conditions/cells
-	go run ./scenarios/internal/conditions runs/conditions/cells
+	go run ./scenarios/suite/conditions runs/conditions/cells
 	go run ./cmd/simctl compare -from $(or $(FROM),$(shell .ci/releases | tail -n 1 | cut -c 1-8)) \
-		-seeds $(or $(SEED),1)..$$(($(or $(SEED),1) + 2)) -accept scenarios/internal/conditions/accepted.yaml \
+		-seeds $(or $(SEED),1)..$$(($(or $(SEED),1) + 2)) -accept scenarios/suite/conditions/accepted.yaml \
 		-report runs/conditions $(FLAGS) runs/conditions/cells/$(or $(CELLS),*).yaml
 
 # Tests real clients against real agents on loopback (docs/interop.md). As root on Debian without

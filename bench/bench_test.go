@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/sim/launch"

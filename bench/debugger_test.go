@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"tribune/scenarios/debug"
+	"tribune/scenarios/report/debug"
 	"tribune/scenarios/runner"
 	"tribune/sim/look"
 )

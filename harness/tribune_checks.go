@@ -20,7 +20,7 @@ type criticalCheck struct {
 	reaped       string // the ID of its service, if the agent has deregistered that because of the check
 }
 
-// The lines of an agent about its checks; see packages impl/check and impl/local. The value of an attribute may be quoted.
+// The lines of an agent about its checks; see packages impl/local/check and impl/local. The value of an attribute may be quoted.
 var (
 	checkFails      = regexp.MustCompile(`Check is now critical: check=("[^"]*"|\S+)(?: output=(.*))?`)
 	outputLine      = regexp.MustCompile(`^  \| (.*)`)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/linearizability"
 	"tribune/sim/exercise"
 	"tribune/sim/exercise/untested"

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"tribune/internal/testenv"
-	"tribune/scenarios/measure"
+	"tribune/scenarios/spec/measure"
 	"tribune/scenarios/verdict"
 )
 

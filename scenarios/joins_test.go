@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"tribune/internal/testenv"
-	"tribune/scenarios/format"
-	"tribune/scenarios/measure"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/runner"
+	"tribune/scenarios/spec/measure"
 	"tribune/sim/launch"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"tribune/internal/testenv"
-	"tribune/scenarios/format"
-	"tribune/scenarios/measure"
+	"tribune/scenarios/plan/format"
+	"tribune/scenarios/spec/measure"
 	"tribune/scenarios/verdict"
 	"tribune/sim/launch"
 )

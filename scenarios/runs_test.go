@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"tribune/internal/testenv"
-	"tribune/scenarios/format"
-	"tribune/scenarios/levels"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict/levels"
 	"tribune/sim/launch"
 )
 

@@ -14,7 +14,7 @@ import (
 	"io/fs"
 
 	"tribune"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"tribune/internal/testenv"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/verdict"
 	"tribune/sim/exercise"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"tribune/internal/testenv"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/sim/launch"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tribune/internal/testenv"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/format"
 	"tribune/sim/launch"
 )
 

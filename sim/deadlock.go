@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"tribune/internal/deadlock"
+	"tribune/sim/deadlock"
 	"tribune/sim/detrt"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"tribune/impl/internal/backup"
+	"tribune/impl/backup"
 )
 
 // scheduleSnapshots starts the scheduled snapshots, if they are configured. Every server saves its own state,

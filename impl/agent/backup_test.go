@@ -47,7 +47,7 @@ func (m machine) putFile(name string, content []byte) {
 
 func consulSnapshot(t *testing.T, name string) []byte {
 	t.Helper()
-	b, err := os.ReadFile("../internal/backup/snapshot/testdata/" + name)
+	b, err := os.ReadFile("../backup/snapshot/testdata/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}

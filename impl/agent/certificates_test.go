@@ -13,11 +13,11 @@ import (
 
 	"tribune/impl/agent"
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/encryption/tlsconfig"
-	"tribune/impl/internal/encryption/tlstest"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
 	"tribune/impl/pki"
+	"tribune/impl/pki/tlsconfig"
+	"tribune/impl/pki/tlstest"
+	"tribune/impl/request"
 	"tribune/impl/rpc"
 )
 

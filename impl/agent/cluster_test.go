@@ -15,9 +15,9 @@ import (
 	"github.com/miekg/dns"
 
 	"tribune/impl/api"
+	"tribune/impl/api/clusterid"
 	"tribune/impl/config"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/clusterid"
 	"tribune/internal/testenv"
 )
 

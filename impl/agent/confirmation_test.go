@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"tribune/impl/internal/cutoff"
+	"tribune/impl/request/cutoff"
 )
 
 // withOnlyServer runs f with one server that has the default timing, and its client agent. f may replace them.

@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
-	"tribune/impl/metrics"
+	"tribune/impl/base/metrics"
 )
 
 // TestSeriesOfConsulsDashboard looks for the series that the queries of Consul's server dashboard name

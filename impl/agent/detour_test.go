@@ -11,8 +11,8 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/config"
-	"tribune/impl/internal/wan"
 	"tribune/impl/rpc"
+	"tribune/impl/server/wan"
 	"tribune/sim/simnet"
 )
 

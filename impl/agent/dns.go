@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
+	"tribune/impl/acl/agenttoken"
 	"tribune/impl/api"
 	"tribune/impl/config"
 	"tribune/impl/dns"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/acl/agenttoken"
-	"tribune/impl/internal/request"
+	"tribune/impl/request"
 )
 
 // startDNS starts the DNS server, unless its port is disabled.

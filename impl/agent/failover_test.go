@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tribune/impl/config"
-	"tribune/impl/internal/cutoff"
+	"tribune/impl/request/cutoff"
 	"tribune/internal/testenv"
 	"tribune/sim/simnet"
 )

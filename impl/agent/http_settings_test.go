@@ -19,8 +19,8 @@ import (
 	"tribune/impl/agent"
 	"tribune/impl/config"
 	"tribune/impl/host"
-	"tribune/impl/internal/encryption/tlstest"
 	"tribune/impl/pki"
+	"tribune/impl/pki/tlstest"
 	"tribune/internal/testenv"
 )
 

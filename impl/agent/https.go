@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync"
 
-	"tribune/impl/internal/accept"
-	"tribune/impl/internal/stall"
+	"tribune/impl/base/accept"
+	"tribune/impl/httpapi/stall"
 )
 
 // listenHTTPS does nothing unless HTTPS is enabled. It opens the HTTPS listeners and, if there is no plain HTTP one,

@@ -14,8 +14,8 @@ import (
 
 	"github.com/hashicorp/go-uuid"
 
-	"tribune/impl/system"
-	"tribune/impl/text"
+	"tribune/impl/base/system"
+	"tribune/internal/text"
 )
 
 // resolveNodeID sets the node's ID: the configured ID, else the one stored in the data directory, else a

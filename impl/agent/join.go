@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/api/clusterid"
 	"tribune/impl/client"
+	"tribune/impl/config/discover"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/clusterid"
-	"tribune/impl/internal/discover"
 )
 
 // retryJoin tries to join the cluster until it succeeds or the agent closes. After retry_max

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"slices"
 
+	"tribune/impl/acl/agenttoken"
 	"tribune/impl/api"
-	"tribune/impl/catalog"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
+	"tribune/impl/fsm/catalog"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/acl/agenttoken"
 )
 
 // Leave implements httpapi.Agent. Unlike a signal, an operator's request can be refused.

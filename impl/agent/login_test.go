@@ -16,8 +16,8 @@ import (
 	"github.com/go-jose/go-jose/v4"
 
 	"tribune/harness/lab"
+	"tribune/impl/acl/jwttest"
 	"tribune/impl/config"
-	"tribune/impl/internal/acl/jwttest"
 )
 
 const keysURL = "http://10.0.0.9/keys"

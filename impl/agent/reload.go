@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
-	"tribune/impl/check"
 	"tribune/impl/client"
 	"tribune/impl/config"
-	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/local"
+	"tribune/impl/local/check"
+	"tribune/impl/pki/tlsconfig"
 )
 
 // Validate checks a configuration's settings, TLS files, watches, services and checks without starting an agent.

@@ -14,7 +14,7 @@ import (
 
 	"tribune/impl/agent"
 	"tribune/impl/config"
-	"tribune/impl/internal/cutoff"
+	"tribune/impl/request/cutoff"
 	"tribune/internal/testenv"
 	"tribune/netmodel"
 	"tribune/sim/simnet"

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/base/metrics"
+	"tribune/impl/base/revision"
 	"tribune/impl/config"
-	"tribune/impl/internal/discover"
-	"tribune/impl/internal/revision"
-	"tribune/impl/metrics"
+	"tribune/impl/config/discover"
 )
 
 // Self describes the agent.

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"tribune/impl/access"
+	"tribune/impl/base/system"
 	"tribune/impl/config"
 	"tribune/impl/httpapi"
-	"tribune/impl/system"
+	"tribune/impl/httpapi/access"
 )
 
 // listenAPI listens on an address of the HTTP API, with or without TLS: an IP address or a Unix socket.

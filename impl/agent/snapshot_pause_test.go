@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"tribune/impl/internal/backup/archive"
-	"tribune/impl/internal/backup/snapshot"
-	"tribune/impl/internal/encryption/tlstest"
+	"tribune/impl/backup/archive"
+	"tribune/impl/backup/snapshot"
+	"tribune/impl/pki/tlstest"
 	"tribune/internal/testenv"
 )
 

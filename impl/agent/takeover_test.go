@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/base/system"
 	"tribune/impl/config"
-	"tribune/impl/system"
 )
 
 // An agent that replaces Consul's does not report its checks as critical before they have run. That would end the

@@ -7,12 +7,12 @@ import (
 	"net"
 	"time"
 
-	"tribune/impl/check"
+	"tribune/impl/acl/agenttoken"
 	"tribune/impl/client"
+	"tribune/impl/client/autoencrypt"
 	"tribune/impl/config"
-	"tribune/impl/internal/acl/agenttoken"
-	"tribune/impl/internal/encryption/autoencrypt"
-	"tribune/impl/internal/encryption/tlsconfig"
+	"tribune/impl/local/check"
+	"tribune/impl/pki/tlsconfig"
 	"tribune/impl/rpc"
 )
 

@@ -5,11 +5,11 @@ import (
 	"net/http"
 	"strings"
 
-	"tribune/impl/access"
+	"tribune/impl/base/logging"
+	"tribune/impl/base/revision"
 	"tribune/impl/config"
-	"tribune/impl/internal/revision"
-	"tribune/impl/internal/ui"
-	"tribune/impl/logging"
+	"tribune/impl/httpapi/access"
+	"tribune/impl/httpapi/ui"
 )
 
 // withUI adds the web UI, if it is enabled. api must be the HTTP API with all its restrictions, since

@@ -13,12 +13,12 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/base/fault"
 	"tribune/impl/config"
-	"tribune/impl/fault"
-	"tribune/impl/internal/encryption/tlstest"
-	"tribune/impl/internal/replicas"
-	"tribune/impl/kv"
+	"tribune/impl/fsm/kv"
+	"tribune/impl/pki/tlstest"
 	"tribune/impl/rpc"
+	"tribune/impl/server/replicas"
 	"tribune/internal/testenv"
 )
 

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/base/fault"
 	"tribune/impl/config"
-	"tribune/impl/fault"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/request"
-	"tribune/impl/internal/wan"
+	"tribune/impl/request"
 	"tribune/impl/server"
+	"tribune/impl/server/wan"
 )
 
 // wanConfig returns a server's settings for the WAN pool, given its LAN address. The

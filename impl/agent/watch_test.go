@@ -14,7 +14,7 @@ import (
 
 	capi "github.com/hashicorp/consul/api"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 	"tribune/netmodel"
 )
 

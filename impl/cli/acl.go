@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/go-uuid"
 
-	"tribune/impl/internal/acl/agenttoken"
+	"tribune/impl/acl/agenttoken"
 )
 
 // aclCommands returns the acl command and its subcommands.

@@ -10,7 +10,7 @@ import (
 
 	capi "github.com/hashicorp/consul/api"
 
-	"tribune/impl/internal/input/hclfile"
+	"tribune/impl/base/hclfile"
 )
 
 // templateFlags selects templated policies: one by its name, and any number in a file.

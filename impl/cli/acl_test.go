@@ -10,8 +10,8 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"tribune/impl/acl/jwttest"
 	"tribune/impl/config"
-	"tribune/impl/internal/acl/jwttest"
 )
 
 const (

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"tribune/impl/agent"
+	"tribune/impl/base/logging"
+	"tribune/impl/base/metrics"
 	"tribune/impl/config"
-	"tribune/impl/logging"
-	"tribune/impl/metrics"
 )
 
 func agentCommand() command {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"tribune/impl/cli/internal/bundle"
+	"tribune/impl/cli/bundle"
 )
 
 func debugCommand() command {

@@ -15,7 +15,7 @@ import (
 
 	capi "github.com/hashicorp/consul/api"
 
-	"tribune/impl/rexec"
+	"tribune/impl/local/rexec"
 	"tribune/internal/userfile"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	capi "github.com/hashicorp/consul/api"
 
+	"tribune/impl/base/system"
 	"tribune/impl/config"
 	"tribune/impl/host"
-	"tribune/impl/system"
 )
 
 // remoteExec configures an agent that allows remote execution.

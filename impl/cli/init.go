@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tribune/impl/cli/internal/scaffold"
+	"tribune/impl/cli/scaffold"
 )
 
 func initCommand() command {

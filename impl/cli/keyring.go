@@ -9,7 +9,7 @@ import (
 
 	capi "github.com/hashicorp/consul/api"
 
-	"tribune/impl/internal/encryption/keyring"
+	"tribune/impl/gossip/keyring"
 )
 
 func keygenCommand() command {

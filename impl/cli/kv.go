@@ -16,7 +16,7 @@ import (
 
 	capi "github.com/hashicorp/consul/api"
 
-	"tribune/impl/text"
+	"tribune/internal/text"
 )
 
 type getOptions struct {

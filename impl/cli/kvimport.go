@@ -15,7 +15,7 @@ import (
 
 	capi "github.com/hashicorp/consul/api"
 
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/internal/userfile"
 )
 

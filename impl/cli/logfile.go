@@ -17,7 +17,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"tribune/impl/cli/internal/outfile"
+	"tribune/impl/cli/outfile"
 	"tribune/impl/config"
 )
 

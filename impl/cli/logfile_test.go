@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"tribune/harness/lab"
+	"tribune/impl/base/logging"
 	"tribune/impl/config"
 	"tribune/impl/host"
-	"tribune/impl/logging"
 	"tribune/sim/simdisk"
 )
 

@@ -11,7 +11,7 @@ import (
 	capi "github.com/hashicorp/consul/api"
 
 	"tribune/impl/api"
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 func loginCommand() command {

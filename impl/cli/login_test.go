@@ -9,7 +9,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"tribune/impl/internal/acl/jwttest"
+	"tribune/impl/acl/jwttest"
 )
 
 func TestLoginCommands(t *testing.T) {

@@ -13,9 +13,9 @@ import (
 
 	capi "github.com/hashicorp/consul/api"
 
-	"tribune/impl/internal/backup/archive"
-	"tribune/impl/internal/backup/migrate"
-	"tribune/impl/internal/backup/snapshot"
+	"tribune/impl/backup/archive"
+	"tribune/impl/backup/snapshot"
+	"tribune/impl/cli/migrate"
 )
 
 const aboutSource = "SOURCE is the URL of a Consul agent, such as http://consul:8500, a snapshot\n" +

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tribune/impl/agent"
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // notifier sends systemd the messages of a unit with Type=notify (sd_notify(3)).

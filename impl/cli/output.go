@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"io"
 
-	"tribune/impl/cli/internal/outfile"
-	"tribune/impl/internal/backup/archive"
-	"tribune/impl/internal/backup/snapshot"
+	"tribune/impl/backup/archive"
+	"tribune/impl/backup/snapshot"
+	"tribune/impl/cli/outfile"
 )
 
 // An output is a file that the user has named for a command's result.

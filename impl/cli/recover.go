@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"tribune/impl/internal/backup/recovery"
+	"tribune/impl/cli/recovery"
 )
 
 func recoverCommand() command {

@@ -10,7 +10,7 @@ import (
 	capi "github.com/hashicorp/consul/api"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/cutoff"
+	"tribune/impl/request/cutoff"
 )
 
 const (

@@ -15,9 +15,9 @@ import (
 	capi "github.com/hashicorp/consul/api"
 
 	"tribune/impl/api"
+	"tribune/impl/backup/archive"
+	"tribune/impl/backup/snapshot"
 	"tribune/impl/httpapi"
-	"tribune/impl/internal/backup/archive"
-	"tribune/impl/internal/backup/snapshot"
 )
 
 // backupCommands returns the commands "snapshot", "recover" and "migrate", with their subcommands.

@@ -6,8 +6,8 @@ import (
 	"io"
 	"os"
 
-	"tribune/impl/internal/backup/snapshot"
-	"tribune/impl/text"
+	"tribune/impl/backup/snapshot"
+	"tribune/internal/text"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"maps"
 	"os"
 
-	"tribune/impl/internal/backup/snapshot"
+	"tribune/impl/backup/snapshot"
 )
 
 // inspection is the output of "snapshot inspect", with the field names of Consul's JSON.

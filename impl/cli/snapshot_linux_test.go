@@ -7,9 +7,9 @@ import (
 	"syscall"
 	"testing"
 
+	"tribune/impl/backup/archive"
+	"tribune/impl/backup/snapshot"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/backup/archive"
-	"tribune/impl/internal/backup/snapshot"
 )
 
 func TestSnapshotSaveToPipe(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // A stalled daemon must not block the agent: if it does not accept a line within syslogTimeout,

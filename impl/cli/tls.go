@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"tribune/impl/internal/encryption/tlsconfig"
 	"tribune/impl/pki"
+	"tribune/impl/pki/tlsconfig"
 )
 
 func securityCommands() map[string]command {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"tribune/impl/internal/encryption/tlstest"
+	"tribune/impl/pki/tlstest"
 )
 
 func TestTLSCommands(t *testing.T) {

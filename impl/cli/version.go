@@ -10,7 +10,7 @@ import (
 
 	"tribune/impl/agent"
 	"tribune/impl/api"
-	"tribune/impl/internal/revision"
+	"tribune/impl/base/revision"
 )
 
 // consulName is the name by which scripts and tools invoke Consul. Under that name the program

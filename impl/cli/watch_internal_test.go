@@ -5,7 +5,7 @@ import (
 	"io"
 	"testing"
 
-	"tribune/impl/watch"
+	"tribune/impl/local/watch"
 )
 
 func TestPrintChangeReportsFailedWrite(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/impl/internal/clusterid"
-	"tribune/impl/system"
+	"tribune/impl/api/clusterid"
+	"tribune/impl/base/system"
 )
 
 // affiliation is what a client agent remembers about its cluster, in serf/cluster.json, so that a restart changes none of

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/request"
-	"tribune/impl/metrics"
+	"tribune/impl/base/fault"
+	"tribune/impl/base/metrics"
+	"tribune/impl/request"
 	"tribune/impl/rpc"
 )
 

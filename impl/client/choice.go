@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"tribune/impl/internal/census"
-	"tribune/impl/internal/clusterid"
+	"tribune/impl/api/clusterid"
+	"tribune/impl/client/census"
 )
 
 // A client agent stays in its cluster while that works, unless its retry_join is changed. If its cluster is down, it goes

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"tribune/impl/internal/census"
-	"tribune/impl/internal/clusterid"
+	"tribune/impl/api/clusterid"
+	"tribune/impl/client/census"
 )
 
 func TestChoose(t *testing.T) {

@@ -10,10 +10,10 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"tribune/impl/fault"
+	"tribune/impl/api/clusterid"
+	"tribune/impl/base/fault"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/clusterid"
-	"tribune/impl/internal/request"
+	"tribune/impl/request"
 )
 
 // clusterState is what ties the agent to one cluster.

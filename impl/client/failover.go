@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"tribune/impl/internal/cutoff"
+	"tribune/impl/request/cutoff"
 	"tribune/impl/rpc"
 )
 

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"tribune/impl/api/clusterid"
+	"tribune/impl/base/wakeup"
+	"tribune/impl/client/census"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/census"
-	"tribune/impl/internal/clusterid"
-	"tribune/impl/internal/wakeup"
 )
 
 // A look asks addresses for their clusters, and moves the agent if choice.go says so.

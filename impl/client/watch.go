@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"tribune/impl/api/clusterid"
+	"tribune/impl/base/wakeup"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/clusterid"
-	"tribune/impl/internal/wakeup"
 )
 
 // Between the attempts at retry_join, which may query DNS or a cloud's API, the agent looks by itself with the addresses

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // Expand replaces address templates by the machine's current addresses, resolves the host names of

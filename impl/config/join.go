@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/impl/internal/discover"
+	"tribune/impl/config/discover"
 )
 
 // validateJoin checks the syntax of the entries of retry_join that name a program.

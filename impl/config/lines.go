@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/hcl/hcl/ast"
 
-	"tribune/impl/internal/input/hclfile"
+	"tribune/impl/base/hclfile"
 )
 
 // lines maps a value's path to its line in a file. A path consists of lower-case keys and list

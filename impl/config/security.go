@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/impl/internal/encryption/keyring"
+	"tribune/impl/gossip/keyring"
 	"tribune/impl/pki"
 )
 

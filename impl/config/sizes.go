@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"tribune/impl/internal/sizes"
+	"tribune/impl/base/sizes"
 )
 
 // Sizes holds the sizes of the log's segments, of raft's messages, and of buffers and caches. In each field, zero

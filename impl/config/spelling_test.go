@@ -9,8 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"tribune/impl/base/fault"
 	"tribune/impl/config"
-	"tribune/impl/fault"
 )
 
 func TestEquivalentSpellings(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"tribune/impl/internal/memory"
+	"tribune/impl/base/memory"
 )
 
 const (

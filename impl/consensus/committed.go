@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // raft does not store its commit index, so a restarted server would have the state of its last snapshot until it hears

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"tribune/impl/internal/clusterid"
+	"tribune/impl/api/clusterid"
 )
 
 // raft sends a request to an address, and whichever server has that address by now obeys it. So a request travels in an

@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"tribune/impl/api/clusterid"
 	"tribune/impl/consensus"
-	"tribune/impl/internal/clusterid"
 )
 
 // clusterA has the ID 0xa, and one server that is only in gossip.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // raft never replaces a committed entry, and it takes two entries with the same index and term for the same entry. A

@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"tribune/impl/internal/sizes"
-	"tribune/impl/logging"
+	"tribune/impl/base/logging"
+	"tribune/impl/base/sizes"
 )
 
 // Disk describes the raft state of a stopped server.

@@ -17,7 +17,7 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // metaFile is the small file beside the log's segments that lists them, and holds the stable store, which

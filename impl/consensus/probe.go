@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // A probe asks a server for its state in raft. It is a request for a pre-vote in probeTerm, which raft never sends, and which

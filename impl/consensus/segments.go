@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // openLog opens or creates the log in an existing directory.

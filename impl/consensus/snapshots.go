@@ -20,7 +20,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // A snapshot is one file, TERM-INDEX.snap (both in hex): the line snapshotMagic, the length of the metadata (4

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // A full disk loses no data: the log ends with the last complete write, as after a crash, and the

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/raft-wal/types"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // vfs implements raft-wal's types.VFS. Unlike the default implementation, it works on Windows.

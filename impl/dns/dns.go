@@ -31,7 +31,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/metrics"
+	"tribune/impl/base/metrics"
 )
 
 // Catalog provides the nodes and services.

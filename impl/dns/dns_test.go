@@ -12,8 +12,8 @@ import (
 	miekg "github.com/miekg/dns"
 
 	"tribune/impl/api"
+	"tribune/impl/base/fault"
 	"tribune/impl/dns"
-	"tribune/impl/fault"
 )
 
 var (

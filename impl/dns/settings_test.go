@@ -13,9 +13,9 @@ import (
 	miekg "github.com/miekg/dns"
 
 	"tribune/impl/api"
+	"tribune/impl/base/fault"
+	"tribune/impl/base/metrics"
 	"tribune/impl/dns"
-	"tribune/impl/fault"
-	"tribune/impl/metrics"
 )
 
 // manyInstances returns a catalog with n nodes (at most 9), each with a passing instance of the service web.

@@ -20,8 +20,8 @@ import (
 
 	"tribune/harness/lab"
 	"tribune/impl/api"
+	"tribune/impl/api/filter"
 	"tribune/impl/dns"
-	"tribune/impl/filter"
 	"tribune/impl/host"
 )
 

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 
+	"tribune/impl/acl"
 	"tribune/impl/api"
-	"tribune/impl/internal/acl"
-	"tribune/impl/internal/acl/aclstate"
-	"tribune/impl/internal/acl/authz"
+	"tribune/impl/fsm/aclstate"
+	"tribune/impl/fsm/authz"
 	"tribune/impl/store"
 )
 

@@ -6,10 +6,10 @@ import (
 	"github.com/hashicorp/raft"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/acl/aclstate"
-	"tribune/impl/kv"
+	"tribune/impl/fsm/aclstate"
+	"tribune/impl/fsm/kv"
 )
 
 // TestLogOrderDecidesRevocation applies the same guarded writes before and after a revocation of their token's

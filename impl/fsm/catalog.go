@@ -2,10 +2,10 @@ package fsm
 
 import (
 	"tribune/impl/api"
-	"tribune/impl/catalog"
-	"tribune/impl/internal/feature"
-	"tribune/impl/session"
+	"tribune/impl/fsm/catalog"
+	"tribune/impl/fsm/session"
 	"tribune/impl/store"
+	"tribune/impl/store/feature"
 )
 
 func (f *FSM) register(tx *store.Txn, index uint64, r api.RegisterRequest) any {

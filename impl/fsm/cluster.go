@@ -3,10 +3,10 @@ package fsm
 import (
 	"errors"
 
-	"tribune/impl/internal/acl/aclstate"
-	"tribune/impl/internal/clusterid"
-	"tribune/impl/internal/feature"
+	"tribune/impl/api/clusterid"
+	"tribune/impl/fsm/aclstate"
 	"tribune/impl/store"
+	"tribune/impl/store/feature"
 )
 
 // clusterIndex is the name under which the store's table of indexes holds the cluster's ID.

@@ -3,8 +3,8 @@ package fsm_test
 import (
 	"testing"
 
+	"tribune/impl/api/clusterid"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/clusterid"
 )
 
 func TestClusterIDNeverChanges(t *testing.T) {

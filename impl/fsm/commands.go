@@ -5,14 +5,14 @@ import (
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
-	"tribune/impl/authority"
-	"tribune/impl/autopilot"
-	"tribune/impl/internal/acl"
-	"tribune/impl/internal/acl/aclstate"
-	"tribune/impl/internal/acl/authz"
-	"tribune/impl/internal/clusterid"
-	"tribune/impl/internal/feature"
+	"tribune/impl/acl"
+	"tribune/impl/api/clusterid"
+	"tribune/impl/fsm/aclstate"
+	"tribune/impl/fsm/authority"
+	"tribune/impl/fsm/authz"
+	"tribune/impl/fsm/autopilot"
 	"tribune/impl/store"
+	"tribune/impl/store/feature"
 )
 
 // Type is the type of a command. The numbers are part of the log's format.

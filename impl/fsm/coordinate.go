@@ -2,8 +2,8 @@ package fsm
 
 import (
 	"tribune/impl/api"
-	"tribune/impl/catalog"
-	"tribune/impl/coordinate"
+	"tribune/impl/fsm/catalog"
+	"tribune/impl/fsm/coordinate"
 	"tribune/impl/store"
 )
 

@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/acl/aclstate"
-	"tribune/impl/internal/backup/restore"
+	"tribune/impl/fsm/aclstate"
+	"tribune/impl/fsm/restore"
 )
 
 // String returns the command's name.

@@ -7,10 +7,10 @@ import (
 	"math"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/input/limit"
-	"tribune/impl/internal/kvpack"
-	"tribune/impl/internal/msgpack"
-	"tribune/impl/pack"
+	"tribune/impl/base/limit"
+	"tribune/impl/base/msgpack"
+	"tribune/impl/base/pack"
+	"tribune/impl/fsm/kvpack"
 )
 
 // The list State.KV.Entries is most of a large state. It is streamed through package kvpack. The library handles the

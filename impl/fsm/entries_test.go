@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"tribune/impl/api"
-	"tribune/impl/kv"
-	"tribune/impl/pack"
+	"tribune/impl/base/pack"
+	"tribune/impl/fsm/kv"
 )
 
 // The streamed form of a state is the library's, also where entries are larger than the buffer or straddle its end.

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"tribune/impl/fsm"
-	"tribune/impl/internal/backup/restore"
-	"tribune/impl/internal/feature"
+	"tribune/impl/fsm/restore"
+	"tribune/impl/store/feature"
 )
 
 // newUpgradedMachine returns a machine that follows the write rules of release 0.2.0.

@@ -19,11 +19,11 @@ import (
 	"github.com/hashicorp/raft"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/feature"
-	"tribune/impl/internal/kvpack"
-	"tribune/impl/internal/since"
-	"tribune/impl/pack"
+	"tribune/impl/base/pack"
+	"tribune/impl/fsm/kvpack"
+	"tribune/impl/fsm/since"
 	"tribune/impl/store"
+	"tribune/impl/store/feature"
 )
 
 // FSM is the replicated state machine. It implements raft.BatchingFSM.

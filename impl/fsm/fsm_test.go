@@ -13,9 +13,9 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/acl/aclstate"
-	"tribune/impl/kv"
-	"tribune/impl/query"
+	"tribune/impl/fsm/aclstate"
+	"tribune/impl/fsm/kv"
+	"tribune/impl/fsm/query"
 )
 
 func newFSM(t interface{ Fatal(...any) }) *fsm.FSM {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"tribune/impl/api"
-	"tribune/impl/kv"
+	"tribune/impl/fsm/kv"
 	"tribune/impl/store"
 )
 

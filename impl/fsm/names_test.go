@@ -7,11 +7,11 @@ import (
 	"github.com/hashicorp/raft"
 
 	"tribune/impl/api"
-	"tribune/impl/catalog"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/acl/aclstate"
-	"tribune/impl/kv"
-	"tribune/impl/session"
+	"tribune/impl/fsm/aclstate"
+	"tribune/impl/fsm/catalog"
+	"tribune/impl/fsm/kv"
+	"tribune/impl/fsm/session"
 )
 
 // logWriter applies commands at successive indexes.

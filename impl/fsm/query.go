@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"tribune/impl/api"
-	"tribune/impl/query"
+	"tribune/impl/fsm/query"
 	"tribune/impl/store"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
-	"tribune/impl/internal/acl"
-	"tribune/impl/internal/backup/restore"
-	"tribune/impl/kv"
+	"tribune/impl/acl"
+	"tribune/impl/fsm/kv"
+	"tribune/impl/fsm/restore"
 	"tribune/impl/store"
 )
 

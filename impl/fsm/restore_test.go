@@ -14,7 +14,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/backup/restore"
+	"tribune/impl/fsm/restore"
 )
 
 // replica applies commands at consecutive indexes, and records the latest lock-delay that was set for each key.

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/catalog"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/acl/aclstate"
-	"tribune/impl/session"
+	"tribune/impl/fsm/aclstate"
+	"tribune/impl/fsm/catalog"
+	"tribune/impl/fsm/session"
 )
 
 const (

@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/catalog"
-	"tribune/impl/internal/feature"
-	"tribune/impl/kv"
-	"tribune/impl/query"
-	"tribune/impl/session"
+	"tribune/impl/fsm/catalog"
+	"tribune/impl/fsm/kv"
+	"tribune/impl/fsm/query"
+	"tribune/impl/fsm/session"
 	"tribune/impl/store"
+	"tribune/impl/store/feature"
 )
 
 func (f *FSM) applySession(tx *store.Txn, index uint64, r api.SessionApplyRequest) any {

@@ -10,7 +10,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/since"
+	"tribune/impl/fsm/since"
 )
 
 // TestChangeTimestamps applies each prefix of a log as one batch, as a server does when it

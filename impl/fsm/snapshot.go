@@ -10,10 +10,10 @@ import (
 	"github.com/hashicorp/go-msgpack/v2/codec"
 	"github.com/hashicorp/raft"
 
-	"tribune/impl/internal/feature"
-	"tribune/impl/internal/since"
-	"tribune/impl/pack"
+	"tribune/impl/base/pack"
+	"tribune/impl/fsm/since"
 	"tribune/impl/store"
+	"tribune/impl/store/feature"
 )
 
 // A snapshot is the line snapshotHeader, with the number of its format, followed by the msgpack form

@@ -4,8 +4,8 @@ import (
 	"math"
 
 	"tribune/impl/api"
-	"tribune/impl/kv"
-	"tribune/impl/session"
+	"tribune/impl/fsm/kv"
+	"tribune/impl/fsm/session"
 	"tribune/impl/store"
 )
 

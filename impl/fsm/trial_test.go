@@ -8,7 +8,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/backup/restore"
+	"tribune/impl/fsm/restore"
 )
 
 func TestTakesLock(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"tribune/impl/api"
-	"tribune/impl/catalog"
-	"tribune/impl/kv"
+	"tribune/impl/fsm/catalog"
+	"tribune/impl/fsm/kv"
 	"tribune/impl/store"
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/serf/serf"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/clusterid"
-	"tribune/impl/pack"
+	"tribune/impl/api/clusterid"
+	"tribune/impl/base/pack"
 )
 
 // admission decides which agents may be members. memberlist calls it for each message about a live member, and

@@ -12,8 +12,8 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 
-	"tribune/impl/internal/clusterid"
-	"tribune/impl/internal/wakeup"
+	"tribune/impl/api/clusterid"
+	"tribune/impl/base/wakeup"
 )
 
 // An agent that knows its cluster announces the ID in tagCluster, and a pool admits one cluster for each datacenter. Agents

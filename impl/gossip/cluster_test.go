@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/serf/serf"
 
-	"tribune/impl/internal/clusterid"
+	"tribune/impl/api/clusterid"
 )
 
 func TestNewsThatLiveServerHasAnotherCluster(t *testing.T) {

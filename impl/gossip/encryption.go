@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"tribune/impl/internal/encryption/keyring"
+	"tribune/impl/gossip/keyring"
 )
 
 // Encryption holds the settings of encrypted gossip. The zero value turns it off.

@@ -5,7 +5,7 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"tribune/impl/api"
-	"tribune/impl/pack"
+	"tribune/impl/base/pack"
 )
 
 // ParsePeers exports parsePeers to its fuzz test.

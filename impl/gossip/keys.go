@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/serf/serf"
 
-	"tribune/impl/internal/encryption/keyring"
+	"tribune/impl/gossip/keyring"
 )
 
 // Keys are changed with a custom serf query instead of serf's KeyManager, which rewrites the keyring

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"tribune/impl/gossip"
-	"tribune/impl/internal/encryption/keyring"
+	"tribune/impl/gossip/keyring"
 )
 
 const (

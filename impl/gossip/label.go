@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"golang.org/x/time/rate"
 
-	"tribune/impl/internal/clusterid"
+	"tribune/impl/api/clusterid"
 )
 
 // A machine that moves to another cluster may keep its name and its address. memberlist would go on responding to the

@@ -12,9 +12,9 @@ import (
 	"github.com/hashicorp/serf/serf"
 
 	"tribune/impl/api"
+	"tribune/impl/base/logging"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/feature"
-	"tribune/impl/logging"
+	"tribune/impl/store/feature"
 )
 
 // consul imitates a Consul agent that refuses members outside the default network segment, whose name is empty.

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 
-	"tribune/impl/internal/wakeup"
+	"tribune/impl/base/wakeup"
 )
 
 // memberlist accepts a new address for a name only after the member has failed or left, and ignores

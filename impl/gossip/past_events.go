@@ -17,9 +17,9 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/wakeup"
-	"tribune/impl/pack"
-	"tribune/impl/system"
+	"tribune/impl/base/pack"
+	"tribune/impl/base/system"
+	"tribune/impl/base/wakeup"
 )
 
 // Each exchange of member lists carries the events of the last 512 Lamport times, however old they are. serf ignores them

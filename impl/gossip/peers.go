@@ -9,7 +9,7 @@ import (
 	"net/netip"
 	"os"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // peers persists the addresses of the other members as a JSON list. When the agent leaves, the list moves

@@ -9,8 +9,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"tribune/impl/base/pack"
 	"tribune/impl/gossip/position"
-	"tribune/impl/pack"
 )
 
 // pingVersion is the first byte of an ack's payload, serf's PingVersion. A position.Advertisement follows in

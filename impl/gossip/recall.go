@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/time/rate"
 
-	"tribune/impl/internal/clusterid"
-	"tribune/impl/internal/wakeup"
+	"tribune/impl/api/clusterid"
+	"tribune/impl/base/wakeup"
 )
 
 // A failed member is alive again only once it has announced itself with a higher incarnation number. After a partition

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 
-	"tribune/impl/internal/wakeup"
+	"tribune/impl/base/wakeup"
 )
 
 // A Spreader gossips serf's messages in packets of their own while an event is among them. memberlist gives serf only

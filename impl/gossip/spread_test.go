@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/serf/serf"
 
 	"tribune/impl/api"
+	"tribune/impl/api/clusterid"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/clusterid"
 	"tribune/sim/simnet"
 )
 

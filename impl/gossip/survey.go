@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 
-	"tribune/impl/internal/clusterid"
-	"tribune/impl/system"
+	"tribune/impl/api/clusterid"
+	"tribune/impl/base/system"
 )
 
 // An agent must know to which cluster an address leads before it joins there, since a join cannot be undone. So it

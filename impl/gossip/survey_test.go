@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"tribune/impl/api/clusterid"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/clusterid"
 )
 
 // startIn starts an agent of a cluster. port is that of a server, or "" for a client agent.

@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/serf/serf"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/clusterid"
-	"tribune/impl/internal/feature"
+	"tribune/impl/api/clusterid"
+	"tribune/impl/store/feature"
 )
 
 // The gossip tags of agents, and the values of the role tag. All of these except raft_id, sole and era have Consul's names.

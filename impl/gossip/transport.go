@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // transport implements memberlist's transport on a UDP socket and a TCP listener with the same port.

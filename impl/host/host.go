@@ -23,7 +23,7 @@ import (
 	"net/netip"
 	"net/url"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // Host is the machine that a program runs on.

@@ -10,7 +10,7 @@ import (
 	"net/url"
 	"os"
 
-	"tribune/impl/system"
+	"tribune/impl/base/system"
 )
 
 // Shell returns the arguments to run a line in the machine's shell.

@@ -6,11 +6,11 @@ import (
 	"net/http"
 	"strings"
 
+	"tribune/impl/acl"
+	"tribune/impl/acl/agenttoken"
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/acl"
-	"tribune/impl/internal/acl/agenttoken"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
+	"tribune/impl/request"
 )
 
 // aclAPI has the endpoints of access control (Consul API: ACLs).

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"tribune/impl/acl"
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/acl"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
+	"tribune/impl/request"
 )
 
 // readACLs sends a read of ACL objects, with the request's options.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 )
 
 // Agent provides the operations on the local agent and its LAN gossip pool.

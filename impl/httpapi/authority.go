@@ -5,8 +5,8 @@ import (
 	"io"
 	"net/http"
 
+	"tribune/impl/acl"
 	"tribune/impl/api"
-	"tribune/impl/internal/acl"
 )
 
 // Authority is the built-in certificate authority.

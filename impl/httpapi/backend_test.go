@@ -6,9 +6,9 @@ import (
 	"net/http"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/impl/httpapi"
-	"tribune/impl/internal/request"
+	"tribune/impl/request"
 )
 
 // backend extends fake with canned responses for the other interfaces. These methods return the fake's err.

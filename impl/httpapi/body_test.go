@@ -13,7 +13,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/httpapi"
-	"tribune/impl/internal/request"
+	"tribune/impl/request"
 )
 
 // sendJSON sends a body to target, which has the form "METHOD PATH", and returns the response.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
+	"tribune/impl/request"
 )
 
 // Contact tells how recently an agent was in contact with its cluster.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 )
 
 // Events is the backend that fires and lists user events.

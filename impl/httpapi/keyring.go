@@ -4,9 +4,9 @@ import (
 	"net/http"
 	"strconv"
 
-	"tribune/impl/fault"
-	"tribune/impl/internal/encryption/keyring"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
+	"tribune/impl/gossip/keyring"
+	"tribune/impl/request"
 )
 
 // keyringAPI manages the gossip encryption keys (Consul API: Keyring Operator).

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/cutoff"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
+	"tribune/impl/request"
+	"tribune/impl/request/cutoff"
 )
 
 func (s *server) kv(w http.ResponseWriter, r *http.Request) (any, error) {

@@ -11,7 +11,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/httpapi"
-	"tribune/impl/internal/request"
+	"tribune/impl/request"
 )
 
 // slowKV takes a minute for each read.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/input/limit"
+	"tribune/impl/base/fault"
+	"tribune/impl/base/limit"
 )
 
 // Limits on a registration, beyond those on every body. Each check of a service has a copy of its tags, so the size

@@ -9,12 +9,12 @@ import (
 	"strconv"
 	"strings"
 
+	"tribune/impl/acl"
 	"tribune/impl/api"
-	"tribune/impl/definition"
-	"tribune/impl/fault"
-	"tribune/impl/filter"
-	"tribune/impl/internal/acl"
-	"tribune/impl/internal/acl/authz"
+	"tribune/impl/api/definition"
+	"tribune/impl/api/filter"
+	"tribune/impl/base/fault"
+	"tribune/impl/fsm/authz"
 )
 
 // Local is the agent's own services and checks.

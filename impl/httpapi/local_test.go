@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/impl/httpapi"
 )
 

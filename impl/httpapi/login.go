@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"strings"
 
+	"tribune/impl/acl"
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/acl"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
+	"tribune/impl/request"
 )
 
 // Auth methods, binding rules and login (Consul API: ACL Auth Methods, ACL Binding Rules). Unlike policies and

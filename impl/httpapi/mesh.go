@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 )
 
 // meshBody is the part of a registration about the service mesh and the location of the service.

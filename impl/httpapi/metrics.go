@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"tribune/impl/metrics"
+	"tribune/impl/base/metrics"
 )
 
 // metricsAPI has the endpoint for the agent's metrics.

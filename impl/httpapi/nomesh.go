@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"tribune/impl/acl"
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/acl"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
+	"tribune/impl/request"
 )
 
 // noMeshAPI has the endpoints for config entries, intentions and peerings. Tribune has none of them, but tools

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 )
 
 // options parses the common parameters of reads (Consul API: Consistency Modes, Blocking Queries). As

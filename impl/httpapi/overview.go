@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"strconv"
 
-	"tribune/impl/fault"
-	"tribune/impl/internal/overview"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
+	"tribune/impl/fsm/overview"
+	"tribune/impl/request"
 )
 
 // overviewEndpoints returns the endpoints of the web UI's summaries; Consul does not have them. They are under

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
+	"tribune/impl/request"
 )
 
 // queryAPI has the endpoints for prepared queries.

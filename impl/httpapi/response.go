@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/memory"
+	"tribune/impl/base/memory"
 )
 
 // statusResponse is a handler's result that is sent with the given status code instead of 200.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
+	"tribune/impl/request"
 )
 
 // sessionAPI has the endpoints for sessions.

@@ -11,7 +11,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/httpapi"
-	"tribune/impl/internal/request"
+	"tribune/impl/request"
 )
 
 // sessionRecorder records the last created session.

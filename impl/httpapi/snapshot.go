@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/request"
-	"tribune/impl/internal/stall"
+	"tribune/impl/base/fault"
+	"tribune/impl/httpapi/stall"
+	"tribune/impl/request"
 )
 
 const snapshotPath = "/v1/snapshot"

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"tribune/impl/internal/memory"
+	"tribune/impl/base/memory"
 )
 
 // uploadTimeout is how long a client may send nothing in the middle of a large body.

@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tribune/impl/fault"
-	"tribune/impl/internal/memory"
+	"tribune/impl/base/fault"
+	"tribune/impl/base/memory"
 )
 
 func discardBody(_ http.ResponseWriter, r *http.Request) (any, error) {

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/request"
+	"tribune/impl/request"
 )
 
 // WAN is the agent's view of other datacenters.

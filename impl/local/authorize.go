@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"strings"
 
+	"tribune/impl/acl"
 	"tribune/impl/api"
-	"tribune/impl/internal/acl"
-	"tribune/impl/internal/acl/authz"
-	"tribune/impl/internal/names"
+	"tribune/impl/api/names"
+	"tribune/impl/fsm/authz"
 )
 
 // The following methods check a token's permission to change a registration of this agent. If the change

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"tribune/impl/acl/agenttoken"
 	"tribune/impl/api"
-	"tribune/impl/internal/acl/agenttoken"
 )
 
 // compare finds the differences between the catalog and this agent. Entries that exist only in the

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/impl/local"
 	"tribune/sim/simdisk"
 )

@@ -14,7 +14,7 @@ import (
 
 	"tribune/harness/lab"
 	"tribune/impl/api"
-	"tribune/impl/catalog"
+	"tribune/impl/fsm/catalog"
 	"tribune/impl/local"
 	"tribune/impl/store"
 	"tribune/sim/simdisk"

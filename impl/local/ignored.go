@@ -9,8 +9,8 @@ import (
 	"strings"
 	"syscall"
 
-	"tribune/impl/system"
-	"tribune/impl/text"
+	"tribune/impl/base/system"
+	"tribune/internal/text"
 )
 
 // Releases up to 0.12.0 ignored a saved check that could not run, and kept its file. Such a check may have been replaced long ago,

@@ -13,7 +13,7 @@ import (
 
 	"tribune/harness/lab"
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/impl/host"
 	"tribune/impl/local"
 	"tribune/internal/testenv"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/definition"
+	"tribune/impl/api/definition"
 )
 
 // Consul's agent keeps its files in the same directories, in another format; see readAll for their names. This

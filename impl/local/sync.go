@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/wakeup"
+	"tribune/impl/base/fault"
+	"tribune/impl/base/wakeup"
 )
 
 // Intervals and timeouts of anti-entropy (Consul documentation: Anti-Entropy).

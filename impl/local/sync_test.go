@@ -12,7 +12,7 @@ import (
 
 	"tribune/harness/lab"
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/impl/local"
 	"tribune/internal/testenv"
 )

@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/grpc/metadata"
 
-	"tribune/impl/internal/clusterid"
+	"tribune/impl/api/clusterid"
 )
 
 // clusterHeader names the cluster for which a request is meant. Earlier releases neither send nor read it.

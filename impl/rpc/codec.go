@@ -8,11 +8,11 @@ import (
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
 
-	"tribune/impl/fault"
-	"tribune/impl/internal/input/limit"
-	"tribune/impl/internal/memory"
-	"tribune/impl/internal/sparse"
-	"tribune/impl/pack"
+	"tribune/impl/base/fault"
+	"tribune/impl/base/limit"
+	"tribune/impl/base/memory"
+	"tribune/impl/base/pack"
+	"tribune/impl/rpc/sparse"
 )
 
 // msgpack is a gRPC codec for plain Go structs.

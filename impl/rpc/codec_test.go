@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
 
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 )
 
 // message has fields of types that are common in requests and responses.

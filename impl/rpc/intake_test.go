@@ -6,8 +6,8 @@ import (
 
 	"google.golang.org/grpc/mem"
 
-	"tribune/impl/fault"
-	"tribune/impl/internal/memory"
+	"tribune/impl/base/fault"
+	"tribune/impl/base/memory"
 )
 
 func TestRequestsAreLimited(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/peer"
 
-	"tribune/impl/fault"
-	"tribune/impl/internal/memory"
-	"tribune/impl/internal/sizes"
+	"tribune/impl/base/fault"
+	"tribune/impl/base/memory"
+	"tribune/impl/base/sizes"
 )
 
 // The rows of a response are shared with the server's state, but encoding them takes memory and time. A hundred clients

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"tribune/harness/lab"
-	"tribune/impl/fault"
-	"tribune/impl/internal/memory"
+	"tribune/impl/base/fault"
+	"tribune/impl/base/memory"
 	"tribune/impl/rpc"
 )
 

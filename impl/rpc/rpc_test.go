@@ -18,7 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"tribune/harness/lab"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/impl/rpc"
 )
 

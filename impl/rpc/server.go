@@ -8,8 +8,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/keepalive"
 
-	"tribune/impl/internal/memory"
-	"tribune/impl/internal/sizes"
+	"tribune/impl/base/memory"
+	"tribune/impl/base/sizes"
 )
 
 const service = "tribune"

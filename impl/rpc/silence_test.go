@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"tribune/harness/lab"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/impl/rpc"
 	"tribune/netmodel"
 	"tribune/sim/simnet"

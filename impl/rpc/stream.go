@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 )
 
 // Stream is the response to a request that transfers more data than fits in a message. Opening a

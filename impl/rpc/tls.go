@@ -15,8 +15,8 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/peer"
 
-	"tribune/impl/internal/encryption/tlsconfig"
-	"tribune/impl/system"
+	"tribune/impl/base/system"
+	"tribune/impl/pki/tlsconfig"
 )
 
 // A connection with TLS begins with the handshake, so ordinary tools can inspect the port. The caller

@@ -13,10 +13,10 @@ import (
 	"github.com/hashicorp/raft"
 
 	"tribune/harness/lab"
-	"tribune/impl/fault"
-	"tribune/impl/internal/encryption/tlsconfig"
-	"tribune/impl/internal/encryption/tlstest"
+	"tribune/impl/base/fault"
 	"tribune/impl/pki"
+	"tribune/impl/pki/tlsconfig"
+	"tribune/impl/pki/tlstest"
 	"tribune/impl/rpc"
 )
 

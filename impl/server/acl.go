@@ -5,15 +5,15 @@ import (
 	"context"
 	"time"
 
+	"tribune/impl/acl/agenttoken"
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/acl/aclcache"
-	"tribune/impl/internal/acl/aclserver"
-	"tribune/impl/internal/acl/aclstate"
-	"tribune/impl/internal/acl/agenttoken"
-	"tribune/impl/internal/acl/authz"
-	"tribune/impl/internal/request"
-	"tribune/impl/metrics"
+	"tribune/impl/base/fault"
+	"tribune/impl/base/metrics"
+	"tribune/impl/client/aclcache"
+	"tribune/impl/fsm/aclstate"
+	"tribune/impl/fsm/authz"
+	"tribune/impl/request"
+	"tribune/impl/server/aclserver"
 	"tribune/impl/store"
 )
 

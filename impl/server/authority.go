@@ -11,9 +11,9 @@ import (
 	"github.com/hashicorp/go-uuid"
 
 	"tribune/impl/api"
-	"tribune/impl/authority"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/impl/fsm"
+	"tribune/impl/fsm/authority"
 	"tribune/impl/gossip"
 	"tribune/impl/pki"
 	"tribune/impl/store"

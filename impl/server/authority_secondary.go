@@ -6,14 +6,14 @@ import (
 	"slices"
 	"time"
 
+	"tribune/impl/acl/agenttoken"
 	"tribune/impl/api"
-	"tribune/impl/authority"
-	"tribune/impl/fault"
-	"tribune/impl/internal/acl/aclserver"
-	"tribune/impl/internal/acl/agenttoken"
-	"tribune/impl/internal/feature"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
+	"tribune/impl/fsm/authority"
 	"tribune/impl/pki"
+	"tribune/impl/request"
+	"tribune/impl/server/aclserver"
+	"tribune/impl/store/feature"
 )
 
 // Each datacenter signs with a key of its own, which never leaves it. The primary datacenter cross-signs the keys

@@ -5,9 +5,9 @@ import (
 	"context"
 	"fmt"
 
+	"tribune/impl/acl"
 	"tribune/impl/api"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/acl"
 	"tribune/impl/store"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 )
 
 func TestReadWithoutIndexDoesNotBlock(t *testing.T) {

@@ -10,15 +10,15 @@ import (
 
 	"github.com/hashicorp/go-uuid"
 
+	"tribune/impl/acl"
 	"tribune/impl/api"
-	"tribune/impl/catalog"
-	"tribune/impl/definition"
-	"tribune/impl/fault"
-	"tribune/impl/filter"
+	"tribune/impl/api/definition"
+	"tribune/impl/api/filter"
+	"tribune/impl/api/health"
+	"tribune/impl/base/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/acl"
-	"tribune/impl/internal/acl/authz"
-	"tribune/impl/internal/health"
+	"tribune/impl/fsm/authz"
+	"tribune/impl/fsm/catalog"
 	"tribune/impl/store"
 )
 

@@ -6,10 +6,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"tribune/impl/api/clusterid"
+	"tribune/impl/base/fault"
 	"tribune/impl/consensus"
-	"tribune/impl/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/clusterid"
 	"tribune/impl/rpc"
 )
 

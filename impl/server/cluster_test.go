@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/base/fault"
 	"tribune/impl/consensus"
-	"tribune/impl/fault"
 	"tribune/impl/rpc"
 	"tribune/impl/server"
 )

@@ -8,10 +8,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"tribune/impl/base/fault"
 	"tribune/impl/consensus"
-	"tribune/impl/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/acl/aclstate"
+	"tribune/impl/fsm/aclstate"
 )
 
 // enqueueTimeout bounds a command's wait for a slot in raft's queue.

@@ -7,7 +7,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/consensus"
-	"tribune/impl/internal/cutoff"
+	"tribune/impl/request/cutoff"
 )
 
 const (

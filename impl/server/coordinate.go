@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/catalog"
-	"tribune/impl/coordinate"
-	"tribune/impl/fault"
+	"tribune/impl/api/names"
+	"tribune/impl/base/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/acl/authz"
-	"tribune/impl/internal/names"
-	"tribune/impl/internal/request"
+	"tribune/impl/fsm/authz"
+	"tribune/impl/fsm/catalog"
+	"tribune/impl/fsm/coordinate"
+	"tribune/impl/request"
 	"tribune/impl/store"
 )
 

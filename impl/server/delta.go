@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/delta"
+	"tribune/impl/request/delta"
 )
 
 // A listHandler handles a read of a list of the catalog.

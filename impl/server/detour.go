@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tribune/impl/gossip"
-	"tribune/impl/internal/request"
+	"tribune/impl/request"
 	"tribune/impl/rpc"
 )
 

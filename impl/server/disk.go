@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"tribune/impl/base/fault"
+	"tribune/impl/base/system"
 	"tribune/impl/consensus"
-	"tribune/impl/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/system"
 )
 
 // raftState holds the server's raft node and related state. If the node fails in a shortage, it is closed: the

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/sim/simdisk"
 )
 

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
+	"tribune/impl/base/fault"
 	"tribune/impl/consensus"
-	"tribune/impl/fault"
-	"tribune/impl/internal/request"
+	"tribune/impl/request"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"tribune/impl/consensus"
 	"tribune/impl/fsm"
 	"tribune/impl/gossip"
-	"tribune/impl/leader"
 	"tribune/impl/rpc"
+	"tribune/impl/server/leader"
 )
 
 // newDuties returns the background work that this server does as the leader. The raft node must be open.

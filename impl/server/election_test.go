@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"tribune/impl/internal/cutoff"
+	"tribune/impl/request/cutoff"
 	"tribune/impl/server"
 )
 

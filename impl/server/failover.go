@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/request"
-	"tribune/impl/internal/wan"
+	"tribune/impl/request"
+	"tribune/impl/server/wan"
 	"tribune/impl/store"
 )
 

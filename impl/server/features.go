@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/base/fault"
 	"tribune/impl/consensus"
-	"tribune/impl/fault"
 	"tribune/impl/fsm"
+	"tribune/impl/fsm/aclstate"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/acl/aclstate"
-	"tribune/impl/internal/feature"
+	"tribune/impl/store/feature"
 )
 
 const upgradeRetryInterval = time.Second

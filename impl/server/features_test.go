@@ -7,7 +7,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/consensus"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/feature"
+	"tribune/impl/store/feature"
 )
 
 func TestServersLacking(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"tribune/impl/fault"
-	"tribune/impl/internal/cutoff"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
+	"tribune/impl/request"
+	"tribune/impl/request/cutoff"
 )
 
 const (

@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"tribune/impl/api/clusterid"
+	"tribune/impl/client/census"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/census"
-	"tribune/impl/internal/clusterid"
 )
 
 // A server without a raft log belongs to no cluster yet. Each attempt at retry_join decides anew: if the addresses lead to

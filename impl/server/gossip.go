@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/wan"
+	"tribune/impl/server/wan"
 )
 
 // Members lists the members of the LAN pool, sorted by name.

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"tribune/impl/base/fault"
 	"tribune/impl/consensus"
-	"tribune/impl/fault"
 	"tribune/impl/rpc"
 )
 

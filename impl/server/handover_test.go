@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/request"
+	"tribune/impl/request"
 	"tribune/netmodel"
 )
 

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"tribune/impl/internal/encryption/keyring"
-	"tribune/impl/internal/request"
+	"tribune/impl/gossip/keyring"
+	"tribune/impl/request"
 )
 
 // keyringTimeout is shorter than a client agent's default timeout for reads, so that the agent's caller

@@ -4,11 +4,11 @@ import (
 	"context"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/acl/authz"
-	"tribune/impl/kv"
-	"tribune/impl/session"
+	"tribune/impl/fsm/authz"
+	"tribune/impl/fsm/kv"
+	"tribune/impl/fsm/session"
 	"tribune/impl/store"
 )
 

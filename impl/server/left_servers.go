@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/feature"
+	"tribune/impl/store/feature"
 )
 
 // A server that has left may only be restarting, as with leave_on_terminate. If it was the last one of an earlier

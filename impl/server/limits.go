@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/input/limit"
+	"tribune/impl/base/fault"
+	"tribune/impl/base/limit"
 )
 
 // maxTreeReads is how many get-tree operations of a transaction may cover one key, so that its results are at most

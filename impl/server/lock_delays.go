@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"tribune/impl/internal/cutoff"
+	"tribune/impl/request/cutoff"
 )
 
 // A majority without a leader confirms the holders of locks, also one whose session has ended unnoticed just before

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/metrics"
+	"tribune/impl/base/fault"
+	"tribune/impl/base/metrics"
 	"tribune/impl/rpc"
 	"tribune/impl/server"
 )

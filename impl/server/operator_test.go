@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/request"
-	"tribune/impl/quota"
+	"tribune/impl/base/fault"
+	"tribune/impl/request"
+	"tribune/impl/server/quota"
 	"tribune/internal/testenv"
 )
 

@@ -3,9 +3,9 @@ package server
 import (
 	"context"
 
-	"tribune/impl/internal/acl"
-	"tribune/impl/internal/acl/authz"
-	"tribune/impl/internal/overview"
+	"tribune/impl/acl"
+	"tribune/impl/fsm/authz"
+	"tribune/impl/fsm/overview"
 	"tribune/impl/store"
 )
 

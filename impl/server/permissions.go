@@ -1,12 +1,12 @@
 package server
 
 import (
+	"tribune/impl/acl"
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/acl"
-	"tribune/impl/internal/acl/authz"
-	"tribune/impl/internal/encryption/keyring"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
+	"tribune/impl/fsm/authz"
+	"tribune/impl/gossip/keyring"
+	"tribune/impl/request"
 	"tribune/impl/store"
 )
 

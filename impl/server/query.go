@@ -7,14 +7,14 @@ import (
 
 	"github.com/hashicorp/go-uuid"
 
+	"tribune/impl/acl"
 	"tribune/impl/api"
-	"tribune/impl/catalog"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/acl"
-	"tribune/impl/internal/acl/authz"
-	"tribune/impl/internal/request"
-	"tribune/impl/query"
+	"tribune/impl/fsm/authz"
+	"tribune/impl/fsm/catalog"
+	"tribune/impl/fsm/query"
+	"tribune/impl/request"
 	"tribune/impl/store"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 )
 
 // queryNodes executes a query and returns the concatenated names of the nodes in its result.

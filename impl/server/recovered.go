@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"time"
 
+	"tribune/impl/api/clusterid"
+	"tribune/impl/base/fault"
 	"tribune/impl/consensus"
-	"tribune/impl/fault"
 	"tribune/impl/fsm"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/clusterid"
 	"tribune/impl/rpc"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/catalog"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
+	"tribune/impl/fsm/catalog"
 )
 
 // errMayExist means that a server has not found what a read asks for, but may lack writes from before its start.

@@ -8,10 +8,10 @@ import (
 	"github.com/hashicorp/go-uuid"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/acl/authz"
-	"tribune/impl/session"
+	"tribune/impl/fsm/authz"
+	"tribune/impl/fsm/session"
 	"tribune/impl/store"
 )
 

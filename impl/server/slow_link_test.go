@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/cutoff"
+	"tribune/impl/request/cutoff"
 	"tribune/netmodel"
 	"tribune/sim/simnet"
 )

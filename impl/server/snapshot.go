@@ -13,18 +13,18 @@ import (
 	"github.com/hashicorp/go-uuid"
 
 	"tribune/impl/api"
-	"tribune/impl/authority"
-	"tribune/impl/event"
-	"tribune/impl/fault"
+	"tribune/impl/backup/archive"
+	"tribune/impl/backup/snapshot"
+	"tribune/impl/base/fault"
 	"tribune/impl/fsm"
-	"tribune/impl/internal/acl/aclstate"
-	"tribune/impl/internal/backup/archive"
-	"tribune/impl/internal/backup/restore"
-	"tribune/impl/internal/backup/snapshot"
-	"tribune/impl/internal/feature"
-	"tribune/impl/internal/request"
+	"tribune/impl/fsm/aclstate"
+	"tribune/impl/fsm/authority"
+	"tribune/impl/fsm/restore"
+	"tribune/impl/local/event"
+	"tribune/impl/request"
 	"tribune/impl/rpc"
 	"tribune/impl/store"
+	"tribune/impl/store/feature"
 )
 
 // maxBackupLag is how far a server may be behind the leader for WriteSnapshot.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"tribune/impl/away"
 	"tribune/impl/consensus"
 	"tribune/impl/rpc"
+	"tribune/impl/server/away"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"tribune/impl/api"
+	"tribune/impl/base/fault"
 	"tribune/impl/consensus"
-	"tribune/impl/fault"
 	"tribune/impl/gossip"
 )
 

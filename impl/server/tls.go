@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/authority"
-	"tribune/impl/fault"
-	"tribune/impl/internal/request"
+	"tribune/impl/base/fault"
+	"tribune/impl/fsm/authority"
 	"tribune/impl/pki"
+	"tribune/impl/request"
 	"tribune/impl/rpc"
 )
 

@@ -12,15 +12,15 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/catalog"
+	"tribune/impl/backup/archive"
+	"tribune/impl/backup/snapshot"
 	"tribune/impl/fsm"
+	"tribune/impl/fsm/catalog"
+	"tribune/impl/fsm/session"
 	"tribune/impl/gossip"
-	"tribune/impl/internal/backup/archive"
-	"tribune/impl/internal/backup/snapshot"
-	"tribune/impl/internal/feature"
-	"tribune/impl/internal/request"
+	"tribune/impl/request"
 	"tribune/impl/server"
-	"tribune/impl/session"
+	"tribune/impl/store/feature"
 )
 
 // startOldServer starts the gossip of a server of release 0.1.0, which joins server 1 as s9.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/internal/request"
+	"tribune/impl/request"
 	"tribune/impl/server"
 	"tribune/netmodel"
 	"tribune/sim/simnet"

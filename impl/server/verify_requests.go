@@ -3,10 +3,10 @@ package server
 import (
 	"context"
 
-	"tribune/impl/internal/acl"
-	"tribune/impl/internal/replicas"
-	"tribune/impl/internal/request"
+	"tribune/impl/acl"
+	"tribune/impl/request"
 	"tribune/impl/rpc"
+	"tribune/impl/server/replicas"
 )
 
 // The requests between the servers for a comparison of their states; see replicas.Replica.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
+	"tribune/impl/base/fault"
 	"tribune/impl/server"
 	"tribune/internal/testenv"
 )

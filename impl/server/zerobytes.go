@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"tribune/impl/api"
-	"tribune/impl/fault"
-	"tribune/impl/internal/feature"
+	"tribune/impl/base/fault"
+	"tribune/impl/store/feature"
 )
 
 // checkZeroBytes refuses a write to the catalog that has a zero byte in a name, until the write rules are

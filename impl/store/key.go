@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"tribune/impl/internal/names"
+	"tribune/impl/api/names"
 )
 
 // In a key, each name is in lower case and ends with nameEnd, and a zero byte within it becomes escapedZero. So

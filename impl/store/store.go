@@ -18,7 +18,7 @@ import (
 
 	"github.com/hashicorp/go-memdb"
 
-	"tribune/impl/store/internal/radix"
+	"tribune/impl/store/radix"
 )
 
 // WatchSet collects channels; one of them closes when data that was read changes.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/go-memdb"
 
-	"tribune/impl/store/internal/radix"
+	"tribune/impl/store/radix"
 )
 
 // Each index of a table is a radix tree from keys to rows. The key in an index that is not unique ends with the

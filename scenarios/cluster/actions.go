@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/faults"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/faults"
 	"tribune/sim/nemesis"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/spec/invariant"
 	"tribune/sim/trace"
 )
 

@@ -4,8 +4,8 @@ import (
 	"net/netip"
 	"strings"
 
-	"tribune/scenarios/faults"
-	"tribune/scenarios/internal/liveness"
+	"tribune/scenarios/cluster/liveness"
+	"tribune/scenarios/spec/faults"
 )
 
 // A backlog follows how one server catches up.

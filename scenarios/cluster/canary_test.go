@@ -18,8 +18,8 @@ import (
 	"tribune/impl/host"
 	"tribune/internal/testenv"
 	"tribune/linearizability/raftsafety"
-	"tribune/scenarios/canary"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/suite/canary"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
 	"tribune/sim/launch"
@@ -46,7 +46,7 @@ func TestLongEachInvariantRejectsItsCanary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	calls, err := canary.Calls([]string{".", "../internal/invariant", "../../linearizability"}, "Violate")
+	calls, err := canary.Calls([]string{".", "../spec/invariant", "../../linearizability"}, "Violate")
 	if err != nil {
 		t.Fatal(err)
 	}

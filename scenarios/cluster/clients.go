@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/invariant"
 	"tribune/sim"
 )
 

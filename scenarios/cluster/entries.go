@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"tribune/impl/consensus"
-	"tribune/scenarios/internal/release"
+	"tribune/scenarios/cluster/release"
 )
 
 // errHeldUp means that a server could not read an entry for the simulator.

@@ -10,8 +10,8 @@ import (
 	"tribune/impl/consensus"
 	"tribune/impl/host"
 	"tribune/internal/testenv"
-	"tribune/scenarios/canary"
-	"tribune/scenarios/internal/release"
+	"tribune/scenarios/cluster/release"
+	"tribune/scenarios/suite/canary"
 	"tribune/sim"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"tribune/scenarios/faults"
-	"tribune/scenarios/internal/clocks"
+	"tribune/scenarios/spec/clocks"
+	"tribune/scenarios/spec/faults"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"

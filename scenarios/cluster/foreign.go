@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"tribune/impl/agent"
-	"tribune/impl/catalog"
 	"tribune/impl/config"
+	"tribune/impl/fsm/catalog"
+	"tribune/impl/fsm/kv"
 	"tribune/impl/gossip"
 	"tribune/impl/host"
-	"tribune/impl/kv"
-	"tribune/scenarios/faults"
-	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/spec/faults"
+	"tribune/scenarios/spec/invariant"
 	"tribune/sim"
 )
 

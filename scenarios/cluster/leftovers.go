@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/impl/catalog"
 	"tribune/impl/fsm"
+	"tribune/impl/fsm/catalog"
 	"tribune/linearizability/raftsafety"
-	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/spec/invariant"
 	"tribune/scenarios/verdict"
 	"tribune/sim/exercise"
 )

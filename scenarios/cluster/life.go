@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/base/system"
 	"tribune/impl/config"
 	"tribune/impl/gossip"
 	"tribune/impl/server"
-	"tribune/impl/system"
-	"tribune/scenarios/faults"
+	"tribune/scenarios/spec/faults"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )

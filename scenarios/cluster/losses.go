@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/internal/release"
+	"tribune/scenarios/cluster/release"
+	"tribune/scenarios/spec/invariant"
 	"tribune/scenarios/verdict"
 	"tribune/sim/trace"
 )

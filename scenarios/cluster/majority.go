@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/internal/liveness"
+	"tribune/scenarios/cluster/liveness"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/invariant"
 )
 
 // majority is a set of servers that could elect a leader, and have none.

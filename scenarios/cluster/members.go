@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tribune/impl/gossip"
-	"tribune/scenarios/internal/release"
+	"tribune/scenarios/cluster/release"
 	"tribune/scenarios/spec"
 )
 

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"tribune/scenarios/levels"
 	"tribune/scenarios/verdict"
+	"tribune/scenarios/verdict/levels"
 )
 
 func TestLevelsAreSampledAfterTheFirstLeader(t *testing.T) {

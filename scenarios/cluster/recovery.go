@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"tribune/linearizability/raftsafety"
-	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/spec/invariant"
 )
 
 // recovery is the action that follows "Recover a lost majority" in docs/runbook.md. Its target is the only server that is

@@ -12,9 +12,9 @@ import (
 
 	"tribune/impl/agent"
 	"tribune/impl/config"
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/internal/release"
+	"tribune/scenarios/cluster/release"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/invariant"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
 	"tribune/sim/exercise"

@@ -13,7 +13,7 @@ import (
 	"tribune/impl/fsm"
 	"tribune/linearizability/property"
 	"tribune/linearizability/raftsafety"
-	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/spec/invariant"
 	"tribune/scenarios/verdict"
 )
 

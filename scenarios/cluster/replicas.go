@@ -6,8 +6,8 @@ import (
 
 	"tribune/impl/fsm"
 	"tribune/impl/store"
-	"tribune/scenarios/internal/diff"
-	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/cluster/diff"
+	"tribune/scenarios/spec/invariant"
 )
 
 // replicas compares the states of the servers of a raft group during the run. Comparing only at the end would miss

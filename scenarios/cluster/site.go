@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"tribune/impl/config"
-	"tribune/scenarios/internal/release"
-	"tribune/scenarios/internal/siteconfig"
+	"tribune/scenarios/cluster/release"
+	"tribune/scenarios/cluster/siteconfig"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 )

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/impl/coordinate"
 	"tribune/impl/fsm"
+	"tribune/impl/fsm/coordinate"
 	"tribune/impl/server"
 	"tribune/impl/store"
-	"tribune/scenarios/internal/diff"
-	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/cluster/diff"
+	"tribune/scenarios/spec/invariant"
 	"tribune/scenarios/verdict"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/spec/invariant"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )

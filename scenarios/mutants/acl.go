@@ -15,7 +15,7 @@ func aclMutants() []Mutant {
 	return []Mutant{
 		mutant("cache-shared-by-tokens", "acl-revocation.yaml", "",
 			"the agent's cache serves one token's result to another", overlay.Patch{
-				File: "tribune/impl/cache/cache.go",
+				File: "tribune/impl/client/cache/cache.go",
 				Old:  "Token: r.Token, Filter: r.Filter,\n\t\tCache: api.CacheOptions{Permissions: r.Cache.Permissions},",
 				New:  "Filter: r.Filter,",
 			}),
@@ -40,7 +40,7 @@ func aclMutants() []Mutant {
 			}),
 		mutant("outage-cached", "acl-outage.yaml", "",
 			"a client agent that cannot refresh a token caches it as having no policies", overlay.Patch{
-				File: "tribune/impl/internal/acl/aclcache/aclcache.go",
+				File: "tribune/impl/client/aclcache/aclcache.go",
 				Old:  "		old.(*entry).failed = time.Now()\n",
 				New: `		e := old.(*entry)
 		e.Permissions, e.Expires = acl.New(c.config.Env, e.Permissions.Accessor()), time.Now().Add(time.Hour)
@@ -55,7 +55,7 @@ func aclMutants() []Mutant {
 		mutant("concurrent-bootstraps", "acl-bootstrap.yaml", "",
 			"the state machine does not check that an ACL bootstrap is the first, so concurrent ones all succeed",
 			overlay.Patch{
-				File: "tribune/impl/internal/acl/aclstate/bootstrap.go",
+				File: "tribune/impl/fsm/aclstate/bootstrap.go",
 				Old:  "checkReset(tx, b.ResetIndex); err != nil {",
 				New:  "checkReset(tx, b.ResetIndex); err != nil && b.ResetIndex != 0 {",
 			}),
@@ -68,7 +68,7 @@ func aclMutants() []Mutant {
 			}),
 		mutant("revocation-missed-while-cut-off", "acl-primary-cut-off.yaml", "",
 			"a secondary datacenter never deletes the tokens that were revoked while the primary was cut off", overlay.Patch{
-				File: "tribune/impl/internal/acl/aclrepl/aclrepl.go",
+				File: "tribune/impl/server/aclrepl/aclrepl.go",
 				Old:  "	for _, batch := range split(changes) {\n",
 				New: `	var deleted []string
 	for _, id := range changes.DeleteTokens {

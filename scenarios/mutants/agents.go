@@ -123,7 +123,7 @@ func lostRegistration() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "lost-registration",
 			Why:  "an acknowledged service is missing",
-			File: "tribune/impl/system/files.go",
+			File: "tribune/impl/base/system/files.go",
 			Old:  "	if err == nil {\n		err = f.Sync()\n	}\n",
 			New:  "",
 		}},

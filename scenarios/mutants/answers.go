@@ -10,7 +10,7 @@ func answerMutants() []Mutant {
 			{
 				"services-of-hidden-nodes", "access control", "catalog-model.yaml",
 				"`/v1/catalog/services` shows the services and tags of nodes that the token may not read",
-				"internal/acl/authz/read.go", "visible := a.Allows(acl.Node, acl.Read, node) && ", "visible := ",
+				"fsm/authz/read.go", "visible := a.Allows(acl.Node, acl.Read, node) && ", "visible := ",
 			},
 			{
 				"respelled-node-wakes-nobody", "access control", "catalog-model.yaml",
@@ -32,7 +32,7 @@ func answerMutants() []Mutant {
 			edit{
 				"policy-parsed-per-token", "access control", aclScenario,
 				"a client agent parses and keeps a policy once for each token that has it",
-				"internal/acl/aclcache/aclcache.go", "acl.CompileWith(c.config.Env, id, c.policies.parse)",
+				"client/aclcache/aclcache.go", "acl.CompileWith(c.config.Env, id, c.policies.parse)",
 				"acl.Compile(c.config.Env, id)",
 			}),
 		fromEdits([]edit{
@@ -92,7 +92,7 @@ func answerMutants() []Mutant {
 			{
 				"unknown-status-is-critical", "DNS", dnsScenario,
 				"a check with a status such as `unknown` takes its instance out of DNS",
-				"internal/health/health.go", "	case api.HealthCritical:\n		return 2\n	}\n	return 1\n",
+				"api/health/health.go", "	case api.HealthCritical:\n		return 2\n	}\n	return 1\n",
 				"	case api.HealthWarning:\n		return 1\n	}\n	return 2\n",
 			},
 			{

@@ -8,12 +8,12 @@ func apiMutants() []Mutant {
 		{
 			"flags-not-compared", "state store", "api-model.yaml",
 			"a write that changes only a key's flags is dropped",
-			"kv/kv.go", "if old.Flags == e.Flags && bytes.Equal(", "if bytes.Equal(",
+			"fsm/kv/kv.go", "if old.Flags == e.Flags && bytes.Equal(", "if bytes.Equal(",
 		},
 		{
 			"ttl-by-wall-clock", "sessions", "api-model.yaml",
 			"the leader measures a session's TTL with its wall clock",
-			"leader/sessions.go", "	l.due[id] = due\n", "	due = due.Round(0)\n	l.due[id] = due\n",
+			"server/leader/sessions.go", "	l.due[id] = due\n", "	due = due.Round(0)\n	l.due[id] = due\n",
 		},
 		{
 			"only-keys-consistent", "consistent reads", "api-deposed-leader.yaml",
@@ -23,7 +23,7 @@ func apiMutants() []Mutant {
 		{
 			"snapshot-forgets-behavior", "snapshots", "api-model.yaml",
 			"a session that is loaded from a snapshot releases the keys that it should delete",
-			"session/session.go", "	return Dump{found, index}, err",
+			"fsm/session/session.go", "	return Dump{found, index}, err",
 			"	for i := range found {\n		found[i].Behavior = api.SessionRelease\n	}\n	return Dump{found, index}, err",
 		},
 		// The reference model found these three in the agent.
@@ -37,12 +37,12 @@ func apiMutants() []Mutant {
 		{
 			"node-id-unwatched", "blocking queries", "api-model.yaml",
 			"a blocking read of a node by its ID may keep waiting when the ID changes",
-			"catalog/read.go", "if err != nil || !mayBeID || n != nil &&", "if true || !mayBeID || n != nil &&",
+			"fsm/catalog/read.go", "if err != nil || !mayBeID || n != nil &&", "if true || !mayBeID || n != nil &&",
 		},
 		{
 			"renewal-in-capitals", "sessions", "audit-leader.yaml",
 			"a session expires although it was renewed, if the request had its ID in upper case",
-			"leader/sessions.go", "d.leases.renew(strings.ToLower(id),", "d.leases.renew(strings.Clone(id),",
+			"server/leader/sessions.go", "d.leases.renew(strings.ToLower(id),", "d.leases.renew(strings.Clone(id),",
 		},
 	})
 }

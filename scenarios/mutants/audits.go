@@ -21,12 +21,12 @@ func auditMutants() []Mutant {
 		{
 			"endless-grace", "backup", "audit-grace.yaml",
 			"the grace period of a restore never ends",
-			"leader/restore.go", "if status.Last.ID != r.graceID {", "if status.Last.ID != \"\" {",
+			"server/leader/restore.go", "if status.Last.ID != r.graceID {", "if status.Last.ID != \"\" {",
 		},
 		{ // A storm found this one in the agent.
 			"resurrected-node", "catalog", "audit-absent-nodes.yaml",
 			"by marking a node as failed, the leader undoes the node's concurrent deregistration",
-			"leader/catalog.go", "d.commit(ctx, fsm.TxnType, r)",
+			"server/leader/catalog.go", "d.commit(ctx, fsm.TxnType, r)",
 			"d.commit(ctx, fsm.RegisterType, api.RegisterRequest{Node: c.Node, Check: &r.Ops[0].Check.Check, SkipNodeUpdate: true})",
 		},
 		{

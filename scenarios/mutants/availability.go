@@ -6,7 +6,7 @@ func availabilityMutants() []Mutant {
 		{
 			"failure-on-hearsay", "gossip", "site-zone-outage.yaml",
 			"the leader marks a node as failed although it responds",
-			"leader/failures.go", "if d.Prober == nil || status != gossip.StatusFailed {", "if true {",
+			"server/leader/failures.go", "if d.Prober == nil || status != gossip.StatusFailed {", "if true {",
 		},
 		{
 			"writes-need-all-servers", "raft", "partition.yaml",
@@ -27,7 +27,7 @@ func availabilityMutants() []Mutant {
 		{
 			"no-recall", "gossip", "site-zone-outage.yaml",
 			"after a partition, a node stays failed until gossip happens to contact it",
-			"leader/failures.go", "d.Recaller.Recall(ctx)", "",
+			"server/leader/failures.go", "d.Recaller.Recall(ctx)", "",
 		},
 		{
 			"stop-without-handover", "raft", "site-rolling-restart.yaml",
@@ -67,17 +67,17 @@ func availabilityMutants() []Mutant {
 		{
 			"query-retried-once", "forwarding", "audit-outages.yaml",
 			"a stale blocking query fails when its connection breaks for the second time",
-			"internal/request/retries.go", "return c.Blocks() && took >= minBlocked && !c.overdue()", "return false",
+			"request/retries.go", "return c.Blocks() && took >= minBlocked && !c.overdue()", "return false",
 		},
 		{
 			"holder-told-late", "forwarding", "audit-outages.yaml",
 			"an agent that is cut off retries a blocking query until the lock that it watches may have a new holder",
-			"internal/cutoff/cutoff.go", "const Bound = 15 * time.Second", "const Bound = time.Minute",
+			"request/cutoff/cutoff.go", "const Bound = 15 * time.Second", "const Bound = time.Minute",
 		},
 		{ // Release 0.7.0 had this one and the next.
 			"bypassed-query-vouched", "locks", "firewall-gaps.yaml",
 			"an agent passes on a confirmation that has slipped through a firewall, although the holder's query has not",
-			"internal/cutoff/guard.go", "if g.informed.Before(vouched) {", "if g.informed.Before(vouched) && false {",
+			"request/cutoff/guard.go", "if g.informed.Before(vouched) {", "if g.informed.Before(vouched) && false {",
 		},
 		{
 			"delay-ignores-election", "locks", "firewall-election.yaml",
@@ -107,7 +107,7 @@ func availabilityMutants() []Mutant {
 		{
 			"leader-shrinks-group", "membership", "leader-with-bootstrap.yaml",
 			"a leader without bootstrap_expect removes a failed voter of five at once",
-			"leader/plan.go", "largest = max(largest, s.Expect)", "largest = own",
+			"server/leader/plan.go", "largest = max(largest, s.Expect)", "largest = own",
 		},
 		{
 			"short-delay-wins", "locks", "steps-restored-holder.yaml",
@@ -117,12 +117,12 @@ func availabilityMutants() []Mutant {
 		{
 			"stalled-reader-stays", "blocking queries", "audit-large-values.yaml",
 			"a response stays in memory for as long as its client does not read it",
-			"internal/stall/stall.go", "if c.hasDeadline.Load() {", "if true {",
+			"httpapi/stall/stall.go", "if c.hasDeadline.Load() {", "if true {",
 		},
 		{
 			"paused-snapshot-cut", "snapshots", "audit-large-values.yaml",
 			"the download of a snapshot is aborted when its reader pauses for 30 s",
-			"internal/stall/stall.go", "c.mayPause.Store(true)", "c.mayPause.Store(false)",
+			"httpapi/stall/stall.go", "c.mayPause.Store(true)", "c.mayPause.Store(false)",
 		},
 		{
 			"refused-join-succeeds", "gossip", "steps-refused-join.yaml",
@@ -144,7 +144,7 @@ func heartbeatsConfirmHolder() Mutant {
 		},
 		{
 			name: "refused-query-vouched", bug: "the follower passes that confirmation on",
-			file: "internal/cutoff/guard.go", old: "if g.informed.Before(vouched) {", new: "if g.informed.Before(vouched) && false {",
+			file: "request/cutoff/guard.go", old: "if g.informed.Before(vouched) {", new: "if g.informed.Before(vouched) && false {",
 		},
 	})
 }

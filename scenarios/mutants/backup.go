@@ -12,11 +12,11 @@ func backupMutants() []Mutant {
 		},
 		{
 			"recover-shortest-log", "backups.yaml", "`tribune recover` chooses the least up-to-date server",
-			"internal/backup/recovery/recovery.go", "slices.MaxFunc(", "slices.MinFunc(",
+			"cli/recovery/recovery.go", "slices.MaxFunc(", "slices.MinFunc(",
 		},
 		{
 			"save-without-sessions", "restores.yaml", "a snapshot has locks but not their sessions",
-			"internal/backup/snapshot/write.go", "	writeAll(w, typeSession, state.Sessions.Sessions)\n", "",
+			"backup/snapshot/write.go", "	writeAll(w, typeSession, state.Sessions.Sessions)\n", "",
 		},
 		{
 			"restore-unseen-by-watchers", "restores.yaml", "indexes decrease after a restore, so watchers miss it",
@@ -33,12 +33,12 @@ func backupMutants() []Mutant {
 		{
 			"restore-reuses-lock-index", "restores.yaml",
 			"after a restore, `LockIndex` continues from the snapshot's value, so fencing tokens can repeat",
-			"kv/restore.go", "	e.LockIndex = max(e.LockIndex, m.LockIndex+1)\n", "",
+			"fsm/kv/restore.go", "	e.LockIndex = max(e.LockIndex, m.LockIndex+1)\n", "",
 		},
 		{
 			"import-without-grace", "restores.yaml",
 			"restored nodes get no grace period for their agents to join, so their sessions end",
-			"leader/catalog.go", "c.CreateIndex < d.graceIndex()", "false",
+			"server/leader/catalog.go", "c.CreateIndex < d.graceIndex()", "false",
 		},
 	} {
 		all = append(all, Mutant{
@@ -54,7 +54,7 @@ func recoveredHalvesMerge() Mutant {
 	return fromParts([]edit{
 		{
 			"recovered-halves-merge", "backup", "backups.yaml", "a leader adds a server that belongs to another raft group",
-			"leader/group.go", "if disjoint(members, theirs) {", "if false && disjoint(members, theirs) {",
+			"server/leader/group.go", "if disjoint(members, theirs) {", "if false && disjoint(members, theirs) {",
 		},
 		{
 			name: "one-recovered-id", bug: "all recoveries of a cluster give it the same ID",

@@ -10,7 +10,7 @@ func defaultMutants() []Mutant {
 		{
 			"password-in-output", "health checks", defaults,
 			"the output of an HTTP check has the password of its URL",
-			"check/http.go", "redactURL(d.HTTP)", "d.HTTP",
+			"local/check/http.go", "redactURL(d.HTTP)", "d.HTTP",
 		},
 		{
 			"failed-check-ignored", "health checks", defaults,
@@ -20,7 +20,7 @@ func defaultMutants() []Mutant {
 		{
 			"cached-list-never-changes", "cache", defaults,
 			"without Cache-Control, the cached list of services never gets a new service",
-			"cache/age.go", "	if e.isDue() {\n", "	if false {\n",
+			"client/cache/age.go", "	if e.isDue() {\n", "	if false {\n",
 		},
 		{
 			"peer-name-ignored", "catalog", defaults,
@@ -30,12 +30,12 @@ func defaultMutants() []Mutant {
 		{
 			"handler-skipped-after-reboot", "watches", reboot,
 			"a watch handler does not run after a reboot, so its output is missing until the data change",
-			"watch/results.go", "if last.Boot.Differs(boot) {", "if false {",
+			"local/watch/results.go", "if last.Boot.Differs(boot) {", "if false {",
 		},
 		{
 			"restart-taken-for-reboot", "watches", reboot,
 			"a watch handler runs again at each restart of its agent",
-			"watch/results.go", "	last := r.seen[id]\n", "	last := r.seen[id]\n	last.Boot.ID = \"another\"\n",
+			"local/watch/results.go", "	last := r.seen[id]\n", "	last := r.seen[id]\n	last.Boot.ID = \"another\"\n",
 		},
 	})
 }

@@ -27,7 +27,7 @@ func earlyTLSVerification() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "early-tls-verification",
 			Why:  "the leader may have no certificate yet",
-			File: "tribune/impl/internal/encryption/tlsconfig/verify.go",
+			File: "tribune/impl/pki/tlsconfig/verify.go",
 			Old:  "	if !b.rpc.VerifyIncoming {\n",
 			New:  "	if b.rpc.pool == nil {\n",
 		}},
@@ -43,7 +43,7 @@ func unsyncedKeyring() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "unsynced-keyring",
 			Why:  "a power failure leaves old keys, or none",
-			File: "tribune/impl/internal/encryption/keyring/keyring.go",
+			File: "tribune/impl/gossip/keyring/keyring.go",
 			Old:  "	return system.SaveFile(file, data)\n",
 			New:  "	_ = system.SaveFile\n	return os.WriteFile(file, data, 0o600)\n",
 		}},
@@ -84,7 +84,7 @@ func clampedValidity(name, state, condition string) Mutant {
 		Patches: []overlay.Patch{{
 			Name: name,
 			Why:  "the server ignores one end of the validity period",
-			File: "tribune/impl/internal/encryption/tlsconfig/verify.go",
+			File: "tribune/impl/pki/tlsconfig/verify.go",
 			Old:  line,
 			New:  "	if " + condition + " {\n		at = chain[0].NotBefore\n	}\n" + line,
 		}},

@@ -19,10 +19,10 @@ func Population() []string {
 
 // The packages of Population, relative to impl.
 const (
-	statePackages = "store store/internal/radix internal/kvpack internal/msgpack fsm kv catalog session coordinate query authority autopilot " +
-		"internal/acl/aclstate internal/acl/authz internal/backup/restore internal/since"
-	coordinationPackages = "consensus gossip rpc server client leader local event " +
-		"internal/wan internal/acl/aclrepl internal/acl/aclcache internal/acl/aclserver"
+	statePackages = "store store/radix fsm/kvpack base/msgpack fsm fsm/kv fsm/catalog fsm/session fsm/coordinate fsm/query " +
+		"fsm/authority fsm/autopilot fsm/aclstate fsm/authz fsm/restore fsm/since"
+	coordinationPackages = "consensus gossip rpc server client server/leader local local/event " +
+		"server/wan server/aclrepl client/aclcache server/aclserver"
 )
 
 // Score is the measurement of a sample of generated mutants.

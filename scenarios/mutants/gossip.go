@@ -11,7 +11,7 @@ func immortalNode() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "immortal-node",
 			Why:  "the services of a dead machine stay in use",
-			File: "tribune/impl/leader/catalog.go",
+			File: "tribune/impl/server/leader/catalog.go",
 			Old:  "if m.Status == gossip.StatusFailed {",
 			New:  "if m.Status == gossip.StatusFailed && m.Name == \"\" {",
 		}},
@@ -27,7 +27,7 @@ func forgetfulLeader() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "forgetful-leader",
 			Why:  "services, sessions and locks of live nodes are lost",
-			File: "tribune/impl/leader/member_history.go",
+			File: "tribune/impl/server/leader/member_history.go",
 			Old:  "	if wasMember {\n",
 			New:  "	if wasMember || !wasMember {\n",
 		}},
@@ -189,7 +189,7 @@ func eventTwice() Mutant {
 		}, {
 			Name: "event-twice",
 			Why:  "an event's handlers run twice",
-			File: "tribune/impl/event/list.go",
+			File: "tribune/impl/local/event/list.go",
 			Old:  "return old.ID == ev.ID })",
 			New:  "return old.ID == ev.ID && ev.ID == \"\" })",
 		}},
@@ -205,7 +205,7 @@ func eventTakenForAnother() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "event-taken-for-another",
 			Why:  "the event's handlers do not run",
-			File: "tribune/impl/event/list.go",
+			File: "tribune/impl/local/event/list.go",
 			Old:  "return old.ID == ev.ID })",
 			New:  "return old.Name == ev.Name })",
 		}},

@@ -40,7 +40,7 @@ func lifeMutants() []Mutant {
 		Patches: []overlay.Patch{{
 			Name: "newcomer-in-smaller-cluster",
 			Why:  "clusters are ranked in the wrong order",
-			File: "tribune/impl/internal/census/census.go",
+			File: "tribune/impl/client/census/census.go",
 			Old:  "cmp.Compare(len(b.Servers), len(a.Servers))",
 			New:  "cmp.Compare(len(a.Servers), len(b.Servers))",
 		}},
@@ -50,13 +50,13 @@ func lifeMutants() []Mutant {
 		Patches: []overlay.Patch{{
 			Name: "swapped-addresses-other",
 			Why:  "the leader never gives up its own former address first",
-			File: "tribune/impl/leader/plan.go",
+			File: "tribune/impl/server/leader/plan.go",
 			Old:  "if h.Status != gossip.StatusAlive || h.Address != s.Address {",
 			New:  "if group[holder].ID != self && (h.Status != gossip.StatusAlive || h.Address != s.Address) {",
 		}, {
 			Name: "swapped-addresses-removed",
 			Why:  "a server whose address another one has counts as replaced",
-			File: "tribune/impl/leader/plan.go",
+			File: "tribune/impl/server/leader/plan.go",
 			Old:  "replaced = i < 0 && h.Status != gossip.StatusAlive && group[holder].ID != self",
 			New:  "replaced = true",
 		}},

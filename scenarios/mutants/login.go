@@ -3,7 +3,7 @@ package mutants
 // loginMutants returns bugs of auth methods and logins.
 func loginMutants() []Mutant {
 	const area, scenario = "login", "login.yaml"
-	const jwtauth, aclstate = "internal/acl/jwtauth/", "internal/acl/aclstate/"
+	const jwtauth, aclstate = "acl/jwtauth/", "fsm/aclstate/"
 	return fromEdits([]edit{
 		{
 			"audience-not-checked", area, scenario,
@@ -63,7 +63,7 @@ func loginMutants() []Mutant {
 		{
 			"token-outlives-logout", area, scenario,
 			"a logout is acknowledged before the token is deleted",
-			"internal/acl/aclserver/login.go", "	index, _, err := s.config.Commit(ctx, nil, fsm.ACLType, &deletion)\n",
+			"server/aclserver/login.go", "	index, _, err := s.config.Commit(ctx, nil, fsm.ACLType, &deletion)\n",
 			"	go s.config.Commit(context.WithoutCancel(ctx), nil, fsm.ACLType, &deletion)\n" +
 				"	index, err := uint64(0), error(nil)\n",
 		},

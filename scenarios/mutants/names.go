@@ -21,7 +21,7 @@ func nameMutants() []Mutant {
 		{
 			"backup-with-two-spellings", "backup", "catalog-model.yaml",
 			"a snapshot cannot be restored after a node was registered as `izmir` and as `İzmir`", "",
-			"internal/backup/snapshot/catalog.go", "if !names.Equal(c.Node, reg.Node) {",
+			"backup/snapshot/catalog.go", "if !names.Equal(c.Node, reg.Node) {",
 			"if !bytes.EqualFold([]byte(c.Node), []byte(reg.Node)) {",
 		},
 		{
@@ -33,13 +33,13 @@ func nameMutants() []Mutant {
 			"backup-with-deep-proxy", "backup", "backups.yaml",
 			"no snapshot can be verified while a proxy has deeply nested settings",
 			"only an earlier release accepts such settings",
-			"internal/backup/snapshot/record.go", "	h.MaxDepth = maxDepth\n", "",
+			"backup/snapshot/record.go", "	h.MaxDepth = maxDepth\n", "",
 		},
 		{
 			"repeated-argument-grants-more", "access control", "restores.yaml",
 			"a restored policy that sets an argument twice gets the stronger value",
 			"only a snapshot of Consul can have such a policy, and the scenarios restore their own",
-			"internal/acl/parse.go", "	if p.legacy {", "	if true {",
+			"acl/parse.go", "	if p.legacy {", "	if true {",
 		},
 		{
 			"unlimited-tree-reads", "state store", "api-model.yaml",

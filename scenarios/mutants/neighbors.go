@@ -11,17 +11,17 @@ func neighborMutants() []Mutant {
 		{
 			"handlers-take-turns", "watches", scenario,
 			"the handlers of an agent's watches share a lock, so one that hangs holds up the others",
-			"watch/engine.go", handle, "	e.results.mu.Lock()\n" + handle + "	e.results.mu.Unlock()\n",
+			"local/watch/engine.go", handle, "	e.results.mu.Lock()\n" + handle + "	e.results.mu.Unlock()\n",
 		},
 		{
 			"failed-handler-forgotten", "watches", scenario,
 			"the result of a handler that has failed is saved as handled, so a restart does not run it again",
-			"watch/engine.go", "		handled = Seen{Index: e.results.last(id).Index}\n", "",
+			"local/watch/engine.go", "		handled = Seen{Index: e.results.last(id).Index}\n", "",
 		},
 		{
 			"probe-ends-at-interval", "health checks", scenario,
 			"a probe is given up after the check's interval, even if its timeout is longer",
-			"check/check.go", "		timeout, scriptTimeout = d.Timeout, d.Timeout\n",
+			"local/check/check.go", "		timeout, scriptTimeout = d.Timeout, d.Timeout\n",
 			"		timeout = min(d.Timeout, max(d.Interval, minInterval))\n		scriptTimeout = timeout\n",
 		},
 		{

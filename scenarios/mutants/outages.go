@@ -21,12 +21,12 @@ func outageMutants() []Mutant {
 		{ // Release 0.10.0 had this one.
 			"sessions-end-one-by-one", "locks", "expiring-sessions.yaml",
 			"the leader waits for the commit of each expired session before it ends the next",
-			"leader/sessions.go", "maxDestructions = 256", "maxDestructions = 1",
+			"server/leader/sessions.go", "maxDestructions = 256", "maxDestructions = 1",
 		},
 		{ // Release 0.10.0 had this one.
 			"cache-drops-remote-result", "catalog", "steps-cached-remote.yaml",
 			"an agent drops a cached result as soon as its datacenter is unreachable",
-			"cache/refresh.go", "case fault.Denied,", "case fault.Internal, fault.Denied,",
+			"client/cache/refresh.go", "case fault.Denied,", "case fault.Internal, fault.Denied,",
 		},
 		{ // Release 0.10.0 had this one.
 			"cache-bypassed-in-acl-rollout", "access control", "steps-cache-in-acl-rollout.yaml",

@@ -146,7 +146,7 @@ func shrinkingGroup() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "shrinking-group",
 			Why:  "a minority of the original servers continues alone",
-			File: "tribune/impl/leader/plan.go",
+			File: "tribune/impl/server/leader/plan.go",
 			Old:  "want.expect > 0 && voters > max(want.expect, want.minVoters):",
 			New:  "want.expect > 0:",
 		}},
@@ -163,7 +163,7 @@ func leaderLoopDies() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "leader-loop-dies",
 			Why:  "membership changes are ignored, or no session expires",
-			File: "tribune/impl/leader/leader.go",
+			File: "tribune/impl/server/leader/leader.go",
 			Old:  "			pause = min(pause, retryPause)\n",
 			New:  "			return\n",
 		}},

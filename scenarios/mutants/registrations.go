@@ -7,7 +7,7 @@ func registrationMutants() []Mutant {
 		{
 			"missing-container-warns", "anti-entropy", "steps-container-check.yaml",
 			"the check of a container that is down is only a warning, so its service stays in DNS",
-			"check/container.go", "res.status = api.HealthCritical", "res.status = api.HealthWarning",
+			"local/check/container.go", "res.status = api.HealthCritical", "res.status = api.HealthWarning",
 		},
 		{
 			"hidden-removal-dropped", "anti-entropy", "steps-hidden-removal.yaml",
@@ -17,7 +17,7 @@ func registrationMutants() []Mutant {
 		{
 			"alias-needs-leader", "anti-entropy", "steps-alias-without-leader.yaml",
 			"a time without a leader fails every alias of another node",
-			"check/alias.go", "r.MaxStaleDuration = 0\n", "r.MaxStaleDuration = maxStaleness\n",
+			"local/check/alias.go", "r.MaxStaleDuration = 0\n", "r.MaxStaleDuration = maxStaleness\n",
 		},
 		{
 			"service-waits-for-full-sync", "anti-entropy", "steps-service-before-node.yaml",

@@ -10,7 +10,7 @@ func removalMutants() []Mutant {
 			"forgotten-voter-stays", "raft", "one-by-one.yaml",
 			"a dead voter that the leader never saw in gossip stays in the raft group after it was replaced",
 			"no check requires the removal of a server that died before all others restarted",
-			"leader/plan.go", "if absent < deadAfterAbsence {", "if true {",
+			"server/leader/plan.go", "if absent < deadAfterAbsence {", "if true {",
 		},
 		{
 			"force-leave-too-early", "gossip", "audit-force-leave.yaml",

@@ -27,7 +27,7 @@ func expiredWithoutDelay() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "expired-without-delay-mark",
 			Why:  "the state machine needs to distinguish expired from destroyed sessions",
-			File: "tribune/impl/leader/sessions.go",
+			File: "tribune/impl/server/leader/sessions.go",
 			Old:  "Session: api.Session{ID: id}}",
 			New:  "Session: api.Session{ID: id, Name: \"expired\"}}",
 		}, {
@@ -82,13 +82,13 @@ func ttlNotReset() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "ttl-not-reset-begin",
 			Why:  "a new leader's first scan for expired sessions must differ from later ones",
-			File: "tribune/impl/leader/sessions.go",
+			File: "tribune/impl/server/leader/sessions.go",
 			Old:  "	l.due = map[string]time.Time{}\n",
 			New:  "	l.due = map[string]time.Time{\"\": {}}\n",
 		}, {
 			Name: "ttl-not-reset",
 			Why:  "a holder that renewed in time loses its lock",
-			File: "tribune/impl/leader/sessions.go",
+			File: "tribune/impl/server/leader/sessions.go",
 			Old:  "			l.set(s.ID, now.Add(d))\n",
 			New:  "			if _, first := known[\"\"]; first {\n				d = 0\n			}\n			l.set(s.ID, now.Add(d))\n",
 		}},

@@ -11,7 +11,7 @@ func blindCAS() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "blind-cas",
 			Why:  "two writers both succeed",
-			File: "tribune/impl/kv/kv.go",
+			File: "tribune/impl/fsm/kv/kv.go",
 			Old:  "if old == nil && e.ModifyIndex != 0 || old != nil && old.ModifyIndex != e.ModifyIndex {",
 			New:  "if old != nil && old.ModifyIndex == 0 {",
 		}},
@@ -28,7 +28,7 @@ func twoNames() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "two-names",
 			Why:  "clients use a node that does not exist any more",
-			File: "tribune/impl/catalog/register.go",
+			File: "tribune/impl/fsm/catalog/register.go",
 			Old:  "	if renamed != nil { // the node has a new name\n		n.CreateIndex = renamed.CreateIndex\n",
 			New:  "	if renamed != nil && renamed.Node == \"\" {\n		n.CreateIndex = renamed.CreateIndex\n",
 		}},
@@ -44,7 +44,7 @@ func takenName() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "taken-name",
 			Why:  "a lookup of one node finds the other",
-			File: "tribune/impl/catalog/register.go",
+			File: "tribune/impl/fsm/catalog/register.go",
 			Old:  "	if holder == nil {\n		return nil\n	}\n	alive",
 			New:  "	if holder == nil || holder.ID != \"\" {\n		return nil\n	}\n	alive",
 		}},
@@ -99,7 +99,7 @@ func restoreLosesIndex() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "restore-loses-index",
 			Why:  "servers that restored a snapshot differ from the others",
-			File: "tribune/impl/catalog/persist.go",
+			File: "tribune/impl/fsm/catalog/persist.go",
 			Old:  "	for i := range d.Nodes {\n",
 			New:  "	for i := range d.Nodes {\n		d.Nodes[i].CreateIndex = d.Nodes[i].ModifyIndex\n",
 		}},
@@ -148,7 +148,7 @@ func exportLosesIndexes() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "export-loses-indexes",
 			Why:  "after a restart, the index of a read of a node goes backwards",
-			File: "tribune/impl/catalog/persist.go",
+			File: "tribune/impl/fsm/catalog/persist.go",
 			Old:  "	for _, n := range d.Nodes {\n		names = append(names, indexName(nodes, n.Node))\n	}\n",
 			New:  "",
 		}},

@@ -36,17 +36,17 @@ func stepMutants() []Mutant {
 		{ // A storm found this one in the agent.
 			"certificate-evicted-early", "blocking queries", "steps-first-certificates.yaml",
 			"a request for one service's certificate drops the entry that another request is about to fill",
-			"leaf/leaf.go", "other.users.Load() == 0 &&", "other.users.Load() >= 0 &&",
+			"local/leaf/leaf.go", "other.users.Load() == 0 &&", "other.users.Load() >= 0 &&",
 		},
 		{ // Release 0.11.0 had this one, and the next five.
 			"dead-node-returns", "catalog", "steps-dead-node.yaml",
 			"the leader registers the node of a dead agent again after its deregistration",
-			"leader/catalog.go", "r); !found || err != nil {", "r); !found && err != nil {",
+			"server/leader/catalog.go", "r); !found || err != nil {", "r); !found && err != nil {",
 		},
 		{
 			"dead-agent-replaces-external-node", "catalog", "steps-dead-node.yaml",
 			"the leader deletes an external node that has the name of a dead agent",
-			"leader/catalog.go", "return serfCheck != nil, err", "return serfCheck != nil || err == nil, err",
+			"server/leader/catalog.go", "return serfCheck != nil, err", "return serfCheck != nil || err == nil, err",
 		},
 		{
 			"parameter-overrides-datacenter", "catalog", "steps-datacenter-in-body.yaml",
@@ -76,12 +76,12 @@ func stepMutants() []Mutant {
 		{
 			"hang-up-ends-equal-queries", "blocking queries", "steps-interference.yaml",
 			"when a client hangs up, the blocking queries that shared its execution end too",
-			"internal/coalesce/coalesce.go", "case f.abandoned, f.timedOut", "case f.timedOut",
+			"request/coalesce/coalesce.go", "case f.abandoned, f.timedOut", "case f.timedOut",
 		},
 		{
 			"delta-drops-deletion", "blocking queries", "steps-deltas.yaml",
 			"the differences that a server sends keep an item that was deleted between two unchanged ones",
-			"internal/delta/edits.go", "		at, unchanged := positions.find(item)\n",
+			"request/delta/edits.go", "		at, unchanged := positions.find(item)\n",
 			"		at, unchanged := positions.find(item)\n" +
 				"		if n := len(edits); unchanged && n > 0 && edits[n-1].Add == 0 {\n" +
 				"			edits[n-1].Keep = max(edits[n-1].Keep, at-edits[n-1].From)\n		}\n",
@@ -89,7 +89,7 @@ func stepMutants() []Mutant {
 		{
 			"cache-ignores-filter", "catalog", "steps-interference.yaml",
 			"a cached read gets the result of a read with another filter",
-			"cache/cache.go", "Token: r.Token, Filter: r.Filter,", "Token: r.Token,",
+			"client/cache/cache.go", "Token: r.Token, Filter: r.Filter,", "Token: r.Token,",
 		},
 		{
 			"coordinates-dropped", "catalog", "steps-interference.yaml",
@@ -99,24 +99,24 @@ func stepMutants() []Mutant {
 		{
 			"replica-misses-updates", "access control", "steps-interference.yaml",
 			"a secondary datacenter copies new roles, but not changes of them",
-			"internal/acl/aclrepl/diff.go", "	return b, cmp.Or(errs[:]...)",
+			"server/aclrepl/diff.go", "	return b, cmp.Or(errs[:]...)",
 			"	b.Roles = slices.DeleteFunc(b.Roles, func(r api.ACLRole) bool { return local.Roles.Hashes[r.ID] != nil })\n" +
 				"	return b, cmp.Or(errs[:]...)",
 		},
 		{ // Release 0.11.0 had this one.
 			"allow-opens-leaderless-server", "access control", "steps-allow-without-leader.yaml",
 			"with the down policy allow, a server without a leader serves its own endpoints to any token",
-			"internal/acl/aclserver/resolve.go", "s.Secondary() || aclstate.Active(tx)", "s.Secondary()",
+			"server/aclserver/resolve.go", "s.Secondary() || aclstate.Active(tx)", "s.Secondary()",
 		},
 		{
 			"stalled-replication-hidden", "access control", "steps-stalled-replication.yaml",
 			"the gauges of ACL replication stay at 1 after its token was deleted",
-			"internal/acl/aclrepl/aclrepl.go", "return r.roundDone != nil &&", "return !r.status.LastSuccess.IsZero() &&",
+			"server/aclrepl/aclrepl.go", "return r.roundDone != nil &&", "return !r.status.LastSuccess.IsZero() &&",
 		},
 		{
 			"probe-without-body", "anti-entropy", "steps-agent.yaml",
 			"an HTTP check does not send its body",
-			"check/http.go", "strings.NewReader(d.Body)", `strings.NewReader("")`,
+			"local/check/http.go", "strings.NewReader(d.Body)", `strings.NewReader("")`,
 		},
 		{
 			"altered-service-stays", "anti-entropy", "steps-drift.yaml",
@@ -126,12 +126,12 @@ func stepMutants() []Mutant {
 		{
 			"overview-ignores-node", "catalog", "steps-drift.yaml",
 			"the UI shows the instances on a failing node as passing",
-			"internal/overview/model.go", "health.Worse(n.status, serviceChecks.Status)", "serviceChecks.Status",
+			"fsm/overview/model.go", "health.Worse(n.status, serviceChecks.Status)", "serviceChecks.Status",
 		},
 		{
 			"handler-runs-again", "blocking queries", "steps-agent.yaml",
 			"the handler of a watch runs again after a restart, although its result is the same",
-			"watch/engine.go", "e.results.last(id), log", "e.results.last(w.kind), log",
+			"local/watch/engine.go", "e.results.last(id), log", "e.results.last(w.kind), log",
 		},
 	})
 }

@@ -4,7 +4,7 @@ import "tribune/sim/overlay"
 
 // tourMutants returns bugs that need an event, and then the use of a feature in a calm cluster.
 func tourMutants() []Mutant {
-	const replicator = "internal/acl/aclrepl/aclrepl.go"
+	const replicator = "server/aclrepl/aclrepl.go"
 	oneTerm := fromParts([]edit{
 		{
 			"replicates-in-one-term", "access control", "tour-secured.yaml",
@@ -43,7 +43,7 @@ func blindMutants() []Mutant {
 		{
 			"leases-survive-term", "sessions", "tour-plain.yaml",
 			"a server that leads again keeps the deadlines of its earlier term, and ends sessions that were renewed meanwhile",
-			"leader/sessions.go", "	l.due = map[string]time.Time{}\n	l.index, l.nextSweep = 0, time.Time{}\n", "	l.index, l.nextSweep = 0, time.Time{}\n",
+			"server/leader/sessions.go", "	l.due = map[string]time.Time{}\n	l.index, l.nextSweep = 0, time.Time{}\n", "	l.index, l.nextSweep = 0, time.Time{}\n",
 		},
 		{
 			"deregisters-with-own-token", "access control", "tour-secured.yaml",
@@ -58,13 +58,13 @@ func blindMutants() []Mutant {
 		{
 			"age-outlives-outage", "cache", "tour-plain.yaml",
 			"after an outage, the Age of a cached result keeps growing until that result changes",
-			"cache/refresh.go", "		e.response, e.meta, e.unreachableSince = resp, meta, time.Time{}\n",
+			"client/cache/refresh.go", "		e.response, e.meta, e.unreachableSince = resp, meta, time.Time{}\n",
 			"		e.response, e.meta = resp, meta\n		if changed {\n			e.unreachableSince = time.Time{}\n		}\n",
 		},
 	})
 	return append(caught, escaping("no fault or chore removes a datacenter for good", edit{
 		"departed-datacenter-stays", "datacenters", "tour-secured.yaml",
 		"the servers keep their route to a datacenter whose servers have all left",
-		"internal/wan/wan.go", "			l.stop()\n			delete(r.links, dc)\n", "			_ = l\n",
+		"server/wan/wan.go", "			l.stop()\n			delete(r.links, dc)\n", "			_ = l\n",
 	})...)
 }

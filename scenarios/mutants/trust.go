@@ -16,7 +16,7 @@ func trustMutants() []Mutant {
 		{
 			"unreplicated-copies-trusted", "access control", "steps-revoked-replication.yaml",
 			"a secondary datacenter honours its copies of deleted tokens while the primary refuses its replication token",
-			"internal/acl/aclserver/resolve.go", "s.distrustsCopies.Load():", "s.distrustsCopies.Load() && false:",
+			"server/aclserver/resolve.go", "s.distrustsCopies.Load():", "s.distrustsCopies.Load() && false:",
 		},
 	})
 }

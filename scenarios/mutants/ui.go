@@ -11,7 +11,7 @@ func uiIgnoresNode() Mutant {
 		Patches: []overlay.Patch{{
 			Name: "ui-ignores-node",
 			Why:  "the UI reports as healthy an instance that DNS omits",
-			File: "tribune/impl/internal/overview/model.go",
+			File: "tribune/impl/fsm/overview/model.go",
 			Old:  "status := health.Worse(n.status, serviceChecks.Status)",
 			New:  "status := serviceChecks.Status",
 		}},

@@ -17,7 +17,7 @@ func upgradeMutants() []Mutant {
 		{
 			"old-command-applied-differently", area, storms,
 			"a server applies a registration by the new rules while servers of the earlier release still apply the old ones",
-			"catalog/register.go", "	if !feature.WriteRules.Enabled(tx) {\n		if n.ID ==", "	if tx == nil {\n		if n.ID ==",
+			"fsm/catalog/register.go", "	if !feature.WriteRules.Enabled(tx) {\n		if n.ID ==", "	if tx == nil {\n		if n.ID ==",
 		},
 		{
 			"snapshot-too-new", area, storms,

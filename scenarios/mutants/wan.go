@@ -25,7 +25,7 @@ func wanMutants() []Mutant {
 			}),
 		mutant("resent-remote-write", "wan-flapping.yaml",
 			"a write to another datacenter is sent again after its response was lost", overlay.Patch{
-				File: "tribune/impl/internal/wan/wan.go",
+				File: "tribune/impl/server/wan/wan.go",
 				Old:  "if !c.Retryable(err) || ctx.Err() != nil {",
 				New:  "if !c.Retryable(err) && fault.Of(err) != fault.Unknown || ctx.Err() != nil {",
 			}),
@@ -37,13 +37,13 @@ func wanMutants() []Mutant {
 			}),
 		mutant("dead-link-unnoticed", "wan-partition.yaml",
 			"the probes that detect an unreachable datacenter are three minutes apart", overlay.Patch{
-				File: "tribune/impl/internal/wan/link.go",
+				File: "tribune/impl/server/wan/link.go",
 				Old:  "next := time.After(probeInterval)",
 				New:  "next := time.After(90 * probeInterval)",
 			}),
 		mutant("healed-link-unnoticed", "wan-partition.yaml",
 			"an unreachable datacenter is probed only twice a minute", overlay.Patch{
-				File: "tribune/impl/internal/wan/link.go",
+				File: "tribune/impl/server/wan/link.go",
 				Old:  "		l.selectServer()\n",
 				New: "		l.selectServer()\n" +
 					"		if l.current().err != nil {\n			next, l.wake = time.After(30*time.Second), nil\n		}\n",
@@ -62,13 +62,13 @@ func wanMutants() []Mutant {
 			}),
 		mutant("failover-by-name", "wan-failover.yaml",
 			"datacenters are ordered by name instead of distance", overlay.Patch{
-				File: "tribune/impl/internal/wan/wan.go",
+				File: "tribune/impl/server/wan/wan.go",
 				Old:  "cmp.Or(cmp.Compare(a.RTT, b.RTT), cmp.Compare(a.Name, b.Name))",
 				New:  "cmp.Compare(a.Name, b.Name)",
 			}),
 		mutant("failover-waits", "wan-failover.yaml",
 			"a prepared query waits for an unresponsive datacenter although a later one has responded", overlay.Patch{
-				File: "tribune/impl/internal/wan/failover.go",
+				File: "tribune/impl/server/wan/failover.go",
 				Old:  "			skipUnresponsive = true\n",
 				New:  "",
 			}),

@@ -10,27 +10,27 @@ func writeMutants() []Mutant {
 			{
 				"node-keeps-omitted-id", "catalog", model,
 				"a registration without an ID leaves the node's ID, so a later use of that ID removes the node",
-				"catalog/register.go", "	respelled := ", "	n.ID = cmp.Or(n.ID, old.ID)\n	respelled := ",
+				"fsm/catalog/register.go", "	respelled := ", "	n.ID = cmp.Or(n.ID, old.ID)\n	respelled := ",
 			},
 			{
 				"spelling-renames-node", "catalog", model,
 				"a registration that differs only in the letter case of the name renames the node",
-				"catalog/register.go", " && (r.Replace || r.KeepMeta)\n", "\n",
+				"fsm/catalog/register.go", " && (r.Replace || r.KeepMeta)\n", "\n",
 			},
 			{
 				"skipped-node-reserves-name", "catalog", model,
 				"a registration with SkipNodeUpdate is refused because of a node ID that it would not store",
-				"catalog/register.go", " && !(r.SkipNodeUpdate && feature.WriteRules.Enabled(tx)) {", " {",
+				"fsm/catalog/register.go", " && !(r.SkipNodeUpdate && feature.WriteRules.Enabled(tx)) {", " {",
 			},
 			{
 				"renamed-node-inherits-index", "catalog", model,
 				"a node that is renamed to the name of another node gets that node's CreateIndex",
-				"catalog/register.go", "			n.CreateIndex = renamed.CreateIndex // ", "			// ",
+				"fsm/catalog/register.go", "			n.CreateIndex = renamed.CreateIndex // ", "			// ",
 			},
 			{
 				"empty-fields-not-stored", "catalog", model,
 				"a registration of a service that only replaces absent metadata with empty metadata is dropped",
-				"catalog/register.go", "(sameShape || !feature.WriteRules.Enabled(tx))", "(sameShape || tx != nil)",
+				"fsm/catalog/register.go", "(sameShape || !feature.WriteRules.Enabled(tx))", "(sameShape || tx != nil)",
 			},
 			{
 				"invalid-weights-stored", "catalog", model,
@@ -48,7 +48,7 @@ func writeMutants() []Mutant {
 			{
 				"check-ignores-its-session", "sessions", model,
 				"a check of type session loses its SessionName, and does not follow that session",
-				"catalog/register.go", `c.Definition.SessionName != "" && !feature.WriteRules.Enabled(tx)`,
+				"fsm/catalog/register.go", `c.Definition.SessionName != "" && !feature.WriteRules.Enabled(tx)`,
 				`c.Definition.SessionName != ""`,
 			},
 			{
@@ -66,7 +66,7 @@ func writeMutants() []Mutant {
 			{
 				"absence-checked-by-reader", "access control", "api-model.yaml",
 				"`check-not-exists` needs only key:read",
-				"internal/acl/authz/txn.go", "		if !feature.WriteRules.Enabled(tx) {\n", "		if tx != nil {\n",
+				"fsm/authz/txn.go", "		if !feature.WriteRules.Enabled(tx) {\n", "		if tx != nil {\n",
 			},
 			{
 				"repeated-registration-denied", "access control", model,
@@ -76,7 +76,7 @@ func writeMutants() []Mutant {
 			{
 				"repeated-deletion-denied", "access control", model,
 				"a transaction needs node:write to delete an instance that is already gone",
-				"internal/acl/authz/txn.go", `s.Service != "" && feature.WriteRules.Enabled(w.tx)`, "w.tx == nil",
+				"fsm/authz/txn.go", `s.Service != "" && feature.WriteRules.Enabled(w.tx)`, "w.tx == nil",
 			},
 		}),
 		escaping("the current release is never the older one in a run",

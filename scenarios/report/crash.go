@@ -12,9 +12,9 @@ import (
 
 	"tribune/linearizability"
 	"tribune/page"
-	"tribune/scenarios/internal/tour"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
+	"tribune/scenarios/workload/tour"
 	"tribune/sim/trace"
 )
 

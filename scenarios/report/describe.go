@@ -9,8 +9,8 @@ import (
 
 	"tribune/linearizability"
 	"tribune/page"
-	"tribune/scenarios/internal/checks"
-	"tribune/scenarios/measure"
+	"tribune/scenarios/spec/checks"
+	"tribune/scenarios/spec/measure"
 	"tribune/scenarios/verdict"
 	"tribune/scenarios/workload"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"tribune/scenarios/draw"
+	"tribune/scenarios/plan/draw"
 	"tribune/scenarios/report"
 	"tribune/scenarios/spec"
 )

@@ -2,7 +2,7 @@ package report
 
 import (
 	"tribune/page"
-	"tribune/scenarios/measure"
+	"tribune/scenarios/spec/measure"
 )
 
 // pageMeasures returns the table and the plots of a run's page.

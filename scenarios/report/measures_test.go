@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"tribune/page"
-	"tribune/scenarios/measure"
+	"tribune/scenarios/spec/measure"
 )
 
 func TestPageOmitsWhatWasNotMeasured(t *testing.T) {

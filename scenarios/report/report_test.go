@@ -18,7 +18,7 @@ import (
 
 	"tribune/linearizability"
 	"tribune/page"
-	"tribune/scenarios/draw"
+	"tribune/scenarios/plan/draw"
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"

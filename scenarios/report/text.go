@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tribune/page"
-	"tribune/scenarios/explain"
+	"tribune/scenarios/plan/explain"
 	"tribune/scenarios/verdict"
 )
 

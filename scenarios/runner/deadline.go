@@ -3,7 +3,7 @@ package runner
 import (
 	"time"
 
-	"tribune/scenarios/internal/deadline"
+	"tribune/scenarios/workload/deadline"
 )
 
 // fixedWaits is more than all waits of a recovery that no key of a scenario sets, such as those for restores to end, for

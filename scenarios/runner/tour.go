@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/internal/tour"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/workload/tour"
 )
 
 // exercise checks recovery.tour and recovery.each_leads, if the cluster has recovered in all other ways. It comes after the

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"tribune/scenarios/draw"
-	"tribune/scenarios/format"
-	"tribune/scenarios/internal/features"
+	"tribune/scenarios/plan/draw"
+	"tribune/scenarios/plan/features"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
 )

@@ -8,7 +8,7 @@ import (
 
 	"tribune/internal/testenv"
 	"tribune/internal/testsim"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/draw"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/draw"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"

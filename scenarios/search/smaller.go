@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/format"
-	"tribune/scenarios/internal/features"
-	"tribune/scenarios/internal/tour"
+	"tribune/scenarios/plan/features"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"
+	"tribune/scenarios/workload/tour"
 	"tribune/sim/nemesis"
 	"tribune/sim/shrink"
 )

@@ -11,8 +11,8 @@ import (
 	"pgregory.net/rapid"
 
 	"tribune/internal/testenv"
-	"tribune/scenarios/draw"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/draw"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"

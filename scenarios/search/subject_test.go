@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"tribune/internal/testenv"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"

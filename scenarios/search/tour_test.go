@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"tribune/scenarios/format"
-	"tribune/scenarios/internal/tour"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/search"
+	"tribune/scenarios/workload/tour"
 )
 
 func TestShrinkingRemovesChores(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"tribune/netmodel"
-	"tribune/scenarios/internal/rtt"
+	"tribune/scenarios/spec/rtt"
 	"tribune/sim/nemesis"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/linearizability"
 	"tribune/linearizability/versions"
 )

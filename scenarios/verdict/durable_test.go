@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"tribune/linearizability"
-	"tribune/scenarios/outage"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict/outage"
 )
 
 func TestDurableLooksForEachWrite(t *testing.T) {

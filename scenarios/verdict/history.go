@@ -9,9 +9,9 @@ import (
 
 	"tribune/linearizability"
 	"tribune/linearizability/versions"
-	"tribune/scenarios/internal/clocks"
-	"tribune/scenarios/outage"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/clocks"
+	"tribune/scenarios/verdict/outage"
 )
 
 // linearizable checks writes and reads, except reads in stale mode, which need not be linearizable.

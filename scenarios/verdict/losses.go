@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"tribune/linearizability"
-	"tribune/scenarios/outage"
+	"tribune/scenarios/verdict/outage"
 )
 
 // keptHistory returns the KV operations as the checks may rely on them, given r.Losses. A write within a loss may or may not

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"tribune/linearizability"
-	"tribune/scenarios/outage"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/verdict/outage"
 )
 
 // TestOnlyWritesWithinALossMayBeLost writes "a" at 1 s and "b" at 3 s, and reads at 9 s.

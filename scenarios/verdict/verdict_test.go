@@ -9,11 +9,11 @@ import (
 
 	"tribune/linearizability"
 	"tribune/linearizability/versions"
-	"tribune/scenarios/canary"
-	"tribune/scenarios/internal/checks"
-	"tribune/scenarios/levels"
-	"tribune/scenarios/outage"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/checks"
+	"tribune/scenarios/suite/canary"
+	"tribune/scenarios/verdict/levels"
+	"tribune/scenarios/verdict/outage"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 )

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"time"
 
-	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/spec/invariant"
 	"tribune/scenarios/verdict"
-	"tribune/scenarios/workload/internal/base"
-	"tribune/scenarios/workload/internal/local"
+	"tribune/scenarios/workload/base"
+	"tribune/scenarios/workload/local"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 )

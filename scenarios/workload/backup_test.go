@@ -5,8 +5,8 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/fsm"
-	"tribune/impl/kv"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/impl/fsm/kv"
+	"tribune/scenarios/workload/base"
 )
 
 func backupCanaries() map[string]func(*run) {

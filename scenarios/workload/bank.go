@@ -12,10 +12,10 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/linearizability"
-	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/invariant"
 	"tribune/scenarios/verdict"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

@@ -18,11 +18,11 @@ import (
 	"tribune/impl/fsm"
 	"tribune/linearizability"
 	"tribune/linearizability/raftsafety"
-	"tribune/scenarios/canary"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/faults"
-	"tribune/scenarios/machine"
+	"tribune/scenarios/cluster/machine"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/faults"
+	"tribune/scenarios/suite/canary"
 	"tribune/sim/nemesis"
 )
 

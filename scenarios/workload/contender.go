@@ -9,10 +9,10 @@ import (
 
 	"tribune/impl/host"
 	"tribune/linearizability"
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/machine"
+	"tribune/scenarios/cluster/machine"
 	"tribune/scenarios/spec"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/spec/invariant"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"

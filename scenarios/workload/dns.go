@@ -16,14 +16,14 @@ import (
 	"github.com/miekg/dns"
 
 	"tribune/impl/api"
-	"tribune/impl/catalog"
 	"tribune/impl/fsm"
+	"tribune/impl/fsm/catalog"
 	"tribune/impl/host"
 	"tribune/linearizability/raftsafety"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/machine"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/cluster/machine"
+	"tribune/scenarios/spec/invariant"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

@@ -18,10 +18,10 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/host"
 	"tribune/impl/pki"
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/internal/secrets"
+	"tribune/scenarios/cluster/secrets"
 	"tribune/scenarios/spec"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/spec/invariant"
+	"tribune/scenarios/workload/base"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )

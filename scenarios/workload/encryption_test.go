@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"tribune/scenarios/internal/secrets"
+	"tribune/scenarios/cluster/secrets"
 )
 
 func encryptionCanaries() map[string]func(*run) {

@@ -11,10 +11,10 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/host"
-	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/invariant"
 	"tribune/scenarios/verdict"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"

@@ -13,9 +13,9 @@ import (
 
 	"tribune/impl/fsm"
 	"tribune/internal/testenv"
-	"tribune/scenarios/canary"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/suite/canary"
 	"tribune/sim"
 )
 

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/internal/meter"
 	"tribune/scenarios/spec"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/spec/invariant"
+	"tribune/scenarios/workload/base"
+	"tribune/scenarios/workload/meter"
 	"tribune/sim/nemesis"
 )
 

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"tribune/scenarios/internal/meter"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/workload/meter"
 	"tribune/sim/nemesis"
 )
 

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"time"
 
-	"tribune/scenarios/internal/model/apimodel"
+	"tribune/scenarios/model/apimodel"
 	"tribune/scenarios/spec"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
 )
 
 const (

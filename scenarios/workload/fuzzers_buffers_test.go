@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"tribune/scenarios/internal/model/apimodel"
+	"tribune/scenarios/model/apimodel"
 	"tribune/scenarios/spec"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
 )
 
 func TestHadRival(t *testing.T) {

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"time"
 
-	"tribune/scenarios/internal/modellog"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
+	"tribune/scenarios/workload/modellog"
 
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/internal/model/apimodel"
+	"tribune/scenarios/model/apimodel"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/invariant"
 	"tribune/scenarios/verdict"
 	"tribune/sim/nemesis"
 )

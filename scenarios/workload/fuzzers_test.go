@@ -1,6 +1,6 @@
 package workload
 
-import "tribune/scenarios/internal/model/apimodel"
+import "tribune/scenarios/model/apimodel"
 
 // fuzzerCanaries only show that violations are reported. The histories that must be rejected are in the tests of
 // package apimodel.

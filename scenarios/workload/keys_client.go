@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"tribune/linearizability"
-	"tribune/scenarios/internal/meter"
 	"tribune/scenarios/verdict"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
+	"tribune/scenarios/workload/meter"
 )
 
 // One in uniqueOneIn of the puts and CAS operations goes to a unique key; see verdict.UniquePrefix.

@@ -7,10 +7,10 @@ import (
 
 	"tribune/linearizability"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/invariant"
 	"tribune/scenarios/verdict"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/spec/invariant"
+	"tribune/scenarios/workload/base"
 	"tribune/sim/nemesis"
 )
 

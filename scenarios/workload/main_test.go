@@ -13,12 +13,12 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"tribune/internal/testenv"
-	"tribune/scenarios/canary"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/machine"
+	"tribune/scenarios/cluster/machine"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/suite/canary"
 	"tribune/scenarios/verdict"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 	"tribune/sim/launch"
 )
@@ -93,13 +93,13 @@ func TestLongEachInvariantRejectsItsCanary(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	calls, err := canary.Calls([]string{".", "../internal/invariant"}, "Violate")
+	calls, err := canary.Calls([]string{".", "../spec/invariant"}, "Violate")
 	if err != nil {
 		t.Fatal(err)
 	}
 	calls = slices.DeleteFunc(calls, func(c canary.Call) bool { // these packages have their own canaries
-		return strings.HasPrefix(c.Where, "internal/audit/") || strings.HasPrefix(c.Where, "internal/tenants/") ||
-			strings.HasPrefix(c.Where, "internal/logins/")
+		return strings.HasPrefix(c.Where, "audit/") || strings.HasPrefix(c.Where, "tenants/") ||
+			strings.HasPrefix(c.Where, "logins/")
 	})
 	if names := canary.Checks(calls); len(names) < 20 {
 		t.Errorf("Calls() found %d invariants, want at least 20: %q", len(names), names)

@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tribune/scenarios/internal/deadline"
+	"tribune/scenarios/workload/deadline"
 )
 
 // Each read takes 2 s.

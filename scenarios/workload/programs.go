@@ -16,7 +16,7 @@ import (
 	"tribune/impl/host"
 	"tribune/scenarios/cluster"
 	"tribune/scenarios/verdict"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"tribune/scenarios/faults"
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/spec/faults"
+	"tribune/scenarios/spec/invariant"
+	"tribune/scenarios/workload/base"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"
 )

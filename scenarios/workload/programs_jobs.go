@@ -16,7 +16,7 @@ import (
 
 	"tribune/impl/cli"
 	"tribune/impl/host"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
 )
 
 // record holds what registrars have done to a client agent.

@@ -12,11 +12,11 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/host"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/tour"
-	"tribune/scenarios/machine"
+	"tribune/scenarios/cluster/machine"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
+	"tribune/scenarios/workload/tour"
 	"tribune/sim"
 )
 

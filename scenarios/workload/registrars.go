@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/host"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"

@@ -11,9 +11,9 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/spec/invariant"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"

@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"tribune/scenarios/internal/meter"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
+	"tribune/scenarios/workload/meter"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

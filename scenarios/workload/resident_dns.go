@@ -7,9 +7,9 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"tribune/scenarios/internal/meter"
-	"tribune/scenarios/machine"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/cluster/machine"
+	"tribune/scenarios/workload/base"
+	"tribune/scenarios/workload/meter"
 )
 
 // failoverPrefix is the name of the residents' prepared query. It is a template: failover-job.query finds the service job.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
 )
 
 // maxLockWait bounds the blocking queries of residents. A server may keep one after the resident has stopped, and the

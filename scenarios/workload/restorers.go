@@ -10,9 +10,9 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/httpapi"
-	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/spec/invariant"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

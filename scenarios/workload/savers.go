@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/consul/api"
 
 	"tribune/impl/cli"
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/spec/invariant"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 )
 

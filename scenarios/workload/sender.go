@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"tribune/scenarios/internal/meter"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
+	"tribune/scenarios/workload/meter"
 	"tribune/sim"
 )
 

@@ -14,9 +14,9 @@ import (
 	"github.com/hashicorp/consul/api"
 	"github.com/miekg/dns"
 
-	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/spec/invariant"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 	"tribune/sim/trace"

@@ -7,9 +7,9 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/machine"
+	"tribune/scenarios/cluster/machine"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/invariant"
 )
 
 // The checks on which a health-based session depends.

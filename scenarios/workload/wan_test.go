@@ -7,7 +7,7 @@ import (
 
 	"tribune/linearizability"
 	"tribune/scenarios/spec"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
 	"tribune/sim/nemesis"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/hashicorp/consul/api"
 
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/machine"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/cluster/machine"
+	"tribune/scenarios/spec/invariant"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

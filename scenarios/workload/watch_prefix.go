@@ -11,10 +11,10 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/server"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/diff"
-	"tribune/scenarios/internal/invariant"
+	"tribune/scenarios/cluster/diff"
 	"tribune/scenarios/spec"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/spec/invariant"
+	"tribune/scenarios/workload/base"
 	"tribune/sim"
 	"tribune/sim/trace"
 )

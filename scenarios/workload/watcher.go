@@ -7,9 +7,9 @@ import (
 
 	"tribune/impl/host"
 	"tribune/linearizability"
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/internal/meter"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/spec/invariant"
+	"tribune/scenarios/workload/base"
+	"tribune/scenarios/workload/meter"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 )

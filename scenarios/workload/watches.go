@@ -7,10 +7,10 @@ import (
 
 	"tribune/linearizability"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/invariant"
-	"tribune/scenarios/internal/meter"
+	"tribune/scenarios/spec/invariant"
 	"tribune/scenarios/verdict"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
+	"tribune/scenarios/workload/meter"
 	"tribune/sim"
 )
 

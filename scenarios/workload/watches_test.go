@@ -14,7 +14,7 @@ import (
 	"tribune/impl/host"
 	"tribune/linearizability"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/machine"
+	"tribune/scenarios/cluster/machine"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 )

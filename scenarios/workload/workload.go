@@ -1,13 +1,13 @@
 // Package workload implements the clients of a run. A simple workload is a single file, such as savers.go. To
 // add one, write its file, and add a line at the end of the table below. Scenario files, broad storms, explorations
-// and shrinking then include its clients. Also give them to a focus in scenarios/internal/focus.
+// and shrinking then include its clients. Also give them to a focus in scenarios/plan/focus.
 //
 // Check that a new workload detects a deliberate bug in the agent, declare its invariants in
-// scenarios/internal/invariant, and add a canary for each to canary_test.go. `go test ./scenarios/...` prints the lines
+// scenarios/spec/invariant, and add a canary for each to canary_test.go. `go test ./scenarios/...` prints the lines
 // to add to the documentation. The files are:
 //
-//   - internal/base: what all workloads share, such as the client. internal/tenants: clients that test ACLs.
-//     internal/logins: clients that log in with JWTs. internal/audit: scripted tests of single features.
+//   - base/: what all workloads share, such as the client. tenants/: clients that test ACLs.
+//     logins/: clients that log in with JWTs. audit/: scripted tests of single features.
 //   - keys.go: reads and writes of keys, by the clients of keys_client.go; keys_unfinished.go and keys_throttle.go bound
 //     their cost. sender.go times their requests, and those of residents.
 //   - services.go: services and health checks of client agents; registrars.go: clients that register
@@ -27,8 +27,8 @@
 //     a loss of quorum.
 //   - fuzzers.go: random requests; fuzzers_check.go checks the responses against package apimodel.
 //   - upgrade.go: requests that need the newest features, in scenarios with an earlier release.
-//   - agent_fuzzers.go: random requests to the own API and the DNS server of client agents (internal/local).
-//   - neighbors.go: handlers, targets of checks and tokens that misbehave (internal/neighbors).
+//   - agent_fuzzers.go: random requests to the own API and the DNS server of client agents (package local).
+//   - neighbors.go: handlers, targets of checks and tokens that misbehave (package neighbors).
 //   - residents.go: applications on the agents' machines, for the measures. Each is a resident.go, with a lock
 //     (resident_lock.go) and lookups (resident_dns.go).
 //   - false_failures.go: the check of the measure false_failures, which has no clients.
@@ -43,14 +43,14 @@ import (
 	"strings"
 	"time"
 
-	"tribune/scenarios/workload/internal/audit"
-	"tribune/scenarios/workload/internal/base"
-	"tribune/scenarios/workload/internal/logins"
-	"tribune/scenarios/workload/internal/tenants"
+	"tribune/scenarios/workload/audit"
+	"tribune/scenarios/workload/base"
+	"tribune/scenarios/workload/logins"
+	"tribune/scenarios/workload/tenants"
 
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/invariant"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/invariant"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
 )

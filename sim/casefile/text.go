@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"tribune/impl/text"
+	"tribune/internal/text"
 )
 
 // Text decodes a text file: UTF-8, or UTF-16 with a byte order mark, with any line

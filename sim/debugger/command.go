@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/sim/trace"
 )
 

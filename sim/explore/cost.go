@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"tribune/impl/text"
 	"tribune/internal/quantile"
+	"tribune/internal/text"
 )
 
 // Cost is what one search needed to find a failure, or to reach its limit.

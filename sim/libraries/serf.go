@@ -14,7 +14,7 @@ import (
 
 	"github.com/hashicorp/go-msgpack/v2/codec"
 
-	"tribune/impl/pack"
+	"tribune/impl/base/pack"
 	"tribune/sim/libraries"
 )
 

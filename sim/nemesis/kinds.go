@@ -2,15 +2,15 @@ package nemesis
 
 import "time"
 
-// Kind defines a kind of fault. Faults that only Tribune's agents have are in scenarios/faults. To add a kind for any cluster:
+// Kind defines a kind of fault. Faults that only Tribune's agents have are in scenarios/spec/faults. To add a kind for any cluster:
 //
 //  1. Write its value in kinds_network.go, kinds_process.go, kinds_clock.go, kinds_disk.go or kinds_life.go, and add it to
 //     Kinds. Its function begin changes the network (sim/simnet), the disk (sim/simdisk/faults.go), the clock
 //     (sim/clock.go) or the process (sim/node.go).
-//  2. To have storms generate it, add its name to survivableKinds in scenarios/draw. Leave DefaultMix alone: a further
+//  2. To have storms generate it, add its name to survivableKinds in scenarios/plan/draw. Leave DefaultMix alone: a further
 //     kind there changes the cases of every user's harness test.
 //  3. Add the names by which people would look for it to synonyms.go, and a test case to nemesis_test.go.
-//  4. Describe it in docs/scenario-reference.md; go test ./scenarios/format reports what is missing from that page. Add
+//  4. Describe it in docs/scenario-reference.md; go test ./scenarios/plan/format reports what is missing from that page. Add
 //     it to the table in docs/checks.md that says when a fault has had an effect.
 type Kind struct {
 	Name string

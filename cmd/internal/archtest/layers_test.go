@@ -15,7 +15,7 @@ func (s stack) layer(pkg string) int {
 }
 
 var moduleLayers = stack{
-	{"internal/quantile", "internal/userfile"},
+	{"internal/quantile", "internal/text", "internal/userfile"},
 	{"impl"},
 	{"netmodel"},
 	{"sim", "linearizability", "internal"},
@@ -26,11 +26,9 @@ var moduleLayers = stack{
 
 // agentLayers lists the agent's core packages.
 var agentLayers = stack{
-	{"impl/api", "impl/fault", "impl/system"},
+	{"impl/api", "impl/base/fault", "impl/base/system"},
 	{"impl/store", "impl/consensus", "impl/gossip", "impl/rpc"},
-	{"impl/kv", "impl/catalog", "impl/session"},
 	{"impl/fsm"},
-	{"impl/leader"},
 	{"impl/server", "impl/client"},
 	{"impl/httpapi", "impl/dns"},
 	{"impl/agent"},

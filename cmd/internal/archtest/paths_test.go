@@ -6,11 +6,11 @@ import "testing"
 // it misses backslashes and drives, and turns //host/share into /host/share.
 func TestAgentUsesFilepathForFiles(t *testing.T) {
 	exempt := []string{
-		"impl/cli/exec.go", "impl/cli/kv.go", "impl/cli/lock.go", "impl/rexec/rexec.go", "impl/config/keys.go", // keys
-		"impl/internal/ui",             // keys and URLs
-		"impl/internal/backup/archive", // members of tar files
-		"impl/cli/version.go",          // converts backslashes first
-		"impl/host",                    // not used by the agent
+		"impl/cli/exec.go", "impl/cli/kv.go", "impl/cli/lock.go", "impl/local/rexec/rexec.go", "impl/config/keys.go", // keys
+		"impl/httpapi/ui",     // keys and URLs
+		"impl/backup/archive", // members of tar files
+		"impl/cli/version.go", // converts backslashes first
+		"impl/host",           // not used by the agent
 	}
 	fset, packages := parseModule(t)
 	for _, files := range packages {

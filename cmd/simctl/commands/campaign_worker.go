@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tribune/cmd/simctl/internal/cmdline"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
 	"tribune/sim/launch"

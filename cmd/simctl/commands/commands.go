@@ -17,7 +17,7 @@ import (
 	"tribune/cmd/simctl/internal/mutantcmd"
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/evaluate"
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/scenarios/runner"
 	"tribune/sim/launch"
 )

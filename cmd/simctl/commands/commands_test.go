@@ -17,7 +17,7 @@ import (
 
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/internal/userfile"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/format"
 	"tribune/sim/trace"
 )
 

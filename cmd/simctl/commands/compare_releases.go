@@ -9,9 +9,9 @@ import (
 
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/compare"
-	"tribune/impl/text"
-	"tribune/scenarios/earlier"
-	"tribune/scenarios/format"
+	"tribune/internal/text"
+	"tribune/scenarios/plan/earlier"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"

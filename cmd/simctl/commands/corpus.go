@@ -12,7 +12,7 @@ import (
 
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/internal/userfile"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"tribune/cmd/simctl/internal/cmdline"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/format"
 )
 
 func TestOpenCorpusRemovesOnlyAnIncompleteEntry(t *testing.T) {

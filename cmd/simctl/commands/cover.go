@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"tribune/cmd/simctl/internal/cmdline"
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/scenarios/report"
 	"tribune/scenarios/spec"
 	"tribune/sim/coverage"

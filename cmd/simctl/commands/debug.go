@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"tribune/cmd/simctl/internal/cmdline"
-	"tribune/scenarios/debug"
-	"tribune/scenarios/draw"
+	"tribune/scenarios/plan/draw"
 	"tribune/scenarios/report"
+	"tribune/scenarios/report/debug"
 	"tribune/scenarios/runner"
 	"tribune/sim/debugger"
 	"tribune/sim/trace"

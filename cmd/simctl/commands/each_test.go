@@ -11,7 +11,7 @@ import (
 
 	"tribune/internal/testenv"
 	"tribune/internal/testsim"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/spec"
 )
 

@@ -9,7 +9,7 @@ import (
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/evaluate"
 	"tribune/evaluate/paper"
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/sim/progress"
 )
 

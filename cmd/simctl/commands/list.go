@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"tribune/cmd/simctl/internal/cmdline"
-	"tribune/scenarios/draw"
-	"tribune/scenarios/explain"
+	"tribune/scenarios/plan/draw"
+	"tribune/scenarios/plan/explain"
 	"tribune/scenarios/spec"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/scenarios/explain"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/explain"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/report"
 	"tribune/scenarios/spec"
 	"tribune/sim/casefile"

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"tribune/cmd/simctl/internal/cmdline"
-	"tribune/impl/text"
-	"tribune/scenarios/draw"
+	"tribune/internal/text"
+	"tribune/scenarios/plan/draw"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"tribune/cmd/simctl/internal/cmdline"
-	"tribune/scenarios/draw"
+	"tribune/scenarios/plan/draw"
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
 	"tribune/sim/launch"

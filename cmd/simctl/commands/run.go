@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"tribune/cmd/simctl/internal/cmdline"
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"

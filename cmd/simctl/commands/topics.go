@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"tribune/cmd/simctl/internal/cmdline"
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/scenarios/spec"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/scenarios/report"
 	"tribune/sim/exercise"
 	"tribune/sim/exercise/untested"

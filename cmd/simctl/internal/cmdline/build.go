@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"tribune/cmd/simctl/internal/mutate"
-	"tribune/scenarios/earlier"
+	"tribune/scenarios/plan/earlier"
 	"tribune/scenarios/spec"
 	"tribune/sim/launch"
 	"tribune/sim/progress"

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/sim/launch"
 )
 

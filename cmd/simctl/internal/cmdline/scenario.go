@@ -13,7 +13,7 @@ import (
 
 	"tribune/internal/userfile"
 	"tribune/scenarios"
-	"tribune/scenarios/format"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/spec"
 	"tribune/sim/casefile"
 	"tribune/sim/nemesis"

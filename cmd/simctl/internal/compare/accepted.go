@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"tribune/internal/userfile"
-	"tribune/scenarios/measure"
+	"tribune/scenarios/spec/measure"
 	"tribune/sim/casefile"
 )
 

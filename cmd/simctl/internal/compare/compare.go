@@ -11,7 +11,7 @@ package compare
 import (
 	"slices"
 
-	"tribune/scenarios/measure"
+	"tribune/scenarios/spec/measure"
 )
 
 // A Run holds what one seed measured.

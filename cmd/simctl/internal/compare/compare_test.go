@@ -13,7 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"tribune/scenarios/measure"
+	"tribune/scenarios/spec/measure"
 	"tribune/sim/casefile"
 )
 

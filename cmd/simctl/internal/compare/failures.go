@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"tribune/impl/text"
+	"tribune/internal/text"
 )
 
 // Failures returns a phrase such as "linearizable in 6 of 10 seeds" for the checks that the runs have failed, or "".

@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"tribune/evaluate/paper"
-	"tribune/scenarios/measure"
+	"tribune/scenarios/spec/measure"
 )
 
 //go:embed *.html

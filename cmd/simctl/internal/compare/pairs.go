@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"tribune/impl/text"
+	"tribune/internal/text"
 )
 
 // Two runs of a seed are a pair only if the same faults struck. Otherwise a variant could win by escaping one, for

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"tribune/scenarios/measure"
+	"tribune/scenarios/spec/measure"
 )
 
 // runTrial runs three first seeds, and then fresh ones for as long as the trial is open.
@@ -157,7 +157,7 @@ func TestReleasesListOnlyWhatDiffers(t *testing.T) {
 }
 
 func TestReadAccepted(t *testing.T) {
-	if _, err := ReadAccepted("../../../../scenarios/internal/conditions/accepted.yaml"); err != nil {
+	if _, err := ReadAccepted("../../../../scenarios/suite/conditions/accepted.yaml"); err != nil {
 		t.Errorf("ReadAccepted() of the table of conditions = %v, want success", err)
 	}
 	for loss, want := range map[string]string{

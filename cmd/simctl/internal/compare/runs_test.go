@@ -11,7 +11,7 @@ import (
 	"tribune/internal/testenv"
 	"tribune/internal/testsim"
 	"tribune/scenarios"
-	"tribune/scenarios/measure"
+	"tribune/scenarios/spec/measure"
 	"tribune/sim/launch"
 )
 

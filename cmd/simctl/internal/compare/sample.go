@@ -7,7 +7,7 @@ import (
 
 	"tribune/internal/quantile"
 	"tribune/internal/signtest"
-	"tribune/scenarios/measure"
+	"tribune/scenarios/spec/measure"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"tribune/internal/signtest"
-	"tribune/scenarios/measure"
+	"tribune/scenarios/spec/measure"
 )
 
 // A comparison of releases looks at some thousand values, and must raise no false alarm. So the first seeds only make a

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"sync"
 
-	"tribune/impl/text"
-	"tribune/internal/deadlock"
+	"tribune/internal/text"
+	"tribune/sim/deadlock"
 )
 
 // AcceptedFile, beside go.mod, lists the findings that a module accepts.

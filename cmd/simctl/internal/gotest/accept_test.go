@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"tribune/internal/deadlock"
+	"tribune/sim/deadlock"
 	"tribune/sim/detrt"
 )
 

@@ -67,7 +67,7 @@ func simulatorPatches() (patches []overlay.Patch, err error) {
 	sources := tribune.SimulatorSources()
 	err = fs.WalkDir(sources, ".", func(name string, d fs.DirEntry, err error) error {
 		// The real network needs libraries, and only host.Real uses it.
-		if err != nil || d.IsDir() || strings.HasSuffix(name, "_test.go") || name == "impl/system/network.go" {
+		if err != nil || d.IsDir() || strings.HasSuffix(name, "_test.go") || name == "impl/base/system/network.go" {
 			return err
 		}
 		b, err := fs.ReadFile(sources, name)

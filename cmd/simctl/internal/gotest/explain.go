@@ -11,7 +11,7 @@ import (
 
 	"tribune/cmd/simctl/internal/interleaving"
 	"tribune/cmd/simctl/internal/testbed"
-	"tribune/internal/deadlock"
+	"tribune/sim/deadlock"
 	"tribune/sim/detrt"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"tribune/internal/deadlock"
+	"tribune/sim/deadlock"
 	"tribune/sim/progress"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/scoring"
-	"tribune/scenarios/draw"
 	"tribune/scenarios/mutants"
+	"tribune/scenarios/plan/draw"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 )

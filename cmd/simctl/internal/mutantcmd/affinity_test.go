@@ -8,8 +8,8 @@ import (
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/scoring"
 	"tribune/internal/testenv"
-	"tribune/scenarios/draw"
 	"tribune/scenarios/mutants"
+	"tribune/scenarios/plan/draw"
 )
 
 func TestAffinityPrefersTheFocusOfAScenario(t *testing.T) {

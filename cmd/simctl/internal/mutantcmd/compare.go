@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"tribune/cmd/simctl/internal/cmdline"
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/scenarios/mutants"
 	"tribune/scenarios/spec"
 	"tribune/sim/explore"

@@ -10,7 +10,7 @@ import (
 	"tribune/cmd/simctl/internal/golist"
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/cmd/simctl/internal/scoring"
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/sim/launch"
 	"tribune/sim/progress"
 )
@@ -117,7 +117,7 @@ func (g goTests) packagesWith(ctx context.Context, mutants []mutate.Mutant) ([]t
 		mutated[path.Dir(m.File)] = true
 	}
 	isMutated := func(dependency string) bool {
-		pkg, _, _ := strings.Cut(dependency, " ") // without a variant such as " [tribune/impl/kv.test]"
+		pkg, _, _ := strings.Cut(dependency, " ") // without a variant such as " [tribune/impl/fsm/kv.test]"
 		return mutated[pkg]
 	}
 

@@ -12,7 +12,7 @@ import (
 
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/mutate"
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/scenarios/mutants"
 )
 

@@ -14,7 +14,7 @@ import (
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/cmd/simctl/internal/scoring"
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/scenarios/mutants"
 	"tribune/sim/progress"
 )

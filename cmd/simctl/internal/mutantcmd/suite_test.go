@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"tribune/scenarios/format"
 	"tribune/scenarios/mutants"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/spec"
 	"tribune/sim/explore"
 )

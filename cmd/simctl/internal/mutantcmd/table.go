@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/scenarios/mutants"
 	"tribune/sim/progress"
 )

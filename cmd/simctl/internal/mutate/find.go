@@ -18,7 +18,7 @@ const metricsFile = "metrics.go"
 
 // telemetryPackages are the packages whose calls are assumed only to log or update metrics.
 var telemetryPackages = []string{"log", "log/slog", "github.com/hashicorp/go-hclog", "github.com/hashicorp/go-metrics",
-	"tribune/impl/logging", "tribune/impl/metrics"}
+	"tribune/impl/base/logging", "tribune/impl/base/metrics"}
 
 // boundaries maps each ordering operator to its mutation, and to its function in package mutantswitch.
 var boundaries = map[token.Token]struct {

@@ -22,7 +22,7 @@ type GoTest struct {
 	Name    string
 }
 
-// String returns a text such as "tribune/impl/kv.TestLock".
+// String returns a text such as "tribune/impl/fsm/kv.TestLock".
 func (t GoTest) String() string { return t.Package + "." + t.Name }
 
 // ListGoTests returns a run for each test in the binary of a package, except the long tests.

@@ -115,7 +115,7 @@ func (j *Journal) put(k key, t Trial) error {
 func versionOf(sources fs.FS, packages []string) (string, error) {
 	h := sha256.New()
 	fmt.Fprintln(h, runtime.Version(), packages)
-	roots := []string{"go.mod", "cmd/simctl/internal", "impl", "linearizability", "netmodel", "scenarios", "sim"}
+	roots := []string{"go.mod", "cmd/simctl/internal", "impl", "internal/text", "linearizability", "netmodel", "scenarios", "sim"}
 	for _, root := range roots {
 		err := fs.WalkDir(sources, root, func(name string, d fs.DirEntry, err error) error {
 			switch {

@@ -25,8 +25,8 @@ import (
 
 func sources() fstest.MapFS {
 	files := fstest.MapFS{}
-	for _, name := range []string{"go.mod", "cmd/simctl/internal/a.go", "impl/a.go", "linearizability/a.go", "netmodel/a.go",
-		"scenarios/a.go", "sim/a.go"} {
+	for _, name := range []string{"go.mod", "cmd/simctl/internal/a.go", "impl/a.go", "internal/text/a.go",
+		"linearizability/a.go", "netmodel/a.go", "scenarios/a.go", "sim/a.go"} {
 		files[name] = &fstest.MapFile{}
 	}
 	return files

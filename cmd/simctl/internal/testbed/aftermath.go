@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"time"
 
-	"tribune/internal/deadlock"
+	"tribune/sim/deadlock"
 	"tribune/sim/detrt"
 	"tribune/sim/trace"
 )

@@ -18,9 +18,9 @@ import (
 	"syscall"
 	"time"
 
-	"tribune/internal/deadlock"
 	"tribune/netmodel"
 	"tribune/sim"
+	"tribune/sim/deadlock"
 	"tribune/sim/detrt"
 	"tribune/sim/launch"
 	"tribune/sim/look"

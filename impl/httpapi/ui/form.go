@@ -1,0 +1,170 @@
+package ui
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"errors"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"unicode"
+
+	"tribune/impl/acl"
+)
+
+const (
+	formCookie   = "tribune_form"   // random CSRF token, repeated in a field of each POST form
+	secretCookie = "tribune_token"  // the secret of the visitor's ACL token
+	changeCookie = "tribune_change" // see reloadOnBack; it is never read
+)
+
+// maxReturnURL limits the URL to which signing in leads back, since the agent keeps that result for a double click.
+const maxReturnURL = 16 << 10
+
+// form handles a POST, provided that it comes from a page of this UI.
+func (h *Handler) form(section string, f pageFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		// One byte of a text can take six in the form: a line break arrives as "%0D%0A".
+		longestText := int64(max(h.config.MaxValueSize, acl.MaxRulesSize))
+		r.Body = http.MaxBytesReader(w, r.Body, 6*longestText+64<<10)
+		v, page := h.load(r, section, h.formToken(w, r), func(ctx context.Context, v *visit) (view, error) {
+			if err := v.checkForm(); err != nil {
+				return view{}, err
+			}
+			return h.submissions.once(ctx, v, f)
+		})
+		page.Static = true
+		h.reloadOnBack(w, r) // with a new form token, so that sending the form again is not taken for a double click
+		h.respond(w, v, page)
+	}
+}
+
+func (v *visit) checkForm() error {
+	if err := v.request.ParseForm(); err != nil {
+		if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
+			return errorf(http.StatusRequestEntityTooLarge,
+				"The form is too large: a value holds at most %d bytes, and the rules of a policy %d.",
+				v.Config.MaxValueSize, acl.MaxRulesSize)
+		}
+		return errorf(http.StatusBadRequest, "The form cannot be read: %v.", err)
+	}
+	for _, values := range v.request.PostForm {
+		for i := range values {
+			values[i] = strings.Clone(values[i]) // a result that is kept for a double click must not keep the whole body
+		}
+	}
+	if subtle.ConstantTimeCompare([]byte(browserOf(v.field("form-token"))), []byte(browserOf(v.FormToken))) != 1 {
+		return errorf(http.StatusForbidden,
+			"The form has expired, or cookies are blocked. Nothing was changed: reload its page and try again.")
+	}
+	for name, values := range v.request.PostForm {
+		if slices.ContainsFunc(values, func(s string) bool { return isBinary([]byte(s)) }) { // no page could return it
+			return errorf(http.StatusBadRequest,
+				"The field %q has a NUL character or is not UTF-8. Nothing was changed: go back, and correct it.", name)
+		}
+	}
+	return nil
+}
+
+func (v *visit) field(name string) string { return v.request.PostForm.Get(name) }
+
+// wordField returns a field that holds one word.
+func (v *visit) wordField(name string) string { return trimWord(v.field(name)) }
+
+// trimWord removes the spaces and invisible marks, such as a BOM, that surround a pasted word.
+func trimWord(s string) string {
+	return strings.TrimFunc(s, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) })
+}
+
+// formToken returns the token for the forms of one page. Its first part identifies the browser, against CSRF. That lives
+// in a cookie and not in the agent, so that forms survive restarts and load balancers. The second part is new for
+// each page, which tells a double click from the same input into another form.
+func (h *Handler) formToken(w http.ResponseWriter, r *http.Request) string {
+	c, err := r.Cookie(formCookie)
+	if err != nil || browserOf(c.Value) == "" {
+		c = newCookie(r, h.config.Path, formCookie, rand.Text())
+		http.SetCookie(w, c)
+	}
+	return c.Value + "." + rand.Text()
+}
+
+// browserOf returns the part of a form token that all pages in a browser share.
+func browserOf(formToken string) string {
+	browser, _, _ := strings.Cut(formToken, ".")
+	return browser
+}
+
+// newCookie returns a cookie that browsers also send when they follow a link from another site, such as that of
+// an alert. So no GET may change anything.
+func newCookie(r *http.Request, path, name, value string) *http.Cookie {
+	return &http.Cookie{
+		Name: name, Value: value, Path: path, HttpOnly: true, SameSite: http.SameSiteLaxMode,
+		Secure: r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https://"), // a proxy may terminate TLS
+	}
+}
+
+// secretOf returns the secret with which the visitor has signed in, if any.
+func secretOf(r *http.Request) string {
+	c, err := r.Cookie(secretCookie)
+	if err != nil {
+		return ""
+	}
+	secret, _ := url.QueryUnescape(c.Value) // a damaged cookie counts as missing
+	return secret
+}
+
+func signInView(next, failure string) view {
+	return view{template: "sign-in", Title: "Sign in", Static: true, Data: struct{ Next, Error string }{next, failure}}
+}
+
+func signInPage(_ context.Context, v *visit) (view, error) {
+	if !v.Config.ACL {
+		return view{}, errorf(http.StatusNotFound, "Access control is disabled on this agent: no token is needed.")
+	}
+	return signInView(v.request.URL.Query().Get("next"), ""), nil
+}
+
+func (h *Handler) signIn(ctx context.Context, v *visit) (view, error) {
+	secret := strings.Clone(v.wordField("secret")) // without the spaces around it, which may be many
+	next := v.field("next")
+	err := errorf(http.StatusBadRequest, "the secret is empty")
+	if secret != "" {
+		withSecret := *v
+		withSecret.api.token = secret
+		err = withSecret.get(ctx, "/v1/acl/token/self", nil, nil)
+	}
+	if err != nil {
+		page := signInView(next, err.Error())
+		page.status = statusOf(err)
+		return page, nil
+	}
+	if len(next) > maxReturnURL || !v.isUIURL(next) {
+		next = v.Home()
+	}
+	h.streams.end(browserOf(v.FormToken))
+	return redirectWithCookie(newCookie(v.request, v.Root, secretCookie, url.QueryEscape(secret)), next), nil
+}
+
+// isUIURL reports whether a URL lies below the UI's root, even after a browser has normalized it.
+func (l links) isUIURL(target string) bool {
+	u, err := url.Parse(target)
+	return err == nil && strings.HasPrefix(target, l.Root) && !strings.Contains(target, `\`) &&
+		strings.HasPrefix(path.Clean(u.Path), l.Root)
+}
+
+func (h *Handler) signOut(_ context.Context, v *visit) (view, error) {
+	h.streams.end(browserOf(v.FormToken))
+	c := newCookie(v.request, v.Root, secretCookie, "")
+	c.MaxAge = -1
+	return redirectWithCookie(c, v.Home()), nil
+}
+
+func redirectWithCookie(c *http.Cookie, target string) view {
+	return view{handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		http.SetCookie(w, c)
+		http.Redirect(w, r, target, http.StatusSeeOther)
+	})}
+}

@@ -1,0 +1,35 @@
+package ui
+
+import (
+	"cmp"
+	"context"
+
+	"tribune/impl/fsm/overview"
+)
+
+// searchPage shows the first matches of each main list. A filter expression finds nothing in the
+// lists that lack its fields.
+func searchPage(ctx context.Context, v *visit) (view, error) {
+	if v.Search == "" {
+		return redirect(v.Home()), nil
+	}
+	const size = 8
+	var found struct {
+		Problems  list[overview.Problem]
+		Instances list[overview.Instance]
+		Nodes     list[overview.Node]
+		Sessions  list[overview.Session]
+		Keys      list[keyRow]
+	}
+	var errs [5]error
+	found.Problems, errs[0] = fetchList[overview.Problem](ctx, v, problemsPath, nil, size)
+	found.Instances, errs[1] = fetchList[overview.Instance](ctx, v, instancesPath, nil, size)
+	found.Nodes, errs[2] = fetchList[overview.Node](ctx, v, nodesPath, nil, size)
+	found.Sessions, errs[3] = fetchList[overview.Session](ctx, v, sessionsPath, nil, size)
+	found.Keys, errs[4] = v.folder(ctx, "", size)
+	for i, err := range errs {
+		errs[i] = ignoreDenied(err)
+	}
+	// The page has no live updates, since every write would trigger another search through all keys.
+	return view{template: "search", Title: "Search", Static: true, Data: found}, cmp.Or(errs[:]...)
+}
