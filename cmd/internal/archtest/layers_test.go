@@ -1,6 +1,7 @@
 package archtest
 
 import (
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -24,19 +25,47 @@ var moduleLayers = stack{
 	{"cmd", "bench", "calibrate", "packaging"},
 }
 
-// agentLayers lists the agent's core packages.
-var agentLayers = stack{
-	{"impl/api", "impl/base/fault", "impl/base/system"},
-	{"impl/store", "impl/consensus", "impl/gossip", "impl/rpc"},
-	{"impl/fsm"},
-	{"impl/server", "impl/client"},
-	{"impl/httpapi", "impl/dns"},
-	{"impl/agent"},
-	{"impl/cli"},
+// A tree is a directory whose folders are its parts. A package may import only from its own part and the later ones.
+type tree struct {
+	dir   string
+	parts []string
+	page  string // has a table with a row for each part
+}
+
+var trees = []tree{
+	{
+		dir: "impl",
+		parts: []string{
+			"interop", "host", // the agent uses neither
+			"cli", "agent", "config", "httpapi", "dns", "server", "client", "local", "request", "backup", "fsm", "acl",
+			"consensus", "gossip", "rpc", "store", "pki", "api", "base",
+		},
+		page: "ARCHITECTURE.md",
+	},
+	{
+		dir: "scenarios",
+		parts: []string{
+			"suite", "mutants", "search", "report", "runner", "plan", "workload", "cluster", "verdict", "model", "spec",
+		},
+		page: "scenarios/README.md",
+	},
+}
+
+// layers returns a layer for each part. The top one is that of the package in the directory itself.
+func (tr tree) layers() stack {
+	var s stack
+	for _, part := range slices.Backward(tr.parts) {
+		s = append(s, []string{path.Join(tr.dir, part)})
+	}
+	return append(s, []string{tr.dir})
 }
 
 // TestLayerDependencies checks that no package depends on a higher layer, directly or through other packages.
 func TestLayerDependencies(t *testing.T) {
+	stacks := []stack{moduleLayers}
+	for _, tr := range trees {
+		stacks = append(stacks, tr.layers())
+	}
 	_, packages := parseModule(t)
 	for pkg := range packages {
 		if moduleLayers.layer(pkg) < 0 {
@@ -46,7 +75,7 @@ func TestLayerDependencies(t *testing.T) {
 		var visit func(dep, chain string)
 		visit = func(dep, chain string) {
 			seen[dep] = true
-			for _, s := range []stack{moduleLayers, agentLayers} {
+			for _, s := range stacks {
 				if i := s.layer(pkg); i >= 0 && s.layer(dep) > i {
 					t.Errorf("the import chain %s reaches a higher layer, want the same or a lower one (ARCHITECTURE.md)", chain)
 					return
@@ -61,5 +90,18 @@ func TestLayerDependencies(t *testing.T) {
 			}
 		}
 		visit(pkg, pkg)
+	}
+}
+
+func TestEachPackageIsInAPart(t *testing.T) {
+	_, packages := parseModule(t)
+	for _, tr := range trees {
+		for pkg := range packages {
+			below, isBelow := strings.CutPrefix(pkg, tr.dir+"/")
+			part, _, _ := strings.Cut(below, "/")
+			if isBelow && !slices.Contains(tr.parts, part) {
+				t.Errorf("package %s is in no part of %s, want it below the part that it serves (%s)", pkg, tr.dir, tr.page)
+			}
+		}
 	}
 }
