@@ -6,7 +6,7 @@
 //	launch.ChildMain(scenarios.Children())
 //	launch.Ensure("example.com/this/package", false) // true in TestMain
 //
-// README.md names files to begin with, and lists the subpackages.
+// README.md names files to begin with, and lists the parts below this package.
 package scenarios
 
 import (

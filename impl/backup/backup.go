@@ -1,4 +1,3 @@
-// Package backup saves snapshots on a schedule and removes old ones.
 package backup
 
 import (

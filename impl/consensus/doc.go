@@ -163,4 +163,6 @@
 //
 // pacedStream (pacing.go) assumes:
 //   - raft.NetworkTransport calls SetDeadline once for each request, before it writes the request.
+//
+// This part may import the parts of impl from gossip to base, in the order of ARCHITECTURE.md.
 package consensus

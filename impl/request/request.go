@@ -1,9 +1,3 @@
-// Package request declares the requests that servers handle, except a few internal to package server. A
-// declaration specifies how a request is named, routed and retried; servers and client agents both act on it.
-//
-// To send a request, call its Do method with a server or a client agent:
-//
-//	resp, err := request.KVGet().Do(ctx, backend, api.KVRequest{Key: "a"})
 package request
 
 import (

@@ -7,4 +7,8 @@
 //   - build.go: the data for package page.
 //   - crash.go: the result of a crashed run, from its trace.
 //   - machine.go: verdicts as JSON and JUnit XML.
+//
+// Package debug, below it, opens a run in the debugger.
+//
+// This part may import the parts of scenarios from runner to spec, in the order of scenarios/README.md.
 package report

@@ -1,7 +1,10 @@
 package archtest
 
 import (
+	"io/fs"
+	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -101,6 +104,29 @@ func TestEachPackageIsInAPart(t *testing.T) {
 			part, _, _ := strings.Cut(below, "/")
 			if isBelow && !slices.Contains(tr.parts, part) {
 				t.Errorf("package %s is in no part of %s, want it below the part that it serves (%s)", pkg, tr.dir, tr.page)
+			}
+		}
+	}
+}
+
+func TestPartsAreDescribed(t *testing.T) {
+	root := os.DirFS(moduleDir)
+	row := regexp.MustCompile(`(?m)^\| \[(\w+)\]\([\w/]+\) \|`) // begins with a link to a folder
+	for _, tr := range trees {
+		page, err := fs.ReadFile(root, tr.page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var listed []string
+		for _, match := range row.FindAllStringSubmatch(string(page), -1) {
+			listed = append(listed, match[1])
+		}
+		if !slices.Equal(listed, tr.parts) {
+			t.Errorf("%s lists the parts %q, want %q", tr.page, listed, tr.parts)
+		}
+		for _, part := range tr.parts {
+			if _, err := fs.Stat(root, path.Join(tr.dir, part, "doc.go")); err != nil {
+				t.Errorf("%v; want that file to say what the part does, and what it may import", err)
 			}
 		}
 	}
