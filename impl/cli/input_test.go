@@ -52,5 +52,5 @@ func TestOversizedStandardInputIsRefused(t *testing.T) {
 func TestKVImportReadsLargeExports(t *testing.T) {
 	// The zeros are the first error, so the whole file was read.
 	file := oversizedFile(t, `[{"key":"a"}`)
-	cliCase{line: "kv import @" + file, status: 1, stderr: "line 1: NUL character"}.check(t)
+	cliCase{line: "kv import @" + file, status: 1, stderr: "NUL character"}.check(t)
 }
