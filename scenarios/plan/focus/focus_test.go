@@ -95,6 +95,7 @@ func TestEverythingIsInAFocus(t *testing.T) {
 	}
 	// These describe an operator's site, in place of the groups, latencies and settings that a focus chooses.
 	exempt = append(exempt, ".Topology.Zones", ".Network.RTT", ".Network.Lossless", ".Config", ".Applications")
+	exempt = append(exempt, ".RealJoins")         // only large clusters have other joins, and focused storms are small
 	exempt = append(exempt, "fault service-down") // outside a site, services fail at random
 	for name, ok := range used {
 		if !ok && !slices.ContainsFunc(exempt, func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
