@@ -45,7 +45,7 @@ func TestCheckLinks(t *testing.T) {
 	checkInvalid(t, []invalidFault{
 		{`target: both ends of the link are n1`, link("partition", "n1", "n1")},
 		{`with: "majority" is not allowed; an end of a link must be one of random, here, peer, n1, n2, n3, first, ` +
-			`rest, not-first`,
+			`rest`,
 			link("partition", "n1", "majority")},
 		{`with: "peer" needs a trigger (on)`, link("partition", "n1", "peer")},
 		{`with: a fault of kind "kill" takes no with`, link("kill", "n1", "n2")},
@@ -102,7 +102,7 @@ func TestCheckTriggeredFaults(t *testing.T) {
 		{`on: fault-begins belongs to no node, so the fault cannot have 'of' or the target "here"`,
 			fault("kill", "here", "fault-begins", 0)},
 		{`after: -1ms is negative`, fault("kill", "here", "greets", 0, delay(-ms))},
-		{`target: there is no server "n5"; there are n1, n2, n3, and first, rest, not-first, random, minority, majority ` +
+		{`target: there is no server "n5"; there are n1, n2, n3, and first, rest, random, minority, majority ` +
 			`and all; did you mean "n1"?`,
 			fault("kill", "n5", "greets", 0)},
 	})

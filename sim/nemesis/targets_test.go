@@ -106,7 +106,7 @@ func TestMinority(t *testing.T) {
 func TestCheckGroups(t *testing.T) {
 	sides := func(g nemesis.Groups) nemesis.Fault { return nemesis.Fault{Kind: "partition", Groups: g} }
 	checkInvalid(t, []invalidFault{
-		{`groups: there is no node "n4"; there are n1, n2, n3, first, rest, not-first; did you mean "n1"?`, sides("n1 | n4")},
+		{`groups: there is no node "n4"; there are n1, n2, n3, first, rest; did you mean "n1"?`, sides("n1 | n4")},
 		{`groups: n1 is named twice`, sides("n1, n2 | n1")},
 		{`groups: first is named twice`, sides("first | first")},
 		{`groups: minority cannot be on a side; use the shape isolate, and make it the target`, sides("minority")},
