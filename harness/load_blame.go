@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"tribune/harness/internal/checker"
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/linearizability"
 	"tribune/sim/exercise"
 	"tribune/sim/runs"

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 
-	"tribune/impl/internal/wakeup"
+	"tribune/impl/base/wakeup"
 )
 
 // memberlist accepts a new address for a name only after the member has failed or left, and ignores
@@ -68,13 +68,6 @@ func (m *moves) isFailed(name string) bool {
 	defer m.mu.Unlock()
 	_, failed := m.failed[name]
 	return failed
-}
-
-// failedWithin reports whether a member has failed at most d ago.
-func (m *moves) failedWithin(name string, d time.Duration) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return time.Since(m.failed[name].failedAt) <= d
 }
 
 // checkReclaim returns an error if n has the name of a member that has just failed, but neither its ID nor its

@@ -9,9 +9,9 @@ import (
 
 	"tribune/linearizability"
 	"tribune/linearizability/versions"
-	"tribune/scenarios/internal/clocks"
-	"tribune/scenarios/outage"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/clocks"
+	"tribune/scenarios/verdict/outage"
 )
 
 // linearizable checks writes and reads, except reads in stale mode, which need not be linearizable.
@@ -79,20 +79,6 @@ func (r *Result) locks(expected string) {
 	result := linearizability.CheckLock(history, linearizability.DefaultBudget)
 	anomalies := linearizability.ExplainLock(history, result, explainLimit)
 	r.object("locks", expected, fmt.Sprintf("%d operations", result.Ops), result, anomalies)
-}
-
-// measure fills in the staleness of reads and the outages.
-func (r *Result) measure() {
-	r.Figures.Staleness = versions.Measure(r.keptHistory())
-	var injections []outage.Injection
-	for _, f := range r.Faults {
-		injections = append(injections, outage.Injection{Kind: f.Kind, Span: outage.Span{From: f.At, To: f.Until}})
-	}
-	end := time.Duration(0) // when the last KV operation returned
-	for _, o := range r.History {
-		end = max(end, o.Return)
-	}
-	r.Figures.Outages = outage.ByKind(injections, r.Figures.Leaderless, outage.Between(r.writes(), end))
 }
 
 // writes returns the return times of successful KV writes, including CAS operations whose comparison failed.

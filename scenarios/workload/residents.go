@@ -8,13 +8,12 @@ import (
 
 	"tribune/impl/api"
 	"tribune/linearizability"
-	"tribune/linearizability/spread"
 	"tribune/scenarios/cluster"
-	"tribune/scenarios/internal/meter"
-	"tribune/scenarios/machine"
+	"tribune/scenarios/cluster/machine"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
-	"tribune/scenarios/workload/internal/base"
+	"tribune/scenarios/workload/base"
+	"tribune/scenarios/workload/meter"
 	"tribune/sim"
 	"tribune/sim/exercise"
 )
@@ -205,8 +204,6 @@ func (w *residents) Report(r *verdict.Result) {
 		r.Exercised.Add(exercise.Warning, false, "the measures may be wrong: %v", err)
 	}
 	checkFalseFailures(w.Env, w.Observer.Meter.FalseFailures())
-	times, missed := w.Observer.Meter.Detections()
-	r.Figures.Detection = verdict.Detection{Time: spread.Of(times), Missed: missed}
 	for _, home := range w.all {
 		if home.current != nil {
 			home.current.cancel()

@@ -1,6 +1,10 @@
 package archtest
 
 import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +19,7 @@ func (s stack) layer(pkg string) int {
 }
 
 var moduleLayers = stack{
-	{"internal/quantile", "internal/userfile"},
+	{"internal/quantile", "internal/text", "internal/userfile"},
 	{"impl"},
 	{"netmodel"},
 	{"sim", "linearizability", "internal"},
@@ -24,27 +28,49 @@ var moduleLayers = stack{
 	{"cmd", "bench", "calibrate", "packaging"},
 }
 
-// agentLayers lists the agent's core packages.
-var agentLayers = stack{
-	{"impl/api", "impl/fault", "impl/system"},
-	{"impl/store", "impl/consensus", "impl/gossip", "impl/rpc"},
-	{"impl/kv", "impl/catalog", "impl/session"},
-	{"impl/fsm"},
-	{"impl/leader"},
-	{"impl/server", "impl/client"},
-	{"impl/httpapi", "impl/dns"},
-	{"impl/agent"},
-	{"impl/cli"},
+// A tree is a directory whose folders are its parts. A package may import only from its own part and the later ones.
+type tree struct {
+	dir   string
+	parts []string
+	page  string // has a table with a row for each part
+}
+
+var trees = []tree{
+	{
+		dir: "impl",
+		parts: []string{
+			"interop", "host", // the agent uses neither
+			"cli", "agent", "config", "httpapi", "dns", "server", "client", "local", "request", "backup", "fsm", "acl",
+			"consensus", "gossip", "rpc", "store", "pki", "api", "base",
+		},
+		page: "ARCHITECTURE.md",
+	},
+	{
+		dir: "scenarios",
+		parts: []string{
+			"suite", "mutants", "search", "report", "runner", "plan", "workload", "cluster", "verdict", "model", "spec",
+		},
+		page: "scenarios/README.md",
+	},
+}
+
+// layers returns a layer for each part. The top one is that of the package in the directory itself.
+func (tr tree) layers() stack {
+	var s stack
+	for _, part := range slices.Backward(tr.parts) {
+		s = append(s, []string{path.Join(tr.dir, part)})
+	}
+	return append(s, []string{tr.dir})
 }
 
 // TestLayerDependencies checks that no package depends on a higher layer, directly or through other packages.
-// Deprecated packages are exempt.
 func TestLayerDependencies(t *testing.T) {
+	stacks := []stack{moduleLayers}
+	for _, tr := range trees {
+		stacks = append(stacks, tr.layers())
+	}
 	_, packages := parseModule(t)
-	for pkg, files := range packages {
-		if strings.Contains(files[0].Doc.Text(), "\nDeprecated: ") {
-			continue // a deprecated package may forward to its replacement, which can be in any layer
-		}
+	for pkg := range packages {
 		if moduleLayers.layer(pkg) < 0 {
 			t.Errorf("package %s is in no layer, want it listed in moduleLayers", pkg)
 		}
@@ -52,7 +78,7 @@ func TestLayerDependencies(t *testing.T) {
 		var visit func(dep, chain string)
 		visit = func(dep, chain string) {
 			seen[dep] = true
-			for _, s := range []stack{moduleLayers, agentLayers} {
+			for _, s := range stacks {
 				if i := s.layer(pkg); i >= 0 && s.layer(dep) > i {
 					t.Errorf("the import chain %s reaches a higher layer, want the same or a lower one (ARCHITECTURE.md)", chain)
 					return
@@ -67,5 +93,41 @@ func TestLayerDependencies(t *testing.T) {
 			}
 		}
 		visit(pkg, pkg)
+	}
+}
+
+func TestEachPackageIsInAPart(t *testing.T) {
+	_, packages := parseModule(t)
+	for _, tr := range trees {
+		for pkg := range packages {
+			below, isBelow := strings.CutPrefix(pkg, tr.dir+"/")
+			part, _, _ := strings.Cut(below, "/")
+			if isBelow && !slices.Contains(tr.parts, part) {
+				t.Errorf("package %s is in no part of %s, want it below the part that it serves (%s)", pkg, tr.dir, tr.page)
+			}
+		}
+	}
+}
+
+func TestPartsAreDescribed(t *testing.T) {
+	root := os.DirFS(moduleDir)
+	row := regexp.MustCompile(`(?m)^\| \[(\w+)\]\([\w/]+\) \|`) // begins with a link to a folder
+	for _, tr := range trees {
+		page, err := fs.ReadFile(root, tr.page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var listed []string
+		for _, match := range row.FindAllStringSubmatch(string(page), -1) {
+			listed = append(listed, match[1])
+		}
+		if !slices.Equal(listed, tr.parts) {
+			t.Errorf("%s lists the parts %q, want %q", tr.page, listed, tr.parts)
+		}
+		for _, part := range tr.parts {
+			if _, err := fs.Stat(root, path.Join(tr.dir, part, "doc.go")); err != nil {
+				t.Errorf("%v; want that file to say what the part does, and what it may import", err)
+			}
+		}
 	}
 }

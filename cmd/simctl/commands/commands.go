@@ -17,7 +17,7 @@ import (
 	"tribune/cmd/simctl/internal/mutantcmd"
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/evaluate"
-	"tribune/impl/text"
+	"tribune/internal/text"
 	"tribune/scenarios/runner"
 	"tribune/sim/launch"
 )
@@ -123,9 +123,6 @@ func Run(c Console, args []string) (status int) {
 	if len(args) == 0 || slices.Contains([]string{"-h", "-help", "--help", "help"}, args[0]) {
 		c.usage()
 		return exitOK
-	}
-	if args[0] == "points" { // former name of the triggers command
-		args = append([]string{"triggers"}, args[1:]...)
 	}
 	if args[0] == "-version" || args[0] == "--version" {
 		args = []string{"version"}
