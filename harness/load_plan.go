@@ -31,6 +31,8 @@ const (
 	plainCases = 10
 	// turns is the period in which the costly loads and heldUp take turns.
 	turns = 20
+	// manyWrites is the most further writes of a case that is no marathon.
+	manyWrites = 3000
 	// longestRun is below the usual lifetimes of sessions and certificates, whose end a restart would reveal.
 	longestRun = 20 * time.Minute
 )
@@ -156,7 +158,7 @@ func (p *loadPlan) addLoad(c *Case, number uint64) {
 	c.Faults = g.forLoad(number)
 	switch h {
 	case ManyWrites:
-		c.Writes = inTurns(number/turns, 3000, 1500)
+		c.Writes = inTurns(number/turns, manyWrites, manyWrites/2)
 		c.Once = p.oldData(r, *c)
 	case LargeValues:
 		// Some programs write all their data for each change, so the old data must stay small.
@@ -165,6 +167,9 @@ func (p *loadPlan) addLoad(c *Case, number uint64) {
 		c.Size = min(turn.size, p.system.loads.maxValueSize)
 		if turn.isCalm && g.allowsPlans() {
 			c.Faults = nil
+		}
+		if turn.isCalm && c.Size < turn.size && p.allows(ManyWrites) { // more of the smaller values reach the same volume
+			c.Writes = min(2*maxPadding/c.Size, manyWrites)
 		}
 		c.Once = min(p.oldData(r, *c), maxOldBytes/c.Size)
 	case LongRuns:
