@@ -57,7 +57,11 @@ func (k keyCarrier) nextKey(c *Client) (key string, isDue bool) {
 	if due == 0 || r.result.Written.Writes == 0 { // each key has one attempt, so wait until the program serves
 		return "", false
 	}
-	if l.oldBegun >= max(due, min(firstKeys, r.c.Once)) {
+	// Faults leave time for few operations. If the old keys then caught up at once, none would be left for the ordinary keys,
+	// whose races need them.
+	const oneIn = 4
+	isFirst := l.oldBegun < min(firstKeys, r.c.Once)
+	if !isFirst && (l.oldBegun >= due || c.Rand().IntN(oneIn) != 0) {
 		return "", false
 	}
 	key = r.system.keyAt(l.oldNames[l.oldBegun], c.At)

@@ -235,6 +235,9 @@ func (p *loadPlan) ordinaryOldData(number uint64, faults []nemesis.Fault) int {
 	if number <= plainCases || p.system.loads.old != oldKeys || slices.ContainsFunc(faults, isClockJump) {
 		return 0
 	}
+	if number%turns == heldUpTurn { // only a key that changes often shows a deposed leader
+		return 0
+	}
 	r := sim.Stream(number, "old data")
 	if r.IntN(4) == 0 {
 		return 0

@@ -49,9 +49,9 @@ func TestEachWorkloadCarriesALoad(t *testing.T) {
 		once           int
 		want           []count
 	}{
-		{"keys", "none", 20, []count{{"put", "x", ever, 550, 800}, {"put", "k", ever, 20, 20}, {"get", "k20", ever, 1, 20}}},
+		{"keys", "none", 20, []count{{"put", "x", ever, 550, 800}, {"put", "k", ever, 10, 20}, {"get", "k10", ever, 1, 20}}},
 		{"own keys", "none", 1, []count{{"put", "z", ever, 1, 1}, {"get", "z", ever, 1, 200}, {"put", "k", ever, 0, 0}}},
-		{"store", "none", 20, []count{{"put", "x", ever, 550, 800}, {"put", "k", ever, 20, 20}, {"get", "k20", ever, 1, 20}}},
+		{"store", "none", 20, []count{{"put", "x", ever, 550, 800}, {"put", "k", ever, 10, 20}, {"get", "k10", ever, 1, 20}}},
 		{"log", "none", 0, []count{{"append", "x", 5 * time.Second, 650, 800}}},
 		{"queue", "none", 200, []count{{"enqueue", "x", 5 * time.Second, 400, 550}, {"dequeue", "x", 5 * time.Second, 200, 350}}},
 		{"lock", "none", 1, []count{{"acquire", "x", 5 * time.Second, 250, 400}, {"acquire", "k1", ever, 1, 1}}},
