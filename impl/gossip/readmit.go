@@ -3,6 +3,8 @@ package gossip
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -20,10 +22,10 @@ import (
 // The message counts only if its incarnation number exceeds that of the agent's last run, but memberlist starts at 1. The
 // first join corrects that only if the other member remembers the failure: not if it has restarted too, or has dropped
 // the entry. The leader then recalls the agent, which would raise the number by only one a second. So at its first recall
-// the agent exchanges member lists with the caller, and learns the number.
+// the agent looks the number up in the caller's member list.
 
 // restartWindow is the time after an agent's start in which a recall may mean that its incarnation number is too low. Later
-// recalls follow partitions, after which hundreds of exchanges would burden the caller for nothing.
+// recalls follow partitions, after which hundreds of requests for its list would burden the caller for nothing.
 const restartWindow = time.Minute
 
 // ownPortTimeout limits a request to this agent's own gossip port, which a firewall may drop.
@@ -82,18 +84,35 @@ func (p *Pool) ownAliveMessage(ctx context.Context) ([]byte, error) {
 	return append([]byte{aliveType}, body...), nil
 }
 
-// learnIncarnation exchanges member lists with an agent that lists this one as failed, so that memberlist refutes that.
-func (p *Pool) learnIncarnation(caller serf.Member) {
-	if _, err := p.serf.Memberlist().Join([]string{namedAddress(caller)}); err != nil {
-		p.log.Debug("could not exchange member lists after a recall", "member", caller.Name, "error", err)
+// learnIncarnation raises this agent's incarnation number above the one with which another agent lists it as failed. A join would do
+// that too, but cannot be canceled, and so would delay this agent's leave if the other one hangs.
+func (p *Pool) learnIncarnation(ctx context.Context, other serf.Member) error {
+	listed, err := p.entryAt(ctx, address(other))
+	if err != nil || listed.State == memberlist.StateAlive {
+		return err
 	}
+	// memberlist skips numbers only to refute a suspicion. It has merged the list when it responds.
+	listed.State = memberlist.StateSuspect
+	ctx, cancel := context.WithTimeout(ctx, ownPortTimeout)
+	defer cancel()
+	_, err = p.requestList(ctx, p.bind, []listEntry{listed})
+	return err
 }
 
-// ownEntry returns this agent's entry in its member list. memberlist shows the incarnation number nowhere else.
+// ownEntry returns this agent's entry in its own member list. memberlist shows the incarnation number nowhere else.
 func (p *Pool) ownEntry(ctx context.Context) (listEntry, error) {
 	ctx, cancel := context.WithTimeout(ctx, ownPortTimeout)
 	defer cancel()
-	response, err := p.requestList(ctx, p.bind, nil)
+	own, err := p.entryAt(ctx, p.bind)
+	if err == nil && own.State != memberlist.StateAlive {
+		err = errors.New("the agent has left")
+	}
+	return own, err
+}
+
+// entryAt returns this agent's entry in the member list of the agent at an address.
+func (p *Pool) entryAt(ctx context.Context, target string) (listEntry, error) {
+	response, err := p.requestList(ctx, target, nil)
 	if err != nil {
 		return listEntry{}, err
 	}
@@ -101,10 +120,9 @@ func (p *Pool) ownEntry(ctx context.Context) (listEntry, error) {
 	if err != nil {
 		return listEntry{}, err
 	}
-	for _, e := range entries {
-		if e.Name == p.admission.self && e.State == memberlist.StateAlive {
-			return e, nil
-		}
+	i := slices.IndexFunc(entries, func(e listEntry) bool { return e.Name == p.admission.self })
+	if i < 0 {
+		return listEntry{}, fmt.Errorf("%s does not list this agent", target)
 	}
-	return listEntry{}, errors.New("the agent has left")
+	return entries[i], nil
 }

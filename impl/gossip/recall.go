@@ -215,7 +215,9 @@ func (p *Pool) serveRecalls(ctx context.Context) {
 				// memberlist adds the newest broadcasts to a ping. Its gossip would not reach a caller that is listed as failed.
 				p.ping(caller)
 				if learns {
-					p.learnIncarnation(caller)
+					if err := p.learnIncarnation(ctx, caller); err != nil { // further recalls raise the number one by one
+						p.log.Debug("could not learn the incarnation number", "from", caller.Name, "error", err)
+					}
 				}
 				if direct.Allow() || learns {
 					p.sendAlive(ctx) // after a restart, the ping has no room for the announcement

@@ -439,6 +439,33 @@ func TestNewNodeHasMetadata(t *testing.T) {
 	})
 }
 
+func TestNodeThatIsNoticedDuringItsRegistrationIsAliveAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		member := api.Member{Name: "c1", Status: gossip.StatusAlive, Tags: map[string]string{"dc": "dc1", "id": "c1"}}
+		s := membersServer{server: newServer(t), members: []api.Member{member}}
+		duties := newDuties(s, s.state.Store())
+		duties.Node = &api.Node{}
+		ctx, cancel := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		defer running.Wait()
+		defer cancel()
+
+		const moment = 100 * time.Millisecond
+		err := duties.Register(api.RegisterRequest{Node: "c1", ID: "c1"}, func(r api.RegisterRequest) error {
+			running.Go(func() { duties.Run(ctx) }) // its first sync finds the member, but not yet the node
+			time.Sleep(moment)
+			return s.Commit(ctx, fsm.RegisterType, r)
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(moment)
+		if check, err := catalog.FindCheck(s.state.Store().Read(), "c1", api.SerfCheckID); check == nil {
+			t.Errorf("%v after Register, FindCheck(c1, %s) = nil, %v; want the check", moment, api.SerfCheckID, err)
+		}
+	})
+}
+
 // joiningServer lists no members, until a member arrives during the first commit.
 type joiningServer struct {
 	*server

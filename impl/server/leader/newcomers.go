@@ -80,19 +80,27 @@ func (d *Duties) Register(r api.RegisterRequest, commit func(api.RegisterRequest
 	return nil
 }
 
-// NodeWritten must be called after a client has written a node. If the client has brought back the deregistered node of a
-// failed agent, the node gets its critical check now, so that its services do not pass until the next periodic sync.
+// NodeWritten must be called after a client has written a node. It makes the next sync due if the node's check is wrong in a way
+// that should not wait.
 func (d *Duties) NodeWritten(name string) {
 	d.newcomers.mu.Lock()
 	m, hasFailed := d.newcomers.failed[fold(name)]
+	_, isNewcomer := d.newcomers.byName[name]
 	d.newcomers.mu.Unlock()
-	if !hasFailed {
+	if !hasFailed && !isNewcomer {
 		return
 	}
 	// After an error, the next periodic sync reports it.
 	tx := d.State.Read()
-	isOfMember, _ := hasNodeOf(tx, api.RegisterRequest{ID: m.Tags["id"], Node: m.Name})
 	check, _ := catalog.FindCheck(tx, name, api.SerfCheckID)
+	if isNewcomer {
+		if check == nil { // a sync has noticed the member only while its registration was being committed
+			makeDue(d.catalogDue)
+		}
+		return
+	}
+	// If the client has brought back the deregistered node of a failed agent, its services must not pass meanwhile.
+	isOfMember, _ := hasNodeOf(tx, api.RegisterRequest{ID: m.Tags["id"], Node: m.Name})
 	isCritical := check != nil && check.Status == api.HealthCritical
 	if isOfMember && !isCritical {
 		makeDue(d.catalogDue)
