@@ -39,7 +39,7 @@ func TestLongEachCheckRejectsItsCanary(t *testing.T) {
 		"neutral step": {[]string{`{do: reload, file: x.hcl, body: 'http_config { block_endpoints = ["/v1/agent/version"] }'}`,
 			"{do: restart}"}, "then GET /v1/agent/version at s1: status 403"},
 		"nothing left running": {[]string{`{do: reload, file: x.hcl, body: 'check { name = "kept", ttl = "1h" }'}`},
-			"goroutines of s1 in check."},
+			"goroutines of s1 in local/check."},
 		"same answer":   {[]string{"{http: GET /v1/agent/self, at: all}"}, "as at the leader"},
 		"watcher wakes": {[]string{"{watch: '/v1/kv/a?wait=1s'}", "{wait: 2s}"}, "returned early"},
 	} {
