@@ -91,7 +91,7 @@ func (p *Pool) learnIncarnation(ctx context.Context, other serf.Member) error {
 	if err != nil || listed.State == memberlist.StateAlive {
 		return err
 	}
-	// memberlist skips numbers only to refute a suspicion. It has merged the list when it responds.
+	// memberlist skips numbers only to refute a suspicion. It has merged the list when it closes the connection.
 	listed.State = memberlist.StateSuspect
 	ctx, cancel := context.WithTimeout(ctx, ownPortTimeout)
 	defer cancel()
