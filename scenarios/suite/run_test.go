@@ -19,9 +19,9 @@ import (
 // maxSeeds is the number of seeds in one of which a scenario must inject all its faults.
 const maxSeeds = 20
 
-// testSeed runs a scenario's i'th seed as a parallel subtest. The first seed must have no warning. Only whether a fault
-// strikes may depend on luck: if one is missed, the following seeds run until none is. Additional seeds are for variety,
-// and need not fire each trigger.
+// testSeed runs a scenario's i'th seed as a parallel subtest. The first seed must have no warning. Only two things may depend
+// on luck: whether a fault strikes, and whether the reference model can order all operations within its limit. If not, the
+// following seeds run until one has no warning. Additional seeds are for variety, and need not fire each trigger.
 func testSeed(t *testing.T, s scenario, i int) {
 	seed := max(s.Seed, 1) + uint64(i)
 	s.Plain = i%2 == 1 // the checks must also pass when clients use package net
@@ -34,7 +34,8 @@ func testSeed(t *testing.T, s scenario, i int) {
 			if len(warnings) == 0 || i > 0 || s.Storm {
 				return
 			}
-			if !slices.ContainsFunc(r.Missed, func(m nemesis.Miss) bool { return !m.Optional }) {
+			missesFault := slices.ContainsFunc(r.Missed, func(m nemesis.Miss) bool { return !m.Optional })
+			if !missesFault && r.ModelSkipped == "" {
 				t.Fatalf("seed %d has the warnings %q, want none", seed+n, warnings)
 			}
 		}
