@@ -139,7 +139,8 @@ func gapSystems() harness.Systems {
 	return all
 }
 
-func TestWhatDoesNotComeBackFailsAfterTheOvertime(t *testing.T) {
+func TestLongWhatDoesNotComeBackFailsAfterTheOvertime(t *testing.T) {
+	testenv.Long(t)
 	const (
 		deaf      = harness.KindNoRecovery + ": b served nothing"
 		allowDown = `Allow: harness.Allow{Down: []string{"b"}}`
