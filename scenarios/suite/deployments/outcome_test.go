@@ -208,7 +208,11 @@ func (s *site) leadsToCluster(m *machine, c *cluster) bool {
 	return slices.ContainsFunc(s.leadsTo(m), func(other *machine) bool { return other.heard.cluster == c })
 }
 
-func (s *site) workedSince(c *cluster, t time.Duration) bool { return s.works(c) && c.since <= t }
+// workedSince reports whether a cluster has worked from t until now. A recent beat does not show that by itself: the only
+// server may have lost its disk since.
+func (s *site) workedSince(c *cluster, t time.Duration) bool {
+	return s.works(c) && c.since <= t && s.serverWithLog(c) != nil
+}
 
 // checkFounding checks that a server may create an empty cluster. With -dev it stays out of a cluster that keeps data.
 func (s *site) checkFounding(m *machine) {

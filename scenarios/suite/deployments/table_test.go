@@ -160,6 +160,11 @@ func TestLongCloseCalls(t *testing.T) {
 			{Event: "pause", Target: clientAgent},
 			{Event: "overlap-leave", Target: firstServer, Delay: 5 * time.Second},
 		}},
+		// The only server loses its disk and follows the moved seed, all within one beat. The other client agent follows it.
+		{Layout: layout{oneServer, joinSeed}, Steps: []step{
+			{Event: "move", Target: clientAgent},
+			{Event: "empty-disk", Target: firstServer, Delay: 12 * time.Second},
+		}},
 		// The second voter is paused before any beat has shown its vote.
 		{Layout: layout{threeExpected, joinSeed}, Steps: []step{
 			{Event: "recovery-twice", Target: firstServer},
