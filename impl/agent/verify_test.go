@@ -46,9 +46,14 @@ func (s aclAgent) flipBit(key string) {
 			s.Errorf("kv.Get(%s) = %v, %v; want an entry", key, entry, err)
 			return
 		}
-		entry.Flags ^= 1
+		flipLowestBit(&entry.Flags)
 	})
 }
+
+// flipLowestBit is hidden from the race detector: like a fault of the memory, it changes a row that rounds read without a lock.
+//
+//go:norace
+func flipLowestBit(word *uint64) { *word ^= 1 }
 
 // wantVerdicts compares the servers. want has the name, status, tables and key of each.
 func (s aclAgent) wantVerdicts(secret, want string) {
