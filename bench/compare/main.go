@@ -44,7 +44,7 @@ func main() {
 	flag.StringVar(&o.only, "only", "",
 		"measure only operations whose names contain `TEXT`, such as write; 'write|DNS' selects both")
 	flag.StringVar(&o.part, "part", partAll, "measure only one `PART`: operations (each one, with clients at all servers),\n"+
-		"paths (writes, also with 3 ms added to each sync, which needs strace; reads through a follower;\n"+
+		"paths (writes, also with 3 ms added to each sync, which needs strace; reads at the leader and a follower;\n"+
 		"protected reads; restart and restore),\n"+
 		"site (client agents, watchers, DNS and changes at a fixed rate; the memory of blocking queries;\n"+
 		"a rolling restart; a killed and a frozen leader),\n"+

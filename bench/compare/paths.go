@@ -70,6 +70,8 @@ func paths() []path {
 		{"KV write at the leader, 64 clients" + onSlowDisk, kvWrite, 64, viaLeader, slowDiskSetup},
 		{"KV write at all servers, 16 clients", kvWrite, 16, viaAll, plainSetup},
 		{concurrentWrite, kvWrite, 64, viaAll, plainSetup},
+		{"KV read at the leader, 1 client", kvRead, 1, viaLeader, plainSetup},
+		{"KV read at the leader, 16 clients", kvRead, 16, viaLeader, plainSetup},
 		{followerRead, kvRead, 16, viaFollower, plainSetup},
 		{readBesideWrites, kvRead, 16, viaFollower, plainSetup},
 		{"consistent KV read with ACLs and TLS, 16 clients", kvConsistent, 16, viaAll, protectedSetup},
