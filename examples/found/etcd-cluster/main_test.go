@@ -52,6 +52,12 @@ var deliberatePanics = []harness.Accepted{
 	{Kind: "a handler panics", Text: "cannot process message from removed member", Reason: "that is how etcd closes the connection"},
 }
 
+// overtakenProgress remains in v3.7.5. Its server queues a progress notification for all watches of a stream. The
+// confirmation of a later watch can overtake it, and the client then gives it to that watch too.
+var overtakenProgress = harness.Accepted{
+	Kind: harness.KindProgressAhead, Reason: "a new watch can get a notification that was meant for the earlier ones",
+}
+
 func systems() harness.Systems {
 	cluster := func(w harness.Workload) harness.System {
 		return harness.System{
@@ -67,10 +73,21 @@ func systems() harness.Systems {
 			Settle:    8 * time.Second,
 		}
 	}
-	return harness.Systems{"store": cluster(store()), "mutex": cluster(mutex(false)), "fenced mutex": cluster(mutex(true))}
+	fixedStore := cluster(store())
+	fixedStore.Accept = append(fixedStore.Accept, overtakenProgress)
+	return harness.Systems{
+		"store": cluster(store()), "fixed store": fixedStore,
+		"mutex": cluster(mutex(false)), "fenced mutex": cluster(mutex(true)),
+	}
 }
 
-func TestStore(t *testing.T) { client.Finds(t, systems(), "store") }
+func TestStore(t *testing.T) {
+	system := "store"
+	if os.Getenv("FIXED") != "" {
+		system = "fixed store"
+	}
+	client.Finds(t, systems(), system)
+}
 
 func TestMutex(t *testing.T) {
 	system := "mutex"
