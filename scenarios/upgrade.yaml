@@ -4,6 +4,6 @@ about: >
 topics: [upgrades]
 storm: true
 focus: upgrade
-upgrade: {from: 1082cbff}
+upgrade: {from: cff0d089}
 recovery: {leader: 60s, write: 60s, converge: 120s, services: 180s}
 seeds: 6
