@@ -67,6 +67,9 @@ func (d *depot) main() {
 		}
 	}
 	d.snapshot(d.state)
+	if d.flaw == "deadlocks after a minute" {
+		time.AfterFunc(time.Minute, func() { d.mu.Lock() })
+	}
 	l, err := net.Listen("tcp", ":1")
 	exitOn(err)
 	for {
@@ -105,6 +108,8 @@ func (d *depot) execute(r depotRecord) depotResponse {
 		return depotResponse{Error: "refused"}
 	case d.flaw == "hangs at large values" && isLarge:
 		select {}
+	case d.flaw == "dies at large values" && isLarge:
+		new(sync.Mutex).Unlock() // a fatal error, which ends the whole run
 	case d.flaw == "ignores old keys" && isOldKey:
 		return depotResponse{}
 	case d.flaw == "has one lock":
@@ -305,8 +310,8 @@ func depotSystems() harness.Systems {
 		"keys": depotKeys{}, "own keys": depotKeys{}, "store": depotStore(), "log": depotLog(), "queue": depotQueue(), "lock": depotLock(),
 	}
 	flaws := []string{
-		"none", "empty snapshot", "refuses large values", "hangs at large values",
-		"ignores old keys", "cannot read old keys", "has one lock",
+		"none", "empty snapshot", "refuses large values", "hangs at large values", "dies at large values",
+		"deadlocks after a minute", "ignores old keys", "cannot read old keys", "has one lock",
 	}
 	all := harness.Systems{}
 	for name, w := range workloads {

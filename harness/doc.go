@@ -48,8 +48,8 @@ package harness
 //     problems.go and kinds.go name the findings; diagnose.go and causes.go explain them.
 //   - The search: find.go and survey.go, within bounds.go and deadline.go, steered by guide.go, goals.go and hazards.go.
 //     shrinker.go and likelihood.go work on a failing case; worker.go serves a campaign.
-//   - Loads: load.go applies one to a run, load_plan.go and marathon.go choose those of a search, and load_blame.go tells
-//     a refusal from a finding.
+//   - Loads: load.go applies one to a run, load_plan.go and marathon.go choose those of a search, and load_hint.go says
+//     how to exclude one.
 //   - Workloads: workload.go, and one workload_*.go each. session.go and streams.go are what the typed ones share;
 //     store_*.go and queue_final.go belong to one of them.
 //   - The cluster of an application on Consul: tribune*.go, and clientless.go for a test without clients.
