@@ -28,7 +28,7 @@ func (t *eventTables) add(e trace.Event) {
 			t.clocks = append(t.clocks, e)
 		}
 		t.events = append(t.events, e)
-	case trace.Log, trace.DiskFail, trace.Check, trace.NetReset, trace.Op:
+	case trace.Log, trace.DiskFail, trace.Check, trace.NetReset, trace.NetShortRead, trace.Op:
 		t.events = append(t.events, e)
 	}
 }

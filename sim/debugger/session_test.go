@@ -155,3 +155,32 @@ goroutine 8 [select (durable), synctest bubble 1, node s1, since 2]:
 		t.Errorf("parseDump() = %+v, want only the goroutine of s1 that has waited since 2ns", got)
 	}
 }
+
+func TestClockJumpsLastToTheEnd(t *testing.T) {
+	const ms = time.Millisecond
+	jump := func(at, by time.Duration) nemesis.FaultRecord {
+		return nemesis.FaultRecord{Kind: "clock-jump", At: at, Until: at + ms, By: by, Nodes: []string{"s1"}, Text: "a jump"}
+	}
+	for _, c := range []struct {
+		faults []nemesis.FaultRecord
+		want   string
+	}{
+		{[]nemesis.FaultRecord{{Kind: "pause", At: ms, Until: 2 * ms}}, "no fault is active here\n"},
+		{
+			[]nemesis.FaultRecord{jump(ms, time.Minute), jump(5*ms, -time.Second), jump(time.Hour, time.Hour)},
+			"since 1ms to the end: a jump\nsince 5ms to the end: a jump\njumps have left the clock of s1 off by 59s\n",
+		},
+	} {
+		r := fakeRun()
+		r.Faults = c.faults
+		var out bytes.Buffer
+		s := New(r, Program{}, &out)
+		if err := s.Do(t.Context(), "goto end"); err != nil {
+			t.Fatal(err)
+		}
+		out.Reset()
+		if err := s.Do(t.Context(), "faults"); err != nil || out.String() != c.want {
+			t.Errorf("Do(faults) printed %q, %v; want %q", out.String(), err, c.want)
+		}
+	}
+}

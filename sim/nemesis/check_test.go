@@ -67,7 +67,7 @@ func TestCheckTimesAndAmounts(t *testing.T) {
 		{`at: 1m0s is not before the end of the fault phase, 1m0s`, late},
 		{`every: 1µs is too frequent: it must be at least 1ms and at least 1/10000 of the fault phase`, frequent},
 		{`jitter: 2m0s is longer than the fault phase, 1m0s`, jittery},
-		{`operation: "writes" is not one of sync, read, write; did you mean "write"?`,
+		{`operation: "writes" is not one of sync, read, write, any; did you mean "write"?`,
 			timed("disk-error", "n1", 0, 0, rate(1), operation("writes"))},
 		{`operation: a fault of kind "disk-full" takes no operation`, timed("disk-full", "n1", 0, 0, operation("write"))},
 		{`rate: NaN is not a probability between 0 and 1`, timed("disk-error", "n1", 0, 0, rate(math.NaN()))},

@@ -7,11 +7,14 @@ import (
 	"tribune/sim"
 )
 
-const maxJump = 100 * 365 * 24 * time.Hour
+const (
+	clockJumpName = "clock-jump"
+	maxJump       = 100 * 365 * 24 * time.Hour
+)
 
 func clockJump() Kind {
 	return Kind{
-		Name: "clock-jump", Takes: []string{"target!", "by!"}, Instant: true,
+		Name: clockJumpName, Takes: []string{"target!", "by!"}, Instant: true,
 		Effects: SetsClock,
 		begin: onEach(func(_ *Nemesis, s Injection, node *sim.Node) func() {
 			node.Jump(s.By.Duration)

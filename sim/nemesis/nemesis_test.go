@@ -56,6 +56,7 @@ func testCases() map[string]testCase {
 	maps.Copy(all, sidecarCases())
 	maps.Copy(all, actionCases())
 	maps.Copy(all, ineffectiveCases())
+	maps.Copy(all, rareCallCases())
 	return all
 }
 

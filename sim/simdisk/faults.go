@@ -99,6 +99,9 @@ type FailRule struct {
 	Skip        int                        // number of matching operations to skip first
 	Times       int                        // maximum number of failures; 0: unlimited
 	Err         error                      // nil: syscall.EIO
+	// OnFailure, if not nil, is called for each operation that the rule fails, and returns a suffix for the text of its event.
+	// Like Choose, it runs on the goroutine of the operation, and must not use the disk.
+	OnFailure func(op, name string) (note string)
 }
 
 type failRule struct {
@@ -153,6 +156,10 @@ func (f *faults) inject(op, name string) error {
 		return nil
 	}
 	first.remaining--
-	f.disk.record(trace.DiskFail, name, 0, 0, op+": "+first.Err.Error())
+	text := op + ": " + first.Err.Error()
+	if first.OnFailure != nil {
+		text += first.OnFailure(op, name)
+	}
+	f.disk.record(trace.DiskFail, name, 0, 0, text)
 	return pathError(op, name, first.Err)
 }

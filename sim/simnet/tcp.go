@@ -64,6 +64,7 @@ type sender struct {
 	finAt       uint64        // sequence number of the FIN, which follows the last byte
 	finWaitSet  bool          // the finWait timer was set: see maybeFinishClose
 	lastArrival time.Duration // latest arrival time of the packets sent, without rules' delays: see Network.decide
+	splitAt     []uint64      // the ends of the segments that Network.Split has cut, ascending; the reader removes them
 	rtt         rtt
 	scoreboard  scoreboard
 	acks        pendingAcks

@@ -17,6 +17,8 @@ NODE is the event's node, "-" for the world itself. KIND and DETAILS:
                       checksum, and for a delivery the time in transit
   open close reset    a TCP connection: the other node; for a reset, "sent", or
                       "lost" if it ended the connection
+  short               a read that ended where a TCP segment was split: the
+                      sender, the bytes wanted and returned
   write sync          a disk: file, bytes, and for a write the checksum
   meta diskfail       a disk: a name or a length changed; an operation failed
   fault               a fault began or ended, or the run branched
@@ -31,11 +33,11 @@ NODE is the event's node, "-" for the world itself. KIND and DETAILS:
 func kindNames() []string {
 	return []string{
 		"none", "send", "deliver", "drop", "open", "close", "reset",
-		"write", "sync", "meta", "diskfail", "fault", "life", "log", "op", "check",
+		"write", "sync", "meta", "diskfail", "fault", "life", "log", "op", "check", "short",
 	}
 }
 
-const numKinds = Check + 1
+const numKinds = NetShortRead + 1
 
 // String returns the kind's name, as Format writes it.
 func (k Kind) String() string {

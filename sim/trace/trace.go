@@ -26,6 +26,10 @@ const (
 	Log      // a log line of the node
 	Op       // a client's operation was invoked or returned, or another step of the workload
 	Check    // an invariant was violated
+
+	// Recorded traces hold the numbers of the kinds, so new ones go here.
+
+	NetShortRead // a read from Peer returned only Size bytes, since a TCP segment was split
 )
 
 // Event is an event in the world.

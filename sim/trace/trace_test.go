@@ -25,7 +25,7 @@ func genEvents(t *rapid.T) []trace.Event {
 		at += time.Duration(rapid.Int64Range(0, 1e9).Draw(t, "after"))
 		events = append(events, trace.Event{
 			At: at, Node: name.Draw(t, "node"), Peer: name.Draw(t, "peer"),
-			Kind: trace.Kind(rapid.IntRange(int(trace.NetSend), int(trace.Check)).Draw(t, "kind")),
+			Kind: trace.Kind(rapid.IntRange(int(trace.NetSend), int(trace.NetShortRead)).Draw(t, "kind")),
 			Size: rapid.Int64().Draw(t, "size"), Sum: rapid.Uint64().Draw(t, "sum"),
 			Text:  rapid.StringN(0, 20, 60).Draw(t, "text"),
 			After: time.Duration(rapid.Int64Range(0, 1e9).Draw(t, "in transit")),
@@ -142,7 +142,7 @@ func TestTruncatedTraceIsError(t *testing.T) {
 
 func TestFormatMatchesLegend(t *testing.T) {
 	var lines []string
-	for k := trace.NetSend; k <= trace.Check; k++ {
+	for k := trace.NetSend; k <= trace.NetShortRead; k++ {
 		lines = append(lines,
 			trace.Format(trace.Event{
 				At: 1500 * time.Millisecond, Node: "s1", Kind: k, Peer: "s2", Size: 40, Sum: 0xabc, Text: "why",
