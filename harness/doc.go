@@ -30,7 +30,8 @@
 // # After a finding
 //
 // Each run executes in a separate process, and is determined by its [Case]: with the same binary, equal cases give
-// identical runs. [Search].Folder saves a failing case, and go test -harness.case FILE replays it.
+// identical runs. [Systems.Test] saves a failing case in testdata/harness, and runs it first from then on. With go test,
+// -harness.case FILE replays a case, and -harness.time DURATION searches new cases for that long.
 // [Systems.TestAll] goes on after a finding, and [Accepted] sets a known one aside.
 //
 // All other names are optional. They tune the faults, report roles, or give a program access to results.
