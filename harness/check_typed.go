@@ -6,7 +6,6 @@ import (
 
 	"tribune/harness/internal/checker"
 	"tribune/linearizability"
-	"tribune/sim/nemesis"
 )
 
 // checkTyped checks the history of a system with a typedWorkload. It reports whether the system's data is consistent; if
@@ -78,23 +77,16 @@ func (r *Result) clientPauses() []checker.Pause {
 
 // clocks returns the deviations of the nodes' clocks.
 func (r *Result) clocks() checker.Clocks {
-	clocks := checker.Clocks{Skew: r.Case.Skew.Duration, Jumps: r.jumps}
+	clocks := checker.Clocks{Skew: r.Case.Skew.Duration}
 	for _, f := range r.Faults {
-		if f.Kind == "clock-drift" {
+		switch f.Kind {
+		case "clock-jump":
+			clocks.Jumps = append(clocks.Jumps, checker.Jump{At: f.At, By: f.By})
+		case "clock-drift":
 			clocks.Drifts = append(clocks.Drifts, checker.Drift{Period: r.faultPeriod(f.At, f.Until), Rate: f.Rate})
 		}
 	}
 	return clocks
-}
-
-// clockJumps returns the jumps among the faults. It is called in the run's process, since only that knows their sizes.
-func clockJumps(faults []nemesis.FaultRecord) (jumps []checker.Jump) {
-	for _, f := range faults {
-		if f.Kind == "clock-jump" {
-			jumps = append(jumps, checker.Jump{At: f.At, By: f.By})
-		}
-	}
-	return jumps
 }
 
 // isPassive reports whether an operation is a local read or the response of a stream, in a typedWorkload. A node can

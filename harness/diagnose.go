@@ -34,9 +34,6 @@ func (r *Result) diagnose(s System) string {
 	return text
 }
 
-// settleHint ends the text of a problem that a slow recovery can cause too.
-const settleHint = "; if the system needs more time, raise System.Settle"
-
 // adviseOnSetup returns a clause that names the part of the test to check, given the final state of a node that has never
 // served an operation.
 func (r *Result) adviseOnSetup(s System, node string) string {

@@ -62,12 +62,21 @@ func (all Systems) describeFinding(ctx context.Context, s System, o Search, f *F
 	return nil
 }
 
+// completeFinding is describeFinding for a case that shrinks no further. It also tests the advice, which takes further runs.
+func (all Systems) completeFinding(ctx context.Context, s System, o Search, f *Finding) error {
+	if err := all.describeFinding(ctx, s, o, f); err != nil {
+		return err
+	}
+	all.testAdvice(ctx, s, &f.Smallest)
+	return nil
+}
+
 // shrinkAndSave shrinks the case of a finding, and fills in the rest of it. It writes a saved case again with each reduction.
 func (all Systems) shrinkAndSave(ctx context.Context, s System, o Search, f *Finding) error {
 	if err := all.shrink(ctx, s, o, f); err != nil {
 		return err
 	}
-	if err := all.describeFinding(ctx, s, o, f); err != nil {
+	if err := all.completeFinding(ctx, s, o, f); err != nil {
 		return err
 	}
 	f.Smallest.Case = f.Smallest.Case.withOptional(f.Smallest.missed)
@@ -121,7 +130,11 @@ func (f *Finding) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n", f.Smallest.Describe())
 	for _, fault := range f.Smallest.Faults {
-		fmt.Fprintf(&b, "%9.3fs to %9.3fs  %s\n", fault.At.Seconds(), fault.Until.Seconds(), fault.Description())
+		until := fmt.Sprintf("%.3fs", fault.Until.Seconds())
+		if fault.IsPermanent() {
+			until = "the end"
+		}
+		fmt.Fprintf(&b, "%9.3fs to %10s  %s\n", fault.At.Seconds(), until, fault.Description())
 	}
 	if hasRun := f.Smallest.Fingerprint != ""; hasRun && len(f.Smallest.Faults) == 0 {
 		fmt.Fprintln(&b, "no fault is needed")

@@ -1,0 +1,229 @@
+package harness_test
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"tribune/harness"
+	"tribune/sim"
+	"tribune/sim/nemesis"
+)
+
+// A shelf is an HTTP store with a file for each key. Its flaw is a bug, or a limit by design.
+type shelf struct {
+	flaw string
+	mu   sync.Mutex
+}
+
+// shelfFlaws maps each flaw to the kinds of faults of its system.
+var shelfFlaws = map[string][]string{
+	"none":                 {"kill", "power", "disk-error"},
+	"removes first":        {"kill"},
+	"writes in place":      {"kill"},
+	"syncs nothing":        {"power"},
+	"syncs no directory":   {"power"},
+	"fails one start":      {"kill"},
+	"fails each restart":   {"kill"},
+	"starts slowly":        {"kill"},
+	"restarts slowly":      {"kill"},
+	"panics at the start":  {},
+	"waits for its clock":  {"clock-jump"},
+	"shares its temporary": {},
+	"ignores rename":       {"disk-error"},
+	"reads once":           {},
+}
+
+func shelfName(flaw string) string { return "shelf-" + strings.ReplaceAll(flaw, " ", "-") }
+
+func shelfSystems() harness.Systems {
+	all := harness.Systems{}
+	for flaw, kinds := range shelfFlaws {
+		all[shelfName(flaw)] = harness.System{
+			Nodes:    []string{"a"},
+			Main:     func(string) sim.Main { return sim.Main{Func: (&shelf{flaw: flaw}).main, Dir: "/shelf"} },
+			Workload: harness.HTTP{Port: 80},
+			Faults:   nemesis.Mix{Kinds: kinds},
+		}
+	}
+	pair := all[shelfName("fails one start")]
+	pair.Nodes, pair.Serving = []string{"a", "b"}, []string{"a"}
+	all[shelfName("pair")] = pair
+	return all
+}
+
+func (s *shelf) main() {
+	s.start()
+	l, err := net.Listen("tcp", ":80")
+	exitOn(err)
+	if s.flaw == "reads once" {
+		l = trustingListener{l}
+	}
+	exitOn(http.Serve(l, s))
+}
+
+// start has the flaws of a start. The file "running" shows that an earlier process has crashed.
+func (s *shelf) start() {
+	_, err := os.Stat("running")
+	isRestart := err == nil
+	switch {
+	case s.flaw == "panics at the start":
+		panic("no settings")
+	case s.flaw == "starts slowly":
+		time.Sleep(20 * time.Second)
+	case s.flaw == "restarts slowly" && isRestart:
+		time.Sleep(3 * time.Minute)
+	case s.flaw == "fails one start" && isRestart:
+		exitOn(os.Remove("running"))
+		log.Fatalf("process %d has left a lock", time.Now().UnixMilli())
+	case s.flaw == "fails each restart" && isRestart:
+		log.Fatal("the shelf is locked")
+	}
+	if err := errors.Join(os.WriteFile("running", nil, 0o600), syncFile(".")); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func (s *shelf) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if s.flaw != "shares its temporary" {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+	}
+	if s.flaw == "waits for its clock" && time.Now().Year() < 2026 {
+		http.Error(w, "the clock is behind", http.StatusServiceUnavailable)
+		return
+	}
+	key := filepath.Base(r.URL.Path)
+	value, err := io.ReadAll(r.Body)
+	if err == nil && r.Method == http.MethodPut {
+		err = s.write(key, value)
+	} else if err == nil {
+		value, err = os.ReadFile(key)
+	}
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && r.Method == http.MethodGet:
+		http.NotFound(w, r)
+	case err != nil && s.flaw == "none": // after a failed sync, the page cache may show what the disk lacks
+		log.Fatal(err)
+	case err != nil:
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+	default:
+		_, _ = w.Write(value) // the client notices a missing response
+	}
+}
+
+func (s *shelf) write(key string, value []byte) error {
+	if s.flaw == "writes in place" || s.flaw == "syncs nothing" {
+		return os.WriteFile(key, value, 0o600)
+	}
+	if err := errors.Join(os.WriteFile("new", value, 0o600), syncFile("new")); err != nil {
+		return err
+	}
+	if s.flaw == "removes first" {
+		_ = os.Remove(key) // the key may be new
+	}
+	if err := os.Rename("new", key); err != nil && s.flaw != "ignores rename" {
+		return err
+	}
+	if s.flaw == "syncs no directory" { // enough for ext4
+		return syncFile(key)
+	}
+	return syncFile(".")
+}
+
+func syncFile(name string) error {
+	f, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
+
+// A trustingListener has connections that expect the method of a request from their first read.
+type trustingListener struct{ net.Listener }
+
+func (l trustingListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	return &trustingConn{Conn: conn}, err
+}
+
+type trustingConn struct {
+	net.Conn
+	isInRequest bool
+}
+
+func (c *trustingConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if n > 0 && !c.isInRequest {
+		_ = b[:n:n][len("GET /")] // panics after a short read
+		c.isInRequest = true
+	}
+	return n, err
+}
+
+func (c *trustingConn) Write(b []byte) (int, error) {
+	c.isInRequest = false
+	return c.Conn.Write(b)
+}
+
+// runShelf runs a case of a shelf, whose other keys are given in YAML.
+func runShelf(t *testing.T, flaw, keys string) harness.Result {
+	t.Helper()
+	r, err := systems().Run(t.Context(), shelfCase(t, flaw, keys))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func shelfCase(t *testing.T, flaw, keys string) harness.Case {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "case.yaml")
+	writeCase(t, file, shelfName(flaw), keys)
+	c, err := harness.Load(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func writeCase(t *testing.T, file, system, keys string) {
+	t.Helper()
+	content := fmt.Appendf(nil, "{system: %s, seed: 1, %s}\n", system, keys)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, content, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// findInShelf searches a shelf, and returns the finding and the log.
+func findInShelf(t *testing.T, flaw string, o harness.Search) (f *harness.Finding, log string) {
+	t.Helper()
+	var b strings.Builder
+	o.Logf = func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	f, err := systems().Find(t.Context(), shelfName(flaw), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return f, b.String()
+}
+
+// checkText fails the test if a text lacks one of the given parts, or has one that begins with "!".
+func checkText(t *testing.T, what, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		part, isUnwanted := strings.CutPrefix(part, "!")
+		if strings.Contains(text, part) == isUnwanted {
+			t.Errorf("%s:\n%s\ncontains %q: %t, want %t", what, text, part, isUnwanted, !isUnwanted)
+		}
+	}
+}
