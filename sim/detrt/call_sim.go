@@ -52,3 +52,10 @@ func (n *Node) Handles(s syscall.Signal) bool { return simHandles(n.tag, int(s))
 
 // Signal delivers a signal to a process that handles it. A paused process receives it after Resume.
 func (n *Node) Signal(s syscall.Signal) { n.Go(func() { simDeliver(int(s)) }) }
+
+//go:linkname simCrash runtime.simCrash
+func simCrash(text string)
+
+// Crash ends the node of the running goroutine with a panic that it cannot recover from, as a fatal signal does.
+// It does not return, unless the goroutine belongs to no node.
+func Crash(text string) { simCrash(text) }

@@ -18,3 +18,6 @@ func (n *Node) Handles(syscall.Signal) bool { return false }
 
 // Signal does nothing without the overlay.
 func (n *Node) Signal(syscall.Signal) {}
+
+// Crash panics without the overlay.
+func Crash(text string) { panic(text) }

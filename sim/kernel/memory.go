@@ -257,7 +257,7 @@ func msync(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 		if flags&unix.MS_SYNC == 0 || r.cache == nil || !r.shared || !r.file.allows(true) {
 			continue
 		}
-		if err := r.file.object.(*regularFile).file.SyncRange(r.offset, int64(r.to-r.from)); err != nil {
+		if err := r.file.object.(*regularFile).file.SyncData(r.offset, int64(r.to-r.from)); err != nil {
 			return 0, p.syncErrors.record(err)
 		}
 	}

@@ -90,8 +90,11 @@ func pwritev2(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 // withTransferFlags returns the file as if it had been opened with the equivalents of the flags of pwritev2. The result
 // is a copy, since other calls may use the file while this one waits for the disk.
 func (r regularFile) withTransferFlags(flags uint32) *regularFile {
-	if flags&(unix.RWF_DSYNC|unix.RWF_SYNC) != 0 {
+	if flags&unix.RWF_DSYNC != 0 {
 		r.flags |= unix.O_DSYNC
+	}
+	if flags&unix.RWF_SYNC != 0 {
+		r.flags |= unix.O_SYNC
 	}
 	if flags&unix.RWF_APPEND != 0 {
 		r.flags |= unix.O_APPEND

@@ -61,7 +61,7 @@ func (n *inode) clone(copies map[*inode]*inode) *inode {
 		size: n.size, durableSize: n.durableSize,
 		undo: maps.Clone(n.undo), lost: maps.Clone(n.lost), pages: maps.Clone(n.pages),
 		live: maps.Clone(n.live), durableEntries: maps.Clone(n.durableEntries), lengths: slices.Clone(n.lengths),
-		reserved: slices.Clone(n.reserved), syncs: n.syncs,
+		reserved: slices.Clone(n.reserved), syncs: n.syncs, metadata: n.metadata,
 	}
 	copies[n] = c
 	for index, page := range c.pages {

@@ -2,8 +2,8 @@
 // failure, as real disks do.
 //
 // Written data is in the page cache: every program sees it, and it survives the process that wrote
-// it (Kill). Synced data is in stable storage. A power failure (Crash) keeps an arbitrary part of the
-// rest, chosen by the seed:
+// it (Kill); a write that is in progress then ends at a page boundary. Synced data is in stable storage.
+// A power failure (Crash) keeps an arbitrary part of the rest, chosen by the seed:
 //
 //   - any subset of the sectors of 512 bytes written since the last sync, so writes are torn;
 //   - for each file, one of its lengths since its last sync, including those in the middle of a write

@@ -42,6 +42,7 @@ func (v View) ProvideFile(name string, content []byte) error {
 	*n = *newFile() // discard the old content and all unsynced state
 	n.attributes = attrs
 	d.markModified(n)
+	n.metadata.commit(n.metadata.latest)
 	for off := 0; off < len(content); off += pageSize {
 		page := new([pageSize]byte)
 		copy(page[:], content[off:])

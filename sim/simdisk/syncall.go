@@ -21,6 +21,7 @@ type fileSync struct {
 	name    string
 	node    *inode
 	pending *pendingSync
+	version uint64 // of its metadata when the sync began
 }
 
 func (d *Disk) syncAll() error {
@@ -60,7 +61,7 @@ func (n *inode) beginSyncs(name string, visited map[*inode]bool) (files []fileSy
 	changes := len(n.undo) + len(n.lengths) + len(n.truncations) + len(n.syncing)
 	if changes > 0 && !visited[n] {
 		visited[n] = true
-		files = append(files, fileSync{name, n, n.beginSync(0, math.MaxInt64)})
+		files = append(files, fileSync{name, n, n.beginSync(0, math.MaxInt64), n.metadata.latest})
 	}
 	return files
 }
@@ -77,6 +78,7 @@ func (d *Disk) endFileSync(f fileSync, err error) error {
 		f.node.unreported = err
 		return err
 	}
+	f.node.metadata.commit(f.version)
 	d.record(trace.DiskSync, f.name, int64(len(f.pending.old))*sectorSize, 0, "")
 	return nil
 }

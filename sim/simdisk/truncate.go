@@ -57,6 +57,9 @@ func (d *Disk) truncate(name string, n *inode, size int64) {
 	}
 	d.markModified(n)
 	old, oldPages := n.size, n.allocatedPages()
+	if size != old {
+		n.metadata.changeLayout()
+	}
 	switch {
 	case size < old:
 		n.recordTruncation(size)

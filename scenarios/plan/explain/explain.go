@@ -184,9 +184,8 @@ func checks(s spec.Scenario) string {
 		fmt.Fprintf(&b, "The lock and its sessions are linearizable: %s.\n", c.Locks)
 		fmt.Fprintf(&b, "No write of a lock's holder arrives after one of a later holder: %s.\n", c.Exclusive)
 	}
-	if c.Progress != "" {
-		fmt.Fprintf(&b, "A sound majority serves reads and writes in time, also during faults: %s.\n", c.Progress)
-	}
+	progress := cmp.Or(c.Progress, spec.Holds) // it is checked also if the file does not mention it
+	fmt.Fprintf(&b, "A sound majority serves reads and writes in time, also during faults: %s.\n", progress)
 	if c.Bounds != "" {
 		fmt.Fprintf(&b, "Dead services and dead nodes are detected in time, also during faults: %s.\n", c.Bounds)
 	}

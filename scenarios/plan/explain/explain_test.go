@@ -34,6 +34,7 @@ checks: {outage: 25s, behind: 3s, bounds: holds, stable_leader: holds, transacti
 		"Sessions of contenders have the health checks of a client agent and its service (ID job) and a lock-delay of 15s.",
 		"no write outage lasts longer than 25s",
 		"default read is older than 3s",
+		"serves reads and writes in time, also during faults: holds",
 		"detected in time, also during faults: holds",
 		"unless a fault targets it by name: holds",
 		"Transactions are linearizable: violated",
