@@ -50,9 +50,7 @@ func classifyUnnamed(contents []content, sections []addrRange, symbols []symbol)
 func gaps(sections []addrRange, symbols []symbol) (list objects) {
 	for _, section := range sections {
 		from := section.from
-		first, _ := slices.BinarySearchFunc(symbols, section.from, func(s symbol, addr uintptr) int {
-			return cmp.Compare(s.addr, addr)
-		})
+		first := firstAt(symbols, section.from)
 		for _, s := range append(symbols[first:len(symbols):len(symbols)], symbol{addr: section.to}) {
 			to := min(s.addr, section.to)
 			if to >= from+wordSize {

@@ -56,9 +56,9 @@ func (e Effects) Only(of Effects) bool { return e.Any(of) && !e.Any(^of) }
 // EffectsOf returns all effects that the faults can have.
 func (c Topology) EffectsOf(faults ...Fault) Effects {
 	var all Effects
-	builtIn := Kinds()
+	c = c.withBuiltIn()
 	for _, f := range faults {
-		kind, _ := findKind(f.Kind, builtIn, c.Kinds)
+		kind, _ := c.kind(f.Kind)
 		all |= kind.Effects
 	}
 	return all

@@ -209,3 +209,28 @@ func TestNameLengthLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestOverwrittenPageKeepsItsOldContent(t *testing.T) {
+	const page = 4096
+	d := newDisk(1)
+	f := durableFile(t, d, page)
+	fill(t, f, "b", 0, page)
+	fill(t, f, "c", 0, page)
+	firstByte := func(d *simdisk.Disk) string { return string(d.Content("f")[:1]) }
+	if got, want := outcomes(d, firstByte), []string{"a", "c"}; !slices.Equal(got, want) {
+		t.Errorf("first bytes after Crash() = %q, want %q", got, want)
+	}
+}
+
+func TestPathsAreCleaned(t *testing.T) {
+	const deep = "1/2/3/4/5/6/7/8/9"
+	d := newDisk(1)
+	must(t, d.MkdirAll(deep, 0o700))
+	for name, want := range map[string]bool{
+		"": true, "//1/./2/": true, "../../1": true, "none/../1": true, deep: true, deep + "/../9": true, "1/../2": false,
+	} {
+		if got := simdisk.ViewOf(d).Peek(name) != nil; got != want {
+			t.Errorf("Peek(%q) found a file: %t, want %t", name, got, want)
+		}
+	}
+}

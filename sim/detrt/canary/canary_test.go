@@ -88,7 +88,7 @@ func TestLongCanariesAreEqualUnderPerturbations(t *testing.T) {
 	defer stop()
 	schedules := []detrt.Schedule{{}, {Kind: "pct", Window: 64}, {Kind: "walk", Go: true, Sync: true, Atomic: true, Wake: true}}
 	for _, c := range append(canaries(), canary{name: "race-check-then-act"}) {
-		if c.name == "stuck" || c.name == "idle" {
+		if c.name == "stuck" || c.name == "timed-loop" || c.name == "idle" {
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {
@@ -192,19 +192,28 @@ func TestLaterTimersDoNotChangeARun(t *testing.T) {
 }
 
 // TestLongWatchdogNamesStuckNode tests that an endless computation is reported with its stack and its
-// node.
+// node. The other stacks are left out only for a loop that reads the clock.
 func TestLongWatchdogNamesStuckNode(t *testing.T) {
 	testenv.Long(t)
-	var stderr bytes.Buffer
-	_, err := launch.Output(t.Context(), launch.Spec{
-		Binary: build(t), Main: "stuck", Input: input(1, detrt.Schedule{}), Stderr: &stderr, Watch: time.Second,
-	})
-	if err == nil {
-		t.Error("launch.Output(stuck) error = nil, want the watchdog to abort the run")
-	}
-	for _, want := range []string{"virtual time stands still at 0 ns", "node culprit", "main.spinForever"} {
-		if !strings.Contains(stderr.String(), want) {
-			t.Errorf("stderr:\n%s\nwant it to contain %q", stderr.String(), want)
+	const otherStack = "time.Sleep"
+	for _, c := range []struct {
+		main   string
+		want   []string
+		absent string
+	}{
+		{"stuck", []string{"virtual time stands still at 0 ns", "node culprit", "main.spinForever", otherStack}, detrt.TimedLoop},
+		{"timed-loop", []string{"virtual time stands still at ", detrt.TimedLoop, "node culprit", "main.hashForAnHour"}, otherStack},
+	} {
+		var stderr bytes.Buffer
+		_, err := launch.Output(t.Context(), launch.Spec{
+			Binary: build(t), Main: c.main, Input: input(1, detrt.Schedule{}), Stderr: &stderr, Watch: 3 * time.Second,
+		})
+		if err == nil {
+			t.Errorf("launch.Output(%s) error = nil, want the watchdog to abort the run", c.main)
+		}
+		lacks := func(want string) bool { return !strings.Contains(stderr.String(), want) }
+		if slices.ContainsFunc(c.want, lacks) || !lacks(c.absent) {
+			t.Errorf("launch.Output(%s) printed:\n%s\nwant %q, and not %q", c.main, stderr.String(), c.want, c.absent)
 		}
 	}
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	mathrand "math/rand"
@@ -29,6 +30,7 @@ func nodeCanaries() []canary {
 		{"stop-with-lock", stopWithLock},
 		{"memory", memory},
 		{"stuck", stuck},
+		{"timed-loop", timedLoop},
 		{"idle", idle},
 		{"panic", panics},
 	}
@@ -359,9 +361,34 @@ func memory(out io.Writer) {
 
 // stuck never ends. The watchdog must print the goroutine and its node.
 func stuck(out io.Writer) {
-	detrt.NewNode("culprit", 1).Go(spinForever)
+	detrt.NewNode("culprit", 1).Go(func() {
+		for range 1000 { // as for log lines; these reads do not make it a timed loop
+			_ = time.Now()
+		}
+		spinForever()
+	})
 	time.Sleep(time.Second)
 	fmt.Fprintln(out, "not reached")
+}
+
+// timedLoop works until an hour has passed. Each round gains a microsecond, and takes far longer on any machine.
+func timedLoop(out io.Writer) {
+	detrt.NewNode("culprit", 1).Go(func() {
+		const freeReads = 10_000 // they take no virtual time
+		for range freeReads {
+			_ = time.Now()
+		}
+		hashForAnHour()
+	})
+	time.Sleep(time.Hour)
+	fmt.Fprintln(out, "not reached")
+}
+
+func hashForAnHour() {
+	data := make([]byte, 1<<20)
+	for start := time.Now(); time.Since(start) < time.Hour; {
+		sha256.Sum256(data)
+	}
 }
 
 func spinForever() {
