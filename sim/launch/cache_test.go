@@ -143,3 +143,28 @@ func TestClean(t *testing.T) {
 		t.Errorf("Clean() left %q, want nothing", left)
 	}
 }
+
+func TestBuildsOfAModuleTakeTurns(t *testing.T) {
+	home := t.TempDir()
+	t.Setenv("XDG_CACHE_HOME", home)
+	cache := filepath.Join(home, "tribune")
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, pkg := range []string{"tribune/cmd/simctl", "tribune/sim/detrt/canary"} {
+		o := Options{Package: pkg}
+		tool, flags, err := configure(o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		endOther, err := lockBuildDirs(t.Context(), nil, cache, tool.moduleLock(cache))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = tool.build(canceled, o, flags)
+		endOther()
+		if written := glob(cache, "overlay/*/*"); !errors.Is(err, context.Canceled) || len(written) > 0 {
+			t.Errorf("build(%s) during another build = %v and wrote %d files, want it to wait until it is canceled",
+				pkg, err, len(written))
+		}
+	}
+}

@@ -2,6 +2,8 @@ package cmdline
 
 import (
 	"errors"
+	"flag"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -28,5 +30,15 @@ func TestLongUnknownGeneratedMutant(t *testing.T) {
 		if _, err := Build(name); !errors.Is(err, ErrInput) {
 			t.Errorf("Build(%q) = %v, want ErrInput", name, err)
 		}
+	}
+}
+
+func TestParallelDefaultsToGOMAXPROCS(t *testing.T) {
+	want := runtime.NumCPU() + 1
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(want))
+	var got int
+	ParallelVar(flag.NewFlagSet("run", flag.ContinueOnError), &got)
+	if got != want {
+		t.Errorf("ParallelVar() set the default %d, want GOMAXPROCS, %d", got, want)
 	}
 }
