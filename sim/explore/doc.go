@@ -19,5 +19,5 @@
 // Cases are generated in rounds. All cases of a round are generated from the corpus as it was when the round
 // began, and their results are processed in the order of their numbers. So an exploration is determined by the
 // subject, the cases passed to [Explorer.Add] and [Explorer.Seed], and the options. It does not depend on
-// Options.Parallel or on how long runs take.
+// Options.Parallel or on how long runs take. Those only decide how early the cases of a [Planner] and of a [Supplementer] run.
 package explore

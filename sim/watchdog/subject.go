@@ -6,7 +6,7 @@ import (
 	"tribune/sim/explore"
 )
 
-// Watch returns a subject that tracks each run of s. The result is no explore.Brancher.
+// Watch returns a subject that tracks each run of s. Of the optional methods of s, it has only Supplement.
 func (w *Watchdog[C]) Watch(s explore.Subject[C]) explore.Subject[C] { return watched[C]{s, w} }
 
 type watched[C any] struct {
@@ -17,4 +17,12 @@ type watched[C any] struct {
 func (s watched[C]) Run(ctx context.Context, c C) (explore.Outcome, error) {
 	defer s.watchdog.Track(ctx, c)()
 	return s.Subject.Run(ctx, c)
+}
+
+// Supplement implements explore.Supplementer.
+func (s watched[C]) Supplement(number uint64) (c C, ok bool) {
+	if supplementer, ok := s.Subject.(explore.Supplementer[C]); ok {
+		return supplementer.Supplement(number)
+	}
+	return c, false
 }

@@ -24,11 +24,19 @@ const (
 	failingCase   = 13
 	errorCase     = 14
 	blockingCase  = 15
+	supplemented  = 16 // its supplement is failingCase
 	divergingCase = 2 * repeatEvery
 )
 
 func (numbers) Fresh(number uint64) int          { return int(number) }
 func (numbers) Vary(_ uint64, parent, _ int) int { return parent + 1000 }
+
+func (numbers) Supplement(number uint64) (int, bool) {
+	if number == supplemented {
+		return failingCase, true
+	}
+	return 5000, number == 2 // it passes with a new feature, which must not count
+}
 
 func (n numbers) Run(ctx context.Context, c int) (explore.Outcome, error) {
 	switch c {
@@ -106,6 +114,8 @@ func TestResponses(t *testing.T) {
 	}{
 		{Request{Run: 2}, Response{Run: &Result{Entry: &Entry{2, "2 #", []string{"thousands 0"}}}}},
 		{Request{Run: failingCase},
+			Response{Run: &Result{Failure: &Failure{"unlucky", "13 #unlucky", "run -twice=false", false}}}},
+		{Request{Run: supplemented},
 			Response{Run: &Result{Failure: &Failure{"unlucky", "13 #unlucky", "run -twice=false", false}}}},
 		{Request{Run: divergingCase}, Response{Run: &Result{Failure: &Failure{"one case gave two different runs",
 			"100 #one case gave two different runs", "run -twice=true", true}}}},
