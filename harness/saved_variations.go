@@ -103,6 +103,9 @@ func (n neighborhood) withOtherFaults(c Case, number uint64) Case {
 func (n neighborhood) withLaterFaults(r *rand.Rand, c Case) Case {
 	room := max(n.search.system.Duration-c.Duration.Duration, time.Second)
 	delay := time.Duration(r.Int64N(int64(room / 2))).Round(time.Millisecond)
+	if c.hasBursts() { // the faults must go on hitting them
+		delay = delay.Truncate(burstPeriod)
+	}
 	c.Faults = slices.Clone(c.Faults)
 	for i := range c.Faults {
 		c.Faults[i].At.Duration += delay

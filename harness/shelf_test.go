@@ -28,20 +28,19 @@ type shelf struct {
 
 // shelfFlaws maps each flaw to the kinds of faults of its system.
 var shelfFlaws = map[string][]string{
-	"none":                 {"kill", "power", "disk-error"},
-	"removes first":        {"kill"},
-	"writes in place":      {"kill"},
-	"syncs nothing":        {"power"},
-	"syncs no directory":   {"power"},
-	"fails one start":      {"kill"},
-	"fails each restart":   {"kill"},
-	"starts slowly":        {"kill"},
-	"restarts slowly":      {"kill"},
-	"panics at the start":  {},
-	"waits for its clock":  {"clock-jump"},
-	"shares its temporary": {},
-	"ignores rename":       {"disk-error"},
-	"reads once":           {},
+	"none":                {"kill", "power", "disk-error"},
+	"removes first":       {"kill"},
+	"writes in place":     {"kill"},
+	"syncs nothing":       {"power"},
+	"syncs no directory":  {"power"},
+	"fails one start":     {"kill"},
+	"fails each restart":  {"kill"},
+	"starts slowly":       {"kill"},
+	"restarts slowly":     {"kill"},
+	"panics at the start": {},
+	"waits for its clock": {"clock-jump"},
+	"ignores rename":      {"disk-error"},
+	"reads once":          {},
 }
 
 func shelfName(flaw string) string { return "shelf-" + strings.ReplaceAll(flaw, " ", "-") }
@@ -95,10 +94,8 @@ func (s *shelf) start() {
 }
 
 func (s *shelf) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if s.flaw != "shares its temporary" {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if s.flaw == "waits for its clock" && time.Now().Year() < 2026 {
 		http.Error(w, "the clock is behind", http.StatusServiceUnavailable)
 		return
