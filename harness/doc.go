@@ -51,6 +51,7 @@ package harness
 //     shrinker.go and likelihood.go work on a failing case; worker.go serves a campaign.
 //   - Loads: load.go applies one to a run, load_plan.go and marathon.go choose those of a search, and load_hint.go says
 //     how to exclude one.
+//   - Bursts: bursts*.go. Saved cases: saved*.go.
 //   - Workloads: workload.go, and one workload_*.go each. session.go and streams.go are what the typed ones share;
 //     store_*.go and queue_final.go belong to one of them.
 //   - The cluster of an application on Consul: tribune*.go, and clientless.go for a test without clients.

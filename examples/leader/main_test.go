@@ -56,17 +56,18 @@ func TestSearchFindsStaleReads(t *testing.T) {
 	t.Logf("found after %d cases: %s", f.Cases, f.Smallest.Describe())
 }
 
+// Before its search, Test runs the cases of the system in testdata/harness.
 func TestFixedLeaderPasses(t *testing.T) {
-	systems().Test(t, "fixed", harness.Search{First: *first, Last: *first + *cases - 1})
+	for _, name := range []string{"fixed", "remote-fixed"} {
+		t.Run(name, func(t *testing.T) { systems().Test(t, name, harness.Search{First: *first, Last: *first + *cases - 1}) })
+	}
 }
 
-func TestSavedCases(t *testing.T) {
+func TestVariantsWithABugFail(t *testing.T) {
 	for _, want := range []struct{ file, system, kind string }{
 		{"testdata/hung-agent.yaml", "app", harness.KindNotLinearizable},
 		{"testdata/hung-agent.yaml", "uncached", harness.KindNotExclusive},
-		{"testdata/hung-agent.yaml", "fixed", ""},
 		{"testdata/cut-off.yaml", "remote", harness.KindNotLinearizable},
-		{"testdata/cut-off.yaml", "remote-fixed", ""},
 	} {
 		c, err := harness.Load(want.file)
 		if err != nil {
@@ -75,7 +76,7 @@ func TestSavedCases(t *testing.T) {
 		c.System = want.system
 		r, err := systems().Run(t.Context(), c)
 		if kind, _, _ := strings.Cut(r.Problem, ":"); err != nil || kind != want.kind || len(r.Caveats) > 0 {
-			t.Errorf("Run(%s, %s): problem = %q, caveats = %q, %v; want the kind %q (empty: no problem), and no caveats",
+			t.Errorf("Run(%s, %s): problem = %q, caveats = %q, %v; want the kind %q, and no caveats",
 				want.file, want.system, r.Problem, r.Caveats, err, want.kind)
 		}
 	}

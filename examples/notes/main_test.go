@@ -40,6 +40,7 @@ func TestPowerFailureLosesNotes(t *testing.T) {
 	}
 }
 
+// Before its search, Test runs the cases of the system in testdata/harness.
 func TestSyncedNotesAreNeverLost(t *testing.T) {
 	for _, name := range []string{"synced", "synced-elsewhere"} {
 		t.Run(name, func(t *testing.T) { systems().Test(t, name, harness.Search{Last: 5}) })
@@ -53,20 +54,13 @@ func TestLongSyncedNotesAreNeverLost(t *testing.T) {
 	systems().Test(t, "synced", harness.Search{Last: 30})
 }
 
-func TestRegression(t *testing.T) {
+func TestTutorialCaseLosesNotes(t *testing.T) {
 	c, err := harness.Load("testdata/power.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for system, wantProblem := range map[string]bool{"notes": true, "synced": false} {
-		c.System = system
-		r, err := systems().Run(t.Context(), c)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if failed := r.Problem != ""; failed != wantProblem {
-			t.Errorf("Run(%s): problem %q, want a problem: %t", system, r.Problem, wantProblem)
-		}
+	if r, err := systems().Run(t.Context(), c); err != nil || r.Problem == "" {
+		t.Errorf("Run(testdata/power.yaml): problem %q, error %v; want a problem", r.Problem, err)
 	}
 }
 
