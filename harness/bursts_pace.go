@@ -3,6 +3,7 @@ package harness
 import (
 	"time"
 
+	"tribune/harness/internal/hazard"
 	"tribune/sim"
 )
 
@@ -56,7 +57,7 @@ func (r *run) pauseInBurst(p *pace, random float64) time.Duration {
 		return 1 + scale(skewed, burstSpread+r.c.Sync.Duration)
 	}
 	growing := scale(pauseGrowth*skewed, age+burstSpread)
-	untilNext := burstPeriod - age + scale(random, burstSpread)
+	untilNext := hazard.BurstPeriod - age + scale(random, burstSpread)
 	return 1 + min(growing, untilNext)
 }
 
@@ -73,7 +74,7 @@ func (l *load) isInBursts() bool {
 // currentBurst returns the number of the latest burst, from 0, and the time since it began.
 func (l *load) currentBurst() (number int, age time.Duration) {
 	sinceFirst := l.run.world.Now() - l.run.system.firstBurst()
-	return int(sinceFirst / burstPeriod), sinceFirst % burstPeriod
+	return int(sinceFirst / hazard.BurstPeriod), sinceFirst % hazard.BurstPeriod
 }
 
 // hotKey returns the key that all clients use in the current burst. Half of the cases have one, for the races of a single key.

@@ -6,16 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"tribune/harness/internal/hazard"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 )
 
-// randomClient is the target of a fault that stands for one of the clients, chosen anew for each injection.
-const randomClient = "random-client"
-
-// clientRole returns the role behind randomClient.
+// clientRole returns the role behind hazard.RandomClient.
 func clientRole() nemesis.Role {
-	return nemesis.Role{Name: randomClient, Words: "a client", Outside: true}
+	return nemesis.Role{Name: hazard.RandomClient, Words: "a client", Outside: true}
 }
 
 // chooseClient returns the client that a fault affects now. The choice does not depend on other faults.
@@ -31,11 +29,11 @@ func checkFault(topology nemesis.Topology, f nemesis.Fault) error {
 	}
 	// Clients keep their state in memory, and their clocks and disks are no part of the test.
 	kinds := []string{"partition", "flap", "loss", "slow-link", "gray", "throttle", "reset", "forget", "reject", "pause"}
-	if isClientFault(f) && !slices.Contains(kinds, f.Kind) {
+	if hazard.IsClientFault(f) && !slices.Contains(kinds, f.Kind) {
 		return &nemesis.Problem{Field: "target", Text: fmt.Sprintf("target: a fault of kind %q cannot affect a client; "+
 			"these can: %s", f.Kind, strings.Join(kinds, ", "))}
 	}
-	if f.Of == randomClient {
+	if f.Of == hazard.RandomClient {
 		return &nemesis.Problem{Field: "of", Text: "of: only nodes hit triggers, and clients do not"}
 	}
 	return nil

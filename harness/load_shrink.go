@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"tribune/harness/internal/hazard"
 	"tribune/sim/nemesis"
 	"tribune/sim/runs"
 	"tribune/sim/shrink"
@@ -14,7 +15,7 @@ import (
 // prepare makes a case with a load easier to shrink, as far as it still fails. It ends a long run after its last fault, which makes
 // all further attempts cheaper. And it replaces a series of crashes by one fault for each, so that each can be removed.
 func (s *shrinker) prepare(ctx context.Context, c Case) Case {
-	if !c.isStretched() && !slices.ContainsFunc(c.Faults, isCrashSeries) {
+	if !c.isStretched() && !slices.ContainsFunc(c.Faults, hazard.IsCrashSeries) {
 		return c
 	}
 	r, _, err := s.all.run(ctx, c, runs.Options{Passages: maxHits})
@@ -35,7 +36,7 @@ func (s *shrinker) prepare(ctx context.Context, c Case) Case {
 			}
 		}
 	}
-	if slices.ContainsFunc(c.Faults, isCrashSeries) {
+	if slices.ContainsFunc(c.Faults, hazard.IsCrashSeries) {
 		spelled := c
 		spelled.Faults = nemesis.SpellOut(c.Faults, r.Faults)
 		try(spelled, "one fault for each crash")

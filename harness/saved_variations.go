@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"tribune/harness/internal/hazard"
 	"tribune/sim"
 	"tribune/sim/explore"
 	"tribune/sim/nemesis"
@@ -89,7 +90,7 @@ func (n neighborhood) withOtherFaults(c Case, number uint64) Case {
 			const leastChoices = 3
 			f.Nth = max(f.Nth, 1) + r.IntN(max(f.Nth, leastChoices))
 		}
-		if isCrash(f) && isFileCrash(f) && !c.hasCostlyLoad() {
+		if hazard.IsCrash(f) && hazard.IsFileCrash(f) && !c.hasCostlyLoad() {
 			faults = append(faults, atGrowingGaps(n.withOtherOperation(f, number))...)
 		} else {
 			faults = append(faults, f)
@@ -104,7 +105,7 @@ func (n neighborhood) withLaterFaults(r *rand.Rand, c Case) Case {
 	room := max(n.search.system.Duration-c.Duration.Duration, time.Second)
 	delay := time.Duration(r.Int64N(int64(room / 2))).Round(time.Millisecond)
 	if c.hasBursts() { // the faults must go on hitting them
-		delay = delay.Truncate(burstPeriod)
+		delay = delay.Truncate(hazard.BurstPeriod)
 	}
 	c.Faults = slices.Clone(c.Faults)
 	for i := range c.Faults {
@@ -122,14 +123,14 @@ func (n neighborhood) withLaterFaults(r *rand.Rand, c Case) Case {
 // may now write its files in another way.
 func (n neighborhood) withOtherOperation(crash nemesis.Fault, number uint64) nemesis.Fault {
 	triggers := slices.DeleteFunc(slices.Clone(n.search.system.Faults.Triggers), func(t nemesis.Trigger) bool {
-		return !isFileTrigger(t) || !t.Disk.After
+		return !hazard.IsFileTrigger(t) || !t.Disk.After
 	})
 	turn := lastVariation - number
 	if turn >= uint64(len(triggers)) {
 		return crash
 	}
 	crash.On, crash.File, crash.Nth = triggers[turn].Name, "*", 1
-	crash.At.Duration = max(crash.At.Duration, n.search.faults(n.center).earliest())
+	crash.At.Duration = max(crash.At.Duration, nemesis.Earliest(n.center.Duration.Duration))
 	return crash
 }
 

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"tribune/sim"
 	"tribune/sim/nemesis"
@@ -95,22 +94,5 @@ func TestSidecarFaultsStayWithinBounds(t *testing.T) {
 		if fresh := i%4 == 0; len(faults) > 1 || fresh && len(faults) == 0 {
 			t.Errorf("case %d has the faults of sidecars %+v, want one", i, faults)
 		}
-	}
-}
-
-func TestSomeOutagesPauseASidecar(t *testing.T) {
-	s, err := systemWith(withProxies).get("s")
-	if err != nil {
-		t.Fatal(err)
-	}
-	g := faultGenerator{system: s, end: time.Minute}
-	paused := 0
-	for number := range uint64(300) {
-		if f, _ := g.outage(sim.Stream(number, "test")); s.isSidecarFault(f) && f.Kind == "pause" && f.For.Duration > 10*time.Second {
-			paused++
-		}
-	}
-	if paused < 60 || paused > 140 {
-		t.Errorf("%d of 300 outages are a long pause of a sidecar, want about a third", paused)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/harness/internal/hazard"
 	"tribune/sim"
 	"tribune/sim/nemesis"
 )
@@ -103,7 +104,7 @@ func TestDefaultFaultsOutlastASession(t *testing.T) {
 			t.Errorf("generated %s, want a fault of over %v", oneLine(c), takeover)
 		}
 	}
-	for _, want := range []string{"random", anyServer, mostServers} {
+	for _, want := range []string{"random", hazard.AnyServer, mostServers} {
 		if !targets[want] {
 			t.Errorf("generated faults with the targets %v, want also %q", targets, want)
 		}
@@ -119,8 +120,8 @@ func TestActionsAndOwnTargetsSpareTheServers(t *testing.T) {
 		})
 		for _, c := range generatedCases(t, Bounds{}, change) {
 			for _, f := range c.Faults {
-				followsAnyNode := f.Target == "peer" || f.Target == "here" && f.Of != anyOwnNode && f.On != "action-begins"
-				hitsServer := followsAnyNode || strings.Contains(f.Target, anyServer)
+				followsAnyNode := f.Target == "peer" || f.Target == "here" && f.Of != hazard.AnyOwnNode && f.On != "action-begins"
+				hitsServer := followsAnyNode || strings.Contains(f.Target, hazard.AnyServer)
 				if hitsServer && (f.Kind == "flush" || targets != nil) {
 					t.Fatalf("with the targets %q, generated %s with target %q and of %q; want it to spare the servers",
 						targets, f.Kind, f.Target, f.Of)

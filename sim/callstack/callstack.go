@@ -46,7 +46,9 @@ func IsProgramCode(function string) bool {
 	if function == "" || strings.Contains(detrt.StandardRoots, ","+root+",") {
 		return false
 	}
-	simulator := []string{"tribune/sim.", "tribune/sim/", "tribune/harness.", "tribune/impl/host.", "golang.org/x/sys/"}
+	simulator := []string{
+		"tribune/sim.", "tribune/sim/", "tribune/harness.", "tribune/harness/internal/", "tribune/impl/host.", "golang.org/x/sys/",
+	}
 	return strings.Contains(function, "_test.") ||
 		!slices.ContainsFunc(simulator, func(prefix string) bool { return strings.HasPrefix(function, prefix) })
 }

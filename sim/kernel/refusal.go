@@ -116,7 +116,7 @@ func callersOf(entry, dump string, modules []string) (stdlibFunc string, callSit
 				if len(callSites) == 0 {
 					stdlibFunc = f.Function
 				}
-			case pkg == "tribune/sim" || strings.HasPrefix(pkg, "tribune/sim/") || pkg == "tribune/harness":
+			case isSimulator(pkg):
 			case len(callSites) < maxCallers:
 				callSites = append(callSites, Frame{strings.ReplaceAll(f.Function, escapedDot, "."), f.Place})
 			}
@@ -124,6 +124,12 @@ func callersOf(entry, dump string, modules []string) (stdlibFunc string, callSit
 		goroutine = creatorStack(dump, goroutine)
 	}
 	return stdlibFunc, callSites
+}
+
+// isSimulator reports whether a package belongs to the simulator or the harness, and so is no part of the user's program.
+func isSimulator(pkg string) bool {
+	return pkg == "tribune/sim" || strings.HasPrefix(pkg, "tribune/sim/") ||
+		pkg == "tribune/harness" || strings.HasPrefix(pkg, "tribune/harness/internal/")
 }
 
 // isStandard reports whether a package belongs to the standard library: it is not main, the first element of

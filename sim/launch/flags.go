@@ -119,7 +119,7 @@ func testCommand(settings []debug.BuildSetting) string {
 // simulatorPackages lists packages with goroutines that share memory without locks, since only one runs at a
 // time. They are built without the race detector, so that it only reports races of the program
 // under test.
-var simulatorPackages = []string{"harness", "linearizability/...", "netmodel", "scenarios/...", "sim/..."}
+var simulatorPackages = []string{"harness", "harness/internal/...", "linearizability/...", "netmodel", "scenarios/...", "sim/..."}
 
 // withRaceExemptions adds the flags that exempt simulatorPackages from the race detector. They must follow other
 // -gcflags, since the last matching one counts.

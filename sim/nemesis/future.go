@@ -16,10 +16,10 @@ func Before(branches []Branch, at time.Duration) []Branch {
 
 // Future generates a short branch that starts at the time at, within a fault phase of the given duration. Most
 // branches get up to min(limit, maxFutureFaults) faults from the mix, which begin, or arm their triggers, soon
-// after the branch, but not before min(earliestFault, duration/2), to let the cluster start.
+// after the branch, but not before Earliest(duration), to let the cluster start.
 func Future(r *rand.Rand, at, duration time.Duration, m Mix, limit int) Branch {
 	b := Branch{At: Duration{Duration: at}, Seed: uint64(r.Uint32()), Replace: r.IntN(2) == 0}
-	startup := max(min(earliestFault, duration/2)-at, 0)
+	startup := max(Earliest(duration)-at, 0)
 	span := max(LogUniform(r, duration/10, duration/3), 2*time.Millisecond)
 	b.For.Duration = min((startup + span).Truncate(time.Millisecond), duration-at)
 	if len(m.Kinds) == 0 || limit <= 0 || r.IntN(5) == 0 {

@@ -43,9 +43,12 @@ func DefaultMix() Mix {
 	return Mix{Kinds: kinds, Percent: 35, Targets: []string{"random", "leader", "random", "majority"}, Shapes: Shapes()}
 }
 
-// earliestFault is the earliest time of a random fault, if the fault phase is at least twice as long. Before
-// it, a cluster is still starting.
+// earliestFault is the value of Earliest for all but short fault phases.
 const earliestFault = 5 * time.Second
+
+// Earliest returns the time before which no random fault begins, in a fault phase with the given end. Until then a cluster is still
+// starting. And bbolt and goleveldb do not survive a crash in their first start, which would hide every other finding.
+func Earliest(end time.Duration) time.Duration { return min(earliestFault, end/2) }
 
 // Random generates faults: their kinds, their times before end and their strength. Leaving out some
 // kinds in each run finds more bugs than using all of them (Groce et al., Swarm Testing, 2012). It
@@ -55,7 +58,7 @@ func Random(r *rand.Rand, end time.Duration, m Mix) []Fault {
 	for _, kind := range m.Kinds {
 		f := Fault{Kind: kind}
 		included := r.IntN(100) < m.Percent
-		f.At.Duration = min(earliestFault, end/2) + time.Duration(r.Int64N(max(int64(end/3), 1)))
+		f.At.Duration = Earliest(end) + time.Duration(r.Int64N(max(int64(end/3), 1)))
 		f.Every.Duration = LogUniform(r, end/12, end/2)
 		f.For.Duration = LogUniform(r, end/100, end/6)
 		f.Jitter.Duration = f.Every.Duration / 4

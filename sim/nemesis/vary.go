@@ -48,7 +48,7 @@ func (f Fault) alter(r *rand.Rand, end time.Duration, m Mix) Fault {
 	}
 	switch r.IntN(4) {
 	case 0:
-		f.At.Duration = min(earliestFault, end/2) + time.Duration(r.Int64N(max(int64(end-earliestFault), 1)))
+		f.At.Duration = Earliest(end) + time.Duration(r.Int64N(max(int64(end-earliestFault), 1)))
 	case 1:
 		f.For.Duration = LogUniform(r, max(f.For.Duration/4, time.Millisecond), max(f.For.Duration*4, 2*time.Millisecond))
 	case 2:

@@ -1,4 +1,4 @@
-package harness
+package hazard
 
 import (
 	"math/rand/v2"
@@ -7,6 +7,17 @@ import (
 
 	"tribune/sim/nemesis"
 )
+
+// BurstPeriod is the time from one burst to the next. Most timeouts are whole seconds, so what begins in one burst
+// also expires in another.
+const BurstPeriod = time.Second
+
+// Bursts describes a case whose clients work in bursts, as far as its faults depend on it.
+type Bursts struct {
+	Kinds       []string      // of its faults; see System.DrawBurstKinds
+	First       time.Duration // the time of the first burst
+	Sync, Write time.Duration // the median times of these operations on a file
+}
 
 // A burstKind is a kind of fault whose effect depends on the operation that it meets.
 type burstKind struct {
@@ -22,8 +33,8 @@ func burstKinds() []burstKind {
 	}
 }
 
-// drawBurstKinds returns one of the system's burstKinds, or two in a third of the cases. More would leave few operations that succeed.
-func (s System) drawBurstKinds(r *rand.Rand) (kinds []string) {
+// DrawBurstKinds returns one of the system's burstKinds, or two in a third of the cases. More would leave few operations that succeed.
+func (s System) DrawBurstKinds(r *rand.Rand) (kinds []string) {
 	for _, kind := range burstKinds() {
 		cutsNothing := kind.name == "partition" && len(s.Nodes) == 1
 		if slices.Contains(s.Faults.Kinds, kind.name) && !cutsNothing {
@@ -35,40 +46,40 @@ func (s System) drawBurstKinds(r *rand.Rand) (kinds []string) {
 	return slices.Compact(kinds[:count])
 }
 
-// forBursts returns the faults of a case with bursts.
-func (g faultGenerator) forBursts(r *rand.Rand, c Case, kinds []string) (faults []nemesis.Fault) {
-	for _, kind := range kinds {
-		faults = append(faults, g.ofBurstKind(r, c, kind)...)
+// ForBursts returns the faults of a case with bursts.
+func (g Generator) ForBursts(r *rand.Rand, b Bursts) (faults []nemesis.Fault) {
+	for _, kind := range b.Kinds {
+		faults = append(faults, g.ofBurstKind(r, b, kind)...)
 	}
-	faults = g.effective(faults)
-	if g.system.topology().EffectsOf(faults...).Any(nemesis.FailsDisk) { // the damage may show only at the next start
+	faults = g.Effective(faults)
+	if g.System.Topology.EffectsOf(faults...).Any(nemesis.FailsDisk) { // the damage may show only at the next start
 		inLastBurst := g.lastBurst() + time.Millisecond
 		faults = append(faults, g.restartTogether(inLastBurst, []string{"power", "kill", "restart"})...)
 	}
 	return faults
 }
 
-func (g faultGenerator) lastBurst() time.Duration { return g.end - burstPeriod }
+func (g Generator) lastBurst() time.Duration { return g.End - BurstPeriod }
 
 // ofBurstKind returns the faults for one of burstKinds.
-func (g faultGenerator) ofBurstKind(r *rand.Rand, c Case, kind string) []nemesis.Fault {
+func (g Generator) ofBurstKind(r *rand.Rand, b Bursts, kind string) []nemesis.Fault {
 	const seriesOneIn = 3
-	mayAimAtFiles := g.bounds.includes(FileCrashes) && g.bounds.FileCrashes[1] == 0 // bounds count each crash
+	mayAimAtFiles := g.Bounds.includes(FileCrashes) && g.Bounds.most(FileCrashes) == 0 // bounds count each crash
 	switch {
-	case kind == nemesis.DiskError && g.system.mayFailAnyCall():
-		return g.failedCalls(r, c)
-	case !isCrash(nemesis.Fault{Kind: kind}) || !mayAimAtFiles:
-		return g.inBursts(r, c, kind)
+	case kind == nemesis.DiskError && g.System.mayFailAnyCall():
+		return g.failedCalls(r, b)
+	case !IsCrash(nemesis.Fault{Kind: kind}) || !mayAimAtFiles:
+		return g.inBursts(r, b, kind)
 	case r.IntN(seriesOneIn) == 0:
-		return g.crashesAtCalls(r, c)
+		return g.crashesAtCalls(r, b)
 	}
-	crash := g.inBursts(r, c, kind)[0] // the system has that kind
+	crash := g.inBursts(r, b, kind)[0] // the system has that kind
 	return append([]nemesis.Fault{crash}, g.secondCrashes(r, crash)...)
 }
 
 // inBursts returns a fault that begins in a burst, again and again. It is brief, or ends in a later burst. If the system lacks
 // its kind, there is none.
-func (g faultGenerator) inBursts(r *rand.Rand, c Case, kind string) []nemesis.Fault {
+func (g Generator) inBursts(r *rand.Rand, b Bursts, kind string) []nemesis.Fault {
 	const (
 		longestBrief = 300 * time.Millisecond // leaves a restart the time to serve the next burst
 		syncsAtMost  = 4                      // of an operation that the fault should be able to hit anywhere
@@ -78,19 +89,19 @@ func (g faultGenerator) inBursts(r *rand.Rand, c Case, kind string) []nemesis.Fa
 	if !ok {
 		return nil
 	}
-	firstOperations := 2*time.Millisecond + syncsAtMost*c.Sync.Duration
-	f.At.Duration = g.system.firstBurst()
+	firstOperations := 2*time.Millisecond + syncsAtMost*b.Sync
+	f.At.Duration = b.First
 	f.Jitter.Duration = nemesis.LogUniform(r, time.Millisecond, firstOperations).Round(time.Microsecond)
 	f.For.Duration = nemesis.LogUniform(r, time.Millisecond, longestBrief).Round(time.Millisecond)
-	f.Every.Duration = burstPeriod
+	f.Every.Duration = BurstPeriod
 	if spansBursts(r, kind) {
-		longest := max(g.lastBurst()-f.At.Duration, burstPeriod)
-		f.For.Duration = nemesis.LogUniform(r, burstPeriod, longest).Round(burstPeriod)
+		longest := max(g.lastBurst()-f.At.Duration, BurstPeriod)
+		f.For.Duration = nemesis.LogUniform(r, BurstPeriod, longest).Round(BurstPeriod)
 		f.Every.Duration += f.For.Duration
 	}
 	if kind == nemesis.DiskError {
 		f.Rate = errorRate
-		if operations := g.system.Faults.DiskOperations; len(operations) > 0 {
+		if operations := g.System.Faults.DiskOperations; len(operations) > 0 {
 			f.Operation = pick(r, operations...)
 		}
 	}
@@ -110,11 +121,11 @@ func spansBursts(r *rand.Rand, kind string) bool {
 
 // crashesAtCalls returns a series of crashes at operations on files. In half of the series they fall into the operations,
 // and so tear writes.
-func (g faultGenerator) crashesAtCalls(r *rand.Rand, c Case) []nemesis.Fault {
-	series := withTriggersFrom(g.crashSeries(r), g.system.firstBurst())
+func (g Generator) crashesAtCalls(r *rand.Rand, b Bursts) []nemesis.Fault {
+	series := WithTriggersFrom(g.crashSeries(r), b.First)
 	if r.IntN(2) == 0 {
 		for i := range series {
-			series[i].After.Duration = (c.Write.Duration / 2).Round(time.Microsecond)
+			series[i].After.Duration = (b.Write / 2).Round(time.Microsecond)
 		}
 	}
 	return series
@@ -122,13 +133,13 @@ func (g faultGenerator) crashesAtCalls(r *rand.Rand, c Case) []nemesis.Fault {
 
 // secondCrashes returns, for each injection of a periodic crash, a power failure at one of the next process's first changes of
 // a file. That hits a recovery, or else follows the reads of what the first crash has left unsynced.
-func (g faultGenerator) secondCrashes(r *rand.Rand, first nemesis.Fault) (faults []nemesis.Fault) {
-	mix := &g.system.Faults // of this copy of g
+func (g Generator) secondCrashes(r *rand.Rand, first nemesis.Fault) (faults []nemesis.Fault) {
+	mix := &g.System.Faults // of this copy of g
 	mix.Kinds = slices.DeleteFunc(slices.Clone(mix.Kinds), func(kind string) bool { return kind != "power" })
 	mix.Triggers = slices.DeleteFunc(slices.Clone(mix.Triggers), func(t nemesis.Trigger) bool {
 		return !slices.Contains([]string{"write", "sync", "truncate"}, t.Disk.Op)
 	})
-	for at := first.At.Duration; at < g.end; at += first.Every.Duration {
+	for at := first.At.Duration; at < g.End; at += first.Every.Duration {
 		f, ok := g.fileCrash(r)
 		if !ok {
 			return nil
@@ -149,27 +160,27 @@ func (s System) mayFailAnyCall() bool {
 }
 
 // failedCalls returns a disk-error of single calls until the last burst, and the crashes that bring out its damage.
-func (g faultGenerator) failedCalls(r *rand.Rand, c Case) []nemesis.Fault {
+func (g Generator) failedCalls(r *rand.Rand, b Bursts) []nemesis.Fault {
 	// A high rate fails the first call of a sequence, such as a compaction. Only a low one lets it get to the last.
 	const lowestPercent = 15
-	f, _ := g.periodic(r, nemesis.DiskError) // the system has that kind
-	f.Every, f.Jitter = nemesis.Duration{}, nemesis.Duration{}
-	f.At.Duration = g.system.firstBurst()
+	f, _ := g.once(r, nemesis.DiskError) // the system has that kind
+	f.At.Duration = b.First
 	f.For.Duration = g.lastBurst() - f.At.Duration
 	f.Operation = nemesis.DiskAny
-	f.Rate = float64(logUniform(r, lowestPercent, 100)) / 100
+	percent := nemesis.LogUniform(r, lowestPercent, 100) // a whole number, although its type is that of a time
+	f.Rate = float64(percent) / 100
 	faults := []nemesis.Fault{f}
 	switch r.IntN(4) {
 	case 0: // restarts, so that the errors meet the recovery
-		return append(faults, g.inBursts(r, c, pick(r, "kill", "power"))...)
+		return append(faults, g.inBursts(r, b, pick(r, "kill", "power"))...)
 	case 1, 2: // an ignored error loses data only until the next write repairs them
-		return append(faults, g.powerAfterErrors(r)...)
+		return append(faults, g.powerAfterErrors(r, b)...)
 	}
 	return faults // only the last restart, so that the program gets far
 }
 
 // powerAfterErrors returns a power failure soon after each of the first failed calls, if the system's faults allow one.
-func (g faultGenerator) powerAfterErrors(r *rand.Rand) []nemesis.Fault {
+func (g Generator) powerAfterErrors(r *rand.Rand, b Bursts) []nemesis.Fault {
 	const (
 		trigger  = "disk-failure"
 		times    = 4
@@ -177,13 +188,11 @@ func (g faultGenerator) powerAfterErrors(r *rand.Rand) []nemesis.Fault {
 		latest   = 500 * time.Millisecond // before the next burst
 		downtime = 10 * time.Millisecond
 	)
-	hasTrigger := slices.ContainsFunc(g.system.Faults.Triggers, func(t nemesis.Trigger) bool { return t.Name == trigger })
-	f, ok := g.periodic(r, "power")
-	if !ok || !hasTrigger {
+	f, ok := g.once(r, "power")
+	if !ok || !g.System.hasTrigger(trigger) {
 		return nil
 	}
-	f.Every, f.Jitter = nemesis.Duration{}, nemesis.Duration{}
-	f.At.Duration = g.system.firstBurst()
+	f.At.Duration = b.First
 	f.On, f.Times = trigger, times
 	f.After.Duration = nemesis.LogUniform(r, soonest, latest).Round(time.Millisecond)
 	f.For.Duration = downtime

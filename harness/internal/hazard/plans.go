@@ -1,4 +1,4 @@
-package harness
+package hazard
 
 import (
 	"math/rand/v2"
@@ -11,23 +11,21 @@ import (
 
 // Some bugs need a sequence of faults that chance hardly ever draws. This file has what the cases with such a plan share.
 
-// allowsPlans reports whether a case may have faults at fixed times that its bounds do not count.
-func (g faultGenerator) allowsPlans() bool {
-	b := g.bounds
-	demanded := b.FileCrashes[0] + b.GoalCrashes[0] + b.ClientFaults[0] + b.Actions[0] + b.SidecarFaults[0]
-	return g.system.Faults.Triggered < 100 && b.Faults[1] == 0 && demanded == 0
+// AllowsPlans reports whether a case may have faults at fixed times that its bounds do not count.
+func (g Generator) AllowsPlans() bool {
+	return g.System.allowsFixedTimes() && g.Bounds.Faults[1] == 0 && !g.Bounds.demandsHazard()
 }
 
 // allowsLongOutages reports whether a plan may keep a node away for as long as it likes.
-func (g faultGenerator) allowsLongOutages() bool {
-	return len(g.system.Nodes) > 1 && g.bounds.includes(LongOutages) && g.bounds.Outage[1] == 0
+func (g Generator) allowsLongOutages() bool {
+	return len(g.System.Nodes) > 1 && g.Bounds.includes(LongOutages) && g.Bounds.Outage[1] == 0
 }
 
 // hittableNodes returns the nodes that a plan may name. A role among Faults.Targets does not count: the test may spare the
 // node that has another role.
 func (s System) hittableNodes() (nodes []string) {
 	isRole := func(scope string) bool {
-		return scope != anyOwnNode && scope != anyServer && !slices.Contains(s.processes(), scope)
+		return scope != AnyOwnNode && scope != AnyServer && !s.isProcess(scope)
 	}
 	scopes := slices.DeleteFunc(s.targetScopes(), isRole)
 	for _, node := range s.Nodes {
@@ -43,8 +41,8 @@ type turnTimes struct{ at, length, step time.Duration }
 
 // inTurn returns a fault that hits one node after another. Its kind is the first of kinds that the system has; if there is none,
 // it returns no fault.
-func (g faultGenerator) inTurn(nodes []string, times turnTimes, kinds ...string) []nemesis.Fault {
-	mix := g.system.Faults
+func (g Generator) inTurn(nodes []string, times turnTimes, kinds ...string) []nemesis.Fault {
+	mix := g.System.Faults
 	i := slices.IndexFunc(kinds, func(kind string) bool {
 		if kind == "partition" && !slices.Contains(mix.Shapes, "isolate") {
 			return false
@@ -77,34 +75,11 @@ func restartKinds(r *rand.Rand) []string {
 
 // restartTogether returns a brief restart of all nodes, after which none can take data from the memory of another. It returns no
 // fault if the system's faults hit only one of several nodes at a time.
-func (g faultGenerator) restartTogether(at time.Duration, kinds []string) []nemesis.Fault {
-	nodes, targets := g.system.hittableNodes(), g.system.Faults.Targets
+func (g Generator) restartTogether(at time.Duration, kinds []string) []nemesis.Fault {
+	nodes, targets := g.System.hittableNodes(), g.System.Faults.Targets
 	hitsSeveral := slices.Contains(targets, "majority") || slices.Contains(targets, "all")
 	if len(nodes) > 1 && !hitsSeveral {
 		return nil
 	}
 	return g.inTurn(nodes, turnTimes{at: at, length: briefOutage}, kinds...)
-}
-
-// heldUpTurn selects the cases of heldUp; see turns.
-const heldUpTurn = 16
-
-// heldUp returns the faults of some cases of a cluster, and nil for the others: each node in turn is cut off while its disk
-// stalls. A leader that is merely cut off soon steps down, but one that waits for its disk may go on answering reads.
-func (g faultGenerator) heldUp(number uint64) []nemesis.Fault {
-	if number%turns != heldUpTurn || !g.allowsPlans() || !g.allowsLongOutages() {
-		return nil
-	}
-	nodes := g.system.hittableNodes()
-	if len(nodes) < 2 || g.system.cluster.exists() { // each case with a Tribune cluster needs the outage that ends a session
-		return nil
-	}
-	times := turnTimes{at: g.earliest()}
-	times.step = ((g.end - times.at) / time.Duration(len(nodes))).Round(time.Millisecond)
-	times.length = (times.step * 3 / 4).Round(time.Millisecond)
-	cut, stall := g.inTurn(nodes, times, "partition"), g.inTurn(nodes, times, "disk-stall")
-	if cut == nil || stall == nil {
-		return nil
-	}
-	return append(cut, stall...)
 }
