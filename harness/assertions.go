@@ -7,6 +7,7 @@ import (
 	"path"
 	"strings"
 
+	"tribune/internal/text"
 	"tribune/sim/kernel"
 	"tribune/sim/trace"
 )
@@ -62,10 +63,10 @@ func (r *run) recordAssertion(node, line string) {
 	case a.Display == "Sometimes" || a.Display == "Reachable":
 		r.result.Goals[a.Message] = r.result.Goals[a.Message] || a.Hit && a.Condition
 	case a.Hit && !a.Condition: // Always, AlwaysOrUnreachable or Unreachable
-		text := fmt.Sprintf("on %s at %s:%d", node, path.Base(a.Location.File), a.Location.Line)
+		where := fmt.Sprintf("on %s at %s:%d", node, path.Base(a.Location.File), a.Location.Line)
 		if details := string(a.Details); details != "" && details != "null" {
-			text += ", with " + shorten(details)
+			where += ", with " + text.Shorten(details)
 		}
-		r.world.Violate(assertionProblem+a.Message, "%s", text)
+		r.world.Violate(assertionProblem+a.Message, "%s", where)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"tribune/internal/text"
 	"tribune/sim/trace"
 )
 
@@ -42,7 +43,7 @@ func (r *run) recordExit(e trace.Event) {
 		return
 	}
 	lines := r.lastLines[e.Node]
-	quote := shorten(strings.Join(lines[max(0, len(lines)-maxQuotedLines):], " / "))
+	quote := text.Shorten(strings.Join(lines[max(0, len(lines)-maxQuotedLines):], " / "))
 	switch failed := e.Text != "exit"; {
 	case failed && len(lines) <= 1: // End.Text has that line
 		r.result.LastExit = ""
@@ -64,7 +65,7 @@ func (r *run) loggedCause(node, end string) string {
 	}
 	for _, line := range slices.Backward(r.lastLines[node]) {
 		if _, rest, _ := strings.Cut(line, message); strings.TrimSpace(rest) != "" {
-			return shorten(line)
+			return text.Shorten(line)
 		}
 	}
 	return ""

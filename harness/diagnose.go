@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"tribune/harness/internal/checker"
 	"tribune/linearizability"
 )
 
@@ -29,7 +30,7 @@ func (r *Result) diagnose(s System) string {
 	case len(r.overdue) > 0:
 		return text + "; then " + r.overdue[0].Text // which names the settings itself
 	case hasWorked:
-		return text + settleHint
+		return text + checker.SettleHint
 	}
 	return text
 }

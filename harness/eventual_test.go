@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"tribune/harness/internal/checker"
 	"tribune/linearizability"
 )
 
@@ -58,7 +59,7 @@ func TestEventualWithOutdatedValues(t *testing.T) {
 				o.ID = len(r.History)
 				r.History = append(r.History, o)
 			}
-			r.atEnd = responses{r.History[len(c.history):]}
+			r.atEnd = checker.Responses{r.History[len(c.history):]}
 			s, want := System{}, ""
 			if hasCluster {
 				s.cluster.servers = []string{"tribune1"}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"tribune/harness/internal/checker"
 	"tribune/linearizability"
 	"tribune/sim/exercise"
 )
@@ -155,7 +156,7 @@ func (k keyCarrier) readBack(ctx context.Context, c *Client, put linearizability
 	}
 	if conclusive >= finalOperations {
 		r.addGap(exercise.Failure, KindUnreadable+": %s was acknowledged at %.3f s, but after the faults each get of that key fails, "+
-			"last on %s with: %s", describeRequest(put), put.Return.Seconds(), o.ServedBy, o.Error)
+			"last on %s with: %s", checker.DescribeRequest(put), put.Return.Seconds(), o.ServedBy, o.Error)
 	}
 	return false
 }

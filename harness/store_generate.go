@@ -28,7 +28,7 @@ func (f storeFeatures) configure(s *System) error {
 	for _, o := range s.Agree {
 		if !f.localReads || o.Kind != linearizability.Get || !slices.Contains(s.Keys, o.Key) {
 			return fmt.Errorf("a Store cannot execute %q of Agree: it needs LocalReads, and a get of one of the Keys",
-				describeRequest(o))
+				checker.DescribeRequest(o))
 		}
 	}
 	switch {

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"tribune/internal/text"
 	"tribune/linearizability"
 )
 
@@ -135,16 +136,16 @@ func readReply(in *bufio.Reader) (value string, null bool, err error) {
 	if err != nil {
 		return "", false, err
 	}
-	kind, text := line[0], strings.TrimRight(line[1:], "\r\n")
+	kind, rest := line[0], strings.TrimRight(line[1:], "\r\n")
 	const maxLength = 512 << 20 // as in Redis
-	n, err := strconv.Atoi(text)
+	n, err := strconv.Atoi(rest)
 	switch {
 	case kind == '+' || kind == ':':
-		return text, false, nil
+		return rest, false, nil
 	case kind == '-':
-		return "", false, redisError(text)
+		return "", false, redisError(rest)
 	case kind != '$' && kind != '*' || err != nil || n > maxLength:
-		return "", false, fmt.Errorf("the reply %q is not in the Redis protocol", shorten(line))
+		return "", false, fmt.Errorf("the reply %q is not in the Redis protocol", text.Shorten(line))
 	case n < 0:
 		return "", true, nil
 	case kind == '$':

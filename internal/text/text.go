@@ -1,6 +1,6 @@
 // Package text decodes text in the encodings that common editors write, and suggests corrections for
-// misspelled words and flags. It also formats counts and quotes words for the shell. Every text file that a user
-// may have saved goes through Decode before it is parsed, or through DecodePEM if it holds keys or certificates.
+// misspelled words and flags. It also formats counts, shortens lines and quotes words for the shell. Every text file
+// that a user may have saved goes through Decode before it is parsed, or through DecodePEM if it holds keys or certificates.
 package text
 
 import (

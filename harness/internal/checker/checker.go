@@ -1,4 +1,13 @@
-// Package checker finds the anomalies in the histories of stores with revisions, logs, queues and locks.
+// Package checker finds the anomalies in the histories of clients. It has a file for each check, which takes only plain values.
+// Package harness chooses the checks of a run, in check.go, and names their anomalies for users, in kinds.go.
+//
+// # Plain histories
+//
+// [LostWrites], [Eventual], [NeverFound] and the comparison of [Responses] need only the operations.
+//
+// # Stores with revisions, logs, queues and locks
+//
+// [Store], [Log], [Queue] and [Lock] also need the details of each operation; see [Run].
 //
 // These systems number their own events: a store gives each write a revision, and a log gives each message an offset.
 // Both are called positions here. Since the responses state the order, the checkers need not search for one. They

@@ -1,27 +1,35 @@
-package harness
+package checker
 
 import (
 	"fmt"
 	"time"
 
+	"tribune/internal/text"
 	"tribune/linearizability"
 )
 
-// checkEventual is the default check for the consistency Eventual. System.Agree checks that the nodes converge; this
-// checks that they do not converge on something that no client has written or, with a cluster, on an old value.
-func (r *Result) checkEventual(s System) error {
-	if err := validateHistory(r.generatedOps()); err != nil {
-		return err
-	}
+// An EventualRun is a run of a key/value store whose nodes need only converge.
+type EventualRun struct {
+	History   []linearizability.Op
+	Generated []linearizability.Op // the operations of History without those of AtEnd
+	AtEnd     Responses            // of the final comparison of the nodes
+	Healed    time.Duration        // when the faults ended
+	// HasCluster is set if the nodes follow a Tribune cluster, which orders their writes.
+	HasCluster bool
+}
+
+// Eventual checks that the nodes do not converge on something that no client has written or, with a cluster, on an old value.
+// Responses.Anomalies checks that they converge.
+func Eventual(r EventualRun) []linearizability.Anomaly {
 	anomalies := append(r.unwrittenValues(), r.missingKeys()...)
-	if s.cluster.exists() {
+	if r.HasCluster {
 		anomalies = append(anomalies, r.outdatedValues()...)
 	}
-	return r.adoptAnomalies(s, anomalies)
+	return anomalies
 }
 
 // unwrittenValues finds the reads of a value that no write to their key can have stored by then.
-func (r *Result) unwrittenValues() (all []linearizability.Anomaly) {
+func (r EventualRun) unwrittenValues() (all []linearizability.Anomaly) {
 	type entry struct{ key, value string }
 	writes := map[entry]linearizability.Op{}
 	for _, o := range r.History {
@@ -36,7 +44,7 @@ func (r *Result) unwrittenValues() (all []linearizability.Anomaly) {
 		if w, ok := writes[entry{o.Key, o.Seen}]; !ok || w.Call > o.Return {
 			all = append(all, linearizability.Anomaly{Kind: linearizability.NeverWritten, Key: o.Key, Ops: []int{o.ID},
 				Text: fmt.Sprintf("client %d read %s=%s at %.3f s from %s; no client had written that value to the key",
-					o.Client, o.Key, shorten(o.Seen), o.Call.Seconds(), o.ServedBy)})
+					o.Client, o.Key, text.Shorten(o.Seen), o.Call.Seconds(), o.ServedBy)})
 		}
 	}
 	return all
@@ -45,7 +53,7 @@ func (r *Result) unwrittenValues() (all []linearizability.Anomaly) {
 // missingKeys finds the keys that do not exist in the final comparison of the nodes, although a write of them was
 // acknowledged after the faults, and no client deleted them. Any written value may win, since conflicts are often
 // resolved by clocks.
-func (r *Result) missingKeys() (all []linearizability.Anomaly) {
+func (r EventualRun) missingKeys() (all []linearizability.Anomaly) {
 	last, deleted := map[string]linearizability.Op{}, map[string]bool{}
 	for _, o := range r.History {
 		switch o.Kind {
@@ -57,7 +65,7 @@ func (r *Result) missingKeys() (all []linearizability.Anomaly) {
 			deleted[o.Key] = true
 		}
 	}
-	for _, byNode := range r.atEnd {
+	for _, byNode := range r.AtEnd {
 		var miss *linearizability.Op
 		found := false
 		for _, o := range byNode {
@@ -80,9 +88,9 @@ func (r *Result) missingKeys() (all []linearizability.Anomaly) {
 // outdatedValues finds the keys on which the nodes agree in the final comparison, although a write after the faults has
 // replaced that state. Nodes that follow a cluster can all stop at the same value. And a cluster, unlike replicas that resolve
 // conflicts by clocks, applies writes that do not overlap in their order.
-func (r *Result) outdatedValues() (all []linearizability.Anomaly) {
-	for _, byNode := range r.atEnd.withoutFailures(func(string) bool { return true }) {
-		nodesAgree := len(byNode) > 0 && len(responses{byNode}.anomalies("", nil)) == 0
+func (r EventualRun) outdatedValues() (all []linearizability.Anomaly) {
+	for _, byNode := range r.AtEnd.Successes() {
+		nodesAgree := len(byNode) > 0 && Responses{byNode}.Agree()
 		if !nodesAgree || byNode[0].Kind != linearizability.Get {
 			continue
 		}
@@ -92,19 +100,19 @@ func (r *Result) outdatedValues() (all []linearizability.Anomaly) {
 		if !isKnown || !isWritten || last.Call <= stored {
 			continue
 		}
-		text := fmt.Sprintf("at %.3f s %s returns %s on all nodes, which is the state of %.3f s; %s was acknowledged at %.3f s, after the faults",
-			read.Call.Seconds(), describeRequest(read), shorten(describeResponse(read)), stored.Seconds(),
-			shorten(describeRequest(last)), last.Return.Seconds())
+		details := fmt.Sprintf("at %.3f s %s returns %s on all nodes, which is the state of %.3f s; %s was acknowledged at %.3f s, after the faults",
+			read.Call.Seconds(), DescribeRequest(read), text.Shorten(DescribeResponse(read)), stored.Seconds(),
+			text.Shorten(DescribeRequest(last)), last.Return.Seconds())
 		all = append(all, linearizability.Anomaly{
-			Kind: linearizability.StaleRead, Key: read.Key, Ops: []int{read.ID, last.ID}, Text: text + settleHint,
+			Kind: linearizability.StaleRead, Key: read.Key, Ops: []int{read.ID, last.ID}, Text: details + SettleHint,
 		})
 	}
 	return all
 }
 
 // lastWriteAfterFaults returns the write of a key that began last, among those after the faults that have taken effect.
-func (r *Result) lastWriteAfterFaults(key string) (last linearizability.Op, found bool) {
-	for _, o := range r.generatedOps() {
+func (r EventualRun) lastWriteAfterFaults(key string) (last linearizability.Op, found bool) {
+	for _, o := range r.Generated {
 		if o.Key == key && hasWritten(o) && o.Call >= max(r.Healed, last.Call) {
 			last, found = o, true
 		}
@@ -121,7 +129,7 @@ func hasWritten(o linearizability.Op) bool {
 
 // storedBy returns a time by which the write that a read has seen had taken effect. A write without a response may do so at
 // any later time, so only a read of its value gives such a bound.
-func (r *Result) storedBy(read linearizability.Op) (at time.Duration, isKnown bool) {
+func (r EventualRun) storedBy(read linearizability.Op) (at time.Duration, isKnown bool) {
 	if !read.Found {
 		return r.deletedBy(read.Key)
 	}
@@ -142,7 +150,7 @@ func (r *Result) storedBy(read linearizability.Op) (at time.Duration, isKnown bo
 
 // deletedBy returns the time by which all deletions of a key had taken effect. It is unknown if one of them got no response,
 // and if there is none: missingKeys reports such keys.
-func (r *Result) deletedBy(key string) (at time.Duration, isKnown bool) {
+func (r EventualRun) deletedBy(key string) (at time.Duration, isKnown bool) {
 	for _, o := range r.History {
 		isDeletion := o.Kind == linearizability.Delete || o.Kind == linearizability.DeleteCAS
 		switch {

@@ -1,4 +1,4 @@
-package harness
+package checker
 
 import (
 	"slices"
@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	ok      = linearizability.OK
-	unknown = linearizability.Unknown
+	ok         = linearizability.OK
+	unanswered = linearizability.Unknown
 )
 
 func TestLostWrites(t *testing.T) {
@@ -49,10 +49,10 @@ func TestLostWrites(t *testing.T) {
 			noteOp("PUT", "a", "c1-1", ok), noteOp("GET", "a", "c1-1", ok), noteOp("DELETE", "a", "", ok),
 			noteOp("GET", "a", "404", ok)}, ""},
 		"deleted with unknown outcome": {[]linearizability.Op{
-			noteOp("PUT", "a", "c1-1", ok), noteOp("GET", "a", "c1-1", ok), noteOp("DELETE", "a", "", unknown),
+			noteOp("PUT", "a", "c1-1", ok), noteOp("GET", "a", "c1-1", ok), noteOp("DELETE", "a", "", unanswered),
 			noteOp("GET", "a", "404", ok)}, ""},
 		"replaced by a late write": {[]linearizability.Op{
-			noteOp("PUT", "a", "c1-1", unknown), noteOp("PUT", "a", "c1-2", ok), noteOp("GET", "a", "c1-2", ok),
+			noteOp("PUT", "a", "c1-1", unanswered), noteOp("PUT", "a", "c1-2", ok), noteOp("GET", "a", "c1-2", ok),
 			noteOp("GET", "a", "c1-1", ok)}, ""},
 		"stored in another form": {[]linearizability.Op{
 			noteOp("POST", "a", "c1-1", ok), noteOp("GET", "a", "1 note", ok)}, ""},
@@ -119,4 +119,24 @@ func noteOp(kind linearizability.Kind, node, value string, outcome linearizabili
 	o.Value = value
 	o.Done = outcome == linearizability.OK
 	return o
+}
+
+func TestUncheckedWritesOfShortHistories(t *testing.T) {
+	write := linearizability.Op{Kind: "PUT", Key: "/x", Value: "v", Outcome: linearizability.OK, Done: true}
+	otherRead := linearizability.Op{Kind: "GET", Key: "/y", Outcome: linearizability.OK}
+	for _, c := range []struct {
+		writes, reads int
+		want          bool
+	}{
+		{0, 0, false},
+		{1, 0, true},
+		{9, 1, false},
+		{10, 1, true},
+	} {
+		writes := slices.Repeat([]linearizability.Op{write}, c.writes)
+		reads := slices.Repeat([]linearizability.Op{otherRead}, c.reads)
+		if got := HasOnlyUncheckedWrites(slices.Concat(writes, reads)); got != c.want {
+			t.Errorf("HasOnlyUncheckedWrites(%d writes, %d reads of another key) = %t, want %t", c.writes, c.reads, got, c.want)
+		}
+	}
 }
