@@ -19,7 +19,7 @@ func (r *Result) checkTyped(s System, w typedWorkload) (anomalies []linearizabil
 		Clocks:  r.clocks(),
 		Settle:  s.Settle,
 	})
-	if len(r.overdue) == 0 { // otherwise that says why a final read is missing
+	if len(r.observed.Overdue) == 0 { // otherwise that says why a final read is missing
 		r.weakened = result.Weakened
 	}
 	return result.Anomalies, !result.Contradictory
@@ -28,7 +28,7 @@ func (r *Result) checkTyped(s System, w typedWorkload) (anomalies []linearizabil
 // detailedHistory returns the history with the details of its operations.
 func (r *Result) detailedHistory() []checker.Op {
 	details := map[opKey][]checker.Detail{}
-	for _, d := range r.details {
+	for _, d := range r.observed.Details {
 		details[d.Of] = append(details[d.Of], d.Detail)
 	}
 	history := make([]checker.Op, len(r.History))
@@ -64,7 +64,7 @@ func (r *Result) disturbances(s System) (all []checker.Period) {
 
 // clientPauses returns the pauses of the holders of locks, and those that faults have caused.
 func (r *Result) clientPauses() []checker.Pause {
-	all := slices.Clone(r.pauses)
+	all := slices.Clone(r.observed.Pauses)
 	for _, f := range r.Faults {
 		for client := 1; client <= r.Case.Clients; client++ {
 			if f.Kind == "pause" && slices.Contains(f.Nodes, clientName(client)) {
@@ -87,28 +87,4 @@ func (r *Result) clocks() checker.Clocks {
 		}
 	}
 	return clocks
-}
-
-// isPassive reports whether an operation is a local read or the response of a stream, in a typedWorkload. A node can
-// serve those even if the system never accepts a write again.
-func (r *Result) isPassive(o linearizability.Op) bool {
-	return len(r.details) > 0 && isPassiveTyped(o)
-}
-
-// isPassiveTyped is isPassive for an operation that is known to belong to a typedWorkload.
-func isPassiveTyped(o linearizability.Op) bool {
-	return o.Kind == checker.Watch || o.Kind == checker.Subscribe || o.Mode == checker.Local
-}
-
-// finalSuccesses returns the operations of the final phase that succeeded. The phase reports its failures itself.
-func (r *Result) finalSuccesses() (ops []linearizability.Op) {
-	if r.finalPhase == 0 {
-		return nil
-	}
-	for _, o := range r.History[r.finalPhase:] {
-		if o.Outcome == linearizability.OK {
-			ops = append(ops, o)
-		}
-	}
-	return ops
 }

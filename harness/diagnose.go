@@ -11,11 +11,11 @@ import (
 
 // diagnose explains why no operation succeeded after the faults, as far as is known.
 func (r *Result) diagnose(s System) string {
-	ops := r.opsAfterFaults()
+	ops := r.history().afterFaults()
 	text := fmt.Sprintf("no operation succeeded after the faults ended (%d tried)", len(ops))
 	text += r.describeEnds()
-	if r.loopback != "" {
-		text += "; " + r.loopback
+	if r.observed.Loopback != "" {
+		text += "; " + r.observed.Loopback
 	}
 	asked := "" // the node of the last operation
 	if n := len(ops); n > 0 {
@@ -27,8 +27,8 @@ func (r *Result) diagnose(s System) string {
 		text += "; none has ever succeeded" + r.adviseOnSetup(s, asked)
 	}
 	switch {
-	case len(r.overdue) > 0:
-		return text + "; then " + r.overdue[0].Text // which names the settings itself
+	case len(r.observed.Overdue) > 0:
+		return text + "; then " + r.observed.Overdue[0].Text // which names the settings itself
 	case hasWorked:
 		return text + checker.SettleHint
 	}
@@ -39,11 +39,11 @@ func (r *Result) diagnose(s System) string {
 // served an operation.
 func (r *Result) adviseOnSetup(s System, node string) string {
 	const settings = "the Args, Env and Files of its sim.Main"
-	i := slices.IndexFunc(r.health, func(h health) bool { return h.Node == node })
+	i := slices.IndexFunc(r.observed.Health, func(h health) bool { return h.Node == node })
 	if i < 0 {
 		return ""
 	}
-	switch h := r.health[i]; {
+	switch h := r.observed.Health[i]; {
 	case len(h.Listeners) > 0 && !slices.ContainsFunc(h.Listeners, isReachable):
 		return fmt.Sprintf(": let %s listen on all addresses, through %s", node, settings)
 	case len(h.Listeners) > 0:
@@ -65,8 +65,8 @@ func (r *Result) describeEnds() (text string) {
 	if n := len(ends); n > 0 {
 		text = fmt.Sprintf("; processes that ended with an error: %d, most recently on %s with: %s", n, ends[n-1].Node, ends[n-1].Text)
 	}
-	if r.lastExit != "" {
-		text += "; " + r.lastExit
+	if r.observed.LastExit != "" {
+		text += "; " + r.observed.LastExit
 	}
 	return text
 }

@@ -59,7 +59,7 @@ func TestEventualWithOutdatedValues(t *testing.T) {
 				o.ID = len(r.History)
 				r.History = append(r.History, o)
 			}
-			r.atEnd = checker.Responses{r.History[len(c.history):]}
+			r.observed.AtEnd = checker.Responses{r.History[len(c.history):]}
 			s, want := System{}, ""
 			if hasCluster {
 				s.cluster.servers = []string{"tribune1"}

@@ -30,7 +30,7 @@ func (r *run) recordLosses(node string) {
 // describeLosses lists the losses of the last power failures before the problem, where their events name only some.
 func (r Result) describeLosses() string {
 	at, known := r.problemTime()
-	before := slices.DeleteFunc(slices.Clone(r.losses), func(l powerLoss) bool { return known && l.At > at })
+	before := slices.DeleteFunc(slices.Clone(r.observed.Losses), func(l powerLoss) bool { return known && l.At > at })
 	var b strings.Builder
 	for _, l := range before[max(0, len(before)-maxKills):] {
 		fmt.Fprintf(&b, "all that %s lost at %.3f s:\n", l.Node, l.At.Seconds())

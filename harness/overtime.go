@@ -3,11 +3,7 @@ package harness
 import (
 	"cmp"
 	"math"
-	"slices"
 	"time"
-
-	"tribune/sim/exercise"
-	"tribune/sim/nemesis"
 )
 
 // After Settle, a system may work only in part: a node, a role or a kind of operation has yet to come back. To fail the run at
@@ -46,66 +42,35 @@ func (r *run) awaitComeback(healed time.Duration) {
 func (r *run) needsOvertime(healed, waited time.Duration) (needs bool) {
 	r.world.OutOfBand(func() {
 		r.inspectNodes()
-		soFar := Result{
-			Case: r.c, Healed: healed, History: r.result.History, Faults: r.nemesis.Log(),
-			health: r.result.Health, details: r.result.Details,
-		}
-		for _, iv := range r.roles.intervals {
-			iv.Until = cmp.Or(iv.Until, r.world.Now())
-			soFar.Roles = append(soFar.Roles, iv)
-		}
-		if soFar.failsComeback(r.system, never) { // no time would help
+		soFar := r.comebackSoFar(healed)
+		if soFar.fails(never) { // no time would help
 			return
 		}
-		if soFar.stalled() { // only a load excuses that
+		if soFar.history.stalled() { // only a load excuses that
 			needs = waited < r.c.catchUpTime()
 			return
 		}
 		recently := healed + r.system.Settle/2
-		isLacking := soFar.failsComeback(r.system, recently)
+		isLacking := soFar.fails(recently)
 		// Clients that change nodes may not have asked a node yet, but will. Others never return to a node that they have left.
-		isUnseen := r.result.ChoosesNodes && soFar.missesNode(r.system)
+		isUnseen := r.result.ChoosesNodes && soFar.missesNode()
 		needs = isLacking || isUnseen
 	})
 	return needs
 }
 
-// failsComeback reports whether checkComeback finds a failure that is not accepted.
-func (r Result) failsComeback(s System, late time.Duration) bool {
-	r.checkComeback(s, late)
-	return slices.ContainsFunc(r.Exercised.Gaps, func(g exercise.Gap) bool { return g.Severity == exercise.Failure && !s.accepts(g.Text) })
-}
-
-// missesNode reports whether a node that must recover has not been seen to.
-func (r *Result) missesNode(s System) bool {
-	if len(r.Faults) == 0 || r.mayBeReadOnly() {
-		return false
+// comebackSoFar returns the comeback as it would be if the run ended now.
+func (r *run) comebackSoFar(healed time.Duration) comeback {
+	c := comeback{
+		system:  r.system,
+		allow:   r.system.Allow.Union(r.c.Allow),
+		history: history{ops: r.result.History, clients: r.c.Clients, healed: healed, isTyped: len(r.result.Details) > 0},
+		faults:  r.nemesis.Log(),
+		health:  r.result.Health,
 	}
-	afterFaults := r.opsAfterFaults()
-	mayStayDown := s.Allow.Union(r.Case.Allow).Down
-	return slices.ContainsFunc(r.health, func(h health) bool {
-		return !slices.Contains(mayStayDown, h.Node) && r.isMissed(s, h, afterFaults)
-	})
-}
-
-// checkComeback adds the gaps for nodes, roles and kinds of operations that do not work after the faults. If they once did, that
-// is a failure only if the run has seen it from the time late on.
-func (r *Result) checkComeback(s System, late time.Duration) {
-	if r.mayBeReadOnly() {
-		late = never
+	for _, iv := range r.roles.intervals {
+		iv.Until = cmp.Or(iv.Until, r.world.Now())
+		c.roles = append(c.roles, iv)
 	}
-	allow := s.Allow.Union(r.Case.Allow)
-	r.checkRecovery(s, allow, late)
-	r.checkVacantRoles(s, late)
-	r.checkOperations(allow, late)
-}
-
-// mayBeReadOnly reports whether the last process of a node has had a disk that refused writes. Many stores then stay read-only
-// by design, until their next start.
-func (r *Result) mayBeReadOnly() bool {
-	refusing := []string{"disk-full", nemesis.DiskError, nemesis.DiskReadOnly}
-	return slices.ContainsFunc(r.Faults, func(f nemesis.FaultRecord) bool {
-		wasHit := func(h health) bool { return slices.Contains(f.Nodes, h.Node) && h.Started < f.Until }
-		return slices.Contains(refusing, f.Kind) && f.NoEffect == "" && slices.ContainsFunc(r.health, wasHit)
-	})
+	return c
 }

@@ -40,7 +40,7 @@ type drain struct {
 	received     map[string]bool
 	since, until time.Duration // the time of the last new message, and the deadline for the next
 	emptyRounds  int           // since the last message
-	lastEmpty    int           // the index in childResult.Details of the last dequeue that found the queue empty
+	lastEmpty    int           // the index in observations.Details of the last dequeue that found the queue empty
 	failures     failures
 }
 

@@ -46,7 +46,7 @@ const maxShortReads = 3
 // describeShortReads describes the last short reads before the problem.
 func (r Result) describeShortReads() (lines []string) {
 	at, known := r.problemTime()
-	before := slices.DeleteFunc(slices.Clone(r.shortReads), func(read shortRead) bool { return known && read.At > at })
+	before := slices.DeleteFunc(slices.Clone(r.observed.ShortReads), func(read shortRead) bool { return known && read.At > at })
 	for _, read := range before[max(0, len(before)-maxShortReads):] {
 		lines = append(lines, fmt.Sprintf("short read at %.3f s: %s", read.At.Seconds(), read.Text))
 	}

@@ -41,7 +41,7 @@ func (r *Result) searchGaps(s System) (gaps []untested.Gap, accepted []Accepted)
 	mayBeStandby := func(g exercise.Gap) bool { return signature(g.Text) == KindNoRecovery }
 	all := slices.Concat(
 		slices.DeleteFunc(slices.Clone(r.Exercised.Gaps), mayBeStandby),
-		r.observedGaps, r.faultGaps(s), r.historyGaps(s), r.nodeGaps(s), r.goalGaps(s),
+		r.observed.Gaps, r.faultGaps(s), r.historyGaps(s), r.nodeGaps(s), r.goalGaps(s),
 	)
 	for _, g := range exercise.Warnings(all) {
 		if p := s.judge(textProblem(g.Text)); p.isAccepted() {
@@ -86,7 +86,7 @@ func (r *Result) historyGaps(s System) (gaps []exercise.Gap) {
 
 // nodeGaps returns a gap for each serving node that has never served.
 func (r *Result) nodeGaps(s System) (gaps []exercise.Gap) {
-	ops := r.generatedOps()
+	ops := r.history().generated()
 	for _, node := range s.serving() {
 		symptom := r.whyNeverServed(s, node, ops)
 		if symptom == "" || slices.Contains(s.Allow.Down, node) {
@@ -106,7 +106,7 @@ func (r *Result) whyNeverServed(s System, node string, ops []linearizability.Op)
 	if len(ops) == 0 {
 		// With the test's own Generate, clients stay with a node that responds, so a few runs never ask the broken one. They must
 		// not excuse it. But the test may spare a node on purpose, or have too few clients to ask each in most runs.
-		if r.choosesNodes || r.Case.Clients < len(s.serving()) {
+		if r.observed.ChoosesNodes || r.Case.Clients < len(s.serving()) {
 			return ""
 		}
 		return "no client asked " + node
