@@ -243,3 +243,35 @@ func erasedAlive() Mutant {
 		}},
 	}
 }
+
+func leaveOnlyQueued() Mutant {
+	return Mutant{
+		Name:     "leave-only-queued",
+		Area:     "gossip",
+		Bug:      "an agent that leaves together with others stays in the catalog until its exit is detected as a failure",
+		Scenario: "scale-in.yaml",
+		Patches: []overlay.Patch{{
+			Name: "leave-only-queued",
+			Why:  "memberlist's queue can drop the only copy of the dead message",
+			File: "tribune/impl/gossip/leave.go",
+			Old:  "		p.sendDead(incarnation)\n",
+			New:  "",
+		}},
+	}
+}
+
+func incarnationForgotten() Mutant {
+	return Mutant{
+		Name:     "incarnation-forgotten",
+		Area:     "gossip",
+		Bug:      "an agent that has left starts at incarnation 1, and the leader deregisters the services that it has just synced",
+		Scenario: "restart-together.yaml",
+		Patches: []overlay.Patch{{
+			Name: "incarnation-forgotten",
+			Why:  "the first join after a leave does not count",
+			File: "tribune/impl/gossip/leave.go",
+			Old:  "	own.Incarnation = saved\n",
+			New:  "	own.Incarnation = min(saved, 0)\n",
+		}},
+	}
+}

@@ -101,6 +101,8 @@ func definitions() []Mutant {
 		noRefutation(),
 		saidOnce(),
 		erasedAlive(),
+		leaveOnlyQueued(),
+		incarnationForgotten(),
 		nowhere(),
 		driftingFit(),
 		eventTwice(),

@@ -39,7 +39,7 @@ func canaries() map[string]func(*run) {
 	for _, group := range []map[string]func(*run){
 		upgradeCanaries(), clientCanaries(), bankCanaries(), lockCanaries(), watchCanaries(), viewerCanaries(),
 		serviceCanaries(), dnsCanaries(), wanCanaries(), backupCanaries(), encryptionCanaries(),
-		fuzzerCanaries(), agentFuzzerCanaries(), sentinelCanaries(), falseFailureCanaries(), neighborCanaries(),
+		fuzzerCanaries(), agentFuzzerCanaries(), sentinelCanaries(), falseFailureCanaries(), leaveCanaries(), neighborCanaries(),
 	} {
 		maps.Copy(all, group)
 	}

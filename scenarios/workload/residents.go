@@ -204,6 +204,7 @@ func (w *residents) Report(r *verdict.Result) {
 		r.Exercised.Add(exercise.Warning, false, "the measures may be wrong: %v", err)
 	}
 	checkFalseFailures(w.Env, w.Observer.Meter.FalseFailures())
+	checkLeaves(w.Env, w.Observer.Meter.LateRemovals(), w.Observer.Meter.Evictions())
 	for _, home := range w.all {
 		if home.current != nil {
 			home.current.cancel()

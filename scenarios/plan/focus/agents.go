@@ -127,6 +127,8 @@ func leaves(s *storm) {
 	s.nodes(3, 5)
 	s.kv(1, 1, 1)
 	s.clients(registrars, 2)
+	s.wait(6 * second)
+	leaveTogether(s) // first, since any other fault ends the invariants on leaves
 	s.wait(3 * second)
 	s.begin(spec.Fault{Kind: "loss", Rate: pick(s, 0.1, 0.2, 0.3)}, 24*second)
 	for _, i := range s.r.Perm(s.Topology.Agents) {
@@ -135,4 +137,14 @@ func leaves(s *storm) {
 	}
 	s.wait(12 * second)
 	s.Agent.Discovery = s.oneIn(2)
+}
+
+// leaveTogether makes all client agents, or all but one, leave in the same moment, and return in the same moment. They are away
+// for long enough that one whose leave was lost is still in the catalog some seconds after its exit.
+func leaveTogether(s *storm) {
+	away := s.between(13*second, 15*second)
+	for _, name := range s.AgentNames()[s.count(0, 1):] {
+		s.begin(spec.Fault{Kind: faults.Leave, Target: name}, away)
+	}
+	s.wait(away)
 }

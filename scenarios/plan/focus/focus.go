@@ -66,7 +66,8 @@ func All() []Focus {
 		{"stale-reads", "the age of stale reads and DNS answers in partitions", staleReads},
 		{"rollout", "encryption is turned on by restarts, with power failures", rollout},
 		{"acl-outage", "cached tokens on client agents while the servers are down", aclOutage},
-		{"leaves", "client agents that leave and return under packet loss, and may find the servers through a program", leaves},
+		{"leaves", "client agents that leave and return, all at once and then under packet loss, and may find the servers " +
+			"through a program", leaves},
 		{"wan-links", "writes to another datacenter over a bad link, or around a blocked server", wanLinks},
 		{"restore-audits", "the audits of restores and tombstones", restoreAudits},
 		{"autopilot", "servers that leave, or fail one by one", autopilot},

@@ -3,7 +3,9 @@ package invariant
 import "tribune/linearizability/property"
 
 func life() []property.Invariant {
-	return []property.Invariant{NoFalseAbsence, StaleReads, LocalRequests, WritesInOrderlyChange, NoFalseFailure}
+	return []property.Invariant{
+		NoFalseAbsence, StaleReads, LocalRequests, WritesInOrderlyChange, NoFalseFailure, RemovalAfterLeave, ReturnAfterLeave,
+	}
 }
 
 // The invariants of a cluster whose machines change, or whose servers are away. Cluster lists the first three.
@@ -47,6 +49,18 @@ var (
 		Name: "no false failure",
 		Requirement: "the catalog marks a node that runs and reaches the majority as failed only shortly after a fault of " +
 			"the network, of a server or of that node's timing, or after a change of machines or members",
+		Source: "docs/agent-reference.md",
+	}
+	RemovalAfterLeave = property.Invariant{
+		Name: "removal after a leave",
+		Requirement: "if the only faults so far are leaves of client agents, the catalog lists none of them as alive 3 s " +
+			"after its exit",
+		Source: "docs/agent-reference.md",
+	}
+	ReturnAfterLeave = property.Invariant{
+		Name: "return after a leave",
+		Requirement: "if the only faults so far are leaves of client agents, one that has joined the leader again and " +
+			"then registered its node keeps that node",
 		Source: "docs/agent-reference.md",
 	}
 	LocalRequests = property.Invariant{

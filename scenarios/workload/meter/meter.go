@@ -3,6 +3,7 @@
 //
 //   - meter.go: the meter and its results; truth.go: which members run, and which reach each other.
 //   - gossip.go, catalog.go, readmission.go, coordinates.go, events.go, traffic.go: the measures of agents.
+//   - leaves.go: where the catalog was wrong about a member that had left.
 //   - requests.go, outages.go, watches.go, sessions.go, dns.go, failover.go: the measures of clients.
 //   - startup.go: which requests and lookups have only waited for the start of the cluster.
 //   - caches.go: the answers that DNS caches hold; shares.go: shares of cases, in all and over time.
@@ -46,6 +47,9 @@ type Meter struct {
 	sentBefore  []sentBytes // by member; see SkipStart
 
 	falseFailures []FalseFailure
+	leavers       []leaver // by member
+	lateRemovals  []Lapse
+	evictions     []Lapse
 
 	requests       []Request
 	remoteRequests map[int][]Request // by datacenter
@@ -77,6 +81,7 @@ func New(members []Member, zones []string) *Meter {
 		truth:       newTruth(len(members)),
 		gossip:      newGossip(len(members)),
 		catalog:     slices.Repeat([]catalogEntry{{undetectedSince: never, shutOutSince: never}}, len(members)),
+		leavers:     slices.Repeat([]leaver{{staleSince: never}}, len(members)),
 		events:      events{byID: map[string]*event{}},
 		sentBefore:  make([]sentBytes, len(members)),
 
@@ -114,6 +119,7 @@ func (m *Meter) Advance(now time.Duration) {
 	m.compareViews(now)
 	m.followDetections(now)
 	m.followReadmissions(now)
+	m.followRemovals(now)
 	m.sampleLocks(now)
 }
 

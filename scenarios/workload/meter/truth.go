@@ -51,6 +51,7 @@ func square(n int) [][]bool {
 // Start records that a new process of a member has begun to gossip. It knows no other member yet.
 func (m *Meter) Start(now time.Duration, member int) {
 	m.truth.states[member] = state{joined: true, side: Nobody, connectedSince: never}
+	m.leavers[member].restart()
 	clear(m.gossip.views[member])
 	m.changed(now, member)
 	if m.firstStarts[member] == never {
@@ -63,6 +64,7 @@ func (m *Meter) Leave(now time.Duration, member int) {
 	s := &m.truth.states[member]
 	s.joined = false
 	s.left = true
+	m.leavers[member].hasLeft = true
 	m.changed(now, member)
 }
 

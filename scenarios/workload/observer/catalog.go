@@ -81,8 +81,25 @@ func (o *Observer) readCatalog(tx *store.Txn, watches store.WatchSet) error {
 			return err
 		}
 		o.Meter.SetListing(now, member, l)
+		exists, err := hasNode(tx, o.cluster.NodeName(name), l)
+		if err != nil {
+			return err
+		}
+		o.Meter.SetNode(now, member, exists)
 	}
 	return nil
+}
+
+// hasNode reports whether the catalog has a node with this listing.
+func hasNode(tx *store.Txn, node string, l meter.Listing) (bool, error) {
+	if l != meter.Unlisted { // saves a lookup for nearly all members
+		return true, nil
+	}
+	found, err := catalog.Find(tx, node)
+	if err != nil {
+		return false, fmt.Errorf("find the node %s: %w", node, err)
+	}
+	return found != nil, nil
 }
 
 // listing returns what the catalog says about a node, whose machine has this address now.

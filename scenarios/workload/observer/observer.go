@@ -118,6 +118,12 @@ func (o *Observer) readLog(e trace.Event) {
 	if e.Kind != trace.Log {
 		return
 	}
+	if strings.HasPrefix(e.Text, "INFO Join cluster completed") {
+		if member, isMember := o.Meter.Index(e.Node); isMember {
+			o.Meter.Join(member)
+		}
+		return
+	}
 	rest, found := strings.CutPrefix(e.Text, "INFO serf: EventMember")
 	if !found {
 		return
