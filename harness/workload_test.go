@@ -12,7 +12,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// workloadSystems returns the systems with the programs of stores_test.go. Their names are "kv ", the kind of
+// workloadSystems returns the systems with the programs of program_stores_test.go. Their names are "kv ", the kind of
 // program, a space and the bug.
 func workloadSystems() harness.Systems {
 	all := harness.Systems{}
@@ -101,13 +101,13 @@ func TestLongWorkloadsFindPlantedBugs(t *testing.T) {
 		{system: "redis", fault: "pause"},
 		{system: "redis", fault: "kill", want: "lost write: "},
 		{system: "redis caches", want: "was overwritten by "},
-		{system: "redis keeps its lock", want: "the lock taken at stores_test.go:"},
+		{system: "redis keeps its lock", want: "the lock taken at program_stores_test.go:"},
 		{system: "replicas", fault: "kill"},
 		{system: "replicas as one copy", want: "stale read: "},
 		{system: "replicas keeps its own", want: "the nodes disagree in the end: "},
 		{system: "replicas mixes up keys", want: "read of a value that was never written: "},
 		{system: "replicas expires", want: "lost write: no node has "},
-		{system: "replicas panics", want: "planted, in tribune/harness_test.(*replica).ServeHTTP (stores_test.go:"},
+		{system: "replicas panics", want: "planted, in tribune/harness_test.(*replica).ServeHTTP (program_stores_test.go:"},
 		{system: "replicas may panic"},
 		{system: "replicas wrong path", want: "no read shows a value: "},
 		{system: "replicas wrong port", want: "a node never starts: b waits for a:81, where nothing listens"},

@@ -1,5 +1,5 @@
 // Package checker finds the anomalies in the histories of clients. It has a file for each check, which takes only plain values.
-// Package harness chooses the checks of a run, in check.go, and names their anomalies for users, in kinds.go.
+// Package harness chooses the checks of a run, in check.go, and names their anomalies for users, in check_kinds.go.
 //
 // # Plain histories
 //

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -210,6 +211,60 @@ func TestInvalidBoundsOfHazardsAreRefused(t *testing.T) {
 	} {
 		if err := b.validate(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("validate(%+v) = %v, want an error containing %q", b, err, want)
+		}
+	}
+}
+
+func TestDisksRefuseReadsAndWritesOnlyOnRequest(t *testing.T) {
+	for _, c := range []struct {
+		mix  nemesis.Mix
+		want []string
+	}{
+		{nemesis.Mix{}, []string{"disk-error"}},
+		{nemesis.Mix{DiskOperations: []string{"read", "write"}}, []string{"disk-error read", "disk-error write"}},
+		{nemesis.Mix{Kinds: []string{"disk-read-only"}}, []string{"disk-read-only"}},
+	} {
+		seen := map[string]bool{}
+		for _, generated := range generatedCases(t, Bounds{}, func(s *System) { s.Faults = c.mix }) {
+			for _, f := range generated.Faults {
+				if f.Kind == nemesis.DiskError || f.Kind == nemesis.DiskReadOnly {
+					seen[strings.TrimSpace(f.Kind+" "+f.Operation)] = true
+				}
+			}
+		}
+		if got := slices.Sorted(maps.Keys(seen)); !slices.Equal(got, c.want) {
+			t.Errorf("with the kinds %q and the operations %q, the cases have %q, want %q", c.mix.Kinds, c.mix.DiskOperations,
+				got, c.want)
+		}
+	}
+}
+
+func TestFaultsSpareNodesThatAreNoTargets(t *testing.T) {
+	for _, c := range []struct{ targets, allowed []string }{
+		{[]string{"a", "b"}, []string{"a", "b"}},
+		{[]string{"a, b"}, []string{"a", "b", "a, b"}},
+		{[]string{"leader"}, []string{"leader"}},
+	} {
+		change := func(s *System) {
+			s.Nodes = []string{"db", "a", "b"}
+			s.Roles = map[string]func() string{"leader": func() string { return "a" }}
+			s.Goals = []Goal{{Name: "compacting", Line: "compacting"}}
+			s.Actions = []Action{{Name: "flush", Do: func(context.Context, *Operator) error { return nil }}}
+			s.Faults.Kinds = []string{"kill", "power", "pause", "disk-error", "clock-jump"}
+			s.Faults.Targets = c.targets
+			s.Faults.Triggered = 50
+		}
+		for _, generated := range generatedCases(t, Bounds{Exclude: []Hazard{ClientFaults}}, change) {
+			for _, f := range generated.Faults {
+				hit := f.Target
+				if hit == "here" {
+					hit = f.Of
+				}
+				if !slices.Contains(c.allowed, hit) && f.On != "action-begins" {
+					t.Fatalf("with the targets %q, generated %s with target %q and of %q; want one of %q",
+						c.targets, f.Kind, f.Target, f.Of, c.allowed)
+				}
+			}
 		}
 	}
 }

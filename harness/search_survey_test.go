@@ -188,8 +188,8 @@ func TestAssertionsAreChecksAndGoals(t *testing.T) {
 
 func TestDescriptionSaysWhatAKillInterrupted(t *testing.T) {
 	for trigger, want := range map[string]string{
-		"file-create-before": "in progress: create /data/current, in harness_test.rotate (windows_test.go:",
-		"file-rename-after":  "ended 0s before: rename /data/current to /data/old, in harness_test.rotate (windows_test.go:",
+		"file-create-before": "in progress: create /data/current, in harness_test.rotate (search_hazards_test.go:",
+		"file-rename-after":  "ended 0s before: rename /data/current to /data/old, in harness_test.rotate (search_hazards_test.go:",
 	} {
 		r, err := systems().Run(t.Context(), loadCase(t,
 			`{system: with-slow-requests, seed: 1, faults: [{kind: kill, target: here, at: 1500ms, file: "*", on: `+trigger+`}]}`))

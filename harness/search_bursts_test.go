@@ -34,14 +34,14 @@ func TestOperationsOfABurstOverlap(t *testing.T) {
 
 func TestFindingNamesTheShortRead(t *testing.T) {
 	r := runShelf(t, "reads once", "duration: 7s, bursts: 25, split: true")
-	checkText(t, "Describe()", r.Describe(), "panics", "short read at ", "on a from client", "(*trustingConn).Read (shelf_test.go:")
+	checkText(t, "Describe()", r.Describe(), "panics", "short read at ", "on a from client", "(*trustingConn).Read (program_shelf_test.go:")
 }
 
 func TestLongSearchFindsWhatNeedsBursts(t *testing.T) {
 	testenv.Long(t)
 	withoutLoads := harness.Bounds{Exclude: []harness.Hazard{harness.OldData, harness.ManyWrites, harness.LargeValues, harness.LongRuns}}
 	for flaw, want := range map[string][]string{
-		"ignores rename": {"not linearizable", "rename /shelf/", "failed on a at", "(*shelf).write (shelf_test.go:"},
+		"ignores rename": {"not linearizable", "rename /shelf/", "failed on a at", "(*shelf).write (program_shelf_test.go:"},
 		"reads once":     {"panics", "short read at ", "harness.ShortReads", "!bursts: "}, // it shrinks to a case without bursts
 	} {
 		f, _ := findInShelf(t, flaw, harness.Search{First: 11, Bounds: withoutLoads})

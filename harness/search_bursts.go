@@ -12,7 +12,7 @@ import (
 )
 
 // In an ordinary case, operations seldom overlap, and few faults meet one. So the cases of a search are followed by short ones,
-// which spend their operations where they count. Once a second all clients perform some operations in a row (bursts_pace.go), and
+// which spend their operations where they count. Once a second all clients perform some operations in a row (run_bursts.go), and
 // one or two kinds of faults hit those milliseconds (package hazard).
 //
 // These cases come in addition, and stay out of the corpus: in place of ordinary cases, they would lose other bugs.

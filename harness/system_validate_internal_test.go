@@ -106,14 +106,14 @@ func TestErrorInFileNamesItsLine(t *testing.T) {
 
 func TestInvalidSearchesAreRefused(t *testing.T) {
 	for want, search := range map[string]Search{
-		"no case from 200 to 100":           {First: 200, Last: 100},
-		"Search.Parallel is -2":             {Parallel: -2},
-		"valid.go is a file, and not ":      {Folder: "valid.go"},
-		"Bounds.Clients is [5 3]":           {Bounds: Bounds{Clients: [2]int{5, 3}}},
-		"Bounds.Every is [0s 1s]":           {Bounds: Bounds{Every: [2]time.Duration{0, time.Second}}},
-		"Bounds.Faults is [0 101]":          {Bounds: Bounds{Faults: [2]int{0, 101}}},
-		`no network model is called "wlan"`: {Bounds: Bounds{Network: []string{"wlan"}}},
-		`"pcb" is not one of`:               {Bounds: Bounds{Schedule: []string{"pcb"}}},
+		"no case from 200 to 100":                {First: 200, Last: 100},
+		"Search.Parallel is -2":                  {Parallel: -2},
+		"system_validate.go is a file, and not ": {Folder: "system_validate.go"},
+		"Bounds.Clients is [5 3]":                {Bounds: Bounds{Clients: [2]int{5, 3}}},
+		"Bounds.Every is [0s 1s]":                {Bounds: Bounds{Every: [2]time.Duration{0, time.Second}}},
+		"Bounds.Faults is [0 101]":               {Bounds: Bounds{Faults: [2]int{0, 101}}},
+		`no network model is called "wlan"`:      {Bounds: Bounds{Network: []string{"wlan"}}},
+		`"pcb" is not one of`:                    {Bounds: Bounds{Schedule: []string{"pcb"}}},
 	} {
 		_, err := systemWith(func(*System) {}).Find(t.Context(), "s", search)
 		if err == nil || !strings.Contains(err.Error(), want) {
