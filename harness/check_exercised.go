@@ -10,8 +10,12 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// Allow lists the gaps that a run may have: nodes that stay down, kinds of operations that never succeed, faults that
-// are never injected, and checks that are weakened.
+// Allow lists the gaps that a run may have. Its fields are:
+//
+//   - Down []string: the nodes that need not recover
+//   - Failing []string: the kinds of operations that need not succeed
+//   - MissedFaults bool: faults need not be injected
+//   - Weakened bool: a check may be completed only in a weaker form
 type Allow = exercise.Allow
 
 // acceptPrefix begins the line that says how to accept a gap. Gap.Accept follows, which in this package is a field of a System.

@@ -158,12 +158,12 @@ func (all Systems) plan(in []byte, out *runs.Output) (runs.Plan, error) {
 	return runs.Plan{
 		World: sim.Options{Seed: c.Seed, Model: model, Schedule: c.Schedule, Mains: s.Main != nil, Start: start,
 			Branches: nemesis.Reseeds(c.Seed, c.Branches), Pace: c.pace()},
-		Cast:     s.topology(),
-		Faults:   c.Faults,
-		Branches: c.Branches,
-		Strikes:  injections,
-		Duration: c.end(),
-		New:      func(w *sim.World) runs.System { return newRun(w, s, c, injections, out) },
-		Adopt:    func(running runs.System) { running.(*run).adopt(c, injections) },
+		Topology:   s.topology(),
+		Faults:     c.Faults,
+		Branches:   c.Branches,
+		Injections: injections,
+		Duration:   c.end(),
+		New:        func(w *sim.World) runs.System { return newRun(w, s, c, injections, out) },
+		Adopt:      func(running runs.System) { running.(*run).adopt(c, injections) },
 	}, nil
 }

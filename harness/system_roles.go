@@ -138,8 +138,8 @@ func (r *roles) end() []RoleInterval {
 // stateKey is the key of a node's state in the debugger.
 const stateKey = "state"
 
-// Questions implements runs.System: it returns the debugger's queries for the state of a node.
-func (r *run) Questions(n *sim.Node) []look.Query {
+// Queries implements runs.System: it returns the debugger's queries for the state of a node.
+func (r *run) Queries(n *sim.Node) []look.Query {
 	if r.system.State == nil || !slices.Contains(r.system.ownNodes(), n.Name()) {
 		return nil
 	}

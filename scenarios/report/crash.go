@@ -148,7 +148,7 @@ func (s *traceParser) fault(e trace.Event) {
 // kindOf returns the kind of the planned injection that a fault's event announces, or "" if there is none. Several
 // injections may share a time or a trigger, so it also compares their descriptions.
 func (s *traceParser) kindOf(f verdict.Fault) string {
-	for _, injection := range s.plan.Strikes {
+	for _, injection := range s.plan.Injections {
 		text, matches := f.Text, injection.Begin == f.At
 		if injection.On != "" {
 			text, matches = strings.CutSuffix(f.Text, ", on "+injection.On)

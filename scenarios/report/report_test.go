@@ -411,7 +411,7 @@ func crashedRun(t *testing.T) (r report.Run, recording []byte) {
 	r.Died = &runner.ExitError{Name: "tiny", Seed: 7, Err: errors.New("exit status 2"),
 		Output: "panic: <no> lock\n\ngoroutine 1:\n" + strings.Repeat("more\n", 900) + "the last line"}
 	const ms = time.Millisecond
-	r.Plan.Strikes = []spec.Injection{ // only the first is injected
+	r.Plan.Injections = []spec.Injection{ // only the first is injected
 		{Fault: spec.Fault{Kind: "partition"}, Begin: 250 * ms, Hits: []string{"leader"}},
 		{Fault: spec.Fault{Kind: "pause"}, Begin: 250 * ms, Hits: []string{"follower"}},
 		{Fault: spec.Fault{Kind: "pause"}, Begin: 260 * ms, Hits: []string{"follower"}},

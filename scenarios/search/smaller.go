@@ -102,7 +102,7 @@ func (l *list) branches() {
 	}
 	l.Seeds = largeStepSeeds
 	l.Add("no branches", func(s *spec.Scenario) {
-		s.Faults = nemesis.Unbranched(spec.NewPlan(from, from.Seed).Strikes, from.End())
+		s.Faults = nemesis.Unbranched(spec.NewPlan(from, from.Seed).Injections, from.End())
 		s.Duration.Duration = from.End()
 		s.Branches = nil
 	})

@@ -92,7 +92,7 @@ func (w *fuzzers) clocks() apimodel.Clocks {
 	for _, s := range w.Plan.Servers {
 		c.Offset, c.Slowest, c.Fastest = max(c.Offset, s.Skew.Abs()), min(c.Slowest, s.Rate), max(c.Fastest, s.Rate)
 	}
-	for _, s := range w.Plan.Strikes {
+	for _, s := range w.Plan.Injections {
 		switch s.Kind {
 		case "clock-jump":
 			c.Offset += min(s.By.Abs(), math.MaxInt64/2-c.Offset)

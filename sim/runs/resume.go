@@ -57,7 +57,7 @@ func (r *run) replan(in []byte) error {
 	if p.Adopt == nil {
 		return errors.New("the system cannot change its plan")
 	}
-	if err := r.system.Nemesis().Replan(p.Strikes, r.recorder); err != nil {
+	if err := r.system.Nemesis().Replan(p.Injections, r.recorder); err != nil {
 		return fmt.Errorf("change the faults: %w", err)
 	}
 	if p.Duration != r.plan.Duration {

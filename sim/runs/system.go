@@ -17,7 +17,7 @@ import (
 )
 
 // System is a program under test with its clients, in the process of a run. A goroutine of the world calls Start,
-// Calm, Recover and Result in that order; Nemesis and Questions may be called at any time.
+// Calm, Recover and Result in that order; Nemesis and Queries may be called at any time.
 type System interface {
 	// Nemesis returns the fault injector of the run.
 	Nemesis() *nemesis.Nemesis
@@ -30,8 +30,8 @@ type System interface {
 	// Result returns the system's part of the result, which is sent as JSON. The run is over then.
 	Result() any
 
-	// Questions lists the queries for the state of the program on a running node, for the debugger.
-	Questions(*sim.Node) []look.Query
+	// Queries lists the queries for the state of the program on a running node, for the debugger.
+	Queries(*sim.Node) []look.Query
 }
 
 // A Finisher is a System that can end the fault phase before Plan.Duration has passed.
@@ -42,16 +42,16 @@ type Finisher interface {
 
 // Plan describes a run before its world exists.
 type Plan struct {
-	World    sim.Options         // the run sets Trace, Refused, Stop and Sample
-	Cast     nemesis.Topology    // the topology, whose trigger hits the run may record (Options.Passages)
-	Faults   []nemesis.Fault     // the run reports those that were never injected
-	Branches []nemesis.Branch    // the branches, whose faults are reported too
-	Strikes  []nemesis.Injection // the injections, generated from Faults and Branches
-	Duration time.Duration       // length of the fault phase
+	World      sim.Options         // the run sets Trace, Refused, Stop and Sample
+	Topology   nemesis.Topology    // the run may record the hits of its triggers (Options.Passages)
+	Faults     []nemesis.Fault     // the run reports those that were never injected
+	Branches   []nemesis.Branch    // the branches, whose faults are reported too
+	Injections []nemesis.Injection // generated from Faults and Branches
+	Duration   time.Duration       // length of the fault phase
 	// New creates the Nemesis and arms its triggers (Nemesis.Arm), and then adds the nodes.
 	New func(*sim.World) System
 	// Adopt makes a running System, which another plan has created, follow this one. The plans differ only in Faults,
-	// Branches, Strikes, Duration and World.Branches, and not before the current time. Adopt must neither block nor
+	// Branches, Injections, Duration and World.Branches, and not before the current time. Adopt must neither block nor
 	// start goroutines. If it is nil, only a run with the same input can continue from Copies.
 	Adopt func(System)
 }
@@ -98,7 +98,7 @@ type run struct {
 }
 
 func (r *run) main() error {
-	r.recorder = nemesis.NewRecorder(r.plan.Cast, r.in.Passages)
+	r.recorder = nemesis.NewRecorder(r.plan.Topology, r.in.Passages)
 	var traceOut io.Writer
 	if r.in.Trace {
 		traceOut = r.out.writer(frameTrace)
@@ -183,7 +183,7 @@ func peakMemory() uint64 {
 func (r *run) runPhases() {
 	n := r.system.Nemesis()
 	r.system.Start()
-	n.Schedule(r.plan.Strikes)
+	n.Schedule(r.plan.Injections)
 	r.awaitEndOfFaults()
 	r.system.Calm()
 	n.Heal()
@@ -224,7 +224,7 @@ func (r *run) queries(n *sim.Node) []look.Query {
 	if r.system == nil {
 		return nil
 	}
-	return r.system.Questions(n)
+	return r.system.Queries(n)
 }
 
 // onUnsupportedCall handles a system call that is not simulated: it flushes the trace and sends the error. The process

@@ -79,12 +79,12 @@ func TestRemovingAFaultKeepsOtherInjections(t *testing.T) {
 		reduced := s
 		reduced.Faults = slices.Concat(s.Faults[:removed], s.Faults[removed+1:])
 		var kept []spec.Injection
-		for _, injection := range full.Strikes {
+		for _, injection := range full.Injections {
 			if injection.ID != nemesis.IDs(s.Faults)[removed] {
 				kept = append(kept, injection)
 			}
 		}
-		if got := draw.Plan(reduced, seed).Strikes; !reflect.DeepEqual(got, kept) {
+		if got := draw.Plan(reduced, seed).Injections; !reflect.DeepEqual(got, kept) {
 			t.Errorf("injections without fault %d =\n%v\nwant\n%v", removed, got, kept)
 		}
 	})

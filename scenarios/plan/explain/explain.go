@@ -49,7 +49,7 @@ func Plan(p spec.Plan) string {
 	if joins := FirstJoins(s); joins != "" {
 		fmt.Fprintf(&b, "In this large cluster %s.\n\n", joins)
 	}
-	b.WriteString(p.Scenario.FaultTopology().Plan(p.Strikes, workload.FaultPhase(s)))
+	b.WriteString(p.Scenario.FaultTopology().Plan(p.Injections, workload.FaultPhase(s)))
 	b.WriteString(nemesis.DescribeBranches(s.Branches))
 	fmt.Fprintf(&b, "\nThen all faults end. There must be a leader within %v, a write within %v, and then equal "+
 		"state\nmachines within another %v.\n",
