@@ -11,3 +11,17 @@ func TestSignatureIsEmptyOnlyWithoutAProblem(t *testing.T) {
 		}
 	}
 }
+
+func TestStackOfAPanic(t *testing.T) {
+	const panics = "tribune: node a panics: x\nmain.f()\ntribune: node b panics: y\n"
+	for stderr, want := range map[string]string{
+		panics:                                 "a panics: x\nmain.f()",
+		"tribune: busy loop\n" + panics:        "a panics: x\nmain.f()",
+		"tribune: node b panics: z\n" + panics: "a panics: x\nmain.f()",
+		"other output":                         "other output",
+	} {
+		if got := (&Result{Said: stderr}).stackOf("a", "x"); got != want {
+			t.Errorf("stackOf(a, x) with the standard error %q = %q, want %q", stderr, got, want)
+		}
+	}
+}

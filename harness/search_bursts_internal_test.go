@@ -86,40 +86,6 @@ func TestUndecidedBurstsAreCounted(t *testing.T) {
 	}
 }
 
-func TestOnlyAShortRunThatNeverServedMayLackTime(t *testing.T) {
-	served := []linearizability.Op{{Outcome: linearizability.OK}}
-	for _, test := range []struct {
-		name   string
-		change func(*Result)
-		want   bool
-	}{
-		{"nothing has worked", func(*Result) {}, true},
-		{"it has served", func(r *Result) { r.History = served }, false},
-		{"it has the full length", func(r *Result) { r.Case.Duration.Duration = defaultDuration }, false},
-		{"a panic", func(r *Result) { r.Ends = []End{{Text: panicPrefix + "bug"}} }, false},
-	} {
-		r := Result{Healed: time.Second}
-		test.change(&r)
-		r.addFailures(System{})
-		r.add(newProblem(KindNothingWorks, "a test"))
-		if got := r.mayLackTime(System{Duration: defaultDuration}); got != test.want {
-			t.Errorf("%s: mayLackTime() = %t, want %t", test.name, got, test.want)
-		}
-	}
-}
-
-func TestBoltHintNeedsBoltAndAPowerFailure(t *testing.T) {
-	for _, test := range []struct {
-		fault, function string
-		want            int
-	}{{"power", "bbolt.fdatasync", 1}, {"kill", "bbolt.fdatasync", 0}, {"power", "main.save", 0}} {
-		r := Result{Faults: []nemesis.FaultRecord{{Kind: test.fault}}, Kills: []Kill{{Files: []string{"sync /db, in " + test.function}}}}
-		if got := r.libraryNotes(); len(got) != test.want {
-			t.Errorf("libraryNotes() after %s in %s = %q, want %d", test.fault, test.function, got, test.want)
-		}
-	}
-}
-
 func logTo(b *strings.Builder) func(string, ...any) {
 	return func(format string, args ...any) { fmt.Fprintf(b, format+"\n", args...) }
 }

@@ -2,6 +2,8 @@ package harness
 
 import (
 	"context"
+	"os/exec"
+	"strings"
 	"testing"
 	"time"
 
@@ -78,6 +80,37 @@ func testCampaignInput(t *testing.T, changes []systemChange) {
 	for _, c := range changes {
 		if got := inputAfter(c.change) != before; got != c.want {
 			t.Errorf("input() changes with System.%s: %t, want %t", c.field, got, c.want)
+		}
+	}
+}
+
+func TestKilledRunNamesMemory(t *testing.T) {
+	for script, want := range map[string]bool{"kill -KILL $$": true, "kill -TERM $$": false, "exit 9": false} {
+		err := subject{}.withAdvice(t.Context(), Case{}, exec.CommandContext(t.Context(), "sh", "-c", script).Run())
+		if got := strings.Contains(err.Error(), "Search.Parallel"); got != want {
+			t.Errorf("withAdvice() after %q = %v, want advice on memory: %t", script, err, want)
+		}
+	}
+}
+
+func TestOnlyAShortRunThatNeverServedMayLackTime(t *testing.T) {
+	served := []linearizability.Op{{Outcome: linearizability.OK}}
+	for _, test := range []struct {
+		name   string
+		change func(*Result)
+		want   bool
+	}{
+		{"nothing has worked", func(*Result) {}, true},
+		{"it has served", func(r *Result) { r.History = served }, false},
+		{"it has the full length", func(r *Result) { r.Case.Duration.Duration = defaultDuration }, false},
+		{"a panic", func(r *Result) { r.Ends = []End{{Text: panicPrefix + "bug"}} }, false},
+	} {
+		r := Result{Healed: time.Second}
+		test.change(&r)
+		r.addFailures(System{})
+		r.add(newProblem(KindNothingWorks, "a test"))
+		if got := r.mayLackTime(System{Duration: defaultDuration}); got != test.want {
+			t.Errorf("%s: mayLackTime() = %t, want %t", test.name, got, test.want)
 		}
 	}
 }

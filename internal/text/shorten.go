@@ -15,4 +15,3 @@ func Shorten(line string) string {
 	}
 	return fmt.Sprintf("%s... (%d bytes more)", strings.ToValidUTF8(line[:maxLineLength], ""), len(line)-maxLineLength)
 }
-

@@ -100,7 +100,8 @@ func (r EventualRun) outdatedValues() (all []linearizability.Anomaly) {
 		if !isKnown || !isWritten || last.Call <= stored {
 			continue
 		}
-		details := fmt.Sprintf("at %.3f s %s returns %s on all nodes, which is the state of %.3f s; %s was acknowledged at %.3f s, after the faults",
+		details := fmt.Sprintf("at %.3f s %s returns %s on all nodes, which is the state of %.3f s; "+
+			"%s was acknowledged at %.3f s, after the faults",
 			read.Call.Seconds(), DescribeRequest(read), text.Shorten(DescribeResponse(read)), stored.Seconds(),
 			text.Shorten(DescribeRequest(last)), last.Return.Seconds())
 		all = append(all, linearizability.Anomaly{
