@@ -86,28 +86,6 @@ func TestUndecidedBurstsAreCounted(t *testing.T) {
 	}
 }
 
-func TestOnlyAShortRunThatNeverServedMayLackTime(t *testing.T) {
-	served := []linearizability.Op{{Outcome: linearizability.OK}}
-	for _, test := range []struct {
-		name   string
-		change func(*Result)
-		want   bool
-	}{
-		{"nothing has worked", func(*Result) {}, true},
-		{"it has served", func(r *Result) { r.History = served }, false},
-		{"it has the full length", func(r *Result) { r.Case.Duration.Duration = defaultDuration }, false},
-		{"a panic", func(r *Result) { r.Ends = []End{{Text: panicPrefix + "bug"}} }, false},
-	} {
-		r := Result{Healed: time.Second}
-		test.change(&r)
-		r.addFailures(System{})
-		r.add(newProblem(KindNothingWorks, "a test"))
-		if got := r.mayLackTime(System{Duration: defaultDuration}); got != test.want {
-			t.Errorf("%s: mayLackTime() = %t, want %t", test.name, got, test.want)
-		}
-	}
-}
-
 func TestBoltHintNeedsBoltAndAPowerFailure(t *testing.T) {
 	for _, test := range []struct {
 		fault, function string

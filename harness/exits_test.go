@@ -17,6 +17,8 @@ func TestExitIsAProblemUnlessExplained(t *testing.T) {
 		{"a fault is active", "fails one start", kill + ", {kind: disk-slow, target: a, by: 1ms, at: 1s, for: 2s}", ""},
 		{"a fault is over", "fails one start", kill + ", {kind: pause, target: a, at: 1s, for: 10ms}", harness.KindExit},
 		{"the clock has jumped", "fails one start", kill + ", {kind: clock-jump, target: a, by: 1h, at: 1s}", ""},
+		{"the disk has room", "roomy", kill, harness.KindExit},
+		{"the disk has reached its capacity", "tiny", "", ""},
 		{"there is another process", "pair", kill, ""},
 		{"a crash loop", "fails each restart", kill, harness.KindNothingWorks},
 	} {

@@ -104,6 +104,13 @@ func TestLongSavedCaseMayBeShorterThanTheStart(t *testing.T) {
 	checkText(t, "Test()", testShelf(t, "starts slowly", blindSearch(), false), "old.yaml and 15 variations pass")
 }
 
+func TestShortCaseHidesNoLaterProblem(t *testing.T) {
+	t.Chdir(t.TempDir())
+	writeCase(t, "testdata/harness/old.yaml", shelfName("panics once it starts"), "clients: 1, every: 1s, duration: 2s")
+	output := testShelf(t, "panics once it starts", blindSearch(), true)
+	checkText(t, "Test()", output, "old.yaml fails: a node panics", "no settings", "duration: 30s")
+}
+
 func TestFaultySavedCaseIsAnError(t *testing.T) {
 	for want, file := range map[string][2]string{
 		`there is no system "renamed"`: {"renamed", "duration: 2s"},
@@ -163,7 +170,7 @@ func TestSearchWithATime(t *testing.T) {
 
 	setFlag(t, "harness.time", "1ns")
 	o := blindSearch()
-	_, log = findInShelf(t, "none", o)
+	_, log = findInShelf(t, "reads once", o) // it has no faults, and so passes whichever case the clock chooses
 	if laterCase := regexp.MustCompile(`First: \d+001, Last: \d+001}`); !laterCase.MatchString(log) {
 		t.Errorf("Find() with -harness.time logged:\n%s\nwant a match of %v", log, laterCase)
 	}

@@ -90,7 +90,7 @@ func (n neighborhood) withOtherFaults(c Case, number uint64) Case {
 			f.Nth = max(f.Nth, 1) + r.IntN(max(f.Nth, leastChoices))
 		}
 		if isCrash(f) && isFileCrash(f) && !c.hasCostlyLoad() {
-			faults = append(faults, atGrowingGaps(n.withOtherOperation(f, number))...)
+			faults = append(faults, n.atGrowingGaps(n.withOtherOperation(f, number))...)
 		} else {
 			faults = append(faults, f)
 		}
@@ -134,8 +134,11 @@ func (n neighborhood) withOtherOperation(crash nemesis.Fault, number uint64) nem
 }
 
 // atGrowingGaps turns a crash with a trigger into a series, in which each crash lets one more hit pass than the one before.
-func atGrowingGaps(crash nemesis.Fault) (series []nemesis.Fault) {
+func (n neighborhood) atGrowingGaps(crash nemesis.Fault) (series []nemesis.Fault) {
 	const crashes = 6
+	if b := n.search.bounds; b.Faults[1] > 0 || b.FileCrashes[1] > 0 { // the system may survive only so many
+		return []nemesis.Fault{crash}
+	}
 	for gap := range crashes {
 		crash.Nth = max(crash.Nth, 1) + gap
 		series = append(series, crash)

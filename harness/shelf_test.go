@@ -28,19 +28,20 @@ type shelf struct {
 
 // shelfFlaws maps each flaw to the kinds of faults of its system.
 var shelfFlaws = map[string][]string{
-	"none":                {"kill", "power", "disk-error"},
-	"removes first":       {"kill"},
-	"writes in place":     {"kill"},
-	"syncs nothing":       {"power"},
-	"syncs no directory":  {"power"},
-	"fails one start":     {"kill"},
-	"fails each restart":  {"kill"},
-	"starts slowly":       {"kill"},
-	"restarts slowly":     {"kill"},
-	"panics at the start": {},
-	"waits for its clock": {"clock-jump"},
-	"ignores rename":      {"disk-error"},
-	"reads once":          {},
+	"none":                  {"kill", "power", "disk-error"},
+	"removes first":         {"kill"},
+	"writes in place":       {"kill"},
+	"syncs nothing":         {"power"},
+	"syncs no directory":    {"power"},
+	"fails one start":       {"kill"},
+	"fails each restart":    {"kill"},
+	"starts slowly":         {"kill"},
+	"panics once it starts": {},
+	"restarts slowly":       {"kill"},
+	"panics at the start":   {},
+	"waits for its clock":   {"clock-jump"},
+	"ignores rename":        {"disk-error"},
+	"reads once":            {},
 }
 
 func shelfName(flaw string) string { return "shelf-" + strings.ReplaceAll(flaw, " ", "-") }
@@ -58,6 +59,10 @@ func shelfSystems() harness.Systems {
 	pair := all[shelfName("fails one start")]
 	pair.Nodes, pair.Serving = []string{"a", "b"}, []string{"a"}
 	all[shelfName("pair")] = pair
+	roomy, tiny := all[shelfName("fails one start")], all[shelfName("none")]
+	roomy.Disk.Capacity, tiny.Disk.Capacity = 1<<30, 8<<10
+	tiny.Allow = harness.Allow{Down: []string{"a"}, Failing: []string{"put"}}
+	all[shelfName("roomy")], all[shelfName("tiny")] = roomy, tiny
 	return all
 }
 
@@ -80,6 +85,9 @@ func (s *shelf) start() {
 		panic("no settings")
 	case s.flaw == "starts slowly":
 		time.Sleep(20 * time.Second)
+	case s.flaw == "panics once it starts":
+		time.Sleep(20 * time.Second)
+		panic("no settings")
 	case s.flaw == "restarts slowly" && isRestart:
 		time.Sleep(3 * time.Minute)
 	case s.flaw == "fails one start" && isRestart:

@@ -39,11 +39,14 @@ type schedule[C any] struct {
 
 	planned     map[uint64][]*task[C] // by number: the runs of the costly cases that were added before their round
 	supplements map[uint64]job[C]     // likewise
-	ahead       uint64                // the first number that startAhead has not looked at
+	ahead       uint64                // the first number that addUntil has not looked at
 }
 
 func newSchedule[C any](s Subject[C], o Options, p *pool[C]) *schedule[C] {
-	return &schedule[C]{subject: s, options: o, pool: p, planned: map[uint64][]*task[C]{}, supplements: map[uint64]job[C]{}}
+	return &schedule[C]{
+		subject: s, options: o, pool: p, ahead: o.First,
+		planned: map[uint64][]*task[C]{}, supplements: map[uint64]job[C]{},
+	}
 }
 
 // start starts the cases of a round, and returns them, each followed by its supplement.
@@ -54,9 +57,6 @@ func (s *schedule[C]) start(round []*Run[C]) (jobs []job[C]) {
 			tasks = s.add(r.Case, 0, s.repeats(r.Number))
 		}
 		jobs = append(jobs, job[C]{r, tasks})
-		if r.Number >= s.ahead {
-			s.addSupplement(r.Number)
-		}
 		if supplement, ok := s.supplements[r.Number]; ok {
 			jobs = append(jobs, supplement)
 		}
@@ -72,23 +72,23 @@ func (s *schedule[C]) start(round []*Run[C]) (jobs []job[C]) {
 	return jobs
 }
 
-// startAhead offers idle processors the cases from a number on that do not depend on the corpus.
-func (s *schedule[C]) startAhead(from uint64) {
-	if s.options.Parallel == 1 { // none is ever idle
-		return
+// addUntil adds the cases before a number that do not depend on the corpus, and those that idle processors may start early.
+// It starts none: a Planner may need runs of its own at first.
+func (s *schedule[C]) addUntil(end uint64, mayPlan bool) {
+	if s.options.Parallel > 1 { // otherwise none is ever idle
+		end += horizon
 	}
 	planner, isPlanner := s.subject.(Planner)
-	for s.ahead = max(s.ahead, from); s.ahead < from+horizon && s.options.includes(s.ahead); s.ahead++ {
+	for ; s.ahead < end && s.options.includes(s.ahead); s.ahead++ {
 		number := s.ahead
 		s.addSupplement(number)
-		if !isPlanner {
+		if !isPlanner || !mayPlan {
 			continue
 		}
 		if cost := planner.Cost(number); cost > 0 {
 			s.planned[number] = s.add(s.subject.Fresh(number), cost, s.repeats(number))
 		}
 	}
-	s.pool.dispatch()
 }
 
 // addSupplement adds the supplement of a case, if it has one.

@@ -128,3 +128,14 @@ func TestSupplementsChangeNoOtherCase(t *testing.T) {
 		t.Errorf("Explore() reports %d cases, and besides supplements\n%v\nwant 150, and\n%v", len(all), got, want)
 	}
 }
+
+func TestTimeEndsAnExplorationAfterASupplement(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var last timedCase
+		o := explore.Options{First: 1, Time: 1500 * time.Millisecond} // it ends during case 2
+		err := explore.New(&timed{}, o, func(r explore.Run[timedCase]) { last = r.Case }).Explore(t.Context())
+		if err != nil || last.number != 2 || !last.isSupplement {
+			t.Errorf("Explore() = %v, after %+v; want nil, after the supplement of case 2", err, last)
+		}
+	})
+}

@@ -1,0 +1,87 @@
+package harness
+
+import (
+	"context"
+	"slices"
+
+	"tribune/linearizability"
+)
+
+// A case with bursts, or a shrunk one, can end before a correct program has begun to serve. So if such a case may only lack time,
+// it fails only if it also fails at full length.
+
+// runLongEnough runs a case that may be shorter than the system's Duration. If it returns the result of the case at full length,
+// that passes, or has another problem, for which the short one had no time.
+func (s subject) runLongEnough(ctx context.Context, c Case) (Result, error) {
+	r, err := s.run(ctx, c)
+	if err != nil || !r.mayLackTime(s.system) {
+		return r, err
+	}
+	long, err := s.run(ctx, s.atFullLength(c))
+	if err == nil && long.reported.Kind == r.reported.Kind {
+		return r, nil
+	}
+	return long, err
+}
+
+func (s subject) atFullLength(c Case) Case {
+	c.Duration.Duration = s.system.Duration
+	c.Clients = max(c.Clients, s.system.Clients)
+	c.origin = origin{}
+	return c
+}
+
+// caseOfFailure returns the case whose run has the problem that runLongEnough has found for c.
+func (s subject) caseOfFailure(ctx context.Context, c Case) Case {
+	if c.Duration.Duration >= s.system.Duration {
+		return c
+	}
+	r, _ := s.runLongEnough(context.WithoutCancel(ctx), c) // the next run of the case reports an error
+	if r.Case.Duration.Duration > c.Duration.Duration {
+		return s.atFullLength(c)
+	}
+	return c
+}
+
+// mayLackTime reports whether a run may have failed only because it is too short.
+func (r *Result) mayLackTime(s System) bool {
+	if !r.fails() || r.Case.Duration.Duration >= s.Duration {
+		return false
+	}
+	return !slices.ContainsFunc(r.Problems, r.needsNoTime) && !r.servedBeforeHealing(s)
+}
+
+// needsNoTime reports whether a problem fails a run of any length: a panic, an exit, a violation, or a wrong response.
+func (r *Result) needsNoTime(p Problem) bool {
+	switch {
+	case p.isAccepted():
+		return false
+	case p.finding.Kind != "" || p.Kind == KindNotLinearizable:
+		return true
+	case p.anomaly == nil:
+		return false
+	}
+	isOverdue := slices.ContainsFunc(r.overdue, func(a linearizability.Anomaly) bool { return a.Text == p.anomaly.Text })
+	return !isOverdue && !p.suggestsSettle()
+}
+
+// servedBeforeHealing reports whether the system has begun to serve before the faults ended. It has not if it has only
+// served some kinds of operations, such as reads, and refused another again and again.
+func (r *Result) servedBeforeHealing(s System) bool {
+	const conclusive = 5 // attempts; a fault may explain fewer
+	failures := map[linearizability.Kind]int{}
+	worked := map[linearizability.Kind]bool{}
+	for _, o := range r.opsThatMustWork(s) {
+		if succeeded(o) {
+			worked[o.Kind] = true
+		} else {
+			failures[o.Kind]++
+		}
+	}
+	for kind, n := range failures {
+		if n >= conclusive && !worked[kind] {
+			return false
+		}
+	}
+	return len(worked) > 0
+}
