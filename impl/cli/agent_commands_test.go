@@ -107,6 +107,7 @@ func serviceFiles(t *testing.T) string {
 		"setting.hcl":  "service { name = \"web\" }\ndatacentre = \"dc1\"",
 		"empty.json":   `{}`,
 		"noname.hcl":   `service { port = 1 }`,
+		"port.hcl":     `service { name = "db", address = "10.0.0.1:80" }`,
 		"broken.hcl":   `service {`,
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
@@ -164,6 +165,17 @@ func TestServices(t *testing.T) {
 		{line: "services register", status: 1, stderr: "Error! Service registration requires -name or a file\n"},
 		{line: "services register -name web -meta k", status: 1, stderr: `"k" is not KEY=VALUE`},
 		{line: "services register -name web -tagged-address lan=a:b", status: 1, stderr: `"b" is not a port`},
+		{line: "services register -name web -address 10.0.0.1:80", status: 1, stderr: `"10.0.0.1:80" includes a port`},
+		{line: "services register -name web -address [::1]:80", status: 1, stderr: "includes a port"},
+		{line: "services register -name web -address db.example.com:80", status: 1, stderr: "includes a port"},
+		{line: "services register -name web -address 10.0.0.256", status: 1, stderr: "not a valid IPv4 address"},
+		{line: "services register -name web -tagged-address lan_ipv4=[::1]:80", status: 1, stderr: "other IP version"},
+		{line: "services register -name web -tagged-address wan_ipv6=10.0.0.1", status: 1, stderr: "other IP version"},
+		{line: "services register " + dir + "/one.json " + dir + "/port.hcl", status: 1, stderr: "includes a port"},
+		{line: "services register -name web -address ::1 -tagged-address lan_ipv4=db -tagged-address lan_ipv6=::1",
+			requests: registrations(`{"Name":"web","Address":"::1","TaggedAddresses":{"lan_ipv4":{"Address":"db","Port":0},` +
+				`"lan_ipv6":{"Address":"::1","Port":0}},"Check":null,"Checks":null}`),
+			stdout: "Registered service: web\n"},
 		{line: "services register -name web", responses: []string{"400 no"},
 			requests: registrations(`{"Name":"web","Check":null,"Checks":null}`), status: 1,
 			stderr: "Error! Registering service \"web\": "},
