@@ -527,6 +527,29 @@ func TestAllowDoesNotOpenServerWithoutLeader(t *testing.T) {
 	})
 }
 
+func TestAllowOpensClientAgentOnlyWithoutServers(t *testing.T) {
+	const allow = `acl { down_policy = "allow", token_ttl = "1s" }`
+	const self = "GET /v1/agent/self"
+	withACLs(t, func(w *aclWorld) {
+		survivor := w.server(1, allow)
+		peer := w.server(2, allow, joinServer1)
+		client := w.client(3, allow)
+		reader := survivor.grant("reader", `agent_prefix "" { policy = "read" }`).SecretID
+		time.Sleep(time.Minute) // until the peer is a voter
+
+		peer.labMachine.Cut()
+		time.Sleep(time.Minute)
+		client.expectDenied(anonymous, self, "'agent:read'")
+		client.expect(unknownSecret, self, 403, "ACL not found")
+		client.expect(reader, self, 200, "")
+		client.expectDenied(reader, `PUT /v1/agent/token/dns {"Token":"x"}`, "'agent:write'")
+
+		survivor.labMachine.Cut()
+		time.Sleep(time.Minute)
+		w.within(10*time.Second, "a request without any server", func() { client.expect(unknownSecret, self, 200, "") })
+	})
+}
+
 func TestReplicationGauges(t *testing.T) {
 	withACLs(t, func(w *aclWorld) {
 		// expectGauges checks the gauges of policies, roles and tokens; "-" stands for a missing one.
