@@ -21,6 +21,7 @@ import (
 	"tribune/impl/agent"
 	"tribune/impl/cli"
 	"tribune/impl/config"
+	"tribune/sim/simdisk"
 )
 
 // wantCommand runs a command line on the machine, and checks its exit status and substrings of its output.
@@ -258,9 +259,9 @@ func TestScheduledSnapshots(t *testing.T) {
 		m.putFile("/backups/dc1-m1-19990101T000000Z.snap.unverified", nil)
 		wantSnapshots := func(minAge, maxAge float64) {
 			w.Helper()
-			files, _ := filepath.Glob("/backups/*")
+			files, _ := filepath.Glob("/backups/[^.]*")
 			if len(files) != 3 || files[2] != "/backups/manual.snap" {
-				w.Fatalf("Glob(/backups/*) = %q, want two scheduled snapshots and manual.snap", files)
+				w.Fatalf("/backups has %q, want two scheduled snapshots and manual.snap", files)
 			}
 			m.wantCommand("snapshot inspect -verify "+files[1], 0, "keys: 1")
 			if age := m.gaugeValue(a, "consul_snapshot_age_seconds"); age < minAge || age > maxAge {
@@ -279,6 +280,88 @@ func TestScheduledSnapshots(t *testing.T) {
 		wantSnapshots(60, 75)
 		time.Sleep(15 * time.Second)
 		wantSnapshots(0, 11)
+	})
+}
+
+// clusterRecord is the file in which the server of machine 1 notes the cluster of its scheduled snapshots.
+const clusterRecord = "/backups/.dc1-m1-cluster"
+
+// withNewDisk gives a server an empty data directory.
+func withNewDisk(c *config.Config) { c.DataDir = "/new" }
+
+// backUpKey runs a server until its scheduled snapshots have a key, and returns the newest of them.
+func (m machine) backUpKey() string {
+	m.Helper()
+	a := m.start(withScheduledSnapshots)
+	m.waitReady(a)
+	m.wantBody(a, "PUT", "/v1/kv/precious", "1", "true")
+	time.Sleep(time.Minute)
+	m.close(a)
+	files, _ := filepath.Glob("/backups/*.snap")
+	return slices.Max(files)
+}
+
+// wantBackups checks that there are two scheduled snapshots, and those of former clusters.
+func (m machine) wantBackups(former ...string) {
+	m.Helper()
+	scheduled, _ := filepath.Glob("/backups/*Z.snap")
+	kept, _ := filepath.Glob("/backups/*.former.snap")
+	if len(scheduled) != 2 || !slices.Equal(kept, former) {
+		m.Fatalf("/backups has %q and %q, want two scheduled snapshots and %q", scheduled, kept, former)
+	}
+}
+
+func TestLastSnapshotOfLostClusterIsKept(t *testing.T) {
+	for _, c := range []struct {
+		name                               string
+		noRecord, stuckRecord, noHardLinks bool
+	}{
+		{name: "with a record"},
+		{name: "without a record", noRecord: true},
+		{name: "record cannot be replaced", stuckRecord: true},
+		{name: "without hard links", noHardLinks: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			inWorld(t, func(w world) {
+				m := w.machine(1)
+				last := m.backUpKey()
+				kept := strings.TrimSuffix(last, ".snap") + ".former.snap"
+				heal := func() {}
+				switch {
+				case c.noRecord:
+					w.must(os.Remove(clusterRecord))
+				case c.stuckRecord:
+					heal = m.disk.Fail(simdisk.FailRule{Op: "rename", Glob: "*-cluster.tmp", Err: syscall.EPERM})
+				case c.noHardLinks: // for the disk, a link opens its new name
+					heal = m.disk.Fail(simdisk.FailRule{Op: "open", Glob: "*.former.snap", Err: syscall.EPERM})
+				}
+				a := m.start(withScheduledSnapshots, withNewDisk)
+				time.Sleep(15 * time.Second) // for one snapshot
+				if _, err := os.Stat(last); err != nil && !c.noHardLinks {
+					w.Errorf("Stat(%s) after one more snapshot = %v, want it to keep that name", last, err)
+				}
+				time.Sleep(time.Minute)
+				if age := m.gaugeValue(a, "consul_snapshot_age_seconds"); age > 11 {
+					w.Errorf("consul_snapshot_age_seconds = %v, want at most 11", age)
+				}
+				w.close(a)
+				heal()
+				m.wantBackups(kept)
+				m.wantCommand("snapshot decode "+kept, 0, "precious")
+			})
+		})
+	}
+}
+
+func TestRestartsKeepNoFurtherSnapshot(t *testing.T) {
+	inWorld(t, func(w world) {
+		m := w.machine(1)
+		m.backUpKey()
+		m.backUpKey()
+		m.wantBackups()
+		w.must(os.Remove(clusterRecord)) // as before an upgrade
+		m.backUpKey()
+		m.wantBackups()
 	})
 }
 

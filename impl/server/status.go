@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"tribune/impl/api"
+	"tribune/impl/api/clusterid"
 	"tribune/impl/base/fault"
 	"tribune/impl/consensus"
 	"tribune/impl/gossip"
@@ -70,6 +71,9 @@ func (s *Server) Stats() map[string]map[string]string {
 	}
 	return stats
 }
+
+// ClusterID returns the ID of this server's cluster, or clusterid.None while it has none.
+func (s *Server) ClusterID() clusterid.ID { return s.cluster.ID() }
 
 // Advertise returns the IP address at which other agents reach this one.
 func (s *Server) Advertise() string { return s.config.RPC.Advertise.Addr().String() }
