@@ -45,6 +45,7 @@ func (c *Config) Expand() error {
 	c.resolveRecursors()
 	c.expandSANs()
 	c.expandWAN()
+	c.bindStandalone() // only now, since a template may yield a loopback address, or none
 	return errors.Join(c.validateAddresses(), c.validateDNS())
 }
 

@@ -56,7 +56,7 @@ func simulated(c *config.Config) Settings {
 // in a new setting of the agent cannot slip through.
 func keep(key string, value any) (kept any, ok bool) {
 	ofMachine := matches(key, "ports.*", "bootstrap*", "log_*", "enable_syslog", "auto_reload_config",
-		"disable_host_node_id", "enable_*script_checks")
+		"disable_host_node_id", "enable_*script_checks", "standalone")
 	hidesInstances := key == "dns_config.a_record_limit" // the checks of DNS need whole answers
 	if ofMachine || hidesInstances {
 		return nil, false

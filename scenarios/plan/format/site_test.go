@@ -71,7 +71,7 @@ func TestSiteNeedsNoFilesAndHasNoSecrets(t *testing.T) {
 	if strings.Contains(string(encoded), "private") {
 		t.Errorf("Load(%s) = %s, want nothing private", siteFile, encoded)
 	}
-	for _, key := range []string{"acl.tokens.agent", "bind_addr", "checks", "encrypt", "key_file", "watches"} {
+	for _, key := range []string{"acl.tokens.agent", "bind_addr", "checks", "encrypt", "key_file", "standalone", "watches"} {
 		if !slices.Contains(s.Config.Replaced, key) {
 			t.Errorf("Config.Replaced = %q, want it to have %s", s.Config.Replaced, key)
 		}

@@ -2,6 +2,7 @@ datacenter = "private"
 domain     = "private.example"
 data_dir   = "/var/private"
 bind_addr  = "{{ GetInterfaceIP \"private0\" }}"
+standalone = true
 retry_join = ["exec=/private/find-servers"]
 encrypt    = "private key"
 log_level  = "error"
