@@ -31,6 +31,7 @@ func programs() map[string]func() {
 		"event loops":        eventLoops,
 		"chosen descriptors": chosenDescriptors, "vectors": vectoredTransfers, "process settings": processSettings,
 		"tuned sockets": tunedSockets, "source addresses": sourceAddresses, "extended stat": extendedStat,
+		"signaling pipes": signalingPipes,
 	}
 }
 

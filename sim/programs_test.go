@@ -310,6 +310,51 @@ func selfSignals() {
 	fmt.Println(syscall.Kill(1<<22+1, 0))
 }
 
+// signalingPipes uses pipes with O_ASYNC. It waits for each signal that must come, and ends with another signal, before which
+// no further one may be pending.
+func signalingPipes() {
+	signals := make(chan os.Signal, 10)
+	signal.Notify(signals, syscall.SIGIO, syscall.SIGUSR1, syscall.SIGUSR2)
+	set := func(fd, command, value int) {
+		_, err := unix.FcntlInt(uintptr(fd), command, value)
+		check("fcntl", err)
+	}
+	open := func(s syscall.Signal) (r, w int) {
+		ends := make([]int, 2)
+		check("pipe", unix.Pipe(ends))
+		for _, fd := range ends {
+			set(fd, unix.F_SETOWN, os.Getpid())
+			set(fd, unix.F_SETSIG, int(s))
+			set(fd, unix.F_SETFL, unix.O_ASYNC)
+		}
+		return ends[0], ends[1]
+	}
+	r, w := open(0)
+	flags, err := unix.FcntlInt(uintptr(r), unix.F_GETFL, 0)
+	fmt.Println(flags&unix.O_ASYNC != 0, err)
+	_, err = unix.Write(w, make([]byte, 1<<16)) // Linux before 5.14 signals only the read of a full pipe
+	fmt.Println("write:", <-signals, err)
+	_, err = unix.Read(r, make([]byte, 1<<16))
+	fmt.Println("read:", <-signals, err)
+	check("close", unix.Close(r))
+	fmt.Println("close of the read end:", <-signals)
+	check("close", unix.Close(w))
+
+	r, w = open(syscall.SIGUSR1)
+	check("close", unix.Close(w))
+	fmt.Println("close of the write end:", <-signals)
+	check("close", unix.Close(r))
+
+	for _, turnOff := range []int{unix.F_SETOWN, unix.F_SETFL} {
+		r, w = open(syscall.SIGUSR1)
+		set(r, turnOff, 0)
+		check("close", unix.Close(w))
+		check("close", unix.Close(r))
+	}
+	check("kill", syscall.Kill(os.Getpid(), syscall.SIGUSR2))
+	fmt.Println("after pipes that are turned off:", <-signals)
+}
+
 func subprocesses() {
 	out, err := exec.Command("echo", "hello", "there").Output()
 	fmt.Printf("%q %v\n", out, err)

@@ -19,6 +19,28 @@ type command struct {
 	kill   func()             // called for SIGKILL
 	done   chan struct{}
 	status syscall.WaitStatus
+
+	groupSignaled chan struct{} // see GroupSignaled
+}
+
+// groupKey is the key of command.groupSignaled in the command's context.
+type groupKey struct{}
+
+// GroupSignaled returns a channel that is closed once the process group of a command has got a signal, so that the programs
+// below a shell would have got it too. ctx is the context that Machine.Commands has received. Unlike ctx, the channel also
+// shows a signal that is sent at the death of the command's parent.
+func GroupSignaled(ctx context.Context) <-chan struct{} {
+	signaled, _ := ctx.Value(groupKey{}).(chan struct{})
+	return signaled
+}
+
+// signalGroup takes no lock, since a goroutine of a process that has ended may hold it forever.
+func (c *command) signalGroup() {
+	select {
+	case <-c.groupSignaled:
+	default:
+		close(c.groupSignaled)
+	}
 }
 
 // spawn starts a command. The first signal cancels its context. SIGKILL also closes the channel
@@ -48,9 +70,11 @@ func spawn(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 			stdio[i].d = &descriptor{description: d.description}
 		}
 	}
-	ctx, cancel := context.WithCancel(context.Background())
+	groupSignaled := make(chan struct{})
+	ctx, cancel := context.WithCancel(context.WithValue(context.Background(), groupKey{}, groupSignaled))
 	killed := make(chan struct{})
-	cmd := &command{cancel: cancel, kill: sync.OnceFunc(func() { close(killed) }), done: make(chan struct{})}
+	cmd := &command{cancel: cancel, kill: sync.OnceFunc(func() { close(killed) }), done: make(chan struct{}),
+		groupSignaled: groupSignaled}
 	childPID := pid + 1 + len(p.commands)
 	p.commands[childPID] = cmd
 	h := host.Command{Args: slices.Clone(args), Env: slices.Clone(attr.Env), Stdin: stdio[0], Stdout: stdio[1],

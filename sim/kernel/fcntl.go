@@ -44,7 +44,7 @@ func fcntl(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 	return d.hints.handle(p, c)
 }
 
-// fcntlHints are settings of a description that have no effect. The owner and the signal matter only with O_ASYNC.
+// fcntlHints are settings of a description that have no effect, except that the owner and the signal apply to a pipe with O_ASYNC.
 type fcntlHints struct {
 	owner, signal uintptr
 	writeLifetime uint64
@@ -75,11 +75,15 @@ func (h *fcntlHints) handle(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 func (p *Process) setFlags(c detrt.Call, d *description, flags int) syscall.Errno {
 	const settable = unix.O_APPEND | unix.O_NONBLOCK | unix.O_DIRECT | unix.O_NOATIME
 	r, isFile := d.object.(*regularFile)
+	e, isPipe := d.object.(*pipeEnd)
 	switch {
-	case flags&^d.flags&unix.O_ASYNC != 0:
-		return p.unsupportedFeature(c, "the flag O_ASYNC of F_SETFL")
+	case flags&^d.flags&unix.O_ASYNC != 0 && !isPipe:
+		return p.unsupportedFeature(c, "the flag O_ASYNC of F_SETFL, except for pipes")
 	case flags&^d.flags&unix.O_DIRECT != 0 && !isFile:
 		return unix.EINVAL
+	}
+	if isPipe {
+		e.setAsync(p, d, flags&unix.O_ASYNC != 0)
 	}
 	if d.flags = d.flags&^settable | flags&settable; isFile {
 		r.flags = d.flags

@@ -91,24 +91,40 @@ func tgkill(p *Process, c detrt.Call) (uintptr, syscall.Errno) {
 }
 
 // kill sends a signal to the process itself or to one of its commands (see spawn). A negative ID means
-// a process group; each process is alone in its group.
+// a process group; each process leads its own.
 func (p *Process) kill(c detrt.Call, s syscall.Signal) syscall.Errno {
 	to := int(int32(c.Args[0]))
-	to = max(to, -to)
-	command := p.commands[to]
-	switch {
-	case to != pid && to != 0 && command == nil:
+	if to == 0 { // the caller's group
+		to = -pid
+	}
+	switch id := max(to, -to); {
+	case id != pid && p.commands[id] == nil:
 		return unix.ESRCH
 	case s == 0:
 	case s == unix.SIGSTOP:
 		return p.unsupportedFeature(c, "SIGSTOP from a process")
-	case command != nil:
-		command.cancel()
-		if s == unix.SIGKILL {
-			command.kill()
-		}
 	default:
-		p.Signal(s)
+		p.deliver(to, s)
 	}
 	return 0
+}
+
+// deliver sends a signal to a process or, if to is negative, to a process group. It does nothing if there is none.
+func (p *Process) deliver(to int, s syscall.Signal) {
+	id := max(to, -to)
+	if id == pid {
+		p.Signal(s)
+		return
+	}
+	command := p.commands[id]
+	if command == nil {
+		return
+	}
+	if to < 0 {
+		command.signalGroup()
+	}
+	command.cancel()
+	if s == unix.SIGKILL {
+		command.kill()
+	}
 }
