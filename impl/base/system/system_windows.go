@@ -84,6 +84,8 @@ func (t *processTree) hasSurvivors() bool { return false }
 
 func (t *processTree) killSurvivors() {}
 
+func (t *processTree) narrowTether() {}
+
 func (t *processTree) noteStop() {}
 
 func (t *processTree) hasEarlier() bool { return false }
