@@ -136,7 +136,7 @@ func availabilityMutants() []Mutant {
 		},
 	})
 	return append(caught, followerNeverCatchesUp(), retryMergesResponses(), logReplayedTwice(), withdrawnAtEachGap(),
-		heartbeatsConfirmHolder())
+		heartbeatsConfirmHolder(), killedLockSignalsShell())
 }
 
 // heartbeatsConfirmHolder is a bug of release 0.7.0.
@@ -152,6 +152,15 @@ func heartbeatsConfirmHolder() Mutant {
 			file: "request/cutoff/guard.go", old: "if g.informed.Before(vouched) {", new: "if g.informed.Before(vouched) && false {",
 		},
 	})
+}
+
+// killedLockSignalsShell is a bug of release 0.13.0.
+func killedLockSignalsShell() Mutant {
+	return fromParts([]edit{{
+		"killed-lock-signals-shell", "locks", "firewall-locks.yaml",
+		"when `tribune lock` is killed, only its shell gets SIGTERM, so the job runs on beside the next holder",
+		"base/system/system_unix.go", "t.tether.attach(-t.pid)", "t.tether.attach(t.pid)",
+	}})
 }
 
 // withdrawnAtEachGap is a bug of release 0.6.0.

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -16,8 +17,10 @@ import (
 
 	"tribune/impl/cli"
 	"tribune/impl/host"
+	"tribune/scenarios/spec/invariant"
 	"tribune/scenarios/workload/base"
 	"tribune/sim"
+	"tribune/sim/kernel"
 	"tribune/sim/trace"
 )
 
@@ -28,6 +31,8 @@ const (
 	shortJobOneIn = 3
 	// workerPause is the time after which a worker that has exited starts again.
 	workerPause = 2 * time.Second
+	// childStartTime covers the system calls that `tribune lock` makes after the start of its child.
+	childStartTime = time.Second
 )
 
 // A job is long work of a program that must run in one place at a time. It has a worker at each server and at the
@@ -51,7 +56,14 @@ type worker struct {
 	machine     *sim.Node
 	route       *route
 	rng         *rand.Rand
-	usesCommand bool // in its next process
+	usesCommand bool   // in its next process
+	child       *child // nil unless `tribune lock` runs one
+}
+
+// A child is the command of a `tribune lock`. It stands for a shell that passes no signal on to the program that does the job.
+type child struct {
+	started       time.Duration
+	groupSignaled <-chan struct{} // closed once that program has got a signal
 }
 
 // addJobs adds a job for each program. Their first holders differ in their agent or their means, as far as possible. So
@@ -98,20 +110,42 @@ func (w *programs) startWorkers() {
 	}
 }
 
-// stopWorkers ends all jobs.
+// stopWorkers ends all jobs. It kills half of the holders that are a `tribune lock`, as a caller's timeout would.
 func (w *programs) stopWorkers() {
 	w.jobsEnded = true
 	var stopping sync.WaitGroup
 	for _, j := range w.jobs {
 		for _, k := range j.workers {
+			if k.runsChild() && k.rng.IntN(2) == 0 {
+				k.killCommand()
+			}
 			stopping.Go(func() { w.Cluster.StopClient(k.machine) })
 		}
 	}
 	stopping.Wait()
 }
 
+// runsChild reports whether the worker is a `tribune lock` that has finished starting its child.
+func (k *worker) runsChild() bool {
+	return k.machine.Running() && k.child != nil && k.World.Now() > k.child.started+childStartTime
+}
+
+// killCommand kills `tribune lock`. Its session will end, so its job must stop.
+func (k *worker) killCommand() {
+	k.machine.Kill()
+	select {
+	case <-k.child.groupSignaled:
+	default:
+		invariant.Slots.Violate(k.World, "the %s runs on at %s without the lock: tribune lock was killed, and the "+
+			"process group of its child got no signal", k.job.name, k.route.node)
+	}
+	k.job.holders = slices.DeleteFunc(k.job.holders, func(h *tenure) bool { return h.route == k.route })
+	k.job.requestExpulsion() // otherwise the session would expire during later checks, which expect no writes
+}
+
 // run is one process of a worker.
 func (k *worker) run(ctx context.Context, _ host.Host, _ *slog.Logger) error {
+	k.child = nil // a fault may have ended the last process
 	address := net.JoinHostPort(k.route.agent, fmt.Sprint(base.HTTPPort))
 	if k.usesCommand {
 		k.runCommand(ctx, address)
@@ -134,7 +168,9 @@ func (k *worker) runCommand(ctx context.Context, address string) {
 
 // runChild is the child of `tribune lock`. Its context ends at SIGTERM.
 func (k *worker) runChild(ctx context.Context, _ host.Command) (status int, err error) {
+	k.child = &child{started: k.World.Now(), groupSignaled: kernel.GroupSignaled(ctx)}
 	k.work(ctx, nil)
+	k.child = nil
 	return 0, nil
 }
 
@@ -197,10 +233,15 @@ func (w *programs) DestroySession() {
 		w.contenders.DestroySession()
 	}
 	for _, j := range w.jobs {
-		select {
-		case j.expel <- struct{}{}:
-		default: // an earlier request is still queued
-		}
+		j.requestExpulsion()
+	}
+}
+
+// requestExpulsion asks the job's program to destroy the holder's session.
+func (j *job) requestExpulsion() {
+	select {
+	case j.expel <- struct{}{}:
+	default: // an earlier request is still queued
 	}
 }
 
