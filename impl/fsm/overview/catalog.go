@@ -85,7 +85,7 @@ func findInstances(tx *store.Txn, ws store.WatchSet, r Request, canRead Permissi
 	for _, n := range m.nodes {
 		rows = append(rows, n.instances...)
 	}
-	rows, err = search(rows, r, instance.texts, func(i instance) []api.CheckServiceNode {
+	rows, err = search(rows, r, instance.textsWithCauses, func(i instance) []api.CheckServiceNode {
 		checks := values(slices.Concat(i.node.checks, i.checks))
 		return []api.CheckServiceNode{{Node: i.node.Node, Service: i.NodeService, Checks: checks}}
 	})
@@ -106,7 +106,7 @@ func Nodes(tx *store.Txn, ws store.WatchSet, r Request, canRead Permissions) (ui
 	if err != nil {
 		return 0, Page[Node]{}, err
 	}
-	rows, err := search(m.nodes, r, (*node).texts, func(n *node) []api.Node { return []api.Node{*n.Node} })
+	rows, err := search(m.nodes, r, (*node).textsWithCauses, func(n *node) []api.Node { return []api.Node{*n.Node} })
 	slices.SortStableFunc(rows, func(a, b *node) int { return worstFirst(a.status, b.status) })
 	return m.index, newPage(m, r, rows, func(n *node) Node {
 		item := Node{Node: n.Node, Status: n.status, Checks: withTimes(tx, n.checks)}

@@ -144,6 +144,27 @@ func (i instance) texts() []string {
 	return texts
 }
 
+// textsWithCauses adds the failing checks to texts.
+func (n *node) textsWithCauses() []string { return appendCauses(n.texts(), n.checks) }
+
+// textsWithCauses adds the failing checks to texts, those of the node too.
+func (i instance) textsWithCauses() []string {
+	return appendCauses(appendCauses(i.texts(), i.checks), i.node.checks)
+}
+
+// appendCauses appends the texts of the checks that do not pass.
+func appendCauses(texts []string, checks []*api.HealthCheck) []string {
+	for _, c := range checks {
+		if c.Status != api.HealthPassing {
+			texts = append(texts, CheckTexts(c)...)
+		}
+	}
+	return texts
+}
+
+// CheckTexts returns the strings of a failing check in which Request.Search looks for words.
+func CheckTexts(c *api.HealthCheck) []string { return WithPairs(c.Name, c.Output, c.Notes) }
+
 func appendPairs(texts []string, meta map[string]string) []string {
 	for k, v := range meta {
 		texts = append(texts, k+"="+v)

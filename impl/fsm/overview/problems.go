@@ -104,10 +104,7 @@ func (p problem) texts() []string {
 	for _, i := range p.dependents() {
 		texts = append(texts, i.texts()...)
 	}
-	for _, c := range p.failing {
-		texts = append(texts, WithPairs(c.Name, c.Output, c.Notes)...)
-	}
-	return texts
+	return appendCauses(texts, p.failing)
 }
 
 func (p problem) describe(tx *store.Txn, services map[string]*Service) Problem {

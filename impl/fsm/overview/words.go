@@ -16,23 +16,32 @@ type Word struct {
 	Text  string // in lower case, without quotes
 	Whole bool   // it matches only a whole value, not a part of one
 	typed string // in lower case, with its quotes
+
+	spaced string // like typed, but with the spaces that were typed around "="; empty if there were none
 }
 
 var (
-	wordPattern   = regexp.MustCompile(`(?:"[^"]*"|[^\s\pZ])+`) // spaces within quotes do not end a word
+	wordPattern   = regexp.MustCompile(`(?:"[^"]*"|\s*=\s*|[^\s\pZ])+`) // spaces within quotes or around "=" do not end a word
+	equalsPattern = regexp.MustCompile(`("[^"]*")|\s*(=)\s*`)           // the first group skips what is within quotes
 	quotedPattern = regexp.MustCompile(`"([^"]*)"`)
 )
 
 // ParseWords splits a search into its words. Those with quotes, and those of the form key=value, are whole.
 func ParseWords(search string) Words {
 	var words Words
-	for _, typed := range wordPattern.FindAllString(strings.ToLower(search), -1) {
+	for _, spaced := range wordPattern.FindAllString(strings.ToLower(search), -1) {
+		typed := equalsPattern.ReplaceAllString(spaced, "$1$2")
 		text := quotedPattern.ReplaceAllString(typed, "$1")
+		if text == "" {
+			continue
+		}
 		key, value, _ := strings.Cut(text, "=")
 		isPair := key != "" && value != ""
-		if text != "" {
-			words = append(words, Word{Text: text, Whole: isPair || text != typed, typed: typed})
+		word := Word{Text: text, Whole: isPair || text != typed, typed: typed}
+		if spaced != typed {
+			word.spaced = spaced
 		}
+		words = append(words, word)
 	}
 	return words
 }
@@ -45,6 +54,16 @@ func (w Words) Match(texts ...string) bool {
 		}
 	}
 	return true
+}
+
+// Count returns the number of words that match one of the texts.
+func (w Words) Count(texts ...string) (n int) {
+	for _, word := range w {
+		if slices.ContainsFunc(texts, word.matches) {
+			n++
+		}
+	}
+	return n
 }
 
 // spell reports whether the words are a text that was pasted whole, such as the pair "os=Ubuntu 22.04".
@@ -61,6 +80,9 @@ func (w Words) spell(text string) bool {
 
 func (w Word) matches(text string) bool {
 	text = strings.ToLower(text)
+	if w.spaced != "" && standsAlone(w.spaced, text) { // pasted from an output such as gRPC's "code = Unavailable"
+		return true
+	}
 	if !w.Whole {
 		return strings.Contains(text, w.Text)
 	}

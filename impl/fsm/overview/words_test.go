@@ -13,6 +13,7 @@ func TestWords(t *testing.T) {
 		`"v2"`: false, `"V20"`: true, `"blue"`: false, `"blue green" web`: true, `"r1"`: false, `"r10"`: true,
 		"rack=r1": false, "ack=r10": false, "Rack=R10": true, `rack="r10"`: true, "rack=": true, "=r1": true,
 		"room=a": false, `room="a b"`: true, "code=503": true, "code=50": false,
+		"rack = r1": false, "rack =r1": false, "rack= r1": false, "web rack = r10": true, `room = "a b"`: true,
 	} {
 		if got := overview.ParseWords(search).Match(texts...); got != want {
 			t.Errorf("ParseWords(%q).Match(%q) = %t, want %t", search, texts, got, want)
@@ -27,6 +28,9 @@ func TestWordsFindPastedText(t *testing.T) {
 	}{
 		{`Get "http://a/health": dial tcp`, `Get "http://a/health": dial tcp 10.0.0.1:80`, true},
 		{`"status":"DOWN"`, `Output: {"status":"DOWN"}`, true},
+		{"code = Unavailable desc = connection", "rpc error: code = Unavailable desc = connection error", true},
+		{`"a = b"`, "a = b", true},
+		{"b = 2", "a=1,b=2", true},
 		{"full=1", "GET /health?full=1: 200", true},
 		{"/health?full=1", "GET http://a:80/health?full=1: 200", true},
 		{"mode=fast", "run --mode=fast", true},
