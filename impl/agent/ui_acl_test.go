@@ -1,6 +1,7 @@
 package agent_test
 
 import (
+	"cmp"
 	"fmt"
 	"html"
 	"io"
@@ -231,7 +232,7 @@ func TestUIDeletionNamesUsers(t *testing.T) {
 // as a GET, from another site, without the form's token, and with an ACL token that may only read.
 func TestUIChangesNothingUnlessAllowed(t *testing.T) {
 	links := regexp.MustCompile(`href="(/ui/dc1/[^"?]*)"`)
-	actions := regexp.MustCompile(`method="post" action="(.*?)"`)
+	actions := regexp.MustCompile(`method="post"(?: action="(.*?)")?`)
 	withACLBrowser(t, func(s aclAgent, admin *browser) {
 		s.admin("PUT /v1/kv/app/k?acquire=%s", admin.createSession())
 		s.admin(`PUT /v1/acl/policy {"Name":"p"}`)
@@ -260,7 +261,7 @@ func TestUIChangesNothingUnlessAllowed(t *testing.T) {
 			}
 			for _, match := range actions.FindAllStringSubmatch(page.body, -1) {
 				forms++
-				action := match[1]
+				action := cmp.Or(match[1], queue[i]) // an editor submits to its own URL
 				admin.send("GET", action+"?"+page.form(input...), "").Body.Close()
 				admin.expect("POST", action, page.form("form-token", "guess"), 403, "has expired")
 				otherSite.expect("POST", action, page.form(input...), 403, "Cross-origin")

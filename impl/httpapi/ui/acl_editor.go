@@ -23,6 +23,7 @@ type aclEditor struct {
 	New        bool
 	Own        bool          // it is the visitor's token
 	Outdated   bool          // as in draft
+	ReadError  error         // as in draft
 	Lifetime   string        // of a new token, as typed
 	Identities identityTexts // as typed
 	Lists      []choiceList
@@ -42,22 +43,27 @@ func (k aclKind) editPage(ctx context.Context, v *visit) (view, error) {
 	if err == nil {
 		e.aclFields = object.fields()
 	}
-	d, begun := v.draft(e.Index)
+	readErr := err
+	if isMissing(err) { // a deletion only makes a draft outdated
+		readErr = nil
+	}
+	d, begun := v.draft(e.Index, readErr)
 	switch {
-	case begun && isMissing(err): // the browser needs a form for what was typed
+	case begun: // whatever has become of the object, the browser needs a form for what was typed
 	case err != nil:
 		return view{}, err
-	case !begun:
+	default:
 		return v.beginDraft(e.Index, url.Values{}), nil
 	}
 	e.Index = d.Index
 	e.Outdated = d.Outdated
+	e.ReadError = d.ReadError
 	e.Identities = identityTextsOf(e.ACLGrants)
-	own, err := v.ownAccessor(ctx)
-	if err != nil {
-		return view{}, err
+	if k == tokenKind && e.ReadError == nil {
+		own, err := v.ownAccessor(ctx)
+		e.Own = e.ID == own
+		e.ReadError = err
 	}
-	e.Own = k == tokenKind && e.ID == own
 	return e.view(ctx, v)
 }
 
@@ -192,7 +198,8 @@ func (e aclEditor) view(ctx context.Context, v *visit) (_ view, err error) {
 	if e.Stored != nil {
 		e.Differences = e.differences()
 	}
-	page := view{template: "acl-editor", Title: "Edit " + string(e.Kind), Static: true, Data: e, status: statusOf(e.Error)}
+	page := view{template: "acl-editor", Title: "Edit " + string(e.Kind), Static: true, Data: e}
+	page.status = statusOf(cmp.Or(e.Error, e.ReadError))
 	if e.New {
 		page.Title = "New " + string(e.Kind)
 	}

@@ -75,3 +75,9 @@ func (v *visit) members(ctx context.Context) ([]member, error) {
 	}
 	return members, err
 }
+
+// isRegistered reports whether an agent with a gossip status has a node in the catalog, and so a page.
+// The leader removes the node when its agent leaves.
+func isRegistered(status string) bool {
+	return status == serf.StatusAlive.String() || status == serf.StatusFailed.String()
+}

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -14,6 +15,8 @@ func eventsPage(ctx context.Context, v *visit) (view, error) {
 			return view{}, err
 		}
 	}
+	// The API lists events as they arrived, and gossip may deliver an older one late.
+	slices.SortStableFunc(events, func(a, b api.UserEvent) int { return cmp.Compare(a.LTime, b.LTime) })
 	slices.Reverse(events)
 	l := searchList(v, events, rowsPerPage, func(e api.UserEvent) []string {
 		return []string{e.Name, e.ID, string(e.Payload)}

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+
+	"tribune/impl/base/fault"
 )
 
 // folderDeletion describes what deleting a folder would remove. It has a page of its own, because counting
@@ -59,5 +61,10 @@ func deleteFolder(ctx context.Context, v *visit) (view, error) {
 		return d.view(), err
 	}
 	err = v.deleteTree(ctx, d.Folder)
+	if err != nil && strings.Contains(err.Error(), fault.TextPermissionDenied) {
+		// The API names only the folder, which the token may well be allowed to write.
+		err = errorf(http.StatusForbidden, "Nothing was deleted. Your token needs key:write on %q, and no rule may give it "+
+			"less on a subfolder or key, even one that you cannot see or that does not exist. %v", d.Folder, err)
+	}
 	return redirect(v.KeyLink("kv", parent(d.Folder))), err
 }

@@ -18,6 +18,7 @@ import (
 const (
 	formCookie   = "tribune_form"   // random CSRF token, repeated in a field of each POST form
 	secretCookie = "tribune_token"  // the secret of the visitor's ACL token
+	epochCookie  = "tribune_epoch"  // see draft.go
 	changeCookie = "tribune_change" // see reloadOnBack; it is never read
 )
 
@@ -37,6 +38,7 @@ func (h *Handler) form(section string, f pageFunc) http.HandlerFunc {
 			return h.submissions.once(ctx, v, f)
 		})
 		page.Static = true
+		page.Refused = page.status >= http.StatusBadRequest
 		h.reloadOnBack(w, r) // with a new form token, so that sending the form again is not taken for a double click
 		h.respond(w, v, page)
 	}
@@ -46,7 +48,8 @@ func (v *visit) checkForm() error {
 	if err := v.request.ParseForm(); err != nil {
 		if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 			return errorf(http.StatusRequestEntityTooLarge,
-				"The form is too large: a value holds at most %d bytes, and the rules of a policy %d.",
+				"The form is too large: a value holds at most %d bytes, and the rules of a policy %d. "+
+					"Nothing was changed: go back, and shorten it.",
 				v.Config.MaxValueSize, acl.MaxRulesSize)
 		}
 		return errorf(http.StatusBadRequest, "The form cannot be read: %v.", err)
@@ -58,7 +61,7 @@ func (v *visit) checkForm() error {
 	}
 	if subtle.ConstantTimeCompare([]byte(browserOf(v.field("form-token"))), []byte(browserOf(v.FormToken))) != 1 {
 		return errorf(http.StatusForbidden,
-			"The form has expired, or cookies are blocked. Nothing was changed: reload its page and try again.")
+			"The form has expired, or cookies are blocked. Nothing was changed: go back, and try again.")
 	}
 	for name, values := range v.request.PostForm {
 		if slices.ContainsFunc(values, func(s string) bool { return isBinary([]byte(s)) }) { // no page could return it
@@ -145,7 +148,7 @@ func (h *Handler) signIn(ctx context.Context, v *visit) (view, error) {
 		next = v.Home()
 	}
 	h.streams.end(browserOf(v.FormToken))
-	return redirectWithCookie(newCookie(v.request, v.Root, secretCookie, url.QueryEscape(secret)), next), nil
+	return redirectWithCookies(next, newCookie(v.request, v.Root, secretCookie, url.QueryEscape(secret))), nil
 }
 
 // isUIURL reports whether a URL lies below the UI's root, even after a browser has normalized it.
@@ -157,14 +160,18 @@ func (l links) isUIURL(target string) bool {
 
 func (h *Handler) signOut(_ context.Context, v *visit) (view, error) {
 	h.streams.end(browserOf(v.FormToken))
-	c := newCookie(v.request, v.Root, secretCookie, "")
-	c.MaxAge = -1
-	return redirectWithCookie(c, v.Home()), nil
+	noSecret := newCookie(v.request, v.Root, secretCookie, "")
+	noSecret.MaxAge = -1
+	// The history holds the forms that were refused, and can send them again. Their pages would show what was typed.
+	newFormToken := newCookie(v.request, v.Root, formCookie, rand.Text())
+	return redirectWithCookies(v.Home(), noSecret, newFormToken, v.nextEpoch()), nil
 }
 
-func redirectWithCookie(c *http.Cookie, target string) view {
+func redirectWithCookies(target string, cookies ...*http.Cookie) view {
 	return view{handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		http.SetCookie(w, c)
+		for _, c := range cookies {
+			http.SetCookie(w, c)
+		}
 		http.Redirect(w, r, target, http.StatusSeeOther)
 	})}
 }

@@ -101,6 +101,10 @@ func keyPage(ctx context.Context, v *visit) (view, error) {
 	}{e, newValue(e.Value), holder.Items}}, err
 }
 
+func redirectToKey(_ context.Context, v *visit) (view, error) {
+	return redirect(v.KeyLink("key", v.key())), nil
+}
+
 func downloadKey(ctx context.Context, v *visit) (view, error) {
 	e, err := v.existingEntry(ctx)
 	if err != nil {
@@ -135,7 +139,8 @@ type editor struct {
 }
 
 func (e editor) view() view {
-	page := view{template: "editor", Title: baseName(e.Key), Static: true, Data: e, status: statusOf(e.Error)}
+	page := view{template: "editor", Title: baseName(e.Key), Static: true, Data: e}
+	page.status = statusOf(cmp.Or(e.Error, e.ReadError))
 	if e.New {
 		page.Title = "New key"
 	}
@@ -147,14 +152,13 @@ func (e editor) view() view {
 
 func editPage(ctx context.Context, v *visit) (view, error) {
 	entry, err := v.entry(ctx, v.key())
-	if err != nil {
-		return view{}, err
-	}
 	stored := cmp.Or(entry, &api.DirEntry{})
 	val := newValue(stored.Value)
-	d, begun := v.draft(stored.ModifyIndex)
+	d, begun := v.draft(stored.ModifyIndex, err)
 	switch {
-	case begun && d.Outdated: // whatever has become of the key, the browser needs a form for what was typed
+	case d.Outdated || d.ReadError != nil: // whatever has become of the key, the browser needs a form for what was typed
+	case err != nil:
+		return view{}, err
 	case entry == nil:
 		return view{}, v.notFoundError("key", v.key())
 	case !val.Editable:

@@ -22,8 +22,12 @@ func kvPath(key string) string { return "/v1/kv/" + url.PathEscape(key) }
 
 // nameRefused reports whether err is the API's rejection of a key name in a URL.
 func nameRefused(err error) bool {
-	return err != nil &&
-		(err.Error() == http.StatusText(http.StatusBadRequest) || strings.HasPrefix(err.Error(), "invalid key name"))
+	return isUnprintable(err) || err != nil && strings.HasPrefix(err.Error(), "invalid key name")
+}
+
+// isUnprintable reports whether err is the API's rejection of a URL with an unprintable character, which gives no reason.
+func isUnprintable(err error) bool {
+	return err != nil && err.Error() == http.StatusText(http.StatusBadRequest)
 }
 
 func txnCall(op api.TxnKVOp) (call, error) {
@@ -105,7 +109,13 @@ func (v *visit) checkAndSet(ctx context.Context, op api.TxnKVOp) (ok bool, err e
 	if op.Verb == api.TxnDeleteCAS {
 		c.method = http.MethodDelete
 	}
-	if _, err = v.api.do(ctx, c, &ok); !nameRefused(err) || op.Index == 0 { // a new key needs a valid name
+	_, err = v.api.do(ctx, c, &ok)
+	isNew := op.Index == 0 // a new key needs a valid name
+	switch {
+	case isNew && isUnprintable(err):
+		return false, errorf(http.StatusBadRequest,
+			"The name %q has a character that is not printable, such as a tab or a no-break space.", op.Key)
+	case isNew || !nameRefused(err):
 		return ok, err
 	}
 	return v.writeByTxn(ctx, op)

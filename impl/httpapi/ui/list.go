@@ -2,15 +2,18 @@ package ui
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"tribune/impl/api"
 	"tribune/impl/api/filter"
 	"tribune/impl/fsm/overview"
+	"tribune/internal/text"
 )
 
 // filterPattern distinguishes filter expressions from plain words. Field names begin with a capital, so
@@ -31,6 +34,34 @@ type list[Item any] struct {
 type filterError struct {
 	Message   string
 	Selectors []string
+}
+
+// unknownSelectorPattern matches the API's error about a selector.
+var unknownSelectorPattern = regexp.MustCompile(`Selector "(.*)" is not valid`)
+
+// newFilterError returns the error of a filter expression. For an unknown selector it suggests a valid one.
+func newFilterError(err error, selectors []string) *filterError {
+	match := unknownSelectorPattern.FindStringSubmatch(err.Error())
+	if match == nil {
+		return &filterError{err.Error(), selectors}
+	}
+	message, unknown := match[0], match[1]
+	return &filterError{message + suggestSelector(unknown, selectors), selectors}
+}
+
+// suggestSelector is like text.DidYouMean, and also knows the selectors of /v1/catalog/service. Those are flat,
+// as in ServiceTags, where the selectors of instances are nested, as in Service.Tags.
+func suggestSelector(unknown string, selectors []string) string {
+	if unknown == "ServiceName" && slices.Contains(selectors, "Service.Service") {
+		return ` (did you mean "Service.Service"?)`
+	}
+	flatten := strings.NewReplacer(".KEY", "", ".FIELD", "", ".", "")
+	for _, s := range selectors {
+		if flatten.Replace(s) == unknown {
+			return fmt.Sprintf(" (did you mean %q?)", s)
+		}
+	}
+	return text.DidYouMean(unknown, selectors)
 }
 
 // Words returns the words of the search, or none if that is a filter expression.
@@ -73,7 +104,7 @@ func fetchList[Item any](ctx context.Context, v *visit, path string, query url.V
 	var l list[Item]
 	err := v.read(ctx, c.with(parameter, v.Search), &l.Page)
 	if parameter == "filter" && statusOf(err) == http.StatusBadRequest {
-		return list[Item]{FilterError: &filterError{err.Error(), selectorsAt(path)}}, nil
+		return list[Item]{FilterError: newFilterError(err, selectorsAt(path))}, nil
 	}
 	l.paginate(v, size)
 	return l, err
@@ -170,7 +201,7 @@ func (p *pager[Item]) dropLaterPages() {
 // page returns the requested page, once all items have been added.
 func (p *pager[Item]) page() list[Item] {
 	if p.filterErr != nil {
-		return list[Item]{FilterError: &filterError{p.filterErr.Error(), filter.Selectors[Item]()}}
+		return list[Item]{FilterError: newFilterError(p.filterErr, filter.Selectors[Item]())}
 	}
 	p.dropLaterPages()
 	var l list[Item]

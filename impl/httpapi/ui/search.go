@@ -7,20 +7,30 @@ import (
 	"tribune/impl/fsm/overview"
 )
 
-// searchPage shows the first matches of each main list. A filter expression finds nothing in the
-// lists that lack its fields.
+// searchResults has the first matches of each main list.
+type searchResults struct {
+	Problems  list[overview.Problem]
+	Instances list[overview.Instance]
+	Nodes     list[overview.Node]
+	Sessions  list[overview.Session]
+	Keys      list[keyRow]
+
+	// Each list has its own selectors, so a filter expression is valid only for some.
+	Searched []string
+	Skipped  []searchedList
+}
+
+type searchedList struct {
+	Name, URL string
+	Error     *filterError
+}
+
 func searchPage(ctx context.Context, v *visit) (view, error) {
 	if v.Search == "" {
 		return redirect(v.Home()), nil
 	}
 	const size = 8
-	var found struct {
-		Problems  list[overview.Problem]
-		Instances list[overview.Instance]
-		Nodes     list[overview.Node]
-		Sessions  list[overview.Session]
-		Keys      list[keyRow]
-	}
+	var found searchResults
 	var errs [5]error
 	found.Problems, errs[0] = fetchList[overview.Problem](ctx, v, problemsPath, nil, size)
 	found.Instances, errs[1] = fetchList[overview.Instance](ctx, v, instancesPath, nil, size)
@@ -29,6 +39,19 @@ func searchPage(ctx context.Context, v *visit) (view, error) {
 	found.Keys, errs[4] = v.folder(ctx, "", size)
 	for i, err := range errs {
 		errs[i] = ignoreDenied(err)
+	}
+	for _, l := range []searchedList{
+		{"Problems", v.Home(), found.Problems.FilterError},
+		{"Instances", v.Link("instances"), found.Instances.FilterError},
+		{"Nodes", v.Link("nodes"), found.Nodes.FilterError},
+		{"Keys", v.KeyLink("kv", ""), found.Keys.FilterError},
+		{"Sessions", v.Link("sessions"), found.Sessions.FilterError},
+	} {
+		if l.Error == nil {
+			found.Searched = append(found.Searched, l.Name)
+		} else {
+			found.Skipped = append(found.Skipped, l)
+		}
 	}
 	// The page has no live updates, since every write would trigger another search through all keys.
 	return view{template: "search", Title: "Search", Static: true, Data: found}, cmp.Or(errs[:]...)

@@ -111,8 +111,8 @@ func (h *Handler) routes() []route {
 		{"GET {dc}/kv/{key...}", h.page("Keys", folderPage)},
 		{"GET {dc}/key/{key...}", h.page("Keys", keyPage)},
 		{"GET {dc}/raw/{key...}", h.page("Keys", downloadKey)},
-		{"GET {dc}/edit/{key...}", h.page("Keys", editPage)},
-		{"GET {dc}/create/{key...}", h.page("Keys", createPage)},
+		{"GET {dc}/edit/{key...}", h.editor("Keys", editPage)},
+		{"GET {dc}/create/{key...}", h.editor("Keys", createPage)},
 		{"GET {dc}/delete-folder/{key...}", h.page("Keys", deleteFolderPage)},
 		{"GET {dc}/sessions", h.page("Sessions", sessionsPage)},
 		{"GET {dc}/sessions/{id}", h.page("Sessions", sessionPage)},
@@ -141,6 +141,11 @@ func (h *Handler) routes() []route {
 		{"POST {dc}/sign-in", h.form("", h.signIn)},
 		{"POST {dc}/sign-out", h.form("", h.signOut)},
 
+		// A browser may load the URL of a refused form again with a GET. These forms have no page of their own.
+		{"GET {dc}/delete/{key...}", h.page("Keys", redirectToKey)},
+		{"GET {dc}/sessions/{id}/end", h.redirectTo("sessions")},
+		{"GET {dc}/sign-out", h.redirectTo("")},
+
 		// Redirects for bookmarked URLs of Consul's UI. folderPage redirects the URLs of keys.
 		{"GET settings", h.redirectTo("")},
 		{"GET {dc}/acls", h.redirectTo("acls/tokens")},
@@ -155,8 +160,8 @@ func (h *Handler) routes() []route {
 	for _, kind := range []aclKind{policyKind, roleKind, tokenKind} {
 		list := "{dc}/acls/" + kind.Plural()
 		routes = append(routes, []route{
-			{"GET " + list + "/create", h.page("Access", ownDatacenterOnly(kind.createPage))},
-			{"GET " + list + "/{id}/edit", h.page("Access", ownDatacenterOnly(kind.editPage))},
+			{"GET " + list + "/create", h.editor("Access", ownDatacenterOnly(kind.createPage))},
+			{"GET " + list + "/{id}/edit", h.editor("Access", ownDatacenterOnly(kind.editPage))},
 			{"GET " + list + "/{id}/delete", h.page("Access", ownDatacenterOnly(kind.deletePage))},
 			{"POST " + list + "/create", h.form("Access", ownDatacenterOnly(kind.create))},
 			{"POST " + list + "/{id}/edit", h.form("Access", ownDatacenterOnly(kind.save))},

@@ -3,6 +3,7 @@ package ui
 import (
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"path"
 	"strings"
 	"testing"
@@ -105,4 +106,13 @@ func TestCheckTargetHidesPassword(t *testing.T) {
 			t.Errorf("checkTarget(%q) = %q, want %q", address, got, want)
 		}
 	}
+}
+
+func TestRefusedDeletionOfFolderSaysWhy(t *testing.T) {
+	a := newFakeAPI(t)
+	a.respond("GET /v1/kv/", `[{"CreateIndex": 1}]`)
+	a.HandleFunc("DELETE /v1/kv/", func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "Permission denied", http.StatusForbidden)
+	})
+	a.expect("delete-folder/app/", url.Values{"confirmed": {"1 0 1"}}, http.StatusForbidden, "subfolder", "Permission denied")
 }

@@ -7,6 +7,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"tribune/impl/acl"
+	"tribune/impl/api"
 )
 
 // loadTimeout limits the total time of the API calls that load a page or handle a form.
@@ -22,6 +25,7 @@ type view struct {
 	Data        any    // for the template
 	SearchScope string // what the search box filters on this page, such as "nodes"; empty: everything
 	Static      bool   // disables live updates, for example because they would overwrite a form
+	Refused     bool   // it is the response to a form that has failed
 	status      int    // 0: OK
 
 	handler http.Handler // if set, it responds in place of a template
@@ -45,6 +49,8 @@ type visit struct {
 	api          client
 	watches      []call // blocking queries that return when the page is outdated
 	needsPolling bool   // the page has a part that no blocking query covers
+
+	relevance func(api.HealthCheck) int // see relevanceTo; compiled on first use
 }
 
 // load runs a pageFunc. An error becomes a view too.
@@ -101,11 +107,19 @@ func (v *visit) errorView(err error) view {
 		template: "error", Title: title, status: status,
 		// Repeating a denied request would only fill the log.
 		Static: status == http.StatusForbidden || len(v.watches) == 0 && !v.needsPolling,
-		Data: struct {
-			Message string
-			Denied  bool
-		}{err.Error(), status == http.StatusForbidden},
+		Data:   err,
 	}
+}
+
+// Denied reports whether signing in might prevent an error.
+func (v *visit) Denied(err error) bool { return v.Config.ACL && statusOf(err) == http.StatusForbidden }
+
+// Explain returns the text of an error, with its likely cause where the API's words do not tell.
+func (v *visit) Explain(err error) string {
+	if v.SignedIn() && err.Error() == acl.TextNotFound {
+		return "The token with which you signed in has expired or was deleted (" + acl.TextNotFound + ")."
+	}
+	return err.Error()
 }
 
 func unknownPage(context.Context, *visit) (view, error) {
@@ -162,7 +176,7 @@ func (v *visit) Path() string { return v.request.URL.EscapedPath() }
 
 // ReturnURL returns the URL to come back to after signing in.
 func (v *visit) ReturnURL() string {
-	if v.request.Method != http.MethodGet || v.Section == "" {
+	if v.Section == "" {
 		return v.Home()
 	}
 	return v.request.URL.RequestURI()

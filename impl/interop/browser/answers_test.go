@@ -3,6 +3,7 @@ package browser
 import (
 	"fmt"
 	"net/url"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp/kb"
@@ -39,6 +40,35 @@ func TestSearchLeadsToItsInstances(t *testing.T) {
 	b.do(a.page("queries?try=q"))
 	b.await("main", "returns 101 instances")
 	b.awaitValue("'' + document.querySelectorAll('#instances tbody tr').length", "101")
+}
+
+func TestSearchShowsWhatMatched(t *testing.T) {
+	a := startAgent(t, "server-1", serverConfig)
+	a.register(1, "web", "passing", "")
+	a.register(10, "web", "passing", "")
+	filler := strings.Repeat("filler ", 100)
+	for i, output := range []string{"first", "second", "third", filler + "Disk full " + filler} {
+		a.call("PUT", "/v1/catalog/register", fmt.Sprintf(`{"Node": "app-1", "SkipNodeUpdate": true,
+			"Check": {"CheckID": "c%d", "Status": "critical", "Output": %q}}`, i, output))
+	}
+	b := newTab(t, a.url)
+	for _, c := range []struct {
+		page, search string
+		want         []string
+	}{
+		{"", "disk", []string{"c3", "Disk full", "c0"}},
+		{"", `CheckID == "c3"`, []string{"c3", "c0"}},
+		{"services", "disk", []string{"web", "1–1 of 1"}},
+		{"instances", "disk", []string{"app-1", "Disk full", "1–1 of 1"}},
+		{"instances", `Checks.Output == "third"`, []string{"c2", "1–1 of 1"}},
+		{"nodes", "disk", []string{"app-1", "Disk full", "1–1 of 1"}},
+		{"nodes", "rack = r1", []string{"app-1", "1–1 of 1"}},
+		{"search", `"v2" in ServiceTags`, []string{"Nothing matches in Problems", "Instances", `"ServiceTags"`, `"Service.Tags"`}},
+		{"instances", `NodeMeta.rack == "r1"`, []string{`"NodeMeta"`, `"Node.Meta.KEY"`}},
+	} {
+		b.do(a.page(c.page + "?filter=" + url.QueryEscape(c.search)))
+		b.await("main", c.want...)
+	}
 }
 
 func TestSearchBoxAgreesWithListAfterBack(t *testing.T) {
@@ -86,6 +116,7 @@ func TestPagesTellWhoHoldsAndWhatIsAlive(t *testing.T) {
 		a.call("PUT", fmt.Sprintf("/v1/kv/many/%02d?acquire=%s", i, holder), "")
 	}
 	b.await("main", "all 101")
+	b.awaitValue(`String(document.querySelectorAll('tbody tr:first-child a[href*="/key/"]').length)`, "5")
 	b.activate("td > a[href*='/sessions/']", "101 locks", "1–100 of 101")
 	b.activate("[rel=next]", "many/99", "101–101 of 101")
 	b.auditAccessibility("session")

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/chromedp/cdproto/emulation"
-	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
@@ -144,16 +143,12 @@ func TestFormsReturnTheirBytes(t *testing.T) {
 	a := startAgent(t, "server-1", serverConfig+aclConfig)
 	b := newTab(t, a.url)
 	b.tolerated = []string{"status of 400", "status of 409", "status of 500"}
-	paste := func(selector string) {
-		b.press(selector, kb.End)
-		b.must(chromedp.Call(b.ctx, input.InsertText, input.InsertTextParams{Text: typed}))
-	}
 	a.signIn(b, managementToken)
 
 	a.call("PUT", "/v1/kv/c/taken?flags=7", "theirs")
 	b.do(a.page("create/c/"))
 	b.press("[name=name]", "/taken")
-	paste("textarea")
+	b.paste("textarea", typed)
 	b.activate(".primary", "Not saved", "another name", "bidirectional", "theirs")
 	b.auditAccessibility("name-exists")
 	b.press("[name=name]", kb.End+" ")
@@ -164,12 +159,12 @@ func TestFormsReturnTheirBytes(t *testing.T) {
 	a.wantValue("c/taken2", typed)
 
 	b.activate("#edit", "Save")
-	paste("textarea")
+	b.paste("textarea", typed)
 	b.activate(".primary", "modify index")
 	a.wantValue("c/taken2", typed+typed)
 
 	b.do(a.page("acls/tokens/create"))
-	paste("[name=description]")
+	b.paste("[name=description]", typed)
 	b.press("[name=lifetime]", "long")
 	b.activate(".primary", "Saving failed")
 	b.awaitField("description", typed)
@@ -236,15 +231,11 @@ func TestSignOutEndsLiveUpdatesOfOtherWindows(t *testing.T) {
 	b := newTab(t, a.url)
 	b.tolerated = []string{"status of 403"}
 	a.signIn(b, managementToken)
-	ctx, closeWindow := chromedp.NewContext(b.ctx)
-	defer closeWindow()
-	other := &tab{t: t, ctx: ctx}
-	other.must(chromedp.Call(ctx, emulation.SetFocusEmulationEnabled, emulation.SetFocusEmulationEnabledParams{Enabled: true}))
+	other := b.newWindow()
 	other.do(a.page("key/k"))
 	other.await("#freshness", "live")
 
-	b.leave("document.querySelector('header button').click()")
-	b.await("header", "Sign in")
+	b.signOut()
 	a.call("PUT", "/v1/kv/k", "second")
 	other.await("main", "Not allowed")
 	other.await("header", "Sign in")

@@ -5,6 +5,7 @@ const freshness = document.getElementById('freshness');
 const heartbeatTimeout = 15_000; // three missed heartbeats
 const retryInterval = 5_000;
 const draftDelay = 200;
+const submittedKey = `submitted ${import.meta.url}`; // one origin may have the UIs of several clusters
 
 const clockOffset = freshness.dataset.now - Date.now(); // ages are measured with the agent's clock
 let confirmedAt = Date.now(); // when the content was last known to be current
@@ -124,8 +125,8 @@ function showFreshness(className, text) {
   setText(freshness, text);
 }
 
-// keepDraft keeps the fields of an editor in its entry of the history. By themselves, browsers drop them on a reload,
-// and Firefox also on Back, since it may not cache the page.
+// keepDraft keeps the fields of an editor in its entry of the history (see draft.go). By themselves, browsers drop them
+// on a reload, and Firefox also on Back, since it may not cache the page.
 function keepDraft(form) {
   const fields = [...form.elements].filter((field) => field.name && field.type !== 'hidden');
   const property = (field) => field.type === 'checkbox' ? 'checked' : 'value';
@@ -138,27 +139,67 @@ function keepDraft(form) {
 
   let timer = null; // browsers limit how often the state may change
   function save() {
-    if (timer === null) return;
     clearTimeout(timer);
     timer = null;
+    for (const field of fields) draft[field.name] = field[property(field)]; // all, since the object may be deleted
     history.replaceState(draft, '');
   }
+  if ('refused' in main.dataset) save(); // the fields hold what was submitted
   form.addEventListener('input', () => {
-    for (const field of fields) draft[field.name] = field[property(field)]; // all, since the object may be deleted
     timer ??= setTimeout(save, draftDelay);
   });
   form.addEventListener('change', save);
-  addEventListener('beforeunload', save);
+  form.addEventListener('submit', () => {
+    save();
+    passOnDraft(draft);
+  });
+  addEventListener('beforeunload', () => {
+    if (timer !== null) save();
+  });
 }
 
-// followSignIn reloads a live page when another window has signed in or out. The agent ends the stream too, but
-// behind a load balancer that may be with another agent.
+// passOnDraft leaves a draft for the next page. If the agent cannot read or trust the form, that page has no editor
+// from which to take it.
+function passOnDraft(draft) {
+  try {
+    sessionStorage.setItem(submittedKey, JSON.stringify(draft));
+  } catch {
+    // The storage is blocked or too small. Back still leads to the draft.
+  }
+}
+
+// takeDraft returns what passOnDraft has left, or null, and removes it.
+function takeDraft() {
+  try {
+    const draft = JSON.parse(sessionStorage.getItem(submittedKey));
+    sessionStorage.removeItem(submittedKey);
+    return draft;
+  } catch {
+    return null; // the storage is blocked
+  }
+}
+
+// forgetPost sets the state of this entry of the history. From then on, Back and a reload load its URL with a GET,
+// where they would have offered to send a form again.
+function forgetPost(state) {
+  history.replaceState(state, '');
+}
+
+// followSignIn reloads any page when another window has signed out, and a live one also when it has signed in.
+// The agent ends the stream too, but behind a load balancer that may be with another agent.
 function followSignIn() {
+  const {epoch} = document.body.dataset;
   const signedIn = document.getElementById('sign-out') !== null;
-  const windows = new BroadcastChannel(`signed-in ${import.meta.url}`); // one origin may have the UIs of several clusters
-  windows.postMessage(signedIn);
-  windows.addEventListener('message', ({data}) => {
-    if (data !== signedIn && 'live' in main.dataset) location.reload();
+  const windows = new BroadcastChannel(`sign-in ${import.meta.url}`);
+  windows.postMessage({epoch, signedIn});
+  windows.addEventListener('message', ({data: other}) => {
+    if (other.epoch !== epoch) {
+      main.replaceChildren(); // during an outage, loading takes seconds
+      forgetPost(history.state); // the agent decides whether a draft stays, since the other window may be the older one
+      location.reload();
+    } else if (other.signedIn !== signedIn && 'live' in main.dataset) {
+      location.reload();
+    }
   });
 }
 
@@ -184,6 +225,8 @@ document.addEventListener('visibilitychange', tick);
 addEventListener('pageshow', (event) => { // after Back, a search box must again say what the page shows
   if (event.persisted) document.querySelectorAll('form[autocomplete=off]').forEach((form) => form.reset());
 });
+const submitted = takeDraft();
+if ('refused' in main.dataset) forgetPost(submitted);
 const editor = document.getElementById('editor');
 if (editor) keepDraft(editor);
 followSignIn();
