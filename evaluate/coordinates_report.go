@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"gonum.org/v1/gonum/stat"
 
@@ -16,14 +17,8 @@ func coordinates() Study {
 }
 
 func reportCoordinates(r *Results) paper.Section {
-	median := func(network, kind string) float64 {
-		return 100 * stat.Mean(r.Each(network+" "+kind, last("median")), nil)
-	}
 	s := paper.Section{
-		Findings: []string{fmt.Sprintf("Between the hosts of PlanetLab, Tribune's members predict round-trip times with a "+
-			"median error of %.1f %%, and serf's with %.1f %%. Between the regions of AWS it is %.1f %% and %.1f %%, between "+
-			"those of GCP %.1f %% and %.1f %%.", median("planetlab", "tribune"), median("planetlab", "serf"),
-			median("aws", "tribune"), median("aws", "serf"), median("gcp", "tribune"), median("gcp", "serf"))},
+		Findings: []string{errorFinding(r)},
 		Method: []string{
 			"Vivaldi gives each host a point whose distance to other points predicts the round-trip time. " +
 				"serf's estimator keeps such a coordinate for each member, with 8 dimensions, a height and an " +
@@ -38,7 +33,7 @@ func reportCoordinates(r *Results) paper.Section {
 		Limits: []string{
 			"The settings of the fit were tuned on these matrices. The two clusters of 60 members are " +
 				"synthetic: AWS's round-trip times with 0.1 ms of exponential jitter.",
-			"In one region Tribune's estimator is only about as accurate as serf's. The jitter there is synthetic too.",
+			"The jitter of the pool with restarts is synthetic too.",
 		},
 	}
 	s.Claims = append(serfClaims(r), tribuneClaims(r)...)
@@ -56,6 +51,17 @@ func reportCoordinates(r *Results) paper.Section {
 	s.Tables = []paper.Table{t, convergenceTable(r)}
 	addRestarts(&s, r)
 	return s
+}
+
+// errorFinding gives the median error of both estimators on each network.
+func errorFinding(r *Results) string {
+	percent := func(name string) float64 { return 100 * stat.Mean(r.Each(name, last("median")), nil) }
+	var parts []string
+	for _, network := range networks() {
+		parts = append(parts,
+			fmt.Sprintf("%.3g %% and %.3g %% (%s)", percent(network+" tribune"), percent(network+" serf"), describe(network)))
+	}
+	return "Tribune's members and serf's predict round-trip times with median errors of " + strings.Join(parts, "; ") + "."
 }
 
 // serfClaims compares serf's estimator with its own tests, an earlier baseline and the Vivaldi paper.
@@ -81,7 +87,7 @@ func serfClaims(r *Results) (claims []paper.Claim) {
 		network string
 		median  float64
 	}{{"planetlab", .078}, {"seattle", .360}, {"aws", .054}, {"gcp", .017}} {
-		high, tolerance := 1.25*c.median, "25 %: seeds differ by up to 20 % on the small networks"
+		high, tolerance := 1.25*c.median, "25 %, for the differences between seeds"
 		if r.Quick && c.network == "planetlab" {
 			high, tolerance = 1.4*c.median, "25 % below and 40 % above, since a quick run has fewer cycles"
 		}

@@ -75,13 +75,10 @@ func reportDetection(r *Results) paper.Section {
 			"The lengths of the blocked periods may differ from the paper's, so only ratios to SWIM are compared. " +
 				"Here members are blocked for 8, 16 and 33 s (in a quick run only for 16 s), and unblocked for a " +
 				"quarter of a second in between.",
+			"The experiments differ too much to confirm or refute an increase in packets as small as the paper's.",
 		},
 	}
-	positives := func(d detector) float64 { return stat.Mean(sum(r, d, "false", anomalies.all), nil) }
-	s.Findings = []string{fmt.Sprintf("Where members are slow, Lifeguard declares healthy ones dead %.0f times "+
-		"less often than SWIM, and detects real failures as quickly. "+
-		"Packet loss below 30 %% causes almost no false positives.",
-		positives(detectors()[0])/max(positives(detectors()[4]), 1)), packetsFinding(r)}
+	s.Findings = []string{lifeguardFinding(r), lossFinding(r), packetsFinding(r)}
 	s.Claims = append(detectionClaims(r), lossClaims(r)...)
 	s.Tables = []paper.Table{detectionTable(r)}
 	s.Figures = []paper.Figure{lossFigure(r)}
@@ -91,13 +88,26 @@ func reportDetection(r *Results) paper.Section {
 	return s
 }
 
+// lifeguardFinding compares Lifeguard's false positives and its time to detect a failure with SWIM's.
+func lifeguardFinding(r *Results) string {
+	positives := func(d detector) float64 { return stat.Mean(sum(r, d, "false", anomalies.all), nil) }
+	return fmt.Sprintf("Where members are slow, Lifeguard has %.0f false positives on average, and SWIM %.0f. "+
+		"Until all members detect a real failure, Lifeguard takes %.2f times as long as SWIM.",
+		positives(lifeguard(alpha)), positives(detectors()[0]), stat.Mean(detectionTimeRatio(r, "deaths Lifeguard"), nil))
+}
+
+// detectionTimeRatio returns, for each seed, the median time until all members detect a failure in a case, relative to SWIM.
+func detectionTimeRatio(r *Results, name string) []float64 {
+	median := func(s Series) float64 { return quantileOf(.5, s["all"]) }
+	return ratio(r.Each(name, median), r.Each("deaths SWIM", median))
+}
+
 // packetsFinding sets Lifeguard's packets beside the paper's figure. That is no claim: the published increase is smaller
 // than the tolerance that the differences between the experiments need, so a claim would hold without any increase.
 func packetsFinding(r *Results) string {
 	swim := sum(r, detectors()[0], "packets", anomalies.all)
 	measured := ratio(sum(r, lifeguard(alpha), "packets", anomalies.all), swim)
-	return fmt.Sprintf("Lifeguard sends %.3f times as many packets as SWIM here, and %.3f times as many in the paper. "+
-		"The experiments differ too much to confirm or refute so small an increase.",
+	return fmt.Sprintf("Lifeguard sends %.3f times as many packets as SWIM here, and %.3f times as many in the paper.",
 		stat.Mean(measured, nil), lifeguardTable()["Lifeguard"].packets)
 }
 
@@ -137,18 +147,15 @@ func detectionClaims(r *Results) (claims []paper.Claim) {
 		Values:    relative(lifeguard(alpha), "bytes"), Low: bytes - .15, High: bytes + .15,
 		Tolerance: "the paper's agents send other traffic, too",
 	})
-	medianTime := func(name string) []float64 {
-		return r.Each(name, func(s Series) float64 { return quantileOf(.5, s["all"]) })
-	}
 	return append(claims, paper.Claim{
 		Text: "time until all members detect a failure, relative to SWIM", Of: "Lifeguard, alpha 5", Source: lifeguardPaper,
 		Published: "1.00",
-		Values:    ratio(medianTime("deaths Lifeguard"), medianTime("deaths SWIM")), Low: .8, High: 1.25,
+		Values:    detectionTimeRatio(r, "deaths Lifeguard"), Low: .8, High: 1.25,
 		Tolerance: "read off a chart; medians of a few failures",
 	}, paper.Claim{
 		Text: "time until all members detect a failure, relative to SWIM", Of: "Lifeguard, alpha 2", Source: lifeguardPaper,
 		Published: "0.57",
-		Values:    ratio(medianTime("deaths Lifeguard, alpha 2"), medianTime("deaths SWIM")), Low: .4, High: .75,
+		Values:    detectionTimeRatio(r, "deaths Lifeguard, alpha 2"), Low: .4, High: .75,
 		Tolerance: "read off a chart; medians of a few failures",
 	})
 }
@@ -190,7 +197,7 @@ func detectionFigure(r *Results) paper.Figure {
 	f := paper.Figure{
 		Name: "detection-positives", Title: "False positives relative to SWIM", X: "blocked members of 128",
 		Y: "false positives / SWIM's", LogY: true,
-		Caption: "Measured (solid) and published (dashed). LHA-Suspicion does most of Lifeguard's work.",
+		Caption: "Measured (solid) and published (dashed).",
 	}
 	for i, d := range detectors()[2:] {
 		measuredLine := paper.Line{Name: d.name, Colour: i, Points: true}

@@ -75,13 +75,12 @@ func reportDissemination(r *Results) paper.Section {
 func findings(all []comparison) []string {
 	first, largest := all[0], all[0]
 	for _, c := range all {
-		if c.loss == 0 && c.failed == 0 && c.members > largest.members {
+		if c.loss == 0 && c.failed == 0 && !c.tribune && c.members > largest.members {
 			largest = c
 		}
 	}
-	time99 := func(c comparison) float64 { return stat.Mean(c.measured("99"), nil) }
-	texts := []string{fmt.Sprintf("An event reaches 99 %% of %d members in %.2f s, and of %d members in %.2f s.",
-		first.members, time99(first), largest.members, time99(largest))}
+	texts := []string{fmt.Sprintf("Without faults and with the libraries alone, in a pool of %d members %s. In one of %d, %s.",
+		first.members, first.outcome(), largest.members, largest.outcome())}
 	for _, plot := range []faultPlot{lossPlot(), failurePlot()} {
 		library, tribune := plot.cases(all)
 		texts = append(texts, fmt.Sprintf("With %d members and %s, %s with the libraries alone. With Tribune, %s.",
@@ -307,8 +306,8 @@ func disseminationTable(all []comparison) paper.Table {
 func curveFigure(all []comparison) paper.Figure {
 	f := paper.Figure{
 		Name: "dissemination-curve", X: "seconds since the event", Y: "fraction of the members",
-		Caption: "The libraries alone. Measurement (solid) and exact model (dashed) agree, unless suspect messages fill the " +
-			"packets. serf's published formula counts half of the messages.",
+		Caption: "The libraries alone: measured (solid) and modelled (dashed). The exact model leaves out suspect " +
+			"messages, and serf's published formula counts half of the messages.",
 	}
 	members := 0
 	for _, c := range all {
@@ -402,7 +401,7 @@ func sizeFigure(all []comparison) paper.Figure {
 	f := paper.Figure{
 		Name: "dissemination-size", Title: "Time to reach a fraction of the members",
 		X: "members", Y: "seconds", LogX: true,
-		Caption: "The libraries alone, without loss. Bands are 95 % confidence intervals. The time grows with the logarithm of the pool's size.",
+		Caption: "The libraries alone, without loss. Bands are 95 % confidence intervals.",
 	}
 	for i, name := range []string{"50", "99", "99.99"} {
 		measured := paper.Line{Name: "measured, " + name + " %", Colour: i, Points: true}
@@ -483,9 +482,7 @@ func epidemicFigure() paper.Figure {
 	f := paper.Figure{
 		Name: "dissemination-models", Title: "Push, pull and both", X: "round",
 		Y: "uninformed fraction", LogY: true,
-		Caption: "One run of each abstract model with 100,000 members that each contact one peer per round. " +
-			"Push ends slowly: the last members are reached only by chance. " +
-			"Pull squares the uninformed fraction in each round.",
+		Caption: "One run of each abstract model with 100,000 members that each contact one peer per round.",
 	}
 	for i, d := range []epidemic.Direction{epidemic.Push, epidemic.Pull, epidemic.PushPull} {
 		l := paper.Line{Name: d.String(), Colour: i, Points: true}

@@ -31,8 +31,8 @@ func reportElections(r *Results) paper.Section {
 	mean := func(servers string) float64 { return stat.Mean(r.Pooled(servers+" servers", "times"), nil) }
 	s := paper.Section{
 		Findings: []string{fmt.Sprintf("After the death of a leader, three servers of hashicorp/raft are without one for %.1f "+
-			"election timeouts on average, and five for %.1f. With the Raft paper's timers, the first follower would "+
-			"time out %.1f and %.1f election timeouts after the last heartbeat.",
+			"election timeouts on average, and five for %.1f, whereas the formula for the Raft paper's timers "+
+			"puts the first timeout %.1f and %.1f election timeouts after the last heartbeat.",
 			mean("3"), mean("5"), 1+1./3, 1+1./5)},
 		Method: []string{
 			"The leader of a group of hashicorp/raft is killed, and the time until the next one is elected is measured, in " +

@@ -2,6 +2,7 @@ package evaluate
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"gonum.org/v1/gonum/stat"
@@ -57,6 +58,20 @@ func lossyPools(quick bool) (all []lossyPool) {
 	return all
 }
 
+// lossFinding gives the false positives at each rate of loss, in the pool that quick and full studies have in common.
+func lossFinding(r *Results) string {
+	const members = 32
+	var rates []string
+	for _, l := range lossyPools(r.Quick) {
+		if l.members == members && l.alpha == defaultAlpha {
+			incidents := stat.Mean(r.Each(l.name(), last("incidents")), nil)
+			rates = append(rates, fmt.Sprintf("%.2f at %.0f %%", incidents, l.loss*100))
+		}
+	}
+	return fmt.Sprintf("Under packet loss, the number of times that each of %d healthy members is declared dead in an hour is %s.",
+		members, strings.Join(rates, ", "))
+}
+
 func lossClaims(r *Results) (claims []paper.Claim) {
 	for _, l := range lossyPools(r.Quick) {
 		if l.loss > .10 {
@@ -75,7 +90,7 @@ func lossFigure(r *Results) paper.Figure {
 	f := paper.Figure{
 		Name: "detection-loss", Title: "Healthy members declared dead under packet loss", X: "packets lost (%)",
 		Y:       "incidents per member per hour",
-		Caption: "memberlist with all of Lifeguard. Below 30 % loss, almost no healthy member is declared dead.",
+		Caption: "memberlist with all of Lifeguard.",
 	}
 	for i, kind := range []lossyPool{{members: 32, alpha: defaultAlpha}, {members: 100, alpha: defaultAlpha},
 		{members: 32, alpha: 2 * defaultAlpha}} {

@@ -173,6 +173,7 @@ func Run(ctx context.Context, studies []Study, o Options) ([]paper.Section, erro
 	for i, s := range studies {
 		section := s.Report(results[i])
 		section.Name, section.Title = s.Name, s.Title
+		section.Findings = append(section.Findings, results[i].describeSeeds())
 		sections = append(sections, section)
 	}
 	return sections, nil

@@ -22,8 +22,8 @@ func addSuccession(s *paper.Section, r *Results) {
 		"in turns. Its package consensus is measured beside hashicorp/raft: also with a one-way latency of %v, and with %d "+
 		"writes before the leader's death, less than a round trip apart. An election that needs more than one term counts "+
 		"as a split vote.", distantLatency, writesBeforeCrash))
-	s.Limits = append(s.Limits, "Tribune's times after a kill do not grow with T. With this short T, an early election "+
-		"on a slow link, or one that needs a second candidate, may not end before the timeout.")
+	s.Limits = append(s.Limits, "Only one T is measured, and Tribune's wait after a kill is fixed. With this short T, "+
+		"an early election on a slow link, or one that needs a second candidate, may not end before the timeout.")
 	for _, library := range successions() {
 		s.Claims = append(s.Claims, successionTimeClaim(r, library.withAgent()), splitVoteClaim(r, library))
 	}
@@ -134,7 +134,7 @@ func successionFigure(r *Results) paper.Figure {
 	f := paper.Figure{
 		Name: "election-succession", Title: "Time without a leader, with Tribune and with hashicorp/raft",
 		X: "time since the leader's death (T)", Y: "fraction of elections completed",
-		Caption: "Tribune (solid) and hashicorp/raft (dashed). Each step of a solid line is a candidate's turn.",
+		Caption: "Tribune (solid) and hashicorp/raft (dashed).",
 	}
 	for i, library := range []succession{
 		{servers: 3, latency: lanLatency},

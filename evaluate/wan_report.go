@@ -46,12 +46,12 @@ func reportWAN(r *Results) paper.Section {
 	return paper.Section{
 		Findings: []string{
 			fmt.Sprintf("After an hour, Tribune's coordinates identify the nearest datacenter on %.0f %% of the servers, "+
-				"and serf's on %.0f %%. After a minute it is %.0f %% and %.0f %%. Servers therefore order datacenters by "+
+				"and serf's on %.0f %%. After a minute it is %.0f %% and %.0f %%. Servers order datacenters by "+
 				"the round-trip times of their own probes, which identify the nearest one on %.0f %% of the servers "+
 				"ten seconds after the WAN pool agrees.",
 				tribune[end], serf[end], tribune[0], serf[0], stat.Mean(accuracy, nil)),
 			fmt.Sprintf("The median time for the WAN pool to agree is %s after a join, %s after a datacenter is cut "+
-				"off, and %s after it reconnects. Request forwarding does not wait for the pool to notice the last two.",
+				"off, and %s after it reconnects.",
 				times.Rows[0][1], times.Rows[1][1], times.Rows[2][1]),
 		},
 		Method: []string{
@@ -68,6 +68,9 @@ func reportWAN(r *Results) paper.Section {
 		}},
 		Figures: []paper.Figure{figure},
 		Tables:  []paper.Table{times},
-		Limits:  []string{"Any datacenter but the nearest counts as wrong, however close it is. Routes do not change."},
+		Limits: []string{
+			"Any datacenter but the nearest counts as wrong, however close it is. Routes do not change.",
+			"The times are those of gossip. How soon requests are forwarded again is not measured.",
+		},
 	}
 }

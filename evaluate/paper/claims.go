@@ -51,6 +51,7 @@ func (s Section) groupByText() (groups [][]Claim) {
 // row is a line of the page's table of claims: a claim, or the heading of several claims with the same text.
 type row struct {
 	Head         bool
+	Alone        bool // a claim without a heading, which must not seem to belong to the one above
 	Text, Source string
 	Reason       string // justifies the accepted range, or explains a value outside it
 	Claim        Claim
@@ -61,7 +62,7 @@ func (s claimSet) Rows() (rows []row) {
 	for _, group := range s.groupByText() {
 		first := group[0]
 		if len(group) == 1 {
-			rows = append(rows, row{Text: first.Name(), Source: first.Source, Reason: first.Reason(), Claim: first})
+			rows = append(rows, row{Alone: true, Text: first.Name(), Source: first.Source, Reason: first.Reason(), Claim: first})
 			continue
 		}
 		head := row{Head: true, Text: first.Text, Source: first.Source, Reason: first.Tolerance}
