@@ -92,32 +92,48 @@ func serverCount(servers int) string {
 // summary lists the operations in which Tribune's throughput is clearly lower or higher (the ratio's confidence
 // interval excludes 1).
 func (s *study) summary() (sentences []string) {
+	if len(s.competitors()) == 0 || len(s.selectedOperations()) == 0 {
+		return nil
+	}
+	if s.rounds == 1 { // each interval is a point
+		return []string{"One round cannot tell a difference in throughput from chance."}
+	}
 	for _, other := range s.competitors() {
-		if len(s.results[key{other, clusterSizes()[0], "", memory}]) == 0 {
-			continue // its operations were not measured
-		}
-		var slower, faster []string
-		for _, op := range s.selectedOperations() {
-			for _, servers := range clusterSizes() {
-				r, ok := s.results.ratio(key{base, servers, op, throughput}, other)
-				text := fmt.Sprintf("%s with %s (%.2f)", op, serverCount(servers), r.median)
-				switch {
-				case ok && r.high < 1:
-					slower = append(slower, text)
-				case ok && r.low > 1:
-					faster = append(faster, text)
-				}
+		sentences = append(sentences, s.compareThroughput(other)...)
+	}
+	return append(sentences,
+		fmt.Sprintf("A difference counts if the %.0f %% confidence interval of its ratio excludes 1.", 100*coverage(s.rounds)))
+}
+
+// compareThroughput returns the sentences of the summary about one competitor.
+func (s *study) compareThroughput(other string) []string {
+	var slower, faster []string
+	compared := 0
+	for _, op := range s.selectedOperations() {
+		for _, servers := range clusterSizes() {
+			r, ok := s.results.ratio(key{base, servers, op, throughput}, other)
+			if !ok {
+				continue
+			}
+			compared++
+			text := fmt.Sprintf("%s with %s (%.2f)", op, serverCount(servers), r.median)
+			switch {
+			case r.high < 1:
+				slower = append(slower, text)
+			case r.low > 1:
+				faster = append(faster, text)
 			}
 		}
-		if len(slower) == 0 {
-			sentences = append(sentences, fmt.Sprintf("Tribune's throughput is nowhere clearly lower than %s's.", other))
-		} else {
-			sentences = append(sentences, fmt.Sprintf("Tribune's throughput is lower than %s's in: %s.", other,
-				strings.Join(slower, "; ")))
-		}
-		if len(faster) > 0 {
-			sentences = append(sentences, fmt.Sprintf("It is higher than %s's in: %s.", other, strings.Join(faster, "; ")))
-		}
+	}
+	if compared == 0 {
+		return []string{fmt.Sprintf("Tribune's throughput was not compared with %s's in single operations.", other)}
+	}
+	sentences := []string{fmt.Sprintf("Tribune's throughput is nowhere clearly lower than %s's.", other)}
+	if len(slower) > 0 {
+		sentences[0] = fmt.Sprintf("Tribune's throughput is lower than %s's in: %s.", other, strings.Join(slower, "; "))
+	}
+	if len(faster) > 0 {
+		sentences = append(sentences, fmt.Sprintf("It is higher than %s's in: %s.", other, strings.Join(faster, "; ")))
 	}
 	return sentences
 }

@@ -122,3 +122,28 @@ func TestLongFailedMeasurementLeavesTheOthers(t *testing.T) {
 	checkContains(t, "the output", out.String(), note)
 	checkContains(t, "index.html", readFile(t, dir, "index.html"), note, "Throughput of 1 server", "Throughput of 3 servers")
 }
+
+func TestSummaryStatesOnlyWhatWasCompared(t *testing.T) {
+	const rounds = 6
+	for _, c := range []struct {
+		ours, theirs int // rounds with a throughput
+		want         string
+	}{
+		{rounds, 0, "was not compared"},
+		{1, 1, "One round cannot"},
+		{rounds, rounds, "It is higher"},
+	} {
+		ours, theirs := fakeSystem{label: base}, fakeSystem{label: "other"}
+		s := &study{options: options{part: "operations", rounds: c.ours}, systems: []system{ours, theirs}, results: results{}}
+		servers, op := clusterSizes()[0], s.selectedOperations()[0]
+		for range c.ours {
+			s.results.add(ours, servers, op, map[metric]float64{throughput: 2})
+		}
+		for range c.theirs {
+			s.results.add(theirs, servers, op, map[metric]float64{throughput: 1})
+		}
+		if got := strings.Join(s.summary(), " "); !strings.Contains(got, c.want) {
+			t.Errorf("summary() of %d and %d rounds = %q, want %q in it", c.ours, c.theirs, got, c.want)
+		}
+	}
+}
