@@ -53,6 +53,7 @@ func TestDistributions(t *testing.T) {
 
 func TestComparison(t *testing.T) {
 	const alike = "No evidence of a difference in detection."
+	const unfinished = "Not measured to the end, so not compared: detection. Too many runs have only a lower bound."
 	for _, tt := range []struct{ base, other, cell, conclusion string }{
 		{"1 2 3 4 5 6", "2 4 6 8 10 12", "7 s (worse)", "detection is worse in 6 of 6 seeds: the median is 7 s instead of 3.5 s."},
 		{"1 2 3 4 5 6", "1 2 3 4 5 6", "3.5 s", alike},
@@ -63,7 +64,9 @@ func TestComparison(t *testing.T) {
 		{"9 9 9 9 9 9 9 9 9 9", "1 2 3 4 5 6 7 8 8 10", "5.5 s (better)", "detection is better in 9 of 10 seeds: the median is 5.5 s instead of 9 s."},
 		{"0 0 0 0 0 0 0 0 0 0 0 0 0", "0 0 0 0 0 0 0 1 1 1 1 1 1", "0 s (worse)", "detection is worse in 6 of 13 seeds: both medians are 0 s."},
 		{"5 5 5 5 5 5", "9+ 9+ 9+ 9+ 9+ 9+", "≥ 9 s (worse)", "detection is worse in 6 of 6 seeds: the median is at least 9 s instead of 5 s."},
-		{"5 5 5 5 5 5", "2+ 2+ 2+ 2+ 2+ 2+", "≥ 2 s", alike},
+		{"5 5 5 5 5 5", "2+ 2+ 2+ 2+ 2+ 2+", "≥ 2 s", unfinished},
+		{"5+ 5+ 5+ 5+ 5+ 5+", "5+ 5+ 5+ 5+ 5+ 5+", "≥ 5 s", unfinished},
+		{"1 2 3 4 5 6 7+", "1 2 3 4 5 6 7+", "4 s", alike},
 		{"5 5 5 5 5 5 5", "1 1 1 - 1 1 1", "1 s (better)", "detection is better in 6 of 6 seeds: the median is 1 s instead of 5 s."},
 		{"5 5", "- -", "not measured", "detection was not measured with b."},
 		{"- -", "5 5", "5 s", "detection was not measured with a."},

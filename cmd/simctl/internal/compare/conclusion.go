@@ -28,11 +28,12 @@ func (c Comparison) conclude(column int) conclusion {
 	result := conclusion{Variant: c.columns[column].Name, Base: c.columns[0].Name}
 	result.Failures = describeFailures(c.columns[column], c.columns[0])
 	result.Caveats = describeMissedFaults(c.columns[0], c.columns[column])
-	var alike, slight, undecided []string
+	var alike, slight, unfinished, undecided []string
 	for _, rows := range c.byMeasure() {
 		site := rows[0]
 		name := string(site.Name)
 		base, other := site.samples[0], site.samples[column]
+		d := site.difference(column)
 		switch sentence := describeDifference(rows, column); {
 		case sentence != "":
 			result.Differences = append(result.Differences, sentence)
@@ -41,9 +42,11 @@ func (c Comparison) conclude(column int) conclusion {
 			result.Differences = append(result.Differences, name+" was not measured with "+result.Base+".")
 		case len(other) == 0:
 			result.Differences = append(result.Differences, name+" was not measured with "+result.Variant+".")
-		case site.difference(column).pairs < minSeeds:
+		case d.pairs < minSeeds:
 			undecided = append(undecided, name)
-		case site.difference(column).significant():
+		case d.pairs-d.unordered < minSeeds:
+			unfinished = append(unfinished, name)
+		case d.significant():
 			slight = append(slight, name)
 		default:
 			alike = append(alike, name)
@@ -55,6 +58,10 @@ func (c Comparison) conclude(column int) conclusion {
 	}
 	if len(alike) > 0 {
 		result.Rest = append(result.Rest, "No evidence of a difference in "+enumerate(alike)+".")
+	}
+	if len(unfinished) > 0 {
+		result.Rest = append(result.Rest,
+			"Not measured to the end, so not compared: "+enumerate(unfinished)+". Too many runs have only a lower bound.")
 	}
 	if len(undecided) > 0 {
 		result.Rest = append(result.Rest, fmt.Sprintf(

@@ -12,6 +12,7 @@ const leastEffect = 0.05
 type difference struct {
 	pairs         int // seeds for which both variants have a value, after the same faults
 	higher, lower int // pairs in which the other value is certainly above or below that of the base
+	unordered     int // pairs whose order a lower bound leaves open
 
 	muchHigher, muchLower int       // those of them that differ by more than a margin
 	gaps                  []float64 // for each of those, the other value minus that of the base
@@ -48,6 +49,8 @@ func differenceBy(m margin, base, other sample) difference {
 				d.muchLower++
 				d.gaps = append(d.gaps, o.Amount-b.Amount)
 			}
+		case o.AtLeast || b.AtLeast:
+			d.unordered++
 		}
 	}
 	return d
