@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/cmd/simctl/internal/mutate"
 	"tribune/scenarios/plan/earlier"
 	"tribune/scenarios/spec"
 	"tribune/sim/launch"
@@ -18,12 +17,12 @@ import (
 // Build builds the program with a mutant, unless that is "", and with the earlier release of the scenarios. If neither
 // needs a build it returns "", which stands for this program.
 func Build(mutant string, all ...*spec.Scenario) (binary string, err error) {
-	o := launch.Options{Package: Package}
-	// simctl mutants builds handwritten mutants in parallel, so their progress lines would interleave.
-	if _, generated := mutate.PackageOf(mutant); generated || mutant == "" {
-		o.Progress = progress.New(os.Stderr)
-	}
-	return build(o, mutant, all)
+	return build(launch.Options{Package: Package, Progress: progress.New(os.Stderr)}, mutant, all)
+}
+
+// BuildQuietly is like Build, but shows no progress. It is for parallel builds, whose lines would interleave.
+func BuildQuietly(mutant string, all ...*spec.Scenario) (binary string, err error) {
+	return build(launch.Options{Package: Package}, mutant, all)
 }
 
 // BuildWithCoverage is like Build without a mutant, but adds coverage counters to AgentPackages.

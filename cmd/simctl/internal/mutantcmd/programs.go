@@ -54,7 +54,7 @@ func newPrograms(ctx context.Context, line *progress.Line) (*programs, error) {
 		return launch.Build(launch.Options{Package: cmdline.Package, Patches: p.patches, Progress: line})
 	})
 	for _, n := range leftOut {
-		p.alone[n] = sync.OnceValues(func() (string, error) { return cmdline.Build(p.all[n].Name) })
+		p.alone[n] = sync.OnceValues(func() (string, error) { return cmdline.BuildQuietly(p.all[n].Name) })
 	}
 	return p, nil
 }
@@ -97,7 +97,7 @@ func (p *programs) number(m mutants.Mutant) int {
 // p is nil, the mutant gets a binary of its own.
 func (p *programs) program(ctx context.Context, m mutants.Mutant, s spec.Scenario) (context.Context, string, error) {
 	if p == nil || s.Upgrades() || p.alone[p.number(m)] != nil {
-		binary, err := cmdline.Build(m.Name, &s)
+		binary, err := cmdline.BuildQuietly(m.Name, &s)
 		return ctx, binary, err
 	}
 	binary, err := p.shared()
