@@ -128,9 +128,10 @@ class Details {
       heading(f.kind, "finding of the check " + f.check),
       make("div", { class: "violation" }, f.text),
       f.expected ? make("p", {}, "The scenario expects this check to fail.") : null,
+      f.ops.some((i) => !this.app.run.ops[i].shown) ? make("p", { id: "filtered" }, "The filters hide operations of this finding from the timeline.") : null,
       make("h3", {}, f.ops.length > 0 ? "Operations involved" : ""),
       this.list(f.ops.map((i) => this.app.run.ops[i]).map((o) => [o.call, `${this.name(o.node)}: ${o.what}${o.answer ? " → " + o.answer : ""}${o.server >= 0 ? ", via " + this.name(o.server) : ""}`, o, 0])),
-      make("h3", {}, "Faults and leader at that time"),
+      make("h3", {}, "Faults and leaders at that time"),
       this.list(this.conditionsAt(f.at)),
       this.commands(f.at - 0.2 * SECOND, f.at + 0.2 * SECOND),
     ].filter(Boolean);
@@ -183,7 +184,7 @@ class Details {
     return [
       heading(`${this.name(r.node)} is the ${r.role}`, r.term > 0 ? `term ${r.term}` : "role"),
       definitionList([["first seen", formatSeconds(r.from)], ["last seen", formatSeconds(r.until)], ["for", formatDuration(r.until - r.from)], ["server", this.nodeLink(r.node)]]),
-      make("p", {}, "Roles are polled every 50 ms, or read from the trace if the run crashed. A paused leader does not know that it is deposed."),
+      make("p", {}, "A paused leader does not know that it is deposed."),
       this.zoomTo(r.from, r.until),
       ...this.logs(this.app.run.nodes[r.node]),
     ];

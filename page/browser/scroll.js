@@ -5,6 +5,11 @@
 function scrollToItem(app, item) {
   document.getElementById("timeline").scrollIntoView({ block: "nearest" });
   if (!item) return;
+  // The second operation of a finding is its cause, such as the write that a read has missed. If the screen is too
+  // low for both lanes, the later scroll wins.
+  const cause = item.type === "finding" && app.run.ops[item.ops[1]];
+  const causeLane = cause && laneOf(app, cause);
+  if (causeLane) scrollToLane(app, causeLane);
   const lane = laneOf(app, item);
   if (lane) scrollToLane(app, lane);
   app.details.element.scrollIntoView({ block: "nearest" });

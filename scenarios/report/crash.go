@@ -34,6 +34,7 @@ func resultFromTrace(r Run, recording io.Reader) (verdict.Result, error) {
 		s.parse(e)
 	}
 	s.end()
+	s.result.Leaders = s.leaders.leaders
 	s.result.Scenario = r.Plan.Scenario.Name
 	s.result.Seed = r.Plan.Seed
 	s.result.Verdicts = []verdict.Verdict{{Check: verdict.Run, Expected: "a result", Got: "no result",
@@ -66,11 +67,10 @@ func headAndTail(text string) string {
 
 // traceParser reads the parts of a result from a trace.
 type traceParser struct {
-	plan           spec.Plan
-	result         verdict.Result
-	pending        map[call]int      // the index in result.History of each unfinished operation
-	currentLeaders map[string]int    // by current leader: its index in result.Leaders
-	terms          map[string]uint64 // by server: the term of the last election that it won
+	plan    spec.Plan
+	result  verdict.Result
+	pending map[call]int // the index in result.History of each unfinished operation
+	leaders *leaderLog
 
 	callPattern, returnPattern *regexp.Regexp // match the trace lines of operations
 }
@@ -85,7 +85,7 @@ type call struct {
 func newTraceParser(p spec.Plan) *traceParser {
 	const op = `^(get|put|cas|delete|delete-cas) (\S+) `
 	return &traceParser{
-		plan: p, pending: map[call]int{}, currentLeaders: map[string]int{}, terms: map[string]uint64{},
+		plan: p, pending: map[call]int{}, leaders: newLeaderLog(),
 		callPattern:   regexp.MustCompile(op + `(.*)$`),
 		returnPattern: regexp.MustCompile(op + `returns (\S+) after (\S+) done=(true|false) found=(true|false) (\S*)@(\d+) ?(.*)$`),
 	}
@@ -97,12 +97,6 @@ func (s *traceParser) parse(e trace.Event) {
 	switch e.Kind {
 	case trace.Fault:
 		s.fault(e)
-	case trace.Log:
-		s.log(e)
-	case trace.Life:
-		if page.StateAfter(e.Text) == "down" {
-			delete(s.currentLeaders, e.Node)
-		}
 	case trace.Op:
 		s.op(e)
 		s.phase(e)
@@ -110,9 +104,7 @@ func (s *traceParser) parse(e trace.Event) {
 		invariant, text, _ := strings.Cut(e.Text, ": ")
 		r.Violations = append(r.Violations, verdict.Violation{At: e.At, Invariant: invariant, Text: text})
 	}
-	for _, i := range s.currentLeaders {
-		r.Leaders[i].Until = e.At
-	}
+	s.leaders.add(e)
 }
 
 // fault records the start or end of a fault, or the end of the fault phase. It ignores events whose Node is set,
@@ -185,24 +177,6 @@ func (s *traceParser) describes(text string, injection spec.Injection, nodes []s
 	return slices.ContainsFunc(candidates, func(targets []string) bool {
 		return topology.Describe(injection, targets) == text
 	})
-}
-
-// log records changes of the leader.
-func (s *traceParser) log(e trace.Event) {
-	if _, after, ok := strings.Cut(e.Text, " election won "); ok {
-		if _, term, ok := strings.Cut(after, " term="); ok {
-			term, _, _ = strings.Cut(term, " ")
-			s.terms[e.Node], _ = strconv.ParseUint(term, 10, 64) // 0 if the text is not a number
-		}
-	}
-	switch {
-	case strings.HasPrefix(e.Text, "INFO entering leader state"):
-		s.currentLeaders[e.Node] = len(s.result.Leaders)
-		s.result.Leaders = append(s.result.Leaders,
-			verdict.Leader{At: e.At, Until: e.At, Term: s.terms[e.Node], Server: e.Node})
-	case strings.HasPrefix(e.Text, "INFO entering follower state"):
-		delete(s.currentLeaders, e.Node)
-	}
 }
 
 // phase records the beginning of a phase of the tour, which ends the one before.

@@ -214,6 +214,19 @@ func checkScrolling(b *tab) {
 		}
 	}
 
+	b.do(chromedp.EmulateViewport(1280, 800))
+	b.execute("scrollTo(0, 0)")
+	b.press("[data-finding]", kb.Enter)
+	for i, name := range []string{"read", "missed write"} {
+		y := evaluate[float64](b, fmt.Sprintf("report.locate(report.run.ops[report.selected.ops[%d]]).y", i))
+		if y < 0 || y > 800 {
+			t.Errorf("at 1280x800, the %s of the selected finding is at y = %.0f; want it on the screen", name, y)
+		}
+	}
+	b.execute(`report.setFilter({ search: "absent" })`)
+	b.await("#details", "The filters hide")
+	b.execute(`report.setFilter({ search: "" })`)
+
 	b.do(chromedp.KeyEvent("nn"))
 	const index = "report.run.findings.indexOf(report.selected)"
 	before := evaluate[int](b, index)
