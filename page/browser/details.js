@@ -184,7 +184,7 @@ class Details {
     return [
       heading(`${this.name(r.node)} is the ${r.role}`, r.term > 0 ? `term ${r.term}` : "role"),
       definitionList([["first seen", formatSeconds(r.from)], ["last seen", formatSeconds(r.until)], ["for", formatDuration(r.until - r.from)], ["server", this.nodeLink(r.node)]]),
-      make("p", {}, "A paused leader does not know that it is deposed."),
+      make("p", {}, "The leaders of Tribune are read from the trace; other roles are polled every 50 ms. A paused leader does not know that it is deposed."),
       this.zoomTo(r.from, r.until),
       ...this.logs(this.app.run.nodes[r.node]),
     ];
