@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"tribune/internal/testenv"
 )
 
 // randomResults returns results of a quick study that have nothing to do with what it would measure.
@@ -26,9 +28,10 @@ func randomResults(s Study, seed uint64) *Results {
 	return results
 }
 
-// TestFindingsAreComputed reports on two unrelated sets of results. A sentence that is in both reports says the same
+// TestLongFindingsAreComputed reports on two unrelated sets of results. A sentence that is in both reports says the same
 // whatever was measured.
-func TestFindingsAreComputed(t *testing.T) {
+func TestLongFindingsAreComputed(t *testing.T) {
+	testenv.Long(t)
 	for _, s := range Studies() {
 		first := strings.Join(s.Report(randomResults(s, 1)).Findings, " ")
 		second := strings.Join(s.Report(randomResults(s, 2)).Findings, " ")
