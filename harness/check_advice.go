@@ -73,6 +73,8 @@ func (all Systems) testAdvice(ctx context.Context, s System, r *Result) {
 	}
 }
 
+func (p Problem) suggestsSettle() bool { return strings.Contains(p.Text, checker.SettleHint) }
+
 // suggestsOnlySettle reports whether the problem has checker.SettleHint, and offers no setting of its workload as an alternative.
 func (r *Result) suggestsOnlySettle() bool {
 	_, rest, found := strings.Cut(r.Problem, checker.SettleHint)
