@@ -16,6 +16,7 @@ func TestStandalone(t *testing.T) {
 		{`retry_join = ["localhost", "127.0.0.1:9301"], retry_join_wan = ["[::1]:9302"]`, closed},
 		{`serf_lan = "{{ \"127.0.0.1\" }}", serf_wan = "{{ \"127.0.0.1\" }}"`, closed},
 		{`advertise_addr = "{{ \"\" }}", retry_join = [""]`, closed},
+		{`retry_join = ["n1/127.0.0.1"]`, closed},
 		{`advertise_addr = "127.0.1.1"`, "127.0.1.1"},
 		{`serf_lan = "::1"`, "::1"},
 

@@ -85,5 +85,6 @@ func (v *visit) nextEpoch() *http.Cookie {
 	)
 	c := newCookie(v.request, v.Root, epochCookie, rand.Text()[:length])
 	c.MaxAge = lifetime // a browser that was closed can still restore its windows with their history
+	c.Secure = false    // otherwise a page of the same host without TLS could neither read nor replace it
 	return c
 }

@@ -170,6 +170,27 @@ func TestRefusedFormKeepsItsInput(t *testing.T) {
 	b.activate(".primary", "modify index", "mine too")
 }
 
+// A form that could not be read has no checkboxes. Their old draft must not grant what the conflict does not list.
+func TestConflictShowsWhatItWouldSave(t *testing.T) {
+	a := startAgent(t, "server-1", serverConfig+aclConfig)
+	b := newTab(t, a.url)
+	b.tolerated = []string{"status of 4"}
+	a.signIn(b, managementToken)
+	policy := a.create("/v1/acl/policy", `{"Name": "revoked"}`).ID
+	token := a.create("/v1/acl/token", `{"Policies": [{"ID": "`+policy+`"}]}`).AccessorID
+	b.do(a.page("acls/tokens/" + token + "/edit"))
+	b.paste("[name=description]", "mine")
+	b.must(chromedp.Call(b.ctx, network.SetCookie,
+		network.SetCookieParams{Name: "tribune_token", Value: "expired", URL: a.url, Path: "/ui/"}))
+	a.call("PUT", "/v1/acl/token/"+token, `{"Description": "theirs"}`)
+	b.leave("location.reload()")
+
+	a.signIn(b.newWindow(), managementToken)
+	b.activate(".primary", "Not saved")
+	b.awaitField("description", "mine")
+	b.awaitValue("String(document.querySelectorAll('[type=checkbox]:checked').length)", "0")
+}
+
 func TestBackToRefusedFormsWithoutEditor(t *testing.T) {
 	a := startAgent(t, "server-1", serverConfig+aclConfig)
 	b := newTab(t, a.url)

@@ -130,7 +130,8 @@ function showFreshness(className, text) {
 function keepDraft(form) {
   const fields = [...form.elements].filter((field) => field.name && field.type !== 'hidden');
   const property = (field) => field.type === 'checkbox' ? 'checked' : 'value';
-  const draft = history.state ?? {};
+  const isRefused = 'refused' in main.dataset; // the fields hold what was submitted, which the page's differences describe
+  const draft = isRefused ? {} : history.state ?? {};
   for (const field of fields) {
     if (field.name in draft) field[property(field)] = draft[field.name];
   }
@@ -144,7 +145,7 @@ function keepDraft(form) {
     for (const field of fields) draft[field.name] = field[property(field)]; // all, since the object may be deleted
     history.replaceState(draft, '');
   }
-  if ('refused' in main.dataset) save(); // the fields hold what was submitted
+  if (isRefused) save();
   form.addEventListener('input', () => {
     timer ??= setTimeout(save, draftDelay);
   });
