@@ -10,7 +10,8 @@ import (
 
 // A Kind is a hazard that consists of faults. Its text names its random stream, and so must not change.
 //
-// A new one needs a constant, a row in Generator.table, and a Hazard by which users exclude it, in harness/search_hazards.go.
+// A new one needs a constant, a row in Generator.table, and a Hazard by which users exclude it. That goes into Hazards and
+// newFaultGenerator, in harness/search_hazards.go.
 type Kind string
 
 // The hazards; package harness describes them.
