@@ -92,13 +92,14 @@ func TestLeaveBypassesTheQueue(t *testing.T) {
 			time.Sleep(poll)
 		}
 
+		status := func() int { return w.pool(theServer).Members()[theLeaver-1].Status }
 		time.Sleep(900 * time.Millisecond)
-		if !w.listsAsAlive(theServer, theLeaver) {
-			w.Error("the server has the dead message 0.9s after the leave, want a second for serf's message to spread")
+		if got := status(); got != gossip.StatusLeaving {
+			w.Errorf("0.9s after the leave, the server lists the status %d, want leaving: only serf's message has arrived", got)
 		}
 		time.Sleep(200 * time.Millisecond)
-		if w.listsAsAlive(theServer, theLeaver) {
-			w.Error("the server lists the agent as alive 1.1s after its leave, want it gone")
+		if got := status(); got != gossip.StatusLeft {
+			w.Errorf("1.1s after the leave, the server lists the status %d, want left", got)
 		}
 	})
 }
