@@ -20,6 +20,10 @@ func systems() harness.Systems {
 	// If a sync of its MANIFEST fails, Badger 4.9.6 deletes a table that the MANIFEST still lists, and the database
 	// cannot be opened again.
 	s.Faults.Kinds = slices.DeleteFunc(nemesis.DefaultMix().Kinds, func(kind string) bool { return kind == "disk-error" })
+	s.Accept = []harness.Accepted{{
+		Kind: harness.KindPanic, Text: "(SIGBUS): no space on the disk",
+		Reason: "Badger writes through mappings of sparse files, and so crashes on a full disk",
+	}}
 	return harness.Systems{"badger": s}
 }
 
