@@ -6,13 +6,16 @@ import (
 	"tribune/examples/values/client"
 	"tribune/harness"
 	"tribune/sim"
+	"tribune/sim/simdisk"
 )
 
 func TestMain(m *testing.M) { systems().Main(m) }
 
 func systems() harness.Systems {
-	return harness.Systems{"pebble": client.Independent([]string{"a", "b"},
-		func(string) sim.Main { return sim.Main{Func: main, Dir: "/data"} })}
+	s := client.Independent([]string{"a", "b"}, func(string) sim.Main { return sim.Main{Func: main, Dir: "/data"} })
+	// Pebble creates the marker of a new MANIFEST before it has synced the directory that holds both.
+	s.Disk = simdisk.Options{Ordered: true}
+	return harness.Systems{"pebble": s}
 }
 
 func TestStoredValuesAreNotLost(t *testing.T) { client.Holds(t, systems(), "pebble", 10) }
