@@ -55,12 +55,12 @@ campaigns:
 packages:
 	.ci/packages
 
-# Runs the whole table of deployments, and 300 pairs of events (docs/deployments.md).
+# Runs the whole table of deployments, and 300 pairs of events (docs/internals/testing.md).
 deployments:
 	cd scenarios/suite/deployments && TRIBUNE_LONG=1 go test -timeout 2h -run '$(ONLY)' -v \
 		-all -pairs 300 -seed $(or $(SEED),1) -earlier $(shell .ci/releases 0.3.0 | cut -c 1-8 | paste -sd ,) $(FLAGS)
 
-# Compares the table of conditions with the last release, or with the revision FROM (docs/conditions.md).
+# Compares the table of conditions with the last release, or with the revision FROM (docs/internals/testing.md).
 # CELLS='far-*-leader-*' selects cells.
 conditions:
 	rm -rf runs/conditions/cells
@@ -69,7 +69,7 @@ conditions:
 		-seeds $(or $(SEED),1)..$$(($(or $(SEED),1) + 2)) -accept scenarios/suite/conditions/accepted.yaml \
 		-report runs/conditions $(FLAGS) runs/conditions/cells/$(or $(CELLS),*).yaml
 
-# Tests real clients against real agents on loopback (docs/interop.md). As root on Debian without
+# Tests real clients against real agents on loopback (docs/reference/tested-programs.md). As root on Debian without
 # systemd, as in a container, it installs the packages in INTEROP. Elsewhere install them yourself,
 # since some also start a service. Tests of missing clients are skipped.
 INTEROP = dnsutils unbound haproxy python3-consul patroni postgresql
@@ -94,7 +94,7 @@ platforms:
 client-suite:
 	go test -tags interop -count 1 -timeout 40m -run SuiteOfOfficialClient -v ./impl/interop
 
-# Compares the simulator with real agents in network namespaces (docs/calibration.md), in about
+# Compares the simulator with real agents in network namespaces (docs/internals/calibration.md), in about
 # 25 minutes. It needs root and iproute2, which it installs on Debian. On a machine that lacks
 # them, it skips the measurements.
 calibrate:
@@ -111,9 +111,9 @@ browser:
 		apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends chromium fonts-dejavu-core; fi
 	go -C impl/interop/browser test -count 1 -timeout 30m -v .
 
-# Tests unmodified programs in the simulated world (docs/harness.md): first the examples in this
+# Tests unmodified programs in the simulated world (docs/harness/tutorial.md): first the examples in this
 # module, then those in separate modules, then the test suites of released modules
-# (docs/simctl-test.md). The first run takes about 20 minutes, mostly to build etcd and NATS.
+# (docs/harness/simctl-test.md). The first run takes about 20 minutes, mostly to build etcd and NATS.
 examples:
 	TRIBUNE_LONG=1 go test -tags interop -count 1 -timeout 30m ./examples/...
 	go test -race -count 1 ./examples/races
@@ -121,7 +121,7 @@ examples:
 	examples/run released ./...
 	TRIBUNE_SUITES=1 go test -count 1 -timeout 1h -v -run ReleasedSuites ./cmd/simctl/internal/gotest
 
-# Reproduces known bugs of released libraries (docs/library-bugs.md), and checks that the releases
+# Reproduces known bugs of released libraries (docs/results/bugs-found.md), and checks that the releases
 # with the fixes pass. The survey of etcd is a search of some hours, and is started by hand.
 found:
 	examples/run found ./...

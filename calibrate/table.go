@@ -103,7 +103,7 @@ func writeTable(out io.Writer, rows []comparison) error {
 	return t.Flush()
 }
 
-// explanations explains the rows whose verdict is not "same". docs/calibration.md has more details.
+// explanations explains the rows whose verdict is not "same". docs/internals/calibration.md has more details.
 func explanations(rows []comparison) string {
 	var b strings.Builder
 	for _, c := range rows {

@@ -115,7 +115,7 @@ func (r Result) clockNotes() (notes []string) {
 
 // boltHint follows a problem in a run in which the power has failed, and a crash has interrupted bbolt.
 const boltHint = "a power failure can damage the file of bbolt after an interrupted or failed commit; " +
-	"Tribune's docs/library-bugs.md#durability-pitfalls has the remedy"
+	"Tribune's docs/results/bugs-found.md#durability-pitfalls has the remedy"
 
 // libraryNotes returns the hints on pitfalls that most users of a library meet.
 func (r Result) libraryNotes() []string {

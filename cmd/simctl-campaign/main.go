@@ -1,5 +1,5 @@
 // Command simctl-campaign runs a campaign on NATS JetStream: a search for failing cases that can be resumed, and run
-// on many machines (docs/campaigns.md). Users start it with simctl campaign. It is a module of its own, so that
+// on many machines (docs/harness/ci.md). Users start it with simctl campaign. It is a module of its own, so that
 // the main module does not depend on NATS.
 //
 //	simctl-campaign [options] PROGRAM [ARGUMENT...]

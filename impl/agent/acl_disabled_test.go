@@ -166,7 +166,7 @@ func TestCacheOfAgentWithoutACLsFollowsPermissions(t *testing.T) {
 	})
 }
 
-// The servers are restarted one at a time with acl.enabled, as in "On a running cluster" of docs/acl.md.
+// The servers are restarted one at a time with acl.enabled, as in "On a running cluster" of docs/agent/acl.md.
 func TestCacheWorksWhileACLsAreEnabled(t *testing.T) {
 	const (
 		member   = `bootstrap_expect = 3 retry_join = ["10.0.0.1", "10.0.0.2", "10.0.0.3"] retry_interval = "1s"`

@@ -413,7 +413,7 @@ func TestSecondaryUsesCopiesOnlyWithoutItsPrimary(t *testing.T) {
 		secondary.expectDenied(valid.SecretID, "PUT /v1/kv/b", "'key:write'")
 		secondary.expect(expiring.SecretID, write, 403, "ACL not found")
 		secondary.expect(unknownSecret, write, 403, "primary-dc-down")
-		secondary.expect(revoked.SecretID, write, 200, "true") // the limit that docs/acl.md states
+		secondary.expect(revoked.SecretID, write, 200, "true") // the limit that docs/agent/acl.md states
 
 		time.AfterFunc(5*time.Second, primary.labMachine.Heal)
 		secondary.expect(revoked.SecretID, "GET /v1/kv/a?index=9999&wait=5m", 403, "ACL not found")

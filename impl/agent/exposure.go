@@ -32,7 +32,7 @@ func (a *Agent) warnIfUnprotected() {
 		missing = append(missing, "HTTPS in place of HTTP")
 	}
 	if len(missing) > 0 {
-		a.log.Warn("this agent is reachable from the network and not fully protected; see docs/security.md or tribune init",
+		a.log.Warn("this agent is reachable from the network and not fully protected; see docs/agent/security.md or tribune init",
 			"missing", strings.Join(missing, ", "))
 	}
 }

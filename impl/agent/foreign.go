@@ -26,7 +26,7 @@ func rejectConsulData(dir string, server bool) error {
 	}
 	return fmt.Errorf("data_dir: %s holds the data of a Consul server (%s), which this server cannot read: it "+
 		"would start an empty cluster. Nothing was changed. "+
-		"Use another data_dir and migrate the data as described in docs/coming-from-consul.md",
+		"Use another data_dir and migrate the data as described in docs/agent/from-consul.md",
 		dir, strings.Join(found, ", "))
 }
 

@@ -128,9 +128,9 @@ func TestMetricsWithOfficialClient(t *testing.T) {
 	})
 }
 
-// TestDocumentationListsAllMetrics compares the table in docs/metrics.md with the code.
+// TestDocumentationListsAllMetrics compares the table in docs/reference/metrics.md with the code.
 func TestDocumentationListsAllMetrics(t *testing.T) {
-	b, err := os.ReadFile("../../docs/metrics.md")
+	b, err := os.ReadFile("../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -160,7 +160,7 @@ func TestDocumentationListsAllMetrics(t *testing.T) {
 		}
 		slices.Sort(rows)
 		if !slices.Equal(rows, docRows) {
-			w.Errorf("docs/metrics.md lists:\n%s\nwant:\n%s", strings.Join(docRows, "\n"), strings.Join(rows, "\n"))
+			w.Errorf("docs/reference/metrics.md lists:\n%s\nwant:\n%s", strings.Join(docRows, "\n"), strings.Join(rows, "\n"))
 		}
 	})
 }

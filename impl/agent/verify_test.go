@@ -275,7 +275,7 @@ func TestVerifyRequestsOfStranger(t *testing.T) {
 }
 
 // An incident is a site in which the disk of s1 was set back to a copy. The server sN runs at 127.0.0.N. The methods are the steps
-// of "Replace a server whose data differ" in docs/runbook.md.
+// of "Replace a server whose data differ" in docs/agent/runbook.md.
 type incident struct {
 	site
 	log *agentLog // of all servers

@@ -19,7 +19,7 @@ func aclCommands() map[string]command {
 	return map[string]command{
 		"acl": group("Manages access control",
 			"Start with bootstrap. Give the other commands a token with CONSUL_HTTP_TOKEN,\n"+
-				"-token-file or -token; see docs/acl.md."),
+				"-token-file or -token; see docs/agent/acl.md."),
 		"acl bootstrap":       aclBootstrapCommand(),
 		"acl set-agent-token": aclSetAgentTokenCommand(),
 
@@ -45,7 +45,7 @@ func aclCommands() map[string]command {
 		"acl role delete": aclDeleteCommand(roleKind),
 		"acl role list":   aclListCommand(roleKind, aclText.roleList),
 
-		"acl auth-method":        group("Manages auth methods", "An auth method says which JWTs can be exchanged for a token; see docs/login.md."),
+		"acl auth-method":        group("Manages auth methods", "An auth method says which JWTs can be exchanged for a token; see docs/agent/acl.md."),
 		"acl auth-method create": methodCreateCommand(),
 		"acl auth-method read":   aclReadCommand(methodKind, aclText.method),
 		"acl auth-method update": methodUpdateCommand(),
@@ -104,7 +104,7 @@ func aclBootstrapCommand() command {
 		usage:    "[options] [SECRET | FILE | -]",
 		synopsis: "Creates the first management token",
 		about: "Creates a token with all permissions. This works once, unless bootstrapping is\n" +
-			"reset (see docs/acl.md). The secret is random, unless a UUID is given as the\n" +
+			"reset (see docs/agent/acl.md). The secret is random, unless a UUID is given as the\n" +
 			"argument, in a file or on standard input.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			out := aclOutputFlags(f, c)

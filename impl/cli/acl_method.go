@@ -22,7 +22,7 @@ func methodFlags(f *flag.FlagSet, c *call) func(*capi.ACLAuthMethod) error {
 	}
 	return func(m *capi.ACLAuthMethod) error {
 		if isSet(f, "kubernetes-host") || isSet(f, "kubernetes-ca-cert") || isSet(f, "kubernetes-service-account-jwt") {
-			return errors.New("the type kubernetes is not supported: docs/login.md shows how to use service account " +
+			return errors.New("the type kubernetes is not supported: docs/agent/acl.md shows how to use service account " +
 				"tokens with the type jwt")
 		}
 		setIfGiven(f, "display-name", &m.DisplayName, *displayName)

@@ -19,7 +19,7 @@ func loginCommand() command {
 		usage:    "-method NAME -bearer-token-file FILE -token-sink-file FILE [options]",
 		synopsis: "Exchanges a JWT for a token",
 		about: "Logs in through an auth method, and writes the new token's secret to a file\n" +
-			"that only its owner may read. Delete the token with logout; see docs/login.md.",
+			"that only its owner may read. Delete the token with logout; see docs/agent/acl.md.",
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			meta := pairs{}
 			method := f.String("method", "", "`NAME` of the auth method")
@@ -29,7 +29,7 @@ func loginCommand() command {
 			f.Var(meta, "meta", "`KEY=VALUE` for the token's description"+repeatable)
 			return withoutArguments(func() error {
 				if *methodType != api.ACLAuthMethodJWT {
-					return fmt.Errorf("the type %q is not supported: use jwt (see docs/login.md)", *methodType)
+					return fmt.Errorf("the type %q is not supported: use jwt (see docs/agent/acl.md)", *methodType)
 				}
 				if err := c.requireFlags(f, "method", "token-sink-file", "bearer-token-file"); err != nil {
 					return err

@@ -111,7 +111,7 @@ func migrateCheckCommand() command {
 					fmt.Fprintln(c.Stdout, "Warning:", warning)
 				}
 				fmt.Fprintln(c.Stdout, "Note: Prometheus dashboards and alerts that were made for Consul need "+
-					"telemetry.consul_compatible = true on Tribune's agents (docs/metrics.md).")
+					"telemetry.consul_compatible = true on Tribune's agents (docs/reference/metrics.md).")
 				return nil
 			})
 		},

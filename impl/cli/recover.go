@@ -16,7 +16,7 @@ func recoverCommand() command {
 		about: "Use this only if a majority of the servers will never return. Stop all that are\n" +
 			"left and give their data directories, or copies of them. The command shows the\n" +
 			"end of each log, which server to start from and what may be lost. It changes\n" +
-			"no data directory without -write. docs/runbook.md has all steps.",
+			"no data directory without -write. docs/agent/runbook.md has all steps.",
 		local: true,
 		flags: func(f *flag.FlagSet, c *call) func([]string) error {
 			write := f.Bool("write", false, "write raft/peers.json, so that the chosen server restarts as the only voter")

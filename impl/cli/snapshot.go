@@ -35,7 +35,7 @@ func backupCommands() map[string]command {
 		"recover": recoverCommand(),
 
 		"migrate": {usage: "<subcommand> [options] SOURCE", synopsis: "Moves the data of a Consul cluster to Tribune",
-			about: "Run check, load and compare in this order; docs/runbook.md has all steps.\n\n" + aboutSource},
+			about: "Run check, load and compare in this order; docs/agent/runbook.md has all steps.\n\n" + aboutSource},
 		"migrate check":   migrateCheckCommand(),
 		"migrate load":    migrateLoadCommand(),
 		"migrate compare": migrateCompareCommand(),

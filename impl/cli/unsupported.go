@@ -19,7 +19,7 @@ var (
 	errNoPeering = errors.New("this command belongs to cluster peering, which Tribune does not have; " +
 		"datacenters can be connected with join -wan")
 	errNoMesh = errors.New("this command belongs to the service mesh, which Tribune does not have; " +
-		"docs/coming-from-consul.md lists the available features")
+		"docs/agent/from-consul.md lists the available features")
 )
 
 // unsupportedCommand accepts any flags, so that a script's error is about the command and not about a flag.

@@ -11,7 +11,7 @@ func TestOperatorRaftVerify(t *testing.T) {
 	}
 	const (
 		index  = "\nCompared at index 7.\n"
-		advice = "See \"Replace a server whose data differ\" in docs/runbook.md.\n"
+		advice = "See \"Replace a server whose data differ\" in docs/agent/runbook.md.\n"
 	)
 	checkAll(t, []cliCase{
 		verify(`"Status":"agrees"`, 0, "Node  Status  Details\ns1    agrees  \ns2    agrees  \n"+index),

@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-// TestReferenceListsAllKeys compares the tables in docs/configuration.md with the code.
+// TestReferenceListsAllKeys compares the tables in docs/reference/configuration.md with the code.
 func TestReferenceListsAllKeys(t *testing.T) {
-	page, err := os.ReadFile("../../docs/configuration.md")
+	page, err := os.ReadFile("../../docs/reference/configuration.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,6 +35,6 @@ func TestReferenceListsAllKeys(t *testing.T) {
 			fmt.Sprintf("| `%s` | %s | %s |", strings.ReplaceAll(k.names, " ", "`, `"), k.treatment, k.reason))
 	}
 	if !slices.Equal(rows, listed) {
-		t.Errorf("docs/configuration.md lists:\n%s\nwant:\n%s", strings.Join(listed, "\n"), strings.Join(rows, "\n"))
+		t.Errorf("docs/reference/configuration.md lists:\n%s\nwant:\n%s", strings.Join(listed, "\n"), strings.Join(rows, "\n"))
 	}
 }

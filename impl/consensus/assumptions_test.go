@@ -25,7 +25,7 @@ func TestRaftVersionIsReviewed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !strings.Contains(strings.ReplaceAll(string(mod), "\r", ""), reviewed) {
-		t.Errorf("go.mod lacks %q: compare doc.go and docs/upstream-bugs.md with the new version's source, "+
+		t.Errorf("go.mod lacks %q: compare doc.go and docs/internals/upstream-bugs.md with the new version's source, "+
 			"then update this test", reviewed)
 	}
 }

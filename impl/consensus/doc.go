@@ -104,7 +104,7 @@
 //
 // The layers assume more about raft than its interfaces promise. assumptions_test.go tests each assumption against
 // raft alone, and fails for any new version of raft until somebody has reviewed the workarounds in
-// docs/upstream-bugs.md.
+// docs/internals/upstream-bugs.md.
 //
 // promptTransport (prompt.go, pacing.go) assumes:
 //   - A heartbeat is an AppendEntries request with neither entries nor a previous entry. It has a goroutine of its own,

@@ -40,7 +40,7 @@ const incompleteRecovery = "a recovery has begun on this server, and has not bee
 // errDiverged returns the error of a server whose history is not that of its cluster.
 func errDiverged(dir, reason string) error {
 	return fmt.Errorf("this server's data differ from its cluster's: %s. Move %s away and start the server again: it then "+
-		"copies the cluster's data. See \"Recover a lost majority\" in docs/runbook.md for how to keep this server's data",
+		"copies the cluster's data. See \"Recover a lost majority\" in docs/agent/runbook.md for how to keep this server's data",
 		reason, dir)
 }
 

@@ -21,7 +21,7 @@
 // resolve.go finds the addresses of a host name, and targets.go those of many at once.
 // settings.go has the settings that they use, and chooses the TTL.
 //
-// docs/coming-from-consul.md lists the intended differences from Consul.
+// docs/agent/from-consul.md lists the intended differences from Consul.
 //
 // This part may import the parts of impl from server to base, in the order of ARCHITECTURE.md.
 package dns

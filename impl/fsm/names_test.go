@@ -118,7 +118,7 @@ func TestRenameToOtherLetterOfSameFold(t *testing.T) {
 }
 
 // TestRenameLeavesIndexOnlyWithLegacyRules renames the only instance of a service. Release 0.1.0 confuses the two names, and
-// so keeps the index of the old one, which no snapshot holds. That is a stated limit (docs/snapshots.md).
+// so keeps the index of the old one, which no snapshot holds. That is a stated limit (docs/reference/snapshots.md).
 func TestRenameLeavesIndexOnlyWithLegacyRules(t *testing.T) {
 	for old, name := range map[string]string{"webſ": "webs", "web": "web\x00a"} {
 		for _, legacy := range []bool{false, true} {

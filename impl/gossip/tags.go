@@ -130,7 +130,7 @@ func refuseConsul(m *serf.Member) error {
 		return nil
 	}
 	return fmt.Errorf("member '%s' at %s is a Consul agent: it cannot be in the same cluster as Tribune. "+
-		"Run Tribune as a cluster of its own and move data with 'tribune migrate' (docs/coming-from-consul.md)",
+		"Run Tribune as a cluster of its own and move data with 'tribune migrate' (docs/agent/from-consul.md)",
 		m.Name, net.JoinHostPort(m.Addr.String(), strconv.Itoa(int(m.Port))))
 }
 

@@ -11,11 +11,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var update = flag.Bool("update", false, "rewrite the table in docs/http-api.md")
+var update = flag.Bool("update", false, "rewrite the table in docs/reference/http-api.md")
 
 func TestReferenceListsAllRoutes(t *testing.T) {
 	const (
-		file   = "../../docs/http-api.md"
+		file   = "../../docs/reference/http-api.md"
 		header = "| path | methods | permission |\n|---|---|---|\n"
 	)
 	permissions := map[permission]string{

@@ -18,7 +18,7 @@
 //
 // All tests have the build tag interop, since they take real time and need programs that may be
 // missing. A test without its program is skipped, with the reason. `make interop` runs all tests;
-// docs/interop.md lists the tested versions.
+// docs/reference/tested-programs.md lists the tested versions.
 //
 // This package imports no other package of the module, so it uses only the agent's public
 // interfaces.

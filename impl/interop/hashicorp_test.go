@@ -21,7 +21,7 @@ func requireCondaProgram(t *testing.T, program string) string {
 	t.Helper()
 	path, err := exec.LookPath(program)
 	if err != nil {
-		t.Skipf("%s is not on the PATH: install it from conda-forge, as docs/interop.md describes", program)
+		t.Skipf("%s is not on the PATH: install it from conda-forge, as docs/reference/tested-programs.md describes", program)
 	}
 	return path
 }

@@ -198,7 +198,7 @@ func (p *Port) logConsulAgent(from netip.Addr) {
 	if due {
 		p.log.Error("refused a Consul agent that mistakes this server for a Consul server: give this server an "+
 			"address that Consul's servers do not know, "+
-			"or stop all Consul agents; see docs/coming-from-consul.md for how to migrate", "from", from, "server", p.addr)
+			"or stop all Consul agents; see docs/agent/from-consul.md for how to migrate", "from", from, "server", p.addr)
 	}
 }
 

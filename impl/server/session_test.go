@@ -313,7 +313,7 @@ func (w *world) createSessions(i, n int, ttl time.Duration) []string {
 }
 
 // A new leader gives 3,000 abandoned sessions one deadline, and each sync takes 10 ms. The locks of dead holders are free
-// within the two seconds of docs/agent-reference.md: that of the last of these sessions, and that of one that is due just after them.
+// within the two seconds of docs/agent/guarantees.md: that of the last of these sessions, and that of one that is due just after them.
 func TestLockIsFreedAmongManyExpiredSessions(t *testing.T) {
 	const (
 		ttl      = 10 * time.Second

@@ -1,5 +1,5 @@
 // Package userfile reads a file or a stream that a user has named into memory, up to a limit. So a wrong name, such as
-// that of a disk image or /dev/zero, gives an error before it exhausts the memory. docs/limits.md states the limits.
+// that of a disk image or /dev/zero, gives an error before it exhausts the memory. docs/reference/limits.md states the limits.
 //
 // The files that a program writes for itself need no limit.
 package userfile

@@ -55,7 +55,7 @@ var (
 	leaderStoresFirst = property.Invariant{
 		Name:        "leader stores first",
 		Requirement: "a leader commits no entry before it has stored that entry itself",
-		Source:      "docs/agent-reference.md",
+		Source:      "docs/agent/guarantees.md",
 	}
 	majorityStoresFirst = property.Invariant{
 		Name:        "majority stores first",

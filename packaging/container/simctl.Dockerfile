@@ -1,4 +1,4 @@
-# simctl in a container, for campaigns (docs/campaigns.md). From the root of the repository:
+# simctl in a container, for campaigns (docs/harness/ci.md). From the root of the repository:
 #   docker build -t simctl -f packaging/container/simctl.Dockerfile .
 FROM golang:1.26 AS build
 WORKDIR /src

@@ -5,7 +5,7 @@
 //	manual -out DIR PROGRAM...
 //
 // writes to DIR in the layout of /usr: share/man, share/bash-completion, share/zsh, share/fish.
-// TestReferencePagesAreCurrent uses the same parser to check or, with -update, regenerate docs/*-commands.md.
+// TestReferencePagesAreCurrent uses the same parser to check or, with -update, regenerate docs/reference/*-commands.md.
 package main
 
 import (

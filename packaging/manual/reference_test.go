@@ -31,7 +31,7 @@ func TestReferencePagesAreCurrent(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		file, want := "../../docs/"+name+"-commands.md", markdown(program)
+		file, want := "../../docs/reference/"+name+"-commands.md", markdown(program)
 		if *update {
 			if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
 				t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 )
 
 // Until a command enables newer write rules, all servers must follow those of release 0.1.0. These confuse rare pairs of
-// service names, and then leave the index of a service behind, which no snapshot holds (docs/snapshots.md, "Formats").
+// service names, and then leave the index of a service behind, which no snapshot holds (docs/reference/snapshots.md, "Formats").
 
 // indexTable is the store's table of named indexes.
 const indexTable = "index"

@@ -11,7 +11,7 @@ import (
 	"tribune/scenarios/spec/invariant"
 )
 
-// recovery is the action that follows "Recover a lost majority" in docs/runbook.md. Its target is the only server that is
+// recovery is the action that follows "Recover a lost majority" in docs/agent/runbook.md. Its target is the only server that is
 // left, however far it lags. The others are lost until the action ends.
 type recovery struct {
 	action

@@ -11,7 +11,7 @@ import (
 	"tribune/sim/trace"
 )
 
-// A client agent whose cluster is down may move to another one, and returns later (docs/agent.md, "Cluster identity").
+// A client agent whose cluster is down may move to another one, and returns later (docs/agent/cluster.md, "Cluster identity").
 // This file decides from the true leaders and links whether such a visit to the foreign cluster is allowed.
 //
 // An operator's join moves the agent at once, if none of its servers responds. The agent does not return from that visit

@@ -66,10 +66,10 @@ func TestNoMutantReliesOnFewSeeds(t *testing.T) {
 	}
 }
 
-var update = flag.Bool("update", false, "rewrite the scores in docs/mutants.md")
+var update = flag.Bool("update", false, "rewrite the scores in docs/internals/mutants.md")
 
 func TestPageIsCurrent(t *testing.T) {
-	file := filepath.Join("..", "..", "docs", "mutants.md")
+	file := filepath.Join("..", "..", "docs", "internals", "mutants.md")
 	page, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -87,6 +87,6 @@ func TestPageIsCurrent(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if string(page) != want {
-		t.Errorf("docs/mutants.md is out of date; run make docs. It should contain:\n%s", mutants.Scores(measured))
+		t.Errorf("docs/internals/mutants.md is out of date; run make docs. It should contain:\n%s", mutants.Scores(measured))
 	}
 }

@@ -22,7 +22,7 @@ func Table(measured Rates) string {
 	return b.String()
 }
 
-// Scores returns the section Scores of docs/mutants.md: the totals of the measurements, as Markdown.
+// Scores returns the section Scores of docs/internals/mutants.md: the totals of the measurements, as Markdown.
 func Scores(measured Rates) string {
 	var b strings.Builder
 	caught, missed := All(), Escaped()

@@ -34,7 +34,7 @@ func countKeys(pools []*api.KeyringResponse) keyCounts {
 	return c
 }
 
-// rotateKeys replaces the gossip key repeatedly. As docs/security.md prescribes, it takes the next step
+// rotateKeys replaces the gossip key repeatedly. As docs/agent/security.md prescribes, it takes the next step
 // only when the keyring list shows that the previous step has reached all agents.
 func (e *encryption) rotateKeys(ctx context.Context, c *base.Client) {
 	keyrings := len(e.Cluster.Secrets.Names) + len(e.Plan.ServerNames()) + len(e.Plan.RemoteServers()) // servers have two keyrings

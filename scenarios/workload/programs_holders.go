@@ -104,7 +104,7 @@ func (h *tenure) delayBefore(rival *tenure) time.Duration {
 	return h.delaySince(rival.start - defaultLockDelay)
 }
 
-// mayMissStart reports whether a holder met one of the limits in docs/services.md, "Sessions and locks", during the
+// mayMissStart reports whether a holder met one of the limits in docs/agent/services.md, "Sessions and locks", during the
 // lock-delay before a rival's start.
 func (w *programs) mayMissStart(h, rival *tenure) bool {
 	from := max(rival.start-defaultLockDelay, 0)

@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// TestDocsListWhatIsNotSimulated checks that docs/kernel.md names, in the right section, each flag in
+// TestDocsListWhatIsNotSimulated checks that docs/reference/kernel.md names, in the right section, each flag in
 // flagArguments that is not simulated, and each socket option in options that is not refused.
 func TestDocsListWhatIsNotSimulated(t *testing.T) {
-	page, err := os.ReadFile("../../docs/kernel.md")
+	page, err := os.ReadFile("../../docs/reference/kernel.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,7 +22,7 @@ func TestDocsListWhatIsNotSimulated(t *testing.T) {
 		_, section, _ := strings.Cut(string(page), "\n## "+headings[s]+"\n")
 		section, _, _ = strings.Cut(section, "\n## ")
 		if !regexp.MustCompile(`\b` + name + `\b`).MatchString(section) {
-			t.Errorf("section %q of docs/kernel.md does not mention %s, want it listed there", headings[s], name)
+			t.Errorf("section %q of docs/reference/kernel.md does not mention %s, want it listed there", headings[s], name)
 		}
 	}
 	for _, a := range flagArguments {

@@ -32,7 +32,7 @@
 //   - A segment has up to 32 KiB. It is a single packet on a link with loss, or while a fault acts on single packets:
 //     random loss, duplication, reordering or a limit of bandwidth.
 //
-// docs/calibration.md compares this model with Linux.
+// docs/internals/calibration.md compares this model with Linux.
 //
 // Random choices come from separate generators: one for each link direction, and one for each rule on
 // each link direction. So a rule consumes no random numbers of a link or of another rule.

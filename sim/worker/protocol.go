@@ -1,4 +1,4 @@
-// Package worker lets a program run the cases of a campaign (docs/campaigns.md).
+// Package worker lets a program run the cases of a campaign (docs/harness/ci.md).
 //
 // A campaign is a search that can be resumed, and run on many machines. The program simctl-campaign stores and
 // distributes its work, and treats a case as the text of a file. It starts the program that runs the cases, such as

@@ -34,7 +34,7 @@ func (c *Console) runCampaign(ctx context.Context, args []string) error {
 other machines can join. Failures are grouped by their cause and shrunk. The
 queue, the corpus and the findings are in NATS JetStream: by default in an
 embedded server on loopback, with its data in a directory. The same command
-continues the campaign. See docs/campaigns.md.`)
+continues the campaign. See docs/harness/ci.md.`)
 	var o campaignflags.Options
 	o.Define(f)
 	var focus, mutant string

@@ -39,6 +39,6 @@ func (c *Console) kinds(_ context.Context, args []string) error {
 		}
 	}
 	// The list stays alone on the standard output, for scripts.
-	_, err = fmt.Fprintln(c.Err, "\nThe section \"Faults\" of docs/scenario-reference.md says what each kind does.")
+	_, err = fmt.Fprintln(c.Err, "\nThe section \"Faults\" of docs/reference/scenario-keys.md says what each kind does.")
 	return err
 }

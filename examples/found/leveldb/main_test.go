@@ -29,5 +29,5 @@ func systems() harness.Systems {
 	}}
 }
 
-// The bug is described in docs/library-bugs.md.
+// The bug is described in docs/results/bugs-found.md.
 func TestBug(t *testing.T) { client.Finds(t, systems(), "leveldb") }

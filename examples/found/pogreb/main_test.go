@@ -20,5 +20,5 @@ func systems() harness.Systems {
 	return harness.Systems{"pogreb": s}
 }
 
-// The bug is described in docs/library-bugs.md.
+// The bug is described in docs/results/bugs-found.md.
 func TestBug(t *testing.T) { client.Finds(t, systems(), "pogreb") }

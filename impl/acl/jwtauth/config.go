@@ -35,7 +35,7 @@ type Config struct {
 // Parse parses the Config of an auth method. It does not contact the source of the keys.
 func Parse(m api.ACLAuthMethod) (*Config, error) {
 	if m.Type != api.ACLAuthMethodJWT {
-		return nil, fmt.Errorf("the type %.64q is not supported: use %s (see docs/login.md)", m.Type, api.ACLAuthMethodJWT)
+		return nil, fmt.Errorf("the type %.64q is not supported: use %s (see docs/agent/acl.md)", m.Type, api.ACLAuthMethodJWT)
 	}
 	var c Config
 	if err := c.decode(m.Config); err != nil {

@@ -1,5 +1,5 @@
 // Package sizes holds the configurable sizes of an agent's log, messages, buffers and caches, and their defaults.
-// docs/limits.md says what happens beyond each of them.
+// docs/reference/limits.md says what happens beyond each of them.
 package sizes
 
 import (

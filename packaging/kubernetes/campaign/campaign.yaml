@@ -1,4 +1,4 @@
-# A campaign of eight hours on 64 cores (docs/campaigns.md). It needs the image of
+# A campaign of eight hours on 64 cores (docs/harness/ci.md). It needs the image of
 # packaging/container/simctl.Dockerfile, and a NATS cluster with JetStream:
 #   kubectl create secret generic simctl-nats --from-literal url=tls://nats:4222 --from-file user.creds
 #   kubectl replace --force -f packaging/kubernetes/campaign

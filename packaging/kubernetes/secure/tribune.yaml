@@ -1,6 +1,6 @@
 # The cluster of ../tribune.yaml with ACLs, TLS and encrypted gossip. It needs two secrets:
 # "tribune init -kubernetes DIR" writes their files and prints the commands. Pods find the agent of
-# their own node at https://tribune:8501, with a certificate and a token (docs/security.md).
+# their own node at https://tribune:8501, with a certificate and a token (docs/agent/security.md).
 apiVersion: v1
 kind: Service
 metadata:

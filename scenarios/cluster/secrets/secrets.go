@@ -12,7 +12,7 @@ import (
 	"tribune/scenarios/spec"
 )
 
-// Stage is a step of turning on encryption in a running cluster (docs/security.md). Agents of adjacent stages
+// Stage is a step of turning on encryption in a running cluster (docs/agent/security.md). Agents of adjacent stages
 // interoperate.
 type Stage int
 

@@ -18,7 +18,7 @@
 // The bounds that contain lag rely on the leader's lease. So they no longer apply once the run has had a pause, clock
 // drift or a disk fault.
 //
-// "Without faults" needs a fast cluster (docs/invariants.md), with no encryption other than rotating. It begins once the
+// "Without faults" needs a fast cluster (docs/internals/invariants.md), with no encryption other than rotating. It begins once the
 // cluster has started, and again recovery.write plus token_ttl after the last fault. If a fault is injected before
 // several datacenters have started and connected, it never begins.
 package aclmodel

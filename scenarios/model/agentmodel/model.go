@@ -1,5 +1,5 @@
 // Package agentmodel is the reference model of an agent's own services, checks and maintenance modes (Consul: "Agent
-// HTTP API"; docs/services.md). It shares no code with the agent. It describes one client that sends one request at a
+// HTTP API"; docs/agent/services.md). It shares no code with the agent. It describes one client that sends one request at a
 // time, and ignores the registrations of others.
 //
 //   - model.go: the state, and what unknown outcomes and restarts may do to it.

@@ -64,7 +64,7 @@
 //
 // In a run with restores, only the lower bound of lock-delays and the expiry of tokens are checked.
 //
-// "Without faults" needs a fast cluster (docs/invariants.md) without encryption or restorers, in which every clock always
+// "Without faults" needs a fast cluster (docs/internals/invariants.md) without encryption or restorers, in which every clock always
 // runs at a rate of 0.8 to 1.25. It excludes these periods:
 //
 //   - the first 10 s of the run, times raft_multiplier;

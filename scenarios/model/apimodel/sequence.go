@@ -169,7 +169,7 @@ func (q *Sequence) problem(o *observation, first int) error {
 
 // Overdue checks that no session has outlived its TTL.
 func (q *Sequence) Overdue(now time.Duration) *Violation {
-	const noticeTime = 2*time.Second + commitError // docs/agent-reference.md
+	const noticeTime = 2*time.Second + commitError // docs/agent/guarantees.md
 	for _, n := range rows(q.latest().sessions, keepAll) {
 		if age := now - q.renewed[n.ID].To; n.ttl() > 0 && age > 2*n.ttl()+noticeTime {
 			q.c.report(Expiry, mismatch.Got("the session %s with the TTL %s exists %v after its timer started", n.Name, n.TTL, age.Round(time.Millisecond)).

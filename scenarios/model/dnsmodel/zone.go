@@ -1,4 +1,4 @@
-// Package dnsmodel is the reference model of an agent's DNS server (Consul: "DNS"; docs/services.md). It shares no
+// Package dnsmodel is the reference model of an agent's DNS server (Consul: "DNS"; docs/agent/services.md). It shares no
 // code with the agent.
 //
 // Questions are about a zone: a few nodes, instances, checks and prepared queries with names and addresses of their

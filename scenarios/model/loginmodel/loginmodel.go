@@ -1,4 +1,4 @@
-// Package loginmodel is the reference model of logins, after docs/login.md: which JWTs an auth method accepts, and what
+// Package loginmodel is the reference model of logins, after docs/agent/acl.md: which JWTs an auth method accepts, and what
 // their tokens may do. It shares no code with the agent.
 //
 //   - loginmodel.go: the possible outcomes of a login.
@@ -9,7 +9,7 @@
 // responds slowly and stalls. The times in a JWT are checked against the leader's clock, unless the leader changes or
 // a fault begins during the login.
 //
-// A key server counts as reachable in a fast cluster (docs/invariants.md) while it is healthy, and there are no faults but
+// A key server counts as reachable in a fast cluster (docs/internals/invariants.md) while it is healthy, and there are no faults but
 // partitions, crashes, restarts and clock jumps. If it has been reachable for 15 s, a key must work 3 s after its
 // publication. A key that a method was created with must work as long as the leader stays, even in an outage.
 package loginmodel

@@ -28,7 +28,7 @@ func documentedExample(t *testing.T) string {
 			return block.String()
 		}
 	}
-	t.Fatal("docs/scenario-reference.md has no example under File format")
+	t.Fatal("docs/reference/scenario-keys.md has no example under File format")
 	return ""
 }
 
@@ -59,12 +59,12 @@ func TestDocumentedFileHasAllKeys(t *testing.T) {
 		t.Fatalf("Parse() of the documented example failed: %v\n%s", err, text)
 	}
 	if s.Name != "partition" || len(s.Faults) != 1 {
-		t.Errorf("docs/scenario-reference.md: the example under File format is parsed as %+v, want partition with one fault",
+		t.Errorf("docs/reference/scenario-keys.md: the example under File format is parsed as %+v, want partition with one fault",
 			s)
 	}
 	for _, key := range keysOf(reflect.TypeFor[spec.Scenario]()) {
 		if !regexp.MustCompile(`\b` + key + `:`).MatchString(text) {
-			t.Errorf("docs/scenario-reference.md: the example under File format lacks the key %s", key)
+			t.Errorf("docs/reference/scenario-keys.md: the example under File format lacks the key %s", key)
 		}
 	}
 }
@@ -79,7 +79,7 @@ func TestDocsListEachGroupOfClients(t *testing.T) {
 		nodes[g.Nodes] = g.Key
 		row := fmt.Sprintf("| `%s` | `%s1` | %s | %d to %d |\n", spec.FileKey(g.Key), g.Nodes, g.Does, g.Least, g.Most)
 		if !strings.Contains(text, row) {
-			t.Errorf("docs/scenario-reference.md lacks this line under Groups of clients:\n%s", row)
+			t.Errorf("docs/reference/scenario-keys.md lacks this line under Groups of clients:\n%s", row)
 		}
 	}
 }
@@ -89,22 +89,22 @@ func TestDocsListEachKindOfFault(t *testing.T) {
 	for _, k := range spec.Kinds() {
 		_, row, found := strings.Cut(text, fmt.Sprintf("\n| `%s` | ", k.Name))
 		if !found {
-			t.Errorf("docs/scenario-reference.md lacks a row for the fault %s under Faults", k.Name)
+			t.Errorf("docs/reference/scenario-keys.md lacks a row for the fault %s under Faults", k.Name)
 			continue
 		}
 		row, _, _ = strings.Cut(row, "\n")
 		for _, key := range k.Takes {
 			if key, required := strings.CutSuffix(key, "!"); required && !strings.Contains(row, "`"+key+"`") {
-				t.Errorf("docs/scenario-reference.md: the row of the fault %s lacks its key %s", k.Name, key)
+				t.Errorf("docs/reference/scenario-keys.md: the row of the fault %s lacks its key %s", k.Name, key)
 			}
 		}
 	}
 }
 
-// scenarioReference returns the text of docs/scenario-reference.md.
+// scenarioReference returns the text of docs/reference/scenario-keys.md.
 func scenarioReference(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/scenario-reference.md")
+	text, err := os.ReadFile("../../../docs/reference/scenario-keys.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -66,7 +66,7 @@ func TestDocsListEachKindOfStep(t *testing.T) {
 	_, text, _ := strings.Cut(scenarioReference(t), "\n## Steps\n")
 	for _, k := range stepwise.Kinds() {
 		if !strings.Contains(text, "`"+k.Name+"`") {
-			t.Errorf("docs/scenario-reference.md lacks the kind %s under Steps", k.Name)
+			t.Errorf("docs/reference/scenario-keys.md lacks the kind %s under Steps", k.Name)
 		}
 	}
 }

@@ -25,13 +25,13 @@ var (
 	NoFalseAlarm = property.Invariant{
 		Name:        "no false alarm",
 		Requirement: "a leader reports that a server holds different data only if `equal replicas` finds a difference too",
-		Source:      "docs/agent-reference.md",
+		Source:      "docs/agent/guarantees.md",
 	}
 	NoServerReported = property.Invariant{
 		Name: "no server reported",
 		Requirement: "no leader names one of the two servers that `equal replicas` has found to differ. If this fails as well, " +
 			"the agent would have reported the difference in production",
-		Source: "docs/agent-reference.md",
+		Source: "docs/agent/guarantees.md",
 	}
 	SizeOfRaftGroup = property.Invariant{
 		Name: "size of the raft group",
@@ -45,7 +45,7 @@ var (
 		Requirement: "a server keeps its vote unless it leaves, loses its disk, or changes its name or role; " +
 			"only a group of five or more may remove " +
 			"failed servers, no earlier than 30 s after the first fault. " + untilReaping,
-		Source: "docs/agent.md",
+		Source: "docs/agent/cluster.md",
 	}
 	UndisturbedLeader = property.Invariant{
 		Name:        "undisturbed leader",

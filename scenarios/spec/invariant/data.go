@@ -82,7 +82,7 @@ var (
 		Name: "skipped timeout",
 		Requirement: "if a firewall refuses the connections to a leader, its successor destroys no lock holder's session " +
 			"within the election timeout; checked for sessions with a TTL, on a LAN, with equal multipliers and no other fault",
-		Source: "docs/agent-reference.md",
+		Source: "docs/agent/guarantees.md",
 	}
 	WakeUpOfLock = property.Invariant{
 		Name:        "wake-up of a lock",

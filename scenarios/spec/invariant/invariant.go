@@ -10,7 +10,7 @@ import (
 	"tribune/linearizability/raftsafety"
 )
 
-// All lists the invariants, including those of raft, in the order of docs/invariants.md.
+// All lists the invariants, including those of raft, in the order of docs/internals/invariants.md.
 func All() []property.Invariant {
 	return slices.Concat(raftsafety.Invariants(), Cluster(), data(), services(), datacenters(), security(), logins(),
 		backups(), life(), upgrades(), models())

@@ -13,11 +13,11 @@ import (
 	"tribune/scenarios/suite/canary"
 )
 
-var update = flag.Bool("update", false, "rewrite the table of invariants in docs/invariants.md")
+var update = flag.Bool("update", false, "rewrite the table of invariants in docs/internals/invariants.md")
 
 const (
-	checksPage     = "../../../docs/checks.md"
-	invariantsPage = "../../../docs/invariants.md"
+	checksPage     = "../../../docs/scenarios/checks.md"
+	invariantsPage = "../../../docs/internals/invariants.md"
 )
 
 func readPage(t *testing.T, name string) string {
@@ -43,7 +43,7 @@ func TestPageIsCurrent(t *testing.T) {
 		}
 	}
 	if !strings.Contains(page, table+"\n") {
-		t.Error("the table of invariants in docs/invariants.md differs from All(); run make docs")
+		t.Error("the table of invariants in docs/internals/invariants.md differs from All(); run make docs")
 	}
 }
 
@@ -77,7 +77,7 @@ func TestPageNamesEachVerdict(t *testing.T) {
 	page := readPage(t, checksPage)
 	for _, name := range canary.Checks(calls) {
 		if !strings.Contains(page, "`"+name+"`") {
-			t.Errorf("docs/checks.md lacks the check %q", name)
+			t.Errorf("docs/scenarios/checks.md lacks the check %q", name)
 		}
 	}
 }

@@ -14,7 +14,7 @@ var (
 		Name: "login matches model",
 		Requirement: "the outcome of a login, and what its token may do, follow from the JWT, the leader's clock, the " +
 			"auth method and its binding rules",
-		Source: "docs/login.md",
+		Source: "docs/agent/acl.md",
 	}
 	ValidLoginWorks = property.Invariant{
 		Name: "valid login works",

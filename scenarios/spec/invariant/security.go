@@ -35,7 +35,7 @@ var (
 		Name: "peer identity",
 		Requirement: "a server refuses certificates of another CA, and admits to raft only those for the servers of its " +
 			"datacenter and domain",
-		Source: "docs/security.md",
+		Source: "docs/agent/security.md",
 	}
 	PermissionsMatchRules = property.Invariant{
 		Name: "permissions match rules",

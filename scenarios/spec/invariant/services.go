@@ -65,17 +65,17 @@ var (
 	PageAgreesWithHealth = property.Invariant{
 		Name:        "page agrees with health",
 		Requirement: "the home page of the UI shows the problems that `/v1/health/service` has for the same state",
-		Source:      "docs/ui.md",
+		Source:      "docs/agent/ui.md",
 	}
 	PageIsLive = property.Invariant{
 		Name:        "page is live",
 		Requirement: "after the faults, an open home page of the UI shows a change",
-		Source:      "docs/ui.md",
+		Source:      "docs/agent/ui.md",
 	}
 	IndependentNeighbors = property.Invariant{
 		Name: "independent neighbors",
 		Requirement: "a watch handler, the target of a check or the token of a service that misbehaves delays no other, and " +
 			"the agent catches up with it afterwards, also after a restart",
-		Source: "docs/services.md",
+		Source: "docs/agent/services.md",
 	}
 )

@@ -1,5 +1,5 @@
 // Package measure defines what a run measures: how the cluster looked to applications, compared with the truth that
-// the simulator knows. The output of simctl, limits, plots and docs/measures.md are made from its [Table].
+// the simulator knows. The output of simctl, limits, plots and docs/reference/measures.md are made from its [Table].
 //
 //   - measure.go: the table; unit.go: the units, and how amounts are written.
 //   - results.go: the values and time series of one run.

@@ -12,11 +12,11 @@ import (
 	"tribune/scenarios/spec/measure"
 )
 
-var update = flag.Bool("update", false, "rewrite the table in docs/measures.md")
+var update = flag.Bool("update", false, "rewrite the table in docs/reference/measures.md")
 
 func TestPageIsCurrent(t *testing.T) {
 	const (
-		file   = "../../../docs/measures.md"
+		file   = "../../../docs/reference/measures.md"
 		header = "| measure | meaning | unit | by zone | needs |\n|---|---|---|---|---|\n"
 	)
 	table := header
@@ -38,7 +38,7 @@ func TestPageIsCurrent(t *testing.T) {
 		}
 	}
 	if !strings.Contains(string(page), table+"\n") {
-		t.Error("the table in docs/measures.md differs from Table(); run make docs")
+		t.Error("the table in docs/reference/measures.md differs from Table(); run make docs")
 	}
 }
 

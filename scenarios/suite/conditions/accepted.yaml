@@ -1,2 +1,2 @@
-# The losses against the last release that were chosen on purpose (docs/conditions.md). Empty the list after each release.
+# The losses against the last release that were chosen on purpose (docs/internals/testing.md). Empty the list after each release.
 losses: []

@@ -1,5 +1,5 @@
 // Conditions writes the table of conditions into a directory, as one scenario file for each cell. `make conditions` compares
-// them with the last release; see docs/conditions.md.
+// them with the last release; see docs/internals/testing.md.
 //
 // Usage:
 //

@@ -5,8 +5,8 @@
 //
 //	TRIBUNE_LONG=1 go test ./scenarios/suite/deployments -all -run Table/bootstrap/first/empty-disk:first
 //
-// No cell has an expectation of its own. All are held to the outcomes under "Cluster identity" in docs/agent.md.
-// docs/deployments.md describes the flags.
+// No cell has an expectation of its own. All are held to the outcomes under "Cluster identity" in docs/agent/cluster.md.
+// docs/internals/testing.md describes the flags.
 //
 // # Cells
 //
@@ -62,7 +62,7 @@
 // gossip, unless both run with -dev. If the single event is restart or power at an only server, a healthy service there
 // and a session on its check must outlast it.
 //
-// One of the limits in docs/agent.md is exempt: a client agent that is cut off from its cluster may move to a second
+// One of the limits in docs/agent/cluster.md is exempt: a client agent that is cut off from its cluster may move to a second
 // one to which its addresses lead.
 //
 // # Earlier releases

@@ -63,7 +63,7 @@ func (s *site) reportFault(c *cluster) string {
 const reportedMerge = "the histories have merged, and the leader reports"
 
 // restoreDiskAlone is like restoreDisk, but the server leads alone before it returns. That is a limit of the agent; see
-// docs/agent.md. If both sides have elected their leader in the same term, their histories merge.
+// docs/agent/cluster.md. If both sides have elected their leader in the same term, their histories merge.
 func restoreDiskAlone(s *site, m *machine) {
 	if !s.await(time.Minute, s.hasGrown) {
 		return

@@ -32,6 +32,6 @@
 //   - one change during a fault: within 18 s without faults;
 //   - several such changes, or a restart: within 70 s without faults, or recovery.services at the end of the run.
 //
-// Here "without faults" needs a fast cluster (docs/invariants.md) without encryption or audits, and begins recovery.write
+// Here "without faults" needs a fast cluster (docs/internals/invariants.md) without encryption or audits, and begins recovery.write
 // after the last fault.
 package local

@@ -18,7 +18,7 @@ import (
 	"tribune/sim/nemesis"
 )
 
-// The times within which the catalog follows an agent in a calm cluster (docs/services.md, Anti-entropy).
+// The times within which the catalog follows an agent in a calm cluster (docs/agent/services.md, Anti-entropy).
 const (
 	retryLimit    = 18 * time.Second // after a failed sync
 	fullSyncLimit = 70 * time.Second // whatever went wrong, with up to smallPool members

@@ -28,7 +28,7 @@ const (
 const MaxBackoff = 3 * time.Minute
 
 // handlers are those of three watches of one key: two scripts, and a URL. Each process of the agent must call each handler with
-// the latest version of the key, unless such a call has succeeded in this boot (docs/services.md, Events, watches and remote execution).
+// the latest version of the key, unless such a call has succeeded in this boot (docs/agent/services.md, Events, watches and remote execution).
 //
 // The next version would make up for a call that the agent has left out. So it is written only when none is missing.
 type handlers struct {

@@ -15,7 +15,7 @@ const (
 	updatePause = 3 * time.Second
 
 	// An agent repeats a denied write at its next full sync, which comes within fullSyncLimit in a pool of up to smallPool
-	// members (docs/services.md, Anti-entropy).
+	// members (docs/agent/services.md, Anti-entropy).
 	fullSyncLimit = 70 * time.Second
 	smallPool     = 128
 )

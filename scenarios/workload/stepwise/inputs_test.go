@@ -83,7 +83,7 @@ func productInputs(t *testing.T) inputs {
 		"param:": matches(t, "../../../impl/httpapi/*.go", `(?:\bq|Query\(\))(?:\.Get\(|\.Has\(|\[|, )"([a-z_-]+)"`),
 		"watch:": matches(t, path.Dir(library)+"/*.go", `"(\w+)": +\w+Watch,`),
 		// A test of package config keeps this page equal to its table.
-		"key:": matches(t, "../../../docs/configuration.md", "(?m)^\\| `([\\w.]+)`(?: \\|[^|\n]*){4}\\|$"),
+		"key:": matches(t, "../../../docs/reference/configuration.md", "(?m)^\\| `([\\w.]+)`(?: \\|[^|\n]*){4}\\|$"),
 	} {
 		for _, name := range names {
 			in[kind+name] = false

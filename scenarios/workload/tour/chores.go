@@ -35,7 +35,7 @@ type need struct {
 // secondTerm is the name of the chore that also follows recovery.each_leads.
 const secondTerm = "second-term"
 
-// chores returns the table of chores. docs/tour.md describes them.
+// chores returns the table of chores. docs/internals/tour.md describes them.
 func chores() []chore {
 	var (
 		followers = need{"three servers", func(s spec.Scenario) bool { return s.Topology.Servers >= 3 }}

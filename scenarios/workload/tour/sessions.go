@@ -16,7 +16,7 @@ import (
 const (
 	// sessionTTL is the shortest one. A session lasts for twice as long.
 	sessionTTL = 10 * time.Second
-	// expiryDelay is the time in which the leader ends a session that is due, according to docs/agent-reference.md.
+	// expiryDelay is the time in which the leader ends a session that is due, according to docs/agent/guarantees.md.
 	expiryDelay = 2 * time.Second
 )
 

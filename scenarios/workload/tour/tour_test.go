@@ -52,7 +52,7 @@ func routeGroups(t *testing.T) []string {
 	t.Helper()
 	var groups []string
 	row := regexp.MustCompile("(?m)^\\| `/v1/((?:agent/)?[a-z-]+)")
-	for _, match := range row.FindAllStringSubmatch(read(t, "../../../docs/http-api.md"), -1) {
+	for _, match := range row.FindAllStringSubmatch(read(t, "../../../docs/reference/http-api.md"), -1) {
 		groups = append(groups, match[1])
 	}
 	return slices.Compact(groups)
@@ -90,7 +90,7 @@ func TestEachGroupOfRoutesHasAStop(t *testing.T) {
 }
 
 func TestManualListsEachChore(t *testing.T) {
-	page := read(t, "../../../docs/tour.md")
+	page := read(t, "../../../docs/internals/tour.md")
 	for _, c := range chores() {
 		var needs []string
 		for _, n := range c.needs {
@@ -99,7 +99,7 @@ func TestManualListsEachChore(t *testing.T) {
 		lastColumn := strings.TrimSpace(strings.Join(needs, "; ") + " |")
 		row := fmt.Sprintf("(?m)^\\| `%s` \\| [^|]+ \\| %s$", c.name, regexp.QuoteMeta(lastColumn))
 		if !regexp.MustCompile(row).MatchString(page) {
-			t.Errorf("docs/tour.md lacks a row for the chore %s that ends with %q", c.name, lastColumn)
+			t.Errorf("docs/internals/tour.md lacks a row for the chore %s that ends with %q", c.name, lastColumn)
 		}
 	}
 }
