@@ -7,6 +7,8 @@ import (
 
 // The kinds of problems, for [Accepted], [Problem] and [Finding]. Their texts do not change. The kind of a panic, an exit or an
 // assertion goes on with a colon and its message. Package linearizability has the kinds of further anomalies.
+//
+// If the data of a Store or Log contradicts itself, a run reports the first contradiction and the anomalies before it.
 const (
 	// Any system.
 	KindPanic          = "a node panics"
@@ -15,9 +17,9 @@ const (
 	KindAssertionFails = "an assertion fails"
 	KindNeverStarts    = "a node never starts"
 	KindNoRecovery     = "a node does not recover"
-	KindNothingWorks   = "nothing works"
-	KindKeepsFailing   = "operation that keeps failing"
-	KindWeakened       = "the check was weakened"
+	KindNothingWorks   = "nothing works"                // no operation succeeds after the faults
+	KindKeepsFailing   = "operation that keeps failing" // no node serves one kind of operation
+	KindWeakened       = "the check was weakened"       // see Allow.Weakened
 
 	// Only a search or a campaign; see ErrUntested.
 	KindNeverServes   = "a node never serves"
@@ -31,7 +33,7 @@ const (
 	KindNotLinearizable = "not linearizable"
 	KindUndecided       = "undecided"
 	KindNoValue         = "no read shows a value"
-	KindLostWrite       = string(linearizability.LostWrite)
+	KindLostWrite       = string(linearizability.LostWrite) // a read misses a write that never shows again; else it is a stale read
 
 	// Case.Once.
 	KindUnreadable = "old data cannot be read"
@@ -46,39 +48,39 @@ const (
 	KindNoResponseInTheEnd  = checker.NoResponse + checker.InTheEnd
 
 	// Store, Log, Queue and Lock.
-	KindFinalReadFails   = "final read that fails"
-	KindUnfoundedRefusal = string(checker.UnfoundedRefusal)
+	KindFinalReadFails   = "final read that fails"          // no node delivers its history to the end, or a queue never empties
+	KindUnfoundedRefusal = string(checker.UnfoundedRefusal) // nothing explains an ErrCompacted, or a Renew that finds its lock lost
 	KindNeverWritten     = string(linearizability.NeverWritten)
 	KindFailedWrite      = string(checker.FailedWrite)
 
 	// Store.
-	KindRevisionWentBack = string(checker.RevisionWentBack)
-	KindStaleRead        = string(linearizability.StaleRead)
-	KindTwoStates        = string(checker.TwoStates)
-	KindTwoRevisions     = string(checker.TwoRevisions)
-	KindWrongCondition   = string(checker.WrongCondition)
-	KindIndexWentBack    = string(linearizability.IndexWentBack)
-	KindNoOrder          = string(linearizability.NoOrder)
+	KindRevisionWentBack = string(checker.RevisionWentBack)      // not above one that a client had seen before the call
+	KindStaleRead        = string(linearizability.StaleRead)     // a read that is not local is behind what a client had seen
+	KindTwoStates        = string(checker.TwoStates)             // a write is lost or applied in part, or replicas have diverged
+	KindTwoRevisions     = string(checker.TwoRevisions)          // it was applied twice, or replicas number it differently
+	KindWrongCondition   = string(checker.WrongCondition)        // a conditional write or a transaction took the wrong branch
+	KindIndexWentBack    = string(linearizability.IndexWentBack) // local reads from one process returned an earlier version
+	KindNoOrder          = string(linearizability.NoOrder)       // no linearization, for responses without a revision
 
 	// Watches and subscriptions.
-	KindGap              = string(checker.Gap)
+	KindGap              = string(checker.Gap) // it left out an event that another response shows
 	KindLateStart        = string(checker.LateStart)
 	KindEarlyStart       = string(checker.EarlyStart)
 	KindRepeatedEvent    = string(checker.Repeated)
 	KindEventOutOfOrder  = string(checker.OutOfOrder)
 	KindWrongKey         = string(checker.WrongKey)
-	KindProgressAhead    = string(checker.ProgressAhead)
-	KindProgressWentBack = string(checker.ProgressBack)
-	KindStalledStream    = string(checker.Stalled)
+	KindProgressAhead    = string(checker.ProgressAhead) // beyond an event that it had not delivered
+	KindProgressWentBack = string(checker.ProgressBack)  // before its start or its last event
+	KindStalledStream    = string(checker.Stalled)       // in the final phase it neither delivered a write nor failed
 
 	// Log and Queue.
-	KindLostMessage       = string(checker.LostMessage)
-	KindDuplicateMessage  = string(checker.DuplicateMessage)
-	KindTwoMessages       = string(checker.TwoMessages)
-	KindOffsetWentBack    = string(checker.OffsetWentBack)
-	KindMessageOutOfOrder = string(checker.Overtaken)
-	KindDroppedEarly      = string(checker.DroppedEarly)
-	KindTwoConsumers      = string(checker.TwoConsumers)
+	KindLostMessage       = string(checker.LostMessage)      // acknowledged or delivered, but missing in the end
+	KindDuplicateMessage  = string(checker.DuplicateMessage) // it has two offsets, or was dequeued twice
+	KindTwoMessages       = string(checker.TwoMessages)      // consumers disagree on the order, or an offset was used again
+	KindOffsetWentBack    = string(checker.OffsetWentBack)   // before one that a client had seen before the call
+	KindMessageOutOfOrder = string(checker.Overtaken)        // with FIFO: received before an older one was requested
+	KindDroppedEarly      = string(checker.DroppedEarly)     // it cannot have reached a limit of Retention
+	KindTwoConsumers      = string(checker.TwoConsumers)     // received twice within Visibility
 
 	// Lock.
 	KindTwoHolders    = string(checker.TwoHolders)

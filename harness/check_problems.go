@@ -44,11 +44,22 @@ func textProblem(text string) Problem {
 	return Problem{Kind: signature(text), Text: text}
 }
 
-// Accepted describes a known problem, which fails no run; see [System].Accept.
+// Accepted describes a known problem, which fails no run; see [System].Accept. A search counts the cases for each entry, so an
+// entry with 0 cases may be obsolete.
+//
+// An accepted problem of a [Store] or [Log] also hides what may be its consequences:
+//
+//   - a lost message hides the anomalies of its offset, and of the messages that took its place
+//   - a value that was never written, or a failed write that took effect, hides later KindTwoStates and KindWrongCondition
+//   - a revision or offset that went back, has two contents, or is a write's second one hides later anomalies that compare them
+//
+// If KindNothingWorks is accepted, such a run is still checked for lost writes, but not by Anomalies or Check, and the problems
+// of its final phase do not count.
 type Accepted struct {
 	// Kind is the Kind of a [Problem], such as KindLostMessage, or the part before its colon, such as KindPanic.
 	Kind string
 	// Text, if not empty, must occur in the problem's text, such as "no space left on device".
+	// Loggers such as zap panic with a constant message, and log the error beside it. The text includes that line.
 	Text string
 	// Reason says why the problem is accepted. It is required.
 	Reason string

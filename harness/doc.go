@@ -35,4 +35,5 @@
 // [Systems.TestAll] goes on after a finding, and [Accepted] sets a known one aside.
 //
 // All other names are optional. They tune the faults, report roles, or give a program access to results.
+// The guides begin at docs/harness/tutorial.md.
 package harness

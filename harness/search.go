@@ -36,10 +36,12 @@ type Search struct {
 	// Unguided generates every case from scratch.
 	Unguided bool
 	// Branch makes the search replay runs up to the moments at which they reached rare states, and try short
-	// branches with different random numbers and faults.
+	// branches with different random numbers and up to three further faults. About half of the cases are such branches.
 	Branch bool
 	// Cover lists package patterns, as for go test -coverpkg, whose code coverage guides the search. The search
-	// rebuilds the test binary with coverage counters. Code in test files is not instrumented.
+	// rebuilds the test binary with coverage counters. Code in test files is not instrumented. Each basic block that runs counts
+	// as a state, and with Branch, branches begin where a rare block first ran. The counters are read every 100 ms of
+	// virtual time, and are found in the symbol table, so do not build with -ldflags=-s.
 	Cover []string
 	// Logf receives progress messages; it may be nil.
 	Logf func(format string, args ...any)
@@ -216,7 +218,9 @@ func (o Search) explore(ctx context.Context, s explore.Subject[Case], after afte
 // Test calls [Systems.Find], and fails the test if that finds a case or returns an error. By default progress goes to t.Logf.
 //
 // Test saves a failing case in testdata/harness, where it becomes a regression test: before each search, Test runs the system's
-// cases in that directory. It also runs variations of each, since an unrelated edit can move the moment that a bug needs.
+// cases in that directory. It also runs up to 15 variations of each, since an unrelated edit can move the moment that a bug needs.
+// A trigger that no longer fires is only logged, and a case whose load o.Bounds excludes is skipped. A case of an unknown system
+// fails every search of the package: correct its system, or delete it.
 func (all Systems) Test(t testing.TB, system string, o Search) {
 	t.Helper()
 	f, err := all.Find(t.Context(), system, o.forTest(t))

@@ -16,7 +16,10 @@ import (
 
 // Bounds limit the cases that a search generates; System.Faults configures their faults. A pair is
 // a minimum and a maximum. If a field is zero, all cases use the System's setting or the default, except that some
-// of them have each [Hazard].
+// of them have each [Hazard]. Without Skew the clocks have no skew, and without Schedule the schedule is shuffle.
+//
+// Both bounds of a duration must be positive and at most 24 h. A number of faults is at most 100. With bounds for Sync, Write,
+// Stagger, Compute or Stall, every case has that setting.
 type Bounds struct {
 	Clients  [2]int
 	Duration [2]time.Duration // length of the fault phase

@@ -12,7 +12,12 @@ import (
 )
 
 // A Hazard is a condition under which bugs with a narrow window show. Some of the generated cases have each hazard,
-// unless [Bounds].Exclude names it.
+// unless [Bounds].Exclude names it. A case lists what it has, so a file without those keys has no hazards.
+//
+// The hazards from OldData on are loads. They begin with case 11, and need a Workload or Keys, without a Generate or a check of
+// your own. A case with a load fails like any other, and prints the Exclude for a program that has a limit by design. Cases with
+// LargeValues, ManyWrites or LongRuns have few faults. They and Marathons count toward a [Goal], but cannot avert any other
+// cause of [ErrUntested].
 type Hazard string
 
 // The hazards. Those that consist of faults use only the kinds in the Faults of the [System].
@@ -40,23 +45,23 @@ const (
 	SidecarFaults Hazard = "sidecar faults"
 	// Bursts follows each case after the tenth with a short one. Its clients work in bursts, which one or two kinds of faults hit
 	// again and again; see Environment.Bursts. There are none if Every, Duration, Check or Anomalies is set, or if the Bounds
-	// demand a number of faults.
+	// demand a number of faults. These cases give no warnings. If the default check gives up on their dense history, the search
+	// only counts the case as undecided.
 	Bursts Hazard = "bursts"
 	// ShortReads splits the TCP segments to the nodes at any byte, in some of the cases with Bursts.
 	ShortReads Hazard = "short reads"
 
-	// The hazards below are loads. They need a Workload or Keys, without a Generate or a check of your own.
-
-	// OldData creates data that clients leave alone until the end; see Case.Once.
+	// OldData creates data that clients leave alone until the end; see Case.Once. With Eventual, only Marathons have it.
 	OldData Hazard = "old data"
-	// ManyWrites adds thousands of writes, unless Every is set or the Consistency is Eventual.
+	// ManyWrites adds up to 3,000 writes, unless Every is set or the Consistency is Eventual.
 	ManyWrites Hazard = "many writes"
 	// LargeValues pads values to up to 128 KiB, or to the workload's MaxValueSize if that is less.
 	LargeValues Hazard = "large values"
 	// LongRuns spreads a case over up to 20 minutes, as far as the program is cheap to run while it is idle, unless
 	// Duration or Every is set.
 	LongRuns Hazard = "long runs"
-	// Marathons combine OldData, ManyWrites and LongRuns while one node is away, and then restart all nodes.
+	// Marathons combine OldData, ManyWrites and LongRuns while one node is away, and then restart all nodes. They have
+	// 12,000 writes, and give each node the chance to lead.
 	Marathons Hazard = "marathons"
 )
 

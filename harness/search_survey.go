@@ -34,8 +34,11 @@ const maxBroken = 5
 // Survey is like [Systems.Find], but runs all cases. It groups their problems by kind, and then shrinks the first case of
 // each kind, for up to o.Shrink each. If ctx or the -timeout of go test leave less time, the findings share it.
 //
-// If the search ends early, or if some cases end without a result, Survey returns what it has found, and an error.
-// The survey is nil only if nothing ran.
+// A kind is not a bug: one bug can show as several kinds, and several bugs as one. A run can have several kinds, so a saved case
+// names its own in Case.Focus.
+//
+// If the search ends early, or if some cases end without a result, Survey returns what it has found, and an error. It ends once
+// its first case, or five cases, have no result. The survey is nil only if nothing ran.
 func (all Systems) Survey(ctx context.Context, system string, o Search) (*Survey, error) {
 	subject, o, err := all.prepareSearch(ctx, system, o)
 	if err != nil {

@@ -17,11 +17,15 @@ import (
 // An Action is something that an operator does to one node, such as a defragmentation or a change of members.
 //
 // A case lists actions among its faults, with the Name as their kind. Searches generate them, repeat and interrupt them,
-// and aim crashes into them. The operator takes one action at a time.
+// and aim crashes into them. The operator takes one action at a time. This case crashes a node during an action:
+//
+//	faults:
+//	  - {kind: defragment, target: leader, at: 4s, retries: 1}
+//	  - {kind: kill, target: here, on: action-begins, after: 3ms, for: 1s}
 type Action struct {
 	// Name is a word such as "defragment". It must not be a kind of fault.
 	Name string
-	// Do makes one attempt, on a machine of its own. It must return when ctx ends. An error is no problem of the
+	// Do makes one attempt, on a machine that no partition cuts off. It must return when ctx ends. An error is no problem of the
 	// system, since the target may be down; the case decides whether the operator tries again.
 	Do func(ctx context.Context, o *Operator) error
 	// Undo, if not nil, takes the action back, after the time that the case gives it. It is called even if Do has

@@ -13,6 +13,16 @@ import (
 // clock and power, but has a disk of its own, and is killed, paused and restarted alone.
 //
 // The sidecar "proxy" of the node "a" is called "a/proxy" in the events, in faults, in System.Order and in Allow.Down.
+// That is no host name: programs reach it at "a", or at localhost. Its packets and connections appear under the node's name, in
+// the trace and for triggers. It shares no files and no Unix sockets with its node, and has no actions or roles.
+//
+// Like a node, a sidecar is restarted when it exits, must not panic, and must recover. At the end of a run it is stopped after
+// the nodes.
+//
+// A fault of a process or a disk hits only its target. A power failure, a fault of the network or the clock, and a change of the
+// address or host name hit the machine, with both processes. Faults of the network spare the connections within a machine.
+// Targets such as random, and a trigger without the key "of", mean nodes. A search reaches sidecars through [SidecarFaults], or
+// if Faults.Targets names them.
 type Sidecar struct {
 	Name string
 	// Nodes are the nodes that have the sidecar; nil: all but Tribune's servers.
@@ -20,7 +30,7 @@ type Sidecar struct {
 	// Main returns the program of the sidecar on a node, like System.Main.
 	Main func(node string) sim.Main
 	// DNSPort, unless it is 0, is the port of 127.0.0.1 at which the sidecar answers DNS queries. The machine's programs
-	// then ask it for all names but those of machines.
+	// then ask it for all names but those of machines. A name that it refuses does not exist.
 	DNSPort uint16
 }
 

@@ -18,6 +18,10 @@ import (
 // other client may acquire the lock between an acquisition and its last successful renewal. Lease and Fenced say what
 // the lock promises beyond that. If neither is set, the holder relies on the lock until it calls Release, or calls a
 // Renew that fails; a lock that expires cannot keep that promise.
+//
+// A Renew may find the lock lost after the end of Lease, or after a fault during the grant or within System.Settle before it.
+// Without a Lease it always may, but one renewal in the final phase must succeed. A client whose Release has an unknown outcome
+// relies on nothing if it gets the same token again.
 type Lock[C any] struct {
 	// Connect opens a connection to the node c.At. The connection must outlive ctx. After an error other than ErrLocked,
 	// the harness closes it and opens another one, but not while the client holds a lock.

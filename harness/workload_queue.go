@@ -42,7 +42,8 @@ type Queue[C any] struct {
 	Visibility time.Duration
 	// Duplicates allows a message to be dequeued successfully more than once.
 	Duplicates bool
-	// FIFO demands that messages are first received in the order in which they were enqueued.
+	// FIFO demands that messages are first received in the order in which they were enqueued. Each dequeue that fails
+	// without a value excuses one older message, which it may have held.
 	FIFO bool
 	// MaxValueSize is the size in bytes up to which a third of the cases pad their values; 0: only LargeValues pads them.
 	MaxValueSize int

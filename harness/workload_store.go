@@ -38,6 +38,9 @@ type Store[C any] struct {
 	// Txn executes a transaction. Its steps include deletes only if Delete is set.
 	Txn func(ctx context.Context, conn C, t Txn) (TxnResult, error)
 	// Compact lets the store discard its history before a revision. If it is set, nothing else may compact the store.
+	// Functions return ErrCompacted for a request that needs a compacted revision. That is a KindUnfoundedRefusal if no
+	// compaction explains it. Without Compact it is one if the request names no past revision, or if the node later serves that
+	// revision without a fault in between.
 	Compact func(ctx context.Context, conn C, revision int64) error
 	// Watch passes each response of a watch to deliver, one at a time, until the watch fails or ctx ends. deliver may
 	// block. Watches have connections of their own, on which calls of Watch and RequestProgress overlap.
@@ -52,7 +55,8 @@ type Store[C any] struct {
 	// LocalReads says that Get supports Read.Local. Unless System.Agree is set, the replicas must then agree on all keys.
 	LocalReads bool
 	// Coalesces allows a watch to skip a change that a later one of the same key has replaced, as a blocking query does.
-	// An Event with Deleted then says only that the key is absent at its Revision, even if it never existed.
+	// An Event with Deleted then says only that the key is absent at its Revision, even if it never existed. The watch may
+	// also skip the deletion of an entry that it has not delivered. It must still deliver no event from before its start.
 	Coalesces bool
 	// MaxValueSize is the size in bytes up to which a third of the cases pad their values; 0: only LargeValues pads them.
 	MaxValueSize int

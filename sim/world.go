@@ -6,6 +6,8 @@
 // use the network and the disk through a host.Host, or through packages net and os, and read the
 // time from their node's clock. Goroutines of the world itself belong to no node and see the true
 // time.
+//
+// A test of package harness needs only [Main], and [World] for its invariants.
 package sim
 
 import (

@@ -94,7 +94,7 @@ func analyzeLibrary(dir string) (library, error) {
 		return l, nil
 	}
 	return library{}, fmt.Errorf("found no function such as Open in %s whose result has the methods Get and Put or Set; "+
-		"write a harness.Library by hand, as docs/harness/real-program.md shows", dir)
+		"write a harness.Library by hand, as go doc tribune/harness Library shows", dir)
 }
 
 // qualify prefixes the name of a type, which may be a pointer, with that of the tested package.

@@ -2,7 +2,10 @@
 // errors. It depends on the world (package sim), but not on the program that runs in it. A Topology describes
 // the nodes and their roles, and a Cluster manages their processes.
 //
-// A user of the package checks the faults (Topology.Check) and generates injections from them (Topology.Draw).
+// A test of package harness needs only [Mix], [DefaultMix] and perhaps [Trigger]. docs/reference/scenario-keys.md describes each
+// kind of fault and each trigger.
+//
+// A program that runs worlds itself checks the faults (Topology.Check) and generates injections from them (Topology.Draw).
 // In a new world it creates a Nemesis, calls Arm before it adds the first node and Schedule after
 // the last, and calls Heal at the end of the fault phase.
 //

@@ -9,9 +9,9 @@ import (
 	"tribune/sim"
 )
 
-// Mix configures Random.
+// Mix says which faults to generate, for [Random] and for the field Faults of a harness.System, which has its own defaults.
 type Mix struct {
-	Kinds   []string
+	Kinds   []string // such as "partition" or "power"
 	Percent int      // probability of each kind, in percent
 	Targets []string // targets to choose from; one that is listed twice is chosen twice as often
 	Shapes  []string // partition shapes to choose from
