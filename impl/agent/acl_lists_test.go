@@ -42,8 +42,8 @@ func plantMarks(s aclAgent) {
 	time.Sleep(time.Minute) // until the coordinates are stored
 }
 
-// TestReadsHideExactlyWhatIsDenied checks the filters in the table of docs/agent/acl.md. A token that lacks one permission
-// must see all marks in a response except those that need it.
+// TestReadsHideExactlyWhatIsDenied checks the filters in the table of docs/reference/permissions.md. A token that lacks
+// one permission must see all marks in a response except those that need it.
 func TestReadsHideExactlyWhatIsDenied(t *testing.T) {
 	m := func(text string, needs ...string) mark { return mark{text, needs} }
 	instances := func(prefix, nodes, services string) (marks []mark) {

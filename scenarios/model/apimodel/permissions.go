@@ -7,7 +7,7 @@ import (
 	"tribune/scenarios/model/aclmodel"
 )
 
-// This file is the table "Required permissions" of docs/agent/acl.md.
+// This file is the table "Required permissions" of docs/reference/permissions.md.
 
 func (e entry) toSee() []permission      { return []permission{toRead("key", e.Key)} }
 func (n session) toSee() []permission    { return []permission{toRead("session", n.Node)} }

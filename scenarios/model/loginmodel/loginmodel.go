@@ -1,5 +1,5 @@
-// Package loginmodel is the reference model of logins, after docs/agent/acl.md: which JWTs an auth method accepts, and what
-// their tokens may do. It shares no code with the agent.
+// Package loginmodel is the reference model of logins, after docs/reference/permissions.md: which JWTs an auth method
+// accepts, and what their tokens may do. It shares no code with the agent.
 //
 //   - loginmodel.go: the possible outcomes of a login.
 //   - keys.go: the keys that a server may have.

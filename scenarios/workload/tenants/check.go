@@ -107,7 +107,7 @@ func (u tokenUse) inOtherDatacenter() bool { return spec.DatacenterOf(u.agent) !
 type faultLog struct{ base.FaultLog }
 
 // cutoff returns the time before which all acknowledged changes must show in a response. It turns the rules of
-// docs/agent/acl.md into time bounds, and is 0 or negative if no bound applies.
+// docs/reference/permissions.md into time bounds, and is 0 or negative if no bound applies.
 func (l faultLog) cutoff(u tokenUse) time.Duration {
 	const instant = 1 // a request may follow an acknowledgment without virtual time passing
 	s, quiet := l.Scenario, l.quiet(u.call, u.Return)
