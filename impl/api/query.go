@@ -15,14 +15,19 @@ type PreparedQuery struct {
 // QueryNamePrefix is the Type of a template that matches all names with its name as prefix.
 const QueryNamePrefix = "name_prefix_match"
 
-// QueryTemplate makes a query a template if its Type is set.
+// QueryTemplate makes a query a template if its Type is set. With the Type "name_prefix_match", the query matches all
+// names that begin with its own, and the longest match wins. Values in its Service, such as the service's name and the
+// tags, may contain ${name.full}, ${name.prefix}, ${name.suffix}, ${agent.segment} and, with a Regexp, ${match(N)}.
+// Other expressions are refused. With this query, "all-web.query.consul" finds the service web:
+//
+//	{"Name": "all-", "Template": {"Type": "name_prefix_match"}, "Service": {"Service": "${name.suffix}"}}
 type QueryTemplate struct {
 	Type            string
 	Regexp          string // applied to the whole name, for ${match(N)}
 	RemoveEmptyTags bool
 }
 
-// ServiceQuery selects instances of a service.
+// ServiceQuery selects instances of a service. They are in random order if no node is named to be near, and after a failover.
 type ServiceQuery struct {
 	Service        string
 	Failover       QueryFailover

@@ -26,7 +26,8 @@ var (
 	quotedPattern = regexp.MustCompile(`"([^"]*)"`)
 )
 
-// ParseWords splits a search into its words. Those with quotes, and those of the form key=value, are whole.
+// ParseWords splits a search into its words. Those with quotes, and those of the form key=value, are whole:
+// v2 finds v20, but "v2" finds only v2 and version=v2, and rack=r1 does not find rack=r10.
 func ParseWords(search string) Words {
 	var words Words
 	for _, spaced := range wordPattern.FindAllString(strings.ToLower(search), -1) {

@@ -10,6 +10,9 @@
 //
 // The API writes a long list in chunks, and a page must not need much more memory than that. So it decodes such a
 // list item by item (see decodeFunc), and keeps only what it shows.
+//
+// Pages work without JavaScript. No link changes anything, and neither does a form of another site.
+// "make browser" tests the UI in Chromium. Saving and conflicts were also tried in Firefox 157, and in no other browser.
 package ui
 
 import (

@@ -12,7 +12,8 @@
 //
 // The session locks all these keys, which are deleted with it. Once the session has ended, writes
 // are refused, but the command runs to its end: the client may only have lost its terminal or the servers.
-// To kill the command, the client destroys the session, and then fires EventName with a Cancellation.
+// To kill the command, the client destroys the session, and then fires EventName with a Cancellation. An agent that stops
+// kills its commands. During an outage it keeps 256 KiB of output, and reports how much more it has dropped.
 //
 //   - rexec.go handles calls and fetches jobs.
 //   - script.go keeps a script in a file while it runs.

@@ -1,11 +1,12 @@
 // Package watch runs a handler when it sees a change of a key, the keys under a prefix, the nodes, the
 // services, the instances of one service, checks, or events (Consul documentation: Watches). A
 // handler is a command, which gets the current state as JSON on its standard input, or an HTTP
-// request with the same body. For events, it gets only those that it has not handled yet.
+// request with the same body. For events, it gets only those that it has not handled yet. The index of the state is in
+// CONSUL_INDEX or X-Consul-Index. HTTP handlers respect HTTP_PROXY, HTTPS_PROXY and NO_PROXY.
 //
 // The watch plans of Consul's official client (package consul/api/watch) read the state with blocking
-// queries through an agent's HTTP API. Configured watches use the agent's own API; the watch command can
-// connect to any agent. Both go through Query.Follow.
+// queries through an agent's HTTP API. Configured watches use the agent's own API, whatever CONSUL_HTTP_SSL and
+// similar variables say; the watch command can connect to any agent. Both go through Query.Follow.
 //
 // # When a handler runs
 //
