@@ -14,14 +14,14 @@
 //	DOMAIN                              SOA and NS: the servers
 //	...in-addr.arpa., ...ip6.arpa.      the node or the service that has this address
 //
-// Other names outside DOMAIN go to the recursors, if there are any.
+// TAG may be several tags, if dns_config.several_tags is set. Other names outside DOMAIN go to the recursors, if there are any.
 //
 // A question about a service or a node passes through four stages: question.go parses the name; lookup.go
 // reads the catalog; answer.go builds the records; fit.go builds a message within the client's limits.
 // resolve.go finds the addresses of a host name, and targets.go those of many at once.
 // settings.go has the settings that they use, and chooses the TTL.
 //
-// docs/agent/from-consul.md lists the intended differences from Consul.
+// docs/reference/consul-differences.md lists the intended differences from Consul.
 //
 // This part may import the parts of impl from server to base, in the order of ARCHITECTURE.md.
 package dns

@@ -4,7 +4,7 @@
 //
 // The handlers use the agent only through the dependencies in [Config].
 //
-// Intended differences from Consul (see docs/agent/from-consul.md for more):
+// Intended differences from Consul (see docs/reference/consul-differences.md for more):
 //
 //   - Paths are dispatched by hand and not by http.ServeMux, which would redirect
 //     "//" and ".." within the keys of the KV store: keys stay as the client wrote

@@ -71,7 +71,7 @@ func (a *Agent) Commit(c Change, call, now time.Duration) {
 
 // renew records that a running check was registered again through the API, with an equal definition. Consul replaces such a
 // check like any other (Agent.addCheck), so its TTL begins anew and its failures are forgotten. The two stated differences are
-// that a periodic check keeps its rhythm, and that a reload renews nothing (docs/agent/from-consul.md).
+// that a periodic check keeps its rhythm, and that a reload renews nothing (docs/reference/consul-differences.md).
 func (a *Agent) renew(id string, call time.Duration) {
 	c := a.Checks[id]
 	if a.MayBeEarlier {
