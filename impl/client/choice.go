@@ -9,7 +9,7 @@ import (
 )
 
 // A client agent stays in its cluster while that works, unless its retry_join is changed. If its cluster is down, it goes
-// to one that works, and returns when its own is back. docs/agent/guarantees.md has the outcomes.
+// to one that works, and returns when its own is back. docs/reference/agent.md has the outcomes.
 
 // outageGrace is how long a cluster must be down before its agents leave it. A restart or an election must not hand them
 // to a cluster that has taken over one of the addresses.

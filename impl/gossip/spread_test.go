@@ -142,7 +142,7 @@ func TestLeaveOvertakesBurstOfEvents(t *testing.T) {
 	})
 }
 
-// TestPacketsOfBurstAndIdlePool checks the figures of docs/agent/guarantees.md.
+// TestPacketsOfBurstAndIdlePool checks the figures of docs/reference/agent.md.
 func TestPacketsOfBurstAndIdlePool(t *testing.T) {
 	const (
 		agents      = 12 // each message is sent as often as with 99

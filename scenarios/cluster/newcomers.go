@@ -7,8 +7,8 @@ import (
 )
 
 // An agent that starts with an empty disk knows no cluster. During a foreign-machine, its retry_join leads to both, and it
-// takes one that works. Afterwards the foreign cluster keeps calling that machine (docs/agent/cluster.md, "Limits"). So such a
-// newcomer may join the foreign cluster, if it has not been sure to reach the leader of its own.
+// takes one that works. Afterwards the foreign cluster keeps calling that machine (docs/agent/cluster.md, "Keeping clusters
+// apart"). So such a newcomer may join the foreign cluster, if it has not been sure to reach the leader of its own.
 //
 // For a client agent that is a visit; see visits.go. A server stays until the operator removes its raft data; see losses.go.
 

@@ -200,7 +200,7 @@ type agentEvent struct{ agent, id string }
 // listings counts how often one process has listed an event.
 type listings struct{ incarnation, count int }
 
-// remembersEvents reports whether an agent must keep old events from arriving again (docs/agent/guarantees.md, "Gossip of
+// remembersEvents reports whether an agent must keep old events from arriving again (docs/reference/agent.md, "Gossip of
 // events"). Earlier releases do not, and an agent needs a working disk for it.
 func (e *events) remembersEvents(member string) bool {
 	const losesFile = nemesis.DelaysDisk | nemesis.FailsDisk | nemesis.LosesDisk | nemesis.DeniesDescriptors

@@ -5,7 +5,7 @@
 //
 //	TRIBUNE_LONG=1 go test ./scenarios/suite/deployments -all -run Table/bootstrap/first/empty-disk:first
 //
-// No cell has an expectation of its own. All are held to the outcomes under "Cluster identity" in docs/agent/cluster.md.
+// No cell has an expectation of its own. All are held to the outcomes under "Choosing a cluster" in docs/reference/agent.md.
 // docs/internals/testing.md describes the flags.
 //
 // # Cells

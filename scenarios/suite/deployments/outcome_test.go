@@ -194,7 +194,8 @@ func (s *site) checkChange(m *machine, from, to *cluster) {
 }
 
 // meetsLimitOfSecondCluster reports whether a client agent is cut off from its cluster, while its own addresses lead to
-// another. It cannot tell that from servers that have been recreated, so it moves. See "Limits" in docs/agent/cluster.md.
+// another. It cannot tell that from servers that have been recreated, so it moves.
+// See "Keeping clusters apart" in docs/agent/cluster.md.
 func (s *site) meetsLimitOfSecondCluster(m *machine, own, second *cluster) bool {
 	if !m.wasJustCutOff() && !own.leader.wasJustCutOff() {
 		return false
@@ -219,7 +220,7 @@ func (s *site) checkFounding(m *machine) {
 	if len(m.settings.RetryJoin) == 0 || m.settings.dev {
 		return
 	}
-	const patience = 10 * time.Second // with a silent address; see "Limits" in docs/agent/cluster.md
+	const patience = 10 * time.Second // with a silent address; see "Choosing a cluster" in docs/reference/agent.md
 	for _, other := range s.leadsTo(m) {
 		if other.silentUntil > m.started+patience {
 			continue
@@ -397,7 +398,7 @@ func (s *site) lockout(m *machine) string {
 	case hasOtherLog:
 		return "" // only an operator may discard a server's data
 	case named != nil && m.settings.Server && m.refused && s.gossipsWithOtherLog(m, named):
-		return "" // the cluster must refuse a pool with that server; see "Choosing a cluster" in docs/agent/guarantees.md
+		return "" // the cluster must refuse a pool with that server; see "Choosing a cluster" in docs/reference/agent.md
 	case named != nil:
 		return fmt.Sprintf("is not served by %v, to which its addresses lead", named)
 	case s.works(s.successorOf(own)) && !m.left:

@@ -22,7 +22,8 @@ func (s *site) backUpAlone(first *machine) {
 
 // restoreDisk sets a server back to the time when it was the only voter. It must catch up, and not elect itself.
 //
-// That is promised only while the others have a leader, and it gets a sign of them at once; see "Limits" in docs/agent/cluster.md.
+// That is promised only while the others have a leader, and it gets a sign of them at once.
+// See "Replacing a server" in docs/agent/cluster.md.
 func restoreDisk(s *site, m *machine) {
 	time.Sleep(aWhile) // until the observer has seen the effects of an earlier event
 	if m.backup == nil || !s.await(time.Minute, s.hasGrown) {
