@@ -8,10 +8,10 @@
 //   - tour.go: the course of the tour.
 //   - invariants.go: the names of violated invariants.
 //
-// docs/scenarios/checks.md lists all checks with their sources. To add one:
+// docs/reference/measures.md lists all checks with their sources. To add one:
 //
 //   - call Result.problems in check.go or history.go, and add a canary to verdict_test.go;
-//   - describe the check in docs/scenarios/checks.md, and give it a row in scenarios/spec/checks;
+//   - describe the check there and in docs/scenarios/checks.md, and give it a row in scenarios/spec/checks;
 //   - if a scenario may expect violations, add a field to Checks in scenarios/spec/scenario.go, with its default in
 //     defaults.go, and update draw.Sensitive.
 //

@@ -11,7 +11,7 @@ import "time"
 //     kind there changes the cases of every user's harness test.
 //  3. Add the names by which people would look for it to synonyms.go, and a test case to nemesis_test.go.
 //  4. Describe it in docs/reference/scenario-keys.md; go test ./scenarios/plan/format reports what is missing from that page. Add
-//     it to the table in docs/scenarios/checks.md that says when a fault has had an effect.
+//     it to the table in docs/reference/measures.md that says when a fault has had an effect.
 type Kind struct {
 	Name string
 	// Takes lists the fields of a Fault that this kind accepts, besides kind, at, for, every, jitter, optional and

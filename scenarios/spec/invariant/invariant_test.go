@@ -17,6 +17,7 @@ var update = flag.Bool("update", false, "rewrite the table of invariants in docs
 
 const (
 	checksPage     = "../../../docs/scenarios/checks.md"
+	rulesPage      = "../../../docs/reference/measures.md"
 	invariantsPage = "../../../docs/internals/invariants.md"
 )
 
@@ -74,10 +75,12 @@ func TestPageNamesEachVerdict(t *testing.T) {
 	if err != nil || len(calls) == 0 {
 		t.Fatalf("Calls() = %v, %v; want the calls that add verdicts", calls, err)
 	}
-	page := readPage(t, checksPage)
-	for _, name := range canary.Checks(calls) {
-		if !strings.Contains(page, "`"+name+"`") {
-			t.Errorf("docs/scenarios/checks.md lacks the check %q", name)
+	for _, file := range []string{checksPage, rulesPage} {
+		page := readPage(t, file)
+		for _, name := range canary.Checks(calls) {
+			if !strings.Contains(page, "`"+name+"`") {
+				t.Errorf("%s lacks the check %q", file, name)
+			}
 		}
 	}
 }
