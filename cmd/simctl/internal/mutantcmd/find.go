@@ -22,7 +22,7 @@ import (
 
 const aboutFind = `Tests all written mutants, or each NAME, with the first storms alone, without the
 scenarios that were written for them. A storm that does not reach a mutant's
-code is not repeated with it.`
+code is not repeated with it. With -bound, the score is a lower bound.`
 
 type findOptions struct {
 	common

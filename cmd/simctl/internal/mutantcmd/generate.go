@@ -27,7 +27,12 @@ import (
 
 const aboutGenerate = `Tests a random sample of mechanical changes to the agent, or each NAME, with the
 runs of scenarios and storms that it can affect. With -tests, the agent's Go
-tests then get the survivors. Prints what survives, and a sample's score.`
+tests then get the survivors. Prints what survives, and a sample's score.
+
+-bound does not limit the Go tests. A larger -sample, -storms or -bound reuses
+the runs saved in -results, until the code of the agent or the simulator
+changes. The exit status is 1 if a run or a test fails without a mutant;
+survivors do not affect it.`
 
 type generateOptions struct {
 	common

@@ -15,7 +15,8 @@ import (
 const aboutRun = `Builds an agent with each deliberate bug and runs the scenario that is expected
 to catch it, seed after seed, until a check fails or the mutant's seed limit is
 reached. The agent without the bug runs the same seeds and must pass. Without a
-NAME, mutants that are known to escape detection are only listed.`
+NAME, mutants that are known to escape detection are only listed. The exit
+status is 1 if the last line names a mutant after FAIL.`
 
 type runOptions struct{ suiteOptions }
 
