@@ -214,6 +214,6 @@ Usage: simctl COMMAND [options] [arguments]
 simctl help COMMAND explains a command. Exit status: 0 all as expected,
 1 a check failed or another error occurred, 2 bad input or simctl could not
 switch to the deterministic runtime, or find or build simctl-campaign,
-130 interrupted.
+130 interrupted (but 1 if explore or campaign has found a failure by then).
 `)
 }

@@ -49,7 +49,11 @@ func (c *Console) run(ctx context.Context, args []string) error {
 	o := runOptions{Console: c}
 	f := cmdline.Flags("run", "[options] FILE...",
 		`Runs each scenario file in a simulated world, prints a verdict for each check,
-and writes a report when a check fails or when -report is given without -brief.`)
+and writes a report when a check fails or when -report is given without -brief.
+
+FILE may also be a name, such as partition. That means the first of these that
+exists: the file partition, partition.yaml, scenarios/partition.yaml, and the
+built-in scenario. The other commands find scenarios in the same way.`)
 	f.Uint64Var(&o.seed, "seed", 0, "`N`: the random seed; the same seed gives the same run "+
 		"(default: the file's, or 1)")
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: run all seeds from A to B, and print the distribution of each measure")
@@ -67,7 +71,7 @@ and writes a report when a check fails or when -report is given without -brief.`
 	cmdline.MutantVar(f, &o.mutant)
 	f.IntVar(&o.futures, "likelihood", 0,
 		"`N`: plot how likely a failure was over time, from N futures at each of up to 16 moments")
-	f.BoolVar(&o.verbose, "v", false, "print debug logs (changes the fingerprint)")
+	f.BoolVar(&o.verbose, "v", false, "print debug logs (changes the fingerprint; without -brief, one run at a time)")
 	f.BoolVar(&o.brief, "brief", false, "for many seeds: print only runs that fail; progress goes to "+
 		"standard error")
 	f.BoolVar(&o.details, "details", false,
