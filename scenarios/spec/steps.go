@@ -1,7 +1,7 @@
 package spec
 
 // A Step is one step of a stepwise run, or of an audit. Exactly one of its first six fields is set.
-// docs/reference/scenario-keys.md describes them.
+// docs/reference/scenario-keys.md#steps describes them.
 type Step struct {
 	HTTP  string   `yaml:"http" json:",omitzero" example:"GET /v1/kv/a"`
 	DNS   string   `yaml:"dns" json:",omitzero"`
