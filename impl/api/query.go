@@ -43,7 +43,8 @@ type ServiceQuery struct {
 	IncludeAll     bool   `codec:",omitempty"` // stored, but has no effect
 }
 
-// QueryFailover lists the datacenters that are tried if the result is empty. Targets that name a
+// QueryFailover lists the datacenters that are tried if the result is empty: the NearestN nearest, and then
+// Datacenters. Targets, an ordered list, is an alternative to both. Targets that name a
 // peer (Consul's cluster peering), and SkipLocalDatacenter, are stored but have no effect.
 type QueryFailover struct {
 	NearestN            int
