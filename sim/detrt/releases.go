@@ -8,7 +8,7 @@ import (
 	"tribune/sim/overlay"
 )
 
-// A release is a supported Go release. docs/install.md#go-versions describes how to add one.
+// A release is a supported Go release. CONTRIBUTING.md#adding-a-go-release says how to add one.
 type release struct {
 	language string          // as returned by go/version.Lang: "go1.26"
 	newest   string          // the newest tested version: "go1.26.8"
