@@ -34,7 +34,7 @@ func addSuccession(s *paper.Section, r *Results) {
 	s.Figures = append(s.Figures, successionFigure(r))
 }
 
-// successionTable returns the table of elections in docs/results/evaluation.md.
+// successionTable returns the table of elections, of which docs/results/evaluation.md shows some rows.
 func successionTable(r *Results) paper.Table {
 	t := paper.Table{
 		Name: "election-tribune", Title: "Time without a leader, in units of T, and split votes: Tribune (hashicorp/raft)",

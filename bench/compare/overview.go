@@ -11,7 +11,7 @@ import (
 	"tribune/evaluate/paper"
 )
 
-// overview returns the tables of ../README.md, with the rows that were measured.
+// overview returns the main tables, with the rows that were measured. ../README.md shows some of them.
 func (s *study) overview() []paper.Table {
 	site, paths, recovery := s.newTable("site", "load of a site"), s.newTable("throughput", "requests / s"),
 		s.newTable("one-server", "one server")

@@ -104,6 +104,15 @@ var (
 	folder = flag.String("folder", "", "directory in which it saves them")
 )
 
+// TestSurvey finds the bugs of docs/results/bugs-found.md#etcds-own-list. Those that it has missed need:
+//
+//   - #13766: a crash after a periodic commit in a short window. Not every divergence was traced, so it may be among them.
+//   - #14370: a cluster of one member.
+//   - #17529: a stream that backs up, and a compaction.
+//   - #18055: two snapshots in quick succession at a slow member.
+//   - #19179: a crash during a compaction at a deletion. It has the symptom of #18089, which needs no crash in v3.5.2.
+//   - #20271: a defragmentation during a snapshot.
+//   - #20418: a pause of the leader, and a read that is retried.
 func TestSurvey(t *testing.T) {
 	if *cases == 0 {
 		t.Skip("needs -cases")
