@@ -25,7 +25,7 @@ import (
 // A client agent needs the servers, if it lists none as alive. Gossip informs all other agents.
 //
 // Only an agent with the member's name and the caller's cluster responds. Others, and those of earlier releases, are
-// left to serf.
+// left to serf. The leader recalls no members of the WAN pool.
 
 const (
 	recallInterval = time.Second

@@ -15,7 +15,8 @@ var errMayExist = errors.New("this server has not caught up since its start, and
 
 // readBeforeCatchUp handles a stale read on a server that may lack writes that were acknowledged before its start. The
 // leader serves it if there is one, or if one appears soon after the start. Otherwise old data are better than none, but
-// this server never reports data as absent: load balancers would drop healthy backends.
+// this server never reports data as absent: load balancers would drop healthy backends. If it cannot tell how much of
+// its log is committed, its state may be far older than its last run, so it fails the read.
 //
 // Its errors are of kind fault.Unavailable, so that client agents try another server.
 func (s *Server) readBeforeCatchUp(ctx context.Context, c *call) error {
