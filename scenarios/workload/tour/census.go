@@ -11,7 +11,7 @@ import (
 )
 
 // A task that has ended, or that runs twice, may do no visible harm for a long time. So each lap ends with a census of the
-// agents' goroutines. A process must have the same tasks as when it last had its present role.
+// agents' goroutines. A process must have the same tasks as when it first had its present role.
 
 const (
 	censusInterval = time.Second
