@@ -1,6 +1,6 @@
 "use strict";
 
-// load converts the page's data (see docs/harness/failures.md) to objects that refer to each other. Rows of
+// load converts the page's data (see data.go) to objects that refer to each other. Rows of
 // numbers become objects with field names.
 function load(text) {
   const raw = JSON.parse(text);

@@ -35,7 +35,8 @@ func moveCommands() []Command {
 		{"next", "KIND|NODE|TRIGGER", "go to the next event of a kind or a node, or the next hit of a trigger",
 			`The filter does not apply. "next trigger" goes to the next hit of any trigger,
 "next elected" to the next hit of that one. simctl triggers lists the triggers;
-the hits of some are not recorded.
+the hits of packet-arrives, packet-dropped, fault-begins, fault-ends and of those
+with the key file or line are not recorded.
 
 ` + trace.Legend, nextCommand},
 		{"prev", "KIND|NODE|TRIGGER", "like next, but backwards", "See help next.", prevCommand},
@@ -55,14 +56,19 @@ In any command, $leader stands for that node, and $former-leader for the one tha
 
 func machineCommands() []Command {
 	return []Command{
-		{"nodes", "", "list the nodes with their state", "", nodesCommand},
+		{"nodes", "", "list the nodes with their state",
+			`Like all commands that inspect nodes, it shows the state after all events at the
+same virtual time. If a node's data cannot be read, as when it holds a lock while
+it is paused, such a command fails at once, and "goroutines" shows the reason.`, nodesCommand},
 		{"goroutines", "[NODE [REGEXP]]", "list goroutines, with what they wait for and since when",
 			`Without NODE, the command counts the goroutines of each node. With NODE, it
 prints one line for each group of goroutines with the same state and stack. With
 REGEXP, it prints the full stacks of goroutines whose state or stack matches
 ("." matches all). The NODE "-" selects goroutines that belong to no node.`, goroutinesCommand},
 		{"conns", "NODE", "list sockets and streams", "", connsCommand},
-		{"files", "NODE", "list files, and the data that a power failure may lose", "", filesCommand},
+		{"files", "NODE", "list files, and the data that a power failure may lose",
+			`UNSYNCED is in bytes, rounded up to whole sectors. Under NAME, "may be undone"
+means that the file's directory entry is not durable.`, filesCommand},
 		{"clock", "[NODE]", "show the offset and rate of clocks",
 			"Without a node, the command shows only clocks with an offset or a drift.", clockCommand},
 		{"diff", "COMMAND A B", "compare the output of a command for two nodes",

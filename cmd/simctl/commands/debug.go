@@ -34,7 +34,9 @@ func (c *Console) debug(ctx context.Context, args []string) error {
 state at any moment: a server's raft log, replicated state, goroutines and
 files. FILE is a scenario, which is run first; REPORT is the directory of a
 report. An inspection replays the run up to that moment. Commands come from -do,
-or else from the standard input; the command "help" lists them.
+or else from the standard input; the command "help" lists them. Unless they are
+typed at a terminal, each is printed before its output, and the exit status is 2
+if one fails. A run whose process crashed can be opened only from its report.
 
 `+trace.PredicateHelp)
 	f.Uint64Var(&o.seed, "seed", 0, "`N`: the seed of a scenario's run (default: the file's, or 1)")
