@@ -35,16 +35,20 @@ const MaxOutstanding = 4096
 
 // Define adds the options to a flag set.
 func (o *Options) Define(f *flag.FlagSet) {
-	f.StringVar(&o.Name, "name", "", "`NAME` of the campaign (default: derived from the scenario's or test's name)")
-	f.BoolVar(&o.Join, "join", false, "run only as a worker of the campaign at -url, until it ends")
-	f.BoolVar(&o.Results, "results", false, "only write the campaign's results so far")
+	f.StringVar(&o.Name, "name", "", "`NAME` of the campaign (default: that of the scenario and its mutant, or of the test's system)")
+	f.BoolVar(&o.Join, "join", false, "run only as a worker of the campaign at -url, until it ends;\n"+
+		"without a running campaign, wait for a coordinator or until -for expires")
+	f.BoolVar(&o.Results, "results", false, "only write the campaign's results so far; works with any build;\n"+
+		"while the embedded server runs, give the URL that it has printed as -url")
 	f.BoolVar(&o.Renew, "renew", false, "if the build or the scenario has changed, reset counts and findings; "+
-		"a changed scenario also starts a new corpus")
+		"a changed scenario also starts a new corpus,\n"+
+		"as do other bounds or generated cases of a test; without -renew, such a change is an error")
 
-	f.DurationVar(&o.For, "for", 0, "`TIME`, such as 8h: end the search after this time (default: no time limit)")
+	f.DurationVar(&o.For, "for", 0, "`TIME`, such as 8h: end the search after this time, and shrink the remaining findings "+
+		"(default: no time limit)")
 	f.Uint64Var(&o.Cases, "cases", 0, "end the search when the campaign has `N` cases in total")
 	f.IntVar(&o.Findings, "findings", 0, "end the search when the campaign has `N` findings in total")
-	f.DurationVar(&o.Shrink, "shrink", 5*time.Minute, "`TIME` to shrink each finding; 0: do not shrink")
+	f.DurationVar(&o.Shrink, "shrink", 5*time.Minute, "`TIME` to shrink each finding, on one core; 0: do not shrink")
 	f.DurationVar(&o.Lease, "lease", 30*time.Second,
 		"`TIME` after which the cases of an unresponsive worker are reassigned")
 	// GOMAXPROCS respects the processor limit of a container.

@@ -34,7 +34,39 @@ func (c *Console) runCampaign(ctx context.Context, args []string) error {
 other machines can join. Failures are grouped by their cause and shrunk. The
 queue, the corpus and the findings are in NATS JetStream: by default in an
 embedded server on loopback, with its data in a directory. The same command
-continues the campaign. See docs/harness/ci.md.`)
+continues the campaign. See docs/harness/ci.md.
+
+A campaign varies cases as simctl explore does by default. A new case derives
+from the corpus as it is at that moment, so two campaigns may try different
+cases. The first and every 50th case run twice; a difference is a finding, which
+is not shrunk. At most 4,096 cases are queued or running. A case whose result
+exceeds 40% of the max_payload of NATS is counted but not stored, and only the
+cause of its failure is reported.
+
+The cause of a scenario's failure is the set of failed checks, kinds of anomalies,
+violated invariants and unmet recovery conditions. With -test it is the kind of
+the problem, with the message of a panic. A run that ends without a result is
+repeated once. Such runs are grouped by the first line of their error, ignoring
+numbers; with -test they share one cause.
+
+A case may be started more than once, but it is counted once, and none is lost.
+Without a coordinator, workers finish the queued cases and wait. The next one
+continues, and its -for counts from its own start. A second coordinator takes
+over, and the first exits. If one of three NATS servers fails, the campaign
+pauses while NATS elects leaders; a silent server is left after about 15 s. After
+five minutes without NATS all processes exit, and the campaign can be continued.
+
+To remove a campaign, delete its data directory, or in NATS the bucket simctl_NAME
+and the streams simctl_NAME_tasks, simctl_NAME_results and simctl_NAME_corpus.
+The subjects of these streams begin with simctl.NAME.
+
+This command starts simctl-campaign, which contains NATS. It looks for that
+program in its own directory, then builds it from the clone that simctl was built
+from, and without that clone searches PATH.
+
+The exit status is 1 if there are findings, if the campaign has tested too little,
+or if it fails itself. It is 2 for bad input, for a worker with another build or
+scenario, and if the first connection to NATS fails.`)
 	var o campaignflags.Options
 	o.Define(f)
 	var focus, mutant string
