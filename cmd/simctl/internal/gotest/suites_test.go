@@ -18,7 +18,7 @@ func (c *collector) endPackage(*pkg, tally, time.Duration) {}
 func (c *collector) summary(all []*verdict, _ string)      { c.all = all }
 
 // TestReleasedSuites runs the tests of the modules in examples/suites, and logs the rows of the table in
-// docs/harness/simctl-test.md. make examples runs it.
+// bench/README.md. make examples runs it.
 func TestReleasedSuites(t *testing.T) {
 	if os.Getenv("TRIBUNE_SUITES") == "" {
 		t.Skip("downloads modules, and runs for minutes; set TRIBUNE_SUITES=1")
