@@ -17,7 +17,7 @@ type Guide struct {
 // Define defines the options in f.
 func (o *Guide) Define(f *flag.FlagSet) {
 	f.BoolVar(&o.Shipped, "shipped", false, "also start from the scenarios that come with simctl, except "+
-		"storms, upgrades and the canary")
+		"storms, sites, upgrades and the canary;\nthey are every second case until all have run, and are varied within their own bounds")
 }
 
 // Subject returns the search subject for a scenario, without its Binary. seed shuffles the scenarios that -shipped
