@@ -45,8 +45,8 @@ const (
 	SidecarFaults Hazard = "sidecar faults"
 	// Bursts follows each case after the tenth with a short one. Its clients work in bursts, which one or two kinds of faults hit
 	// again and again; see Environment.Bursts. There are none if Every, Duration, Check or Anomalies is set, or if the Bounds
-	// demand a number of faults. These cases give no warnings. If the default check gives up on their dense history, the search
-	// only counts the case as undecided.
+	// set Every, Duration or a number of faults. These cases give no warnings. If the default check gives up on their dense
+	// history, the search only counts the case as undecided.
 	Bursts Hazard = "bursts"
 	// ShortReads splits the TCP segments to the nodes at any byte, in some of the cases with Bursts.
 	ShortReads Hazard = "short reads"
@@ -61,7 +61,7 @@ const (
 	// Duration or Every is set.
 	LongRuns Hazard = "long runs"
 	// Marathons combine OldData, ManyWrites and LongRuns while one node is away, and then restart all nodes. They have
-	// 12,000 writes, and give each node the chance to lead.
+	// 12,000 writes, and give each node the chance to lead. There are none if Duration or Every is set.
 	Marathons Hazard = "marathons"
 )
 
