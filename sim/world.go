@@ -175,6 +175,11 @@ func ParseSchedule(text string) (Schedule, error) { return detrt.ParseSchedule(t
 // ScheduleOf returns a schedule for a seed, so that consecutive seeds try all kinds. Seeds 1, 5, 9 and so on let a
 // goroutine run until it waits, as the Go runtime usually does. The others also interrupt it at locks, channels and
 // system calls, often enough for a short test.
+//
+// No kind is the best for every bug. Half of the seeds get walk, which finds most bugs in which goroutines advance at a
+// similar pace, and more often than pct does. But it finds none in which one must fall many steps behind another,
+// so a quarter get pct. That does best with a window near the number of steps in the racy code, which is unknown, so
+// the window varies. TestSchedulesFindRaces in sim/detrt/canary prints how often each kind finds nine such bugs.
 func ScheduleOf(seed uint64) Schedule {
 	switch seed % 4 {
 	case 1:
