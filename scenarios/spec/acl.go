@@ -3,10 +3,12 @@ package spec
 import "slices"
 
 // Tenants is the key of the group of clients that create, use and revoke ACL tokens. If a scenario has such clients,
-// the agents enforce ACLs.
+// the agents enforce ACLs, with the default policy deny. Tenants are spread over the datacenters, and those outside the
+// first create local tokens.
 const Tenants = "tenants"
 
 // Logins is the key of the group of clients that log in with JWTs. With them, too, the agents enforce ACLs.
+// They use only the first datacenter. With Agent.ACLBootstrap they need a tenant.
 const Logins = "logins"
 
 // HasACLs reports whether the agents enforce ACLs.
@@ -16,6 +18,7 @@ func (s Scenario) HasACLs() bool {
 }
 
 // AgentWithoutACLs returns the client agent that lacks acl.enabled although all other agents have it, or "".
+// Tenants check that the servers authorize its requests, events and certificates.
 func (s Scenario) AgentWithoutACLs() string {
 	if !s.Agent.ACLDisabledAgent || s.Topology.Agents == 0 {
 		return ""

@@ -6,6 +6,21 @@ import (
 	"strings"
 )
 
+// Beside the agents and the groups of clients, a run may have these nodes:
+//
+//   - operator destroys the lock holder's session for the fault expel.
+//   - u1-s1 and u1-a1 are workers that compete for the job of the program u1.
+//   - resolver queries the DNS of the client agents.
+//   - dc1-dns resolves prepared queries with failover. Each of several datacenters has such a client.
+//   - key-rotator replaces the gossip key, and tls-prober connects with certificates at the edges of their validity.
+//   - listener lists the user events on all agents of the first datacenter.
+//   - auditor and driver send the requests of audits and of steps.
+//   - probe writes after the faults, until a write succeeds.
+//   - reader reads the keys and the bank accounts back at the end.
+//   - foreign is the server of an unrelated cluster, for the faults that are named after it.
+//
+// Most clients use Consul's official Go client.
+
 // MaxAgents is the largest number of client agents. Each has a list of all members, so 1,000 need some gigabytes
 // of memory.
 const MaxAgents = 1000

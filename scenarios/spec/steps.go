@@ -2,6 +2,10 @@ package spec
 
 // A Step is one step of a stepwise run, or of an audit. Exactly one of its first six fields is set.
 // docs/reference/scenario-keys.md#steps describes them.
+//
+// A reference to a missing field of a saved response fails the step. With Stepwise.Models, a field of a refusal stands for an
+// unknown ID instead, and a written step needs no Status. The recursors of package dnsmodel then run during a DNS step, in which
+// +recursor=slow, servfail, refused, silent or down makes the first one misbehave.
 type Step struct {
 	HTTP  string   `yaml:"http" json:",omitzero" example:"GET /v1/kv/a"`
 	DNS   string   `yaml:"dns" json:",omitzero"`
@@ -27,6 +31,9 @@ type Step struct {
 }
 
 // Stepwise holds the settings of a stepwise run.
+//
+// The models know only the names and forms that are generated. They own the names that contain "model", or begin with "own-"
+// or "ext-dns". The kind drift writes to the catalog what anti-entropy must undo.
 type Stepwise struct {
 	Generate int      `yaml:"generate" example:"500"`                        // the number of random steps after Scenario.Steps
 	Kinds    []string `yaml:"kinds" takes:"word" example:"[keys, restarts]"` // of those steps; empty: all

@@ -13,7 +13,8 @@ import (
 
 // Branch changes a case from a moment on. Before it, the run is the same as without the branch, event by event.
 // At that moment, all random streams are reseeded. Injections that have not begun get new targets and
-// jitter; those in progress, or whose trigger has been hit, continue unchanged.
+// jitter; those in progress, or whose trigger has been hit, continue unchanged. So do the choices of the start, such as
+// clock offsets, and any generator that the program has seeded itself. A branch after the fault phase takes only a seed.
 type Branch struct {
 	At      Duration `yaml:"at" takes:"positive" example:"12s"`
 	Seed    uint64   `yaml:"seed" example:"7"`     // selects one of the futures

@@ -12,6 +12,7 @@ import (
 )
 
 // The keys port and connections limit a partition or a reject to some flows, as the rule of a stateful firewall does.
+// The rule also breaks the connections that exist. Checks and measures count such a link as degraded, and not as cut.
 
 // Values of Fault.Connections.
 const (

@@ -22,7 +22,7 @@ type Kind struct {
 	Role string
 	// Words is the format of the fault's description; %s is the target.
 	Words string
-	// Instant marks a fault without a duration.
+	// Instant marks a fault without a duration. Its Fault.For only delays the trigger fault-ends.
 	Instant bool
 	// Restarts marks a fault that ends a process and restarts it when the fault ends, which is
 	// after 1 ms if it has no duration.

@@ -133,25 +133,6 @@ func TestDocumentedDefaultsChangeNothing(t *testing.T) {
 	}
 }
 
-func TestDocsListEachTrigger(t *testing.T) {
-	_, text, _ := strings.Cut(scenarioReference(t), "\n## Triggers\n")
-	for _, trigger := range spec.Triggers() {
-		takes := ""
-		switch key, required := strings.CutSuffix(trigger.Takes, "!"); {
-		case required:
-			takes = "needs `" + key + "` "
-		case key != "":
-			takes = "`" + key + "` "
-		case trigger.HasPeer():
-			takes = "`peer` "
-		}
-		row := fmt.Sprintf("| `%s` | %s | %s|\n", trigger.Name, trigger.About, takes)
-		if !strings.Contains(text, row) {
-			t.Errorf("docs/reference/scenario-keys.md lacks this line under Triggers:\n%s", row)
-		}
-	}
-}
-
 func TestDocsListEachGroupOfClients(t *testing.T) {
 	text := scenarioReference(t)
 	nodes := map[string]string{"c": "clients", "s": "servers", "a": "agents"}

@@ -38,6 +38,7 @@ type table struct {
 
 // ParseCSV reads a table with zones as the headings of its columns and rows, as spreadsheets save it. It skips titles,
 // notes and other zones. Times are in milliseconds, unless a cell, a heading or a title clearly has a unit.
+// Cells are separated by commas, semicolons, tabs, bars or spaces, and may have decimal commas.
 func ParseCSV(data []byte, zones []string) (Matrix, error) {
 	text, err := casefile.Text(data)
 	if err != nil {

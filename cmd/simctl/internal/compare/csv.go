@@ -58,7 +58,8 @@ func (s sample) intervalFields() []string {
 	return fields(low, high)
 }
 
-// meanFields returns the mean with its interval. It says more than the median about what happens in few runs.
+// meanFields returns the mean with its 95 % interval from Student's t distribution. It says more than the median about
+// what happens in few runs.
 func (s sample) meanFields() []string {
 	if s.lowerBounds() > 0 || len(s) < minSeeds {
 		return make([]string, 3)
