@@ -88,11 +88,15 @@ func TestLeaveBypassesTheQueue(t *testing.T) {
 				w.Errorf("Leave() = %v, want nil", err)
 			}
 		})
+		status := func() int { return w.pool(theServer).Members()[theLeaver-1].Status }
+		time.Sleep(joinDelivery)
+		if got := status(); got != gossip.StatusLeaving {
+			w.Errorf("%v after Leave() began, the server lists the status %d, want leaving", joinDelivery, got)
+		}
+
 		for leaver.Members()[theLeaver-1].Status != gossip.StatusLeft {
 			time.Sleep(poll)
 		}
-
-		status := func() int { return w.pool(theServer).Members()[theLeaver-1].Status }
 		time.Sleep(900 * time.Millisecond)
 		if got := status(); got != gossip.StatusLeaving {
 			w.Errorf("0.9s after the leave, the server lists the status %d, want leaving: only serf's message has arrived", got)
