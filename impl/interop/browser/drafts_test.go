@@ -103,6 +103,7 @@ func TestOnlySignOutEmptiesOtherWindows(t *testing.T) {
 
 	// The browser has now signed out once, and must still keep new drafts.
 	editor.await("h1", "New key")
+	editor.awaitValue("document.querySelector('[name=name]').autocomplete", "off") // suggestions outlast Sign out
 	editor.paste("textarea", "later")
 	editor.leave("location.reload()")
 	editor.awaitField("value", "later")
@@ -168,6 +169,26 @@ func TestRefusedFormKeepsItsInput(t *testing.T) {
 	a.signIn(b.newWindow(), managementToken)
 	b.activate(".primary", "Not saved", "adds", "mine too")
 	b.activate(".primary", "modify index", "mine too")
+}
+
+// A form that is refused for an expired sign-in lists only the checked boxes. Its draft must keep the others.
+func TestRefusedFormKeepsARevocation(t *testing.T) {
+	a := startAgent(t, "server-1", serverConfig+aclConfig)
+	b := newTab(t, a.url)
+	b.tolerated = []string{"status of 4"}
+	a.signIn(b, managementToken)
+	policy := a.create("/v1/acl/policy", `{"Name": "revoked"}`).ID
+	token := a.create("/v1/acl/token", `{"Policies": [{"ID": "`+policy+`"}]}`).AccessorID
+	box := `[name="policy:` + policy + `"]`
+	b.do(a.page("acls/tokens/" + token + "/edit"))
+	b.press(box, " ")
+	b.must(chromedp.Call(b.ctx, network.SetCookie,
+		network.SetCookieParams{Name: "tribune_token", Value: "expired", URL: a.url, Path: "/ui/"}))
+	b.activate(".primary", "Sign in from a new window")
+
+	a.signIn(b.newWindow(), managementToken)
+	b.leave("location.reload()")
+	b.awaitValue(fmt.Sprintf("String(document.querySelector(%q).checked)", box), "false")
 }
 
 // A form that could not be read has no checkboxes. Their old draft must not grant what the conflict does not list.

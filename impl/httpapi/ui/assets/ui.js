@@ -131,9 +131,10 @@ function keepDraft(form) {
   const fields = [...form.elements].filter((field) => field.name && field.type !== 'hidden');
   const property = (field) => field.type === 'checkbox' ? 'checked' : 'value';
   const isRefused = 'refused' in main.dataset; // the fields hold what was submitted, which the page's differences describe
-  const draft = isRefused ? {} : history.state ?? {};
+  const draft = history.state ?? {}; // it may have checkboxes that this page could not list
   for (const field of fields) {
-    if (field.name in draft) field[property(field)] = draft[field.name];
+    field.autocomplete = 'off'; // the browser would suggest the text even after Sign out
+    if (!isRefused && field.name in draft) field[property(field)] = draft[field.name];
   }
   const startOver = document.getElementById('start-over');
   if (startOver && !history.state) location.replace(startOver.href); // nothing was typed
