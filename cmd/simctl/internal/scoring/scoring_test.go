@@ -170,7 +170,7 @@ func TestVersionOfSources(t *testing.T) {
 	}
 	for name, wantNew := range map[string]bool{
 		"impl/a.go": true, "scenarios/workload/new.go": true, "sim/detrt/runtime.go.txt": true, "go.mod": true,
-		"impl/a_test.go": false, "scenarios/locks.yaml": false, "scenarios/mutants/equivalent.txt": false, "docs/a.md": false,
+		"impl/a_test.go": false, "scenarios/locks.yaml": false, "scenarios/mutants/equivalent.txt": false, "docs/README.md": false,
 	} {
 		files := sources()
 		files[name] = &fstest.MapFile{Data: []byte("changed")}
