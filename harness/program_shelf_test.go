@@ -23,7 +23,9 @@ import (
 // A shelf is an HTTP store with a file for each key. Its flaw is a bug, or a limit by design.
 type shelf struct {
 	flaw string
-	mu   sync.Mutex
+
+	mu     sync.Mutex
+	writes int
 }
 
 // shelfFlaws maps each flaw to the kinds of faults of its system.
@@ -35,7 +37,7 @@ var shelfFlaws = map[string][]string{
 	"syncs no directory":    {"power"},
 	"fails one start":       {"kill"},
 	"fails each restart":    {"kill"},
-	"starts slowly":         {"kill"},
+	"starts slowly":         {},
 	"panics once it starts": {},
 	"restarts slowly":       {"kill"},
 	"panics at the start":   {},
@@ -137,7 +139,12 @@ func (s *shelf) write(key string, value []byte) error {
 	if s.flaw == "removes first" {
 		_ = os.Remove(key) // the key may be new
 	}
-	if err := os.Rename("new", key); err != nil && s.flaw != "ignores rename" {
+	const seldom = 20
+	if s.writes++; s.flaw == "ignores rename" && s.writes%seldom == 0 {
+		_ = os.Rename("new", key)
+		return nil
+	}
+	if err := os.Rename("new", key); err != nil {
 		return err
 	}
 	if s.flaw == "syncs no directory" { // enough for ext4

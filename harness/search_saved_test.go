@@ -40,16 +40,13 @@ func testShelf(t *testing.T, flaw string, o harness.Search, wantFailure bool) st
 	return r.output.String()
 }
 
-// blindSearch has one case without faults, so only a saved case can fail it.
+// blindSearch has one cheap case, and leaves the work to the saved ones.
 func blindSearch() harness.Search {
-	const length = 25 * time.Second // enough for a slow start
+	const length = 30 * time.Second // enough for a slow start
 	bounds := harness.Bounds{Duration: [2]time.Duration{length, length}, Every: [2]time.Duration{time.Second, time.Second}}
 	bounds.Faults, bounds.Exclude = [2]int{0, 1}, harness.Hazards()
-	return harness.Search{First: blindCase, Last: blindCase, Shrink: -1, Bounds: bounds}
+	return harness.Search{Last: 1, Shrink: -1, Bounds: bounds}
 }
-
-// blindCase has no fault within the bounds of blindSearch.
-const blindCase = 1
 
 func savedFiles() []string {
 	files, _ := filepath.Glob("testdata/harness/*") // the pattern is valid
