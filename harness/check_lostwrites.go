@@ -34,7 +34,8 @@ func LostWrites(history []linearizability.Op) []linearizability.Anomaly {
 func (r *run) inspectLostWrites() {
 	if isLostWrites(r.system.Anomalies) && checker.HasOnlyUncheckedWrites(r.result.History) {
 		r.addGap(exercise.Warning, "no read has to show a written value, so harness.LostWrites can find no lost write: "+
-			"let Generate write a Value and read the same Key at the same node, or set Anomalies to a check of your own")
+			"let Generate write a Value and read the same Key at the same node, or set Anomalies to a check of your own; "+
+			"for a key/value store, set Workload to a harness.HTTP instead of Generate, Do and Anomalies")
 	}
 }
 

@@ -157,9 +157,11 @@ func (all Systems) prepareSearch(ctx context.Context, system string, o Search) (
 	return cases, o, err
 }
 
+// defaultCases is the number of cases in a search with neither Last nor Time.
+const defaultCases = 100
+
 // withDefaults fills in the defaults of a search.
 func (o Search) withDefaults() Search {
-	const defaultCases = 100
 	o.First = cmp.Or(o.First, 1)
 	if o.Time == 0 {
 		o.Last = cmp.Or(o.Last, o.First+defaultCases-1)

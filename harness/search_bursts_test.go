@@ -59,6 +59,6 @@ func TestLongCorrectProgramsSurviveBursts(t *testing.T) {
 		if f != nil {
 			t.Errorf("Find(%s) = %v, want no finding", flaw, f)
 		}
-		checkText(t, "the log of Find()", log, "3 cases of 3", "bursts: 3 further cases, 0 undecided")
+		checkText(t, "the log of Find()", log, "3 cases of 3", "bursts: 3 further cases, 0 undecided", "this search was short")
 	}
 }

@@ -221,6 +221,9 @@ func (p *progress) logEnd(findings int, gaps []untested.Gap) {
 	}
 	p.logf("%s: faults: %s", p.system, faults)
 	p.logExtent()
+	if findings == 0 && p.finished < defaultCases {
+		p.logf("%s: this search was short: many bugs need the default of %d cases, or more", p.system, defaultCases)
+	}
 	if len(reached) > 0 {
 		p.logf("%s: goals reached: %s", p.system, strings.Join(reached, "; "))
 	}

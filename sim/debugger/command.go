@@ -67,8 +67,10 @@ REGEXP, it prints the full stacks of goroutines whose state or stack matches
 ("." matches all). The NODE "-" selects goroutines that belong to no node.`, goroutinesCommand},
 		{"conns", "NODE", "list sockets and streams", "", connsCommand},
 		{"files", "NODE", "list files, and the data that a power failure may lose",
-			`UNSYNCED is in bytes, rounded up to whole sectors. Under NAME, "may be undone"
-means that the file's directory entry is not durable.`, filesCommand},
+			`DURABLE is the file's length on the disk. UNSYNCED is in bytes, rounded up to
+whole sectors. It includes those whose sync has failed, which no later sync
+writes. Under NAME, "may be undone" means that the file's directory entry is
+not durable.`, filesCommand},
 		{"clock", "[NODE]", "show the offset and rate of clocks",
 			"Without a node, the command shows only clocks with an offset or a drift.", clockCommand},
 		{"diff", "COMMAND A B", "compare the output of a command for two nodes",
