@@ -23,6 +23,7 @@ import (
 	"tribune/scenarios/spec"
 	"tribune/scenarios/spec/faults"
 	"tribune/scenarios/suite/canary"
+	"tribune/sim"
 	"tribune/sim/nemesis"
 )
 
@@ -143,6 +144,11 @@ func clientCanaries() map[string]func(*run) {
 			h := r.harmedTenure(1)
 			h.isCommand = true
 			r.overlap(h, second)
+		},
+		"slots, after a killed command": func(r *run) {
+			killed := r.World.AddNode(sim.NodeConfig{Name: "killed", Addrs: cluster.Address(14, 200)})
+			k := &worker{programs: r.programs, job: &job{}, machine: killed, route: &route{node: "u1"}, child: &child{}}
+			k.killCommand()
 		},
 		"slots, beside mild loss": func(r *run) { r.overlap(r.harmedTenure(0.01), 14*second) },
 		"slots, long after a cut": func(r *run) {
