@@ -40,6 +40,7 @@ var shelfFlaws = map[string][]string{
 	"starts slowly":         {},
 	"panics once it starts": {},
 	"restarts slowly":       {"kill"},
+	"starts slowly once":    {"kill"},
 	"panics at the start":   {},
 	"waits for its clock":   {"clock-jump"},
 	"ignores rename":        {"disk-error"},
@@ -85,7 +86,9 @@ func (s *shelf) start() {
 	switch {
 	case s.flaw == "panics at the start":
 		panic("no settings")
-	case s.flaw == "starts slowly":
+	case s.flaw == "starts slowly once" && isRestart:
+		time.Sleep(24 * time.Hour)
+	case s.flaw == "starts slowly" || s.flaw == "starts slowly once":
 		time.Sleep(20 * time.Second)
 	case s.flaw == "panics once it starts":
 		time.Sleep(20 * time.Second)

@@ -89,7 +89,7 @@ func (s subject) shrinkForCampaign(ctx context.Context, c Case, cause string,
 	}
 	r, err := s.all.runWithRetry(ctx, c, runs.Options{Passages: maxHits})
 	if err != nil {
-		return c, "", err
+		return c, "", s.withRemedies(c, err)
 	}
 	if r.reported.Kind != cause {
 		return c, "", fmt.Errorf("the failure of the case did not reproduce: %w", ErrDiverged)

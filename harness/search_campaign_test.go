@@ -86,6 +86,11 @@ func TestFindServesAsCampaignWorker(t *testing.T) {
 				t.Errorf("response to Shrink = %+v, want %q in Case and %q in Description",
 					shrunk, test.shrunk, test.description)
 			}
+			if test.shrunk == "" { // a case without a result also gets the line that excludes its load
+				failure.Case += "split: true\n"
+				shrunk = call(worker.Request{Shrink: &worker.Shrink{Failure: *failure, Limit: time.Hour}}).Shrunk
+				checkText(t, "the response to Shrink", shrunk.Description, "Exclude: []harness.Hazard{harness.ShortReads}")
+			}
 		})
 	}
 }

@@ -101,6 +101,15 @@ func TestLongSavedCaseMayBeShorterThanTheStart(t *testing.T) {
 	checkText(t, "Test()", testShelf(t, "starts slowly", blindSearch(), false), "old.yaml and 15 variations pass")
 }
 
+// Any run of this program fails if it is short enough, but only one with a kill shows its bug.
+func TestLongShrunkCaseOfASlowStartKeepsItsBug(t *testing.T) {
+	testenv.Long(t)
+	t.Chdir(t.TempDir())
+	const flaw = "starts slowly once"
+	checkText(t, "Test()", testShelf(t, flaw, harness.Search{}, true), "kind: kill", "!no fault is needed")
+	checkText(t, "the next Test()", testShelf(t, flaw, blindSearch(), true), "the saved case")
+}
+
 func TestShortCaseHidesNoLaterProblem(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeCase(t, "testdata/harness/old.yaml", shelfName("panics once it starts"), "clients: 1, every: 1s, duration: 2s")

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"tribune/linearizability"
@@ -17,11 +18,15 @@ func (s subject) runLongEnough(ctx context.Context, c Case) (Result, error) {
 	if err != nil || !r.mayLackTime(s.system) {
 		return r, err
 	}
-	long, err := s.run(ctx, s.atFullLength(c))
-	if err == nil && long.reported.Kind == r.reported.Kind {
+	full := s.atFullLength(c)
+	long, err := s.run(ctx, full)
+	if err != nil { // the advice that follows has the short case
+		return long, fmt.Errorf("repeated with the duration %v and %d clients: %w", full.Duration, full.Clients, err)
+	}
+	if long.reported.Kind == r.reported.Kind {
 		return r, nil
 	}
-	return long, err
+	return long, nil
 }
 
 func (s subject) atFullLength(c Case) Case {

@@ -16,6 +16,7 @@ import (
 // shrinker runs the candidates while a case is shrunk, and records the smallest one that fails.
 type shrinker struct {
 	all      Systems
+	system   System
 	search   Search
 	finding  *Finding
 	wantKind string          // see Problem.Kind
@@ -47,10 +48,10 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 	defer stop()
 	// shrinker avoids sync.Map: this package is compiled without the race detector (see sim/launch), and the
 	// linker would use its uninstrumented instances of generic code throughout the program.
-	sh := &shrinker{all: all, search: o, finding: f, wantKind: f.Kind, failing: map[string]Result{},
+	sh := &shrinker{all: all, system: s, search: o, finding: f, wantKind: f.Kind, failing: map[string]Result{},
 		passing: map[string]bool{}}
-	c := sh.withoutBursts(shrinkCtx, s, f.Found)
-	smallest, err := sh.reduce(shrinkCtx, s, sh.prepare(shrinkCtx, c))
+	c := sh.withoutBursts(shrinkCtx, f.Found)
+	smallest, err := sh.reduce(shrinkCtx, sh.prepare(shrinkCtx, c))
 	stopped := shrinkCtx.Err() != nil // checked now, since its deadline does not apply to the next step
 	if err == nil {
 		err = sh.replaceTimesWithTriggers(timeoutCtx, smallest)
@@ -61,7 +62,7 @@ func (all Systems) shrink(ctx context.Context, s System, o Search, f *Finding) e
 
 // withoutBursts returns c without its bursts if it then still fails, and otherwise c. That changes all the timing, so it tries
 // a run of the usual length with several seeds, and does so before the faults are narrowed to the moments of one run.
-func (s *shrinker) withoutBursts(ctx context.Context, system System, c Case) Case {
+func (s *shrinker) withoutBursts(ctx context.Context, c Case) Case {
 	const seeds = 4
 	if !c.hasBursts() {
 		return c
@@ -69,7 +70,7 @@ func (s *shrinker) withoutBursts(ctx context.Context, system System, c Case) Cas
 	for _, seed := range shrink.Seeds(c.Seed, seeds) {
 		plain := c
 		plain.Seed, plain.Bursts = seed, 0
-		plain.Duration.Duration = system.Duration
+		plain.Duration.Duration = s.system.Duration
 		fails, _ := s.fails(ctx, plain) // it returns no error
 		s.recordAttempt(plain, fmt.Sprint("no bursts, with seed ", seed), fails)
 		if fails {
@@ -80,12 +81,12 @@ func (s *shrinker) withoutBursts(ctx context.Context, system System, c Case) Cas
 }
 
 // reduce returns the smallest case that it finds, starting from c.
-func (s *shrinker) reduce(ctx context.Context, system System, c Case) (_ Case, err error) {
+func (s *shrinker) reduce(ctx context.Context, c Case) (_ Case, err error) {
 	for stage := removeFaults; stage <= simplifyFault && err == nil; stage++ {
 		passing := maps.Clone(s.passing) // the list of a case must not change during a search
 		c, err = shrink.Smallest(ctx, c, shrink.Options[Case]{
 			Candidates: func(c Case) []shrink.Candidate[Case] {
-				return slices.DeleteFunc(smallerCases(system, c, stage), func(x shrink.Candidate[Case]) bool {
+				return slices.DeleteFunc(smallerCases(s.system, c, stage), func(x shrink.Candidate[Case]) bool {
 					return passing[oneLine(x.Case)]
 				})
 			},
@@ -164,10 +165,11 @@ func smallerCases(s System, c Case, stage stage) []shrink.Candidate[Case] {
 	return l.All
 }
 
-// fails reports whether a case fails in the same way. A run that ends with an error does not count.
+// fails reports whether a case fails in the same way. A run that ends with an error does not count. Nor does one that may
+// only lack time: it would go on failing without the faults that the bug needs.
 func (s *shrinker) fails(ctx context.Context, c Case) (bool, error) {
 	r, _, err := s.all.run(ctx, c, runs.Options{Passages: maxHits})
-	fails := err == nil && r.reported.Kind == s.wantKind
+	fails := err == nil && r.reported.Kind == s.wantKind && !r.mayLackTime(s.system)
 	if fails {
 		s.mu.Lock()
 		s.failing[oneLine(c)] = r

@@ -144,11 +144,15 @@ func (s subject) withAdvice(ctx context.Context, c Case, err error) error {
 	if ctx.Err() != nil { // the search has ended the run
 		return err
 	}
-	if wasKilled(err) {
-		err = fmt.Errorf("%w; the machine probably lacks memory: lower Search.Parallel", err)
-	}
 	c.Allow.MissedFaults = true // the file does not record c.generated
-	err = errors.Join(err, saveCase(s.dir, c, "broken", "This case ended without a result."))
+	return s.withRemedies(c, errors.Join(err, saveCase(s.dir, c, "broken", "This case ended without a result.")))
+}
+
+// withRemedies adds to the error of a case without a result what to change.
+func (s subject) withRemedies(c Case, err error) error {
+	if wasKilled(err) {
+		err = fmt.Errorf("%w\nthe machine probably lacks memory: lower Search.Parallel, or the -parallel of a campaign", err)
+	}
 	if hint := s.system.loadHint(c, s.bounds); hint != "" {
 		err = fmt.Errorf("%w\n%s", err, hint)
 	}
