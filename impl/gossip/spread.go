@@ -18,7 +18,10 @@ import (
 // the room that its own messages leave in a packet, which is none while many members are suspected.
 //
 // The Spreader and memberlist take messages from the same queue, which counts their transmissions. So a message is sent
-// sooner, but not more often. Each Pool runs a Spreader; the type is exported for experiments that need lighter members.
+// sooner, but not more often: RetransmitMult times for each digit of the number of members. serf hands out its joins and
+// leaves before its events, so events cannot crowd those out.
+//
+// Each Pool runs a Spreader; the type is exported for experiments that need lighter members.
 type Spreader struct {
 	settings  *memberlist.Config // read-only
 	transport memberlist.NodeAwareTransport
