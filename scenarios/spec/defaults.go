@@ -53,7 +53,7 @@ func Defaults() Scenario {
 }
 
 // DefaultLag is the default of checks.lag: the leader lease (500 ms times the raft multiplier), during which a leader
-// may report its data as current, plus 100 ms for clock error.
+// may report its data as current, plus 100 ms for clock error, and since X-Consul-LastContact has whole milliseconds.
 func DefaultLag(multiplier int) time.Duration {
 	return time.Duration(multiplier)*second/2 + second/10
 }
