@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"log"
+	"strings"
 
 	_ "modernc.org/sqlite"
 
@@ -13,6 +14,9 @@ import (
 )
 
 var journal = flag.String("journal", "delete", "SQLite's journal_mode")
+
+// readError is in the result of an integrity check that could not read a page: SQLITE_IOERR_CORRUPTFS, which stands for EIO.
+const readError = "error code=8458"
 
 type store struct{ db *sql.DB }
 
@@ -52,6 +56,9 @@ func open() (*sql.DB, error) {
 	var result string
 	if err := db.QueryRow("PRAGMA integrity_check").Scan(&result); err != nil {
 		return nil, err
+	}
+	if strings.Contains(result, readError) { // it says nothing about the data, so the next start checks again
+		return nil, errors.New(result)
 	}
 	if result != "ok" {
 		log.Panic(result) // a damaged database must fail the run
