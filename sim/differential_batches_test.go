@@ -23,8 +23,12 @@ func transferBatch(call uintptr, fd int, buffers [][]byte, flags int, timeout *u
 		entries[i].Iov.SetLen(len(b))
 		entries[i].SetIovlen(1)
 	}
-	n, _, errno := unix.Syscall6(call, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(entries))), uintptr(len(entries)),
-		uintptr(flags), uintptr(unsafe.Pointer(timeout)), 0)
+	var n uintptr
+	errno := unix.EINTR
+	for errno == unix.EINTR { // on Linux, a signal of Go's scheduler interrupts a wait that has a timeout
+		n, _, errno = unix.Syscall6(call, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(entries))), uintptr(len(entries)),
+			uintptr(flags), uintptr(unsafe.Pointer(timeout)), 0)
+	}
 	if errno != 0 {
 		return unix.ErrnoName(errno)
 	}
