@@ -87,11 +87,17 @@ func do(ctx context.Context, c *harness.Client, o *linearizability.Op) error {
 	}
 	var values []string
 	for uint64(len(values)) < info.State.Msgs {
-		m, err := consumer.Next(jetstream.FetchMaxWait(time.Second))
+		// One request for all: with one for each message, a slow server would not finish in time.
+		batch, err := consumer.Fetch(int(info.State.Msgs)-len(values), jetstream.FetchMaxWait(time.Second))
 		if err != nil {
 			return err
 		}
-		values = append(values, string(m.Data()))
+		for m := range batch.Messages() {
+			values = append(values, string(m.Data()))
+		}
+		if err := batch.Error(); err != nil {
+			return err
+		}
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
