@@ -55,7 +55,8 @@ var deliberatePanics = []harness.Accepted{
 // overtakenProgress remains in v3.7.5. Its server queues a progress notification for all watches of a stream. The
 // confirmation of a later watch can overtake it, and the client then gives it to that watch too.
 var overtakenProgress = harness.Accepted{
-	Kind: harness.KindProgressAhead, Reason: "a new watch can get a notification that was meant for the earlier ones",
+	Kind: harness.KindProgressAhead, Text: "as its first item",
+	Reason: "a new watch can get a notification that was meant for the earlier ones",
 }
 
 func systems() harness.Systems {

@@ -3,6 +3,7 @@ package checker
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -253,6 +254,23 @@ func TestStreams(t *testing.T) {
 		"another stream shows the gap": {ops(set("a", 1), unknown(remove(false, 0)), set("c", 4), deliver(2, gone), deliver(1, a, c)),
 			want("gap in a stream [4 3]")},
 	})
+}
+
+func TestEarlyProgressSaysWhetherTheStreamHadBegun(t *testing.T) {
+	a, b := item("a", 1), item("b", 2)
+	for name, c := range map[string]struct {
+		stream []Op
+		ending string
+	}{
+		"before all items": {ops(progress(1, 2), deliver(1, a, b)), "and delivered x=a@1 afterwards, as its first item"},
+		"between items":    {ops(deliver(1, a), progress(1, 2), deliver(1, b)), "and delivered x=b@2 afterwards"},
+	} {
+		history := append(ops(set("a", 1), set("b", 2)), c.stream...)
+		got := Store(timed(history), StoreRules{}).Anomalies
+		if len(got) != 1 || !strings.HasSuffix(got[0].Text, c.ending) {
+			t.Errorf("Store(progress %s) = %+v, want one anomaly that ends with %q", name, got, c.ending)
+		}
+	}
 }
 
 func TestLog(t *testing.T) {

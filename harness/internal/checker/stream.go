@@ -204,8 +204,13 @@ func (s *streamCheck) receiveItem(item Item, o *Op) {
 	case item.Position < last.number:
 		s.report(OutOfOrder, []*Op{o, last.op}, "%v delivered %v after position %d", o, item, last.number)
 	case item.Position <= progress.number:
-		s.report(ProgressAhead, []*Op{progress.op, o}, "%v reported progress to %d, and delivered %v afterwards",
-			progress.op, progress.number, item)
+		// A race in the opening of a stream is another bug than one in its course, so System.Accept can tell them apart.
+		first := ""
+		if len(s.items) == 0 {
+			first = ", as its first item"
+		}
+		s.report(ProgressAhead, []*Op{progress.op, o}, "%v reported progress to %d, and delivered %v afterwards%s",
+			progress.op, progress.number, item, first)
 	}
 	s.delivered[item.slot()] = o
 	s.lastItems[item.Key] = item
