@@ -47,11 +47,12 @@ func TestSyncedNotesAreNeverLost(t *testing.T) {
 	}
 }
 
+// This is a default search. bench/README.md has its cost.
 func TestLongSyncedNotesAreNeverLost(t *testing.T) {
 	if os.Getenv("TRIBUNE_LONG") == "" {
 		t.Skip("long test; set TRIBUNE_LONG=1")
 	}
-	systems().Test(t, "synced", harness.Search{Last: 30})
+	systems().Test(t, "synced", harness.Search{})
 }
 
 func TestTutorialCaseLosesNotes(t *testing.T) {
