@@ -112,8 +112,8 @@ browser:
 	go -C impl/interop/browser test -count 1 -timeout 30m -v .
 
 # Tests unmodified programs in the simulated world (docs/harness/tutorial.md): first the examples in this
-# module, then those in separate modules, then the test suites of released modules
-# (bench/README.md). The first run takes about 20 minutes, mostly to build etcd and NATS.
+# module, then those in separate modules, then the test suites of released modules.
+# The first run takes about 20 minutes, mostly to build etcd and NATS.
 examples:
 	TRIBUNE_LONG=1 go test -tags interop -count 1 -timeout 30m ./examples/...
 	go test -race -count 1 ./examples/races

@@ -32,5 +32,5 @@
 // `make calibrate` runs it, as root, in about 25 minutes. The command exits with status 1 if a verdict is
 // DIFFERS or an error ends the measurements. If it cannot create network namespaces or the kernel has no TUN devices,
 // it skips the calibration and exits with status 0, unless -known names a file of earlier real measurements.
-// docs/internals/calibration.md has the results and explains the differences.
+// docs/internals/calibration.md explains the verdicts and the known differences.
 package main

@@ -1,6 +1,6 @@
 // Package agent_test measures the speed of the agent: servers in this process that communicate over
 // loopback and write to a real disk. It is separate from package bench, which uses the
-// deterministic runtime. ../README.md has the results and their limits.
+// deterministic runtime. ../README.md says how to run and compare them.
 package agent_test
 
 import (

@@ -37,7 +37,7 @@ func unstoredTransferVote() Mutant {
 	}
 }
 
-// blindMutants returns those of the bugs that a language model planted blind (docs/internals/mutants.md) which the checks missed at first.
+// blindMutants returns those of the bugs that a language model planted blind which the checks missed at first.
 func blindMutants() []Mutant {
 	caught := fromEdits([]edit{
 		{

@@ -17,8 +17,8 @@ func (c *collector) test(*verdict)                         {}
 func (c *collector) endPackage(*pkg, tally, time.Duration) {}
 func (c *collector) summary(all []*verdict, _ string)      { c.all = all }
 
-// TestReleasedSuites runs the tests of the modules in examples/suites, and logs the rows of the table in
-// bench/README.md. make examples runs it.
+// TestReleasedSuites runs the tests of the modules in examples/suites, and logs how many of each pass.
+// make examples runs it.
 func TestReleasedSuites(t *testing.T) {
 	if os.Getenv("TRIBUNE_SUITES") == "" {
 		t.Skip("downloads modules, and runs for minutes; set TRIBUNE_SUITES=1")
@@ -45,7 +45,7 @@ func TestReleasedSuites(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			o := options(5, c.packages...)
 			o.Workers, o.Date = runtime.GOMAXPROCS(0), time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
-			o.Strict = false // the table counts the results of the tests themselves
+			o.Strict = false // only the results of the tests themselves count
 			var results collector
 			if err := load(t, o).reportTo(t.Context(), &results); len(results.all) == 0 {
 				t.Fatalf("no test has run: %v", err)
