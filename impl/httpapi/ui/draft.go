@@ -62,10 +62,23 @@ func (v *visit) redirectToEditor(query url.Values) view {
 func (h *Handler) editor(section string, f pageFunc) http.HandlerFunc {
 	return h.page(section, func(ctx context.Context, v *visit) (view, error) {
 		if v.request.URL.Query().Get("epoch") != v.Epoch() {
-			return v.redirectToEditor(url.Values{}), nil
+			return v.startOver(ctx, f), nil
 		}
 		return f(ctx, v)
 	})
+}
+
+// startOver redirects to a new draft of the editor f. It takes a single step, since a load balancer may pass the next
+// request to an agent of another release, which would drop the epoch from a URL that lacks the index.
+func (v *visit) startOver(ctx context.Context, f pageFunc) view {
+	v.request = v.request.Clone(v.request.Context())
+	v.request.URL.RawQuery = ""
+	first, err := f(ctx, v)
+	if redirects := err == nil && first.handler != nil; redirects {
+		return first
+	}
+	// Only a redirect discards the old draft. The next request gets the page, or the error.
+	return v.redirectToEditor(url.Values{})
 }
 
 // Epoch returns a value that changes whenever the browser signs out. It is empty until the first time.

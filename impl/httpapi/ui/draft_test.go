@@ -1,0 +1,34 @@
+package ui
+
+import (
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+)
+
+func TestEditorStartsOverInOneStep(t *testing.T) {
+	a := newFakeAPI(t)
+	a.respond("GET "+policyKind.apiPath("p"), `{"ID": "p", "Name": "p", "ModifyIndex": 6}`)
+	a.HandleFunc("GET "+policyKind.apiPath("unreadable"), func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "No cluster leader", http.StatusInternalServerError)
+	})
+	h := New(Config{API: a, Logger: slog.Default(), Path: "/ui/", Datacenter: "dc1", ACL: true})
+
+	const policies = "/ui/dc1/acls/policies/"
+	for path, want := range map[string]string{
+		"p/edit":                            "p/edit?epoch=new&index=6",
+		"p/edit?index=6":                    "p/edit?epoch=new&index=6",
+		"p/edit?epoch=old&index=5":          "p/edit?epoch=new&index=6",
+		"unreadable/edit?epoch=old&index=5": "unreadable/edit?epoch=new",
+		"create?epoch=old":                  "create?epoch=new",
+	} {
+		r := httptest.NewRequest("GET", policies+path, nil)
+		r.AddCookie(&http.Cookie{Name: epochCookie, Value: "new"})
+		w := httptest.NewRecorder()
+		h.ServeHTTP(w, r)
+		if got := w.Header().Get("Location"); w.Code != http.StatusSeeOther || got != policies+want {
+			t.Errorf("GET %s = %d to %q, want a redirect to %q", r.URL, w.Code, got, policies+want)
+		}
+	}
+}
