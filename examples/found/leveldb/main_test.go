@@ -2,6 +2,7 @@
 package leveldb
 
 import (
+	"log"
 	"testing"
 
 	"github.com/syndtr/goleveldb/leveldb"
@@ -18,15 +19,22 @@ func systems() harness.Systems {
 	return harness.Systems{"leveldb": {
 		Nodes: []string{"a", "b"},
 		Workload: harness.Library[*leveldb.DB]{
-			Open: func(dir string) (*leveldb.DB, error) { return leveldb.OpenFile(dir, nil) },
-			Get:  func(db *leveldb.DB, key []byte) ([]byte, error) { return db.Get(key, nil) },
-			Put: func(db *leveldb.DB, key, value []byte) error {
-				return db.Put(key, value, &opt.WriteOptions{Sync: true})
-			},
+			Open:     func(dir string) (*leveldb.DB, error) { return leveldb.OpenFile(dir, nil) },
+			Get:      func(db *leveldb.DB, key []byte) ([]byte, error) { return db.Get(key, nil) },
+			Put:      put,
 			NotFound: leveldb.ErrNotFound,
 		},
 		Disk: simdisk.Options{Ordered: true},
 	}}
+}
+
+// put exits if a write fails. Even the release that fixes the bug continues its journal after a failed sync, and then
+// loses later writes in a recovery.
+func put(db *leveldb.DB, key, value []byte) error {
+	if err := db.Put(key, value, &opt.WriteOptions{Sync: true}); err != nil {
+		log.Fatal(err)
+	}
+	return nil
 }
 
 // The bug is described in docs/results/bugs-found.md.

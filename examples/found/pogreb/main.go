@@ -25,8 +25,21 @@ func (s store) Put(key, value string) error {
 	return s.db.Sync()
 }
 
+// open opens the database twice. A recovery cuts off a partial record, but even the release that fixes the bug then
+// appends at the file's old size. The next recovery would stop at that hole, and drop all later writes.
+func open(dir string) (*pogreb.DB, error) {
+	db, err := pogreb.Open(dir, nil)
+	if err != nil {
+		return nil, err
+	}
+	if err := db.Close(); err != nil {
+		return nil, err
+	}
+	return pogreb.Open(dir, nil)
+}
+
 func main() {
-	db, err := pogreb.Open("db", nil)
+	db, err := open("db")
 	if err != nil {
 		log.Fatal(err)
 	}

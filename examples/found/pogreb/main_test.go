@@ -15,8 +15,11 @@ func TestMain(m *testing.M) { systems().Main(m) }
 func systems() harness.Systems {
 	s := client.Independent([]string{"a", "b"}, func(string) sim.Main { return sim.Main{Func: main, Dir: "/data"} })
 	s.Disk = simdisk.Options{Ordered: true}
-	// No power failures: they lose values even in the release that fixes the bug.
-	s.Faults = nemesis.Mix{Kinds: []string{"kill", "restart", "disk-error", "disk-full"}, Percent: 100, Triggered: 50}
+	// Power failures lose values even in the release that fixes the bug. So does a failed stat of its lock file.
+	s.Faults = nemesis.Mix{
+		Kinds: []string{"kill", "restart", "disk-error", "disk-full"}, DiskOperations: []string{"sync"},
+		Percent: 100, Triggered: 50,
+	}
 	return harness.Systems{"pogreb": s}
 }
 
