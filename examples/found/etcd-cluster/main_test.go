@@ -53,7 +53,8 @@ var deliberatePanics = []harness.Accepted{
 }
 
 // overtakenProgress remains in v3.7.5. Its server queues a progress notification for all watches of a stream. The
-// confirmation of a later watch can overtake it, and the client then gives it to that watch too.
+// confirmation of a later watch can overtake it, and the client then gives it to that watch too. The entry
+// also matches most cases of #15220, whose symptom is the same.
 var overtakenProgress = harness.Accepted{
 	Kind: harness.KindProgressAhead, Text: "as its first item",
 	Reason: "a new watch can get a notification that was meant for the earlier ones",
@@ -109,7 +110,9 @@ var (
 //
 //   - #13766: a crash after a periodic commit in a short window. Not every divergence was traced, so it may be among them.
 //   - #14370: a cluster of one member.
+//   - #15271: a snapshot at a member with open watches. It has the symptom of #15248, which is more frequent.
 //   - #17529: a stream that backs up, and a compaction.
+//   - #17780: a crash of all members during a compaction. It has the symptom of #14685.
 //   - #18055: two snapshots in quick succession at a slow member.
 //   - #19179: a crash during a compaction at a deletion. It has the symptom of #18089, which needs no crash in v3.5.2.
 //   - #20271: a defragmentation during a snapshot.
