@@ -54,7 +54,7 @@ var deliberatePanics = []harness.Accepted{
 
 // overtakenProgress remains in v3.7.5. Its server queues a progress notification for all watches of a stream. The
 // confirmation of a later watch can overtake it, and the client then gives it to that watch too. The entry
-// also matches most cases of #15220, whose symptom is the same.
+// also matches #15220, which can have the same symptom.
 var overtakenProgress = harness.Accepted{
 	Kind: harness.KindProgressAhead, Text: "as its first item",
 	Reason: "a new watch can get a notification that was meant for the earlier ones",
@@ -106,7 +106,7 @@ var (
 	folder = flag.String("folder", "", "directory in which it saves them")
 )
 
-// TestSurvey finds the bugs of docs/results/bugs-found.md#etcds-own-list. Those that it has missed need:
+// TestSurvey finds the bugs of docs/results/bugs-found.md#etcds-own-list. Those that no saved case shows need:
 //
 //   - #13766: a crash after a periodic commit in a short window. Not every divergence was traced, so it may be among them.
 //   - #14370: a cluster of one member.
