@@ -43,6 +43,11 @@ func (k aclKind) editPage(ctx context.Context, v *visit) (view, error) {
 	if err == nil {
 		e.aclFields = object.fields()
 	}
+	if err == nil && k == tokenKind {
+		var own string
+		own, err = v.ownAccessor(ctx)
+		e.Own = e.ID == own
+	}
 	readErr := err
 	if isMissing(err) { // a deletion only makes a draft outdated
 		readErr = nil
@@ -59,11 +64,6 @@ func (k aclKind) editPage(ctx context.Context, v *visit) (view, error) {
 	e.Outdated = d.Outdated
 	e.ReadError = d.ReadError
 	e.Identities = identityTextsOf(e.ACLGrants)
-	if k == tokenKind && e.ReadError == nil {
-		own, err := v.ownAccessor(ctx)
-		e.Own = e.ID == own
-		e.ReadError = err
-	}
 	return e.view(ctx, v)
 }
 

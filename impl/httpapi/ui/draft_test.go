@@ -32,3 +32,16 @@ func TestEditorStartsOverInOneStep(t *testing.T) {
 		}
 	}
 }
+
+// The script leaves a form with a read error for the URL without a draft, so that URL must not lead back to it.
+func TestTokenEditorBeginsNoDraftThatItCannotShow(t *testing.T) {
+	a := fakeAPI{http.NewServeMux(), t}
+	a.respond("GET /v1/status/leader", `"s1"`)
+	a.respond("GET "+tokenKind.apiPath("t"), `{"AccessorID": "t", "Local": true, "ModifyIndex": 6}`)
+	a.HandleFunc("GET /v1/acl/token/self", func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "rate limit exceeded", http.StatusTooManyRequests)
+	})
+
+	a.expect("acls/tokens/t/edit", nil, http.StatusTooManyRequests, "rate limit exceeded")
+	a.expect("acls/tokens/t/edit?index=6", nil, http.StatusTooManyRequests, "rate limit exceeded", `id="editor"`)
+}
