@@ -2,6 +2,7 @@ package browser
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -52,4 +53,28 @@ func TestBehindProxy(t *testing.T) {
 	b.press("button", kb.Enter)
 	b.await("body", "Cross-origin write refused")
 	a.await("/v1/kv/?keys", `["k"]`)
+}
+
+// During a rolling upgrade, a load balancer can pair this release's script with a page that has no epoch.
+func TestPageWithoutEpochIsNoSignOut(t *testing.T) {
+	a := startAgent(t, "server-1", serverConfig)
+	oldPage := strings.Replace(a.call("GET", "/ui/dc1/create/", ""), ` data-epoch=""`, "", 1)
+	proxy := http.NewServeMux()
+	proxy.HandleFunc("/old", func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, oldPage) })
+	proxy.Handle("/", &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.Out.Host = strings.TrimPrefix(a.url, "http://")
+		r.Out.URL.Host = r.Out.Host
+		r.Out.URL.Scheme = "http"
+	}})
+	origin := startSite(t, "site-tribune", proxy)
+
+	b := newTab(t, origin)
+	b.do(chromedp.Navigate(origin + "/ui/dc1/create/"))
+	b.execute(`window.windows = new BroadcastChannel('sign-in ' + location.origin + '/ui/ui.js');
+		window.epochs = [];
+		windows.onmessage = ({data}) => epochs.push(data.epoch ?? 'none');`)
+	other := b.newWindow()
+	other.do(chromedp.Navigate(origin + "/old"))
+	other.do(chromedp.Navigate(origin + "/ui/dc1/create/"))
+	b.awaitValue("JSON.stringify(window.epochs ?? 'reloaded')", `[""]`)
 }

@@ -191,6 +191,7 @@ function forgetPost(state) {
 // The agent ends the stream too, but behind a load balancer that may be with another agent.
 function followSignIn() {
   const {epoch} = document.body.dataset;
+  if (epoch === undefined) return; // an agent of an earlier release sent the page, which must not look like a sign-out
   const signedIn = document.getElementById('sign-out') !== null;
   const windows = new BroadcastChannel(`sign-in ${import.meta.url}`);
   windows.postMessage({epoch, signedIn});
