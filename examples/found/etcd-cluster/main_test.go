@@ -106,17 +106,18 @@ var (
 	folder = flag.String("folder", "", "directory in which it saves them")
 )
 
-// TestSurvey finds the bugs of docs/results/bugs-found.md#etcds-own-list. Those that no saved case shows need:
+// TestSurvey finds the bugs of docs/results/bugs-found.md#etcds-own-list. Those that no examined case shows need:
 //
 //   - #13766: a crash after a periodic commit in a short window. Not every divergence was traced, so it may be among them.
 //   - #14370: a cluster of one member.
-//   - #15271: a snapshot at a member with open watches. It has the symptom of #15248, which is more frequent.
 //   - #17529: a stream that backs up, and a compaction.
 //   - #17780: a crash of all members during a compaction. It has the symptom of #14685.
 //   - #18055: two snapshots in quick succession at a slow member.
 //   - #19179: a crash during a compaction at a deletion. It has the symptom of #18089, which needs no crash in v3.5.2.
 //   - #20271: a defragmentation during a snapshot.
 //   - #20418: a pause of the leader, and a read that is retried.
+//
+// #15271 has no saved case, since #15248 has the same symptom in an earlier one.
 func TestSurvey(t *testing.T) {
 	if *cases == 0 {
 		t.Skip("needs -cases")
