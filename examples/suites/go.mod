@@ -1,4 +1,4 @@
-// The released modules whose own tests run in simctl test; see bench/README.md. This module has no
+// The released modules whose own tests run in simctl test; see make examples. This module has no
 // packages, so change it with go get -t, not with go mod tidy.
 module suites
 

@@ -33,7 +33,9 @@ func TestReleasedSuites(t *testing.T) {
 	}{
 		{"raft", []string{"github.com/hashicorp/raft"}, 0, nil},
 		{"memberlist", []string{"github.com/hashicorp/memberlist"}, 0, nil},
-		{"serf", []string{serf + "serf", serf + "coordinate", serf + "cmd/serf/command/agent"}, 4, []string{"TestSyslogFilter"}},
+		// These two need syslog and multicast. Their messages do not show that, so they count as failed.
+		{"serf", []string{serf + "serf", serf + "coordinate", serf + "cmd/serf/command/agent"}, 3,
+			[]string{"TestSyslogFilter", "TestCommandRun_mDNS"}},
 		{"dns", []string{"github.com/miekg/dns"}, 0, nil},
 		{"miniredis", []string{"github.com/alicebob/miniredis/v2"}, 2, nil},
 		{"websocket", []string{"github.com/gorilla/websocket"}, 0, []string{"TestPreparedMessage"}},
