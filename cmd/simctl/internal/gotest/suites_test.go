@@ -33,7 +33,7 @@ func TestReleasedSuites(t *testing.T) {
 	}{
 		{"raft", []string{"github.com/hashicorp/raft"}, 0, nil},
 		{"memberlist", []string{"github.com/hashicorp/memberlist"}, 0, nil},
-		// These two need syslog and multicast. Their messages do not show that, so they count as failed.
+		// The two that fail need syslog and multicast. Their messages lack the errors by which simctl would know that.
 		{"serf", []string{serf + "serf", serf + "coordinate", serf + "cmd/serf/command/agent"}, 3,
 			[]string{"TestSyslogFilter", "TestCommandRun_mDNS"}},
 		{"dns", []string{"github.com/miekg/dns"}, 0, nil},
