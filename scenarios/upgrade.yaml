@@ -4,6 +4,6 @@ about: >
 topics: [upgrades]
 storm: true
 focus: upgrade
-upgrade: {from: cff0d089}
+upgrade: {from: 25b77c1e}
 recovery: {leader: 60s, write: 60s, converge: 120s, services: 180s}
 seeds: 6
