@@ -12,8 +12,8 @@
 //
 // Pre-vote (Ongaro's thesis, section 9.6) is on, so a server that was cut off does not depose the
 // leader when it returns. After the loss of a leader, the followers ask for pre-votes in turn (succession.go). They
-// wait for the timeout if the leader is silent, but not if it is gone (vacancy.go). An only voter does not wait for it after
-// a restart, unless there is a sign of other voters (resume.go).
+// wait for the timeout if the leader is silent, but not if it is gone (vacancy.go), or if they have deposed it (shun.go). An
+// only voter does not wait for it after a restart, unless there is a sign of other voters (resume.go).
 //
 // # Storage
 //
@@ -43,12 +43,14 @@
 // multiplier, so servers may have different ones. The rule holds in each case:
 //   - One goroutine passes all messages to raft, and decides there on each early vote, including this server's own. So a
 //     leader that returns between the pre-vote and the vote ends the vacancy at each server that it reaches.
+//   - A voter that shuns its leader responds to no message of it, so those renew no lease, and count as lost.
 //   - Without a vacancy, raft refuses its vote until the timeout, which is longer.
 //   - A server that restarts has forgotten its leader, and so holds back its vote for vacancyAge.
 //   - A leader before release 0.7.0 has no read lease. Its messages show that, and its followers never elect early.
 //
 // There are two exceptions, with or without an early election. A transfer elects at once, so the caller must not rely on the
-// lease during one. And a voter before release 0.7.0 that restarts within the lease does not hold back its vote.
+// lease during one; a request for it that arrives in a later term is refused (handover.go). And a voter before release 0.7.0
+// that restarts within the lease does not hold back its vote.
 //
 // A lock with the default lock-delay does not depend on the time of an election: see package cutoff. For a semaphore, or a
 // lock with a shorter delay, the timeout is a part of the time in which a holder at the old leader can notice its loss. So

@@ -61,3 +61,33 @@ func (n *Node) admitTransfer(ctx context.Context, targets ...Server) (*Server, e
 	}
 	return nil, ErrNotLeader
 }
+
+// errLateHandover is the response to a handover from a former leader.
+var errLateHandover = errors.New("the handover comes too late: its sender is not the leader of the current term")
+
+// A termLeader is the server that leads a term.
+type termLeader struct {
+	id   string
+	term uint64
+}
+
+// recordLeader records the sender of entries or of a heartbeat, before raft sees the message. raft's own record would lag
+// while it stores the term.
+func (n *Node) recordLeader(sender termLeader) {
+	if sender.term >= n.newestLeader.term {
+		n.newestLeader = sender
+	}
+}
+
+// checkHandover returns an error for a handover, unless it comes from the leader of the current term. The request names no term,
+// and a bad link may deliver it after the next election. raft would then depose the successor, whose lease may still last.
+func (n *Node) checkHandover(rpc raft.RPC) error {
+	r, isHandover := rpc.Command.(*raft.TimeoutNowRequest)
+	if !isHandover {
+		return nil
+	}
+	if string(r.ID) != n.newestLeader.id || n.raft.CurrentTerm() > n.newestLeader.term {
+		return errLateHandover
+	}
+	return nil
+}

@@ -9,6 +9,7 @@
 //     tell whether this server is cut off.
 //   - handover.go passes on the leadership; recovered.go parts a recovered cluster from its past; standby.go lets a
 //     server succeed an only server that leaves.
+//   - probe.go probes the leader, and deposes one that is overdue; successor.go lets a deposed leader find its successor.
 //   - disk.go opens the server's raft node, reopens it after a disk-full error, and detects a stalled disk.
 //   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
 //     as kv.go or catalog.go.
@@ -27,8 +28,8 @@
 //   - metrics.go defines the server's metrics.
 //
 // Below it are leader, the leader's background tasks; aclserver and aclrepl, the handlers and the replication of ACLs;
-// wan, the routes to other datacenters; replicas, the comparison of the servers' states; quota, the rate limits; and
-// away, the record of when a server last ran.
+// wan, the routes to other datacenters; replicas, the comparison of the servers' states; overdue, the rule by which followers
+// depose a leader; quota, the rate limits; and away, the record of when a server last ran.
 //
 // This part may import the parts of impl from client to base, in the order of ARCHITECTURE.md.
 package server

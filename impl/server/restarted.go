@@ -37,9 +37,7 @@ func (s *Server) readBeforeCatchUp(ctx context.Context, c *call) error {
 	}
 	err := errMayExist
 	if s.Raft().Recent() {
-		c.Attempt(s.config.Times.Query)
-		s.catchUpWithLeaderReads(ctx)
-		err = s.execute(ctx, c, nil)
+		err = s.readOwnState(ctx, c)
 	}
 	switch {
 	case errors.Is(err, errMayExist):
@@ -54,8 +52,7 @@ func (s *Server) readBeforeCatchUp(ctx context.Context, c *call) error {
 // err, the lookup's error.
 func (s *Server) doubtAbsence(c *call, found bool, err error) error {
 	absent := err == nil && !found || fault.Of(err) == fault.NotFound
-	ownState := c.Query.AllowStale && c.ended == nil && !c.AnyServer
-	if absent && ownState && !s.Raft().CaughtUp() {
+	if absent && c.readsOwnState() && !s.Raft().CaughtUp() {
 		return errMayExist
 	}
 	return err
