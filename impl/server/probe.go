@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -213,19 +212,19 @@ func (l *probedLeader) Shun(limit time.Duration) bool {
 	if !l.node.Shun(l.leader.ID, l.term) {
 		return false
 	}
-	l.server.log.Warn("deposing an overdue leader", "leader", l.leader.Address, "term", l.term, "reason", l.describeWait(limit))
+	l.server.log.Warn("deposing an overdue leader", "leader", l.leader.Address, "term", l.term, "limit", limit, "reason", l.describeWait())
 	l.server.metrics.deposed.Inc()
 	return true
 }
 
-// describeWait says how the leader has exceeded a limit.
-func (l *probedLeader) describeWait(limit time.Duration) string {
+// describeWait says why the probes have no response.
+func (l *probedLeader) describeWait() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.failure != nil {
-		return fmt.Sprintf("requests to its server port have failed for %v: %v", limit, l.failure)
+		return "requests to its server port fail: " + l.failure.Error()
 	}
-	return fmt.Sprintf("a probe has waited for %v, as with a slow disk or a bad link", limit)
+	return "it does not respond in time, as with a slow disk, a bad link or a firewall"
 }
 
 // sleep waits for d. It returns false if ctx ends first.

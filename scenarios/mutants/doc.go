@@ -27,6 +27,7 @@
 //   - neighbors.go: bugs that need a handler, the target of a check or a token that misbehaves.
 //   - log.go: the log and snapshots on disk.
 //   - raft.go: elections, replication, the raft group.
+//   - overdue.go: leaders that serve nobody, and what follows their deposition.
 //   - wan.go: requests between datacenters.
 //   - encryption.go: gossip keys, TLS and reloads.
 //   - certificates.go: the built-in CA, and the renewal of certificates.

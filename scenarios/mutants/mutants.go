@@ -144,5 +144,5 @@ func definitions() []Mutant {
 		lifeMutants(), operatorMutants(), availabilityMutants(), degradedMutants(),
 		nameMutants(), answerMutants(), certificateMutants(), writeMutants(), upgradeMutants(), sharedReadMutants(), stepMutants(),
 		outageMutants(), modelMutants(), trustMutants(), defaultMutants(),
-		excusedMutants(), ruleMutants(), neighborMutants(), tourMutants())
+		excusedMutants(), ruleMutants(), neighborMutants(), tourMutants(), overdueMutants())
 }

@@ -132,7 +132,7 @@ func stalledLeader() Mutant {
 			File: "tribune/impl/server/disk.go",
 			Old:  "		if s.Raft().Status().Last > lastIndex {\n",
 			New:  "		if s.Raft().Status().Last >= lastIndex {\n",
-		}},
+		}, neverShuns()},
 	}
 }
 

@@ -64,11 +64,14 @@ func Build(r Run, dir string, recording io.Reader) (page.Data, error) {
 	return page.Build(p, recording)
 }
 
-// remarks returns the gaps that a run was expected to have and, if it failed, its stuck goroutines.
+// remarks returns the gaps that a run was expected to have, its deposed leaders and, if it failed, its stuck goroutines.
 func remarks(r verdict.Result) []string {
 	var all []string
 	for _, note := range r.Exercised.Texts(exercise.Note) {
 		all = append(all, "note: "+note)
+	}
+	for _, d := range r.Depositions {
+		all = append(all, "leader: "+d.String())
 	}
 	if len(r.Deadlocks) > 0 && !r.OK() {
 		all = append(all, "stuck: "+strings.Join(r.Deadlocks, "\n"))

@@ -71,6 +71,9 @@ func Text(run Run, d page.Data) string {
 	for _, l := range r.Leaders {
 		fmt.Fprintf(&b, "  %9.3fs to %9.3fs  term %d  %s\n", l.At.Seconds(), l.Until.Seconds(), l.Term, l.Server)
 	}
+	for _, deposition := range r.Depositions {
+		fmt.Fprintf(&b, "  %v\n", deposition)
+	}
 	b.WriteString("\nCommands\n")
 	for _, c := range d.Replay {
 		fmt.Fprintf(&b, "  %s\n      %s\n", c.Line, c.About)

@@ -29,6 +29,7 @@ func (r *run) withDeadline(phases func()) {
 		r.monitor.Report(&r.result) // it waits for no agent
 	}
 	r.result.Leaders = r.monitor.Leaders() // the tour may have added some
+	r.result.Depositions = r.monitor.Depositions()
 }
 
 // workloadLimit returns the time for which one pass over the workloads may wait by the scenario's limits.

@@ -31,6 +31,7 @@ func (r *run) exercise(dismiss func() string, progress func()) {
 			AdminSecret: dismiss(), Record: &r.result.Toured, Begin: begin, Omit: r.omit, LeadInTurn: r.leadInTurn,
 		})
 		r.result.Leaders = r.monitor.Leaders()
+		r.result.Depositions = r.monitor.Depositions()
 	}
 }
 

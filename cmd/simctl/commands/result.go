@@ -57,6 +57,9 @@ func (o runOptions) printResult(run report.Run) {
 	o.printDistinct(firstJoinsLabel, explain.FirstJoins(run.Plan.Scenario))
 	o.printf("  operations   %v\n", r.Ops)
 	o.printf("  cluster      %s injected, %s\n", text.Count(len(r.Faults), "fault"), text.Count(len(r.Leaders), "election"))
+	for _, d := range r.Depositions {
+		o.printf("  leader       %v\n", d)
+	}
 	took, turns := run.Took.Seconds(), r.Figures.Turns
 	if o.details {
 		o.printf("  schedule     %v: %d turns of goroutines, %d preemptions; "+

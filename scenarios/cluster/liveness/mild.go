@@ -122,16 +122,20 @@ func (l tolerantLinks) Delay(a, b string) time.Duration {
 	return 0
 }
 
-// A Strain is what mild faults add to the time that a sound majority needs.
+// A Strain is what mild faults and earlier depositions add to the time that a sound majority needs.
 type Strain struct {
-	Slowdown float64       // the share by which timers take longer than on the slowest clock without a fault
-	Delay    time.Duration // of a message
+	Slowdown    float64       // the share by which timers take longer than on the slowest clock without a fault
+	Delay       time.Duration // of a message
+	RaisedLimit time.Duration // for which the majority may wait for a leader outside it; see View
 }
 
 // strainOn returns the worst strain on some servers in any of the views.
 func strainOn(servers []string, views []View) (worst Strain) {
 	for _, v := range views {
 		worst.Slowdown = max(worst.Slowdown, v.Slowdown)
+		if v.ledFromOutside(servers) {
+			worst.RaisedLimit = max(worst.RaisedLimit, v.RaisedLimit)
+		}
 		for i, a := range servers {
 			for _, b := range servers[:i] {
 				worst.Delay = max(worst.Delay, v.Network.Delay(a, b))

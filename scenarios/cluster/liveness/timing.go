@@ -42,12 +42,12 @@ type Timing struct {
 // Limit returns the longest wait that is never a miss.
 func (t Timing) Limit() time.Duration { return t.Election + t.Write }
 
-// under returns the timing under the strain of mild faults.
+// under returns the timing under a strain.
 func (t Timing) under(s Strain) Timing {
 	stretch := func(d, steps time.Duration) time.Duration {
 		return d + time.Duration(s.Slowdown*float64(d)) + steps*2*s.Delay
 	}
-	return Timing{Election: stretch(t.Election, electionSteps), Write: stretch(t.Write, writeSteps)}
+	return Timing{Election: stretch(t.Election+s.RaisedLimit, electionSteps), Write: stretch(t.Write, writeSteps)}
 }
 
 // TimingOf returns the timing of a run, or else the reason why the run promises no progress.

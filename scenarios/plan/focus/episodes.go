@@ -89,6 +89,10 @@ func weakenLinks(s *storm) {
 		closePort(s)
 		return
 	}
+	if s.oneIn(4) {
+		s.inject(s.ailment(), s.between(4*second, 8*second))
+		return
+	}
 	kind := pick(s, "flap", "loss", "slow-link", "gray", "throttle", "forget", "reject")
 	s.inject(s.fault(kind, pick(s, leader, anyOne)), s.between(4*second, 8*second))
 }

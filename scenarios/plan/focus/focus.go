@@ -5,7 +5,8 @@
 //   - focus.go: the table of focuses, and the choice of one for a seed.
 //   - storm.go: the storm under construction, and its timeline.
 //   - mix.go: what a storm draws independently of its focus; operator.go: the operator's tasks and settings.
-//   - episodes.go: short sequences of faults that several focuses use; firewalls.go: those that close a port.
+//   - episodes.go: short sequences of faults that several focuses use; firewalls.go: those that close a port;
+//     ailments.go: those of a leader that still sends heartbeats, with their focus.
 //   - raft.go, data.go, agents.go, security.go, datacenters.go, audits.go, life.go, repeats.go, steps.go, timing.go,
 //     upgrade.go: the focuses.
 package focus
@@ -83,6 +84,7 @@ func All() []Focus {
 		{repeatsName, "an operator repeats an action while the leader's links or disk are degraded", repeats},
 		{aclDisabledName, "events and certificates at a client agent without acl.enabled, which restarts and loses all servers", aclDisabled},
 		{"neighbors", "watch handlers, targets of checks and tokens of services misbehave, while their agents restart", neighborhood},
+		{"sick-leaders", "leaders with a bad disk, port or link that still send heartbeats; the followers must replace them", sickLeaders},
 	}
 }
 

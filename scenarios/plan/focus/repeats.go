@@ -63,12 +63,15 @@ func (s *storm) actionToRepeat() nemesis.Kind {
 func (s *storm) repeatAtWeakLeader(action spec.Fault, length time.Duration) {
 	weakFor := s.between(7500*ms, 9500*ms) // raft gives up a request after 10 s
 	end := s.now + weakFor
-	// Heartbeats get through most of these, so the leader stays. Only gray lets them pass while it stops all entries.
+	// Heartbeats get through most of these, so the leader stays until it is overdue. Only gray lets them pass while it stops all entries.
 	weakness := pick(s, "throttle", "loss", "slow-link", "disk-slow", "disk-stall")
 	if !s.oneIn(3) {
 		weakness = "gray"
 	}
 	s.begin(s.fault(weakness, leader), weakFor)
+	if !s.oneIn(4) { // followers that are split cannot depose it
+		s.begin(spec.Fault{Kind: "partition", Shape: "bridge", Target: leader, Port: "server"}, weakFor-1500*ms)
+	}
 	s.wait(s.between(800*ms, 1200*ms))
 	for interval := s.between(2*second, 3*second); s.now < end-2*second; s.wait(interval) {
 		s.begin(action, length)

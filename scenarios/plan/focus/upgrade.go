@@ -38,7 +38,7 @@ func upgrade(s *storm) {
 			s.inject(pick(s, s.isolate, s.crash)(pick(s, faults.Old, faults.Old, faults.New)), snapshotTime)
 			s.wait(3 * second)
 		} else if s.oneIn(3) {
-			s.play(2*second, pick(s, crashLeader, pauseLeader, crashServers, split, weakenLinks))
+			s.play(2*second, pick(s, crashLeader, pauseLeader, crashServers, split, weakenLinks, sickenLeader))
 		}
 	}
 	if ending == "rollback" {
