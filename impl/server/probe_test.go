@@ -1,0 +1,207 @@
+package server_test
+
+import (
+	"context"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"tribune/impl/acl"
+	"tribune/impl/api"
+	"tribune/impl/base/fault"
+	"tribune/impl/client/aclcache"
+	"tribune/impl/request"
+	"tribune/impl/server"
+	"tribune/sim/simnet"
+)
+
+// closePort makes a firewall refuse the connections of some servers to the server port of another.
+func (w *world) closePort(i int, from ...int) (open func()) {
+	name := w.machine(i).Name()
+	between := w.links(i, from...)
+	return w.lab.Net().Add(simnet.Reject("firewall", func(p *simnet.Packet) bool {
+		return between(p) && p.To == name && p.ToPort == 8300
+	}))
+}
+
+// keepWriting writes at a server five times a second, until stop is called.
+func (w *world) keepWriting(i int) (stop func()) {
+	ctx, cancel := context.WithCancel(w.Context())
+	var writes sync.WaitGroup
+	writes.Go(func() {
+		for n := 0; ctx.Err() == nil; n++ {
+			writes.Go(func() { _, _ = w.put(ctx, i, "load", strconv.Itoa(n)) }) // the fault fails some
+			time.Sleep(200 * time.Millisecond)
+		}
+	})
+	return func() {
+		cancel()
+		writes.Wait()
+	}
+}
+
+func TestSickLeaderIsReplaced(t *testing.T) {
+	for name, sicken := range map[string]func(w *world, leader int, followers []int) (cure func()){
+		"closed port":  func(w *world, leader int, followers []int) func() { return w.closePort(leader, followers...) },
+		"stalled disk": func(w *world, leader int, _ []int) func() { return w.machine(leader).Disk().Stall() },
+		"wrong MTU": func(w *world, leader int, followers []int) func() {
+			return w.lab.Net().Add(simnet.Gray("mtu", w.links(leader, followers...), 400))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, 3, func(w *world) {
+				leader, followers := w.startDefaultCluster(3)
+				defer w.keepWriting(followers[0])()
+				time.Sleep(time.Second)
+				defer sicken(w, leader, followers)()
+				w.wantElection(followers, defaultTimeout, defaultTimeout+2500*time.Millisecond)
+				w.mustPut(followers[1], "k", "v")
+			})
+		})
+	}
+}
+
+func TestLeaderStaysThatOnlyOneFollowerCannotReach(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		term := w.server(leader).Raft().Status().Term
+		defer w.closePort(leader, followers[0])()
+		time.Sleep(3 * defaultTimeout)
+		if got := w.server(leader).Raft().Status(); !got.Leader || got.Term != term {
+			w.Errorf("Status() = %+v, want the leader of term %d", got, term)
+		}
+	})
+}
+
+// deposeBehindClosedPort closes the leader's port, and waits until it has had the time to find its successor.
+func (w *world) deposeBehindClosedPort(leader int, followers []int) (successor int, open func()) {
+	w.Helper()
+	open = w.closePort(leader, followers...)
+	successor = w.leader(leader)
+	time.Sleep(2 * time.Second)
+	return successor, open
+}
+
+func TestDeposedLeaderForwardsStaleReads(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		blocking := stale()
+		blocking.MinQueryIndex = w.mustPut(leader, "k", "old")
+		watch := w.startRead(leader, "k", blocking)
+		successor, open := w.deposeBehindClosedPort(leader, followers)
+
+		w.mustPut(successor, "k", "new")
+		w.wantGet(leader, "k", stale(), "new")
+		time.Sleep(time.Second)
+		select {
+		case <-watch.done:
+			if watch.err != nil || watch.value != "new" {
+				w.Errorf("a stale blocking query from before the deposition = %q, %v; want the successor's value", watch.value, watch.err)
+			}
+		default:
+			w.Error("a stale blocking query from before the deposition still waits, want the successor's value")
+		}
+
+		// Its clients must not see the old value again while it catches up.
+		w.mustPut(leader, "k", "newer")
+		open()
+		for range 300 {
+			w.wantGet(leader, "k", stale(), "newer")
+			time.Sleep(10 * time.Millisecond)
+		}
+	})
+}
+
+func TestDeposedLeaderServesStaleReadsWithoutASuccessor(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		w.mustPut(leader, "k", "old")
+		_, open := w.deposeBehindClosedPort(leader, followers)
+		defer open()
+		w.close(followers[0])
+		w.close(followers[1])
+		w.wantGet(leader, "k", stale(), "old") // it first tries the successor
+		w.wantGet(leader, "k", stale(), "old")
+	})
+}
+
+func TestDeposedLeaderRefusesARevokedToken(t *testing.T) {
+	const management = "11111111-2222-3333-4444-555555555555"
+	inWorld(t, 3, func(w *world) {
+		for i := 1; i <= 3; i++ {
+			w.start(i, func(c *server.Config) {
+				c.ACL = server.ACLConfig{Enabled: true, DownPolicy: aclcache.ExtendCache, TTL: time.Hour, InitialManagement: management}
+			})
+		}
+		w.join(2, 1)
+		w.join(3, 1)
+		apply := func(i int, op api.ACLOp, token api.ACLToken) *api.ACLToken {
+			r := api.ACLApplyRequest{Op: op, ACLToken: &token, WriteOptions: api.WriteOptions{Token: management}}
+			resp, err := request.ACLApply().Do(w.Context(), w.server(i), r)
+			w.must(err)
+			return resp.Token
+		}
+		leader := 0
+		w.waitFor(30*time.Second, "a leader", func() bool {
+			leader = leader%3 + 1
+			return w.server(leader).Raft().IsLeader()
+		})
+		followers := []int{leader%3 + 1, (leader+1)%3 + 1}
+		token := apply(leader, api.ACLCreate, api.ACLToken{})
+		_, err := w.server(leader).Authorize(w.Context(), token.SecretID)
+		w.must(err)
+
+		defer w.closePort(leader, followers...)()
+		time.Sleep(10 * time.Second)
+		apply(followers[0], api.ACLDelete, api.ACLToken{AccessorID: token.AccessorID})
+		if _, err := w.server(leader).Authorize(w.Context(), token.SecretID); !acl.IsNotFound(err) {
+			w.Errorf("Authorize(a revoked token) at the deposed leader = %v, want %v", err, acl.ErrNotFound)
+		}
+		if _, _, err := w.get(leader, "k", api.QueryOptions{AllowStale: true, Token: token.SecretID}); !acl.IsNotFound(err) {
+			w.Errorf("a stale read with a revoked token at the deposed leader = %v, want %v", err, acl.ErrNotFound)
+		}
+	})
+}
+
+// The leader's disk stalls as it stores its successor's term. So raft has stepped down, and has not said so.
+func TestSuccessorConfirmsNoServerAtWhichQueriesWait(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		watch := w.watchLock(leader)
+		defer w.stallSyncs(leader, "meta.json.tmp")()
+		name := w.machine(leader).Name()
+		endCut := w.lab.Net().Add(simnet.Reject("cut", w.links(leader, followers...)))
+		w.wantElection(followers, earliestSuccessor, time.Second)
+		// It must hear of the term from its successor, and not in a response to its own entries.
+		endOutbound := w.lab.Net().Add(simnet.Reject("outbound", func(p *simnet.Packet) bool { return p.From == name && p.ToPort == 8300 }))
+		endCut()
+		w.waitFor(2*time.Second, "the end of raft's leadership", func() bool { return !w.server(leader).Raft().IsLeader() })
+		endOutbound()
+
+		time.Sleep(20 * time.Second)
+		select {
+		case <-watch.done:
+			if fault.Of(watch.err) != fault.NoLeader {
+				w.Errorf("the holder's blocking query = %q, %v; want fault.NoLeader", watch.value, watch.err)
+			}
+		default:
+			w.Error("the holder's blocking query still waits for a frozen state after the lock-delay, want an error")
+		}
+	})
+}
+
+// Followers of an earlier release do not depose a leader, so it must give way by itself.
+func TestStalledLeaderGivesWayToOldFollowers(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		w.startMeasured(3, func(_ int, c *server.Config) { c.Release = "0.6.0" })
+		leader := w.leader()
+		defer w.keepWriting(leader)()
+		defer w.stallSyncs(leader, "")()
+		stalled := time.Now()
+		w.leader(leader)
+		if took := time.Since(stalled); took < 10*time.Second {
+			w.Errorf("the successor leads after %v, want it after the stall timeout of 10s", took)
+		}
+	})
+}
