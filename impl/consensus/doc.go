@@ -49,7 +49,7 @@
 //   - A leader before release 0.7.0 has no read lease. Its messages show that, and its followers never elect early.
 //
 // There are two exceptions, with or without an early election. A transfer elects at once, so the caller must not rely on the
-// lease during one; a request for it that arrives in a later term is refused (handover.go). And a voter before release 0.7.0
+// lease during one; a request for it is refused once another server leads (handover.go). And a voter before release 0.7.0
 // that restarts within the lease does not hold back its vote.
 //
 // A lock with the default lock-delay does not depend on the time of an election: see package cutoff. For a semaphore, or a

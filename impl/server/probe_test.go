@@ -2,7 +2,9 @@ package server_test
 
 import (
 	"context"
+	"fmt"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -10,9 +12,11 @@ import (
 	"tribune/impl/acl"
 	"tribune/impl/api"
 	"tribune/impl/base/fault"
+	"tribune/impl/base/metrics"
 	"tribune/impl/client/aclcache"
 	"tribune/impl/request"
 	"tribune/impl/server"
+	"tribune/netmodel"
 	"tribune/sim/simnet"
 )
 
@@ -119,10 +123,66 @@ func TestDeposedLeaderServesStaleReadsWithoutASuccessor(t *testing.T) {
 		w.mustPut(leader, "k", "old")
 		_, open := w.deposeBehindClosedPort(leader, followers)
 		defer open()
+		w.wantGet(leader, "k", stale(), "old")
 		w.close(followers[0])
 		w.close(followers[1])
-		w.wantGet(leader, "k", stale(), "old") // it first tries the successor
+		lost := time.Now()
 		w.wantGet(leader, "k", stale(), "old")
+		if took, limit := time.Since(lost), 2*time.Second; took > limit {
+			w.Errorf("a stale read after the loss of the successor took %v, want at most %v", took, limit)
+		}
+	})
+}
+
+func TestStalledPredecessorIsNoSuccessor(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		first, followers := w.startDefaultCluster(3)
+		w.mustPut(first, "k", "old")
+		defer w.keepWriting(first)()
+		defer w.stallSyncs(first, "")()
+		time.Sleep(defaultTimeout)
+		second := w.leader(first)
+		w.mustPut(second, "k", "new")
+		w.close(followers[0] + followers[1] - second)
+		w.waitFor(time.Minute, "the end of the second term", func() bool { return !w.server(second).Raft().IsLeader() })
+		time.Sleep(2 * time.Second)
+		w.wantGet(second, "k", stale(), "new")
+	})
+}
+
+func TestMetricsShowASickLeader(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		registries := map[int]*metrics.Registry{}
+		w.startMeasured(3, func(i int, c *server.Config) {
+			defaultTiming(c)
+			registries[i] = metrics.New()
+			c.Metrics = registries[i]
+		})
+		leader := w.leader()
+		followers := []int{leader%3 + 1, (leader+1)%3 + 1}
+		value := func(i int, name string) (v float64) {
+			var text strings.Builder
+			w.must(registries[i].WriteText(&text))
+			_, rest, _ := strings.Cut(text.String(), "\n"+name+" ")
+			_, err := fmt.Sscan(rest, &v)
+			w.must(err)
+			return v
+		}
+		depositions := func() float64 {
+			return value(followers[0], "consul_raft_leader_deposed") + value(followers[1], "consul_raft_leader_deposed")
+		}
+
+		endDelay := w.lab.Net().Add(simnet.Slow("far", w.links(leader, followers...), netmodel.Constant(400*time.Millisecond)))
+		time.Sleep(3 * defaultTimeout)
+		if got := value(followers[0], "consul_raft_leader_delay"); got < 800 || got > 3000 || depositions() > 0 {
+			w.Errorf("a slow leader has a delay of %v ms and %v depositions, want 800 to 3000 and none", got, depositions())
+		}
+		endDelay()
+		_, open := w.deposeBehindClosedPort(leader, followers)
+		defer open()
+		if got := depositions(); got != 2 {
+			w.Errorf("the followers count %v depositions of a sick leader, want one each", got)
+		}
 	})
 }
 

@@ -29,7 +29,7 @@ func (s *Server) readBeforeCatchUp(ctx context.Context, c *call) error {
 	if leader != "" || expectsLeader {
 		err := s.forwardToLeader(ctx, c)
 		if err == nil {
-			s.recordLeaderRead(time.Now())
+			s.recordLeaderRead(holdTimeout)
 		}
 		if !c.retryable(err) || !s.Raft().HadState() || c.origin == fromFollower {
 			return err

@@ -112,7 +112,7 @@ tests:
   # From minute 10 to 30, the leader is slow for s2, at every other scrape. For s3 it hangs once, until it is deposed.
   - interval: 1m
     input_series:
-      - {series: 'consul_raft_leader_delay{job="dc1", instance="s2"}', values: 2x9 1200 2 1200 2 1200 2 1200 2 1200 2 1200x9 2x10}
+      - {series: 'consul_raft_leader_delay{job="dc1", instance="s2"}', values: 2x9 2000 2 2000 2 2000 2 2000 2 2000 2 2000x9 2x10}
       - {series: 'consul_raft_leader_delay{job="dc1", instance="s3"}', values: 2x12 5000 2x26}
     promql_expr_test:
       - eval_time: 19m

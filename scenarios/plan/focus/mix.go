@@ -67,6 +67,7 @@ func Mix(s spec.Scenario, seed uint64) spec.Scenario {
 		}
 	}
 	m.allowForBrokenLease()
+	m.allowForSlowLeader()
 	m.Storm = isStorm
 	return m.Scenario
 }
@@ -78,6 +79,22 @@ func (m mixer) allowForBrokenLease() {
 	reliesOnLease := m.Workload.Reads == "default" && !m.ConfirmsDefaultReads()
 	if reliesOnLease && m.Checks.Linearizable == spec.Holds && m.effects().Any(breaksLease) {
 		m.Checks.Linearizable = spec.Either
+	}
+}
+
+// allowForSlowLeader shortens the faults that make a leader only slow, if the clients are too impatient for it. Such a leader
+// stays, and its writes can take two election timeouts. The check progress would rightly find no success within its limit.
+func (m mixer) allowForSlowLeader() {
+	timeout := time.Duration(m.Agent.RaftMultiplier) * second
+	if m.Workload.Timeout.Duration >= 2*timeout {
+		return
+	}
+	longest := 5*timeout + 2*second // a second below that limit
+	for i, f := range m.Faults {
+		slowsDown := slices.Contains([]string{"slow-link", "disk-slow", "throttle", "loss", "flap"}, f.Kind)
+		if slowsDown && f.Target == leader {
+			m.Faults[i].For.Duration = min(f.For.Duration, longest)
+		}
 	}
 }
 
