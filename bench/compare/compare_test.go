@@ -209,6 +209,18 @@ func TestLongTribuneAcceptsAllRequests(t *testing.T) {
 			}
 		})
 	}
+	t.Run(string(sickLeader), func(t *testing.T) {
+		needStrace(t)
+		s.duration = 100 * time.Millisecond
+		if err := s.measureSickLeader(t.Context(), s.systems[0], sickLeader); err != nil {
+			t.Fatal(err)
+		}
+		// The sickness ends before the election timeout, so no write succeeds while it lasts.
+		least := s.sickTime() / 2
+		if outage := s.results.median(key{base, pathServers, sickLeader, longestOutage}); !(outage >= least.Seconds()) {
+			t.Errorf("longest outage = %v s, want at least %v", outage, least)
+		}
+	})
 	t.Run("recovery", func(t *testing.T) {
 		if err := s.measureRecovery(t.Context(), s.systems[0], 100); err != nil {
 			t.Fatal(err)

@@ -15,11 +15,14 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// The disruptions of a site's servers, during which applications write and hold locks.
+// The disruptions of a site's servers, during which applications write.
 const (
 	rollingRestart operation = "rolling restart" // the graceful restart of each server in turn
 	killedLeader   operation = "killed leader"   // SIGKILL: the kernel closes its connections
 	frozenLeader   operation = "frozen leader"   // SIGSTOP: its connections stay open, and nothing responds
+	sickLeader     operation = "sick leader"     // its syncs become slow, while its heartbeats go on
+
+	sickLeaderShortTimeout operation = "sick leader with multiplier 1" // the same with etcd's election timeout
 )
 
 const (
@@ -30,9 +33,27 @@ const (
 
 // selectedDisruptions returns the disruptions to measure.
 func (s *study) selectedDisruptions() []operation {
-	all := []operation{rollingRestart, killedLeader, frozenLeader}
+	all := []operation{rollingRestart, killedLeader, frozenLeader, sickLeader, sickLeaderShortTimeout}
 	return slices.DeleteFunc(all, func(op operation) bool { return !s.selects(partSite, op) })
 }
+
+// disruptedSystems returns the systems that are measured under a disruption.
+func (s *study) disruptedSystems(op operation) []system {
+	systems := s.consulSystems(s.protection)
+	if isSickness(op) {
+		if !s.hasSickLeader {
+			return nil
+		}
+		systems = s.consulSystems(nil) // like etcd
+	}
+	if i := slices.IndexFunc(s.systems, isEtcd); i >= 0 && slices.Contains(etcdDisruptions(), op) {
+		systems = append(systems, s.systems[i])
+	}
+	return systems
+}
+
+// etcdDisruptions returns the disruptions under which etcd is measured too.
+func etcdDisruptions() []operation { return []operation{killedLeader, sickLeader} }
 
 // restartPause returns how long a restarted server runs before the next one stops.
 func (o options) restartPause() time.Duration { return 5 * o.duration }
@@ -41,7 +62,7 @@ func (o options) restartPause() time.Duration { return 5 * o.duration }
 // gossip has detected the loss.
 func (o options) aftermath() time.Duration { return 15 * o.duration }
 
-// describeDisruptions returns the method, for the report.
+// describeDisruptions returns the paragraph of the method about restarts and lost leaders.
 func (s *study) describeDisruptions() string {
 	return fmt.Sprintf("In a rolling restart, each of three protected servers with the default raft timing gets SIGTERM, the "+
 		"leader last, and starts again once it has exited. The next one stops %v after a consistent read has succeeded there, "+
@@ -50,9 +71,9 @@ func (s *study) describeDisruptions() string {
 		"At each of %d client agents, one client writes a key with pauses of %v, and "+
 		"another holds a lock with Consul's Go client and the retries of consul lock. An outage is the time between two "+
 		"successful writes of one client, which waits for each response without a timeout. "+
-		"The default election timeout is 5 s in Tribune and Consul, and 1 s in etcd. etcd is measured only with a killed leader, "+
+		"The default election timeout is 5 s in Tribune and Consul, and 1 s in etcd. Of these, etcd is measured only with a killed leader, "+
 		"without protection or locks. Its clients write at the followers, and repeat a write after %v.",
-		s.restartPause(), s.aftermath(), disruptionAgents, writePause, etcdWriteTimeout)
+		s.restartPause(), s.aftermath(), disruptionAgents, writePause, followerWriteTimeout)
 }
 
 // measureDisruption starts three servers and the client agents, and disrupts the servers once.
@@ -88,12 +109,21 @@ func (s *study) measureDisruption(ctx context.Context, sys consul, op operation,
 	})
 }
 
-// etcdWriteTimeout gives etcd its best case. A follower sends a write to its dead leader only once, and would keep the
-// client waiting for 7 s, long after the election.
-const etcdWriteTimeout = 200 * time.Millisecond
+// followerWriteTimeout gives etcd its best case. A follower sends a write to its lost leader only once, and would keep the
+// client waiting for 7 s, long after the election. It also makes a sick leader's slow writes count as an outage.
+const followerWriteTimeout = 200 * time.Millisecond
 
 // measureKilledEtcdLeader is measureDisruption for a system without client agents.
 func (s *study) measureKilledEtcdLeader(ctx context.Context, sys system) error {
+	return s.measureAtFollowers(ctx, sys, killedLeader, func(l *load, leader int) error {
+		l.cluster.kill(leader)
+		return s.outlastLoss(l.cluster.ctx, l, leader)
+	})
+}
+
+// measureAtFollowers starts three servers, and calls disrupt while clients write at the followers. The load that it
+// passes has a client of each server.
+func (s *study) measureAtFollowers(ctx context.Context, sys system, op operation, disrupt func(l *load, leader int) error) error {
 	return s.withProcesses(ctx, sys, pathServers, func(servers *cluster) error {
 		ctx := servers.ctx
 		l, err := servers.connectClients(pathServers, func(client int) int { return client })
@@ -101,34 +131,40 @@ func (s *study) measureKilledEtcdLeader(ctx context.Context, sys system) error {
 			return err
 		}
 		defer l.close()
-		for _, c := range l.clients {
-			if err := l.retry(ctx, c, kvWrite, 0); err != nil {
-				return err
-			}
+		if err := l.await(ctx, kvWrite); err != nil {
+			return err
 		}
 		leader, err := l.findLeader(ctx)
 		if err != nil {
 			return err
 		}
-		followers := slices.Delete(slices.Clone(l.clients), leader, leader+1)
+		const followers = pathServers - 1
+		followerOf := func(writer int) int { return (leader + 1 + writer%followers) % pathServers }
+		writers, err := servers.connectClients(disruptionAgents, followerOf)
+		if err != nil {
+			return err
+		}
+		defer writers.close()
 		t := &site{entry: servers}
 		write := func(ctx context.Context, writer, _ int) error {
-			c := followers[writer%len(followers)]
+			c := writers.clients[writer]
 			return t.retry(ctx, c.server, kvWrite, func() error {
-				ctx, cancel := context.WithTimeout(ctx, etcdWriteTimeout)
+				ctx, cancel := context.WithTimeout(ctx, followerWriteTimeout)
 				defer cancel()
-				return c.requests[kvWrite](ctx, writer)
+				return c.requests[kvWrite](ctx, int(servers.next.Add(1)))
 			})
 		}
 		outage, err := longestOutageDuring(ctx, disruptionAgents, write, func() error {
 			time.Sleep(s.restartPause())
-			servers.kill(leader)
-			return s.outlastLoss(ctx, l, leader)
+			if err := l.clients[leader].requests[leadership](ctx, 0); err != nil {
+				return fmt.Errorf("the leader changed before its disruption: %w", err)
+			}
+			return disrupt(l, leader)
 		})
 		if err != nil {
 			return err
 		}
-		s.results.add(sys, pathServers, killedLeader, map[metric]float64{
+		s.results.add(sys, pathServers, op, map[metric]float64{
 			longestOutage: outage.Seconds(), failures: float64(t.failed.total()),
 		})
 		return nil

@@ -10,7 +10,8 @@
 //   - cluster.go: server processes; load.go: clients that measure them.
 //   - paths.go: requests at the leader or through a follower; recovery.go: restarts and restores.
 //   - site.go: the load of a site; watchers.go: its blocking queries; failures.go: its errors.
-//   - disruptions.go: the rolling restart of a site's servers, and the loss of their leader.
+//   - disruptions.go: the rolling restart of a site's servers, and the loss of their leader;
+//     sickleader.go: a leader whose syncs become slow.
 //   - study.go: the rounds, each of which measures every system.
 //   - results.go: ratios and their confidence intervals; report.go: the page; overview.go: its main tables;
 //     plots.go: its bar charts.

@@ -47,7 +47,7 @@ func main() {
 		"paths (writes, also with 3 ms added to each sync, which needs strace; reads at the leader and a follower;\n"+
 		"protected reads; restart and restore),\n"+
 		"site (client agents, watchers, DNS and changes at a fixed rate; the memory of blocking queries;\n"+
-		"a rolling restart; a killed and a frozen leader),\n"+
+		"a rolling restart; a killed, a frozen and a sick leader, which needs strace),\n"+
 		"summary (paths and site, without the load of 10,000 watchers, and with one round of restart and restore), or\n"+
 		"quick (three paths and one load of a site, in under three minutes; it builds no peer, and takes\n"+
 		"those that the variables CONSUL and ETCD name, or else consul and etcd in PATH)")
@@ -87,6 +87,7 @@ func compare(ctx context.Context, o options) (err error) {
 		return err
 	}
 	s.addSlowDisk(ctx)
+	s.addSickLeader(ctx)
 	if s.protection, err = newProtection(dir); err != nil {
 		return err
 	}

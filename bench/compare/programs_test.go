@@ -31,6 +31,8 @@ func TestPeersOfASelection(t *testing.T) {
 		{options{part: partSite}, "", "/b", "run consul, run /b"},
 		{options{part: partSite, only: "frozen", baseline: "/old"}, "", "", "run consul, run /old"},
 		{options{part: partSite, only: "frozen|killed"}, "", "", buildsEtcd},
+		{options{part: partSite, only: "sick"}, "", "", buildsEtcd},
+		{options{part: partSite, only: "multiplier"}, "", "", onlyConsul},
 		{options{part: partPaths}, "", "", buildsEtcd},
 		{options{part: partPaths, only: "sync"}, "", "", buildsEtcd},
 		{options{part: partPaths, only: "rest"}, "", "", onlyConsul},

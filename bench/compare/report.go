@@ -375,8 +375,11 @@ func (s *study) describeMethod() []string {
 	if len(s.selectedSiteLoads()) > 0 {
 		paragraphs = append(paragraphs, s.describeSites())
 	}
-	if len(s.selectedDisruptions()) > 0 {
+	if others := slices.DeleteFunc(s.selectedDisruptions(), isSickness); len(others) > 0 {
 		paragraphs = append(paragraphs, s.describeDisruptions())
+	}
+	if s.hasSickLeader {
+		paragraphs = append(paragraphs, s.describeSickLeader())
 	}
 	return paragraphs
 }

@@ -12,7 +12,7 @@ const (
 	partAll        = "all"
 	partOperations = "operations" // each operation, with clients at all servers
 	partPaths      = "paths"      // see paths.go and recovery.go
-	partSite       = "site"       // see site.go and disruptions.go
+	partSite       = "site"       // see site.go, disruptions.go and sickleader.go
 	partSummary    = "summary"    // what ../README.md shows of paths and site, with only one round of the recoveries
 	partQuick      = "quick"      // a sample of the summary that takes under three minutes, beside the installed peers
 )
@@ -45,8 +45,10 @@ func (o options) selectedOperations() []operation {
 
 // measuresEtcd reports whether the options select a request that etcd supports, on a cluster without protection.
 func (o options) measuresEtcd() bool {
-	if o.selects(partSite, killedLeader) {
-		return true
+	for _, op := range etcdDisruptions() {
+		if o.selects(partSite, op) {
+			return true
+		}
 	}
 	var unprotected []operation
 	if !o.protect {

@@ -28,9 +28,19 @@ func (s slowDiskSystem) command(cluster []server, i int) []string {
 	return withSlowDisk(s.system.command(cluster, i))
 }
 
+// syncCalls lists the system calls that sync, for strace.
+const syncCalls = "fsync,fdatasync"
+
+// straceHint says what to do if probeSlowDisk fails.
+const straceHint = "Install strace 5.3 or later, and run where ptrace and seccomp filters are allowed."
+
+// injectDelay returns the expression that makes strace add a delay to each sync.
+func injectDelay(delay time.Duration) string {
+	return fmt.Sprintf("inject=%s:delay_exit=%d", syncCalls, delay.Microseconds())
+}
+
 // withSlowDisk returns a command line that runs a command with syncDelay added to each of its syncs.
 func withSlowDisk(command []string) []string {
-	const syncs = "fsync,fdatasync"
 	strace := []string{
 		"strace",
 		// The started process becomes the command, so signals reach the server, and its usage is not the tracer's.
@@ -40,8 +50,8 @@ func withSlowDisk(command []string) []string {
 		"-f", "--seccomp-bpf",
 		// strace stops a new thread at every system call until it has made a listed one, and some threads never
 		// sync. Each thread of a Go program calls gettid when it starts.
-		"-e", "trace=gettid," + syncs,
-		"-e", fmt.Sprintf("inject=%s:delay_exit=%d", syncs, syncDelay.Microseconds()),
+		"-e", "trace=gettid," + syncCalls,
+		"-e", injectDelay(syncDelay),
 		// Print only warnings and errors.
 		"-qq", "-e", "signal=none", "-e", "status=none",
 		"--",
@@ -56,8 +66,7 @@ func (s *study) addSlowDisk(ctx context.Context) {
 	}
 	latency, err := probeSlowDisk(ctx, s.dir)
 	if err != nil {
-		const hint = "Install strace 5.3 or later, and run where ptrace and seccomp filters are allowed."
-		s.noteMissing(fmt.Sprintf("Writes with %v added to each sync were not measured: %v. %s", syncDelay, err, hint))
+		s.noteMissing(fmt.Sprintf("Writes with %v added to each sync were not measured: %v. %s", syncDelay, err, straceHint))
 		return
 	}
 	s.slowFsyncLatency = latency

@@ -27,6 +27,7 @@ type study struct {
 	missing          []string      // sentences about what was not measured, and why
 	fsyncLatency     time.Duration // median time of a small write and its fsync
 	slowFsyncLatency time.Duration // the same on the slow disk; 0 if the study has none
+	hasSickLeader    bool          // one is selected, and strace works
 	results          results
 }
 
@@ -71,11 +72,10 @@ func (s *study) trials() (trials []trial) {
 	}
 	for _, op := range s.selectedDisruptions() {
 		rounds := min(s.rounds, disruptionRounds)
-		systems := s.variants(true)
-		if i := slices.IndexFunc(s.systems, isEtcd); i >= 0 && op == killedLeader {
-			systems = append(systems, s.systems[i])
-		}
-		trials = append(trials, trial{string(op), systems, rounds, func(ctx context.Context, sys system) error {
+		trials = append(trials, trial{string(op), s.disruptedSystems(op), rounds, func(ctx context.Context, sys system) error {
+			if isSickness(op) {
+				return s.measureSickLeader(ctx, sys, op)
+			}
 			if isEtcd(sys) {
 				return s.measureKilledEtcdLeader(ctx, sys)
 			}
