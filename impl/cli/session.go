@@ -115,7 +115,7 @@ func (s *keptSession) renewIfOverdue(ctx context.Context) error {
 // which the caller must call, returns an error.
 //
 // The agent applies the same bound to the query that watches the lock, but the agent may hang. Its node then fails
-// after 5 s or more, and the lock-delay follows. So unless the session ends otherwise, a child that takes all of lockGrace
+// after 5 s or more, and the lock-delay follows. So unless the session ends otherwise, a child that takes all of LockGrace
 // is still gone in time.
 func (s *keptSession) watch(lost <-chan struct{}) (_ <-chan struct{}, end func() error) {
 	ctx, guard := s.contact.Guard(s.alive)

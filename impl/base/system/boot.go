@@ -18,7 +18,7 @@ type Boot struct {
 // CurrentBoot returns the boot in which this process runs.
 func CurrentBoot() Boot {
 	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // empty if it is unknown
-	return Boot{ID: strings.TrimSpace(string(id)), InitStart: int64(startTime(1))}
+	return Boot{ID: strings.TrimSpace(string(id)), InitStart: startTime(1)}
 }
 
 // Differs reports whether b and other are known to be different boots.
@@ -31,11 +31,8 @@ func knownToDiffer[T comparable](a, b T) bool {
 	return a != unknown && b != unknown && a != b
 }
 
-// ticks is a time in hundredths of a second since the machine has started; 0: unknown.
-type ticks int64
-
-// startTime returns when a process has started.
-func startTime(pid int) ticks {
+// startTime returns when a process has started, in hundredths of a second since the machine has; 0: unknown.
+func startTime(pid int) int64 {
 	const field = 19 // starttime in proc_pid_stat(5), counted from the field after the command's name
 
 	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)) // empty if the process has ended, or is hidden
@@ -45,5 +42,5 @@ func startTime(pid int) ticks {
 		return 0
 	}
 	start, _ := strconv.ParseInt(fields[field], 10, 64) // 0 after an error
-	return ticks(start)
+	return start
 }

@@ -12,7 +12,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -175,48 +174,28 @@ func (w *notifyWriter) Write(b []byte) (int, error) {
 func TestLinger(t *testing.T) {
 	// In each script, a process below the shell prints "up". The shell itself ends at once on SIGTERM.
 	const (
-		slow = `(trap 'sleep 0.3; echo clean; exit' TERM; echo up; while :; do sleep 0.05; done) & wait`
-		hung = `(trap '' TERM; echo up; read line <"$FIFO"; echo survived) & wait`
-		// Start times have a resolution of 10 ms, so these wait before they ask for the stop.
-		old = `(trap '' TERM; sleep 0.05; echo up; read line <"$FIFO"; echo survived) & wait`
-		// The rollback outlasts Linger.
-		rollback = `(trap 'sleep 0.3; echo clean; exit' TERM; sleep 0.05; echo up; while :; do sleep 0.05; done) & wait`
-		// The trap starts a service. In the second script it then hangs in a child, which holds the output open.
-		restart = `trap '(read line <"$FIFO"; echo survived) & exit 0' TERM; echo up; while :; do sleep 0.05; done`
-		both    = `(trap '( (read line <"$FIFO"; echo survived) & ); (echo restarted; exec sleep 600); echo next step' TERM; ` +
-			`sleep 0.05; echo up; while :; do sleep 0.05; done) & trap 'read line <"$SHELL_FIFO"; exit 0' TERM; wait`
+		slow   = `(trap 'sleep 0.3; echo clean; exit' TERM; echo up; while :; do sleep 0.05; done) & wait`
+		hung   = `(trap '' TERM; echo up; read line <"$FIFO"; echo survived) & wait`
 		daemon = `(echo up; read line <"$FIFO"; echo survived) &`
 
 		survives = "returned\nsurvived\n"
 	)
 	for _, c := range []struct {
 		name, script string
-		linger, max  time.Duration
+		linger       time.Duration
 		stop, hurry  bool
 		want         string // the further lines of the process, and "returned" where Run returns
 		err          string
 	}{
 		{name: "slow", script: slow, linger: time.Hour, stop: true, want: "clean\nreturned\n", err: "context canceled"},
 		{name: "hung", script: hung, linger: time.Millisecond, stop: true, want: survives, err: "still running"},
-		{name: "rollback", script: rollback, linger: time.Millisecond, max: time.Hour, stop: true, want: "clean\nreturned\n",
-			err: "context canceled"},
-		{name: "hung for too long", script: old, linger: time.Millisecond, max: time.Second / 5, stop: true, want: "returned\n",
-			err: "were killed"},
-		{name: "restarted service", script: restart, linger: time.Millisecond, max: time.Hour, stop: true, want: survives,
-			err: "still running"},
-		{name: "hung beside a service", script: both, linger: time.Millisecond, max: time.Second / 5, stop: true, want: survives,
-			err: "were killed"},
 		{name: "hurried", script: hung, linger: time.Hour, stop: true, hurry: true, want: "returned\n", err: "context canceled"},
 		{name: "normal end", script: daemon, linger: time.Hour, want: survives, err: "<nil>"},
 		{name: "killed without a stop", script: daemon + " kill -9 $$", linger: time.Hour, want: survives, err: "killed"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if c.max > 0 && runtime.GOOS != "linux" {
-				t.Skip("MaxLinger needs the start times of processes")
-			}
 			t.Parallel()
 			fifo, release := newFIFO(t)
-			shellFIFO, endShell := newFIFO(t)
 			r, w, err := os.Pipe()
 			if err != nil {
 				t.Fatal(err)
@@ -226,10 +205,9 @@ func TestLinger(t *testing.T) {
 			defer stop()
 			hurry := make(chan struct{})
 			command := sh(c.script)
-			command.Env = []string{"FIFO=" + fifo, "SHELL_FIFO=" + shellFIFO}
+			command.Env = []string{"FIFO=" + fifo}
 			command.Stdout = w
 			command.Grace, command.Linger, command.Hurry = time.Hour, c.linger, hurry
-			command.MaxLinger = c.max
 			result := make(chan error, 1)
 			go func() {
 				_, err := system.Run(ctx, command)
@@ -244,8 +222,6 @@ func TestLinger(t *testing.T) {
 					if c.hurry {
 						time.AfterFunc(300*time.Millisecond, func() { close(hurry) }) // normally after the shell's end
 					}
-				case line == "restarted": // the waits begin with the shell's end
-					endShell()
 				case line == "returned":
 					release()
 					fallthrough
@@ -256,9 +232,6 @@ func TestLinger(t *testing.T) {
 			err = <-result
 			if got.String() != c.want || !strings.Contains(fmt.Sprint(err), c.err) {
 				t.Errorf("Run(%q) = %v, and the order of events is %q; want %s and %q", c.script, err, &got, c.err, c.want)
-			}
-			if want := c.err == "were killed"; errors.Is(err, system.ErrKilled) != want {
-				t.Errorf("Run(%q) = %v; want ErrKilled in it: %t", c.script, err, want)
 			}
 		})
 	}

@@ -7,9 +7,6 @@ import (
 	"path/filepath"
 	"runtime"
 	"syscall"
-	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // terminateWithParent makes the kernel send SIGTERM to a command when this process dies. The kernel
@@ -37,14 +34,6 @@ func parents() map[int]int {
 		}
 	}
 	return parents
-}
-
-// sinceBoot returns the time on the clock of startTime.
-func sinceBoot() ticks {
-	const tick = 10 * time.Millisecond // USER_HZ is 100 on all architectures that Go supports
-	var now unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &now) // an error leaves 0
-	return ticks(time.Duration(now.Nano()) / tick)
 }
 
 // isZombie reports whether a process has ended, but its parent has not waited for it yet.

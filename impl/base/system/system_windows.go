@@ -86,12 +86,6 @@ func (t *processTree) killSurvivors() {}
 
 func (t *processTree) narrowTether() {}
 
-func (t *processTree) noteStop() {}
-
-func (t *processTree) hasEarlier() bool { return false }
-
-func (t *processTree) killEarlier() {}
-
 // kill kills all processes. It ignores errors, which usually mean that they have already exited.
 func (t *processTree) kill() {
 	_ = windows.TerminateJobObject(t.job, uint32(windows.STATUS_CONTROL_C_EXIT))
