@@ -4,6 +4,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"slices"
 
 	"tribune/impl/agent"
 	"tribune/impl/config"
@@ -41,8 +42,9 @@ func (c *call) validate(names []string, format string, quiet bool) error {
 	if err == nil {
 		err = settings.Expand()
 	}
+	var definitions local.Definitions
 	if err == nil {
-		definitions := local.Definitions{Services: settings.Services, Checks: settings.Checks}
+		definitions = local.Definitions{Services: settings.Services, Checks: settings.Checks}
 		err = errors.Join(agent.Validate(settings), local.ValidateServiceIDs(settings.DataDir, definitions))
 	}
 	if err != nil {
@@ -51,7 +53,7 @@ func (c *call) validate(names []string, format string, quiet bool) error {
 	if quiet {
 		return nil
 	}
-	for _, w := range settings.Warnings {
+	for _, w := range slices.Concat(settings.Warnings, definitions.Warnings()) {
 		fmt.Fprintf(c.Stdout, "Warning: %s\n", w)
 	}
 	for _, w := range agent.TLSWarnings(settings) {

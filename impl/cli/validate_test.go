@@ -33,6 +33,8 @@ func TestValidate(t *testing.T) {
 		{noInterval, 1, `Error! config validation failed: service "web": Invalid check: Interval must be > 0`},
 		{write("unknown-key.hcl", "bogus = 1"), 1, `unknown-key.hcl: line 1: unknown key "bogus"`},
 		{good + " " + write("id.hcl", `check { id = "c", ttl = "1s", service_id = "web" }`), 0, "is valid"},
+		{good + " " + write("shared.hcl", `check { id = "service:web", ttl = "1s" }`), 0,
+			`Warning: the service "web" and the node share the check ID "service:web"`},
 		{good + " " + write("anonymous.hcl", `check { ttl = "1s" }`), 1, "neither a name nor an id"},
 		{good + " " + write("orphan.hcl", `check { id = "c", ttl = "1s", service_id = "db" }`), 1,
 			`check "c": ServiceID "db" does not exist`},

@@ -13,6 +13,7 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/api/definition"
 	"tribune/impl/api/filter"
+	"tribune/impl/api/names"
 	"tribune/impl/base/fault"
 	"tribune/impl/fsm/authz"
 )
@@ -302,7 +303,7 @@ func (s localAPI) service(w http.ResponseWriter, r *http.Request) (any, error) {
 }
 
 func (s localAPI) find(id string) (api.AgentService, bool) {
-	if found := s.Health(func(n api.AgentService) bool { return n.ID == id }); len(found) > 0 {
+	if found := s.Health(func(n api.AgentService) bool { return names.Equal(n.ID, id) }); len(found) > 0 {
 		return found[0].Service, true
 	}
 	return api.AgentService{}, false
@@ -313,7 +314,7 @@ func (s localAPI) healthByID(w http.ResponseWriter, r *http.Request) (any, error
 	if err != nil {
 		return nil, err
 	}
-	found, meta := s.healthOf(r, func(n api.AgentService) bool { return n.ID == id })
+	found, meta := s.healthOf(r, func(n api.AgentService) bool { return names.Equal(n.ID, id) })
 	if len(found) == 0 {
 		return s.health(w, r, nil, meta, "ServiceId "+id+" not found", unknownService{AggregatedStatus: api.HealthCritical})
 	}

@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"tribune/impl/api"
+	"tribune/impl/api/names"
 )
 
 // hasForbiddenCharacters reports whether a request's path has unprintable characters that are not allowed there.
@@ -63,6 +64,6 @@ func skipSegments(path string, n int) string {
 
 // isLocalID reports whether this agent has a service or a check with the given ID.
 func (s *server) isLocalID(id string) bool {
-	return slices.ContainsFunc(s.Local.Checks(), func(c api.HealthCheck) bool { return c.CheckID == id }) ||
-		slices.ContainsFunc(s.Local.Services(), func(n api.AgentService) bool { return n.ID == id })
+	return slices.ContainsFunc(s.Local.Checks(), func(c api.HealthCheck) bool { return names.Equal(c.CheckID, id) }) ||
+		slices.ContainsFunc(s.Local.Services(), func(n api.AgentService) bool { return names.Equal(n.ID, id) })
 }

@@ -17,7 +17,7 @@ import (
 func (t *table) MayChangeService(a *acl.Authorizer, id string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if n := t.services[id]; n != nil && !n.deleted {
+	if n := t.services[keyOf(id)]; n != nil && !n.deleted {
 		return a.Check(acl.Service, acl.Write, n.Service)
 	}
 	return errUnknownService(id)
@@ -27,14 +27,14 @@ func (t *table) MayChangeService(a *acl.Authorizer, id string) error {
 func (t *table) MayChangeCheck(a *acl.Authorizer, id string) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if c := t.checks[id]; c != nil && !c.deleted {
+	if c := t.checks[keyOf(id)]; c != nil && !c.deleted {
 		return t.mayWrite(a, c.ServiceID)
 	}
 	return errUnknownCheck(id)
 }
 
 // MayAddService checks permission to register a service, and to replace whatever has its ID or the ID
-// of one of its checks. IDs are compared as in the catalog, ignoring case.
+// of one of its checks.
 func (t *table) MayAddService(a *acl.Authorizer, d api.ServiceDefinition) error {
 	d.ID = cmp.Or(d.ID, d.Name)
 	err := authz.Service(a, d.Name, d.Proxy)
@@ -46,10 +46,8 @@ func (t *table) MayAddService(a *acl.Authorizer, d api.ServiceDefinition) error 
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for id, n := range t.services {
-		if !n.deleted && names.Equal(id, d.ID) {
-			err = cmp.Or(err, t.mayWrite(a, id))
-		}
+	if n := t.services[keyOf(d.ID)]; n != nil && !n.deleted {
+		err = t.mayWrite(a, n.ID)
 	}
 	for _, c := range embeddedChecks(d) {
 		err = cmp.Or(err, t.mayUseCheckID(a, c.CheckID))
@@ -61,7 +59,7 @@ func (t *table) MayAddService(a *acl.Authorizer, d api.ServiceDefinition) error 
 func (t *table) MayAddCheck(a *acl.Authorizer, d api.CheckDefinition) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if n := t.services[d.ServiceID]; d.ServiceID != "" && n == nil {
+	if n := t.services[keyOf(d.ServiceID)]; d.ServiceID != "" && n == nil {
 		return errNoServiceForCheck(d.ServiceID)
 	}
 	return cmp.Or(t.mayWrite(a, d.ServiceID), t.mayUseCheckID(a, cmp.Or(d.CheckID, d.Name)))
@@ -73,10 +71,8 @@ func (t *table) mayUseCheckID(a *acl.Authorizer, id string) (err error) {
 		strings.HasPrefix(names.Fold(id), api.ServiceMaintenance) {
 		err = t.mayWrite(a, "")
 	}
-	for existingID, c := range t.checks {
-		if !c.deleted && names.Equal(existingID, id) {
-			err = cmp.Or(err, t.mayWrite(a, c.ServiceID))
-		}
+	if taken := t.checks[keyOf(id)]; taken != nil && !taken.deleted {
+		err = cmp.Or(err, t.mayWrite(a, taken.ServiceID))
 	}
 	return err
 }
@@ -84,7 +80,7 @@ func (t *table) mayUseCheckID(a *acl.Authorizer, id string) (err error) {
 // mayWrite checks permission to write a service or, if serviceID is empty or unknown, the node. The
 // caller holds mu.
 func (t *table) mayWrite(a *acl.Authorizer, serviceID string) error {
-	if n := t.services[serviceID]; n != nil {
+	if n := t.services[keyOf(serviceID)]; n != nil {
 		return a.Check(acl.Service, acl.Write, n.Service)
 	}
 	return a.Check(acl.Node, acl.Write, t.node.Node)

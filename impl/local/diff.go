@@ -48,14 +48,14 @@ func (s *syncer) compare(ctx context.Context) error {
 func (s syncState) mayBeHidden(foreign bool) bool { return s.offered && !foreign }
 
 func (s *syncer) compareServices(remote []api.NodeService, foreign bool) {
-	inCatalog := map[string]bool{}
+	inCatalog := idSet{}
 	for _, r := range remote {
-		inCatalog[r.ID] = true
-		n := s.services[r.ID]
+		inCatalog[keyOf(r.ID)] = true
+		n := s.services[keyOf(r.ID)]
 		switch {
 		case n == nil && r.ID == api.ServerServiceName:
 		case n == nil:
-			s.services[r.ID] = &service{NodeService: r, syncState: syncState{deleted: true}}
+			s.services[keyOf(r.ID)] = &service{NodeService: r, syncState: syncState{deleted: true}}
 		case !n.deleted:
 			if n.EnableTagOverride && !slices.Equal(n.Tags, r.Tags) {
 				n.Tags = slices.Clone(r.Tags) // with EnableTagOverride, the catalog's tags win
@@ -77,10 +77,10 @@ func (s *syncer) compareServices(remote []api.NodeService, foreign bool) {
 }
 
 func (s *syncer) compareChecks(remote []api.HealthCheck, foreign bool) {
-	inCatalog := map[string]bool{}
+	inCatalog := idSet{}
 	for _, r := range remote {
-		inCatalog[r.CheckID] = true
-		c := s.checks[r.CheckID]
+		inCatalog[keyOf(r.CheckID)] = true
+		c := s.checks[keyOf(r.CheckID)]
 		switch {
 		case c == nil && r.CheckID == api.SerfCheckID:
 		case c == nil:

@@ -14,6 +14,7 @@ import (
 
 	"tribune/harness/lab"
 	"tribune/impl/api"
+	"tribune/impl/base/fault"
 	"tribune/impl/fsm/catalog"
 	"tribune/impl/local"
 	"tribune/impl/store"
@@ -30,6 +31,7 @@ type fakeCatalog struct {
 	err          error                  // returned by every request, while set
 	hides        bool                   // reads return no services and checks, as if ACLs hid them
 	denyService  error                  // returned by each registration of a service, while set
+	deniedTokens []string               // may write nothing
 	comparisons  int                    // reads of the node's services
 	latency      time.Duration          // delay before and after each write
 	betweenReads atomic.Pointer[func()] // called once, between the reads of services and of checks
@@ -50,6 +52,15 @@ func (s *fakeCatalog) locked(f func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f()
+}
+
+func (s *fakeCatalog) authorize(token string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if slices.Contains(s.deniedTokens, token) {
+		return fault.New(fault.Denied, "ACL not found")
+	}
+	return nil
 }
 
 // write applies a change to the catalog.
@@ -76,6 +87,9 @@ func (s *fakeCatalog) Register(_ context.Context, r api.RegisterRequest) (api.Wr
 	s.last = r
 	denial := s.denyService
 	s.mu.Unlock()
+	if err := s.authorize(r.Token); err != nil {
+		return api.WriteResponse{}, err
+	}
 	if r.Service != nil && denial != nil {
 		return api.WriteResponse{}, denial
 	}
@@ -95,6 +109,9 @@ func (s *fakeCatalog) Register(_ context.Context, r api.RegisterRequest) (api.Wr
 }
 
 func (s *fakeCatalog) Deregister(_ context.Context, r api.DeregisterRequest) (api.WriteResponse, error) {
+	if err := s.authorize(r.Token); err != nil {
+		return api.WriteResponse{}, err
+	}
 	return s.write("deregister "+r.ServiceID+r.CheckID, func(tx *store.Txn, index uint64) error {
 		return catalog.Deregister(tx, index, r)
 	})

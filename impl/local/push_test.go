@@ -104,3 +104,33 @@ func TestDenialNamesWhatWasWritten(t *testing.T) {
 		}
 	})
 }
+
+func TestDeniedTokenOfCheckGivesWayToThatOfService(t *testing.T) {
+	withAgent(t, func(a *agent) {
+		alive := ttl("alive")
+		alive.Token = "own"
+		d := web(alive)
+		d.Token = "service"
+		a.must(a.AddService(d, false))
+		a.wantWrites("register web1, register alive critical")
+		if got := a.catalog.last.Token; got != "own" {
+			a.Errorf("a check with a valid token was registered with %q, want \"own\"", got)
+		}
+
+		a.catalog.locked(func() { a.catalog.deniedTokens = []string{"own"} })
+		a.must(a.Touch("alive", api.HealthPassing, ""))
+		a.wantWrites("register alive passing")
+		a.wantLogged("denied the token of a check")
+		a.must(a.RemoveCheck("alive"))
+		a.wantWrites("deregister alive")
+
+		// A check of the node has no other token, and a second denial is final.
+		alive.Name = "alive"
+		a.must(a.AddCheck(alive))
+		a.wantWrites("")
+		a.catalog.locked(func() { a.catalog.deniedTokens = []string{"own", "service"} })
+		alive.ServiceID = d.ID
+		a.must(a.AddCheck(alive))
+		a.wantWrites("")
+	})
+}

@@ -58,7 +58,7 @@ func (t *table) Checks() []api.HealthCheck {
 
 // listChecks lists checks, each with the current name and tags of its service. The caller
 // holds mu.
-func (t *table) listChecks(checks map[string]*check) []api.HealthCheck {
+func (t *table) listChecks(checks map[key]*check) []api.HealthCheck {
 	list := []api.HealthCheck{}
 	for _, c := range sorted(checks) {
 		if c.deleted {
@@ -66,7 +66,7 @@ func (t *table) listChecks(checks map[string]*check) []api.HealthCheck {
 		}
 		h := c.HealthCheck
 		h.ServiceTags = []string{}
-		if n := t.services[h.ServiceID]; n != nil && h.ServiceID != "" {
+		if n := t.services[keyOf(h.ServiceID)]; n != nil && h.ServiceID != "" {
 			h.ServiceName, h.ServiceTags = n.NodeService.Service, append(h.ServiceTags, n.Tags...)
 		}
 		list = append(list, h)
@@ -79,8 +79,8 @@ func (t *table) listChecks(checks map[string]*check) []api.HealthCheck {
 func (t *table) ChecksOf(serviceID string) (checks []api.HealthCheck, found bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	n := t.services[serviceID]
-	return t.listChecks(t.byService[serviceID]), n != nil && !n.deleted
+	n := t.services[keyOf(serviceID)]
+	return t.listChecks(t.byService[keyOf(serviceID)]), n != nil && !n.deleted
 }
 
 // Health lists the matching services with their aggregated status, sorted by ID.
@@ -88,16 +88,16 @@ func (t *table) Health(match func(api.AgentService) bool) []api.AgentServiceHeal
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	list := []api.AgentServiceHealth{}
-	matching := map[string]*service{}
+	matching := map[key]*service{}
 	for id, n := range t.services {
 		if !n.deleted && match(t.toAPI(n)) {
 			matching[id] = n
 		}
 	}
 	for _, n := range sorted(matching) {
-		relevant := map[string]*check{}
+		relevant := map[key]*check{}
 		maps.Copy(relevant, t.byService[""])
-		maps.Copy(relevant, t.byService[n.ID])
+		maps.Copy(relevant, t.byService[keyOf(n.ID)])
 		checks := t.listChecks(relevant)
 		list = append(list, api.AgentServiceHealth{
 			AggregatedStatus: aggregateStatus(checks), Service: withHash(t.toAPI(n)), Checks: checks,

@@ -38,7 +38,7 @@ type syncer struct {
 	flushes  chan chan struct{}
 	done     chan struct{} // closed when run has ended
 	progress progress
-	inherit  func(results map[string]api.HealthCheck) // State.inherit
+	inherit  func(results map[key]api.HealthCheck) // State.inherit
 
 	nodeLogged bool // the node has been logged as synced
 	tookOver   bool // see Config.Takeover

@@ -32,9 +32,9 @@ func (s *syncer) takeOver(visible []api.HealthCheck) error {
 			return err
 		}
 	}
-	results := map[string]api.HealthCheck{}
+	results := map[key]api.HealthCheck{}
 	for _, r := range slices.Concat(stored, visible) { // the leader's version wins
-		results[r.CheckID] = r
+		results[keyOf(r.CheckID)] = r
 	}
 	if len(results) > 0 {
 		s.tookOver = true
@@ -47,7 +47,7 @@ func (s *syncer) takeOver(visible []api.HealthCheck) error {
 //
 // So far the aliases have mirrored initial statuses, or have failed to read the catalog. They are restarted around the change, so
 // that none reports such a result afterwards, and each reports a fresh one.
-func (s *State) inherit(results map[string]api.HealthCheck) {
+func (s *State) inherit(results map[key]api.HealthCheck) {
 	s.changeMu.Lock()
 	defer s.changeMu.Unlock()
 	aliases := slices.DeleteFunc(s.allChecks(), func(c *check) bool { return c.Type != alias || c.probe == nil })
@@ -62,11 +62,11 @@ func (s *State) inherit(results map[string]api.HealthCheck) {
 	}
 }
 
-func (s *State) copyResults(results map[string]api.HealthCheck) {
+func (s *State) copyResults(results map[key]api.HealthCheck) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, c := range sorted(s.checks) {
-		r, found := results[c.CheckID]
+		r, found := results[keyOf(c.CheckID)]
 		if !found || !c.mayInherit() {
 			continue
 		}

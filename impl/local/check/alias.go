@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/api/names"
 )
 
 // Local is this agent's own state.
@@ -119,7 +120,7 @@ func (a *alias) fetch(ctx context.Context, r api.CatalogRequest) (uint64, result
 	if err != nil {
 		return 0, result{}, err
 	}
-	found := slices.ContainsFunc(checks.Items, func(h api.HealthCheck) bool { return h.ServiceID == a.d.AliasService })
+	found := slices.ContainsFunc(checks.Items, func(h api.HealthCheck) bool { return names.Equal(h.ServiceID, a.d.AliasService) })
 	return checks.Index, a.mirror(checks.Items, found || a.exists(ctx, r)), nil
 }
 
@@ -132,7 +133,7 @@ func (a *alias) exists(ctx context.Context, r api.CatalogRequest) bool {
 		return true
 	}
 	return node.Node != nil && (a.d.AliasService == "" ||
-		slices.ContainsFunc(node.Services, func(s api.NodeService) bool { return s.ID == a.d.AliasService }))
+		slices.ContainsFunc(node.Services, func(s api.NodeService) bool { return names.Equal(s.ID, a.d.AliasService) }))
 }
 
 // mirror aggregates checks into the alias's result, ignoring those of other services. found is whether the aliased
@@ -144,8 +145,8 @@ func (a *alias) mirror(checks []api.HealthCheck, found bool) result {
 	worst := result{api.HealthPassing, "No checks found."}
 	for _, h := range checks {
 		switch {
-		case h.ServiceID != "" && h.ServiceID != a.d.AliasService:
-		case h.Node == a.config.Node && h.CheckID == a.d.CheckID: // an alias that mirrored itself would never recover
+		case h.ServiceID != "" && !names.Equal(h.ServiceID, a.d.AliasService):
+		case h.Node == a.config.Node && names.Equal(h.CheckID, a.d.CheckID): // an alias that mirrored itself would never recover
 		case h.ServiceID == "" && h.Type == typeAlias: // it may mirror this one, and then neither would recover
 		case h.Status == api.HealthCritical:
 			return result{h.Status, a.failureOutput(h)}

@@ -369,3 +369,14 @@ func (unresponsiveCatalog) NodeServices(ctx context.Context, _ api.CatalogReques
 	<-ctx.Done()
 	return api.NodeServicesResponse{}, ctx.Err()
 }
+
+func TestAliasIgnoresLetterCase(t *testing.T) {
+	inWorld(t, func(w *world) {
+		r := newRegistry("db")
+		w.config.Catalog = r
+		defer w.start(api.CheckDefinition{AliasService: "DB", AliasNode: "remote"}).Stop()
+		w.wantResult(<-w.results, api.HealthPassing, "No checks found.")
+		r.set(newCheck("remote", "a", "Db", api.HealthCritical))
+		w.wantResult(<-w.results, api.HealthCritical, `Aliased check "check a" failing: status: critical`)
+	})
+}
