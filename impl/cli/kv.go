@@ -159,12 +159,16 @@ func kvPutCommand() command {
 				if err != nil {
 					return err
 				}
+				client, err := c.clientToChange(key, false)
+				if err != nil {
+					return err
+				}
 				c.noteUncleanKey(key)
 				pair := &capi.KVPair{Key: key, Flags: *flags, ModifyIndex: *index, Value: value, Session: *session}
 				if *acquire || *release {
-					return c.kvLock(pair, *release)
+					return c.kvLock(client, pair, *release)
 				}
-				return c.kvPut(pair, *cas)
+				return c.kvPut(client, pair, *cas)
 			}
 		},
 	}
@@ -208,11 +212,7 @@ func (c *call) putValue(args []string, encoded bool) ([]byte, error) {
 }
 
 // kvLock locks a pair's key for its session, or releases the lock.
-func (c *call) kvLock(p *capi.KVPair, release bool) error {
-	client, err := c.client()
-	if err != nil {
-		return err
-	}
+func (c *call) kvLock(client *capi.Client, p *capi.KVPair, release bool) error {
 	change := client.KV().Acquire
 	action := "acquire"
 	done := "acquired"
@@ -232,16 +232,12 @@ func (c *call) kvLock(p *capi.KVPair, release bool) error {
 	return err
 }
 
-func (c *call) kvPut(p *capi.KVPair, cas bool) error {
-	client, err := c.client()
-	if err != nil {
-		return err
-	}
+func (c *call) kvPut(client *capi.Client, p *capi.KVPair, cas bool) error {
 	if !cas {
 		if _, err := client.KV().Put(p, nil); err != nil {
 			return fmt.Errorf("failed writing data: %w", err)
 		}
-		_, err = fmt.Fprintf(c.Stdout, "Success! Data written to: %s\n", p.Key)
+		_, err := fmt.Fprintf(c.Stdout, "Success! Data written to: %s\n", p.Key)
 		return err
 	}
 	ok, _, err := client.KV().CAS(p, nil)
@@ -289,7 +285,7 @@ func kvDeleteCommand() command {
 }
 
 func (c *call) kvDelete(key string, recurse, cas bool, index uint64) error {
-	client, err := c.client()
+	client, err := c.clientToChange(key, recurse)
 	if err != nil {
 		return err
 	}
@@ -366,6 +362,19 @@ func mergeSlashes(key string) string {
 		key = strings.ReplaceAll(key, "//", "/")
 	}
 	return strings.TrimPrefix(key, "/")
+}
+
+// clientToChange returns a client for a change of a key or prefix. It fails if a read would return the data of another name,
+// which the change would leave as they are. It does not choose that name instead: "app/$UNSET/" would then delete all of "app/".
+func (c *call) clientToChange(key string, isPrefix bool) (*capi.Client, error) {
+	client, err := c.client()
+	if err != nil {
+		return nil, err
+	}
+	if stored := storedName(client.KV(), key, isPrefix, c.query()); stored != key {
+		return nil, fmt.Errorf("nothing was changed: %.200q does not exist, but %.200q does; check the repeated slash", key, stored)
+	}
+	return client, nil
 }
 
 // storedName returns the name under which to read a key or prefix. Scripts that join paths produce

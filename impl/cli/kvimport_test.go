@@ -73,3 +73,27 @@ func TestKVWithUnusualKeys(t *testing.T) {
 		}
 	})
 }
+
+func TestKVChangesNoOtherNameThanItReads(t *testing.T) {
+	withLocalAgent(t, func(a *localAgent) {
+		a.wantOutput("kv put a/b old", "Success! Data written to: a/b\n")
+		for _, line := range []string{
+			"kv put a//b new", "kv put -cas -modify-index 0 a//b new", "kv put -acquire -session s a//b", "kv delete a//b",
+			"kv delete -cas -modify-index 1 a//b", "kv delete -recurse a//b",
+		} {
+			const want = `Error! Nothing was changed: "a//b" does not exist, but "a/b" does; check the repeated slash` + "\n"
+			if status, out, stderr := a.run(line, 0); status != 1 || out != "" || stderr != want {
+				a.Errorf("tribune %s: status %d, stdout %q, stderr %q; want 1 and only %q", line, status, out, stderr, want)
+			}
+		}
+		a.wantOutput("kv get -recurse", "a/b:old\n")
+
+		a.wantOutput(`kv import [{"key":"a//b"}]`, "Imported: a//b\n")
+		for _, line := range []string{"kv put a//b new", "kv delete a//b", "kv delete no//key"} {
+			if status, _, stderr := a.run(line, 0); status != 0 {
+				a.Errorf("tribune %s: status %d, stderr %q; want 0", line, status, stderr)
+			}
+		}
+		a.wantOutput("kv get -recurse", "a/b:old\n")
+	})
+}
