@@ -39,18 +39,15 @@ func wanConfig(c *config.Config, advertise netip.Addr) server.WANConfig {
 
 // retryJoinWAN joins the servers of retry_join_wan until a join succeeds and the pool includes another
 // datacenter. Success alone is not enough, since the list often names the servers of this datacenter too.
-// It gives up after retry_max_wan retries, if that is set.
+// It gives up after retry_max_wan retries, if that is set. After a success it continues with rejoinWAN.
 func (a *Agent) retryJoinWAN(s *server.Server) {
 	j := a.config.WAN.Join
 	isRemote := func(m api.Member) bool { return m.Tags["dc"] != a.config.Datacenter }
 	for attempt := 1; ; attempt++ {
-		addresses, err := a.joinAddresses(j.Retry)
-		if err == nil {
-			_, err = s.JoinWAN(a.ctx, addresses)
-		}
-		switch {
+		switch err := a.joinWAN(s); {
 		case err == nil && slices.ContainsFunc(s.MembersWAN(), isRemote):
 			a.log.Info("joined the WAN pool")
+			a.rejoinWAN(s)
 			return
 		case j.Max > 0 && attempt > j.Max:
 			a.log.Error("could not join another datacenter; giving up (retry with `tribune join -wan`)",
@@ -65,6 +62,15 @@ func (a *Agent) retryJoinWAN(s *server.Server) {
 		case <-time.After(j.Interval):
 		}
 	}
+}
+
+// joinWAN makes one attempt to join the servers of retry_join_wan.
+func (a *Agent) joinWAN(s *server.Server) error {
+	addresses, err := a.joinAddresses(a.config.WAN.Join.Retry)
+	if err == nil {
+		_, err = s.JoinWAN(a.ctx, addresses)
+	}
+	return err
 }
 
 // discoveryBackend returns the backend for service discovery, which translates WAN addresses if configured.

@@ -31,7 +31,7 @@ func wanSettings() []setting {
 		{"serf_wan", "serf-wan-bind", "address for gossip between datacenters; default: bind_addr",
 			func(c *Config) any { return &c.WAN.Bind }},
 		{"retry_join_wan", "retry-join-wan",
-			"server of another datacenter to join at startup, as in retry_join; may be repeated",
+			"server of another datacenter to join at startup and after reconnect_timeout_wan, as in retry_join; may be repeated",
 			func(c *Config) any { return &c.WAN.Join.Retry }},
 		{"start_join_wan", "join-wan", "old name of retry_join_wan", func(c *Config) any { return &c.WAN.Join.Retry }},
 		{"retry_interval_wan", "retry-interval-wan", "time between attempts to join another datacenter",
