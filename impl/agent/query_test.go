@@ -147,6 +147,8 @@ func TestPreparedQueryResponses(t *testing.T) {
 			{"POST", "/v1/query", "{", 400, "Request decode failed: unexpected EOF"},
 			{"POST", "/v1/query", "", 400, "Request decode failed: EOF"},
 			{"POST", "/v1/query", `{"Name": "x"}`, 500, "Invalid prepared query: Must provide a Service name to query"},
+			{"POST", "/v1/query", `{"Name": "` + strings.Repeat("x", 16<<10+1) + `", "Service": {"Service": "s"}}`, 413,
+				`the query name "` + strings.Repeat("x", 32) + `"... has 16385 bytes, more than the limit of 16384`},
 			{"POST", "/v1/query", `{"ID": "x", "Name": "x"}`, 500, "ID must be empty when creating a new prepared query"},
 			{"POST", "/v1/query", `{"Name": "Q", "Service": {"Service": "s"}}`, 500,
 				"raft apply failed: name 'Q' aliases an existing query name"},

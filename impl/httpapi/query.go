@@ -9,6 +9,7 @@ import (
 
 	"tribune/impl/api"
 	"tribune/impl/base/fault"
+	"tribune/impl/base/limit"
 	"tribune/impl/request"
 )
 
@@ -78,6 +79,10 @@ func (s queryAPI) apply(r *http.Request, op api.QueryOp, id string) (api.QueryAp
 	req := api.QueryApplyRequest{Op: op, WriteOptions: api.WriteOptions{Datacenter: datacenter(q), Token: token(r, q)}}
 	if op != api.QueryDelete {
 		if err := decode(r, &req.Query); err != nil && (op == api.QueryCreate || !errors.Is(err, io.EOF)) {
+			return api.QueryApplyResponse{}, err
+		}
+		// The servers refuse such a name too, but with Consul's status for an invalid query.
+		if err := limit.Names("query name", req.Query.Name); err != nil {
 			return api.QueryApplyResponse{}, err
 		}
 	}
