@@ -60,7 +60,7 @@ func orphanedService() Mutant {
 			Name: "orphaned-service",
 			Why:  "the service is never deregistered",
 			File: "tribune/impl/local/diff.go",
-			Old:  "			s.services[r.ID] = &service{NodeService: r, syncState: syncState{deleted: true}}\n",
+			Old:  "			s.services[keyOf(r.ID)] = &service{NodeService: r, syncState: syncState{deleted: true}}\n",
 			New:  "",
 		}, {
 			Name: "orphaned-service-of-a-check",

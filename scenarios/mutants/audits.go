@@ -32,8 +32,7 @@ func auditMutants() []Mutant {
 		{
 			"check-id-stolen", "access control", "audit-anti-entropy.yaml",
 			"a token may replace the check of another service by registering its ID",
-			"local/authorize.go", "if !c.deleted && names.Equal(existingID, id) {",
-			"if c.deleted && names.Equal(existingID, id) {",
+			"local/authorize.go", "taken != nil && !taken.deleted {", "taken != nil && taken.deleted {",
 		},
 		{ // Release 0.10.0 had this one and the next two.
 			"removed-before-first-result", "anti-entropy", "audit-anti-entropy.yaml",

@@ -27,7 +27,7 @@ func nameMutants() []Mutant {
 		{
 			"service-stolen-by-spelling", "access control", "audit-anti-entropy.yaml",
 			"a token may replace an agent's service `billing` by registering the ID `bİlling`", "",
-			"local/authorize.go", "names.Equal(id, d.ID)", "strings.EqualFold(id, d.ID)",
+			"local/authorize.go", "[keyOf(d.ID)]; n != nil &&", "[keyOf(d.ID)]; n != nil && strings.EqualFold(n.ID, d.ID) &&",
 		},
 		{
 			"backup-with-deep-proxy", "backup", "backups.yaml",

@@ -1,7 +1,7 @@
 package mutants
 
 // registrationMutants returns bugs in how an agent keeps its own services and checks through outages and disk faults.
-// Release 0.10.0 had all of them.
+// Release 0.10.0 had all of them, and 0.14.0 the last four.
 func registrationMutants() []Mutant {
 	return fromEdits([]edit{
 		{
@@ -38,6 +38,26 @@ func registrationMutants() []Mutant {
 			"maintenance-needs-space", "anti-entropy", "steps-maintenance-on-full-disk.yaml",
 			"a machine whose disk is full cannot be taken out of service",
 			"local/maintenance.go", "		s.insert(nil, c)\n", "		if err == nil {\n			s.insert(nil, c)\n		}\n",
+		},
+		{
+			"spellings-are-two-services", "anti-entropy", "steps-spellings.yaml",
+			"a service leaves the catalog when the letter case of its ID changes",
+			"local/table.go", "return key(names.Fold(id))", "return key(id)",
+		},
+		{
+			"copied-file-takes-check", "anti-entropy", "steps-shared-check-id.yaml",
+			"of two services whose files share the ID of a check, the first passes without it",
+			"local/owners.go", "		c.CheckID = id\n", "",
+		},
+		{
+			"moved-check-keeps-status", "anti-entropy", "steps-shared-check-id.yaml",
+			"a service inherits `passing` from another whose check had the same ID",
+			"local/table.go", " && names.Equal(old.ServiceID, c.ServiceID)", "",
+		},
+		{
+			"denied-check-left-out", "anti-entropy", "steps-check-token.yaml",
+			"a service passes without a check whose own token is invalid",
+			"local/push.go", "r.Check != nil && s.useServiceToken(&r)", "r.Check != nil && false",
 		},
 	})
 }

@@ -26,7 +26,7 @@ type Agent struct {
 	reprieve map[string]bool // the services whose removal was due since then, until their check recovered
 }
 
-// A Witness tells what the agent has done where the model allows more than one outcome.
+// A Witness tells what the agent has done where the model allows more than one outcome. It ignores the letter case of IDs.
 type Witness interface {
 	HasService(id string) bool
 	IsCritical(checkID string) bool
@@ -36,6 +36,7 @@ type Witness interface {
 type update struct {
 	result
 	until time.Duration
+	owner string // of the check
 }
 
 // run is the state of a running check.
@@ -58,7 +59,7 @@ func (a *Agent) Commit(c Change, call, now time.Duration) {
 	if check, updated := a.Checks[c.updated]; updated {
 		check.run.expires = call + duration(check.spec.TTL)
 		check.run.expiresEarlier = 0
-		a.saved[c.updated] = update{check.result, check.run.expires + a.Offset}
+		a.saved[c.updated] = update{check.result, check.run.expires + a.Offset, check.owner}
 		a.report(c.updated, check.result, call, now)
 	}
 	for _, id := range c.registered {
@@ -99,12 +100,12 @@ func (a *Agent) Configure(text string, discardOutput bool, now time.Duration) (e
 // Reload records a reload. The definitions in the file replace those of the last one, and any others with their IDs.
 func (a *Agent) Reload(call, now time.Duration) {
 	for id, s := range a.Services {
-		if s.fromFile && !slices.ContainsFunc(a.file.Services, func(d serviceSpec) bool { return d.id() == id }) {
+		if s.fromFile && !slices.ContainsFunc(a.file.Services, func(d serviceSpec) bool { return keyOf(d.id()) == id }) {
 			a.removeService(id)
 		}
 	}
 	a.forgetRemoved()
-	defined := a.file.addTo(a.Registry)
+	defined := a.file.withOwnCheckIDs().addTo(a.Registry)
 	for id, c := range a.Checks {
 		if slices.Contains(defined, id) {
 			c.fromFile = true
@@ -117,17 +118,17 @@ func (a *Agent) Reload(call, now time.Duration) {
 	a.start(call, now)
 }
 
-// addTo adds the definitions to a registry, and returns the IDs of the checks among them.
+// addTo adds the definitions to a registry, and returns the keys of the checks among them.
 func (f file) addTo(r Registry) (checks []string) {
 	for _, d := range f.Services {
 		checks = append(checks, r.addService(d, false)...)
-		s := r.Services[d.id()]
+		s := r.Services[keyOf(d.id())]
 		s.fromFile = true
-		r.Services[d.id()] = s
+		r.Services[keyOf(d.id())] = s
 	}
 	for _, d := range f.Checks {
 		r.addCheck(d)
-		checks = append(checks, d.id())
+		checks = append(checks, keyOf(d.id()))
 	}
 	return checks
 }
@@ -135,8 +136,12 @@ func (f file) addTo(r Registry) (checks []string) {
 // Restart records that a new process started at a time. A check then has the result of its last update, if that has
 // not expired, or else the initial status from the file, or is critical.
 func (a *Agent) Restart(at time.Duration) {
-	saved := maps.Clone(a.saved) // unlike a reload, a start keeps the update of a check that has moved from a removed service
+	saved, before := maps.Clone(a.saved), maps.Clone(a.Checks)
 	a.Reload(at, at)
+	// Unlike a reload, a start notices a check's new owner only by a saved registration, whose owner still exists.
+	maps.DeleteFunc(saved, func(id string, u update) bool {
+		return !before[id].fromFile && u.owner != a.Checks[id].owner && (u.owner == "" || a.hasService(u.owner))
+	})
 	for id, c := range a.Checks {
 		c.result = result{Status: critical}
 		c.run = nil
@@ -150,12 +155,15 @@ func (a *Agent) Restart(at time.Duration) {
 	maps.DeleteFunc(saved, func(id string, u update) bool { return a.Checks[id].Type != "ttl" || at+a.Offset >= u.until })
 	for id, u := range saved {
 		a.report(id, u.result, at, at)
+		u.owner = a.Checks[id].owner
+		saved[id] = u
 	}
 	a.saved = saved
 }
 
+// forgetRemoved drops the updates of checks that were removed, also from their owner.
 func (a *Agent) forgetRemoved() {
-	maps.DeleteFunc(a.saved, func(id string, _ update) bool { return !a.hasCheck(id) })
+	maps.DeleteFunc(a.saved, func(id string, u update) bool { return !a.hasCheck(id) || a.Checks[id].owner != u.owner })
 }
 
 // start starts the new checks after a change.
@@ -231,11 +239,11 @@ func (a *Agent) worstStatus(service string) string {
 	if !a.hasService(service) {
 		return critical
 	}
-	var checks []ListedCheck
-	for _, c := range a.checksOf(service).Checks {
-		checks = append(checks, ListedCheck{Check: c})
+	status := aggregate(slices.Collect(maps.Values(a.checksOf(service).Checks)))
+	if status == maintenance {
+		return critical
 	}
-	return aggregate(checks)
+	return status
 }
 
 // Deadlines returns the times, in any order, at which TTLs and saved updates expire.

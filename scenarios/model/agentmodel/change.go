@@ -17,6 +17,7 @@ import (
 const (
 	nodeMaintenance    = "_node_maintenance"
 	serviceMaintenance = "_service_maintenance:"
+	renamedNodeCheck   = "node:" // see withOwnCheckIDs
 )
 
 // A Change is a PUT request with its expected status and effect.
@@ -24,12 +25,12 @@ type Change struct {
 	Path   string
 	Body   []byte
 	Status int
-	// Delayed is the ID of a check of which only the output changes, so that the catalog may get it late.
+	// Delayed is the key of a check of which only the output changes, so that the catalog may get it late.
 	Delayed string
 
 	after      Registry
-	updated    string   // the ID of the check that gets a result
-	registered []string // the IDs of the checks that it defines
+	updated    string   // the key of the check that gets a result
+	registered []string // the keys of the checks that it defines
 }
 
 func (c Change) String() string {
@@ -66,7 +67,8 @@ func concernsOwn(path string, body []byte) bool {
 func (c *Change) apply(path string, q url.Values) int {
 	r := c.after
 	kind, rest, _ := strings.Cut(path, "/")
-	verb, id, _ := strings.Cut(rest, "/")
+	verb, spelled, _ := strings.Cut(rest, "/")
+	id := keyOf(spelled)
 	switch kind + " " + verb {
 	case "service register":
 		var s serviceSpec
@@ -84,7 +86,7 @@ func (c *Change) apply(path string, q url.Values) int {
 		if !r.addCheck(s) {
 			return http.StatusNotFound
 		}
-		c.registered = []string{s.id()}
+		c.registered = []string{keyOf(s.id())}
 		return http.StatusOK
 	case "service deregister":
 		defer r.removeService(id)
@@ -102,7 +104,8 @@ func (c *Change) apply(path string, q url.Values) int {
 		}
 		return c.update(id, next)
 	case "service maintenance":
-		return r.setMaintenance(q, "service", checkSpec{ID: serviceMaintenance + id, Name: "Service Maintenance Mode", ServiceID: id})
+		checkID := serviceMaintenance + r.Services[id].ID
+		return r.setMaintenance(q, "service", checkSpec{ID: checkID, Name: "Service Maintenance Mode", ServiceID: id})
 	case "maintenance ":
 		return r.setMaintenance(q, "node", checkSpec{ID: nodeMaintenance, Name: "Node Maintenance Mode"})
 	}
@@ -117,11 +120,12 @@ func found(exists bool) int {
 	return http.StatusNotFound
 }
 
-// addService adds or replaces a service, and returns the IDs of the checks in its definition.
+// addService adds or replaces a service, and returns the keys of the checks in its definition.
 func (r Registry) addService(d serviceSpec, removeOtherChecks bool) (checks []string) {
-	id := d.id()
+	id := keyOf(d.id())
 	s := Service{
-		Service: d.Name, Address: d.Address, Port: d.Port, Tags: d.Tags, Meta: d.Meta, Weights: cmp.Or(d.Weights, weights{1, 1}),
+		ID: d.id(), Service: d.Name, Address: d.Address, Port: d.Port, Tags: d.Tags, Meta: d.Meta,
+		Weights:         cmp.Or(d.Weights, weights{1, 1}),
 		TaggedAddresses: d.TaggedAddresses, EnableTagOverride: d.EnableTagOverride, placement: d.placement,
 	}
 	if s.Port == 0 && s.defaultPort() != 0 {
@@ -132,15 +136,14 @@ func (r Registry) addService(d serviceSpec, removeOtherChecks bool) (checks []st
 	s.TaggedAddresses = withDefaultAddresses(s)
 	r.Services[id] = s
 	for i, c := range d.allChecks() {
-		if c.ID = "service:" + id; len(d.allChecks()) > 1 {
-			c.ID += fmt.Sprint(":", i+1)
-		}
-		c.ID, c.Name, c.ServiceID = cmp.Or(c.CheckID, c.ID), cmp.Or(c.Name, "Service '"+d.Name+"' check"), id
+		c.ID, c.CheckID = cmp.Or(c.CheckID, d.defaultCheckID(i)), ""
+		c.Name = cmp.Or(c.Name, "Service '"+d.Name+"' check")
+		c.ServiceID = id
 		r.addCheck(c)
-		checks = append(checks, c.ID)
+		checks = append(checks, keyOf(c.ID))
 	}
 	maps.DeleteFunc(r.Checks, func(checkID string, c Check) bool {
-		return removeOtherChecks && c.ServiceID == id && !slices.Contains(checks, checkID)
+		return removeOtherChecks && c.owner == id && !slices.Contains(checks, checkID)
 	})
 	return checks
 }
@@ -159,28 +162,32 @@ func withDefaultAddresses(s Service) map[string]address {
 	return all
 }
 
-// addCheck adds or replaces a check, unless its service is missing. An existing check keeps its result, and an
-// unchanged one keeps running.
+// addCheck adds or replaces a check, unless its service is missing. An existing check keeps its result unless it changes its
+// owner, and an unchanged one keeps running.
 func (r Registry) addCheck(s checkSpec) (added bool) {
 	if s.ServiceID != "" && !r.hasService(s.ServiceID) {
 		return false
 	}
-	old := r.Checks[s.id()]
+	s.ServiceID = keyOf(s.ServiceID)
+	old := r.Checks[keyOf(s.id())]
+	if old.owner != s.ServiceID {
+		old = Check{}
+	}
 	c := Check{
-		definition: definition{s.Name, s.Notes, s.ServiceID, s.kind()},
+		definition: definition{s.id(), s.Name, s.Notes, s.kind(), s.ServiceID},
 		result:     cmp.Or(old.result, result{Status: cmp.Or(s.Status, critical)}), spec: &s,
 		failing: old.failing,
 	}
 	if reflect.DeepEqual(old.spec, c.spec) {
 		c.run = old.run
 	}
-	r.Checks[s.id()] = c
+	r.Checks[keyOf(s.id())] = c
 	return true
 }
 
 func (r Registry) removeService(id string) {
 	delete(r.Services, id)
-	maps.DeleteFunc(r.Checks, func(_ string, c Check) bool { return c.ServiceID == id })
+	maps.DeleteFunc(r.Checks, func(_ string, c Check) bool { return c.owner == id })
 }
 
 // update sets the result of a TTL check.
@@ -209,7 +216,7 @@ func (r Registry) setMaintenance(q url.Values, subject string, s checkSpec) int 
 	case s.ServiceID != "" && !r.hasService(s.ServiceID):
 		return http.StatusNotFound
 	case !on:
-		delete(r.Checks, s.ID)
+		delete(r.Checks, keyOf(s.ID))
 	case !r.hasCheck(s.ID):
 		r.addCheck(s)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -30,6 +31,14 @@ func (s serviceSpec) allChecks() []checkSpec {
 		return s.Checks
 	}
 	return append([]checkSpec{*s.Check}, s.Checks...)
+}
+
+// defaultCheckID returns the default ID of the check at an index of allChecks.
+func (s serviceSpec) defaultCheckID(i int) string {
+	if len(s.allChecks()) > 1 {
+		return fmt.Sprint("service:", s.id(), ":", i+1)
+	}
+	return "service:" + s.id()
 }
 
 func (s serviceSpec) valid() bool {
@@ -84,6 +93,54 @@ func isStatus(s string) bool { return s == passing || s == warning || s == criti
 type file struct {
 	Services []serviceSpec `json:",omitzero"`
 	Checks   []checkSpec   `json:",omitzero"`
+}
+
+// withOwnCheckIDs returns the file as the agent understands it. Of checks with one ID and several owners, the last keeps it. Any
+// other gets its default ID or, if that is taken, its owner's first free number. A check of the node has "node:" before its ID.
+func (f file) withOwnCheckIDs() file {
+	type claim struct {
+		id                    *string
+		owner, fallback, stem string
+	}
+	var claims []claim
+	f.Services, f.Checks = slices.Clone(f.Services), slices.Clone(f.Checks)
+	for i := range f.Services {
+		s := &f.Services[i]
+		s.Check, s.Checks = nil, slices.Clone(s.allChecks())
+		for j := range s.Checks {
+			c := &s.Checks[j]
+			c.CheckID = cmp.Or(c.CheckID, s.defaultCheckID(j))
+			claims = append(claims, claim{&c.CheckID, keyOf(s.id()), s.defaultCheckID(j), "service:" + s.id()})
+		}
+	}
+	for i := range f.Checks {
+		c := &f.Checks[i]
+		c.ID = c.id()
+		stem := "service:" + c.ServiceID
+		if c.ServiceID == "" {
+			stem = renamedNodeCheck + c.ID
+		}
+		claims = append(claims, claim{&c.ID, keyOf(c.ServiceID), stem, stem})
+	}
+	owners := map[string]string{}
+	for _, c := range claims {
+		owners[keyOf(*c.id)] = c.owner
+	}
+	isTaken := func(id string) bool {
+		_, found := owners[keyOf(id)]
+		return found
+	}
+	for _, c := range claims {
+		if owners[keyOf(*c.id)] == c.owner {
+			continue
+		}
+		*c.id = c.fallback
+		for n := 1; isTaken(*c.id); n++ {
+			*c.id = fmt.Sprint(c.stem, ":", n)
+		}
+		owners[keyOf(*c.id)] = c.owner
+	}
+	return f
 }
 
 // Files write the fields of the API in snake case.

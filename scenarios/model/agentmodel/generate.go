@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net/url"
 	"slices"
+	"strings"
 
 	"tribune/scenarios/model/outside"
 )
@@ -19,6 +20,9 @@ type Generator struct {
 	NodeChecks bool
 	// Node is the name of the agent. If it is set, checks are of all types, and TTLs expire; only an Agent models that.
 	Node string
+	// PlainIDs keeps IDs in lower case, and the ID of each check with one owner. Releases up to 0.14.0 tell spellings apart, and
+	// let a check take its status to another owner.
+	PlainIDs bool
 
 	registry Registry
 	serial   int
@@ -39,6 +43,12 @@ func (g *Generator) Next(r Registry) Change {
 		g.update, g.update, g.update, g.maintenance, g.maintenance)()
 }
 
+// NextRead returns the path of a random read of a service or its health.
+func (g *Generator) NextRead() string {
+	id := url.PathEscape(g.serviceID())
+	return "/v1/agent/" + pick(g.Rand, "service/"+id, "health/service/id/"+id, "health/service/name/"+serviceName(g.Rand))
+}
+
 // NextFile returns a configuration file with services and checks. It keeps some of those in the last one.
 func (g *Generator) NextFile(r Registry) string {
 	g.registry = r
@@ -48,12 +58,22 @@ func (g *Generator) NextFile(r Registry) string {
 	for i := range s.Checks {
 		s.Checks[i].setApart()
 	}
-	f := &g.file
-	f.Services = slices.DeleteFunc(f.Services, func(old serviceSpec) bool { return old.id() == s.id() || g.oneIn(3) })
-	f.Checks = slices.DeleteFunc(f.Checks, func(old checkSpec) bool { return old.Name == c.Name || old.ServiceID != "" || g.oneIn(2) })
-	if !g.oneIn(4) {
-		f.Services, c.ServiceID = append(f.Services, s), pick(g.Rand, "", s.id())
+	// No owner gets two checks with one ID: the model does not describe how the first affects the second.
+	if len(s.Checks) > 0 && g.oneIn(2) {
+		s.Checks[0].CheckID = g.idFor(s.id(), sharedID)
+	} else {
+		c.ID = pick(g.Rand, "", sharedID)
 	}
+	f := &g.file
+	f.Services = slices.DeleteFunc(f.Services, func(old serviceSpec) bool { return keyOf(old.id()) == keyOf(s.id()) || g.oneIn(3) })
+	if !g.oneIn(4) {
+		f.Services, c.ServiceID = append(f.Services, s), pick(g.Rand, "", g.spell(keyOf(s.id())))
+	}
+	g.identify(&c)
+	f.Checks = slices.DeleteFunc(f.Checks, func(old checkSpec) bool {
+		isDuplicate := keyOf(old.id()) == keyOf(c.id()) && c.ServiceID == ""
+		return isDuplicate || old.ServiceID != "" || g.oneIn(2)
+	})
 	if g.oneIn(2) {
 		f.Checks = append(f.Checks, c)
 	}
@@ -71,8 +91,8 @@ func (c *checkSpec) setApart() {
 // RemoveNodeCheck returns a change that removes one of the node's checks, and reports whether there is any.
 func (r Registry) RemoveNodeCheck() (Change, bool) {
 	for _, id := range slices.Sorted(maps.Keys(r.Checks)) {
-		if r.Checks[id].ServiceID == "" {
-			return r.Interpret("/v1/agent/check/deregister/"+url.PathEscape(id), nil), true
+		if r.Checks[id].owner == "" {
+			return r.Interpret("/v1/agent/check/deregister/"+url.PathEscape(r.Checks[id].CheckID), nil), true
 		}
 	}
 	return Change{}, false
@@ -89,19 +109,48 @@ const (
 	namedID   = Prefix + "x"
 )
 
-func serviceID(rng *rand.Rand) string { return pick(rng, plainID, awkwardID, namedID) }
+// sharedID is the ID of a check that all owners use.
+const sharedID = Prefix + "id"
+
+func (g *Generator) serviceID() string { return g.spell(pick(g.Rand, plainID, awkwardID, namedID)) }
+
+// spell returns an ID, sometimes in upper case after Prefix.
+func (g *Generator) spell(id string) string {
+	before, after, found := strings.Cut(id, Prefix)
+	if !found || g.PlainIDs || !g.oneIn(3) {
+		return id
+	}
+	return before + Prefix + strings.ToUpper(after)
+}
+
+// idFor returns the ID under which an owner registers a check that other owners may have too.
+func (g *Generator) idFor(owner, id string) string {
+	if g.PlainIDs && owner != "" {
+		return id + "@" + owner
+	}
+	return g.spell(id)
+}
+
+// identify gives a check that is defined apart from its service its final ID.
+func (g *Generator) identify(c *checkSpec) {
+	if c.ID != "" {
+		c.ID = g.idFor(c.ServiceID, c.ID)
+	} else {
+		c.Name = g.idFor(c.ServiceID, c.Name)
+	}
+}
 
 func serviceName(rng *rand.Rand) string { return pick(rng, namedID, Prefix+"y") }
 
 // checkID returns the ID of an existing check, or one that no check has, as a part of a path.
 func (g *Generator) checkID() string {
-	return url.PathEscape(pick(g.Rand, append(slices.Sorted(maps.Keys(g.registry.Checks)), Prefix+"missing")...))
+	return url.PathEscape(g.spell(pick(g.Rand, append(slices.Sorted(maps.Keys(g.registry.Checks)), Prefix+"missing")...)))
 }
 
 func (g *Generator) status() string { return pick(g.Rand, passing, passing, warning, critical) }
 
 func (g *Generator) service() serviceSpec {
-	r, id := g.Rand, serviceID(g.Rand)
+	r, id := g.Rand, g.serviceID()
 	s := Service{
 		Service: serviceName(r), Address: pick(r, "", "192.0.2.1", "2001:db8::1", "db.example.com"), Port: pick(r, 0, 1, 65535),
 		Tags:    pick(r, nil, []string{"a"}, []string{"b", "a"}, []string{"a", "b"}),
@@ -111,7 +160,7 @@ func (g *Generator) service() serviceSpec {
 			map[string]address{"wan": {"192.0.2.3", 3}}),
 	}
 	if g.registry.hasService(id) && g.oneIn(2) {
-		s = varied(r, g.registry.Services[id], s)
+		s = varied(r, g.registry.Services[keyOf(id)], s)
 	}
 	d := serviceSpec{
 		ID: id, Name: s.Service, Address: s.Address, Port: s.Port, Tags: s.Tags, Meta: s.Meta, Weights: s.Weights,
@@ -213,7 +262,7 @@ func (g *Generator) addProbe(c *checkSpec) {
 func (g *Generator) addService() Change {
 	s := g.service()
 	if len(s.Checks) > 0 && g.oneIn(5) {
-		s.Checks[0].CheckID = Prefix + "id" // which may belong to another service or the node
+		s.Checks[0].CheckID = g.idFor(s.id(), sharedID) // which may belong to another service or the node
 	}
 	if len(s.Checks) > 0 && g.oneIn(2) {
 		s.Check, s.Checks = &s.Checks[0], s.Checks[1:]
@@ -234,12 +283,12 @@ func (g *Generator) addService() Change {
 }
 
 func (g *Generator) removeService() Change {
-	return g.put("service/deregister/"+url.PathEscape(serviceID(g.Rand)), nil)
+	return g.put("service/deregister/"+url.PathEscape(g.serviceID()), nil)
 }
 
 func (g *Generator) addCheck() Change {
 	c := g.check()
-	c.ID, c.Name = pick(g.Rand, "", Prefix+"id"), Prefix+pick(g.Rand, "disk", "load")
+	c.ID, c.Name = pick(g.Rand, "", sharedID), Prefix+pick(g.Rand, "disk", "load")
 	switch {
 	case g.oneIn(8):
 		c = pick(g.Rand, checkSpec{ID: c.Name, TTL: endlessTTL}, checkSpec{Name: c.Name, TTL: endlessTTL, Status: "fine"},
@@ -250,8 +299,9 @@ func (g *Generator) addCheck() Change {
 			c.DeregisterCriticalServiceAfter = g.failureLimit()
 		}
 	case !g.NodeChecks || !g.oneIn(3):
-		c.ServiceID = serviceID(g.Rand)
+		c.ServiceID = g.serviceID()
 	}
+	g.identify(&c)
 	g.last = g.put("check/register", marshal(c))
 	return g.last
 }
@@ -272,7 +322,7 @@ func (g *Generator) update() Change {
 }
 
 func (g *Generator) maintenance() Change {
-	path, on := "service/maintenance/"+url.PathEscape(serviceID(g.Rand)), g.oneIn(2)
+	path, on := "service/maintenance/"+url.PathEscape(g.serviceID()), g.oneIn(2)
 	if g.oneIn(2) && !g.registry.LeavesNodeMaintenance {
 		path, on = "maintenance", g.NodeChecks && g.oneIn(3)
 	}

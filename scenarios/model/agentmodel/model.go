@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // The statuses of checks and services.
@@ -26,13 +27,13 @@ const (
 
 // A Service has the fields of a service that the model predicts. The zero value stands for a missing service.
 type Service struct {
-	Service, Address  string
-	Port              int
-	Tags              []string
-	Meta              map[string]string
-	Weights           weights
-	TaggedAddresses   map[string]address
-	EnableTagOverride bool
+	ID, Service, Address string
+	Port                 int
+	Tags                 []string
+	Meta                 map[string]string
+	Weights              weights
+	TaggedAddresses      map[string]address
+	EnableTagOverride    bool
 	placement
 
 	fromFile bool
@@ -75,8 +76,8 @@ type address struct {
 type Check struct {
 	definition
 	result
-	ServiceName string
-	ServiceTags []string
+	ServiceID, ServiceName string // as the service has them
+	ServiceTags            []string
 
 	spec     *checkSpec
 	run      *run // nil until an Agent has started the check
@@ -84,14 +85,20 @@ type Check struct {
 	fromFile bool
 }
 
-type definition struct{ Name, Notes, ServiceID, Type string }
+type definition struct {
+	CheckID, Name, Notes, Type string
+	owner                      string // the key of its service; "" for the node
+}
 
 type result struct {
 	Status, Output string
 	anyOutput      bool // the model does not predict Output
 }
 
-// A Registry holds services and checks by ID.
+// keyOf returns the key of a service or check in a Registry. IDs ignore letter case, and keep that of their latest registration.
+func keyOf(id string) string { return strings.ToLower(id) }
+
+// A Registry holds services and checks by the keys of their IDs.
 type Registry struct {
 	Services map[string]Service
 	Checks   map[string]Check
@@ -113,15 +120,15 @@ func (r Registry) clone() Registry {
 	return r
 }
 
-func (r Registry) hasService(id string) bool { return r.Services[id].Service != "" }
+func (r Registry) hasService(id string) bool { return r.Services[keyOf(id)].Service != "" }
 
-func (r Registry) hasCheck(id string) bool { return r.Checks[id].Name != "" }
+func (r Registry) hasCheck(id string) bool { return r.Checks[keyOf(id)].Name != "" }
 
-// link gives each check the name and tags of its service.
+// link gives each check the ID, name and tags of its service.
 func (r Registry) link() {
 	for id, c := range r.Checks {
-		s := r.Services[c.ServiceID]
-		c.ServiceName, c.ServiceTags = s.Service, s.Tags
+		s := r.Services[c.owner]
+		c.ServiceID, c.ServiceName, c.ServiceTags = s.ID, s.Service, s.Tags
 		r.Checks[id] = c
 	}
 }
@@ -180,7 +187,7 @@ func (m *Model) Commit(c Change) {
 	}
 	for _, id := range checks {
 		delete(m.otherChecks, id)
-		if !c.after.hasCheck(id) {
+		if !c.after.hasCheck(id) || c.after.Checks[id].owner != m.Checks[id].owner {
 			delete(m.saved, id)
 			delete(m.updates, id)
 		}
@@ -261,7 +268,7 @@ func (m *Model) closestTo(got Registry) Registry {
 		}
 	}
 	maps.DeleteFunc(want.Services, func(id string, _ Service) bool { return !want.hasService(id) })
-	orphaned := func(d definition) bool { return d.ServiceID != "" && !want.hasService(d.ServiceID) }
+	orphaned := func(d definition) bool { return d.owner != "" && !want.hasService(d.owner) }
 	for _, id := range keys(want.Checks, got.Checks) {
 		c, others := want.Checks[id], m.otherChecks[id]
 		if slices.Contains(others, got.Checks[id].definition) || !got.hasCheck(id) && slices.ContainsFunc(others, orphaned) {
@@ -296,7 +303,7 @@ func (m *Model) checkAtomic(got Registry) error {
 	before, after := m.Registry, m.doubted.after
 	for _, r := range []Registry{before, after} {
 		for _, id := range slices.Sorted(maps.Keys(r.Checks)) {
-			s := r.Checks[id].ServiceID
+			s := r.Checks[id].owner
 			onlyDoubt := len(m.otherServices[s]) == 2
 			if onlyDoubt && before.hasService(s) != after.hasService(s) && got.hasService(s) && !got.hasCheck(id) {
 				return fmt.Errorf("the interrupted request %v left the service %q without its check %q", m.doubted, s, id)

@@ -11,10 +11,10 @@ import (
 func registry(port int, statuses map[string]string) Registry {
 	r := New().Registry
 	if port > 0 {
-		r.Services[plainID] = Service{Service: "db", Port: port}
+		r.Services[plainID] = Service{ID: plainID, Service: "db", Port: port}
 	}
 	for id, status := range statuses {
-		r.Checks[id] = Check{definition: definition{Name: id, ServiceID: plainID, Type: "ttl"}, result: result{Status: status}}
+		r.Checks[id] = Check{definition: definition{CheckID: id, Name: id, owner: plainID, Type: "ttl"}, result: result{Status: status}}
 	}
 	r.link()
 	return r
@@ -116,9 +116,56 @@ func TestDefaultPort(t *testing.T) {
 		{port: 81, earlier: true},
 	} {
 		r.MayBeEarlier = c.earlier
-		got := Service{Service: namedID, Port: c.port, Weights: weights{1, 1}, placement: ports}
+		got := Service{ID: namedID, Service: namedID, Port: c.port, Weights: weights{1, 1}, placement: ports}
 		if err := r.Compare(Own(map[string]Service{namedID: got}, nil), nil); (err == nil) != c.wantOK {
 			t.Errorf("%+v: Compare() = %v, want success: %t", c, err, c.wantOK)
+		}
+	}
+}
+
+func TestSpellingsAreOneService(t *testing.T) {
+	r := newRegistry()
+	for _, id := range []string{"own-x", "own-X"} {
+		body := marshal(serviceSpec{ID: id, Name: namedID})
+		r = r.Interpret("/v1/agent/service/register", body).after
+	}
+	listed := func(ids ...string) Registry {
+		services := map[string]Service{}
+		for _, id := range ids {
+			services[id] = Service{ID: id, Service: namedID, Weights: weights{1, 1}}
+		}
+		return Own(services, nil)
+	}
+	checkError(t, "Compare() with the latest spelling", r.Compare(listed("own-X"), nil), "")
+	checkError(t, "Compare() with the first spelling", r.Compare(listed("own-x"), nil), `ID is "own-x", want "own-X"`)
+	checkError(t, "Compare() with both", r.Compare(listed("own-x", "own-X"), nil), "listed twice")
+}
+
+// Earlier releases differ from the model where a spelling or the owner of a check changes.
+func TestPlainIDsKeepSpellingAndOwner(t *testing.T) {
+	for _, plain := range []bool{true, false} {
+		g := Generator{Rand: rand.New(rand.NewPCG(1, 2)), NodeChecks: true, Node: "a1", PlainIDs: plain}
+		a := NewAgent()
+		owners := map[string]string{}
+		var respelled, moved, renamed bool
+		for i := range 3000 {
+			if i%5 == 0 {
+				checkError(t, "Configure()", a.Configure(g.NextFile(a.Registry), false, 0), "")
+				a.Reload(0, 0)
+			} else {
+				a.Commit(g.Next(a.Registry), 0, 0)
+			}
+			for key, c := range a.Checks {
+				owner, seen := owners[key]
+				owners[key] = c.owner
+				moved = moved || seen && owner != c.owner
+				respelled = respelled || c.CheckID != key || c.ServiceID != c.owner
+				renamed = renamed || strings.HasPrefix(key, renamedNodeCheck)
+			}
+		}
+		if respelled == plain || moved == plain || renamed == plain {
+			t.Errorf("with PlainIDs %t, a spelling changed: %t, a check moved: %t, one of a file was renamed: %t; want %t for each",
+				plain, respelled, moved, renamed, !plain)
 		}
 	}
 }

@@ -117,7 +117,7 @@ func (a *Agent) Probed(p outside.Probe) error {
 			continue
 		}
 		pause, took := p.Began-c.run.probed, p.Ended-p.Began
-		mayBeCancelled := a.mayRemove(c.ServiceID, p.Ended) && took < duration(c.spec.Timeout)
+		mayBeCancelled := a.mayRemove(c.owner, p.Ended) && took < duration(c.spec.Timeout)
 		switch {
 		case p.Request != c.spec.request():
 			return mismatch.Got("the check %q sent %s", id, p.Request).Want("%s", c.spec.request())

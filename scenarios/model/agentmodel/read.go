@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"path"
@@ -16,12 +15,6 @@ import (
 	"tribune/scenarios/model/mismatch"
 )
 
-// A ListedCheck is a check in a response.
-type ListedCheck struct {
-	CheckID string
-	Check
-}
-
 // Prefix begins the names and IDs that the model gives to its services and checks.
 const Prefix = "own-"
 
@@ -29,6 +22,7 @@ const Prefix = "own-"
 func isOwn(id string) bool {
 	id = strings.TrimPrefix(id, "service:")
 	id = strings.TrimPrefix(id, serviceMaintenance)
+	id = strings.TrimPrefix(id, renamedNodeCheck)
 	return strings.HasPrefix(id, Prefix) || id == nodeMaintenance
 }
 
@@ -38,19 +32,28 @@ func MayMention(text string) bool {
 }
 
 // Own returns the services and checks of a response that belong to the model.
-func Own(services map[string]Service, checks []ListedCheck) Registry {
+func Own(services map[string]Service, checks []Check) Registry {
 	r := newRegistry()
-	for id, s := range services {
+	for _, id := range slices.Sorted(maps.Keys(services)) {
 		if isOwn(id) {
-			r.Services[id] = s
+			r.Services[freeKey(r.Services, id)] = services[id]
 		}
 	}
 	for _, c := range checks {
 		if isOwn(c.CheckID) {
-			r.Checks[c.CheckID] = c.Check
+			c.owner = keyOf(c.ServiceID)
+			r.Checks[freeKey(r.Checks, c.CheckID)] = c
 		}
 	}
 	return r
+}
+
+// freeKey returns the key of an ID. If a response has listed that already, it returns a key that no registry expects.
+func freeKey[V any](listed map[string]V, id string) string {
+	if _, found := listed[keyOf(id)]; found {
+		return id + ", listed twice"
+	}
+	return keyOf(id)
 }
 
 // Compare returns the first difference of got from r. It ignores the outputs of the checks in anyOutput.
@@ -112,13 +115,7 @@ func difference[T Service | Check](got, want T) error {
 	return nil
 }
 
-// NextRead returns the path of a random read of a service or its health.
-func NextRead(rng *rand.Rand) string {
-	id := url.PathEscape(serviceID(rng))
-	return "/v1/agent/" + pick(rng, "service/"+id, "health/service/id/"+id, "health/service/name/"+serviceName(rng))
-}
-
-// Read returns the check of the response to a read from NextRead, or nil for any other path.
+// Read returns the check of the response to a read from Generator.NextRead, or nil for any other path.
 func (r Registry) Read(target string) func(status int, body []byte) error {
 	route, escaped := path.Split(strings.TrimPrefix(target, "/v1/agent/"))
 	name, err := url.PathUnescape(escaped)
@@ -126,9 +123,9 @@ func (r Registry) Read(target string) func(status int, body []byte) error {
 		return nil
 	}
 	return map[string]func(int, []byte) error{
-		"service/": func(status int, body []byte) error { return r.checkService(name, status, body) },
+		"service/": func(status int, body []byte) error { return r.checkService(keyOf(name), status, body) },
 		"health/service/id/": func(status int, body []byte) error {
-			return r.checkHealth(func(id string, _ Service) bool { return id == name }, status, fmt.Appendf(nil, "[%s]", body))
+			return r.checkHealth(func(id string, _ Service) bool { return id == keyOf(name) }, status, fmt.Appendf(nil, "[%s]", body))
 		},
 		"health/service/name/": func(status int, body []byte) error {
 			return r.checkHealth(func(_ string, s Service) bool { return s.Service == name }, status, body)
@@ -163,19 +160,16 @@ func (r Registry) checkHealth(selects func(id string, s Service) bool, status in
 	}
 	var list []struct {
 		AggregatedStatus string
-		Service          struct {
-			ID string
-			plainService
-		}
-		Checks []ListedCheck
+		Service          Service
+		Checks           []Check
 	}
 	if err := json.Unmarshal(body, &list); err != nil {
 		return fmt.Errorf("status %d: %w", status, err)
 	}
 	services, worst := map[string]Service{}, http.StatusOK
 	for _, h := range list {
-		id := h.Service.ID
-		services[id] = Service(h.Service.plainService)
+		id := keyOf(h.Service.ID)
+		services[id] = h.Service
 		if err := r.checksOf(id).Compare(Own(nil, h.Checks), nil); err != nil {
 			return mismatch.In(err, "for %q", id)
 		}
@@ -189,14 +183,11 @@ func (r Registry) checkHealth(selects func(id string, s Service) bool, status in
 	return cmp.Or(want.Compare(Registry{Services: services}, nil), checkStatus(status, worst))
 }
 
-// plainService can be embedded without hiding the field Service.
-type plainService Service
-
 // checksOf returns the checks of a service and of the node as the health of a service shows them: without a type.
 func (r Registry) checksOf(service string) Registry {
 	checks := map[string]Check{}
 	for id, c := range r.Checks {
-		if c.ServiceID == "" || c.ServiceID == service {
+		if c.owner == "" || c.owner == service {
 			c.Type = ""
 			checks[id] = c
 		}
@@ -205,7 +196,7 @@ func (r Registry) checksOf(service string) Registry {
 }
 
 // aggregate returns the worst status of checks. A maintenance mode is worse than any other.
-func aggregate(checks []ListedCheck) string {
+func aggregate(checks []Check) string {
 	order := []string{passing, warning, critical}
 	worst := 0
 	for _, c := range checks {

@@ -55,7 +55,7 @@ func (a *Agent) streakAfter(c Check, r result, from, by time.Duration) streak {
 		return streak{cmp.Or(c.failing.from, from), cmp.Or(c.failing.by, by)}
 	}
 	if c.isDue(by) {
-		a.reprieve[c.ServiceID] = true
+		a.reprieve[c.owner] = true
 	}
 	return streak{}
 }
@@ -77,7 +77,7 @@ func (a *Agent) forgetFailures(id string, at time.Duration) {
 // HasFailureLimit reports whether one of the checks of a service can cause its removal.
 func (r Registry) HasFailureLimit(service string) bool {
 	for _, c := range r.Checks {
-		if c.ServiceID == service && c.spec.failureLimit() > 0 {
+		if c.owner == keyOf(service) && c.spec.failureLimit() > 0 {
 			return true
 		}
 	}
@@ -87,7 +87,7 @@ func (r Registry) HasFailureLimit(service string) bool {
 // mayRemove reports whether the agent may have removed a service by a time.
 func (a *Agent) mayRemove(service string, at time.Duration) bool {
 	for _, c := range a.Checks {
-		if c.ServiceID == service && c.isDue(at) {
+		if c.owner == service && c.isDue(at) {
 			return true
 		}
 	}

@@ -59,9 +59,11 @@ func NewRegistrar(env *base.Env, name, agent string) *Registrar {
 	model.LeavesNodeMaintenance = slices.ContainsFunc(env.Plan.Scenario.AllFaults(), func(f nemesis.Fault) bool {
 		return f.Kind == faults.Maint
 	})
+	rng := env.World.Stream("registrar " + name)
 	return &Registrar{
-		client: client{Env: env, name: name, agent: env.World.Node(agent), rng: env.World.Stream("registrar " + name)},
-		model:  model, delayed: map[string]time.Duration{},
+		client:    client{Env: env, name: name, agent: env.World.Node(agent), rng: rng},
+		generator: agentmodel.Generator{Rand: rng, PlainIDs: env.Plan.Scenario.Upgrades()},
+		model:     model, delayed: map[string]time.Duration{},
 	}
 }
 
@@ -78,7 +80,7 @@ func (r *Registrar) Step() error {
 			return err
 		}
 	}
-	r.generator.Rand, r.generator.NodeChecks = r.rng, r.NodeChecks
+	r.generator.NodeChecks = r.NodeChecks
 	return r.apply(r.generator.Next(r.model.Registry))
 }
 
@@ -155,7 +157,7 @@ func (r *Registrar) apply(c agentmodel.Change) error {
 	if ok, err := r.checkAgent(); !ok {
 		return err
 	}
-	path, call := agentmodel.NextRead(r.rng), r.World.Now()
+	path, call := r.generator.NextRead(), r.World.Now()
 	if resp := r.send(http.MethodGet, path, nil); r.calm(call) || !mayFail(resp) {
 		if err := r.model.Read(path)(resp.status, resp.body); err != nil {
 			return fmt.Errorf("GET %s after %s: %w", path, r.last, err)
@@ -173,7 +175,7 @@ func mayFail(r response) bool {
 // checkAgent compares the agent's lists with the model, and reports whether they were read and match.
 func (r *Registrar) checkAgent() (bool, error) {
 	var services map[string]agentmodel.Service
-	var checks map[string]agentmodel.ListedCheck
+	var checks map[string]agentmodel.Check
 	call := r.World.Now()
 	resp := r.send(http.MethodGet, "/v1/agent/services", nil)
 	if resp.decode(&services) {
@@ -222,7 +224,7 @@ func (r *Registrar) culprit() string {
 
 func (r *Registrar) compareCatalog(call time.Duration) error {
 	var node struct{ Services map[string]agentmodel.Service }
-	var checks []agentmodel.ListedCheck
+	var checks []agentmodel.Check
 	if r.lagIndex = 0; r.Cluster.Leader() != "" {
 		r.committed = r.Cluster.Process(r.Cluster.Leader()).Raft().Status().Committed
 	}

@@ -126,11 +126,14 @@ func (r *Run) advanceAgent() (err error) {
 type witness struct{ agent release.Agent } // nil if it is down
 
 func (w witness) HasService(id string) bool {
-	return w.agent == nil || slices.ContainsFunc(w.agent.Local().Services(), func(s api.AgentService) bool { return s.ID == id })
+	isIt := func(s api.AgentService) bool { return strings.EqualFold(s.ID, id) }
+	return w.agent == nil || slices.ContainsFunc(w.agent.Local().Services(), isIt)
 }
 
 func (w witness) IsCritical(checkID string) bool {
-	isIt := func(c api.HealthCheck) bool { return c.CheckID == checkID && c.Status == api.HealthCritical }
+	isIt := func(c api.HealthCheck) bool {
+		return strings.EqualFold(c.CheckID, checkID) && c.Status == api.HealthCritical
+	}
 	return w.agent != nil && slices.ContainsFunc(w.agent.Local().Checks(), isIt)
 }
 
@@ -244,17 +247,17 @@ func fetch[T any](r *Run, s spec.Step) (v T, err error) {
 
 func (r *Run) compareOwnLists() error {
 	services, err := fetch[map[string]agentmodel.Service](r, spec.Step{HTTP: "GET /v1/agent/services", At: modelled})
-	checks, checksErr := fetch[map[string]agentmodel.ListedCheck](r, spec.Step{HTTP: "GET /v1/agent/checks", At: modelled})
+	checks, checksErr := fetch[map[string]agentmodel.Check](r, spec.Step{HTTP: "GET /v1/agent/checks", At: modelled})
 	return cmp.Or(err, checksErr, r.compareRegistry("on "+modelled, services, slices.Collect(maps.Values(checks))))
 }
 
 func (r *Run) compareCatalog() error {
 	node, err := fetch[struct{ Services map[string]agentmodel.Service }](r, get("/v1/catalog/node/"+modelled))
-	checks, checksErr := fetch[[]agentmodel.ListedCheck](r, get("/v1/health/node/"+modelled))
+	checks, checksErr := fetch[[]agentmodel.Check](r, get("/v1/health/node/"+modelled))
 	return cmp.Or(err, checksErr, r.compareRegistry("in the catalog", node.Services, checks))
 }
 
-func (r *Run) compareRegistry(where string, services map[string]agentmodel.Service, checks []agentmodel.ListedCheck) error {
+func (r *Run) compareRegistry(where string, services map[string]agentmodel.Service, checks []agentmodel.Check) error {
 	return mismatch.In(r.agent.Compare(agentmodel.Own(services, checks), nil), "then %s", where)
 }
 

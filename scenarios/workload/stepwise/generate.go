@@ -95,7 +95,7 @@ func newGenerator(r *Run) *generator {
 	g := &generator{
 		Run:       r,
 		rng:       rng,
-		local:     agentmodel.Generator{Rand: rng, NodeChecks: true, Node: modelled},
+		local:     agentmodel.Generator{Rand: rng, NodeChecks: true, Node: modelled, PlainIDs: r.Plan.Scenario.Upgrades()},
 		nextRoute: rng.IntN(1000), // so that short runs do not all begin with the same routes
 	}
 	if r.servers != nil {
@@ -318,7 +318,7 @@ func (g *generator) watcher() spec.Step {
 
 func (g *generator) registration() spec.Step {
 	if g.oneIn(4) {
-		return spec.Step{HTTP: "GET " + agentmodel.NextRead(g.rng), At: modelled}
+		return spec.Step{HTTP: "GET " + g.local.NextRead(), At: modelled}
 	}
 	c := g.local.Next(g.agent.Registry)
 	return spec.Step{HTTP: "PUT " + c.Path, At: modelled, Body: string(c.Body)}
