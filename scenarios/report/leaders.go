@@ -53,11 +53,12 @@ func (l *leaderLog) addLine(e trace.Event) {
 	}
 }
 
-// leadersFromTrace returns the leaders that a trace shows, and those of polled that it lacks.
+// Leaders returns the leaders that a trace shows, and those of polled that it lacks. They replace those of a run's result
+// before it is printed or reported.
 //
-// The monitor polls the servers, so it sees a leader late. By then that leader may have accepted the write that
-// a stale read has missed, and the finding would name only the old leader.
-func leadersFromTrace(polled []verdict.Leader, recording io.Reader) ([]verdict.Leader, error) {
+// The monitor polls the servers, so it sees a leader late, and misses one that soon dies. That leader may have accepted
+// the write that a stale read has missed, and the finding would name only the old leader.
+func Leaders(polled []verdict.Leader, recording io.Reader) ([]verdict.Leader, error) {
 	log := newLeaderLog()
 	events := trace.NewReader(recording)
 	for {

@@ -32,20 +32,15 @@ func Write(dir string, r Run, recording io.Reader) error {
 		return err
 	}
 	defer func() { _ = events.Close() }() // read-only
-	shown := r                            // what the page shows
 	if r.Died != nil {
-		r.Result, err = resultFromTrace(r, events)
-		shown.Result = r.Result
-	} else {
-		shown.Result.Leaders, err = leadersFromTrace(r.Result.Leaders, events)
-	}
-	if err != nil {
-		return err
+		if r.Result, err = resultFromTrace(r, events); err != nil {
+			return err
+		}
 	}
 	if _, err := events.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	data, err := Build(shown, dir, events)
+	data, err := Build(r, dir, events)
 	if err != nil {
 		return err
 	}

@@ -520,7 +520,7 @@ func TestTextHasDeadlocksOfFailedRun(t *testing.T) {
 	}
 }
 
-func TestPageShowsTheLeadersOfTheTrace(t *testing.T) {
+func TestLeadersComeFromTheTrace(t *testing.T) {
 	const ms = time.Millisecond
 	r, events := tinyRun()
 	r.Result.Leaders = append(r.Result.Leaders, verdict.Leader{At: 2050 * ms, Until: 2100 * ms, Term: 3, Server: "s3"})
@@ -528,20 +528,15 @@ func TestPageShowsTheLeadersOfTheTrace(t *testing.T) {
 		trace.Event{At: 2010 * ms, Node: "s3", Kind: trace.Log, Text: "INFO election won part=raft term=3 tally=2"},
 		trace.Event{At: 2010 * ms, Node: "s3", Kind: trace.Log, Text: "INFO entering leader state part=raft"},
 	)
-	dir := writeReport(t, r, encodeTrace(t, events).Bytes())
-	html, err := os.ReadFile(filepath.Join(dir, report.PageFile))
-	if err != nil {
-		t.Fatal(err)
-	}
-	data, err := page.Parse(html)
+	leaders, err := report.Leaders(r.Result.Leaders, encodeTrace(t, events))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var got []time.Duration
-	for _, reign := range data.Reigns {
-		got = append(got, time.Duration(reign.From))
+	for _, l := range leaders {
+		got = append(got, l.At)
 	}
 	if want := []time.Duration{50 * ms, 2010 * ms}; !slices.Equal(got, want) {
-		t.Errorf("the page has leaders from %v, want %v: one that was only polled, and one as it was elected", got, want)
+		t.Errorf("Leaders() begin at %v, want %v: one that was only polled, and one as it was elected", got, want)
 	}
 }

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,7 +12,9 @@ import (
 
 	"tribune/internal/testenv"
 	"tribune/internal/testsim"
+	"tribune/page"
 	"tribune/scenarios/plan/format"
+	"tribune/scenarios/report"
 	"tribune/scenarios/spec"
 )
 
@@ -104,6 +107,46 @@ func TestVerboseRunPrintsTheLogsOfAgents(t *testing.T) {
 	const args, want = "-v -duration 10s partition", `(?m)^ +\d+\.\d+ s1 +DEBUG `
 	if out := runProcess(t, exitOK, args); !regexp.MustCompile(want).MatchString(out) {
 		t.Errorf("simctl run %s printed\n%.2000s\nwant a match of %s", args, out, want)
+	}
+}
+
+// The successor leads for a tenth of the interval at which the monitor polls.
+func TestLongReportsAgreeOnElections(t *testing.T) {
+	testenv.Long(t)
+	const scenario = `
+topology: {servers: 3, clients: 1}
+workload: {rate: 1}
+duration: 30s
+recovery: {brief: true}
+faults:
+  - {kind: kill, target: leader, at: 6s, for: 2s}
+  - {kind: kill, target: here, on: elected, at: 6s, times: 3, after: 5ms, for: 2s}
+`
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "brief.yaml"), []byte(scenario), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	out := runProcessIn(t, dir, exitOK, "-report runs brief.yaml")
+	read := func(name string) []byte {
+		content, err := os.ReadFile(filepath.Join(dir, "runs", "brief-1", name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return content
+	}
+	data, err := page.Parse(read(report.PageFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	onPage := len(data.Reigns)
+	if onPage < 5 {
+		t.Errorf("the page has %d leaders, want the first, the three that were killed, and the last", onPage)
+	}
+	if want := fmt.Sprintf(", %d elections", onPage); !strings.Contains(out, want) {
+		t.Errorf("simctl run printed\n%swant %q, as on the page", out, want)
+	}
+	if terms := regexp.MustCompile(`s to .*s  term \d+`).FindAll(read(report.TextFile), -1); len(terms) != onPage {
+		t.Errorf("%s lists %q, want the page's %d terms", report.TextFile, terms, onPage)
 	}
 }
 
