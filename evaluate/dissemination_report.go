@@ -35,7 +35,9 @@ func reportDissemination(r *Results) paper.Section {
 				"out of the mean. With loss or dead members, the fraction of members reached is a separate claim.",
 			"Members have the tags of a client agent, events have 200 bytes, and packets at most 1,400. memberlist fills a " +
 				"packet with the failure detector's messages first. In the cases marked Tribune, each member also runs the " +
-				"agent's code that gossips the queue of events in packets of its own. The other cases measure the libraries.",
+				"agent's code that gossips the queue of events in packets of its own. That code forwards a new event at once, " +
+				"without waiting for the next 0.2 s, so it can reach half of the members in milliseconds. " +
+				"The other cases measure the libraries.",
 			"The libraries are compared with two models. The exact one (netmodel/epidemic) simulates the same messages " +
 				"without a network: gossip, and the probes of the failure detector, which also carry events. serf's " +
 				"documentation has a convergence simulator, which is a logistic curve.",
@@ -173,36 +175,32 @@ func (c comparison) goals() []paper.Claim {
 // claims returns the claims about a case with the libraries alone.
 func (c comparison) claims() (claims []paper.Claim) {
 	expected := stat.Mean(c.model["99"], nil)
-	cause, shown := c.explainBySuspects()
-	claims = append(claims, paper.Claim{
+	claims = append(claims, c.explainBySuspects("99", paper.Claim{
 		Text: "time for an event to reach 99 %", Of: c.name(), Source: "exact model of memberlist's gossip",
 		Published: fmt.Sprintf("%.2f s", expected), Kind: paper.Prediction,
 		Values: c.bySeed("99"), Format: "%.2f s", Low: expected * .85, High: expected * 1.15,
-		Tolerance:   "the model leaves out the latency of the network, and suspect messages",
-		Explanation: cause, Shown: shown,
-	})
+		Tolerance: "the model leaves out the latency of the network, and suspect messages",
+	}))
 	if c.loss > 0 || c.failed > 0 {
-		cause, shown := cause, shown
-		if cause == "" {
-			cause, shown = c.explainByLimit()
-		}
-		claims = append(claims, paper.Claim{
+		claim := c.explainBySuspects("reached", paper.Claim{
 			Text: "fraction of members that an event reaches", Of: c.name(),
 			Source: "SWIM (A. Das et al., DSN 2002): all, with high probability", Published: "1",
-			Values: c.results.Each(c.name(), last("reached")), Format: "%.4f", Low: fullCoverage, High: 1,
-			Tolerance:   "with the retransmit limit, the model predicts " + format4(c.model["reached"][0]),
-			Explanation: cause, Shown: shown,
+			Values: c.bySeed("reached"), Format: "%.4f", Low: fullCoverage, High: 1,
+			Tolerance: "with the retransmit limit, the model predicts " + format4(c.model["reached"][0]),
 		})
+		if claim.Explanation == "" {
+			claim.Explanation, claim.Shown = c.explainByLimit()
+		}
+		claims = append(claims, claim)
 	}
 	if c.members >= 100 {
-		claims = append(claims, paper.Claim{
+		claims = append(claims, c.explainBySuspects("99", paper.Claim{
 			Text: "time for an event to reach 99 %, compared with serf's formula", Of: c.name(),
 			Source:    "serf's convergence simulator",
 			Published: fmt.Sprintf("at most %.1f s", c.formulaTime(.99)),
 			Values:    c.bySeed("99"), Format: "%.2f s", High: c.formulaTime(.99),
-			Tolerance:   "the formula counts only half of the messages, and rounds up to whole gossip intervals",
-			Explanation: cause, Shown: shown,
-		})
+			Tolerance: "the formula counts only half of the messages, and rounds up to whole gossip intervals",
+		}))
 	}
 	return claims
 }
@@ -217,27 +215,30 @@ func (c comparison) hasControl(d dissemination) bool {
 	return d != c.dissemination && slices.Contains(disseminations(c.results.Quick), d)
 }
 
-// explainBySuspects explains late or missing events by the failure detector's messages, and reports whether the
-// control experiment confirms this. The text is empty if there is no control experiment.
-func (c comparison) explainBySuspects() (text string, shown bool) {
+// explainBySuspects returns a claim about a series, with the failure detector's messages as the explanation for late or
+// missing events. It adds none if there is no control experiment.
+func (c comparison) explainBySuspects(series string, claim paper.Claim) paper.Claim {
 	control := c.dissemination
 	control.relayed = true
 	control.noProbes = true
 	if !c.hasControl(control) {
-		return "", false
+		return claim
 	}
 	fraction := c.reached(control)
 	time99 := stat.Mean(c.results.Pooled(control.name(), "99"), nil)
-	controlSpreads := fraction >= fullCoverage && time99 < c.formulaTime(.99)
-	// Suspect messages cannot explain a case that does better than its control.
-	isWorse := c.reached(c.dissemination) < fraction || stat.Mean(c.measured("99"), nil) > time99
-	return "A member that misses probes becomes a suspect, and memberlist's packets carry suspect messages " +
+	claim.Explanation = "A member that misses probes becomes a suspect, and memberlist's packets carry suspect messages " +
 		"before events. In the same pool without probes, an event reaches a fraction of " + format4(fraction) +
-		fmt.Sprintf(", and 99 %% in %.2f s", time99), controlSpreads && isWorse
+		fmt.Sprintf(", and 99 %% in %.2f s", time99)
+
+	controlSpreads := fraction >= fullCoverage && time99 < c.formulaTime(.99)
+	// Suspect messages cannot explain events that are faster than expected.
+	isTooFast := series == "99" && stat.Mean(claim.Values, nil) < claim.Low
+	claim.Shown = controlSpreads && !isTooFast && claim.ConfirmedBy(c.results.means(control.name(), series))
+	return claim
 }
 
-// explainByLimit is like explainBySuspects, but explains missing events by the retransmit limit. The model with this
-// limit must also predict the measured fraction.
+// explainByLimit explains missing events by the retransmit limit, and reports whether the control experiment is in the
+// accepted range. The model with this limit must also predict the measured fraction. The text is empty without a control.
 func (c comparison) explainByLimit() (text string, shown bool) {
 	control := c.dissemination
 	control.doubleMult = true
@@ -289,7 +290,7 @@ func disseminationTable(all []comparison) paper.Table {
 		for _, name := range []string{"50", "99", "99.99"} {
 			text := "never"
 			if times := c.measured(name); len(times) > 0 {
-				text = fmt.Sprintf("%.2f", stat.Mean(times, nil))
+				text = formatTime(stat.Mean(times, nil))
 			}
 			if !c.tribune { // the models describe the libraries
 				text += fmt.Sprintf(" (%.2f, %.1f)", stat.Mean(c.model[name], nil), c.formulaTime(targetFractions()[name]))
@@ -300,6 +301,23 @@ func disseminationTable(all []comparison) paper.Table {
 		t.Rows = append(t.Rows, append(row, fmt.Sprintf("%.1f", stat.Mean(c.measured("packets"), nil))))
 	}
 	return t
+}
+
+// formatTime formats seconds with two decimals, or with three if they would otherwise look like none.
+func formatTime(seconds float64) string {
+	if seconds < .01 {
+		return fmt.Sprintf("%.3f", seconds)
+	}
+	return fmt.Sprintf("%.2f", seconds)
+}
+
+// curve returns the fraction of the members that an event has reached over time.
+func (c comparison) curve() paper.Line {
+	l := band(c.results, c.name(), "time", "curve")
+	for i := range l.High { // the interval of a few seeds can exceed the range of a fraction
+		l.High[i] = min(l.High[i], 1)
+	}
+	return l
 }
 
 // curveFigure compares the libraries with their models, in the largest pool measured with loss and probes.
@@ -325,7 +343,7 @@ func curveFigure(all []comparison) paper.Figure {
 			continue
 		}
 		loss := fmt.Sprintf("%.0f %% loss", c.loss*100)
-		l := band(c.results, c.name(), "time", "curve")
+		l := c.curve()
 		l.Name, l.Colour = "measured, "+loss, colour
 		if c.noProbes { // the models are plotted only once, with the case that has probes
 			l.Name += ", no probes"
@@ -376,13 +394,9 @@ func (p faultPlot) cases(all []comparison) (library, tribune comparison) {
 func faultFigure(all []comparison, p faultPlot) paper.Figure {
 	library, tribune := p.cases(all)
 	line := func(c comparison, name string, colour int) paper.Line {
-		l := band(c.results, c.name(), "time", "curve")
+		l := c.curve()
 		l.Name = name
 		l.Colour = colour
-		for i := range l.X { // the interval of a few seeds can exceed the range of a fraction
-			l.Low[i] = max(l.Low[i], 0)
-			l.High[i] = min(l.High[i], 1)
-		}
 		return l
 	}
 	return paper.Figure{

@@ -140,3 +140,41 @@ func TestFaultPlotsCompareEqualPools(t *testing.T) {
 		}
 	}
 }
+
+func TestSuspectsExplainOnlyWhatTheControlShows(t *testing.T) {
+	experiment := dissemination{members: 100, loss: .25}
+	control := dissemination{members: 100, loss: .25, relayed: true, noProbes: true}
+	model := Series{"reached": {1}, "99": {.7}} // the claim accepts 0.595 to 0.805 s
+	seeds := func(times []float64) (all []Series) {
+		for _, took := range times {
+			all = append(all, Series{"reached": {1}, "99": {took}})
+		}
+		return all
+	}
+	for _, c := range []struct {
+		name           string
+		times, control []float64
+		want           paper.Verdict
+	}{
+		{"the control is as slow", []float64{.81, .88, 1.21}, []float64{.81, .89, .82}, paper.Differs},
+		{"the control is in the range", []float64{.81, .88, 1.21}, []float64{.71, .79, .72}, paper.Explained},
+		{"the control is far faster", []float64{3, 5.5, 9}, []float64{.81, .89, .82}, paper.Explained},
+		{"the case is too fast", []float64{.3, .3, .4}, []float64{.71, .79, .72}, paper.Differs},
+	} {
+		results := &Results{cases: map[string][]Series{experiment.name(): seeds(c.times), control.name(): seeds(c.control)}}
+		if got := (comparison{experiment, results, model}).claims()[0].Verdict(); got != c.want {
+			t.Errorf("%s: claims() has the verdict %v for the time, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func TestCurveStaysAFraction(t *testing.T) {
+	experiment := dissemination{members: 100, loss: .25}
+	results := &Results{cases: map[string][]Series{experiment.name(): {
+		{"time": {1}, "curve": {1}}, {"time": {1}, "curve": {.8}},
+	}}}
+	f := curveFigure([]comparison{{experiment, results, Series{"curve": {1}}}})
+	if got := f.Lines[0].High[0]; got > 1 {
+		t.Errorf("curveFigure() has a band up to %v, want at most 1", got)
+	}
+}

@@ -66,14 +66,41 @@ const (
 
 // Verdict compares the mean with Low and High.
 func (c Claim) Verdict() Verdict {
-	mean := stat.Mean(c.Values, nil)
 	switch {
-	case mean >= c.Low && mean <= c.High:
+	case c.accepts(c.Values):
 		return Holds
 	case c.Explanation != "" && c.Shown:
 		return Explained
 	}
 	return Differs
+}
+
+func (c Claim) accepts(values []float64) bool {
+	mean := stat.Mean(values, nil)
+	return mean >= c.Low && mean <= c.High
+}
+
+// ConfirmedBy reports whether a control experiment, which lacks the suspected cause, confirms the explanation. The control
+// must be in the accepted range, or lie towards that range by more than the spread of the seeds.
+func (c Claim) ConfirmedBy(control []float64) bool {
+	switch {
+	case c.accepts(control):
+		return true
+	case stat.Mean(c.Values, nil) > c.High:
+		return isClearlyBelow(control, c.Values)
+	}
+	return isClearlyBelow(c.Values, control)
+}
+
+// isClearlyBelow reports whether all of a lie below all of b, or else their confidence intervals do.
+func isClearlyBelow(a, b []float64) bool {
+	const minSeeds = 3 // with three on each side, one of 20 orders separates them by chance
+	if len(a) < minSeeds || len(b) < minSeeds {
+		return false
+	}
+	_, highA := Interval(a)
+	lowB, _ := Interval(b)
+	return slices.Max(a) < slices.Min(b) || highA < lowB
 }
 
 // Measured formats the measured value: the mean and its confidence interval. Values that are all equal do not show how
