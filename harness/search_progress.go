@@ -24,6 +24,7 @@ type progress struct {
 	limit            string   // describes the total number of cases, or the time
 	dense, undecided int      // cases with bursts that are done, and those of them that the check has given up on
 	finished         int      // cases that are done
+	ordinary         []string // the features of the last of those
 	logf             func(format string, args ...any)
 	started          time.Time
 	lastLog          time.Time
@@ -129,6 +130,7 @@ func (p *progress) countCase(r explore.Run[Case]) {
 		p.dense++
 	} else {
 		p.finished++
+		p.ordinary = features
 		for _, name := range withoutPrefix(goalFeature, features) {
 			p.goals[name]++
 		}
@@ -137,7 +139,7 @@ func (p *progress) countCase(r explore.Run[Case]) {
 		p.undecided++
 	}
 	for a := range p.accepted {
-		if slices.Contains(features, acceptedFeature+a.String()) {
+		if feature := acceptedFeature + a.String(); slices.Contains(features, feature) && !p.isRepeated(r, feature) {
 			p.accepted[a]++
 		}
 	}
@@ -145,6 +147,12 @@ func (p *progress) countCase(r explore.Run[Case]) {
 		p.lastLog = time.Now()
 		p.logf("%s: %s", p.system, p.summary())
 	}
+}
+
+// isRepeated reports whether a run with bursts has a feature of the ordinary run before it. The two are one case.
+// Only the goroutine that calls countCase may call it.
+func (p *progress) isRepeated(r explore.Run[Case], feature string) bool {
+	return r.Supplement && slices.Contains(p.ordinary, feature)
 }
 
 // totals returns the numbers of cases for each accepted problem and each goal.

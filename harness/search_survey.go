@@ -19,13 +19,17 @@ import (
 // Survey is the result of a search that goes on after a finding.
 type Survey struct {
 	System string
-	Cases  int // number of cases that ran
+	// Cases is the number of generated cases that ran. Here and in Finding.Failed, a case and its further run with bursts
+	// count as one.
+	Cases int
 	// Findings has one finding for each kind of problem that is not accepted, in the order of their discovery.
 	Findings []*Finding
 	// Accepted counts the cases that had a problem that an entry of System.Accept matches, and Goals those that
 	// reached a goal.
 	Accepted map[Accepted]int
 	Goals    map[string]int
+
+	failedSaved int // saved cases that failed, which Finding.Failed counts too
 }
 
 // maxBroken is the number of cases without a result at which a survey ends.
@@ -48,6 +52,9 @@ func (all Systems) Survey(ctx context.Context, system string, o Search) (*Survey
 	defer end()
 	saved, err := subject.checkSaved(ctx, o, keepGoing)
 	survey := &Survey{System: system, Findings: saved}
+	for _, f := range saved {
+		survey.failedSaved += f.Failed
+	}
 	if err != nil {
 		return survey, err
 	}
@@ -131,7 +138,9 @@ func (s *surveyor) record(ctx context.Context, r explore.Run[Case]) {
 	news := 0 // kinds that this case is the first to have
 	for _, kind := range withoutPrefix(problemFeature, r.Outcome.Features) {
 		if i := slices.IndexFunc(s.survey.Findings, func(f *Finding) bool { return f.Kind == kind }); i >= 0 {
-			s.survey.Findings[i].Failed++
+			if !s.progress.isRepeated(r, problemFeature+kind) {
+				s.survey.Findings[i].Failed++
+			}
 			continue
 		}
 		if r.Supplement && news == 0 {
@@ -169,7 +178,11 @@ func (s *surveyor) shrink(ctx context.Context, f *Finding, remaining int) error 
 // String returns a table of the findings, followed by the accepted problems and the goals.
 func (s *Survey) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %s in %s\n", s.System, text.Count(len(s.Findings), "finding"), text.Count(s.Cases, "case"))
+	cases := text.Count(s.Cases, "case")
+	if s.failedSaved > 0 {
+		cases += " and " + text.Count(s.failedSaved, "saved case")
+	}
+	fmt.Fprintf(&b, "%s: %s in %s\n", s.System, text.Count(len(s.Findings), "finding"), cases)
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	row := func(format string, args ...any) { _, _ = fmt.Fprintf(w, format+"\n", args...) } // b cannot fail
 	if len(s.Findings) > 0 {

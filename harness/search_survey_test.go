@@ -104,6 +104,9 @@ func TestLongSurveyShrinksOneCaseOfEachKind(t *testing.T) {
 			t.Errorf("finding %q of %d cases has the faults %+v; want several cases, and as many faults as in %v", f.Kind,
 				f.Failed, f.Smallest.Case.Faults, faults)
 		}
+		if f.Failed > s.Cases {
+			t.Errorf("finding %q counts %d cases, want at most the survey's %d", f.Kind, f.Failed, s.Cases)
+		}
 		c, err := harness.Load(f.Name)
 		if err != nil {
 			t.Fatal(err)
