@@ -118,9 +118,7 @@ function traceLine(scene, line, y) {
   const first = lowerBound(line.times, (t) => t, view.from);
   const last = lowerBound(line.times, (t) => t, view.until + line.interval);
   for (let i = first; i < last; i++) {
-    // The last point may come after less than an interval.
-    const begin = Math.max(line.times[i] - line.interval, line.times[i - 1] ?? -Infinity);
-    const b = bar(view, begin, line.times[i], 0);
+    const b = bar(view, intervalStart(line, i), line.times[i], 0);
     if (!b) continue;
     const connected = i > first && line.times[i] - line.times[i - 1] < 1.5 * line.interval;
     if (connected) ctx.lineTo(b.x, y(line.amounts[i]));
@@ -129,14 +127,25 @@ function traceLine(scene, line, y) {
   }
 }
 
-// amountsAt describes the lines of the plot at a position of the chart; it returns none outside the plots.
+// intervalStart returns the time from which a line's amount number i holds. The last may come after less than an interval.
+function intervalStart(line, i) {
+  return Math.max(line.times[i] - line.interval, line.times[i - 1] ?? 0);
+}
+
+// amountsAt describes the lines of the plot at a position of the chart, with the interval that each amount covers. It
+// returns none outside the plots.
 function amountsAt(app, x, y) {
   const lane = app.layout.lanes.find((l) => l.plot && y >= l.y && y < l.y + l.height);
   if (!lane || x <= app.view.left) return [];
   const at = app.view.t(x);
+  let named = ""; // the last interval that the text names; the lines usually share it
   return lane.plot.lines.map((line) => {
     const i = lowerBound(line.times, (t) => t, at);
     const known = i < line.times.length && line.times[i] - at <= line.interval;
-    return `${line.label} ${known ? lane.axis.format(line.amounts[i]) : "no data"}`;
+    if (!known) return `${line.label} no data`;
+    const interval = `over ${formatSeconds(intervalStart(line, i), 1)} to ${formatSeconds(line.times[i], 1)}: `;
+    const prefix = interval === named ? "" : interval;
+    named = interval;
+    return `${prefix}${line.label} ${lane.axis.format(line.amounts[i])}`;
   });
 }

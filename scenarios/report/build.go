@@ -197,7 +197,7 @@ func verdicts(r verdict.Result) []page.Verdict {
 	all := []page.Verdict{}
 	for _, v := range r.Verdicts {
 		all = append(all, page.Verdict{Check: v.Check, Means: describeCheck(v.Check), Expected: v.Expected, Got: v.Got,
-			OK: v.OK, Text: v.Text, Findings: Findings(r, v)})
+			OK: v.OK, Text: v.Text, Findings: append(Findings(r, v), limitFindings(r, v)...)})
 	}
 	return all
 }

@@ -9,6 +9,7 @@ import (
 
 	"tribune/linearizability"
 	"tribune/page"
+	"tribune/scenarios/spec"
 	"tribune/scenarios/spec/checks"
 	"tribune/scenarios/spec/measure"
 	"tribune/scenarios/verdict"
@@ -65,6 +66,19 @@ func Findings(r verdict.Result, v verdict.Verdict) []page.Finding {
 		}
 	}
 	return all
+}
+
+// limitFindings locates the worst case of a violated limit. Only the page needs that, since v.Text has the time.
+func limitFindings(r verdict.Result, v verdict.Verdict) []page.Finding {
+	name, zone, _ := strings.Cut(v.Check, " in ")
+	if zone == measure.FirstDatacenter {
+		zone = ""
+	}
+	worst, isMeasure := r.Measures.Get(measure.Name(name), zone)
+	if !isMeasure || worst.Node == "" || v.Got != spec.Violated {
+		return nil
+	}
+	return []page.Finding{{Kind: v.Check, Text: fmt.Sprintf("%v: %s", worst, worst.Where()), At: int64(worst.At)}}
 }
 
 // recoveryFindings lists a missed deadline, the recovery conditions that were not reached in time, and a failed final read.

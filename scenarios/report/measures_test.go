@@ -2,12 +2,14 @@ package report
 
 import (
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"tribune/page"
 	"tribune/scenarios/spec/measure"
+	"tribune/scenarios/verdict"
 )
 
 func TestPageOmitsWhatWasNotMeasured(t *testing.T) {
@@ -33,5 +35,23 @@ func TestPageOmitsWhatWasNotMeasured(t *testing.T) {
 	wording := cmp.Options{cmpopts.IgnoreFields(page.Measure{}, "Means"), cmpopts.IgnoreFields(page.Plot{}, "Title")}
 	if diff := cmp.Diff(want, got, wording); diff != "" {
 		t.Errorf("pageMeasures() (-want +got):\n%s", diff)
+	}
+}
+
+func TestViolatedLimitHasAFinding(t *testing.T) {
+	const at = 7 * time.Second
+	r := verdict.Result{Measures: measure.Results{Values: []measure.Value{
+		{Name: measure.WriteOutage, Zone: "west", Amount: 9, At: at, Node: "c1"},
+	}}}
+	for limit, want := range map[string]int{"5s": 1, "10s": 0} {
+		l, err := measure.ParseLimit("write_outage in west", limit)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Verdicts = nil
+		r.CheckLimits([]measure.Limit{l})
+		if got := verdicts(r)[0].Findings; len(got) != want || want > 0 && got[0].At != int64(at) {
+			t.Errorf("with a limit of %s, the page has the findings %+v, want %d at %v", limit, got, want, at)
+		}
 	}
 }

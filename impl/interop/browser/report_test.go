@@ -228,6 +228,14 @@ func TestMeasuresAndLabels(t *testing.T) {
 	if got := b.text("#measures"); !strings.Contains(got, "write_outage") {
 		t.Errorf("table of measures = %q, want write_outage", got)
 	}
+	tip := evaluate[string](b, `(() => {
+		const lane = report.layout.lanes.find((l) => l.plot?.unit === "fraction");
+		return amountsAt(report, report.view.x(12.3e9), lane.y + 1).join(" · ");
+	})()`)
+	var from, until float64
+	if _, err := fmt.Sscanf(tip, "over %f s to %f s:", &from, &until); err != nil || from > 12.3 || until < 12.3 {
+		t.Errorf("tip of a plot at 12.3 s = %q, want it to name an interval around that time", tip)
+	}
 	type label struct {
 		Text           string
 		Left, Right, Y float64
