@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/sim/simnet"
 )
 
 const (
@@ -231,6 +232,7 @@ func TestUIDeletionNamesUsers(t *testing.T) {
 // TestUIChangesNothingUnlessAllowed follows all links, and sends each form that it finds in ways that must fail:
 // as a GET, from another site, without the form's token, and with an ACL token that may only read.
 func TestUIChangesNothingUnlessAllowed(t *testing.T) {
+	const signIn = "/ui/dc1/sign-in" // its form needs no permission
 	links := regexp.MustCompile(`href="(/ui/dc1/[^"?]*)"`)
 	actions := regexp.MustCompile(`method="post"(?: action="(.*?)")?`)
 	withACLBrowser(t, func(s aclAgent, admin *browser) {
@@ -255,13 +257,13 @@ func TestUIChangesNothingUnlessAllowed(t *testing.T) {
 		for i := 0; i < len(queue); i++ {
 			page := admin.open(queue[i])
 			for _, match := range links.FindAllStringSubmatch(page.body, -1) {
-				if link := html.UnescapeString(match[1]); !slices.Contains(queue, link) {
+				if link := html.UnescapeString(match[1]); !slices.Contains(queue, link) && link != signIn {
 					queue = append(queue, link)
 				}
 			}
 			for _, match := range actions.FindAllStringSubmatch(page.body, -1) {
 				forms++
-				action := cmp.Or(match[1], queue[i]) // an editor submits to its own URL
+				action, _, _ := strings.Cut(cmp.Or(match[1], queue[i]), "?")
 				admin.send("GET", action+"?"+page.form(input...), "").Body.Close()
 				admin.expect("POST", action, page.form("form-token", "guess"), 403, "has expired")
 				otherSite.expect("POST", action, page.form(input...), 403, "Cross-origin")
@@ -338,5 +340,83 @@ func TestUISemaphoreRevealsNoUnreadableHolders(t *testing.T) {
 		admin.open("/ui/dc1/sessions", "it waits")
 		token := s.grant("p", `session_prefix "" { policy = "read" } key_prefix "" { policy = "read" } key "jobs/.lock" { policy = "deny" }`)
 		s.visitor(token.SecretID).open("/ui/dc1/sessions", "you may not read the holders")
+	})
+}
+
+// TestUIFormCreatesOnlyOnce sends forms again after what they created was deleted. The second browser has missed the response.
+func TestUIFormCreatesOnlyOnce(t *testing.T) {
+	withACLBrowser(t, func(s aclAgent, b *browser) {
+		for _, c := range []struct{ what, page, list string }{
+			{"token", aclPages + "tokens/create", "/v1/acl/tokens"},
+			{"policy", aclPages + "policies/create", "/v1/acl/policies"},
+			{"role", aclPages + "roles/create", "/v1/acl/roles"},
+			{"key", "/ui/dc1/create/", "/v1/kv/?keys"},
+		} {
+			input := []string{"name", "revoked", "description", "revoked"}
+			editor := b.open(c.page)
+			unaware := s.visitor(root)
+			unaware.client.Jar.SetCookies(editor.Request.URL, b.client.Jar.Cookies(editor.Request.URL))
+			form := editor.form(input...)
+
+			created := b.expect("POST", c.page, form, 200)
+			switch c.what {
+			case "token":
+				s.admin("DELETE /v1/acl/token/%s", uuidPattern.FindAllString(created.body, 2)[1])
+				b.expect("POST", c.page, form, 409, "already created the token") // no dead secret for a double click
+			case "key":
+				s.admin("DELETE /v1/kv/revoked")
+			default:
+				s.admin("DELETE /v1/acl/%s/%s", c.what, uuidPattern.FindString(created.Request.URL.Path))
+			}
+			time.Sleep(11 * time.Second) // or the same form would count as a double click
+			unaware.expect("POST", c.page, form, 409, "already created the "+c.what)
+			refused := b.expect("POST", c.page, form, 409, "already created the "+c.what, "revoked")
+			b.wantAbsent(b.open(c.list), "revoked")
+
+			b.expect("POST", c.page, refused.form(input...), 200)
+			b.open(c.list, "revoked")
+		}
+	})
+}
+
+func TestUINamesWhatWasDeleted(t *testing.T) {
+	withACLBrowser(t, func(s aclAgent, b *browser) {
+		token := s.grant("p", "")
+		edit := aclPages + "tokens/" + token.AccessorID + "/edit"
+		form := b.open(edit).form("policy", token.ID)
+		s.admin("DELETE /v1/acl/policy/%s", token.ID)
+		s.admin("DELETE /v1/acl/token/%s", token.AccessorID)
+		b.expect("POST", edit, form, 403, "This policy was deleted")
+		b.expect("GET", aclPages+"tokens/"+token.AccessorID, "", 404, "Not found", "There is no token")
+	})
+}
+
+func TestUIFindsFolderThatMayBeListed(t *testing.T) {
+	withACLBrowser(t, func(s aclAgent, _ *browser) {
+		s.admin("PUT /v1/kv/team/db")
+		b := s.visitor(s.grant("team", `key_prefix "team/" { policy = "write" }`).SecretID)
+		b.expect("GET", "/ui/dc1/kv/", "", 403, "Search for the whole name of a folder")
+		b.open("/ui/dc1/search?filter=team", "team/db")
+	}, "acl { enable_key_list_policy = true }")
+}
+
+func TestUISaveWithoutLeaderKeepsText(t *testing.T) {
+	withACLs(t, func(w *aclWorld) {
+		server := w.server(1, uiEnabled)
+		second := w.server(2, joinServer1)
+		time.Sleep(time.Minute) // until the second server votes
+		server.labMachine.Enter()
+		b := server.visitor(root)
+		const create = "/ui/dc1/create/"
+		input := []string{"name", "k", "value", "mine"}
+		form := b.open(create).form(input...)
+
+		heal := w.lab.Net().Add(simnet.Block("partition", simnet.Between([]string{"m1"}, []string{second.labMachine.Name()})))
+		time.Sleep(20 * time.Second)
+		refused := b.expect("POST", create, form, 500, "has no leader", "Saving failed", "mine</textarea>")
+
+		heal()
+		time.Sleep(time.Minute)
+		b.expect("POST", create, refused.form(input...), 200, "modify index", "mine")
 	})
 }

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"html"
 	"io"
+	"math"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -18,6 +20,8 @@ import (
 	"tribune/impl/api"
 	"tribune/impl/config"
 	"tribune/internal/testenv"
+	"tribune/netmodel"
+	"tribune/sim/simnet"
 )
 
 // browser is a web browser without JavaScript on the machine of an agent.
@@ -139,6 +143,70 @@ func TestUIProblemsAndSearch(t *testing.T) {
 		b.open("/ui/dc1/services", ">db<", ">web<", ">consul<", "1–100 of 103", "offset=100")
 		b.open("/ui/dc1/services?offset=100", ">s99<", "101–103 of 103", "offset=0")
 		b.open("/ui/dc1/services?offset=99999999999999999999", "ends before this page")
+	})
+}
+
+func TestUISearchShowsDeadNode(t *testing.T) {
+	const deadNode = "Agent not live"
+	withBrowser(t, func(b *browser) {
+		search := func(page, text string) string { return "/ui/dc1/" + page + "?filter=" + url.QueryEscape(text) }
+		for i := 1; i <= 9; i++ {
+			b.setCheck(fmt.Sprint("worker", i), "passing", "")
+		}
+		b.setCheck("billing", "warning", "429 Too Many Requests")
+		b.expect("PUT", "/v1/catalog/register", `{"Node": "ext", "Address": "10.9.9.9",
+			"Check": {"CheckID": "alive", "Status": "critical", "Output": "`+deadNode+`"}}`, 200)
+
+		b.open(search("", `ServiceName == "worker9"`), "1 problem", deadNode, "worker9", "billing")
+		b.open(search("", "worker9"), deadNode, "worker9", "billing")
+		b.open(search("", `ServiceName == "billing"`), deadNode, "429")
+		b.open(search("", `Output contains "429"`), "Its node is critical", deadNode, "429")
+		b.open("/ui/dc1/?offset=1", "Its node is critical", deadNode, "429")
+		b.open(search("instances", "429"), deadNode, "429")
+	})
+}
+
+func TestUISearchFindsPastedText(t *testing.T) {
+	withBrowser(t, func(b *browser) {
+		b.setCheck("cache", "critical", "dial: connection refused. Gave up after a timeout in Redis with token=YWJj==")
+		b.expect("PUT", "/v1/kv/token=YWJj==", "", 200)
+		for _, text := range []string{`"connection refused"`, "timeout in Redis", "token=YWJj=="} {
+			for _, page := range []string{"", "instances", "search"} {
+				b.wantAbsent(b.open("/ui/dc1/"+page+"?filter="+url.QueryEscape(text), ">cache<"), "not valid")
+			}
+		}
+		b.open("/ui/dc1/kv/?filter="+url.QueryEscape("token=YWJj=="), `id="keys"`)
+		b.open("/ui/dc1/?filter="+url.QueryEscape(`"refused connection"`), "Nothing matches")
+		b.open("/ui/dc1/instances?filter="+url.QueryEscape("v2 in Service.Tagz"), "not valid", `did you mean "Service.Tags"`)
+	})
+}
+
+// The coordinates are the agents' own, from probes over links with a delay.
+func TestUINetworkShowsMeasuredDelays(t *testing.T) {
+	inWorld(t, func(w world) {
+		oneWay := map[string]time.Duration{"m2": 5 * time.Millisecond, "m3": 20 * time.Millisecond}
+		for name, delay := range oneWay {
+			links := func(p *simnet.Packet) bool { return p.From != p.To && (p.From == name || p.To == name) }
+			w.lab.Net().Add(simnet.Slow(name, links, netmodel.Constant(delay)))
+		}
+		server := w.machine(1).start(joinServers(1, true), enableUI)
+		defer w.close(server)
+		for i := 2; i <= 3; i++ {
+			defer w.close(w.machine(i).start(joinServers(1, false)))
+		}
+		time.Sleep(5 * time.Minute)
+
+		page := w.machine(1).browser(server).open("/ui/dc1/network", "from", "m1", `id="peers"`, "m2", "m3")
+		for name, delay := range oneWay {
+			row := regexp.MustCompile(`>` + name + `</a></th><td class="end">([\d.]+)`).FindStringSubmatch(page.body)
+			if row == nil {
+				w.Fatalf("the page has no round-trip time of %s:\n%s", name, page.body)
+			}
+			got, _ := strconv.ParseFloat(row[1], 64) // 0 fails below
+			if want := float64(2 * delay.Milliseconds()); math.Abs(got-want) > want/4 {
+				w.Errorf("round-trip time of %s = %v ms, want within a quarter of %v ms", name, got, want)
+			}
+		}
 	})
 }
 
@@ -464,9 +532,9 @@ func TestUINameOfNewKey(t *testing.T) {
 			b.Helper()
 			return b.expect("POST", "/ui/dc1/create/"+folder, page.form(pairs...), status)
 		}
+		create("", b.open("/ui/dc1/create/"), 200, "name", "//config/db")
+		create("c/", b.open("/ui/dc1/create/"), 200, "name", "/x")
 		form := b.open("/ui/dc1/create/")
-		create("", form, 200, "name", "//config/db")
-		create("c/", form, 200, "name", "/x")
 		create("c/", form, 400, "name", "/")
 		create("", form, 400, "name", "nul", "value", "a\x00")
 		b.open("/v1/kv/?keys", `["c/x","config/db"]`)

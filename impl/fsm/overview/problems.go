@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/api/filter"
 	"tribune/impl/api/health"
 	"tribune/impl/fsm/since"
 	"tribune/impl/store"
@@ -21,9 +22,11 @@ type Problem struct {
 	Status    string    // for an instance, this includes the checks of its node
 	Since     time.Time // when the first of the checks that determine Status got that status; zero if unknown
 	Checks    []Check   // its own checks that are not passing, the worst first
+	// NodeChecks are, for an instance, the checks of its node that are not passing, the worst first.
+	NodeChecks []Check `json:",omitempty"`
 	// Affected are the services with an instance that depends on the checks, with the health of all
-	// their instances that the request selects, before Search and Filter are applied. Those with the fewest
-	// passing instances come first.
+	// their instances that the request selects, before Search and Filter are applied. Those that match these
+	// best come first, and then those with the fewest passing instances.
 	Affected []Service
 }
 
@@ -37,6 +40,7 @@ type problem struct {
 
 // Problems lists what is not passing, the newest first. The problems of the instances on a failing
 // node follow that of the node. A filter applies to each api.HealthCheck that does not pass.
+// That of a node also counts as a check of each instance on the node.
 func Problems(tx *store.Txn, ws store.WatchSet, r Request, canRead Permissions) (uint64, Page[Problem], error) {
 	m, err := load(tx, ws, r, canRead)
 	if err != nil {
@@ -46,17 +50,46 @@ func Problems(tx *store.Txn, ws store.WatchSet, r Request, canRead Permissions) 
 	for _, n := range m.nodes {
 		rows = append(rows, problemsOf(tx, n)...)
 	}
-	rows, err = search(rows, r, problem.texts, func(p problem) []api.HealthCheck { return values(p.failing) })
+	rows, err = search(rows, r, problem.texts, problem.subjects)
+	if err != nil {
+		return m.index, Page[Problem]{}, err
+	}
 	slices.SortStableFunc(rows, func(a, b problem) int { return b.sortTime.Compare(a.sortTime) })
 	services := m.services()
-	return m.index, newPage(m, r, rows, func(p problem) Problem { return p.describe(tx, services) }), err
+	relevance := relevanceTo(r)
+	return m.index, newPage(m, r, rows, func(p problem) Problem { return p.describe(tx, services, relevance) }), nil
+}
+
+// A relevanceFunc tells how well an instance that depends on a problem matches a search.
+type relevanceFunc func(problem, instance) int
+
+// relevanceTo returns the relevanceFunc of a valid request. It counts the matching words, and a filter as one word.
+func relevanceTo(r Request) relevanceFunc {
+	words := ParseWords(r.Search)
+	keep, _ := filter.By[api.HealthCheck](r.Filter) // search has accepted it
+	return func(p problem, i instance) int {
+		matches := 0
+		if len(words) > 0 {
+			matches = words.Count(i.texts()...)
+		}
+		if r.Filter != "" {
+			kept, _ := keep(i.asOwn(p.failing)) // search has evaluated the same checks
+			matches += min(len(kept), 1)
+		}
+		return matches
+	}
+}
+
+// notPassing returns the checks that do not pass.
+func notPassing(checks []*api.HealthCheck) []*api.HealthCheck {
+	return slices.DeleteFunc(slices.Clone(checks), func(c *api.HealthCheck) bool { return c.Status == api.HealthPassing })
 }
 
 func problemsOf(tx *store.Txn, n *node) []problem {
 	var found []problem
 	add := func(i *instance, checks []*api.HealthCheck) {
 		if health.Worst(checks) != api.HealthPassing {
-			failing := slices.DeleteFunc(slices.Clone(checks), func(c *api.HealthCheck) bool { return c.Status == api.HealthPassing })
+			failing := notPassing(checks)
 			found = append(found, problem{n, i, failing, worstSince(tx, failing)})
 		}
 	}
@@ -107,7 +140,29 @@ func (p problem) texts() []string {
 	return appendCauses(texts, p.failing)
 }
 
-func (p problem) describe(tx *store.Txn, services map[string]*Service) Problem {
+// subjects returns the checks to which a filter applies.
+func (p problem) subjects() []api.HealthCheck {
+	checks := values(p.failing)
+	if p.instance == nil {
+		for _, i := range p.node.instances {
+			checks = append(checks, i.asOwn(p.failing)...)
+		}
+	}
+	return checks
+}
+
+// asOwn returns copies of checks that name the instance as their service.
+func (i instance) asOwn(checks []*api.HealthCheck) []api.HealthCheck {
+	own := values(checks)
+	for k := range own {
+		own[k].ServiceID = i.ID
+		own[k].ServiceName = i.Service
+		own[k].ServiceTags = i.Tags
+	}
+	return own
+}
+
+func (p problem) describe(tx *store.Txn, services map[string]*Service, relevance relevanceFunc) Problem {
 	n := p.node
 	out := Problem{
 		Node: n.Node.Node, Address: n.Address, Status: n.status,
@@ -116,13 +171,20 @@ func (p problem) describe(tx *store.Txn, services map[string]*Service) Problem {
 	if i := p.instance; i != nil {
 		out.Service, out.ServiceID = i.Service, i.ID
 		out.Address, out.Status = Address(n.Node, i.NodeService), i.status
+		out.NodeChecks = withTimes(tx, notPassing(n.checks))
 	}
+	matches := map[string]int{} // by service
 	for _, i := range p.dependents() {
 		s := services[strings.ToLower(i.Service)]
+		matches[s.Name] = max(matches[s.Name], relevance(p, i))
 		out.Affected = append(out.Affected, Service{Name: s.Name, Instances: s.Instances})
 	}
 	slices.SortFunc(out.Affected, func(a, b Service) int {
-		return cmp.Or(cmp.Compare(a.Instances.Passing, b.Instances.Passing), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(
+			cmp.Compare(matches[b.Name], matches[a.Name]),
+			cmp.Compare(a.Instances.Passing, b.Instances.Passing),
+			cmp.Compare(a.Name, b.Name),
+		)
 	})
 	out.Affected = slices.CompactFunc(out.Affected, func(a, b Service) bool { return a.Name == b.Name })
 	return out

@@ -28,6 +28,7 @@ var (
 
 // ParseWords splits a search into its words. Those with quotes, and those of the form key=value, are whole:
 // v2 finds v20, but "v2" finds only v2 and version=v2, and rack=r1 does not find rack=r10.
+// A quoted phrase, such as "connection refused", is one word that may be a part of a text.
 func ParseWords(search string) Words {
 	var words Words
 	for _, spaced := range wordPattern.FindAllString(strings.ToLower(search), -1) {
@@ -38,7 +39,8 @@ func ParseWords(search string) Words {
 		}
 		key, value, _ := strings.Cut(text, "=")
 		isPair := key != "" && value != ""
-		word := Word{Text: text, Whole: isPair || text != typed, typed: typed}
+		isPhrase := typed == `"`+text+`"` && len(strings.Fields(text)) > 1
+		word := Word{Text: text, Whole: !isPhrase && (isPair || text != typed), typed: typed}
 		if spaced != typed {
 			word.spaced = spaced
 		}

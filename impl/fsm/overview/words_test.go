@@ -29,6 +29,8 @@ func TestWordsFindPastedText(t *testing.T) {
 		{`Get "http://a/health": dial tcp`, `Get "http://a/health": dial tcp 10.0.0.1:80`, true},
 		{`"status":"DOWN"`, `Output: {"status":"DOWN"}`, true},
 		{"code = Unavailable desc = connection", "rpc error: code = Unavailable desc = connection error", true},
+		{`"connection refused"`, "connect: connection refused.", true},
+		{`"refused connection"`, "connect: connection refused.", false},
 		{`"a = b"`, "a = b", true},
 		{"b = 2", "a=1,b=2", true},
 		{"full=1", "GET /health?full=1: 200", true},

@@ -21,6 +21,7 @@ type choiceList struct {
 type choice struct {
 	ID, Name, Description string
 	Checked               bool
+	Exists                bool   // the API lists it
 	Change                change // after a conflict, what saving does to the link
 }
 
@@ -51,6 +52,7 @@ func (v *visit) choices(ctx context.Context, title string, kind aclKind, linked,
 			i = len(l.Choices)
 			l.Choices = append(l.Choices, choice{ID: target.ID})
 		}
+		l.Choices[i].Exists = true
 		l.Choices[i].Name = target.Name
 		l.Choices[i].Description = clip(120, target.Description)
 	}))

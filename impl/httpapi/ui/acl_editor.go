@@ -85,6 +85,9 @@ func (k aclKind) create(ctx context.Context, v *visit) (view, error) {
 	if k == tokenKind {
 		return e.createToken(ctx, v)
 	}
+	if v.hasCreated(v.creationID()) {
+		return e.failed(ctx, v, alreadyCreated(string(k)))
+	}
 	if err := e.parseIdentities(v, api.ACLGrants{}); err != nil {
 		return e.failed(ctx, v, err)
 	}
@@ -93,7 +96,7 @@ func (k aclKind) create(ctx context.Context, v *visit) (view, error) {
 	if err := k.write(ctx, v, object); err != nil {
 		return e.failed(ctx, v, err)
 	}
-	return redirect(v.Link("acls", k.Plural(), object.fields().ID)), nil
+	return v.created(v.creationID(), redirect(v.Link("acls", k.Plural(), object.fields().ID))), nil
 }
 
 // createToken responds with the new token's secret. A redirect would have to carry it in a URL or a cookie.
@@ -101,6 +104,9 @@ func (e aclEditor) createToken(ctx context.Context, v *visit) (view, error) {
 	e.ID = v.field("accessor")
 	e.Local = v.field("local") == "true"
 	e.Lifetime = v.wordField("lifetime")
+	if v.hasCreated(e.ID) {
+		return e.tokenAlreadyCreated(ctx, v)
+	}
 	if err := checkLifetime(e.Lifetime); err != nil {
 		return e.failed(ctx, v, err)
 	}
@@ -111,16 +117,25 @@ func (e aclEditor) createToken(ctx context.Context, v *visit) (view, error) {
 	t.edit(e.aclFields)
 	err := tokenKind.write(ctx, v, t)
 	if accessorInUse(err) {
-		err = errorf(http.StatusConflict,
-			"This form has already created the token %s, whose secret is not shown again. Save to create another token.", e.ID)
-		e.ID = ""
+		return e.tokenAlreadyCreated(ctx, v)
 	}
 	if err != nil {
 		return e.failed(ctx, v, err)
 	}
 	// The view is kept for a double click, so it must be small.
 	shown := api.ACLToken{AccessorID: t.AccessorID, SecretID: t.SecretID, Description: clip(maxListedDescription, t.Description)}
-	return view{template: "token-secret", Title: "Token created", Data: shown}, nil
+	shown.Local = t.Local
+	page := view{template: "token-secret", Title: "Token created", Data: shown}
+	page.isOutdated = func(ctx context.Context, v *visit) bool { return v.isDeleted(ctx, shown) }
+	return v.created(e.ID, page), nil
+}
+
+// tokenAlreadyCreated shows the form again, for another token.
+func (e aclEditor) tokenAlreadyCreated(ctx context.Context, v *visit) (view, error) {
+	err := errorf(http.StatusConflict, "This form has already created the token %s, which may have been deleted since. "+
+		"Its secret is not shown again. Save to create another token.", e.ID)
+	e.ID = ""
+	return e.failed(ctx, v, err)
 }
 
 func checkLifetime(lifetime string) error {
@@ -198,7 +213,7 @@ func (e aclEditor) view(ctx context.Context, v *visit) (_ view, err error) {
 	if e.Stored != nil {
 		e.Differences = e.differences()
 	}
-	page := view{template: "acl-editor", Title: "Edit " + string(e.Kind), Static: true, Data: e}
+	page := view{template: "acl-editor", Title: "Edit " + string(e.Kind), Static: true, Editor: true, Data: e}
 	page.status = statusOf(cmp.Or(e.Error, e.ReadError))
 	if e.New {
 		page.Title = "New " + string(e.Kind)

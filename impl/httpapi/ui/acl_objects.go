@@ -156,18 +156,38 @@ func (k aclKind) readOriginal(ctx context.Context, v *visit, id string) (aclObje
 	if object.fields().Local {
 		return object, nil
 	}
-	var replication api.ACLReplicationStatus
-	if err := v.get(ctx, "/v1/acl/replication", nil, &replication); err != nil {
+	primary, err := v.primary(ctx)
+	if err != nil {
 		return nil, err
 	}
-	if replication.SourceDatacenter == "" { // this is the primary datacenter
+	if primary.datacenter == v.api.datacenter {
 		return object, nil
 	}
-	primary := v.api
-	primary.datacenter = replication.SourceDatacenter
 	original := k.newObject()
-	_, err := primary.do(ctx, call{method: http.MethodGet, path: k.apiPath(id)}, original)
+	_, err = primary.do(ctx, call{method: http.MethodGet, path: k.apiPath(id)}, original)
 	return original, err
+}
+
+// primary returns a client for the primary datacenter, which owns all ACL objects except local tokens.
+func (v *visit) primary(ctx context.Context) (client, error) {
+	var replication api.ACLReplicationStatus
+	err := v.get(ctx, "/v1/acl/replication", nil, &replication)
+	primary := v.api
+	primary.datacenter = cmp.Or(replication.SourceDatacenter, primary.datacenter) // the primary has no source
+	return primary, err
+}
+
+// isDeleted reports whether a new token is known to be gone. It asks the owner, since a replica may not have the token yet.
+func (v *visit) isDeleted(ctx context.Context, t api.ACLToken) bool {
+	owner := v.api
+	if !t.Local {
+		var err error
+		if owner, err = v.primary(ctx); err != nil {
+			return false
+		}
+	}
+	_, err := owner.do(ctx, call{method: http.MethodGet, path: tokenKind.apiPath(t.AccessorID)}, nil)
+	return isMissing(err)
 }
 
 // write creates an object, or replaces one that was read, provided that it still has its ModifyIndex.

@@ -24,7 +24,7 @@ func (v *visit) Causes(checks []overview.Check) []overview.Check {
 		return failing
 	}
 	if v.relevance == nil {
-		v.relevance = relevanceTo(v.Search)
+		v.relevance = v.relevanceToSearch()
 	}
 	slices.SortStableFunc(failing, func(a, b overview.Check) int {
 		return cmp.Compare(v.relevance(b.HealthCheck), v.relevance(a.HealthCheck))
@@ -32,14 +32,28 @@ func (v *visit) Causes(checks []overview.Check) []overview.Check {
 	return failing
 }
 
-// relevanceTo returns a function that counts the words of a search that a check matches. A filter counts as one word.
-func relevanceTo(search string) func(api.HealthCheck) int {
-	if !filterPattern.MatchString(search) {
-		words := overview.ParseWords(search)
+// RowCauses returns the failing check that matches the search best. The worst check comes before it if that is worse, or
+// belongs to the instance's node, since a search must not hide a dead node. checks must have the worst first.
+func (v *visit) RowCauses(checks []overview.Check) []overview.Check {
+	causes := v.Causes(checks)
+	if len(causes) == 0 {
+		return nil
+	}
+	worst, match := checks[0], causes[0]
+	if worst.Status != match.Status || worst.ServiceID != match.ServiceID {
+		return []overview.Check{worst, match}
+	}
+	return []overview.Check{match}
+}
+
+// relevanceToSearch returns a function that counts the words of the search that a check matches. A filter counts as one word.
+func (v *visit) relevanceToSearch() func(api.HealthCheck) int {
+	if !v.isFilter() {
+		words := v.Words()
 		return func(c api.HealthCheck) int { return words.Count(overview.CheckTexts(&c)...) }
 	}
-	keepChecks, checkErr := filter.By[api.HealthCheck](search)
-	keepInstances, instanceErr := filter.By[struct{ Checks []api.HealthCheck }](search)
+	keepChecks, checkErr := filter.By[api.HealthCheck](v.Search)
+	keepInstances, instanceErr := filter.By[struct{ Checks []api.HealthCheck }](v.Search)
 	return func(c api.HealthCheck) int {
 		checks := []api.HealthCheck{c}
 		switch {

@@ -17,7 +17,8 @@ import (
 //   - "epoch" names the time between two sign-outs of the browser. No page can erase the other entries of the history,
 //     but a browser discards what an entry holds when its URL redirects. So that of another epoch does.
 //
-// An editor submits its form to its own URL. The page that refuses it therefore belongs to the same draft.
+// An editor submits its form to a URL with the same index and epoch. The page that refuses it therefore belongs to
+// the same draft.
 
 // A draft ties an editor to the version of a key or ACL object with which it was first opened.
 type draft struct {
@@ -62,33 +63,23 @@ func (v *visit) redirectToEditor(query url.Values) view {
 func (h *Handler) editor(section string, f pageFunc) http.HandlerFunc {
 	return h.page(section, func(ctx context.Context, v *visit) (view, error) {
 		if v.request.URL.Query().Get("epoch") != v.Epoch() {
-			return v.startOver(ctx, f), nil
+			return v.redirectToEditor(url.Values{}), nil
 		}
 		return f(ctx, v)
 	})
 }
 
-// startOver redirects to a new draft of the editor f. It takes a single step, since a load balancer may pass the next
-// request to an agent of another release, which would drop the epoch from a URL that lacks the index.
-func (v *visit) startOver(ctx context.Context, f pageFunc) view {
-	v.request = v.request.Clone(v.request.Context())
-	v.request.URL.RawQuery = ""
-	first, err := f(ctx, v)
-	if redirects := err == nil && first.handler != nil; redirects {
-		return first
-	}
-	// Only a redirect discards the old draft. The next request gets the page, or the error.
-	return v.redirectToEditor(url.Values{})
+// SaveURL returns the URL to which an editor submits its form. It differs from the page's own: if the agent cannot be reached,
+// Chromium would otherwise replace the editor's entry of the history with its error page.
+func (v *visit) SaveURL() string {
+	query := v.request.URL.Query()
+	attempts, _ := strconv.Atoi(query.Get("attempt")) // 0 before the first
+	query.Set("attempt", strconv.Itoa(attempts+1))
+	return v.Path() + "?" + query.Encode()
 }
 
 // Epoch returns a value that changes whenever the browser signs out. It is empty until the first time.
-func (v *visit) Epoch() string {
-	c, err := v.request.Cookie(epochCookie)
-	if err != nil {
-		return ""
-	}
-	return c.Value
-}
+func (v *visit) Epoch() string { return readCookie(v.request, epochCookie) }
 
 // nextEpoch returns the cookie that begins a new epoch.
 func (v *visit) nextEpoch() *http.Cookie {

@@ -7,21 +7,13 @@ import (
 	"testing"
 )
 
-func TestEditorStartsOverInOneStep(t *testing.T) {
-	a := newFakeAPI(t)
-	a.respond("GET "+policyKind.apiPath("p"), `{"ID": "p", "Name": "p", "ModifyIndex": 6}`)
-	a.HandleFunc("GET "+policyKind.apiPath("unreadable"), func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, "No cluster leader", http.StatusInternalServerError)
-	})
-	h := New(Config{API: a, Logger: slog.Default(), Path: "/ui/", Datacenter: "dc1", ACL: true})
-
+func TestEditorOfAnotherEpochStartsOver(t *testing.T) {
+	h := New(Config{API: newFakeAPI(t), Logger: slog.Default(), Path: "/ui/", Datacenter: "dc1", ACL: true})
 	const policies = "/ui/dc1/acls/policies/"
 	for path, want := range map[string]string{
-		"p/edit":                            "p/edit?epoch=new&index=6",
-		"p/edit?index=6":                    "p/edit?epoch=new&index=6",
-		"p/edit?epoch=old&index=5":          "p/edit?epoch=new&index=6",
-		"unreadable/edit?epoch=old&index=5": "unreadable/edit?epoch=new",
-		"create?epoch=old":                  "create?epoch=new",
+		"p/edit?index=6":           "p/edit?epoch=new",
+		"p/edit?epoch=old&index=5": "p/edit?epoch=new",
+		"create?epoch=old":         "create?epoch=new",
 	} {
 		r := httptest.NewRequest("GET", policies+path, nil)
 		r.AddCookie(&http.Cookie{Name: epochCookie, Value: "new"})

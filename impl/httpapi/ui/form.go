@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/subtle"
@@ -13,13 +14,6 @@ import (
 	"unicode"
 
 	"tribune/impl/acl"
-)
-
-const (
-	formCookie   = "tribune_form"   // random CSRF token, repeated in a field of each POST form
-	secretCookie = "tribune_token"  // the secret of the visitor's ACL token
-	epochCookie  = "tribune_epoch"  // see draft.go
-	changeCookie = "tribune_change" // see reloadOnBack; it is never read
 )
 
 // maxReturnURL limits the URL to which signing in leads back, since the agent keeps that result for a double click.
@@ -86,12 +80,15 @@ func trimWord(s string) string {
 // in a cookie and not in the agent, so that forms survive restarts and load balancers. The second part is new for
 // each page, which tells a double click from the same input into another form.
 func (h *Handler) formToken(w http.ResponseWriter, r *http.Request) string {
-	c, err := r.Cookie(formCookie)
-	if err != nil || browserOf(c.Value) == "" {
-		c = newCookie(r, h.config.Path, formCookie, rand.Text())
-		http.SetCookie(w, c)
+	browser := browserOf(readCookie(r, formCookie))
+	if browser == "" {
+		browser = rand.Text()
+		if shared, err := r.Cookie(formCookie); err == nil { // an agent that knows no port may have sent an open form
+			browser = cmp.Or(browserOf(shared.Value), browser)
+		}
+		http.SetCookie(w, newCookie(r, h.config.Path, formCookie, browser))
 	}
-	return c.Value + "." + rand.Text()
+	return browser + "." + rand.Text()
 }
 
 // browserOf returns the part of a form token that all pages in a browser share.
@@ -100,22 +97,9 @@ func browserOf(formToken string) string {
 	return browser
 }
 
-// newCookie returns a cookie that browsers also send when they follow a link from another site, such as that of
-// an alert. So no GET may change anything.
-func newCookie(r *http.Request, path, name, value string) *http.Cookie {
-	return &http.Cookie{
-		Name: name, Value: value, Path: path, HttpOnly: true, SameSite: http.SameSiteLaxMode,
-		Secure: r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https://"), // a proxy may terminate TLS
-	}
-}
-
 // secretOf returns the secret with which the visitor has signed in, if any.
 func secretOf(r *http.Request) string {
-	c, err := r.Cookie(secretCookie)
-	if err != nil {
-		return ""
-	}
-	secret, _ := url.QueryUnescape(c.Value) // a damaged cookie counts as missing
+	secret, _ := url.QueryUnescape(readCookie(r, secretCookie)) // a damaged cookie counts as missing
 	return secret
 }
 
@@ -168,10 +152,7 @@ func (h *Handler) signOut(_ context.Context, v *visit) (view, error) {
 }
 
 func redirectWithCookies(target string, cookies ...*http.Cookie) view {
-	return view{handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		for _, c := range cookies {
-			http.SetCookie(w, c)
-		}
-		http.Redirect(w, r, target, http.StatusSeeOther)
-	})}
+	page := redirect(target)
+	page.cookies = cookies
+	return page
 }

@@ -47,11 +47,23 @@ func (v *visit) folder(ctx context.Context, folder string, size int) (list[keyRo
 		texts:   func(r keyRow) []string { return append(strings.Split(r.Name, "/"), r.Name) },
 		compare: func(a, b keyRow) int { return falseFirst(!a.Folder, !b.Folder) },
 	})
-	err := v.eachKey(ctx, folder, v.Search != "", func(key string) {
+	add := func(key string) {
 		name := key[len(folder):]
 		p.add(keyRow{Key: key, Name: name, Folder: strings.HasSuffix(name, "/")})
-	})
+	}
+	err := v.eachKey(ctx, folder, v.Search != "", add)
+	if isListDenied(err) && v.Search != "" { // the search may name a subfolder that the token may list
+		err = v.eachKey(ctx, folder+strings.Trim(v.Search, "/")+"/", true, add)
+	}
+	if isListDenied(err) {
+		err = errorf(http.StatusForbidden, "Search for the whole name of a folder that your token may list. %v", err)
+	}
 	return p.page(), err
+}
+
+// isListDenied reports whether err is a refusal under acl.enable_key_list_policy.
+func isListDenied(err error) bool {
+	return statusOf(err) == http.StatusForbidden && strings.Contains(err.Error(), "key:list")
 }
 
 func folderPage(ctx context.Context, v *visit) (view, error) {
@@ -139,7 +151,7 @@ type editor struct {
 }
 
 func (e editor) view() view {
-	page := view{template: "editor", Title: baseName(e.Key), Static: true, Data: e}
+	page := view{template: "editor", Title: baseName(e.Key), Static: true, Editor: true, Data: e}
 	page.status = statusOf(cmp.Or(e.Error, e.ReadError))
 	if e.New {
 		page.Title = "New key"
@@ -238,12 +250,24 @@ func createKey(ctx context.Context, v *visit) (view, error) {
 // save stores the value. If it cannot, it shows the form again, so that the visitor's text is not lost.
 func (e editor) save(ctx context.Context, v *visit) view {
 	key := e.Key + e.Name
+	creates := e.Index == 0
+	if creates && v.hasCreated(v.creationID()) {
+		e.Error = alreadyCreated("key")
+		return e.view()
+	}
 	submitted := fromTextArea(e.Text, e.CRLF)
 	saved, err := v.checkAndSet(ctx, api.TxnKVOp{
 		Verb: api.TxnCAS, Key: key, Value: submitted, Index: e.Index, Flags: e.Flags,
 	})
-	if saved {
+	switch {
+	case saved && creates:
+		return v.created(v.creationID(), redirect(v.KeyLink("key", key)))
+	case saved:
 		return redirect(v.KeyLink("key", key))
+	case len(submitted) > v.Config.MaxValueSize && statusOf(err) == http.StatusRequestEntityTooLarge:
+		// The API's text is Consul's, with a link to its manual.
+		err = errorf(http.StatusRequestEntityTooLarge, "The value is too large: it has %s, and limits.kv_max_value_size allows %s.",
+			count(len(submitted), "byte"), number(v.Config.MaxValueSize))
 	}
 	var current *api.DirEntry
 	if err == nil {

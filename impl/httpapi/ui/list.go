@@ -18,7 +18,8 @@ import (
 
 // filterPattern distinguishes filter expressions from plain words. Field names begin with a capital, so
 // "not in use" counts as plain words. The pattern also matches many invalid expressions, so that the user
-// sees the filter parser's error.
+// sees the filter parser's error. Since a text such as "timeout in Redis" looks the same, a list tries an invalid
+// expression as words, and shows the error only if those match nothing.
 var filterPattern = regexp.MustCompile(
 	`[=!]=|\sin\s+[A-Z]|\b[A-Z]\S*\s+(not\s+)?(contains|matches)\s|\b[A-Z]\S*\s+is\s+(not\s+)?empty`)
 
@@ -64,9 +65,12 @@ func suggestSelector(unknown string, selectors []string) string {
 	return text.DidYouMean(unknown, selectors)
 }
 
+// isFilter reports whether the search is read as a filter expression.
+func (v *visit) isFilter() bool { return !v.foundAsWords && filterPattern.MatchString(v.Search) }
+
 // Words returns the words of the search, or none if that is a filter expression.
 func (v *visit) Words() overview.Words {
-	if filterPattern.MatchString(v.Search) {
+	if v.isFilter() {
 		return nil
 	}
 	return overview.ParseWords(v.Search)
@@ -98,13 +102,17 @@ func fetchList[Item any](ctx context.Context, v *visit, path string, query url.V
 	c := call{method: http.MethodGet, path: path, query: query}
 	c = c.with("offset", strconv.Itoa(v.offset())).with("limit", strconv.Itoa(size))
 	parameter := "search"
-	if filterPattern.MatchString(v.Search) {
+	if v.isFilter() {
 		parameter = "filter"
 	}
 	var l list[Item]
 	err := v.read(ctx, c.with(parameter, v.Search), &l.Page)
-	if parameter == "filter" && statusOf(err) == http.StatusBadRequest {
-		return list[Item]{FilterError: newFilterError(err, selectorsAt(path))}, nil
+	if v.isFilter() && statusOf(err) == http.StatusBadRequest {
+		filterErr := newFilterError(err, selectorsAt(path))
+		if err = v.read(ctx, c.with("search", v.Search), &l.Page); err != nil || l.Total == 0 {
+			return list[Item]{FilterError: filterErr}, nil
+		}
+		v.foundAsWords = true
 	}
 	l.paginate(v, size)
 	return l, err
@@ -149,7 +157,7 @@ type pager[Item any] struct {
 	offset    int
 	size      int
 	matches   func(Item) bool
-	filterErr error
+	filterErr error // if set, matches reads the search as words
 
 	total int    // matching items so far
 	kept  []Item // includes the first offset+size of them, in the listing's order
@@ -157,16 +165,22 @@ type pager[Item any] struct {
 
 func newPager[Item any](v *visit, size int, l listing[Item]) *pager[Item] {
 	p := &pager[Item]{listing: l, visit: v, offset: v.offset(), size: size}
-	p.matches, p.filterErr = l.matcher(v.Search)
+	if v.isFilter() {
+		p.matches, p.filterErr = filterMatcher[Item](v.Search)
+	}
+	if p.matches == nil {
+		p.matches = l.wordMatcher(overview.ParseWords(v.Search))
+	}
 	return p
 }
 
-// matcher returns a function that reports whether an item matches the words or the filter expression of a search.
-func (l listing[Item]) matcher(search string) (func(Item) bool, error) {
-	if !filterPattern.MatchString(search) {
-		words := overview.ParseWords(search)
-		return func(item Item) bool { return len(words) == 0 || words.Match(overview.WithPairs(l.texts(item)...)...) }, nil
-	}
+// wordMatcher returns a function that reports whether an item matches the words of a search.
+func (l listing[Item]) wordMatcher(words overview.Words) func(Item) bool {
+	return func(item Item) bool { return len(words) == 0 || words.Match(overview.WithPairs(l.texts(item)...)...) }
+}
+
+// filterMatcher returns a function that reports whether an item matches a filter expression.
+func filterMatcher[Item any](search string) (func(Item) bool, error) {
 	keep, err := filter.By[Item](search)
 	if err != nil {
 		return nil, err
@@ -178,7 +192,7 @@ func (l listing[Item]) matcher(search string) (func(Item) bool, error) {
 }
 
 func (p *pager[Item]) add(item Item) {
-	if p.filterErr != nil || !p.matches(item) {
+	if !p.matches(item) {
 		return
 	}
 	p.total++
@@ -201,7 +215,10 @@ func (p *pager[Item]) dropLaterPages() {
 // page returns the requested page, once all items have been added.
 func (p *pager[Item]) page() list[Item] {
 	if p.filterErr != nil {
-		return list[Item]{FilterError: newFilterError(p.filterErr, filter.Selectors[Item]())}
+		if p.total == 0 {
+			return list[Item]{FilterError: newFilterError(p.filterErr, filter.Selectors[Item]())}
+		}
+		p.visit.foundAsWords = true
 	}
 	p.dropLaterPages()
 	var l list[Item]

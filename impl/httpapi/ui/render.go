@@ -47,6 +47,9 @@ func (h *Handler) reloadOnBack(w http.ResponseWriter, r *http.Request) {
 }
 
 func (h *Handler) respond(w http.ResponseWriter, v *visit, page view) {
+	for _, c := range page.cookies {
+		http.SetCookie(w, c)
+	}
 	if page.handler != nil {
 		page.handler.ServeHTTP(w, v.request)
 		return

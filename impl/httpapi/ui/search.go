@@ -47,7 +47,7 @@ func searchPage(ctx context.Context, v *visit) (view, error) {
 		{"Keys", v.KeyLink("kv", ""), found.Keys.FilterError},
 		{"Sessions", v.Link("sessions"), found.Sessions.FilterError},
 	} {
-		if l.Error == nil {
+		if l.Error == nil || v.foundAsWords {
 			found.Searched = append(found.Searched, l.Name)
 		} else {
 			found.Skipped = append(found.Skipped, l)

@@ -50,10 +50,13 @@ func (s *submissions) once(ctx context.Context, v *visit, f pageFunc) (view, err
 	if !isFirst {
 		select {
 		case <-sub.done:
-			return sub.page, sub.err
 		case <-ctx.Done():
 			return view{}, ctx.Err()
 		}
+		if isOutdated := sub.page.isOutdated; isOutdated != nil && isOutdated(ctx, v) {
+			return f(ctx, v)
+		}
+		return sub.page, sub.err
 	}
 	defer s.finish(sub)
 

@@ -60,6 +60,7 @@ type Handler struct {
 	mux         *http.ServeMux
 	streams     streams
 	submissions submissions
+	creations   creations
 }
 
 // New returns the handler of the UI. The caller must put a check of the origin of POST requests in front of it,

@@ -26,9 +26,14 @@ type view struct {
 	SearchScope string // what the search box filters on this page, such as "nodes"; empty: everything
 	Static      bool   // disables live updates, for example because they would overwrite a form
 	Refused     bool   // it is the response to a form that has failed
+	Editor      bool   // it has a draft, which leaving the page must not lose
 	status      int    // 0: OK
 
+	cookies []*http.Cookie
 	handler http.Handler // if set, it responds in place of a template
+
+	// isOutdated, if set, reports whether the result of a form may no longer be shown for a double click.
+	isOutdated func(context.Context, *visit) bool
 }
 
 func redirect(target string) view {
@@ -47,10 +52,12 @@ type visit struct {
 
 	request      *http.Request
 	api          client
+	creations    *creations
 	watches      []call // blocking queries that return when the page is outdated
 	needsPolling bool   // the page has a part that no blocking query covers
 
-	relevance func(api.HealthCheck) int // see relevanceTo; compiled on first use
+	foundAsWords bool                      // the search looks like a filter, but is none, and has matched as words
+	relevance    func(api.HealthCheck) int // see relevanceToSearch; compiled on first use
 }
 
 // load runs a pageFunc. An error becomes a view too.
@@ -59,7 +66,7 @@ func (h *Handler) load(r *http.Request, section, formToken string, f pageFunc) (
 	defer cancel()
 	v := &visit{
 		links: h.links(r), Config: &h.config, Section: section, FormToken: formToken,
-		Search: strings.TrimSpace(r.URL.Query().Get("filter")), request: r,
+		Search: strings.TrimSpace(r.URL.Query().Get("filter")), request: r, creations: &h.creations,
 	}
 	v.api = client{handler: h.config.API, visitor: r, datacenter: h.config.Datacenter, token: secretOf(r)}
 	if err := v.findServers(ctx); err != nil {
@@ -95,6 +102,10 @@ func (v *visit) findServers(ctx context.Context) error {
 
 // errorView returns the view of an error.
 func (v *visit) errorView(err error) view {
+	// The API denies the request for a token that does not exist.
+	if id := v.pathValue("id"); id != "" && isMissing(err) && statusOf(err) == http.StatusForbidden {
+		err = errorf(http.StatusNotFound, "There is no token %q. It may have expired or been deleted.", id)
+	}
 	status := statusOf(err)
 	title := "The request failed"
 	switch status {

@@ -142,8 +142,8 @@ func TestRefusedFormKeepsItsInput(t *testing.T) {
 		{"acls/policies/" + policy + "/edit", "rules", func() {}, "line 1"},
 		{"acls/roles/" + role + "/edit", "description", request("DELETE", "/v1/acl/role/"+role, ""), "does not exist"},
 		{"acls/tokens/" + token + "/edit", "description", request("PUT", "/v1/acl/token/"+token, `{"Description": "theirs"}`), "Not saved"},
-		{"edit/k", "value", setCookie("tribune_form", "other"), "form has expired"}, // that page has no editor
-		{"edit/k", "value", setCookie("tribune_token", "expired"), "Sign in from a new window"},
+		{"edit/k", "value", setCookie(formCookie, "other"), "form has expired"}, // that page has no editor
+		{"edit/k", "value", setCookie(tokenCookie, "expired"), "Sign in from a new window"},
 	} {
 		t.Logf("%s: %s", c.page, c.refusal)
 		field := "[name=" + c.field + "]"
@@ -183,7 +183,7 @@ func TestRefusedFormKeepsARevocation(t *testing.T) {
 	b.do(a.page("acls/tokens/" + token + "/edit"))
 	b.press(box, " ")
 	b.must(chromedp.Call(b.ctx, network.SetCookie,
-		network.SetCookieParams{Name: "tribune_token", Value: "expired", URL: a.url, Path: "/ui/"}))
+		network.SetCookieParams{Name: tokenCookie, Value: "expired", URL: a.url, Path: "/ui/"}))
 	b.activate(".primary", "Sign in from a new window")
 
 	a.signIn(b.newWindow(), managementToken)
@@ -202,7 +202,7 @@ func TestConflictShowsWhatItWouldSave(t *testing.T) {
 	b.do(a.page("acls/tokens/" + token + "/edit"))
 	b.paste("[name=description]", "mine")
 	b.must(chromedp.Call(b.ctx, network.SetCookie,
-		network.SetCookieParams{Name: "tribune_token", Value: "expired", URL: a.url, Path: "/ui/"}))
+		network.SetCookieParams{Name: tokenCookie, Value: "expired", URL: a.url, Path: "/ui/"}))
 	a.call("PUT", "/v1/acl/token/"+token, `{"Description": "theirs"}`)
 	b.leave("location.reload()")
 

@@ -2,13 +2,15 @@ package browser
 
 import (
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/security"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -40,9 +42,7 @@ func TestBehindProxy(t *testing.T) {
 
 	b := newTab(t, "http://site-")
 	b.tolerated = []string{"status of 403", "favicon.ico"}
-	b.do(chromedp.Navigate(origin + "/ui/dc1/sign-in"))
-	b.press("[name=secret]", managementToken+kb.Enter)
-	b.await("header", "Sign out")
+	b.signInAt(origin)
 
 	b.do(chromedp.Navigate(alerts))
 	b.activate("a", "first")
@@ -55,26 +55,68 @@ func TestBehindProxy(t *testing.T) {
 	a.await("/v1/kv/?keys", `["k"]`)
 }
 
-// During a rolling upgrade, a load balancer can pair this release's script with a page that has no epoch.
-func TestPageWithoutEpochIsNoSignOut(t *testing.T) {
-	a := startAgent(t, "server-1", serverConfig)
-	oldPage := strings.Replace(a.call("GET", "/ui/dc1/create/", ""), ` data-epoch=""`, "", 1)
-	proxy := http.NewServeMux()
-	proxy.HandleFunc("/old", func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, oldPage) })
-	proxy.Handle("/", &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
-		r.Out.Host = strings.TrimPrefix(a.url, "http://")
-		r.Out.URL.Host = r.Out.Host
+// tunnel passes requests on to an agent, with the Host header that the browser has sent.
+func (a *agent) tunnel() http.Handler {
+	return &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.Out.URL.Host = strings.TrimPrefix(a.url, "http://")
 		r.Out.URL.Scheme = "http"
-	}})
-	origin := startSite(t, "site-tribune", proxy)
+	}}
+}
 
-	b := newTab(t, origin)
-	b.do(chromedp.Navigate(origin + "/ui/dc1/create/"))
-	b.execute(`window.windows = new BroadcastChannel('sign-in ' + location.origin + '/ui/ui.js');
-		window.epochs = [];
-		windows.onmessage = ({data}) => epochs.push(data.epoch ?? 'none');`)
+func portOf(server *httptest.Server) string { return server.URL[strings.LastIndex(server.URL, ":")+1:] }
+
+func (b *tab) signInAt(origin string) {
+	b.t.Helper()
+	b.do(chromedp.Navigate(origin + "/ui/dc1/sign-in"))
+	b.press("[name=secret]", managementToken+kb.Enter)
+	b.await("header", "Sign out")
+}
+
+func TestTwoTunnelsShareNoSignIn(t *testing.T) {
+	a := startAgent(t, "server-1", serverConfig+aclConfig)
+	first, second := startSite(t, "tunnels", a.tunnel()), startSite(t, "tunnels", a.tunnel())
+	b := newTab(t, "http://tunnels.test:")
+	b.signInAt(second)
+	b.do(chromedp.Navigate(second + "/ui/dc1/create/"))
+	b.paste("[name=name]", "k")
+	b.paste("textarea", "mine")
+
 	other := b.newWindow()
-	other.do(chromedp.Navigate(origin + "/old"))
-	other.do(chromedp.Navigate(origin + "/ui/dc1/create/"))
-	b.awaitValue("JSON.stringify(window.epochs ?? 'reloaded')", `[""]`)
+	other.signInAt(first)
+	other.signOut()
+	other.do(chromedp.Navigate("about:blank")) // ends its live updates
+	b.activate(".primary", "modify index", "mine")
+}
+
+func TestBehindTLSProxy(t *testing.T) {
+	a := startAgent(t, "server-1", serverConfig+aclConfig)
+	proxy := httptest.NewUnstartedServer(a.tunnel())
+	proxy.EnableHTTP2 = true
+	proxy.StartTLS()
+	t.Cleanup(proxy.Close)
+	origin := "https://tribune.test:" + portOf(proxy)
+	b := newTab(t, origin)
+	b.must(chromedp.Call(b.ctx, security.SetIgnoreCertificateErrors, security.SetIgnoreCertificateErrorsParams{Ignore: true}))
+
+	b.signInAt(origin)
+	b.do(chromedp.Navigate(origin + "/ui/dc1/create/"))
+	b.paste("[name=name]", "k")
+	b.paste("textarea", "first")
+	b.activate(".primary", "modify index", "first")
+	a.call("PUT", "/v1/kv/k", "second")
+	b.await("#value", "second")
+
+	// sentTo reports whether the browser would send the token to a URL.
+	sentTo := func(url string) bool {
+		found, err := chromedp.Call(b.ctx, network.GetCookies, network.GetCookiesParams{URLs: []string{url}})
+		b.must(found, err)
+		return slices.ContainsFunc(found.Cookies, func(c *network.Cookie) bool { return c.Value == managementToken })
+	}
+	if withTLS, without := sentTo(origin+"/ui/"), sentTo("http://tribune.test/ui/"); !withTLS || without {
+		t.Errorf("the browser sends the token with TLS: %t, and without: %t; want true and false", withTLS, without)
+	}
+	b.signOut()
+	if sentTo(origin + "/ui/") {
+		t.Error("after Sign out, the browser still sends the token, want it gone")
+	}
 }

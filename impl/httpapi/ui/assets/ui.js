@@ -2,10 +2,13 @@
 
 const main = document.querySelector('main');
 const freshness = document.getElementById('freshness');
+const editor = document.getElementById('editor');
 const heartbeatTimeout = 15_000; // three missed heartbeats
 const retryInterval = 5_000;
 const draftDelay = 200;
-const submittedKey = `submitted ${import.meta.url}`; // one origin may have the UIs of several clusters
+const passedKey = `draft ${import.meta.url}`; // one origin may have the UIs of several clusters
+const {epoch} = document.body.dataset; // see draft.go
+const pageURL = location.pathname + location.search;
 
 const clockOffset = freshness.dataset.now - Date.now(); // ages are measured with the agent's clock
 let confirmedAt = Date.now(); // when the content was last known to be current
@@ -85,7 +88,7 @@ function connect() {
   }
   if (wanted && !stream) {
     openedAt = Date.now();
-    stream = new EventSource(location.pathname + location.search);
+    stream = new EventSource(pageURL);
     stream.addEventListener('page', update);
     stream.addEventListener('current', markCurrent);
   }
@@ -153,32 +156,51 @@ function keepDraft(form) {
   form.addEventListener('change', save);
   form.addEventListener('submit', () => {
     save();
-    passOnDraft(draft);
+    passOnDraft({draft, url: form.getAttribute('action')});
   });
   addEventListener('beforeunload', () => {
     if (timer !== null) save();
   });
 }
 
-// passOnDraft leaves a draft for the next page. If the agent cannot read or trust the form, that page has no editor
-// from which to take it.
-function passOnDraft(draft) {
+// passOnDraft leaves a draft for the page at a URL. That follows a form, and has no editor if the agent cannot read or
+// trust the form. Or it is the same editor again, after signing in.
+function passOnDraft({draft, url}) {
   try {
-    sessionStorage.setItem(submittedKey, JSON.stringify(draft));
+    sessionStorage.setItem(passedKey, JSON.stringify({draft, url, epoch}));
   } catch {
     // The storage is blocked or too small. Back still leads to the draft.
   }
 }
 
-// takeDraft returns what passOnDraft has left, or null, and removes it.
+// takeDraft removes what passOnDraft has left, and returns it unless the browser has signed out since. Otherwise it
+// returns null.
 function takeDraft() {
   try {
-    const draft = JSON.parse(sessionStorage.getItem(submittedKey));
-    sessionStorage.removeItem(submittedKey);
-    return draft;
+    const passed = JSON.parse(sessionStorage.getItem(passedKey));
+    sessionStorage.removeItem(passedKey);
+    return passed?.epoch === epoch ? passed : null;
   } catch {
     return null; // the storage is blocked
   }
+}
+
+// receiveDraft moves a draft that was passed on to this page into its entry of the history.
+function receiveDraft() {
+  const passed = takeDraft();
+  const draft = passed?.url === pageURL ? passed.draft : null;
+  if (passed && document.getElementById('sign-in-form')) passOnDraft(passed);
+  const isBackFromSignIn = editor && draft && !history.state;
+  if ('refused' in main.dataset || isBackFromSignIn) forgetPost(draft);
+}
+
+// signInWithDraft makes the header's link lead back to this page, with its draft.
+function signInWithDraft(link) {
+  link.search = new URLSearchParams({next: pageURL});
+  link.target = '';
+  link.addEventListener('click', () => {
+    if (history.state) passOnDraft({draft: history.state, url: pageURL});
+  });
 }
 
 // forgetPost sets the state of this entry of the history. From then on, Back and a reload load its URL with a GET,
@@ -190,8 +212,6 @@ function forgetPost(state) {
 // followSignIn reloads any page when another window has signed out, and a live one also when it has signed in.
 // The agent ends the stream too, but behind a load balancer that may be with another agent.
 function followSignIn() {
-  const {epoch} = document.body.dataset;
-  if (epoch === undefined) return; // an agent of an earlier release sent the page, which must not look like a sign-out
   const signedIn = document.getElementById('sign-out') !== null;
   const windows = new BroadcastChannel(`sign-in ${import.meta.url}`);
   windows.postMessage({epoch, signedIn});
@@ -228,10 +248,10 @@ document.addEventListener('visibilitychange', tick);
 addEventListener('pageshow', (event) => { // after Back, a search box must again say what the page shows
   if (event.persisted) document.querySelectorAll('form[autocomplete=off]').forEach((form) => form.reset());
 });
-const submitted = takeDraft();
-if ('refused' in main.dataset) forgetPost(submitted);
-const editor = document.getElementById('editor');
+receiveDraft();
+const signIn = document.getElementById('sign-in');
 if (editor) keepDraft(editor);
+if (signIn && (editor || history.state)) signInWithDraft(signIn);
 followSignIn();
 setInterval(tick, 1000);
 tick();
