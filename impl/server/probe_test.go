@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"tribune/impl/request"
 	"tribune/impl/server"
 	"tribune/netmodel"
+	"tribune/sim/simdisk"
 	"tribune/sim/simnet"
 )
 
@@ -128,8 +130,33 @@ func TestDeposedLeaderServesStaleReadsWithoutASuccessor(t *testing.T) {
 		w.close(followers[1])
 		lost := time.Now()
 		w.wantGet(leader, "k", stale(), "old")
-		if took, limit := time.Since(lost), 2*time.Second; took > limit {
+		if took, limit := time.Since(lost), 3*time.Second; took > limit {
 			w.Errorf("a stale read after the loss of the successor took %v, want at most %v", took, limit)
+		}
+	})
+}
+
+func TestLeaderDeposedForItsDiskServesCurrentStaleReads(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		defer w.keepWriting(followers[0])()
+		var isSlow atomic.Bool
+		isSlow.Store(true)
+		w.machine(leader).Disk().Observe(func(o simdisk.Operation) <-chan struct{} {
+			if o.Op != "sync" || o.After || !isSlow.Load() {
+				return nil
+			}
+			done := make(chan struct{})
+			time.AfterFunc(3*time.Second, func() { close(done) })
+			return done
+		})
+		successor := w.leader(leader)
+		time.Sleep(15 * time.Second)
+		for i := range 20 {
+			isSlow.Store(i < 10)
+			w.mustPut(successor, "k", strconv.Itoa(i))
+			time.Sleep(500 * time.Millisecond)
+			w.wantGet(leader, "k", stale(), strconv.Itoa(i))
 		}
 	})
 }
@@ -220,6 +247,21 @@ func TestDeposedLeaderRefusesARevokedToken(t *testing.T) {
 		}
 		if _, _, err := w.get(leader, "k", api.QueryOptions{AllowStale: true, Token: token.SecretID}); !acl.IsNotFound(err) {
 			w.Errorf("a stale read with a revoked token at the deposed leader = %v, want %v", err, acl.ErrNotFound)
+		}
+
+		// A handover leaves the deposed leader without a successor for a moment.
+		for range 6 {
+			var handover sync.WaitGroup
+			handover.Go(func() {
+				r := api.RaftPeerRequest{WriteOptions: api.WriteOptions{Token: management}}
+				_, _ = request.TransferLeadership().Do(w.Context(), w.server(followers[0]), r) // the next round tries again
+			})
+			for start := time.Now(); time.Since(start) < 1100*time.Millisecond; time.Sleep(20 * time.Millisecond) {
+				if _, err := w.server(leader).Authorize(w.Context(), token.SecretID); !acl.IsNotFound(err) {
+					w.Fatalf("Authorize(a revoked token) during a handover = %v, want %v", err, acl.ErrNotFound)
+				}
+			}
+			handover.Wait()
 		}
 	})
 }

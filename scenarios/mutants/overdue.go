@@ -19,18 +19,18 @@ func overdueMutants() []Mutant {
 		{
 			"successor-taken-for-outage", "access control", deposedLeader,
 			"a deposed leader behind a closed port assumes an outage, and accepts a revoked token under /v1/agent",
-			"server/acl.go", `s.otherLeader() != ""`, `s.otherLeader() != s.successor()`,
+			"server/acl.go", " || s.expectsSuccessor()", "",
 		},
 	})
 	ownState := fromParts([]edit{
 		{
 			"deposed-leader-reads-own-state", "consistent reads", deposedLeader,
 			"a deposed leader behind a closed port serves stale reads and DNS from its last state",
-			"server/read.go", "	if s.successor() != \"\" {\n		return errHasSuccessor", "	if false {\n		return errHasSuccessor",
+			"server/read.go", "	if s.forwardsStaleReads() {\n		return errHasSuccessor", "	if false {\n		return errHasSuccessor",
 		},
 		{
 			name: "deposed-leader-keeps-queries", bug: "it keeps its stale blocking queries too",
-			file: "server/read.go", old: `case c.readsOwnState() && s.successor() != "":`, new: "case false:",
+			file: "server/read.go", old: "case c.readsOwnState() && s.forwardsStaleReads():", new: "case false:",
 		},
 	})
 	kept := Mutant{
