@@ -17,7 +17,10 @@ func (c Topology) isSite(name string) bool {
 // places lists the sites and the zones.
 func (c Topology) places() []Site { return slices.Concat(c.Sites, c.Zones) }
 
-func (c Topology) isPlace(name string) bool { return c.isSite(name) || c.isZone(name) }
+// isPlace reports whether a name stands for a site or a zone.
+func (c Topology) isPlace(name string) bool {
+	return c.isSite(name) || c.isZone(name) || c.isRoleOfZone(name)
+}
 
 // expand replaces the names of sites and zones by their nodes. It returns each node once.
 func (c Topology) expand(names []string) (nodes []string) {

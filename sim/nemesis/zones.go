@@ -36,3 +36,8 @@ func (c Topology) withClients(clients zoneClients) Topology {
 func (c Topology) isZone(name string) bool {
 	return slices.ContainsFunc(c.Zones, func(zone Site) bool { return zone.Name == name })
 }
+
+func (c Topology) isRoleOfZone(name string) bool {
+	role, _ := c.role(name)
+	return role.ZoneOf != ""
+}

@@ -16,6 +16,7 @@ func zoneCases() map[string]testCase {
 		Servers: []string{"n1", "n2"},
 		Zones:   []nemesis.Site{{Name: "east", Nodes: []string{"n1"}}, {Name: "west", Nodes: []string{"n2"}}},
 		ZoneOf:  func(node string) string { return map[string]string{"n1": "east", "n2": "west", "n3": "east"}[node] },
+		Roles:   []nemesis.Role{{Name: "first"}, {Name: "first-zone", ZoneOf: "first"}},
 	}
 	drops := func(f nemesis.Fault, want map[string]int) testCase {
 		f.Kind = "partition"
@@ -28,6 +29,8 @@ func zoneCases() map[string]testCase {
 	return map[string]testCase{
 		"isolates a zone with its clients":   drops(nemesis.Fault{Shape: "isolate", Target: "east"}, across),
 		"isolates a zone from other clients": drops(nemesis.Fault{Shape: "isolate", Target: "west"}, across),
+		"isolates the zone of a role":        drops(nemesis.Fault{Shape: "isolate", Target: "first-zone"}, across),
+		"has the zone of a role as a side":   drops(nemesis.Fault{Groups: "first-zone | west"}, across),
 		"has zones as sides":                 drops(nemesis.Fault{Groups: "east | west"}, across),
 		"cuts one direction between zones": drops(nemesis.Fault{Target: "east", To: "west"},
 			map[string]int{"n1>n2": 10, "n3>n2": 10}),
@@ -39,6 +42,7 @@ func zoneCases() map[string]testCase {
 func site() nemesis.Topology {
 	return nemesis.Topology{
 		Servers: []string{"s1", "s2"}, Others: []string{"a1", "a2", "a3", "a4"}, Other: "agent",
+		Roles: []nemesis.Role{{Name: "leader-zone", ZoneOf: "leader"}},
 		Zones: []nemesis.Site{
 			{Name: "east", Nodes: []string{"s1", "a1", "a3"}},
 			{Name: "west", Nodes: []string{"s2", "a2", "a4"}},
@@ -100,6 +104,9 @@ func TestCheckTargetsOfSeveralNodes(t *testing.T) {
 		restartOf("agents", 20*time.Second):                  "the last of 4 targets is due at 1m0s",
 		{Kind: "partition", Shape: "bridge", Target: "50%"}:  "a bridge is one node",
 		{Kind: "partition", Shape: "bridge", Target: "east"}: "a bridge is one node",
+
+		{Kind: "partition", Shape: "bridge", Target: "leader-zone"}:                                          "a bridge is one node",
+		{Kind: "kill", Target: "s1", Aim: nemesis.TriggerCondition{On: nemesis.FileCall, Of: "leader-zone"}}: "can only be the target",
 	} {
 		if err := site().Check(f, time.Minute); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Check(%s of %q) = %v, want an error with %q", f.Kind, f.Target, err, want)

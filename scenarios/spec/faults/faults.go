@@ -16,6 +16,8 @@ const (
 	Agent  = "agent"  // any client agent
 	Old    = "old"    // a server with the earlier release; the leader only if there is no other
 	New    = "new"    // likewise, with the current release
+
+	LeaderZone = "leader-zone" // the zone that has the leader
 )
 
 // Leave is the action by which an agent leaves the cluster.
@@ -117,6 +119,11 @@ func Roles() []nemesis.Role {
 		nemesis.Follower(),
 		{Name: Holder, Words: "the current lock holder", Outside: true},
 	}
+}
+
+// ZoneRoles lists the further roles in a scenario with zones.
+func ZoneRoles() []nemesis.Role {
+	return []nemesis.Role{{Name: LeaderZone, Words: "the current leader's zone", ZoneOf: Leader}}
 }
 
 // ReleaseRoles lists the further roles in a scenario with an earlier release.
