@@ -15,6 +15,15 @@ type Results struct {
 	Zones  []string `json:",omitempty"`
 	// OfFirstDatacenter is set if there are further datacenters, whose members were not observed.
 	OfFirstDatacenter bool `json:",omitempty"`
+	// Split is set for a site with a single fault.
+	Split *Split `json:",omitempty"`
+}
+
+// A Split tells the applications on the machines that a fault has hit from those of the rest of the site. It has only the
+// measures that are taken by zone. Each part has the values that the site would have without the other's applications.
+type Split struct {
+	Machines  []string // that were hit, and have applications
+	Hit, Rest []Value
 }
 
 // Label returns the name of a measure for display. It names the datacenter if a limit must do so.

@@ -42,7 +42,7 @@ func (m *Meter) SetListing(now time.Duration, member int, listing Listing) {
 		m.endDetection(now, member, finished)
 	}
 	if listing == Failed && !moved && m.truth.blameless(member, now) {
-		m.count(key{name: measure.FalseFailures}, now, member)
+		m.add(m.oneCase(measure.FalseFailures, now, member))
 		m.falseFailures = append(m.falseFailures, FalseFailure{now, m.members[member].Name})
 	}
 }

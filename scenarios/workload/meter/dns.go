@@ -105,27 +105,32 @@ func (r *resolver) mistakesAt(l Lookup) []mistake {
 // would underrate those that wait for their timeout.
 func (m *Meter) tallyLookup(l Lookup, r *resolver, right bool) {
 	on := m.members[l.Member]
-	m.keepWorstIn(on.Zone, measure.Value{Name: measure.DNSDead})
-	m.keepWorstIn(on.Zone, measure.Value{Name: measure.DNSMissing})
+	m.keepWorstAt(l.Member, measure.Value{Name: measure.DNSDead})
+	m.keepWorstAt(l.Member, measure.Value{Name: measure.DNSMissing})
 	for at := l.Sent; at < l.Next; at += shareInterval {
 		m.answerShares.add(on.Zone, at, right)
 	}
 	if m.healed != never && l.Sent >= m.healed {
 		return
 	}
-	f := m.failedLookups[on.Zone]
+	f := &m.failedLookups[l.Member]
 	weight := (l.Next - l.Sent).Seconds()
 	f.all += weight
 	if l.Failed {
 		f.matching += weight * r.caches.expiredShare(l.Sent)
 		f.locate(on.Name, l.Sent)
 	}
-	m.failedLookups[on.Zone] = f
 }
 
 func (m *Meter) measureFailedLookups() {
-	for _, zone := range slices.Sorted(maps.Keys(m.failedLookups)) {
-		m.keepWorstIn(zone, m.failedLookups[zone].value(measure.DNSFailed))
+	byZone := map[string]failures{}
+	for member, f := range m.failedLookups {
+		if zone := m.members[member].Zone; f.all > 0 {
+			byZone[zone] = byZone[zone].plus(f)
+		}
+	}
+	for _, zone := range slices.Sorted(maps.Keys(byZone)) {
+		m.keepWorstIn(zone, byZone[zone].value(measure.DNSFailed))
 	}
 }
 
@@ -133,9 +138,8 @@ func (m *Meter) measureFailedLookups() {
 const dnsPrecision = 100 * time.Millisecond
 
 func (m *Meter) endMistake(now time.Duration, member int, wrong mistake, e ending) {
-	on := m.members[member]
 	length := (now - wrong.since).Round(dnsPrecision)
-	m.keepWorstIn(on.Zone, period(wrong.measure, on.Name, wrong.since, wrong.since+length, e))
+	m.keepWorstAt(member, period(wrong.measure, m.members[member].Name, wrong.since, wrong.since+length, e))
 }
 
 // StopLookups records that the application on a member's machine no longer asks. Its caches are gone with it.

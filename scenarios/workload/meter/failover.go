@@ -25,7 +25,7 @@ func (m *Meter) AddFailoverLookup(l Lookup) {
 		return true
 	}
 	if needed {
-		m.keepWorstIn(m.members[l.Member].Zone, measure.Value{Name: measure.Failover})
+		m.keepWorstAt(l.Member, measure.Value{Name: measure.Failover})
 	}
 	waits := needed && r.caches.some(isUseless)
 	waited := len(r.mistakes) > 0

@@ -6,6 +6,7 @@
 //   - leaves.go: where the catalog was wrong about a member that had left.
 //   - requests.go, outages.go, watches.go, sessions.go, dns.go, failover.go: the measures of clients.
 //   - startup.go: which requests and lookups have only waited for the start of the cluster.
+//   - split.go: the machines that a fault has hit, apart from the rest of the site.
 //   - caches.go: the answers that DNS caches hold; shares.go: shares of cases, in all and over time.
 package meter
 
@@ -32,6 +33,7 @@ type Meter struct {
 	index   map[string]int
 	zones   []string
 	values  map[key]measure.Value
+	own     []map[measure.Name]measure.Value // by member: its part in the values of sessions and of DNS answers
 
 	firstFault  time.Duration
 	settled     time.Duration // events and traffic count from then on; see SkipStart
@@ -55,9 +57,9 @@ type Meter struct {
 	remoteRequests map[int][]Request // by datacenter
 	holders        []holder          // by member
 	lockShares     shares
-	resolvers      []*resolver         // by member; nil until its lookups count
-	failovers      []*resolver         // likewise, for the prepared query
-	failedLookups  map[string]failures // by zone
+	resolvers      []*resolver // by member; nil until its lookups count
+	failovers      []*resolver // likewise, for the prepared query
+	failedLookups  []failures  // by member
 	answerShares   shares
 }
 
@@ -90,11 +92,12 @@ func New(members []Member, zones []string) *Meter {
 		lockShares:     shares{},
 		resolvers:      make([]*resolver, len(members)),
 		failovers:      make([]*resolver, len(members)),
-		failedLookups:  map[string]failures{},
+		failedLookups:  make([]failures, len(members)),
 		answerShares:   shares{},
 	}
 	for i, member := range members {
 		m.index[member.Name] = i
+		m.own = append(m.own, map[measure.Name]measure.Value{})
 	}
 	return m
 }
@@ -146,14 +149,7 @@ func (m *Meter) Finish(now time.Duration) measure.Results {
 	m.measureRemoteRequests()
 	m.measureFailedLookups()
 
-	results := measure.Results{Zones: m.zones}
-	for _, d := range measure.Table() {
-		for _, zone := range append([]string{""}, m.zones...) {
-			if v, ok := m.values[key{d.Name, zone}]; ok {
-				results.Values = append(results.Values, v)
-			}
-		}
-	}
+	results := measure.Results{Values: m.sortedValues(), Zones: m.zones}
 	series := slices.Concat(
 		m.requestSeries(),
 		m.answerShares.series(measure.DNSPlot, m.zones),
@@ -162,6 +158,18 @@ func (m *Meter) Finish(now time.Duration) measure.Results {
 	)
 	results.Series = slices.DeleteFunc(series, func(s measure.Series) bool { return len(s.Points) == 0 })
 	return results
+}
+
+// sortedValues returns the values in the order of measure.Results.
+func (m *Meter) sortedValues() (values []measure.Value) {
+	for _, d := range measure.Table() {
+		for _, zone := range append([]string{""}, m.zones...) {
+			if v, ok := m.values[key{d.Name, zone}]; ok {
+				values = append(values, v)
+			}
+		}
+	}
+	return values
 }
 
 // An ending says whether a period ended with the event that it waited for.
@@ -194,20 +202,43 @@ func (m *Meter) keepWorstIn(zone string, v measure.Value) {
 	m.keepWorst(v)
 }
 
-// countIn is count for both the whole site and the member's zone.
-func (m *Meter) countIn(name measure.Name, now time.Duration, member int) {
-	m.count(key{name: name}, now, member)
-	if zone := m.members[member].Zone; zone != "" {
-		m.count(key{name, zone}, now, member)
+// keepWorstAt is keepWorstIn for a value of the application on a member's machine.
+func (m *Meter) keepWorstAt(member int, v measure.Value) {
+	m.keepWorstIn(m.members[member].Zone, v)
+	if worst, known := m.own[member][v.Name]; !known || v.Amount > worst.Amount {
+		m.own[member][v.Name] = v
 	}
 }
 
-// count adds a case to a measure, and keeps the place of the first one.
-func (m *Meter) count(k key, now time.Duration, member int) {
-	v := m.values[k]
-	if v.Amount == 0 {
-		v = measure.Value{Name: k.name, Zone: k.zone, At: now, Node: m.members[member].Name}
+// countAt counts a case of the application on a member's machine.
+func (m *Meter) countAt(member int, name measure.Name, now time.Duration) {
+	v := m.oneCase(name, now, member)
+	m.addIn(m.members[member].Zone, v)
+	m.own[member][name] = sum(m.own[member][name], v)
+}
+
+func (m *Meter) oneCase(name measure.Name, now time.Duration, member int) measure.Value {
+	return measure.Value{Name: name, Amount: 1, At: now, Node: m.members[member].Name}
+}
+
+// addIn is add for both the whole site and a zone.
+func (m *Meter) addIn(zone string, v measure.Value) {
+	m.add(v)
+	if zone != "" {
+		v.Zone = zone
+		m.add(v)
 	}
-	v.Amount++
-	m.set(v)
+}
+
+// add adds a count to that of its measure.
+func (m *Meter) add(v measure.Value) { m.set(sum(m.values[key{v.Name, v.Zone}], v)) }
+
+// sum returns the sum of two counts, with the place of the first case.
+func sum(a, b measure.Value) measure.Value {
+	first := a
+	if a.Amount == 0 || b.Amount > 0 && b.At < a.At {
+		first = b
+	}
+	first.Amount = a.Amount + b.Amount
+	return first
 }

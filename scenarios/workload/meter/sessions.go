@@ -21,23 +21,23 @@ type holder struct {
 
 // SessionCreated records that a client holds a session on a member's node.
 func (m *Meter) SessionCreated(member int) {
-	m.keepWorstIn(m.members[member].Zone, measure.Value{Name: measure.SessionsEnded})
-	m.keepWorstIn(m.members[member].Zone, measure.Value{Name: measure.SessionsLost})
+	m.keepWorstAt(member, measure.Value{Name: measure.SessionsEnded})
+	m.keepWorstAt(member, measure.Value{Name: measure.SessionsLost})
 }
 
 // SessionEnded records that a session ended against the will of its holder, which has lived and has tried to renew it in
 // time. confirmed is when it was last known to exist.
 func (m *Meter) SessionEnded(now time.Duration, member int, confirmed time.Duration) {
-	m.countIn(measure.SessionsEnded, now, member)
+	m.countAt(member, measure.SessionsEnded, now)
 	m.updateTruth(now) // the member may have left since the last call of Advance
 	if m.truth.blameless(member, confirmed) {
-		m.countIn(measure.SessionsLost, now, member)
+		m.countAt(member, measure.SessionsLost, now)
 	}
 }
 
 // SessionForfeited is like SessionEnded for a session whose end was due, such as one that its holder renewed too late.
 func (m *Meter) SessionForfeited(now time.Duration, member int) {
-	m.countIn(measure.SessionsEnded, now, member)
+	m.countAt(member, measure.SessionsEnded, now)
 }
 
 // StartHolder records that an application on a member's machine begins to want its lock.
@@ -79,7 +79,7 @@ func (m *Meter) AcquireLock(now time.Duration, member int) {
 		return
 	}
 	h.locked = true
-	m.keepWorstIn(m.members[member].Zone, measure.Value{Name: measure.LockOutage})
+	m.keepWorstAt(member, measure.Value{Name: measure.LockOutage})
 	m.endLockOutage(now, member, finished)
 }
 
@@ -121,8 +121,7 @@ func (m *Meter) SetSessions(now time.Duration, exists func(id string) (bool, err
 func (m *Meter) endLockOutage(now time.Duration, member int, e ending) {
 	h := &m.holders[member]
 	if h.waitingSince != never {
-		on := m.members[member]
-		m.keepWorstIn(on.Zone, period(measure.LockOutage, on.Name, h.waitingSince, now, e))
+		m.keepWorstAt(member, period(measure.LockOutage, m.members[member].Name, h.waitingSince, now, e))
 	}
 	h.waitingSince = never
 }

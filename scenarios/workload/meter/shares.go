@@ -61,6 +61,15 @@ func (f *failures) locate(node string, at time.Duration) {
 	}
 }
 
+func (f failures) plus(other failures) failures {
+	f.all += other.all
+	f.matching += other.matching
+	if other.node != "" {
+		f.locate(other.node, other.at)
+	}
+	return f
+}
+
 func (f failures) value(name measure.Name) measure.Value {
 	return measure.Value{Name: name, Amount: f.share(), At: f.at, Node: f.node}
 }

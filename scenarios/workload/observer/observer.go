@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"tribune/scenarios/cluster"
+	"tribune/scenarios/spec/faults"
 	"tribune/scenarios/spec/measure"
 	"tribune/scenarios/workload/meter"
 	"tribune/sim/simnet"
@@ -82,7 +83,21 @@ func (o *Observer) sent(from, to int) uint64 {
 func (o *Observer) Finish() (measure.Results, error) {
 	o.poll()
 	o.readCoordinates()
-	return o.Meter.Finish(o.cluster.World.Now()), o.err
+	results := o.Meter.Finish(o.cluster.World.Now())
+	if o.cluster.Plan.Scenario.HasSingleFailure() {
+		results.Split = o.Meter.Split(o.machinesHit())
+	}
+	return results, o.err
+}
+
+// machinesHit returns the targets of the faults so far. A service that is down leaves its machine in order.
+func (o *Observer) machinesHit() (machines []string) {
+	for _, f := range o.cluster.Nemesis.Log() {
+		if f.Kind != faults.ServiceDown {
+			machines = append(machines, f.Nodes...)
+		}
+	}
+	return machines
 }
 
 // running reports whether the agent on a machine has started, and is neither dead nor paused.
