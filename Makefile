@@ -61,13 +61,14 @@ deployments:
 		-all -pairs 300 -seed $(or $(SEED),1) -earlier $(shell .ci/releases 0.3.0 | cut -c 1-8 | paste -sd ,) $(FLAGS)
 
 # Compares the table of conditions with the last release, or with the revision FROM (docs/internals/testing.md).
-# CELLS='far-*-leader-*' selects cells.
+# CELLS='leader-*' selects failures. They begin at 16 s; the service fails once gossip may have noticed them.
+MULTIPLIERS ?= 5,1
 conditions:
-	rm -rf runs/conditions/cells
-	go run ./scenarios/suite/conditions runs/conditions/cells
-	go run ./cmd/simctl compare -from $(or $(FROM),$(shell .ci/releases | tail -n 1 | cut -c 1-8)) \
+	go run ./cmd/simctl compare -failures -only '$(or $(CELLS),*)' -set agent.raft_multiplier=$(MULTIPLIERS) \
+		-duration 48s -set 'faults[+]={kind: service-down, target: a2, at: 28s, for: 14s}' \
+		-from $(or $(FROM),$(shell .ci/releases | tail -n 1 | cut -c 1-8)) \
 		-seeds $(or $(SEED),1)..$$(($(or $(SEED),1) + 2)) -accept scenarios/suite/conditions/accepted.yaml \
-		-report runs/conditions $(FLAGS) runs/conditions/cells/$(or $(CELLS),*).yaml
+		-report runs/conditions $(FLAGS) scenarios/suite/conditions/site.yaml
 
 # Tests real clients against real agents on loopback (docs/reference/tested-programs.md). As root on Debian without
 # systemd, as in a container, it installs the packages in INTEROP. Elsewhere install them yourself,

@@ -56,7 +56,7 @@ func tasks() []task {
 	return []task{
 		{"Run scenarios", []command{
 			{"run", "run scenarios and check the clients' histories", (*Console).run},
-			{"compare", "compare the measures of variants of a scenario, or of two releases", (*Console).compare},
+			{"compare", "compare the measures of variants of a scenario, single failures or releases", (*Console).compare},
 			{"list", "list the scenarios, or those of a topic or directory", (*Console).list},
 			{"explain", "describe the run of a scenario in words", (*Console).explain},
 			{"kinds", "list the kinds of faults, with their keys", (*Console).kinds},

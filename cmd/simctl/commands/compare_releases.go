@@ -27,10 +27,11 @@ type releasePair struct{ earlier, current *variant }
 func (p releasePair) trial(firstSeeds []uint64) compare.Trial {
 	return compare.Trial{
 		Variant:    p.current.Variant,
-		Earlier:    columnOf(p.earlier.options.from, p.earlier.runs),
-		Current:    columnOf("this build", p.current.runs),
+		Earlier:    p.earlier.column(p.earlier.options.from),
+		Current:    p.current.column("this build"),
 		FirstSeeds: firstSeeds,
 		Failures:   p.failures(),
+		OnlyLosses: p.current.failure != nil,
 	}
 }
 
@@ -54,8 +55,8 @@ func (p releasePair) failUntested() {
 	failUntestedVariants(p.earlier, p.current)
 }
 
-// compareReleases compares each variant with itself on the revision o.from. acceptedFile may be "".
-func (o runOptions) compareReleases(ctx context.Context, files []string, seeds []uint64, acceptedFile, command string) error {
+// compareReleases compares each variant with itself on the revision c.from. acceptedFile may be "".
+func (c *comparison) compareReleases(ctx context.Context, acceptedFile string) error {
 	var losses []compare.AcceptedLoss
 	if acceptedFile != "" {
 		var err error
@@ -63,84 +64,99 @@ func (o runOptions) compareReleases(ctx context.Context, files []string, seeds [
 			return fmt.Errorf("%w: -accept: %w", cmdline.ErrInput, err)
 		}
 	}
-	pairs, remarks, err := o.loadPairs(files)
+	pairs, err := c.pairUp()
 	if err != nil {
 		return err
 	}
-	remarks = append(remarks, o.mutantNote()...)
-	libraries, err := earlier.ChangedLibraries(o.from)
+	remarks := slices.Concat(c.remarks, c.mutantNote(), timingRemarks(c.variants))
+	libraries, err := earlier.ChangedLibraries(c.from)
 	if err != nil {
 		return err
 	}
 	if len(libraries) > 0 {
 		remarks = append(remarks, fmt.Sprintf("NOTE changes of libraries are not compared, since %s runs with those of this build: %s",
-			o.from, strings.Join(libraries, ", ")))
+			c.from, strings.Join(libraries, ", ")))
 	}
 	cmdline.EnsureRuntime()
-	if err := o.buildPairs(pairs); err != nil {
+	if err := c.buildPairs(pairs); err != nil {
 		return err
 	}
-	o.runPairs(ctx, pairs, seeds)
+	c.runPairs(ctx, pairs, c.seeds)
 
 	var trials []compare.Trial
+	var cells []compare.Cell
 	for _, p := range pairs {
 		// If only this build cannot work, that is a failed run and not a mistake in the file.
 		if err := refuseUnworkable(p.current.runs); err != nil && refuseUnworkable(p.earlier.runs) != nil {
 			return err
 		}
 		p.failUntested()
-		trials = append(trials, p.trial(seeds))
+		trial := p.trial(c.seeds)
+		trials = append(trials, trial)
+		cells = append(cells, compare.Cell{Trial: trial, Limits: p.current.limits})
 		remarks = append(remarks, p.remarks()...)
 	}
-	result := compare.NewReleases(o.from, trials, losses)
+	result := compare.NewReleases(c.from, trials, losses)
 	result.Interrupted = ctx.Err() != nil
-	o.printf("\n%s\n", result.Text(remarks, columns))
-	if err := result.Write(o.report, command, remarks); err != nil {
+	result.Grid = c.printGrid(cells, remarks)
+	c.printf("\n%s\n", result.Text(remarks, columns))
+	if err := result.Write(c.report, c.command, remarks); err != nil {
 		return fmt.Errorf("write the comparison: %w", err)
 	}
-	o.printPageHint()
+	c.printPageHint()
 	if !result.OK() {
 		return cmp.Or(ctx.Err(), cmdline.ErrFailed)
 	}
 	return ctx.Err()
 }
 
-// loadPairs reads each variant for both releases. It skips those that cannot be compared, with a remark, so that a whole
-// directory can be given.
-func (o runOptions) loadPairs(files []string) (pairs []releasePair, remarks []string, err error) {
-	wanted, err := compare.TrialVariants(files, o.settings)
+// loadTrials is like loadVariants, for variants that are each compared with an earlier release.
+func (c *comparison) loadTrials(files []string) error {
+	wanted, err := compare.TrialVariants(files, c.settings)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", cmdline.ErrInput, err)
+		return fmt.Errorf("%w: %w", cmdline.ErrInput, err)
 	}
-	var obstacle string
 	for _, v := range wanted {
+		o := c.runOptions
 		o.settings = v.Settings
 		loaded, err := cmdline.Load([]string{v.File}, o.duration, o.settings...)
 		if err != nil {
-			return nil, nil, err
+			return err
 		}
-		if reason := whyIncomparable(loaded[0]); reason != "" {
+		c.variants = append(c.variants, &variant{Variant: v, options: o, scenario: loaded[0]})
+	}
+	return nil
+}
+
+// pairUp prepares each variant for both releases. It drops those that cannot be compared, with a remark, so that a whole
+// directory can be given.
+func (c *comparison) pairUp() ([]releasePair, error) {
+	var pairs []releasePair
+	var kept []*variant
+	var obstacle string
+	for _, v := range c.variants {
+		if reason := whyIncomparable(v.scenario); reason != "" {
 			obstacle = v.Name + " is not compared: " + reason
-			remarks = append(remarks, "NOTE "+obstacle)
+			c.remarks = append(c.remarks, "NOTE "+obstacle)
 			continue
 		}
-		p := releasePair{
-			earlier: &variant{Variant: v, options: o, scenario: new(*loaded[0])},
-			current: &variant{Variant: v, options: o, scenario: loaded[0]},
-		}
+		p := releasePair{earlier: new(*v), current: v}
+		p.earlier.scenario = new(*v.scenario)
 		p.earlier.options.mutant = ""
 		p.current.options.from = sim.CurrentRelease
 		for _, side := range []*variant{p.earlier, p.current} {
 			if err := cmdline.ResolveRelease(side.scenario, side.options.from); err != nil {
-				return nil, nil, fmt.Errorf("%w (for %s)", err, v.Name)
+				return nil, fmt.Errorf("%w (for %s)", err, v.Name)
 			}
 		}
 		pairs = append(pairs, p)
+		kept = append(kept, v)
 	}
 	if len(pairs) == 0 {
-		return nil, nil, fmt.Errorf("%w: %s", cmdline.ErrInput, obstacle)
+		return nil, fmt.Errorf("%w: %s", cmdline.ErrInput, obstacle)
 	}
-	return pairs, remarks, nil
+	c.variants = kept
+	return pairs, nil
 }
 
 // whyIncomparable returns why a scenario cannot run on one release at a time with the same measures, or "".

@@ -64,26 +64,40 @@ func unmeasured(runs []report.Summary) []string {
 
 // variantNotes returns the notes on all variants. A note that they all have is listed once.
 func variantNotes(variants []*variant) []string {
-	var notes []string
-	owners := map[string][]string{} // by note
+	var names []string
+	var notes [][]string
 	for _, v := range variants {
 		own := slices.Concat(explain.Notes(*v.scenario), unmeasured(v.runs))
 		if joins := explain.FirstJoins(*v.scenario); joins != "" {
 			own = append(own, joins)
 		}
+		names = append(names, v.Name)
+		notes = append(notes, own)
+	}
+	return mergeNotes(names, notes)
+}
+
+// mergeNotes returns each distinct note of some variants, with the names of those that have it.
+func mergeNotes(names []string, byVariant [][]string) []string {
+	var notes []string
+	owners := map[string][]string{} // by note
+	for i, own := range byVariant {
 		for _, note := range own {
 			if owners[note] == nil {
 				notes = append(notes, note)
 			}
-			owners[note] = append(owners[note], v.Name)
+			owners[note] = append(owners[note], names[i])
 		}
 	}
 	for i, note := range notes {
-		who := strings.Join(owners[note], "; ")
-		if len(owners[note]) == len(variants) {
-			who = "all variants"
+		switch {
+		case len(names) == 1:
+			notes[i] = "NOTE " + note
+		case len(owners[note]) == len(names):
+			notes[i] = "NOTE all variants: " + note
+		default:
+			notes[i] = fmt.Sprintf("NOTE %s: %s", strings.Join(owners[note], "; "), note)
 		}
-		notes[i] = fmt.Sprintf("NOTE %s: %s", who, note)
 	}
 	return notes
 }

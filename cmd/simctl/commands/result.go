@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/cmd/simctl/internal/compare"
 	"tribune/internal/text"
 	"tribune/page"
 	"tribune/scenarios/plan/explain"
@@ -75,6 +76,24 @@ func (o runOptions) printMeasures(results measure.Results) {
 	for _, line := range results.Lines() {
 		o.printf("  %-12s %s\n", label, line)
 		label = ""
+	}
+	o.printRest(results.Split)
+}
+
+// printRest prints the main measures of the applications that a single fault has not hit, if it has hit any.
+func (o runOptions) printRest(split *measure.Split) {
+	if split == nil || len(split.Machines) == 0 {
+		return
+	}
+	var values []string
+	for _, v := range split.Rest {
+		if v.Zone == "" && slices.Contains(compare.MainMeasures(), v.Name) {
+			values = append(values, fmt.Sprint(v.Name, " ", v))
+		}
+	}
+	if len(values) > 0 {
+		hit := text.Count(len(split.Machines), "machine")
+		o.printList("  rest         ", fmt.Sprintf("without the %s that the fault hit: %s", hit, strings.Join(values, ", ")))
 	}
 }
 

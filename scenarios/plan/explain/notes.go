@@ -66,7 +66,8 @@ func configNotes(s spec.Scenario) (notes []string) {
 		notes = append(notes, fmt.Sprintf("without effect on the applications, since %s: %s",
 			u.Reason, strings.Join(u.Keys, ", ")))
 	}
-	if s.Agent.RaftMultiplier != c.RaftMultiplier {
+	hasOwnMultiplier := c.RaftMultiplier != config.Default().Raft.Multiplier // otherwise RaftTiming says it all
+	if hasOwnMultiplier && s.Agent.RaftMultiplier != c.RaftMultiplier {
 		notes = append(notes, fmt.Sprintf("agent.raft_multiplier, %d, overrides the %d of config",
 			s.Agent.RaftMultiplier, c.RaftMultiplier))
 	}

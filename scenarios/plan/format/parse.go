@@ -52,13 +52,25 @@ func ParseFor(file string, text []byte, settings []casefile.Setting, duration ti
 	return s, err
 }
 
-// parse is ParseWith with a fault phase of at least minDuration.
-func parse(file string, text []byte, settings []casefile.Setting, minDuration time.Duration) (*spec.Scenario, error) {
+// GivenKeys returns a function that reports whether a file or the settings give a key, such as workload.rate, a value.
+func GivenKeys(file string, text []byte, settings []casefile.Setting) (func(key string) bool, error) {
+	_, source, err := decode(file, text, settings)
+	return (&checker{lines: source.Lines}).given, err
+}
+
+// decode returns the defaults with the values of a file, unchecked.
+func decode(file string, text []byte, settings []casefile.Setting) (spec.Scenario, casefile.Source, error) {
 	s := spec.Defaults()
 	s.Recovery.Members.Duration = 0
 	s.Workload.Groups, s.Explore.Groups = allGroups[int](), allGroups[[]int]()
 	options := casefile.Options{Settings: layerAgentSettings(settings), TakesKey: s.FaultTopology().TakesKey}
 	source, err := options.Read(file, text, &s)
+	return s, source, err
+}
+
+// parse is ParseWith with a fault phase of at least minDuration.
+func parse(file string, text []byte, settings []casefile.Setting, minDuration time.Duration) (*spec.Scenario, error) {
+	s, source, err := decode(file, text, settings)
 	if err != nil {
 		return nil, err
 	}

@@ -24,9 +24,9 @@ const (
 	ScenarioExt = ".yaml"
 )
 
-// readScenario finds a scenario by path or by bare name, such as "storm", and returns its file name
+// ReadScenario finds a scenario by path or by bare name, such as "storm", and returns its file name
 // and contents. An existing file takes precedence over a shipped scenario.
-func readScenario(name string) (file string, text []byte, err error) {
+func ReadScenario(name string) (file string, text []byte, err error) {
 	dir, base := filepath.Split(name)
 	byName := dir == "" || filepath.Clean(dir) == ScenarioDir
 	paths := []string{name}
@@ -86,7 +86,7 @@ func NamedScenarios() []string {
 func Load(files []string, duration time.Duration, settings ...casefile.Setting) ([]*spec.Scenario, error) {
 	var all []*spec.Scenario
 	for i, name := range files {
-		file, text, err := readScenario(name)
+		file, text, err := ReadScenario(name)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrInput, err)
 		}

@@ -28,10 +28,10 @@ func TestReadScenario(t *testing.T) {
 		{"partition.yml", ""},
 		{"", ""},
 	} {
-		file, text, err := readScenario(c.name)
+		file, text, err := ReadScenario(c.name)
 		if file != c.file || (err == nil) != (c.file != "") ||
 			c.file != "" && !strings.Contains(string(text), "kind: partition") {
-			t.Errorf(`readScenario(%q) = %q, %q, %v; want the file %q with "kind: partition" (no file: an error)`,
+			t.Errorf(`ReadScenario(%q) = %q, %q, %v; want the file %q with "kind: partition" (no file: an error)`,
 				c.name, file, text, err, c.file)
 		}
 	}
@@ -42,8 +42,8 @@ func TestReadScenario(t *testing.T) {
 		if err := os.WriteFile(local, []byte(local), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		if file, text, err := readScenario("partition"); file != local || string(text) != local || err != nil {
-			t.Errorf("readScenario(partition) = %q, %q, %v; want the file %s", file, text, err, local)
+		if file, text, err := ReadScenario("partition"); file != local || string(text) != local || err != nil {
+			t.Errorf("ReadScenario(partition) = %q, %q, %v; want the file %s", file, text, err, local)
 		}
 	}
 }

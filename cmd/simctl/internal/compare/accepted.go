@@ -15,8 +15,9 @@ import (
 
 // An AcceptedLoss is a worse result that was chosen on purpose.
 type AcceptedLoss struct {
-	// Files are patterns of path.Match, for the names of scenario files without their directory and extension.
-	Files    []string `yaml:"files" example:"[far-leader-*]"`
+	// Files are patterns of path.Match, for the names of scenario files without their directory and extension, or for the
+	// names that the output gives the scenarios, such as "leader-slow-link raft_multiplier=1".
+	Files    []string `yaml:"files" example:"[site-*]"`
 	Measures []string `yaml:"measures" takes:"word" example:"[read_latency]"`
 	Reason   string   `yaml:"reason"`
 }
@@ -62,12 +63,13 @@ func (l AcceptedLoss) check() error {
 	return nil
 }
 
-func (l AcceptedLoss) covers(file string, m measure.Name) bool {
-	extension := filepath.Ext(file)
-	name := strings.TrimSuffix(filepath.Base(file), extension)
-	matches := func(pattern string) bool {
-		matched, _ := path.Match(strings.TrimSuffix(pattern, extension), name) // check has seen the pattern
-		return matched
+func (l AcceptedLoss) covers(v Variant, m measure.Name) bool {
+	extension := filepath.Ext(v.File)
+	file := strings.TrimSuffix(filepath.Base(v.File), extension)
+	matches := func(pattern string) bool { // check has seen the pattern
+		matchesFile, _ := path.Match(strings.TrimSuffix(pattern, extension), file)
+		matchesName, _ := path.Match(pattern, v.Name)
+		return matchesFile || matchesName
 	}
 	return slices.Contains(l.Measures, string(m)) && slices.ContainsFunc(l.Files, matches)
 }

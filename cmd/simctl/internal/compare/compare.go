@@ -4,6 +4,8 @@
 //   - sample.go: quantiles and their confidence intervals; difference.go: the test of two samples.
 //   - pairs.go: which runs can be compared.
 //   - conclusion.go, failures.go, table.go, remarks.go: what a comparison says; text.go, page.go, csv.go: its forms of output.
+//   - grid.go: variants in rows and columns, such as the single failures of a site; grid_text.go, grid_page.go: its forms of
+//     output; parts.go: what a failure has hit, and the rest of the site.
 //   - trial.go: one scenario on two releases; releases.go, releases_page.go: what many trials say; accepted.go: the
 //     losses that were chosen on purpose.
 package compare
@@ -21,6 +23,7 @@ type Run struct {
 	// MissedFaults counts by kind the faults that were planned and did not strike.
 	MissedFaults map[string]int
 	Failed       []string // the names of the checks that it has failed
+	Replay       string   // the command that repeats it
 }
 
 // A Column holds the runs of one variant.

@@ -282,7 +282,7 @@ func TestPageLeadsWithTheConclusion(t *testing.T) {
 		steady("b", append(detection(3, false), traffic)...),
 	})
 	dir := t.TempDir()
-	if err := c.Write(dir, "", []string{"NOTE b: use_cache"}); err != nil {
+	if err := c.Write(dir, "", []string{"NOTE b: use_cache", "timing raft multiplier 1"}); err != nil {
 		t.Fatal(err)
 	}
 	page, err := os.ReadFile(filepath.Join(dir, "index.html"))
@@ -291,7 +291,7 @@ func TestPageLeadsWithTheConclusion(t *testing.T) {
 	}
 	rest := string(page)
 	for _, want := range []string{
-		"detection is worse", "No evidence of a difference in traffic", "use_cache",
+		"detection is worse", "No evidence of a difference in traffic", "use_cache", "<b>timing</b> raft multiplier 1",
 		`<tr class="marked"><td>detection`, "<tr><td>traffic",
 	} {
 		var found bool
@@ -324,5 +324,18 @@ func TestOnlyRunsWithTheSameFaultsArePaired(t *testing.T) {
 		if want := "With b instead of a: " + tt.want; !strings.HasPrefix(got, want) {
 			t.Errorf("Text() with %v missed faults = %q, want the prefix %q", tt.missed, got, want)
 		}
+	}
+}
+
+func TestLatenciesEndAtTheTimeout(t *testing.T) {
+	values := []measure.Value{{Name: measure.WriteLatency, Amount: 5, AtLeast: true}, {Name: measure.Detection, Amount: 5, AtLeast: true}}
+	c, _ := New([]Column{steady("a", values...), steady("b", values...)})
+	want := []string{
+		"Not measured to the end, so not compared: detection. Too many runs have only a lower bound.",
+		"Not compared, since too many requests failed or were not sent: write_latency. " +
+			"A latency ends at workload.timeout, however long the run is.",
+	}
+	if got := c.conclude(1).Rest; !slices.Equal(got, want) {
+		t.Errorf("conclude() = %q, want %q", got, want)
 	}
 }

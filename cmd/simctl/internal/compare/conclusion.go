@@ -28,7 +28,7 @@ func (c Comparison) conclude(column int) conclusion {
 	result := conclusion{Variant: c.columns[column].Name, Base: c.columns[0].Name}
 	result.Failures = describeFailures(c.columns[column], c.columns[0])
 	result.Caveats = describeMissedFaults(c.columns[0], c.columns[column])
-	var alike, slight, unfinished, undecided []string
+	var alike, slight, unfinished, timedOut, undecided []string
 	for _, rows := range c.byMeasure() {
 		site := rows[0]
 		name := string(site.Name)
@@ -44,6 +44,8 @@ func (c Comparison) conclude(column int) conclusion {
 			result.Differences = append(result.Differences, name+" was not measured with "+result.Variant+".")
 		case d.pairs < minSeeds:
 			undecided = append(undecided, name)
+		case d.pairs-d.unordered < minSeeds && isLatency(site.Definition):
+			timedOut = append(timedOut, name)
 		case d.pairs-d.unordered < minSeeds:
 			unfinished = append(unfinished, name)
 		case d.significant():
@@ -62,6 +64,10 @@ func (c Comparison) conclude(column int) conclusion {
 	if len(unfinished) > 0 {
 		result.Rest = append(result.Rest,
 			"Not measured to the end, so not compared: "+enumerate(unfinished)+". Too many runs have only a lower bound.")
+	}
+	if len(timedOut) > 0 {
+		result.Rest = append(result.Rest, "Not compared, since too many requests failed or were not sent: "+enumerate(timedOut)+
+			". A latency ends at workload.timeout, however long the run is.")
 	}
 	if len(undecided) > 0 {
 		result.Rest = append(result.Rest, fmt.Sprintf(

@@ -4,14 +4,15 @@ import (
 	"embed"
 	"errors"
 	"html/template"
-	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"tribune/evaluate/paper"
+	"tribune/internal/text"
 	"tribune/scenarios/spec/measure"
 )
 
@@ -31,23 +32,67 @@ func (c Comparison) Write(dir, command string, remarks []string) error {
 	report.Sections = []paper.Section{{Name: "result", Title: "All measures", Tables: []paper.Table{table}}}
 	plots := paper.Section{Name: "plots", Title: "Distributions"}
 	for _, d := range measure.Table() {
-		// A plot of an earlier comparison must not pass for one of this.
-		if err := os.Remove(filepath.Join(dir, string(d.Name)+".svg")); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
 		rows := slices.DeleteFunc(slices.Clone(c.rows), func(r row) bool { return r.Name != d.Name })
 		if largest(rows) > 0 {
 			plots.Figures = append(plots.Figures, c.figure(d, rows))
 		}
 	}
 	report.Sections = append(report.Sections, plots)
+	return writeReport(dir, report, c.runRecords(), c.summaryRecords())
+}
+
+// writeReport writes a page and the records of its runs, in place of an earlier comparison.
+func writeReport(dir string, report paper.Report, runs, summaries [][]string) error {
+	if err := removeEarlier(dir); err != nil {
+		return err
+	}
 	if err := report.Write(dir); err != nil {
 		return err
 	}
-	return errors.Join(
-		writeCSV(filepath.Join(dir, "runs.csv"), c.runRecords()),
-		writeCSV(filepath.Join(dir, "summary.csv"), c.summaryRecords()),
-	)
+	return errors.Join(writeCSV(filepath.Join(dir, "runs.csv"), runs), writeCSV(filepath.Join(dir, "summary.csv"), summaries))
+}
+
+// removeEarlier removes the plots and tables of an earlier comparison, which must not pass for those of this one.
+func removeEarlier(dir string) error {
+	var measures []string
+	for _, d := range measure.Table() {
+		measures = append(measures, string(d.Name))
+	}
+	ownFile := regexp.MustCompile(`^((trial|row)-\d+-)?((` + strings.Join(measures, "|") + `)\.svg|table\.(csv|json))$`)
+	files, _ := os.ReadDir(dir) // it need not exist yet
+	for _, file := range files {
+		if !ownFile.MatchString(file.Name()) {
+			continue
+		}
+		if err := os.Remove(filepath.Join(dir, file.Name())); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// section returns the table of all measures, with a plot of those that have a row of interest.
+func (c Comparison) section(name, title string, isOfInterest func(row) bool) paper.Section {
+	table := c.paperTable(name+"-table", "All measures, over "+text.Count(len(c.columns[0].Runs), "seed"))
+	section := paper.Section{Name: name, Title: title, Tables: []paper.Table{table}}
+	for _, rows := range c.byMeasure() {
+		if slices.ContainsFunc(rows, isOfInterest) {
+			figure := c.figure(rows[0].Definition, rows)
+			figure.Name = name + "-" + figure.Name
+			section.Figures = append(section.Figures, figure)
+		}
+	}
+	return section
+}
+
+// differs reports whether some column of a row is better or worse than the first.
+func (c Comparison) differs(r row) bool {
+	for column := range c.columns {
+		if c.verdict(r, column) != noEvidence {
+			return true
+		}
+	}
+	return false
 }
 
 func (c Comparison) paperTable(name, title string) paper.Table {

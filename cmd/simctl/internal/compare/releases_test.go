@@ -150,6 +150,10 @@ func TestReleasesListOnlyWhatDiffers(t *testing.T) {
 			t.Errorf("output:\n%.2000s\nwant %s with its reason, and not the other trial", output, name)
 		}
 	}
+	trials[0].File = "site.yaml"
+	if !NewReleases("v1", trials, []AcceptedLoss{loss}).OK() {
+		t.Error("OK() with an accepted loss that matches the trial's name = false, want true")
+	}
 	loss.Measures = []string{"traffic"}
 	if NewReleases("v1", trials, []AcceptedLoss{loss}).OK() {
 		t.Error("OK() with the accepted loss of another measure = true, want false")

@@ -7,7 +7,7 @@ import (
 
 // A remark is a failure, a warning or a note that accompanies a comparison.
 type remark struct {
-	Label   string // FAILED, WARNING or NOTE
+	Label   string // FAILED, WARNING, NOTE, or that of a row of simctl run, such as timing
 	Text    string
 	Command string // may be empty
 }
@@ -33,6 +33,27 @@ func parseRemarks(texts []string) (failures, others []remark) {
 func Remarks(remarks []string, width int) string {
 	failures, others := parseRemarks(remarks)
 	return layOut(failures, width) + layOut(others, width)
+}
+
+// abridge keeps the first few remarks with each label, so that they do not push a table off the screen.
+func abridge(remarks []string) []string {
+	const kept = 4
+	var few, labels []string
+	counts := map[string]int{}
+	for _, text := range remarks {
+		label, _, _ := strings.Cut(text, " ")
+		counts[label]++
+		switch {
+		case counts[label] <= kept:
+			few = append(few, text)
+		case counts[label] == kept+1:
+			labels = append(labels, label)
+		}
+	}
+	for _, label := range labels {
+		few = append(few, fmt.Sprintf("%s and %d more, which the page lists", label, counts[label]-kept))
+	}
+	return few
 }
 
 func layOut(remarks []remark, width int) string {

@@ -75,6 +75,8 @@ type Trial struct {
 	Earlier, Current Column
 	FirstSeeds       []uint64 // in ascending order; all others are fresh
 	Failures         []string // sentences on the failed runs of this build
+	// OnlyLosses spends no fresh seeds on a gain. In a table of failures it shows without them.
+	OnlyLosses bool
 }
 
 // A suspect is a row that differed with the first seeds, and that the fresh seeds have not refuted.
@@ -181,7 +183,8 @@ func (t Trial) suspect(r row, v verdict) (s suspect, ok bool) {
 func (t Trial) Open() bool {
 	suspects := t.suspects()
 	hasGain := slices.ContainsFunc(suspects, func(s suspect) bool { return s.confirmed && s.verdict == better })
-	isOpen := func(s suspect) bool { return !s.confirmed && (s.verdict == worse || !hasGain) }
+	seeksGain := !hasGain && !t.OnlyLosses
+	isOpen := func(s suspect) bool { return !s.confirmed && (s.verdict == worse || seeksGain) }
 	if !t.isComparable() && t.freshSeeds() < 2*RoundSeeds {
 		return true // faults may have missed their targets by chance
 	}
@@ -200,14 +203,22 @@ func (t Trial) isComparable() bool {
 func (t Trial) comparison() Comparison {
 	c, _ := New(t.columns())
 	c.verdict = func(r row, column int) verdict {
-		for _, v := range []verdict{worse, better} {
-			if s, ok := t.suspect(r, v); ok && s.confirmed && column == 1 {
-				return v
-			}
+		if column == 0 {
+			return noEvidence
 		}
-		return noEvidence
+		return t.verdict(r)
 	}
 	return c
+}
+
+// verdict returns what is confirmed about a row of the trial's columns.
+func (t Trial) verdict(r row) verdict {
+	for _, v := range []verdict{worse, better} {
+		if s, ok := t.suspect(r, v); ok && s.confirmed {
+			return v
+		}
+	}
+	return noEvidence
 }
 
 func (s suspect) String() string {

@@ -12,7 +12,7 @@ import (
 
 const (
 	maxVariants = 32   // the columns of a comparison
-	maxTrials   = 1000 // the variants that are compared with an earlier release
+	maxTrials   = 1000 // the variants of a grid, or those that are compared with an earlier release
 )
 
 // A Variant is a scenario file with one value for each setting.
@@ -20,18 +20,39 @@ type Variant struct {
 	Name     string // what distinguishes it from the others
 	File     string
 	Settings []casefile.Setting
+
+	// Row and Column place it in a Grid. The last key with several values gives the column, and all else that varies the row.
+	// Row is empty if only one thing varies.
+	Row, Column string
 }
 
 // Variants returns each file with each combination of values. The value of a setting lists its alternatives,
 // separated by commas.
 func Variants(files []string, settings []casefile.Setting) ([]Variant, error) {
-	all := combine(files, settings, maxVariants)
-	switch {
-	case len(all) < 2:
+	all := combine(files, settings, maxTrials)
+	if len(all) < 2 {
 		return nil, errors.New("give two scenario files, or one and several values, as in -set agent.raft_multiplier=1,5, " +
-			"or an earlier release with -from")
-	case len(all) > maxVariants:
-		return nil, fmt.Errorf("the files and values make more than %d variants; compare fewer at a time", maxVariants)
+			"or an earlier release with -from, or -failures")
+	}
+	limit := maxVariants
+	if all[0].Row != "" {
+		limit = maxTrials
+	}
+	return atMost(limit, all)
+}
+
+// SiteVariants is like Variants, for the columns of a table of failures.
+func SiteVariants(files []string, settings []casefile.Setting) ([]Variant, error) {
+	all := combine(files, settings, maxVariants)
+	if len(all) == 0 {
+		return nil, errors.New("give the file of a site, such as site-zone-outage")
+	}
+	return atMost(maxVariants, all)
+}
+
+func atMost(limit int, all []Variant) ([]Variant, error) {
+	if len(all) > limit {
+		return nil, fmt.Errorf("the files and values make more than %d variants; compare fewer at a time", limit)
 	}
 	return all, nil
 }
@@ -39,18 +60,15 @@ func Variants(files []string, settings []casefile.Setting) ([]Variant, error) {
 // TrialVariants is like Variants, for variants that are each compared with an earlier release.
 func TrialVariants(files []string, settings []casefile.Setting) ([]Variant, error) {
 	all := combine(files, settings, maxTrials)
-	switch {
-	case len(all) == 0:
+	if len(all) == 0 {
 		return nil, errors.New("give at least one scenario file, such as scenarios/site-server-lost.yaml")
-	case len(all) > maxTrials:
-		return nil, fmt.Errorf("the files and values make more than %d variants; compare fewer at a time", maxTrials)
 	}
 	if len(files) == 1 { // its name would be left out
 		for i, v := range all {
 			all[i].Name = strings.TrimSpace(filepath.Base(v.File) + " " + v.Name)
 		}
 	}
-	return all, nil
+	return atMost(maxTrials, all)
 }
 
 // combine returns each file with each combination of values. It stops early once there are more than limit.
@@ -81,7 +99,9 @@ func vary(variants []Variant, s casefile.Setting, label string) []Variant {
 			v := parent
 			v.Settings = append(slices.Clone(v.Settings), casefile.Setting{Key: s.Key, Value: value})
 			if len(values) > 1 {
-				v.Name = strings.TrimSpace(v.Name + " " + label + "=" + value)
+				v.Row = parent.Name
+				v.Column = label + "=" + value
+				v.Name = strings.TrimSpace(v.Row + " " + v.Column)
 			}
 			all = append(all, v)
 		}
