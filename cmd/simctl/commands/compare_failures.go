@@ -52,9 +52,19 @@ func (c *comparison) addFailures(files, patterns []string) error {
 		names = append(names, wanted[i].Name)
 		notes = append(notes, siteNotes(site, leftOut))
 	}
+	c.variants = byRow(c.variants)
 	c.remarks = append(mergeNotes(names, notes),
 		fmt.Sprintf("timing each failure begins at %g s, and lasts %g s", timeline.Begin.Seconds(), timeline.Length().Seconds()))
 	return nil
+}
+
+// byRow returns the variants row by row, so that an interruption leaves whole rows.
+func byRow(variants []*variant) []*variant {
+	position := map[string]int{} // of the first variant of each row
+	for i, v := range slices.Backward(variants) {
+		position[v.Row] = i
+	}
+	return slices.SortedStableFunc(slices.Values(variants), func(a, b *variant) int { return position[a.Row] - position[b.Row] })
 }
 
 // readSites reads the site of each variant, and replaces the name of a built-in scenario by that of its file.
