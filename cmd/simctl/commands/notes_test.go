@@ -57,10 +57,11 @@ func TestNotesOnEachVariant(t *testing.T) {
 		{Key: "config.all.data_dir", Value: "/srv"},
 		{Key: "config.servers", Value: "{},{performance: {rpc_hold_timeout: 9s}}"},
 	}}
-	variants, err := o.loadVariants([]string{"site-zone-outage"})
-	if err != nil {
+	c := comparison{runOptions: o}
+	if err := c.loadVariants([]string{"site-zone-outage"}); err != nil {
 		t.Fatal(err)
 	}
+	variants := c.variants
 	variants[0].runs = []report.Summary{{Unmeasured: []string{"not measured: x"}}, {}}
 	want := []string{
 		"NOTE all variants: replaced in the simulation: data_dir",
