@@ -57,8 +57,8 @@ func TestLongCompare(t *testing.T) {
 		"compare -seeds 1..6 -set faults[0].for=2s,20s,2000ms a.yaml": `\nWith for=20s instead of for=2s:\n` +
 			`  write_outage is worse in 6 of 6 seeds(?s:.*)\nWith for=2000ms instead of for=2s:\n  No evidence` +
 			`(?s:.*)for=2000ms ran exactly as for=2s(?s:.*)\n  timing +raft multiplier 1; (?s:.*)\nwrite_outage +[\d.]+ s +[\d.]+ s \(worse\) +[\d.]+ s\n`,
-		"run -seeds 1..2 -set faults[0].for=20s a.yaml":  `\nwrite_outage( +(19|2\d)[.\d]* s){3} +[12]\n(?s:.*)-set 'faults\[0\].for=20s'`,
-		"compare -from current -seeds 1..2 a.yaml steps": `\nNothing is worse or better(?s:.*)steps is not compared\b(?s:.*)\n  timing +raft multiplier 1; `,
+		"run -seeds 1..2 -set faults[0].for=20s a.yaml":                   `\nwrite_outage( +(19|2\d)[.\d]* s){3} +[12]\n(?s:.*)-set 'faults\[0\].for=20s'`,
+		"compare -from current -seeds 1..2 -report releases a.yaml steps": `\nNothing is worse or better(?s:.*)steps is not compared\b(?s:.*)\n  timing +raft multiplier 1; `,
 		"compare -seeds 1..1 -report grid -set faults[0].for=2s,20s -set agent.raft_multiplier=1,2 a.yaml": `\nraft_multiplier +1 +2 +1 +2\n` +
 			`for=2s +\d\.\d +\d\.\d .*\nfor=20s +\d\d\.\d +\d\d\.\d `,
 		"run -seeds 1..2 -brief a.yaml": `\na, 2 seeds +median +p90 +worst +seed\n`,
