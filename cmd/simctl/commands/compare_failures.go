@@ -140,7 +140,7 @@ func (c *comparison) notes() []string {
 	if !c.isOfFailures() {
 		return variantNotes(c.variants)
 	}
-	return append(variantNotes(c.firstOfColumns()), c.remarks...)
+	return slices.Concat(c.remarks, variantNotes(c.firstOfColumns()))
 }
 
 // firstOfColumns returns a copy of the first variant in each column, with the column's name.
