@@ -81,7 +81,7 @@ func (c *comparison) compareReleases(ctx context.Context, acceptedFile string) e
 	if err := c.buildPairs(pairs); err != nil {
 		return err
 	}
-	c.runPairs(ctx, pairs, c.seeds)
+	c.runPairs(ctx, pairs, c.seeds, losses)
 
 	var trials []compare.Trial
 	var cells []compare.Cell
@@ -196,7 +196,7 @@ func (o runOptions) buildPairs(pairs []releasePair) error {
 }
 
 // runPairs runs all pairs on the first seeds, and then those that may differ on the following ones.
-func (o runOptions) runPairs(ctx context.Context, pairs []releasePair, firstSeeds []uint64) {
+func (o runOptions) runPairs(ctx context.Context, pairs []releasePair, firstSeeds []uint64, accepted []compare.AcceptedLoss) {
 	o.printf("%s on %s and on this build, with %s, %d in parallel\n", text.Count(len(pairs), "scenario"), o.from,
 		text.Count(len(firstSeeds), "seed"), o.parallel)
 	open := slices.Clone(pairs)
@@ -206,7 +206,7 @@ func (o runOptions) runPairs(ctx context.Context, pairs []releasePair, firstSeed
 			sides = append(sides, p.earlier, p.current)
 		}
 		o.runVariants(ctx, sides, seeds)
-		open = slices.DeleteFunc(open, func(p releasePair) bool { return !p.trial(firstSeeds).Open() })
+		open = slices.DeleteFunc(open, func(p releasePair) bool { return !p.trial(firstSeeds).Open(accepted...) })
 		if len(open) == 0 || ctx.Err() != nil {
 			return
 		}

@@ -17,6 +17,7 @@ import (
 	"tribune/impl/config"
 	"tribune/scenarios/plan/format"
 	"tribune/scenarios/spec"
+	"tribune/scenarios/spec/measure"
 	"tribune/sim/casefile"
 )
 
@@ -139,13 +140,15 @@ func (t Timeline) Length() time.Duration { return t.End - t.Begin }
 
 // NewTimeline returns one timeline for all sites, with a fault phase of the given duration. If that is 0, the cluster has
 // ample time to form, and a failure lasts until sessions that cannot be renewed have expired, unless that takes too long.
+// It always outlasts the limits, since its end also ends any outage.
 func NewTimeline(sites []Site, duration time.Duration) (Timeline, error) {
 	const (
 		margin       = 5 * time.Second
 		longestThird = 2 * time.Minute
 	)
-	var formed, ttl time.Duration
+	var formed, ttl, limit time.Duration
 	for _, site := range sites {
+		limit = max(limit, site.longestLimit())
 		longestElection := 2 * time.Second * time.Duration(site.Scenario.Agent.RaftMultiplier)
 		formed = max(formed, longestElection+margin)
 		ttl = max(ttl, site.Scenario.ApplicationsOrDefaults().SessionTTL.Duration)
@@ -153,12 +156,27 @@ func NewTimeline(sites []Site, duration time.Duration) (Timeline, error) {
 	switch {
 	case duration == 0:
 		third := min(max(formed, ttl)+margin, longestThird) // a session expires after twice its TTL
+		third = max(third, limit/2+margin)
 		duration = 3 * third
+	case duration*2/3 < limit+margin && limit > 0:
+		return Timeline{}, fmt.Errorf("-duration %v: a failure lasts for two thirds of it, and so could not exceed the limit of %v; "+
+			"give at least %v", duration, limit, ((limit+margin)*3/2 + time.Second).Truncate(time.Second))
 	case duration < 3*formed:
 		return Timeline{}, fmt.Errorf("-duration %v: a failure begins after a third of it, when the cluster must have formed; "+
 			"give at least %v", duration, 3*formed)
 	}
 	return Timeline{Begin: (duration / 3).Truncate(time.Second), End: duration}, nil
+}
+
+// longestLimit returns the highest of the site's limits on a time, or 0.
+func (site Site) longestLimit() (longest time.Duration) {
+	limits, _ := site.Scenario.Limits.Parse() // NewSite has checked them
+	for _, l := range limits {
+		if l.Unit == measure.Seconds {
+			longest = max(longest, time.Duration(l.Max*float64(time.Second)))
+		}
+	}
+	return longest
 }
 
 // With returns the scenario in which the site has a failure, and the settings that make its file that scenario. It has no limits,

@@ -113,6 +113,8 @@ func TestTimelineSuitsAllSites(t *testing.T) {
 		{"{}", 0, Timeline{35 * s, 105 * s}},
 		{"topology: {agents: 1}\napplications: {session_ttl: 1m}", 0, Timeline{65 * s, 195 * s}},
 		{"topology: {agents: 1}\napplications: {session_ttl: 24h}", 0, Timeline{120 * s, 360 * s}},
+		{"limits: {write_outage: 100s}", 0, Timeline{55 * s, 165 * s}},
+		{"limits: {write_outage: 100s}", 150 * s, Timeline{}},
 		{"{}", 50 * s, Timeline{16 * s, 50 * s}},
 		{"agent: {raft_multiplier: 10}", 50 * s, Timeline{}},
 	} {

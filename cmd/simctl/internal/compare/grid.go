@@ -356,7 +356,7 @@ func (g Grid) legend() string {
 		sentences = append(sentences, "≥ marks a lower bound.")
 	}
 	if g.ofFailures && g.rowsWith(func(f figure) bool { return !f.measured }) > 0 {
-		sentences = append(sentences, "A dash means that no application runs there.")
+		sentences = append(sentences, "A dash means that no application was running there.")
 	}
 	return strings.Join(sentences, " ")
 }

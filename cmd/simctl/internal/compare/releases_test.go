@@ -160,6 +160,18 @@ func TestReleasesListOnlyWhatDiffers(t *testing.T) {
 	}
 }
 
+func TestAcceptedLossNeedsNoFreshSeeds(t *testing.T) {
+	trial := runTrial("slow", always(10, 20))
+	trial.Earlier.Runs = trial.Earlier.Runs[:len(trial.FirstSeeds)]
+	trial.Current.Runs = trial.Current.Runs[:len(trial.FirstSeeds)]
+	for files, want := range map[string]bool{"slow": false, "other": true} {
+		loss := AcceptedLoss{Files: []string{files}, Measures: []string{string(measure.Detection)}}
+		if got := trial.Open(loss); got != want {
+			t.Errorf("Open() with a loss that is accepted for %q = %t, want %t", files, got, want)
+		}
+	}
+}
+
 func TestReadAccepted(t *testing.T) {
 	if _, err := ReadAccepted("../../../../scenarios/suite/conditions/accepted.yaml"); err != nil {
 		t.Errorf("ReadAccepted() of the table of conditions = %v, want success", err)

@@ -179,9 +179,12 @@ func (t Trial) suspect(r row, v verdict) (s suspect, ok bool) {
 }
 
 // Open reports whether the trial needs another round of fresh seeds. A doubtful gain is not worth one beside a
-// confirmed gain.
-func (t Trial) Open() bool {
-	suspects := t.suspects()
+// confirmed gain, and neither is a loss that is accepted anyway.
+func (t Trial) Open(accepted ...AcceptedLoss) bool {
+	suspects := slices.DeleteFunc(t.suspects(), func(s suspect) bool {
+		covers := func(l AcceptedLoss) bool { return l.covers(t.Variant, s.Name) }
+		return s.verdict == worse && slices.ContainsFunc(accepted, covers)
+	})
 	hasGain := slices.ContainsFunc(suspects, func(s suspect) bool { return s.confirmed && s.verdict == better })
 	seeksGain := !hasGain && !t.OnlyLosses
 	isOpen := func(s suspect) bool { return !s.confirmed && (s.verdict == worse || seeksGain) }
