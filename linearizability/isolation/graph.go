@@ -3,7 +3,7 @@ package isolation
 import (
 	"cmp"
 	"slices"
-	"sort"
+	"time"
 )
 
 // The graph has two vertices for each transaction, its beginning and its commit. Most dependencies say that one transaction
@@ -130,28 +130,31 @@ func (c *check) addSessionEdges(g *graph) {
 // addTimeEdges adds a chain of moments, one for each response to a commit. With them, real time needs three edges for each
 // transaction, and not one for each pair.
 func (c *check) addTimeEdges(g *graph) {
-	byReturn := make([]*txn, 0, len(c.txns))
+	type response struct {
+		at     time.Duration
+		commit vertex
+	}
+	responses := make([]response, 0, len(c.txns))
 	for i := range c.txns {
 		if t := &c.txns[i]; t.isAcknowledged() {
-			byReturn = append(byReturn, t)
+			responses = append(responses, response{t.Return, commitOf(t)})
 		}
 	}
-	slices.SortFunc(byReturn, func(a, b *txn) int { return cmp.Compare(a.Return, b.Return) })
-	g.vertices += len(byReturn)
-	for i, t := range byReturn {
+	slices.SortFunc(responses, func(a, b response) int { return cmp.Compare(a.at, b.at) })
+	g.vertices += len(responses)
+	for i, r := range responses {
 		moment := g.firstMoment + vertex(i)
-		g.add(commitOf(t), moment, inTime, 0)
+		g.add(r.commit, moment, inTime, 0)
 		if i > 0 {
 			g.add(moment-1, moment, within, 0)
 		}
 	}
-	for i := range c.txns {
-		t := &c.txns[i]
-		if !t.isCommitted {
-			continue
+	earlier := 0 // the responses before t.fresh
+	for _, t := range c.byFreshness {
+		for earlier < len(responses) && responses[earlier].at < t.fresh {
+			earlier++
 		}
-		earlier := sort.Search(len(byReturn), func(i int) bool { return byReturn[i].Return >= t.fresh })
-		if earlier > 0 {
+		if t.isCommitted && earlier > 0 {
 			g.add(g.firstMoment+vertex(earlier-1), beginOf(t), within, 0)
 		}
 	}

@@ -19,11 +19,13 @@ const (
 // and keeps pointers into them valid.
 type check struct {
 	Rules
-	txns     []txn  // by call
-	keys     []*key // by name
-	byName   map[string]*key
-	reads    []read    // by transaction
-	versions []version // by transaction
+	txns        []txn  // by call
+	byFreshness []*txn // by txn.fresh
+	keys        []*key // by name
+	byName      map[string]*key
+	ranges      map[[2]string][]*key // the results of keysOf
+	reads       []read               // by transaction
+	versions    []version            // by transaction
 
 	scans      int    // those that have been replayed
 	unresolved []*txn // committed, but their reads have not been looked at
@@ -37,6 +39,7 @@ type txn struct {
 	position    int32 // in the history
 	index       int32 // in check.txns
 	isCommitted bool
+	isLost      bool // a finding says that a write of it is gone
 	// known is the time by which it had committed for certain. witness is the reader that shows that, unless its own Return does.
 	known   time.Duration
 	witness *txn
@@ -134,6 +137,7 @@ func (s size) exceededLimit() string {
 func (c *check) index(history []Txn) (size, error) {
 	s := size{txns: len(history)}
 	c.byName = map[string]*key{}
+	c.ranges = map[[2]string][]*key{}
 	for i := range history {
 		if err := history[i].validate(); err != nil {
 			return s, malformed(i, err)
@@ -195,13 +199,19 @@ func (c *check) addKey(name string) *key {
 
 // keysOf returns the keys in the range of a scan.
 func (c *check) keysOf(scan *Step) []*key {
-	compare := func(k *key, name string) int { return strings.Compare(k.name, name) }
-	from, _ := slices.BinarySearchFunc(c.keys, scan.Key, compare)
-	length, _ := slices.BinarySearchFunc(c.keys[from:], scan.To, compare)
-	return c.keys[from : from+length]
+	bounds := [2]string{scan.Key, scan.To}
+	keys, isKnown := c.ranges[bounds]
+	if !isKnown {
+		compare := func(k *key, name string) int { return strings.Compare(k.name, name) }
+		from, _ := slices.BinarySearchFunc(c.keys, scan.Key, compare)
+		length, _ := slices.BinarySearchFunc(c.keys[from:], scan.To, compare)
+		keys = c.keys[from : from+length]
+		c.ranges[bounds] = keys
+	}
+	return keys
 }
 
-// sortTxns fills in c.txns.
+// sortTxns fills in c.txns and c.byFreshness.
 func (c *check) sortTxns(history []Txn) {
 	type place struct {
 		call, end time.Duration
@@ -223,6 +233,7 @@ func (c *check) sortTxns(history []Txn) {
 	})
 
 	c.txns = make([]txn, len(history))
+	c.byFreshness = make([]*txn, len(history))
 	for i, p := range places {
 		t := &c.txns[i]
 		*t = txn{Txn: &history[p.position], position: p.position, index: int32(i), known: never, fresh: always}
@@ -235,5 +246,9 @@ func (c *check) sortTxns(history []Txn) {
 		case t.Settled > 0:
 			t.fresh = t.Settled
 		}
+		c.byFreshness[i] = t
+	}
+	if c.Order != RealTime {
+		slices.SortStableFunc(c.byFreshness, func(a, b *txn) int { return cmp.Compare(a.fresh, b.fresh) })
 	}
 }

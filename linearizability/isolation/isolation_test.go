@@ -126,6 +126,7 @@ func TestAnomalies(t *testing.T) {
 		{MixedWrites, anyRules, []int{0, 1, 2}, []string{"1 3: put a=1, put b=1", "2 4: put a=2, put b=2", "5 6 final: get a=1, get b=2"}},
 		{LostTransaction, anyRules, []int{1, 0}, []string{"1 2: put a=1", "3 4 final: get a="}},
 		{HalfApplied, anyRules, []int{1, 0}, []string{"1 2: put a=1, put b=1", "3 4 final: get a=1, get b="}},
+		{HalfApplied, anyRules, []int{2, 0, 1}, []string{"1 2 unknown: put a=1, put b=1", "3 4: get a=1, get b=", "5 6 final: get a=1, get b="}},
 		{SeenAndLost, anyRules, []int{2, 0, 1}, []string{"1 2 unknown: put a=1", "3 4: get a=1", "5 6 final: get a="}},
 		{DeletedKey, anyRules, []int{2, 1}, []string{"1 2: put a=1", "3 4: get a=1, delete a", "5 6 final: get a=1"}},
 
@@ -189,6 +190,13 @@ func TestTextOfAnAnomaly(t *testing.T) {
 	r := mustCheck(t, history, Rules{Level: Serializable})
 	if got := firstText(r); got != want || len(r.Anomalies) != 1 || len(r.Anomalies[0].Cycle) != 2 {
 		t.Errorf("Check() = %d anomalies, the first:\n%s\nwant one with a cycle of 2:\n%s", len(r.Anomalies), got, want)
+	}
+}
+
+func TestLossHidesItsCycles(t *testing.T) {
+	history := parse("1 2 unknown: put a=1, put b=1", "3 4: get a=1, get b=", "5 6: get a=1, get b=")
+	if r := mustCheck(t, history, Rules{Level: Serializable}); len(r.Anomalies) != 1 || r.Anomalies[0].Kind != HalfApplied {
+		t.Errorf("Check() = %d anomalies, the first:\n%s\nwant only a half-applied transaction", len(r.Anomalies), firstText(r))
 	}
 }
 

@@ -103,6 +103,7 @@ func (f *finding) nameByFate(missed *version, reader *txn) {
 		f.kind = LostTransaction
 		f.headline = fmt.Sprintf("B had committed, but neither A nor a later transaction saw its change of %s", name)
 	}
+	writer.isLost = writer.isLost || f.kind != StaleRead
 }
 
 // deletionAfter returns a deletion that a read has missed too, if a value has returned from long before it. Otherwise it returns nil.
@@ -153,6 +154,9 @@ func (c *check) reportCycle(cycle []*edge) {
 	txns := make([]*txn, len(cycle))
 	for i, e := range cycle {
 		txns[i] = &c.txns[e.from/2]
+		if txns[i].isLost { // the cycle is probably a consequence, and the loss says more
+			return
+		}
 	}
 	f := c.newFinding("", c.keyOf(cycle[0]), txns...)
 	f.headline = fmt.Sprintf("no order of these %d transactions explains what the clients saw", len(cycle))

@@ -1,9 +1,6 @@
 package isolation
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // This file finds the transactions that have committed, and the version that each of their reads has seen.
 
@@ -95,14 +92,7 @@ func (c *check) resolveAbsences() {
 	for _, k := range c.keys {
 		k.absences = append([]*version{&k.initial}, k.deletes...)
 	}
-	byFreshness := make([]*txn, len(c.txns))
-	for i := range c.txns {
-		byFreshness[i] = &c.txns[i]
-	}
-	if c.Order != RealTime {
-		slices.SortStableFunc(byFreshness, func(a, b *txn) int { return cmp.Compare(a.fresh, b.fresh) })
-	}
-	for _, t := range byFreshness {
+	for _, t := range c.byFreshness {
 		for i := range t.reads {
 			if r := &t.reads[i]; t.isCommitted && r.value == "" && r.own == nil {
 				c.findAbsence(r)
