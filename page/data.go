@@ -84,6 +84,8 @@ type Finding struct {
 	Ops  []int  `json:"ops,omitempty"` // the operation with the impossible result comes first
 	// Truncated is set if later findings about the same key are left out.
 	Truncated bool `json:"truncated,omitempty"`
+	// Cycle says why each of the first operations must come before the next; see linearizability.Anomaly.
+	Cycle []string `json:"cycle,omitempty"`
 }
 
 // Node is a lane of the timeline.

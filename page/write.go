@@ -17,7 +17,7 @@ var sources embed.FS
 // scripts lists the page's scripts. main.js starts the program, so it must come last.
 func scripts() []string {
 	return []string{
-		"data.js", "view.js", "filter.js", "lanes.js", "theme.js", "draw.js", "ops.js", "messages.js", "details.js",
+		"data.js", "view.js", "filter.js", "lanes.js", "theme.js", "draw.js", "ops.js", "messages.js", "details.js", "cycle.js",
 		"summary.js", "likelihood.js", "measures.js", "controls.js", "scroll.js", "link.js", "main.js",
 	}
 }

@@ -95,9 +95,9 @@ class Details {
   }
 
   // nearbyWrites lists the other operations on the key of op, within 0.5 s of it. It omits reads: operations
-  // whose steps all begin with "get" or "read".
+  // whose steps all begin with "get", "read" or "scan".
   nearbyWrites(op) {
-    const onlyReads = (o) => o.what.split("; ").every((step) => /^(get|read)/i.test(step));
+    const onlyReads = (o) => o.what.split("; ").every((step) => /^(get|read|scan)/i.test(step));
     const same = this.app.run.ops.filter((o) => o.key === op.key && o !== op && o.call < op.end + 0.5 * SECOND && o.end > op.call - 0.5 * SECOND && !onlyReads(o));
     if (same.length === 0) return [];
     return [make("h3", {}, `Writes to ${op.key} at that time`), this.list(same.map((o) => [o.call, `${this.name(o.node)}: ${o.what} (${outcomeLabel(o.outcome)})`, o, 0]), 12)];

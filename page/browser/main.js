@@ -64,6 +64,7 @@ class App {
   select(item, reveal = false) {
     this.selected = item;
     if (item?.type === "finding") this.lastFinding = item;
+    writeCycle(this, item);
     if (item && reveal) this.moveWindowTo(item);
     this.details.show(item);
     this.details.element.scrollTop = 0;
@@ -264,6 +265,7 @@ function main() {
   writeSummary(app);
   writeMeasures(app);
   writeNotes(app);
+  writeCycle(app, run.findings.find((f) => f.id === 0)); // the one that the terminal prints
   writeLikelihood(app);
   writeMore(app);
   writeSamplingNotice(app);
