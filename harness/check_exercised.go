@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/internal/text"
 	"tribune/sim/exercise"
 	"tribune/sim/nemesis"
 )
@@ -109,7 +108,7 @@ func (r Result) summary() []string {
 	}
 	for _, p := range r.Problems {
 		if p.isAccepted() {
-			lines = append(lines, fmt.Sprintf("accepted (%s): %s", p.Accepted.Reason, text.Shorten(p.Text)))
+			lines = append(lines, fmt.Sprintf("accepted (%s): %s", p.Accepted.Reason, p.brief()))
 		}
 	}
 	for _, g := range r.Exercised.Gaps {

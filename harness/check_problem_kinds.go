@@ -3,6 +3,7 @@ package harness
 import (
 	"tribune/harness/internal/checker"
 	"tribune/linearizability"
+	"tribune/linearizability/isolation"
 )
 
 // The kinds of problems, for [Accepted], [Problem] and [Finding]. Their texts do not change. The kind of a panic, an exit or an
@@ -47,7 +48,7 @@ const (
 	KindLagsInTheEnd        = checker.NodeLags + checker.InTheEnd
 	KindNoResponseInTheEnd  = checker.NoResponse + checker.InTheEnd
 
-	// Store, Log, Queue and Lock.
+	// Store, Log, Queue, Lock and Transactions.
 	KindFinalReadFails   = "final read that fails"          // no node delivers its history to the end, or a queue never empties
 	KindUnfoundedRefusal = string(checker.UnfoundedRefusal) // nothing explains an ErrCompacted, or a Renew that finds its lock lost
 	KindNeverWritten     = string(linearizability.NeverWritten)
@@ -81,6 +82,24 @@ const (
 	KindMessageOutOfOrder = string(checker.Overtaken)        // with FIFO: received before an older one was requested
 	KindDroppedEarly      = string(checker.DroppedEarly)     // it cannot have reached a limit of Retention
 	KindTwoConsumers      = string(checker.TwoConsumers)     // received twice within Visibility
+
+	// Transactions, besides KindStaleRead.
+	KindAbortedRead      = string(isolation.AbortedRead)
+	KindIntermediateRead = string(isolation.IntermediateRead) // its writer changed the key again before it committed
+	KindOwnWrite         = string(isolation.OwnWrite)
+	KindUnrepeatableRead = string(isolation.UnrepeatableRead)
+	KindWrongScan        = string(isolation.WrongScan) // it has a key twice, or one outside its range
+	KindLostUpdate       = string(isolation.LostUpdate)
+	KindLostTransaction  = string(isolation.LostTransaction)
+	KindSeenAndLost      = string(isolation.SeenAndLost) // its client got no response, but another one read from it
+	KindHalfApplied      = string(isolation.HalfApplied)
+	KindDeletedKey       = string(isolation.DeletedKey)
+	KindMixedWrites      = string(isolation.MixedWrites)   // two keys have the writes of two transactions in opposite orders
+	KindCircularReads    = string(isolation.CircularReads) // transactions have read from each other
+	KindReadSkew         = string(isolation.ReadSkew)      // a transaction saw only a part of what had committed
+	KindLongFork         = string(isolation.LongFork)      // two readers saw two commits in opposite orders
+	KindWriteSkew        = string(isolation.WriteSkew)     // each transaction changed what another had read
+	KindPhantom          = string(isolation.Phantom)       // it rests on a key that is missing from a scan
 
 	// Lock.
 	KindTwoHolders    = string(checker.TwoHolders)

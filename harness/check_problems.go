@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"tribune/internal/text"
 	"tribune/linearizability"
 	"tribune/page"
 	"tribune/sim/callstack"
@@ -91,6 +92,15 @@ func (s System) validateAccept() error {
 }
 
 func (p Problem) isAccepted() bool { return p.Accepted != Accepted{} }
+
+// brief returns the text for a list of problems. For an anomaly, that is its first line.
+func (p Problem) brief() string {
+	if p.anomaly == nil {
+		return text.Shorten(p.Text)
+	}
+	headline, _, _ := strings.Cut(p.Text, "\n")
+	return text.Shorten(headline)
+}
 
 // judge returns p with the entry that accepts it.
 func (s System) judge(p Problem) Problem {

@@ -22,6 +22,7 @@
 //
 //   - [HTTP], [Redis] or [Library] for a plain key/value store
 //   - [Store], [Log], [Queue] or [Lock], which adapt your own client to that kind of system
+//   - [Transactions] or [SQL] for a database with an isolation level
 //
 // For anything else, set the System's Generate, Do and Anomalies instead. The directory examples/notes has a program
 // with a bug, and the test that finds it. For an application that uses Consul, [WithLocalAgents] adds a cluster, and a

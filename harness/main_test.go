@@ -126,6 +126,7 @@ func systems() harness.Systems {
 	maps.Copy(all, plantedSystems())
 	maps.Copy(all, workloadSystems())
 	maps.Copy(all, journalSystems())
+	maps.Copy(all, ledgerSystems())
 	maps.Copy(all, depotSystems())
 	maps.Copy(all, shelfSystems())
 	maps.Copy(all, serviceSystems())

@@ -81,7 +81,7 @@ func (r Result) relevant(events []trace.Event) []trace.Event {
 	}
 	named := map[opEvent]bool{}
 	var namedOps []linearizability.Op
-	for _, a := range r.Anomalies[:min(len(r.Anomalies), maxAnomalies)] {
+	for _, a := range r.shownAnomalies() {
 		for _, id := range a.Ops {
 			o := r.History[id]
 			namedOps = append(namedOps, o)

@@ -44,8 +44,12 @@ func (r Result) writePage(s System, file string, recording []byte, w io.Writer) 
 			About: "show how likely the problem was over time, to see when the run went wrong; takes many runs",
 		})
 	}
-	for _, o := range r.History {
-		p.Ops = append(p.Ops, page.OfKey(clientName(o.Client), o))
+	for _, o := range r.detailedHistory() {
+		op := page.OfKey(clientName(o.Client), o.Op)
+		if len(o.Steps) > 0 { // they include the responses
+			op.What, op.Answer = o.Seen, ""
+		}
+		p.Ops = append(p.Ops, op)
 	}
 	for _, f := range r.Faults {
 		p.Faults = append(p.Faults, page.Injection{At: f.At, Until: f.Until, Kind: f.Kind, Nodes: f.Nodes,
@@ -118,7 +122,7 @@ func (r Result) pageVerdict() page.Verdict {
 	v.Findings = slices.Clone(r.failures)
 	for _, a := range r.Anomalies {
 		v.Findings = append(v.Findings, page.Finding{Kind: string(a.Kind), Text: a.Text, At: int64(a.At), Ops: a.Ops,
-			Truncated: a.Truncated})
+			Truncated: a.Truncated, Cycle: a.Cycle})
 	}
 	if len(v.Findings) > 0 {
 		if r.reported.anomaly == nil { // do not repeat the first anomaly

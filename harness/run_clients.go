@@ -84,7 +84,7 @@ func (r *run) runClient(ctx context.Context, c *Client) {
 
 // perform executes a generated operation, and adds it to the history. A write first waits for a comparison of the nodes.
 func (r *run) perform(ctx context.Context, c *Client, o linearizability.Op) linearizability.Op {
-	if checker.IsRead(o) {
+	if checker.IsRead(o) || o.Kind == checker.ReadOnlyTxn {
 		return r.appendHistory(r.execute(ctx, c, o))
 	}
 	if r.comparison.active {

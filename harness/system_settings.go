@@ -84,7 +84,7 @@ func (s System) describe(realPaths []string) settings.Settings {
 func (s System) describeWorkload(d settings.Describer) {
 	skip := []string{"Env"} // that of a Library is a part of its program
 	if _, isTyped := s.Workload.(typedWorkload); isTyped {
-		skip = append(skip, "Duplicates", "FIFO") // only the check uses them
+		skip = append(skip, "Duplicates", "FIFO", "Isolation") // only the check uses them
 	}
 	d.Add("Workload", settings.Always, fmt.Sprintf("%T", s.Workload))
 	d.AddFields("Workload", s.Workload, skip...)

@@ -34,7 +34,7 @@ type Client struct {
 	pace      pace
 	transport *directTransport // of the workload HTTP
 	redis     *redisConn       // of the workload Redis; nil: not connected
-	session   *session         // of the workloads Store, Log, Queue and Lock
+	session   *session         // of a typedWorkload
 }
 
 // Rand returns the client's random number generator, the only one that Generate and Do may use.

@@ -14,8 +14,8 @@ import (
 	"tribune/linearizability"
 )
 
-// This file has what Store, Log, Queue and Lock share. Their generic methods do no more than call the user's functions,
-// since they are compiled as a part of the user's package, where the race detector sees them.
+// This file has what Store, Log, Queue, Lock and Transactions share. Their generic methods do no more than call the user's
+// functions, since they are compiled as a part of the user's package, where the race detector sees them.
 
 // typedWorkload is a Workload that generates and checks operations of its own.
 type typedWorkload interface {
@@ -84,7 +84,7 @@ type opDetail struct {
 // withTypedWorkload returns s with the fields filled in that its Workload implies.
 func (s System) withTypedWorkload(w typedWorkload) (System, error) {
 	if s.Generate != nil || s.Do != nil || s.Check != nil || s.Anomalies != nil || s.Consistency != Linearizable {
-		return s, errors.New("a Store, Log, Queue or Lock generates, executes and checks its operations: " +
+		return s, errors.New("the Workload generates, executes and checks its own operations: " +
 			"leave out Generate, Do, Check, Anomalies and Consistency")
 	}
 	for i, key := range s.Keys {
@@ -189,7 +189,7 @@ func (s *session) prepare(next request) linearizability.Op {
 }
 
 // errNoSession is the error of a typedWorkload's Do if something other than the harness calls it.
-var errNoSession = fmt.Errorf("%w: a Store, Log, Queue or Lock works only as the Workload of a System", ErrNotApplied)
+var errNoSession = fmt.Errorf("%w: this workload works only as the Workload of a System", ErrNotApplied)
 
 // do executes the pending request. s may be nil.
 func (s *session) do(ctx context.Context, o *linearizability.Op) error {
@@ -209,7 +209,7 @@ func (s *session) do(ctx context.Context, o *linearizability.Op) error {
 	}
 	err := next.send(ctx, l.conn, o, &next.detail)
 	next.detail.Compacted = errors.Is(err, ErrCompacted)
-	answered := next.detail.Compacted || errors.Is(err, ErrLocked) || errors.Is(err, errIgnored)
+	answered := next.detail.Compacted || errors.Is(err, ErrLocked) || errors.Is(err, errIgnored) || errors.Is(err, ErrAborted)
 	if err != nil && !answered && s.holding == nil { // a Grant may need its connection
 		l.drop()
 	}

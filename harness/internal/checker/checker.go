@@ -15,6 +15,10 @@
 //
 // All written values must differ, so that a value identifies its write. A history is in the order in which its
 // operations returned. An operation with an unknown outcome may take effect at any time after its call, or never.
+//
+// # Interactive transactions
+//
+// [Transactions] passes their details to package isolation.
 package checker
 
 import (
@@ -25,20 +29,22 @@ import (
 	"time"
 
 	"tribune/linearizability"
+	"tribune/linearizability/isolation"
 )
 
 // The kinds of operations, besides get, put, cas and delete.
 const (
-	Transact  linearizability.Kind = "txn"
-	Compact   linearizability.Kind = "compact"
-	Watch     linearizability.Kind = "watch"
-	Append    linearizability.Kind = "append"
-	Subscribe linearizability.Kind = "subscribe"
-	Enqueue   linearizability.Kind = "enqueue"
-	Dequeue   linearizability.Kind = "dequeue"
-	Acquire   linearizability.Kind = "acquire"
-	Renew     linearizability.Kind = "renew"
-	Release   linearizability.Kind = "release"
+	Transact    linearizability.Kind = "txn"
+	ReadOnlyTxn linearizability.Kind = "read-only txn"
+	Compact     linearizability.Kind = "compact"
+	Watch       linearizability.Kind = "watch"
+	Append      linearizability.Kind = "append"
+	Subscribe   linearizability.Kind = "subscribe"
+	Enqueue     linearizability.Kind = "enqueue"
+	Dequeue     linearizability.Kind = "dequeue"
+	Acquire     linearizability.Kind = "acquire"
+	Renew       linearizability.Kind = "renew"
+	Release     linearizability.Kind = "release"
 )
 
 // Op is an operation of a history, with its details.
@@ -62,6 +68,11 @@ type Detail struct {
 	Complete bool `json:",omitempty"`
 	// Idle marks a dequeue that waited in vain, after all nodes had found the queue empty. It has removed nothing.
 	Idle bool `json:",omitempty"`
+
+	// For an interactive transaction; see isolation.Txn. Session is 0 if the client could not connect.
+	Steps   []isolation.Step `json:",omitempty"`
+	Session int              `json:",omitempty"`
+	Settled time.Duration    `json:",omitempty"`
 }
 
 // A Run is what the checkers know about a run.
