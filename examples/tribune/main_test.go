@@ -1,7 +1,7 @@
 //go:build interop
 
 // Package tribune tests three of Tribune's servers through Consul's Go client: as a store whose watches are blocking
-// queries, and as a lock that belongs to a session.
+// queries, as a lock that belongs to a session, and as a database whose transactions commit with check-and-set.
 package tribune
 
 import (
@@ -25,7 +25,7 @@ func systems() harness.Systems {
 	cluster := func(w harness.Workload) harness.System {
 		return harness.System{Nodes: []string{"a", "b", "c"}, Main: server, Workload: w, Duration: 20 * time.Second}
 	}
-	return harness.Systems{"store": cluster(store()), "lock": cluster(lock())}
+	return harness.Systems{"store": cluster(store()), "lock": cluster(lock()), "transactions": cluster(transactions())}
 }
 
 func server(node string) sim.Main {
@@ -47,5 +47,7 @@ func reading(ctx context.Context) *api.QueryOptions {
 func writing(ctx context.Context) *api.WriteOptions { return new(api.WriteOptions).WithContext(ctx) }
 
 func TestStore(t *testing.T) { systems().Test(t, "store", harness.Search{Last: *cases}) }
+
+func TestTransactions(t *testing.T) { systems().Test(t, "transactions", harness.Search{Last: *cases}) }
 
 func TestLock(t *testing.T) { systems().Test(t, "lock", harness.Search{Last: *cases}) }

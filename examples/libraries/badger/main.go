@@ -39,12 +39,16 @@ func (s store) Put(key, value string) error {
 	})
 }
 
-func main() {
-	// With these sizes Badger writes a new SSTable and begins a new value log every few seconds.
-	options := badger.DefaultOptions("values").WithSyncWrites(true).
+// open opens a database with sizes at which Badger writes a new SSTable and begins a new value log every few seconds.
+func open(dir string) (*badger.DB, error) {
+	options := badger.DefaultOptions(dir).WithSyncWrites(true).
 		WithMemTableSize(16 << 10).WithValueThreshold(1 << 10).WithValueLogFileSize(1 << 20).WithValueLogMaxEntries(20).
 		WithNumLevelZeroTables(2).WithNumCompactors(2).WithBlockCacheSize(1 << 20)
-	db, err := badger.Open(options)
+	return badger.Open(options)
+}
+
+func main() {
+	db, err := open("values")
 	if err != nil {
 		log.Fatal(err)
 	}

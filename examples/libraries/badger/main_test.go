@@ -24,7 +24,23 @@ func systems() harness.Systems {
 		Kind: harness.KindPanic, Text: "(SIGBUS): no space on the disk",
 		Reason: "Badger writes through mappings of sparse files, and so crashes on a full disk",
 	}}
-	return harness.Systems{"badger": s}
+	strict := harness.System{Workload: transactions(), Disk: s.Disk, Faults: s.Faults, Accept: s.Accept}
+	lenient := strict
+	lenient.Accept = append(slices.Clone(s.Accept), harness.Accepted{
+		Kind: harness.KindPhantom, Reason: "Badger guards only the keys that an iterator has returned",
+	})
+	return harness.Systems{"badger": s, "transactions": lenient, "phantoms": strict}
 }
 
 func TestStoredValuesAreNotLost(t *testing.T) { client.Holds(t, systems(), "badger", 10) }
+
+func TestTransactionsHaveOnlyPhantoms(t *testing.T) { client.Holds(t, systems(), "transactions", 10) }
+
+// The bug is described in docs/results/bugs-found.md.
+func TestPhantomIsFound(t *testing.T) {
+	f, err := systems().Find(t.Context(), "phantoms", harness.Search{})
+	if err != nil || f == nil || f.Kind != harness.KindPhantom {
+		t.Fatalf("Find() = %v, %v; want a phantom", f, err)
+	}
+	t.Log(f)
+}
