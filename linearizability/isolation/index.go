@@ -48,7 +48,7 @@ type txn struct {
 	reads     []read
 	writes    []version
 	wrongScan *key     // one that a scan should not have returned
-	survivor  *version // the one of its writes that was seen last
+	survivor  *version // the one of its writes that was found last
 }
 
 // A key has the versions of one name.
@@ -83,6 +83,7 @@ type version struct {
 
 	lastReader *txn          // of its readers, the one with the latest txn.fresh
 	lastSeen   time.Duration // the latest call of a transaction that read it or a descendant
+	lastFound  time.Duration // like lastSeen, without the reads that found nothing: a loss would explain those too
 }
 
 // A read is a transaction's read of a key, unless it saw its own write or the same as before.

@@ -125,6 +125,7 @@ func TestAnomalies(t *testing.T) {
 		{CircularReads, anyRules, []int{0, 1}, []string{"1 3: put a=1, get b=2", "2 4: put b=2, get a=1"}},
 		{MixedWrites, anyRules, []int{0, 1, 2}, []string{"1 3: put a=1, put b=1", "2 4: put a=2, put b=2", "5 6 final: get a=1, get b=2"}},
 		{LostTransaction, anyRules, []int{1, 0}, []string{"1 2: put a=1", "3 4 final: get a="}},
+		{LostTransaction, anyRules, []int{2, 0}, []string{"1 2: put a=1, put b=1", "3 4: get a=1, delete a", "5 6 final: get a=, get b="}},
 		{HalfApplied, anyRules, []int{1, 0}, []string{"1 2: put a=1, put b=1", "3 4 final: get a=1, get b="}},
 		{HalfApplied, anyRules, []int{2, 0, 1}, []string{"1 2 unknown: put a=1, put b=1", "3 4: get a=1, get b=", "5 6 final: get a=1, get b="}},
 		{SeenAndLost, anyRules, []int{2, 0, 1}, []string{"1 2 unknown: put a=1", "3 4: get a=1", "5 6 final: get a="}},

@@ -130,7 +130,7 @@ func (c *check) replayRead(t *txn, k *key, value string, byScan bool) {
 // replayWrite replays a put, or a deletion if the value is "".
 func (c *check) replayWrite(t *txn, k *key, value string) error {
 	u := t.useOf(k)
-	c.versions = append(c.versions, version{key: k, value: value, writer: t, basis: u.last, lastSeen: always})
+	c.versions = append(c.versions, version{key: k, value: value, writer: t, basis: u.last, lastSeen: always, lastFound: always})
 	u.own = &c.versions[len(c.versions)-1]
 	if value == "" {
 		if !u.hasFound {

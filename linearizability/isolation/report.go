@@ -92,7 +92,7 @@ func (f *finding) nameByFate(missed *version, reader *txn) {
 	case missed.value == "":
 		f.kind = DeletedKey
 		f.headline = fmt.Sprintf("B had deleted %s and committed, but A found the key, and no later transaction found it missing", name)
-	case writer.survivor.lastSeen >= reader.Call:
+	case writer.survivor.lastFound >= reader.Call:
 		f.kind = HalfApplied
 		f.headline = fmt.Sprintf("B's change of %s stayed, but neither A nor a later transaction saw its change of %s",
 			writer.survivor.key.name, name)

@@ -81,7 +81,7 @@ func (c *check) checkFreshness() {
 	}
 }
 
-// findLastSeen fills in version.lastSeen and txn.survivor, which tell a lost commit from a stale read.
+// findLastSeen fills in version.lastSeen, lastFound and txn.survivor, which tell a lost commit from a stale read.
 func (c *check) findLastSeen() {
 	for i := len(c.reads) - 1; i >= 0; i-- {
 		r := &c.reads[i]
@@ -92,10 +92,17 @@ func (c *check) findLastSeen() {
 		if r.write != nil {
 			r.of.lastSeen = max(r.of.lastSeen, r.write.lastSeen)
 		}
+		if r.value == "" {
+			continue
+		}
+		r.of.lastFound = max(r.of.lastFound, r.by.Call)
+		if r.write != nil {
+			r.of.lastFound = max(r.of.lastFound, r.write.lastFound)
+		}
 	}
 	for i := range c.versions {
 		v := &c.versions[i]
-		if t := v.writer; t.survivor == nil || v.lastSeen > t.survivor.lastSeen {
+		if t := v.writer; t.survivor == nil || v.lastFound > t.survivor.lastFound {
 			t.survivor = v
 		}
 	}
