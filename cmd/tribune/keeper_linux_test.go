@@ -62,6 +62,7 @@ func TestLongJobEndsBeforeItsLockIsReleased(t *testing.T) {
 		{name: "below timeout", script: "timeout 1h " + slowStep + "; true", signal: syscall.SIGTERM},
 		{name: "worker in its own session", script: "setsid " + slowStep + "; true", signal: syscall.SIGTERM},
 		{name: "orphan", script: "(" + slowStep + " &); sleep 300", signal: syscall.SIGTERM},
+		{name: "orphan of such a worker", script: `setsid sh -c '("$@" &); sleep 300' sh ` + slowStep + "; true", signal: syscall.SIGTERM},
 		{name: "command in its own session", script: "exec setsid -w " + slowStep, signal: syscall.SIGTERM},
 		{name: "killed lock", script: slowStep + "; true", signal: syscall.SIGKILL, status: -1},
 		{name: "killed script", script: slowStep + "; true", target: 2, signal: syscall.SIGTERM},
@@ -102,17 +103,21 @@ func TestLongLockSparesServicesAndRollbacks(t *testing.T) {
 	needTools(t)
 	// service prints "survived" once the keeper is gone, unless it gets a signal.
 	const service = `sh -c 'echo up >&2; while grep -qs "^State:.[^Z]" /proc/$0/status; do sleep 0.1; done; echo survived >&2' $PPID`
+	// rollback lasts until a while after the death of the first process of lock, which is the keeper's parent.
+	const rollback = `front=$(cut -d' ' -f4 /proc/$PPID/stat)
+		trap '(echo stopping; while grep -qs "^State:.[^Z]" /proc/$front/status; do sleep 0.1; done; sleep 0.3; echo survived) & exit' TERM
+		echo up; while :; do sleep 0.1; done`
 	server := startServer(t)
 	for i, c := range []struct {
 		name, script string
+		ready        string // further output to wait for
 		stop, kill   bool
 	}{
 		{name: "job leaves a service", script: service + " &"},
 		{name: "job fails", script: service + " & exit 1"},
-		{name: "detached", script: "setsid -f " + service + " >/dev/null; sleep 300", stop: true},
+		{name: "detached", script: "setsid -f " + service + " >/dev/null; echo detached; sleep 300", ready: "detached\n", stop: true},
 		{name: "redirected", script: "setsid " + service + " >/dev/null & sleep 300", kill: true},
-		{name: "killed during a rollback", stop: true, kill: true,
-			script: `trap '(echo stopping; sleep 1; echo survived) & exit' TERM; echo up; while :; do sleep 0.1; done`},
+		{name: "killed during a rollback", script: rollback, stop: true, kill: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -122,6 +127,7 @@ func TestLongLockSparesServicesAndRollbacks(t *testing.T) {
 			}
 			cmd := server.command("lock", fmt.Sprint("jobs/", i), c.script)
 			out, wait := startJob(t, cmd, false, status)
+			out.await(t, c.ready)
 			if c.stop {
 				terminate(t, cmd)
 			}

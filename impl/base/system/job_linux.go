@@ -141,10 +141,21 @@ func (j *job) includes(p member, owner *member) bool {
 
 // pinMembers is like members, and makes their sessions a part of the job for good. Otherwise a signal that ends a parent would
 // turn its workers into services.
-func (j *job) pinMembers() []member {
-	found := j.members()
-	for _, m := range found {
-		j.sessions[m.session] = true
+//
+// A search misses the orphans of a session that it is the first to find, and may miss a process that this one adopts meanwhile.
+// It is repeated in both cases.
+func (j *job) pinMembers() (found []member) {
+	const maxSearches = 5 // a job may produce sessions or orphans without end
+
+	for range maxSearches {
+		sessions, adopted := len(j.sessions), len(children(os.Getpid())) // both only grow, since nothing is reaped here
+		found = j.members()
+		for _, m := range found {
+			j.sessions[m.session] = true
+		}
+		if len(j.sessions) == sessions && len(children(os.Getpid())) == adopted {
+			break
+		}
 	}
 	return found
 }
