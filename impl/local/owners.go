@@ -54,7 +54,8 @@ func (d Definitions) Warnings() []string {
 // A claim is a definition of a check in the configuration.
 type claim struct {
 	*api.CheckDefinition
-	defaultID string // which its owner would give it
+	fallback string // the ID that it gets if it must give up its own
+	stem     string // to which a number is added if that is taken too
 }
 
 // claims returns a copy of d in which each check has its ID and its ServiceID, and lists these checks in the order of their
@@ -62,32 +63,39 @@ type claim struct {
 func (d Definitions) claims() (Definitions, []claim) {
 	d = Definitions{Services: slices.Clone(d.Services), Checks: slices.Clone(d.Checks)}
 	var all []claim
+	defined := idSet{}
 	for i := range d.Services {
 		n := &d.Services[i]
 		n.ID = cmp.Or(n.ID, n.Name)
+		defined[keyOf(n.ID)] = true
 		n.Check, n.Checks = nil, embeddedChecks(*n)
 		for j := range n.Checks {
-			all = append(all, claim{&n.Checks[j], defaultCheckID(n.ID, j, len(n.Checks))})
+			all = append(all, claim{&n.Checks[j], defaultCheckID(n.ID, j, len(n.Checks)), "service:" + n.ID})
 		}
 	}
 	for i := range d.Checks {
 		c := &d.Checks[i]
 		c.CheckID = cmp.Or(c.CheckID, c.Name)
-		all = append(all, claim{c, idPrefix(*c)})
+		id := fallbackID(*c, defined)
+		all = append(all, claim{c, id, id})
 	}
 	return d, all
 }
 
-// idPrefix returns the ID that a check gets if it must give up its own, and to which a number is added if that is taken too.
-func idPrefix(c api.CheckDefinition) string {
-	if c.ServiceID == "" {
+// fallbackID returns the fallback of a check that is defined apart from its owner. defined are the services of the configuration.
+func fallbackID(c api.CheckDefinition, defined idSet) string {
+	switch {
+	case c.ServiceID == "":
 		return "node:" + c.CheckID
+	case defined[keyOf(c.ServiceID)]:
+		return "service:" + c.ServiceID
 	}
-	return "service:" + c.ServiceID
+	// The service comes from a request, whose checks may have any of its default IDs. This check would replace one.
+	return "check:" + c.ServiceID + ":" + c.CheckID
 }
 
 // withDistinctChecks returns a copy of d in which no two owners share the ID of a check, and a warning for each definition
-// whose ID a later one has too. The last one keeps the ID. Those of other owners get their default IDs, or else the first free
+// whose ID a later one has too. The last one keeps the ID. Those of other owners get their fallbacks, or else the first free
 // numbers; one of the same owner is replaced by it.
 func (d Definitions) withDistinctChecks() (_ Definitions, warnings []string) {
 	d, claims := d.claims()
@@ -106,9 +114,9 @@ func (d Definitions) withDistinctChecks() (_ Definitions, warnings []string) {
 				"give each check its own ID", owner, holder.CheckID))
 			continue
 		}
-		id := c.defaultID
+		id := c.fallback
 		for n := 1; holders[keyOf(id)] != nil; n++ {
-			id = fmt.Sprintf("%s:%d", idPrefix(*c.CheckDefinition), n)
+			id = fmt.Sprintf("%s:%d", c.stem, n)
 		}
 		warnings = append(warnings, fmt.Sprintf("%s and %s share the check ID %q, so the check of the first has the ID %q; "+
 			"give each check its own ID", owner, describeOwner(holder.ServiceID), holder.CheckID, id))

@@ -3,6 +3,7 @@ package local_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"tribune/impl/api"
 	"tribune/impl/local"
@@ -70,6 +71,60 @@ func TestEachOwnerInConfigurationKeepsItsCheck(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRenamedCheckReplacesNoneOfARequest(t *testing.T) {
+	d := local.Definitions{Checks: []api.CheckDefinition{checkOf("a", "1"), checkOf("b", "1"), checkOf("c", "1")}}
+	withAgent(t, func(a *agent) {
+		a.must(a.AddService(instance("a", 1, ttl("")), false))
+		a.must(a.AddService(instance("b", 2, ttl(""), ttl("")), false))
+		a.must(a.AddService(instance("c", 3), false))
+		const want = "a[check:a:1=critical service:a=critical] b[check:b:1=critical service:b:1=critical service:b:2=critical] " +
+			"c[1=critical] node[]"
+		a.must(a.Reload(d))
+		a.wantEverywhere("after a reload", want)
+		a.restart(d)
+		a.wantEverywhere("after a restart", want)
+	})
+}
+
+func TestCopiedFileInheritsNoResult(t *testing.T) {
+	for kind, check := range map[string]api.CheckDefinition{
+		"TTL":      ttl("up"),
+		"periodic": {CheckID: "up", HTTP: "http://web", Interval: time.Hour},
+	} {
+		t.Run(kind, func(t *testing.T) {
+			withAgent(t, func(a *agent) {
+				a.takeover = true
+				original := defining(instance("a", 1, check))
+				a.restart(original)
+				if check.TTL > 0 {
+					a.must(a.Touch("up", api.HealthPassing, ""))
+				} else {
+					a.UpdateCheck("up", api.HealthPassing, "")
+				}
+				a.settle()
+				a.restart(original)
+				a.wantEverywhere("after a restart", "a[up=passing] node[]")
+				a.restart(defining(instance("a", 1, check), instance("b", 2, check)))
+				a.wantEverywhere("with the copy", "a[service:a=critical] b[up=critical] node[]")
+			})
+		})
+	}
+}
+
+func TestUpgradeLeavesResultWithItsOwner(t *testing.T) {
+	withAgent(t, func(a *agent) {
+		a.must(a.AddService(instance("a", 1), false))
+		a.must(a.AddService(instance("b", 2), false))
+		a.saveAsEarlier("checks", "Port", checkOf("a", "Port"))
+		a.saveAsEarlier("checks", "port", checkOf("b", "port"))
+		until := time.Now().Add(time.Hour)
+		a.saveAsEarlier("checks/state", "port", map[string]any{"ID": "port", "Status": api.HealthWarning, "Until": until})
+		a.saveAsEarlier("checks/state", "Port", map[string]any{"ID": "Port", "Status": api.HealthPassing, "Until": until})
+		a.restart(local.Definitions{})
+		a.wantEverywhere("after the upgrade", "a[] b[port=warning] node[]")
+	})
 }
 
 func TestCheckStartsAnewWithAnotherOwner(t *testing.T) {

@@ -155,6 +155,55 @@ func TestUpgradeWithTwoSpellingsOnDisk(t *testing.T) {
 	}
 }
 
+// An earlier release finds the service of a check, and the check of a maintenance, only by the exact ID.
+func TestRegistrationRespellsSavedChecks(t *testing.T) {
+	withAgent(t, func(a *agent) {
+		a.must(a.AddService(instance("web-A", 1), false))
+		a.must(a.AddCheck(checkOf("web-A", "port")))
+		a.must(a.ServiceMaintenance("web-A", true, "", ""))
+		a.saveAsEarlier("services", "web-a", instance("web-a", 2))
+		a.restart(local.Definitions{})
+		for _, id := range []string{"web-a", "web-A", "web-a"} {
+			a.must(a.AddService(instance(id, 2), false))
+			a.wantEverywhere("after a registration", fmt.Sprintf("%s[_service_maintenance:%[1]s=critical port=critical] node[]", id))
+			for _, check := range []string{"port", api.ServiceMaintenance + id} {
+				saved, err := os.ReadFile("/data/checks/" + fileName(check))
+				if want := `"` + id + `"`; err != nil || !strings.Contains(string(saved), want) {
+					a.Errorf("the file of %s has %s (%v), want %s in it", check, saved, err, want)
+				}
+			}
+		}
+		a.must(a.ServiceMaintenance("web-a", false, "", ""))
+		a.restart(local.Definitions{})
+		a.wantEverywhere("after the maintenance", "web-a[port=critical] node[]")
+	})
+}
+
+func TestCheckOfSupersededSpellingRemovesNoService(t *testing.T) {
+	live := instance("web-a", 2)
+	for name, d := range map[string]local.Definitions{"saved": {}, "configured": defining(live)} {
+		t.Run(name, func(t *testing.T) {
+			withAgent(t, func(a *agent) {
+				stale := checkOf("web-A", "stale")
+				stale.DeregisterCriticalServiceAfter = time.Minute
+				a.must(a.AddService(instance("web-A", 1, stale), false))
+				if len(d.Services) == 0 {
+					a.saveAsEarlier("services", live.ID, live)
+				}
+				for i := range 3 {
+					if i == 2 {
+						a.must(a.AddService(live, false)) // which rewrites the file of the check
+					}
+					a.restart(d)
+					a.UpdateCheck("stale", api.HealthCritical, "")
+					time.Sleep(5 * time.Minute)
+					a.wantEverywhere(fmt.Sprint("after start ", i+1), "web-a[stale=critical] node[]")
+				}
+			})
+		})
+	}
+}
+
 func TestNewSpellingReplacesUnreadableCheck(t *testing.T) {
 	withAgent(t, func(a *agent) {
 		a.must(a.AddService(instance("web-A", 1, ttl("")), false))

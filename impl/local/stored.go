@@ -98,6 +98,8 @@ type ttlResult struct {
 	Status string
 	Output string
 	Until  time.Time
+	// ServiceID names the owner of the check, "" for the node. It is nil in the files of Consul and of releases up to 0.14.0.
+	ServiceID *string
 }
 
 func (r *ttlResult) id() string { return r.ID }
@@ -109,11 +111,15 @@ func (r *ttlResult) UnmarshalJSON(b []byte) error {
 		ID, CheckID, Status, Output string
 		Until                       time.Time
 		Expires                     int64
+		ServiceID                   *string
 	}
 	if err := json.Unmarshal(b, &stored); err != nil {
 		return err
 	}
-	*r = ttlResult{ID: cmp.Or(stored.ID, stored.CheckID), Status: stored.Status, Output: stored.Output, Until: stored.Until}
+	*r = ttlResult{
+		ID: cmp.Or(stored.ID, stored.CheckID), Status: stored.Status, Output: stored.Output, Until: stored.Until,
+		ServiceID: stored.ServiceID,
+	}
 	if stored.Expires != 0 {
 		r.Until = time.Unix(stored.Expires, 0)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"tribune/impl/api"
+	"tribune/impl/api/names"
 )
 
 // A hurrier is a Probe whose first run can be brought forward. Hurry must not block.
@@ -44,6 +45,7 @@ func (s *syncer) takeOver(visible []api.HealthCheck) error {
 }
 
 // inherit gives their results in the catalog, by check ID, to the periodic checks that have not run yet, and to the aliases.
+// A check that had another owner there inherits nothing.
 //
 // So far the aliases have mirrored initial statuses, or have failed to read the catalog. They are restarted around the change, so
 // that none reports such a result afterwards, and each reports a fresh one.
@@ -67,7 +69,7 @@ func (s *State) copyResults(results map[key]api.HealthCheck) {
 	defer s.mu.Unlock()
 	for _, c := range sorted(s.checks) {
 		r, found := results[keyOf(c.CheckID)]
-		if !found || !c.mayInherit() {
+		if !found || !names.Equal(r.ServiceID, c.ServiceID) || !c.mayInherit() {
 			continue
 		}
 		c.Status = r.Status

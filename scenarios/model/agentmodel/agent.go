@@ -136,29 +136,32 @@ func (f file) addTo(r Registry) (checks []string) {
 // Restart records that a new process started at a time. A check then has the result of its last update, if that has
 // not expired, or else the initial status from the file, or is critical.
 func (a *Agent) Restart(at time.Duration) {
-	saved, before := maps.Clone(a.saved), maps.Clone(a.Checks)
 	a.Reload(at, at)
-	// Unlike a reload, a start notices a check's new owner only by a saved registration, whose owner still exists.
-	maps.DeleteFunc(saved, func(id string, u update) bool {
-		return !before[id].fromFile && u.owner != a.Checks[id].owner && (u.owner == "" || a.hasService(u.owner))
-	})
 	for id, c := range a.Checks {
 		c.result = result{Status: critical}
 		c.run = nil
 		c.failing = streak{}
 		if c.fromFile {
 			c.Status = cmp.Or(c.spec.Status, critical)
+		} else {
+			c.spec = c.saved.restoredFor(c.ServiceID)
 		}
 		a.Checks[id] = c
 	}
 	a.start(at, at)
-	maps.DeleteFunc(saved, func(id string, u update) bool { return a.Checks[id].Type != "ttl" || at+a.Offset >= u.until })
-	for id, u := range saved {
+	maps.DeleteFunc(a.saved, func(id string, u update) bool { return a.Checks[id].Type != "ttl" || at+a.Offset >= u.until })
+	for id, u := range a.saved {
 		a.report(id, u.result, at, at)
-		u.owner = a.Checks[id].owner
-		saved[id] = u
 	}
-	a.saved = saved
+}
+
+// restoredFor returns the definition of a check after a start. One that was saved for another spelling removes no service.
+func (s savedCheck) restoredFor(serviceID string) *checkSpec {
+	spec := *s.spec
+	if s.serviceID != serviceID {
+		spec.DeregisterCriticalServiceAfter = ""
+	}
+	return &spec
 }
 
 // forgetRemoved drops the updates of checks that were removed, also from their owner.

@@ -105,3 +105,20 @@ func TestRemovalOfFailedService(t *testing.T) {
 		checkError(t, name+": Advance() beyond the last moment", err, "has failed for")
 	}
 }
+
+func TestFileRespellsServiceOfSavedChecks(t *testing.T) {
+	const limit = "1m"
+	a := NewAgent()
+	put(t, a, 0, "service/register", marshal(serviceSpec{Name: namedID, Check: &checkSpec{TTL: "1h", DeregisterCriticalServiceAfter: limit}}))
+	put(t, a, 0, "service/maintenance/"+namedID+"?enable=true", nil)
+	for _, c := range []struct{ id, wantLimit string }{{"own-X", ""}, {namedID, limit}} {
+		a.file = file{Services: []serviceSpec{{ID: c.id, Name: namedID}}}
+		a.Restart(firstStep)
+		if got := a.Checks[limitedCheck].spec.DeregisterCriticalServiceAfter; got != c.wantLimit {
+			t.Errorf("after a start with %s, the limit of the saved check is %q, want %q", c.id, got, c.wantLimit)
+		}
+		if got, want := a.Checks[serviceMaintenance+namedID].CheckID, serviceMaintenance+c.id; got != want {
+			t.Errorf("after a start with %s, the maintenance has the ID %q, want %q", c.id, got, want)
+		}
+	}
+}

@@ -77,6 +77,7 @@ func (c *Change) apply(path string, q url.Values) int {
 		}
 		const replace = "replace-existing-checks"
 		c.registered = r.addService(s, q.Has(replace) && q.Get(replace) != "false")
+		r.respellSaved(s.id())
 		return http.StatusOK
 	case "check register":
 		var s checkSpec
@@ -118,6 +119,16 @@ func found(exists bool) int {
 		return http.StatusOK
 	}
 	return http.StatusNotFound
+}
+
+// respellSaved records that a request has registered a service, which saves its checks again if they spell its ID otherwise.
+func (r Registry) respellSaved(serviceID string) {
+	for id, c := range r.Checks {
+		if c.owner == keyOf(serviceID) && c.saved.serviceID != serviceID {
+			c.saved = savedCheck{serviceID, c.spec}
+			r.Checks[id] = c
+		}
+	}
 }
 
 // addService adds or replaces a service, and returns the keys of the checks in its definition.
@@ -176,7 +187,7 @@ func (r Registry) addCheck(s checkSpec) (added bool) {
 	c := Check{
 		definition: definition{s.id(), s.Name, s.Notes, s.kind(), s.ServiceID},
 		result:     cmp.Or(old.result, result{Status: cmp.Or(s.Status, critical)}), spec: &s,
-		failing: old.failing,
+		failing: old.failing, saved: savedCheck{r.Services[s.ServiceID].ID, &s},
 	}
 	if reflect.DeepEqual(old.spec, c.spec) {
 		c.run = old.run

@@ -83,11 +83,26 @@ type Check struct {
 	run      *run // nil until an Agent has started the check
 	failing  streak
 	fromFile bool
+	saved    savedCheck // unless fromFile
+}
+
+// savedCheck is what a start finds of a check that a request has registered.
+type savedCheck struct {
+	serviceID string // as the service spelled it when the check was saved
+	spec      *checkSpec
 }
 
 type definition struct {
 	CheckID, Name, Notes, Type string
 	owner                      string // the key of its service; "" for the node
+}
+
+// equal reports whether two definitions are the same. The spelling of a maintenance is that of its service, and no part of it.
+func (d definition) equal(other definition) bool {
+	if d.Type == maintenance {
+		d.CheckID, other.CheckID = keyOf(d.CheckID), keyOf(other.CheckID)
+	}
+	return d == other
 }
 
 type result struct {
@@ -129,6 +144,9 @@ func (r Registry) link() {
 	for id, c := range r.Checks {
 		s := r.Services[c.owner]
 		c.ServiceID, c.ServiceName, c.ServiceTags = s.ID, s.Service, s.Tags
+		if id == serviceMaintenance+c.owner {
+			c.CheckID = serviceMaintenance + s.ID
+		}
 		r.Checks[id] = c
 	}
 }
@@ -167,7 +185,7 @@ func changed(a, b Registry) (services, checks []string) {
 		return difference(a.Services[id], b.Services[id]) == nil
 	})
 	checks = slices.DeleteFunc(keys(a.Checks, b.Checks), func(id string) bool {
-		return a.Checks[id].definition == b.Checks[id].definition
+		return a.Checks[id].definition.equal(b.Checks[id].definition)
 	})
 	return services, checks
 }
@@ -271,7 +289,7 @@ func (m *Model) closestTo(got Registry) Registry {
 	orphaned := func(d definition) bool { return d.owner != "" && !want.hasService(d.owner) }
 	for _, id := range keys(want.Checks, got.Checks) {
 		c, others := want.Checks[id], m.otherChecks[id]
-		if slices.Contains(others, got.Checks[id].definition) || !got.hasCheck(id) && slices.ContainsFunc(others, orphaned) {
+		if slices.ContainsFunc(others, got.Checks[id].definition.equal) || !got.hasCheck(id) && slices.ContainsFunc(others, orphaned) {
 			c.definition = got.Checks[id].definition
 		}
 		if !want.hasCheck(id) {
