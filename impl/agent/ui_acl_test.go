@@ -386,7 +386,7 @@ func TestUINamesWhatWasDeleted(t *testing.T) {
 		form := b.open(edit).form("policy", token.ID)
 		s.admin("DELETE /v1/acl/policy/%s", token.ID)
 		s.admin("DELETE /v1/acl/token/%s", token.AccessorID)
-		b.expect("POST", edit, form, 403, "This policy was deleted")
+		b.expect("POST", edit, form, 403, "This policy was not found in this datacenter")
 		b.expect("GET", aclPages+"tokens/"+token.AccessorID, "", 404, "Not found", "There is no token")
 	})
 }

@@ -17,7 +17,8 @@ type Word struct {
 	Whole bool   // it matches only a whole value, not a part of one
 	typed string // in lower case, with its quotes
 
-	spaced string // like typed, but with the spaces that were typed around "="; empty if there were none
+	isPhrase bool   // it is several words in quotes, which also match within a text
+	spaced   string // like typed, but with the spaces that were typed around "="; empty if there were none
 }
 
 var (
@@ -28,7 +29,8 @@ var (
 
 // ParseWords splits a search into its words. Those with quotes, and those of the form key=value, are whole:
 // v2 finds v20, but "v2" finds only v2 and version=v2, and rack=r1 does not find rack=r10.
-// A quoted phrase, such as "connection refused", is one word that may be a part of a text.
+// A quoted phrase, such as "connection refused", may also be a part of a text, but not of a word or a pair:
+// "rack 1" does not find rack 10, nor "os=Ubuntu 22" os=Ubuntu 22 LTS.
 func ParseWords(search string) Words {
 	var words Words
 	for _, spaced := range wordPattern.FindAllString(strings.ToLower(search), -1) {
@@ -39,8 +41,9 @@ func ParseWords(search string) Words {
 		}
 		key, value, _ := strings.Cut(text, "=")
 		isPair := key != "" && value != ""
-		isPhrase := typed == `"`+text+`"` && len(strings.Fields(text)) > 1
-		word := Word{Text: text, Whole: !isPhrase && (isPair || text != typed), typed: typed}
+		word := Word{Text: text, typed: typed}
+		word.isPhrase = typed == `"`+text+`"` && len(strings.Fields(text)) > 1
+		word.Whole = !word.isPhrase && (isPair || text != typed)
 		if spaced != typed {
 			word.spaced = spaced
 		}
@@ -86,6 +89,9 @@ func (w Word) matches(text string) bool {
 	if w.spaced != "" && standsAlone(w.spaced, text) { // pasted from an output such as gRPC's "code = Unavailable"
 		return true
 	}
+	if w.isPhrase {
+		return hasPhrase(text, w.Text)
+	}
 	if !w.Whole {
 		return strings.Contains(text, w.Text)
 	}
@@ -98,6 +104,34 @@ func (w Word) matches(text string) bool {
 		return w.typed == text
 	}
 	return standsAlone(w.typed, text) // as in JSON, a URL or a tag with several pairs
+}
+
+// hasPhrase reports whether a phrase occurs in a text without cutting a word or a pair.
+func hasPhrase(text, phrase string) bool {
+	isOnlyPair := strings.Count(text, "=") == 1 && strings.Contains(phrase, "=") && strings.HasPrefix(text, phrase)
+	if isOnlyPair { // its value goes on to the end of the text
+		return text == phrase
+	}
+	for from := 0; ; from++ {
+		i := strings.Index(text[from:], phrase)
+		if i < 0 {
+			return false
+		}
+		from += i
+		if !cutsWord(text, from) && !cutsWord(text, from+len(phrase)) {
+			return true
+		}
+	}
+}
+
+// cutsWord reports whether a position of a text lies within a word. A dot or hyphen belongs to a word only between its
+// letters or digits, as in 22.04, and not at the end of a sentence.
+func cutsWord(text string, position int) bool {
+	const joiners = "-_."
+	isAlphanumeric := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
+	before, _ := utf8.DecodeLastRuneInString(strings.TrimRight(text[:position], joiners))
+	after, _ := utf8.DecodeRuneInString(strings.TrimLeft(text[position:], joiners))
+	return isAlphanumeric(before) && isAlphanumeric(after)
 }
 
 // standsAlone reports whether a word occurs in a text other than as a part of a longer name or value.

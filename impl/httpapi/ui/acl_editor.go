@@ -116,8 +116,9 @@ func (e aclEditor) createToken(ctx context.Context, v *visit) (view, error) {
 	t := &tokenObject{ACLToken: api.ACLToken{AccessorID: e.ID, Local: e.Local}, ExpirationTTL: e.Lifetime}
 	t.edit(e.aclFields)
 	err := tokenKind.write(ctx, v, t)
-	if accessorInUse(err) {
-		return e.tokenAlreadyCreated(ctx, v)
+	if accessorInUse(err) { // an earlier request has succeeded, perhaps in spite of an error
+		page, err := e.tokenAlreadyCreated(ctx, v)
+		return v.created(e.ID, page), err
 	}
 	if err != nil {
 		return e.failed(ctx, v, err)

@@ -48,9 +48,10 @@ func (v *visit) RowCauses(checks []overview.Check) []overview.Check {
 
 // relevanceToSearch returns a function that counts the words of the search that a check matches. A filter counts as one word.
 func (v *visit) relevanceToSearch() func(api.HealthCheck) int {
-	if !v.isFilter() {
-		words := v.Words()
-		return func(c api.HealthCheck) int { return words.Count(overview.CheckTexts(&c)...) }
+	words := v.Words()
+	countWords := func(c api.HealthCheck) int { return words.Count(overview.CheckTexts(&c)...) }
+	if !v.looksLikeFilter() {
+		return countWords
 	}
 	keepChecks, checkErr := filter.By[api.HealthCheck](v.Search)
 	keepInstances, instanceErr := filter.By[struct{ Checks []api.HealthCheck }](v.Search)
@@ -64,7 +65,7 @@ func (v *visit) relevanceToSearch() func(api.HealthCheck) int {
 			kept, _ := keepInstances([]struct{ Checks []api.HealthCheck }{{checks}})
 			return len(kept)
 		}
-		return 0 // the filter is not about checks alone
+		return countWords(c) // it is no filter about checks alone
 	}
 }
 

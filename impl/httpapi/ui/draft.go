@@ -83,11 +83,13 @@ func (v *visit) Epoch() string { return readCookie(v.request, epochCookie) }
 
 // nextEpoch returns the cookie that begins a new epoch.
 func (v *visit) nextEpoch() *http.Cookie {
-	const (
-		length   = 8                  // enough to differ from the browser's earlier epochs; it is no secret
-		lifetime = 400 * 24 * 60 * 60 // seconds; the most that browsers allow
-	)
-	c := newCookie(v.request, v.Root, epochCookie, rand.Text()[:length])
+	const length = 8 // enough to differ from the browser's earlier epochs; it is no secret
+	return newEpochCookie(v.request, v.Root, rand.Text()[:length])
+}
+
+func newEpochCookie(r *http.Request, path, epoch string) *http.Cookie {
+	const lifetime = 400 * 24 * 60 * 60 // seconds; the most that browsers allow
+	c := newCookie(r, path, epochCookie, epoch)
 	c.MaxAge = lifetime // a browser that was closed can still restore its windows with their history
 	c.Secure = false    // otherwise a page of the same host without TLS could neither read nor replace it
 	return c

@@ -1,7 +1,6 @@
 package ui
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/subtle"
@@ -83,9 +82,6 @@ func (h *Handler) formToken(w http.ResponseWriter, r *http.Request) string {
 	browser := browserOf(readCookie(r, formCookie))
 	if browser == "" {
 		browser = rand.Text()
-		if shared, err := r.Cookie(formCookie); err == nil { // an agent that knows no port may have sent an open form
-			browser = cmp.Or(browserOf(shared.Value), browser)
-		}
 		http.SetCookie(w, newCookie(r, h.config.Path, formCookie, browser))
 	}
 	return browser + "." + rand.Text()

@@ -250,8 +250,7 @@ func createKey(ctx context.Context, v *visit) (view, error) {
 // save stores the value. If it cannot, it shows the form again, so that the visitor's text is not lost.
 func (e editor) save(ctx context.Context, v *visit) view {
 	key := e.Key + e.Name
-	creates := e.Index == 0
-	if creates && v.hasCreated(v.creationID()) {
+	if e.Index == 0 && v.hasCreated(v.creationID()) {
 		e.Error = alreadyCreated("key")
 		return e.view()
 	}
@@ -260,10 +259,8 @@ func (e editor) save(ctx context.Context, v *visit) view {
 		Verb: api.TxnCAS, Key: key, Value: submitted, Index: e.Index, Flags: e.Flags,
 	})
 	switch {
-	case saved && creates:
+	case saved: // also if it has replaced a key: an earlier request with this ID may have tried to create one
 		return v.created(v.creationID(), redirect(v.KeyLink("key", key)))
-	case saved:
-		return redirect(v.KeyLink("key", key))
 	case len(submitted) > v.Config.MaxValueSize && statusOf(err) == http.StatusRequestEntityTooLarge:
 		// The API's text is Consul's, with a link to its manual.
 		err = errorf(http.StatusRequestEntityTooLarge, "The value is too large: it has %s, and limits.kv_max_value_size allows %s.",

@@ -27,6 +27,7 @@ var filterPattern = regexp.MustCompile(
 type list[Item any] struct {
 	overview.Page[Item]
 	FilterError    *filterError
+	isFiltered     bool   // the search is a valid filter expression for this list
 	First, Last    int    // 1-based positions of the first and last item on the page
 	Previous, Next string // URLs, if there are such pages
 }
@@ -65,12 +66,12 @@ func suggestSelector(unknown string, selectors []string) string {
 	return text.DidYouMean(unknown, selectors)
 }
 
-// isFilter reports whether the search is read as a filter expression.
-func (v *visit) isFilter() bool { return !v.foundAsWords && filterPattern.MatchString(v.Search) }
+// looksLikeFilter reports whether a list first tries the search as a filter expression.
+func (v *visit) looksLikeFilter() bool { return filterPattern.MatchString(v.Search) }
 
 // Words returns the words of the search, or none if that is a filter expression.
 func (v *visit) Words() overview.Words {
-	if v.isFilter() {
+	if v.looksLikeFilter() && !v.foundAsWords {
 		return nil
 	}
 	return overview.ParseWords(v.Search)
@@ -102,12 +103,13 @@ func fetchList[Item any](ctx context.Context, v *visit, path string, query url.V
 	c := call{method: http.MethodGet, path: path, query: query}
 	c = c.with("offset", strconv.Itoa(v.offset())).with("limit", strconv.Itoa(size))
 	parameter := "search"
-	if v.isFilter() {
+	if v.looksLikeFilter() {
 		parameter = "filter"
 	}
 	var l list[Item]
 	err := v.read(ctx, c.with(parameter, v.Search), &l.Page)
-	if v.isFilter() && statusOf(err) == http.StatusBadRequest {
+	l.isFiltered = v.looksLikeFilter() && err == nil
+	if v.looksLikeFilter() && statusOf(err) == http.StatusBadRequest {
 		filterErr := newFilterError(err, selectorsAt(path))
 		if err = v.read(ctx, c.with("search", v.Search), &l.Page); err != nil || l.Total == 0 {
 			return list[Item]{FilterError: filterErr}, nil
@@ -165,7 +167,7 @@ type pager[Item any] struct {
 
 func newPager[Item any](v *visit, size int, l listing[Item]) *pager[Item] {
 	p := &pager[Item]{listing: l, visit: v, offset: v.offset(), size: size}
-	if v.isFilter() {
+	if v.looksLikeFilter() {
 		p.matches, p.filterErr = filterMatcher[Item](v.Search)
 	}
 	if p.matches == nil {
@@ -222,6 +224,7 @@ func (p *pager[Item]) page() list[Item] {
 	}
 	p.dropLaterPages()
 	var l list[Item]
+	l.isFiltered = p.visit.looksLikeFilter() && p.filterErr == nil
 	l.Total = p.total
 	l.Items = p.kept[min(p.offset, len(p.kept)):]
 	l.paginate(p.visit, p.size)

@@ -40,6 +40,9 @@ func searchPage(ctx context.Context, v *visit) (view, error) {
 	for i, err := range errs {
 		errs[i] = ignoreDenied(err)
 	}
+	isFilter := found.Problems.isFiltered || found.Instances.isFiltered || found.Nodes.isFiltered ||
+		found.Sessions.isFiltered || found.Keys.isFiltered
+	isOnlyWords := v.foundAsWords && !isFilter // the errors about a filter would then mislead
 	for _, l := range []searchedList{
 		{"Problems", v.Home(), found.Problems.FilterError},
 		{"Instances", v.Link("instances"), found.Instances.FilterError},
@@ -47,7 +50,7 @@ func searchPage(ctx context.Context, v *visit) (view, error) {
 		{"Keys", v.KeyLink("kv", ""), found.Keys.FilterError},
 		{"Sessions", v.Link("sessions"), found.Sessions.FilterError},
 	} {
-		if l.Error == nil || v.foundAsWords {
+		if l.Error == nil || isOnlyWords {
 			found.Searched = append(found.Searched, l.Name)
 		} else {
 			found.Skipped = append(found.Skipped, l)

@@ -99,7 +99,7 @@ type route struct {
 
 func (h *Handler) routes() []route {
 	routes := []route{
-		{"GET ui.css", asset("ui.css")},
+		{"GET ui.css", h.separatePorts(asset("ui.css"))},
 		{"GET ui.js", asset("ui.js")},
 		{"GET icon.svg", asset("icon.svg")},
 
@@ -201,7 +201,7 @@ func asset(name string) http.HandlerFunc {
 	}
 	sum := sha256.Sum256(content)
 	return func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Cache-Control", "no-cache")
+		w.Header().Set("Cache-Control", "private, no-cache") // a proxy must not keep the cookies of separatePorts
 		w.Header().Set("ETag", `"`+hex.EncodeToString(sum[:8])+`"`)
 		http.ServeFileFS(w, r, files, name)
 	}

@@ -56,7 +56,7 @@ type visit struct {
 	watches      []call // blocking queries that return when the page is outdated
 	needsPolling bool   // the page has a part that no blocking query covers
 
-	foundAsWords bool                      // the search looks like a filter, but is none, and has matched as words
+	foundAsWords bool                      // a list for which the search is no valid filter has matched it as words
 	relevance    func(api.HealthCheck) int // see relevanceToSearch; compiled on first use
 }
 

@@ -36,9 +36,8 @@ func TestMain(m *testing.M) {
 const (
 	managementToken = "11111111-1111-4111-8111-111111111111"
 
-	// The cookies of a browser that uses an agent's own port.
-	formCookie  = "tribune_form_28500"
-	tokenCookie = "tribune_token_28500"
+	formCookie  = "tribune_form"
+	tokenCookie = "tribune_token"
 
 	// serverConfig configures a single-server cluster, whose leader cannot change under load.
 	serverConfig = `server = true bootstrap = true performance { raft_multiplier = 1 } `

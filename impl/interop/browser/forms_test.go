@@ -199,7 +199,7 @@ func TestDoubleClick(t *testing.T) {
 			b.await("main", texts...)
 		}
 		b.must(chromedp.Call(b.ctx, network.SetCookie,
-			network.SetCookieParams{Name: "tribune_token_" + portOf(proxy), Value: managementToken, URL: proxy.URL}))
+			network.SetCookieParams{Name: tokenCookie, Value: managementToken, URL: proxy.URL}))
 
 		open("create/a/")
 		b.press("[name=name]", "k")
