@@ -216,7 +216,8 @@ func (c comparison) hasControl(d dissemination) bool {
 }
 
 // explainBySuspects returns a claim about a series, with the failure detector's messages as the explanation for late or
-// missing events. It adds none if there is no control experiment.
+// missing events. It adds none if there is no control experiment. The control also lacks the probes that carry events, which
+// makes it slower. So it can confirm a large effect of suspect messages, but cannot rule out a small one.
 func (c comparison) explainBySuspects(series string, claim paper.Claim) paper.Claim {
 	control := c.dissemination
 	control.relayed = true
@@ -227,7 +228,7 @@ func (c comparison) explainBySuspects(series string, claim paper.Claim) paper.Cl
 	fraction := c.reached(control)
 	time99 := stat.Mean(c.results.Pooled(control.name(), "99"), nil)
 	claim.Explanation = "A member that misses probes becomes a suspect, and memberlist's packets carry suspect messages " +
-		"before events. In the same pool without probes, an event reaches a fraction of " + format4(fraction) +
+		"before events. In a pool of the same size without serf and probes, an event reaches a fraction of " + format4(fraction) +
 		fmt.Sprintf(", and 99 %% in %.2f s", time99)
 
 	controlSpreads := fraction >= fullCoverage && time99 < c.formulaTime(.99)
