@@ -69,6 +69,7 @@ func (b *tab) signInAt(origin string) {
 	b.t.Helper()
 	b.do(chromedp.Navigate(origin + "/ui/dc1/sign-in"))
 	b.press("[name=secret]", managementToken+kb.Enter)
+	b.await("nav [aria-current]", "Health") // the first page at a further port still has the header of the first port
 	b.await("header", "Sign out")
 }
 
