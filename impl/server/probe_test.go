@@ -120,20 +120,25 @@ func TestDeposedLeaderForwardsStaleReads(t *testing.T) {
 }
 
 func TestDeposedLeaderServesStaleReadsWithoutASuccessor(t *testing.T) {
-	inWorld(t, 3, func(w *world) {
-		leader, followers := w.startDefaultCluster(3)
-		w.mustPut(leader, "k", "old")
-		_, open := w.deposeBehindClosedPort(leader, followers)
-		defer open()
-		w.wantGet(leader, "k", stale(), "old")
-		w.close(followers[0])
-		w.close(followers[1])
-		lost := time.Now()
-		w.wantGet(leader, "k", stale(), "old")
-		if took, limit := time.Since(lost), 3*time.Second; took > limit {
-			w.Errorf("a stale read after the loss of the successor took %v, want at most %v", took, limit)
-		}
-	})
+	for name, lose := range unfitServers() {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, 3, func(w *world) {
+				leader, followers := w.startDefaultCluster(3)
+				w.mustPut(leader, "k", "old")
+				successor, open := w.deposeBehindClosedPort(leader, followers)
+				defer open()
+				defer lose(w, successor)()
+				for range 30 {
+					start := time.Now()
+					w.wantGet(leader, "k", stale(), "old")
+					if took, limit := time.Since(start), 1500*time.Millisecond; took > limit {
+						w.Errorf("a stale read after the loss of the successor took %v, want at most %v", took, limit)
+					}
+					time.Sleep(100 * time.Millisecond)
+				}
+			})
+		})
+	}
 }
 
 func TestLeaderDeposedForItsDiskServesCurrentStaleReads(t *testing.T) {

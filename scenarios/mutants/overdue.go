@@ -30,7 +30,7 @@ func overdueMutants() []Mutant {
 		},
 		{
 			name: "deposed-leader-keeps-queries", bug: "it keeps its stale blocking queries too",
-			file: "server/read.go", old: "case c.readsOwnState() && s.forwardsStaleReads():", new: "case false:",
+			file: "server/read.go", old: "if c.readsOwnState() && s.forwardsStaleReads() {", new: "if false {",
 		},
 	})
 	kept := Mutant{
