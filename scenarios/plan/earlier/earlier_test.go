@@ -91,7 +91,8 @@ func TestLongOldFollowersHaveUnstoredEntries(t *testing.T) {
 	t.Errorf("Figures.Unstored = 0 with seeds 1 to %d, want a leader that never stored what it had sent", seeds)
 }
 
-func TestLongOlderUpgrades(t *testing.T) {
+// Each of these releases needs a build of its own, which is too slow for CI.
+func TestLongExtraOlderUpgrades(t *testing.T) {
 	testenv.Long(t)
 	for _, r := range releases.Versions() {
 		if names := olderUpgrades[r.Version]; names != nil {
