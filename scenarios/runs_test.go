@@ -94,8 +94,8 @@ func TestLongMonitorSeesLeaderWithStalledDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := run(t, *s, 1, launch.Perturb{})
-	if len(r.Faults) != 2 || len(r.Leaders) != 2 {
-		t.Fatalf("Run(): faults = %+v, leaders = %+v, want two of each", r.Faults, r.Leaders)
+	if len(r.Faults) != 2 || len(r.Leaders) < 2 { // the second may be deposed
+		t.Fatalf("Run(): faults = %+v, leaders = %+v, want two faults and at least two leaders", r.Faults, r.Leaders)
 	}
 	if delay := r.Leaders[1].At - r.Faults[1].At; delay > 50*time.Millisecond {
 		t.Errorf("the monitor saw the new leader %v after its disk stalled, want at most 50ms", delay)

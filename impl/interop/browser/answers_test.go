@@ -63,7 +63,7 @@ func TestSearchShowsWhatMatched(t *testing.T) {
 		{"instances", `Checks.Output == "third"`, []string{"c2", "1–1 of 1"}},
 		{"nodes", "disk", []string{"app-1", "Disk full", "1–1 of 1"}},
 		{"nodes", "rack = r1", []string{"app-1", "1–1 of 1"}},
-		{"search", `"v2" in ServiceTags`, []string{"Nothing matches in Problems", "Instances", `"ServiceTags"`, `"Service.Tags"`}},
+		{"search", `"unknown" in ServiceTags`, []string{"Nothing matches in Problems", "Instances", `"ServiceTags"`, `"Service.Tags"`}},
 		{"instances", `NodeMeta.rack == "r1"`, []string{`"NodeMeta"`, `"Node.Meta.KEY"`}},
 	} {
 		b.do(a.page(c.page + "?filter=" + url.QueryEscape(c.search)))
