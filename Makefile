@@ -1,6 +1,6 @@
 # The targets are shortcuts for go commands and scripts. Building and `go test ./...` do not need make.
 
-.PHONY: all dist docs test test-long quick-check check release-check other-go campaigns packages deployments conditions interop platforms client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
+.PHONY: all dist docs test test-long quick-check check release-check other-go outside campaigns packages deployments conditions interop platforms client-suite browser calibrate bench bench-agent bench-report canaries libraries mutants rates prove examples found
 all: bin/tribune bin/simctl
 
 bin/tribune: FORCE
@@ -50,6 +50,8 @@ release-check:
 # Parts of the release check; each script says what it tests.
 other-go:
 	.ci/other-go
+outside:
+	.ci/outside
 campaigns:
 	.ci/campaign
 packages:

@@ -339,11 +339,11 @@ var neededBy = map[string]string{
 	"point-pool":                  "point-pool",
 }
 
-// TestLongPatchesAreNeeded omits the patches of one key of neededBy at a time. The outcomes of its canary must then
+// TestLongExtraPatchesAreNeeded omits the patches of one key of neededBy at a time. The outcomes of its canary must then
 // differ from the outcomes with all patches. Each key takes a build of the whole program, so by default the
 // test tries only two. TRIBUNE_CANARIES selects others: "all" for all of neededBy, or a comma-separated list
 // of its keys.
-func TestLongPatchesAreNeeded(t *testing.T) {
+func TestLongExtraPatchesAreNeeded(t *testing.T) {
 	testenv.Long(t)
 	names := []string{"rand", "mutex-clock"}
 	switch v := os.Getenv("TRIBUNE_CANARIES"); v {
