@@ -5,7 +5,35 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/mem"
+	"google.golang.org/grpc/status"
+
+	"tribune/impl/base/sizes"
 )
+
+// ServeWithoutLanes is Serve of the releases before 0.15.0.
+func ServeWithoutLanes(p *Port, methods ...Method) *Server {
+	s := newServer(sizes.Limits{})
+	s.start(p, methods)
+	return s
+}
+
+// OpenLane returns a lane that the client does not manage.
+func (c *Client) OpenLane(ctx context.Context, address string) (grpc.ClientStream, error) {
+	l, err := c.link(address)
+	if err != nil {
+		return nil, err
+	}
+	return openLane(ctx, l.conn)
+}
+
+// EncodeLaneCall returns the message that carries a request on a lane.
+func EncodeLaneCall(method string, request any) ([]byte, error) {
+	encoded, err := newCodec().Marshal(request)
+	return laneCall{method: method, request: encoded}.encode().Materialize(), err
+}
+
+// IsDeclined reports whether a lane has ended with errDeclined.
+func IsDeclined(err error) bool { return status.Code(err) == codeDeclined }
 
 // BeforeQueueing returns m with a hook that runs when gRPC has found the request to be open, and is about to queue its
 // large response.
