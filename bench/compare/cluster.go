@@ -33,6 +33,7 @@ type cluster struct {
 	processes []process
 	wg        sync.WaitGroup // waits for the processes to exit
 	next      atomic.Int64   // number of the next request that load.repeat sends
+	agent     *cluster       // a client agent of these servers; may be nil
 }
 
 // process is the process of a server.
@@ -189,7 +190,7 @@ type usage struct {
 	otherCPU   float64 // busySeconds minus the processor time of the servers, their tracers and this process
 }
 
-// usage returns the total resource usage of the servers.
+// usage returns the total resource usage of the servers, and of their client agent.
 func (c *cluster) usage() (sum usage, err error) {
 	machineCPU, err := busySeconds()
 	if err != nil {
@@ -203,31 +204,39 @@ func (c *cluster) usage() (sum usage, err error) {
 	if err != nil {
 		return sum, err
 	}
-	var tracersCPU float64
+	tracersCPU, err := c.addUsage(&sum)
+	if err == nil && c.agent != nil {
+		_, err = c.agent.addUsage(&sum)
+	}
+	sum.otherCPU = machineCPU - selfStat.CPUTime() - sum.cpuSeconds - tracersCPU
+	return sum, err
+}
+
+// addUsage adds the usage of the cluster's own processes to sum, and returns the processor time of their tracers.
+func (c *cluster) addUsage(sum *usage) (tracersCPU float64, err error) {
 	for i, p := range c.processes {
 		proc, err := procfs.NewProc(p.Process.Pid)
 		if err != nil {
-			return sum, c.withLog(i, err)
+			return 0, c.withLog(i, err)
 		}
 		stat, err := proc.Stat()
 		if err != nil {
-			return sum, c.withLog(i, err)
+			return 0, c.withLog(i, err)
 		}
 		status, err := proc.NewStatus()
 		if err != nil {
-			return sum, c.withLog(i, err)
+			return 0, c.withLog(i, err)
 		}
 		tracerCPU, err := tracerSeconds(p.Process.Pid)
 		if err != nil {
-			return sum, c.withLog(i, err)
+			return 0, c.withLog(i, err)
 		}
 		tracersCPU += tracerCPU
 		sum.cpuSeconds += stat.CPUTime()
 		sum.memory += float64(status.VmRSS)
 		sum.peakMemory += float64(status.VmHWM)
 	}
-	sum.otherCPU = machineCPU - selfStat.CPUTime() - sum.cpuSeconds - tracersCPU
-	return sum, nil
+	return tracersCPU, nil
 }
 
 // withLog appends the end of a server's log to an error.

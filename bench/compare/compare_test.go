@@ -186,6 +186,18 @@ func TestLongTribuneAcceptsAllRequests(t *testing.T) {
 			sendAllRequests(t, s.variants(protect)[0])
 		})
 	}
+	t.Run("client agent", func(t *testing.T) {
+		s.rounds, s.duration = 1, 10*time.Millisecond
+		paths := s.selectedPaths(protectedAgentSetup)
+		if err := s.measurePaths(t.Context(), s.systemsWith(protectedAgentSetup), paths, nil, func() {}); err != nil {
+			t.Fatal(err)
+		}
+		for _, p := range paths {
+			if rate := s.results.median(key{base, pathServers, p.name, throughput}); !(rate > 0) {
+				t.Errorf("%s: %v requests / s, want some", p.name, rate)
+			}
+		}
+	})
 	t.Run("site", func(t *testing.T) {
 		s.rounds, s.duration = 1, 100*time.Millisecond
 		size := siteSize{agents: 1, services: 10, watchers: 20, changeRate: 50, stale: true, routers: 1}

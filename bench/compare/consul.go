@@ -107,7 +107,10 @@ func (c consul) connect(srv server) (client, error) {
 	}
 	h := &httpClient{base: "http://" + srv.addr(portHTTP), transport: &http.Transport{}}
 	setUp := func(context.Context, int) error { return nil }
-	if c.protection != nil {
+	switch {
+	case c.protection != nil && c.join != nil:
+		h.token = clientSecret
+	case c.protection != nil:
 		h = c.protection.client(srv, clientSecret)
 		setUp = func(ctx context.Context, _ int) error { return c.protection.createToken(ctx, srv) }
 	}
@@ -150,10 +153,17 @@ func (c consul) connect(srv server) (client, error) {
 			kvRead:        read(""),
 			kvStale:       read("?stale"),
 			kvConsistent:  read("?consistent"),
-			serviceQuery:  h.queryHealthy,
+			serviceQuery:  func(ctx context.Context, n int) error { return h.queryHealthy(ctx, n%services, instances) },
 			dnsQuery:      dnsRequest(udp, services),
 			registration:  put(func(int) string { return "/v1/catalog/register" }, catalogEntry),
 			agentRegister: put(func(int) string { return "/v1/agent/service/register" }, agentEntry),
+
+			largeQuery: func(ctx context.Context, _ int) error { return h.queryHealthy(ctx, largeService, largeInstances) },
+			largeRegistration: put(func(int) string { return "/v1/catalog/register" }, func(n int) object {
+				return instanceEntry(largeService, n, instancePort(0), passingOutput)
+			}),
+			lockCycle:  (&locker{httpClient: h}).cycle,
+			forwarding: h.checkFollower,
 
 			bulkWrite: h.writeBatch,
 			bulkRead: func(ctx context.Context, n int) error {
@@ -223,8 +233,11 @@ type httpClient struct {
 	token     string // ACL token, if any
 	transport *http.Transport
 	response  bytes.Buffer
-	index     string // X-Consul-Index of the last successful response
+	header    http.Header // of the last successful response
 }
+
+// index returns that of the last successful response.
+func (h *httpClient) index() string { return h.header.Get("X-Consul-Index") }
 
 // put is like do, for a PUT of a JSON object.
 func (h *httpClient) put(ctx context.Context, path string, body object) ([]byte, error) {
@@ -255,7 +268,7 @@ func (h *httpClient) do(ctx context.Context, method, path string, body []byte) (
 	}
 	switch response.StatusCode {
 	case http.StatusOK:
-		h.index = response.Header.Get("X-Consul-Index")
+		h.header = response.Header
 		return h.response.Bytes(), nil
 	case http.StatusBadRequest, http.StatusMethodNotAllowed, http.StatusRequestEntityTooLarge:
 		return nil, fmt.Errorf("%s %s: %w: %s: %s", method, path, errPermanent, response.Status, h.response.Bytes())
@@ -263,11 +276,11 @@ func (h *httpClient) do(ctx context.Context, method, path string, body []byte) (
 	return nil, fmt.Errorf("%s %s: %s: %s", method, path, response.Status, h.response.Bytes())
 }
 
-// queryHealthy queries the passing instances of a service.
-func (h *httpClient) queryHealthy(ctx context.Context, n int) error {
-	response, err := h.do(ctx, http.MethodGet, fmt.Sprintf("/v1/health/service/service-%d?passing", n%services), nil)
-	if found := bytes.Count(response, []byte(`"Checks":`)); err == nil && found != instances {
-		err = fmt.Errorf("got %d instances, want %d", found, instances)
+// queryHealthy queries the passing instances of the service with the given number.
+func (h *httpClient) queryHealthy(ctx context.Context, service, want int) error {
+	response, err := h.do(ctx, http.MethodGet, fmt.Sprintf("/v1/health/service/service-%d?passing", service), nil)
+	if found := bytes.Count(response, []byte(`"Checks":`)); err == nil && found != want {
+		err = fmt.Errorf("got %d instances, want %d", found, want)
 	}
 	return err
 }

@@ -45,7 +45,7 @@ func main() {
 		"measure only operations whose names contain `TEXT`, such as write; 'write|DNS' selects both")
 	flag.StringVar(&o.part, "part", partAll, "measure only one `PART`: operations (each one, with clients at all servers),\n"+
 		"paths (writes, also with 3 ms added to each sync, which needs strace; reads at the leader and a follower;\n"+
-		"protected reads; restart and restore),\n"+
+		"protected reads; the usual requests through a client agent; restart and restore),\n"+
 		"site (client agents, watchers, DNS and changes at a fixed rate; the memory of blocking queries;\n"+
 		"a rolling restart; a killed, a frozen and a sick leader, which needs strace),\n"+
 		"summary (paths and site, without the load of 10,000 watchers, and with one round of restart and restore), or\n"+

@@ -25,7 +25,7 @@ func (s *study) overview() []paper.Table {
 		}
 	}
 	s.addGrowth(&site, "servers' processor time, 10,000 against 1,000 watchers", tenfoldLoad, siteLoad)
-	for _, name := range s.selectedPathNames() {
+	for _, name := range s.selectedPathNames(directSetups()) {
 		s.addRow(&paths, string(name), pathServers, name, column{metric: throughput, factor: 1})
 	}
 	s.addGrowth(&paths, "servers' processor time per read, with those writes against without", readBesideWrites, followerRead)
@@ -38,8 +38,22 @@ func (s *study) overview() []paper.Table {
 	for _, op := range s.selectedDisruptions() {
 		tables = append(tables, s.disruptionTable(op))
 	}
-	tables = append(tables, withoutEmptyColumns(paths), withoutEmptyColumns(recovery))
+	tables = append(tables,
+		withoutEmptyColumns(paths),
+		s.agentTable("client-agent", column{throughput, "requests / s", 1}),
+		s.agentTable("client-agent-cpu", column{cpuTime, "processor µs per request", 1e6}),
+		withoutEmptyColumns(recovery),
+	)
 	return slices.DeleteFunc(tables, func(t paper.Table) bool { return len(t.Rows) == 0 })
+}
+
+// agentTable returns one metric of the paths through a client agent.
+func (s *study) agentTable(name string, c column) paper.Table {
+	t := s.newTable(name, c.title+throughAgent)
+	for _, op := range s.selectedPathNames(agentSetups()) {
+		s.addRow(&t, strings.Replace(string(op), throughAgent, "", 1), pathServers, op, c)
+	}
+	return withoutEmptyColumns(t)
 }
 
 // disruptionTable returns the table of a disruption. It shows each round, since a median would hide a rare loss.

@@ -47,6 +47,7 @@ const (
 	viaAll role = iota // round-robin
 	viaLeader
 	viaFollower // one of them
+	viaAgent    // the client agent; without one, the followers
 )
 
 // A setup says how the servers of a path run. Each setup has its own clusters.
@@ -56,11 +57,20 @@ const (
 	plainSetup     setup = "plain"
 	slowDiskSetup  setup = "slow disk" // see slowdisk.go
 	protectedSetup setup = "protected" // with ACLs and encryption
+
+	agentSetup          setup = "client agent" // see clientagent.go
+	protectedAgentSetup setup = "protected client agent"
 )
 
-func setups() []setup { return []setup{plainSetup, slowDiskSetup, protectedSetup} }
+func directSetups() []setup { return []setup{plainSetup, slowDiskSetup, protectedSetup} }
 
-func paths() []path {
+func agentSetups() []setup { return []setup{agentSetup, protectedAgentSetup} }
+
+func setups() []setup { return append(directSetups(), agentSetups()...) }
+
+func paths() []path { return append(directPaths(), agentPaths()...) }
+
+func directPaths() []path {
 	return []path{
 		{sequentialWrite, kvWrite, 1, viaLeader, plainSetup},
 		{"KV write at the leader, 16 clients", kvWrite, 16, viaLeader, plainSetup},
@@ -88,9 +98,9 @@ func (o options) selectedPaths(setups ...setup) (selected []path) {
 	return selected
 }
 
-// selectedPathNames returns the names of all paths to measure.
-func (o options) selectedPathNames() (names []operation) {
-	for _, p := range o.selectedPaths(setups()...) {
+// selectedPathNames returns the names of the paths to measure that have one of the given setups.
+func (o options) selectedPathNames(setups []setup) (names []operation) {
+	for _, p := range o.selectedPaths(setups...) {
 		names = append(names, p.name)
 	}
 	return names
@@ -112,7 +122,7 @@ func (s *study) measurableSetups() (measurable []setup) {
 // systemsWith returns the systems that support a setup, configured for it.
 func (s *study) systemsWith(setup setup) (systems []system) {
 	if setup != slowDiskSetup {
-		return s.variants(setup == protectedSetup)
+		return s.variants(setup == protectedSetup || setup == protectedAgentSetup)
 	}
 	for _, sys := range s.systems {
 		systems = append(systems, slowDiskSystem{sys})
@@ -125,7 +135,11 @@ func (s *study) systemsWith(setup setup) (systems []system) {
 func (s *study) measurePaths(ctx context.Context, systems []system, paths []path, started []*load, done func()) error {
 	if len(started) < len(systems) {
 		return s.withCluster(ctx, systems[len(started)], pathServers, func(ctx context.Context, l *load) error {
-			return s.measurePaths(ctx, systems, paths, append(started, l), done)
+			goOn := func() error { return s.measurePaths(ctx, systems, paths, append(started, l), done) }
+			if paths[0].via == viaAgent {
+				return s.withClientAgent(ctx, l, goOn)
+			}
+			return goOn()
 		})
 	}
 	var all []contender
@@ -147,6 +161,11 @@ func (s *study) measurePaths(ctx context.Context, systems []system, paths []path
 	}
 	defer s.keepFastest(all) // also the turns before an error
 	for turn := range s.rounds * turnsPerRound {
+		for _, l := range started {
+			if err := l.cluster.avoidLeader(ctx); err != nil {
+				return err
+			}
+		}
 		for _, c := range all {
 			if err := c.takeTurn(ctx, s.duration/turnsPerRound); err != nil {
 				return err
@@ -223,9 +242,16 @@ func (l *load) connectPath(ctx context.Context, p path) (*load, error) {
 	if err != nil {
 		return nil, err
 	}
-	own, err := l.cluster.connectClients(p.clients, func(client int) int {
-		return [...]int{viaAll: client, viaLeader: leader, viaFollower: leader + 1}[p.via] % pathServers
-	})
+	entry := l.cluster
+	serverOf := func(client int) int {
+		anyFollower := leader + 1 + client%(pathServers-1)
+		return [...]int{viaAll: client, viaLeader: leader, viaFollower: leader + 1, viaAgent: anyFollower}[p.via] % pathServers
+	}
+	if l.cluster.agent != nil {
+		entry = l.cluster.agent
+		serverOf = func(int) int { return 0 }
+	}
+	own, err := entry.connectClients(p.clients, serverOf)
 	if err != nil {
 		return nil, err
 	}
@@ -233,5 +259,6 @@ func (l *load) connectPath(ctx context.Context, p path) (*load, error) {
 		own.close()
 		return nil, err
 	}
+	own.cluster = l.cluster // whose usage counts
 	return own, nil
 }

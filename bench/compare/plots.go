@@ -25,7 +25,9 @@ func (s *study) overviewCharts() []chart {
 	loads := s.selectedSiteLoads()
 	return []chart{
 		{"throughput", "Throughput of three servers",
-			pathServers, s.selectedPathNames(), column{throughput, "requests / s", 1}},
+			pathServers, s.selectedPathNames(directSetups()), column{throughput, "requests / s", 1}},
+		{"client-agent", "Throughput through a client agent",
+			pathServers, s.selectedPathNames(agentSetups()), column{throughput, "requests / s", 1}},
 		{"site-servers-cpu", "Load of a site: processor time of all three servers",
 			pathServers, loads, column{cpuTime, "% of a core", 100}},
 		{"site-agents-cpu", "Load of a site: processor time of all client agents",
@@ -79,8 +81,7 @@ func (s *study) figure(c chart) paper.Figure {
 		Standalone: true,
 	}
 	for _, op := range c.rows {
-		name := strings.TrimPrefix(string(op), "site, ")
-		f.Rows = append(f.Rows, strings.Replace(name, ", ", ",\n", 1)) // leaves more room for the bars
+		f.Rows = append(f.Rows, barLabel(op))
 	}
 	var counts []int
 	for _, sys := range s.systems {
@@ -101,6 +102,15 @@ func (s *study) figure(c chart) paper.Figure {
 	}
 	f.Caption = describeBars(slices.Min(counts))
 	return f
+}
+
+// barLabel returns the name of op without what the chart's title says, on two lines, which leaves more room for the bars.
+func barLabel(op operation) string {
+	if what, load, ok := strings.Cut(string(op), throughAgent+", "); ok {
+		return what + ",\n" + load
+	}
+	name := strings.TrimPrefix(string(op), "site, ")
+	return strings.Replace(name, ", ", ",\n", 1)
 }
 
 func betterDirection(m metric) string {

@@ -268,7 +268,7 @@ type column struct {
 func (s *study) pathSection() paper.Section {
 	peak := column{peakMemory, "peak memory (MiB)", mebibytes}
 	tables := []paper.Table{
-		s.pathTable("paths", "Three servers", pathServers, s.selectedPathNames(),
+		s.pathTable("paths", "Three servers", pathServers, s.selectedPathNames(setups()),
 			column{throughput, "requests / s", 1}, column{cpuTime, "processor time (µs)", 1e6}, peak),
 		s.pathTable("recovery", fmt.Sprintf("One server with %d keys", bulkKeys), 1, s.selectedRecoveries(),
 			column{cpuTime, "processor time (ms)", 1e3}, peak),
@@ -276,7 +276,7 @@ func (s *study) pathSection() paper.Section {
 	return paper.Section{
 		Name: "paths", Title: "Replication, forwarding and recovery",
 		Method: []string{
-			fmt.Sprintf("All clients of a path connect to the leader, to one follower, or else round-robin to all servers. The "+
+			fmt.Sprintf("All clients of a path connect to the leader, to one follower, to a client agent, or else round-robin to all servers. The "+
 				"clusters of all systems run side by side, and take %d turns of %v under load; a ratio compares the values of "+
 				"one turn. Peak memory is that of all servers since their start.",
 				s.rounds*turnsPerRound, (s.duration / turnsPerRound).Round(time.Millisecond)),
@@ -368,6 +368,9 @@ func (s *study) describeMethod() []string {
 			"etcd is measured with a connection for each client, and with one for each server that the clients share. The "+
 				"higher throughput counts.",
 		)
+	}
+	if len(s.selectedPaths(agentSetups()...)) > 0 {
+		paragraphs = append(paragraphs, describeAgentPaths())
 	}
 	if s.hasSlowDisk() {
 		paragraphs = append(paragraphs, describeSlowDisk())

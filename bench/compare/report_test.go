@@ -23,7 +23,7 @@ func syntheticStudy(part string) *study {
 		results:  results{},
 	}
 	values := map[metric]float64{throughput: 1234, cpuTime: .2, longestOutage: 5}
-	for _, op := range slices.Concat(s.selectedOperations(), s.selectedPathNames(), s.selectedSiteLoads(), s.selectedDisruptions()) {
+	for _, op := range slices.Concat(s.selectedOperations(), s.selectedPathNames(setups()), s.selectedSiteLoads(), s.selectedDisruptions()) {
 		s.results.add(ours, pathServers, op, values)
 	}
 	for _, op := range s.selectedRecoveries() {

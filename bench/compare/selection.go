@@ -11,7 +11,7 @@ import (
 const (
 	partAll        = "all"
 	partOperations = "operations" // each operation, with clients at all servers
-	partPaths      = "paths"      // see paths.go and recovery.go
+	partPaths      = "paths"      // see paths.go, clientagent.go and recovery.go
 	partSite       = "site"       // see site.go, disruptions.go and sickleader.go
 	partSummary    = "summary"    // what ../README.md shows of paths and site, with only one round of the recoveries
 	partQuick      = "quick"      // a sample of the summary that takes under three minutes, beside the installed peers
@@ -54,7 +54,7 @@ func (o options) measuresEtcd() bool {
 	if !o.protect {
 		unprotected = o.selectedOperations()
 	}
-	for _, p := range o.selectedPaths(plainSetup, slowDiskSetup) {
+	for _, p := range o.selectedPaths(plainSetup, slowDiskSetup, agentSetup) {
 		unprotected = append(unprotected, p.op)
 	}
 	supported := etcdAPI{}.requests()

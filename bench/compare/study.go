@@ -35,7 +35,7 @@ type study struct {
 func clusterSizes() []int { return []int{1, 3} }
 
 func (s *study) selectsNothing() bool {
-	return len(s.trials())+len(s.selectedPathNames()) == 0
+	return len(s.trials())+len(s.selectedPathNames(setups())) == 0
 }
 
 // A trial starts a cluster of each of its systems in turn, and measures it.

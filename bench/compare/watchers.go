@@ -27,7 +27,7 @@ type watcher struct {
 
 // next sends one query, and records the changes that it reveals. The first query does not block.
 func (w *watcher) next(ctx context.Context) error {
-	path := w.path + "index=" + cmp.Or(w.client.index, "0")
+	path := w.path + "index=" + cmp.Or(w.client.index(), "0")
 	response, err := w.client.do(ctx, http.MethodGet, path, nil)
 	if err != nil || w.changes == nil {
 		return err
