@@ -94,7 +94,7 @@ func (k aclKind) create(ctx context.Context, v *visit) (view, error) {
 	object := k.newObject()
 	object.edit(e.aclFields)
 	if err := k.write(ctx, v, object); err != nil {
-		return e.failed(ctx, v, err)
+		return e.creationFailed(ctx, v, err)
 	}
 	return v.created(v.creationID(), redirect(v.Link("acls", k.Plural(), object.fields().ID))), nil
 }
@@ -106,6 +106,9 @@ func (e aclEditor) createToken(ctx context.Context, v *visit) (view, error) {
 	e.Lifetime = v.wordField("lifetime")
 	if v.hasCreated(e.ID) {
 		return e.tokenAlreadyCreated(ctx, v)
+	}
+	if v.hasCreated(v.creationID()) {
+		return e.failed(ctx, v, alreadyCreated(string(tokenKind)))
 	}
 	if err := checkLifetime(e.Lifetime); err != nil {
 		return e.failed(ctx, v, err)
@@ -121,7 +124,7 @@ func (e aclEditor) createToken(ctx context.Context, v *visit) (view, error) {
 		return v.created(e.ID, page), err
 	}
 	if err != nil {
-		return e.failed(ctx, v, err)
+		return e.creationFailed(ctx, v, err)
 	}
 	// The view is kept for a double click, so it must be small.
 	shown := api.ACLToken{AccessorID: t.AccessorID, SecretID: t.SecretID, Description: clip(maxListedDescription, t.Description)}
@@ -195,6 +198,11 @@ func (e aclEditor) conflict(ctx context.Context, v *visit) (view, error) {
 func (e aclEditor) failed(ctx context.Context, v *visit, err error) (view, error) {
 	e.Error = err
 	return e.view(ctx, v)
+}
+
+func (e aclEditor) creationFailed(ctx context.Context, v *visit, writeErr error) (view, error) {
+	page, err := e.failed(ctx, v, writeErr)
+	return v.writeFailed(writeErr, page), err
 }
 
 func (e aclEditor) view(ctx context.Context, v *visit) (_ view, err error) {

@@ -12,7 +12,7 @@ import (
 
 // A browser can send a form again long after it has succeeded, as on a reload. A form that changes or deletes something
 // names a version, and then fails. One that creates something would undo its later deletion, of which the servers keep
-// no record. So such a form has an ID, with which it succeeds only once.
+// no record. So such a form has an ID, which a success uses up, as does a write that may have succeeded.
 //
 // The browser remembers the used IDs in a cookie, for restarts and load balancers. The agent does too, since a browser
 // may not have received the response.
@@ -75,7 +75,17 @@ func (v *visit) created(id string, page view) view {
 	return page
 }
 
-// creationID returns the ID of the submitted form, if it has one. That of a new token is its accessor ID instead.
+// writeFailed returns page, which shows the error of a creation. Unless the API has refused the request, the write may have
+// taken effect all the same, so the form counts as used.
+func (v *visit) writeFailed(err error, page view) view {
+	if statusOf(err) < http.StatusInternalServerError {
+		return page
+	}
+	return v.created(v.creationID(), page)
+}
+
+// creationID returns the ID of the submitted form, if it has one. A new token's accessor ID is a second one, which outlasts
+// a failed write, so that the next Save cannot create a second token.
 func (v *visit) creationID() string { return v.field("creation") }
 
 // NextCreationID returns the ID for an editor's form. A refused form keeps its ID, since the history keeps that request too.
@@ -89,5 +99,5 @@ func (v *visit) NextCreationID() string {
 // alreadyCreated returns the error for a form that is sent again. what is the kind of object, such as "key".
 func alreadyCreated(what string) error {
 	return errorf(http.StatusConflict,
-		"This form has already created the %s, which may have been deleted since. Save to create it again.", what)
+		"This form has already created the %s, or has tried to. It may have been deleted since. Save to create it again.", what)
 }

@@ -266,10 +266,11 @@ func (e editor) save(ctx context.Context, v *visit) view {
 		err = errorf(http.StatusRequestEntityTooLarge, "The value is too large: it has %s, and limits.kv_max_value_size allows %s.",
 			count(len(submitted), "byte"), number(v.Config.MaxValueSize))
 	}
-	var current *api.DirEntry
-	if err == nil {
-		current, err = v.entry(ctx, key)
+	if err != nil {
+		e.Error = err
+		return v.writeFailed(err, e.view())
 	}
+	current, err := v.entry(ctx, key)
 	if err != nil {
 		e.Error = err
 		return e.view()
