@@ -45,6 +45,16 @@ func availabilityMutants() []Mutant {
 			"rpc/silence.go", "return minOverdue + 2*l.recentDelay()", "return time.Minute + 2*l.recentDelay()",
 		},
 		{
+			"lost-lane-call-repeated", "forwarding", "through-agents.yaml",
+			"a write whose reused stream breaks is sent again, although it may have run",
+			"rpc/lane_client.go", "case code == codeDeclined:", "case code == codeDeclined, code == codes.Unavailable:",
+		},
+		{
+			"lost-lane-call-not-sent", "forwarding", "through-agents.yaml",
+			"a write whose reused stream breaks counts as not sent, although it may have run",
+			"rpc/client.go", "return fromWire(err, true)", "return fromWire(err, false)",
+		},
+		{
 			"query-left-behind", "forwarding", "audit-outages.yaml",
 			"a blocking query hangs at a silent server, while another server confirms its agent",
 			"rpc/silence.go", "m.cancel(errWithdrawn)", "_ = m",
