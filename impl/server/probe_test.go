@@ -3,6 +3,7 @@ package server_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -16,6 +17,7 @@ import (
 	"tribune/impl/base/metrics"
 	"tribune/impl/client/aclcache"
 	"tribune/impl/request"
+	"tribune/impl/rpc"
 	"tribune/impl/server"
 	"tribune/netmodel"
 	"tribune/sim/simdisk"
@@ -119,6 +121,48 @@ func TestDeposedLeaderForwardsStaleReads(t *testing.T) {
 	})
 }
 
+// A deposed leader forwards its stale reads, whose clients have seen the last write of the new leader's predecessor.
+func TestNewLeaderAppliesItsLogBeforeAForwardedStaleRead(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		w.mustPut(leader, "k", "old")
+		time.Sleep(time.Second)
+		w.mustPut(leader, "k", "new")
+		w.machine(leader).Cut() // before the followers learn of the commit
+		defer w.machine(leader).Heal()
+		for _, i := range followers {
+			w.slowSyncs(i, 200*time.Millisecond, func() bool { return true })
+		}
+		elected := -1
+		for elected < 0 {
+			time.Sleep(time.Millisecond)
+			elected = slices.IndexFunc(followers, func(i int) bool { return w.server(i).Raft().IsLeader() })
+		}
+
+		w.machine(followers[1-elected]).Enter()
+		client := rpc.NewClient()
+		defer client.Close()
+		address := addr(followers[elected]).String() + ":8300"
+		got, err := rpc.Call[api.KVResponse](w.Context(), client, address, "Forwarded.KV.Get", api.KVRequest{Key: "k", QueryOptions: stale()})
+		w.must(err)
+		if value := string(got.Entries[0].Value); value != "new" {
+			w.Errorf("a stale read that is forwarded to a new leader = %q, want \"new\"", value)
+		}
+	})
+}
+
+// slowSyncs delays each sync of a server that begins while isSlow returns true.
+func (w *world) slowSyncs(i int, delay time.Duration, isSlow func() bool) {
+	w.machine(i).Disk().Observe(func(o simdisk.Operation) <-chan struct{} {
+		if o.Op != "sync" || o.After || !isSlow() {
+			return nil
+		}
+		done := make(chan struct{})
+		time.AfterFunc(delay, func() { close(done) })
+		return done
+	})
+}
+
 func TestDeposedLeaderServesStaleReadsWithoutASuccessor(t *testing.T) {
 	for name, lose := range unfitServers() {
 		t.Run(name, func(t *testing.T) {
@@ -147,14 +191,7 @@ func TestLeaderDeposedForItsDiskServesCurrentStaleReads(t *testing.T) {
 		defer w.keepWriting(followers[0])()
 		var isSlow atomic.Bool
 		isSlow.Store(true)
-		w.machine(leader).Disk().Observe(func(o simdisk.Operation) <-chan struct{} {
-			if o.Op != "sync" || o.After || !isSlow.Load() {
-				return nil
-			}
-			done := make(chan struct{})
-			time.AfterFunc(3*time.Second, func() { close(done) })
-			return done
-		})
+		w.slowSyncs(leader, 3*time.Second, isSlow.Load)
 		successor := w.leader(leader)
 		time.Sleep(15 * time.Second)
 		for i := range 20 {
