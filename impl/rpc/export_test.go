@@ -10,6 +10,9 @@ import (
 	"tribune/impl/base/sizes"
 )
 
+// BusyStreak is the number of the first call in a row that uses a lane.
+const BusyStreak = busyStreak
+
 // ServeWithoutLanes is Serve of the releases before 0.15.0.
 func ServeWithoutLanes(p *Port, methods ...Method) *Server {
 	s := newServer(sizes.Limits{})

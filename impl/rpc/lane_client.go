@@ -17,6 +17,9 @@ import (
 const (
 	// laneIdle is the longest pause between two calls of a busy link. An unused lane ends after one or two such times.
 	laneIdle = 500 * time.Millisecond
+	// busyStreak is the number of calls without such a pause from which a link is busy. The periodic work of an idle agent
+	// takes fewer.
+	busyStreak = 5
 	// maxIdleLanes limits the unused lanes of a link, each of which keeps a goroutine at both ends.
 	maxIdleLanes = 256
 )
@@ -34,7 +37,18 @@ type lane struct {
 type lanePool struct {
 	idle       []*lane // the longest unused first
 	lastCall   time.Time
+	streak     int  // the calls since the last pause, up to busyStreak
 	isSweeping bool // sweepLanes runs
+}
+
+// countCall records a call, and reports whether the link is busy.
+func (p *lanePool) countCall(now time.Time) (isBusy bool) {
+	if now.Sub(p.lastCall) >= laneIdle {
+		p.streak = 0
+	}
+	p.lastCall = now
+	p.streak = min(p.streak+1, busyStreak)
+	return p.streak == busyStreak
 }
 
 // callOnLane is like grpc.ClientConn.Invoke for an encoded request, but may return errDeclined. After any other error,
@@ -113,17 +127,14 @@ func (l *link) takeLane() *lane {
 	cluster := l.client.clusterID()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	now := time.Now()
-	isBusy := now.Sub(l.lanes.lastCall) < laneIdle
-	l.lanes.lastCall = now
+	if !l.lanes.countCall(time.Now()) {
+		return nil
+	}
 	last := len(l.lanes.idle) - 1
 	if last >= 0 && l.lanes.idle[last].cluster == cluster {
 		n := l.lanes.idle[last]
 		l.lanes.idle = slices.Delete(l.lanes.idle, last, last+1)
 		return n
-	}
-	if !isBusy {
-		return nil
 	}
 	n := &lane{cluster: cluster}
 	n.ctx, n.reset = context.WithCancel(l.client.withCluster(context.Background(), cluster))
