@@ -98,7 +98,7 @@ func BenchmarkAgents(b *testing.B) {
 
 // BenchmarkLargeSite runs the largest site that comes with simctl, with its checks and measures.
 func BenchmarkLargeSite(b *testing.B) {
-	text, err := os.ReadFile("../scenarios/site-300-agents.yaml")
+	text, err := os.ReadFile("../scenarios/builtin/sites/site-300-agents.yaml")
 	if err != nil {
 		b.Fatal(err)
 	}

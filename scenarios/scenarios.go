@@ -21,7 +21,7 @@ import (
 	"tribune/sim/launch"
 )
 
-// Shipped returns the embedded scenario files.
+// Shipped returns the embedded scenario files, in one flat directory.
 func Shipped() fs.FS { return tribune.Scenarios() }
 
 type (

@@ -8,6 +8,7 @@ import (
 	"tribune/evaluate"
 	"tribune/internal/testenv"
 	"tribune/scenarios"
+	"tribune/scenarios/plan/format"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
@@ -45,7 +46,7 @@ func fingerprint(t *testing.T, s spec.Scenario, seed uint64, perturb launch.Pert
 
 func load(t *testing.T, name string) spec.Scenario {
 	t.Helper()
-	s, err := scenarios.Load(name)
+	s, err := format.LoadBuiltIn(name)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"tribune/internal/testenv"
 	"tribune/linearizability"
+	"tribune/scenarios"
 	"tribune/scenarios/verdict"
 	"tribune/sim/exercise"
 	"tribune/sim/launch"
@@ -26,7 +27,11 @@ func runPassing(t *testing.T, text string) verdict.Result {
 func TestLongSecuredSiteLosesAZone(t *testing.T) {
 	testenv.Long(t)
 	t.Parallel()
-	s := load(t, "testdata/site/site.yaml")
+	site, err := scenarios.Load("testdata/site/site.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := *site
 	r := run(t, s, 1, launch.Perturb{})
 	if !r.OK() || len(r.Faults) != 3 {
 		t.Fatalf("Run() = %+v with the faults %+v, want it to pass with three", r.Verdicts, r.Faults)

@@ -33,7 +33,7 @@ func newTestStore(t *testing.T) (*snapshotStore, func(index uint64) raft.Snapsho
 	}
 }
 
-// scenarios/overtaken-snapshots.yaml exercises the cases of this test and the next in a cluster.
+// The scenario overtaken-snapshots exercises the cases of this test and the next in a cluster.
 func TestSupersededLocalSnapshotFails(t *testing.T) {
 	s, create := newTestStore(t)
 	local := &localSnapshot{FSMSnapshot: textSnapshot("mine")}

@@ -168,7 +168,7 @@ func TestOldSnapshotIsNotInstalled(t *testing.T) {
 	f.waitFor(t, "1 of 2", "2 of 2", "3 of 2", "4 of 2")
 }
 
-// Regression test for scenarios/lost-answers.yaml, where the response to a snapshot was lost and the leader
+// Regression test for the scenario lost-answers, where the response to a snapshot was lost and the leader
 // resent the snapshot forever.
 func TestDuplicateSnapshotIsAcknowledged(t *testing.T) {
 	f, leader := startFollower(t)

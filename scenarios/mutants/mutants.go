@@ -20,7 +20,7 @@ type Mutant struct {
 	Origin string
 	// Patches create the bug.
 	Patches []overlay.Patch
-	// Scenario is the file in scenarios/ with a check that must fail.
+	// Scenario is the name of the built-in file with a check that must fail.
 	Scenario string
 	// Check, if not empty, is the check that must fail. Other failures then do not count as a catch.
 	Check string

@@ -2,6 +2,7 @@ package mutants_test
 
 import (
 	"flag"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"tribune"
 	"tribune/scenarios/mutants"
 	"tribune/sim/overlay"
 )
@@ -41,7 +43,7 @@ func TestMutantsFit(t *testing.T) {
 				t.Errorf("mutant %+v: want a unique name, a bug, an area, MaxSeeds > 0 and a well-formed origin", m)
 			}
 			seen[m.Name] = true
-			if _, err := os.Stat(filepath.Join("..", "..", "scenarios", m.Scenario)); err != nil {
+			if _, err := fs.Stat(tribune.Scenarios(), m.Scenario); err != nil {
 				t.Error(err)
 			}
 			for _, p := range m.Patches {

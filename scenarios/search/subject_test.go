@@ -2,7 +2,6 @@ package search_test
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -116,13 +115,9 @@ func anyBounds(t *rapid.T) spec.Explore {
 // TestLongExtraGeneratedAndVariedCasesAreWithinTheBounds tries the shipped scenario files with random bounds.
 func TestLongExtraGeneratedAndVariedCasesAreWithinTheBounds(t *testing.T) {
 	testenv.Long(t)
-	files, err := filepath.Glob("../*.yaml")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("Glob(../*.yaml) = %v, %v; want the scenario files", files, err)
-	}
 	var all []*spec.Scenario
-	for _, file := range files {
-		s, err := format.Load(file)
+	for _, file := range format.BuiltInFiles() {
+		s, err := format.LoadBuiltIn(file)
 		if err != nil {
 			t.Fatal(err)
 		}

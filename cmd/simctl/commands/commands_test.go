@@ -330,14 +330,10 @@ func TestFullDiskIsAnError(t *testing.T) {
 }
 
 func TestExplainEachScenario(t *testing.T) {
-	files, err := filepath.Glob("../../../scenarios/*.yaml")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("Glob(scenarios/*.yaml) = %v, %v; want at least one file", files, err)
-	}
-	for _, file := range files {
-		s, err := format.Load(file)
+	for _, file := range format.BuiltInFiles() {
+		s, err := format.LoadBuiltIn(file)
 		if err != nil {
-			t.Fatalf("Load(%s) = %v", file, err)
+			t.Fatalf("LoadBuiltIn(%s) = %v", file, err)
 		}
 		args := []string{"explain", "-seed", "3", file}
 		if s.Upgrades() {

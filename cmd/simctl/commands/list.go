@@ -3,9 +3,6 @@ package commands
 import (
 	"context"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"strings"
 
 	"tribune/cmd/simctl/internal/cmdline"
@@ -16,7 +13,8 @@ import (
 
 func (c *Console) list(_ context.Context, args []string) error {
 	f := cmdline.Flags("list", "[options] [DIR...]", "Lists the scenarios that can be run by name, each in one sentence: those in\n"+
-		"./scenarios and those that come with simctl. With DIR: the scenario files there.")
+		"./scenarios and those that come with simctl. With DIR: the scenario files there,\n"+
+		"and in DIR/builtin/*/.")
 	topics := topicVar(f)
 	dirs, err := cmdline.Parse(f, args)
 	if err != nil {
@@ -27,13 +25,11 @@ func (c *Console) list(_ context.Context, args []string) error {
 		files = cmdline.NamedScenarios()
 	}
 	for _, dir := range dirs {
-		found, err := fs.Glob(os.DirFS(dir), "*"+cmdline.ScenarioExt)
+		found, err := cmdline.ScenarioFiles(dir)
 		if err != nil || len(found) == 0 {
 			return fmt.Errorf("%w: no scenario files (*%s) in %s", cmdline.ErrInput, cmdline.ScenarioExt, dir)
 		}
-		for _, name := range found {
-			files = append(files, filepath.Join(dir, name))
-		}
+		files = append(files, found...)
 	}
 	if files, err = selectTopics(files, *topics); err != nil {
 		return err
@@ -42,8 +38,12 @@ func (c *Console) list(_ context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+	width := 36
+	for _, file := range files {
+		width = max(width, len(file))
+	}
 	for i, s := range all {
-		if _, err := fmt.Fprintf(c.Out, "%-36s %s\n", files[i], firstSentence(s.About)); err != nil {
+		if _, err := fmt.Fprintf(c.Out, "%-*s %s\n", width, files[i], firstSentence(s.About)); err != nil {
 			return err
 		}
 	}

@@ -52,8 +52,9 @@ func (c *Console) run(ctx context.Context, args []string) error {
 and writes a report when a check fails or when -report is given without -brief.
 
 FILE may also be a name, such as partition. That means the first of these that
-exists: the file partition, partition.yaml, scenarios/partition.yaml, and the
-built-in scenario. The other commands find scenarios in the same way.`)
+exists: the file partition, partition.yaml, scenarios/partition.yaml,
+scenarios/builtin/*/partition.yaml, and the built-in scenario. The other commands
+find scenarios in the same way.`)
 	f.Uint64Var(&o.seed, "seed", 0, "`N`: the random seed; the same seed gives the same run "+
 		"(default: the file's, or 1)")
 	f.StringVar(&o.seeds, "seeds", "", "`A..B`: run all seeds from A to B, and print the distribution of each measure")

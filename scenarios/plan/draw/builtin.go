@@ -2,13 +2,11 @@ package draw
 
 import (
 	"cmp"
-	"io/fs"
 	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
 
-	"tribune"
 	"tribune/scenarios/plan/features"
 	"tribune/scenarios/plan/format"
 	"tribune/scenarios/spec"
@@ -49,16 +47,14 @@ func variation(storm spec.Scenario, seed uint64) spec.Scenario {
 // pickBuiltIn returns a random one of the built-in scenarios that storms vary. Each file draws its own rank, so a new
 // file changes only the storms that pick it.
 func pickBuiltIn(seed uint64) spec.Scenario {
-	files := tribune.Scenarios()
-	names, _ := fs.Glob(files, "*.yaml") // the pattern is valid
+	names := format.BuiltInFiles()
 	ranks := map[string]uint64{}
 	for _, name := range names {
 		ranks[name] = sim.Stream(seed, "draw rank of "+name).Uint64()
 	}
 	slices.SortFunc(names, func(a, b string) int { return cmp.Compare(ranks[a], ranks[b]) })
 	for _, name := range names {
-		text, _ := fs.ReadFile(files, name) // it is embedded
-		if s, err := format.Parse(name, text); err == nil && mayVary(*s) {
+		if s, err := format.LoadBuiltIn(name); err == nil && mayVary(*s) {
 			return *s
 		}
 	}

@@ -17,7 +17,7 @@ import (
 
 func load(t *testing.T, name string) spec.Scenario {
 	t.Helper()
-	s, err := format.Load("../../" + name)
+	s, err := format.LoadBuiltIn(name)
 	if err != nil {
 		t.Fatal(err)
 	}

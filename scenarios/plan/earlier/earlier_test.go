@@ -25,7 +25,7 @@ import (
 
 func load(t *testing.T, name, from string) spec.Scenario {
 	t.Helper()
-	s, err := scenarios.Load("../../" + name + ".yaml")
+	s, err := format.LoadBuiltIn(name + ".yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +110,7 @@ func TestLongExtraUpgradeFromEachRelease(t *testing.T) {
 }
 
 func TestUpgradeBeginsAtTheLastRelease(t *testing.T) {
-	s, err := scenarios.Load("../../upgrade.yaml")
+	s, err := format.LoadBuiltIn("upgrade.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

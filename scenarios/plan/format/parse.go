@@ -1,6 +1,6 @@
 // Package format reads, checks and writes scenario files.
 //
-//   - parse.go: reading and writing; set.go: settings from a command line.
+//   - parse.go: reading and writing; set.go: settings from a command line; builtin.go: the files that come with simctl.
 //   - groups.go: the current and older keys of client groups.
 //   - applications.go, config.go, zones.go: the description of a site, and its files; zeros.go: keys with the value 0.
 //   - ambiguous.go: numbers that other tools read differently.
@@ -9,14 +9,11 @@
 package format
 
 import (
-	"bytes"
 	"cmp"
-	"io/fs"
 	"path/filepath"
 	"strings"
 	"time"
 
-	"tribune"
 	"tribune/internal/userfile"
 	"tribune/scenarios/spec"
 	"tribune/scenarios/workload"
@@ -113,12 +110,6 @@ func parse(file string, text []byte, settings []casefile.Setting, minDuration ti
 		return nil, c.err
 	}
 	return &s, nil
-}
-
-// IsBuiltIn reports whether a file is one of the scenarios that come with simctl, unchanged.
-func IsBuiltIn(file string, text []byte) bool {
-	builtIn, err := fs.ReadFile(tribune.Scenarios(), filepath.Base(file))
-	return err == nil && bytes.Equal(text, builtIn)
 }
 
 // lowerNodes converts the node names in faults to lower case, since all nodes of a scenario have lower-case names.

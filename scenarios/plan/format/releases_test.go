@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"tribune/internal/releases"
@@ -19,11 +20,12 @@ func TestLongFilesOfEarlierReleasesLoad(t *testing.T) {
 		t.Run(release.Version+"-"+release.Short(), func(t *testing.T) {
 			root := checkOut(t, release.Commit)
 			shipped, _ := filepath.Glob(filepath.Join(root, "scenarios", "*.yaml")) // the patterns are well formed
+			byTopic, _ := filepath.Glob(filepath.Join(root, "scenarios", "builtin", "*", "*.yaml"))
 			benchmarks, _ := filepath.Glob(filepath.Join(root, "bench", "*.yaml"))
 			if len(shipped) == 0 {
 				t.Fatalf("commit %s has no scenarios/*.yaml, want some", release.Commit)
 			}
-			for _, file := range append(shipped, benchmarks...) {
+			for _, file := range slices.Concat(shipped, byTopic, benchmarks) {
 				if _, err := format.Load(file); err != nil {
 					t.Errorf("Load(%s) = %v, want no error", filepath.Base(file), err)
 				}

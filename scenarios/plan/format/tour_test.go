@@ -39,12 +39,8 @@ func TestTourSurvivesWriting(t *testing.T) {
 
 func TestBuiltInToursHaveEachChore(t *testing.T) {
 	var done []string
-	for _, file := range []string{"../../tour-plain.yaml", "../../tour-secured.yaml"} {
-		s, err := format.Load(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		done = append(done, tour.Itinerary(*s, 1)...)
+	for _, file := range []string{"tour-plain.yaml", "tour-secured.yaml"} {
+		done = append(done, tour.Itinerary(loadBuiltIn(t, file), 1)...)
 	}
 	for _, chore := range tour.Chores() {
 		if !slices.Contains(done, chore) {

@@ -1,7 +1,6 @@
 package format_test
 
 import (
-	"path/filepath"
 	"reflect"
 	"testing"
 	"time"
@@ -14,6 +13,15 @@ import (
 func load(t *testing.T, file string) spec.Scenario {
 	t.Helper()
 	s, err := format.Load(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return *s
+}
+
+func loadBuiltIn(t *testing.T, file string) spec.Scenario {
+	t.Helper()
+	s, err := format.LoadBuiltIn(file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,12 +41,8 @@ func TestWriteKeepsBaselines(t *testing.T) {
 }
 
 func TestWriteAndParse(t *testing.T) {
-	files, err := filepath.Glob("../../*.yaml")
-	if err != nil || len(files) == 0 {
-		t.Fatalf("Glob(../../*.yaml) = %v, %v; want the scenario files", files, err)
-	}
-	for _, file := range files {
-		s := load(t, file)
+	for _, file := range format.BuiltInFiles() {
+		s := loadBuiltIn(t, file)
 		text := format.Write(s, "first line\n\nlast line")
 		got, err := format.Parse(file, text)
 		if err != nil {
@@ -48,7 +52,7 @@ func TestWriteAndParse(t *testing.T) {
 			t.Errorf("Parse(%q) =\n%+v\nwant\n%+v", text, *got, s)
 		}
 	}
-	storm := load(t, "../../storm.yaml")
+	storm := loadBuiltIn(t, "storm.yaml")
 	for seed := range uint64(50) {
 		s := draw.Plan(storm, seed).Scenario
 		s.Storm = false

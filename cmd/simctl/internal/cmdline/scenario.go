@@ -22,19 +22,25 @@ import (
 const (
 	ScenarioDir = "scenarios" // the directory in which scenarios are found by name
 	ScenarioExt = ".yaml"
+	builtInDir  = "builtin" // below a directory of scenarios; it has a folder for each topic
 )
 
 // ReadScenario finds a scenario by path or by bare name, such as "storm", and returns its file name
-// and contents. An existing file takes precedence over a shipped scenario.
+// and contents. An existing file takes precedence over a shipped scenario. DIR/NAME.yaml also finds
+// DIR/builtin/TOPIC/NAME.yaml.
 func ReadScenario(name string) (file string, text []byte, err error) {
 	dir, base := filepath.Split(name)
 	byName := dir == "" || filepath.Clean(dir) == ScenarioDir
-	paths := []string{name}
+	folders := scenarioFolders(dir)
 	if byName {
 		if filepath.Ext(base) == "" {
 			base += ScenarioExt
 		}
-		paths = append(paths, filepath.Join(dir, base), filepath.Join(ScenarioDir, base))
+		folders = append(folders, scenarioFolders(ScenarioDir)...)
+	}
+	paths := []string{name}
+	for _, folder := range folders {
+		paths = append(paths, filepath.Join(folder, base))
 	}
 	for _, file := range paths {
 		if text, err := userfile.ReadFile(file); !missing(file, err) {
@@ -68,12 +74,48 @@ func missing(file string, err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || serr == nil && info.IsDir()
 }
 
+// scenarioFolders returns the folders that make up a directory of scenarios: dir itself, and then the folder of each
+// topic if it is laid out like the source tree. Its other folders are left out, since their YAML files need not be scenarios.
+func scenarioFolders(dir string) []string {
+	parent := filepath.Join(dir, builtInDir)
+	if filepath.Base(dir) == builtInDir {
+		parent = dir
+	}
+	folders := []string{dir}
+	topics, _ := os.ReadDir(parent) // it need not exist
+	for _, topic := range topics {
+		if topic.IsDir() {
+			folders = append(folders, filepath.Join(parent, topic.Name()))
+		}
+	}
+	return folders
+}
+
+// ScenarioFiles lists the files of a directory of scenarios, sorted by their base names. Of several with one name,
+// it has the one that ReadScenario finds.
+func ScenarioFiles(dir string) ([]string, error) {
+	var files []string
+	for _, folder := range scenarioFolders(dir) {
+		entries, err := os.ReadDir(folder)
+		if err != nil {
+			return nil, err
+		}
+		for _, entry := range entries {
+			if filepath.Ext(entry.Name()) == ScenarioExt {
+				files = append(files, filepath.Join(folder, entry.Name()))
+			}
+		}
+	}
+	byName := func(a, b string) int { return strings.Compare(filepath.Base(a), filepath.Base(b)) }
+	slices.SortStableFunc(files, byName)
+	return slices.CompactFunc(files, func(a, b string) bool { return byName(a, b) == 0 }), nil
+}
+
 // NamedScenarios lists the scenario files in ScenarioDir, and the shipped scenarios that no file there overrides.
 func NamedScenarios() []string {
-	files, _ := filepath.Glob(filepath.Join(ScenarioDir, "*"+ScenarioExt)) // the pattern is well formed
-	shipped, _ := fs.Glob(scenarios.Shipped(), "*"+ScenarioExt)
-	for _, name := range shipped {
-		if !slices.Contains(files, filepath.Join(ScenarioDir, name)) {
+	files, _ := ScenarioFiles(ScenarioDir) // it need not exist
+	for _, name := range format.BuiltInFiles() {
+		if !slices.ContainsFunc(files, func(file string) bool { return filepath.Base(file) == name }) {
 			files = append(files, name)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -35,7 +36,7 @@ func TestReadScenario(t *testing.T) {
 				c.name, file, text, err, c.file)
 		}
 	}
-	for _, local := range []string{"scenarios/partition.yaml", "partition.yaml", "partition"} {
+	for _, local := range []string{"scenarios/builtin/network/partition.yaml", "scenarios/partition.yaml", "partition.yaml", "partition"} {
 		if err := os.MkdirAll(filepath.Dir(local), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -44,6 +45,47 @@ func TestReadScenario(t *testing.T) {
 		}
 		if file, text, err := ReadScenario("partition"); file != local || string(text) != local || err != nil {
 			t.Errorf("ReadScenario(partition) = %q, %q, %v; want the file %s", file, text, err, local)
+		}
+	}
+}
+
+// writeScenarios creates empty files in a new working directory.
+func writeScenarios(t *testing.T, files ...string) {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	for _, file := range files {
+		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(file, nil, 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestReadScenarioLooksInTheFoldersOfTopics(t *testing.T) {
+	writeScenarios(t, "scenarios/builtin/locks/locks.yaml", "clone/builtin/raft/a.yaml")
+	for name, want := range map[string]string{
+		"locks":                "scenarios/builtin/locks/locks.yaml",
+		"scenarios/locks.yaml": "scenarios/builtin/locks/locks.yaml",
+		"clone/a.yaml":         "clone/builtin/raft/a.yaml",
+		"clone/locks.yaml":     "",
+	} {
+		if file, _, err := ReadScenario(name); file != want || (err == nil) != (want != "") {
+			t.Errorf("ReadScenario(%q) = %q, %v; want %q (no file: an error)", name, file, err, want)
+		}
+	}
+}
+
+func TestScenarioFiles(t *testing.T) {
+	writeScenarios(t, "d/b.yaml", "d/README.md", "d/suite/x.yaml", "d/builtin/disks/c.yaml", "d/builtin/raft/a.yaml", "d/builtin/raft/b.yaml")
+	for dir, want := range map[string][]string{
+		"d":               {"d/builtin/raft/a.yaml", "d/b.yaml", "d/builtin/disks/c.yaml"},
+		"d/builtin/":      {"d/builtin/raft/a.yaml", "d/builtin/raft/b.yaml", "d/builtin/disks/c.yaml"},
+		"d/builtin/disks": {"d/builtin/disks/c.yaml"},
+	} {
+		if got, err := ScenarioFiles(dir); !slices.Equal(got, want) || err != nil {
+			t.Errorf("ScenarioFiles(%q) = %q, %v; want %q", dir, got, err, want)
 		}
 	}
 }

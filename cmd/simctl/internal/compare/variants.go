@@ -61,7 +61,7 @@ func atMost(limit int, all []Variant) ([]Variant, error) {
 func TrialVariants(files []string, settings []casefile.Setting) ([]Variant, error) {
 	all := combine(files, settings, maxTrials)
 	if len(all) == 0 {
-		return nil, errors.New("give at least one scenario file, such as scenarios/site-server-lost.yaml")
+		return nil, errors.New("give at least one scenario file, such as scenarios/site-zone-outage.yaml")
 	}
 	if len(files) == 1 { // its name would be left out
 		for i, v := range all {

@@ -95,15 +95,9 @@ func (o generateOptions) check(names []string) (err error) {
 func (o generateOptions) generatedRuns() ([]scoring.Run, error) {
 	files := cmdline.NamedScenarios()
 	if o.dir != cmdline.ScenarioDir {
-		entries, err := os.ReadDir(o.dir)
-		if err != nil {
+		var err error
+		if files, err = cmdline.ScenarioFiles(o.dir); err != nil {
 			return nil, fmt.Errorf("%w: -scenarios: %w", cmdline.ErrInput, err)
-		}
-		files = nil
-		for _, e := range entries {
-			if filepath.Ext(e.Name()) == cmdline.ScenarioExt {
-				files = append(files, filepath.Join(o.dir, e.Name()))
-			}
 		}
 	}
 	nameOf := func(file string) string { return strings.TrimSuffix(filepath.Base(file), cmdline.ScenarioExt) }
