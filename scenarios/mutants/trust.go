@@ -6,7 +6,7 @@ func trustMutants() []Mutant {
 		{
 			"default-read-trusts-lease", "consistent reads", "default-under-drift.yaml",
 			"a leader serves default reads under its lease, although lease_reads is not set",
-			"server/confirm.go", "s.config.Raft.LeaseReads || isStale", "true || isStale",
+			"server/confirm.go", "s.config.Raft.LeaseReads || c.isStale()", "true || c.isStale()",
 		},
 		{
 			"follower-read-trusts-lease", "consistent reads", "default-under-drift.yaml",
