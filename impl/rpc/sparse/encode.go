@@ -6,13 +6,16 @@ import (
 	"tribune/impl/base/msgpack"
 )
 
+// usualSize is enough for most messages of KV, whose buffer would otherwise grow six times.
+const usualSize = 512
+
 // Encode returns the encoding of the message that v points to, or declines. sizeHint estimates its length.
 func (c Codec) Encode(v any, sizeHint int) (b []byte, ok bool) {
 	l := c.layouts[reflect.TypeOf(v)]
 	if l == nil {
 		return nil, false
 	}
-	return l.append(make([]byte, 0, sizeHint), reflect.ValueOf(v).Elem()), true
+	return l.append(make([]byte, 0, max(sizeHint, usualSize)), reflect.ValueOf(v).Elem()), true
 }
 
 func (l *layout) append(b []byte, v reflect.Value) []byte {
