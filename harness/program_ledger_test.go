@@ -231,7 +231,8 @@ func (c ledgerClient) do(ctx context.Context, request LedgerRequest) ([]harness.
 
 func init() { sql.Register("ledger", ledgerDriver{}) }
 
-// ledgerDriver takes the source "server NODE" or "embedded DIR". Like some real drivers, it ignores contexts.
+// ledgerDriver takes the source "server NODE" or "embedded DIR". Like some real drivers, it ignores contexts,
+// and has no read-only transactions.
 type ledgerDriver struct{ driver.Driver }
 
 type ledgerConnector struct {
@@ -273,6 +274,9 @@ func (c *ledgerConn) send(request LedgerRequest) error {
 func (c *ledgerConn) BeginTx(_ context.Context, options driver.TxOptions) (_ driver.Tx, err error) {
 	if sql.IsolationLevel(options.Isolation) != sql.LevelSerializable {
 		return nil, errors.New("the only level is serializable")
+	}
+	if options.ReadOnly {
+		return nil, errors.New("there are no read-only transactions")
 	}
 	c.client, err = c.client.begin(context.Background())
 	return c, err

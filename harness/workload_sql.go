@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -151,9 +152,16 @@ func (q SQL) createTable(ctx context.Context, conn sqlConn) error {
 	return nil
 }
 
+// beginTx begins a transaction. If a read-only one is refused, it begins an ordinary one: some drivers have no others, and
+// each says so with an error of its own.
 func (q SQL) beginTx(ctx context.Context, conn sqlConn, readOnly bool) (*sql.Tx, error) {
 	return callDriver(ctx, q, func() (*sql.Tx, error) {
-		return conn.BeginTx(ctx, &sql.TxOptions{Isolation: q.Level, ReadOnly: readOnly})
+		tx, err := conn.BeginTx(ctx, &sql.TxOptions{Isolation: q.Level, ReadOnly: readOnly})
+		isRefused := err != nil && !errors.Is(err, driver.ErrBadConn)
+		if readOnly && isRefused {
+			return conn.BeginTx(ctx, &sql.TxOptions{Isolation: q.Level})
+		}
+		return tx, err
 	})
 }
 
