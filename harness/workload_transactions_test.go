@@ -130,8 +130,9 @@ func ledgerCase(workload, bug string, seed uint64) harness.Case {
 	return c
 }
 
-// firstLedgerProblem returns the first run whose problem has a kind. A case uses only some features, so it tries many seeds.
-func firstLedgerProblem(t *testing.T, workload, bug, kind string) harness.Result {
+// findLedgerRun returns the first run whose problem has a kind, and which meets all conditions. A case uses only some features,
+// so it tries many seeds.
+func findLedgerRun(t *testing.T, workload, bug, kind string, conditions ...func(harness.Result) bool) harness.Result {
 	t.Helper()
 	const maxSeeds = 200
 	for seed := uint64(1); seed <= maxSeeds; seed++ {
@@ -139,12 +140,13 @@ func firstLedgerProblem(t *testing.T, workload, bug, kind string) harness.Result
 		if err != nil {
 			t.Fatal(err)
 		}
-		if strings.HasPrefix(r.Problem, kind+": ") {
+		isUnfit := slices.ContainsFunc(conditions, func(holds func(harness.Result) bool) bool { return !holds(r) })
+		if strings.HasPrefix(r.Problem, kind+": ") && !isUnfit {
 			t.Logf("seed %d: %s", seed, r.Problem)
 			return r
 		}
 	}
-	t.Fatalf("Run() found no %q in %d seeds", kind, maxSeeds)
+	t.Fatalf("Run() found no suitable %q in %d seeds", kind, maxSeeds)
 	return harness.Result{}
 }
 
@@ -153,7 +155,7 @@ func TestLongTransactionsNameEachAnomaly(t *testing.T) {
 	for _, c := range ledgerBugs {
 		t.Run(c.workload+"/"+c.bug, func(t *testing.T) {
 			if c.want != "" {
-				firstLedgerProblem(t, c.workload, c.bug, c.want)
+				findLedgerRun(t, c.workload, c.bug, c.want)
 				return
 			}
 			for seed := uint64(1); seed <= 5; seed++ {
@@ -194,8 +196,20 @@ func TestTransactionsCarryLoads(t *testing.T) {
 	}
 }
 
+func TestSQLNeedsNoReadOnlyTransactions(t *testing.T) {
+	r, err := systems().Run(t.Context(), ledgerCase("SQL embedded", "", 1))
+	if err != nil || r.Problem != "" {
+		t.Fatalf("Run(): problem = %q, %v; want none", r.Problem, err)
+	}
+	isRead := func(o linearizability.Op) bool { return o.Kind == "read-only txn" && o.Outcome == linearizability.OK }
+	if !slices.ContainsFunc(r.History, isRead) {
+		t.Error("Run(): no read-only txn succeeded, want those of the final phase at least")
+	}
+}
+
 func TestAcceptedPhantomsFailNoRun(t *testing.T) {
-	c := firstLedgerProblem(t, "embedded", "guards no ranges", harness.KindPhantom).Case
+	hasOneProblem := func(r harness.Result) bool { return len(r.Problems) == 1 }
+	c := findLedgerRun(t, "embedded", "guards no ranges", harness.KindPhantom, hasOneProblem).Case
 	c.System = "ledger with accepted phantoms"
 	r, err := systems().Run(t.Context(), c)
 	if err != nil || r.Problem != "" || len(r.Problems) != 1 {
@@ -204,18 +218,31 @@ func TestAcceptedPhantomsFailNoRun(t *testing.T) {
 }
 
 func TestOneCycleIsPrintedAndOnThePage(t *testing.T) {
-	r, data := replayWithPage(t, firstLedgerProblem(t, "embedded", "guards nothing", harness.KindLostUpdate).Case)
-	if text := r.Describe(); strings.Count(text, "\n  A: client ") != 1 || !strings.Contains(text, "\n  B must come before A, since ") {
-		t.Errorf("Describe() = %s\nwant the reasons and the steps of one anomaly", text)
+	beginsWithAPair := func(r harness.Result) bool { return len(r.Anomalies) > 1 && len(r.Anomalies[0].Ops) == 2 }
+	r, data := replayWithPage(t, findLedgerRun(t, "embedded", "guards nothing", harness.KindLostUpdate, beginsWithAPair).Case)
+	text := r.Describe()
+	if strings.Count(text, "\n  A: client ") != 1 {
+		t.Errorf("Describe() = %s\nwant the steps of one anomaly", text)
 	}
+	checkText(t, "Describe()", text, "\n  B must come before A, since ", "\nalso: "+string(r.Anomalies[1].Kind))
+
 	finding := data.Verdicts[0].Findings[0]
 	if len(finding.Cycle) != 2 || len(finding.Ops) != 2 {
 		t.Fatalf("the page has the finding %+v, want a cycle of two operations", finding)
 	}
 	what := data.Texts[data.Ops.Rows[finding.Ops[0]][slices.Index(data.Ops.Columns, "what")]]
-	if !strings.Contains(what, "put ") || !strings.Contains(r.Problem, what) {
-		t.Errorf("the page describes the first transaction as %q, want its steps in\n%s", what, r.Problem)
+	steps := r.History[finding.Ops[0]].Seen
+	if steps == "" || !strings.Contains(what, steps) {
+		t.Errorf("the page describes the first transaction as %q, want its steps %q", what, steps)
 	}
+}
+
+func TestOwnAnomaliesMayHaveSeveralLines(t *testing.T) {
+	r := harness.Result{Problem: "job lost: first\njob"}
+	for _, job := range []string{"first", "second", "third", "fourth"} {
+		r.Anomalies = append(r.Anomalies, linearizability.Anomaly{Kind: "job lost", Text: job + "\njob"})
+	}
+	checkText(t, "Describe()", r.Describe(), "first\njob", "second\njob", "third\njob", "and 1 more")
 }
 
 func TestInvalidTransactionsAreRefused(t *testing.T) {
