@@ -23,6 +23,9 @@ func systems() harness.Systems {
 	s.Accept = []harness.Accepted{{
 		Kind: harness.KindPanic, Text: "(SIGBUS): no space on the disk",
 		Reason: "Badger writes through mappings of sparse files, and so crashes on a full disk",
+	}, {
+		Kind: harness.KindExit, Text: "err: Create a new file",
+		Reason: "Badger truncates a file before it removes it, and fails to open once if a crash leaves the empty file",
 	}}
 	strict := harness.System{Workload: transactions(), Disk: s.Disk, Faults: s.Faults, Accept: s.Accept}
 	lenient := strict
