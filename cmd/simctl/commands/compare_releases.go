@@ -35,6 +35,18 @@ func (p releasePair) trial(firstSeeds []uint64) compare.Trial {
 	}
 }
 
+// trialsOf returns the trial of each pair.
+func trialsOf(pairs []releasePair, firstSeeds []uint64, accepted []compare.AcceptedLoss) []compare.Trial {
+	var trials []compare.Trial
+	for _, p := range pairs {
+		trials = append(trials, p.trial(firstSeeds))
+	}
+	if pairs[0].current.failure == nil {
+		return trials
+	}
+	return compare.ShareLosses(trials, accepted)
+}
+
 // failures says which checks this build has failed, if any. The remarks have the details.
 func (p releasePair) failures() []string {
 	current := columnOf("", p.current.runs).Failures()
@@ -83,18 +95,18 @@ func (c *comparison) compareReleases(ctx context.Context, acceptedFile string) e
 	}
 	c.runPairs(ctx, pairs, c.seeds, losses)
 
-	var trials []compare.Trial
-	var cells []compare.Cell
 	for _, p := range pairs {
 		// If only this build cannot work, that is a failed run and not a mistake in the file.
 		if err := refuseUnworkable(p.current.runs); err != nil && refuseUnworkable(p.earlier.runs) != nil {
 			return err
 		}
 		p.failUntested()
-		trial := p.trial(c.seeds)
-		trials = append(trials, trial)
-		cells = append(cells, compare.Cell{Trial: trial, Limits: p.current.limits})
 		remarks = append(remarks, p.remarks()...)
+	}
+	trials := trialsOf(pairs, c.seeds, losses)
+	var cells []compare.Cell
+	for i, p := range pairs {
+		cells = append(cells, compare.Cell{Trial: trials[i], Limits: p.current.limits})
 	}
 	result := compare.NewReleases(c.from, trials, losses)
 	result.Interrupted = ctx.Err() != nil
@@ -199,14 +211,19 @@ func (o runOptions) buildPairs(pairs []releasePair) error {
 func (o runOptions) runPairs(ctx context.Context, pairs []releasePair, firstSeeds []uint64, accepted []compare.AcceptedLoss) {
 	o.printf("%s on %s and on this build, with %s, %d in parallel\n", text.Count(len(pairs), "scenario"), o.from,
 		text.Count(len(firstSeeds), "seed"), o.parallel)
-	open := slices.Clone(pairs)
+	open := pairs
 	for seeds := firstSeeds; ; {
 		var sides []*variant
 		for _, p := range open {
 			sides = append(sides, p.earlier, p.current)
 		}
 		o.runVariants(ctx, sides, seeds)
-		open = slices.DeleteFunc(open, func(p releasePair) bool { return !p.trial(firstSeeds).Open(accepted...) })
+		open = nil
+		for i, trial := range trialsOf(pairs, firstSeeds, accepted) {
+			if trial.Open(accepted...) {
+				open = append(open, pairs[i])
+			}
+		}
 		if len(open) == 0 || ctx.Err() != nil {
 			return
 		}

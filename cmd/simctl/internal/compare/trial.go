@@ -77,6 +77,8 @@ type Trial struct {
 	Failures         []string // sentences on the failed runs of this build
 	// OnlyLosses spends no fresh seeds on a gain. In a table of failures it shows without them.
 	OnlyLosses bool
+
+	shared []sharedLoss // see ShareLosses
 }
 
 // A suspect is a row that differed with the first seeds, and that the fresh seeds have not refuted.
@@ -152,7 +154,15 @@ func (t Trial) suspects() []suspect {
 			}
 		}
 	}
-	return all
+	return slices.DeleteFunc(all, func(s suspect) bool { return t.sharing(s).isLeftToAnother() })
+}
+
+// unacceptedSuspects returns the suspects without the losses that are accepted.
+func (t Trial) unacceptedSuspects(accepted []AcceptedLoss) []suspect {
+	return slices.DeleteFunc(t.suspects(), func(s suspect) bool {
+		covers := func(l AcceptedLoss) bool { return l.covers(t.Variant, s.Name) }
+		return s.verdict == worse && slices.ContainsFunc(accepted, covers)
+	})
 }
 
 func (t Trial) suspect(r row, v verdict) (s suspect, ok bool) {
@@ -181,18 +191,17 @@ func (t Trial) suspect(r row, v verdict) (s suspect, ok bool) {
 // Open reports whether the trial needs another round of fresh seeds. A doubtful gain is not worth one beside a
 // confirmed gain, and neither is a loss that is accepted anyway.
 func (t Trial) Open(accepted ...AcceptedLoss) bool {
-	suspects := slices.DeleteFunc(t.suspects(), func(s suspect) bool {
-		covers := func(l AcceptedLoss) bool { return l.covers(t.Variant, s.Name) }
-		return s.verdict == worse && slices.ContainsFunc(accepted, covers)
-	})
+	suspects := t.unacceptedSuspects(accepted)
 	hasGain := slices.ContainsFunc(suspects, func(s suspect) bool { return s.confirmed && s.verdict == better })
 	seeksGain := !hasGain && !t.OnlyLosses
 	isOpen := func(s suspect) bool { return !s.confirmed && (s.verdict == worse || seeksGain) }
 	if !t.isComparable() && t.freshSeeds() < 2*RoundSeeds {
 		return true // faults may have missed their targets by chance
 	}
-	return t.freshSeeds() < max(maxFreshSeeds, len(t.FirstSeeds)) && slices.ContainsFunc(suspects, isOpen)
+	return t.hasSeedsLeft() && slices.ContainsFunc(suspects, isOpen)
 }
+
+func (t Trial) hasSeedsLeft() bool { return t.freshSeeds() < max(maxFreshSeeds, len(t.FirstSeeds)) }
 
 // isComparable reports whether at least half of the seeds have given a pair of runs.
 func (t Trial) isComparable() bool {
