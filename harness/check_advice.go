@@ -11,7 +11,6 @@ import (
 	"tribune/harness/internal/checker"
 	"tribune/internal/text"
 	"tribune/sim/nemesis"
-	"tribune/sim/runs"
 )
 
 // orderedHint follows a problem in a run in which a power failure undid a change of a directory.
@@ -36,49 +35,39 @@ func (s System) with(change remedy) System {
 	return s
 }
 
+// excuse returns the settings that a remedy changes, as an excuse.
+func (change remedy) excuse() excuse {
+	return excuse{"the settings of the System", func(c *Case) { c.remedy = change }}
+}
+
 // testAdvice runs the case of a finding with each remedy that its description suggests, and withdraws those that do not help.
 // It also runs the case without its faults. Advice stays if its run has no result, as at the end of ctx.
 func (all Systems) testAdvice(ctx context.Context, s System, r *Result) {
-	problemOf := func(c Case) string {
-		c.generated = true // a trigger may no longer fire
-		other, _, err := all.run(ctx, c, runs.Options{})
+	problemWithout := func(e excuse) string {
+		second, err := all.runWithout(ctx, r.Case, e)
 		if err != nil {
 			return ""
 		}
-		return other.Problem
-	}
-	failsWith := func(change remedy) bool {
-		c := r.Case
-		c.remedy = change
-		return problemOf(c) != ""
+		return second.Problem
 	}
 
-	if r.observed.LostNames && failsWith(remedy{Ordered: true}) {
+	if r.observed.LostNames && problemWithout(remedy{Ordered: true}.excuse()) != "" {
 		r.observed.LostNames = false
 		r.notes = append(r.notes, "the case also fails if directories behave as on ext4")
 	}
 	generous := max(4*s.Settle, 5*time.Minute)
-	if r.suggestsOnlySettle() && failsWith(remedy{Settle: generous}) {
+	suggestsOnlySettle := r.reported.mayBeLate && !r.observed.LacksLeaseTime
+	if suggestsOnlySettle && problemWithout(remedy{Settle: generous}.excuse()) != "" {
 		r.withdraw(checker.SettleHint)
 		r.notes = append(r.notes, fmt.Sprint("the case also fails with a Settle of ", generous))
 	}
 	if len(r.Faults) == 0 {
 		return
 	}
-	calm := r.Case
-	calm.Faults, calm.Branches = nil, nil
-	if problem := problemOf(calm); problem != "" {
+	if problem := problemWithout(faultsExcuse()); problem != "" {
 		problem = strings.ReplaceAll(problem, checker.SettleHint, "") // it is untested for that run
 		r.notes = append(r.notes, "the case also fails without faults: "+text.Shorten(problem))
 	}
-}
-
-func (p Problem) suggestsSettle() bool { return strings.Contains(p.Text, checker.SettleHint) }
-
-// suggestsOnlySettle reports whether the problem has checker.SettleHint, and offers no setting of its workload as an alternative.
-func (r *Result) suggestsOnlySettle() bool {
-	_, rest, found := strings.Cut(r.Problem, checker.SettleHint)
-	return found && !strings.HasPrefix(rest, " or ")
 }
 
 // withdraw removes a hint from the texts of the problems.

@@ -120,18 +120,22 @@ func (c comeback) addOperationGaps(e *exercise.Summary, late time.Duration) {
 func (c comeback) addNodeGaps(e *exercise.Summary, late time.Duration) {
 	afterFaults := c.history.afterFaults()
 	for _, h := range c.health {
-		severity, symptom := c.examine(h, afterFaults, late)
+		severity, symptom, mayBeLate := c.examine(h, afterFaults, late)
 		if symptom == "" {
 			continue
 		}
 		g := exercise.Gap{Severity: severity, Text: fmt.Sprintf("%s: %s %s", KindNoRecovery, h.Node, symptom), Accept: allowDown(h.Node)}
+		if mayBeLate {
+			g.Text += checker.SettleHint
+			g.MayBeLate = true
+		}
 		e.AddGap(g, slices.Contains(c.allow.Down, h.Node))
 	}
 }
 
 // examine returns the symptom of a node that did not recover, or "". It is a failure only if neither a slow node nor a standby
 // could have it.
-func (c comeback) examine(h health, afterFaults []linearizability.Op, late time.Duration) (exercise.Severity, string) {
+func (c comeback) examine(h health, afterFaults []linearizability.Op, late time.Duration) (_ exercise.Severity, symptom string, mayBeLate bool) {
 	failsIf := func(isConclusive bool) exercise.Severity {
 		if isConclusive {
 			return exercise.Failure
@@ -141,15 +145,15 @@ func (c comeback) examine(h health, afterFaults []linearizability.Op, late time.
 	served := slices.ContainsFunc(afterFaults, func(o linearizability.Op) bool { return o.ServedBy == h.Node && succeeded(o) })
 	if h.crashLoops() {
 		isBroken := !served || h.failsAtStart() || h.At >= late || c.system.clientless // without clients, to serve means only to run
-		return failsIf(isBroken), fmt.Sprintf("failed %d times in a row after the faults ended, last with: %s", h.Failures, h.LastError)
+		return failsIf(isBroken), fmt.Sprintf("failed %d times in a row after the faults ended, last with: %s", h.Failures, h.LastError), false
 	}
 
 	isMissed := c.isMissed(h, afterFaults)
 	asked := c.system.askedOf(h.Node, afterFaults)
 	if isMissed && len(asked) >= c.history.clients+2 { // each client may fail once, on its connection to an earlier process
 		if last := asked[len(asked)-1]; last.Call >= min(late, c.history.healed+c.system.Settle) {
-			return failsIf(last.Call >= late), fmt.Sprintf("served nothing after the faults ended; %.0f s later, a %s failed with: %s%s",
-				(last.Call - c.history.healed).Seconds(), last.Kind, last.Error, checker.SettleHint)
+			return failsIf(last.Call >= late), fmt.Sprintf("served nothing after the faults ended; %.0f s later, a %s failed with: %s",
+				(last.Call - c.history.healed).Seconds(), last.Kind, last.Error), true
 		}
 	}
 
@@ -157,16 +161,16 @@ func (c comeback) examine(h health, afterFaults []linearizability.Op, late time.
 	isDeaf := isMissed && h.ListenedBesideOthers && len(h.Listeners) == 0
 	switch timeouts := c.system.lastTimeouts(h.Node, afterFaults); {
 	case h.Failures > 0 && !h.Running:
-		return exercise.Warning, "is down at the end, after: " + h.LastError
+		return exercise.Warning, "is down at the end, after: " + h.LastError, false
 	case isDeaf:
-		return failsIf(h.At >= late), fmt.Sprintf("has no listening socket %.0f s after the faults ended%s",
-			(h.At - c.history.healed).Seconds(), checker.SettleHint)
+		return failsIf(h.At >= late), fmt.Sprintf("has no listening socket %.0f s after the faults ended",
+			(h.At - c.history.healed).Seconds()), true
 	case h.Running && h.Listened && len(h.Listeners) == 0:
-		return exercise.Warning, fmt.Sprintf("has no listening socket %v after its last start", (h.At - h.Started).Round(time.Second))
+		return exercise.Warning, fmt.Sprintf("has no listening socket %v after its last start", (h.At - h.Started).Round(time.Second)), false
 	case timeouts >= 2 && !served && !h.RespondsAgain:
-		return exercise.Warning, fmt.Sprintf("served nothing after the faults ended, and its last %d operations timed out", timeouts)
+		return exercise.Warning, fmt.Sprintf("served nothing after the faults ended, and its last %d operations timed out", timeouts), false
 	}
-	return exercise.Note, ""
+	return exercise.Note, "", false
 }
 
 // isMissed reports whether a node that is no standby has served nothing after the faults.

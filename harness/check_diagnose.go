@@ -9,8 +9,8 @@ import (
 	"tribune/linearizability"
 )
 
-// diagnose explains why no operation succeeded after the faults, as far as is known.
-func (r *Result) diagnose(s System) string {
+// diagnose returns the problem of a run in which no operation succeeded after the faults, with the reason as far as it is known.
+func (r *Result) diagnose(s System) Problem {
 	ops := r.history().afterFaults()
 	text := fmt.Sprintf("no operation succeeded after the faults ended (%d tried)", len(ops))
 	text += r.describeEnds()
@@ -26,13 +26,16 @@ func (r *Result) diagnose(s System) string {
 	if !hasWorked {
 		text += "; none has ever succeeded" + r.adviseOnSetup(s, asked)
 	}
+	isOverdue := len(r.observed.Overdue) > 0
 	switch {
-	case len(r.observed.Overdue) > 0:
-		return text + "; then " + r.observed.Overdue[0].Text // which names the settings itself
+	case isOverdue:
+		text += "; then " + r.observed.Overdue[0].Text // which names the settings itself
 	case hasWorked:
-		return text + checker.SettleHint
+		text += checker.SettleHint
 	}
-	return text
+	p := newProblem(KindNothingWorks, text)
+	p.mayBeLate = isOverdue || hasWorked
+	return p
 }
 
 // adviseOnSetup returns a clause that names the part of the test to check, given the final state of a node that has never

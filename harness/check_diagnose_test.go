@@ -30,7 +30,7 @@ func TestNothingWorksNamesTheEdit(t *testing.T) {
 			{ServedBy: "a", Outcome: c.first},
 			{ServedBy: "a", Outcome: linearizability.Failed, Call: time.Second, Error: "refused"},
 		}}
-		if got := r.diagnose(c.system); !strings.HasSuffix(got, c.suffix) {
+		if got := r.diagnose(c.system).Text; !strings.HasSuffix(got, c.suffix) {
 			t.Errorf("diagnose() = %q, want it to end with %q", got, c.suffix)
 		}
 	}

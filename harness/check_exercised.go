@@ -63,6 +63,7 @@ func (r *Result) checkExercised(s System) {
 		if g.Severity == exercise.Failure {
 			p := textProblem(g.Text)
 			p.accept = g.Accept
+			p.mayBeLate = g.MayBeLate
 			r.add(s.judge(p))
 		}
 	}

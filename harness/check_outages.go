@@ -69,7 +69,9 @@ func (t outage) problem(last linearizability.Op) Problem {
 	period := fmt.Sprintf("from %.3f s to %.3f s", t.since.Seconds(), last.Return.Seconds())
 	details := fmt.Sprintf("no %s succeeded %s, although there was no fault; the last of %d failed with: %s",
 		last.Kind, period, t.failures, last.Error)
-	return newProblem(KindKeepsFailing, details+checker.SettleHint)
+	p := newProblem(KindKeepsFailing, details+checker.SettleHint)
+	p.mayBeLate = true
+	return p
 }
 
 // hasFaultBetween reports whether a fault was active at some time in a period.

@@ -15,6 +15,7 @@ const (
 	KindPanic          = "a node panics"
 	KindHandlerPanic   = "a handler panics"
 	KindExit           = "a node exits with an error"
+	KindBusyLoop       = "a busy loop" // a goroutine no longer waits; the kind goes on with its outermost function
 	KindAssertionFails = "an assertion fails"
 	KindNeverStarts    = "a node never starts"
 	KindNoRecovery     = "a node does not recover"
@@ -30,7 +31,7 @@ const (
 	KindNotExclusive = "a role is not exclusive"
 	KindVacantRole   = "a role stays vacant"
 
-	// The default check, and Eventual. With a cluster, Eventual also has KindStaleRead.
+	// The default check, Eventual and Durable. With a cluster, Eventual also has KindStaleRead.
 	KindNotLinearizable = "not linearizable"
 	KindUndecided       = "undecided"
 	KindNoValue         = "no read shows a value"

@@ -25,9 +25,10 @@ type Problem struct {
 
 	anomaly   *linearizability.Anomaly  // the one that Text describes, if any
 	anomalies []linearizability.Anomaly // all that the same check has found and that are not accepted
-	finding   page.Finding              // of a violation or a panic
-	stack     string                    // of a panic
-	accept    string                    // of a gap or an exit: see acceptPrefix
+	finding   page.Finding              // of a violation, a panic, an exit or a busy loop
+	stack     string                    // of a panic or a busy loop
+	accept    string                    // of a gap, an exit or a busy loop: see acceptPrefix
+	mayBeLate bool                      // a slow recovery can cause it too, so Text advises a longer wait
 }
 
 // newProblem returns a problem whose text begins with its kind.
@@ -37,7 +38,7 @@ func newProblem(kind, details string) Problem {
 
 // anomalyProblem returns the problem of an anomaly, whose kind a user's check may have chosen.
 func anomalyProblem(a linearizability.Anomaly) Problem {
-	return Problem{Kind: signature(string(a.Kind) + ":"), Text: formatAnomaly(a), anomaly: &a}
+	return Problem{Kind: signature(string(a.Kind) + ":"), Text: formatAnomaly(a), anomaly: &a, mayBeLate: a.MayBeLate}
 }
 
 // textProblem returns the problem that a text from outside this package describes.
@@ -76,9 +77,8 @@ func (a Accepted) String() string {
 
 // matches reports whether the entry accepts a problem. Spaces do not count, since those around a number remain in a kind.
 func (a Accepted) matches(p Problem) bool {
-	general, _, _ := strings.Cut(p.Kind, ":")
 	same := func(kind string) bool { return slices.Equal(strings.Fields(kind), strings.Fields(a.Kind)) }
-	return (same(p.Kind) || same(general)) && strings.Contains(p.Text, a.Text)
+	return (same(p.Kind) || same(p.generalKind())) && strings.Contains(p.Text, a.Text)
 }
 
 // validateAccept returns an error for an incomplete entry of s.Accept.
@@ -89,6 +89,12 @@ func (s System) validateAccept() error {
 		}
 	}
 	return nil
+}
+
+// generalKind returns the constant with which p.Kind begins, such as KindPanic.
+func (p Problem) generalKind() string {
+	general, _, _ := strings.Cut(p.Kind, ":")
+	return general
 }
 
 func (p Problem) isAccepted() bool { return p.Accepted != Accepted{} }
@@ -125,7 +131,7 @@ func (r *Result) fails() bool {
 	return slices.ContainsFunc(r.Problems, func(p Problem) bool { return !p.isAccepted() })
 }
 
-// addFailures adds the violated invariants, and the panics unless the system may panic.
+// addFailures adds the violated invariants, the panics unless the system may panic, and the busy loops.
 func (r *Result) addFailures(s System) {
 	add := func(p Problem) {
 		p = s.judge(p)
@@ -142,23 +148,32 @@ func (r *Result) addFailures(s System) {
 		}
 		add(p)
 	}
-	if s.MayPanic {
-		return
+	if !s.MayPanic {
+		for _, p := range r.panics() {
+			add(p)
+		}
 	}
+	for _, loop := range r.observed.BusyLoops {
+		add(loop.problem())
+	}
+}
+
+// panics returns the problems of the processes and the handlers that have panicked.
+func (r *Result) panics() (all []Problem) {
 	for _, e := range r.Ends {
-		message, ok := strings.CutPrefix(e.Text, panicPrefix)
-		if !ok {
+		if !e.Panicked {
 			continue
 		}
-		p := newPanic(KindPanic, e.Node, e.At, message, r.stackOf(e.Node, message))
+		p := newPanic(KindPanic, e.Node, e.At, e.Said, r.stackOf(e.Node, e.Said))
 		if e.Logged != "" {
 			p.Text += "; it logged: " + e.Logged
 		}
-		add(p)
+		all = append(all, p)
 	}
 	for _, p := range r.Recoveries {
-		add(newPanic(KindHandlerPanic, p.Node, p.At, p.Text, ""))
+		all = append(all, newPanic(KindHandlerPanic, p.Node, p.At, p.Text, ""))
 	}
+	return all
 }
 
 var (

@@ -98,10 +98,10 @@ func (k keyCarrier) revisit(c *Client) (linearizability.Op, bool) {
 // keys returns the keyCarrier of a workload that embeds one.
 func (k keyCarrier) keys() keyCarrier { return k }
 
-// readOldKeys has the first client read each old key, after the clients are done. For Eventual nodes, System.Agree does that.
+// readOldKeys has the first client read each old key, after the clients are done. For nodes that only converge, System.Agree does that.
 func (r *run) readOldKeys() {
 	workload, hasKeys := r.load.carrier.(interface{ keys() keyCarrier })
-	if !hasKeys || len(r.load.oldPuts) == 0 || r.result.Broken != "" || r.system.Consistency == Eventual {
+	if !hasKeys || len(r.load.oldPuts) == 0 || r.result.Broken != "" || r.system.Consistency.converges() {
 		return
 	}
 	k := workload.keys()

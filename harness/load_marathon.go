@@ -44,7 +44,7 @@ func (p *loadPlan) makeMarathon(r *rand.Rand, c *Case, number uint64) {
 	switch {
 	case s.loads.old != oldKeys:
 		c.Once = p.oldData(r, *c)
-	case s.Consistency == Eventual: // half of them come after the outage has begun to matter
+	case s.Consistency.converges(): // half of them come after the outage has begun to matter
 		c.Once = s.oldDataAtMost(2 * maxComparedKeys)
 	default:
 		c.Once = s.oldDataAtMost(marathonKeys)

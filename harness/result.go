@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"errors"
 	"regexp"
 	"time"
 
@@ -69,6 +70,8 @@ type Result struct {
 	verdict   linearizability.Result
 	weakened  string   // the part of a typedWorkload's check that could not be done, if any
 	notes     []string // see Systems.testAdvice
+	doubts    []doubt  // see subject.testExcuses
+	isSecond  bool     // the result is from Systems.runWithout
 }
 
 // End records that a node's process panicked, exited with a nonzero status or was ended by a signal that it does
@@ -81,6 +84,24 @@ type End struct {
 	Logged string
 	// Stopped is set if the process had been asked to stop, by a fault or at the end of the run.
 	Stopped bool
+
+	Started  time.Duration // when the process had started
+	Panicked bool
+	Signaled bool   // a signal has ended it
+	Said     string // the message of its panic, or the last line that it printed before it exited; may be empty
+}
+
+// newEnd returns the End of a process with an error, without its times and its node.
+func newEnd(err error) End {
+	end := End{Text: err.Error()}
+	if p, ok := errors.AsType[*sim.PanicError](err); ok {
+		end.Panicked, end.Said = true, p.Text
+	}
+	if exit, ok := errors.AsType[*sim.ExitError](err); ok {
+		end.Said = exit.Said
+	}
+	_, end.Signaled = errors.AsType[*sim.SignalError](err)
+	return end
 }
 
 // RoleInterval is a period in which a node had a role.

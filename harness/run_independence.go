@@ -39,10 +39,10 @@ func (r *run) observeIndependence() {
 		switch {
 		case i < 0: // to no other serving node
 		case plainValue.Match(data) || base64Value.Match(data):
-			r.nodesTalk, copies = true, true
+			r.result.NodesTalk, copies = true, true
 			r.addGap(exercise.Failure, "the nodes pass values on"+uncompared, from.Name(), serving[i], advice)
-		case !r.nodesTalk:
-			r.nodesTalk = true
+		case !r.result.NodesTalk:
+			r.result.NodesTalk = true
 			r.addCaveat("the nodes talk to each other"+uncompared, from.Name(), serving[i], advice)
 		}
 	})

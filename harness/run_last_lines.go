@@ -56,15 +56,14 @@ func (r *run) recordExit(e trace.Event) {
 	}
 }
 
-// loggedCause returns the last line in which a node has logged the message of its panic with further text after it. end is
-// the End.Text of its process. The result is "" if that is no panic, or if there is no such line.
-func (r *run) loggedCause(node, end string) string {
-	message, isPanic := strings.CutPrefix(end, panicPrefix)
-	if !isPanic || message == "" {
+// loggedCause returns the last line in which a process has logged the message of its panic with further text after it. The
+// result is "" if it has not panicked, or if there is no such line.
+func (r *run) loggedCause(end End) string {
+	if !end.Panicked || end.Said == "" {
 		return ""
 	}
-	for _, line := range slices.Backward(r.lastLines[node]) {
-		if _, rest, _ := strings.Cut(line, message); strings.TrimSpace(rest) != "" {
+	for _, line := range slices.Backward(r.lastLines[end.Node]) {
+		if _, rest, _ := strings.Cut(line, end.Said); strings.TrimSpace(rest) != "" {
 			return text.Shorten(line)
 		}
 	}

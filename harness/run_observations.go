@@ -1,7 +1,10 @@
 package harness
 
 import (
+	"time"
+
 	"tribune/harness/internal/checker"
+	"tribune/harness/internal/hazard"
 	"tribune/linearizability"
 	"tribune/sim"
 	"tribune/sim/exercise"
@@ -18,7 +21,9 @@ type observations struct {
 
 	FinalPhase int                       // the length of the history before the final phase; 0 if there is none
 	Overdue    []linearizability.Anomaly // the answers that the final phase did not get
-	Pauses     []checker.Pause           // of the holders of locks
+	// LacksLeaseTime is set if Overdue advises a longer Lock.Lease too.
+	LacksLeaseTime bool
+	Pauses         []checker.Pause // of the holders of locks
 
 	AfterFaults, AtEnd checker.Responses
 	Health             []health // in the order of System.processes
@@ -27,9 +32,13 @@ type observations struct {
 	Unstarted          string   // describes a node that never started, if any
 	LostNames          bool     // a power failure undid a change of a directory, on a disk without Ordered
 
-	Unexplained []End       // see run.unexplainedExits
-	Losses      []powerLoss // those that their events do not name in full
-	ShortReads  []shortRead
+	NodesTalk  bool          // Independent nodes have sent each other data
+	FullDiskAt time.Duration // when a disk may first have reached System.Disk.Capacity; 0: never
+
+	BusyLoops  []busyLoop
+	FileCalls  []hazard.FileCall // see run.observeFileCalls
+	Losses     []powerLoss       // those that their events do not name in full
+	ShortReads []shortRead
 
 	Kills   []Kill          // without Ops
 	Goals   map[string]bool // those of assertions

@@ -23,7 +23,7 @@ type Search struct {
 	Shrink      time.Duration // real-time limit for shrinking; negative: do not shrink
 	Parallel    int           // number of parallel runs, at most 16 while searching; 0: GOMAXPROCS
 	// Time, if positive, is the real time after which the search ends, once the case that it is waiting for is done. Last then
-	// has no default. Saved cases and shrinking take their time on top. The flag -harness.time replaces Time, First and Last:
+	// has no default. Saved cases, [FirstStarts] and shrinking take their time on top. The flag -harness.time replaces Time, First and Last:
 	// each such search begins at a new case.
 	Time time.Duration
 	// Folder is the directory in which the failing case is saved, at once and again after each reduction, and
@@ -99,7 +99,7 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	}
 	cases := 0
 	var failed *explore.Run[Case]
-	e, err := o.explore(ctx, subject, stopAtFirst, func(r explore.Run[Case]) {
+	e, err := subject.explore(ctx, o, subject, stopAtFirst, func(r explore.Run[Case]) {
 		if !r.Supplement {
 			cases++
 		}
@@ -121,10 +121,7 @@ func (all Systems) Find(ctx context.Context, system string, o Search) (*Finding,
 	subject.progress.logReach()
 	o.Logf("%s: case %d fails: %s", system, failed.Number, failed.Outcome.Failure)
 	name := fmt.Sprintf("%s-%d.yaml", system, failed.Number)
-	if failed.Supplement {
-		failed.Case = subject.caseOfFailure(ctx, failed.Case)
-	}
-	f := all.newFinding(ctx, failed.Case, name, failed.Outcome.Failure, cases, o)
+	f := all.newFinding(ctx, subject.excuses.caseOfFailure(failed.Case), name, failed.Outcome.Failure, cases, o)
 	return f, slow.duringShrinking(f, func() error { return all.shrinkAndSave(ctx, subject.system, o, f) })
 }
 
@@ -193,8 +190,8 @@ const (
 	keepGoing
 )
 
-// explore runs the generated cases of a search.
-func (o Search) explore(ctx context.Context, s explore.Subject[Case], after afterFinding,
+// explore runs the generated cases of a search through runner, which is s or a wrapper of it.
+func (s subject) explore(ctx context.Context, o Search, runner explore.Subject[Case], after afterFinding,
 	report func(explore.Run[Case])) (*explore.Explorer[Case], error) {
 	const repeatEvery = 50 // one case in this many runs twice
 	options := explore.Options{
@@ -202,7 +199,7 @@ func (o Search) explore(ctx context.Context, s explore.Subject[Case], after afte
 		Unguided: o.Unguided, Branch: o.Branch, KeepGoing: after == keepGoing,
 	}
 	var last explore.Run[Case]
-	e := explore.New(s, options, func(r explore.Run[Case]) {
+	e := explore.New(runner, options, func(r explore.Run[Case]) {
 		last = r
 		report(r)
 	})
@@ -214,7 +211,14 @@ func (o Search) explore(ctx context.Context, s explore.Subject[Case], after afte
 		}
 		o.Logf("%s: to repeat these cases, use harness.Search{First: %d, Last: %d}", last.Case.System, o.First, end)
 	}
-	return e, err
+	hasStopped := err != nil || ctx.Err() != nil || last.Differs || after == stopAtFirst && last.Outcome.Failure != ""
+	if hasStopped || last.Number < o.First+plainCases { // a short search stays cheap
+		return e, err
+	}
+	return e, s.exploreFirstStarts(ctx, o, runner, after, func(r explore.Run[Case]) {
+		r.Number = last.Number
+		report(r)
+	})
 }
 
 // Test calls [Systems.Find], and fails the test if that finds a case or returns an error. By default progress goes to t.Logf.

@@ -84,10 +84,13 @@ func (t tolerantSubject) Run(ctx context.Context, c Case) (explore.Outcome, erro
 // processors.
 func (s subject) shrinkForCampaign(ctx context.Context, c Case, cause string,
 	limit time.Duration) (Case, string, error) {
-	if c.hasBursts() {
-		c = s.caseOfFailure(ctx, c)
-	}
 	r, err := s.all.runWithRetry(ctx, c, runs.Options{Passages: maxHits})
+	if err == nil && r.reported.Kind != cause { // a second run has failed, perhaps on another worker
+		s.excuses = newExcuseLog()
+		_, _ = s.Run(ctx, c) // after an error, the failure does not reproduce
+		c = s.excuses.caseOfFailure(c)
+		r, err = s.all.runWithRetry(ctx, c, runs.Options{Passages: maxHits})
+	}
 	if err != nil {
 		return c, "", s.withRemedies(c, err)
 	}

@@ -26,6 +26,10 @@ const (
 	DiskLatency Hazard = "disk latency"
 	// FileCrashes kills a node, or cuts its power, just before or after an operation on a file.
 	FileCrashes Hazard = "file crashes"
+	// FirstStarts follows a search of more than ten cases with up to 32 short ones. Each kills a node, or cuts its power, just after
+	// it has created or renamed a file or synced a directory, in its first start or its first writes. There are none in a campaign,
+	// without FileCrashes, or if the Bounds set a number of faults.
+	FirstStarts Hazard = "first starts"
 	// StaggeredStarts starts nodes at different instants, so that generators that they seed by the clock differ.
 	StaggeredStarts Hazard = "staggered starts"
 	// ComputationTime makes computation take time and stalls goroutines, so that a timer or a crash can fall between
@@ -53,7 +57,7 @@ const (
 
 	// OldData creates data that clients leave alone until the end; see Case.Once. With Eventual, only Marathons have it.
 	OldData Hazard = "old data"
-	// ManyWrites adds up to 3,000 writes, unless Every is set or the Consistency is Eventual.
+	// ManyWrites adds up to 3,000 writes, unless Every is set or the Consistency is Eventual or Durable.
 	ManyWrites Hazard = "many writes"
 	// LargeValues pads values to up to 128 KiB, or to the workload's MaxValueSize if that is less.
 	LargeValues Hazard = "large values"
@@ -67,7 +71,7 @@ const (
 
 // Hazards lists all hazards.
 func Hazards() []Hazard {
-	return []Hazard{DiskLatency, FileCrashes, StaggeredStarts, ComputationTime, LongOutages, ClientFaults, OperatorActions,
+	return []Hazard{DiskLatency, FileCrashes, FirstStarts, StaggeredStarts, ComputationTime, LongOutages, ClientFaults, OperatorActions,
 		GoalCrashes, SidecarFaults, Bursts, ShortReads, OldData, ManyWrites, LargeValues, LongRuns, Marathons}
 }
 

@@ -23,6 +23,7 @@ type progress struct {
 	kinds            []string // the kinds of generated faults
 	limit            string   // describes the total number of cases, or the time
 	dense, undecided int      // cases with bursts that are done, and those of them that the check has given up on
+	firstStarts      int      // cases with FirstStarts that are done
 	finished         int      // cases that are done
 	ordinary         []string // the features of the last of those
 	logf             func(format string, args ...any)
@@ -121,14 +122,26 @@ func (p *progress) countRun(r Result) {
 	}
 }
 
+// countShortRun counts a run that ends soon after a crash in the first start. It has exercised too little to say more.
+func (p *progress) countShortRun(r Result) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.runs++
+	p.virtual += r.Virtual
+	p.exits.add(r)
+}
+
 // countCase counts a case, and logs the progress periodically.
 func (p *progress) countCase(r explore.Run[Case]) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	features := r.Outcome.Features
-	if r.Supplement {
+	switch {
+	case r.Supplement && r.Case.hasBursts():
 		p.dense++
-	} else {
+	case r.Supplement:
+		p.firstStarts++
+	default:
 		p.finished++
 		p.ordinary = features
 		for _, name := range withoutPrefix(goalFeature, features) {
@@ -180,6 +193,9 @@ func (p *progress) logExtent() {
 	p.logf("%s: reach: %v", p.system, p.reach)
 	if p.dense > 0 {
 		p.logf("%s: bursts: %s, %d undecided", p.system, text.Count(p.dense, "further case"), p.undecided)
+	}
+	if p.firstStarts > 0 {
+		p.logf("%s: first starts: %s", p.system, text.Count(p.firstStarts, "further case"))
 	}
 	for _, line := range p.exits.lines() {
 		p.logf("%s: %s", p.system, line)

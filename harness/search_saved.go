@@ -77,8 +77,8 @@ func (s subject) checkSaved(ctx context.Context, o Search, after afterFinding) (
 	}
 	for _, c := range cases {
 		file := c.origin.file
-		if !s.bounds.includesLoadsOf(c) { // the user has added the line that its finding has printed
-			o.Logf("%s: %s is skipped, since the search excludes its load", s.name, file)
+		if !s.bounds.includesHazardsOf(c) { // the user has added the line that its finding has printed
+			o.Logf("%s: %s is skipped, since the search excludes its load or its crash", s.name, file)
 			continue
 		}
 		failed, err := s.searchAround(ctx, c, o)
@@ -125,7 +125,7 @@ func (s subject) searchAround(ctx context.Context, c Case, o Search) (failed *ex
 
 // savedFinding returns the finding for a saved case or one of its variations. A variation is shrunk, and gets a file of its own.
 func (s subject) savedFinding(ctx context.Context, file string, failed explore.Run[Case], o Search) (*Finding, error) {
-	c, kind := s.caseOfFailure(ctx, failed.Case), failed.Outcome.Failure
+	c, kind := s.excuses.caseOfFailure(failed.Case), failed.Outcome.Failure
 	if c.origin.file == file {
 		f := &Finding{Kind: kind, Found: c, Smallest: Result{Case: c, Problem: kind}, Cases: 1, Failed: 1}
 		f.Name, f.from, f.isSaved = file, file, true

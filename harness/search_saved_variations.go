@@ -49,6 +49,9 @@ func (n neighborhood) Run(ctx context.Context, c Case) (explore.Outcome, error) 
 	if err != nil {
 		return explore.Outcome{}, s.withAdvice(ctx, c, err)
 	}
+	if r, err = s.testExcuses(ctx, c, r); err != nil {
+		return explore.Outcome{}, err
+	}
 	isCenter := c.origin.file != ""
 	for _, m := range r.missed {
 		if isCenter && !m.Optional && !r.fails() {
@@ -86,7 +89,7 @@ func (n neighborhood) withOtherFaults(c Case, number uint64) Case {
 	}
 	var faults []nemesis.Fault
 	for _, f := range c.Faults {
-		if f.On != "" && number >= firstLaterHit { // an earlier hit may be in the first start, which searches spare
+		if f.On != "" && number >= firstLaterHit { // an earlier hit may be in the first start, which only FirstStarts crashes
 			const leastChoices = 3
 			f.Nth = max(f.Nth, 1) + r.IntN(max(f.Nth, leastChoices))
 		}

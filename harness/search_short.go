@@ -18,10 +18,9 @@ func (s subject) runLongEnough(ctx context.Context, c Case) (Result, error) {
 	if err != nil || !r.mayLackTime(s.system) {
 		return r, err
 	}
-	full := s.atFullLength(c)
-	long, err := s.run(ctx, full)
+	long, err := s.all.runWithout(ctx, c, s.system.brevityExcuse())
 	if err != nil { // the advice that follows has the short case
-		return long, fmt.Errorf("repeated with the duration %v and %d clients: %w", full.Duration, full.Clients, err)
+		return long, fmt.Errorf("repeated with the duration %v and %d clients: %w", long.Case.Duration, long.Case.Clients, err)
 	}
 	if long.reported.Kind == r.reported.Kind {
 		return r, nil
@@ -29,23 +28,12 @@ func (s subject) runLongEnough(ctx context.Context, c Case) (Result, error) {
 	return long, nil
 }
 
-func (s subject) atFullLength(c Case) Case {
-	c.Duration.Duration = s.system.Duration
-	c.Clients = max(c.Clients, s.system.Clients)
-	c.origin = origin{}
-	return c
-}
-
-// caseOfFailure returns the case whose run has the problem that runLongEnough has found for c.
-func (s subject) caseOfFailure(ctx context.Context, c Case) Case {
-	if c.Duration.Duration >= s.system.Duration {
-		return c
-	}
-	r, _ := s.runLongEnough(context.WithoutCancel(ctx), c) // the next run of the case reports an error
-	if r.Case.Duration.Duration > c.Duration.Duration {
-		return s.atFullLength(c)
-	}
-	return c
+// brevityExcuse is that a case is shorter, or has fewer clients, than the system asks for.
+func (s System) brevityExcuse() excuse {
+	return excuse{"its brevity", func(c *Case) {
+		c.Duration.Duration = s.Duration
+		c.Clients = max(c.Clients, s.Clients)
+	}}
 }
 
 // mayLackTime reports whether a run may have failed only because it is too short.
@@ -63,11 +51,8 @@ func (r *Result) needsNoTime(p Problem) bool {
 		return false
 	case p.finding.Kind != "" || p.Kind == KindNotLinearizable:
 		return true
-	case p.anomaly == nil:
-		return false
 	}
-	isOverdue := slices.ContainsFunc(r.observed.Overdue, func(a linearizability.Anomaly) bool { return a.Text == p.anomaly.Text })
-	return !isOverdue && !p.suggestsSettle()
+	return p.anomaly != nil && !p.mayBeLate
 }
 
 // servedBeforeHealing reports whether the system has begun to serve before the faults ended. It has not if it has only

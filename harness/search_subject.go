@@ -29,6 +29,7 @@ type subject struct {
 	progress    *progress
 	coverBinary string // the program with coverage counters; "": none
 	loads       *loadPlan
+	excuses     *excuseLog
 }
 
 var (
@@ -38,7 +39,7 @@ var (
 
 func (all Systems) newSubject(name string, s System, o Search) subject {
 	return subject{
-		all: all, system: s, name: name, bounds: o.Bounds,
+		all: all, system: s, name: name, bounds: o.Bounds, excuses: newExcuseLog(),
 		progress: newProgress(name, s, o), loads: all.newLoadPlan(context.Background(), name, s, o),
 	}
 }
@@ -56,11 +57,17 @@ func (s *subject) begin(ctx context.Context, o Search) (_ context.Context, slow 
 }
 
 func (s subject) Fresh(number uint64) Case {
+	c := s.withoutFaults(number)
+	c.Faults = s.faults(c).Fresh(number)
+	s.loads.addLoad(&c, number)
+	return c
+}
+
+// withoutFaults returns the fresh case with the given number, without its faults and its load.
+func (s subject) withoutFaults(number uint64) Case {
 	c := Case{System: s.name, Seed: number, Clients: s.system.Clients, generated: true, verbatim: true}
 	c.Duration.Duration = s.system.Duration
 	s.bounds.generate(&c, number, s.system)
-	c.Faults = s.faults(c).Fresh(number)
-	s.loads.addLoad(&c, number)
 	return c
 }
 
@@ -120,10 +127,13 @@ func (s subject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
 	}
 	r, err := run(ctx, c)
 	s.progress.countRun(r)
+	fingerprint := r.Fingerprint // only one of two equal cases may get a second run
 	if err != nil {
 		err = s.withAdvice(ctx, c, err)
+	} else {
+		r, err = s.testExcuses(ctx, c, r)
 	}
-	outcome := explore.Outcome{Features: r.features(), Failure: r.reported.Kind, Fingerprint: r.Fingerprint,
+	outcome := explore.Outcome{Features: r.features(), Failure: r.reported.Kind, Fingerprint: fingerprint,
 		Moments: append(nemesis.Moments(r.hits, r.Faults), r.blocks...), Cutoff: r.Case.end()}
 	if err != nil || r.fails() { // its gaps are probably consequences
 		return outcome, err

@@ -61,7 +61,7 @@ func (all Systems) Survey(ctx context.Context, system string, o Search) (*Survey
 	exploreCtx, stop := context.WithCancel(ctx)
 	defer stop()
 	s := &surveyor{subject: subject, search: o, survey: survey, stop: stop}
-	e, err := o.explore(exploreCtx, s, keepGoing, func(r explore.Run[Case]) { s.record(ctx, r) })
+	e, err := subject.explore(exploreCtx, o, s, keepGoing, func(r explore.Run[Case]) { s.record(ctx, r) })
 	s.errs = append(s.errs, err, slow.endError(ctx))
 	s.survey.Accepted, s.survey.Goals = subject.progress.totals()
 	unshrunk := s.survey.Findings[len(saved):]
@@ -135,6 +135,7 @@ func (s *surveyor) record(ctx context.Context, r explore.Run[Case]) {
 			s.stop()
 		}
 	}
+	r.Case = s.excuses.caseOfFailure(r.Case)
 	news := 0 // kinds that this case is the first to have
 	for _, kind := range withoutPrefix(problemFeature, r.Outcome.Features) {
 		if i := slices.IndexFunc(s.survey.Findings, func(f *Finding) bool { return f.Kind == kind }); i >= 0 {
@@ -142,9 +143,6 @@ func (s *surveyor) record(ctx context.Context, r explore.Run[Case]) {
 				s.survey.Findings[i].Failed++
 			}
 			continue
-		}
-		if r.Supplement && news == 0 {
-			r.Case = s.caseOfFailure(ctx, r.Case)
 		}
 		r.Case.Focus = kind
 		name := fmt.Sprintf("%s-%d.yaml", s.name, r.Number)

@@ -62,7 +62,7 @@ func (s System) validate() error {
 	if s.Check != nil && s.Anomalies != nil {
 		return errors.New("it has both a Check and Anomalies: leave one out")
 	}
-	if len(s.Agree) > 0 && len(s.serving()) == 1 {
+	if len(s.Agree) > 0 && len(s.serving()) == 1 && s.Consistency != Durable {
 		return errors.New("the field Agree needs at least two nodes that serve clients, since it compares their responses")
 	}
 	for role, holder := range s.Roles {

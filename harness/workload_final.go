@@ -19,9 +19,9 @@ import (
 // A finalPhase is the state of that client.
 type finalPhase struct {
 	*session
-	// timeout is the time for which the client waits for one answer, and settings names the fields that extend it.
+	// timeout is the time for which the client waits for one answer. System.Settle extends it, and with hasLease, Lock.Lease.
 	timeout  time.Duration
-	settings string
+	hasLease bool
 	// maxSteps limits the responses of a final read that count as progress, in case a system invents messages forever.
 	maxSteps int
 	first    int // the index of the node that is tried first, since it has served the last request
@@ -43,12 +43,11 @@ func (r *run) runFinalPhase() {
 	r.result.FinalPhase = len(r.result.History)
 	f := &finalPhase{
 		timeout:  finalAttempts*(r.system.Settle+r.system.Timeout) + r.c.catchUpTime(),
-		settings: "System.Settle",
 		maxSteps: 2*len(r.result.History) + 100,
 	}
 	if lock, ok := r.generator.(*lockGenerator); ok {
 		f.timeout += leasesToWait * lock.lease
-		f.settings += " or Lock.Lease"
+		f.hasLease = true
 	}
 	client := r.startClient(r.c.Clients+1, func(_ context.Context, c *Client) {
 		f.session = c.session
@@ -172,9 +171,13 @@ func (f *finalPhase) demand(kind linearizability.Kind, subject string, try probe
 // giveUp reports an answer that the client has demanded since start.
 func (f *finalPhase) giveUp(kind linearizability.AnomalyKind, what string, start time.Duration, failures failures) {
 	last := failures.last()
-	text := fmt.Sprintf("%s in %v, after all faults had ended (%s); if the system needs more time, raise %s",
-		what, (f.now() - start).Round(time.Second/10), failures, f.settings)
-	anomaly := linearizability.Anomaly{Kind: kind, At: last.Call, Ops: []int{last.ID}, Text: text}
+	text := fmt.Sprintf("%s in %v, after all faults had ended (%s)%s",
+		what, (f.now() - start).Round(time.Second/10), failures, checker.SettleHint)
+	if f.hasLease {
+		text += " or Lock.Lease"
+		f.run.result.LacksLeaseTime = true
+	}
+	anomaly := linearizability.Anomaly{Kind: kind, At: last.Call, Ops: []int{last.ID}, Text: text, MayBeLate: true}
 	f.run.result.Overdue = append(f.run.result.Overdue, anomaly)
 }
 

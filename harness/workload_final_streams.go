@@ -208,8 +208,8 @@ func (r *finalRead) recordSilence(n *nodeRead, t *tail, write linearizability.Op
 		n.stalled = true
 		d.Missing = &checker.Item{Key: write.Key, Value: write.Value}
 	}
-	t.reader.record(d, fmt.Errorf("silent for %v, although %s was acknowledged at %.3f s, after all faults had ended; "+
-		"if the system needs more time, raise %s", silence, checker.DescribeRequest(write), write.Return.Seconds(), r.settings))
+	t.reader.record(d, fmt.Errorf("silent for %v, although %s was acknowledged at %.3f s, after all faults had ended%s",
+		silence, checker.DescribeRequest(write), write.Return.Seconds(), checker.SettleHint))
 	r.noteFailure(n)
 }
 

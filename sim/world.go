@@ -115,6 +115,9 @@ func (w *World) Settle() {
 	synctest.Wait()
 }
 
+// IsInspected reports whether Settle has been called.
+func (w *World) IsInspected() bool { return w.inspecting.Load() }
+
 // gcInterval is the number of events of the event queue between two garbage collections. They run finalizers and
 // empty pools, so real time and heap size, which differ between runs, cannot be the trigger (but see detrt.Collect).
 // With a larger interval the heap grows, and the page faults cost more time than the skipped collections would.

@@ -13,6 +13,9 @@ var runtimeGuest string
 //go:embed runtime_pace.go.txt
 var runtimePace string
 
+//go:embed runtime_busy.go.txt
+var runtimeBusy string
+
 // guest has the patches for a program that was not written for the simulator, such as the test binary of any package.
 var guest = []overlay.Patch{{
 	Name: "guest",
@@ -24,6 +27,11 @@ var guest = []overlay.Patch{{
 	Why:  "the functions behind SetPace",
 	File: "runtime/tribune_pace.go",
 	New:  runtimePace,
+}, {
+	Name: "busy",
+	Why:  "the functions behind OnBusy",
+	File: "runtime/tribune_busy.go",
+	New:  runtimeBusy,
 }, {
 	Name: "guest-main",
 	Why:  "func main would run outside the simulation",

@@ -13,6 +13,9 @@ func simSetNotice(notice func(function string))
 //go:linkname simSetPace runtime.simSetPace
 func simSetPace(seed uint64, step, stallEvery, lateEvery uint32, maxStall, maxLate, budget int64, timers, lateStart bool)
 
+//go:linkname simOnBusy runtime.simOnBusy
+func simOnBusy(limit uint64, notice func(node string) (stop bool))
+
 //go:linkname simLabel runtime.simLabel
 func simLabel() string
 
@@ -34,6 +37,11 @@ func Host(host func(main func())) { simSetHost(host) }
 // Notice calls f, as OutOfBand does, when a node calls C code ("cgo"), or a function that does not work on a node,
 // such as "runtime.GC" or "runtime.StartTrace". Other patches can report more through runtime.simNotify.
 func Notice(f func(function string)) { simSetNotice(f) }
+
+// OnBusy calls f, as OutOfBand does, on a goroutine of a node that has kept working while the nodes have passed the given number
+// of scheduling points. A stall or the wait for a mutex is no pause in that work. If f returns true, the goroutine never runs
+// again. Otherwise its count starts anew.
+func OnBusy(points uint64, f func(node string) (stop bool)) { simOnBusy(points, f) }
 
 // SetPace sets the pace of all nodes.
 func SetPace(p Pace) {

@@ -36,7 +36,10 @@ const (
 )
 
 // Output is the output of a run's process. It is used by one goroutine at a time.
-type Output struct{ to io.Writer }
+type Output struct {
+	to       io.Writer
+	endEarly func()
+}
 
 func (o *Output) write(kind byte, b []byte) (int, error) {
 	header := binary.BigEndian.AppendUint32([]byte{kind}, uint32(len(b)))
@@ -57,6 +60,10 @@ func (o *Output) writer(kind byte) io.Writer { return frameWriter{o, kind} }
 
 // Line sends a human-readable line. It ignores errors: a parent that has ended does not need the line.
 func (o *Output) Line(text string) { _, _ = o.write(frameLine, []byte(text)) }
+
+// End ends the run in a nanosecond, in whichever phase it is, with the result that it has by then. It is for a system that
+// cannot go on. The caller may be out of band.
+func (o *Output) End() { time.AfterFunc(time.Nanosecond, o.endEarly) }
 
 // Progress sends the current state of the run, as JSON. It ends the process if the parent has
 // ended.

@@ -13,7 +13,7 @@ import (
 // encodeFrames returns the bytes that write sends to an Output.
 func encodeFrames(write func(*Output) error) *bytes.Buffer {
 	var b bytes.Buffer
-	if err := write(&Output{&b}); err != nil {
+	if err := write(&Output{to: &b}); err != nil {
 		panic(err) // writes to a buffer do not fail
 	}
 	return &b

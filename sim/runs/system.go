@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -60,7 +61,8 @@ type Plan struct {
 // Input. The function plan may retain the Output, to send progress and log lines during the run.
 func Child(plan func(in []byte, out *Output) (Plan, error)) launch.Main {
 	return func(encoded []byte, w io.Writer) {
-		r := &run{makePlan: plan, out: &Output{w}}
+		r := &run{makePlan: plan}
+		r.out = &Output{to: w, endEarly: r.endEarly}
 		err := json.Unmarshal(encoded, &r.in)
 		if err == nil {
 			if r.plan, err = plan(r.in.Input, r.out); err == nil {
@@ -133,6 +135,30 @@ func (r *run) main() error {
 		return err
 	}
 	return r.sendResult()
+}
+
+// endEarly implements Output.End. It ends the process, unless an inspection is about to.
+func (r *run) endEarly() {
+	if r.world.IsInspected() {
+		return
+	}
+	if r.in.Look != nil {
+		r.world.Settle()
+		r.sendSnapshot()
+	}
+	r.collectFacts()
+	r.facts.Healed = cmp.Or(r.facts.Healed, r.facts.Virtual)
+	for i := range r.facts.Faults {
+		f := &r.facts.Faults[i]
+		f.Until = cmp.Or(f.Until, r.facts.Virtual)
+	}
+	r.world.OutOfBand(func() { // the nodes still run, and must not add to what is being sent
+		r.result = r.system.Result()
+		if err := r.sendResult(); err != nil {
+			exit(err)
+		}
+		os.Exit(0)
+	})
 }
 
 // onPulse is the world's Options.Sample.

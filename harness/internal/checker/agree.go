@@ -37,13 +37,16 @@ func (rs Responses) Anomalies(suffix string, history []linearizability.Op) (list
 					Kind: linearizability.AnomalyKind(NoResponse + suffix),
 					At:   o.Call, Ops: []int{o.ID},
 					Text: fmt.Sprintf("%s on %s: %s", DescribeRequest(o), o.ServedBy, o.Error) + SettleHint,
+
+					MayBeLate: true,
 				})
 			case first == nil:
 				first = &o
 			case o.Found != first.Found || o.Seen != first.Seen:
 				a, b := excerpts(DescribeResponse(*first), DescribeResponse(o))
 				kind, reason := classifyDifference(*first, o, history)
-				if kind != NodesDiverged { // the nodes may yet agree
+				mayYetAgree := kind != NodesDiverged
+				if mayYetAgree {
 					reason += SettleHint
 				}
 				list = append(list, linearizability.Anomaly{
@@ -51,6 +54,8 @@ func (rs Responses) Anomalies(suffix string, history []linearizability.Op) (list
 					At:   o.Call, Ops: []int{o.ID, first.ID},
 					Text: fmt.Sprintf("%s returns %s on %s, and %s on %s%s",
 						DescribeRequest(o), a, first.ServedBy, b, o.ServedBy, reason),
+
+					MayBeLate: mayYetAgree,
 				})
 			}
 		}

@@ -3,7 +3,7 @@
 //
 // # Plain histories
 //
-// [LostWrites], [Eventual], [NeverFound] and the comparison of [Responses] need only the operations.
+// [LostWrites], [Eventual], [DroppedWrites], [Durable], [NeverFound] and the comparison of [Responses] need only the operations.
 //
 // # Stores with revisions, logs, queues and locks
 //

@@ -2,7 +2,7 @@ package checker
 
 import "tribune/linearizability"
 
-// SettleHint ends the text of a problem that a slow recovery can cause too.
+// SettleHint ends the text of a problem that a slow recovery can cause too. No code looks for it: such a problem has MayBeLate.
 const SettleHint = "; if the system needs more time, raise System.Settle"
 
 // DescribeRequest describes an operation without its response.

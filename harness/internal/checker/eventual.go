@@ -90,8 +90,7 @@ func (r EventualRun) missingKeys() (all []linearizability.Anomaly) {
 // conflicts by clocks, applies writes that do not overlap in their order.
 func (r EventualRun) outdatedValues() (all []linearizability.Anomaly) {
 	for _, byNode := range r.AtEnd.Successes() {
-		nodesAgree := len(byNode) > 0 && Responses{byNode}.Agree()
-		if !nodesAgree || byNode[0].Kind != linearizability.Get {
+		if !agreeOnKey(byNode) {
 			continue
 		}
 		read := byNode[0]
@@ -105,7 +104,8 @@ func (r EventualRun) outdatedValues() (all []linearizability.Anomaly) {
 			read.Call.Seconds(), DescribeRequest(read), text.Shorten(DescribeResponse(read)), stored.Seconds(),
 			text.Shorten(DescribeRequest(last)), last.Return.Seconds())
 		all = append(all, linearizability.Anomaly{
-			Kind: linearizability.StaleRead, Key: read.Key, Ops: []int{read.ID, last.ID}, Text: details + SettleHint,
+			Kind: linearizability.StaleRead, Key: read.Key, Ops: []int{read.ID, last.ID},
+			Text: details + SettleHint, MayBeLate: true,
 		})
 	}
 	return all
@@ -140,8 +140,7 @@ func (r EventualRun) storedBy(read linearizability.Op) (at time.Duration, isKnow
 			continue
 		}
 		writesValue := o.Kind != linearizability.Get && o.Value == read.Seen
-		readsValue := o.Kind == linearizability.Get && o.Outcome == linearizability.OK && o.Found && o.Seen == read.Seen
-		if readsValue || writesValue && hasWritten(o) {
+		if hasShown(o, read.Seen) {
 			at = min(at, o.Return)
 		}
 		isKnown = isKnown || writesValue && o.Outcome != linearizability.Failed // unwrittenValues reports other values

@@ -23,6 +23,7 @@ type findings []finding
 // add adds an anomaly. The first operation is the one with the impossible result; the others may be nil or repeated.
 func (f *findings) add(kind linearizability.AnomalyKind, key string, ops []*Op, format string, args ...any) {
 	next := finding{Anomaly: linearizability.Anomaly{Kind: kind, Key: key, At: ops[0].Call, Text: fmt.Sprintf(format, args...)}}
+	next.MayBeLate = kind == Stalled
 	for _, o := range ops {
 		if o != nil && !slices.Contains(next.Ops, o.ID) {
 			next.Ops = append(next.Ops, o.ID)
