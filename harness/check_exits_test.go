@@ -3,6 +3,7 @@ package harness_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"tribune/harness"
 )
@@ -20,9 +21,14 @@ func TestExitIsAProblemUnlessExplained(t *testing.T) {
 		{"the disk has room", "roomy", kill, harness.KindExit},
 		{"the disk has reached its capacity", "tiny", "", ""},
 		{"there is another process", "pair", kill, ""},
+		{"an exit in a cluster", "full pair", "", harness.KindExit + ": the index is full"},
+		{"a later fault in a cluster", "full pair", "{kind: pause, target: b, at: 11s, for: 10ms}", harness.KindExit},
+		{"an earlier fault in a cluster", "full pair", "{kind: pause, target: b, at: 1s, for: 10ms}", ""},
+		{"the cluster may be starting", "full slow pair", "", ""},
+		{"the node may stay down", "full standby", "", ""},
 		{"a crash loop", "fails each restart", kill, harness.KindNothingWorks},
 	} {
-		r := runShelf(t, test.flaw, "clients: 1, duration: 4s, faults: ["+test.faults+"]")
+		r := runShelf(t, test.flaw, "clients: 1, duration: 12s, faults: ["+test.faults+"]")
 		var got string
 		if len(r.Problems) > 0 {
 			got = r.Problems[0].Kind
@@ -44,4 +50,21 @@ func TestAcceptedExitsAreCounted(t *testing.T) {
 	if output := r.output.String(); r.failed || strings.Count(output, "exits with an error, such as that of a at") != 1 {
 		t.Errorf("Test() fails: %t, and printed:\n%s\nwant a pass, and one line for all exits", r.failed, output)
 	}
+}
+
+func TestSearchTestsTheExcuseOfAnExit(t *testing.T) {
+	slowDisks := harness.Bounds{Sync: [2]time.Duration{time.Millisecond, time.Millisecond}, Faults: [2]int{1, 1}}
+	o := harness.Search{Last: 1, Shrink: -1, Bounds: slowDisks}
+	f, _ := findInShelf(t, "full pair", o)
+	if f == nil || f.Kind != harness.KindExit+": the index is full" || f.Smallest.Problem == "" {
+		t.Fatalf("Find() = %v, want the exit", f)
+	}
+	if c := f.Smallest.Case; len(c.Faults) > 0 || c.Sync.Duration > 0 {
+		t.Errorf("Find() has the case\n%s\nwant one without faults and disk latency", f.File())
+	}
+
+	late := "clients: 1, duration: 15s, faults: [{kind: kill, target: a, at: 12s, for: 10ms}]"
+	t.Chdir(t.TempDir())
+	writeCase(t, "testdata/harness/late.yaml", shelfName("pair"), late)
+	checkText(t, "Test() with an exit that needs its fault", testShelf(t, "pair", blindSearch(), false), "variations pass")
 }

@@ -45,6 +45,10 @@ var shelfFlaws = map[string][]string{
 	"waits for its clock":   {"clock-jump"},
 	"ignores rename":        {"disk-error"},
 	"reads once":            {},
+	"labels in place":       {"kill"},
+	"fills up":              {"pause"},
+	"spins":                 {},
+	"computes":              {},
 }
 
 func shelfName(flaw string) string { return "shelf-" + strings.ReplaceAll(flaw, " ", "-") }
@@ -62,6 +66,17 @@ func shelfSystems() harness.Systems {
 	pair := all[shelfName("fails one start")]
 	pair.Nodes, pair.Serving = []string{"a", "b"}, []string{"a"}
 	all[shelfName("pair")] = pair
+	fullPair := all[shelfName("fills up")]
+	fullPair.Nodes, fullPair.Serving = pair.Nodes, pair.Serving
+	fullPair.Settle = time.Second
+	all[shelfName("full pair")] = fullPair
+	fullPair.Allow.Down = []string{"a"}
+	all[shelfName("full standby")] = fullPair
+	fullPair.Allow.Down, fullPair.Settle = nil, time.Minute
+	all[shelfName("full slow pair")] = fullPair
+	computes := all[shelfName("computes")]
+	computes.Accept = []harness.Accepted{{Kind: harness.KindBusyLoop, Reason: "it builds an index"}}
+	all[shelfName("computes")] = computes
 	roomy, tiny := all[shelfName("fails one start")], all[shelfName("none")]
 	roomy.Disk.Capacity, tiny.Disk.Capacity = 1<<30, 8<<10
 	tiny.Allow = harness.Allow{Down: []string{"a"}, Failing: []string{"put"}}
@@ -100,9 +115,39 @@ func (s *shelf) start() {
 		log.Fatalf("process %d has left a lock", time.Now().UnixMilli())
 	case s.flaw == "fails each restart" && isRestart:
 		log.Fatal("the shelf is locked")
+	case s.flaw == "labels in place":
+		checkLabel()
+	case s.flaw == "spins":
+		events := make(chan int)
+		time.AfterFunc(time.Second, func() { close(events) })
+		go readEvents(events)
+	case s.flaw == "computes":
+		for range 31_000_000 {
+			s.mu.Lock()
+			s.writes = 0
+			s.mu.Unlock()
+		}
 	}
 	if err := errors.Join(os.WriteFile("running", nil, 0o600), syncFile(".")); err != nil {
 		log.Fatal(err)
+	}
+}
+
+// checkLabel writes a file in the first start, and relies on it in all others.
+func checkLabel() {
+	label, err := os.ReadFile("label")
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		exitOn(os.WriteFile("label", []byte("shelf"), 0o600))
+	case string(label) != "shelf":
+		log.Fatal("the label is damaged")
+	}
+}
+
+// readEvents never waits again once its channel is closed.
+func readEvents(events chan int) {
+	for {
+		<-events
 	}
 }
 
@@ -138,6 +183,11 @@ func (s *shelf) write(key string, value []byte) error {
 	}
 	if err := errors.Join(os.WriteFile("new", value, 0o600), syncFile("new")); err != nil {
 		return err
+	}
+	const capacity = 30
+	if _, err := os.Stat("grown"); s.flaw == "fills up" && s.writes == capacity && err != nil {
+		exitOn(os.WriteFile("grown", nil, 0o600))
+		log.Fatal("the index is full")
 	}
 	if s.flaw == "removes first" {
 		_ = os.Remove(key) // the key may be new

@@ -24,9 +24,9 @@ func (r *run) observeIndependence() {
 		return
 	}
 	const uncompared = ", but with Consistency Independent no client compares them: %s sends data to %s; %s"
-	advice := "for replicas, use Linearizable or Eventual"
+	advice := "for replicas, use Linearizable, Durable or Eventual"
 	if !r.system.separatesKeys {
-		advice = "for replicas, set Agree, or use a Workload with Linearizable or Eventual"
+		advice = "for replicas, set Agree, or use a Workload with Linearizable, Durable or Eventual"
 	}
 	var copies bool
 	r.world.ObserveSends(func(from *sim.Node, to netip.AddrPort, data []byte) {

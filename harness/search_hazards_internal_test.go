@@ -82,6 +82,7 @@ func testHazards(t *testing.T, excluded []Hazard) {
 	has := map[Hazard]func(Case) bool{
 		DiskLatency:     func(c Case) bool { return c.Sync.Duration > 0 || c.Write.Duration > 0 },
 		FileCrashes:     func(c Case) bool { return slices.ContainsFunc(c.Faults, hazard.IsFileCrash) },
+		FirstStarts:     Case.crashesFirstStart,
 		StaggeredStarts: func(c Case) bool { return c.Stagger.Duration > 0 },
 		ComputationTime: func(c Case) bool { return c.Compute.Duration > 0 || c.Stall.Duration > 0 },
 		ClientFaults:    func(c Case) bool { return slices.ContainsFunc(c.Faults, hazard.IsClientFault) },
@@ -125,8 +126,9 @@ func testHazards(t *testing.T, excluded []Hazard) {
 		t.Error("no action waits for the goal, want some by default")
 	}
 	for _, h := range Hazards() {
-		if !slices.ContainsFunc(byDefault, has[h]) {
-			t.Errorf("no case has %s, want some by default", h)
+		want := h != FirstStarts // its cases follow these
+		if got := slices.ContainsFunc(byDefault, has[h]); got != want {
+			t.Errorf("by default some case has %s: %t, want %t", h, got, want)
 		}
 	}
 	for _, h := range excluded {

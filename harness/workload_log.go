@@ -21,7 +21,8 @@ import (
 // offset, which is not negative and is higher than those before it. Offsets need not be consecutive.
 type Log[C any] struct {
 	// Connect opens a connection to the node c.At. The connection must outlive ctx. After an error, the harness closes
-	// it and opens another one.
+	// it and opens another one. In a pipeline, Append and Subscribe may each go to a node of their own. The check stays
+	// valid, but its findings still name c.At.
 	Connect func(ctx context.Context, c *Client) (C, error)
 	// Close may be nil.
 	Close func(conn C) error
