@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -8,12 +9,12 @@ import (
 	"tribune/linearizability"
 )
 
-// The faults end at 10 s. Each operation is on the key x, and takes a second.
+// The faults end at 10 s. Each operation is on the key x, and takes a second. No node serves two that follow each other.
 func TestEventualWithOutdatedValues(t *testing.T) {
 	type ops = []linearizability.Op
 	op := func(at time.Duration, kind linearizability.Kind, value string) linearizability.Op {
 		return linearizability.Op{Client: 1, Kind: kind, Key: "x", Value: value, Outcome: linearizability.OK,
-			Call: at * time.Second, Return: (at + 1) * time.Second}
+			ServedBy: fmt.Sprint("node", int(at)), Call: at * time.Second, Return: (at + 1) * time.Second}
 	}
 	put := func(at time.Duration, value string) linearizability.Op { return op(at, linearizability.Put, value) }
 	del := func(at time.Duration) linearizability.Op { return op(at, linearizability.Delete, "") }

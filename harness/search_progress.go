@@ -137,10 +137,10 @@ func (p *progress) countCase(r explore.Run[Case]) {
 	defer p.mu.Unlock()
 	features := r.Outcome.Features
 	switch {
-	case r.Supplement && r.Case.hasBursts():
-		p.dense++
-	case r.Supplement:
+	case r.Supplement && r.Case.crashesFirstStart():
 		p.firstStarts++
+	case r.Supplement:
+		p.dense++
 	default:
 		p.finished++
 		p.ordinary = features
