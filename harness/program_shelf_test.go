@@ -74,6 +74,9 @@ func shelfSystems() harness.Systems {
 	all[shelfName("full standby")] = fullPair
 	fullPair.Allow.Down, fullPair.Settle = nil, time.Minute
 	all[shelfName("full slow pair")] = fullPair
+	spins := all[shelfName("spins")]
+	spins.Settle = time.Millisecond
+	all[shelfName("spins briefly")] = spins
 	computes := all[shelfName("computes")]
 	computes.Accept = []harness.Accepted{{Kind: harness.KindBusyLoop, Reason: "it builds an index"}}
 	all[shelfName("computes")] = computes

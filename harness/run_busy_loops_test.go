@@ -25,6 +25,14 @@ func TestLongBusyLoopEndsTheRun(t *testing.T) {
 	}
 }
 
+// The world's last act is to kill the nodes, which lets their running goroutines go on until they wait.
+func TestLongBusyLoopAtTheEndIsFound(t *testing.T) {
+	testenv.Long(t)
+	if r := runShelf(t, "spins briefly", "clients: 1, every: 10ms, duration: 1s"); !strings.HasPrefix(r.Problem, harness.KindBusyLoop) {
+		t.Errorf("Run() has the problem %q, want a busy loop", r.Problem)
+	}
+}
+
 func TestLongComputationCanBeAccepted(t *testing.T) {
 	testenv.Long(t)
 	r := runShelf(t, "computes", "duration: 10s")

@@ -97,6 +97,9 @@ func (w *World) scheduleStop() {
 	s := w.options.Stop
 	detrt.OutOfBand(func() {
 		time.AfterFunc(s.After+time.Nanosecond, func() {
+			if w.IsInspected() { // the run has ended early, and that inspection ends the process
+				return
+			}
 			w.Settle()
 			s.Do()
 		})
@@ -105,12 +108,14 @@ func (w *World) scheduleStop() {
 
 // Settle waits about a nanosecond, until all other goroutines are blocked on a timer, a packet or a disk, or
 // forever. It is for a goroutine of the world that inspects the world and then ends the OS process. After Settle,
-// garbage is no longer collected, and goroutines no longer stall (see Options.Pace).
+// garbage is no longer collected, and goroutines no longer stall (see Options.Pace). One in a busy loop stops for good.
 func (w *World) Settle() {
 	w.inspecting.Store(true)
 	steady := w.options.Pace
 	steady.StallEvery, steady.LateEvery = 0, 0
 	detrt.SetPace(steady)
+	const timeSlice = 100_000 // scheduling points, after which virtual time moves on
+	detrt.OnBusy(timeSlice, func(string) (stop bool) { return true })
 	time.Sleep(time.Nanosecond) // let a garbage collection in progress finish
 	synctest.Wait()
 }

@@ -61,9 +61,9 @@ func (o *Output) writer(kind byte) io.Writer { return frameWriter{o, kind} }
 // Line sends a human-readable line. It ignores errors: a parent that has ended does not need the line.
 func (o *Output) Line(text string) { _, _ = o.write(frameLine, []byte(text)) }
 
-// End ends the run in a nanosecond, in whichever phase it is, with the result that it has by then. It is for a system that
-// cannot go on. The caller may be out of band.
-func (o *Output) End() { time.AfterFunc(time.Nanosecond, o.endEarly) }
+// End ends the run once the caller has blocked, in whichever phase it is, with the result that it has by then. It is for a system
+// that cannot go on. The caller must belong to the world, or be out of band.
+func (o *Output) End() { go o.endEarly() }
 
 // Progress sends the current state of the run, as JSON. It ends the process if the parent has
 // ended.
