@@ -135,7 +135,8 @@ func (c comeback) addNodeGaps(e *exercise.Summary, late time.Duration) {
 
 // examine returns the symptom of a node that did not recover, or "". It is a failure only if neither a slow node nor a standby
 // could have it.
-func (c comeback) examine(h health, afterFaults []linearizability.Op, late time.Duration) (_ exercise.Severity, symptom string, mayBeLate bool) {
+func (c comeback) examine(h health, afterFaults []linearizability.Op,
+	late time.Duration) (_ exercise.Severity, symptom string, mayBeLate bool) {
 	failsIf := func(isConclusive bool) exercise.Severity {
 		if isConclusive {
 			return exercise.Failure
@@ -145,7 +146,8 @@ func (c comeback) examine(h health, afterFaults []linearizability.Op, late time.
 	served := slices.ContainsFunc(afterFaults, func(o linearizability.Op) bool { return o.ServedBy == h.Node && succeeded(o) })
 	if h.crashLoops() {
 		isBroken := !served || h.failsAtStart() || h.At >= late || c.system.clientless // without clients, to serve means only to run
-		return failsIf(isBroken), fmt.Sprintf("failed %d times in a row after the faults ended, last with: %s", h.Failures, h.LastError), false
+		return failsIf(isBroken), fmt.Sprintf("failed %d times in a row after the faults ended, last with: %s",
+			h.Failures, h.LastError), false
 	}
 
 	isMissed := c.isMissed(h, afterFaults)

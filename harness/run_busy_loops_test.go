@@ -19,7 +19,8 @@ func TestLongBusyLoopEndsTheRun(t *testing.T) {
 	} {
 		r, err := systems().Replay(t.Context(), shelfCase(t, "spins", keys), harness.ReplayOptions{Page: io.Discard})
 		if err != nil || len(r.Problems) != 1 || r.Problems[0].Kind != kind || r.Virtual > time.Minute {
-			t.Fatalf("Replay(%s) = %v after %v, with the problems %+v; want an early end with the kind %q", keys, err, r.Virtual, r.Problems, kind)
+			t.Fatalf("Replay(%s) = %v after %v, with the problems %+v; want an early end with the kind %q",
+				keys, err, r.Virtual, r.Problems, kind)
 		}
 		checkText(t, "Describe()", r.Describe(), "a busy loop: a at ", "readEvents (program_shelf_test.go:", `Kind: "`+kind, "!tribune/sim")
 	}

@@ -19,11 +19,10 @@ type observations struct {
 	Recoveries []sim.Recovery
 	Broken     string // why the run cannot be checked
 
-	FinalPhase int                       // the length of the history before the final phase; 0 if there is none
-	Overdue    []linearizability.Anomaly // the answers that the final phase did not get
-	// LacksLeaseTime is set if Overdue advises a longer Lock.Lease too.
-	LacksLeaseTime bool
-	Pauses         []checker.Pause // of the holders of locks
+	FinalPhase     int                       // the length of the history before the final phase; 0 if there is none
+	Overdue        []linearizability.Anomaly // the answers that the final phase did not get
+	LacksLeaseTime bool                      // Overdue advises a longer Lock.Lease too
+	Pauses         []checker.Pause           // of the holders of locks
 
 	AfterFaults, AtEnd checker.Responses
 	Health             []health // in the order of System.processes
@@ -35,9 +34,10 @@ type observations struct {
 	NodesTalk  bool          // Independent nodes have sent each other data
 	FullDiskAt time.Duration // when a disk may first have reached System.Disk.Capacity; 0: never
 
-	BusyLoops  []busyLoop
-	FileCalls  []hazard.FileCall // see run.observeFileCalls
-	Losses     []powerLoss       // those that their events do not name in full
+	BusyLoops []busyLoop
+	FileCalls []hazard.FileCall // see run.observeFileCalls
+
+	Losses     []powerLoss // those that their events do not name in full
 	ShortReads []shortRead
 
 	Kills   []Kill          // without Ops

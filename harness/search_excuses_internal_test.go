@@ -57,15 +57,16 @@ func TestClocksMayExcuseADroppedWrite(t *testing.T) {
 		r.observed.AtEnd = checker.Responses{{final}}
 		err := r.checkEventual(System{Consistency: Eventual})
 		if err != nil || r.fails() == test.isExcused || (len(r.doubts) > 0) != test.isExcused {
-			t.Fatalf("checkEventual() with %s and the skew %v = %v, with the problems %+v and %d doubts; want a doubt in place of a problem: %t",
-				test.fault, test.skew, err, r.Problems, len(r.doubts), test.isExcused)
+			t.Fatalf("checkEventual() with %s and the skew %v = %v, with the problems %+v and %d doubts; "+
+				"want a doubt in place of a problem: %t", test.fault, test.skew, err, r.Problems, len(r.doubts), test.isExcused)
 		}
 		for _, d := range r.doubts {
 			second := r.Case
 			d.excuse.remove(&second)
 			hasClockFault := slices.ContainsFunc(second.Faults, func(f nemesis.Fault) bool { return System{}.changesClock(f.Kind) })
 			if hasClockFault || second.Skew.Duration > 0 || second.Faults[0].Kind != "pause" {
-				t.Errorf("without its excuse, the case with %s = %s; want all but the faults and the skew of clocks", test.fault, oneLine(second))
+				t.Errorf("without its excuse, the case with %s = %s; want all but the faults and the skew of clocks",
+					test.fault, oneLine(second))
 			}
 		}
 	}
