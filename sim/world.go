@@ -232,6 +232,7 @@ type World struct {
 	diskObservers  []func(*Node, simdisk.Operation) <-chan struct{}
 
 	connectObservers []func(*Node, netip.AddrPort)
+	stopObservers    []func(*Node, time.Duration)
 	sendObservers    []func(*Node, netip.AddrPort, []byte)
 	lackObservers    []func(feature string)
 }
@@ -394,6 +395,11 @@ func (w *World) ObserveDisks(f func(*Node, simdisk.Operation) (hold <-chan struc
 // ObserveConnects calls f, as OutOfBand does, whenever a program makes the system call connect with an IP address.
 func (w *World) ObserveConnects(f func(n *Node, to netip.AddrPort)) {
 	w.connectObservers = append(w.connectObservers, f)
+}
+
+// ObserveStopTimeouts calls f, as OutOfBand does, when a process has outlived the timeout of Node.Stop, and still runs.
+func (w *World) ObserveStopTimeouts(f func(n *Node, timeout time.Duration)) {
+	w.stopObservers = append(w.stopObservers, f)
 }
 
 // ObserveSends calls f, as OutOfBand does, with the data that a program has sent over an IP socket, unless it has accepted

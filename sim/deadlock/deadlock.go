@@ -188,7 +188,7 @@ func (p process) describe(c cause) Finding {
 }
 
 func (p process) describeLink(l link) string {
-	text := fmt.Sprint(l.waiter.Goroutine, " waits ", wait(l.waiter))
+	text := Describe(l.waiter)
 	switch h, holder := l.holder, p.byID[l.holder.ID]; {
 	case h.ID == 0:
 		return text
@@ -200,6 +200,9 @@ func (p process) describeLink(l link) string {
 		return fmt.Sprintf("%s for a lock that goroutine %d took at %v", text, h.ID, h.Site)
 	}
 }
+
+// Describe says where a goroutine waits.
+func Describe(w detrt.Waiter) string { return fmt.Sprint(w.Goroutine, " waits ", wait(w)) }
 
 // wait completes "the goroutine waits".
 func wait(w detrt.Waiter) string {

@@ -28,7 +28,7 @@ func (d *Disk) Clone(seed uint64) *Disk {
 			steps[i].dir = steps[i].dir.clone(copies)
 			steps[i].target = steps[i].target.clone(copies)
 		}
-		c.journal = append(c.journal, change{old.number, steps})
+		c.journal = append(c.journal, change{number: old.number, steps: steps, creates: old.creates})
 	}
 	return c
 }
@@ -61,7 +61,7 @@ func (n *inode) clone(copies map[*inode]*inode) *inode {
 		size: n.size, durableSize: n.durableSize,
 		undo: maps.Clone(n.undo), lost: maps.Clone(n.lost), pages: maps.Clone(n.pages),
 		live: maps.Clone(n.live), durableEntries: maps.Clone(n.durableEntries), lengths: slices.Clone(n.lengths),
-		reserved: slices.Clone(n.reserved), syncs: n.syncs, metadata: n.metadata,
+		reserved: slices.Clone(n.reserved), syncs: n.syncs, metadata: n.metadata, wasRenamed: n.wasRenamed, isLog: n.isLog,
 	}
 	copies[n] = c
 	for index, page := range c.pages {

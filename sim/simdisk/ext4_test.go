@@ -41,6 +41,7 @@ func TestOrderedSyncNeedsMetadata(t *testing.T) {
 		{"fdatasync after fallocate", func(_ *simdisk.Disk, f file) { must(t, f.Allocate(page, 1, false)) }, fdatasync, true},
 		{"fsync after chmod", func(_ *simdisk.Disk, f file) { f.SetMode(0o400) }, fsync, true},
 		{"fsync of a renamed file", func(d *simdisk.Disk, _ file) { must(t, d.Rename("f", "g")) }, fsync, true},
+		{"fdatasync of a renamed file", func(d *simdisk.Disk, _ file) { must(t, d.Rename("f", "g")) }, fdatasync, false},
 		{"fsync after an overwrite and fdatasync", func(_ *simdisk.Disk, f file) {
 			fill(t, f, "b", 0, 1)
 			must(t, fdatasync(f))
@@ -65,6 +66,14 @@ func TestOrderedSyncNeedsMetadata(t *testing.T) {
 		if got := outcomes(d, existingNames("old", "new")); !slices.Equal(got, want) {
 			t.Errorf("a rename, then %s: names after Crash() = %q, want %q", c.name, got, want)
 		}
+	}
+}
+
+func TestOrderedFdatasyncSavesNewFile(t *testing.T) {
+	d := simdisk.New("d", immediateScheduler{}, discardTrace{}, 1, simdisk.Options{Ordered: true})
+	must(t, open(t, d, "new", os.O_CREATE).(*simdisk.File).SyncData(0, 1))
+	if got, want := outcomes(d, existingNames("new")), []string{"new"}; !slices.Equal(got, want) {
+		t.Errorf("fdatasync of a new, empty file: names after Crash() = %q, want %q", got, want)
 	}
 }
 

@@ -78,7 +78,30 @@ func (s *Stack) SetHostname(name string) {
 // Hostname returns the argument of the latest SetHostname, or else Name.
 func (s *Stack) Hostname() string { return s.hostname }
 
-// HostChanges returns how often a host of the network has changed its addresses or its name.
+// HideName makes this host's lookups of a name fail, until show is called.
+func (s *Stack) HideName(name string) (show func()) {
+	n := s.net
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	s.hidden = append(s.hidden, name)
+	n.changes++
+	return func() {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		i := slices.Index(s.hidden, name)
+		s.hidden = slices.Delete(s.hidden, i, i+1)
+		n.changes++
+	}
+}
+
+// Hides reports whether HideName is in effect for a name.
+func (s *Stack) Hides(name string) bool {
+	s.net.mu.Lock()
+	defer s.net.mu.Unlock()
+	return slices.Contains(s.hidden, name)
+}
+
+// HostChanges returns how often a host of the network has changed its addresses or its name, or has hidden or shown a name.
 func (s *Stack) HostChanges() int {
 	s.net.mu.Lock()
 	defer s.net.mu.Unlock()

@@ -217,6 +217,7 @@ func (s *Stack) connect(to, from netip.AddrPort, o Options) (*conn, syscall.Errn
 	c := newConn(s, peer, netip.AddrPortFrom(source, port), to, o)
 	c.out.timerStart = s.net.sched.Now()
 	c.out.waitingSince = c.out.timerStart
+	c.reportDial(false)
 	handshake{c}.syn()
 	return c, 0
 }

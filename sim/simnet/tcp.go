@@ -183,6 +183,9 @@ func (c *conn) fail(err syscall.Errno) {
 	if c.state == removed {
 		return
 	}
+	if c.state == synSent {
+		c.reportDial(true)
+	}
 	if err == syscall.ECONNRESET && c.state == established && !c.closedByApp {
 		c.stack.record(trace.NetReset, c.peer.name, "lost")
 	}

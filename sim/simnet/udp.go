@@ -254,6 +254,10 @@ func (s *Stack) receive(from *packetConn, to netip.AddrPort, d datagram) {
 		c.watcher.notify(eventIn)
 		return
 	}
+	if s.hasResolver && to == resolverAddress() {
+		s.denyName(d)
+		return
+	}
 	if !from.peer.IsValid() || from.closed {
 		return
 	}
