@@ -27,6 +27,11 @@ const (
 	KindNeverServes   = "a node never serves"
 	KindUnreachedGoal = "a goal is never reached"
 
+	// Warnings, which an entry of Accept silences. Only the first can fail a run, and only with System.Strict.
+	KindShutdownHangs  = "a shutdown hangs"
+	KindGoroutineLeak  = "goroutines may leak"
+	KindDescriptorLeak = "descriptors may leak"
+
 	// System.Exclusive.
 	KindNotExclusive = "a role is not exclusive"
 	KindVacantRole   = "a role stays vacant"

@@ -129,6 +129,8 @@ func systems() harness.Systems {
 	maps.Copy(all, ledgerSystems())
 	maps.Copy(all, depotSystems())
 	maps.Copy(all, shelfSystems())
+	maps.Copy(all, relaySystems())
+	maps.Copy(all, traySystems())
 	maps.Copy(all, serviceSystems())
 	maps.Copy(all, sidecarSystems())
 	maps.Copy(all, applicationSystems())

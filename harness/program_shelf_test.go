@@ -49,6 +49,9 @@ var shelfFlaws = map[string][]string{
 	"fills up":              {"pause"},
 	"spins":                 {},
 	"computes":              {},
+	"repeats a sync":        {"power", "disk-error"},
+	"stores cut bodies":     {"reset"},
+	"trusts its files":      {"bit-rot"},
 }
 
 func shelfName(flaw string) string { return "shelf-" + strings.ReplaceAll(flaw, " ", "-") }
@@ -80,6 +83,9 @@ func shelfSystems() harness.Systems {
 	computes := all[shelfName("computes")]
 	computes.Accept = []harness.Accepted{{Kind: harness.KindBusyLoop, Reason: "it builds an index"}}
 	all[shelfName("computes")] = computes
+	byDefault := all[shelfName("none")]
+	byDefault.Faults.Kinds = nil
+	all[shelfName("default faults")] = byDefault
 	roomy, tiny := all[shelfName("fails one start")], all[shelfName("none")]
 	roomy.Disk.Capacity, tiny.Disk.Capacity = 1<<30, 8<<10
 	tiny.Allow = harness.Allow{Down: []string{"a"}, Failing: []string{"put"}}
@@ -163,6 +169,9 @@ func (s *shelf) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	key := filepath.Base(r.URL.Path)
 	value, err := io.ReadAll(r.Body)
+	if s.flaw == "stores cut bodies" {
+		err = nil
+	}
 	if err == nil && r.Method == http.MethodPut {
 		err = s.write(key, value)
 	} else if err == nil {
@@ -171,7 +180,7 @@ func (s *shelf) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && r.Method == http.MethodGet:
 		http.NotFound(w, r)
-	case err != nil && s.flaw == "none": // after a failed sync, the page cache may show what the disk lacks
+	case err != nil && (s.flaw == "none" || s.flaw == "repeats a sync"): // after a failed sync, the page cache may show what the disk lacks
 		log.Fatal(err)
 	case err != nil:
 		http.Error(w, err.Error(), http.StatusInternalServerError)
@@ -184,7 +193,7 @@ func (s *shelf) write(key string, value []byte) error {
 	if s.flaw == "writes in place" || s.flaw == "syncs nothing" {
 		return os.WriteFile(key, value, 0o600)
 	}
-	if err := errors.Join(os.WriteFile("new", value, 0o600), syncFile("new")); err != nil {
+	if err := errors.Join(os.WriteFile("new", value, 0o600), s.sync("new")); err != nil {
 		return err
 	}
 	const capacity = 30
@@ -207,6 +216,14 @@ func (s *shelf) write(key string, value []byte) error {
 		return syncFile(key)
 	}
 	return syncFile(".")
+}
+
+func (s *shelf) sync(name string) error {
+	err := syncFile(name)
+	if err != nil && s.flaw == "repeats a sync" {
+		return syncFile(name)
+	}
+	return err
 }
 
 func syncFile(name string) error {

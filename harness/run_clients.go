@@ -124,6 +124,7 @@ func (r *run) execute(ctx context.Context, c *Client, o linearizability.Op) line
 func (r *run) appendHistory(o linearizability.Op) linearizability.Op {
 	o.ID = len(r.result.History)
 	r.result.History = append(r.result.History, o)
+	r.sampleResources()
 	return o
 }
 

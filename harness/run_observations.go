@@ -47,4 +47,5 @@ type observations struct {
 
 	ChoosesNodes bool // Generate or Do has sent an operation to another node than the client's
 	Written      volume
+	WroteFile    bool // a node or a sidecar has changed its disk
 }

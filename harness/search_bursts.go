@@ -7,17 +7,12 @@ import (
 
 	"tribune/harness/internal/hazard"
 	"tribune/sim"
-	"tribune/sim/explore"
 	"tribune/sim/nemesis"
 )
 
 // In an ordinary case, operations seldom overlap, and few faults meet one. So the cases of a search are followed by short ones,
 // which spend their operations where they count. Once a second all clients perform some operations in a row (run_bursts.go), and
 // one or two kinds of faults hit those milliseconds (package hazard).
-//
-// These cases come in addition, and stay out of the corpus: in place of ordinary cases, they would lose other bugs.
-
-var _ explore.Supplementer[Case] = subject{}
 
 const (
 	// leastBursts is the number of bursts in the shortest case: one for a fault, and one that sees its effect.
@@ -40,13 +35,12 @@ func (c Case) hasBursts() bool { return c.Bursts > 0 }
 // firstBurst returns the time of the first burst, which is that of the earliest fault in an ordinary case.
 func (s System) firstBurst() time.Duration { return nemesis.Earliest(s.Duration) }
 
-// Supplement implements explore.Supplementer: it returns a case with bursts.
-func (s subject) Supplement(number uint64) (Case, bool) {
-	c := Case{System: s.name, Seed: number, Clients: s.system.Clients, generated: true, verbatim: true}
-	if number <= plainCases || !s.loads.allows(Bursts) || !s.faults(c).AllowsPlans() {
+// withBursts turns a case without faults into one with bursts.
+func (s subject) withBursts(c Case) (_ Case, ok bool) {
+	if !s.loads.allows(Bursts) {
 		return c, false
 	}
-	s.bounds.generate(&c, number, s.system)
+	number := c.Seed
 	r := sim.Stream(number, "bursts")
 	kinds := s.faults(c).System.DrawBurstKinds(r)
 	c.Bursts, c.Duration.Duration = s.system.drawBurstLength(r, kinds)

@@ -13,6 +13,10 @@ import (
 	"tribune/sim/nemesis"
 )
 
+func withBursts(cases []Case) []Case {
+	return slices.DeleteFunc(cases, func(c Case) bool { return !c.hasBursts() })
+}
+
 func TestWhichSearchesHaveBursts(t *testing.T) {
 	oneSecond := [2]time.Duration{time.Second, time.Second}
 	for _, test := range []struct {
@@ -21,10 +25,10 @@ func TestWhichSearchesHaveBursts(t *testing.T) {
 		bounds Bounds
 		want   int
 	}{
-		{"the defaults", func(*System) {}, Bounds{}, 90},
-		{"a cluster", threeNodes, Bounds{}, 90},
+		{"the defaults", func(*System) {}, Bounds{}, 100},
+		{"a cluster", threeNodes, Bounds{}, 100},
 		{"no faults", func(s *System) { s.Faults.Kinds = []string{} }, Bounds{}, 90},
-		{"no triggers", func(s *System) { s.Faults.Triggers = []nemesis.Trigger{} }, Bounds{}, 90},
+		{"no triggers", func(s *System) { s.Faults.Triggers = []nemesis.Trigger{} }, Bounds{}, 95},
 		{"Every", func(s *System) { s.Every = time.Second }, Bounds{}, 0},
 		{"Duration", func(s *System) { s.Duration = time.Minute }, Bounds{}, 0},
 		{"Check", func(s *System) { s.Check = func([]linearizability.Op) string { return "" } }, Bounds{}, 0},
@@ -33,7 +37,7 @@ func TestWhichSearchesHaveBursts(t *testing.T) {
 		{"Bounds.Duration", func(*System) {}, Bounds{Duration: oneSecond}, 0},
 		{"Bounds.Faults", func(*System) {}, Bounds{Faults: [2]int{1, 2}}, 0},
 	} {
-		if got := len(supplements(t, test.bounds, test.change)); got != test.want {
+		if got := len(withBursts(supplements(t, test.bounds, test.change))); got != test.want {
 			t.Errorf("with %s, a default search has %d cases with bursts, want %d", test.name, got, test.want)
 		}
 	}
@@ -49,7 +53,7 @@ func TestBurstsKeepToTheFaultsOfTheSystem(t *testing.T) {
 		{nemesis.Mix{Kinds: []string{"disk-error"}, DiskOperations: nemesis.DiskOperations()}, []string{"any"}},
 	} {
 		var operations []string
-		for _, c := range supplements(t, Bounds{}, func(s *System) { s.Faults = test.mix }) {
+		for _, c := range withBursts(supplements(t, Bounds{}, func(s *System) { s.Faults = test.mix })) {
 			for _, f := range c.Faults {
 				if !slices.Contains(test.mix.Kinds, f.Kind) || f.At.Duration < 5*time.Second {
 					t.Fatalf("with %q, a case with bursts is %s; want only those kinds, after the first start", test.mix.Kinds, oneLine(c))
@@ -78,8 +82,8 @@ func TestUndecidedBurstsAreCounted(t *testing.T) {
 
 	var log strings.Builder
 	p := newProgress("s", System{}, Search{Logf: logTo(&log)})
-	p.countCase(explore.Run[Case]{Supplement: true})
-	p.countCase(explore.Run[Case]{Supplement: true, Outcome: explore.Outcome{Features: r.features()}})
+	p.countCase(explore.Run[Case]{Case: r.Case, Supplement: true})
+	p.countCase(explore.Run[Case]{Case: r.Case, Supplement: true, Outcome: explore.Outcome{Features: r.features()}})
 	p.logReach()
 	if want := "bursts: 2 further cases, 1 undecided"; !strings.Contains(log.String(), want) {
 		t.Errorf("logReach() logged %q, want %q", &log, want)

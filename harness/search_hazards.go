@@ -54,6 +54,16 @@ const (
 	Bursts Hazard = "bursts"
 	// ShortReads splits the TCP segments to the nodes at any byte, in some of the cases with Bursts.
 	ShortReads Hazard = "short reads"
+	// CutStreams adds a few cases with Bursts and the fault cut-stream, which resets connections in the middle of a message.
+	// Faults.Kinds must have reset.
+	CutStreams Hazard = "cut streams"
+	// MissingNames adds a few cases with the fault no-name: while a node is down, the others cannot resolve its name.
+	// It needs LongOutages.
+	MissingNames Hazard = "missing names"
+	// TruncatedFiles replaces bit-rot by the fault short-file in half of the cases, if Faults.Kinds has bit-rot. It spares logs.
+	TruncatedFiles Hazard = "truncated files"
+	// SlowConsumers adds a few cases with Case.SlowConsumers, for a [Queue] with Receive.
+	SlowConsumers Hazard = "slow consumers"
 
 	// OldData creates data that clients leave alone until the end; see Case.Once. With Eventual, only Marathons have it.
 	OldData Hazard = "old data"
@@ -67,12 +77,17 @@ const (
 	// Marathons combine OldData, ManyWrites and LongRuns while one node is away, and then restart all nodes. They have
 	// 12,000 writes, and give each node the chance to lead. There are none if Duration or Every is set.
 	Marathons Hazard = "marathons"
+	// ManyOutages adds a case for each node, in which it alone is restarted or reset up to 50 times, 2 s apart. If the program is
+	// cheap to run while it is idle, it then rests for three minutes, and must recover from one more outage within Settle.
+	// It needs LongRuns and LongOutages.
+	ManyOutages Hazard = "many outages"
 )
 
 // Hazards lists all hazards.
 func Hazards() []Hazard {
 	return []Hazard{DiskLatency, FileCrashes, FirstStarts, StaggeredStarts, ComputationTime, LongOutages, ClientFaults, OperatorActions,
-		GoalCrashes, SidecarFaults, Bursts, ShortReads, OldData, ManyWrites, LargeValues, LongRuns, Marathons}
+		GoalCrashes, SidecarFaults, Bursts, ShortReads, CutStreams, MissingNames, TruncatedFiles, SlowConsumers,
+		OldData, ManyWrites, LargeValues, LongRuns, Marathons, ManyOutages}
 }
 
 // includes reports whether cases may have a hazard.

@@ -17,8 +17,14 @@ import (
 // generatorOf returns a subject that generates the cases of a system without any run, as for a program that is cheap while idle.
 func generatorOf(system System, b Bounds) subject {
 	s := Systems{}.newSubject("s", system, Search{Bounds: b})
-	s.loads.stretch = func() int { return int(longestRun / system.Duration) }
+	s.loads.skipProbes()
 	return s
+}
+
+// skipProbes makes a plan assume a program that writes files, and is cheap while idle.
+func (p *loadPlan) skipProbes() {
+	p.stretch = func() int { return int(longestRun / p.system.Duration) }
+	p.hasDiskFaults = func() bool { return true }
 }
 
 // generatedCases returns fresh cases and chains of variations.
@@ -46,7 +52,7 @@ func generatedCases(t *testing.T, b Bounds, change func(*System)) []Case {
 	return all
 }
 
-// supplements returns the cases with bursts of a default search.
+// supplements returns the supplements of a default search.
 func supplements(t *testing.T, b Bounds, change func(*System)) (all []Case) {
 	t.Helper()
 	given := systemWith(change)
@@ -55,15 +61,14 @@ func supplements(t *testing.T, b Bounds, change func(*System)) (all []Case) {
 		t.Fatal(err)
 	}
 	s := given.newSubject("s", system, Search{Bounds: b})
+	s.loads.skipProbes()
 	for number := uint64(1); number <= 100; number++ {
-		c, ok := s.Supplement(number)
-		if !ok {
-			continue
-		}
+		all = append(all, s.Supplements(number)...)
+	}
+	for _, c := range all {
 		if err := system.validateCase(c); err != nil {
 			t.Fatalf("validateCase(%s) = %v, want nil", oneLine(c), err)
 		}
-		all = append(all, c)
 	}
 	return all
 }
@@ -93,6 +98,11 @@ func testHazards(t *testing.T, excluded []Hazard) {
 		LargeValues:     func(c Case) bool { return c.Size > 0 },
 		LongRuns:        Case.isStretched,
 		Marathons:       func(c Case) bool { return c.isStretched() && c.Writes > 0 },
+		CutStreams:      func(c Case) bool { return c.hasFault(nemesis.Cut) },
+		MissingNames:    func(c Case) bool { return c.hasFault(nemesis.NoName) },
+		TruncatedFiles:  func(c Case) bool { return c.hasFault(nemesis.Truncate) },
+		SlowConsumers:   func(c Case) bool { return c.SlowConsumers },
+		ManyOutages:     func(c Case) bool { return c.Rested },
 		SidecarFaults: func(c Case) bool {
 			return slices.ContainsFunc(c.Faults, func(f nemesis.Fault) bool { return strings.HasSuffix(f.Target, "/proxy") })
 		},
@@ -118,7 +128,14 @@ func testHazards(t *testing.T, excluded []Hazard) {
 		s.Sidecars = []Sidecar{{Name: "proxy", Main: s.Main}}
 		s.Generate, s.Do, s.Workload = nil, nil, HTTP{Port: 80}
 	}
-	allCases := func(b Bounds) []Case { return append(generatedCases(t, b, operated), supplements(t, b, operated)...) }
+	rottingQueue := func(s *System) {
+		s.Generate, s.Do, s.Workload = nil, nil, idleQueue()
+		s.Faults.Kinds = []string{"bit-rot"}
+	}
+	allCases := func(b Bounds) []Case {
+		return slices.Concat(generatedCases(t, b, operated), supplements(t, b, operated),
+			generatedCases(t, b, rottingQueue), supplements(t, b, rottingQueue))
+	}
 	byDefault := allCases(Bounds{})
 	if !slices.ContainsFunc(byDefault, func(c Case) bool {
 		return slices.ContainsFunc(c.Faults, func(f nemesis.Fault) bool { return f.Kind == "flush" && f.On == "compacting" })

@@ -25,7 +25,7 @@ type progress struct {
 	dense, undecided int      // cases with bursts that are done, and those of them that the check has given up on
 	firstStarts      int      // cases with FirstStarts that are done
 	finished         int      // cases that are done
-	ordinary         []string // the features of the last of those
+	latest, earlier  []string // the features of the last run, and of the runs before it that belong to the same case
 	logf             func(format string, args ...any)
 	started          time.Time
 	lastLog          time.Time
@@ -136,14 +136,16 @@ func (p *progress) countCase(r explore.Run[Case]) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	features := r.Outcome.Features
-	switch {
-	case r.Supplement && r.Case.crashesFirstStart():
-		p.firstStarts++
-	case r.Supplement:
+	p.earlier, p.latest = slices.Concat(p.earlier, p.latest), features
+	if r.Case.hasBursts() {
 		p.dense++
-	default:
+	}
+	if r.Supplement && r.Case.crashesFirstStart() {
+		p.firstStarts++
+	}
+	if !r.Supplement {
 		p.finished++
-		p.ordinary = features
+		p.earlier = nil
 		for _, name := range withoutPrefix(goalFeature, features) {
 			p.goals[name]++
 		}
@@ -152,7 +154,7 @@ func (p *progress) countCase(r explore.Run[Case]) {
 		p.undecided++
 	}
 	for a := range p.accepted {
-		if feature := acceptedFeature + a.String(); slices.Contains(features, feature) && !p.isRepeated(r, feature) {
+		if feature := acceptedFeature + a.String(); slices.Contains(features, feature) && !p.isRepeated(feature) {
 			p.accepted[a]++
 		}
 	}
@@ -162,11 +164,9 @@ func (p *progress) countCase(r explore.Run[Case]) {
 	}
 }
 
-// isRepeated reports whether a run with bursts has a feature of the ordinary run before it. The two are one case.
-// Only the goroutine that calls countCase may call it.
-func (p *progress) isRepeated(r explore.Run[Case], feature string) bool {
-	return r.Supplement && slices.Contains(p.ordinary, feature)
-}
+// isRepeated reports whether a feature of the last run also belongs to an earlier run of its case. A case and its supplements
+// count as one. Only the goroutine that calls countCase may call it.
+func (p *progress) isRepeated(feature string) bool { return slices.Contains(p.earlier, feature) }
 
 // totals returns the numbers of cases for each accepted problem and each goal.
 func (p *progress) totals() (accepted map[Accepted]int, goals map[string]int) {

@@ -153,6 +153,7 @@ func smallerCases(s System, c Case, stage stage) []shrink.Candidate[Case] {
 			{What: "no clock skew", Of: func(c *Case) any { return &c.Skew }},
 			{What: "the default schedule", Of: func(c *Case) any { return &c.Schedule }},
 			{What: "whole segments", Of: func(c *Case) any { return &c.Split }},
+			{What: "no slow consumers", Of: func(c *Case) any { return &c.SlowConsumers }},
 			{What: "no bursts", Of: func(c *Case) any { return &c.Bursts }},
 			{What: "the default operation rate", Of: func(c *Case) any { return &c.Every }},
 		})

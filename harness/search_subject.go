@@ -59,6 +59,9 @@ func (s *subject) begin(ctx context.Context, o Search) (_ context.Context, slow 
 func (s subject) Fresh(number uint64) Case {
 	c := s.withoutFaults(number)
 	c.Faults = s.faults(c).Fresh(number)
+	if s.bounds.includes(TruncatedFiles) {
+		c.Faults = hazard.WithTruncations(number, c.Faults)
+	}
 	s.loads.addLoad(&c, number)
 	return c
 }
@@ -72,9 +75,7 @@ func (s subject) withoutFaults(number uint64) Case {
 }
 
 // faults returns the generator of the faults of a case.
-func (s subject) faults(c Case) hazard.Generator {
-	return newFaultGenerator(s.system, s.bounds, c.Duration.Duration)
-}
+func (s subject) faults(c Case) hazard.Generator { return s.loads.faults(c) }
 
 func (s subject) Vary(number uint64, parent, other Case) Case {
 	if len(s.system.Faults.Kinds) == 0 { // there are no faults to vary

@@ -19,7 +19,7 @@ import (
 // Survey is the result of a search that goes on after a finding.
 type Survey struct {
 	System string
-	// Cases is the number of generated cases that ran. Here and in Finding.Failed, a case and its further run with bursts
+	// Cases is the number of generated cases that ran. Here and in Finding.Failed, a case and its further runs, such as that with bursts,
 	// count as one.
 	Cases int
 	// Findings has one finding for each kind of problem that is not accepted, in the order of their discovery.
@@ -139,7 +139,7 @@ func (s *surveyor) record(ctx context.Context, r explore.Run[Case]) {
 	news := 0 // kinds that this case is the first to have
 	for _, kind := range withoutPrefix(problemFeature, r.Outcome.Features) {
 		if i := slices.IndexFunc(s.survey.Findings, func(f *Finding) bool { return f.Kind == kind }); i >= 0 {
-			if !s.progress.isRepeated(r, problemFeature+kind) {
+			if !s.progress.isRepeated(problemFeature + kind) {
 				s.survey.Findings[i].Failed++
 			}
 			continue

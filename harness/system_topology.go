@@ -15,7 +15,8 @@ import (
 
 // topology lists the possible targets of faults, and the program's own triggers.
 func (s System) topology() nemesis.Topology {
-	t := nemesis.Topology{Servers: s.ownNodes(), Kinds: nemesis.ReleaseKinds(), Points: s.withGoalTriggers(s.customTriggers())}
+	t := nemesis.Topology{Servers: s.ownNodes(), Points: s.withGoalTriggers(s.customTriggers())}
+	t.Kinds = append(nemesis.ReleaseKinds(), nemesis.HarnessKinds()...)
 	t.Sidecars = s.sidecarNames()
 	if s.cluster.exists() {
 		t.Others = s.cluster.servers
@@ -69,7 +70,7 @@ func checkFault(topology nemesis.Topology, f nemesis.Fault) error {
 		return err
 	}
 	// Clients keep their state in memory, and their clocks and disks are no part of the test.
-	kinds := []string{"partition", "flap", "loss", "slow-link", "gray", "throttle", "reset", "forget", "reject", "pause"}
+	kinds := []string{"partition", "flap", "loss", "slow-link", "gray", "throttle", "reset", "forget", "reject", "pause", nemesis.Cut}
 	if hazard.IsClientFault(f) && !slices.Contains(kinds, f.Kind) {
 		return &nemesis.Problem{Field: "target", Text: fmt.Sprintf("target: a fault of kind %q cannot affect a client; "+
 			"these can: %s", f.Kind, strings.Join(kinds, ", "))}

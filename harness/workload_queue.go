@@ -33,7 +33,8 @@ type Queue[C any] struct {
 	Dequeue func(ctx context.Context, conn C, queue string) (value string, err error)
 	// Receive is the alternative to Dequeue for a queue that keeps a message until it is acknowledged. It returns a
 	// message, or "", and the function that acknowledges it. Consumers then abandon some messages: they do not call
-	// acknowledge, and may close their connection.
+	// acknowledge, and may close their connection. With [SlowConsumers] they also call it much later, and leave its connection
+	// unused until then. It may then fail or do nothing, but must not remove another message.
 	Receive func(ctx context.Context, conn C, queue string) (value string, acknowledge func(context.Context) error, err error)
 
 	// Visibility, if not 0, is the time from a call of Receive in which the queue gives its message to no other consumer,
@@ -56,6 +57,7 @@ func (q Queue[C]) Do(ctx context.Context, c *Client, o *linearizability.Op) erro
 
 func (q Queue[C]) configure(s *System) error {
 	s.loads.carry(oldMessages, cmp.Or(q.MaxValueSize, maxValueSize))
+	s.loads.acknowledges = q.Receive != nil
 	switch {
 	case q.Connect == nil || q.Enqueue == nil || q.Dequeue == nil && q.Receive == nil:
 		return errors.New("a Queue needs Connect, Enqueue and Dequeue, or Receive in place of Dequeue")
@@ -78,7 +80,10 @@ func (q Queue[C]) begin(r *run, rng *rand.Rand) generator {
 	g := &queueGenerator{run: r, queue: q, names: r.system.Keys, values: newValues(rng, q.MaxValueSize),
 		enqueues: pick(rng, 40, 50, 70), acknowledges: q.Receive != nil}
 	if g.acknowledges {
-		g.abandons = pick(rng, 0, 5, 5, 30)
+		g.abandons = pick(rng, 0, 5, 5, mostAbandons)
+	}
+	if r.c.SlowConsumers { // a late acknowledgment does harm only if it meets a message that nobody else removes
+		g.abandons = mostAbandons
 	}
 	return g
 }
@@ -116,7 +121,11 @@ type queueGenerator struct {
 	acknowledges bool // the queue has Receive
 	abandons     int  // percentage of the dequeues that do not acknowledge their message
 	backlog      backlog
+	kept         []*keptMessage // by slow consumers
 }
+
+// mostAbandons is the highest value of queueGenerator.abandons.
+const mostAbandons = 30
 
 // The ways in which a consumer abandons a message. Some queues offer it again after a timeout, and others when the
 // connection is closed.
@@ -126,12 +135,16 @@ var (
 )
 
 func (g *queueGenerator) next(s *session) request {
+	g.acknowledgeLate(s)
 	rng := s.client.Rand()
 	queue := pick(rng, g.names...)
 	switch {
 	case rng.IntN(100) < g.enqueues:
 		return g.enqueueRequest(s.client, queue)
 	case g.abandons > 0 && !g.run.draining && rng.IntN(100) < g.abandons:
+		if g.mayKeep(s) && rng.IntN(2) == 0 {
+			return g.keepRequest(s, queue)
+		}
 		return g.dequeueRequest(queue, pick(rng, errIgnored, errDisconnected))
 	}
 	return g.dequeueRequest(queue, nil)
@@ -150,23 +163,39 @@ func (g *queueGenerator) enqueueRequest(c *Client, queue string) request {
 	}
 }
 
+// An acknowledgment is the function that Queue.Receive returns with a message.
+type acknowledgment = func(context.Context) error
+
+// A consumer handles a message that it has received, and returns the error of the dequeue.
+type consumer func(ctx context.Context, value string, acknowledge acknowledgment) error
+
 // dequeueRequest returns a dequeue. If abandon is not nil, the dequeue fails with it instead of acknowledging a message.
 func (g *queueGenerator) dequeueRequest(queue string, abandon error) request {
+	return g.consumeRequest(queue, func(ctx context.Context, value string, acknowledge acknowledgment) error {
+		if abandon != nil {
+			return fmt.Errorf("%w %s", abandon, nameOf(value))
+		}
+		return acknowledge(ctx)
+	})
+}
+
+// consumeRequest returns a dequeue that passes its message to consume, if the queue has Receive.
+func (g *queueGenerator) consumeRequest(queue string, consume consumer) request {
 	return request{
 		op: linearizability.Op{Kind: checker.Dequeue, Key: queue},
 		send: func(ctx context.Context, conn connection, o *linearizability.Op, _ *checker.Detail) error {
 			if queue == g.names[0] {
 				g.backlog.noteDequeue()
 			}
-			value, err := g.take(ctx, conn, queue, abandon)
+			value, err := g.take(ctx, conn, queue, consume)
 			o.Seen, o.Found = nameOf(value), value != ""
 			return err
 		},
 	}
 }
 
-// take receives a message and removes it, with the result of Queue.Dequeue.
-func (g *queueGenerator) take(ctx context.Context, conn connection, queue string, abandon error) (string, error) {
+// take receives a message and has it consumed, with the result of Queue.Dequeue.
+func (g *queueGenerator) take(ctx context.Context, conn connection, queue string, consume consumer) (string, error) {
 	if !g.acknowledges {
 		return g.queue.dequeue(ctx, conn, queue)
 	}
@@ -180,8 +209,7 @@ func (g *queueGenerator) take(ctx context.Context, conn connection, queue string
 		g.run.result.Broken = "the Queue's Receive returned a message without a function that acknowledges it: " +
 			"return one, or set Dequeue instead"
 		return value, nil
-	case abandon != nil:
-		return value, fmt.Errorf("%w %s", abandon, nameOf(value))
 	}
-	return value, acknowledge(ctx)
+	g.noteReceipt(nameOf(value))
+	return value, consume(ctx, value, acknowledge)
 }

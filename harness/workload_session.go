@@ -172,6 +172,14 @@ func (r *run) withSession(work func(context.Context, *Client)) func(context.Cont
 	}
 }
 
+// takeLink removes the connection to c.At from the session, which will open another. The caller must drop it.
+func (s *session) takeLink() link {
+	i := slices.Index(s.client.Nodes, s.client.At)
+	taken := s.links[i]
+	s.links[i] = link{}
+	return taken
+}
+
 // holdsLock reports whether the client has yet to release a lock. s may be nil.
 func (s *session) holdsLock() bool { return s != nil && s.holding != nil }
 

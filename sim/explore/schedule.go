@@ -38,18 +38,18 @@ type schedule[C any] struct {
 	pool    *pool[C]
 
 	planned     map[uint64][]*task[C] // by number: the runs of the costly cases that were added before their round
-	supplements map[uint64]job[C]     // likewise
+	supplements map[uint64][]job[C]   // likewise
 	ahead       uint64                // the first number that addUntil has not looked at
 }
 
 func newSchedule[C any](s Subject[C], o Options, p *pool[C]) *schedule[C] {
 	return &schedule[C]{
 		subject: s, options: o, pool: p, ahead: o.First,
-		planned: map[uint64][]*task[C]{}, supplements: map[uint64]job[C]{},
+		planned: map[uint64][]*task[C]{}, supplements: map[uint64][]job[C]{},
 	}
 }
 
-// start starts the cases of a round, and returns them, each followed by its supplement.
+// start starts the cases of a round, and returns them, each followed by its supplements.
 func (s *schedule[C]) start(round []*Run[C]) (jobs []job[C]) {
 	for _, r := range round {
 		tasks, isPlanned := s.planned[r.Number]
@@ -57,9 +57,7 @@ func (s *schedule[C]) start(round []*Run[C]) (jobs []job[C]) {
 			tasks = s.add(r.Case, 0, s.repeats(r.Number))
 		}
 		jobs = append(jobs, job[C]{r, tasks})
-		if supplement, ok := s.supplements[r.Number]; ok {
-			jobs = append(jobs, supplement)
-		}
+		jobs = append(jobs, s.supplements[r.Number]...)
 		delete(s.planned, r.Number)
 		delete(s.supplements, r.Number)
 	}
@@ -81,7 +79,7 @@ func (s *schedule[C]) addUntil(end uint64, mayPlan bool) {
 	planner, isPlanner := s.subject.(Planner)
 	for ; s.ahead < end && s.options.includes(s.ahead); s.ahead++ {
 		number := s.ahead
-		s.addSupplement(number)
+		s.addSupplements(number)
 		if !isPlanner || !mayPlan {
 			continue
 		}
@@ -91,15 +89,15 @@ func (s *schedule[C]) addUntil(end uint64, mayPlan bool) {
 	}
 }
 
-// addSupplement adds the supplement of a case, if it has one.
-func (s *schedule[C]) addSupplement(number uint64) {
+// addSupplements adds the supplements of a case.
+func (s *schedule[C]) addSupplements(number uint64) {
 	supplementer, ok := s.subject.(Supplementer[C])
 	if !ok {
 		return
 	}
-	if c, ok := supplementer.Supplement(number); ok {
+	for _, c := range supplementer.Supplements(number) {
 		r := &Run[C]{Number: number, Case: c, Supplement: true}
-		s.supplements[number] = job[C]{r, s.add(c, 0, s.options.isAgain(number))}
+		s.supplements[number] = append(s.supplements[number], job[C]{r, s.add(c, 0, s.options.isAgain(number))})
 	}
 }
 

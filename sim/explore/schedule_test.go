@@ -49,8 +49,11 @@ func (s *timed) Vary(number uint64, parent, _ timedCase) timedCase {
 	return c
 }
 
-func (s *timed) Supplement(number uint64) (timedCase, bool) {
-	return timedCase{number: number, cost: 1, isSupplement: true}, number%2 == 0
+func (s *timed) Supplements(number uint64) []timedCase {
+	if number%2 != 0 {
+		return nil
+	}
+	return []timedCase{{number: number, cost: 1, isSupplement: true}}
 }
 
 func (s *timed) Run(ctx context.Context, c timedCase) (explore.Outcome, error) {

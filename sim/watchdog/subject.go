@@ -6,7 +6,7 @@ import (
 	"tribune/sim/explore"
 )
 
-// Watch returns a subject that tracks each run of s. Of the optional methods of s, it has only Supplement.
+// Watch returns a subject that tracks each run of s. Of the optional methods of s, it has only Supplements.
 func (w *Watchdog[C]) Watch(s explore.Subject[C]) explore.Subject[C] { return watched[C]{s, w} }
 
 type watched[C any] struct {
@@ -19,10 +19,10 @@ func (s watched[C]) Run(ctx context.Context, c C) (explore.Outcome, error) {
 	return s.Subject.Run(ctx, c)
 }
 
-// Supplement implements explore.Supplementer.
-func (s watched[C]) Supplement(number uint64) (c C, ok bool) {
+// Supplements implements explore.Supplementer.
+func (s watched[C]) Supplements(number uint64) []C {
 	if supplementer, ok := s.Subject.(explore.Supplementer[C]); ok {
-		return supplementer.Supplement(number)
+		return supplementer.Supplements(number)
 	}
-	return c, false
+	return nil
 }

@@ -24,18 +24,22 @@ const (
 	failingCase   = 13
 	errorCase     = 14
 	blockingCase  = 15
-	supplemented  = 16 // its supplement is failingCase
+	supplemented  = 16 // its second supplement is failingCase
 	divergingCase = 2 * repeatEvery
 )
 
 func (numbers) Fresh(number uint64) int          { return int(number) }
 func (numbers) Vary(_ uint64, parent, _ int) int { return parent + 1000 }
 
-func (numbers) Supplement(number uint64) (int, bool) {
-	if number == supplemented {
-		return failingCase, true
+func (numbers) Supplements(number uint64) []int {
+	const passing = 5000 // it has a new feature, which must not count
+	switch number {
+	case supplemented:
+		return []int{passing, failingCase}
+	case 2:
+		return []int{passing}
 	}
-	return 5000, number == 2 // it passes with a new feature, which must not count
+	return nil
 }
 
 func (n numbers) Run(ctx context.Context, c int) (explore.Outcome, error) {
