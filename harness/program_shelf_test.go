@@ -51,7 +51,7 @@ var shelfFlaws = map[string][]string{
 	"computes":              {},
 	"repeats a sync":        {"power", "disk-error"},
 	"stores cut bodies":     {"reset"},
-	"trusts its files":      {"bit-rot"},
+	"trusts its files":      {"short-file"},
 }
 
 func shelfName(flaw string) string { return "shelf-" + strings.ReplaceAll(flaw, " ", "-") }

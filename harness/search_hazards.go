@@ -60,8 +60,6 @@ const (
 	// MissingNames adds a few cases with the fault no-name: while a node is down, the others cannot resolve its name.
 	// It needs LongOutages.
 	MissingNames Hazard = "missing names"
-	// TruncatedFiles replaces bit-rot by the fault short-file in half of the cases, if Faults.Kinds has bit-rot. It spares logs.
-	TruncatedFiles Hazard = "truncated files"
 	// SlowConsumers adds a few cases with Case.SlowConsumers, for a [Queue] with Receive.
 	SlowConsumers Hazard = "slow consumers"
 
@@ -86,7 +84,7 @@ const (
 // Hazards lists all hazards.
 func Hazards() []Hazard {
 	return []Hazard{DiskLatency, FileCrashes, FirstStarts, StaggeredStarts, ComputationTime, LongOutages, ClientFaults, OperatorActions,
-		GoalCrashes, SidecarFaults, Bursts, ShortReads, CutStreams, MissingNames, TruncatedFiles, SlowConsumers,
+		GoalCrashes, SidecarFaults, Bursts, ShortReads, CutStreams, MissingNames, SlowConsumers,
 		OldData, ManyWrites, LargeValues, LongRuns, Marathons, ManyOutages}
 }
 

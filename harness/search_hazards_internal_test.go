@@ -100,7 +100,6 @@ func testHazards(t *testing.T, excluded []Hazard) {
 		Marathons:       func(c Case) bool { return c.isStretched() && c.Writes > 0 },
 		CutStreams:      func(c Case) bool { return c.hasFault(nemesis.Cut) },
 		MissingNames:    func(c Case) bool { return c.hasFault(nemesis.NoName) },
-		TruncatedFiles:  func(c Case) bool { return c.hasFault(nemesis.Truncate) },
 		SlowConsumers:   func(c Case) bool { return c.SlowConsumers },
 		ManyOutages:     func(c Case) bool { return c.Rested },
 		SidecarFaults: func(c Case) bool {
@@ -128,13 +127,9 @@ func testHazards(t *testing.T, excluded []Hazard) {
 		s.Sidecars = []Sidecar{{Name: "proxy", Main: s.Main}}
 		s.Generate, s.Do, s.Workload = nil, nil, HTTP{Port: 80}
 	}
-	rottingQueue := func(s *System) {
-		s.Generate, s.Do, s.Workload = nil, nil, idleQueue()
-		s.Faults.Kinds = []string{"bit-rot"}
-	}
+	queue := func(s *System) { s.Generate, s.Do, s.Workload = nil, nil, idleQueue() }
 	allCases := func(b Bounds) []Case {
-		return slices.Concat(generatedCases(t, b, operated), supplements(t, b, operated),
-			generatedCases(t, b, rottingQueue), supplements(t, b, rottingQueue))
+		return slices.Concat(generatedCases(t, b, operated), supplements(t, b, operated), supplements(t, b, queue))
 	}
 	byDefault := allCases(Bounds{})
 	if !slices.ContainsFunc(byDefault, func(c Case) bool {

@@ -59,9 +59,6 @@ func (s *subject) begin(ctx context.Context, o Search) (_ context.Context, slow 
 func (s subject) Fresh(number uint64) Case {
 	c := s.withoutFaults(number)
 	c.Faults = s.faults(c).Fresh(number)
-	if s.bounds.includes(TruncatedFiles) {
-		c.Faults = hazard.WithTruncations(number, c.Faults)
-	}
 	s.loads.addLoad(&c, number)
 	return c
 }

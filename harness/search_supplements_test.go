@@ -83,8 +83,8 @@ func TestLongCorrectProgramsSurviveSupplements(t *testing.T) {
 }
 
 func TestTruncationLosesData(t *testing.T) {
-	r := runShelf(t, "trusts its files", "duration: 6s, faults: [{kind: short-file, target: a, at: 1s, every: 500ms, file: x}]")
-	checkText(t, "Describe()", r.Describe(), "not linearizable: the history of x", "lost write", "a value that was never written")
+	f, _ := findInShelf(t, "trusts its files", harness.Search{Last: 20, Shrink: -1})
+	checkText(t, "Find()", fmt.Sprint(f), "not linearizable", "starts again with a truncated file")
 }
 
 func TestSlowConsumersNeedReceive(t *testing.T) {
