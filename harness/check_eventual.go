@@ -33,6 +33,7 @@ func (r *Result) checkEventual(s System) error {
 	dropped := checker.DroppedWrites(run, r.lastEnds())
 	switch {
 	case run.HasCluster || len(dropped) == 0: // with a cluster, the check above demands more
+	case len(s.serving()) < len(s.Nodes): // a proxy may have read from one replica, and written to another
 	case r.hadExactClocks(s):
 		anomalies = append(anomalies, dropped...)
 	case !s.judge(anomalyProblem(dropped[0])).isAccepted(): // the store may resolve conflicts by wall clocks

@@ -34,6 +34,7 @@ type relay struct {
 var relayFlaws = []string{
 	"none", "leaks goroutines", "leaks descriptors", "fills a pool", "has timers", "never pauses", "has many dialers",
 	"never resets its backoff", "waits until stable", "gives up on names", "hangs in its shutdown", "drains slowly",
+	"panics at its deadline",
 }
 
 func relayName(flaw string) string { return "relay-" + strings.ReplaceAll(flaw, " ", "-") }
@@ -57,6 +58,9 @@ func relaySystems() harness.Systems {
 	strict.Strict, strict.Check = true, func([]linearizability.Op) string { return "" } // a restart loses its values
 	accepted.Accept = []harness.Accepted{{Kind: harness.KindGoroutineLeak, Reason: "a test"}}
 	byDefault.Faults.Kinds = nil
+	restartable := all[relayName("leaks goroutines")]
+	restartable.Check = strict.Check
+	all[relayName("restartable leak")] = restartable
 	all[relayName("strict")], all[relayName("accepted")], all[relayName("default faults")] = strict, accepted, byDefault
 	return all
 }
@@ -87,6 +91,9 @@ func (r *relay) main() {
 		<-make(chan struct{})
 	case "drains slowly":
 		time.Sleep(20 * time.Second)
+	case "panics at its deadline":
+		time.Sleep(20 * time.Second)
+		panic("the peer has not responded")
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"tribune/harness/internal/hazard"
 	"tribune/sim"
 	"tribune/sim/callstack"
 )
@@ -70,12 +71,17 @@ type stock struct {
 type leakWatch struct {
 	stocks []*stock
 	next   time.Duration // the earliest time of the next sample
+	// review is the time at which a rest has lasted for leakPatience, or 0. The fault after it may end a process with its leaks.
+	review time.Duration
 }
 
 // watchLeaks begins to follow the resources of the processes. A case with bursts is too short for that.
 func (r *run) watchLeaks() {
 	if r.c.hasBursts() {
 		return
+	}
+	if end := r.c.endOfRest(); r.c.ManyOutages && end > 0 {
+		r.leaks.review = end - hazard.RestAfterOutages + leakPatience
 	}
 	for _, name := range r.system.ownProcesses() {
 		for _, kind := range resourceKinds() {
@@ -96,6 +102,10 @@ func (r *run) sampleResources() {
 			s.sample(now)
 		}
 	})
+	if review := r.leaks.review; review > 0 && now >= review {
+		r.leaks.review = 0
+		r.reportLeaks(r.findLeaks())
+	}
 }
 
 // sample notes the new resources. Listing them is costly, so it does that only if they have become more, and are enough for a leak.
@@ -147,6 +157,10 @@ func (r *run) inspectLeaks() {
 		time.Sleep(leakPatience / looks)
 		leaks = r.findLeaks()
 	}
+	r.reportLeaks(leaks)
+}
+
+func (r *run) reportLeaks(leaks []string) {
 	for _, text := range leaks {
 		r.addCaveat("%s", text)
 	}

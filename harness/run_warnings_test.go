@@ -1,6 +1,7 @@
 package harness_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -20,6 +21,7 @@ func TestWarningsOfLongRunningServices(t *testing.T) {
 		{"none", manyResets, nil},
 		{"leaks goroutines", manyResets, []string{"goroutines may leak: a keeps", "started in program_relay_test.go:"}},
 		{"leaks descriptors", manyResets, []string{"descriptors may leak: a keeps", "(*relay).stayConnected (program_relay_test.go:"}},
+		{"restartable leak", restartAfterRest(), []string{"goroutines may leak: a keeps"}},
 		{"accepted", manyResets, nil},
 		{"fills a pool", manyResets, nil},
 		{"has timers", manyResets, nil},
@@ -27,6 +29,7 @@ func TestWarningsOfLongRunningServices(t *testing.T) {
 		{"has many dialers", outage, nil},
 		{"hangs in its shutdown", calm, []string{"a shutdown hangs: a still runs", "waits to receive at program_relay_test.go:"}},
 		{"drains slowly", calm, nil},
+		{"panics at its deadline", calm, nil},
 	} {
 		r := runWritten(t, relayName(test.flaw), test.keys)
 		if r.Problem != "" || (len(r.Caveats) == 0) != (test.want == nil) {
@@ -55,4 +58,13 @@ func TestStrictFailsAShutdownThatHangs(t *testing.T) {
 		r := runWritten(t, relayName("strict"), "duration: 4s, faults: ["+test.faults+"]")
 		checkText(t, "the problem with "+test.faults, r.Problem, harness.KindShutdownHangs, test.want)
 	}
+}
+
+// restartAfterRest returns a case in which the last fault ends the process that has leaked.
+func restartAfterRest() string {
+	var faults strings.Builder
+	for i := range 30 {
+		fmt.Fprintf(&faults, "{kind: reset, target: a, at: %dms}, ", 5000+500*i)
+	}
+	return "duration: 202s, every: 1s, clients: 1, many_outages: true, faults: [" + faults.String() + "{kind: kill, target: a, at: 200s, for: 1s}]"
 }

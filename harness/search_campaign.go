@@ -33,6 +33,7 @@ func (all Systems) serveCampaign(name string, s System, o Search) {
 			Name: name, Build: build, Input: cases.input(),
 			Subject: tolerantSubject{cases},
 			Format: func(c Case, comment string) []byte {
+				c = cases.excuses.caseOfFailure(c)
 				c.Allow.MissedFaults = true // implied for generated cases, but the file does not record c.generated
 				return casefile.Write(c, Case{}, comment)
 			},

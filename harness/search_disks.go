@@ -46,15 +46,16 @@ func (all Systems) writesFiles(ctx context.Context, name string, s System, b Bou
 	})
 }
 
-// hasDiskFaults returns a function that reports whether the cases of a search have the system's faults of the disk. Kinds that the
-// user has listed always stay.
+// hasDiskFaults returns a function that reports whether the cases of a search have the system's faults of the disk. Those that the
+// user has asked for always stay.
 func (all Systems) hasDiskFaults(ctx context.Context, name string, s System, o Search) func() bool {
 	return sync.OnceValue(func() bool {
-		if all[name].Faults.Kinds != nil || all.writesFiles(ctx, name, s, o.Bounds) {
+		given := all[name].Faults
+		if given.Kinds != nil || given.DiskOperations != nil || all.writesFiles(ctx, name, s, o.Bounds) {
 			return true
 		}
 		if o.Logf != nil {
-			o.Logf("%s: the program has written no file, so its disks get no faults, unless Faults.Kinds lists them", name)
+			o.Logf("%s: the program has written no file, so only the cases with a load have faults of the disk, unless Faults.Kinds lists them", name)
 		}
 		return false
 	})

@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"sync"
 
@@ -93,7 +94,8 @@ func (s subject) testExcuses(ctx context.Context, c Case, r Result) (Result, err
 		if err != nil {
 			return second, s.withAdvice(ctx, second.Case, fmt.Errorf("repeated without %s: %w", d.excuse.name, err))
 		}
-		if second.reported.generalKind() == d.kind {
+		// The doubt may have grown into another problem, as an exit does after which its node does not recover.
+		if second.fails() && !second.mayLackTime(s.system) {
 			r = second
 			break
 		}
@@ -108,7 +110,7 @@ func (s subject) testExcuses(ctx context.Context, c Case, r Result) (Result, err
 // An excuseLog is what the second runs of a search have shown. Parallel runs share it.
 type excuseLog struct {
 	mu       sync.Mutex
-	excused  map[doubtKey]int // the number of runs in which a doubt was excused, with or without a second run
+	excused  map[doubtKey]int // the number of second runs that have excused a doubt
 	replaced map[string]Case  // by oneLine of a case: that of its second run, which has failed
 }
 
@@ -130,20 +132,20 @@ func newExcuseLog() *excuseLog {
 }
 
 // due returns the doubts of a run that are worth a second run, at most one of each kind. A program that exits at each fault
-// would need one for most cases. So a doubt that was excused before is tested only now and then.
+// would need one for most cases. So a doubt that was excused before is tested only in some cases. A hash picks those,
+// since parallel runs end in any order.
 func (l *excuseLog) due(r Result) (due []doubt) {
 	const alwaysTested, thenOneIn = 2, 16
-	if r.fails() {
+	if r.fails() || len(r.doubts) == 0 {
 		return nil
 	}
+	isPicked := crc32.ChecksumIEEE([]byte(oneLine(r.Case)))%thenOneIn == 0
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, d := range r.doubts {
-		key := d.key(r.Case)
-		switch n := l.excused[key]; {
-		case n >= alwaysTested && n%thenOneIn != 0:
-			l.excused[key]++
-		case !slices.ContainsFunc(due, func(other doubt) bool { return other.kind == d.kind }):
+		isTested := isPicked || l.excused[d.key(r.Case)] < alwaysTested
+		isNewKind := !slices.ContainsFunc(due, func(other doubt) bool { return other.kind == d.kind })
+		if isTested && isNewKind {
 			due = append(due, d)
 		}
 	}

@@ -16,15 +16,23 @@ func TestExcusedDoubtsAreSeldomTested(t *testing.T) {
 		return Result{Case: c, doubts: []doubt{{kind: KindExit, cause: cause}}}
 	}
 	log := newExcuseLog()
-	var tested []int
-	for i := range 40 {
-		if r := withDoubt("the lease is lost", Case{}); len(log.due(r)) > 0 {
-			log.confirm(r, KindExit)
-			tested = append(tested, i)
+	const cases = 1600
+	search := func() (tested []uint64) {
+		for seed := range uint64(cases) {
+			if r := withDoubt("the lease is lost", Case{Seed: seed}); len(log.due(r)) > 0 {
+				log.confirm(r, KindExit)
+				tested = append(tested, seed)
+			}
 		}
+		return tested
 	}
-	if want := []int{0, 1, 16, 32}; !slices.Equal(tested, want) {
-		t.Errorf("due() returns the doubt of the runs %v, want %v", tested, want)
+	first, second := search(), search()
+	if n := len(first); n < cases/32 || n > cases/8 || first[1] != 1 {
+		t.Fatalf("due() returns the doubt of the cases %v, want the first two, and about one in 16 of %d", first, cases)
+	}
+	isEarly := func(seed uint64) bool { return seed < 2 }
+	if second = slices.DeleteFunc(second, isEarly); !slices.Equal(first[2:], second) {
+		t.Errorf("due() picks the cases %v, and then %v; want the same", first[2:], second)
 	}
 	for name, r := range map[string]Result{
 		"another cause": withDoubt("the index is full", Case{}),

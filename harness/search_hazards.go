@@ -135,6 +135,7 @@ func newFaultGenerator(s System, b Bounds, end time.Duration) hazard.Generator {
 		Settle:        s.Settle,
 		SessionOutage: sessionOutage,
 		IsEventual:    s.Consistency == Eventual,
+		IsDurable:     s.Consistency == Durable,
 	}
 	for _, p := range s.placedSidecars() {
 		system.Sidecars = append(system.Sidecars, hazard.Sidecar{Name: p.fullName(), Node: p.node})

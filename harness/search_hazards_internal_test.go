@@ -101,7 +101,7 @@ func testHazards(t *testing.T, excluded []Hazard) {
 		CutStreams:      func(c Case) bool { return c.hasFault(nemesis.Cut) },
 		MissingNames:    func(c Case) bool { return c.hasFault(nemesis.NoName) },
 		SlowConsumers:   func(c Case) bool { return c.SlowConsumers },
-		ManyOutages:     func(c Case) bool { return c.Rested },
+		ManyOutages:     func(c Case) bool { return c.ManyOutages },
 		SidecarFaults: func(c Case) bool {
 			return slices.ContainsFunc(c.Faults, func(f nemesis.Fault) bool { return strings.HasSuffix(f.Target, "/proxy") })
 		},

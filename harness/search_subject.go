@@ -125,6 +125,9 @@ func (s subject) Run(ctx context.Context, c Case) (explore.Outcome, error) {
 	}
 	r, err := run(ctx, c)
 	s.progress.countRun(r)
+	if r.observed.WroteFile && !s.loads.hasDiskFaults() {
+		s.progress.logCaveat("the program writes files only in some cases, so most have no faults of the disk: list them in Faults.Kinds")
+	}
 	fingerprint := r.Fingerprint // only one of two equal cases may get a second run
 	if err != nil {
 		err = s.withAdvice(ctx, c, err)

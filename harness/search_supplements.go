@@ -71,9 +71,10 @@ func (s subject) withManyOutages(c Case, turn int) (_ Case, ok bool) {
 		return c, false
 	}
 	affordable := time.Duration(s.loads.stretch()) * s.system.Duration
-	c.Rested = affordable >= hazard.ManyOutagesWithRest
-	c.Faults, c.Duration.Duration = s.faults(c).ManyOutages(turn, c.Rested)
-	c.Stretch = max(int(c.Duration.Duration/defaultDuration), 2) // with 1, it would get no time to catch up
+	rests := affordable >= hazard.ManyOutagesWithRest
+	c.ManyOutages = true
+	c.Faults, c.Duration.Duration = s.faults(c).ManyOutages(turn, rests)
+	c.Stretch = max(int(c.Duration.Duration/defaultDuration), 2) // it must count as a costly case
 	s.loads.speedUp(&c, ManyOutages)
 	return c, true
 }

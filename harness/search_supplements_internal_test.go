@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -68,7 +69,50 @@ func TestCostlyProgramGetsNoRest(t *testing.T) {
 	s := generatorOf(system, Bounds{})
 	s.loads.stretch = func() int { return 2 }
 	c, ok := s.withManyOutages(Case{}, 0)
-	if !ok || c.Rested || c.catchUpTime() < c.Duration.Duration {
+	if !ok || c.endOfRest() > 0 || c.catchUpTime() < c.Duration.Duration {
 		t.Errorf("withManyOutages() = %s, %t; want a case without a rest, which has time to catch up", oneLine(c), ok)
+	}
+}
+
+// Shrinking must not lead to a case that a correct backoff fails too.
+func TestManyOutagesKeepTheirRest(t *testing.T) {
+	given := systemWith(func(s *System) { s.Generate, s.Do, s.Workload = nil, nil, HTTP{Port: 80} })
+	system, err := given.get("s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	whole, _ := generatorOf(system, Bounds{}).withManyOutages(Case{}, 0)
+	if got := whole.catchUpTime(); got != 0 {
+		t.Errorf("catchUpTime() after a rest = %v, want 0", got)
+	}
+	cut, withoutLast := whole, whole
+	cut.Duration.Duration = time.Minute
+	withoutLast.Faults = whole.Faults[:len(whole.Faults)-1]
+	for name, c := range map[string]Case{"scaled": whole.scaled(0.1), "cut": cut, "without its last fault": withoutLast} {
+		c.Stretch = 0
+		if got := c.catchUpTime(); got != 3*time.Minute {
+			t.Errorf("catchUpTime() of the case %s = %v, want 3m", name, got)
+		}
+	}
+}
+
+func TestLongCasesKeepTheFaultsOfTheDisk(t *testing.T) {
+	given := systemWith(func(s *System) { s.Generate, s.Do, s.Workload = nil, nil, HTTP{Port: 80} })
+	system, err := given.get("s")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := generatorOf(system, Bounds{})
+	s.loads.hasDiskFaults = func() bool { return false }
+	withDiskFault := map[bool]int{} // by whether the case has a costly load
+	for number := uint64(1); number <= 200; number++ {
+		c := s.Fresh(number)
+		if slices.ContainsFunc(c.Faults, func(f nemesis.Fault) bool { return system.topology().ClassOf(f.Kind) == "disk" }) {
+			withDiskFault[s.loads.costlyLoad(number) != ""]++
+		}
+	}
+	if withDiskFault[false] > 0 || withDiskFault[true] == 0 {
+		t.Errorf("Fresh() gives faults of the disk to %d ordinary and %d costly cases, want only to costly ones",
+			withDiskFault[false], withDiskFault[true])
 	}
 }

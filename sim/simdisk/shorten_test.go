@@ -64,3 +64,13 @@ func TestShortenSparesLogs(t *testing.T) {
 		}
 	}
 }
+
+func TestShortenFindsASnapshotInARenamedDirectory(t *testing.T) {
+	d := simdisk.New("d", immediateScheduler{}, discardTrace{}, 1, simdisk.Options{})
+	must(t, d.MkdirAll("new", 0o700))
+	fill(t, open(t, d, "new/state", os.O_CREATE|os.O_RDWR).(*simdisk.File), "a", 0, 10)
+	must(t, d.Rename("new", "snapshot"))
+	if got, _ := d.Shorten(""); got != "/snapshot/state" {
+		t.Errorf(`Shorten("") = %q, want "/snapshot/state"`, got)
+	}
+}

@@ -35,12 +35,14 @@ func Holds(t *testing.T, all harness.Systems, system string, cases uint64) {
 }
 
 // Finds asserts that a search finds a bug: it fails the test if none of 1000 cases of a system fails. With FIXED=1 in
-// the environment, it calls [Holds] instead.
+// the environment, it asserts that none of 50 cases fails instead.
 func Finds(t *testing.T, all harness.Systems, system string) {
 	t.Helper()
 	if os.Getenv("FIXED") != "" {
 		const cases = 50
-		Holds(t, all, system, cases)
+		// A release fixes one bug, and need not survive a crash in its first start.
+		bounds := harness.Bounds{Exclude: []harness.Hazard{harness.FirstStarts}}
+		all.Test(t, system, harness.Search{Last: cases, Shrink: time.Minute, Bounds: bounds})
 		return
 	}
 	f, err := all.Find(t.Context(), system, harness.Search{Last: 1000, Logf: t.Logf, Shrink: time.Minute})

@@ -27,7 +27,8 @@ func (g Generator) Marathon(r *rand.Rand, turn int, leave time.Duration) (faults
 		away := (turn + 1) % len(nodes) // not the first node at first, which may be a fixed primary
 		outage := turnTimes{at: leave, length: back - leave}
 		faults = g.inTurn(nodes[away:away+1], outage, "partition", "pause", "kill")
-		if g.System.IsEventual { // the nodes are compared after the last fault, and a restart might repair them
+		// Nodes that converge are compared after the last fault, and a restart might repair them. A durable store needs both tests.
+		if g.System.IsEventual || g.System.IsDurable && turn%2 == 1 {
 			return faults
 		}
 		others := slices.Delete(slices.Clone(nodes), away, away+1)

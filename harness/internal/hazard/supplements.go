@@ -11,7 +11,7 @@ import (
 // This file has the plans of the cases that follow ordinary ones. Each returns no fault if the system's faults rule it out.
 
 // MissingName returns an outage of one node, in which the others cannot resolve its name. The nodes take turns. In every second
-// round all nodes restart meanwhile, since many programs resolve a name only once.
+// turn of a node all nodes restart meanwhile, since many programs resolve a name only once.
 func (g Generator) MissingName(r *rand.Rand, turn int) []nemesis.Fault {
 	const (
 		length = 6 * time.Second // package net rereads /etc/hosts after 5 s
@@ -24,13 +24,14 @@ func (g Generator) MissingName(r *rand.Rand, turn int) []nemesis.Fault {
 		return nil
 	}
 	slices.Reverse(nodes) // what the others depend on tends to come last
-	node := nodes[turn%len(nodes)]
+	position, round := turn%len(nodes), turn/len(nodes)
+	node := nodes[position]
 	faults := g.inTurn([]string{node}, turnTimes{at: at, length: length}, restartKinds(r)...)
 	if len(faults) == 0 {
 		return nil
 	}
 	faults = append(faults, nemesis.Fault{Kind: nemesis.NoName, Target: node, At: faults[0].At, For: faults[0].For})
-	if round := turn / len(nodes); round%2 == 1 {
+	if (position+round)%2 == 1 {
 		faults = append(faults, g.restartTogether(at+time.Second, restartKinds(r))...)
 	}
 	return faults
@@ -59,10 +60,11 @@ const (
 	outagesOfAKind = 25 // more than a run needs to warn of a leak
 	outagePeriod   = 2 * time.Second
 	outagesBegin   = 5 * time.Second
-	// ManyOutagesWithRest is the length of the longest such fault phase. Its rest outlasts a backoff that has grown throughout
-	// the outages, and then a minute in which a connection can prove stable.
-	ManyOutagesWithRest = outagesBegin + 2*outagesOfAKind*outagePeriod + restAfterOutages
-	restAfterOutages    = 3 * time.Minute
+	// RestAfterOutages outlasts a backoff that has grown throughout the outages, and then a minute in which a connection can
+	// prove stable.
+	RestAfterOutages = 3 * time.Minute
+	// ManyOutagesWithRest is the length of the longest such fault phase.
+	ManyOutagesWithRest = outagesBegin + 2*outagesOfAKind*outagePeriod + RestAfterOutages
 	// manyOutagesTurns is the number of turns in a default search. No node has more than one of them.
 	manyOutagesTurns = 5
 )
@@ -87,8 +89,8 @@ func (g Generator) outageKinds() (kinds []string) {
 	return kinds
 }
 
-// ManyOutages returns brief outages of one node, a few seconds apart, and the end of their fault phase. With rests, one more of each
-// kind follows much later. HasManyOutages must be true.
+// ManyOutages returns brief outages of one node, a few seconds apart, and the end of their fault phase. With rests, one more
+// follows much later. HasManyOutages must be true.
 func (g Generator) ManyOutages(turn int, rests bool) (faults []nemesis.Fault, end time.Duration) {
 	nodes := g.System.ownHittableNodes()
 	node := nodes[turn%len(nodes)]
@@ -108,7 +110,7 @@ func (g Generator) ManyOutages(turn int, rests bool) (faults []nemesis.Fault, en
 		}
 	}
 	if rests {
-		end += restAfterOutages - outagePeriod
+		end += RestAfterOutages - outagePeriod
 		add(g.outageKinds()[0])
 	}
 	return faults, end

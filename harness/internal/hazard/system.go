@@ -24,6 +24,7 @@ type System struct {
 
 	Settle        time.Duration // from the end of the faults to the final operations
 	SessionOutage time.Duration // with Servers: an outage of this length ends a session
+	IsDurable     bool          // like IsEventual, but no crash may lose a write
 	IsEventual    bool          // the nodes need only converge, and are compared after the last fault
 }
 
