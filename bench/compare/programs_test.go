@@ -37,7 +37,7 @@ func TestPeersOfASelection(t *testing.T) {
 		{options{part: partPaths, only: "sync"}, "", "", buildsEtcd},
 		{options{part: partPaths, only: "rest"}, "", "", onlyConsul},
 		{options{part: partPaths, only: "follower"}, "", "", onlyConsul},
-		{options{part: partPaths, only: "consistent"}, "", "", onlyConsul},
+		{options{part: partPaths, only: "ACLs and TLS"}, "", "", onlyConsul},
 		{options{part: partOperations, only: "consistent"}, "", "", buildsEtcd},
 		{options{part: partOperations, protect: true}, "", "", onlyConsul},
 	} {

@@ -57,11 +57,11 @@ func TestPageHasPlotsAndNamesMissingPeers(t *testing.T) {
 		usesEtcd bool
 	}{
 		{partQuick, []string{"throughput", "site-servers-cpu"}, true},
-		{partSummary, []string{"throughput", "site-servers-cpu", "outage", "recovery"}, true},
+		{partSummary, []string{"throughput", "client-agent", "site-servers-cpu", "outage", "recovery"}, true},
 		{partSite, []string{"site-servers-cpu", "outage"}, true},
-		{partPaths, []string{"throughput", "recovery"}, true},
+		{partPaths, []string{"throughput", "client-agent", "recovery"}, true},
 		{partOperations, []string{"servers-3"}, true},
-		{partAll, []string{"throughput", "site-servers-cpu", "outage", "recovery", "servers-3"}, true},
+		{partAll, []string{"throughput", "client-agent", "site-servers-cpu", "outage", "recovery", "servers-3"}, true},
 	} {
 		t.Run(c.part, func(t *testing.T) {
 			emptyPath(t) // without go, the build of etcd fails too
