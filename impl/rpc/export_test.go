@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
 
+	"tribune/impl/base/fault"
 	"tribune/impl/base/sizes"
 )
 
@@ -34,6 +35,9 @@ func EncodeLaneCall(method string, request any) ([]byte, error) {
 	encoded, err := newCodec().Marshal(request)
 	return laneCall{method: method, request: encoded}.encode().Materialize(), err
 }
+
+// KindOfSent returns the kind of the error with which a lane has ended after a call.
+func KindOfSent(err error) fault.Kind { return fault.Of(fromWire(err, true)) }
 
 // IsDeclined reports whether a lane has ended with errDeclined.
 func IsDeclined(err error) bool { return status.Code(err) == codeDeclined }

@@ -7,6 +7,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
+
+	"tribune/impl/base/fault"
 )
 
 // LaneCalls returns how many calls have arrived on a lane.
@@ -32,8 +34,9 @@ func (s *Server) serveCall(stream grpc.ServerStream, call laneCall) error {
 	if handler == nil {
 		return errDeclined
 	}
-	if s.draining.Load() { // gRPC refuses only new streams
-		return errDeclined
+	if s.draining.Load() {
+		// gRPC refuses only new streams. A declined write would wait for a new connection to this server, and could not move.
+		return toWire(fault.New(fault.Unavailable, "this server is shutting down"))
 	}
 	ctx, cancel := withOptionalTimeout(stream.Context(), call.timeout)
 	defer cancel()
