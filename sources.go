@@ -5,7 +5,7 @@ import (
 	"io/fs"
 )
 
-//go:embed sim/*.go sim/detrt/*.go sim/detrt/*.txt sim/libraries
+//go:embed sim/*.go sim/detrt/*.go sim/detrt/*.txt sim/detrt/packages sim/libraries
 //go:embed sim/deadline sim/event sim/image sim/kernel sim/launch sim/look sim/overlay sim/progress sim/revision
 //go:embed sim/simdisk sim/simnet sim/trace/*.go netmodel/doc.go netmodel/dist.go impl/host/host.go
 //go:embed impl/base/system/*.go sim/deadlock cmd/simctl/internal/testbed

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"path"
 	"runtime"
-	"slices"
 	"strings"
 
 	"tribune/sim/detrt"
+	"tribune/sim/detrt/packages"
 )
 
 // A Stack holds the innermost return addresses of a goroutine. Calls from the same place have equal stacks.
@@ -46,11 +46,12 @@ func IsProgramCode(function string) bool {
 	if function == "" || strings.Contains(detrt.StandardRoots, ","+root+",") {
 		return false
 	}
-	simulator := []string{
-		"tribune/sim.", "tribune/sim/", "tribune/harness.", "tribune/harness/internal/", "tribune/impl/host.", "golang.org/x/sys/",
+	if strings.Contains(function, "_test.") {
+		return true
 	}
-	return strings.Contains(function, "_test.") ||
-		!slices.ContainsFunc(simulator, func(prefix string) bool { return strings.HasPrefix(function, prefix) })
+	isSystemCall := strings.HasPrefix(function, "golang.org/x/sys/")
+	pkg, _, _ := strings.Cut(function, ".") // no path of this module has a dot
+	return !isSystemCall && !packages.Machinery().Contains(pkg)
 }
 
 // isWrapper reports whether the compiler has generated a frame's function, for a method or for a go or defer statement.

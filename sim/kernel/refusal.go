@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"tribune/sim/detrt"
+	"tribune/sim/detrt/packages"
 )
 
 // Refusal is the error for an unsupported system call: the call, or a feature that it uses, is not simulated.
@@ -116,7 +117,7 @@ func callersOf(entry, dump string, modules []string) (stdlibFunc string, callSit
 				if len(callSites) == 0 {
 					stdlibFunc = f.Function
 				}
-			case isSimulator(pkg):
+			case packages.Machinery().Contains(pkg):
 			case len(callSites) < maxCallers:
 				callSites = append(callSites, Frame{strings.ReplaceAll(f.Function, escapedDot, "."), f.Place})
 			}
@@ -124,12 +125,6 @@ func callersOf(entry, dump string, modules []string) (stdlibFunc string, callSit
 		goroutine = creatorStack(dump, goroutine)
 	}
 	return stdlibFunc, callSites
-}
-
-// isSimulator reports whether a package belongs to the simulator or the harness, and so is no part of the user's program.
-func isSimulator(pkg string) bool {
-	return pkg == "tribune/sim" || strings.HasPrefix(pkg, "tribune/sim/") ||
-		pkg == "tribune/harness" || strings.HasPrefix(pkg, "tribune/harness/internal/")
 }
 
 // isStandard reports whether a package belongs to the standard library: it is not main, the first element of

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"tribune/sim/detrt"
+	"tribune/sim/detrt/packages"
 )
 
 // tags are the build tags of a program with the overlay. netgo and osusergo make the packages net and os/user
@@ -116,15 +117,10 @@ func testCommand(settings []debug.BuildSetting) string {
 	return strings.Join(words, " ")
 }
 
-// simulatorPackages lists packages with goroutines that share memory without locks, since only one runs at a
-// time. They are built without the race detector, so that it only reports races of the program
-// under test.
-var simulatorPackages = []string{"harness", "harness/internal/...", "linearizability/...", "netmodel", "scenarios/...", "sim/..."}
-
-// withRaceExemptions adds the flags that exempt simulatorPackages from the race detector. They must follow other
+// withRaceExemptions adds the flags that exempt packages.Unlocked from the race detector. They must follow other
 // -gcflags, since the last matching one counts.
 func withRaceExemptions(flags []string) []string {
-	for _, pkg := range simulatorPackages {
+	for _, pkg := range packages.Unlocked() {
 		flags = append(flags, "-gcflags="+tribuneModule+"/"+pkg+"=-race=false")
 	}
 	return flags

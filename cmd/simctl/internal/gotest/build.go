@@ -104,7 +104,7 @@ func init() { detrt.Host(func(main func()) { testbed.Host(main, install) }) }
 `)
 	return append(patches, overlay.Patch{
 		Name: "share-nothing", Why: "the test's libraries are initialized only in its process, see detrt.EagerRoots",
-		File: root + "sim/variables.go", Old: "slices.ContainsFunc(sharedPackages, ", New: "slices.ContainsFunc([]string{}, ",
+		File: root + "sim/variables.go", Old: "if isShared(pkg) {", New: "if false {",
 	}), err
 }
 

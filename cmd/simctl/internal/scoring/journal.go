@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"tribune/sim/detrt/packages"
 )
 
 // A Journal keeps trials in a file, as lines of JSON, so that an interrupted measurement can be resumed.
@@ -109,14 +111,13 @@ func (j *Journal) put(k key, t Trial) error {
 	return err
 }
 
-// versionOf returns a hash of the Go version, the packages, and the sources of the agent and the simulator, without
+// versionOf returns a hash of the Go version, the mutated packages, and the sources of the agent and the simulator, without
 // tests, Markdown, scenario files and scenarios/mutants. The binary's hash would change too often: it embeds the
 // scenarios, the recorded score and the list of equivalent mutants.
-func versionOf(sources fs.FS, packages []string) (string, error) {
+func versionOf(sources fs.FS, mutated []string) (string, error) {
 	h := sha256.New()
-	fmt.Fprintln(h, runtime.Version(), packages)
-	roots := []string{"go.mod", "cmd/simctl/internal", "impl", "internal/text", "linearizability", "netmodel", "scenarios", "sim"}
-	for _, root := range roots {
+	fmt.Fprintln(h, runtime.Version(), mutated)
+	for _, root := range packages.Sources() {
 		err := fs.WalkDir(sources, root, func(name string, d fs.DirEntry, err error) error {
 			switch {
 			case err != nil:
