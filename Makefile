@@ -141,7 +141,7 @@ found:
 canaries:
 	TRIBUNE_LONG=1 TRIBUNE_CANARIES=all go test ./sim/detrt/canary -run Needed -timeout 3h
 
-# Checks that the patches that speed up serf and memberlist (sim/libraries) do not change the
+# Checks that the patches that speed up serf and memberlist (sim/launch/libraries) do not change the
 # fingerprints of four scenarios, given fixed hash seeds for Go's maps. Takes about three minutes. Run it
 # after changing the patches or updating these libraries.
 libraries:

@@ -5,10 +5,10 @@ import (
 	"io/fs"
 )
 
-//go:embed sim/*.go sim/detrt/*.go sim/detrt/*.txt sim/detrt/packages sim/libraries
-//go:embed sim/deadline sim/event sim/image sim/kernel sim/launch sim/look sim/overlay sim/progress sim/revision
-//go:embed sim/simdisk sim/simnet sim/trace/*.go netmodel/doc.go netmodel/dist.go impl/host/host.go
-//go:embed impl/base/system/*.go sim/deadlock cmd/simctl/internal/testbed
+//go:embed sim/*.go sim/runs/snapshots sim/kernel sim/simnet sim/simdisk sim/trace/*.go sim/event sim/launch
+//go:embed sim/detrt/*.go sim/detrt/*.txt sim/detrt/deadlock sim/detrt/image sim/detrt/overlay sim/detrt/packages
+//go:embed internal/progress netmodel/doc.go netmodel/dist.go impl/host/host.go impl/base/system/*.go
+//go:embed cmd/simctl/internal/testbed
 var simulator embed.FS
 
 // SimulatorSources returns the source files of the simulated machine. simctl test compiles them into the tests of

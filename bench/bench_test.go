@@ -16,7 +16,7 @@ import (
 	"tribune/scenarios/runner"
 	"tribune/scenarios/spec"
 	"tribune/sim/launch"
-	"tribune/sim/look"
+	"tribune/sim/runs/snapshots"
 )
 
 func TestMain(m *testing.M) {
@@ -220,7 +220,7 @@ func BenchmarkStart(b *testing.B) {
 	begin := cpuTime(b, syscall.RUSAGE_CHILDREN)
 	for b.Loop() {
 		order.Seed++
-		state, err := runner.LookAt(b.Context(), "", order, look.Stop{}, nil)
+		state, err := runner.LookAt(b.Context(), "", order, snapshots.Stop{}, nil)
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -8,7 +8,7 @@ import (
 
 	"tribune/scenarios/report/debug"
 	"tribune/scenarios/runner"
-	"tribune/sim/look"
+	"tribune/sim/runs/snapshots"
 )
 
 // BenchmarkStepBack goes back one event at a time from the end of a broad storm's fault phase. It takes each snapshot
@@ -38,7 +38,7 @@ func BenchmarkStepBack(b *testing.B) {
 		event--
 		copied += timed(func() error { return session.Serve(b.Context(), "back; nodes", nil) })
 		repeated += timed(func() error {
-			_, err := runner.LookAt(b.Context(), "", order, look.Stop{Event: uint64(event)}, nil)
+			_, err := runner.LookAt(b.Context(), "", order, snapshots.Stop{Event: uint64(event)}, nil)
 			return err
 		})
 	}

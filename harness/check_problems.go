@@ -10,7 +10,7 @@ import (
 	"tribune/internal/text"
 	"tribune/linearizability"
 	"tribune/page"
-	"tribune/sim/callstack"
+	"tribune/sim/detrt/callstack"
 )
 
 // Problem is one of the things that are wrong with a run.

@@ -8,9 +8,9 @@ import (
 	"io"
 	"os"
 
-	"tribune/sim/debugger"
-	"tribune/sim/look"
 	"tribune/sim/runs"
+	"tribune/sim/runs/debugger"
+	"tribune/sim/runs/snapshots"
 )
 
 // Debug runs a case and opens it in the debugger, which steps through its events, forwards and backwards, and
@@ -49,7 +49,7 @@ func (all Systems) debug(ctx context.Context, c Case, commands string, in io.Rea
 	viewer := runs.NewViewer(spec)
 	defer viewer.Close()
 	run := debugger.Run{Events: events, Faults: r.Faults, Passages: r.hits}
-	run.Look = func(ctx context.Context, stop look.Stop) (look.Snapshot, error) {
+	run.Look = func(ctx context.Context, stop snapshots.Stop) (snapshots.Snapshot, error) {
 		return viewer.LookAt(ctx, stop, events[stop.Event].At)
 	}
 	for _, iv := range r.Roles {
@@ -70,8 +70,8 @@ func (s System) program() debugger.Program {
 		return p
 	}
 	p.Columns = []any{"ROLE", "TERM"}
-	p.Cells = func(n *look.Node) []any {
-		if state := look.Part[State](n, stateKey); state != nil && state.Term > 0 {
+	p.Cells = func(n *snapshots.Node) []any {
+		if state := snapshots.Part[State](n, stateKey); state != nil && state.Term > 0 {
 			return []any{state.Role, state.Term}
 		} else if state != nil {
 			return []any{state.Role, ""}

@@ -7,9 +7,9 @@ import (
 	"runtime"
 	"time"
 
+	status "tribune/internal/progress"
 	"tribune/sim/likelihood"
 	"tribune/sim/nemesis"
-	status "tribune/sim/progress"
 	"tribune/sim/runs"
 )
 

@@ -9,10 +9,10 @@ import (
 	"tribune/page"
 	"tribune/sim"
 	"tribune/sim/exercise"
-	"tribune/sim/explore"
 	"tribune/sim/likelihood"
 	"tribune/sim/nemesis"
 	"tribune/sim/runs"
+	"tribune/sim/trace"
 )
 
 // Result is the result of a run.
@@ -55,9 +55,9 @@ type Result struct {
 	// What package runs and the parent process have seen.
 	missed   []nemesis.Miss
 	hits     []nemesis.Hit
-	blocks   []explore.Moment // when each block of code first ran, if Search.Cover is set
-	realTime time.Duration    // length of the run, in real time
-	work     uint64           // its events and turns of goroutines, which do not depend on the machine
+	blocks   []trace.Moment // when each block of code first ran, if Search.Cover is set
+	realTime time.Duration  // length of the run, in real time
+	work     uint64         // its events and turns of goroutines, which do not depend on the machine
 
 	// What the description of the run needs of its System.
 	agents    []string         // see cluster.agents

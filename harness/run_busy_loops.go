@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"tribune/page"
-	"tribune/sim/callstack"
 	"tribune/sim/detrt"
+	"tribune/sim/detrt/callstack"
 )
 
 // A goroutine that never waits lets virtual time crawl, so its run would take hours. The limit counts scheduling points and not

@@ -3,7 +3,7 @@ package harness
 import (
 	"tribune/harness/internal/hazard"
 	"tribune/sim"
-	"tribune/sim/callstack"
+	"tribune/sim/detrt/callstack"
 	"tribune/sim/simdisk"
 )
 

@@ -12,7 +12,7 @@ import (
 	"tribune/internal/text"
 	"tribune/linearizability"
 	"tribune/sim"
-	"tribune/sim/callstack"
+	"tribune/sim/detrt/callstack"
 	"tribune/sim/simdisk"
 	"tribune/sim/trace"
 )

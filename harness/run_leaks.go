@@ -9,7 +9,7 @@ import (
 
 	"tribune/harness/internal/hazard"
 	"tribune/sim"
-	"tribune/sim/callstack"
+	"tribune/sim/detrt/callstack"
 )
 
 // A leak looks like a pool, or like work that ends after a timeout. But most pools are filled at the start or all at once, and

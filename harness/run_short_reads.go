@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"tribune/sim/callstack"
+	"tribune/sim/detrt/callstack"
 	"tribune/sim/trace"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"tribune/sim"
-	"tribune/sim/deadlock"
 	"tribune/sim/detrt"
+	"tribune/sim/detrt/deadlock"
 	"tribune/sim/exercise"
 	"tribune/sim/nemesis"
 )

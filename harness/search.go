@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"tribune/sim/explore"
+	"tribune/sim/explore/worker"
 	"tribune/sim/nemesis"
-	"tribune/sim/worker"
 )
 
 // Search limits the search for a case that fails. The zero value tries 100 cases, and

@@ -11,9 +11,9 @@ import (
 
 	"tribune/sim/casefile"
 	"tribune/sim/explore"
+	"tribune/sim/explore/worker"
 	"tribune/sim/launch"
 	"tribune/sim/runs"
-	"tribune/sim/worker"
 )
 
 // serveMu is locked by the first call of Find in a campaign worker, and never unlocked. Calls from parallel

@@ -13,7 +13,7 @@ import (
 
 	"tribune/harness"
 	"tribune/sim/exercise/untested"
-	"tribune/sim/worker"
+	"tribune/sim/explore/worker"
 )
 
 // startWorker starts a copy of this binary as a campaign would. It returns the worker's first message, and a

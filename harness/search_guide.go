@@ -9,11 +9,11 @@ import (
 
 	"tribune/harness/internal/hazard"
 	"tribune/sim"
-	"tribune/sim/coverage"
 	"tribune/sim/explore"
 	"tribune/sim/launch"
 	"tribune/sim/nemesis"
 	"tribune/sim/runs"
+	"tribune/sim/runs/coverage"
 )
 
 var _ explore.Brancher[Case] = subject{}

@@ -9,12 +9,12 @@ import (
 	"sync"
 	"time"
 
+	status "tribune/internal/progress"
 	"tribune/internal/text"
 	"tribune/linearizability"
 	"tribune/sim/exercise"
 	"tribune/sim/exercise/untested"
 	"tribune/sim/explore"
-	status "tribune/sim/progress"
 )
 
 // progress logs the progress of a search.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"tribune/sim/watchdog"
+	"tribune/sim/explore/watchdog"
 )
 
 // slowCases names and saves the cases that hold up a search. Virtual time advances in them, or watchdogTimeout would

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tribune/sim"
-	"tribune/sim/look"
+	"tribune/sim/runs/snapshots"
 )
 
 // State is the state that a node's program reports.
@@ -139,11 +139,11 @@ func (r *roles) end() []RoleInterval {
 const stateKey = "state"
 
 // Queries implements runs.System: it returns the debugger's queries for the state of a node.
-func (r *run) Queries(n *sim.Node) []look.Query {
+func (r *run) Queries(n *sim.Node) []snapshots.Query {
 	if r.system.State == nil || !slices.Contains(r.system.ownNodes(), n.Name()) {
 		return nil
 	}
-	return []look.Query{{Part: stateKey, Ask: func(respond func(any)) {
+	return []snapshots.Query{{Part: stateKey, Ask: func(respond func(any)) {
 		if !n.Paused() || r.system.Main == nil {
 			respond(r.system.State(n.Name()).encoded())
 		} else if last := r.roles.reports[n.Name()]; last != nil {

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"tribune/scenarios/runner"
+	"tribune/sim/detrt/overlay"
 	"tribune/sim/launch"
-	"tribune/sim/libraries"
-	"tribune/sim/overlay"
+	"tribune/sim/launch/libraries"
 )
 
 // TestLibraryPatchesPreserveFingerprints compares runs with the patched and with the released gossip libraries.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"tribune/sim/deadlock"
 	"tribune/sim/detrt"
+	"tribune/sim/detrt/deadlock"
 )
 
 // Deadlocks describes the goroutines that are stuck on a lock, or were when their process ended: who waits where, and

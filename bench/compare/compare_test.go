@@ -21,8 +21,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"tribune/internal/progress"
 	"tribune/internal/testenv"
-	"tribune/sim/progress"
 )
 
 // TestMain runs the test binary as a fake server if its arguments are "serve", "sync" or "fail" and an address.

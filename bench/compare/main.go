@@ -17,7 +17,7 @@ import (
 	"time"
 
 	_ "tribune/internal/cleanenv" // the clients must not use the token of the user's shell
-	"tribune/sim/progress"
+	"tribune/internal/progress"
 )
 
 // options are the command's flags.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
-	"tribune/sim/progress"
+	"tribune/internal/progress"
 )
 
 // study measures all systems in turn, several times.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"tribune/sim/progress"
+	"tribune/internal/progress"
 )
 
 // console prints messages to standard output, and the progress line, warnings and errors to standard error. It is safe

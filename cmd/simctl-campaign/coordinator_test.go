@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"tribune/cmd/internal/campaignflags"
-	"tribune/sim/worker"
+	"tribune/sim/explore/worker"
 )
 
 func startTestServer(t testing.TB) *embeddedServer {

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"tribune/sim/worker"
+	"tribune/sim/explore/worker"
 )
 
 // executor is the process that generates, runs and shrinks cases. It is safe for concurrent use.

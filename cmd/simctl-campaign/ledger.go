@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"tribune/sim/exercise/untested"
-	"tribune/sim/worker"
+	"tribune/sim/explore/worker"
 )
 
 // ledger is an in-memory copy of a campaign's stored data. It must be reloaded after any method fails.

@@ -4,7 +4,7 @@
 //
 //	simctl-campaign [options] PROGRAM [ARGUMENT...]
 //
-// The program is the executor: it generates, runs and shrinks cases, by the protocol of package tribune/sim/worker.
+// The program is the executor: it generates, runs and shrinks cases, by the protocol of package tribune/sim/explore/worker.
 //
 // One coordinator queues the numbers of cases. Any number of workers take them, and publish a result before they
 // acknowledge a number. JetStream delivers a number again if its worker stops responding, so no case is lost.

@@ -19,7 +19,7 @@ import (
 
 	"tribune/sim/exercise/untested"
 	"tribune/sim/explore"
-	"tribune/sim/worker"
+	"tribune/sim/explore/worker"
 )
 
 // TestMain lets the test binary also act as the executor (the program under test) and as the command.

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"tribune/sim/progress"
+	"tribune/internal/progress"
 )
 
 // pageFile is the name of the page in the directory of a report.

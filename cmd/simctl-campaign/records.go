@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"tribune/sim/exercise/untested"
-	"tribune/sim/worker"
+	"tribune/sim/explore/worker"
 )
 
 // This file defines the records that are stored in JetStream, as JSON.

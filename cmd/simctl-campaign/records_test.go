@@ -3,7 +3,7 @@ package main
 import (
 	"testing"
 
-	"tribune/sim/worker"
+	"tribune/sim/explore/worker"
 )
 
 func TestTruncatedReplacesCaseOfFailure(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
-	"tribune/sim/worker"
+	"tribune/sim/explore/worker"
 )
 
 // pollInterval is the interval at which a worker looks for a new plan (the coordinator's instructions), new corpus

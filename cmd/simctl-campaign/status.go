@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"tribune/internal/progress"
 	"tribune/sim/exercise/untested"
-	"tribune/sim/progress"
 )
 
 // status describes a campaign at one moment. Its slices are never changed.

@@ -13,7 +13,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"tribune/cmd/internal/campaignflags"
-	"tribune/sim/worker"
+	"tribune/sim/explore/worker"
 )
 
 // store is a campaign in JetStream:

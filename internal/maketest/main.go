@@ -11,8 +11,8 @@ import (
 	"os"
 	"syscall"
 
+	"tribune/internal/progress"
 	"tribune/sim/launch"
-	"tribune/sim/progress"
 )
 
 func main() {

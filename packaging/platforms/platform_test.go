@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"tribune/packaging/platforms/internal/testprogram"
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 // A platform is a build of the agent, and the means to run it on this machine.

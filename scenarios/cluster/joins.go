@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"tribune/sim"
-	"tribune/sim/libraries"
+	"tribune/sim/launch/libraries"
 	"tribune/sim/trace"
 )
 

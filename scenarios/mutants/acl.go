@@ -1,6 +1,6 @@
 package mutants
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // aclMutants returns bugs of access control.
 func aclMutants() []Mutant {

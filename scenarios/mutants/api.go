@@ -1,6 +1,6 @@
 package mutants
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // apiMutants returns small bugs in corner cases of the API. The reference model catches most of them.
 func apiMutants() []Mutant {

@@ -1,6 +1,6 @@
 package mutants
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // backupMutants returns bugs of snapshots, restores and recoveries.
 func backupMutants() []Mutant {

@@ -1,6 +1,6 @@
 package mutants
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 func discoveredOnce() Mutant {
 	const join = "	return n, cmp.Or(findErr, err)\n"

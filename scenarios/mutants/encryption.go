@@ -1,6 +1,6 @@
 package mutants
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 func earlyGossipEncryption() Mutant {
 	return Mutant{

@@ -1,6 +1,6 @@
 package mutants
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // lifeMutants returns bugs that show when machines change, or while the servers are away.
 func lifeMutants() []Mutant {

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 // Mutant is a deliberate bug with the scenario that must catch it.

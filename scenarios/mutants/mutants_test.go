@@ -13,7 +13,7 @@ import (
 
 	"tribune"
 	"tribune/scenarios/mutants"
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 // agentPackage imports, directly or indirectly, the packages that mutants patch.

@@ -1,6 +1,6 @@
 package mutants
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // nameMutants returns bugs that need unusual names, rules or sizes in the stored data.
 func nameMutants() []Mutant {

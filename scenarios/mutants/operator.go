@@ -1,6 +1,6 @@
 package mutants
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // operatorMutants returns bugs that need an operator's action or setting.
 func operatorMutants() []Mutant {

@@ -1,6 +1,6 @@
 package mutants
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // overdueMutants returns bugs in the replacement of a leader that still sends heartbeats.
 func overdueMutants() []Mutant {

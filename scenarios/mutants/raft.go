@@ -1,6 +1,6 @@
 package mutants
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // earlyAck makes raft's appendEntries respond before it stores the entries. Its regular, deferred response
 // then has no receiver.

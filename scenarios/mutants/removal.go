@@ -1,6 +1,6 @@
 package mutants
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // removalMutants returns bugs in the removal of members that are down.
 func removalMutants() []Mutant {

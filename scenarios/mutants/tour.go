@@ -1,6 +1,6 @@
 package mutants
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // tourMutants returns bugs that need an event, and then the use of a feature in a calm cluster.
 func tourMutants() []Mutant {

@@ -1,6 +1,6 @@
 package mutants
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 func oneServerDiverges() Mutant {
 	return Mutant{

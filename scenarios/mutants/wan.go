@@ -1,6 +1,6 @@
 package mutants
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // wanMutants returns the mutants with bugs in requests between datacenters.
 func wanMutants() []Mutant {

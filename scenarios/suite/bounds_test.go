@@ -11,8 +11,8 @@ import (
 	"tribune/scenarios/spec"
 	"tribune/scenarios/spec/measure"
 	"tribune/scenarios/verdict"
+	"tribune/sim/detrt/overlay"
 	"tribune/sim/launch"
-	"tribune/sim/overlay"
 )
 
 // bounds limits the measures of the scenarios for partitions, clock skew and packet loss. They are not in the files, which

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 // NoIntrinsics is a flag of the compiler. The functions of package sync/atomic are scheduling points only in packages

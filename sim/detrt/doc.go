@@ -21,4 +21,10 @@
 //
 // Without the overlay (plain go build, go test) the package compiles, but Run returns an error,
 // goroutines of a Node are plain goroutines, and clocks cannot be changed.
+//
+// Below it are overlay, which applies patches; image, each process's own package-level variables; deadlock and callstack,
+// which say where a goroutine waits and where a call was made; packages, the lists of the simulator's own packages; and
+// canary, programs that test the patches.
+//
+// This part imports no other part of sim.
 package detrt

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"tribune/sim/detrt"
+	"tribune/sim/detrt/overlay"
 	"tribune/sim/launch"
-	"tribune/sim/overlay"
 )
 
 // TestPatchesFit reports each patch that does not apply to a Go release. It checks the release that builds

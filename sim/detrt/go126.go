@@ -1,6 +1,6 @@
 package detrt
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 var go126 = release{language: "go1.26", newest: "go1.26.8", patches: []overlay.Patch{{
 	Name: "portable-hash",

@@ -1,6 +1,6 @@
 package detrt
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 var go127 = release{language: "go1.27", newest: "go1.27.5", patches: []overlay.Patch{{
 	Name: "portable-hash",

@@ -1,6 +1,6 @@
 package detrt
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // limits has the patches that keep programs from changing settings of the runtime, such as GOMAXPROCS, and
 // from forcing a garbage collection, because all nodes share one runtime.

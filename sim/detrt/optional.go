@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 //go:embed runtime_points.go.txt

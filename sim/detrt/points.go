@@ -1,6 +1,6 @@
 package detrt
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // points has the patches that add scheduling points, at which the running goroutine may lose its
 // turn even if it does not block.

@@ -3,7 +3,7 @@ package detrt
 import (
 	_ "embed"
 
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 //go:embed runtime_race.go.txt

@@ -1,6 +1,6 @@
 package detrt
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // races has the patches that hide the simulator's maps from the race detector. The detector sees
 // each use of a map, even in packages that are built without it. Only builds with -race contain the patched file.

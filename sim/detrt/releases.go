@@ -5,7 +5,7 @@ import (
 	"go/version"
 	"strings"
 
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 // A release is a supported Go release. CONTRIBUTING.md#adding-a-go-release says how to add one.

@@ -4,7 +4,7 @@ import (
 	_ "embed"
 	"time"
 
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 //go:embed runtime_script.go.txt

@@ -1,6 +1,6 @@
 package detrt
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // selects has the patches for the channel locks of a select statement, and for the lock order.
 var selects = []overlay.Patch{{

@@ -1,6 +1,6 @@
 package detrt
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 // statistics has the patches for the statistics that a program reads about its memory, garbage collections and
 // threads. All nodes share one heap, and collections take real time, so the patches give nodes zeros. Otherwise,

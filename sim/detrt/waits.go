@@ -6,7 +6,7 @@ import (
 	"path"
 	"time"
 
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 //go:embed runtime_waits.go.txt

@@ -14,14 +14,6 @@ type Brancher[C any] interface {
 	Branch(number uint64, parent C, at time.Duration) C
 }
 
-// A Moment lists the states that a run first reached at, or shortly before, the time At.
-type Moment struct {
-	At       time.Duration
-	Features []string `json:",omitempty"` // a subset of Outcome.Features
-	// Blocks identifies basic blocks by their coverage counters. A block has the same number in all runs.
-	Blocks []uint32 `json:",omitempty"`
-}
-
 // An origin is a point from which to branch: a case and a time in its run.
 type origin[C any] struct {
 	c    C

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"tribune/sim/explore"
+	"tribune/sim/trace"
 )
 
 // dice is a subject that throws a die each second, and fails if all six throws are sixes. A case is the string
@@ -36,7 +37,7 @@ func (s dice) Run(_ context.Context, c string) (explore.Outcome, error) {
 	o := explore.Outcome{Fingerprint: c, Cutoff: throws * time.Second}
 	sixes := len(c) - len(strings.TrimLeft(c, "6"))
 	for n := 1; n <= sixes; n++ {
-		m := explore.Moment{At: time.Duration(n) * time.Second}
+		m := trace.Moment{At: time.Duration(n) * time.Second}
 		if s.asBlocks {
 			m.Blocks = []uint32{uint32(n)}
 		} else {
@@ -115,7 +116,7 @@ func (s noisy) Branch(number uint64, parent string, at time.Duration) string {
 func (s noisy) Run(ctx context.Context, c string) (explore.Outcome, error) {
 	o, err := s.dice.Run(ctx, c)
 	o.Features = []string{c}
-	o.Moments = append(o.Moments, explore.Moment{At: noisyMoment, Features: o.Features})
+	o.Moments = append(o.Moments, trace.Moment{At: noisyMoment, Features: o.Features})
 	return o, err
 }
 

@@ -9,7 +9,7 @@
 // A variation diverges from its parent at the start of the run, so it seldom reaches the parent's rare states. A branch
 // ([Options.Branch]) instead repeats the parent's run up to the moment of a rare state, and tries another future from
 // there (Ecoffet et al.: First return, then explore, Nature 590, 2021). Code coverage counters can also serve as
-// features ([Moment.Blocks]); they need no knowledge of the program.
+// features ([trace.Moment.Blocks]); they need no knowledge of the program.
 //
 // States too fine-grained to name, such as sequences of scheduling decisions ([Outcome.Seen]), are
 // only counted. They are not a useful guide: a seed determines a whole schedule, so a variation
@@ -20,4 +20,9 @@
 // began, and their results are processed in the order of their numbers. So an exploration is determined by the
 // subject, the cases passed to [Explorer.Add] and [Explorer.Seed], and the options. It does not depend on
 // Options.Parallel or on how long runs take. Those only decide how early the cases of a [Planner] and of a [Supplementer] run.
+//
+// Below it are worker, which runs cases for a search on many machines, and watchdog, which names the case that holds up a
+// search.
+//
+// This part may import the parts of sim from likelihood to detrt, in the order of ARCHITECTURE.md.
 package explore

@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"time"
 
-	"tribune/sim/overlay"
-	"tribune/sim/progress"
+	"tribune/internal/progress"
+	"tribune/sim/detrt/overlay"
 )
 
 // buildUntilSignal builds until the build is done or a signal arrives that would end the process.

@@ -15,4 +15,8 @@
 // the terminal, signals and files. In the child, ChildMain calls the function that Spec.Main names.
 //
 // A child can Pause. The parent then starts further children as copies of it, which continue from that moment.
+//
+// Below it are libraries, the patches of serf and memberlist, and revision, which adds an earlier revision to a build.
+//
+// This part may import only detrt of the parts of sim.
 package launch

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"tribune/sim/detrt"
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 // Toolchain returns the version and the GOROOT of the toolchain that Build uses in the working directory. That is the

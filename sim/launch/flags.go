@@ -38,12 +38,12 @@ func (t *tool) flags(o Options) ([]string, error) {
 	if !slices.Contains(flags, "-cover") {
 		return flags, nil
 	}
-	packages, err := t.coveredPackages()
+	covered, err := t.coveredPackages()
 	if err != nil {
 		return nil, fmt.Errorf("find the packages of -coverpkg: %w", err)
 	}
-	if len(packages) > 0 && !slices.Equal(packages, []string{o.Package}) {
-		flags = append(flags, "-coverpkg="+strings.Join(packages, ","))
+	if len(covered) > 0 && !slices.Equal(covered, []string{o.Package}) {
+		flags = append(flags, "-coverpkg="+strings.Join(covered, ","))
 	}
 	return flags, nil
 }
@@ -53,7 +53,7 @@ func (t *tool) flags(o Options) ([]string, error) {
 const keepSymbols = "-s=false"
 
 // withoutDWARF adds flags that omit debug information, as go run and go test do, which shortens the build.
-// Stack traces, profiles and the symbol table that sim/image reads are not affected. A build with
+// Stack traces, profiles and the symbol table that sim/detrt/image reads are not affected. A build with
 // its own compiler or linker flags, such as a debugger's, is left alone.
 func withoutDWARF(flags []string, goflags string) []string {
 	given := strings.Join(flags, " ") + " " + goflags

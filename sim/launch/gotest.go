@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 // goTestVar is set in the environment of the tests of GoTest. It tells Ensure that no programs are linked into them.

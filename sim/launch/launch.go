@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
+	"tribune/internal/progress"
 	"tribune/sim/detrt"
-	"tribune/sim/progress"
 )
 
 // Ensure does nothing if this binary was built with the overlay. Otherwise it builds pkg (an import

@@ -16,8 +16,8 @@ import (
 
 	"tribune/internal/testenv"
 	"tribune/sim/detrt"
+	"tribune/sim/detrt/overlay"
 	"tribune/sim/launch"
-	"tribune/sim/overlay"
 )
 
 // TestMain has the usual form for tests that run simulations: a child process runs its function, and any other

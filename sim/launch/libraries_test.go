@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
-	"tribune/sim/libraries"
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
+	"tribune/sim/launch/libraries"
 )
 
 // TestLibrariesArePatched fails if a patch no longer applies after a library upgrade. Builds would silently omit all

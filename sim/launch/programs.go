@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 // linkedPackage replaces the package name main in linked programs, since a package main cannot be imported.

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"tribune/sim/overlay"
-	"tribune/sim/revision"
+	"tribune/sim/detrt/overlay"
+	"tribune/sim/launch/revision"
 )
 
 // splitRevisions moves the programs that name a revision from o.Programs to o.earlier.

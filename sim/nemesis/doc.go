@@ -28,4 +28,6 @@
 //   - describe.go: descriptions of injections.
 //   - nemesis.go: running and ending injections, and their log; missed.go, files.go: faults that were never injected;
 //     ineffective.go: those that changed nothing.
+//
+// This part may import the parts of sim from shrink to detrt, in the order of ARCHITECTURE.md.
 package nemesis

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"tribune/sim"
-	"tribune/sim/callstack"
+	"tribune/sim/detrt/callstack"
 	"tribune/sim/simdisk"
 )
 

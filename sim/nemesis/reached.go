@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"tribune/sim/explore"
+	"tribune/sim/trace"
 )
 
 // successionWindow is the longest time between two hits that count as being in quick succession.
@@ -28,8 +28,8 @@ func Reached(hits []Hit, injected []FaultRecord) []string {
 }
 
 // Moments returns the states of Reached, with the moments just after the run reached them.
-func Moments(hits []Hit, injected []FaultRecord) []explore.Moment {
-	var all []explore.Moment
+func Moments(hits []Hit, injected []FaultRecord) []trace.Moment {
+	var all []trace.Moment
 	known := map[string]bool{}
 	reach := func(at time.Duration, state string) {
 		if known[state] {
@@ -37,7 +37,7 @@ func Moments(hits []Hit, injected []FaultRecord) []explore.Moment {
 		}
 		known[state] = true
 		if at += time.Nanosecond; len(all) == 0 || all[len(all)-1].At != at {
-			all = append(all, explore.Moment{At: at})
+			all = append(all, trace.Moment{At: at})
 		}
 		last := &all[len(all)-1]
 		last.Features = append(last.Features, state)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"tribune/sim/launch"
-	"tribune/sim/look"
+	"tribune/sim/runs/snapshots"
 )
 
 // Copies keeps paused copies of the process of a run. Another run that is the same up to some moment (Spec.Shared)
@@ -154,7 +154,7 @@ type Viewer struct{ copies *Copies }
 func NewViewer(spec Spec) *Viewer { return &Viewer{NewCopies(spec)} }
 
 // LookAt is like func LookAt. The event stop.Event happens at the time at.
-func (v *Viewer) LookAt(ctx context.Context, stop look.Stop, at time.Duration) (look.Snapshot, error) {
+func (v *Viewer) LookAt(ctx context.Context, stop snapshots.Stop, at time.Duration) (snapshots.Snapshot, error) {
 	v.copies.approach(ctx, at)
 	spec := v.copies.spec
 	spec.Copies, spec.Shared = v.copies, at

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"tribune/sim/look"
+	"tribune/sim/runs/snapshots"
 )
 
 // input is the input of a run's process.
@@ -29,7 +29,7 @@ const (
 	frameTrace           = 't'
 	frameFacts           = 'f'
 	frameResult          = 'r' // the system's result; after it the run is complete
-	frameSnapshot        = 's' // a look.Snapshot, instead of a result
+	frameSnapshot        = 's' // a snapshots.Snapshot, instead of a result
 	frameUnsupportedCall = 'x' // a program made a system call that is not simulated
 	framePause           = 'w' // a pause, instead of a result
 	frameRefusal         = 'n' // why a copy cannot continue as the run that was asked for
@@ -100,7 +100,7 @@ type Listener[P any] struct {
 	Line     func(string)
 	Trace    io.Writer
 
-	onSnapshot func(look.Snapshot)
+	onSnapshot func(snapshots.Snapshot)
 	onPause    func(pause)
 	traceSoFar []byte // of the run that has been copied; it is passed on once the copy has not refused
 }
@@ -136,7 +136,7 @@ func receive[P any](r io.Reader, l Listener[P], result any) (f Facts, err error)
 			err = json.Unmarshal(b, result)
 		case frameSnapshot:
 			complete = true
-			var s look.Snapshot
+			var s snapshots.Snapshot
 			if err = json.Unmarshal(b, &s); err == nil {
 				l.onSnapshot(s)
 			}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"tribune/sim/look"
+	"tribune/sim/runs/snapshots"
 )
 
 // encodeFrames returns the bytes that write sends to an Output.
@@ -85,7 +85,7 @@ func TestExitErrorNamesItsCause(t *testing.T) {
 }
 
 func TestRunRejectsLook(t *testing.T) {
-	spec := Spec{Binary: t.TempDir(), Options: Options{Look: &look.Stop{}}}
+	spec := Spec{Binary: t.TempDir(), Options: Options{Look: &snapshots.Stop{}}}
 	if _, err := Run(t.Context(), spec, Listener[any]{}, nil); err == nil || !strings.Contains(err.Error(), "use LookAt") {
 		t.Errorf("Run() with Spec.Look = %v, want an error that names LookAt", err)
 	}

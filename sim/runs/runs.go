@@ -1,13 +1,3 @@
-// Package runs executes runs of a system in the simulated world, each run in a process of its own.
-//
-//   - runs.go: starts the process and receives its output.
-//   - system.go: the run itself, in its process, and the interface of the system.
-//   - message.go: the input and output of that process.
-//   - copies.go: paused copies of that process, from which other runs continue; resume.go: their side.
-//
-// A run has two phases. In the first one faults are injected. Then all faults end, and the system must
-// recover. A [System] defines the programs of the nodes, the work of their clients, and the content
-// of the result.
 package runs
 
 import (
@@ -20,10 +10,10 @@ import (
 	"time"
 
 	"tribune/sim"
-	"tribune/sim/explore"
 	"tribune/sim/launch"
-	"tribune/sim/look"
 	"tribune/sim/nemesis"
+	"tribune/sim/runs/snapshots"
+	"tribune/sim/trace"
 )
 
 // Spec is the specification of a run.
@@ -47,10 +37,10 @@ type Spec struct {
 
 // Options select data for a run to send. They do not change its events, but Look ends it early.
 type Options struct {
-	Trace    bool       // send all events
-	Passages int        // maximum number of hits to record per trigger and node; see nemesis.NewRecorder
-	Look     *look.Stop `json:",omitempty"` // ends the run at a moment, to take a snapshot
-	Blocks   bool       `json:",omitempty"` // record when each block of code first ran; needs coverage counters
+	Trace    bool            // send all events
+	Passages int             // maximum number of hits to record per trigger and node; see nemesis.NewRecorder
+	Look     *snapshots.Stop `json:",omitempty"` // ends the run at a moment, to take a snapshot
+	Blocks   bool            `json:",omitempty"` // record when each block of code first ran; needs coverage counters
 }
 
 // Facts are the part of a result that all systems have in common.
@@ -62,10 +52,10 @@ type Facts struct {
 	Carried     uint64        // bytes that the network delivered
 	PeakMemory  uint64        // peak RSS in bytes of the run's process, or of its parent before the run if higher
 	Faults      []nemesis.FaultRecord
-	Missed      []nemesis.Miss   // faults that were never injected, or had no effect
-	Deadlocks   []string         // see sim.World.Deadlocks
-	Passages    []nemesis.Hit    // hits of triggers
-	Blocks      []explore.Moment `json:",omitempty"` // with Options.Blocks
+	Missed      []nemesis.Miss // faults that were never injected, or had no effect
+	Deadlocks   []string       // see sim.World.Deadlocks
+	Passages    []nemesis.Hit  // hits of triggers
+	Blocks      []trace.Moment `json:",omitempty"` // with Options.Blocks
 	Violations  []sim.Violation
 	Turns       sim.Turns
 	Stderr      string // standard error of the run's process, with the stacks of nodes that panicked
@@ -172,10 +162,10 @@ func execute[P any](spec Spec, pauseBefore time.Duration, start starter, l Liste
 
 // LookAt executes a run up to a moment, and returns a snapshot of the world. Up to that moment the run is the
 // same as a complete one. If the run ends earlier, the snapshot shows its end.
-func LookAt[P any](ctx context.Context, spec Spec, stop look.Stop, l Listener[P]) (look.Snapshot, error) {
-	var snapshot look.Snapshot
+func LookAt[P any](ctx context.Context, spec Spec, stop snapshots.Stop, l Listener[P]) (snapshots.Snapshot, error) {
+	var snapshot snapshots.Snapshot
 	spec.Look = &stop
-	l.onSnapshot = func(s look.Snapshot) { snapshot = s }
+	l.onSnapshot = func(s snapshots.Snapshot) { snapshot = s }
 	_, err := Run(ctx, spec, l, nil)
 	return snapshot, err
 }

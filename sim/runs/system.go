@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"tribune/sim"
-	"tribune/sim/coverage"
 	"tribune/sim/launch"
-	"tribune/sim/look"
 	"tribune/sim/nemesis"
+	"tribune/sim/runs/coverage"
+	"tribune/sim/runs/snapshots"
 	"tribune/sim/trace"
 )
 
@@ -32,7 +32,7 @@ type System interface {
 	Result() any
 
 	// Queries lists the queries for the state of the program on a running node, for the debugger.
-	Queries(*sim.Node) []look.Query
+	Queries(*sim.Node) []snapshots.Query
 }
 
 // A Finisher is a System that can end the fault phase before Plan.Duration has passed.
@@ -237,7 +237,7 @@ func (r *run) awaitEndOfFaults() {
 func (r *run) sendSnapshot() {
 	events := r.recording.Count()
 	fingerprint := r.world.Fingerprint()
-	snapshot := look.Take(r.world, r.queries)
+	snapshot := snapshots.Take(r.world, r.queries)
 	snapshot.Events = events
 	snapshot.Fingerprint = fingerprint
 	if err := r.out.json(frameSnapshot, snapshot); err != nil {
@@ -246,7 +246,7 @@ func (r *run) sendSnapshot() {
 	os.Exit(0)
 }
 
-func (r *run) queries(n *sim.Node) []look.Query {
+func (r *run) queries(n *sim.Node) []snapshots.Query {
 	if r.system == nil {
 		return nil
 	}

@@ -21,4 +21,6 @@
 //
 // Files are sparse: a page of 4 KiB takes space only once it has been written to, or reserved by
 // File.Allocate.
+//
+// This part may import the parts of sim from trace to detrt, in the order of ARCHITECTURE.md.
 package simdisk

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"tribune/sim/deadline"
+	"tribune/sim/event/deadline"
 	"tribune/sim/trace"
 )
 

@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"time"
 
-	"tribune/sim/deadline"
 	"tribune/sim/event"
+	"tribune/sim/event/deadline"
 	"tribune/sim/trace"
 )
 

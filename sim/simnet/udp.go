@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"tribune/sim/deadline"
+	"tribune/sim/event/deadline"
 )
 
 const (

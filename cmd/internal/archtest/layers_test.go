@@ -52,25 +52,47 @@ var trees = []tree{
 		},
 		page: "scenarios/README.md",
 	},
+	{
+		dir: "sim",
+		parts: []string{
+			"runs", "explore", "likelihood", "exercise", "nemesis", "shrink", "casefile",
+			itself, "kernel", "simnet", "simdisk", "trace", "event", "launch", "detrt",
+		},
+		page: "ARCHITECTURE.md",
+	},
 }
 
-// layers returns a layer for each part. The top one is that of the package in the directory itself.
-func (tr tree) layers() stack {
-	var s stack
-	for _, part := range slices.Backward(tr.parts) {
-		s = append(s, []string{path.Join(tr.dir, part)})
+// itself stands among the parts for the package in a tree's own directory. Without it, that package is above all parts.
+const itself = "."
+
+// layer is like stack.layer, with a layer for each part.
+func (tr tree) layer(pkg string) int {
+	if !within(pkg, tr.dir) {
+		return -1
 	}
-	return append(s, []string{tr.dir})
+	return len(tr.parts) - slices.Index(tr.parts, tr.partOf(pkg))
+}
+
+// partOf returns the part of a package of the tree.
+func (tr tree) partOf(pkg string) string {
+	if pkg == tr.dir {
+		return itself
+	}
+	part, _, _ := strings.Cut(strings.TrimPrefix(pkg, tr.dir+"/"), "/")
+	return part
 }
 
 // TestLayerDependencies checks that no package depends on a higher layer, directly or through other packages.
 func TestLayerDependencies(t *testing.T) {
-	stacks := []stack{moduleLayers}
+	orders := []func(pkg string) int{moduleLayers.layer}
 	for _, tr := range trees {
-		stacks = append(stacks, tr.layers())
+		orders = append(orders, tr.layer)
 	}
 	_, packages := parseModule(t)
 	for pkg := range packages {
+		if within(pkg, testPrograms) {
+			continue
+		}
 		if moduleLayers.layer(pkg) < 0 {
 			t.Errorf("package %s is in no layer, want it listed in moduleLayers", pkg)
 		}
@@ -78,8 +100,8 @@ func TestLayerDependencies(t *testing.T) {
 		var visit func(dep, chain string)
 		visit = func(dep, chain string) {
 			seen[dep] = true
-			for _, s := range stacks {
-				if i := s.layer(pkg); i >= 0 && s.layer(dep) > i {
+			for _, layer := range orders {
+				if i := layer(pkg); i >= 0 && layer(dep) > i {
 					t.Errorf("the import chain %s reaches a higher layer, want the same or a lower one (ARCHITECTURE.md)", chain)
 					return
 				}
@@ -100,9 +122,8 @@ func TestEachPackageIsInAPart(t *testing.T) {
 	_, packages := parseModule(t)
 	for _, tr := range trees {
 		for pkg := range packages {
-			below, isBelow := strings.CutPrefix(pkg, tr.dir+"/")
-			part, _, _ := strings.Cut(below, "/")
-			if isBelow && !slices.Contains(tr.parts, part) {
+			isBelow := strings.HasPrefix(pkg, tr.dir+"/")
+			if isBelow && !slices.Contains(tr.parts, tr.partOf(pkg)) {
 				t.Errorf("package %s is in no part of %s, want it below the part that it serves (%s)", pkg, tr.dir, tr.page)
 			}
 		}
@@ -111,7 +132,7 @@ func TestEachPackageIsInAPart(t *testing.T) {
 
 func TestPartsAreDescribed(t *testing.T) {
 	root := os.DirFS(moduleDir)
-	row := regexp.MustCompile(`(?m)^\| \[(\w+)\]\([\w/]+\) \|`) // begins with a link to a folder
+	row := regexp.MustCompile(`(?m)^\| \[\w+\]\(([\w/]+)\) \|`) // begins with a link to a folder
 	for _, tr := range trees {
 		page, err := fs.ReadFile(root, tr.page)
 		if err != nil {
@@ -119,7 +140,9 @@ func TestPartsAreDescribed(t *testing.T) {
 		}
 		var listed []string
 		for _, match := range row.FindAllStringSubmatch(string(page), -1) {
-			listed = append(listed, match[1])
+			if folder := path.Join(path.Dir(tr.page), match[1]); within(folder, tr.dir) {
+				listed = append(listed, tr.partOf(folder))
+			}
 		}
 		if !slices.Equal(listed, tr.parts) {
 			t.Errorf("%s lists the parts %q, want %q", tr.page, listed, tr.parts)

@@ -15,7 +15,7 @@ import (
 func TestNoMutablePackageState(t *testing.T) {
 	fset, packages := parseModule(t)
 	for pkg, files := range packages {
-		if !within(pkg, "impl", "internal/text", "sim", "netmodel", "linearizability", "scenarios") || within(pkg, "sim/detrt/canary") {
+		if !within(pkg, "impl", "internal/text", "sim", "netmodel", "linearizability", "scenarios") || within(pkg, testPrograms) {
 			continue
 		}
 		globals := map[string]*ast.ValueSpec{}

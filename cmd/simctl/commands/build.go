@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/internal/progress"
 	"tribune/sim/launch"
-	"tribune/sim/progress"
 )
 
 func (c *Console) build(_ context.Context, args []string) error {

@@ -16,10 +16,10 @@ import (
 
 	"tribune/cmd/internal/campaignflags"
 	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/internal/progress"
 	"tribune/scenarios/spec"
+	"tribune/sim/explore/worker"
 	"tribune/sim/launch"
-	"tribune/sim/progress"
-	"tribune/sim/worker"
 )
 
 // campaignProgram runs campaigns. It is a separate module, in cmd/simctl-campaign.

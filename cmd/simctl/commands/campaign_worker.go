@@ -10,8 +10,8 @@ import (
 	"tribune/scenarios/plan/format"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
+	"tribune/sim/explore/worker"
 	"tribune/sim/launch"
-	"tribune/sim/worker"
 )
 
 // serveCampaign runs cases of a scenario for the campaign that has started this process. The mutant, if any, is

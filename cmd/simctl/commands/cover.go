@@ -10,11 +10,11 @@ import (
 	"strings"
 
 	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/internal/progress"
 	"tribune/internal/text"
 	"tribune/scenarios/report"
 	"tribune/scenarios/spec"
-	"tribune/sim/coverage"
-	"tribune/sim/progress"
+	"tribune/sim/runs/coverage"
 )
 
 // checkCover checks the option -cover.

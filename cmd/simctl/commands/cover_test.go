@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"tribune/sim/coverage"
+	"tribune/sim/runs/coverage"
 )
 
 func TestCoverSummary(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"tribune/scenarios/report"
 	"tribune/scenarios/report/debug"
 	"tribune/scenarios/runner"
-	"tribune/sim/debugger"
+	"tribune/sim/runs/debugger"
 	"tribune/sim/trace"
 )
 

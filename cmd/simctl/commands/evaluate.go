@@ -9,8 +9,8 @@ import (
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/evaluate"
 	"tribune/evaluate/paper"
+	"tribune/internal/progress"
 	"tribune/internal/text"
-	"tribune/sim/progress"
 )
 
 func runEvaluate(ctx context.Context, args []string) error {

@@ -11,12 +11,12 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/progress"
 	"tribune/scenarios/plan/format"
 	"tribune/scenarios/search"
 	"tribune/scenarios/spec"
 	"tribune/sim/explore"
-	"tribune/sim/progress"
-	"tribune/sim/watchdog"
+	"tribune/sim/explore/watchdog"
 )
 
 // newTestExploration returns an exploration, not yet started, of the scenario in text.

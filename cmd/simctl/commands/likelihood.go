@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/internal/progress"
 	"tribune/scenarios/report"
 	"tribune/scenarios/search"
 	"tribune/sim/likelihood"
-	"tribune/sim/progress"
 )
 
 // maxFutures limits -likelihood.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/internal/progress"
 	"tribune/internal/text"
 	"tribune/scenarios/plan/draw"
 	"tribune/scenarios/runner"
@@ -18,7 +19,6 @@ import (
 	"tribune/sim"
 	"tribune/sim/launch"
 	"tribune/sim/nemesis"
-	"tribune/sim/progress"
 )
 
 // perturbation is a change to the environment of a run's process that must not affect the run.

@@ -10,6 +10,7 @@ import (
 
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/compare"
+	"tribune/internal/progress"
 	"tribune/internal/text"
 	"tribune/page"
 	"tribune/scenarios/plan/explain"
@@ -18,7 +19,6 @@ import (
 	"tribune/scenarios/spec/measure"
 	"tribune/scenarios/verdict"
 	"tribune/sim/exercise"
-	"tribune/sim/progress"
 )
 
 // columns is the width of the printed results.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/internal/progress"
 	"tribune/internal/text"
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
@@ -19,7 +20,6 @@ import (
 	"tribune/scenarios/workload"
 	"tribune/sim/casefile"
 	"tribune/sim/launch"
-	"tribune/sim/progress"
 )
 
 type runOptions struct {

@@ -15,9 +15,9 @@ import (
 	"tribune/scenarios/plan/format"
 	"tribune/scenarios/spec"
 	"tribune/sim"
+	"tribune/sim/detrt/overlay"
 	"tribune/sim/launch"
-	"tribune/sim/overlay"
-	"tribune/sim/revision"
+	"tribune/sim/launch/revision"
 )
 
 const (

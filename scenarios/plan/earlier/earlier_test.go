@@ -19,8 +19,8 @@ import (
 	"tribune/scenarios/spec"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
+	"tribune/sim/detrt/overlay"
 	"tribune/sim/launch"
-	"tribune/sim/overlay"
 )
 
 func load(t *testing.T, name, from string) spec.Scenario {

@@ -12,8 +12,8 @@ import (
 	"tribune/impl/api"
 	"tribune/scenarios/runner/state"
 	"tribune/scenarios/spec"
-	"tribune/sim/debugger"
-	"tribune/sim/look"
+	"tribune/sim/runs/debugger"
+	"tribune/sim/runs/snapshots"
 )
 
 // agents returns the debugger's triggers, columns and commands for Tribune agents.
@@ -38,8 +38,8 @@ func agents() debugger.Program {
 }
 
 // cells returns an agent's values for the raft columns in the table of nodes.
-func cells(n *look.Node) []any {
-	r := look.Part[state.Raft](n, state.PartRaft)
+func cells(n *snapshots.Node) []any {
+	r := snapshots.Part[state.Raft](n, state.PartRaft)
 	switch {
 	case r == nil && slices.Contains(n.Silent, state.PartRaft):
 		return []any{"server", "", "", "", ""}

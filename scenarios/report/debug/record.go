@@ -15,9 +15,9 @@ import (
 	"tribune/scenarios/report"
 	"tribune/scenarios/runner"
 	"tribune/scenarios/verdict"
-	"tribune/sim/debugger"
 	"tribune/sim/launch"
-	"tribune/sim/look"
+	"tribune/sim/runs/debugger"
+	"tribune/sim/runs/snapshots"
 	"tribune/sim/trace"
 )
 
@@ -73,7 +73,7 @@ func (r Recorded) run() debugger.Run {
 		Events:   r.Events,
 		Faults:   r.Result.Faults,
 		Passages: r.Result.Passages,
-		Look: func(ctx context.Context, stop look.Stop) (look.Snapshot, error) {
+		Look: func(ctx context.Context, stop snapshots.Stop) (snapshots.Snapshot, error) {
 			return viewer.LookAt(ctx, stop, r.Events[stop.Event].At)
 		},
 	}

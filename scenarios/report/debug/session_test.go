@@ -19,9 +19,9 @@ import (
 	"tribune/scenarios/runner/state"
 	"tribune/scenarios/verdict"
 	"tribune/sim"
-	"tribune/sim/debugger"
-	"tribune/sim/look"
 	"tribune/sim/nemesis"
+	"tribune/sim/runs/debugger"
+	"tribune/sim/runs/snapshots"
 	"tribune/sim/simdisk"
 	"tribune/sim/simnet"
 	"tribune/sim/trace"
@@ -100,7 +100,7 @@ func encodeParts(t *testing.T, all map[string]any) map[string]json.RawMessage {
 }
 
 // fakeSnapshot returns the snapshot that the test uses for the events from 7 s on.
-func fakeSnapshot(t *testing.T) look.Snapshot {
+func fakeSnapshot(t *testing.T) snapshots.Snapshot {
 	t.Helper()
 	leaderState := state.Raft{
 		Status:   consensus.Status{ID: "id-2", Leader: true, Term: 3, First: 1, Last: 7, Committed: 6, Applied: 6},
@@ -114,7 +114,7 @@ func fakeSnapshot(t *testing.T) look.Snapshot {
 	check := api.HealthCheck{Node: "s2", CheckID: "serfHealth", Status: "passing",
 		Output: strings.Repeat("alive ", 9), RaftIndex: api.RaftIndex{ModifyIndex: 4}}
 	web := api.NodeService{ID: "web1", Service: "web", Port: 80}
-	return look.Snapshot{Goroutines: goroutineDump, Nodes: []look.Node{
+	return snapshots.Snapshot{Goroutines: goroutineDump, Nodes: []snapshots.Node{
 		{Name: "c1", Running: true, Starts: 1},
 		{Name: "s1", Running: true, Paused: true, Starts: 1, Silent: []string{"raft", "local"},
 			State: encodeParts(t, map[string]any{state.PartMembers: members})},
@@ -180,9 +180,9 @@ func TestSessionMatchesItsGoldenFile(t *testing.T) {
 	}
 	var out bytes.Buffer
 	run := fakeRun().run()
-	run.Look = func(_ context.Context, stop look.Stop) (look.Snapshot, error) {
+	run.Look = func(_ context.Context, stop snapshots.Stop) (snapshots.Snapshot, error) {
 		if stop.Event < 9 {
-			return look.Snapshot{}, errors.New("no snapshot at this event")
+			return snapshots.Snapshot{}, errors.New("no snapshot at this event")
 		}
 		snapshot := fakeSnapshot(t)
 		snapshot.Events = stop.Event + 1

@@ -13,7 +13,7 @@ import (
 	"tribune/impl/fsm/session"
 	"tribune/impl/server"
 	"tribune/impl/store"
-	"tribune/sim/look"
+	"tribune/sim/runs/snapshots"
 )
 
 // logTail is the maximum number of entries that are read from a raft log.
@@ -21,8 +21,8 @@ const logTail = 1000
 
 // Queries lists the debugger's queries to an agent. Each has its own goroutine, so that a blocked one does
 // not delay the rest.
-func Queries(a *agent.Agent) []look.Query {
-	all := []look.Query{
+func Queries(a *agent.Agent) []snapshots.Query {
+	all := []snapshots.Query{
 		query(PartMembers, nonNil(a.Members)),
 		query(PartLocal, func() Local {
 			return Local{InSync: a.Local().InSync(), Services: a.Local().Services(), Checks: a.Local().Checks()}
@@ -36,7 +36,7 @@ func Queries(a *agent.Agent) []look.Query {
 	// leader. They ignore the store's errors, which only a table or an index missing from the schema can cause.
 	return append(all,
 		query(PartRaft, func() Raft { return readRaft(s) }),
-		look.Query{Part: PartLog, Ask: func(respond func(any)) { readLogTail(s, respond) }},
+		snapshots.Query{Part: PartLog, Ask: func(respond func(any)) { readLogTail(s, respond) }},
 		query(PartCatalog, func() Catalog { return readCatalog(s.ReadState()) }),
 		query(PartSessions, nonNil(func() []api.Session {
 			sessions, _ := session.All(s.ReadState())
@@ -53,8 +53,8 @@ func Queries(a *agent.Agent) []look.Query {
 	)
 }
 
-func query[T any](part string, get func() T) look.Query {
-	return look.Query{Part: part, Ask: func(respond func(any)) { respond(get()) }}
+func query[T any](part string, get func() T) snapshots.Query {
+	return snapshots.Query{Part: part, Ask: func(respond func(any)) { respond(get()) }}
 }
 
 // nonNil wraps f so that an empty list is encoded in JSON as [] instead of null.

@@ -11,12 +11,12 @@ import (
 	"testing"
 	"time"
 
+	"tribune/internal/progress"
 	"tribune/internal/signtest"
 	"tribune/internal/testenv"
+	"tribune/sim/detrt/overlay"
 	"tribune/sim/launch"
-	"tribune/sim/overlay"
-	"tribune/sim/progress"
-	"tribune/sim/revision"
+	"tribune/sim/launch/revision"
 )
 
 var (

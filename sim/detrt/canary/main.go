@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"tribune/sim/detrt"
-	"tribune/sim/image"
+	"tribune/sim/detrt/image"
 	"tribune/sim/launch"
 )
 

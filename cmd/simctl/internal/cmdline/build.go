@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"tribune/internal/progress"
 	"tribune/scenarios/plan/earlier"
 	"tribune/scenarios/spec"
 	"tribune/sim/launch"
-	"tribune/sim/progress"
 )
 
 // Build builds the program with a mutant, unless that is "", and with the earlier release of the scenarios. If neither

@@ -10,8 +10,8 @@ import (
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/scenarios/mutants"
 	"tribune/sim/casefile"
+	"tribune/sim/detrt/overlay"
 	"tribune/sim/launch"
-	"tribune/sim/overlay"
 )
 
 // mutantPatches returns the patches of a handwritten or generated mutant, and none for "".

@@ -14,7 +14,7 @@ import (
 	"sync"
 
 	"tribune/internal/text"
-	"tribune/sim/deadlock"
+	"tribune/sim/detrt/deadlock"
 )
 
 // AcceptedFile, beside go.mod, lists the findings that a module accepts.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"tribune/sim/deadlock"
 	"tribune/sim/detrt"
+	"tribune/sim/detrt/deadlock"
 )
 
 func TestReadAcceptList(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"tribune"
 	"tribune/cmd/simctl/internal/testrt"
 	"tribune/sim/detrt"
+	"tribune/sim/detrt/overlay"
 	"tribune/sim/launch"
-	"tribune/sim/overlay"
 )
 
 // root is the import path under which a test binary has the simulator. The overlay adds its packages to GOROOT, so

@@ -12,8 +12,8 @@ import (
 
 	"tribune/cmd/simctl/internal/testrt"
 	"tribune/sim/detrt"
+	"tribune/sim/detrt/overlay"
 	"tribune/sim/launch"
-	"tribune/sim/overlay"
 )
 
 // TestTestingPatchesFit checks this toolchain, and those in TRIBUNE_GOROOTS (see docs/install.md#go-versions).

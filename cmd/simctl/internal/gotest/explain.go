@@ -11,8 +11,8 @@ import (
 
 	"tribune/cmd/simctl/internal/interleaving"
 	"tribune/cmd/simctl/internal/testbed"
-	"tribune/sim/deadlock"
 	"tribune/sim/detrt"
+	"tribune/sim/detrt/deadlock"
 )
 
 // Explain replaces a run that has failed by the smallest interleaving with the same failure that it finds within a time.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"tribune/sim/deadlock"
-	"tribune/sim/progress"
+	"tribune/internal/progress"
+	"tribune/sim/detrt/deadlock"
 )
 
 // BenchmarkBlockingBugs counts how many of the programs of GoKer that come with Go are reported within 100 seeds. Each

@@ -13,8 +13,8 @@ import (
 	"tribune/cmd/simctl/internal/interleaving"
 	"tribune/cmd/simctl/internal/testbed"
 	"tribune/page"
-	"tribune/sim/debugger"
-	"tribune/sim/look"
+	"tribune/sim/runs/debugger"
+	"tribune/sim/runs/snapshots"
 	"tribune/sim/trace"
 )
 
@@ -92,7 +92,9 @@ func (r *Recording) Debugger(out io.Writer) (*debugger.Session, error) {
 	if r.explanation != nil {
 		return r.debugTurns(events, out)
 	}
-	replay := func(ctx context.Context, at look.Stop) (look.Snapshot, error) { return r.look(ctx, r.outcome.spec, at) }
+	replay := func(ctx context.Context, at snapshots.Stop) (snapshots.Snapshot, error) {
+		return r.look(ctx, r.outcome.spec, at)
+	}
 	session := debugger.New(debugger.Run{Events: events, Look: replay}, debugger.Program{}, out)
 	if slices.ContainsFunc(events, func(e trace.Event) bool { return e.Kind == trace.Check }) {
 		return session, session.Until("kind=check")
@@ -101,11 +103,11 @@ func (r *Recording) Debugger(out io.Writer) (*debugger.Session, error) {
 }
 
 // look runs a spec up to a moment.
-func (r *Recording) look(ctx context.Context, spec testbed.Spec, at look.Stop) (look.Snapshot, error) {
+func (r *Recording) look(ctx context.Context, spec testbed.Spec, at snapshots.Stop) (snapshots.Snapshot, error) {
 	spec.Look = &at
 	o, _ := execute(ctx, r.pkg, r.test, spec)
 	if o.result.Snapshot == nil {
-		return look.Snapshot{}, fmt.Errorf("the replay ended before this moment: %s", o.message)
+		return snapshots.Snapshot{}, fmt.Errorf("the replay ended before this moment: %s", o.message)
 	}
 	return *o.result.Snapshot, nil
 }

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"tribune/sim/progress"
+	"tribune/internal/progress"
 )
 
 func TestProgressNamesASlowTest(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"io"
 
 	"tribune/cmd/simctl/internal/testbed"
-	"tribune/sim/debugger"
-	"tribune/sim/look"
+	"tribune/sim/runs/debugger"
+	"tribune/sim/runs/snapshots"
 	"tribune/sim/trace"
 )
 
@@ -16,24 +16,24 @@ import (
 // appear among the recorded events, as operations.
 func (r *Recording) debugTurns(recorded []trace.Event, out io.Writer) (*debugger.Session, error) {
 	type moment struct {
-		look.Stop        // among the recorded events
-		work      uint64 // for a turn
+		snapshots.Stop        // among the recorded events
+		work           uint64 // for a turn
 	}
 	var events []trace.Event
 	var moments []moment
 	turns, start := r.explanation.Turns, 0
 	for i, e := range recorded {
-		events, moments = append(events, e), append(moments, moment{Stop: look.Stop{Event: uint64(i)}})
+		events, moments = append(events, e), append(moments, moment{Stop: snapshots.Stop{Event: uint64(i)}})
 		for ; len(turns) > 0 && (i == len(recorded)-1 || turns[0].At <= recorded[i+1].At); turns = turns[1:] {
 			t := turns[0]
 			if start == 0 && (t.Decisive() || len(turns) == 1) {
 				start = len(events)
 			}
 			events = append(events, trace.Event{At: t.At, Node: testbed.Node, Kind: trace.Op, Text: t.String()})
-			moments = append(moments, moment{look.Stop{Event: uint64(i), After: t.At - e.At}, t.Work})
+			moments = append(moments, moment{snapshots.Stop{Event: uint64(i), After: t.At - e.At}, t.Work})
 		}
 	}
-	replay := func(ctx context.Context, at look.Stop) (look.Snapshot, error) {
+	replay := func(ctx context.Context, at snapshots.Stop) (snapshots.Snapshot, error) {
 		m, spec := moments[at.Event], r.outcome.spec
 		if m.After += at.After; at.After == 0 {
 			spec.Steer.PauseAt = m.work

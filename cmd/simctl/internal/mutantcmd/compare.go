@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"tribune/cmd/simctl/internal/cmdline"
+	"tribune/internal/progress"
 	"tribune/internal/text"
 	"tribune/scenarios/mutants"
 	"tribune/scenarios/spec"
 	"tribune/sim/explore"
-	"tribune/sim/progress"
 )
 
 const aboutCompare = `Measures the processor time that an unguided and a guided search need to find

@@ -14,10 +14,10 @@ import (
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/cmd/simctl/internal/scoring"
+	"tribune/internal/progress"
 	"tribune/scenarios/mutants"
 	"tribune/scenarios/runner"
 	"tribune/sim/launch"
-	"tribune/sim/progress"
 )
 
 const aboutFind = `Tests all written mutants, or each NAME, with the first storms alone, without the

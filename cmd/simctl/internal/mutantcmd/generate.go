@@ -15,6 +15,7 @@ import (
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/cmd/simctl/internal/scoring"
+	"tribune/internal/progress"
 	"tribune/internal/text"
 	"tribune/scenarios/mutants"
 	"tribune/scenarios/plan/draw"
@@ -22,7 +23,6 @@ import (
 	"tribune/scenarios/search"
 	"tribune/sim/casefile"
 	"tribune/sim/launch"
-	"tribune/sim/progress"
 )
 
 const aboutGenerate = `Tests a random sample of mechanical changes to the agent, or each NAME, with the

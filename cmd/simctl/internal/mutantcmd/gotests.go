@@ -10,9 +10,9 @@ import (
 	"tribune/cmd/simctl/internal/golist"
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/cmd/simctl/internal/scoring"
+	"tribune/internal/progress"
 	"tribune/internal/text"
 	"tribune/sim/launch"
-	"tribune/sim/progress"
 )
 
 // agentPackages are the packages whose tests -tests uses.

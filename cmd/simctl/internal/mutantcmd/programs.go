@@ -15,12 +15,12 @@ import (
 	"tribune/cmd/simctl/internal/golist"
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/cmd/simctl/internal/scoring"
+	"tribune/internal/progress"
 	"tribune/scenarios/mutants"
 	"tribune/scenarios/spec"
+	"tribune/sim/detrt/overlay"
 	"tribune/sim/launch"
-	"tribune/sim/libraries"
-	"tribune/sim/overlay"
-	"tribune/sim/progress"
+	"tribune/sim/launch/libraries"
 )
 
 // programs builds the programs with written mutants. A build takes far longer than a run, so one program holds

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"tribune/internal/testenv"
+	"tribune/sim/detrt/overlay"
 	"tribune/sim/launch"
-	"tribune/sim/overlay"
 )
 
 // TestLongMutantsCompile compiles the patched packages. It does not check that the scenarios catch the mutants;

@@ -14,9 +14,9 @@ import (
 	"tribune/cmd/simctl/internal/cmdline"
 	"tribune/cmd/simctl/internal/mutate"
 	"tribune/cmd/simctl/internal/scoring"
+	"tribune/internal/progress"
 	"tribune/internal/text"
 	"tribune/scenarios/mutants"
-	"tribune/sim/progress"
 )
 
 // scorePrinter prints the progress and the results of mutants generate and find.

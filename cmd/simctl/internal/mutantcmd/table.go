@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"tribune/internal/progress"
 	"tribune/internal/text"
 	"tribune/scenarios/mutants"
-	"tribune/sim/progress"
 )
 
 // suiteTable prints a table with one row for each mutant, and a progress line below it.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 // Combine is like [Schemata] for written mutants, each given as its patches; read returns the text of a file that

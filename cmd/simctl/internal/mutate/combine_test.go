@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 const combineSource = `package p

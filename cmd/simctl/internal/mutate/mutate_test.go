@@ -18,7 +18,7 @@ import (
 
 	"tribune/internal/testenv"
 	"tribune/scenarios/mutants"
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 const sample = "tribune/cmd/simctl/internal/mutate/testdata/sample"

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 //go:embed switch.go.txt

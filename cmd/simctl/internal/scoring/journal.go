@@ -49,8 +49,8 @@ func keyOf(r Run, mutant string) (key, error) {
 
 // OpenJournal opens or creates the journal in dir for Tribune's sources and a list of packages to mutate. The file
 // is named by a hash of both, so a change to the list or to the code of a run starts a new journal.
-func OpenJournal(dir string, sources fs.FS, packages []string) (*Journal, error) {
-	version, err := versionOf(sources, packages)
+func OpenJournal(dir string, sources fs.FS, mutated []string) (*Journal, error) {
+	version, err := versionOf(sources, mutated)
 	if err != nil {
 		return nil, fmt.Errorf("read the sources: %w", err)
 	}

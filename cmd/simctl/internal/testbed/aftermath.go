@@ -6,8 +6,8 @@ import (
 	"syscall"
 	"time"
 
-	"tribune/sim/deadlock"
 	"tribune/sim/detrt"
+	"tribune/sim/detrt/deadlock"
 	"tribune/sim/trace"
 )
 

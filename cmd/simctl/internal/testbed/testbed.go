@@ -20,10 +20,10 @@ import (
 
 	"tribune/netmodel"
 	"tribune/sim"
-	"tribune/sim/deadlock"
 	"tribune/sim/detrt"
+	"tribune/sim/detrt/deadlock"
 	"tribune/sim/launch"
-	"tribune/sim/look"
+	"tribune/sim/runs/snapshots"
 	"tribune/sim/simdisk"
 	"tribune/sim/trace"
 )
@@ -76,7 +76,7 @@ type Spec struct {
 
 	Steer Steering
 	Trace bool
-	Look  *look.Stop // ends the run early, with a snapshot
+	Look  *snapshots.Stop // ends the run early, with a snapshot
 }
 
 // Start returns the time on the machine's clock at the beginning of the run.
@@ -95,8 +95,8 @@ type Result struct {
 	LateLog     bool   // a test has logged when only Spec.Partial allowed it
 	// Refused is what the test tried to do, if the run ended since that cannot be simulated.
 	Refused   string
-	RefusedIn string         // the test or subtest whose goroutine tried it, if known
-	Snapshot  *look.Snapshot // with Spec.Look
+	RefusedIn string              // the test or subtest whose goroutine tried it, if known
+	Snapshot  *snapshots.Snapshot // with Spec.Look
 
 	Findings  []deadlock.Finding // if the test hangs, or with Spec.RunOn
 	Decisions []detrt.Decision   // see Steering
@@ -229,7 +229,7 @@ func (r *run) revealFiles(machine *sim.Node) {
 
 func (r *run) finishWithSnapshot() {
 	events, fingerprint := r.recording.Count(), r.world.Fingerprint()
-	snapshot := look.Take(r.world, func(*sim.Node) []look.Query { return nil })
+	snapshot := snapshots.Take(r.world, func(*sim.Node) []snapshots.Query { return nil })
 	snapshot.Events, snapshot.Fingerprint = events, fingerprint
 	r.result.Snapshot = &snapshot
 	r.finish()

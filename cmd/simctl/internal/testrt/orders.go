@@ -3,7 +3,7 @@ package testrt
 import (
 	_ "embed"
 
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 //go:embed runtime_wakeups.go.txt

@@ -1,6 +1,6 @@
 package testrt
 
-import "tribune/sim/overlay"
+import "tribune/sim/detrt/overlay"
 
 const (
 	whyCPUs  = "a pool with a worker for each CPU would have no concurrency"

@@ -5,7 +5,7 @@ package testrt
 import (
 	"slices"
 
-	"tribune/sim/overlay"
+	"tribune/sim/detrt/overlay"
 )
 
 // Patches returns the patches, in order.
