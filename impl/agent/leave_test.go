@@ -68,8 +68,9 @@ func TestLeaderOfTwoGivesUpBeforeItIsKilled(t *testing.T) {
 		time.Sleep(time.Second)
 		start := time.Now()
 		leader.terminate()
-		// The packaged unit and manifests kill the agent after 60 s.
-		if took, limit := time.Since(start), 55*time.Second; took > limit {
+		// The packaged unit and manifests kill the agent after 60 s. The link also holds up the response to a probe, so the
+		// server drains for its full 2 s.
+		if took, limit := time.Since(start), 57*time.Second; took > limit {
 			w.Errorf("the leader stops after %v, want at most %v", took, limit)
 		}
 		const warning = "could not remove this server"
