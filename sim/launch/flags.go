@@ -121,7 +121,7 @@ func testCommand(settings []debug.BuildSetting) string {
 // -gcflags, since the last matching one counts.
 func withRaceExemptions(flags []string) []string {
 	for _, pkg := range packages.Unlocked() {
-		flags = append(flags, "-gcflags="+tribuneModule+"/"+pkg+"=-race=false")
+		flags = append(flags, "-gcflags="+packages.Module+"/"+pkg+"=-race=false")
 	}
 	return flags
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"tribune/sim/detrt/overlay"
+	"tribune/sim/detrt/packages"
 )
 
 // linkedPackage replaces the package name main in linked programs, since a package main cannot be imported.
@@ -69,11 +70,11 @@ func (t *tool) link(o Options, flags []string) ([]overlay.Patch, []string, error
 	}
 	patches = append(patches, overlay.Patch{
 		Name: "programs-import", Why: "the programs of nodes are not part of the binary",
-		File: tribuneModule + "/sim/programs.go", Old: "package sim\n",
+		File: packages.Module + "/sim/programs.go", Old: "package sim\n",
 		New: "package sim\n\nimport (\n" + imports.String() + ")\n",
 	}, overlay.Patch{
 		Name: "programs", Why: "see programs-import",
-		File: tribuneModule + "/sim/programs.go", Old: "{ return nil }", New: "{\n\treturn []program{\n" + table.String() +
+		File: packages.Module + "/sim/programs.go", Old: "{ return nil }", New: "{\n\treturn []program{\n" + table.String() +
 			"\t}\n}",
 	})
 	return patches, withVariable(flags, "runtime.simDeferredPkgs",

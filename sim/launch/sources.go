@@ -8,10 +8,9 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
-)
 
-// tribuneModule is the path of this package's module.
-const tribuneModule = "tribune"
+	"tribune/sim/detrt/packages"
+)
 
 // module is a module on disk.
 type module struct {
@@ -27,7 +26,7 @@ func moduleOf(pkg, dir string) (module, error) {
 		return module{}, err
 	}
 	enclosing, err := enclosingModule(wd)
-	if enclosing.path == tribuneModule || !strings.HasPrefix(pkg, tribuneModule+"/") {
+	if enclosing.path == packages.Module || !strings.HasPrefix(pkg, packages.Module+"/") {
 		return enclosing, err
 	}
 	m, err := tribuneSources()
@@ -94,7 +93,7 @@ func tribuneSources() (module, error) {
 		return module{}, errTrimmed
 	}
 	m, err := enclosingModule(dir)
-	if m.path != tribuneModule || err != nil {
+	if m.path != packages.Module || err != nil {
 		return module{}, fmt.Errorf("the sources of this program are no longer in %s", dir)
 	}
 	return m, nil
