@@ -203,6 +203,32 @@ func TestLeaderDeposedForItsDiskServesCurrentStaleReads(t *testing.T) {
 	})
 }
 
+// Behind a slow link, a follower's state is always some round trips old, and a forwarded read takes one.
+func TestDistantFormerLeaderServesItsOwnStaleReads(t *testing.T) {
+	for _, delay := range []time.Duration{400 * time.Millisecond, time.Second} {
+		t.Run(delay.String(), func(t *testing.T) {
+			inWorld(t, 3, func(w *world) {
+				leader, followers := w.startDefaultCluster(3)
+				successor, open := w.deposeBehindClosedPort(leader, followers)
+				w.mustPut(successor, "k", "new")
+				defer w.lab.Net().Add(simnet.Slow("far", w.links(leader, followers...), netmodel.Constant(delay)))()
+				_, _, err := w.get(leader, "k", stale()) // this one takes the new delay for silence
+				w.must(err)
+				time.Sleep(10 * time.Second)
+				w.wantGet(leader, "k", stale(), "new") // it gets no entries yet, so it must wait for its successor
+
+				open()
+				time.Sleep(30 * time.Second)
+				start := time.Now()
+				w.wantGet(leader, "k", stale(), "new")
+				if took, limit := time.Since(start), 10*time.Millisecond; took > limit {
+					w.Errorf("a stale read at a former leader that gets entries again took %v, want at most %v", took, limit)
+				}
+			})
+		})
+	}
+}
+
 func TestStalledPredecessorIsNoSuccessor(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		first, followers := w.startDefaultCluster(3)
