@@ -194,6 +194,11 @@ func TestLeaderDeposedForItsDiskServesCurrentStaleReads(t *testing.T) {
 		w.slowSyncs(leader, 3*time.Second, isSlow.Load)
 		successor := w.leader(leader)
 		time.Sleep(15 * time.Second)
+		// One slow search for the successor must not pass for a slow link.
+		endDelay := w.lab.Net().Add(simnet.Slow("hiccup", w.links(leader, followers...), netmodel.Constant(3*time.Second)))
+		time.Sleep(3 * time.Second)
+		endDelay()
+		time.Sleep(5 * time.Second)
 		for i := range 20 {
 			isSlow.Store(i < 10)
 			w.mustPut(successor, "k", strconv.Itoa(i))
@@ -211,6 +216,7 @@ func TestDistantFormerLeaderServesItsOwnStaleReads(t *testing.T) {
 				leader, followers := w.startDefaultCluster(3)
 				successor, open := w.deposeBehindClosedPort(leader, followers)
 				w.mustPut(successor, "k", "new")
+				defer w.keepWriting(successor)()
 				defer w.lab.Net().Add(simnet.Slow("far", w.links(leader, followers...), netmodel.Constant(delay)))()
 				_, _, err := w.get(leader, "k", stale()) // this one takes the new delay for silence
 				w.must(err)
@@ -227,6 +233,17 @@ func TestDistantFormerLeaderServesItsOwnStaleReads(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestDistantLeaderBehindAClosedPortForwardsStaleReads(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		defer w.lab.Net().Add(simnet.Slow("far", w.links(leader, followers...), netmodel.Constant(100*time.Millisecond)))()
+		successor, open := w.deposeBehindClosedPort(leader, followers)
+		defer open()
+		w.mustPut(successor, "k", "new")
+		w.wantGet(leader, "k", stale(), "new")
+	})
 }
 
 func TestStalledPredecessorIsNoSuccessor(t *testing.T) {

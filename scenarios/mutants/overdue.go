@@ -21,6 +21,11 @@ func overdueMutants() []Mutant {
 			"a deposed leader behind a closed port assumes an outage, and accepts a revoked token under /v1/agent",
 			"server/acl.go", " || s.expectsSuccessor()", "",
 		},
+		{
+			"distant-leader-forwards", "consistent reads", "distant-leader.yaml",
+			"a leader that was deposed for its slow link forwards its stale reads over that link, and DNS lookups time out",
+			"server/successor.go", "> maxLag+allowance", "> maxLag",
+		},
 	})
 	ownState := fromParts([]edit{
 		{
