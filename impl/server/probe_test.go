@@ -246,6 +246,32 @@ func TestDistantLeaderBehindAClosedPortForwardsStaleReads(t *testing.T) {
 	})
 }
 
+func TestFormerLeaderThatLagsForwardsWhateverRaftKnows(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		defer w.keepWriting(followers[0])()
+		var isSlow atomic.Bool
+		isSlow.Store(true)
+		defer isSlow.Store(false)
+		w.slowSyncs(leader, 3*time.Second, isSlow.Load)
+
+		// Raft hears of the successor before a search finds it.
+		name := w.machine(leader).Name()
+		endOutbound := w.lab.Net().Add(simnet.Reject("outbound", func(p *simnet.Packet) bool { return p.From == name && p.ToPort == 8300 }))
+		time.Sleep(20 * time.Second)
+		endOutbound()
+		time.Sleep(5 * time.Second)
+		w.mustPut(followers[0], "k", "heard")
+		w.wantGet(leader, "k", stale(), "heard")
+
+		// Raft forgets the successor.
+		defer w.closePort(leader, followers...)()
+		time.Sleep(4 * defaultTimeout)
+		w.mustPut(followers[0], "k", "forgotten")
+		w.wantGet(leader, "k", stale(), "forgotten")
+	})
+}
+
 func TestStalledPredecessorIsNoSuccessor(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		first, followers := w.startDefaultCluster(3)
