@@ -45,12 +45,16 @@ const (
 
 // HeldUp returns the faults of some cases of a cluster, and nil for the others: each node in turn is cut off while its disk
 // stalls. A leader that is merely cut off soon steps down, but one that waits for its disk may go on answering reads.
+// With a Tribune cluster, each sidecar in turn hangs instead.
 func (g Generator) HeldUp(number uint64) []nemesis.Fault {
 	if number%Turns != HeldUpTurn || !g.AllowsPlans() || !g.allowsLongOutages() {
 		return nil
 	}
+	if g.System.hasCluster() { // each of its cases needs an outage that ends a session
+		return g.hangSidecarsInTurn()
+	}
 	nodes := g.System.hittableNodes()
-	if len(nodes) < 2 || g.System.hasCluster() { // each case with a Tribune cluster needs the outage that ends a session
+	if len(nodes) < 2 {
 		return nil
 	}
 	times := turnTimes{at: nemesis.Earliest(g.End)}

@@ -3,6 +3,7 @@ package hazard
 import (
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"tribune/sim/nemesis"
 )
@@ -27,6 +28,19 @@ func (g Generator) maybeHangSidecar(r *rand.Rand, outage nemesis.Fault) nemesis.
 		return outage
 	}
 	return nemesis.Fault{Kind: "pause", Target: pick(r, targets...), At: outage.At, For: outage.For}
+}
+
+// hangSidecarsInTurn returns a fault that pauses one sidecar after another for the outage that ends a session, or nil. A random
+// outage rarely hits the agent of a lock's holder, and other faults then mostly restart one of the two.
+func (g Generator) hangSidecarsInTurn() []nemesis.Fault {
+	sidecars := g.System.targetedSidecars()
+	if len(sidecars) < 2 || !g.Bounds.includes(SidecarFaults) {
+		return nil
+	}
+	times := turnTimes{at: nemesis.Earliest(g.End), length: min(g.System.SessionOutage, g.End/2)}
+	lastStart := g.End - times.length
+	times.step = ((lastStart - times.at) / time.Duration(len(sidecars)-1)).Truncate(time.Millisecond)
+	return g.inTurn(sidecars, times, "pause")
 }
 
 // targetedSidecars returns the sidecars that Faults.Targets names, and those of the nodes that it can hit.
