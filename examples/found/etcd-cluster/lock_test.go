@@ -43,7 +43,8 @@ func acquire(ctx context.Context, c *clientv3.Client, lock string) (harness.Gran
 	return harness.Grant{
 		Token: m.Header().Revision,
 		Renew: func(ctx context.Context) (bool, error) {
-			response, err := c.Txn(ctx).If(isOwner).Commit()
+			// Without an operation, etcd takes the transaction for a serializable read, and a member that is cut off serves it.
+			response, err := c.Txn(ctx).If(isOwner).Then(clientv3.OpGet(key)).Commit()
 			return err == nil && response.Succeeded, err
 		},
 		Release: func(ctx context.Context) error {

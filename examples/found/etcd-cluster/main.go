@@ -18,7 +18,8 @@ func main() {
 	}
 	c.SnapshotCatchUpEntries = 10 // the file of v3.5 has no key for it
 	encoder := zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig())
-	c.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zap.New(zapcore.NewCore(encoder, zapcore.AddSync(logWriter{}), zap.InfoLevel)))
+	core := zapcore.NewCore(encoder, zapcore.AddSync(logWriter{}), zap.InfoLevel)
+	c.ZapLoggerBuilder = embed.NewZapLoggerBuilder(zap.New(core, zap.Hooks(syncRename)))
 	e, err := embed.StartEtcd(c)
 	if err != nil {
 		log.Fatal(err)
@@ -28,6 +29,22 @@ func main() {
 		log.Fatal(err)
 	case <-e.Server.StopNotify(): // the member was removed
 	}
+}
+
+// syncRename works around a bug that v3.7.5 still has (docs/results/bugs-found.md#controls). It makes the rename of a received
+// snapshot durable, before etcd closes the old database.
+func syncRename(e zapcore.Entry) error {
+	if e.Message != "opened backend db" {
+		return nil
+	}
+	dir, err := os.Open("/data/etcd/member/snap")
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := dir.Sync(); err != nil {
+		log.Fatal(err)
+	}
+	return dir.Close()
 }
 
 var address = regexp.MustCompile(`0x[0-9a-f]{8,}`)
