@@ -12,6 +12,12 @@ losses:
   - files: ["leader-slow-link *", "leader-closed-port *"]
     measures: [write_outage, requests_failed]
     reason: The writes that wait at a deposed leader fail, and those of its own machine wait for its successor.
+  - files: ["leader-lossy-link *"]
+    measures: [requests_failed]
+    reason: The writes that wait at a deposed leader fail.
+  - files: ["leader-closed-port *"]
+    measures: [dns_missing]
+    reason: The catalog now learns that the service is down, so its return takes the usual second too.
   - files: ["leader-slow-disk *"]
     measures: [read_latency]
     reason: Reads need no disk, but wait for the election that lets writes resume.
