@@ -21,6 +21,10 @@ const (
 	probeSize = 1500
 	// probeRetryInterval is the pause after a failed probe. With a longer one, a few broken connections could fill a short limit.
 	probeRetryInterval = overdue.ProbeInterval / 10
+	// linkProbes is how many probes in a row a steady link carries in time. A lossy one may carry a few by luck.
+	linkProbes = 10
+	// maxJitter is how much longer than a round trip each of those may take. TCP needs 0.2 s to repeat a lost packet.
+	maxJitter = 150 * time.Millisecond
 )
 
 // A probe is both the request and the response.
@@ -28,6 +32,7 @@ type probe struct {
 	ID      string
 	Charge  overdue.Charge
 	Padding []byte
+	IsQuick bool // the request tests only the link, so it waits for no commit
 }
 
 // probing is a server's state as a follower that probes its leaders.
@@ -38,9 +43,11 @@ type probing struct {
 }
 
 // answerProbe responds as late as a write would: that waits for the running commit, and then for its own.
-func (s *Server) answerProbe(ctx context.Context, _ *call, _ probe) (probe, error) {
-	s.Raft().AwaitCommit(ctx)
-	s.Raft().AwaitCommit(ctx)
+func (s *Server) answerProbe(ctx context.Context, _ *call, p probe) (probe, error) {
+	if !p.IsQuick {
+		s.Raft().AwaitCommit(ctx)
+		s.Raft().AwaitCommit(ctx)
+	}
 	return probe{ID: s.Raft().ID(), Charge: s.probing.judge.Charge(), Padding: make([]byte, probeSize)}, nil
 }
 
@@ -50,15 +57,34 @@ var errOtherServer = errors.New("another server responds at its address")
 // sendProbe returns a server's charge against its leader, or an error unless that server responds.
 func (s *Server) sendProbe(ctx context.Context, to consensus.Server) (overdue.Charge, error) {
 	resp, err := rpc.Call[probe](ctx, s.probing.client, to.Address, methodProbe, probe{Padding: make([]byte, probeSize)})
-	switch kind := fault.Of(err); {
+	switch {
 	case err == nil && resp.ID != to.ID:
 		return overdue.Charge{}, errOtherServer
 	case err == nil:
 		return resp.Charge, nil
-	case kind == fault.Invalid, kind == fault.Busy: // a refusal is a response, and releases before 0.15.0 know no probes
+	case isProbeRefused(err):
 		return overdue.Charge{}, nil
 	}
 	return overdue.Charge{}, err
+}
+
+// isProbeRefused reports whether err is a refusal, which counts as a response. Releases before 0.15.0 know no probes.
+func isProbeRefused(err error) bool {
+	kind := fault.Of(err)
+	return kind == fault.Invalid || kind == fault.Busy
+}
+
+// hasSteadyLink reports whether the link to a server carries full packets without loss, in about the given round trip.
+func (s *Server) hasSteadyLink(address string, roundTrip time.Duration) bool {
+	for range linkProbes {
+		ctx, cancel := context.WithTimeout(s.ctx, roundTrip+maxJitter)
+		_, err := rpc.Call[probe](ctx, s.probing.client, address, methodProbe, probe{Padding: make([]byte, probeSize), IsQuick: true})
+		cancel()
+		if err != nil && !isProbeRefused(err) {
+			return false
+		}
+	}
+	return true
 }
 
 // judgeLeaders judges each leader that this server follows, until it closes.

@@ -3,6 +3,7 @@ package server_test
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -181,7 +182,7 @@ func TestDistantLeaderBehindAClosedPortForwardsStaleReads(t *testing.T) {
 		defer w.lab.Net().Add(simnet.Slow("far", w.links(leader, followers...), netmodel.Constant(100*time.Millisecond)))()
 		successor, open := w.deposeBehindClosedPort(leader, followers)
 		defer open()
-		time.Sleep(2 * time.Second) // ten round trips
+		time.Sleep(5 * time.Second) // twenty round trips, and the handshakes
 		w.mustPut(successor, "k", "new")
 		w.wantGet(leader, "k", stale(), "new")
 	})
@@ -213,6 +214,31 @@ func TestFormerLeaderThatLagsForwardsWhateverRaftKnows(t *testing.T) {
 	})
 }
 
+// Forwarded over such a link, reads would take seconds, and often return to the older state.
+func TestFormerLeaderBehindABadLinkServesItsOwnStaleReads(t *testing.T) {
+	for name, rule := range map[string]func(links simnet.Match) simnet.Rule{
+		"loss":      func(links simnet.Match) simnet.Rule { return simnet.Lose("loss", links, netmodel.Bernoulli(0.5)) },
+		"wrong MTU": func(links simnet.Match) simnet.Rule { return simnet.Gray("mtu", links, 400) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, 3, func(w *world) {
+				leader, followers := w.startDefaultCluster(3)
+				w.mustPut(leader, "large", strings.Repeat("x", 2000))
+				defer w.keepWriting(followers[0])()
+				defer w.lab.Net().Add(rule(w.links(leader, followers...)))()
+				for range 80 {
+					time.Sleep(500 * time.Millisecond)
+					start := time.Now()
+					_, _, err := w.get(leader, "large", stale())
+					if took, limit := time.Since(start), 10*time.Millisecond; err != nil || took > limit {
+						w.Fatalf("a stale read = %v after %v, want success within %v", err, took, limit)
+					}
+				}
+			})
+		})
+	}
+}
+
 // The former leader's own state is older than what its clients have seen, so it is only the last resort.
 func TestStaleReadsDoNotGoBackWhileTheSuccessorResponds(t *testing.T) {
 	t.Run("slow disk, and a short pause of the successor", func(t *testing.T) {
@@ -229,6 +255,24 @@ func TestStaleReadsDoNotGoBackWhileTheSuccessorResponds(t *testing.T) {
 			w.wantGet(leader, "k", stale(), "new")
 		})
 	})
+	t.Run("stalled disk, and a successor that stops", func(t *testing.T) {
+		inWorld(t, 5, func(w *world) {
+			leader, followers := w.startDefaultCluster(5)
+			disk := w.machine(leader).Disk()
+			stopWriting := w.keepWriting(followers[0])
+			defer disk.Slow(netmodel.Constant(3 * time.Second))()
+			successor := w.leader(leader)
+			time.Sleep(15 * time.Second)
+			defer disk.Stall()()
+			stopWriting()
+			w.mustPut(successor, "k", "new")
+
+			w.close(successor)
+			w.leader(leader)
+			time.Sleep(time.Second)
+			w.wantGet(leader, "k", stale(), "new")
+		})
+	})
 	t.Run("slow link, and a port that closes and opens", func(t *testing.T) {
 		inWorld(t, 3, func(w *world) {
 			leader, followers := w.startDefaultCluster(3)
@@ -237,7 +281,7 @@ func TestStaleReadsDoNotGoBackWhileTheSuccessorResponds(t *testing.T) {
 			time.Sleep(10 * time.Second)
 			defer w.keepWriting(successor)()
 			time.AfterFunc(40*time.Second, open)
-			var seen uint64
+			seen := w.mustPut(successor, "load", "") // the former leader lacks this write
 			for start := time.Now(); time.Since(start) < 70*time.Second; time.Sleep(time.Second) {
 				_, meta, err := w.get(leader, "load", stale())
 				w.must(err)
