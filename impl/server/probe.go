@@ -23,7 +23,9 @@ const (
 	probeRetryInterval = overdue.ProbeInterval / 10
 	// linkProbes is how many probes in a row a steady link carries in time. A lossy one may carry a few by luck.
 	linkProbes = 10
-	// maxJitter is how much longer than a round trip each of those may take. TCP needs 0.2 s to repeat a lost packet.
+	// linkProbeInterval spreads them over a second, since a link that flaps is steady for a moment.
+	linkProbeInterval = 100 * time.Millisecond
+	// maxJitter is how much longer than a round trip each of those may take. TCP's timeout for a lost packet is 0.2 s.
 	maxJitter = 150 * time.Millisecond
 )
 
@@ -81,6 +83,9 @@ func (s *Server) hasSteadyLink(address string, roundTrip time.Duration) bool {
 		_, err := rpc.Call[probe](ctx, s.probing.client, address, methodProbe, probe{Padding: make([]byte, probeSize), IsQuick: true})
 		cancel()
 		if err != nil && !isProbeRefused(err) {
+			return false
+		}
+		if !sleep(s.ctx, linkProbeInterval) {
 			return false
 		}
 	}

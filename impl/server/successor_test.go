@@ -27,7 +27,7 @@ func (w *world) deposeBehindClosedPort(leader int, followers []int) (successor i
 	w.Helper()
 	open = w.closePort(leader, followers...)
 	successor = w.leader(leader)
-	time.Sleep(2 * time.Second)
+	time.Sleep(3 * time.Second)
 	return successor, open
 }
 
@@ -217,7 +217,10 @@ func TestFormerLeaderThatLagsForwardsWhateverRaftKnows(t *testing.T) {
 // Forwarded over such a link, reads would take seconds, and often return to the older state.
 func TestFormerLeaderBehindABadLinkServesItsOwnStaleReads(t *testing.T) {
 	for name, rule := range map[string]func(links simnet.Match) simnet.Rule{
-		"loss":      func(links simnet.Match) simnet.Rule { return simnet.Lose("loss", links, netmodel.Bernoulli(0.5)) },
+		"loss": func(links simnet.Match) simnet.Rule { return simnet.Lose("loss", links, netmodel.Bernoulli(0.5)) },
+		"flapping": func(links simnet.Match) simnet.Rule {
+			return simnet.Flap("flap", links, 0, 8200*time.Millisecond, 9*time.Second)
+		},
 		"wrong MTU": func(links simnet.Match) simnet.Rule { return simnet.Gray("mtu", links, 400) },
 	} {
 		t.Run(name, func(t *testing.T) {

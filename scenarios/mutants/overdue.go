@@ -21,10 +21,16 @@ func overdueMutants() []Mutant {
 			"a deposed leader behind a closed port assumes an outage, and accepts a revoked token under /v1/agent",
 			"server/acl.go", " || s.expectsSuccessor()", "",
 		},
+	})
+	distant := fromParts([]edit{
 		{
 			"distant-leader-forwards", "consistent reads", "distant-leader.yaml",
 			"a leader that was deposed for its slow link forwards its stale reads over that link, and DNS lookups time out",
 			"server/successor.go", "> maxLag+allowance", "> maxLag",
+		},
+		{
+			name: "link-is-not-tested", bug: "it does not test that link first",
+			file: "server/successor.go", old: "if !s.hasSteadyLink(successor, roundTrip) {", new: "if false {",
 		},
 	})
 	ownState := fromParts([]edit{
@@ -47,7 +53,7 @@ func overdueMutants() []Mutant {
 		Check:    "progress",
 		Patches:  []overlay.Patch{neverShuns()},
 	}
-	return append(all, ownState, kept)
+	return append(all, distant, ownState, kept)
 }
 
 func neverShuns() overlay.Patch {
