@@ -27,6 +27,8 @@ const (
 	linkProbeInterval = 100 * time.Millisecond
 	// maxJitter is how much longer than a round trip each of those may take. TCP's timeout for a lost packet is 0.2 s.
 	maxJitter = 150 * time.Millisecond
+	// jumboPackets is how many ordinary packets it takes to fill a jumbo frame, which has about 9 kB.
+	jumboPackets = 7
 )
 
 // A probe is both the request and the response.
@@ -50,7 +52,7 @@ func (s *Server) answerProbe(ctx context.Context, _ *call, p probe) (probe, erro
 		s.Raft().AwaitCommit(ctx)
 		s.Raft().AwaitCommit(ctx)
 	}
-	return probe{ID: s.Raft().ID(), Charge: s.probing.judge.Charge(), Padding: make([]byte, probeSize)}, nil
+	return probe{ID: s.Raft().ID(), Charge: s.probing.judge.Charge(), Padding: p.Padding}, nil
 }
 
 // errOtherServer is the result of a probe whose address has passed to another server.
@@ -79,17 +81,25 @@ func isProbeRefused(err error) bool {
 // hasSteadyLink reports whether the link to a server carries full packets without loss, in about the given round trip.
 func (s *Server) hasSteadyLink(address string, roundTrip time.Duration) bool {
 	for range linkProbes {
-		ctx, cancel := context.WithTimeout(s.ctx, roundTrip+maxJitter)
-		_, err := rpc.Call[probe](ctx, s.probing.client, address, methodProbe, probe{Padding: make([]byte, probeSize), IsQuick: true})
-		cancel()
-		if err != nil && !isProbeRefused(err) {
+		if !s.linkCarries(address, 1, roundTrip) {
 			return false
 		}
 		if !sleep(s.ctx, linkProbeInterval) {
 			return false
 		}
 	}
-	return true
+	// Where the machines send jumbo frames, a wrong MTU may pass every ordinary packet. This probe is the last, so that it
+	// never loads a link that is narrow or lossy.
+	return s.linkCarries(address, jumboPackets, roundTrip)
+}
+
+// linkCarries reports whether a probe with the size of that many ordinary packets returns in time.
+func (s *Server) linkCarries(address string, packets int, roundTrip time.Duration) bool {
+	ctx, cancel := context.WithTimeout(s.ctx, roundTrip+time.Duration(packets)*maxJitter)
+	defer cancel()
+	request := probe{Padding: make([]byte, packets*probeSize), IsQuick: true}
+	_, err := rpc.Call[probe](ctx, s.probing.client, address, methodProbe, request)
+	return err == nil || isProbeRefused(err)
 }
 
 // judgeLeaders judges each leader that this server follows, until it closes.

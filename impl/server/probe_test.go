@@ -25,12 +25,15 @@ func (w *world) closePort(i int, from ...int) (open func()) {
 }
 
 // keepWriting writes at a server five times a second, until stop is called.
-func (w *world) keepWriting(i int) (stop func()) {
+func (w *world) keepWriting(i int) (stop func()) { return w.keepWritingPadded(i, "") }
+
+// keepWritingPadded is keepWriting with values that end in padding.
+func (w *world) keepWritingPadded(i int, padding string) (stop func()) {
 	ctx, cancel := context.WithCancel(w.Context())
 	var writes sync.WaitGroup
 	writes.Go(func() {
 		for n := 0; ctx.Err() == nil; n++ {
-			writes.Go(func() { _, _ = w.put(ctx, i, "load", strconv.Itoa(n)) }) // the fault fails some
+			writes.Go(func() { _, _ = w.put(ctx, i, "load", strconv.Itoa(n)+padding) }) // the fault fails some
 			time.Sleep(200 * time.Millisecond)
 		}
 	})

@@ -1,6 +1,8 @@
 package server_test
 
 import (
+	"context"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
@@ -57,6 +59,27 @@ func TestDeposedLeaderForwardsStaleReads(t *testing.T) {
 		for range 300 {
 			w.wantGet(leader, "k", stale(), "newer")
 			time.Sleep(10 * time.Millisecond)
+		}
+	})
+}
+
+// A client that hangs up is no failure of the successor, so other reads must not wait for the next search.
+func TestClientThatHangsUpDelaysNoStaleRead(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		successor, open := w.deposeBehindClosedPort(leader, followers)
+		defer open()
+		blocking := api.KVRequest{Key: "k", QueryOptions: stale()}
+		blocking.MinQueryIndex = w.mustPut(successor, "k", "new")
+		for range 10 {
+			ctx, hangUp := context.WithCancel(w.Context())
+			time.AfterFunc(110*time.Millisecond, hangUp)
+			_, _ = w.server(leader).KVGet(ctx, blocking) // nobody gets this result
+			start := time.Now()
+			w.wantGet(leader, "k", stale(), "new")
+			if took, limit := time.Since(start), 10*time.Millisecond; took > limit {
+				w.Errorf("a stale read after another client hung up took %v, want at most %v", took, limit)
+			}
 		}
 	})
 }
@@ -188,6 +211,19 @@ func TestDistantLeaderBehindAClosedPortForwardsStaleReads(t *testing.T) {
 	})
 }
 
+// The link's largest probe takes over half a second here.
+func TestLeaderBehindAClosedPortForwardsStaleReadsOverANarrowLink(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers := w.startDefaultCluster(3)
+		defer w.lab.Net().Add(simnet.Throttle("narrow", w.links(leader, followers...), 256_000))()
+		successor, open := w.deposeBehindClosedPort(leader, followers)
+		defer open()
+		time.Sleep(5 * time.Second)
+		w.mustPut(successor, "k", "new")
+		w.wantGet(leader, "k", stale(), "new")
+	})
+}
+
 func TestFormerLeaderThatLagsForwardsWhateverRaftKnows(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
 		leader, followers := w.startDefaultCluster(3)
@@ -214,6 +250,28 @@ func TestFormerLeaderThatLagsForwardsWhateverRaftKnows(t *testing.T) {
 	})
 }
 
+// wrongJumboMTU stops a stream for good at its first segment of jumbo size. Gray would not do: simulated machines have an
+// ordinary MTU, so they retransmit such a segment in smaller parts.
+func wrongJumboMTU(links simnet.Match) simnet.Rule {
+	const (
+		mtu     = 9000
+		ackSize = 40
+	)
+	return simnet.Rule{Name: "jumbo", Match: links, Start: func() simnet.Decide {
+		isStuck := map[simnet.Packet]bool{}
+		return func(p *simnet.Packet, _ time.Duration, _ *rand.Rand) simnet.Verdict {
+			stream := simnet.Packet{From: p.From, To: p.To, FromPort: p.FromPort, ToPort: p.ToPort}
+			if p.Size > mtu {
+				isStuck[stream] = true
+			}
+			if isStuck[stream] && p.Size > ackSize {
+				return simnet.Drop()
+			}
+			return simnet.Pass()
+		}
+	}}
+}
+
 // Forwarded over such a link, reads would take seconds, and often return to the older state.
 func TestFormerLeaderBehindABadLinkServesItsOwnStaleReads(t *testing.T) {
 	for name, rule := range map[string]func(links simnet.Match) simnet.Rule{
@@ -221,14 +279,22 @@ func TestFormerLeaderBehindABadLinkServesItsOwnStaleReads(t *testing.T) {
 		"flapping": func(links simnet.Match) simnet.Rule {
 			return simnet.Flap("flap", links, 0, 8200*time.Millisecond, 9*time.Second)
 		},
-		"wrong MTU": func(links simnet.Match) simnet.Rule { return simnet.Gray("mtu", links, 400) },
+		"wrong MTU":       func(links simnet.Match) simnet.Rule { return simnet.Gray("mtu", links, 400) },
+		"wrong jumbo MTU": wrongJumboMTU,
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 3, func(w *world) {
 				leader, followers := w.startDefaultCluster(3)
-				w.mustPut(leader, "large", strings.Repeat("x", 2000))
-				defer w.keepWriting(followers[0])()
+				large := strings.Repeat("x", 10000)
+				w.mustPut(leader, "large", large)
 				defer w.lab.Net().Add(rule(w.links(leader, followers...)))()
+				// Behind a wrong MTU, it takes large entries to depose a leader, and to keep it from catching up.
+				defer w.keepWritingPadded(followers[0], large)()
+				defer w.keepWritingPadded(followers[1], large)()
+				var write sync.WaitGroup
+				defer write.Wait()
+				write.Go(func() { _, _ = w.put(w.Context(), leader, "first", large) }) // the fault may fail it
+
 				for range 80 {
 					time.Sleep(500 * time.Millisecond)
 					start := time.Now()
