@@ -9,7 +9,8 @@
 //     tell whether this server is cut off.
 //   - handover.go passes on the leadership; recovered.go parts a recovered cluster from its past; standby.go lets a
 //     server succeed an only server that leaves.
-//   - probe.go probes the leader, and deposes one that is overdue; successor.go lets a deposed leader find its successor.
+//   - probe.go probes the leader, and deposes one that is overdue; successor.go lets a deposed leader find its successor,
+//     and steadylink.go test the link to it.
 //   - disk.go opens the server's raft node, reopens it after a disk-full error, and detects a stalled disk.
 //   - endpoints.go pairs each request with its handler. The handlers of a feature share a file, such
 //     as kv.go or catalog.go.

@@ -21,14 +21,6 @@ const (
 	probeSize = 1500
 	// probeRetryInterval is the pause after a failed probe. With a longer one, a few broken connections could fill a short limit.
 	probeRetryInterval = overdue.ProbeInterval / 10
-	// linkProbes is how many probes in a row a steady link carries in time. A lossy one may carry a few by luck.
-	linkProbes = 10
-	// linkProbeInterval spreads them over a second, since a link that flaps is steady for a moment.
-	linkProbeInterval = 100 * time.Millisecond
-	// maxJitter is how much longer than a round trip each of those may take. TCP's timeout for a lost packet is 0.2 s.
-	maxJitter = 150 * time.Millisecond
-	// jumboPackets is how many ordinary packets it takes to fill a jumbo frame, which has about 9 kB.
-	jumboPackets = 7
 )
 
 // A probe is both the request and the response.
@@ -76,30 +68,6 @@ func (s *Server) sendProbe(ctx context.Context, to consensus.Server) (overdue.Ch
 func isProbeRefused(err error) bool {
 	kind := fault.Of(err)
 	return kind == fault.Invalid || kind == fault.Busy
-}
-
-// hasSteadyLink reports whether the link to a server carries full packets without loss, in about the given round trip.
-func (s *Server) hasSteadyLink(address string, roundTrip time.Duration) bool {
-	for range linkProbes {
-		if !s.linkCarries(address, 1, roundTrip) {
-			return false
-		}
-		if !sleep(s.ctx, linkProbeInterval) {
-			return false
-		}
-	}
-	// Where the machines send jumbo frames, a wrong MTU may pass every ordinary packet. This probe is the last, so that it
-	// never loads a link that is narrow or lossy.
-	return s.linkCarries(address, jumboPackets, roundTrip)
-}
-
-// linkCarries reports whether a probe with the size of that many ordinary packets returns in time.
-func (s *Server) linkCarries(address string, packets int, roundTrip time.Duration) bool {
-	ctx, cancel := context.WithTimeout(s.ctx, roundTrip+time.Duration(packets)*maxJitter)
-	defer cancel()
-	request := probe{Padding: make([]byte, packets*probeSize), IsQuick: true}
-	_, err := rpc.Call[probe](ctx, s.probing.client, address, methodProbe, request)
-	return err == nil || isProbeRefused(err)
 }
 
 // judgeLeaders judges each leader that this server follows, until it closes.

@@ -76,24 +76,29 @@ func TestLeaderStaysThatOnlyOneFollowerCannotReach(t *testing.T) {
 	})
 }
 
+// startMeasuredDefaultCluster starts three servers with the default timing. value returns a metric of one.
+func (w *world) startMeasuredDefaultCluster() (leader int, followers []int, value func(i int, name string) float64) {
+	registries := map[int]*metrics.Registry{}
+	w.startMeasured(3, func(i int, c *server.Config) {
+		defaultTiming(c)
+		registries[i] = metrics.New()
+		c.Metrics = registries[i]
+	})
+	leader = w.leader()
+	followers = []int{leader%3 + 1, (leader+1)%3 + 1}
+	return leader, followers, func(i int, name string) (v float64) {
+		var text strings.Builder
+		w.must(registries[i].WriteText(&text))
+		_, rest, _ := strings.Cut(text.String(), "\n"+name+" ")
+		_, err := fmt.Sscan(rest, &v)
+		w.must(err)
+		return v
+	}
+}
+
 func TestMetricsShowASickLeader(t *testing.T) {
 	inWorld(t, 3, func(w *world) {
-		registries := map[int]*metrics.Registry{}
-		w.startMeasured(3, func(i int, c *server.Config) {
-			defaultTiming(c)
-			registries[i] = metrics.New()
-			c.Metrics = registries[i]
-		})
-		leader := w.leader()
-		followers := []int{leader%3 + 1, (leader+1)%3 + 1}
-		value := func(i int, name string) (v float64) {
-			var text strings.Builder
-			w.must(registries[i].WriteText(&text))
-			_, rest, _ := strings.Cut(text.String(), "\n"+name+" ")
-			_, err := fmt.Sscan(rest, &v)
-			w.must(err)
-			return v
-		}
+		leader, followers, value := w.startMeasuredDefaultCluster()
 		depositions := func() float64 {
 			return value(followers[0], "consul_raft_leader_deposed") + value(followers[1], "consul_raft_leader_deposed")
 		}

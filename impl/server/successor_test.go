@@ -285,16 +285,10 @@ func TestFormerLeaderBehindABadLinkServesItsOwnStaleReads(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, 3, func(w *world) {
 				leader, followers := w.startDefaultCluster(3)
-				large := strings.Repeat("x", 10000)
-				w.mustPut(leader, "large", large)
+				w.mustPut(leader, "large", strings.Repeat("x", largeSize))
 				defer w.lab.Net().Add(rule(w.links(leader, followers...)))()
-				// Behind a wrong MTU, it takes large entries to depose a leader, and to keep it from catching up.
-				defer w.keepWritingPadded(followers[0], large)()
-				defer w.keepWritingPadded(followers[1], large)()
-				var write sync.WaitGroup
-				defer write.Wait()
-				write.Go(func() { _, _ = w.put(w.Context(), leader, "first", large) }) // the fault may fail it
-
+				defer w.keepWritingLargeValues(leader, followers)()
+				hasLagged := false
 				for range 80 {
 					time.Sleep(500 * time.Millisecond)
 					start := time.Now()
@@ -302,9 +296,52 @@ func TestFormerLeaderBehindABadLinkServesItsOwnStaleReads(t *testing.T) {
 					if took, limit := time.Since(start), 10*time.Millisecond; err != nil || took > limit {
 						w.Fatalf("a stale read = %v after %v, want success within %v", err, took, limit)
 					}
+					node := w.server(leader).Raft()
+					if !node.IsLeader() && time.Since(node.Fresh()) > 2*time.Second {
+						hasLagged = true
+					}
+				}
+				if !hasLagged {
+					w.Error("the server has never lagged as a former leader, so the test shows nothing")
 				}
 			})
 		})
+	}
+}
+
+// The test of the link gets stuck. That must not look like a slow successor.
+func TestWrongJumboMTUDelaysNoProbeOfTheSuccessor(t *testing.T) {
+	inWorld(t, 3, func(w *world) {
+		leader, followers, value := w.startMeasuredDefaultCluster()
+		defer w.lab.Net().Add(wrongJumboMTU(w.links(leader, followers...)))()
+		defer w.keepWritingLargeValues(leader, followers)()
+		w.leader(leader)
+		var longest float64
+		for range 20 {
+			time.Sleep(500 * time.Millisecond)
+			longest = max(longest, value(leader, "consul_raft_leader_delay"))
+		}
+		if longest > 100 {
+			w.Errorf("the former leader reports a delay of %v ms for its successor, want at most 100", longest)
+		}
+	})
+}
+
+// largeSize is the size of a value that fills a jumbo frame.
+const largeSize = 10000
+
+// keepWritingLargeValues writes one large value at the leader, and further ones at the followers until stop is called.
+// Behind a wrong MTU, the first deposes the leader, and the others keep it from catching up.
+func (w *world) keepWritingLargeValues(leader int, followers []int) (stop func()) {
+	large := strings.Repeat("x", largeSize)
+	var write sync.WaitGroup
+	write.Go(func() { _, _ = w.put(w.Context(), leader, "first", large) }) // the fault may fail it
+	stopFirst := w.keepWritingPadded(followers[0], large)
+	stopSecond := w.keepWritingPadded(followers[1], large)
+	return func() {
+		stopFirst()
+		stopSecond()
+		write.Wait()
 	}
 }
 
